@@ -2,10 +2,10 @@ package bench
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -16,21 +16,23 @@ import (
 // A balanceCollector measures the load of each partition, and finds the keys that cause it.
 type balanceCollector struct {
 	stream    *sharedStream
+	load      *keyload.Traffic
 	producers *producers
 	createdAt []int64 // creation time of each slot, which is a partition of any topic
-	ofPeak    float64 // see Excerpt.OfPeak
+	ofPeak    float64 // see Experiment.ofPeak
 	loads     *collect.Loads
 	keyLoads  *collect.KeyLoads
 }
 
-func newBalanceCollector(stream *sharedStream, p *producers, createdAt []int64, ofPeak float64) *balanceCollector {
+func newBalanceCollector(t *trial, createdAt []int64) *balanceCollector {
 	return &balanceCollector{
-		stream:    stream,
-		producers: p,
+		stream:    t.stream,
+		load:      t.stream.load(t.spec.Experiment, nil),
+		producers: t.producers,
 		createdAt: createdAt,
-		ofPeak:    cmp.Or(ofPeak, 1),
+		ofPeak:    cmp.Or(t.spec.ofPeak, 1),
 		loads:     collect.NewLoads(len(createdAt)),
-		keyLoads:  collect.NewKeyLoads(stream.watch, len(createdAt)),
+		keyLoads:  collect.NewKeyLoads(t.stream.watch, len(createdAt)),
 	}
 }
 
@@ -124,10 +126,14 @@ func (c *balanceCollector) heavyKeys() []HeavyKey {
 	phases := c.producers.phases
 	halfMeanLoad := sizing.HotLoad / float64(phases[len(phases)-1].partitions)
 	list := []HeavyKey{}
-	for _, k := range peaks(c.stream.rates, halfMeanLoad) {
-		h := HeavyKey{Key: c.stream.keyName(int(k.key)), PeakShare: k.share, Records: c.keyLoads.Of(k.key), Salting: []KeySalting{}}
+	shares := c.peakShares()
+	for _, key := range traffic.Largest(maxHeavyKeys, c.stream.keys.Len(), shares) {
+		if shares(key) < halfMeanLoad {
+			break
+		}
+		h := HeavyKey{Key: c.stream.keyName(key), PeakShare: shares(key), Records: c.keyLoads.Of(int32(key)), Salting: []KeySalting{}}
 		for _, p := range phases {
-			slots, available := salting.Parts(p.router, int(k.key))
+			slots, available := salting.Parts(p.router, key)
 			if len(slots) == 0 {
 				continue
 			}
@@ -144,65 +150,20 @@ func (c *balanceCollector) heavyKeys() []HeavyKey {
 
 const maxHeavyKeys = 5 // maximum length of Result.HeavyKeys; it shortens the list and changes no metric
 
-// A peak is a key's highest share of the traffic.
-type peak struct {
-	key   int32
-	share float64
-}
-
-// peaks returns up to maxHeavyKeys keys that reach the given share of the traffic at some time, largest first.
-//
-// It works from the rates and not from counts over the run, in which a short burst would disappear.
-func peaks(r *traffic.Rates, share float64) []peak {
-	base := r.Unkeyed
-	for _, rate := range r.Base {
-		base += rate
+// peakShares returns the highest share of the traffic that a key has in any window of the run. In the counts of the whole
+// run, a short burst would disappear.
+func (c *balanceCollector) peakShares() func(key int) float64 {
+	if c.stream.rates.Steady() {
+		return c.stream.shares()
 	}
-	// Windows add constant rates, so the shares change only where a window starts or ends.
-	times := []int64{0}
-	for _, w := range r.Windows {
-		times = append(times, w.From, w.To)
-	}
-	slices.Sort(times)
-	lowest := -1.0 // lowest total rate at any time
-	peakShare := map[int32]float64{}
-	for _, t := range slices.Compact(times) {
-		if t >= r.Duration {
-			break
-		}
-		total, now := base, map[int32]float64{}
-		for _, w := range r.Windows {
-			if w.From <= t && t < w.To {
-				total += w.Rate
-				now[w.Key] += w.Rate
-			}
-		}
-		if total <= 0 {
-			continue
-		}
-		if lowest < 0 || total < lowest {
-			lowest = total
-		}
-		for k, rate := range now {
-			peakShare[k] = max(peakShare[k], (r.Base[k]+rate)/total)
-		}
-	}
-	if lowest > 0 {
-		for _, w := range r.ShareWindows(share) {
-			peakShare[w.Key] = max(peakShare[w.Key], min(1, w.Rate/lowest))
-		}
-		for k, rate := range r.Base {
-			if rate/lowest >= share { // A steady key's share peaks when total traffic is lowest.
-				peakShare[int32(k)] = max(peakShare[int32(k)], rate/lowest)
+	shares := map[int]float64{}
+	for _, k := range c.load.Top {
+		key := streamKey(c.load, k.Key)
+		for i, w := range c.load.Windows {
+			if k.Rates[i] > 0 {
+				shares[key] = max(shares[key], k.Rates[i]/w.Total())
 			}
 		}
 	}
-	var list []peak
-	for _, k := range slices.Sorted(maps.Keys(peakShare)) {
-		if peakShare[k] >= share {
-			list = append(list, peak{k, peakShare[k]})
-		}
-	}
-	slices.SortStableFunc(list, func(a, b peak) int { return cmp.Compare(b.share, a.share) })
-	return list[:min(len(list), maxHeavyKeys)]
+	return func(key int) float64 { return shares[key] }
 }

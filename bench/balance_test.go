@@ -14,7 +14,6 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 func TestBalanceOfThreePartitions(t *testing.T) {
@@ -32,9 +31,6 @@ func TestBalanceOfThreePartitions(t *testing.T) {
 		[]float64{2, 1.5, 2.5, 10}, rounding)
 	assert.DeepEqual(t, r.Heaviest, &Heaviest{Slot: 1, TopKey: &KeyLoad{partition.KeyName("a1"), 6}}, rounding)
 	assert.Check(t, r.MostLagged == nil && r.Intervals == nil && r.Findings == nil, r.Findings)
-	e.Excerpt = &Excerpt{Keys: e.Traffic.Keys, Peaks: infoOf(t, e).Peaks(), OfPeak: 0.5}
-	r = result(t, e)
-	assert.DeepEqual(t, []float64{*r.Imbalance, *r.ImbalanceFloor, *r.BytesImbalance}, []float64{1, 1, 1.25}, rounding)
 }
 
 func TestRunsWithOneRecordOrNone(t *testing.T) {
@@ -75,15 +71,17 @@ func TestSaltsOfOneKey(t *testing.T) {
 }
 
 func TestPeakSharesOfKeys(t *testing.T) {
-	// The total is 0.5/s at first, then 1/s, and 0.8/s from time 6.
-	rates := &traffic.Rates{Base: []float64{0.05, 0.2, 0.01, 0}, Unkeyed: 0.24, Duration: 10, Windows: []hotkeys.Window{
-		{Key: 2, From: 4, To: 6, Rate: 0.2}, {Key: 3, From: 4, To: 10, Rate: 0.3},
-	}}
-	assert.DeepEqual(t, peaks(rates, 0.15), []peak{{1, 0.4}, {3, 0.375}, {2, 0.21}}, rounding)
-	assert.DeepEqual(t, peaks(rates, 0.3), []peak{{1, 0.4}, {3, 0.375}}, rounding)
-	rates.Windows[0].From, rates.Windows[1].From = 0, 0
-	assert.DeepEqual(t, peaks(rates, 0.22), []peak{{3, 0.375}, {1, 0.25}}, rounding)
-	assert.Equal(t, len(peaks(&traffic.Rates{Base: []float64{1, 1, 1, 1, 1, 1}, Duration: 1}, 0.1)), 5)
+	// The total is 50/s at first, then 100/s, and 80/s from the sixth second.
+	e := onFour(byMinute(t, []float64{5, 20, 1}))
+	e.Traffic.Rate, e.Traffic.NullShare, e.Traffic.Duration = 50, 0.48, 10*time.Second
+	e.Traffic.Hot = []traffic.HotKey{
+		{Key: string(keyAt(2)), From: 4 * time.Second, To: 6 * time.Second, Rate: 20}, {Key: "new", From: 4 * time.Second, Rate: 30},
+	}
+	var shares []float64
+	for _, k := range result(t, &e).HeavyKeys {
+		shares = append(shares, k.PeakShare)
+	}
+	assert.DeepEqual(t, shares, []float64{0.4, 0.3, 0.21}, rounding)
 }
 
 // Users send 20/s for five minutes, and a bot adds 40/s during the third.

@@ -18,7 +18,7 @@ import (
 
 // groupOn returns the experiment's consumers for a layout, of which the main group has so many.
 func (e *Experiment) groupOn(l partition.Layout, consumers int) keyload.Group {
-	g := keyload.Group{Threads: max(1, e.Group.Threads), Rate: 1e9 / e.Group.Service.Mean()}
+	g := keyload.Group{Threads: max(1, e.Group.Threads), Rate: e.threadRate()}
 	switch {
 	case e.Group.ParallelPartitions:
 		g.Owners = assignor.Range.Owners(l.Slots(), l.Slots())
@@ -150,7 +150,7 @@ func (t *trial) routing(p *phase, load *keyload.Traffic) *keyload.Routing {
 	case !t.isStateless(p):
 		return nil
 	}
-	return load.Route(p.slotsOf, t.unkeyed(p, load))
+	return load.Route(inStream(load, p.slotsOf), t.unkeyed(p, load))
 }
 
 // change returns the parts of a switch that do not depend on the keys.
@@ -176,28 +176,21 @@ func (t *trial) switchCost(load *keyload.Traffic, routing *keyload.Routing, util
 // costOf is like switchCost for any later setup. The function reports whether a key moves, and is nil if none does.
 func (t *trial) costOf(load *keyload.Traffic, later keyload.Setup, utilisation float64, moves func(key int) bool) keyload.Cost {
 	e := t.spec.Experiment
-	placements := t.stream.placements(e.Topic.Client, e.PartitionsToday)
-	home := make([]int, 1)
-	today := func(key int) []int {
-		home[0] = int(placements[key])
-		return home
-	}
-	from := once(t.stream, todayKey{load, e.Topic.Client, e.PartitionsToday}, func() *keyload.Routing {
-		return load.Route(today, load.Unhashed(e.Topic.Client, e.PartitionsToday))
-	})
+	from := t.stream.hashing(load, e.Topic.Client, e.PartitionsToday)
 	c := t.change()
 	c.From = keyload.Setup{Routing: from, Group: e.groupToday()}
 	c.To = later
 	c.Moves = keyload.Moves{Large: make([]bool, len(load.Large)), Small: make([]float64, e.PartitionsToday)}
 	if moves != nil {
-		c.Moves = load.Moves(today, e.PartitionsToday, moves)
+		moves = inStream(load, moves)
+		c.Moves = load.Moves(from.SlotsOf, e.PartitionsToday, moves)
 	}
 	c.Utilisation = utilisation
-	if !e.Traffic.Replays() {
+	if !e.Traffic.Replays() || !load.Whole {
 		return load.Switch(c)
 	}
 	key := backlogKey{todayKey{load, e.Topic.Client, e.PartitionsToday}, e.consumersToday, c.From.Threads, c.From.Rate, e.Group.Assignor}
-	waiting := once(t.stream, key, func() keyload.Waiting { return keyload.Highest(t.arrivalsToday, c.From.Group) })
+	waiting := once(t.stream, key, func() keyload.Waiting { return load.Backlog(c.From) })
 	return load.Replayed(c, waiting, func(key int) bool { return moves != nil && moves(key) })
 }
 
@@ -216,41 +209,9 @@ type (
 	}
 )
 
-// arrivalsToday yields the records of the stream under today's routing.
-func (t *trial) arrivalsToday(yield func(keyload.Arrival) bool) {
-	e := t.spec.Experiment
-	today := t.stream.placements(e.Topic.Client, e.PartitionsToday)
-	null := partition.Placement(-1)
-	if hasNullKeys(e.Traffic) {
-		null = e.Topic.Client.Place(nil, e.PartitionsToday)
-	}
-	turn := 0
-	stream := t.stream.Again()
-	for b := new(partition.Batch); stream.Next(b); {
-		for i, key := range b.Key {
-			a := keyload.Arrival{Seconds: seconds(b.Time[i]), Key: int(key), Size: 1}
-			placement := null
-			if key != partition.NullKey {
-				placement = today[key]
-			}
-			var hashed bool
-			if a.Slot, hashed = placement.Partition(); !hashed {
-				a.Slot = turn % e.PartitionsToday
-				turn++
-			}
-			if e.Group.Service.PerByte {
-				a.Size = float64(b.Bytes[i])
-			}
-			if !yield(a) {
-				return
-			}
-		}
-	}
-}
-
 // fillCalculated sets the figures that follow from the rates, once the simulation has set its own.
 func (t *trial) fillCalculated(r *Result) {
-	e, load := t.spec.Experiment, t.stream.load(t.spec.Experiment, nil)
+	load := t.stream.load(t.spec.Experiment, nil)
 	r.Bound = t.bound(load)
 	r.SplitShare = t.producers.keys.splitShare(load)
 	r.SplitsAnyKey = t.producers.keys.adapts() || t.producers.keys.mayHaveMoreKeys && r.SplitShare < 1
@@ -262,25 +223,31 @@ func (t *trial) fillCalculated(r *Result) {
 		routing := t.routing(t.producers.last(), load)
 		cost = t.switchCost(load, routing, r.Utilisation)
 		// The noise of a run would set a row apart from a plan with the same routing, and could take it below the bound.
-		steady := t.stream.rates.Steady() && t.hasStableGroup()
-		if routing != nil && !routing.Keyless && load.Mean.Unkeyed < load.Mean.Total() && steady && !t.spec.keepNames {
-			t.setBalance(r, e.Excerpt.ofWindow(load.Loads(routing).Balance(t.group(0))))
+		if routing != nil && !routing.Keyless && load.HasKeys() && t.hasStableGroup() && !t.spec.keepNames {
+			t.calculateBalance(r, load, keyload.Setup{Routing: routing, Group: t.group(0)})
 		}
 	}
 	t.medians.fill(t, r)
+	if k := t.producers.keys; k.adapts() && k.entities == nil && t.spec.ofPeak > 0 { // Both shares are then of one window.
+		cost.RecordsMoved = max(cost.RecordsMoved, r.SplitShare)
+	}
 	t.raiseToBound(r)
-	if len(load.Large) > 0 {
+	if load.HasKeys() {
 		r.setCost(cost)
 	}
 }
 
-// ofWindow returns the balance in the one window that is simulated, whose rates are the mean ones. x may be nil.
-func (x *Excerpt) ofWindow(b keyload.Balance) keyload.Balance {
-	if x != nil {
-		b.Utilisation = b.MeanUtilisation
-		b.Imbalance = max(1, b.Imbalance*cmp.Or(x.OfPeak, 1))
+// calculateBalance sets the balance of a routing, if the model has the period of the run.
+func (t *trial) calculateBalance(r *Result, load *keyload.Traffic, s keyload.Setup) {
+	switch e := t.spec.Experiment; {
+	case e.Traffic.Replays() && load.Whole && e.Warmup == 0:
+		b := load.Loads(s.Routing).Balance(s.Group)
+		b.Utilisation = load.Utilisation(s)
+		t.setBalance(r, b)
+	case t.stream.rates.Steady():
+		worst := load.Utilisation(s)
+		t.setBalance(r, keyload.Balance{Utilisation: worst, MeanUtilisation: worst, Imbalance: load.Imbalance(s.Routing)})
 	}
-	return b
 }
 
 func (r *Result) setCost(cost keyload.Cost) {
@@ -319,15 +286,15 @@ func (t *trial) bound(load *keyload.Traffic) metrics.Bound {
 		fastest = max(fastest, s.Factor)
 	}
 	g.Rate *= fastest
-	b := load.Bound(g, metrics.UtilisationLimit)
-	if e.Excerpt != nil { // The imbalance of a window is relative to the mean at the peak.
-		b.Imbalance = load.ImbalanceAtPeak(e.Topic.Partitions)
+	b := load.MeanBound(g, metrics.UtilisationLimit)
+	if e.ofPeak > 0 { // The imbalance of a window is relative to the mean at the peak.
+		b = load.Bound(g, metrics.UtilisationLimit)
 	}
 	// If a user or a tenant has several keys, all of its records must share a thread to stay in order.
 	var split int64
 	for _, records := range keys.byEntity {
 		share := float64(records) / float64(keys.records)
-		utilisation := share * load.Mean.Total() / g.Rate
+		utilisation := share * max(load.Mean.Total(), e.ofPeak*load.PeakRate()) / g.Rate
 		b.Utilisation = max(b.Utilisation, utilisation)
 		b.Imbalance = max(b.Imbalance, share*float64(e.Topic.Partitions))
 		if utilisation > metrics.UtilisationLimit {

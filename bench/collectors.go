@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
@@ -31,7 +30,7 @@ func newCollectors(t *trial) collectors {
 		c.tenants = newTenantCollector(t, slots)
 	}
 	if t.spec.excluded == noTenant {
-		c.balance = newBalanceCollector(t.stream, t.producers, createdAt, cmp.Or(t.spec.Excerpt, new(Excerpt)).OfPeak)
+		c.balance = newBalanceCollector(t, createdAt)
 		c.latency = newLatencyCollector(&t.config, slots, t.spec.Warmup)
 		c.order = newOrderCollector(t.stream, slots, t.mayReorder())
 		c.changes = newChangeCollector(&t.config, t.spec.Experiment)

@@ -7,10 +7,12 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/engine"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -32,8 +34,6 @@ type Experiment struct {
 
 	// Strategies each give one [Result]. The default is [strategy.KeyHash].
 	Strategies []strategy.Strategy
-	// Excerpt is set if Traffic is only one window of longer traffic.
-	Excerpt *Excerpt
 
 	Changes   []Change      // in time order
 	Migration sim.Migration // how Changes add partitions
@@ -46,22 +46,14 @@ type Experiment struct {
 	Victims Victims       // applies only to traffic with tenants
 	Warmup  time.Duration // records that are sent earlier do not count for latency or utilisation
 	// Peak is the window over which utilisation is averaged, in whole seconds. The default is a minute, or the
-	// [traffic.Traffic.ShortestPeak], so that a simulation sees the same peak as a plan.
+	// [traffic.Traffic.ShortestPeak], so that a simulation sees the same peak as a plan. For a trace that is scaled to a rate, it
+	// is in the time of the trace; see [Result.WindowSeconds].
 	Peak time.Duration
 	Seed uint64 // determines all random choices
 
-	consumersToday int // Group.Consumers, or one for each of today's partitions; set by withDefaults
-}
-
-// An Excerpt relates one window of recorded traffic to the whole. The strategies then list the hot keys of all windows,
-// as deployed ones would have to. The bound, the split traffic and the cost of the switch are for the whole too.
-type Excerpt struct {
-	Keys  *partition.KeyTable // the counts of the whole, with the keys in the order of Traffic.Keys
-	Peaks *traffic.Peaks      // the largest keys of the whole
-	Scale float64             // the factor by which the experiment's rates exceed those of Peaks; 0 means 1
-	// OfPeak is the rate of the window as a share of the peak rate; 0 means 1. The imbalance compares the busiest
-	// partition with the mean at the peak, as in a plan.
-	OfPeak float64
+	consumersToday int                     // Group.Consumers, or one for each of today's partitions; set by withDefaults
+	recording      func() *keyload.Traffic // caches readRecording; set by withDefaults
+	ofPeak         float64                 // if Traffic is one window of the recording, its rate as a share of the peak; otherwise 0
 }
 
 // A Group is a consumer group.
@@ -121,6 +113,9 @@ func (e Experiment) withDefaults() *Experiment {
 	}
 	if e.Unkeyed == nil {
 		e.Unkeyed = new(partition.DefaultUnkeyed(e.Topic.Client))
+	}
+	if e.recording == nil {
+		e.recording = sync.OnceValue(e.readRecording)
 	}
 	return &e
 }

@@ -35,7 +35,7 @@ func TestErrorsNameGoFields(t *testing.T) {
 		strategies = append(strategies, kind.Default)
 	}
 	for folder, roots := range map[string][]any{
-		".":         {bench.Experiment{}, bench.Change{}, bench.KeyChange{}},
+		".":         {bench.Experiment{}, bench.Change{}, bench.KeyChange{}, bench.PeakOptions{}},
 		"placement": {arguments{}},
 		"plan":      {arguments{}, plan.Advice{}},
 		"strategy":  strategies,

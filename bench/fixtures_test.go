@@ -11,6 +11,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -96,7 +97,10 @@ func results(t *testing.T, experiments ...*Experiment) []*Result {
 
 func result(t *testing.T, e *Experiment) *Result {
 	t.Helper()
-	return results(t, e)[0]
+	r := results(t, e)[0]
+	// Every scripted trace is shorter than a minute.
+	r.Findings = finding.Merge(slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == finding.ShortTrace }))
+	return r
 }
 
 func asJSON(t *testing.T, v any) string {

@@ -135,7 +135,13 @@ func openTrial(e *Experiment) (*trial, error) {
 	if err := e.Validate(); err != nil {
 		return nil, err
 	}
-	e = e.withDefaults()
+	if e = e.withDefaults(); e.inWindows() {
+		windows, err := guarded(trialSpec{Experiment: e, excluded: noTenant}, worstWindows)
+		if err != nil {
+			return nil, err
+		}
+		e = windows[0]
+	}
 	stream, err := openStream(e, e.Seed, e.maxPartitions())
 	if err != nil {
 		return nil, err

@@ -214,8 +214,18 @@ func (k *keyTracker) adapts() bool { return partition.Adapts(k.trial.producers.p
 
 // splitShare returns the share of all records whose key, user or tenant has no order any more.
 func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
+	if k.entities == nil && k.adapts() && k.trial.spec.ofPeak > 0 {
+		// The router would split other keys in other windows, so the share of the whole recording would be too low.
+		shares, split := k.trial.stream.shares(), 0.0
+		for key := range k.keys {
+			if k.splits(key) {
+				split += shares(key)
+			}
+		}
+		return min(1, split)
+	}
 	if k.entities == nil {
-		return t.Share(k.splits)
+		return t.Share(inStream(t, k.splits))
 	}
 	source := k.trial.spec.Traffic
 	hasRoom := k.trial.producers.last().slots > 1 || k.firstKey != nil

@@ -61,7 +61,7 @@ func (m *medians) fill(t *trial, r *Result) {
 
 // mediansFor returns the medians of a trial's strategy, or nil if the keys keep their names. The timings share them.
 func (s *sharedStream) mediansFor(ctx context.Context, spec trialSpec) (*medians, error) {
-	if s.invented == nil || spec.keepNames || spec.Excerpt != nil {
+	if s.invented == nil || spec.keepNames || spec.ofPeak > 0 && spec.recording().Bursty {
 		return nil, nil
 	}
 	type key struct {
@@ -288,11 +288,11 @@ func (st *study) peaksUnder(name int, keys *partition.KeyTable) *traffic.Peaks {
 	stream, client := st.generated.stream, st.spec.Topic.Client
 	p := &st.peaks
 	if p.Keys == nil { // Only the names differ from naming to naming.
-		b := stream.busiest(st.spec.Experiment)
-		p.Total, p.Totals = slices.Max(b.totals), b.totals
-		p.Keys = slices.Clone(b.peaks[:min(len(b.peaks), keyload.LargeKeys)])
+		all := stream.peaks(st.spec.Experiment)
+		p.Total, p.Totals = all.Total, all.Totals
+		p.Keys = slices.Clone(all.Keys[:min(len(all.Keys), keyload.LargeKeys)])
 		for i := range p.Keys {
-			position, _ := slices.BinarySearch(st.Large, b.keys[i])
+			position, _ := slices.BinarySearch(st.Large, st.Top[i].Key)
 			st.positions = append(st.positions, position)
 		}
 	}

@@ -38,7 +38,7 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 		return err
 	}
 	stream.maxNamings = o.MaxNamings
-	if len(stream.load(c.Today, nil).Large) == 0 { // No key has a partition to leave.
+	if !stream.load(c.Today, nil).HasKeys() { // No key has a partition to leave.
 		return nil
 	}
 	st, err := newStudy(stream, trialSpec{Experiment: c.Today, excluded: noTenant})

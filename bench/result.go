@@ -30,6 +30,12 @@ type Result struct {
 	ExtraPartitions int `json:"extraPartitions"`
 	ExtraConsumers  int `json:"extraConsumers"`
 
+	// WindowSeconds is the length of the windows of recorded times, in the time of the recording, or 0 without any. It exceeds
+	// Experiment.Peak if a sample has too few records for that.
+	WindowSeconds float64 `json:"windowSeconds,omitempty"`
+	// OwnWindow is true if keys have bursts but are not replayed, so that the run has only the strategy's worst window.
+	OwnWindow bool `json:"-"`
+
 	// Findings are those of the traffic and of this run.
 	Findings []finding.Finding `json:"findings,omitempty"`
 
@@ -201,7 +207,7 @@ type KeyLoad struct {
 // A HeavyKey is a key that reaches at least half the mean partition load at some time.
 type HeavyKey struct {
 	Key       partition.Name `json:"key"`       // as text in the topic's key encoding
-	PeakShare float64        `json:"peakShare"` // highest share of all records
+	PeakShare float64        `json:"peakShare"` // highest share of the traffic in the busiest windows
 	Salting   []KeySalting   `json:"salting"`   // one per partition count; empty if the key is not salted
 	Records   []int64        `json:"-"`         // by index of Result.Load; nil if the key is small over the whole run
 }

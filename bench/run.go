@@ -12,7 +12,6 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
@@ -23,6 +22,9 @@ import (
 //
 // The generator's keys, such as user-0, stand for real keys whose names are unknown. So their utilisation and imbalance
 // are medians over other names, and the simulation has names near that median; see [Result.Namings].
+//
+// A trace that has a Rate or a PeakRate is scaled with its bursts. The utilisation is that of the worst window, as in a plan,
+// and the run sends the rates of that window.
 //
 // It returns a [*finding.FieldError] if the experiment is invalid, a [*StrategyError] if a strategy cannot be
 // simulated, and the error of ctx if that ends. If a partitioner or a router panics, or gives a partition out of range,
@@ -64,9 +66,9 @@ func HasHotKey(e *Experiment) (_ bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	b := stream.busiest(e)
-	hot := sizing.HotLoad * slices.Max(b.totals) / float64(e.maxPartitions())
-	if len(b.peaks) > 0 && b.peaks[0].Rate > min(hot, metrics.UtilisationLimit*e.groupToday().Rate) {
+	peaks := stream.peaks(e)
+	hot := sizing.HotLoad * peaks.Total / float64(e.maxPartitions())
+	if len(peaks.Keys) > 0 && peaks.Keys[0].Rate > min(hot, e.loadKey().limit) {
 		return true, nil
 	}
 	// Several smaller keys can overload a consumer together.
@@ -124,6 +126,7 @@ func (e *StrategyError) Unwrap() error { return e.Err }
 // Run is like the function [Run] for several experiments, whose results it concatenates. Neighbours with the same
 // Traffic pointer and seed share the generated records, which saves time.
 func (o Runner) Run(ctx context.Context, experiments ...*Experiment) (results []*Result, err error) {
+	defer partition.Recover(&err)
 	if ctx == nil {
 		return nil, finding.Invalid("ctx", "", "is missing")
 	}
@@ -158,7 +161,11 @@ func (o Runner) batches(experiments []*Experiment) (list []batch) {
 			if !sameStream(experiments[first], e) {
 				break
 			}
-			group = append(group, e.withDefaults())
+			e = e.withDefaults()
+			if len(group) > 0 && group[0].loadKey() == e.loadKey() {
+				e.recording = group[0].recording
+			}
+			group = append(group, e)
 		}
 		list = append(list, o.newBatch(first, group))
 		first += len(group)
@@ -244,6 +251,9 @@ const seedStream = 300
 
 // runBatch runs a batch with every seed, and returns one result per strategy.
 func (o Runner) runBatch(ctx context.Context, b batch) ([]*Result, error) {
+	if b.specs[0].inWindows() {
+		return o.runWindows(ctx, b)
+	}
 	bySeed := make([][]*Result, max(1, o.Runs))
 
 	// If one seed cannot occupy all workers, several seeds run at once.
@@ -377,10 +387,15 @@ func (o Runner) Estimate(experiments ...*Experiment) (w Work) {
 		}
 		records := e.Traffic.Records() * float64(trials)
 		workers := min(trials, cmp.Or(o.Workers, runtime.GOMAXPROCS(0)))
-		passes := (len(b.specs) + b.trialsPerPass() - 1) / b.trialsPerPass()
 		w.Records += records
 		w.Seconds += records / recordsPerSecond / float64(workers)
-		w.Steps += runs * passes * stepsPerPass
+		w.Steps += o.steps(b)
 	}
 	return w
+}
+
+// steps counts the calls of Progress for a batch.
+func (o Runner) steps(b batch) int {
+	passes := (len(b.specs) + b.trialsPerPass() - 1) / b.trialsPerPass()
+	return max(1, o.Runs) * passes * stepsPerPass
 }

@@ -88,16 +88,11 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 		Producers:   e.Traffic.Producers,
 		Seed:        t.stream.seed,
 		RecordBytes: e.Traffic.MeanSize(),
-		Throughput:  units.Rate{PerSecond: 1e9 / e.Group.Service.Mean(), Bytes: e.Group.Service.PerByte},
+		Throughput:  units.Rate{PerSecond: e.threadRate(), Bytes: e.Group.Service.PerByte},
 	}
 	info.ThreadsEach = e.Group.Threads
 	info.Owners = func(n int) []int { return e.groupOn(partition.Layout{{Partitions: n}}, e.consumersOn(n)).Owners }
-	info.Peaks = func() *traffic.Peaks {
-		if e.Excerpt != nil {
-			return e.Excerpt.scaledPeaks()
-		}
-		return once(t.stream, e.unitKey("peaks"), func() *traffic.Peaks { return t.stream.peaks(e) })
-	}
+	info.Peaks = func() *traffic.Peaks { return t.stream.peaks(e) }
 	if !e.Group.ParallelPartitions {
 		info.Threads = e.Group.Consumers * max(1, e.Group.Threads)
 	}
@@ -231,6 +226,7 @@ func (t *trial) result() (*Result, error) {
 	t.checkEffect(r)
 	t.checkSharedKeys(r)
 	t.fillCalculated(r)
+	t.fillDoubts(r)
 	return r, nil
 }
 

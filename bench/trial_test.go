@@ -66,17 +66,13 @@ func infoOf(t *testing.T, e *Experiment) strategy.StreamInfo {
 
 func TestWhatAStrategyKnows(t *testing.T) {
 	e := crowded()
-	e.Seed, e.Group.Consumers, e.Group.Threads, e.Excerpt = 9, 2, 3, &Excerpt{Peaks: infoOf(t, e).Peaks(), Scale: 2}
+	e.Seed, e.Group.Consumers, e.Group.Threads = 9, 2, 3
 	e.Changes = []Change{{At: time.Second, Partitions: 8}}
 	info := infoOf(t, e)
 	assert.DeepEqual(t, []int{info.Topic.Partitions, info.Threads, info.ThreadsEach, info.Producers, int(info.Unkeyed.Seed)},
 		[]int{8, 6, 3, 3, 9})
 	assert.DeepEqual(t, []any{info.Throughput, info.RecordBytes, info.Owners(4)},
 		[]any{perSecond(40), 1005.0, []int{0, 0, 1, 1}}, rounding)
-	// A strategy compares the peaks with the consumers, so they must be at the rate of the experiment.
-	whole, scaled := e.Excerpt.Peaks, info.Peaks()
-	assert.DeepEqual(t, []float64{scaled.Total, scaled.Keys[0].Rate, scaled.Keys[1].Rates[0], scaled.Hashed(4)[0][1]},
-		[]float64{2 * whole.Total, 2 * whole.Keys[0].Rate, 2 * whole.Keys[1].Rates[0], 2 * whole.Hashed(4)[0][1]})
 	e.Changes[0].Consumers = 4
 	assert.DeepEqual(t, [][]int{infoOf(t, e).Owners(4), infoOf(t, e).Owners(8)}, [][]int{{0, 0, 1, 1}, {0, 0, 1, 1, 2, 2, 3, 3}})
 	e.Changes = []Change{{At: time.Second, Consumers: 1}} // A table must suit the smallest group.
@@ -96,10 +92,10 @@ func TestPeaksOfAStream(t *testing.T) {
 	e.Traffic.Hot = []traffic.HotKey{{Key: "c1", Rate: 20, From: 2 * time.Second, To: 4 * time.Second}}
 	p := infoOf(t, e).Peaks()
 	assert.DeepEqual(t, []any{p.Total, p.Keys[0], p.Keys[1].Rate},
-		[]any{30.0, traffic.Peak{Key: []byte("c1"), Rate: 20, Rates: []float64{0, 20}}, 5.0}, rounding)
-	assert.DeepEqual(t, p.Hashed(2), [][]float64{{5 + 2, 1 + 2}, {5 + 2, 21 + 2}}, rounding)
+		[]any{30.0, traffic.Peak{Key: []byte("c1"), Rate: 20, Rates: []float64{20, 0}}, 5.0}, rounding)
+	assert.DeepEqual(t, p.Hashed(2), [][]float64{{5 + 2, 21 + 2}, {5 + 2, 1 + 2}}, rounding)
 	e.Group.Service = sim.Service{Rate: 1000, PerByte: true}
-	assert.DeepEqual(t, infoOf(t, e).Peaks().Hashed(2)[1], []float64{50 + 2*22, 90 + 22*22}, rounding)
+	assert.DeepEqual(t, infoOf(t, e).Peaks().Hashed(2)[0], []float64{50 + 2*22, 90 + 22*22}, rounding)
 
 	e = healthy()
 	e.Traffic.Users.Count, e.Traffic.Duration = 1200, 3*time.Minute
@@ -107,7 +103,7 @@ func TestPeaksOfAStream(t *testing.T) {
 		e.Traffic.Hot = append(e.Traffic.Hot, traffic.HotKey{Key: fmt.Sprint(i), Rate: 50, From: i * 2e9, To: (i + 1) * 2e9})
 	}
 	p = infoOf(t, e).Peaks()
-	assert.DeepEqual(t, []int{len(p.Keys), len(p.Hashed(1))}, []int{1000, 65})
+	assert.DeepEqual(t, []int{len(p.Keys), len(p.Hashed(1))}, []int{1000, 80})
 }
 
 func TestOnlySyntheticKeysAreEncoded(t *testing.T) {

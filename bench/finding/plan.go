@@ -40,6 +40,8 @@ const (
 	// the other records show a burst. Otherwise the traffic lists only hot keys per time window, and Count, if set,
 	// is a limit that some window has reached.
 	//
+	// With both Duration and Count, the traffic has only Count records, so that its windows were widened to Duration.
+	//
 	// If Other is set, the finding is a blocker, and means that the time column of a table is in doubt. Other selects each
 	// column that may be the time, and Subject rules them out.
 	HiddenBursts Code = "hidden-bursts"

@@ -191,7 +191,7 @@ func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*c
 	}
 	c.today = partition.NewDigests(t.Keys, from.Client.ForEncoding(from.Encoding))
 	c.today.Place(c.before, from.Partitions)
-	c.load = sync.OnceValue(func() *keyload.Traffic { return keyLoad(t.Keys, c.today, Records, cmp.Or(o.Effects.Rate, 1)) })
+	c.load = sync.OnceValue(func() *keyload.Traffic { return keyload.OfCounts(t.Keys, c.today, false, cmp.Or(o.Effects.Rate, 1)) })
 	c.namings = namingsOf(t, from.Encoding, c.load)
 	return c, nil
 }

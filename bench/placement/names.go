@@ -7,30 +7,9 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // This file takes the figures for invented keys over many names; see package naming.
-
-// keyLoad returns a table as package keyload takes it. The rate is that of all records, which gives the keys their rates
-// in proportion to their loads.
-func keyLoad(keys *partition.KeyTable, digests *partition.Digests, by Weight, rate float64) *keyload.Traffic {
-	scale := rate / float64(max(1, by.Of(keys.Total())))
-	s := keyload.Source{
-		Keys: keys.Len(), Largest: map[int][]float64{}, Totals: []float64{rate}, RecordSize: 1,
-		NullIsKey:  digests.Client().Null.Decides(),
-		Hashed:     func(key int) bool { return key != keys.NullIndex() && digests.Rule(key).Decides() },
-		Rate:       func(key int) float64 { return scale * float64(by.Of(keys.Records(key), keys.Bytes(key))) },
-		Records:    func(key int) float64 { return float64(keys.Records(key)) },
-		Represents: keys.Represents,
-	}
-	for _, key := range traffic.Largest(keyload.LargeKeys, keys.Len(), s.Rate) {
-		if s.Hashed(key) {
-			s.Largest[key] = []float64{s.Rate(key)}
-		}
-	}
-	return keyload.New(s)
-}
 
 // namingsOf returns nil unless the traffic has invented keys that the client hashes.
 func namingsOf(t *traffic.Traffic, encoding partition.KeyEncoding, load func() *keyload.Traffic) *naming.Namings {
@@ -81,17 +60,12 @@ func (s *spreader) overNames(n, most int) (o *overNames) {
 	var refused error
 	defer partition.Recover(&refused)
 	client := s.digests.Client()
-	small, unkeyed, group := s.namings.SmallKeysOn(s.digests, n), s.namings.Unhashed(client, n), eachAlone(n)
+	small, unkeyed, group := s.namings.SmallKeysOn(s.digests, n), s.namings.Unhashed(client, n), keyload.EachAlone(n)
 	balances := make([]keyload.Balance, min(most, s.namings.Count(small, len(s.namings.Large))))
 	for name := range balances {
 		balances[name] = s.namings.Loads(s.namings.Hashing(name, client, small, unkeyed)).Balance(group)
 	}
 	return &overNames{naming.Summarise(balances), small}
-}
-
-// eachAlone returns a group with one consumer for each of n partitions, whose utilisation then follows the imbalance.
-func eachAlone(n int) keyload.Group {
-	return keyload.Group{Owners: assignor.Range.Owners(n, n), Threads: 1, Rate: 1}
 }
 
 // rename moves the large keys in s.placements to the partitions of a naming that is near the median.
@@ -108,7 +82,7 @@ func (s *spreader) rename(o *overNames, n int) {
 	client := s.digests.Client()
 	small, unkeyed := o.small.AsGenerated(loads), s.namings.Unhashed(client, n)
 	name := o.Typical(func(name int) keyload.Balance {
-		return s.namings.Loads(s.namings.Hashing(name, client, small, unkeyed)).Balance(eachAlone(n))
+		return s.namings.Loads(s.namings.Hashing(name, client, small, unkeyed)).Balance(keyload.EachAlone(n))
 	})
 	s.largeNames = s.namings.Table(name)
 	for position, home := range s.namings.Homes(name, client, n) {

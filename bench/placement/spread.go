@@ -133,7 +133,7 @@ func newSpreader(t *traffic.Traffic, topic partition.Topic, o Options) *spreader
 		Options: o, traffic: t, keys: t.Keys, topic: topic,
 		digests: partition.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding)),
 	}
-	s.namings = namingsOf(t, topic.Encoding, func() *keyload.Traffic { return keyLoad(t.Keys, s.digests, o.By, 1) })
+	s.namings = namingsOf(t, topic.Encoding, func() *keyload.Traffic { return keyload.OfCounts(t.Keys, s.digests, o.By == Bytes, 1) })
 	s.top = traffic.Largest(cmp.Or(o.Top, topKeys), s.keys.Len(), s.weightOf)
 	s.top = slices.DeleteFunc(s.top, s.keys.IsUnlisted)
 	s.bulkiest = traffic.Largest(1, s.keys.Len(), func(i int) int64 { return Bytes.Of(s.keys.Counted(i)) })

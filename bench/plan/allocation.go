@@ -167,7 +167,7 @@ func (a *allocation) splitKeys() (keys int) {
 
 // partitionNumbers holds 0, 1, 2, …, so that a range of partitions needs no allocation. It is read-only.
 var partitionNumbers = func() []int {
-	numbers := make([]int, 2*MaxPartitions) // Compare takes twice as many as a plan.
+	numbers := make([]int, 2*MaxPartitions) // A topic can have more than a plan would give it.
 	for i := range numbers {
 		numbers[i] = i
 	}
@@ -221,17 +221,7 @@ func (a *allocation) router(digests *partition.Digests) func(key int) []int {
 // limit, each partition is its own owner, so the same code finds the busiest consumer and the busiest partition.
 type owners []int
 
-// sum adds up the loads of the partitions by owner. A consumer is overloaded by all of its partitions together, so no
-// single partition need look busy.
-func (o owners) sum(loads []load) []load {
-	sums := make([]load, slices.Max(o)+1)
-	for p, l := range loads {
-		sums[o[p]].add(l, 1)
-	}
-	return sums
-}
-
-// sumRates is like sum for rates. It overwrites and returns sums, which has an element for each owner. The caller
+// sumRates is like [keyload.ByOwner]. It overwrites and returns sums, which has an element for each owner. The caller
 // supplies that slice, so that repeated calls allocate nothing.
 func (o owners) sumRates(sums, rates []float64) []float64 {
 	clear(sums)

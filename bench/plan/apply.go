@@ -10,7 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -61,14 +61,14 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 	result := &Load{
 		Utilisation: p.utilisation(alloc), Limit: d.consumerLimit() / d.ConsumerRate,
 		HottestRate: p.written(alloc), PartitionLimit: p.partitionLimit(alloc),
-		Rate: d.designRate(), Scaled: !p.measured, Findings: p.doubts(),
+		Rate: d.designRate(), Scaled: !p.Measured, Findings: p.doubts(),
 	}
 	result.OneKey = alloc.hasThreads() && alloc.overflow == nil &&
 		p.busiestKey(alloc) > p.busiestConsumer(alloc)/float64(alloc.threads)
 	// A plan is often just below its limit, so another sample of the same traffic exceeds that by chance. A check that
 	// failed then would soon be ignored. An overload is never excused.
 	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(alloc)
-	if f, hidden := p.hiddenPeak(d.window()); hidden && !p.measured {
+	if f, hidden := p.HiddenPeak(); hidden && !p.Measured {
 		if a.measured() { // The planner would not take a rate from these times either.
 			f.Severity = finding.Blocker
 			result.Fits = false
@@ -76,13 +76,13 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 		result.Findings = slices.DeleteFunc(result.Findings, func(old finding.Finding) bool { return old.Code == f.Code })
 		result.Findings = append(result.Findings, f)
 	}
-	if p.recordedInTime() {
-		result.Start = p.startOf(p.worstWindow(alloc))
-		result.Window = time.Duration(p.width)
+	if p.RecordedInTime() {
+		result.Start = p.StartOf(p.worstWindow(alloc).Span)
+		result.Window = time.Duration(p.Width)
 	} else if p.source.gaps != nil {
 		result.Findings = append(result.Findings, p.source.gaps...)
 		result.Fits = result.Fits && !finding.Blocked(p.source.gaps)
-	} else if a.Window != nil && !p.timed() {
+	} else if a.Window != nil && !p.Timed() {
 		records, _ := p.source.Keys.Total()
 		untimed := finding.Finding{Code: finding.HiddenBursts, Count: records, Total: records}
 		result.Findings = append(result.Findings, untimed)
@@ -103,7 +103,7 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	alloc.shared = false
 	alloc.threads = 1
 	limit := consumerRate * max(a.Need.ConsumerRate/a.Demand.ConsumerRate, a.Plans[0].Utilisation) * (1 + roundingSlack)
-	fewest := max(today, ceil(p.peakRate()/limit))
+	fewest := max(today, ceil(p.PeakRate()/limit))
 	// A bisection would not do: one more consumer changes the assignment, and can put two hot partitions together.
 	for n := min(fewest, alloc.partitions); n <= alloc.partitions; n++ {
 		alloc.consumers = n
@@ -114,19 +114,10 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	return 0, nil
 }
 
-// A Rerun is the experiment of a plan, with the other windows of its traffic.
-type Rerun struct {
-	*bench.Experiment
-	Windows
-}
-
 // Experiment returns the experiment of the first plan for some traffic. For the traffic that was planned for, its result
 // under [Runner] is Proposal.Simulation. The traffic may be nil only if a.AssumedKeys is set.
 // Experiment otherwise uses the same fields as [Advice.Apply], and has the same errors.
-//
-// A salted plan is simulated while its keys are hot, but can have its utilisation from another window. The result then
-// has OneWindow, and [Windows.Focus] adds that window.
-func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *Rerun, err error) {
+func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *bench.Experiment, err error) {
 	defer partition.Recover(&err)
 	if err := a.checkDeployable(); err != nil {
 		return nil, err
@@ -148,13 +139,7 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *Rerun
 	if err != nil {
 		return nil, err
 	}
-	alloc = p.forSimulation(alloc) // Focus needs the same names.
-	e, err := p.experimentFor(alloc, d.Seed)
-	if err != nil {
-		return nil, err
-	}
-	oneWindow := p.bursty && !p.replays() && a.Plans[0].Remedy() == Salted
-	return &Rerun{e, Windows{OneWindow: oneWindow, planner: p, traffic: e.Traffic, planned: &alloc}}, nil
+	return p.experimentFor(alloc, d.Seed), nil
 }
 
 // savedDemand returns the demand under which other traffic is read.
@@ -309,136 +294,34 @@ func (r ranker) withinError(a allocation) bool {
 	if r.inBytes != nil && r.written(a) > d.writeLimit()*(1+weights.maxSamplingError) {
 		return false
 	}
-	if !a.hasThreads() || len(r.top) == 0 {
+	if !a.hasThreads() || len(r.Top) == 0 {
 		return true
 	}
 	// With threads, the consumer may have room while the thread of the largest key has none.
-	largest := r.loadOf(r.top[0].key, r.windows[floats.MaxIdx(r.top[0].rates)])
-	return within(r.busiestKey(a), largest.variance, d.consumerLimit())
+	largest := r.LoadOf(r.Top[0].Key, r.Windows[floats.MaxIdx(r.Top[0].Rates)])
+	return within(r.busiestKey(a), largest.Variance, d.consumerLimit())
 }
 
 // busiestVariance returns the variance of the highest load of any owner, from one sample to another.
 func (r ranker) busiestVariance(a allocation, o owners) float64 {
-	var busiest load
-	for i, loads := range r.loads(a) {
-		for _, l := range o.sum(loads) {
-			if l.rate <= busiest.rate {
-				continue
-			}
-			if !r.measured {
-				// The total rate is given, so only the shares vary. For a part X with the share s of a total T, the
-				// variance is that of X − sT, which is Var X − 2s Var X + s² Var T (the delta method for a ratio).
-				share := l.rate / r.demand.designRate()
-				l.variance += share * (share*r.windows[i].total.variance - 2*l.variance)
-			}
-			busiest = l
+	var w *keyload.Window
+	var highest float64
+	var owner int
+	for i, rates := range r.partitionRates(a) {
+		if sums := keyload.ByOwner(rates, o); floats.Max(sums) >= highest {
+			w, owner, highest = r.Windows[i], floats.MaxIdx(sums), floats.Max(sums)
 		}
 	}
-	return busiest.variance
-}
-
-func (t *estimate) startOf(w *window) time.Time { return time.Unix(0, t.rows[w.from].Time).UTC() }
-
-// A Burst is the share that a key or a partition has of all load in one time window.
-type Burst struct {
-	Share     float64        // 0 if there is no burst
-	Key       partition.Name // only for the burst of a key
-	Partition int            // only for the burst of a partition
-	Start     time.Time      // time of the window's first record
-	Window    time.Duration  // length of the window
-
-	amount float64 // records or bytes
-}
-
-// Bursts returns the highest shares that a key and a partition of the topic reach during a burst, in which the share
-// of a key or a partition exceeds its mean by more than chance. Both are zero without one. The routing may be nil.
-//
-// Windows last a minute, or longer if the traffic is sparse. They count only if they have enough records, and if
-// their busiest partition has more than the mean load of a partition at the topic's peak. The doubts say if the times
-// are too coarse to show a burst.
-func Bursts(
-	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, by placement.Weight,
-) (ofKey, ofPartition Burst, doubts []finding.Finding, err error) {
-	defer partition.Recover(&err)
-	n := topic.Partitions
-	// A share from few records is high by chance, so the windows are widened until the busiest has enough of them.
-	// Others count if they have half as many: a burst need not come at the peak. A lower part would report more chance
-	// bursts.
-	const perPartition = 50 // records, so that the share of a partition has an error of under 15%
-	enough := max(weights.windowRecords, float64(perPartition*n))
-	t, doubts, err := inWindows(recorded, topic, by, enough)
-	if t == nil {
-		return ofKey, ofPartition, doubts, err
+	variances, partitionsOf := make([]float64, a.partitions), a.router(r.Digests)
+	for key := range r.Keys {
+		keyload.Divide(variances, partitionsOf(key), r.LoadOf(key, w).Variance)
 	}
-	s := t.sample
-	// At night, one key can have most of very little traffic. That harms nobody, so a burst must reach this amount.
-	meanAtPeak := s.peak() / float64(n)
-	a, err := deployed(routing, n, s.table)
-	if err != nil {
-		return ofKey, ofPartition, doubts, err
+	variance := keyload.ByOwner(variances, o)[owner]
+	if r.Measured {
+		return variance
 	}
-	a.overflow = nil   // The bursts are those that the router has to handle.
-	if s.bucket == 0 { // A timeline has times only for its hot keys.
-		ofPartition = t.partitionBurst(a, enough/2, meanAtPeak)
-	}
-	if !t.bursty {
-		return ofKey, ofPartition, doubts, nil
-	}
-	for i, loads := range t.partitionRates(a) {
-		w, count := t.windows[i], 0.0
-		for _, r := range s.rows[w.from:w.to] {
-			count += float64(r.Records)
-		}
-		if count < enough/2 || slices.Max(loads) < meanAtPeak {
-			continue
-		}
-		total, burst := floats.Sum(loads), Burst{Start: t.startOf(w), Window: time.Duration(s.width)}
-		if share := slices.Max(loads) / total; share > ofPartition.Share {
-			ofPartition = burst
-			ofPartition.Share = share
-			ofPartition.Partition = floats.MaxIdx(loads)
-		}
-		for _, k := range t.top {
-			if share := k.rates[i] / total; share > ofKey.Share {
-				ofKey = burst
-				ofKey.Share = share
-				ofKey.Key = s.table.Name(k.key, topic.Encoding)
-			}
-		}
-	}
-	return ofKey, ofPartition, doubts, nil
-}
-
-// partitionBurst finds a burst of many keys on one partition, each of which is too small to stand out. A window
-// counts if it has minRecords, and minAmount on that partition.
-func (t *estimate) partitionBurst(a allocation, minRecords, minAmount float64) (highest Burst) {
-	// In this sample, each partition is a key, so that the test for the bursts of keys finds those of partitions. One
-	// more key stands for the records that are salted or have no key.
-	s := sample{keys: a.partitions + 1, null: -1, by: t.by, width: t.width, rows: make(traffic.Trace, 0, len(t.rows))}
-	partitionsOf := a.router(t.digests)
-	for _, r := range t.rows {
-		partitions := partitionsOf(int(r.Key))
-		r.Key = int32(a.partitions)
-		if len(partitions) == 1 {
-			r.Key = int32(partitions[0])
-		}
-		s.rows = append(s.rows, r)
-	}
-	bursts := s.bursts(s.totals())
-	for p := range a.partitions {
-		w := bursts[p]
-		var records, total, amount float64
-		for _, r := range t.rows[w.from:w.to] {
-			records += float64(r.Records)
-			total += t.amount(r)
-			if partitions := partitionsOf(int(r.Key)); slices.Contains(partitions, p) {
-				amount += t.amount(r) / float64(len(partitions))
-			}
-		}
-		if records >= minRecords && amount >= minAmount && amount/total > highest.Share {
-			start := time.Unix(0, s.rows[w.from].Time).UTC()
-			highest = Burst{Share: amount / total, Partition: p, Start: start, Window: time.Duration(s.width), amount: amount}
-		}
-	}
-	return highest
+	// The total rate is given, so only the shares vary. For a part X with the share s of a total T, the
+	// variance is that of X − sT, which is Var X − 2s Var X + s² Var T (the delta method for a ratio).
+	share := highest / r.demand.designRate()
+	return variance + share*(share*w.Sum.Variance-2*variance)
 }

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 func TestSamplingErrorOfALoad(t *testing.T) {
@@ -62,63 +60,12 @@ func TestLoadUnderASavedPlan(t *testing.T) {
 	assert.DeepEqual(t, apply(keysWith(t, 1)).Utilisation, 0.6, rounding)
 }
 
-func TestBurstsNeedEnoughRecords(t *testing.T) {
-	bursts := func(burst ...float64) (ofKey, ofPartition Burst) {
-		input := byMinute(t, append(slices.Repeat([][]float64{{5, 5, 5, 5}}, 20), burst)...)
-		ofKey, ofPartition, _, err := Bursts(input, partition.Topic{Partitions: 4}, nil, placement.Records)
-		assert.NilError(t, err)
-		return ofKey, ofPartition
-	}
-	ofKey, ofPartition := bursts(1, 2, 0, 0, 0, 7)
-	assert.DeepEqual(t, ofKey, Burst{Share: 0.7, Key: nameAt(5), Start: time.Unix(1200, 0), Window: time.Minute}, rounding)
-	assert.DeepEqual(t, []any{ofPartition.Share, ofPartition.Partition, ofPartition.Start}, []any{0.9, 1, ofKey.Start}, rounding)
-	for _, harmless := range [][]float64{{0, 0, 0, 0, 0, 8}, {0, 0, 0, 0, 4.9, 4.9}} { // under 500 records, and under the mean load
-		ofKey, ofPartition = bursts(harmless...)
-		assert.DeepEqual(t, []float64{ofKey.Share, ofPartition.Share}, []float64{0.25, 0.25}, rounding)
-	}
-
-	topic := topicWith(t, "java").Resized(4)
-	_, ofPartition, _, err := Bursts(bucketed(t, 60), topic, nil, placement.Records)
-	assert.NilError(t, err)
-	assert.DeepEqual(t, []any{ofPartition.Partition, ofPartition.Start},
-		[]any{int(topic.Client.Place([]byte("0"), 4)), time.Unix(180, 0)}, rounding)
-	assert.Check(t, scalar.EqualWithinAbs(ofPartition.Share, 0.75, 0.04), ofPartition.Share) // The key has two thirds, and its neighbours about a quarter of the rest.
-}
-
-func TestBusiestWindowOfAPartition(t *testing.T) {
-	busiest := func(input *traffic.Traffic) *placement.Window {
-		w, err := BusiestWindow(input, partition.Topic{Partitions: 2}, placement.Records)
-		assert.NilError(t, err)
-		return w
-	}
-	want := &placement.Window{Imbalance: 1.5, Partition: 1, Start: time.Unix(60, 0), Seconds: 60}
-	assert.DeepEqual(t, busiest(byMinute(t, []float64{20, 20}, []float64{1, 30}, []float64{20, 20})), want, rounding)
-	assert.Check(t, busiest(keysWith(t, 1)) == nil && busiest(byMinute(t, []float64{9}, []float64{9})) == nil)
-
-	// No key stands out in the second minute, but the 50 keys of partition 1 do.
-	calm := slices.Repeat([]float64{0.2}, 100)
-	assert.DeepEqual(t, busiest(byMinute(t, calm, slices.Repeat([]float64{0.05, 0.3}, 50), calm, calm)), want, rounding)
-}
-
-func TestLoadsWithoutRates(t *testing.T) {
-	routing := deployedTable(Overflow, 2).Routing
-	routing.Overflow = &deploy.Overflow{KeyRate: 1, PartitionRate: 10, DecaySeconds: 5}
-	keys := keysWith(t, 1).Keys
-	_, err := Loads(keys, partition.Topic{Partitions: 2}, routing, placement.Records)
-	assert.Equal(t, fieldOf(err), "routing")
-	_, err = Loads(keys, partition.Topic{Partitions: 8001}, nil, placement.Records)
-	assert.ErrorContains(t, err, "partitions are too many")
-	_, burst, _, err := Bursts(byMinute(t, []float64{20, 20}, []float64{0, 40}), partition.Topic{Partitions: 2}, routing, placement.Records)
-	assert.NilError(t, err)
-	assert.Check(t, scalar.EqualWithinAbs(burst.Share, 1, 1e-9), burst.Share) // The burst is what the router has to handle.
-}
-
 func TestExperimentOfASavedPlan(t *testing.T) {
 	a := saved(Demand{Rate: 5, ConsumerRate: 10}, 3, Proposal{Consumers: 2})
 	for _, a.Window = range []*Window{nil, {}, {Scaled: true}} {
 		c, err := a.Experiment(singly(withBurst(t)), partition.Topic{Partitions: 7})
 		assert.NilError(t, err)
-		assert.Check(t, c.Traffic.Replays() == (a.Window != nil && !a.Window.Scaled) && !c.OneWindow)
+		assert.Check(t, c.Traffic.Replays() == (a.Window != nil && !a.Window.Scaled))
 		assert.DeepEqual(t, []int{c.Topic.Partitions, c.PartitionsToday, c.Group.Consumers}, []int{3, 0, 2})
 	}
 }
@@ -131,21 +78,16 @@ func TestOtherGroupHasPlainConsumers(t *testing.T) {
 		assert.NilError(t, err)
 		assert.Equal(t, got, want)
 	}
-	loads, err := Loads(listOf(t, entry{key: keyAt(1), records: 1}).Keys, partition.Topic{Partitions: 2}, nil, placement.Records)
+	loads, err := placement.Loads(listOf(t, entry{key: keyAt(1), records: 1}).Keys, partition.Topic{Partitions: 2}, nil, placement.Records)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, loads, []float64{0, 1}, rounding)
 }
 
-func TestBurstOfAPartitionIncludesSaltedKeys(t *testing.T) {
-	// In the last minute, partition 1 has 1,800 records of its own, and half of the 600 of a salted key.
-	input := byMinute(t, []float64{10, 5, 25}, []float64{10, 5, 25}, []float64{10, 30, 0})
-	p, salted := plannerOf(t, Demand{}, input), setup(2, 2, 1, route{0, []int{0, 1}})
-	assert.DeepEqual(t, p.partitionBurst(salted, 2400, 2100),
-		Burst{Share: 0.875, Partition: 1, Start: time.Unix(120, 0), Window: time.Minute, amount: 2100}, rounding)
-	assert.DeepEqual(t, []Burst{p.partitionBurst(salted, 2401, 0), p.partitionBurst(salted, 0, 2101)}, []Burst{{}, {}}, rounding)
-	for partitions, want := range map[int]time.Duration{48: time.Minute, 49: 2 * time.Minute} { // 50 records for each
-		_, burst, _, err := Bursts(input, partition.Topic{Partitions: partitions}, nil, placement.Records)
-		assert.NilError(t, err)
-		assert.Equal(t, burst.Window, want)
-	}
+func TestBurstInATimeline(t *testing.T) {
+	topic := topicWith(t, "java").Resized(4)
+	_, ofPartition, _, err := placement.Bursts(bucketed(t, 60), topic, nil, placement.Records)
+	assert.NilError(t, err)
+	assert.DeepEqual(t, []any{ofPartition.Partition, ofPartition.Start},
+		[]any{int(topic.Client.Place([]byte("0"), 4)), time.Unix(180, 0)}, rounding)
+	assert.Check(t, scalar.EqualWithinAbs(ofPartition.Share, 0.75, 0.04), ofPartition.Share) // The key has two thirds, and its neighbours about a quarter of the rest.
 }

@@ -11,9 +11,11 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -112,9 +114,9 @@ func TestBursts(t *testing.T) {
 		"a short session at night":    {[]stream{busy, {"owl", 1, 3000, 3030, 1, 1}}, 0},
 		"a session in sparse traffic": {[]stream{{"u", 500, 0, 3600, 6, 1}, {"owl", 1, 3000, 3010, 1, 1}}, 0},
 	} {
-		key, partition, doubts, err := plan.Bursts(trace(t, 0, c.streams...), java(t).Resized(4), nil, placement.Records)
+		key, partition, doubts, err := placement.Bursts(trace(t, 0, c.streams...), java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
-		assert.Check(t, doubts == nil, name)
+		assert.Check(t, finding.Has(doubts, finding.HiddenBursts) == (key.Window > time.Minute), name)
 		assert.Check(t, scalar.EqualWithinAbs(key.Share, c.want, 0.02), "%s: %+v", name, key)
 		if c.want > 0 { // The key's partition also has a quarter of the other half.
 			assert.Check(t, key.Key.Reveal() == "bot0" && scalar.EqualWithinAbs(partition.Share, 0.625, 0.03), "%s: %+v", name, partition)
@@ -190,7 +192,7 @@ func TestCoarseTimesHideBursts(t *testing.T) {
 			assert.Check(t, f.Duration > 0, "%+v", load)
 			assert.Check(t, finding.Blocked(load.Findings) == blocked && load.Fits != blocked, "%+v", load)
 		}
-		_, _, doubts, err := plan.Bursts(coarse, java(t).Resized(4), nil, placement.Records)
+		_, _, doubts, err := placement.Bursts(coarse, java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
 		f, _ := finding.Find(doubts, finding.HiddenBursts)
 		assert.Check(t, f.Duration > 0, doubts)
@@ -209,11 +211,12 @@ func TestMissingTimesHideNoBurst(t *testing.T) {
 		assert.NilError(t, err)
 		load, err := deployed.Apply(recorded, java(t))
 		assert.NilError(t, err)
-		_, _, doubts, err := plan.Bursts(recorded, java(t).Resized(4), nil, placement.Records)
+		_, _, doubts, err := placement.Bursts(recorded, java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
-		compared, err := plan.Compare(recorded, java(t), d, 4)
+		e := bench.Experiment{Traffic: recorded, Topic: java(t).Resized(4), Group: bench.Group{Service: sim.Service{Rate: d.ConsumerRate}}}
+		compared, _, err := bench.AtPeak(e, bench.PeakOptions{PeakRate: d.Rate})
 		assert.NilError(t, err)
-		for _, list := range [][]finding.Finding{compared.Gaps, advice.Findings, load.Findings, doubts} {
+		for _, list := range [][]finding.Finding{compared.Traffic.Findings, advice.Findings, load.Findings, doubts} {
 			assert.Check(t, finding.Has(list, finding.HiddenBursts) && finding.Blocked(list) == blocked, "%v", list)
 		}
 	}
@@ -233,7 +236,7 @@ func TestBurstOfManyKeys(t *testing.T) {
 	}
 	recorded, err := traffic.FromRecords(slices.Values(records))
 	assert.NilError(t, err)
-	key, partition, _, err := plan.Bursts(recorded, topic, nil, placement.Records)
+	key, partition, _, err := placement.Bursts(recorded, topic, nil, placement.Records)
 	assert.NilError(t, err)
 	assert.Check(t, key.Share == 0 && partition.Partition == 2 && scalar.EqualWithinAbs(partition.Share, 0.625, 0.03), "%+v", partition)
 }

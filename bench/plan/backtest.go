@@ -19,29 +19,26 @@ type Backtest struct {
 
 // prepareBacktest sets the planners for the two halves, if the traffic was recorded with usable times.
 func (p *planner) prepareBacktest() {
-	halves := p.split(2)
-	if halves == nil || !p.recordedInTime() {
+	halves := p.Split(2)
+	if halves == nil || !p.RecordedInTime() {
 		return
 	}
 	first, second := halves[0], halves[1]
 	// The first half is scaled to the peak of the whole trace.
-	if sampleFactor*first.peak()/float64(first.width) < p.peak()/float64(p.width) {
-		first.measured = false // It is scaled up so much that it is a sample.
-		first.widen(weights.windowRecords)
-	}
-	p.before = plannerFor(p.source, first, p.digests, *p.demand)
+	first.ScaleTo(p.RecordedRate())
+	p.before = plannerFor(p.source, first, *p.demand)
 
 	// The second half keeps its rate relative to the whole. If it was calmer, scaling it up would test the plan against
 	// traffic that never occurred.
 	later := *p.demand
-	later.Rate *= min(1, second.peak()/float64(second.width)/(p.peak()/float64(p.width)))
-	p.after = plannerFor(p.source, second, p.digests, later)
+	later.Rate *= min(1, second.Peak()/float64(second.Width)/(p.Peak()/float64(p.Width)))
+	p.after = plannerFor(p.source, second, later)
 }
 
 // backtest returns nil without a trace, or if the remedy has no size for the first half.
 func (p *planner) backtest(ctx context.Context, whole *remedy) *Backtest {
 	switch {
-	case p.before == nil, whole.candidate == nil, whole.choice.treatsHotKeys() && len(p.before.top) == 0:
+	case p.before == nil, whole.candidate == nil, whole.choice.treatsHotKeys() && len(p.before.Top) == 0:
 		return nil
 	case whole.choice == Today:
 		// Today's setup was not fitted to the trace, so there is nothing to size again.
@@ -66,6 +63,6 @@ func (p *planner) testLater(a allocation) *Backtest {
 		d.Utilisation = 1
 		d.OutageSeconds = 0
 	})
-	b.Passed = max(b.Utilisation, full.writeUtilisation(a)) <= 1+roundingSlack || !p.measured && full.withinError(a)
+	b.Passed = max(b.Utilisation, full.writeUtilisation(a)) <= 1+roundingSlack || !p.Measured && full.withinError(a)
 	return b
 }

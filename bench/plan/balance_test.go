@@ -11,7 +11,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -42,12 +41,12 @@ func TestNullKeysCountInEveryWindow(t *testing.T) {
 	recorded, err := traffic.FromRecords(slices.Values(records))
 	assert.NilError(t, err)
 
-	window, err := plan.BusiestWindow(recorded, topic, placement.Records)
+	window, _, err := placement.BusiestWindow(recorded, topic, placement.Records)
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinAbs(window.Imbalance, 2.5, 0.01), window.Imbalance)
 	assert.Check(t, window.Start.Unix() == 120 && window.Seconds == 60, "%+v", window)
 
-	ofKey, ofPartition, _, err := plan.Bursts(recorded, topic, nil, placement.Records)
+	ofKey, ofPartition, _, err := placement.Bursts(recorded, topic, nil, placement.Records)
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinAbs(ofKey.Share, 0.5, 0.01), ofKey.Share)
 	assert.Check(t, scalar.EqualWithinAbs(ofPartition.Share, 0.625, 0.01), ofPartition.Share)
@@ -60,7 +59,7 @@ func TestNullKeysCountInEveryWindow(t *testing.T) {
 
 	table := salting.Table{{KeyText: partition.TextOf("bot"), Partitions: []int{0, 3}}}
 	routing := &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: 4, Table: table}
-	loads, err := plan.Loads(recorded.Keys, topic, routing, placement.Records)
+	loads, err := placement.Loads(recorded.Keys, topic, routing, placement.Records)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, loads, []float64{10_500, 7500, 7500, 10_500})
 }

@@ -189,3 +189,19 @@ func (p *planner) today() allocation {
 	}
 	return p.typical(a)
 }
+
+// unchanged returns plain hashing on n partitions, with today's group.
+func (p *planner) unchanged(n int) allocation {
+	a := withGroup(n, min(n, cmp.Or(p.demand.Consumers, p.demand.groupToday(), n)))
+	a.threads = p.demand.threadsToday()
+	return a
+}
+
+// baseline returns today's topic or, if there is none, plain hashing on the count for even load. A new topic has no
+// present, and that count is what its team would get from the usual formula.
+func (p *planner) baseline() allocation {
+	if p.demand.Partitions > 0 {
+		return p.today()
+	}
+	return p.typical(p.unchanged(p.evenCount()))
+}

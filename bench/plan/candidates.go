@@ -232,17 +232,17 @@ func (r ranker) overflows(a allocation) (list []allocation) {
 // partitions.
 func (r ranker) isolate(a allocation, keys int) allocation {
 	serialised, homes := make([][]byte, keys), make([]int, keys)
-	for i, k := range r.top[:keys] {
-		serialised[i] = r.keyTable.Key(k.key)
-		homes[i] = a.home(r.digests, k.key)[0]
+	for i, k := range r.Top[:keys] {
+		serialised[i] = r.keyTable.Key(k.Key)
+		homes[i] = a.home(r.Digests, k.Key)[0]
 		// A key stays where a deployed routing has put it. So a key that is isolated today keeps its partition.
-		if today := r.layoutToday; today.partitions == a.partitions && today.fixed != nil && len(today.fixed[k.key]) == 1 {
-			homes[i] = today.fixed[k.key][0]
+		if today := r.layoutToday; today.partitions == a.partitions && today.fixed != nil && len(today.fixed[k.Key]) == 1 {
+			homes[i] = today.fixed[k.Key][0]
 		}
 	}
 	own := salting.Isolate(serialised, homes, a.partitions)
-	for i, k := range r.top[:keys] {
-		a.table = append(a.table, route{k.key, []int{own[i]}})
+	for i, k := range r.Top[:keys] {
+		a.table = append(a.table, route{k.Key, []int{own[i]}})
 	}
 	a.reserve(r.keyTable, own)
 	return a
@@ -251,8 +251,8 @@ func (r ranker) isolate(a allocation, keys int) allocation {
 // pinned gives each of the largest keys the partition that keeps the load most even.
 func (r ranker) pinned(a allocation) allocation {
 	listed := sizing.Pinned(r.largest, a.partitions)
-	for _, k := range r.top[:listed] {
-		a.table = append(a.table, route{key: k.key}) // Without partitions, the key adds no load yet.
+	for _, k := range r.Top[:listed] {
+		a.table = append(a.table, route{key: k.Key}) // Without partitions, the key adds no load yet.
 	}
 	if r.dependsOnLuck(a) { // Pins even out most luck, so the search takes any naming. A candidate that passes gets the median.
 		return r.under(a, r.owners(a), 0)

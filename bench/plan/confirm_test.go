@@ -104,10 +104,12 @@ func rerun(t *testing.T, a *plan.Advice, input *traffic.Traffic) *bench.Result {
 	t.Helper()
 	e, err := a.Experiment(input, java(t))
 	assert.NilError(t, err)
-	e.Traffic.Duration = time.Duration(150_000 / e.Traffic.Rate * 1e9)
+	e.Traffic.Duration = time.Duration(150_000 / cmp.Or(e.Traffic.Rate, e.Traffic.PeakRate) * 1e9)
 	e.Seed = 77
-	e.Peak = e.Traffic.Duration
-	results, err := plan.Runner().Run(t.Context(), e.Experiment)
+	if e.Traffic.PeakRate == 0 {
+		e.Peak = e.Traffic.Duration
+	}
+	results, err := plan.Runner().Run(t.Context(), e)
 	assert.NilError(t, err)
 	return results[0]
 }

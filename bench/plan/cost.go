@@ -30,22 +30,15 @@ var weights = struct {
 	fullKey        float64
 
 	trials, trialKeys, trialWindows int
-	stableFactor, turnover          float64
+	turnover                        float64
 	maxSamplingError                float64
-
-	windowRecords, keyRecords float64
-	burstDeviance             float64
-	topKeys, busyWindows      int
-	windows                   int
-	estimateError             float64
 
 	latencyMargin              float64
 	latencyRuns, latencyHalves int
 	evictionRisk               float64
 
-	hotKey, suspectShare, coarseFactor float64
-	noisyError, wantedError            float64
-	partitionRecords                   int64
+	suspectShare, coarseFactor float64
+	partitionRecords           int64
 }{
 	// What a plan takes to run.
 
@@ -123,9 +116,6 @@ var weights = struct {
 	trials:       200, // A risk of 10% then has a standard error of 2 points.
 	trialKeys:    200, // Any other key has under 0.5% of the load, so their sum is nearly normal.
 	trialWindows: 16,  // These are the busiest windows, and the bursts of the largest keys. Each more adds time.
-	// A key is hot throughout if its peaks in the thirds of a trace differ by at most this factor. A higher factor
-	// would trust tables for keys that come and go. A lower one would take ordinary variation for a new key.
-	stableFactor: 2,
 	// No trace proves that a key stays hot for ever, so in each trial this share of such keys is replaced. Otherwise a
 	// table could fill every consumer at no risk, and leave no room for a newcomer.
 	turnover: 0.1,
@@ -133,19 +123,6 @@ var weights = struct {
 	// otherwise rule out every plan, and it gets a warning instead. Three such deviations take a load from the usual
 	// limit of 80% to just under 100%.
 	maxSamplingError: 0.08,
-
-	// The estimator.
-
-	windowRecords: 1000, // In a window with fewer, a handful of records would be scaled up to a hot key.
-	keyRecords:    10,   // A key with fewer can be among the largest by chance.
-	burstDeviance: 20,   // This is √(2×20), or six, standard deviations, so a million keys rarely have a false burst.
-	topKeys:       1000, // Only these get a rate in every window. Any other steady key has under 0.1% of the load.
-	busyWindows:   8,    // More windows with a high total rarely have other keys.
-	windows:       256,  // This limits the time for each candidate, if very many keys have bursts.
-	// The estimate gives steady keys their mean share, so a window can look this much busier than it was. The value is
-	// an allowance, and not a proven bound. A lower one could discard a candidate that fits, and a higher one sends
-	// more candidates through a pass over all records, and counts more windows as possible peaks.
-	estimateError: 1.1,
 
 	// The latency target, and the consumer's settings.
 
@@ -158,11 +135,8 @@ var weights = struct {
 
 	// What the advice mentions.
 
-	hotKey:       0.1,  // A key that needs less of a consumer fits into the margin below the usual limit.
-	suspectShare: 0.9,  // So much traffic on one key is usually a constant or a default value.
-	coarseFactor: 3,    // Ordinary skew takes up to twice the consumers of even load.
-	noisyError:   0.05, // With this standard error, another sample often gives another plan.
-	wantedError:  0.02, // With this standard error, another sample rarely does.
+	suspectShare: 0.9, // So much traffic on one key is usually a constant or a default value.
+	coarseFactor: 3,   // Ordinary skew takes up to twice the consumers of even load.
 	// In a sampled scan with fewer independent records per partition, noise of over 3% looks like skew.
 	partitionRecords: 1000,
 }
@@ -225,7 +199,7 @@ func (r ranker) even(c *candidate) float64 {
 	}
 	// The number is the same for all sizes, or a small group would pay less for the same overload. It is not
 	// rounded, so that the cost does not jump with the rate. It is at least 1, because a small topic can fail too.
-	return max(1, r.peakRate()/(r.demand.consumerLimit()*float64(threads)))
+	return max(1, r.PeakRate()/(r.demand.consumerLimit()*float64(threads)))
 }
 
 // effort returns what it takes to get from today to a candidate. A new topic has none for its partitions and its group,

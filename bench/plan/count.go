@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 )
 
@@ -32,7 +33,7 @@ func (r ranker) newTopic(ctx context.Context, choice Choice) *candidate {
 		threaded = r.groupFrom(ctx, choice, count)
 	}
 	// This only saves the search among hundreds of plain consumers, each of which costs 1.
-	if count < plainCount && threaded != nil && threaded.cost < r.peakRate()/r.demand.ConsumerRate {
+	if count < plainCount && threaded != nil && threaded.cost < r.PeakRate()/r.demand.ConsumerRate {
 		return threaded
 	}
 	plain := r.withoutThreads().groupFrom(ctx, choice, plainCount)
@@ -191,7 +192,7 @@ func (r ranker) withinLimitOf(consumers int) ranker {
 // partitions, for example, 30 divide evenly, but no listed count does. Real keys can also collide on every listed count.
 func (r ranker) unlistedCounts(choice Choice, first int) (larger, smaller []int) {
 	d := r.demand
-	if d.To > 0 || d.MaxConsumers == 0 && choice != ShareGroup && r.origin.InventsKeys() {
+	if d.To > 0 || d.MaxConsumers == 0 && choice != ShareGroup && r.Origin.InventsKeys() {
 		return nil, nil
 	}
 	larger = within(r.counts(choice), first+1, 2*first) // Beyond that, the listed counts divide about as evenly.
@@ -293,7 +294,7 @@ func (r ranker) keyCeiling(choice Choice) float64 {
 	case Salted:
 		split = sizing.MaxListed
 	case Overflow:
-		split = weights.topKeys
+		split = keyload.TopKeys
 	case ShareGroup:
 		limit *= locksPerPartition
 	}

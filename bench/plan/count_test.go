@@ -163,7 +163,7 @@ func TestInventedKeysHaveTheMedianLoad(t *testing.T) {
 		assert.Check(t, load.Fits && load.Utilisation == p.Utilisation, "%+v", load)
 		saved, err := a.Experiment(input, java(t))
 		assert.NilError(t, err)
-		results, err := plan.Runner().Run(t.Context(), saved.Experiment)
+		results, err := plan.Runner().Run(t.Context(), saved)
 		assert.NilError(t, err)
 		assert.DeepEqual(t, results[0].Summary, p.Simulation.Summary)
 

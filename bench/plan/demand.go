@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/engine"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
@@ -108,9 +109,6 @@ type Demand struct {
 const (
 	DefaultReplication = 3  // With min.insync.replicas=2, the topic still accepts writes while one broker is down.
 	DefaultMaxThreads  = 32 // More would exceed the usual pools of database connections.
-	// A shorter overload only builds a brief backlog, and a longer window would hide one that users notice. A shorter
-	// window gives higher peaks, and so larger plans.
-	defaultWindow = time.Minute
 
 	// MaxPartitions is the default and the upper limit of Demand.MaxPartitions. It is the usual limit for a whole broker.
 	// Below it, the cost of partitions keeps a plan small.
@@ -320,7 +318,9 @@ func (d *Demand) need() Need {
 }
 
 // window returns the period over which rates are averaged, in ns.
-func (d *Demand) window() int64 { return int64(cmp.Or(d.WindowSeconds*1e9, float64(defaultWindow))) }
+func (d *Demand) window() int64 {
+	return int64(cmp.Or(d.WindowSeconds*1e9, float64(keyload.DefaultWindow)))
+}
 
 // growth returns the growth factor over the planning horizon.
 func (d *Demand) growth() float64 { return math.Pow(1+d.GrowthPerYear, d.HorizonYears) }
@@ -427,12 +427,8 @@ func (d *Demand) throughputBound() int { return ceil(d.designRate() / d.partitio
 // an int, because the conversion of an infinite or huge number is not defined.
 func ceil(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53, math.MaxInt))) }
 
-// assumedRecordBytes is the default record size for byte rates. It affects latency but not load. It is a round guess,
-// so Advice.AssumedRecordBytes reports it.
-const assumedRecordBytes = 1000
-
 // recordBytes returns the mean record size. A simulation processes records, so a rate in bytes needs some size.
-func (d *Demand) recordBytes() float64 { return cmp.Or(d.RecordBytes, assumedRecordBytes) }
+func (d *Demand) recordBytes() float64 { return cmp.Or(d.RecordBytes, keyload.AssumedRecordBytes) }
 
 // recordRate returns designRate in records per second.
 func (d *Demand) recordRate() float64 {
@@ -461,4 +457,22 @@ func (d *Demand) processingP99() float64 {
 // A Lag is the measured lag of today's group.
 type Lag struct {
 	Records map[int]int64 // by partition; a missing one has no lag
+}
+
+// Complete sets the defaults that do not depend on the traffic, and returns a [*finding.FieldError] for an invalid field.
+// [Advise] does that itself.
+func (d *Demand) Complete(topic partition.Topic) error {
+	d.Partitions = cmp.Or(d.Partitions, topic.Partitions)
+	d.setDefaults()
+	if err := d.useLibrary(topic.WithDefaults().Client); err != nil {
+		return err
+	}
+	return d.check()
+}
+
+// reading returns how the traffic is read.
+func (d *Demand) reading() keyload.Options {
+	return keyload.Options{
+		InBytes: d.By == placement.Bytes, RecordBytes: d.RecordBytes, PeakRate: d.Rate, Window: time.Duration(d.WindowSeconds * 1e9),
+	}
 }

@@ -1,76 +1,58 @@
 package plan
 
 import (
-	"math"
+	"fmt"
 	"slices"
 	"testing"
 
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-func TestLoadArithmetic(t *testing.T) {
-	l := load{1, 2, 3}
-	l.add(load{10, 20, 30}, 0.5)
-	assert.DeepEqual(t, l, load{6, 12, 18}, rounding)
-	assert.DeepEqual(t, l.times(load{rate: 2, variance: 5}), load{12, 60, 36}, rounding)
-	assert.DeepEqual(t, ratesOf([]load{{rate: -1}, {rate: 0.5}}), []float64{0, 0.5}, rounding)
-}
-
 func TestEstimateOfABurst(t *testing.T) {
 	p := plannerOf(t, Demand{ConsumerRate: 10}, withBurst(t))
-	assert.DeepEqual(t, p.top,
-		[]topKey{{1, 6, []float64{3, 6, 3, 3, 3, 3, 3, 3}}, {2, 5, []float64{5, 0, 0, 0, 0, 0, 0, 0}}, {0, 2, []float64{1, 2, 1, 1, 1, 1, 1, 1}}}, rounding)
-	assert.Check(t, p.isBursty(2) && !p.isBursty(1))
-	assert.DeepEqual(t, []int{p.keysAbove(1), p.keysAbove(2), p.keysAbove(6)}, []int{3, 2, 0})
-	assert.DeepEqual(t, []int{p.windows[0].repeats, p.windows[1].repeats, p.windows[2].repeats}, []int{1, 2, 1})
+	assert.DeepEqual(t, p.Top,
+		[]keyload.TopKey{{1, 6, []float64{3, 6, 3, 3, 3, 3, 3, 3}}, {2, 5, []float64{5, 0, 0, 0, 0, 0, 0, 0}}, {0, 2, []float64{1, 2, 1, 1, 1, 1, 1, 1}}}, rounding)
+	assert.Check(t, p.IsBursty(2) && !p.IsBursty(1))
+	assert.DeepEqual(t, []int{p.KeysAbove(1), p.KeysAbove(2), p.KeysAbove(6)}, []int{3, 2, 0})
+	assert.DeepEqual(t, []int{p.Windows[0].Repeats, p.Windows[1].Repeats, p.Windows[2].Repeats}, []int{1, 2, 1})
 	assert.DeepEqual(t, p.largest.Hashed(2)[:2], [][]float64{{6, 3}, {2, 6}}, rounding)
-	assert.DeepEqual(t, p.estimatedRates(keyHash(3), owners{0, 1, 1}), []float64{2, 8}, rounding)
+	assert.DeepEqual(t, keyload.HighestOf(p.partitionRates(keyHash(3)), owners{0, 1, 1}), []float64{2, 8}, rounding)
 	assert.DeepEqual(t, p.highestRates(keyHash(3), owners{0, 1, 1}), []float64{2, 8}, rounding)
 	assert.DeepEqual(t, p.highestRates(setup(3, 3, 1, route{1, []int{0, 2}}), owners{0, 1, 2}), []float64{5, 0, 6.5}, rounding)
 	assert.DeepEqual(t, p.highestRates(withoutKeys(3), owners{0, 1, 1}), []float64{3, 6}, rounding)
 	assert.DeepEqual(t, p.rateAtLeast(keyHash(3), owners{0, 1, 1}), 8/1.1, rounding)
 
 	// The window has 300 records of the burst, and an eleventh of the 2,640 others.
-	assert.DeepEqual(t, p.windows[0].total, load{rate: 9, variance: (2*300 + 2640.0/121 + 240) / 3600}, rounding)
+	assert.DeepEqual(t, p.Windows[0].Sum, keyload.Load{Rate: 9, Variance: (2*300 + 2640.0/121 + 240) / 3600}, rounding)
 	scaled := plannerOf(t, Demand{Rate: 9}, withBurst(t))
-	assert.DeepEqual(t, scaled.windows[0].total.variance, (2*300+2*2640.0/121)/3600, rounding)
-	assert.Equal(t, scaled.windows[1].repeats, 1)
-	assert.DeepEqual(t, scaled.rateAtLeast(keyHash(3), owners{0, 1, 1}), 8.0, rounding)
+	assert.DeepEqual(t, scaled.Windows[0].Sum.Variance, (2*300+2*2640.0/121)/3600, rounding)
+	assert.Equal(t, scaled.Windows[1].Repeats, 1)
+	assert.DeepEqual(t, plannerOf(t, Demand{Rate: 4.5}, withBurst(t)).rateAtLeast(keyHash(3), owners{0, 1, 1}), 4.0, rounding)
 }
 
 func TestWindowsThatAreAsBusy(t *testing.T) {
 	p := plannerOf(t, Demand{}, byMinute(t, []float64{9}, []float64{10}, []float64{9.2}))
-	assert.Check(t, len(p.windows) == 1 && p.windows[0].repeats == 2)
+	assert.Check(t, len(p.Windows) == 1 && p.Windows[0].Repeats == 2)
 }
 
 func TestQuietBurstGetsAWindowIfItIsHot(t *testing.T) {
 	input := byMinute(t, append(slices.Repeat([][]float64{{10}}, 10), []float64{1, 3})...)
 	p := plannerOf(t, Demand{ConsumerRate: 37}, input)
-	assert.Check(t, len(p.windows) == 9 && p.windows[8].repeats == 1)
-	assert.Equal(t, len(plannerOf(t, Demand{ConsumerRate: 38}, input).windows), 8) // 3/s are under a tenth of the limit.
+	assert.Check(t, len(p.Windows) == 9 && p.Windows[8].Repeats == 1)
+	assert.Equal(t, len(plannerOf(t, Demand{ConsumerRate: 38}, input).Windows), 8) // 3/s are under a tenth of the limit.
 }
 
-func TestRareKeysAreDiscounted(t *testing.T) {
-	unseen := func(limit float64, records ...float64) float64 {
-		var e estimate
-		for _, n := range records {
-			e.steady = append(e.steady, load{rate: n, variance: n})
-		}
-		return e.discountRareKeys(limit).unseen
-	}
-	assert.DeepEqual(t, unseen(100, 3, 9, 10), 12*(1-math.Sqrt(1-12.0/90)), rounding)
-	assert.DeepEqual(t, unseen(12, 3, 9), 3*(1-math.Sqrt(1-3.0/9)), rounding)
-	assert.DeepEqual(t, unseen(100, 1, 1), 1.0, rounding)
-
+func TestRareKeysAreNotListed(t *testing.T) {
 	input := listOf(t, entry{key: keyAt(0), records: 5}, entry{key: keyAt(1), records: 95})
-	assert.Equal(t, len(plannerOf(t, Demand{Rate: 1190}, input).top), 1)
-	assert.Equal(t, len(plannerOf(t, Demand{Rate: 1210}, input).top), 2) // The rare key has three quarters of the limit.
-	assert.Equal(t, len(withRates(t, Demand{}, 0.5, 0.25).top), 2)
-	assert.Equal(t, len(inventedKeys(t, Demand{Rate: 100}, 1001).top), 1000)
+	assert.Equal(t, len(plannerOf(t, Demand{Rate: 1190}, input).Top), 1)
+	assert.Equal(t, len(plannerOf(t, Demand{Rate: 1210}, input).Top), 2) // The rare key has three quarters of the limit.
+	assert.Equal(t, len(withRates(t, Demand{}, 0.5, 0.25).Top), 2)
+	assert.Equal(t, len(inventedKeys(t, Demand{Rate: 100}, 1001).Top), 1000)
 }
 
 func TestRatesOfPartitions(t *testing.T) {
@@ -114,14 +96,14 @@ func TestNumberOfWindowsIsLimited(t *testing.T) {
 		input.Trace = append(input.Trace, traffic.Row{Time: int64(key) * 60e9, Key: key, Records: 1e9})
 	}
 	p := plannerOf(t, Demand{Rate: 50}, input)
-	assert.DeepEqual(t, []int{len(p.windows), len(p.trials().windows)}, []int{256, 16})
+	assert.DeepEqual(t, []int{len(p.Windows), len(p.trials().windows)}, []int{256, 16})
 	assert.DeepEqual(t, p.trials().windows[0].squares, 0.0, rounding)
 }
 
 func TestWindowWithNearlyAllOfABurstIsEnough(t *testing.T) {
 	for rate, windows := range map[float64]int{19.9: 8, 19.7: 9} {
 		input := byMinute(t, append(slices.Repeat([][]float64{{30}}, 40), []float64{30, rate}, []float64{1, 20})...)
-		assert.Equal(t, len(plannerOf(t, Demand{}, input).windows), windows)
+		assert.Equal(t, len(plannerOf(t, Demand{}, input).Windows), windows)
 	}
 }
 
@@ -156,22 +138,49 @@ func TestSmallKeysMeetOutsideTheEstimate(t *testing.T) {
 	input, a := changingKeys(t, 2), keyHash(4)
 	for rate, scale := range map[float64]float64{0: 1, 64: 2} {
 		p := plannerOf(t, Demand{Rate: rate, ConsumerRate: 1000}, input)
-		assert.DeepEqual(t, slices.Max(p.estimatedRates(a, a.eachPartition())), 12*scale, rounding)
+		assert.DeepEqual(t, slices.Max(keyload.HighestOf(p.partitionRates(a), a.eachPartition())), 12*scale, rounding)
 		assert.DeepEqual(t, p.highestRates(a, a.eachPartition()), []float64{10 * scale, 32 * scale, 10 * scale, 0}, rounding)
 		assert.DeepEqual(t, p.highestRates(a, owners{0, 1, 0, 1}), []float64{20 * scale, 32 * scale}, rounding)
 
-		planned, err := p.experimentFor(a, 1)
+		r, err := p.run(t.Context(), p.experimentFor(a, 1))
 		assert.NilError(t, err)
-		c, err := p.compare(4)
-		assert.NilError(t, err)
-		focused, err := c.Focus(experimentOn(c, 4, &strategy.KeyHash{}))
-		assert.NilError(t, err)
-		for _, simulated := range []*traffic.Traffic{planned.Traffic, c.Traffic, focused[0].Traffic} {
-			loads := make([]float64, 4)
-			for key, rate := range ratesIn(simulated) {
-				loads[key%4] += rate
-			}
-			assert.DeepEqual(t, loads, []float64{0, 32 * scale, 0, 0}, rounding)
-		}
+		assert.DeepEqual(t, r.Utilisation, 0.032*scale, rounding)
+		assert.Equal(t, r.Load[1].Records, r.Records, "the run has the window in which the keys meet")
+	}
+}
+
+func TestWindowWidensOnlyForASample(t *testing.T) {
+	// The peak is 9/s. Two minutes have 1,020 records.
+	assert.Equal(t, plannerOf(t, Demand{Rate: 17}, withBurst(t)).Width, int64(60e9))
+	assert.Equal(t, plannerOf(t, Demand{Rate: 19}, withBurst(t)).Width, int64(120e9))
+	assert.Equal(t, plannerOf(t, Demand{By: placement.Bytes, Rate: 17e3, ConsumerRate: 1e4}, withBurst(t)).Width,
+		int64(60e9))
+	assert.Equal(t, plannerOf(t, Demand{WindowSeconds: 130}, withBurst(t)).Width, int64(180e9))
+	assert.Equal(t, plannerOf(t, Demand{WindowSeconds: 1000}, withBurst(t)).Width, int64(600e9))
+}
+
+// bucketed has ten buckets, in which 100 keys send 6 records of 10 bytes. Key 0 adds 1,200 records to the fourth.
+func bucketed(t *testing.T, seconds int64) *traffic.Traffic {
+	timeline := &traffic.Timeline{Width: seconds}
+	var entries []entry
+	add := func(bucket int64, key int, records int64) {
+		assert.NilError(t, timeline.AddKey(bucket*seconds, key, records, 10*records))
+		entries = append(entries, entry{fmt.Append(nil, key), records, 10 * records, fmt.Sprint("t", key%2)})
+	}
+	for i := range 1000 {
+		add(int64(i/100), i%100, 6)
+	}
+	add(3, 0, 1200)
+	return &traffic.Traffic{Keys: listOf(t, entries...).Keys, Timeline: timeline}
+}
+
+func TestTimelineKeepsItsTotals(t *testing.T) {
+	for by, size := range map[placement.Weight]float64{placement.Records: 1, placement.Bytes: 10} {
+		p := plannerOf(t, Demand{By: by, ConsumerRate: 1000}, bucketed(t, 60))
+		byKey, sum := p.Totals()
+		assert.DeepEqual(t, []float64{byKey[0].Rate, byKey[1].Rate, sum.Rate, p.PeakRate()},
+			[]float64{1260 * size, 60 * size, 7200 * size, 30 * size}, rounding)
+		assert.Check(t, scalar.EqualWithinRel(p.Top[0].Peak, 20.1*size, 0.01), p.Top[0].Peak) // The timeline may miss the first few records of a hot key.
+		assert.Check(t, p.Aggregated() && !p.hasExactRates(keyHash(2)))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -100,9 +101,9 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 		e.Hashing = e.Formula
 	}
 
-	hot := p.top[:min(shownKeys, p.hotKeys())]
+	hot := p.Top[:min(shownKeys, len(p.HotKeys()))]
 	for _, k := range hot {
-		e.Keys = append(e.Keys, p.hotKey(k.key, k.peak, nil))
+		e.Keys = append(e.Keys, p.hotKey(k.Key, k.Peak, nil))
 	}
 	proposal := proposed(best, remedies)
 	e.Timeline = p.timeline(hot)
@@ -131,7 +132,7 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	}
 	healthy := planned != nil && best.choice == Today && a.Plans[0].Poll == nil &&
 		p.demand.fullness(best.utilisation, best.written) <= 1
-	if (healthy || planned != nil && a.Today == nil) && !p.replays() {
+	if (healthy || planned != nil && a.Today == nil) && !p.Replayable() {
 		return e, ctx.Err() // The runs would show only the noise of short queues.
 	}
 	return e, cmp.Or(p.addRuns(ctx, e, baseline, planned), ctx.Err())
@@ -184,7 +185,7 @@ func (p *planner) addResizes(e *Evidence, planned int) {
 	var sample []int
 	random := rand.New(rand.NewPCG(searchSeed, 0))
 	// Every n-th key would not do: consecutive numbers and a weak hash would put the whole sample on few partitions.
-	chance := float64(max(fewestResizeKeys, resizeWork/(last-from))) / float64(p.keys)
+	chance := float64(max(fewestResizeKeys, resizeWork/(last-from))) / float64(p.Keys)
 	before := slices.Clone(p.place(from))
 	for key, placement := range before {
 		if placement.Decided() && random.Float64() < chance {
@@ -208,7 +209,7 @@ func (p *planner) addResizes(e *Evidence, planned int) {
 			}
 		} else {
 			for _, key := range sample {
-				count(key, p.digests.PlaceKey(key, to))
+				count(key, p.Digests.PlaceKey(key, to))
 			}
 		}
 		e.Resizes = append(e.Resizes, Resize{to, moved / keys})
@@ -216,14 +217,14 @@ func (p *planner) addResizes(e *Evidence, planned int) {
 }
 
 // addRuns simulates the baseline, and the plan unless that is nil.
-func (p *planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) error {
-	t, err := p.comparedTraffic(baseline, baseline.partitions)
+func (p *planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) (err error) {
+	t := p.Replay()
 	// These runs are drawn over time, and one stray timestamp would squeeze the whole replay into a corner.
-	if err == nil && t.Replays() && p.hasStrayTimes() {
-		t, err = p.constantTraffic(p.worstWindow(baseline), baseline.partitions)
-	}
-	if err != nil {
-		return err
+	if !p.Replayable() || len(p.Rows) > keyload.MaxReplayedRecords || p.HasStrayTimes() {
+		if t, err = p.During(p.worstWindow(baseline)); err != nil {
+			return err
+		}
+		t.Duration = p.ComparedTime(baseline.partitions, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
 	}
 	e.Replayed = t.Replays()
 	before := p.experiment(baseline, t, p.demand.Seed)

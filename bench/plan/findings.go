@@ -1,13 +1,13 @@
 package plan
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -35,7 +35,7 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	list = slices.Concat(list, p.weakHash(a.partitions), p.keyRisks(r))
 	// Without sizes, the write limit was not applied. That matters only if records of an ordinary size would exceed it.
 	largest := DefaultPartitionRate().PerSecond / plan.HottestRate // record size, in bytes
-	if math.IsInf(d.writeRate(), 1) && largest < assumedRecordBytes {
+	if math.IsInf(d.writeRate(), 1) && largest < keyload.AssumedRecordBytes {
 		add(finding.Finding{Code: finding.UnknownSize, Value: plan.HottestRate, Limit: largest})
 	}
 	if d.Consumers > plan.Consumers {
@@ -45,16 +45,16 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	// The plan is for the mean of a window, but a replay also shows shorter overloads. They are real only if the times
 	// are precise to a second: coarser times pile records up by themselves.
 	burst, bursts := finding.Find(r.simulated.Findings, finding.TemporaryOverload)
-	if p.replays() && bursts &&
-		p.resolution() <= int64(time.Second) && p.width > int64(time.Second) {
-		burst.Duration = time.Duration(p.width)
+	if p.Replayable() && bursts &&
+		p.Resolution() <= int64(time.Second) && p.Width > int64(time.Second) {
+		burst.Duration = time.Duration(p.Width)
 		add(burst)
 	}
 	// Records with the same rounded time arrive at once in a replay, and queue behind each other. That takes more than
 	// one row for each step. A smaller step would warn of waits that few users notice.
 	const noticeableStep = time.Second / 2
-	step := p.resolution()
-	if p.replays() && float64(step)/p.speed() >= float64(noticeableStep) && len(p.rows) > int(p.length()/step) {
+	step := p.Resolution()
+	if p.Replayable() && float64(step)/p.Speed() >= float64(noticeableStep) && len(p.Rows) > int(p.Length()/step) {
 		add(finding.Finding{Code: finding.HiddenBursts, Duration: time.Duration(step)})
 	}
 	if d.Partitions > 0 {
@@ -79,9 +79,7 @@ func (p *planner) keyRisks(r *remedy) (list []finding.Finding) {
 	}
 	// Overflow and null keys do not depend on which key is hot. For any other plan, overflow is the way out, and is
 	// named if only a permission is missing.
-	if k := p.surgingKey(); k != nil && r.overflow == nil && !r.keyless {
-		name := p.source.Keys.Name(k.key, p.source.Encoding)
-		f := finding.Finding{Code: finding.HotKeysChange, Name: name, Value: k.peak / d.ConsumerRate}
+	if f, found := p.HotKeysChange(d.ConsumerRate); found && r.overflow == nil && !r.keyless {
 		if obstacle := p.forbids(Overflow); obstacle == "" || obstacle == BreaksOrder {
 			f.Subject = string(Overflow)
 		}
@@ -90,30 +88,18 @@ func (p *planner) keyRisks(r *remedy) (list []finding.Finding) {
 	return list
 }
 
-// surgingKey returns the largest hot key that is hot for only part of the trace, or nil. The trials repeat such a burst
-// under other names, but the next one can be larger.
-func (p *planner) surgingKey() *topKey {
-	stable := p.trials().stable
-	for id := range min(p.hotKeys(), len(stable)) {
-		if k := &p.top[id]; p.isBursty(k.key) && !stable[id] {
-			return k
-		}
-	}
-	return nil
-}
-
 // keyMistakes returns a finding if the largest key is empty or nearly all the traffic, and is hot.
 // Such a key is usually a default value that was never meant to keep anything in order.
 func (p *planner) keyMistakes() []finding.Finding {
-	if p.hotKeys() == 0 || p.layoutToday.keyless {
+	if len(p.HotKeys()) == 0 || p.layoutToday.keyless {
 		return nil
 	}
-	k := p.top[0]
-	share := k.peak / p.peakRate()
-	if share < weights.suspectShare && len(p.source.Keys.Key(k.key)) > 0 {
+	k := p.Top[0]
+	share := k.Peak / p.PeakRate()
+	if share < weights.suspectShare && len(p.source.Keys.Key(k.Key)) > 0 {
 		return nil
 	}
-	f := finding.Finding{Code: finding.SuspectKey, Name: p.source.Keys.Name(k.key, p.source.Encoding), Value: min(1, share)}
+	f := finding.Finding{Code: finding.SuspectKey, Name: p.source.Keys.Name(k.Key, p.source.Encoding), Value: min(1, share)}
 	if obstacle := p.forbids(NoKey); obstacle == "" || obstacle == BreaksOrder {
 		f.Subject = string(NoKey)
 	}
@@ -139,43 +125,11 @@ func contradiction(simulated *bench.Result, calculated float64) finding.Finding 
 }
 
 // doubts lists the reasons to doubt the estimated rates.
-func (p *planner) doubts() (list []finding.Finding) {
-	add := func(f finding.Finding) { list = append(list, f) }
-	d := p.demand
-	for _, code := range []finding.Code{finding.SparseRecords, finding.UnusedCount} { // These put the rate in doubt.
-		if f, found := finding.Find(p.source.Findings, code); found && p.measured {
-			f.Severity = finding.Blocker
-			add(f)
-		}
+func (p *planner) doubts() []finding.Finding {
+	if p.Bucket > 0 && p.RecordedInTime() && p.demand.Choice == PerTenant { // A timeline lists no tenants.
+		return finding.Merge(p.Doubts(), []finding.Finding{{Code: finding.HiddenBursts}})
 	}
-	// This is the standard error of the load of a full partition, relative to that load. Such a partition has 1/n of
-	// the N records, which gives √((n − 1)/N) for a binomial count. N is rate²/variance, which also allows for records
-	// of different sizes.
-	noise := math.Sqrt(float64(d.throughputBound()-1)*p.sum.variance) / p.sum.rate
-	if noise > weights.noisyError && p.source.Keys.Sampling() == nil {
-		records, _ := p.source.Keys.Total()
-		// The error falls with the square root of the records. The result is rounded up to one digit, since it is
-		// rough.
-		needed := float64(records) * square(noise/weights.wantedError)
-		magnitude := math.Pow10(int(math.Log10(needed)))
-		needed = math.Ceil(needed/magnitude) * magnitude
-		add(finding.Finding{Code: finding.NoisyPlan, Count: records, Total: int64(needed), Value: noise})
-	}
-	// The whole trace is one window, so its "peak" is only its mean.
-	if p.measured && p.width == p.covered() {
-		add(finding.Finding{Code: finding.ShortTrace, Duration: time.Duration(p.width)})
-	}
-	if bucket := time.Duration(p.bucket); bucket.Seconds() > cmp.Or(d.WindowSeconds, defaultWindow.Seconds()) {
-		add(finding.Finding{Code: finding.HiddenBursts, Duration: bucket})
-	}
-	// A timeline shows a burst only for the keys that it lists. It lists no tenants, so it can hide their bursts too.
-	listsKeys := slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return r.Key != otherKeys })
-	if p.capped {
-		add(finding.Finding{Code: finding.HiddenBursts, Count: traffic.MaxHotKeys})
-	} else if p.bucket > 0 && p.recordedInTime() && (!listsKeys || d.Choice == PerTenant) {
-		add(finding.Finding{Code: finding.HiddenBursts})
-	}
-	return list
+	return p.Doubts()
 }
 
 // inputFindings returns the findings of the traffic, and the blockers that follow from them for a plan.
@@ -205,7 +159,7 @@ func (p *planner) inputFindings(plan *Proposal) []finding.Finding {
 		list = append(list, small)
 	}
 	// A sample can miss a few large records that hold most of the bytes, and nothing in the sample would show that.
-	if isSample && p.by == placement.Bytes {
+	if isSample && p.InBytes {
 		list = append(list, finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker, Subject: "bytes"})
 	}
 	return list
@@ -217,7 +171,7 @@ func (p *planner) tenantFindings() []finding.Finding {
 	total, _ := keys.Total()
 	shared, found := finding.Find(traffic.KeyFindings(keys), finding.SharedKeys)
 	// The null key is one key in the table, so its records are all counted for one tenant.
-	if !found && (p.null < 0 || ofOtherTenants(keys, p.null) <= total/negligibleOneIn) {
+	if !found && (p.Null < 0 || ofOtherTenants(keys, p.Null) <= total/keyload.NegligibleOneIn) {
 		return nil
 	}
 	shared.Code = finding.SharedKeys

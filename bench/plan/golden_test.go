@@ -133,7 +133,7 @@ func TestWholeAdvice(t *testing.T) {
 func figuresOf(t *testing.T, p *planner) (text string) {
 	for _, choice := range p.choices() {
 		if c := p.cheapest(t.Context(), choice, math.Inf(1)); c != nil {
-			figures := []float64{c.utilisation, c.written, c.risk, c.cost, p.carried(c.allocation) / p.peakRate()}
+			figures := []float64{c.utilisation, c.written, c.risk, c.cost, p.carried(c.allocation) / p.PeakRate()}
 			text += fmt.Sprintf("  %-11s %-14s %s\n", choice, sizeOf(c), outline(reflect.ValueOf(figures), ""))
 		}
 	}

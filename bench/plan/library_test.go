@@ -46,7 +46,7 @@ func TestPollFollowsTheLibrary(t *testing.T) {
 		backlog.Traffic = &traffic.Traffic{Keys: keys, Rate: 1000, Duration: 10 * time.Second}
 		backlog.Warmup = 0
 		backlog.Peak = 0
-		results, err := plan.Runner().Run(t.Context(), backlog.Experiment)
+		results, err := plan.Runner().Run(t.Context(), backlog)
 		assert.NilError(t, err)
 		assert.Equal(t, *results[0].Evictions, 0, c.consumer)
 	}

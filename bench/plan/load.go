@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 )
 
 // This file turns the rates of partitions into the utilisations of consumers. A consumer has two limits: its threads
@@ -97,20 +99,20 @@ func (p *planner) describeLoads(a allocation) []ConsumerLoad {
 		loads = append(loads, ConsumerLoad{Utilisation: utilisation})
 	}
 	if !a.keyless && !a.shared && a.overflow == nil { // Otherwise no key has a fixed part of a consumer.
-		owners, partitionsOf := p.owners(a), a.router(p.digests)
-		for _, k := range p.top[:p.hotKeys()] {
+		owners, partitionsOf := p.owners(a), a.router(p.Digests)
+		for _, k := range p.HotKeys() {
 			// parts holds what the key needs of one thread, by consumer. A consumer without threads that reads several
 			// partitions of a salted key gets the sum of their parts.
-			partitions, parts := partitionsOf(k.key), map[int]float64{}
+			partitions, parts := partitionsOf(k.Key), map[int]float64{}
 			for _, at := range partitions {
 				if a.hasThreads() { // Each partition of a salted key has its own thread.
 					parts[owners[at]] = 0
 				}
-				parts[owners[at]] += k.peak / float64(len(partitions)) / p.demand.ConsumerRate
+				parts[owners[at]] += k.Peak / float64(len(partitions)) / p.demand.ConsumerRate
 			}
 			for consumer, part := range parts {
 				if l := &loads[consumer]; part > l.KeyUtilisation {
-					l.Key = p.source.Keys.Name(k.key, p.source.Encoding)
+					l.Key = p.source.Keys.Name(k.Key, p.source.Encoding)
 					l.KeyUtilisation = min(part, l.Utilisation) // The estimated windows can miss a little of a burst.
 				}
 			}
@@ -133,18 +135,10 @@ func (t *estimate) largestKeyRates(a allocation) []float64 {
 	if a.overflow != nil { // Any key may fill a partition.
 		return t.highestRates(a, a.eachPartition())
 	}
-	rates := make([]float64, a.partitions)
 	if a.keyless || a.shared {
-		return rates
+		return make([]float64, a.partitions)
 	}
-	partitionsOf := a.router(t.digests)
-	for _, k := range t.top {
-		partitions := partitionsOf(k.key)
-		for _, p := range partitions {
-			rates[p] = max(rates[p], k.peak/float64(len(partitions)))
-		}
-	}
-	return rates
+	return t.KeyRates(a.partitions, a.router(t.Digests))
 }
 
 // largestKey returns the key that has the highest rate in any window, among those that have one partition.
@@ -152,15 +146,17 @@ func (t *estimate) largestKey() (key int, rate float64) { return t.largestKeyAft
 
 // largestKeyAfter is like largestKey, without so many of the top keys.
 func (t *estimate) largestKeyAfter(skipped int) (key int, rate float64) {
-	if len(t.top) > skipped {
-		key, rate = t.top[skipped].key, t.top[skipped].peak
+	if len(t.Top) > skipped {
+		key, rate = t.Top[skipped].Key, t.Top[skipped].Peak
 	}
 	// The null key is never a top key, because no table can list it. But it can still be the largest.
-	if t.hashesNull() && slices.Max(t.rates(t.null)) > rate {
-		return t.null, slices.Max(t.rates(t.null))
+	if t.HashesNull() && slices.Max(t.Rates(t.Null)) > rate {
+		return t.Null, slices.Max(t.Rates(t.Null))
 	}
 	return key, rate
 }
 
-// hashesNull reports whether some records have no key, and the client sends them all to one partition.
-func (t *estimate) hashesNull() bool { return t.null >= 0 && t.digests.Rule(t.null).Decides() }
+// worstWindow returns the window in which an allocation has its highest utilisation, before any overflow.
+func (r ranker) worstWindow(a allocation) *keyload.Window {
+	return r.WorstWindow(keyload.Setup{Routing: r.routing(a), Group: r.group(a)})
+}

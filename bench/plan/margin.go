@@ -2,10 +2,10 @@ package plan
 
 import (
 	"math"
-	"slices"
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
@@ -60,21 +60,20 @@ func (p *planner) keyMargin(c *candidate) *KeyMargin {
 // Only the largest keys are placed again, and all others shrink alike. That takes a millisecond, whereas new traffic
 // would take a second for each share.
 func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(share float64) (consumer, written float64)) {
-	at := slices.Index(p.windows, p.decidingWindow(a))
-	w := p.windows[at]
+	w := p.worstWindow(a)
 	rateOf := func(key int) float64 {
-		if !p.routable(key) {
+		if !p.Routable(key) {
 			return 0
 		}
-		return p.loadOf(key, w).rate
+		return p.LoadOf(key, w).Rate
 	}
-	keys := traffic.Largest(weights.trialKeys, p.keys, rateOf)
-	partitionsOf := a.router(p.digests)
+	keys := traffic.Largest(weights.trialKeys, p.Keys, rateOf)
+	partitionsOf := a.router(p.Digests)
 	// rest is what the partitions hold without the largest keys. It keeps its shape, and fills what those keys leave.
-	rest := p.loads(a)[at]
-	restRate := w.total.rate
+	rest := p.routing(a).In(w).Slots
+	restRate := w.Total()
 	for _, key := range keys {
-		divide(rest, partitionsOf(key), load{rate: rateOf(key)}, -1)
+		keyload.Divide(rest, partitionsOf(key), -rateOf(key))
 		restRate -= rateOf(key)
 	}
 
@@ -88,12 +87,12 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		for name := range placements {
 			b := p.under(a, p.owners(a), name)
 			for _, key := range keys {
-				placements[name] = append(placements[name], b.home(p.digests, key))
+				placements[name] = append(placements[name], b.home(p.Digests, key))
 			}
 		}
 	}
 
-	return rateOf(keys[0]) / p.peakRate(), func(share float64) (consumer, written float64) {
+	return rateOf(keys[0]) / p.PeakRate(), func(share float64) (consumer, written float64) {
 		// If the largest key was underestimated, the next ones probably were too. Under Zipf's law, the key of rank k
 		// (from 1) has share × k^−exponent. To grow only one key would overstate the margin.
 		exponent := 0.0
@@ -101,9 +100,9 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 			exponent = zipf.S
 		}
 		rates := make([]float64, len(keys))
-		left, largestPart := w.total.rate, 0.0
+		left, largestPart := w.Total(), 0.0
 		for rank, key := range keys {
-			rate := min(left, share*p.peakRate()*math.Pow(float64(rank+1), -exponent))
+			rate := min(left, share*p.PeakRate()*math.Pow(float64(rank+1), -exponent))
 			if rank > 0 { // Traffic of another shape can have larger keys here, which only give way to the largest.
 				rate = min(left, max(rate, rateOf(key)*(1-share)))
 			}
@@ -112,10 +111,10 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 			left -= rate
 		}
 		var byConsumer, byPartition []float64
-		loads, sums, others := make([]float64, a.partitions), make([]float64, a.consumers), ratesOf(rest)
+		loads, sums := make([]float64, a.partitions), make([]float64, a.consumers)
 		consumers := p.owners(a)
 		for _, placement := range placements {
-			floats.ScaleTo(loads, left/max(restRate, roundingSlack), others)
+			floats.ScaleTo(loads, left/max(restRate, roundingSlack), rest)
 			for rank, partitions := range placement {
 				for _, at := range partitions {
 					loads[at] += rates[rank] / float64(len(partitions))

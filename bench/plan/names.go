@@ -37,8 +37,7 @@ type named struct {
 // namingCache holds what the search would otherwise calculate again for each group of a layout.
 type namingCache struct {
 	*naming.Namings
-	positions      map[int]int
-	small, unkeyed load // the amounts of the steady keys that are not large; without a null key that the client hashes
+	positions map[int]int
 
 	accepts map[int]bool             // by partition count, whether the client can place the new names
 	spreads map[int]naming.SmallKeys // by partition count
@@ -77,44 +76,14 @@ func (a allocation) layoutID() layoutID {
 	}
 }
 
-// newKeyLoad returns the estimate as package keyload takes it.
-func (t *estimate) newKeyLoad() *keyload.Traffic {
-	windows := len(t.windows)
-	if t.origin.InventsKeys() { // Each window is calculated for every naming.
-		windows = min(windows, weights.trialWindows)
-	}
-	s := keyload.Source{
-		Keys: t.keys, Largest: map[int][]float64{}, NullIsKey: t.hashesNull(), RecordSize: t.recordSize,
-		Hashed:     func(key int) bool { return key != t.null && t.digests.Rule(key).Decides() },
-		Rate:       func(key int) float64 { return t.loadOf(key, t.windows[0]).rate },
-		Records:    func(key int) float64 { return float64(t.table.Records(key)) },
-		Represents: t.table.Represents,
-	}
-	for _, k := range t.top[:min(len(t.top), keyload.LargeKeys)] {
-		s.Largest[k.key] = k.rates[:windows]
-	}
-	for _, w := range t.windows[:windows] {
-		s.Totals = append(s.Totals, w.total.rate)
-	}
-	return keyload.New(s)
-}
-
 func (t *estimate) newNamingCache() *namingCache {
 	c := &namingCache{
-		Namings:   naming.New(t.keyLoad(), t.table, t.encoding, t.isInvented),
+		Namings:   naming.New(t.Traffic, t.Table, t.Encoding, t.isInvented),
 		positions: map[int]int{}, accepts: map[int]bool{}, spreads: map[int]naming.SmallKeys{}, medians: map[medianID]int{},
 	}
 	c.Limit = t.maxNamings
 	for position, key := range c.Large {
 		c.positions[key] = position
-	}
-	for key := range c.Traffic.Small() {
-		c.small.add(t.steady[key], 1)
-	}
-	for key, amount := range t.steady {
-		if !t.digests.Rule(key).Decides() {
-			c.unkeyed.add(amount, 1)
-		}
 	}
 	return c
 }
@@ -122,20 +91,20 @@ func (t *estimate) newNamingCache() *namingCache {
 // dependsOnLuck reports whether invented names decide the loads of an allocation. Pools of tenants are sized for the
 // generated names and keep those, so only their risk covers other names.
 func (t *estimate) dependsOnLuck(a allocation) bool {
-	return t.origin.InventsKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && len(t.top) > 0 && t.acceptsNames(a.partitions)
+	return t.Origin.InventsKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && len(t.Top) > 0 && t.acceptsNames(a.partitions)
 }
 
 // acceptsNames reports whether the client can place other names. A function may accept only the numbers that the
 // description has, which is no fault, because no producer sends others.
 func (t *estimate) acceptsNames(partitions int) bool {
-	if !t.digests.Client().IsFunc() {
+	if !t.Digests.Client().IsFunc() {
 		return true
 	}
 	c := t.namings()
 	if _, known := c.accepts[partitions]; !known {
 		c.accepts[partitions] = func() (err error) {
 			defer partition.Recover(&err)
-			c.Homes(0, t.digests.Client(), partitions)
+			c.Homes(0, t.Digests.Client(), partitions)
 			return nil
 		}() == nil
 	}
@@ -231,8 +200,8 @@ func (t *estimate) namedRouting(a allocation) *keyload.Routing {
 
 // unkeyed returns keyload.Routing.Unkeyed for an allocation.
 func (t *estimate) unkeyed(a allocation) []float64 {
-	if t.hashesNull() {
-		return keyload.Even(a.partitions, a.home(t.digests, t.null))
+	if t.Null >= 0 {
+		return keyload.Even(a.partitions, a.home(t.Digests, t.Null))
 	}
 	return keyload.Even(a.partitions, a.hashed)
 }
@@ -242,7 +211,7 @@ func (t *estimate) smallKeys(a allocation) naming.SmallKeys {
 	c := t.namings()
 	s, known := c.spreads[a.partitions]
 	if !known {
-		s = c.SmallKeysOn(t.digests, a.partitions)
+		s = c.SmallKeysOn(t.Digests, a.partitions)
 		c.spreads[a.partitions] = s
 	}
 	s.Open = a.hashed
@@ -260,9 +229,9 @@ func (t *estimate) listing(a allocation) []route {
 	}
 	var routes []route
 	lists := t.lists(a)
-	for _, k := range t.top[:min(len(t.top), strategy.MaxListed)] {
-		if lists(k.key) {
-			routes = append(routes, route{k.key, a.fixed[k.key]})
+	for _, k := range t.Top[:min(len(t.Top), strategy.MaxListed)] {
+		if lists(k.Key) {
+			routes = append(routes, route{k.Key, a.fixed[k.Key]})
 		}
 	}
 	if !slices.ContainsFunc(routes, func(r route) bool { return t.isInvented(r.key) }) {
@@ -288,7 +257,7 @@ func (t *estimate) under(a allocation, consumers owners, name int) allocation {
 // underWith is like under, but the small keys have the given loads under plain hashing, unless those are nil.
 func (t *estimate) underWith(a allocation, consumers owners, name int, smallLoads []float64) allocation {
 	c := t.namings()
-	names, homes := c.Table(name), c.Homes(name, t.digests.Client(), a.partitions)
+	names, homes := c.Table(name), c.Homes(name, t.Digests.Client(), a.partitions)
 	routes := slices.Clone(t.listing(a))
 	if f := a.fitting; f != nil {
 		hashed := t.underWith(keyHash(a.partitions), nil, name, smallLoads)
@@ -318,7 +287,7 @@ func (t *estimate) underWith(a allocation, consumers owners, name int, smallLoad
 			routes[i].partitions = own[i : i+1]
 		}
 		a.hashed = partitionNumbers[:a.partitions]
-		a.reserve(t.table, own)
+		a.reserve(t.Table, own)
 	}
 
 	small := t.smallKeys(a)
@@ -357,36 +326,20 @@ func (t *estimate) underWith(a allocation, consumers owners, name int, smallLoad
 
 // suffixed returns the partitions of a serialised key with the salts #0, #1 and so on.
 func (t *estimate) suffixed(key []byte, a allocation) (partitions []int) {
-	text := []byte(t.encoding.Text(key))
+	text := []byte(t.Encoding.Text(key))
 	for salt := range a.suffixes {
 		// The same key has taken these salts under its generated name.
-		salted, _ := t.encoding.AppendKey(nil, string(salting.Codec{}.Append(nil, text, salt)))
-		partitions = append(partitions, int(t.digests.Client().Place(salted, a.partitions)))
+		salted, _ := t.Encoding.AppendKey(nil, string(salting.Codec{}.Append(nil, text, salt)))
+		partitions = append(partitions, int(t.Digests.Client().Place(salted, a.partitions)))
 	}
 	return partitions
-}
-
-// namedSteadyKeys is like hashSteadyKeys for an allocation that has a naming.
-func (t *estimate) namedSteadyKeys(a allocation) []load {
-	c, sums := t.namings(), make([]load, a.partitions)
-	for _, key := range c.Large {
-		divide(sums, a.home(t.digests, key), t.steady[key], 1)
-	}
-	for p, share := range a.named.small {
-		sums[p].add(c.small, share)
-	}
-	divide(sums, a.hashed, c.unkeyed, 1)
-	if t.hashesNull() {
-		divide(sums, a.home(t.digests, t.null), t.steady[t.null], 1)
-	}
-	return sums
 }
 
 // lists returns a function that reports whether the routing of an allocation names a key.
 func (t *estimate) lists(a allocation) func(key int) bool {
 	listed := map[string]bool{}
 	for _, r := range a.table {
-		listed[string(t.table.Key(r.key))] = true
+		listed[string(t.Table.Key(r.key))] = true
 	}
 	if a.deployed != nil {
 		for _, r := range slices.Concat(a.deployed.Table, salting.Table(a.deployed.Isolated)) {
@@ -394,7 +347,7 @@ func (t *estimate) lists(a allocation) func(key int) bool {
 			listed[string(key)] = true
 		}
 	}
-	return func(key int) bool { return listed[string(t.table.Key(key))] }
+	return func(key int) bool { return listed[string(t.Table.Key(key))] }
 }
 
 // forSimulation returns an allocation under a naming that gives the same utilisation with the small keys as generated. A
@@ -408,7 +361,7 @@ func (r ranker) forSimulation(a allocation) allocation {
 	}
 	c, consumers, hashed := r.namings(), r.owners(a), a
 	hashed.overflow = nil
-	loads := c.SmallLoads(a.partitions, func(key int) int { return int(r.digests.PlaceKey(key, a.partitions)) })
+	loads := c.SmallLoads(a.partitions, func(key int) int { return int(r.Digests.PlaceKey(key, a.partitions)) })
 	utilisation := func(b allocation) float64 { return c.Loads(r.namedRouting(b)).Utilisation(r.group(a)) }
 	median := naming.Summary{Utilisation: naming.Range{Median: utilisation(hashed)}, Nearest: []int{a.named.index}}
 	for name := range naming.Most {

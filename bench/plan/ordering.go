@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/sizing"
@@ -75,7 +74,7 @@ func (p *planner) orderingSetup(proposal *remedy) allocation {
 	// nothing. And a proposal that gives up order must be among the points, so its own size is used.
 	d := p.demand
 	start := p.unchanged(cmp.Or(d.Partitions, p.evenCount()))
-	tooSmall := p.evenRate(start) > d.ConsumerRate || p.peakRate()/float64(start.partitions) > d.writeRate()
+	tooSmall := p.evenRate(start) > d.ConsumerRate || p.PeakRate()/float64(start.partitions) > d.writeRate()
 	switch {
 	case proposal != nil && (p.isNew || tooSmall || proposal.choice.Reorders() && !proposal.shared):
 		return proposal.withPlainHashing()
@@ -90,13 +89,13 @@ func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies 
 	setup := p.orderingSetup(proposal)
 	o := &Ordering{Partitions: setup.partitions, Consumers: setup.consumers, Threads: setup.threads}
 	o.Hashing = p.trade(ctx, Partitions, setup)
-	o.Bound = p.keyLoad().Bound(p.group(setup), p.demand.consumerLimit()/p.demand.ConsumerRate)
+	o.Bound = p.Bound(p.group(setup), p.demand.consumerLimit()/p.demand.ConsumerRate)
 
 	// Null keys are the far end of the trade: even load, and no order at all.
 	keyless := setup
 	keyless.keyless = true
 	routings := map[Choice]allocation{NoKey: keyless}
-	treatable := p.hotKeys() > 0 && setup.partitions > 1
+	treatable := len(p.HotKeys()) > 0 && setup.partitions > 1
 	if treatable {
 		if a := p.asSimulated(Isolated, setup); a.table != nil {
 			routings[Isolated] = a
@@ -121,7 +120,8 @@ func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies 
 	if !treatable {
 		return o, nil
 	}
-	return o, p.addSalting(ctx, o, setup)
+	p.addSalting(ctx, o, setup)
+	return o, nil
 }
 
 // wait completes the trades, once their simulations have ended.
@@ -141,7 +141,7 @@ func (o *Ordering) wait() error {
 }
 
 // addSalting adds the salted strategies that a simulation compares by default.
-func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation) error {
+func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation) {
 	refusesSuffix := func(k traffic.Peak) bool { return !salting.TakesSuffix(k.Key, p.source.Encoding) }
 	hot := sizing.Hot(p.largest, setup.partitions)
 	for _, s := range strategy.ForHotKeys() {
@@ -149,15 +149,10 @@ func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation)
 		if !ok || salted.Chosen || slices.ContainsFunc(p.largest.Keys[:hot], refusesSuffix) {
 			continue
 		}
-		a, _, err := p.routedBy(salted, setup, p.demand.ConsumerRate)
-		if _, refused := errors.AsType[*partition.Fault](err); refused {
+		a, err := p.withSuffixes(setup, hot, salted.Salts)
+		if err != nil {
 			continue // A function that parses its keys need not accept a suffix, which no producer sends today.
 		}
-		if err != nil {
-			return err
-		}
-		a.table = a.table[:hot] // The other keys stay at home.
-		a.suffixes = salted.Salts
 		trade := p.trade(ctx, Salted, a)
 		trade.Salts = salted.Salts
 		o.Salting = append(o.Salting, trade)
@@ -167,7 +162,16 @@ func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation)
 		trade.Chosen = true
 		o.Salting = append(o.Salting, trade)
 	}
-	return nil
+}
+
+// withSuffixes gives so many of the largest keys the salts #0, #1 and so on. It fails if the client refuses those.
+func (p *planner) withSuffixes(a allocation, keys, salts int) (_ allocation, err error) {
+	defer partition.Recover(&err)
+	a.suffixes = salts
+	for _, k := range p.Top[:keys] {
+		a.table = append(a.table, route{k.Key, p.suffixed(p.Table.Key(k.Key), a)})
+	}
+	return a, nil
 }
 
 // trade returns the figures of one routing. Only the overflow router takes a simulation.

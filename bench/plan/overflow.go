@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -84,12 +85,12 @@ func (l splitLoads) markMovable(partition int, rate float64, sudden bool) {
 
 // splitLoads finds the movable part of the partition loads of one window. The router never diverts a key below its key
 // rate, so a partition that is overloaded by small keys stays overloaded.
-func (t *estimate) splitLoads(loads []load, a allocation, window int) splitLoads {
-	l := newSplitLoads(len(loads))
-	copy(l.rates, ratesOf(loads))
-	for _, k := range t.top {
-		if rate := k.rates[window]; rate > a.overflow.KeyRate {
-			l.markMovable(a.home(t.digests, k.key)[0], rate, t.isBursty(k.key))
+func (t *estimate) splitLoads(rates []float64, a allocation, window int) splitLoads {
+	l := newSplitLoads(len(rates))
+	l.rates = rates
+	for _, k := range t.Top {
+		if rate := k.Rates[window]; rate > a.overflow.KeyRate {
+			l.markMovable(a.home(t.Digests, k.Key)[0], rate, t.IsBursty(k.Key))
 		}
 	}
 	return l
@@ -135,8 +136,8 @@ func (l splitLoads) divert(o *salting.Overflow, width int64) (shed float64) {
 // divertedRate returns the highest rate that the router sheds in any window.
 func (t *estimate) divertedRate(a allocation) (highest float64) {
 	// The loads are those of plain hashing, because that is what the router starts from.
-	for i, loads := range t.loads(keyHash(a.partitions)) {
-		highest = max(highest, t.splitLoads(loads, a, i).divert(a.overflow, t.width))
+	for i, loads := range t.partitionRates(keyHash(a.partitions)) {
+		highest = max(highest, t.splitLoads(loads, a, i).divert(a.overflow, t.Width))
 	}
 	return highest
 }
@@ -152,18 +153,18 @@ type overflowReplay struct {
 }
 
 // diverted returns the sample with each record's partition in the place of its key. Every row must be one record.
-func (t *estimate) diverted(a allocation) sample {
+func (t *estimate) diverted(a allocation) keyload.Sample {
 	r := &t.overflow
 	// The search asks for the same routing several times in a row, by consumer and by partition. One result is enough
 	// to keep, and each is as large as the trace.
 	if r.router != *a.overflow || r.partitions != a.partitions {
 		r.router = *a.overflow
 		r.partitions = a.partitions
-		r.rows = append(r.rows[:0], t.rows...)
+		r.rows = append(r.rows[:0], t.Rows...)
 		// The budgets are for the planned rate, so the trace is sped up to that rate.
-		r.route(t.scale * float64(t.width) / 1e9)
+		r.route(t.Scale * float64(t.Width) / 1e9)
 	}
-	return sample{rows: r.rows, keys: a.partitions, null: -1, by: t.by, width: t.width}
+	return t.Rekeyed(a.partitions, r.rows)
 }
 
 // route replaces the keys of the rows. The records come speed times faster than they were recorded.

@@ -3,6 +3,7 @@ package plan
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -24,9 +26,9 @@ func TestTrafficThatCannotBePlanned(t *testing.T) {
 		input.Findings = []finding.Finding{f}
 		return input
 	}
-	timed := func(untimed int64, s sample) *traffic.Traffic {
-		_, sum := s.totals()
-		return &traffic.Traffic{Keys: listOf(t, entry{key: keyAt(0), records: int64(sum.rate) + untimed}).Keys, Trace: s.rows}
+	timed := func(untimed int64, s keyload.Sample) *traffic.Traffic {
+		_, sum := s.Totals()
+		return &traffic.Traffic{Keys: listOf(t, entry{key: keyAt(0), records: int64(sum.Rate) + untimed}).Keys, Trace: s.Rows}
 	}
 	inBytes := Demand{By: placement.Bytes}
 	for _, c := range []struct {
@@ -45,7 +47,7 @@ func TestTrafficThatCannotBePlanned(t *testing.T) {
 		{Demand{Rate: 5}, timed(5, atTimes(0, 0, 60)), "have no load"},
 		{Demand{}, keysWith(t, 1), "no timestamps"},
 		{inBytes, withBurst(t), "has no sizes"},
-		{inBytes, &traffic.Traffic{Rate: 5, Users: traffic.Population{Count: 3}}, "the demand is in bytes"},
+		{inBytes, &traffic.Traffic{Rate: 5, Users: traffic.Population{Count: 3}}, "the consumers is in bytes"},
 		{Demand{Rate: 5}, listOf(t, entry{key: keyAt(0)}), "no records"},
 		{Demand{Rate: 5}, listOf(t, entry{records: 5}), "no record has a key"},
 		{Demand{Rate: 5, Choice: NoKey}, listOf(t, entry{records: 5}), ""},
@@ -60,10 +62,10 @@ func TestTrafficThatCannotBePlanned(t *testing.T) {
 	}
 
 	p := plannerOf(t, Demand{Rate: 5}, timed(2, atTimes(49, 0, 60)))
-	assert.Check(t, !p.timed() && slices.Contains(p.source.Findings, finding.Finding{Code: finding.HiddenBursts, Count: 2, Total: 100}))
+	assert.Check(t, !p.Timed() && slices.Contains(p.source.Findings, finding.Finding{Code: finding.HiddenBursts, Count: 2, Total: 100}))
 	scan := bucketed(t, 60)
 	scan.Findings = []finding.Finding{{Code: finding.PartialScan}}
-	assert.Check(t, !plannerOf(t, Demand{Rate: 5}, scan).timed())
+	assert.Check(t, !plannerOf(t, Demand{Rate: 5}, scan).Timed())
 	_, err := evenLoad(t, Demand{Rate: 5, Choice: Salted}).advise(t.Context(), false)
 	assert.Equal(t, fieldOf(err), "Demand.Choice")
 }
@@ -121,4 +123,13 @@ func TestClientThatIgnoresKeys(t *testing.T) {
 
 	_, err := newPlanner(keysWith(t, 1), topicWith(t, "pulsar-java"), Demand{Rate: 1, ConsumerRate: 1, ConsumerClient: "java"})
 	assert.Equal(t, fieldOf(err), "Topic.Client")
+}
+
+// atTimes returns a sample in which one key has so many records at each time, in seconds.
+func atTimes(records int64, seconds ...float64) keyload.Sample {
+	s := keyload.Sample{Keys: 2}
+	for _, at := range seconds {
+		s.Rows = append(s.Rows, traffic.Row{Time: int64(math.Round(at * 1e9)), Records: records})
+	}
+	return s
 }

@@ -106,8 +106,8 @@ func (p *planner) fullPoll(limit int64) (records, seconds float64) {
 		return float64(limit), 1 / d.ConsumerRate
 	}
 	size := d.recordBytes()
-	for _, hot := range p.top[:p.hotKeys()] { // A hot key can fill a poll by itself.
-		size = max(size, float64(keys.Bytes(hot.key))/float64(max(1, keys.Records(hot.key))))
+	for _, hot := range p.HotKeys() { // A hot key can fill a poll by itself.
+		size = max(size, float64(keys.Bytes(hot.Key))/float64(max(1, keys.Records(hot.Key))))
 	}
 	// Large records fill a fetch before they fill a poll, so fetch.max.bytes limits their number too.
 	return min(float64(limit), math.Ceil(float64(defaults.FetchBytes)/size)), size / d.ConsumerRate

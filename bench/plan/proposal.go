@@ -10,6 +10,8 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -64,7 +66,7 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 
 // describeTraffic sets the fields that do not depend on a plan.
 func (p *planner) describeTraffic(a *Advice) {
-	d, busiest := p.demand, p.windows[0]
+	d, busiest := p.demand, p.Windows[0]
 	if d.Partitions > 0 {
 		today := p.today()
 		a.Today = &Baseline{
@@ -72,36 +74,31 @@ func (p *planner) describeTraffic(a *Advice) {
 			Remedy: d.deployedRemedy(), Utilisation: p.utilisation(today),
 		}
 	}
-	if p.recordedInTime() {
+	if p.RecordedInTime() {
 		a.Window = &Window{
-			Start: p.startOf(busiest), Seconds: float64(p.width) / 1e9,
-			Rate: p.recordedRate(), Widened: p.widened, Scaled: !p.measured, Replayed: p.replays(),
+			Start: p.StartOf(busiest.Span), Seconds: float64(p.Width) / 1e9,
+			Rate: p.RecordedRate(), Widened: p.Widened, Scaled: !p.Measured, Replayed: p.Replayable(),
 		}
 	}
 	if origin := p.source.Origin; origin != nil {
 		a.Generated = &Generated{Users: origin.Traffic.Users, Tenants: origin.Traffic.Tenants}
-		if p.timed() {
-			// newSample may have stretched each bucket to a whole window. This is the length in the scenario's own
-			// time.
-			a.Generated.PeakSeconds = float64(p.width / p.bucket * p.source.Timeline.Width)
+		if p.Timed() {
+			a.Generated.PeakSeconds = p.WindowOf(p.AtPeak()).Seconds()
 		}
 	}
-	if p.by != d.By {
+	if d.By == placement.Bytes && !p.InBytes {
 		a.AssumedRecordBytes = d.recordBytes()
 	}
-	for key := range p.keys {
-		if !p.digests.Rule(key).Decides() {
-			a.UnkeyedShare += p.loadOf(key, busiest).rate / p.peakRate()
+	for key := range p.Keys {
+		if !p.Digests.Rule(key).Decides() {
+			a.UnkeyedShare += p.LoadOf(key, busiest).Rate / p.PeakRate()
 		}
 	}
-	if p.hotKeys() > 0 {
-		a.LargestKey = new(p.hotKey(p.top[0].key, p.top[0].peak, nil))
+	if len(p.HotKeys()) > 0 {
+		a.LargestKey = new(p.hotKey(p.Top[0].Key, p.Top[0].Peak, nil))
 	}
 	a.IgnoresKeys = p.source.Client.IgnoresKey()
 }
-
-// recordedRate returns the rate in the busiest window of a trace, before any scaling.
-func (p *planner) recordedRate() float64 { return p.peak() * p.unit() / float64(p.width) * 1e9 }
 
 // proposal describes a remedy that has been confirmed.
 func (p *planner) proposal(r *remedy) *Proposal {
@@ -151,12 +148,12 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	const shown = 1000 // Near a limit, utilisations are shown to 0.1%, so a finer limit could not be told from the plan's own figure.
 	out.UtilisationLimit = max(d.Utilisation, float64(ceil(shown*max(out.Utilisation, r.written)))/shown)
 	out.HottestRate = p.highestRate(a.forPartitions(), a.eachPartition())
-	out.Imbalance = p.imbalance(a, out.HottestRate)
+	out.Imbalance = metrics.OverMean(out.HottestRate, p.PeakRate(), a.partitions)
 	if d.Partitions > 0 {
 		p.addSwitch(out, a)
 	}
 	for _, route := range a.table {
-		out.HotKeys = append(out.HotKeys, p.hotKey(route.key, p.top[p.rankOf(route.key)].peak, route.partitions))
+		out.HotKeys = append(out.HotKeys, p.hotKey(route.key, p.Top[p.rankOf(route.key)].Peak, route.partitions))
 	}
 	if a.fitting != nil {
 		out.Fit = &a.fitting.Fit
@@ -232,7 +229,7 @@ func highestWith(low, high float64, has func(float64) bool) float64 {
 func (p *planner) roomForNewKey(a allocation) float64 {
 	d := p.demand
 	if a.overflow != nil { // The key can use what all partitions have left below their budgets.
-		return max(0, float64(a.partitions)*a.overflow.PartitionRate-p.peakRate())
+		return max(0, float64(a.partitions)*a.overflow.PartitionRate-p.PeakRate())
 	}
 	if a.isolates() && a.consumers == a.partitions { // A new key cannot reach the consumers of the isolated ones.
 		a.table = slices.Clone(a.table)
@@ -267,7 +264,7 @@ func (p *planner) oversized() *Oversized {
 	if utilisation < weights.fullKey {
 		return nil
 	}
-	peak := slices.Max(p.rates(key))
+	peak := slices.Max(p.Rates(key))
 	if largest, rate := p.largestKey(); largest == key { // The windows can miss a little of its burst.
 		peak = rate
 	}
@@ -279,18 +276,18 @@ func (p *planner) oversized() *Oversized {
 	// minute, and so falls two minutes behind: the wait is the time × (utilisation − 1). The other keys of that
 	// consumer wait as long, which is what isolating the key would still prevent.
 	a := p.baseline()
-	window := floats.MaxIdx(p.rates(key))
+	window := floats.MaxIdx(p.Rates(key))
 	consumers := p.owners(a)
-	home := a.home(p.digests, key) // A deployed plan may have salted the key.
-	together := consumers.sum(p.loads(a)[window])[consumers[home[0]]].rate
-	own := p.rates(key)[window]
+	home := a.home(p.Digests, key) // A deployed plan may have salted the key.
+	together := keyload.ByOwner(p.partitionRates(a)[window], consumers)[consumers[home[0]]]
+	own := p.Rates(key)[window]
 	neighbours := max(0, together-own/float64(len(home)))
 	if !a.shared { // The members of a share group divide a key among them.
 		o.AloneSeconds = o.PeakSeconds * max(0, o.Utilisation/float64(len(home))-1)
 	}
 	o.WaitSeconds = max(o.AloneSeconds, o.PeakSeconds*(together/(d.ConsumerRate*float64(a.threads))-1))
 	// The key holds only one thread, so its neighbours fall behind only if the other threads are too few for them.
-	if others := p.windows[window].total.rate - own; others > 0 && o.WaitSeconds > 0 && neighbours > p.capacity(a.threads-1) {
+	if others := p.Windows[window].Total() - own; others > 0 && o.WaitSeconds > 0 && neighbours > p.capacity(a.threads-1) {
 		o.NeighbourShare = min(1, neighbours/others)
 	}
 	return o
@@ -298,7 +295,7 @@ func (p *planner) oversized() *Oversized {
 
 func (p *planner) hotKey(key int, peak float64, partitions []int) HotKey {
 	name := p.source.Keys.Name(key, p.source.Encoding)
-	return HotKey{Key: name, Rate: peak, Share: peak / p.peakRate(), Partitions: partitions, Invented: p.isInvented(key)}
+	return HotKey{Key: name, Rate: peak, Share: peak / p.PeakRate(), Partitions: partitions, Invented: p.isInvented(key)}
 }
 
 // deployable returns the configuration for producers.
@@ -348,24 +345,23 @@ func (p *planner) brokers(a allocation) *cluster.Report {
 		return nil
 	}
 	a.overflow = nil // Its rates are in another unit. Without it, the busiest broker can only be busier.
-	d, s, scale := p.demand, p.sample, p.scale
+	d, s, scale := p.demand, p.Sample, p.Scale
 	if _, size := p.source.Keys.Total(); size > 0 {
-		s.by = placement.Bytes
+		s.InBytes = true
 	} else if d.By == placement.Records {
 		scale *= cmp.Or(d.RecordBytes, 1)
 	}
 	// Brokers are limited by bytes, whatever limits the consumers, so they get an estimate of their own. The network
 	// must carry the peak, but the disks fill at the mean rate, so the report needs both.
-	t := newEstimate(s, p.digests, scale, 0)
-	totals, _ := s.totals()
-	mean := ratesOf(t.byPartition(a, totals))
-	perWindow := p.sample.mean()
+	t := newEstimate(s, scale, 0, d.MaxNamings)
+	mean := t.routing(a).In(t.Mean).Slots
+	perWindow := p.MeanAmount()
 	if d.PeakFactor > 0 { // The stated mean replaces that of the sample.
-		perWindow = p.sample.peak() / d.PeakFactor
+		perWindow = p.Sample.Peak() / d.PeakFactor
 	}
-	floats.Scale(scale*perWindow/p.sum.rate, mean)
+	floats.Scale(perWindow/p.Sum.Rate*float64(p.Duration())/float64(p.Width), mean)
 	return p.demand.Cluster.Grow(a.partitions).Load(cluster.Traffic{
-		Peak: t.partitionRates(a), Mean: mean, MeanIsBound: d.PeakFactor == 0 && !s.coversDay(),
+		Peak: t.partitionRates(a), Mean: mean, MeanIsBound: d.PeakFactor == 0 && !s.CoversDay(),
 		Compacted: d.Compacted, LiveBytes: d.LiveBytes,
 		Bytes: d.By == placement.Bytes || d.RecordBytes > 0, RetentionSeconds: d.RetentionSeconds,
 	})

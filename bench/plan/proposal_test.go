@@ -144,7 +144,7 @@ func TestPeakOfAScenario(t *testing.T) {
 		var a Advice
 		p := plannerOf(t, Demand{WindowSeconds: window}, input)
 		p.describeTraffic(&a)
-		assert.DeepEqual(t, []any{a.Generated.PeakSeconds, p.width}, []any{cmp.Or(window, 1), int64(cmp.Or(window, 60) * 1e9)}, rounding)
+		assert.DeepEqual(t, []any{a.Generated.PeakSeconds, p.Width}, []any{cmp.Or(window, 1), int64(cmp.Or(window, 60) * 1e9)}, rounding)
 		assert.Check(t, p.doubts() == nil)
 	}
 }

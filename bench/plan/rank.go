@@ -81,7 +81,7 @@ func (r ranker) cheapestOf(ctx context.Context, choices []Choice) (best *candida
 			continue
 		}
 		found = append(found, c)
-		if !r.isNew && !r.origin.InventsKeys() { // Only the cost decides, so the next search can end early.
+		if !r.isNew && !r.Origin.InventsKeys() { // Only the cost decides, so the next search can end early.
 			bound = c.cost
 		}
 	}
@@ -208,7 +208,7 @@ func (s *search) tryGroups(a allocation) {
 			ideal.threads = fewest
 		}
 		ideal.utilisation = max(s.evenRate(a)/float64(max(1, most)), key) / s.demand.ConsumerRate
-		ideal.written = max(s.peakRate()/float64(a.partitions), writtenKey) / s.demand.writeRate()
+		ideal.written = max(s.PeakRate()/float64(a.partitions), writtenKey) / s.demand.writeRate()
 		if !s.admits(&ideal) {
 			continue
 		}
@@ -222,7 +222,7 @@ func (s *search) tryGroups(a allocation) {
 }
 
 // evenRate returns a lower bound for the rate of the busiest consumer.
-func (r ranker) evenRate(a allocation) float64 { return r.peakRate() / float64(a.consumers) }
+func (r ranker) evenRate(a allocation) float64 { return r.PeakRate() / float64(a.consumers) }
 
 // tryThreads tries every number of threads for an allocation. It learns the figures from the quickest to the slowest to
 // calculate, and stops as soon as they rule the candidate out.
@@ -379,7 +379,7 @@ func (r ranker) routerHasRoom(a allocation) bool {
 	if a.overflow == nil || r.demand.isGiven(a.partitions) {
 		return true
 	}
-	even := r.peakRate() * float64(a.partitionsPerConsumer()) / float64(a.partitions)
+	even := r.PeakRate() * float64(a.partitionsPerConsumer()) / float64(a.partitions)
 	return weights.overflowImbalance*even <= r.ceiling*r.capacity(a.threads)
 }
 
@@ -388,17 +388,17 @@ func (r ranker) routerHasRoom(a allocation) bool {
 func (r ranker) reorderedShare(a allocation) float64 {
 	if a.overflow != nil {
 		// Every diverted record counts, because it leaves the queue in which the earlier records of its key wait.
-		return r.divertedRate(a) / r.peakRate()
+		return r.divertedRate(a) / r.PeakRate()
 	}
 	if !a.salts() { // That includes NoKey and ShareGroup, which are feasible only if no order is needed.
 		return 0
 	}
-	partitionsOf := a.router(r.digests)
-	salted := make([]float64, len(r.windows))
-	for _, k := range r.top {
-		if len(partitionsOf(k.key)) > 1 {
-			floats.Add(salted, k.rates)
+	partitionsOf := a.router(r.Digests)
+	salted := make([]float64, len(r.Windows))
+	for _, k := range r.Top {
+		if len(partitionsOf(k.Key)) > 1 {
+			floats.Add(salted, k.Rates)
 		}
 	}
-	return weights.saltedReordering * slices.Max(salted) / r.peakRate()
+	return weights.saltedReordering * slices.Max(salted) / r.PeakRate()
 }

@@ -148,7 +148,7 @@ func TestExperimentGivesThePlansFigures(t *testing.T) {
 		}
 		saved, err := a.Experiment(r.traffic, java(r))
 		assert.NilError(r, err)
-		results, err := plan.Runner().Run(r.Context(), saved.Experiment)
+		results, err := plan.Runner().Run(r.Context(), saved)
 		assert.NilError(r, err)
 		assert.DeepEqual(r, results[0].Summary, best.Simulation.Summary)
 		lowest, highest := best.Utilisation-0.035, best.Utilisation+0.035

@@ -104,11 +104,11 @@ func (p *planner) choices() []Choice {
 		case Pinned, Isolated, Salted:
 			// A list of keys that have expired balances only the past. The trials give such a list the risk of plain
 			// hashing, but the list could still win by its utilisation.
-			if c != d.Choice && p.keysExpire() {
+			if c != d.Choice && p.KeysExpire() {
 				return true
 			}
 		}
-		return c.treatsHotKeys() && len(p.top) == 0
+		return c.treatsHotKeys() && len(p.Top) == 0
 	})
 }
 
@@ -242,7 +242,7 @@ func (p *planner) whyNoSize(choice Choice) Obstacle {
 	key, utilisation, _ := p.largestKeyLoad()
 	remedy := p.demand.remedyOf(choice)
 	// Salting and overflow never move records without a key, even if the client sends them all to one partition.
-	canSplit := remedy.IgnoresOrder() || remedy.Reorders() && key != p.null
+	canSplit := remedy.IgnoresOrder() || remedy.Reorders() && key != p.Null
 	if utilisation >= weights.fullKey && !canSplit {
 		return KeyTooLarge
 	}
@@ -259,12 +259,9 @@ func (p *planner) withoutIdleRouters(list []*remedy) []*remedy {
 		p.demand.LatencyP99Seconds == 0
 	return slices.DeleteFunc(list, func(r *remedy) bool {
 		savesNothing := sound && r.candidate != nil && r.cost-weights.router > best.cost-1
-		return r.choice.treatsHotKeys() && r != best && (p.hotKeys() == 0 || savesNothing)
+		return r.choice.treatsHotKeys() && r != best && (len(p.HotKeys()) == 0 || savesNothing)
 	})
 }
-
-// hotKeys counts the keys that need a noticeable part of a consumer or a partition.
-func (p *planner) hotKeys() int { return p.keysAbove(weights.hotKey * p.demand.partitionLimit()) }
 
 // confirm simulates a remedy. If it misses the latency target at a cost below the bound, a larger
 // candidate takes its place.

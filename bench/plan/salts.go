@@ -43,8 +43,8 @@ func (f *Fit) fitting(d *Demand, partitions int) *fitting {
 func (t *estimate) fitted(f *fitting, fit *sizing.Fit) (routes []route) {
 	aim := f.Aim * fit.Mean()
 	if f.isolates {
-		for _, k := range t.top[:fit.Isolate(aim)] {
-			routes = append(routes, route{key: k.key})
+		for _, k := range t.Top[:fit.Isolate(aim)] {
+			routes = append(routes, route{key: k.Key})
 		}
 		return routes
 	}
@@ -52,12 +52,12 @@ func (t *estimate) fitted(f *fitting, fit *sizing.Fit) (routes []route) {
 	if keys <= 0 { // A plan file can have any number.
 		keys, _ = fit.Salted(aim)
 	}
-	return routesOf(fit.SaltLargest(keys, aim), t.top)
+	return routesOf(fit.SaltLargest(keys, aim), t.Top)
 }
 
-func routesOf(table []sizing.Route, keys []topKey) (routes []route) {
+func routesOf(table []sizing.Route, keys []keyload.TopKey) (routes []route) {
 	for _, r := range table {
-		routes = append(routes, route{keys[r.Rank].key, r.Partitions})
+		routes = append(routes, route{keys[r.Rank].Key, r.Partitions})
 	}
 	return routes
 }
@@ -65,7 +65,7 @@ func routesOf(table []sizing.Route, keys []topKey) (routes []route) {
 // fitFor returns the sizing for the keys under the names that they have.
 func (t *estimate) fitFor(o owners, threads int) *sizing.Fit {
 	hashed := keyHash(len(o))
-	return sizing.NewFit(t.largest, func(rank int) int { return hashed.home(t.digests, t.top[rank].key)[0] }, o, threads)
+	return sizing.NewFit(t.largest, func(rank int) int { return hashed.home(t.Digests, t.Top[rank].Key)[0] }, o, threads)
 }
 
 // fitUnder is like fitFor under the naming of an allocation that hashes its keys.
@@ -75,7 +75,7 @@ func (t *estimate) fitUnder(hashed allocation, o owners, threads int) *sizing.Fi
 	peaks.Keys = slices.Clone(peaks.Keys[:min(len(peaks.Keys), keyload.LargeKeys)])
 	homes := make([]int, len(peaks.Keys))
 	for rank := range peaks.Keys {
-		position := hashed.named.positions[t.top[rank].key]
+		position := hashed.named.positions[t.Top[rank].Key]
 		peaks.Keys[rank].Key = names.Key(position)
 		homes[rank] = hashed.named.partitions[position][0]
 	}
@@ -85,15 +85,15 @@ func (t *estimate) fitUnder(hashed allocation, o owners, threads int) *sizing.Fi
 
 // fitForRealKeys is like fitFor for the real keys among invented ones, which it also returns. The partitions of the
 // invented keys are unknown, so their load counts as even.
-func (t *estimate) fitForRealKeys(o owners) (*sizing.Fit, []topKey) {
-	var keys []topKey
+func (t *estimate) fitForRealKeys(o owners) (*sizing.Fit, []keyload.TopKey) {
+	var keys []keyload.TopKey
 	var homes []int
 	peaks := traffic.Peaks{Total: t.largest.Total}
 	hashed := keyHash(len(o))
-	for rank, k := range t.top[:min(len(t.top), keyload.LargeKeys)] {
-		if !t.isInvented(k.key) {
+	for rank, k := range t.Top[:min(len(t.Top), keyload.LargeKeys)] {
+		if !t.isInvented(k.Key) {
 			keys = append(keys, k)
-			homes = append(homes, hashed.home(t.digests, k.key)[0])
+			homes = append(homes, hashed.home(t.Digests, k.Key)[0])
 			peaks.Keys = append(peaks.Keys, t.largest.Keys[rank])
 		}
 	}
@@ -101,7 +101,7 @@ func (t *estimate) fitForRealKeys(o owners) (*sizing.Fit, []topKey) {
 		for w, total := range t.largest.Totals {
 			rates := make([]float64, n)
 			for i, k := range keys {
-				rates[homes[i]] += k.rates[w]
+				rates[homes[i]] += k.Rates[w]
 			}
 			floats.AddConst((total-floats.Sum(rates))/float64(n), rates)
 			byWindow = append(byWindow, rates)
@@ -131,7 +131,7 @@ func (r ranker) asSimulated(choice Choice, a allocation) allocation {
 // byAim orders candidates by their aims, which are multiples of the mean: first those up to the usual aim, from the highest
 // down, and then the others. That order decides only between candidates of the same cost.
 func (r ranker) byAim(consumers int) func(a, b float64) int {
-	mean := r.peakRate() / float64(consumers)
+	mean := r.PeakRate() / float64(consumers)
 	usual := sizing.Aim(r.demand.consumerLimit(), mean) / mean * (1 + roundingSlack)
 	return func(a, b float64) int {
 		if max(a, b) <= usual {
@@ -143,7 +143,7 @@ func (r ranker) byAim(consumers int) func(a, b float64) int {
 
 // isolations give each of the largest keys a partition to itself.
 func (r ranker) isolations(n int) (list []allocation) {
-	if n == 1 || len(r.top) == 0 {
+	if n == 1 || len(r.Top) == 0 {
 		return nil
 	}
 	a := keyHash(n)
@@ -176,7 +176,7 @@ type saltTable struct {
 
 // saltings give an allocation that hashes its keys each table of chosen salts for its group.
 func (r ranker) saltings(a allocation) (list []allocation) {
-	if a.partitions == 1 || len(r.top) == 0 {
+	if a.partitions == 1 || len(r.Top) == 0 {
 		return nil
 	}
 	// To aim above the limit would give up order and still leave the topic at risk, only to split one key less. A higher rate
@@ -208,7 +208,7 @@ func (r ranker) saltTablesFor(a allocation) (tables []saltTable) {
 	if tables, known := r.saltTables[id]; known {
 		return tables
 	}
-	add := func(fit *sizing.Fit, keys []topKey, afresh bool) {
+	add := func(fit *sizing.Fit, keys []keyload.TopKey, afresh bool) {
 		for _, size := range saltSizes(fit, r.demand.mostThreads()) {
 			threaded := fit.WithThreads(size.Threads)
 			size.Consumers = a.consumers
@@ -222,11 +222,11 @@ func (r ranker) saltTablesFor(a allocation) (tables []saltTable) {
 		}
 	}
 	// A scenario can name its hot keys. Unlike a table that is fitted to invented keys, one for those alone can be deployed.
-	if r.dependsOnLuck(a) && !r.isInvented(r.top[0].key) {
+	if r.dependsOnLuck(a) && !r.isInvented(r.Top[0].Key) {
 		fit, keys := r.fitForRealKeys(r.owners(a))
 		add(fit, keys, false)
 	}
-	add(r.fitFor(r.owners(a), 1), r.top, r.dependsOnLuck(a))
+	add(r.fitFor(r.owners(a), 1), r.Top, r.dependsOnLuck(a))
 	r.saltTables[id] = tables
 	return tables
 }

@@ -13,10 +13,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"gonum.org/v1/gonum/floats"
-
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -36,13 +35,6 @@ const (
 	minSimulatedRecords  = 200_000   // About 2,000 records are then above the p99.
 	maxSimulatedRecords  = 1_000_000 // This limits the time for groups of over 200 consumers.
 )
-
-// warmupOneIn makes the first tenth of a run its warm-up, which does not count. Queues start empty, so the first
-// records have too low a latency. A longer warm-up leaves fewer records to measure.
-const warmupOneIn = 10
-
-// longestRun keeps a run of very slow traffic well within the longest duration that the simulator accepts.
-const longestRun = traffic.MaxDuration / 2
 
 // meetsLatency reports whether an allocation meets the latency target with a margin for the noise of a simulation.
 func (p *planner) meetsLatency(ctx context.Context, a allocation) (bool, error) {
@@ -70,10 +62,7 @@ func (p *planner) findIdleLatency(ctx context.Context) error {
 	if p.demand.LatencyP99Seconds == 0 {
 		return nil
 	}
-	e, err := p.experimentFor(p.baseline(), searchSeed)
-	if err != nil {
-		return err
-	}
+	e := p.experimentFor(p.baseline(), searchSeed)
 	// With the fastest consumers that the simulator allows, only the time of the clients and the network remains.
 	_, e.Group.Service.Rate = p.demand.consumerRates()
 	r, err := p.run(ctx, e)
@@ -90,7 +79,7 @@ func (p *planner) contradicts(r *bench.Result, c *candidate) bool {
 	// Poisson count. Records without a key arrive in whole batches, each of which counts as one large arrival.
 	variance := 2.0
 	if c.keyless {
-		size := cmp.Or(float64(r.Bytes)/float64(max(1, r.Records)), assumedRecordBytes)
+		size := cmp.Or(float64(r.Bytes)/float64(max(1, r.Records)), keyload.AssumedRecordBytes)
 		variance += float64(partition.DefaultUnkeyed(p.source.Client).BatchBytes) / size
 	}
 	// The highest of n normal values is about √(2 ln n) standard deviations above the mean, and rarely one more.
@@ -109,35 +98,6 @@ func (p *planner) contradicts(r *bench.Result, c *candidate) bool {
 
 // p99 returns the p99 latency of a result in seconds, or 0 if the result has none.
 func p99(r *bench.Result) float64 { return *cmp.Or(r.LatencyP99Seconds, new(0.0)) }
-
-// speed returns the factor by which a replay must be faster than the trace.
-func (r ranker) speed() float64 { return r.scale * float64(r.width) / 1e9 / r.unit() }
-
-// unit converts the amounts of the sample to the unit of the demand. The units differ if the demand is in bytes, but
-// the input has no sizes, so that its records were counted instead.
-func (r ranker) unit() float64 {
-	if r.by != r.demand.By {
-		return r.demand.recordBytes()
-	}
-	return 1
-}
-
-// replays reports whether a simulation sends the recorded records, and not constant traffic. A replay is better where
-// it is possible, because it has the real bursts.
-func (p *planner) replays() bool {
-	// A sample is not replayed, because its bursts would shrink as it is sped up to the stated rate. Aggregated rows
-	// have no arrival times. Slowing a trace down much would turn the producer's batches into bursts.
-	const slowest = 0.5
-	if !p.measured || !p.timed() || p.speed() < slowest || p.aggregated() {
-		return false
-	}
-	// One stray timestamp, such as 0, can make a trace too long for the simulator.
-	length := float64(p.rows[len(p.rows)-1].Time) - float64(p.rows[0].Time)
-	if length/min(1, p.speed()) >= float64(longestRun) {
-		return false
-	}
-	return slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return int(r.Key) != p.null })
-}
 
 // id identifies the simulation of an allocation.
 func (a allocation) id(seed uint64) string {
@@ -192,36 +152,28 @@ func (p *planner) simulate(ctx context.Context, a allocation, seed uint64) *simu
 	// The latency search, the table and a review often ask for the same run.
 	id := a.id(seed)
 	if p.simulated[id] == nil {
-		e, err := p.experimentFor(a, seed)
-		if err != nil {
-			return &simulation{func() (*bench.Result, error) { return nil, err }}
-		}
-		p.simulated[id] = p.background.start(ctx, Runner(), e)
+		p.simulated[id] = p.background.start(ctx, Runner(), p.experimentFor(a, seed))
 	}
 	return p.simulated[id]
 }
 
 // experimentFor returns the experiment that gives the simulated figures of a plan: a replay of a measured trace, or else
 // Poisson arrivals at the key rates of the plan's worst window.
-func (p *planner) experimentFor(a allocation, seed uint64) (*bench.Experiment, error) {
-	if p.replays() {
-		speed := math.Round(p.speed()*1e6) / 1e6 // Rounding error must not turn a speed of 1 into 0.9999999.
-		e := p.experiment(a, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed)
+func (p *planner) experimentFor(a allocation, seed uint64) *bench.Experiment {
+	if p.Replayable() {
+		e := p.experiment(a, p.Replay(), seed)
 		// Only a router needs a warm-up here, and a short one, because the start of a trace may hold its peak.
-		e.Warmup = min(a.settling(), e.Traffic.Length()/warmupOneIn)
-		return e, nil
+		e.Warmup = min(a.settling(), e.Traffic.Length()/keyload.WarmupOneIn)
+		return e
 	}
-	t, err := p.trafficOf(p.simulatedWindow(a))
-	if err != nil {
-		return nil, err
-	}
+	t, rate := p.AtPeak(), p.demand.recordRate()
 	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
 	// The router must settle within half of a run, which may be twice as long for that.
-	records = max(records, 2*min(a.settling().Seconds()*t.Rate, maxSimulatedRecords))
-	t.Duration = time.Duration(math.Ceil(min(p.demand.shortened(records)/t.Rate*1e9, float64(longestRun))))
+	records = max(records, 2*min(a.settling().Seconds()*rate, maxSimulatedRecords))
+	t.Duration = time.Duration(math.Ceil(min(p.demand.shortened(records)/rate*1e9, float64(keyload.LongestRun))))
 	e := p.experiment(p.forSimulation(a), t, seed)
-	e.Warmup = min(max(t.Duration/warmupOneIn, a.settling()), t.Duration/2) // At least half of the run counts.
-	return e, nil
+	e.Warmup = min(max(t.Duration/keyload.WarmupOneIn, a.settling()), t.Duration/2) // At least half of the run counts.
+	return e
 }
 
 // shortened applies MaxSimulatedRecords to the records that a simulation would have.
@@ -241,106 +193,9 @@ func (a allocation) settling() time.Duration {
 	return decaysToSettle * a.overflow.Decay
 }
 
-// simulatedWindow is like decidingWindow, but also finds a worse window that the estimate lacks.
-func (p *planner) simulatedWindow(a allocation) *window {
-	if !p.bursty || p.splits(a) {
-		return p.decidingWindow(a)
-	}
-	o := p.owners(a)
-	known := max(slices.Max(p.estimatedRates(a, o)), p.busiestKey(a)*float64(a.threads))
-	return cmp.Or(p.windowAbove(known, a, o), p.decidingWindow(a))
-}
-
-// splits reports whether an allocation may send the largest key to several partitions.
-func (p *planner) splits(a allocation) bool {
-	return a.overflow != nil || a.keyless || len(p.top) > 0 && len(a.router(p.digests)(p.top[0].key)) > 1
-}
-
-// decidingWindow returns the window of the estimate that gives an allocation its utilisation.
-func (p *planner) decidingWindow(a allocation) *window {
-	if len(p.windows) == 1 {
-		return p.windows[0]
-	}
-	partitionsOf := a.router(p.digests)
-	// A router that splits keys makes the utilisation about the same in all busy windows. The simulation could then
-	// miss the time in which records lose their order. So for such a router, the score of a window also includes the
-	// utilisation under plain hashing, which shows how much the router has to do.
-	splits := p.splits(a)
-	var hashed [][]float64
-	if splits {
-		hashed = p.partitionRates(keyHash(a.partitions))
-	}
-	scores := make([]float64, len(p.windows))
-	for i, loads := range p.loads(a) {
-		var key float64
-		if a.hasThreads() && !a.keyless && a.overflow == nil {
-			for _, k := range p.top {
-				key = max(key, k.rates[i]/float64(len(partitionsOf(k.key))))
-			}
-		}
-		scores[i] = p.utilisationOf(a, slices.Max(ratesOf(p.owners(a).sum(loads))), key)
-		if splits {
-			scores[i] += p.utilisationOf(a, slices.Max(hashed[i]), 0)
-		}
-	}
-	return p.windows[floats.MaxIdx(scores)]
-}
-
-// worstWindow returns the window in which the busiest partition of an allocation is busiest.
-func (p *planner) worstWindow(a allocation) *window {
-	rates := p.partitionRates(a)
-	worst := traffic.Largest(1, len(rates), func(i int) float64 { return slices.Max(rates[i]) })[0]
-	return cmp.Or(p.windowAbove(slices.Max(rates[worst]), a, a.eachPartition()), p.windows[worst])
-}
-
-// trafficOf returns constant traffic with the key rates of a window, and without a duration. The plans share its table
-// of keys, which can be large.
-func (p *planner) trafficOf(w *window) (*traffic.Traffic, error) {
-	if p.constant[w.to] == nil {
-		keys, rate, err := p.keysOf(w)
-		if err != nil {
-			return nil, err
-		}
-		p.constant[w.to] = &traffic.Traffic{Keys: keys, Rate: rate}
-	}
-	return new(*p.constant[w.to]), nil
-}
-
-// keysOf returns a table with the key shares of a window, and the window's rate in records per second.
-func (p *planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err error) {
-	keys := p.source.Keys
-	records, size := keys.Total()
-	// Every window has the same shares, so the input's own table serves, and only the rate differs.
-	if !p.bursty {
-		return keys, w.total.rate / p.unit() * float64(records) / float64(p.by.Of(records, size)), nil
-	}
-	// A table holds whole records. With so many at the peak rate, rounding changes no share that matters.
-	const precision = 1e9
-	table, tenants := new(partition.KeyTable), make([]string, keys.Len())
-	for key := range tenants {
-		tenants[key] = keys.Tenant(key)
-	}
-	tenants = slices.Compact(slices.Sorted(slices.Values(tenants)))
-	table.SetTenants(tenants)
-	for key := range keys.Len() {
-		count, bytes := keys.Records(key), keys.Bytes(key)
-		// Records and bytes are scaled by the same factor, so that each key keeps the size of its records.
-		factor := p.loadOf(key, w).rate / p.unit() / float64(max(1, p.by.Of(count, bytes)))
-		rate += factor * float64(count)
-		factor *= precision / p.demand.recordRate()
-		tenant, _ := slices.BinarySearch(tenants, keys.Tenant(key))
-		if _, err := table.Add(keys.Key(key), int64(factor*float64(count)), int64(factor*float64(bytes)),
-			tenant); err != nil {
-			return nil, 0, err
-		}
-	}
-	return table, rate, nil
-}
-
 // experiment sends traffic through an allocation.
 func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *bench.Experiment {
 	d := p.demand
-	p.addSizes(t)
 	if a.overflow != nil {
 		t.Producers = typicalFleet
 	}
@@ -358,7 +213,7 @@ func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 		},
 		PartitionsToday: d.Partitions,
 		Kafka:           p.kafka(a),
-		Peak:            p.peakOf(t),
+		Peak:            p.WindowOf(t),
 		Seed:            seed,
 	}
 	p.setStrategy(e, a)
@@ -366,22 +221,6 @@ func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 		e.Group.Threads = a.threads
 	}
 	return e
-}
-
-// addSizes gives records the mean size if the demand is in bytes, but the input has no sizes.
-func (p *planner) addSizes(t *traffic.Traffic) {
-	if p.by != p.demand.By {
-		t.Sizes = traffic.FixedSize(math.Round(p.demand.recordBytes()))
-	}
-}
-
-// peakOf returns the window over which the utilisation of simulated traffic is averaged.
-func (p *planner) peakOf(t *traffic.Traffic) time.Duration {
-	if t.Replays() {
-		return time.Duration(float64(p.width) / t.Speed)
-	}
-	// Constant traffic stands for the worst window, so all of it counts as one. Its busiest minute would be only noise.
-	return t.Duration
 }
 
 // Runner simulates an experiment once, as the planner does. With it, [Advice.Experiment] gives the plan's own
@@ -442,7 +281,7 @@ func withRouted(t *traffic.Traffic, routing *deploy.Plan) *traffic.Traffic {
 	}
 	// The table is shared, so the additions go to a copy. None of this can fail, because no count grows.
 	whole := *t
-	whole.Keys, _ = scaled(t.Keys, func(int, string) float64 { return 1 })
+	whole.Keys, _ = keyload.Scaled(t.Keys, func(int, string) float64 { return 1 })
 	whole.Keys.SetTenants(slices.Concat(t.Keys.TenantNames(), tenants))
 	for _, key := range slices.Sorted(maps.Keys(missing)) {
 		_, _ = whole.Keys.Add([]byte(key), 0, 0, 0)

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"math"
 	"testing"
 	"time"
 
@@ -51,9 +52,7 @@ func TestContradictionAllowsForChance(t *testing.T) {
 func experimentOf(t *testing.T, p *planner, a allocation) *bench.Experiment {
 	t.Helper()
 	p.demand.MaxSimulatedRecords = 0
-	e, err := p.experimentFor(a, 7)
-	assert.NilError(t, err)
-	return e
+	return p.experimentFor(a, 7)
 }
 
 func TestLengthOfASimulation(t *testing.T) {
@@ -87,8 +86,8 @@ func TestOnlyWholeTracesAreReplayed(t *testing.T) {
 	grown := func(growth float64) *planner {
 		return plannerOf(t, Demand{GrowthPerYear: growth, HorizonYears: 1}, records)
 	}
-	assert.Check(t, grown(-0.49).replays() && !grown(-0.51).replays())
-	assert.Check(t, !plannerOf(t, Demand{Rate: 9}, records).replays() && !plannerOf(t, Demand{}, withBurst(t)).replays())
+	assert.Check(t, grown(-0.49).Replayable() && !grown(-0.51).Replayable())
+	assert.Check(t, !plannerOf(t, Demand{Rate: 9}, records).Replayable() && !plannerOf(t, Demand{}, withBurst(t)).Replayable())
 	p := grown(1)
 	e := experimentOf(t, p, keyHash(2))
 	assert.DeepEqual(t, []any{e.Traffic.Speed, e.Peak, e.Warmup}, []any{2.0, 30 * time.Second, time.Duration(0)}, rounding)
@@ -107,15 +106,19 @@ func ratesIn(sent *traffic.Traffic) (rates []float64) {
 }
 
 func TestSimulationHasTheDecidingWindow(t *testing.T) {
-	burst, doubled := []float64{1, 3, 5}, []float64{2, 6, 0}
+	const burst, doubled = 9.0, 8.0 // the rates of the two windows
 	for _, d := range []Demand{{}, {By: placement.Bytes, Rate: 1800, RecordBytes: 200, ConsumerRate: 1e4}} {
 		p := plannerOf(t, d, withBurst(t))
-		rates := func(a allocation) []float64 { return ratesIn(experimentOf(t, p, a).Traffic) }
+		rates := func(a allocation) float64 {
+			r, err := p.simulate(t.Context(), a, 1).result()
+			assert.NilError(t, err)
+			return math.Round(float64(r.Records) / r.DurationSeconds)
+		}
 		assert.DeepEqual(t, rates(keyHash(1)), burst, rounding)
 		assert.DeepEqual(t, rates(keyHash(3)), doubled, rounding)
 		assert.DeepEqual(t, rates(setup(1, 1, 2)), doubled, rounding) // The thread of the largest key decides.
-		assert.DeepEqual(t, rates(withoutKeys(3)), doubled, rounding) // 8/3 + 6 is more than 9/3 + 5.
-		assert.DeepEqual(t, rates(setup(3, 3, 1, route{1, []int{0, 1}})), doubled, rounding)
+		assert.DeepEqual(t, rates(withoutKeys(3)), burst, rounding)
+		assert.DeepEqual(t, rates(setup(3, 3, 1, route{1, []int{0, 1}})), burst, rounding)
 		assert.DeepEqual(t, rates(setup(3, 3, 1, route{1, []int{2}})), burst, rounding)
 	}
 	e := experimentOf(t, withRates(t, Demand{By: placement.Bytes, RecordBytes: 200, ConsumerRate: 1e4}, 1000), setup(4, 2, 3))
@@ -124,7 +127,7 @@ func TestSimulationHasTheDecidingWindow(t *testing.T) {
 		bench.Group{Consumers: 2, Threads: 3, Assignor: assignor.Range, Service: sim.Service{Rate: 1e4, PerByte: true}}, rounding)
 
 	sized := experimentOf(t, plannerOf(t, Demand{By: placement.Bytes, ConsumerRate: 1e4}, bucketed(t, 60)), keyHash(2)).Traffic
-	assert.Check(t, scalar.EqualWithinRel(sized.Rate, 30, 1e-6), sized.Rate)
+	assert.Check(t, scalar.EqualWithinRel(sized.PeakRate, 30, 1e-6), sized.PeakRate)
 	assert.Check(t, scalar.EqualWithinRel(sized.MeanSize(), 10, 1e-6))
 	assert.DeepEqual(t, []string{sized.Keys.Tenant(0), sized.Keys.Tenant(1)}, []string{"t0", "t1"})
 }
@@ -173,15 +176,15 @@ func TestWindowOfThreadsAndSalts(t *testing.T) {
 		{setup(1, 1, 2), 1},
 		{shareGroup(1, 2), 0},
 		{allocation{partitions: 1, consumers: 1, threads: 8, keyless: true}, 0},
-		{p.withOverflow(setup(1, 1, 8)), 0},
-		{setup(2, 1, 2, salted), 0}, // 96/2 + 48/2 against 30 + 60/2
+		{p.withOverflow(setup(1, 1, 8)), 1},
+		{setup(2, 1, 2, salted), 0}, // 96/2 against 30
 		{setup(2, 1, 4, salted), 1},
-		{setup(6, 3, 1, route{0, []int{0, 2, 4}}), 1}, // 48 + 24 against 20 + 60
+		{setup(6, 3, 1, route{0, []int{0, 2, 4}}), 0}, // 48 against 20
 		{setup(6, 3, 1, route{0, []int{0}}, route{1, []int{2}}), 0},
 	} {
-		assert.Check(t, p.decidingWindow(c.a) == p.windows[c.want], "case %d", i)
+		assert.Check(t, p.worstWindow(c.a) == p.Windows[c.want], "case %d", i)
 	}
-	keys, _, err := p.keysOf(p.windows[0])
+	run, err := p.During(p.Windows[0])
 	assert.NilError(t, err)
-	assert.Check(t, scalar.EqualWithinRel(float64(keys.Records(1)), 1e9/4, 1e-6)) // The counts do not depend on the rate, and so cannot overflow.
+	assert.Check(t, scalar.EqualWithinRel(float64(run.Keys.Records(1)), 1e9/4, 1e-6)) // The counts do not depend on the rate, and so cannot overflow.
 }

@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"context"
-	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -71,102 +71,25 @@ func (p *planner) reviewTenants(ctx context.Context, a *Advice, hashed allocatio
 	if !p.source.Keys.HasTenants() {
 		return nil, nil
 	}
-	peak := p.largestTenant()
+	peak := p.LargestTenant()
 	if peak == nil {
 		return nil, nil
 	}
 	r = &TenantReview{
-		Tenants: len(peak.rates),
-		Largest: HotKey{Key: partition.TenantName(peak.tenant), Rate: peak.rate, Share: peak.rate / p.peakRate()},
+		Tenants: len(peak.Rates),
+		Largest: HotKey{Key: partition.TenantName(peak.Tenant), Rate: peak.Rate, Share: peak.Rate / p.PeakRate()},
 	}
 	// The rates are sorted before they are added, because the order of a map would change the last bits of the sum.
-	r.NoTenantShare = max(0, 1-floats.Sum(slices.Sorted(maps.Values(peak.rates)))/peak.window.total.rate)
-	if err := p.compareKeys(ctx, r, a.Plans[0], peak.window); err != nil {
+	r.NoTenantShare = max(0, 1-floats.Sum(slices.Sorted(maps.Values(peak.Rates)))/peak.Window.Total())
+	if err := p.compareKeys(ctx, r, a.Plans[0], peak.Window); err != nil {
 		return nil, err
 	}
 	r.Surge, err = p.surge(ctx, hashed, peak)
 	return r, err
 }
 
-// tenantShares yields the tenants of a key, with their shares of its load. Several tenants can use one key, and a surge
-// of one tenant must raise only that tenant's part.
-func (p *planner) tenantShares(key int) iter.Seq2[string, float64] {
-	keys := p.source.Keys
-	return func(yield func(string, float64) bool) {
-		total := float64(max(1, p.by.Of(keys.Records(key), keys.Bytes(key))))
-		for load := range keys.Tenants(key) {
-			if !yield(load.Tenant, float64(p.by.Of(load.Records, load.Bytes))/total) {
-				return
-			}
-		}
-	}
-}
-
-// A tenantPeak is the time at which the largest tenant is busiest.
-type tenantPeak struct {
-	tenant string
-	rate   float64            // the tenant's highest; from a trace, it can exceed that in window
-	window *window            // the one of the estimate in which the tenant has its highest rate
-	rates  map[string]float64 // of every tenant in that window
-}
-
-// largestTenant returns nil with fewer than two tenants.
-func (p *planner) largestTenant() *tenantPeak {
-	byWindow, highest := p.tenantRates(), map[string]float64{}
-	for _, rates := range byWindow {
-		for tenant, rate := range rates {
-			highest[tenant] = max(highest[tenant], rate)
-		}
-	}
-	// The estimate knows only the bursts of single keys. A trace also shows when many keys of a tenant are busy together.
-	if p.source.Trace != nil && p.timed() {
-		s, names := p.sample, p.source.Keys.TenantNames()
-		s.rows = slices.Clone(s.rows)
-		for i, row := range s.rows {
-			s.rows[i].Key = row.Tenant
-		}
-		for i, amount := range s.peaks(len(names), func(tenant int) int { return tenant }) {
-			if highest[names[i]] > 0 {
-				highest[names[i]] = amount * p.scale
-			}
-		}
-	}
-	if len(highest) < 2 {
-		return nil
-	}
-	// The names are sorted, so that a tie has the same winner in every run.
-	tenant := slices.MaxFunc(slices.Sorted(maps.Keys(highest)), func(a, b string) int { return cmp.Compare(highest[a], highest[b]) })
-	at := traffic.Largest(1, len(byWindow), func(i int) float64 { return byWindow[i][tenant] })[0]
-	return &tenantPeak{tenant: tenant, rate: highest[tenant], window: p.windows[at], rates: byWindow[at]}
-}
-
-// tenantRates returns the rate of every tenant in each window. It leaves out the records that have no tenant.
-func (p *planner) tenantRates() (byWindow []map[string]float64) {
-	// The steady keys have the same proportions in every window, so one pass over them serves all windows.
-	steady := map[string]float64{}
-	for key, l := range p.steady {
-		for tenant, share := range p.tenantShares(key) {
-			steady[tenant] += share * l.rate
-		}
-	}
-	for _, w := range p.windows {
-		rates := make(map[string]float64, len(steady))
-		for tenant, amount := range steady {
-			rates[tenant] = amount * w.steady.rate
-		}
-		for _, k := range w.bursty {
-			for tenant, share := range p.tenantShares(k.key) {
-				rates[tenant] += share * k.rate
-			}
-		}
-		delete(rates, "")
-		byWindow = append(byWindow, rates)
-	}
-	return byWindow
-}
-
 // compareKeys sets the plans for both keys. The window is that of the largest tenant.
-func (p *planner) compareKeys(ctx context.Context, r *TenantReview, best *Proposal, w *window) (err error) {
+func (p *planner) compareKeys(ctx context.Context, r *TenantReview, best *Proposal, w *keyload.Window) (err error) {
 	planned := p.keying()
 	planned.Planned = true
 	if best.Feasible {
@@ -204,10 +127,10 @@ func (p *planner) tenantIsKey() bool {
 	seen := map[string]bool{}
 	for key := range keys.Len() {
 		for load := range keys.Tenants(key) {
-			if key != p.null && seen[load.Tenant] {
+			if key != p.Null && seen[load.Tenant] {
 				return false
 			}
-			seen[load.Tenant] = seen[load.Tenant] || key != p.null
+			seen[load.Tenant] = seen[load.Tenant] || key != p.Null
 		}
 	}
 	return true
@@ -220,12 +143,14 @@ func (p *planner) keying() *Keying {
 
 // keyedByTenant returns the traffic with the tenant as its key. A trace keeps its times, because the users of a tenant
 // can have a burst together that none of them has alone. Other traffic has the rates of one window.
-func (p *planner) keyedByTenant(w *window) (_ *traffic.Traffic, err error) {
+func (p *planner) keyedByTenant(w *keyload.Window) (_ *traffic.Traffic, err error) {
 	keys := p.source.Keys
 	if p.source.Trace == nil {
-		if keys, _, err = p.sharedKeysOf(w); err != nil {
+		busiest, err := p.During(w)
+		if err != nil {
 			return nil, err
 		}
+		keys = busiest.Keys
 	}
 	counter := traffic.NewCounter()
 	index := map[string]int32{}
@@ -243,7 +168,7 @@ func (p *planner) keyedByTenant(w *window) (_ *traffic.Traffic, err error) {
 		}
 	}
 	t := &traffic.Traffic{Keys: counter.Table(), Trace: slices.Clone(p.source.Trace)}
-	if p.origin.InventsKeys() { // The tenants are invented too.
+	if p.Origin.InventsKeys() { // The tenants are invented too.
 		t.Origin = new(traffic.Origin)
 	}
 	for i, row := range t.Trace {
@@ -258,7 +183,7 @@ func (p *planner) planFor(ctx context.Context, t *traffic.Traffic, best *Proposa
 	d := *p.demand
 	d.Base = nil // A deployed routing is for the other key.
 	d.Choice = ""
-	if p.measured && t.Trace != nil {
+	if p.Measured && t.Trace != nil {
 		d.Rate = 0
 	}
 	other, err := newPlanner(t, partition.Topic{Client: p.source.Client}, d)
@@ -283,7 +208,7 @@ func (p *planner) planFor(ctx context.Context, t *traffic.Traffic, best *Proposa
 }
 
 // surge simulates a surge of the largest tenant with plain hashing, and with each protection.
-func (p *planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*Surge, error) {
+func (p *planner) surge(ctx context.Context, a allocation, peak *keyload.TenantPeak) (*Surge, error) {
 	factorFor, others := p.surgeFactors(a, peak)
 	s := &Surge{
 		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads,
@@ -300,7 +225,7 @@ func (p *planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*S
 	}
 	experiment := func(t *traffic.Traffic) *bench.Experiment {
 		e := p.experiment(a, t, cmp.Or(p.demand.Seed, 1))
-		e.Victims.Of = []partition.Name{partition.TenantName(peak.tenant)}
+		e.Victims.Of = []partition.Name{partition.TenantName(peak.Tenant)}
 		return e
 	}
 	e := experiment(ordinary)
@@ -310,7 +235,7 @@ func (p *planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*S
 		return nil, err
 	}
 	e = experiment(surging)
-	e.Warmup = surging.Duration / warmupOneIn
+	e.Warmup = surging.Duration / keyload.WarmupOneIn
 	var started []*simulation
 	for _, each := range append(e.Strategies, protections...) {
 		one := *e
@@ -330,47 +255,29 @@ func (p *planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*S
 
 // tenantTraffic returns the traffic for which a review and a comparison size the protections on n partitions: a replay
 // or a description as it is compared, and otherwise the peak of the largest tenant.
-func (p *planner) tenantTraffic(peak *tenantPeak, n int) (*traffic.Traffic, error) {
-	c, err := p.compare(n)
-	if err != nil {
-		return nil, err
-	}
+func (p *planner) tenantTraffic(peak *keyload.TenantPeak, n int) (*traffic.Traffic, error) {
+	t := p.Compared(n, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
 	// Generating a million users takes over 100 MB. Beyond that, the planner's smaller table stands in for them, and the
 	// last digit of a size can differ from the comparison's.
 	const mostUsers = 1_000_000
-	if users := c.Traffic.Users.Count; c.Traffic.Replays() || users > 0 && users <= mostUsers {
-		return c.Traffic, nil
+	if users := t.Users.Count; t.Replays() || users > 0 && users <= mostUsers {
+		return t, nil
 	}
 	return p.surgeTraffic(peak, 1, n)
 }
 
 // surgeTraffic returns constant traffic in which a tenant sends factor times its peak rate. It returns nil if the topic
 // would exceed [traffic.MaxRate].
-func (p *planner) surgeTraffic(peak *tenantPeak, factor float64, n int) (*traffic.Traffic, error) {
-	t, err := p.constantTraffic(peak.window, n)
-	inWindow := peak.rates[peak.tenant]
-	growth := units.Round(factor*peak.rate/inWindow, rateDigits)
-	if err != nil || growth == 1 {
-		return t, err
+func (p *planner) surgeTraffic(peak *keyload.TenantPeak, factor float64, n int) (*traffic.Traffic, error) {
+	t, err := p.Surge(peak, factor)
+	if err != nil || t == nil {
+		return nil, err
 	}
-	// Only the tenant's share of the topic grows. Its keys are scaled below, so the others keep their rates.
-	t.Rate = units.Round(t.Rate*(1+(growth-1)*inWindow/peak.window.total.rate), rateDigits)
-	if !(t.Rate <= traffic.MaxRate) {
-		return nil, nil
-	}
+	t.Duration = p.ComparedTime(n, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
 	if factor > 1 {
 		t.Duration = p.surgeLength(t.Rate)
 	}
-	// A small sample has too few records to scale them without rounding errors.
-	records, _ := t.Keys.Total()
-	precision := max(1, float64(traffic.DefaultRecords/records))
-	t.Keys, err = scaled(t.Keys, func(_ int, of string) float64 {
-		if of == peak.tenant {
-			return precision * growth
-		}
-		return precision
-	})
-	return t, err
+	return t, nil
 }
 
 // surgeLength returns how long a surge with a rate in records per second is simulated.
@@ -384,42 +291,47 @@ func (p *planner) surgeLength(rate float64) time.Duration {
 	seconds := max(delays*bench.DelayFactor*p.demand.processingP99(), fewestSeconds)
 	// With fewer records, small tenants would have none. More would take too long, and too much memory for their backlog.
 	const fewestRecords = 100_000
-	seconds = min(max(seconds, fewestRecords/rate), p.demand.shortened(maxReplayedRecords)/rate)
-	return time.Duration(min(units.Round(seconds, readableDigits)*1e9, float64(longestRun)))
+	seconds = min(max(seconds, fewestRecords/rate), p.demand.shortened(keyload.MaxReplayedRecords)/rate)
+	return time.Duration(min(units.Round(seconds, readableDigits)*1e9, float64(keyload.LongestRun)))
 }
 
 // surgeFactors returns a function that answers: by what factor must the tenant's peak rate rise until a consumer has
 // this utilisation? It also returns the highest utilisation that the other tenants cause by themselves.
-func (p *planner) surgeFactors(a allocation, peak *tenantPeak) (factorFor func(float64) float64, others float64) {
+func (p *planner) surgeFactors(a allocation, peak *keyload.TenantPeak) (factorFor func(float64) float64, others float64) {
 	// A key of the tenant that overloads only its own thread does not count, because the other threads still serve the
 	// other tenants.
-	tenant, w := peak.tenant, peak.window
-	byKey := make([]load, p.keys)
+	tenant, w := peak.Tenant, peak.Window
+	byKey, byPartition := make([]float64, p.Keys), make([]float64, a.partitions)
+	partitionsOf := a.router(p.Digests)
 	for key := range byKey {
-		for of, share := range p.tenantShares(key) {
+		for of, share := range p.TenantShares(key) {
 			if of == tenant {
-				byKey[key].rate = share * p.loadOf(key, w).rate
+				byKey[key] = share * p.LoadOf(key, w).Rate
+				keyload.Divide(byPartition, partitionsOf(key), byKey[key])
 			}
 		}
 	}
-	own := p.owners(a).sum(p.byPartition(a, byKey))
-	all := p.owners(a).sum(p.loads(a)[slices.Index(p.windows, w)])
-	for consumer, l := range all {
-		others = max(others, (l.rate-own[consumer].rate)/p.capacity(a.threads))
+	own := keyload.ByOwner(byPartition, p.owners(a))
+	all := keyload.ByOwner(p.routing(a).In(w).Slots, p.owners(a))
+	for consumer, rate := range all {
+		others = max(others, (rate-own[consumer])/p.capacity(a.threads))
 	}
-	for _, k := range p.top {
-		others = max(others, (p.loadOf(k.key, w).rate-byKey[k.key].rate)/p.demand.ConsumerRate)
+	for _, k := range p.Top {
+		others = max(others, (p.LoadOf(k.Key, w).Rate-byKey[k.Key])/p.demand.ConsumerRate)
 	}
 	return func(utilisation float64) float64 {
 		factor := math.Inf(1)
-		for consumer, l := range own {
-			if l.rate > 0 {
+		for consumer, rate := range own {
+			if rate > 0 {
 				// A consumer has the load all + (factor − 1) × own. This solves for the factor at which that reaches
 				// the utilisation, and the first consumer to get there decides.
-				factor = min(factor, 1+(utilisation*p.capacity(a.threads)-all[consumer].rate)/l.rate)
+				factor = min(factor, 1+(utilisation*p.capacity(a.threads)-all[consumer])/rate)
 			}
 		}
 		// So far the factor is on the tenant's rate in this window, which can be below its peak.
-		return factor * peak.rates[tenant] / peak.rate
+		return factor * peak.Rates[tenant] / peak.Rate
 	}, others
 }
+
+// readableDigits is the number of significant digits in a duration, a factor or a quota, whose exact value is a free choice.
+const readableDigits = 2

@@ -8,15 +8,15 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 func TestFactorsOfASurge(t *testing.T) {
 	p := plannerOf(t, Demand{Rate: 100, MaxSimulatedRecords: -1}, withTenants(t))
-	peak := p.largestTenant()
+	peak := p.LargestTenant()
 	assert.DeepEqual(t, peak,
-		&tenantPeak{tenant: "big", rate: 80, window: p.windows[0], rates: map[string]float64{"big": 80, "a": 10, "b": 5}}, rounding)
+		&keyload.TenantPeak{Tenant: "big", Rate: 80, Window: p.Windows[0], Rates: map[string]float64{"big": 80, "a": 10, "b": 5}}, rounding)
 	factorFor, others := p.surgeFactors(keyHash(2), peak)
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1.5), (150-15)/40.0, 1e-6))
 	assert.Check(t, scalar.EqualWithinRel(others, 0.15, 1e-6), others)
@@ -45,24 +45,22 @@ func TestTenantsThatShareAKey(t *testing.T) {
 		input.Trace[i].Tenant = int32(slices.Index(input.Keys.TenantNames(), input.Keys.Tenant(int(row.Key))))
 	}
 	p := plannerOf(t, Demand{}, input)
-	assert.DeepEqual(t, p.tenantRates()[:2], []map[string]float64{{"a": 1, "b": 5.6, "c": 2.4}, {"a": 2, "b": 1.2, "c": 4.8}}, rounding)
-	keys, _, err := p.sharedKeysOf(p.windows[0])
+	assert.DeepEqual(t, p.LargestTenant().Rates, map[string]float64{"a": 2, "b": 1.2, "c": 4.8}, rounding)
+	run, err := p.During(p.Windows[0])
 	assert.NilError(t, err)
-	assert.Check(t, scalar.EqualWithinRel(float64(ofOtherTenants(keys, 1))/float64(keys.Records(2)), 0.6/5, 1e-6))
+	assert.Check(t, scalar.EqualWithinRel(float64(ofOtherTenants(run.Keys, 1))/float64(run.Keys.Records(2)), 0.6/5, 1e-6))
 
 	// The rows give all of key 1 to tenant "c", and a protection runs at that peak.
-	c, err := p.compare(1)
+	run, err = p.Surge(p.LargestTenant(), 1)
 	assert.NilError(t, err)
-	list, err := c.Focus(experimentOn(c, 1, &strategy.Quota{}))
-	assert.NilError(t, err)
-	assert.DeepEqual(t, ratesIn(list[0].Traffic), []float64{2, 6 + 1.2, 0}, rounding)
-	factorFor, _ := p.surgeFactors(keyHash(1), p.largestTenant())
+	assert.DeepEqual(t, ratesIn(run), []float64{2, 6 + 1.2, 0}, rounding)
+	factorFor, _ := p.surgeFactors(keyHash(1), p.LargestTenant())
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1), (100-3.2)/6, 1e-6))
 }
 
 func TestTenantAsTheKey(t *testing.T) {
 	p := plannerOf(t, Demand{Rate: 100}, withTenants(t))
-	keyed, err := p.keyedByTenant(p.windows[0])
+	keyed, err := p.keyedByTenant(p.Windows[0])
 	assert.NilError(t, err)
 	keyed.Rate = 100
 	assert.DeepEqual(t, ratesIn(keyed), []float64{80, 10, 5, 5}, rounding)
@@ -70,9 +68,9 @@ func TestTenantAsTheKey(t *testing.T) {
 
 	p = plannerOf(t, Demand{Rate: 100}, listOf(t, entry{nil, 10, 0, "a"}, entry{keyAt(0), 60, 0, "a"}, entry{keyAt(1), 30, 0, "b"}))
 	var r TenantReview
-	assert.NilError(t, p.compareKeys(t.Context(), &r, new(Proposal), p.windows[0]))
-	assert.Check(t, r.ByUser == nil && r.ByTenant.Planned && r.ByTenant.Plan == nil && p.largestTenant().tenant == "a")
-	assert.Check(t, plannerOf(t, Demand{Rate: 1}, listOf(t, entry{keyAt(0), 9, 0, "a"}, entry{keyAt(1), 9, 0, ""})).largestTenant() == nil)
+	assert.NilError(t, p.compareKeys(t.Context(), &r, new(Proposal), p.Windows[0]))
+	assert.Check(t, r.ByUser == nil && r.ByTenant.Planned && r.ByTenant.Plan == nil && p.LargestTenant().Tenant == "a")
+	assert.Check(t, plannerOf(t, Demand{Rate: 1}, listOf(t, entry{keyAt(0), 9, 0, "a"}, entry{keyAt(1), 9, 0, ""})).LargestTenant() == nil)
 }
 
 func TestPlanForTheOtherKey(t *testing.T) {
@@ -90,21 +88,21 @@ func TestPlanForTheOtherKey(t *testing.T) {
 
 func TestTenantsOfATimelineAndOfADescription(t *testing.T) {
 	p := plannerOf(t, Demand{}, bucketed(t, 60))
-	keyed, err := p.keyedByTenant(p.windows[0])
+	keyed, err := p.keyedByTenant(p.Windows[0])
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinRel(float64(keyed.Keys.Records(0))/float64(keyed.Keys.Records(1)), 25/5, 0.01))
 
 	p = plannerOf(t, Demand{Rate: 1}, &traffic.Traffic{Users: traffic.Population{Count: 8}, Tenants: traffic.Population{Count: 2}})
-	keyed, err = p.keyedByTenant(p.windows[0])
+	keyed, err = p.keyedByTenant(p.Windows[0])
 	assert.Check(t, err == nil && keyed.Origin.InventsKeys())
-	ordinary, err := p.tenantTraffic(p.largestTenant(), 2)
+	ordinary, err := p.tenantTraffic(p.LargestTenant(), 2)
 	assert.Check(t, err == nil && ordinary.Users.Count == 8)
-	factorFor, _ := p.surgeFactors(keyHash(1), p.largestTenant())
+	factorFor, _ := p.surgeFactors(keyHash(1), p.LargestTenant())
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1), 199, 0.001))
 
 	// A few records can be scaled by a factor that is not whole.
 	p = plannerOf(t, Demand{Rate: 4}, listOf(t, entry{keyAt(0), 3, 0, "a"}, entry{keyAt(1), 1, 0, "b"}))
-	surging, err := p.surgeTraffic(p.largestTenant(), 1.5, 2)
+	surging, err := p.surgeTraffic(p.LargestTenant(), 1.5, 2)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, ratesIn(surging), []float64{4.5, 1}, rounding)
 }

@@ -50,12 +50,12 @@ func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 	_, r := reviewTenants(t, input, d)
 	assert.Assert(t, r.Surge.Factor == 1 && *r.Surge.Unprotected.Victims == 4)
 
-	c, err := plan.Compare(input, java(t), d, 6)
-	assert.NilError(t, err)
-	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), &bench.Experiment{
-		Traffic: c.Traffic, Warmup: c.Warmup, Peak: c.Peak, Topic: java(t).Resized(6), Seed: 1,
+	e, _, err := bench.AtPeak(bench.Experiment{
+		Traffic: input, Topic: java(t).Resized(6), Seed: 1,
 		Group: bench.Group{Service: sim.Service{Rate: d.ConsumerRate}}, Strategies: strategy.Protections(6, 1),
-	})
+	}, bench.PeakOptions{PeakRate: d.Rate, MaxRecords: d.MaxSimulatedRecords})
+	assert.NilError(t, err)
+	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
 	assert.NilError(t, err)
 	assert.Equal(t, len(results), len(r.Surge.Protections))
 	for i, reviewed := range r.Surge.Protections {

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"iter"
 	"math"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
@@ -16,15 +15,13 @@ import (
 // splitShare returns the share of all records whose keys have no order under an allocation. For the overflow router,
 // only a simulation can show that.
 func (t *estimate) splitShare(a allocation) float64 {
-	partitionsOf := a.router(t.digests)
+	partitionsOf := a.router(t.Digests)
 	listed := a.table != nil || a.fixed != nil
-	return t.keyLoad().Share(func(key int) bool {
+	return t.Share(func(key int) bool {
 		switch {
-		case key == t.null:
-			return false
 		case a.shared:
 			return true
-		case a.keyless || !t.digests.Rule(key).Decides():
+		case a.keyless || !t.Digests.Rule(key).Decides():
 			return a.partitions > 1
 		case a.hasPools() && t.hasSeveralTenants(key):
 			return true
@@ -35,7 +32,7 @@ func (t *estimate) splitShare(a allocation) float64 {
 
 func (t *estimate) hasSeveralTenants(key int) bool {
 	tenants := 0
-	for range t.table.Tenants(key) {
+	for range t.Table.Tenants(key) {
 		tenants++
 	}
 	return tenants > 1
@@ -49,7 +46,7 @@ func (r ranker) group(a allocation) keyload.Group {
 // switchCost returns the cost of a switch from today's topic to an allocation, at today's rate. The lag may be nil.
 func (p *planner) switchCost(to allocation, lag []float64) keyload.Cost {
 	cost := p.costFromToday(to, lag)
-	if lag != nil || !p.origin.InventsKeys() {
+	if lag != nil || !p.Origin.InventsKeys() {
 		return cost
 	}
 	if p.unchangedCost == nil {
@@ -63,7 +60,7 @@ func (p *planner) costFromToday(to allocation, lag []float64) keyload.Cost {
 	r, from := p.beforeGrowth(), p.today()
 	change := keyload.Change{Transit: p.kafka(from).Transit().Seconds(), Lag: lag}
 	named := func(a allocation) bool { return a.keyless || r.dependsOnLuck(a) && a.overflow == nil }
-	if r.origin.InventsKeys() && named(from) && named(to) {
+	if r.Origin.InventsKeys() && named(from) && named(to) {
 		count := naming.Most
 		if r.isFitted(from) || r.isFitted(to) {
 			count = naming.Fewest
@@ -81,11 +78,11 @@ func (p *planner) costFromToday(to allocation, lag []float64) keyload.Cost {
 	} else {
 		from.named = nil
 	}
-	today := from.router(r.digests)
+	today := from.router(r.Digests)
 	moves := r.moves(from, to)
 	change.From = keyload.Setup{Routing: r.routing(from), Group: r.group(from)}
 	change.To = keyload.Setup{Routing: r.routing(to), Group: r.group(to)}
-	change.Moves = r.keyLoad().Moves(today, from.partitions, moves)
+	change.Moves = r.Moves(today, from.partitions, moves)
 	if from.overflow != nil { // Today's router levels the partitions.
 		change.From.Routing = keyload.Keyless(from.partitions)
 	}
@@ -93,13 +90,13 @@ func (p *planner) costFromToday(to allocation, lag []float64) keyload.Cost {
 		change.To.Routing = nil
 		change.Utilisation = r.utilisation(r.typical(to))
 	}
-	if lag != nil || !p.replays() || from.overflow != nil {
-		return r.keyLoad().Switch(change)
+	if lag != nil || !p.Replayable() || from.overflow != nil {
+		return r.Switch(change)
 	}
 	if p.waiting.ByKey == nil {
-		p.waiting = keyload.Highest(r.arrivals(from), change.From.Group)
+		p.waiting = r.Backlog(change.From)
 	}
-	return r.keyLoad().Replayed(change, p.waiting, moves)
+	return r.Replayed(change, p.waiting, moves)
 }
 
 // setup returns an allocation for [naming.Namings.Compare].
@@ -108,26 +105,18 @@ func (r ranker) setup(a allocation) naming.Setup {
 	generated.named = nil
 	return naming.Setup{
 		Group: r.group(a), Partitions: a.partitions, Keyless: a.keyless, Unbiased: !a.keyless && r.smallKeys(a).Shares == nil,
-		Generated: func(key int) int { return generated.home(r.digests, key)[0] },
+		Generated: func(key int) int { return generated.home(r.Digests, key)[0] },
 		Route: func(name int, keys *partition.KeyTable, _ []int) (naming.Placer, error) {
 			b := r.under(a, r.owners(a), name)
 			return naming.Placer{Unkeyed: r.unkeyed(b), Slots: func(i int) []int {
 				if i < len(b.named.partitions) {
 					return b.named.partitions[i]
 				}
-				p := b.isolation.avoidName(keys.Key(i), int(r.digests.Client().Place(keys.Key(i), b.partitions)))
+				p := b.isolation.avoidName(keys.Key(i), int(r.Digests.Client().Place(keys.Key(i), b.partitions)))
 				return partitionNumbers[p : p+1]
 			}}, nil
 		},
 	}
-}
-
-// routing returns where an allocation sends the keys, before any overflow.
-func (t *estimate) routing(a allocation) *keyload.Routing {
-	if a.keyless {
-		return keyload.Keyless(a.partitions)
-	}
-	return t.keyLoad().Route(a.router(t.digests), t.unkeyed(a))
 }
 
 // moves returns a function that reports whether a key has a record on another partition after a switch.
@@ -138,44 +127,23 @@ func (t *estimate) moves(from, to allocation) func(key int) bool {
 		hashed := to
 		hashed.overflow = nil
 		for window, rates := range t.partitionRates(hashed) {
-			for _, k := range t.top {
-				rate, all := k.rates[window], rates[to.home(t.digests, k.key)[0]]
+			for _, k := range t.Top {
+				rate, all := k.Rates[window], rates[to.home(t.Digests, k.Key)[0]]
 				if rate > o.KeyRate && all > o.PartitionRate && rate >= salting.OverflowMinShare*all {
-					diverted[k.key] = true
+					diverted[k.Key] = true
 				}
 			}
 		}
 	}
-	before, after := from.router(t.digests), to.router(t.digests)
+	before, after := from.router(t.Digests), to.router(t.Digests)
 	return func(key int) bool {
 		switch {
-		case from.keyless || !t.keyLoad().Hashed(key): // Without keys today, no key has a partition to leave.
+		case from.keyless || !t.Hashed(key): // Without keys today, no key has a partition to leave.
 			return false
 		case to.keyless || diverted[key]:
 			return true
 		}
 		return keyload.Differs(before(key), after(key), to.partitions)
-	}
-}
-
-// arrivals yields the records of a trace under an allocation, at the rate of the estimate.
-func (r ranker) arrivals(a allocation) iter.Seq[keyload.Arrival] {
-	partitionsOf := a.router(r.digests)
-	speed, unit := r.speed(), r.unit()
-	return func(yield func(keyload.Arrival) bool) {
-		for i, row := range r.rows {
-			partitions := partitionsOf(int(row.Key))
-			arrival := keyload.Arrival{
-				Seconds: float64(row.Time-r.rows[0].Time) / 1e9 / speed,
-				Key:     int(row.Key), Slot: partitions[i%len(partitions)], Size: r.amount(row) * unit,
-			}
-			if arrival.Key == r.null {
-				arrival.Key = -1
-			}
-			if !yield(arrival) {
-				return
-			}
-		}
 	}
 }
 

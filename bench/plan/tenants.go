@@ -10,7 +10,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -27,18 +26,16 @@ type poolSet struct {
 
 // A pool is a range of partitions with the tenants that use it.
 type pool struct {
-	tenant     string        // empty for the shared pool
-	tenants    int           // number of tenants in the pool
-	peak       float64       // highest rate of any one tenant
-	rows       []traffic.Row // the pool's part of the sample; nil once the pool has its size
-	part       float64       // see sample.part
+	tenant     string  // empty for the shared pool
+	tenants    int     // number of tenants in the pool
+	peak       float64 // highest rate of any one tenant
 	partitions []int
 	quota      float64 // per tenant
 }
 
 // tenantPools gives each large tenant a pool, in order of name. The limit is the rate that one partition may receive.
 func (r ranker) tenantPools(limit float64) *poolSet {
-	keys, indexes := r.table, map[string]int{}
+	keys, indexes := r.Table, map[string]int{}
 	tenantOf := make([]int, keys.Len())
 	for key := range tenantOf {
 		if _, known := indexes[keys.Tenant(key)]; !known {
@@ -47,7 +44,7 @@ func (r ranker) tenantPools(limit float64) *poolSet {
 		tenantOf[key] = indexes[keys.Tenant(key)]
 	}
 	// Each tenant is judged at its own peak, which need not be that of the topic.
-	peaks := r.peaks(len(indexes), func(key int) int { return tenantOf[key] })
+	peaks := r.GroupPeaks(len(indexes), func(key int) int { return tenantOf[key] })
 	t := &poolSet{pools: []*pool{{}}}
 	byTenant := slices.Repeat(t.pools, len(indexes))
 	for _, name := range slices.Sorted(maps.Keys(indexes)) {
@@ -55,31 +52,15 @@ func (r ranker) tenantPools(limit float64) *poolSet {
 			continue
 		}
 		i := indexes[name]
-		if sizing.NeedsPool(peaks[i]*r.scale*(1+roundingSlack), limit) {
+		if sizing.NeedsPool(peaks[i]*r.Scale*(1+roundingSlack), limit) {
 			byTenant[i] = &pool{tenant: name}
 			t.pools = append(t.pools, byTenant[i])
 		}
 		byTenant[i].tenants++
-		byTenant[i].peak = max(byTenant[i].peak, peaks[i]*r.scale)
+		byTenant[i].peak = max(byTenant[i].peak, peaks[i]*r.Scale)
 	}
 	for _, tenant := range tenantOf {
 		t.poolOf = append(t.poolOf, byTenant[tenant])
-	}
-	// A timeline has one row for all small keys of a bucket. Every pool gets that row, with the part that its keys
-	// have.
-	for key, l := range r.others {
-		t.poolOf[key].part += l.rate
-	}
-	for _, row := range r.rows {
-		if row.Key == otherKeys {
-			for _, pool := range t.pools {
-				if pool.part*r.amount(row) > 0 {
-					pool.rows = append(pool.rows, row)
-				}
-			}
-		} else if r.amount(row) > 0 {
-			t.poolOf[row.Key].rows = append(t.poolOf[row.Key].rows, row)
-		}
 	}
 	return t
 }
@@ -125,7 +106,6 @@ func (r ranker) perTenant(ctx context.Context) *candidate {
 	free := partitionNumbers
 	for i, pool := range t.pools {
 		pool.partitions, free = free[:counts[i]], free[counts[i]:]
-		pool.rows = nil
 	}
 	// Every partition has its own consumer. Otherwise a noisy tenant would still delay the others.
 	a := allocation{partitions: total, consumers: total, threads: 1, hashed: partitionNumbers[:counts[0]], tenants: t}
@@ -142,26 +122,18 @@ func (r ranker) perTenant(ctx context.Context) *candidate {
 // A large tenant's quota is the capacity of its partitions. A small tenant's quota is the spare capacity of the
 // busiest shared partition, so it does no harm even if all its records have one key.
 func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []int, poolOf []*pool) (best *candidate) {
+	// The pool gets an estimate of its own, because its worst windows can be others than those of the topic.
+	s := whole.Only(func(key int) bool { return poolOf[key] == o })
 	if len(counts) == 0 {
 		return nil
-	} else if len(o.rows) == 0 {
+	} else if len(s.Rows) == 0 {
 		o.quota = limit
 		return &candidate{allocation: keyHash(counts[0])}
-	}
-	// The pool gets an estimate of its own, because its worst windows can be others than those of the topic.
-	s := whole.sample
-	s.rows = o.rows
-	s.part = o.part
-	s.others = slices.Clone(s.others)
-	for key := range s.others {
-		if poolOf[key] != o {
-			s.others[key] = load{}
-		}
 	}
 	alone := *whole.demand // The pool is ranked like a new topic with plain consumers.
 	alone.Partitions = 0
 	alone.PerThread = false
-	r := newRanker(newEstimate(s, whole.digests, whole.scale, limit), &alone)
+	r := newRanker(newEstimate(s, whole.Scale, limit, alone.MaxNamings), &alone)
 	r.isNew = false // Each partition of a pool has its own consumer, so there is no group to select.
 	// The usable rate leaves room for the quota. A large tenant must be able to grow by TenantRoom. In the shared pool,
 	// the largest tenant must be able to send its whole quota to the busiest partition, on top of the usual load.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"gonum.org/v1/gonum/floats"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 )
 
 // A Timeline is the traffic as the planner sees it: averaged over a sliding window, and scaled to the planned rate.
@@ -27,29 +27,29 @@ type TimeStep struct {
 const timelineSteps = 240
 
 // timeline returns nil if the traffic is too short to show a change.
-func (p *planner) timeline(keys []topKey) *Timeline {
-	if !p.recordedInTime() || p.covered() < 2*p.width {
+func (p *planner) timeline(keys []keyload.TopKey) *Timeline {
+	if !p.RecordedInTime() || p.Covered() < 2*p.Width {
 		return nil
 	}
-	start, length := p.rows[0].Time, p.length()
-	if p.hasStrayTimes() {
+	start, length := p.Rows[0].Time, p.Length()
+	if p.HasStrayTimes() {
 		// The chart then begins where covered does. The stray rows count towards its first and its last step.
-		start, length = p.rows[len(p.rows)/negligibleOneIn].Time, p.covered()
+		start, length = p.Rows[len(p.Rows)/keyload.NegligibleOneIn].Time, p.Covered()
 	}
 	// A step that is finer than the timestamps would alternate between a pile of records and nothing.
-	step := p.wholeSteps(length/timelineSteps + 1)
+	step := p.WholeSteps(length/timelineSteps + 1)
 	steps := make([]TimeStep, (length-1)/step+1)
 	for i := range steps {
 		steps[i] = TimeStep{Seconds: float64(int64(i)*step) / 1e9, Keys: make([]float64, len(keys))}
 	}
 
 	amounts := p.keyAmounts()
-	for w, rows := range p.slide(amounts.change) {
+	for w, rows := range p.Slide(amounts.change) {
 		i := min(max(0, (rows[0].Time-start)/step), int64(len(steps)-1))
 		s := &steps[i]
-		s.Total = max(s.Total, w.amount*p.scale)
+		s.Total = max(s.Total, w.Amount*p.Scale)
 		for j, k := range keys {
-			s.Keys[j] = max(s.Keys[j], amounts.of(k.key)*p.scale)
+			s.Keys[j] = max(s.Keys[j], amounts.of(k.Key)*p.Scale)
 		}
 	}
 	// A step without a record has no window. Its rate is 0 only if the latest record is a whole window ago.
@@ -58,33 +58,31 @@ func (p *planner) timeline(keys []topKey) *Timeline {
 		if s.Total > 0 {
 			latest = s.Seconds
 		}
-		return s.Total == 0 && s.Seconds-latest < float64(p.width)/1e9
+		return s.Total == 0 && s.Seconds-latest < float64(p.Width)/1e9
 	})
 	// The first windows are not full yet, and would look like rising traffic.
-	for len(steps) > 1 && steps[1].Seconds < float64(p.width)/1e9 {
+	for len(steps) > 1 && steps[1].Seconds < float64(p.Width)/1e9 {
 		steps = steps[1:]
 	}
-	return &Timeline{Start: time.Unix(0, start).UTC(), Steps: steps, HotKeysChange: p.surgingKey() != nil}
+	_, change := p.HotKeysChange(p.demand.ConsumerRate)
+	return &Timeline{Start: time.Unix(0, start).UTC(), Steps: steps, HotKeysChange: change}
 }
-
-// hasStrayTimes reports whether a few timestamps would squeeze all others into less than half of a chart.
-func (s sample) hasStrayTimes() bool { return s.length()/2 > s.covered() }
 
 // windowAmounts tracks the amount of every key in a sliding window.
 type windowAmounts struct {
 	*estimate
-	byKey                  []float64
-	steadyNow, steadyTotal float64 // of all steady keys, in the window and in the whole sample
+	byKey     []float64
+	steadyNow float64 // of all steady keys
 }
 
 func (t *estimate) keyAmounts() *windowAmounts {
-	return &windowAmounts{estimate: t, byKey: make([]float64, t.keys), steadyTotal: floats.Sum(ratesOf(t.steady))}
+	return &windowAmounts{estimate: t, byKey: make([]float64, t.Keys)}
 }
 
 // change follows records that enter or leave the window. Steady keys share one total, as they do in the estimate, so
 // that the chart shows the rates that the plan was sized for.
 func (w *windowAmounts) change(key int, amount float64) {
-	if key == otherKeys || w.steady[key].rate > 0 {
+	if key == keyload.OtherKeys || w.Steady[key].Rate > 0 {
 		w.steadyNow += amount
 	} else {
 		w.byKey[key] += amount
@@ -93,5 +91,5 @@ func (w *windowAmounts) change(key int, amount float64) {
 
 // of gives a steady key its share of the steady traffic, as the plans do.
 func (w *windowAmounts) of(key int) float64 {
-	return w.byKey[key] + w.steadyNow*w.steady[key].rate/max(1, w.steadyTotal)
+	return w.byKey[key] + w.steadyNow*w.Steady[key].Rate/max(1, w.SteadySum.Rate)
 }

@@ -13,7 +13,7 @@ func TestTimelineOfABurst(t *testing.T) {
 		input.Trace[i].Time += 3600e9
 	}
 	p := plannerOf(t, Demand{ConsumerRate: 10}, input)
-	line := p.timeline(p.top[:2])
+	line := p.timeline(p.Top[:2])
 	assert.Check(t, line.Start.Unix() == 3600 && line.HotKeysChange && len(line.Steps) == 10)
 	assert.DeepEqual(t, line.Steps[:4],
 		[]TimeStep{{0, 4, []float64{3, 0}}, {60, 8, []float64{6, 0}}, {120, 9, []float64{3, 5}}, {180, 4, []float64{3, 0}}}, rounding)

@@ -11,6 +11,7 @@ import (
 	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/gonum/stat/distuv"
 
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 )
 
@@ -73,7 +74,7 @@ var sharedLuck = sync.OnceValue(drawLuck)
 func drawLuck() luck {
 	source := rand.NewPCG(searchSeed, 0)
 	random := rand.New(source)
-	l := luck{normal: highestOfNormals(random, 1), lasts: make([][]bool, weights.topKeys+1)}
+	l := luck{normal: highestOfNormals(random, 1), lasts: make([][]bool, keyload.TopKeys+1)}
 	for range weights.trials {
 		hashes := make([]uint32, len(l.lasts))
 		for id := range hashes {
@@ -89,10 +90,10 @@ func drawLuck() luck {
 // newTrials fixes everything that is random. If each candidate had its own draws, the cheapest of thousands would be the
 // luckiest. In simulation this is known as common random numbers.
 func (t *estimate) newTrials() *trials {
-	tr := &trials{estimate: t, luck: sharedLuck(), stable: t.stableKeys()}
+	tr := &trials{estimate: t, luck: sharedLuck(), stable: t.StableKeys()}
 	for id, lasts := range tr.lasts {
 		switch {
-		case id >= len(t.top): // The null key has no name to change.
+		case id >= len(t.Top): // The null key has no name to change.
 			lasts = inAllTrials
 		case tr.stable == nil:
 			// Nothing shows whether the hot keys last, so both readings count equally. A table that works only for
@@ -107,23 +108,23 @@ func (t *estimate) newTrials() *trials {
 	// How unevenly hashing spreads small keys follows from the sum of their squared rates; see newPlacement. Records
 	// that the client does not hash are spread evenly, and add nothing.
 	var steadySquares, steadyCubes float64
-	for key, l := range t.steady {
+	for key, l := range t.Steady {
 		switch {
-		case !t.digests.Rule(key).Decides():
-		case t.origin.InventsKeys() && t.sampled != nil:
+		case !t.Digests.Rule(key).Decides():
+		case t.Origin.InventsKeys() && t.Sampled != nil:
 			// The key stands for several of its own size, which are hashed one by one.
-			own := l.rate * (1 - float64(t.sampled.Extra[key].Records)/float64(t.table.Records(key)))
-			steadySquares += l.rate * own
-			steadyCubes += l.rate * square(own)
+			own := l.Rate * (1 - float64(t.Sampled.Extra[key].Records)/float64(t.Table.Records(key)))
+			steadySquares += l.Rate * own
+			steadyCubes += l.Rate * square(own)
 		default:
-			steadySquares += square(l.rate - l.unseen)
-			steadyCubes += cube(l.rate - l.unseen)
+			steadySquares += square(l.Rate - l.Unseen)
+			steadyCubes += cube(l.Rate - l.Unseen)
 		}
 	}
 	random := rand.New(new(tr.source))
-	for _, w := range t.windows[:min(len(t.windows), weights.trialWindows)] {
+	for _, w := range t.Windows[:min(len(t.Windows), weights.trialWindows)] {
 		tw := t.newTrialWindow(w, steadySquares, steadyCubes)
-		tw.noise = highestOfNormals(random, w.repeats)
+		tw.noise = highestOfNormals(random, w.Repeats)
 		tr.windows = append(tr.windows, tw)
 	}
 	return tr
@@ -155,30 +156,30 @@ func highestOfNormals(random *rand.Rand, n int) []float64 {
 
 // newTrialWindow divides a window into its largest keys and the rest. The two sums are of the squared and the cubed
 // amounts of all hashed steady keys in the whole sample.
-func (t *estimate) newTrialWindow(w *window, steadySquares, steadyCubes float64) trialWindow {
-	tw := trialWindow{total: w.total.rate, rest: w.total.rate, squares: steadySquares * square(w.steady.rate)}
-	tw.cubes = steadyCubes * cube(w.steady.rate)
-	if w.total.rate > 0 {
-		tw.dispersion = w.total.variance / w.total.rate
+func (t *estimate) newTrialWindow(w *keyload.Window, steadySquares, steadyCubes float64) trialWindow {
+	tw := trialWindow{total: w.Total(), rest: w.Total(), squares: steadySquares * square(w.Steady.Rate)}
+	tw.cubes = steadyCubes * cube(w.Steady.Rate)
+	if w.Total() > 0 {
+		tw.dispersion = w.Sum.Variance / w.Total()
 	}
-	for _, k := range w.bursty {
-		if t.digests.Rule(k.key).Decides() {
-			tw.squares += square(k.rate)
-			tw.cubes += cube(k.rate)
+	for _, k := range w.Bursty {
+		if t.Digests.Rule(k.Key).Decides() {
+			tw.squares += square(k.Rate)
+			tw.cubes += cube(k.Rate)
 		}
 	}
-	for id, k := range t.top {
-		tw.keys = append(tw.keys, trialKey{id: id, key: k.key, rate: t.loadOf(k.key, w).rate})
+	for id, k := range t.Top {
+		tw.keys = append(tw.keys, trialKey{id: id, key: k.Key, rate: t.LoadOf(k.Key, w).Rate})
 	}
-	if t.hashesNull() {
-		tw.keys = append(tw.keys, trialKey{id: len(t.top), key: t.null, rate: t.loadOf(t.null, w).rate})
+	if t.HashesNull() {
+		tw.keys = append(tw.keys, trialKey{id: len(t.Top), key: t.Null, rate: t.LoadOf(t.Null, w).Rate})
 	}
 	// Each window selects its own largest keys, because a key that is large in a burst may be absent from the others.
 	tw.keys = slices.DeleteFunc(tw.keys, func(k trialKey) bool { return k.rate == 0 })
 	slices.SortStableFunc(tw.keys, func(a, b trialKey) int { return cmp.Compare(b.rate, a.rate) })
 	// A description can have a few hundred equal keys, whose whole numbers on a partition decide what a count carries. So if
 	// all invented keys are at hand, all are placed.
-	if !t.origin.InventsKeys() || t.keys > weights.topKeys {
+	if !t.Origin.InventsKeys() || t.Keys > keyload.TopKeys {
 		tw.keys = tw.keys[:min(len(tw.keys), weights.trialKeys)]
 	}
 	// The selected keys are placed one by one, so they must not count in the rest too.
@@ -188,73 +189,11 @@ func (t *estimate) newTrialWindow(w *window, steadySquares, steadyCubes float64)
 		tw.cubes -= cube(k.rate)
 	}
 	tw.squares = max(0, tw.squares) // Rounding can leave less.
-	if !t.origin.InventsKeys() {
+	if !t.Origin.InventsKeys() {
 		tw.cubes = 0
 	}
 	tw.cubes = min(max(0, tw.cubes), math.Pow(tw.squares, 1.5)) // One key has the most, and rounding could give more.
 	return tw
-}
-
-// topPeaks returns the peak of each top key, and of all traffic, in the thirds of the trace. The keys' peaks are by period
-// and rank. Both results are nil without usable times.
-func (t *estimate) topPeaks() (peaks [][]float64, totals []float64) {
-	// Three is the fewest periods that work. With two halves, a burst in the middle would be in both.
-	const thirds = 3
-	periods := t.split(thirds)
-	if periods == nil {
-		return nil, nil
-	}
-	ranks := make([]int, t.keys) // from 1; all other keys have rank 0
-	for i, k := range t.top {
-		ranks[k.key] = i + 1
-	}
-	for _, s := range periods {
-		peaks = append(peaks, s.peaks(len(t.top)+1, func(key int) int { return ranks[key] })[1:])
-		totals = append(totals, s.peak())
-	}
-	return peaks, totals
-}
-
-// keysExpire reports whether the trace shows that keys are used for a while and then never again, as a session or a site
-// with its hour is. That is so if no hot key, and only a minority of the top keys, has records in both the first and the
-// last third. One burst among keys that last is no such evidence, because that key may return.
-func (p *planner) keysExpire() bool {
-	peaks, _ := p.peaksInThirds()
-	if hasBucket := p.source.KeyBucket > 0; hasBucket || peaks == nil { // The input may lie within one bucket.
-		return hasBucket
-	}
-	lasting := 0
-	for id := range p.top {
-		if peaks[0][id] > 0 && peaks[len(peaks)-1][id] > 0 {
-			if id < p.hotKeys() {
-				return false
-			}
-			lasting++
-		}
-	}
-	return 2*lasting < len(p.top)
-}
-
-// stableKeys reports for each top key whether it is hot throughout the trace. It returns nil without usable times.
-//
-// It compares the key's peaks in the thirds of the trace. A peak may be lower where all traffic is lower, as at night.
-func (t *estimate) stableKeys() []bool {
-	peaks, totals := t.peaksInThirds()
-	if peaks == nil {
-		return nil
-	}
-	stable := slices.Repeat([]bool{true}, len(t.top))
-	for id := range stable {
-		for hot := range peaks {
-			for calm := range peaks {
-				// If all traffic triples by day, a key may triple too and still be the same steady customer. Every pair
-				// of periods is compared in both directions, so a key that appears or vanishes fails.
-				expected := peaks[calm][id] * max(1, totals[hot]/totals[calm])
-				stable[id] = stable[id] && peaks[hot][id] <= weights.stableFactor*expected
-			}
-		}
-	}
-	return stable
 }
 
 // A renaming says which keys get new names in the trials.
@@ -314,7 +253,7 @@ func (tr *trials) peaks(a allocation, consumers owners, renames renaming, count 
 			if a.overflow != nil {
 				// The router evens out the noise as it does any other load. Only that of the load which must stay remains.
 				floats.SubTo(staying, loads.rates, loads.movable)
-				loads.divert(a.overflow, tr.width)
+				loads.divert(a.overflow, tr.Width)
 				peaks[trial] = max(peaks[trial], slices.Max(consumers.sumRates(byConsumer, loads.rates)))
 				noisy = consumers.sumRates(byConsumer, staying)
 			}
@@ -355,13 +294,13 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		// Without keys, there is nothing to place and no luck of the hash: all load is even.
 		w = trialWindow{rest: w.total}
 	}
-	partitionsOf, lists := a.router(tr.digests), tr.lists(a)
+	partitionsOf, lists := a.router(tr.Digests), tr.lists(a)
 	// Chosen salts and isolation are sized for all large keys, also those that they leave where they hash. Those keep their
 	// names when the listed keys do, or the table would be judged against neighbours that it never saw. But isolation cannot
 	// move such a key, so it would depend on the luck of invented names.
 	placedByTable := 0
-	if a.salts() || a.isolation != nil && !tr.origin.InventsKeys() {
-		placedByTable = min(sizing.Pinned(tr.largest, a.partitions), len(tr.top))
+	if a.salts() || a.isolation != nil && !tr.Origin.InventsKeys() {
+		placedByTable = min(sizing.Pinned(tr.largest, a.partitions), len(tr.Top))
 	}
 	uniform := tr.isUniform(a.partitions)
 	p.keys = make([]placedKey, 0, len(w.keys))
@@ -374,9 +313,9 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		case renames == unlistedKeys && listed:
 			placed.keepsName = inAllTrials
 		}
-		if a.overflow != nil && k.key != tr.null && k.rate > a.overflow.KeyRate {
+		if a.overflow != nil && k.key != tr.Null && k.rate > a.overflow.KeyRate {
 			// The router takes as long to notice a burst on any count, so only the group must allow for that time.
-			placed.sudden = tr.isBursty(k.key) && renames != unlistedKeys
+			placed.sudden = tr.IsBursty(k.key) && renames != unlistedKeys
 			p.large = append(p.large, placed)
 		}
 		p.keys = append(p.keys, placed)
@@ -471,7 +410,7 @@ func (tr *trials) busiest(rates []float64, w trialWindow, trial int) (highest fl
 		// consumer's share of it varies, which gives the binomial factor 1 − share.
 		deviation := math.Sqrt(w.dispersion * rate * max(0, 1-rate/w.total))
 		// In a measured trace, the noise is real. In a sample that was scaled up, most of it comes from the sampling.
-		if !tr.measured {
+		if !tr.Measured {
 			deviation = min(deviation, weights.maxSamplingError*rate)
 		}
 		highest = max(highest, rate+deviation*z)

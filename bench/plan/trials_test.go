@@ -10,6 +10,7 @@ import (
 	"gonum.org/v1/gonum/stat"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -39,7 +40,7 @@ func TestKeysKeepTheirNames(t *testing.T) {
 	assert.DeepEqual(t, kept(tr.keepsName[1]), 0.0, rounding)
 
 	stable := func(calm, busy []float64) []bool {
-		return plannerOf(t, Demand{}, byMinute(t, calm, calm, busy, busy, calm, calm)).stableKeys()
+		return plannerOf(t, Demand{}, byMinute(t, calm, calm, busy, busy, calm, calm)).StableKeys()
 	}
 	assert.DeepEqual(t, stable([]float64{80, 10, 10}, []float64{60, 21, 19}), []bool{true, false, true})
 	assert.DeepEqual(t, stable([]float64{8, 2}, []float64{40, 10}), []bool{true, true}) // All traffic rises alike.
@@ -67,7 +68,7 @@ func TestTrialPlacesOnlyTheLargestKeys(t *testing.T) {
 	w = plannerOf(t, Demand{Rate: 9}, listOf(t, entry{key: keyAt(0), records: 9})).trials().windows[0]
 	assert.DeepEqual(t, []float64{w.squares, w.dispersion}, []float64{72, 2}, rounding)
 	p = plannerOf(t, Demand{}, withBurst(t))
-	w = p.newTrialWindow(p.windows[0], 11*660*660, 0)
+	w = p.newTrialWindow(p.Windows[0], 11*660*660, 0)
 	assert.DeepEqual(t, w.keys, []trialKey{{1, 2, 5}, {0, 1, 3}, {2, 0, 1}}, rounding)
 	assert.DeepEqual(t, w.squares, float64(11-3*3-1), rounding)
 	assert.Equal(t, len(p.trials().windows[1].keys), 2)
@@ -85,10 +86,10 @@ func TestSmallKeysAreNearlyNormal(t *testing.T) {
 }
 
 func TestNoiseOfAnotherSample(t *testing.T) {
-	tr := &trials{estimate: new(estimate), luck: luck{hashes: [][]uint32{{0, 1}}}}
+	tr := &trials{estimate: &estimate{Traffic: new(keyload.Traffic)}, luck: luck{hashes: [][]uint32{{0, 1}}}}
 	w := trialWindow{total: 1, dispersion: 0.25, noise: []float64{9, -1, 4}}
 	assert.DeepEqual(t, tr.busiest([]float64{0.8, 0.2}, w, 0), 0.8*(1-0.08), rounding)
-	tr.measured = true // Both rates have a deviation of √(0.25 × 0.8 × 0.2) = 0.2.
+	tr.Measured = true // Both rates have a deviation of √(0.25 × 0.8 × 0.2) = 0.2.
 	assert.DeepEqual(t, tr.busiest([]float64{0.8, 0.2}, w, 0), 0.2+4*0.2, rounding)
 }
 

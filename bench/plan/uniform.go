@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -17,16 +18,16 @@ import (
 
 // isUniform reports whether the client places keys on n partitions as a uniform random hash could.
 func (t *estimate) isUniform(n int) bool {
-	if !t.digests.Client().IsFunc() || n <= 1 {
+	if !t.Digests.Client().IsFunc() || n <= 1 {
 		return true
 	}
 	if known, ok := t.uniform.Load(n); ok {
 		return known.(bool)
 	}
 	uniform := stats.LooksRandom(t.keyCounts(n))
-	if uniform && t.origin.InventsKeys() && len(t.top) > 0 {
+	if uniform && t.Origin.InventsKeys() && len(t.Top) > 0 {
 		// A function that parses its keys may fail on other names. That is no fault, because no producer sends them.
-		counts, err := t.countRenamed(t.top[0].key, n)
+		counts, err := t.countRenamed(t.Top[0].Key, n)
 		uniform = err == nil && stats.LooksRandom(counts)
 	}
 	t.uniform.Store(n, uniform)
@@ -36,8 +37,8 @@ func (t *estimate) isUniform(n int) bool {
 // keyCounts returns the number of keys on each of n partitions.
 func (t *estimate) keyCounts(n int) []int64 {
 	counts := make([]int64, n)
-	for key := range t.digests.Len() {
-		if p, ok := t.digests.PlaceKey(key, n).Partition(); ok {
+	for key := range t.Digests.Len() {
+		if p, ok := t.Digests.PlaceKey(key, n).Partition(); ok {
 			counts[p]++
 		}
 	}
@@ -50,7 +51,7 @@ func (t *estimate) weakHash(n int) []finding.Finding {
 		return nil
 	}
 	counts := t.keyCounts(n)
-	even := math.Ceil(float64(t.keys) / float64(n))
+	even := math.Ceil(float64(t.Keys) / float64(n))
 	if imbalance := float64(slices.Max(counts)) / even; imbalance > metrics.UnevenImbalance {
 		return []finding.Finding{{Code: finding.WeakHash, Partitions: n, Value: imbalance}}
 	}
@@ -76,16 +77,16 @@ func (t *estimate) countRenamed(key, n int) (counts []int64, err error) {
 	counts = make([]int64, n)
 	var name []byte
 	for i := range perPartition * n {
-		name = naming.Rename(name[:0], t.table.Key(key), 0, i)
-		counts[t.digests.Client().Place(name, n)]++
+		name = naming.Rename(name[:0], t.Table.Key(key), 0, i)
+		counts[t.Digests.Client().Place(name, n)]++
 	}
 	return counts, nil
 }
 
 // A bias holds what a function that is not uniform does under an allocation.
 type bias struct {
-	loads [][]load // by window and partition, before any overflow
-	homes []int    // the partitions of a sample of the unlisted keys; a new name gets one of them
+	loads [][]float64 // by window and partition, before any overflow
+	homes []int       // the partitions of a sample of the unlisted keys; a new name gets one of them
 }
 
 // bias returns nil if the usual trials hold for an allocation.
@@ -94,19 +95,19 @@ func (t *estimate) bias(a allocation) *bias {
 		return nil
 	}
 	a.overflow = nil
-	b := &bias{loads: t.loads(a)}
+	b := &bias{loads: t.partitionRates(a)}
 	// The sample gives a partition with a tenth of the keys its share to within a tenth. A larger one slows the search.
 	const sampled = 1024
 	lists := t.lists(a)
 	for i := range sampled {
-		key := int(partition.Draw(searchSeed, 0, 0, i) % uint64(t.keys))
-		if t.routable(key) && !lists(key) {
-			b.homes = append(b.homes, a.home(t.digests, key)...)
+		key := int(partition.Draw(searchSeed, 0, 0, i) % uint64(t.Keys))
+		if t.Routable(key) && !lists(key) {
+			b.homes = append(b.homes, a.home(t.Digests, key)...)
 		}
 	}
 	if b.homes == nil { // Every key is listed, so a new name goes where the function would put a listed one.
-		for _, k := range t.top {
-			b.homes = append(b.homes, a.home(t.digests, k.key)...)
+		for _, k := range t.Top {
+			b.homes = append(b.homes, a.home(t.Digests, k.Key)...)
 		}
 	}
 	return b
@@ -116,9 +117,9 @@ func (t *estimate) bias(a allocation) *bias {
 func (b *bias) apply(p *trialPlacement, window int) {
 	rest := b.loads[window]
 	for _, k := range p.keys {
-		divide(rest, k.partitions, load{rate: k.rate}, -1)
+		keyload.Divide(rest, k.partitions, -k.rate)
 	}
-	p.bins.sumRates(p.even, ratesOf(rest))
+	p.bins.sumRates(p.even, rest)
 	clear(p.deviations)
 	clear(p.skews)
 	p.hashedBins = make(owners, len(b.homes))

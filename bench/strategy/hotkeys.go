@@ -317,17 +317,3 @@ func (Threshold) Pattern() string { return units.RecordRatePattern + "|" + units
 
 // MaxListed is the largest number of keys that a strategy lists by default.
 const MaxListed = sizing.MaxListed
-
-// ListsByPeaks reports whether a strategy gives fixed partitions to a list of keys that it takes from the peaks. Such a
-// strategy needs no [StreamInfo.Rates], so its loads can be calculated without a simulation.
-func ListsByPeaks(s Strategy) bool {
-	switch s := s.(type) {
-	case *Pinned:
-		return s.Table == nil
-	case *Isolated:
-		return s.Table == nil && s.isDefault()
-	case *Salted:
-		return s.Table == nil && s.isDefault()
-	}
-	return false
-}

@@ -46,31 +46,29 @@ func TestSlotsOfListedKeys(t *testing.T) {
 		s            Strategy
 		slots, label string
 		hot          int
-		byPeaks      bool
 	}{
-		{&Pinned{}, "[[0] [1] [2] [3] [3]]", "pinned, 4 keys", 0, true},
-		{&Pinned{Top: 1}, "[[3] [1] [2] [3] [0]]", "pinned, 1 key", 0, true},
-		{&Pinned{Table: tableOf(1, 3)}, "[[0] [3] [2] [3] [0]]", "pinned, 1 key", 0, false},
-		{&Salted{Table: append(tableOf(1, 0, 2, 3), tableOf(9, 0, 1)...)}, "[[0] [0 2 3] [2] [3] [0]]", "salted, chosen", 0, false},
-		{&Salted{Chosen: true}, "[[0] [1] [2] [3] [0]]", "salted, chosen", 0, true},
-		{&Salted{Chosen: true, Salts: 2, HotSelection: named(1)}, "[[0] [1 3] [2] [3] [0]]", "salted, 2 chosen salts", 1, false},
-		{&Salted{Chosen: true, Salts: 9, HotSelection: named(2)}, "[[0] [1] [0 1 2 3] [3] [0]]", "salted, 4 chosen salts", 1, false},
-		{&Salted{Chosen: true, HotSelection: above(99)}, "[[0] [1] [2] [3] [0]]", "salted, chosen", 0, false},
-		{&Salted{Chosen: true, Salts: 1}, "[[1] [2] [3] [3] [0]]", "salted, 1 chosen salt", 3, true},
-		{&Isolated{Partitions: 3}, "[[0] [1] [2] [3] [3]]", "isolated, 3 keys", 3, true},
-		{&Isolated{HotSelection: HotSelection{Top: 3}}, "[[0] [1] [2] [3] [3]]", "isolated, 3 keys", 3, false},
-		{&Isolated{HotSelection: named(1, 2)}, "[[0] [1] [2] [3] [0]]", "isolated, 2 keys", 2, false},
-		{&Isolated{Table: append(tableOf(1, 2), tableOf(2, 1)...)}, "[[0] [2] [1] [3] [0]]", "isolated, 2 keys", 0, false},
-		{&Isolated{Topic: "hot"}, "[[4] [5] [6] [3] [0]]", "isolated, separate topic", 3, true},
-		{&Isolated{Topic: "hot", Partitions: 2, TopicSalts: 1, HotSelection: named(0, 2, 4)}, "[[4] [1] [5] [3] [4]]", "isolated, separate topic", 3, false},
+		{&Pinned{}, "[[0] [1] [2] [3] [3]]", "pinned, 4 keys", 0},
+		{&Pinned{Top: 1}, "[[3] [1] [2] [3] [0]]", "pinned, 1 key", 0},
+		{&Pinned{Table: tableOf(1, 3)}, "[[0] [3] [2] [3] [0]]", "pinned, 1 key", 0},
+		{&Salted{Table: append(tableOf(1, 0, 2, 3), tableOf(9, 0, 1)...)}, "[[0] [0 2 3] [2] [3] [0]]", "salted, chosen", 0},
+		{&Salted{Chosen: true}, "[[0] [1] [2] [3] [0]]", "salted, chosen", 0},
+		{&Salted{Chosen: true, Salts: 2, HotSelection: named(1)}, "[[0] [1 3] [2] [3] [0]]", "salted, 2 chosen salts", 1},
+		{&Salted{Chosen: true, Salts: 9, HotSelection: named(2)}, "[[0] [1] [0 1 2 3] [3] [0]]", "salted, 4 chosen salts", 1},
+		{&Salted{Chosen: true, HotSelection: above(99)}, "[[0] [1] [2] [3] [0]]", "salted, chosen", 0},
+		{&Salted{Chosen: true, Salts: 1}, "[[1] [2] [3] [3] [0]]", "salted, 1 chosen salt", 3},
+		{&Isolated{Partitions: 3}, "[[0] [1] [2] [3] [3]]", "isolated, 3 keys", 3},
+		{&Isolated{HotSelection: HotSelection{Top: 3}}, "[[0] [1] [2] [3] [3]]", "isolated, 3 keys", 3},
+		{&Isolated{HotSelection: named(1, 2)}, "[[0] [1] [2] [3] [0]]", "isolated, 2 keys", 2},
+		{&Isolated{Table: append(tableOf(1, 2), tableOf(2, 1)...)}, "[[0] [2] [1] [3] [0]]", "isolated, 2 keys", 0},
+		{&Isolated{Topic: "hot"}, "[[4] [5] [6] [3] [0]]", "isolated, separate topic", 3},
+		{&Isolated{Topic: "hot", Partitions: 2, TopicSalts: 1, HotSelection: named(0, 2, 4)}, "[[4] [1] [5] [3] [4]]", "isolated, separate topic", 3},
 	} {
 		hot := 0
 		info.OnHotKeys = func(n int) { hot = n }
 		slots := fmt.Sprint(reached(t, c.s, info))
-		assert.DeepEqual(t, []any{slots, Label(sizedFor(t, c.s.(Sizer), info)), hot, ListsByPeaks(c.s)},
-			[]any{c.slots, c.label, c.hot, c.byPeaks}, rounding)
+		assert.DeepEqual(t, []any{slots, Label(sizedFor(t, c.s.(Sizer), info)), hot},
+			[]any{c.slots, c.label, c.hot}, rounding)
 	}
-	assert.Check(t, !ListsByPeaks(&Overflow{}))
 	assert.Equal(t, Label(sizedFor(t, &Salted{}, info)), "salted, 8 salts")
 	assert.Equal(t, sizedFor(t, &Isolated{Topic: "hot", HotSelection: above(99)}, info).(*Isolated).Consumers, 1)
 	assert.Equal(t, sizing.Hot(streamWith(t, 48, slices.Repeat([]float64{1}, 70)...).Peaks(), 48), 64)

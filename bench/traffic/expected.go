@@ -62,11 +62,11 @@ const (
 // Expected converts traffic for a simulation, with its hot keys, bursts and tenants, to what the calculations of the
 // packages placement and plan read. The errors are those of [Traffic.Open].
 //
-// The Keys of the result have the expected shares of the whole run, and its Rate is that of the busiest period of the
+// The Keys of the result have the expected shares of the whole run, and its PeakRate is that of the busiest period of the
 // length peak. If the shares change, it has a Timeline in the same proportions. A peak of 0 means one bucket of that
 // timeline, which is a second for a run of up to half an hour, and a minute for a day.
 //
-// A replay has records of its own, so its result is a Trace with the times of the replay, and has no Rate.
+// A replay has records of its own, so its result is a Trace with the times of the replay, and has no rate.
 func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traffic, error) {
 	stream, err := t.Open(seed)
 	if err != nil {
@@ -81,9 +81,9 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 		return stream.tally(origin, peak)
 	}
 	rates := stream.Rates()
-	unkeyed := t.Rate * stream.nullShare
+	unkeyed := t.rate() * stream.nullShare
 	steps := rates.steps(unkeyed)
-	result := &Traffic{Keys: t.Keys, Observed: t.Observed, Rate: steps.peak(peak), KeyBucket: t.bucket(), Findings: t.Findings}
+	result := &Traffic{Keys: t.Keys, Observed: t.Observed, PeakRate: steps.peak(peak), KeyBucket: t.bucket(), Findings: t.Findings}
 	if t.Keys != nil && !t.shaped() { // The recorded keys also have their own sizes and tenants.
 		return result, nil
 	}
@@ -157,12 +157,12 @@ func (t Traffic) count(peak time.Duration, detail Detail) (counted *Traffic, err
 	if err := t.checkUsers(); err != nil {
 		return nil, err
 	}
-	rate := t.Rate
+	rate := cmp.Or(t.Rate, t.PeakRate)
 	switch {
 	case t.Replays() || !t.steady() || len(t.Hot) > 0 || t.Trends != Trends{} || t.UsesSessions() || template(t.Key).Bucket() > 0:
 		return t.Expected(0, peak, detail)
 	case t.shaped():
-		t.Rate = cmp.Or(t.Rate, 1)
+		t.Rate, t.PeakRate = cmp.Or(rate, 1), 0
 		t.Duration = cmp.Or(t.Duration, time.Second)
 		counted, err = t.Expected(0, peak, detail)
 	default: // Users alone need no stream, which would hold every name.
@@ -172,7 +172,7 @@ func (t Traffic) count(peak time.Duration, detail Detail) (counted *Traffic, err
 	if err != nil {
 		return nil, err
 	}
-	counted.Rate = rate
+	counted.PeakRate = rate
 	return counted, nil
 }
 
@@ -239,7 +239,7 @@ func (s *Stream) tally(origin *Origin, peak time.Duration) (*Traffic, error) {
 		}
 	}
 	return &Traffic{
-		Keys: counter.Table(), Timeline: timeline, Rate: total.steps(0).peak(peak), Origin: origin, KeyBucket: t.bucket(),
+		Keys: counter.Table(), Timeline: timeline, PeakRate: total.steps(0).peak(peak), Origin: origin, KeyBucket: t.bucket(),
 		Findings: t.Findings,
 	}, nil
 }

@@ -22,7 +22,7 @@ type replay struct {
 
 // replay returns nil unless the trace is replayed.
 func (t Traffic) replay() *replay {
-	if t.Trace == nil || t.Rate != 0 {
+	if t.Trace == nil || t.Rate != 0 || t.PeakRate != 0 {
 		return nil
 	}
 	return &replay{trace: t.Trace, keys: t.Keys, speed: cmp.Or(t.Speed, 1)}
@@ -154,7 +154,7 @@ func (t Traffic) rate() float64 {
 	if r := t.replay(); r != nil {
 		return float64(len(r.trace)) / time.Duration(r.length()).Seconds()
 	}
-	return t.Rate
+	return cmp.Or(t.Rate, t.PeakRate)
 }
 
 // A replayer is the arrival process of a replay.

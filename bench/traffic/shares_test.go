@@ -155,7 +155,7 @@ func TestExpectedAgreesWithStream(t *testing.T) {
 			for key, n := range counts[1:] {
 				byKey[string(stream.Keys().Key(key))] = n
 			}
-			assert.Check(t, scalar.EqualWithinRel(expected.Rate, slices.Max(bySecond), 0.02), "%g, %v", expected.Rate, bySecond)
+			assert.Check(t, scalar.EqualWithinRel(expected.PeakRate, slices.Max(bySecond), 0.02), "%g, %v", expected.PeakRate, bySecond)
 			records, bytes := expected.Keys.Total()
 			assert.Check(t, float64(bytes) == shaped.MeanSize()*float64(records))
 			for i := range expected.Keys.Len() {
@@ -170,7 +170,7 @@ func TestExpectedAgreesWithStream(t *testing.T) {
 
 			averaged, err := shaped.Expected(3, time.Minute, HeavyKeys)
 			assert.NilError(t, err)
-			assert.Check(t, scalar.EqualWithinRel(averaged.Rate, total/16, 0.01))
+			assert.Check(t, scalar.EqualWithinRel(averaged.PeakRate, total/16, 0.01))
 		})
 	}
 }

@@ -67,6 +67,7 @@ func (t Traffic) Open(seed uint64) (*Stream, error) {
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}
+	t.Rate, t.PeakRate = cmp.Or(t.Rate, t.PeakRate), 0
 	s := &streamPlan{traffic: t, replay: t.replay(), seed: seed, duration: int64(t.Length())}
 	s.keyedBy = t.KeyedBy()
 	s.order = t.OrderedBy()

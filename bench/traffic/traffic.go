@@ -14,10 +14,12 @@ import (
 // Traffic describes the users, arrival times, keys and sizes of a stream of records.
 //
 // Synthetic traffic has Users. Recorded traffic has Keys instead, and may have a Trace, a Timeline and Observed. It is
-// replayed if it has a Trace and Rate is 0. Otherwise its keys are sent at Rate, in proportion to their counts.
+// replayed if it has a Trace, and neither Rate nor PeakRate. Otherwise it is a sample that is scaled to one of those. A
+// stream then sends its keys in proportion to their counts, but a simulation and a plan also heed the bursts in its times.
 type Traffic struct {
 	Duration time.Duration // up to [MaxDuration]; in a replay, 0 means the length of the trace
 	Rate     float64       // mean records/s without hot keys, from [MinRate] to [MaxRate]
+	PeakRate float64       // for Keys, in place of Rate: the records/s in the busiest window of their times
 	Arrivals Arrivals      // default [Poisson]; must be nil in a replay
 
 	Users Population // synthetic users, named user-0, user-1, … by rank
@@ -205,12 +207,19 @@ func (t Traffic) checkTime() *finding.FieldError {
 	case t.Duration > MaxDuration:
 		return finding.Invalid("Duration", "use a value such as 10m", "%v is longer than 100 years", t.Duration)
 	}
-	if err := checkRate("Rate", t.Rate); err != nil {
+	field := "Rate"
+	if t.PeakRate != 0 {
+		if t.Rate != 0 || t.Keys == nil {
+			return finding.Conflict("PeakRate", "Rate", "use only Rate, which is the mean", "applies only to Keys without a Rate")
+		}
+		field, t.Rate = "PeakRate", t.PeakRate
+	}
+	if err := checkRate(field, t.Rate); err != nil {
 		return err
 	}
 	// Both values can be valid while their product is too large to count exactly in a float64.
 	if records := t.Rate * t.Duration.Seconds(); records > maxRecords {
-		return finding.Conflict("Rate", "Duration", "use a lower rate or a shorter duration",
+		return finding.Conflict(field, "Duration", "use a lower rate or a shorter duration",
 			"%g records/s for %v are more than %d records", t.Rate, t.Duration, int64(maxRecords))
 	}
 	if parameter, problem, fix := t.arrivals().validate(); problem != "" {
@@ -243,6 +252,13 @@ func (t Traffic) arrivals() Arrivals {
 func (t Traffic) shaped() bool {
 	return len(t.Hot) > 0 || t.Trends != Trends{} || t.NullShare != 0 || t.KeyedBy() != ByUser ||
 		t.Tenants != Population{} || t.Sizes != nil || t.Duration != 0 && t.Replays()
+}
+
+// AsRecorded reports whether the traffic has recorded keys, and no field changes their shares or their bursts.
+func (t Traffic) AsRecorded() bool {
+	_, varies := t.arrivals().(varying)
+	t.Sizes = nil
+	return t.Keys != nil && !t.shaped() && !varies
 }
 
 // Replays reports whether a stream sends the records of the trace, instead of drawing keys at t.Rate.

@@ -1,137 +1,38 @@
-// Package keyload calculates what a routing does to the consumers, by adding up the rates of keys. It needs no records,
-// and takes microseconds, so package naming can repeat it for a thousand sets of key names.
+// Package keyload is the model of the load: what a routing does to the consumers, by the rates of the keys. The simulator,
+// the planner and package placement all take their figures from here, so they cannot disagree.
 //
-// [New] reduces traffic to its largest keys and the sum of the others. A [Routing] says where those go. [Traffic.Loads]
-// then gives the [Balance], [Traffic.Bound] says what no routing can beat, and [Traffic.Switch] says what a change from
-// one routing to another costs. The simulator, the planner and package placement all take these figures from here.
+//	traffic → rows                   [Read] (read.go, sample.go)
+//	rows → the busiest windows       [New] (windows.go), or [OfStream] for generated records (stream.go)
+//	windows and a routing → loads    [Traffic.Loads] and [Traffic.Bound] (this file)
+//	the same in the worst window     [Traffic.Utilisation] and [Traffic.Imbalance] (worst.go)
+//	two routings → what moves        [Traffic.Switch] (switch.go)
+//	the doubts about all those       [Traffic.Doubts] (doubts.go)
+//
+// The loads of a routing take microseconds, because only the largest keys are placed one by one. So the planner can try
+// thousands of routings, and package naming can repeat each for a thousand sets of key names.
 //
 // Rates are per second, in records or in bytes, whichever limits the consumers.
 package keyload
 
 import (
-	"iter"
-	"maps"
 	"slices"
 
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// LargeKeys is the number of keys that are placed one by one. That is twice as many as a strategy lists by default. Any
-// other key has under 0.8% of the traffic, so only their sum and its variance matter. More would slow every naming down.
-const LargeKeys = 128
-
-// A Source describes the keys of a table, which the functions take by index.
-type Source struct {
-	Keys       int                   // the length of the table
-	Hashed     func(key int) bool    // the client places the key by its bytes; false for the null key
-	Rate       func(key int) float64 // over the whole period
-	Records    func(key int) float64 // in any one scale; they give the shares of the traffic
-	Represents func(key int) int     // see partition.KeyTable.Represents
-
-	// NullRate and NullRecords are for records without a key that the table leaves out.
-	NullRate, NullRecords float64
-	// NullIsKey is true if the client sends all records without a key to one partition.
-	NullIsKey bool
-
-	Largest map[int][]float64 // for the keys to place one by one, their rates in each of the busiest windows
-	Totals  []float64         // the rate of all records in each of those windows
-	// RecordSize converts a rate to records: it is the mean size for rates in bytes, and otherwise 1.
-	RecordSize float64
-}
-
-// Traffic is a [Source] that is reduced to its large keys, the sum of its small keys, and the records that the client
-// does not hash.
-type Traffic struct {
-	Source
-	Large   []int    // the keys of Source.Largest, in ascending order; an index into this list is a position
-	Windows []Window // the busiest ones
-	Mean    Window   // over the whole period
-
-	records   Window  // Source.Records in the place of rates
-	smallKeys float64 // the number of distinct small keys
-}
-
-// A Window holds the rates during one period.
-type Window struct {
-	Large          []float64 // by position
-	Small, Unkeyed float64
-}
-
-// Total returns the rate of all records.
-func (w Window) Total() float64 { return floats.Sum(w.Large) + w.Small + w.Unkeyed }
-
-// New reduces a source, in one pass over its keys.
-func New(s Source) *Traffic {
-	t := &Traffic{Source: s, Large: slices.Sorted(maps.Keys(s.Largest))}
-	t.Mean.Unkeyed, t.records.Unkeyed = s.NullRate, s.NullRecords
-	for _, key := range t.Large {
-		t.Mean.Large = append(t.Mean.Large, s.Rate(key))
-		t.records.Large = append(t.records.Large, s.Records(key))
-	}
-	for key := range t.others() {
-		if !s.Hashed(key) {
-			t.Mean.Unkeyed += s.Rate(key)
-			t.records.Unkeyed += s.Records(key)
-			continue
-		}
-		t.Mean.Small += s.Rate(key)
-		t.records.Small += s.Records(key)
-		t.smallKeys += float64(s.Represents(key))
-	}
-	for i, total := range s.Totals {
-		var w Window
-		for _, key := range t.Large {
-			w.Large = append(w.Large, s.Largest[key][i])
-		}
-		// What the large keys leave of a window is divided as it is over the whole period.
-		if rest := t.Mean.Small + t.Mean.Unkeyed; rest > 0 {
-			factor := max(0, total-floats.Sum(w.Large)) / rest
-			w.Small, w.Unkeyed = factor*t.Mean.Small, factor*t.Mean.Unkeyed
-		}
-		t.Windows = append(t.Windows, w)
-	}
-	return t
-}
-
-// others yields the keys that are not large.
-func (t *Traffic) others() iter.Seq[int] {
-	return func(yield func(int) bool) {
-		large := t.Large
-		for key := range t.Keys {
-			if len(large) > 0 && large[0] == key {
-				large = large[1:]
-			} else if !yield(key) {
-				return
-			}
-		}
-	}
-}
-
-// Small yields the small keys in ascending order.
-func (t *Traffic) Small() iter.Seq[int] {
-	return func(yield func(int) bool) {
-		for key := range t.others() {
-			if t.Hashed(key) && !yield(key) {
-				return
-			}
-		}
-	}
-}
-
-// Share returns the share of all records that some keys have. The function is not asked about the null key of a table
-// that leaves it out.
+// Share returns the share of all records that some keys have. The function is not asked about the null key.
 func (t *Traffic) Share(counts func(key int) bool) float64 {
-	var counted, all float64
+	var counted float64
 	for key := range t.Keys {
-		all += t.Records(key)
-		if counts(key) {
+		if key != t.Null && counts(key) {
 			counted += t.Records(key)
 		}
 	}
-	return share(counted, all+t.NullRecords)
+	return share(counted, t.records.Total())
 }
 
 // ratio is 0 if the whole is 0.
@@ -153,9 +54,13 @@ func share(part, whole float64) float64 {
 // A Routing says where the records go. A slot is a partition of any topic, as in package partition.
 type Routing struct {
 	Parts   []Part    // of the large keys, by ascending position
-	Small   []float64 // by slot, its share of the small keys' load
+	Small   []float64 // by slot, its share of the small keys' steady load
 	Unkeyed []float64 // the same for the records that the client does not hash
 	Keyless bool      // producers send no key, so all records count as Unkeyed
+
+	// SlotsOf returns the slots among which a hashed key is divided equally. The result is valid until the next call. Under
+	// a naming, the small keys have no names, so SlotsOf is nil, and their bursts are spread as Small is.
+	SlotsOf func(key int) []int
 
 	latest []int // by slot, 1 + the index of its latest part; only for Add
 }
@@ -167,7 +72,7 @@ func Keyless(slots int) *Routing {
 
 // Unhashed returns Routing.Unkeyed for a client's own partitioner. It panics as [partition.Client.Place] does.
 func (t *Traffic) Unhashed(client *partition.Client, partitions int) []float64 {
-	if t.NullIsKey && t.Mean.Unkeyed > 0 { // A function need not cope with a null key that no record has.
+	if t.Null >= 0 && client.Null.Decides() { // A function need not cope with a null key that no record has.
 		return Even(partitions, []int{int(client.Place(nil, partitions))})
 	}
 	return Keyless(partitions).Unkeyed
@@ -202,26 +107,52 @@ func (r *Routing) Add(position int, slots ...int) {
 // Even returns the shares of so many slots, if the listed ones divide a load equally.
 func Even(slots int, listed []int) []float64 {
 	shares := make([]float64, slots)
-	for _, slot := range listed {
-		shares[slot] += 1 / float64(len(listed))
-	}
+	Divide(shares, listed, 1)
 	return shares
+}
+
+// partsFrom returns a part for each slot that has a share.
+func partsFrom(shares []float64) (parts []Part) {
+	for slot, share := range shares {
+		if share > 0 {
+			parts = append(parts, Part{Slot: slot, Share: share})
+		}
+	}
+	return parts
 }
 
 // Route returns the routing that divides each hashed key equally among its slots, in one pass over the keys. The slice
 // unkeyed becomes Routing.Unkeyed, and has an element for each slot.
 func (t *Traffic) Route(slotsOf func(key int) []int, unkeyed []float64) *Routing {
-	r := &Routing{Small: make([]float64, len(unkeyed)), Unkeyed: unkeyed}
+	r := Routing{Small: make([]float64, len(unkeyed)), Unkeyed: unkeyed}
+	for key := range t.Small() {
+		Divide(r.Small, slotsOf(key), t.Steady[key].Rate)
+	}
+	floats.Scale(ratio(1, t.steadyParts.Small), r.Small)
+	return t.Reroute(r, slotsOf)
+}
+
+// Reroute is like [Traffic.Route] if the small keys go where they go under another routing. That saves the pass.
+func (t *Traffic) Reroute(like Routing, slotsOf func(key int) []int) *Routing {
+	r := &Routing{Parts: make([]Part, 0, len(t.Large)), Small: like.Small, Unkeyed: like.Unkeyed, SlotsOf: slotsOf}
 	for position, key := range t.Large {
 		r.Add(position, slotsOf(key)...)
 	}
-	for key := range t.Small() {
-		slots := slotsOf(key)
-		for _, slot := range slots {
-			r.Small[slot] += ratio(t.Rate(key), t.Mean.Small) / float64(len(slots))
-		}
-	}
 	return r
+}
+
+// Hashing returns the routing of the client's own partitioner on n partitions. It is safe for concurrent use, and panics
+// as [partition.Client.Place] does.
+func (t *Traffic) Hashing(n int) *Routing {
+	numbers := EachAlone(n).Owners
+	return t.Route(func(key int) []int { return numbers[t.Digests.PlaceKey(key, n):][:1] }, t.Unhashed(t.Digests.Client(), n))
+}
+
+// Divide adds a rate to some slots in equal parts.
+func Divide(rates []float64, slots []int, rate float64) {
+	for _, slot := range slots {
+		rates[slot] += rate / float64(len(slots))
+	}
 }
 
 // A Group is the consumers of all slots.
@@ -238,28 +169,44 @@ func (g Group) capacity() float64 { return g.Rate * float64(g.Threads) }
 // limitsKeys reports whether one key can be too much for its thread while its consumer has room.
 func (g Group) limitsKeys() bool { return g.Threads > 1 && !g.Unordered }
 
-// sum adds up values by consumer.
-func (g Group) sum(bySlot []float64) []float64 {
-	sums := make([]float64, g.consumers())
+// EachAlone returns a group with one consumer for each of n slots, whose utilisation is the rate of the busiest slot.
+func EachAlone(n int) Group { return Group{Owners: assignor.Range.Owners(n, n), Threads: 1, Rate: 1} }
+
+// ByOwner adds up values by the owners of their slots. A consumer is overloaded by all of its partitions together, so no
+// single partition need look busy.
+func ByOwner(bySlot []float64, owners []int) []float64 {
+	sums := make([]float64, slices.Max(owners)+1)
 	for slot, x := range bySlot {
-		sums[g.Owners[slot]] += x
+		sums[owners[slot]] += x
 	}
 	return sums
 }
 
-// A Load holds the rates under a routing during one window.
-type Load struct {
+// Placed holds the rates under a routing during one window.
+type Placed struct {
 	Slots      []float64
 	LargestKey float64 // the highest rate that one key sends to one slot
 }
 
-func (r *Routing) load(w Window) Load {
-	l := Load{Slots: make([]float64, len(r.Unkeyed))}
-	if r.Keyless {
-		floats.AddScaled(l.Slots, w.Total(), r.Unkeyed)
-		return l
+// small returns the rate of the small keys on each slot.
+func (r *Routing) small(w *Window) []float64 {
+	rates, steady := make([]float64, len(r.Small)), w.Small
+	if r.SlotsOf != nil {
+		for _, k := range w.smallBursts {
+			Divide(rates, r.SlotsOf(k.Key), k.Rate)
+			steady -= k.Rate
+		}
 	}
-	floats.AddScaled(l.Slots, w.Small, r.Small)
+	floats.AddScaled(rates, max(0, steady), r.Small)
+	return rates
+}
+
+// In returns the rates during a window.
+func (r *Routing) In(w *Window) Placed {
+	if r.Keyless {
+		return Placed{Slots: floats.ScaleTo(make([]float64, len(r.Unkeyed)), w.Total(), r.Unkeyed)}
+	}
+	l := Placed{Slots: r.small(w)}
 	floats.AddScaled(l.Slots, w.Unkeyed, r.Unkeyed)
 	for _, p := range r.Parts {
 		rate := p.Share * w.Large[p.Position]
@@ -272,8 +219,8 @@ func (r *Routing) load(w Window) Load {
 }
 
 // utilisation returns that of the busiest consumer, or of the one thread that the largest key can use.
-func (l Load) utilisation(g Group) float64 {
-	busiest := floats.Max(g.sum(l.Slots)) / g.capacity()
+func (l Placed) utilisation(g Group) float64 {
+	busiest := floats.Max(ByOwner(l.Slots, g.Owners)) / g.capacity()
 	if g.limitsKeys() {
 		return max(busiest, l.LargestKey/g.Rate)
 	}
@@ -282,18 +229,26 @@ func (l Load) utilisation(g Group) float64 {
 
 // Loads holds the rates under a routing. They do not depend on the group.
 type Loads struct {
-	Windows []Load
-	Mean    Load
+	Windows []Placed
+	Mean    Placed
 }
 
 // Loads returns the rates of the slots under a routing.
 func (t *Traffic) Loads(r *Routing) Loads {
 	var l Loads
 	for _, w := range t.Windows {
-		l.Windows = append(l.Windows, r.load(w))
+		l.Windows = append(l.Windows, r.In(w))
 	}
-	l.Mean = r.load(t.Mean)
+	l.Mean = r.In(t.Mean)
 	return l
+}
+
+// SlotRates returns the rate of each slot in each of the chosen windows.
+func (t *Traffic) SlotRates(r *Routing) (byWindow [][]float64) {
+	for _, w := range t.Windows {
+		byWindow = append(byWindow, r.In(w).Slots)
+	}
+	return byWindow
 }
 
 // Utilisation returns the highest utilisation of a group in any window.
@@ -316,46 +271,43 @@ func (l Loads) Balance(g Group) Balance {
 	}
 }
 
-// Bound returns what no routing can beat with a group, whose limit on utilisation is given.
+// Bound returns what no routing can beat with a group, whose limit on utilisation is given. The imbalance is that of
+// [Traffic.Imbalance].
 func (t *Traffic) Bound(g Group, limit float64) metrics.Bound {
-	n := len(g.Owners)
-	b := metrics.Bound{Partitions: n}
-	// Records without a key have no order to keep, so they can use all threads of the one consumer that gets them.
-	null := func(w Window) float64 {
-		if t.NullIsKey {
-			return w.Unkeyed
-		}
-		return 0
-	}
-	peaks := make([]float64, len(t.Large))
+	even := t.PeakRate() / float64(g.consumers()) / g.capacity()
+	b := metrics.Bound{Partitions: len(g.Owners), Utilisation: even, EvenUtilisation: even, Imbalance: 1}
 	for _, w := range t.Windows {
-		b.EvenUtilisation = max(b.EvenUtilisation, w.Total()/float64(g.consumers())/g.capacity())
-		b.Utilisation = max(b.Utilisation, b.EvenUtilisation, null(w)/g.capacity())
-		for position, rate := range w.Large {
-			peaks[position] = max(peaks[position], rate)
+		// Records without a key have no order to keep, so they can use all threads of the one consumer that gets them.
+		b.Utilisation = max(b.Utilisation, t.nullIn(w)/g.capacity())
+		b.Imbalance = max(b.Imbalance, ratio(t.largestIn(w)*float64(b.Partitions), t.PeakRate()))
+	}
+	for _, k := range t.keyPeaks() {
+		b.Utilisation = max(b.Utilisation, k.Peak/g.Rate)
+		if k.Peak/g.Rate > limit*(1+roundingSlack) {
+			b.SplitShare += ratio(t.Records(k.Key), t.records.Total())
 		}
 	}
-	largest := null(t.Mean)
-	for position, peak := range peaks {
-		largest = max(largest, t.Mean.Large[position])
-		b.Utilisation = max(b.Utilisation, peak/g.Rate)
-		if peak/g.Rate > limit*(1+roundingSlack) {
-			b.SplitShare += ratio(t.records.Large[position], t.records.Total())
-		}
-	}
-	b.Imbalance = max(1, ratio(largest*float64(n), t.Mean.Total()))
 	return b
 }
 
-// ImbalanceAtPeak is like metrics.Bound.Imbalance on n partitions, if the busiest partition in any window is compared
-// with the mean at the peak.
-func (t *Traffic) ImbalanceAtPeak(n int) float64 {
-	var largest, peak float64
-	for _, w := range t.Windows {
-		largest = max(largest, slices.Max(append([]float64{0}, w.Large...)))
-		peak = max(peak, w.Total())
+// MeanBound is like [Traffic.Bound], but its imbalance is that of the whole period.
+func (t *Traffic) MeanBound(g Group, limit float64) metrics.Bound {
+	b := t.Bound(g, limit)
+	b.Imbalance = max(1, ratio(t.largestIn(t.Mean)*float64(b.Partitions), t.Mean.Total()))
+	return b
+}
+
+// largestIn returns the highest rate that must go to one partition during a window.
+func (t *Traffic) largestIn(w *Window) float64 {
+	return slices.Max(append([]float64{t.nullIn(w)}, w.Large...))
+}
+
+// nullIn returns the rate of the records without a key, if the client sends them all to one partition.
+func (t *Traffic) nullIn(w *Window) float64 {
+	if t.HashesNull() {
+		return w.Unkeyed
 	}
-	return max(1, ratio(largest*float64(n), peak))
+	return 0
 }
 
 // roundingSlack keeps a load of exactly the limit or the capacity from exceeding it by a rounding error.

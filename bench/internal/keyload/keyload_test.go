@@ -4,24 +4,44 @@ import (
 	"math"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp/cmpopts"
-	"gonum.org/v1/gonum/floats"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
 )
 
 var rounding = cmpopts.EquateApprox(1e-9, 1e-9)
 
+// recorded returns traffic for the given client from rows as in sampleOf, of which only the first key is large. Key 3 is null.
+func recorded(client string, rows ...[3]float64) *Traffic {
+	trace, table := sampleOf(0, rows...).Rows, new(partition.KeyTable)
+	for _, r := range trace {
+		for int(r.Key) >= table.Len() {
+			_, _ = table.Add([][]byte{{'a'}, {'b'}, {'c'}, nil}[table.Len()], 0, 0, 0)
+		}
+		_ = table.Count(int(r.Key), r.Records, 0)
+	}
+	c, _ := partition.Lookup(client)
+	in, _ := Read(&traffic.Traffic{Keys: table, Trace: trace}, partition.Topic{Client: c}, Options{Window: time.Second})
+	t := New(in.Sample, 1, 0)
+	t.Top = nil
+	return t.WithLarge([]int{0})
+}
+
 // steady returns traffic with the given rates, of which only the first key is large.
 func steady(nullRate float64, rates ...float64) *Traffic {
-	rate := func(key int) float64 { return rates[key] }
-	return New(Source{
-		Keys: len(rates), Hashed: func(int) bool { return true }, Rate: rate, Records: rate, Represents: func(int) int { return 1 },
-		NullRate: nullRate, NullRecords: nullRate, RecordSize: 1,
-		Largest: map[int][]float64{0: rates[:1]}, Totals: []float64{nullRate + floats.Sum(rates)},
-	})
+	var rows [][3]float64
+	for key, rate := range rates {
+		rows = append(rows, [3]float64{0, float64(key), rate})
+	}
+	if nullRate > 0 {
+		rows = append(rows, [3]float64{0, 3, nullRate})
+	}
+	return recorded("java", rows...)
 }
 
 // routed returns the routing in which key i has slots[i], among two slots.
@@ -44,22 +64,21 @@ func TestBalance(t *testing.T) {
 
 	// Two of three salts collide, and so share a thread.
 	salted := load.Loads(load.routed([]int{1, 0, 1}, []int{0}, []int{1}))
-	assert.DeepEqual(t, salted.Mean, Load{Slots: []float64{80, 100}, LargestKey: 80}, rounding)
+	assert.DeepEqual(t, salted.Mean, Placed{Slots: []float64{80, 100}, LargestKey: 80}, rounding)
 }
 
 func TestWorstWindowDecides(t *testing.T) {
-	s := steady(0, 20, 40).Source
-	s.Largest, s.Totals = map[int][]float64{0: {0, 90}}, []float64{150, 100}
-	load := New(s)
-	assert.DeepEqual(t, load.Loads(load.routed([]int{0}, []int{1})).Balance(pair(1)), Balance{1.5, 0.4, 4.0 / 3}, rounding)
-	want := metrics.Bound{Partitions: 2, Utilisation: 0.9, Imbalance: 1, EvenUtilisation: 0.75, SplitShare: 1.0 / 3}
-	assert.DeepEqual(t, load.Bound(pair(1), 0.8), want, rounding)
+	load := recorded("java", [][3]float64{{0, 1, 150}, {1, 0, 90}, {1, 1, 10}, {2, 1, 5}, {3, 1, 5}, {4, 1, 10}}...)
+	assert.DeepEqual(t, load.Loads(load.routed([]int{0}, []int{1})).Balance(pair(1)), Balance{1.5, 0.36, 4.0 / 3}, rounding)
+	want := metrics.Bound{Partitions: 2, Utilisation: 1.5, Imbalance: 1, EvenUtilisation: 0.75, SplitShare: 2.0 / 3}
+	assert.DeepEqual(t, load.MeanBound(pair(1), 0.9), want, rounding)
+	assert.DeepEqual(t, load.Bound(pair(1), 0.8).Imbalance, 90.0/75, rounding)
 }
 
 func TestBoundOfNullKeys(t *testing.T) {
 	load := steady(150, 10, 20)
 	assert.DeepEqual(t, load.Bound(pair(1), 0.8).Utilisation, 0.9, rounding)
-	load.NullIsKey = true
+	load = recorded("librdkafka-murmur2", [][3]float64{{0, 0, 10}, {0, 1, 20}, {0, 3, 150}}...)
 	assert.DeepEqual(t, load.Bound(pair(1), 0.8).Utilisation, 1.5, rounding)
 	assert.DeepEqual(t, load.Bound(pair(3), 0.8).Utilisation, 0.5, rounding) // They have no order, so threads share them.
 	assert.Equal(t, load.Bound(pair(1), 0.8).SplitShare, 0.0)
@@ -126,12 +145,12 @@ func TestSwitchAtAMeasuredLag(t *testing.T) {
 }
 
 func TestHighestBacklogOfAReplay(t *testing.T) {
-	burst := func(seconds float64, key, slot, records int) []Arrival {
-		return slices.Repeat([]Arrival{{Seconds: seconds, Key: key, Slot: slot, Size: 1}}, records)
+	burst := func(seconds, key float64, records int) [][3]float64 {
+		return slices.Repeat([][3]float64{{seconds, key, 1}}, records)
 	}
 	// At 1.005 s, 100 of the 150 first records are done.
-	arrivals := slices.Concat(burst(0, 0, 0, 150), burst(1, 2, 1, 7), burst(1.005, 1, 0, 200), burst(9, 0, 0, 100))
-	waiting := Highest(slices.Values(arrivals), pair(1))
+	replay := recorded("java", slices.Concat(burst(0, 0, 150), burst(1, 2, 7), burst(1.005, 1, 200), burst(9, 0, 100))...)
+	waiting := replay.Backlog(Setup{replay.routed([]int{0}, []int{0}, []int{1}), pair(1)})
 	assert.DeepEqual(t, waiting, Waiting{ByKey: map[int]float64{0: 50, 1: 200, 2: 7}, BySlot: []float64{250, 7}})
 
 	// On average, the consumers are healthy. But the times are for that backlog.

@@ -1,7 +1,6 @@
 package keyload
 
 import (
-	"iter"
 	"math"
 	"slices"
 	"time"
@@ -175,12 +174,12 @@ func (t *Traffic) Switch(c Change) Cost {
 	}
 	cost.RecordsMoved = share(cost.RecordsMoved, t.records.Total())
 
-	w := t.worstWindow(c.From)
+	w := t.WorstWindow(c.From)
 	lanes := c.lanes(w)
 	cost.Backlog = metrics.MeasuredLag
 	var waiting []float64 // by lane, in the unit of the rates
 	if c.Lag != nil || c.LagMax > 0 {
-		waiting = t.measured(lanes, c)
+		waiting = t.lagByLane(lanes, c)
 	} else {
 		var growth []float64
 		waiting, growth = t.queues(lanes, c)
@@ -198,27 +197,16 @@ func (t *Traffic) Switch(c Change) Cost {
 	return cost
 }
 
-func (t *Traffic) worstWindow(s Setup) Window {
-	if len(t.Windows) == 1 {
-		return t.Windows[0]
-	}
-	utilisations := make([]float64, len(t.Windows))
-	for i, w := range t.Windows {
-		utilisations[i] = s.load(w).utilisation(s.Group)
-	}
-	return t.Windows[floats.MaxIdx(utilisations)]
-}
-
 // lanes returns the lanes of the slots in their order, and then those of the large keys.
-func (c Change) lanes(w Window) []lane {
+func (c Change) lanes(w *Window) []lane {
 	from, total := c.From.Routing, w.Total()
 	lanes := make([]lane, len(from.Unkeyed))
+	small := from.small(w)
 	for slot, unkeyed := range from.Unkeyed {
 		l := lane{slot: slot, position: -1, rate: unkeyed * total}
 		if !from.Keyless {
-			small := from.Small[slot] * w.Small
-			l.rate = small + unkeyed*w.Unkeyed
-			l.moved = small * c.Moves.Small[slot]
+			l.rate = small[slot] + unkeyed*w.Unkeyed
+			l.moved = small[slot] * c.Moves.Small[slot]
 		}
 		lanes[slot] = l
 	}
@@ -241,8 +229,8 @@ func (c Change) lanes(w Window) []lane {
 	return lanes
 }
 
-// measured divides the lag of each slot among its lanes, in proportion to their rates.
-func (t *Traffic) measured(lanes []lane, c Change) (waiting []float64) {
+// lagByLane divides the lag of each slot among its lanes, in proportion to their rates.
+func (t *Traffic) lagByLane(lanes []lane, c Change) (waiting []float64) {
 	rates := make([]float64, len(c.From.Owners))
 	for _, l := range lanes {
 		rates[l.slot] += l.rate
@@ -308,7 +296,7 @@ func meanStay(utilisation float64, threads int, processing float64) float64 {
 }
 
 // times returns how long a backlog takes, which is given by lane.
-func (c Change) times(lanes []lane, backlog []float64, w Window) Times {
+func (c Change) times(lanes []lane, backlog []float64, w *Window) Times {
 	today, later := c.From.Group, c.To.Group
 	owned, inherited := make([]float64, today.consumers()), make([]float64, later.consumers())
 	var times Times
@@ -330,7 +318,7 @@ func (c Change) times(lanes []lane, backlog []float64, w Window) Times {
 }
 
 // recovery returns the time in which the spare capacity clears a backlog, which is given by lane and by new consumer.
-func (c Change) recovery(lanes []lane, backlog, inherited []float64, w Window) (longest float64) {
+func (c Change) recovery(lanes []lane, backlog, inherited []float64, w *Window) (longest float64) {
 	g := c.To.Group
 	if c.To.Routing == nil {
 		// The old partition of a large key is taken to keep its thread as busy as the busiest consumer is.
@@ -342,8 +330,8 @@ func (c Change) recovery(lanes []lane, backlog, inherited []float64, w Window) (
 		}
 		return drainTime(longest, 1-c.Utilisation)
 	}
-	load := c.To.load(w)
-	for consumer, rate := range g.sum(load.Slots) {
+	load := c.To.In(w)
+	for consumer, rate := range ByOwner(load.Slots, g.Owners) {
 		longest = max(longest, drainTime(inherited[consumer]/g.capacity(), 1-rate/g.capacity()))
 	}
 	if !g.limitsKeys() {
@@ -370,51 +358,54 @@ func drainTime(work, spare float64) float64 {
 	return work / spare
 }
 
-// An Arrival is one record of a replay under today's routing.
-type Arrival struct {
-	Seconds   float64 // since any fixed moment
-	Key, Slot int     // the key is negative for a record without one
-	Size      float64 // 1, or the bytes if rates are in bytes
-}
-
 // Waiting counts the records of a backlog.
 type Waiting struct {
 	ByKey  map[int]float64
 	BySlot []float64
 }
 
-// Highest returns the records that wait at the moment at which a consumer is furthest behind. It reads the arrivals
-// twice, which must be in time order.
+// Backlog returns the records that wait at the moment at which a consumer is furthest behind. The traffic must be
+// [Traffic.Replayable].
 //
 // Source: Lindley's recursion, with constant processing times. Random ones hardly change a backlog that matters.
-func Highest(arrivals iter.Seq[Arrival], g Group) Waiting {
-	queue := func(visit func(a Arrival, done float64)) {
-		consumers := make([]float64, g.consumers()) // when each has finished its records
-		floats.AddConst(math.Inf(-1), consumers)
-		threads := map[[2]int]float64{} // the same by key and slot
-		for a := range arrivals {
-			free := &consumers[g.Owners[a.Slot]]
-			*free = max(*free, a.Seconds) + a.Size/g.capacity()
+func (t *Traffic) Backlog(s Setup) Waiting {
+	var unkeyed []int
+	for _, p := range partsFrom(s.Unkeyed) {
+		unkeyed = append(unkeyed, p.Slot)
+	}
+	speed := t.Speed()
+	queue := func(visit func(key, slot int, sent, done float64)) {
+		consumers := make([]float64, s.consumers()) // when each has finished its records, in seconds
+		threads := map[[2]int]float64{}             // the same by key and slot
+		for i, row := range t.Rows {
+			key, slots := int(row.Key), unkeyed
+			keyed := !s.Keyless && t.Hashed(key)
+			if keyed {
+				slots = s.SlotsOf(key)
+			}
+			slot, size := slots[i%len(slots)], t.Amount(row)*t.Unit
+			sent := float64(row.Time-t.Rows[0].Time) / 1e9 / speed
+			free := &consumers[s.Owners[slot]]
+			*free = max(*free, sent) + size/s.capacity()
 			done := *free
-			if a.Key >= 0 && g.limitsKeys() {
-				at := [2]int{a.Key, a.Slot}
-				threads[at] = max(threads[at], a.Seconds) + a.Size/g.Rate
+			if at := [2]int{key, slot}; keyed && s.limitsKeys() {
+				threads[at] = max(threads[at], sent) + size/s.Rate
 				done = max(done, threads[at])
 			}
-			visit(a, done)
+			visit(key, slot, sent, done)
 		}
 	}
 	var moment, longest float64
-	queue(func(a Arrival, done float64) {
-		if done-a.Seconds > longest {
-			moment, longest = a.Seconds, done-a.Seconds
+	queue(func(_, _ int, sent, done float64) {
+		if done-sent > longest {
+			moment, longest = sent, done-sent
 		}
 	})
-	waiting := Waiting{ByKey: map[int]float64{}, BySlot: make([]float64, len(g.Owners))}
-	queue(func(a Arrival, done float64) {
-		if a.Seconds <= moment && done > moment {
-			waiting.ByKey[a.Key]++
-			waiting.BySlot[a.Slot]++
+	waiting := Waiting{ByKey: map[int]float64{}, BySlot: make([]float64, len(s.Owners))}
+	queue(func(key, slot int, sent, done float64) {
+		if sent <= moment && done > moment {
+			waiting.ByKey[key]++
+			waiting.BySlot[slot]++
 		}
 	})
 	return waiting
@@ -427,7 +418,7 @@ func (t *Traffic) Replayed(c Change, w Waiting, moves func(key int) bool) Cost {
 	cost := t.Switch(c)
 	cost.Backlog, cost.PerHour, cost.Overtaken = metrics.HighestLag, perHour, 0
 	for key, records := range w.ByKey { // The counts are whole numbers, so their sum does not depend on the order.
-		if key >= 0 && moves(key) {
+		if t.Hashed(key) && moves(key) {
 			cost.Overtaken += records
 		}
 	}

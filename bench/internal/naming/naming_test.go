@@ -18,23 +18,21 @@ import (
 // zipf returns the namings of so many keys, of which the given number are large. Key 1 is real.
 func zipf(t *testing.T, keys, large int, exponent float64, encoding partition.KeyEncoding) *Namings {
 	t.Helper()
-	table, rates := new(partition.KeyTable), make([]float64, keys)
-	s := keyload.Source{
-		Keys: keys, Hashed: func(int) bool { return true }, Represents: table.Represents, RecordSize: 1,
-		Rate: func(key int) float64 { return rates[key] }, Largest: map[int][]float64{},
-	}
+	table := new(partition.KeyTable)
+	var largest []int
 	for key := range keys {
 		name, err := encoding.AppendKey(nil, fmt.Sprint("user-", key))
 		assert.NilError(t, err)
-		_, err = table.Add(name, 1, 0, 0)
+		_, err = table.Add(name, int64(1e12*math.Pow(float64(1+key), -exponent)), 0, 0)
 		assert.NilError(t, err)
-		rates[key] = math.Pow(float64(1+key), -exponent)
 		if key < large {
-			s.Largest[key] = rates[key : key+1]
+			largest = append(largest, key)
 		}
 	}
-	s.Records, s.Totals = s.Rate, []float64{floats.Sum(rates)}
-	return New(keyload.New(s), table, encoding, func(key int) bool { return key != 1 })
+	records, _ := table.Total()
+	load := keyload.OfCounts(table, partition.NewDigests(table, partition.Topic{}.WithDefaults().Client), false, float64(records)/1e12)
+	load.Top = nil
+	return New(load.WithLarge(largest), table, encoding, func(key int) bool { return key != 1 })
 }
 
 func eachAlone(n int) keyload.Group {

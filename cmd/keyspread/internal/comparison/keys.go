@@ -101,11 +101,7 @@ func (run *keyRun) switchFrom(today *keyRun, simulator bench.Runner) error {
 	if run.Scenario.Changes != nil { // The run shows a switch of its own.
 		return nil
 	}
-	from, err := today.Scenario.InWorstWindow(today.Scenario.Cases()[0].Experiment)
-	if err != nil {
-		return err
-	}
-	change := bench.KeyChange{Today: from}
+	change := bench.KeyChange{Today: today.Scenario.Cases()[0].Experiment}
 	if run.rows != nil {
 		change.Pairs = pairs(run.rows, today.rows)
 	}
@@ -139,7 +135,7 @@ func (s *Survey) join(runs []*scenario.Outcome) *scenario.Outcome {
 	all.OrderedBy = s.OrderedBy
 	all.Premise.Key = "" // Each row names its key.
 	if slices.ContainsFunc(runs, func(run *scenario.Outcome) bool { return run.Premise.Load != all.Premise.Load }) {
-		all.Premise.Load = words.WindowOfRow
+		all.Premise.Load = words.BusiestWindow
 	}
 	all.Results = nil
 	all.Violations = []scenario.Violation{}
@@ -155,8 +151,6 @@ func (s *Survey) join(runs []*scenario.Outcome) *scenario.Outcome {
 			all.Results = append(all.Results, run.Results[i])
 		}
 	}
-	for _, run := range runs {
-		all.WorstWindows = all.WorstWindows || run.WorstWindows
-	}
+	all.NameWindows()
 	return &all
 }

@@ -14,9 +14,10 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
@@ -24,7 +25,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // A Request says what to compare.
@@ -103,7 +103,7 @@ func (o *Request) addOverrides(file *scenario.File) error {
 		switch {
 		case err != nil:
 			return err
-		case t.Rate == 0:
+		case t.PeakRate == 0:
 			return exit.Usagef("a replay has no rate to replace; change its speed, as in --set workload.replay.speed=10")
 		case o.Mean != "":
 			return o.Mean.Refuse()
@@ -112,7 +112,7 @@ func (o *Request) addOverrides(file *scenario.File) error {
 		if err := inRecords.ConvertRate(placement.Records); err != nil {
 			return err
 		}
-		factor *= inRecords.Demand.Rate / t.Rate
+		factor *= inRecords.Demand.Rate / t.PeakRate
 	}
 	o.Set = slices.Concat(overrides, s.ScaledBy(factor), stated)
 	return nil
@@ -136,21 +136,22 @@ func (o *Request) withStandard(file *scenario.File) (*scenario.File, error) {
 
 // loadComparison returns the comparison for an INPUT as scenarios.
 func (o *Request) loadComparison(ctx context.Context) ([]*scenario.Scenario, error) {
-	s, c, err := o.Build(ctx)
+	s, t, err := o.Build(ctx)
 	if err != nil {
 		return nil, err
 	}
 	options := o.Options
 	options.Partitions = nil // The scenario has them already, and --set may change them.
-	if c.OneWindow {
-		options.Focus = c.Focus
-	}
-	return o.Expand(s, c.Traffic, options, o.Sweeps)
+	return o.Expand(s, t, options, o.Sweeps)
 }
 
-// Build builds the scenario for an INPUT from the flags, and from the traffic that the planner finds at its peak.
-func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *plan.Comparison, error) {
-	in, c, err := o.readPeak(ctx)
+// Build builds the scenario for an INPUT from the flags, and from the traffic at its peak, which it also returns.
+func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *traffic.Traffic, error) {
+	in, err := o.read(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	e, keysExpire, err := o.atPeak(in)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -158,64 +159,71 @@ func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *plan.Comparis
 		Name:     cmp.Or(input.TopicName(o.Path, in), o.Path), // A file such as .csv has no stem.
 		Question: "What do salting and isolation gain and cost?",
 		Seed:     1,
-		Workload: scenario.WorkloadOf(o.Path, c.Traffic),
+		Workload: scenario.WorkloadOf(o.Path, e.Traffic),
 		Topic:    scenario.TopicOf(in.Topic, o.Partitions...),
 		Consumers: scenario.Consumers{
 			Count:    o.Demand.Consumers, // A stated group stays the same at every count.
-			Assignor: scenario.AssignorOf(c.Assignor),
+			Assignor: scenario.AssignorOf(e.Group.Assignor),
 			Service:  scenario.Service{Rate: new(o.consumerRate())},
 		},
 	}
-	s.Workload.Warmup = units.Duration(c.Warmup)
-	s.Workload.Peak = units.Duration(c.Peak)
+	s.Workload.Warmup = units.Duration(e.Warmup)
+	s.Workload.Peak = units.Duration(e.Peak)
 	// A strategy that --strategy names has its defaults, as in any scenario. Keys that expire get only hashing, because the
 	// standard strategies would list the hot keys of the past.
-	if o.Strategies != nil || c.KeysExpire {
-		return s, c, nil
+	if o.Strategies != nil || keysExpire {
+		return s, e.Traffic, nil
 	}
 
 	// The strategies are chosen before --set applies, because --set can address them. A key is hottest on the largest count.
-	plain, err := o.Expand(s, c.Traffic, scenario.Options{Partitions: []int{slices.Max(o.Partitions)}}, nil)
+	plain, err := o.Expand(s, e.Traffic, scenario.Options{Partitions: []int{slices.Max(o.Partitions)}}, nil)
 	if err != nil {
 		return nil, nil, err
 	}
 	s.Strategies, err = scenario.Standard(plain[0].Cases()[0].Experiment, o.Partitions)
 	o.Standard = true
-	return s, c, err
+	return s, e.Traffic, err
 }
 
 func (o *Request) consumerRate() units.Rate {
 	return units.Rate{PerSecond: o.Demand.ConsumerRate, Bytes: o.Demand.By == placement.Bytes}
 }
 
-// readPeak reads the INPUT, finds its peak, and completes o.Partitions.
-func (o *Request) readPeak(ctx context.Context) (*formats.Input, *plan.Comparison, error) {
+// read reads the INPUT, and completes o.Partitions.
+func (o *Request) read(ctx context.Context) (*formats.Input, error) {
 	switch {
 	case o.Demand.AssumeEvenLoad:
-		return nil, nil, exit.Usagef("give one INPUT, such as keys.csv or example:airports")
+		return nil, exit.Usagef("give one INPUT, such as keys.csv or example:airports")
 	case o.Demand.ConsumerRate == 0:
-		return nil, nil, exit.Usagef(demand.GiveRate)
+		return nil, exit.Usagef(demand.GiveRate)
 	}
 	o.Settings.Partitions = o.Partitions
-	o.Demand.Utilisation = 1
 	in, err := o.ReadKeys(ctx)
-	if err != nil {
-		return nil, nil, err
+	if err == nil {
+		o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
 	}
-	o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
-	topic := in.Topic.Resized(0) // The planner only estimates the rates.
+	return in, err
+}
+
+// atPeak is like [bench.AtPeak] for the flags.
+func (o *Request) atPeak(in *formats.Input) (_ *bench.Experiment, keysExpire bool, _ error) {
+	d := o.Demand
+	if err := d.Complete(in.Topic.Resized(0)); err != nil {
+		return nil, false, o.Explain(err)
+	}
 	spinner := o.Source.Console.Progress("finding the peak", 0)
 	defer spinner.Close()
-	c, err := plan.Compare(in.Traffic, topic, o.Demand, o.Partitions...)
+	e, keysExpire, err := bench.AtPeak(bench.Experiment{
+		Traffic: in.Traffic, Topic: in.Topic.Resized(slices.Max(o.Partitions)), Peak: o.Source.Files.Windows.Window,
+		Group: bench.Group{Assignor: d.Assignor, Service: sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes}},
+	}, bench.PeakOptions{
+		PeakRate: d.Rate, Growth: math.Pow(1+d.GrowthPerYear, d.HorizonYears), RecordBytes: d.RecordBytes, MaxRecords: d.MaxSimulatedRecords,
+	})
 	if err != nil {
-		return nil, nil, o.Explain(err)
+		return nil, false, o.Explain(err)
 	}
-	spinner.Close()
-	o.Source.Findings = finding.Merge(in.Traffic.FindingsOn(topic), c.Gaps)
-	if c.Gaps != nil {
-		o.Source.Premise.Load = words.Averaged
-	}
-	return in, c, nil
+	o.Source.Findings = e.Traffic.Findings
+	return e, keysExpire, nil
 }
 
 // Expand applies options and sweeps to a scenario whose workload sends the given traffic.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"gonum.org/v1/gonum/floats"
 
@@ -68,12 +69,15 @@ type Options struct {
 //
 // A proposed count or client must be listed in allowedGrowth or allowedClients.
 func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
-	v := newChecker(c, keys, o).check(keys != nil)
+	k := newChecker(c, keys, o)
+	v := k.check(keys != nil)
 	if o.Input != nil {
 		v.Premise = o.Premise
 		gaps, _ := finding.Find(v.Findings, finding.HiddenBursts)
 		if gaps.Total > 0 || !slices.ContainsFunc(v.Rules, RuleResult.usesWindows) {
 			v.Premise.Load = words.Averaged
+		} else {
+			v.Premise.WindowSeconds = cmp.Or(k.window, k.keyBurst.Window).Seconds()
 		}
 	}
 	return v
@@ -91,7 +95,8 @@ type checker struct {
 	spread  *placement.Balance // partition loads for the client and partition count being checked
 	verdict *Verdict
 
-	keyBurst, partitionBurst plan.Burst // the highest shares in any time window
+	keyBurst, partitionBurst placement.Burst // the highest shares in any time window
+	window                   time.Duration   // in which the utilisation was judged; 0 without one
 
 	traffic        *traffic.Traffic // has the keys
 	scan           *profile.Scan    // nil unless they come from a topic

@@ -75,6 +75,7 @@ func (k *checker) utilisation() *RuleResult {
 		return r
 	}
 	k.warn(load.Findings...)
+	k.window = load.Window
 	subject := "The utilisation of the busiest consumer"
 	if load.OneKey {
 		subject = "The utilisation of the one thread that the largest key can use"

@@ -12,7 +12,6 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/partition"
@@ -82,7 +81,7 @@ func (k *checker) findBursts() {
 	routing := k.routing(k.checked.Partitions)
 	var doubts []finding.Finding
 	// The only error is a routing that cannot be applied, which maxImbalance reports.
-	k.keyBurst, k.partitionBurst, doubts, _ = plan.Bursts(k.traffic, k.checked, routing, cmp.Or(k.By, placement.Records))
+	k.keyBurst, k.partitionBurst, doubts, _ = placement.Bursts(k.traffic, k.checked, routing, cmp.Or(k.By, placement.Records))
 	k.warn(doubts...)
 }
 
@@ -146,7 +145,7 @@ func (k *checker) plannedLoads(n int) ([]float64, error) {
 	if k.Routing == nil {
 		return nil, nil
 	}
-	return plan.Loads(k.keys, k.checked.Resized(n), k.routing(n), k.By)
+	return placement.Loads(k.keys, k.checked.Resized(n), k.routing(n), k.By)
 }
 
 // routing returns the routing of a plan file for the checked client and n partitions. Any other hashes all keys.

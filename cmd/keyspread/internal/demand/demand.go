@@ -56,7 +56,7 @@ func (q *Question) ConvertRate(unit placement.Weight) error {
 func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 	q.Source.Detail = traffic.HeavyKeys
 	q.Source.Seed = 1 // Synthetic keys must not change with --seed, or the plan could.
-	q.Source.Files.Demand = q.Demand
+	q.Source.Files.Windows = windowsOf(q.Demand)
 	if q.Demand.By != placement.Bytes && q.Mean == "" {
 		q.Source.Files.Rate = q.Demand.Rate
 	}
@@ -71,14 +71,19 @@ func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 		return nil, err
 	}
 	q.Mean = ""
-	window := time.Duration(q.Demand.WindowSeconds * float64(time.Second))
-	in.Traffic.Findings = finding.Merge(in.Traffic.Findings, in.Traffic.BucketFindings(window))
+	in.Traffic.Findings = finding.Merge(in.Traffic.Findings, in.Traffic.BucketFindings(q.Source.Files.Windows.Window))
 	q.Demand.LiveBytes = q.liveBytes(in)
 	return in, nil
 }
 
+func windowsOf(d plan.Demand) placement.WindowOptions {
+	return placement.WindowOptions{By: d.By, RecordBytes: d.RecordBytes, Rate: d.Rate, Window: time.Duration(d.WindowSeconds * 1e9)}
+}
+
 // demandFlags maps the fields that the planner can reject to their flags. An example completes the planner's fix.
 var demandFlags = map[string]struct{ flag, example string }{
+	"PeakRate":                 {"rate", "--rate 10000/s"}, // These two are those of bench.AtPeak.
+	"Group.Service.Rate":       {"consumer-rate", ""},
 	"Demand.Rate":              {"rate", "--rate 10000/s"},
 	"Demand.ConsumerRate":      {"consumer-rate", ""},
 	"Demand.PartitionRate":     {"partition-rate", ""},

@@ -2,6 +2,7 @@ package demand
 
 import (
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -29,7 +30,7 @@ func (m Mean) RaiseToPeak(d *plan.Demand, t *traffic.Traffic) error {
 	if m == "" {
 		return nil
 	}
-	factor, doubts, err := plan.PeakFactor(t, *d)
+	factor, doubts, err := placement.PeakFactor(t, windowsOf(*d))
 	if err != nil && d.PeakFactor == 0 {
 		return exit.Usagef("--rate: %s is a mean, and %v; %s", m, err, giveFactor)
 	}

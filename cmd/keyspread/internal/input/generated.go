@@ -204,7 +204,7 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*formats.Inp
 	} else if err != nil {
 		return nil, err
 	}
-	t.Rate = 0
+	t.PeakRate = 0
 	t.Timeline = nil // The input is that one window, and says nothing about the rate.
 	t.Origin.Traffic.Order = r.Order
 	r.Premise = scenario.PremiseOf(&keyed, "")

@@ -191,11 +191,6 @@ func TestDecisionVariants(t *testing.T) {
 			v.UnkeyedShare = 0.2
 			v.Demand.RetentionSeconds = 3600
 		}},
-		{"burst", "retention and wide windows", func(v planView) {
-			v.Demand.RetentionSeconds = 3600
-			v.Window.Widened = true
-			v.Window.Replayed = false
-		}},
 		{"isolated", "suspect key", func(v planView) {
 			v.warn(finding.Finding{Code: finding.SuspectKey, Name: partition.KeyName("null"), Value: 0.4})
 		}},

@@ -314,10 +314,6 @@ func (v planView) addAssumptions(d *reports.Document) {
 		return
 	}
 	length := units.FormatSeconds(w.Seconds)
-	if w.Widened {
-		d.Note("The input has too few records to scale a short window to the peak, so windows were widened to %s. "+
-			"Shorter bursts are not planned for.", length)
-	}
 	d.Explain("The busiest window of %s starts at %s.", length, w.Start.Format(time.RFC3339))
 	if !w.Replayed {
 		d.Explain("Latency and reordering are for the worst window. Over the whole period, they can be much lower.")

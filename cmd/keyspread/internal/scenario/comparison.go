@@ -55,7 +55,7 @@ func OfSavedPlan(name, source string, e *bench.Experiment) *Scenario {
 // WorkloadOf returns the workload that sends the traffic of an input. The source names that input, as [RelativeSource]
 // does. Pass recorded traffic on in [Options.Sample] or [Options.Trace], or the source is read again.
 func WorkloadOf(source string, t *traffic.Traffic) Workload {
-	w := Workload{Rate: config.RecordRate(t.Rate), Duration: units.Duration(t.Duration), Producers: t.Producers}
+	w := Workload{Rate: config.RecordRate(cmp.Or(t.Rate, t.PeakRate)), Duration: units.Duration(t.Duration), Producers: t.Producers}
 	switch {
 	case t.Replays():
 		w.Replay = &ReplaySpec{Trace: source, Speed: t.Speed}

@@ -6,13 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"reflect"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -96,13 +94,12 @@ func RunCases(ctx context.Context, runner bench.Runner, cases []Case) (rows []*R
 func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Outcome, error) {
 	first := scenarios[0]
 	o := &Outcome{Schema: "keyspread/result/v1", Scenario: first, Seed: uint64(first.Seed), Violations: []Violation{}}
-	o.WorstWindows = first.focus != nil
 	o.Premise = sharedPremise(scenarios)
 	if order := first.traffic.OrderedBy(); order != traffic.ByKey {
 		o.OrderedBy = order
 	}
 	for _, s := range scenarios {
-		rows, err := s.run(ctx, runner)
+		rows, err := RunCases(ctx, runner, s.Cases())
 		if err != nil {
 			return nil, err
 		}
@@ -118,7 +115,19 @@ func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Out
 		o.Results = append(o.Results, rows...)
 		o.Violations = append(o.Violations, s.Violations(rows)...)
 	}
+	o.NameWindows()
 	return o, nil
+}
+
+// NameWindows completes o.Premise with the windows in which the rows have read a recording.
+func (o *Outcome) NameWindows() {
+	o.Premise.WindowSeconds = o.Results[0].WindowSeconds
+	for _, r := range o.Results {
+		if r.WindowSeconds != o.Premise.WindowSeconds {
+			o.Premise.WindowSeconds = 0
+		}
+		o.WorstWindows = o.WorstWindows || r.OwnWindow
+	}
 }
 
 // sharedPremise returns what holds for all scenarios of a sweep.
@@ -129,10 +138,7 @@ func sharedPremise(scenarios []*Scenario) words.Premise {
 		if p.Key != shared.Key { // Each row names its key.
 			shared.Key = ""
 		}
-		switch {
-		case s.focus != nil:
-			shared.Load = words.WindowOfRow
-		case p.Load != words.Averaged || s.Changes != nil || s.Consumers.Changes != nil:
+		if p.Load != words.Averaged || s.Changes != nil || s.Consumers.Changes != nil {
 			shared.Load = words.BusiestWindow
 		}
 	}
@@ -140,13 +146,10 @@ func sharedPremise(scenarios []*Scenario) words.Premise {
 }
 
 // AddPremise completes o.Premise with that of the INPUT from which the scenario was made, if there is one. Such a scenario
-// has only the finished keys, and may send the busiest window at a constant rate.
+// has only the finished keys.
 func (o *Outcome) AddPremise(input words.Premise) {
 	if o.Scenario.Workload.Users == nil {
 		o.Premise.Key = cmp.Or(o.Premise.Key, input.Key)
-	}
-	if o.Premise.Load == words.Averaged {
-		o.Premise.Load = cmp.Or(input.Load, words.Averaged)
 	}
 }
 
@@ -159,59 +162,6 @@ func (o *Outcome) addBound(rows []*Row, sweep []Setting) {
 	}
 	for _, r := range rows {
 		r.Bound = highest
-	}
-}
-
-func (s *Scenario) run(ctx context.Context, runner bench.Runner) (rows []*Row, err error) {
-	if s.focus == nil {
-		return RunCases(ctx, runner, s.Cases())
-	}
-	// Each case gets a table of keys of its own, so the cases run in turn to save memory.
-	for _, c := range s.Cases() {
-		windows, err := s.focus(c.Experiment)
-		if err != nil {
-			return nil, c.fail(err)
-		}
-		var cases []Case
-		for _, e := range windows {
-			cases = append(cases, Case{c.Variant, e})
-		}
-		byWindow, err := RunCases(ctx, runner, cases)
-		if err != nil {
-			return nil, err
-		}
-		for _, other := range byWindow[1:] {
-			byWindow[0].takeWorseOrder(other.Result)
-		}
-		rows = append(rows, byWindow[0])
-	}
-	return rows, nil
-}
-
-// InWorstWindow returns the experiment of a case as [Run] simulates it.
-func (s *Scenario) InWorstWindow(e *bench.Experiment) (*bench.Experiment, error) {
-	if s.focus == nil {
-		return e, nil
-	}
-	windows, err := s.focus(e)
-	if err != nil {
-		return nil, err
-	}
-	return windows[0], nil
-}
-
-// takeWorseOrder replaces the ordering metrics of r with those of another window, if that reorders more.
-func (r *Row) takeWorseOrder(other *bench.Result) {
-	if other.ReorderedShare <= r.ReorderedShare {
-		return
-	}
-	r.SplitShare = max(r.SplitShare, other.SplitShare)
-	r.OrderingSummary = other.OrderingSummary
-	r.WorstKeys = other.WorstKeys
-	r.HeavyKeys = other.HeavyKeys
-	r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == finding.NoEffect })
-	for field := range reflect.TypeOf(r.OrderingSummary).Fields() {
-		delete(r.Intervals, field.Tag.Get("json")) // They are the ranges of the replaced values.
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -53,8 +52,6 @@ type Options struct {
 	// Trace, if not nil, is replayed in place of the file that the scenario names. Its keys are already encoded.
 	Trace *traffic.Traffic
 
-	// Focus, if not nil, gives [Run] the experiments for a case, as [plan.Windows.Focus] does.
-	Focus func(*bench.Experiment) ([]*bench.Experiment, error)
 	// Files configures the input readers. Its Encoding and Note fields are ignored. If the scenario reads no input, the key
 	// of Files.Columns replaces workload.key.
 	Files formats.Options
@@ -169,7 +166,6 @@ func (s *Scenario) resolve(d *config.Document, o Options, swept bool) error {
 	if o.Sample != nil {
 		s.useProfile()
 	}
-	s.focus = o.Focus
 	s.setDefaults()
 	s.markTenants()
 	if err := s.loadInputs(d, o); err != nil {
@@ -323,6 +319,7 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 		return s.readInput(d, o, tracePath, w.Replay.Trace)
 	case o.Sample != nil:
 		s.use(o.Sample)
+		s.traffic.Timeline = o.Sample.Timeline
 	case w.Profile != "":
 		return s.readInput(d, o, "workload.profile", w.Profile)
 	case o.Files.Coverage > 0:

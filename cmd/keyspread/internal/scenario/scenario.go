@@ -10,7 +10,6 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -38,10 +37,9 @@ type Scenario struct {
 	// The remaining fields are resolved when the scenario is read.
 	Variants []Variant `json:"-"`
 	limits   []limit
-	keyedBy  string                                               // of the trace or profile; see formats.Input
-	topic    partition.Topic                                      // without the partition count
-	traffic  *traffic.Traffic                                     // with the findings about the scenario
-	focus    func(*bench.Experiment) ([]*bench.Experiment, error) // see Options.Focus
+	keyedBy  string           // of the trace or profile; see formats.Input
+	topic    partition.Topic  // without the partition count
+	traffic  *traffic.Traffic // with the findings about the scenario
 }
 
 // Findings about a scenario file.

@@ -19,6 +19,9 @@ func (s *Scenario) resolveTraffic() *finding.FieldError {
 	w, t := s.Workload, s.traffic
 	t.Duration = time.Duration(w.Duration)
 	t.Rate = float64(w.Rate)
+	if t.Trace != nil || t.Timeline != nil { // The run sends the busiest window of such a sample.
+		t.Rate, t.PeakRate = 0, t.Rate
+	}
 	t.Key = w.Key
 	t.Order = w.Order
 	t.NullShare = float64(w.NullShare)

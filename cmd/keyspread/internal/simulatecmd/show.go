@@ -44,7 +44,7 @@ func (o *Request) Show(ctx context.Context, out *ui.Writer, flags []string) erro
 // equivalent returns the scenario file that is equivalent to an INPUT. Its paths are relative to the output file. A
 // comment names the flags.
 func (o *Request) equivalent(ctx context.Context, output string, flags []string) (string, error) {
-	s, c, err := o.Build(ctx)
+	s, t, err := o.Build(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -66,7 +66,7 @@ func (o *Request) equivalent(ctx context.Context, output string, flags []string)
 	if len(flags) > 0 {
 		text = "# Run this scenario with " + reports.EscapeText(strings.Join(flags, " ")) + "\n" + text
 	}
-	if c.OneWindow {
+	if t.PeakRate > 0 {
 		o.Source.Console.Note("a scenario file cannot select those windows, so this one is not equivalent")
 		text = "# This scenario has the key shares of the whole input, without its bursts.\n" + text
 	}

@@ -89,13 +89,10 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.Path, err)
 	}
-	s := scenario.OfSavedPlan(saved.Topic, path, e.Experiment)
+	s := scenario.OfSavedPlan(saved.Topic, path, e)
 	if t != nil && t.Origin.InventsKeys() { // The keys have typical names already, but the output must not show those.
 		e.Traffic.Origin = t.Origin
 		o.keepNames = true
-	}
-	if e.OneWindow {
-		o.Focus = e.Focus
 	}
 	s.Question = fmt.Sprintf("How does the plan (%s) run?", advice.Plans[0].Choice)
 	return o.Expand(s, e.Traffic, o.Options, o.Sweeps)

@@ -53,11 +53,15 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 	d.Next = fmt.Sprintf(next, "details")
 	hidden := 0
 	for i, f := range slices.Backward(d.Findings) {
-		if f.Severity == finding.Warning && !slices.Contains(ofInput, f) && layout.LineCount(d) > limit {
+		stays := slices.Contains(ofInput, f) || f.Code == finding.HiddenBursts // The latter can make every row too low.
+		if f.Severity == finding.Warning && !stays && layout.LineCount(d) > limit {
 			d.Findings = slices.Delete(d.Findings, i, i+1)
 			hidden++
 			d.Next = fmt.Sprintf(next, units.Plural(hidden, "more warning"))
 		}
+	}
+	if standard && len(d.Findings) > 0 && len(d.Notes) > 0 && layout.LineCount(d) > limit { // A doubt matters more than the legend.
+		d.Notes, d.Details = d.Notes[1:], append(d.Details, d.Notes[0])
 	}
 	const saltsLines = 3 // with the blank line above the note
 	if hidden == 0 && layout.LineCount(d)+saltsLines <= limit {

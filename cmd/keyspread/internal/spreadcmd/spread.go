@@ -8,7 +8,6 @@ import (
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -130,8 +129,12 @@ func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *
 		if finding.Blocked(t.FindingsOn(topic)) {
 			continue
 		}
-		if b.BusiestWindow, err = plan.BusiestWindow(t, topic, b.By); err != nil {
+		var doubts []finding.Finding
+		if b.BusiestWindow, doubts, err = placement.BusiestWindow(t, topic, b.By); err != nil {
 			return err
+		}
+		if b.BusiestWindow != nil {
+			o.Source.Findings = finding.Merge(o.Source.Findings, doubts)
 		}
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/keytemplate"
-	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -57,8 +57,8 @@ type Options struct {
 	// Rate, if set, is the stated rate of the topic in records/s. A table of rates is compared with it.
 	Rate float64
 
-	// Demand decides the windows in which the columns that may be the time are compared. The zero value gives minutes.
-	Demand plan.Demand
+	// Windows are those in which the columns that may be the time are compared. The zero value gives minutes.
+	Windows placement.WindowOptions
 
 	// Topic, if set, is the only topic of a table of loads that gets warnings about its missing partitions and values.
 	Topic string

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -40,7 +40,7 @@ type timeReading struct {
 	traffic *traffic.Traffic
 	span    int64 // in seconds
 
-	peak plan.Peak // today and on manyPartitions; see measure
+	peak placement.Peak // today and on manyPartitions; see measure
 }
 
 // These limit what the times of a trusted column cover, in seconds. A wrong column gives a wrong rate, and a plan may add
@@ -188,7 +188,7 @@ func (r *timeReading) conclude(rivals []timeCandidate, agree bool) {
 	default:
 		timed := *r
 		timed.traffic = r.keysAndTimes()
-		r.timeline, r.trace, r.peak = nil, nil, plan.Peak{}
+		r.timeline, r.trace, r.peak = nil, nil, placement.Peak{}
 		t.Timeline, t.Trace, t.KeyBucket = nil, nil, r.keyBucket()
 		if isRival {
 			agree = agree && timed.agrees(r)
@@ -263,7 +263,7 @@ func (r *timeReading) measure() (err error) {
 	if len(r.Stated.Partitions) > 0 {
 		topic.Partitions = r.Stated.Partitions[0]
 	}
-	r.peak, err = plan.PeakOf(r.keysAndTimes(), topic, r.Demand, manyPartitions)
+	r.peak, err = placement.PeakOf(r.keysAndTimes(), topic, r.Windows, manyPartitions)
 	return err
 }
 

@@ -16,7 +16,6 @@ type Load string
 const (
 	Averaged       Load = "average without times"
 	BusiestWindow  Load = "busiest window"
-	WindowOfRow    Load = "busiest window per row"
 	WholeAndWindow Load = "whole period and busiest window"
 )
 

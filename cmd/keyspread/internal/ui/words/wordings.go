@@ -364,12 +364,15 @@ var wordings = Table{
 		},
 	},
 	finding.HiddenBursts: {
-		Risk: "{{if .Other}}It is unclear which column is the time, if any, and the answer may depend on that.{{else}}" +
+		Risk: "{{if .Other}}It is unclear which column is the time, if any, and the answer may depend on that." +
+			"{{else if and .Duration .Count}}The input is so sparse that it is judged in windows of " +
+			"{{seconds .Duration}}, and cannot show shorter bursts.{{else}}" +
 			"The input {{if .Duration}}has times only in steps of {{seconds .Duration}}{{else if .Total}}has no " +
 			"usable time for {{share .Count .Total}} of its records{{else}}lists {{with .Count}}at most " +
 			"{{.}}{{else}}only the{{end}} hot keys per time window{{end}}, so it can {{if .Duration}}hide or " +
 			"exaggerate{{else}}hide{{end}} bursts. The real peak and latency may differ.{{end}}",
-		Advice: "{{if not .Other}}Use the topic itself, or a file with the exact time of each record{{if .Duration}}. If a few " +
+		Advice: "{{if and .Duration .Count}}If it is a sample, use a denser one.{{else if not .Other}}" +
+			"Use the topic itself, or a file with the exact time of each record{{if .Duration}}. If a few " +
 			"timestamps are far off, read a shorter period{{else if lt .Count .Total}}, or leave out the others{{end}}.{{end}}",
 		Remedies: []remedy.Remedy{
 			{Text: "{{with .Other}}choose the column that says when the records were sent, with {{.}}{{end}}", Flag: "columns"},
@@ -384,7 +387,7 @@ var wordings = Table{
 	finding.HotKeysChange: {
 		Risk: "Hot keys change: {{if .Name.IsZero}}one key{{else}}key {{name .Name}}{{end}} " +
 			"needs {{percent .Value}} of a consumer thread, but only at times. " +
-			"The risk covers new keys of that size, and not larger ones.",
+			"Any list goes stale, and the next hot key can be larger.",
 		Remedies: []remedy.Remedy{
 			{Text: "alert on lag"},
 			{Text: "{{if .Subject}}use --choice overflow if any key may lose its order{{end}}", Flag: "choice", Or: true},

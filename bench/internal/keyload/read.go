@@ -1,0 +1,244 @@
+package keyload
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// DefaultWindow is the period over which rates are averaged. A shorter overload only builds a brief backlog, and a longer
+// window would hide one that users notice. A shorter window gives higher peaks, and so larger plans.
+const DefaultWindow = time.Minute
+
+// Options say how traffic is read. The zero value is valid.
+type Options struct {
+	InBytes     bool          // the rates are in bytes, and not in records
+	RecordBytes float64       // the mean size, for traffic that has no sizes or no counts; 0 if unknown
+	PeakRate    float64       // in the busiest window; 0 means that of the traffic
+	Window      time.Duration // 0 means DefaultWindow
+}
+
+// AssumedRecordBytes is the default record size for byte rates. It affects latency but not load. It is a round guess.
+const AssumedRecordBytes = 1000
+
+// An Input is traffic that has been read for a topic.
+type Input struct {
+	Sample
+	// PeakRate is the rate in the busiest window. If that is unknown, it is 0, and NoRate says why.
+	PeakRate float64
+	NoRate   string
+	Gaps     []finding.Finding // set if the times were dropped, because too many records have none
+}
+
+// Read gives any traffic the form of a sample. It returns a [*finding.FieldError] for invalid traffic or an invalid client,
+// and panics as [partition.Client.Place] does. The result may have no records.
+func Read(t *traffic.Traffic, topic partition.Topic, o Options) (_ *Input, err error) {
+	topic = topic.WithDefaults()
+	if err := topic.Client.Allows(1); err != nil {
+		return nil, finding.Invalid("Topic.Client", "", "%v", err)
+	}
+	detail := traffic.HeavyKeys
+	if topic.Client.IsFunc() { // One key can stand for its neighbours only under a uniform hash.
+		detail = traffic.EveryKey
+	}
+	if t, err = t.Counted(topic, o.Window, detail); err != nil {
+		return nil, finding.Within("Traffic", err)
+	}
+	in := new(Input)
+	t = new(*t)
+	t.Findings = t.FindingsOn(topic)
+	if t.Keys, err = withRecordCounts(t, o.RecordBytes); err != nil {
+		return nil, err
+	}
+	in.dropPartialTimes(t, o.Window)
+	in.Sample = newSample(t, o)
+	in.Digests = partition.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding))
+	in.Encoding = topic.Encoding
+	in.findRate(o)
+	const rounding = 1e-5 // A scenario states the measured rate with six digits.
+	in.Whole = in.others == nil && (in.Measured || math.Abs(in.PeakRate/in.RecordedRate()-1) < rounding)
+	return in, nil
+}
+
+// OfCounts returns the traffic of a table without times, at the given rate of all records.
+func OfCounts(keys *partition.KeyTable, digests *partition.Digests, inBytes bool, rate float64) *Traffic {
+	s := newSample(&traffic.Traffic{Keys: keys}, Options{InBytes: inBytes})
+	s.Digests = digests
+	return New(s, rate/max(1, s.Of(keys.Total())), 0)
+}
+
+// NegligibleOneIn is the number of records of which one may be an exception, such as a record without a time or with a
+// stray one. Real exports often have a few, and 1% of the load is small beside the margin below the limit. A higher
+// value would reject more inputs for faults that hardly change the plan.
+const NegligibleOneIn = 100
+
+// withRecordCounts derives the counts of a list that has only the total bytes of each key.
+func withRecordCounts(s *traffic.Traffic, recordBytes float64) (*partition.KeyTable, error) {
+	// A list such as "key,bytes" is read as one record for each key. A key of 5 GB would then be one huge record, and
+	// the estimate would take its load for pure chance. Without a mean size, a row is still accepted if Kafka could
+	// hold it as one record.
+	const maxRecordBytes = 1 << 20 // about the default of message.max.bytes
+	if records, size := s.Keys.Total(); s.Trace != nil || s.Timeline != nil || size == 0 ||
+		records != int64(s.Keys.Len()) {
+		return s.Keys, nil
+	}
+	counts := make([]int64, s.Keys.Len())
+	for key := range counts {
+		size := float64(s.Keys.Bytes(key))
+		if recordBytes == 0 && size > maxRecordBytes {
+			return nil, finding.Invalid("Demand.RecordBytes", "give the mean size", "a row has %s but no record count",
+				units.FormatBytes(size))
+		}
+		counts[key] = int64(max(1, math.Round(size/cmp.Or(recordBytes, maxRecordBytes))))
+	}
+	return s.Keys.WithRecords(counts)
+}
+
+// dropPartialTimes keeps the times only if nearly all records have one. A peak from only some of the records is too low.
+func (in *Input) dropPartialTimes(t *traffic.Traffic, width time.Duration) {
+	total, _ := t.Keys.Total()
+	untimed := total
+	for _, row := range t.Trace {
+		untimed -= row.Records
+	}
+	if t.Trace == nil && t.Timeline != nil {
+		for _, records := range t.Timeline.Records {
+			untimed -= records
+		}
+	}
+	endedEarly := func(f finding.Finding) bool { return f.Code == finding.PartialScan && f.Count == 0 }
+	switch {
+	case slices.ContainsFunc(t.Findings, endedEarly): // Its last windows have only some partitions.
+		in.NoRate = "a partial scan has no peak rate"
+	case finding.Has(t.Findings, finding.SampledRecords):
+		in.NoRate = "a sampled scan has no peak rate"
+	case untimed > total/NegligibleOneIn && untimed < total:
+		in.NoRate = fmt.Sprintf("%d of %d records have no time", untimed, total)
+		f := finding.Finding{Code: finding.HiddenBursts, Count: untimed, Total: total}
+		// The average would hide a burst that the other records are known to have.
+		known := newSample(t, Options{Window: width})
+		if len(known.Bursts(known.Totals())) > 0 {
+			f.Severity = finding.Blocker
+		}
+		in.Gaps = []finding.Finding{f}
+		t.Findings = append(slices.Clone(t.Findings), f)
+	default:
+		return
+	}
+	t.Trace, t.Timeline = nil, nil
+}
+
+// newSample returns the rows of counted traffic, in the narrowest windows that its times allow.
+func newSample(t *traffic.Traffic, o Options) Sample {
+	s := Sample{
+		Rows: t.Trace, Table: t.Keys, Origin: t.Origin, Keys: t.Keys.Len(), Null: t.Keys.NullIndex(), RecordSize: 1, Unit: 1,
+		requested: int64(cmp.Or(o.Window, DefaultWindow)), Counted: t,
+	}
+	if o.InBytes {
+		s.RecordSize = cmp.Or(t.MeanSize(), o.RecordBytes, AssumedRecordBytes)
+		if s.InBytes = t.HasSizes(); !s.InBytes { // Assume equal record sizes.
+			s.Unit = s.RecordSize
+			s.sizes = traffic.FixedSize(math.Round(s.RecordSize))
+		}
+	}
+	s.Rows.Sort()
+	if !s.Timed() {
+		// Without times, the whole input is one window. Its width does not matter, because it is scaled to the stated
+		// rate.
+		records, bytes := t.Keys.Total()
+		s.Rows = traffic.Trace{{Key: OtherKeys, Records: records, Bytes: bytes}}
+		s.Width, s.part, s.allOthers = 1, 1, traffic.Row{Records: records, Bytes: bytes}
+		s.others = func(key int) traffic.Row {
+			return traffic.Row{Key: int32(key), Records: t.Keys.Records(key), Bytes: t.Keys.Bytes(key)}
+		}
+		s.Sampled = t.Keys.Sampling()
+		if t.Trace != nil || t.Timeline == nil {
+			return s
+		}
+		timeline := *t.Timeline
+		// A scenario of a minute stands for a day, and its bursts are meant. So each of its steps lasts a whole window.
+		if t.Origin != nil && o.Window == 0 {
+			timeline.Width = max(timeline.Width, int64(DefaultWindow.Seconds()))
+		}
+		s.useTimeline(&timeline)
+	} else if s.Aggregated() {
+		s.Rows = slices.Clone(s.Rows) // They belong to the caller.
+		s.removeJitter()
+	}
+	// A window that is longer than the trace would count the missing time as idle, and understate the rate.
+	s.Width = min(s.WholeSteps(s.requested), s.Covered())
+	return s
+}
+
+// findRate sets the peak rate: the stated one, that of the traffic, or else the one that the times show.
+func (in *Input) findRate(o Options) {
+	t := in.Counted
+	switch {
+	case o.PeakRate == 0 && t.PeakRate == 0 && t.Rate == 0:
+		in.Measured = true
+		if in.NoRate = cmp.Or(in.NoRate, in.falsePeak(o)); in.NoRate == "" {
+			in.PeakRate = in.RecordedRate()
+		}
+		return
+	case o.PeakRate == 0 && o.InBytes != in.InBytes && o.RecordBytes == 0:
+		in.NoRate = "the rate of the traffic is in records, but that of the consumers is in bytes"
+		return
+	}
+	peak, mean := cmp.Or(o.PeakRate, t.PeakRate*in.RecordSize), t.Rate*in.RecordSize
+	in.PeakRate = cmp.Or(peak, mean)
+	if !in.Timed() {
+		return
+	}
+	in.ScaleTo(in.PeakRate)
+	if peak == 0 {
+		in.PeakRate *= in.PeakFactor()
+	}
+}
+
+// PeakFactor returns the rate in the busiest window, divided by the mean rate.
+func (s Sample) PeakFactor() float64 { return max(1, ratio(s.Peak(), s.MeanAmount())) }
+
+// ErrNoKeys means that all records of the traffic have a null key.
+var ErrNoKeys = errors.New("no record has a key")
+
+// Check returns an error unless the input has a peak. If the rate is unknown, that is a [*finding.FieldError] for the given
+// field.
+func (in *Input) Check(rateField string) error {
+	switch records, _ := in.Table.Total(); {
+	case records == 0:
+		return errors.New("the input has no records")
+	case in.PeakRate == 0 && in.NoRate != "":
+		return finding.Invalid(rateField, "give the peak rate", "%s", in.NoRate)
+	case in.Peak() == 0:
+		return finding.Invalid("Traffic.Trace", "remove it and Traffic.Timeline", "the rows with a time have no load")
+	}
+	return nil
+}
+
+// falsePeak says why the times would give a false peak, and with it an answer that looks as sound as any other.
+func (s Sample) falsePeak(o Options) string {
+	switch {
+	case finding.Has(s.Counted.Findings, finding.RelativeWeights):
+		return "the input has only the proportions of its keys"
+	case !s.Timed():
+		return "the input has no timestamps, or only one"
+	case s.Covered() < int64(time.Second):
+		return fmt.Sprintf("the input covers only %v", units.Duration(s.Covered()))
+	case s.hasOutliers():
+		return fmt.Sprintf("a few timestamps are far from the others, so the input has only totals per %v", units.Duration(s.Bucket))
+	case s.coarseness() > 0:
+		return fmt.Sprintf("the input has only totals per %v, which hide the peak of %v",
+			units.Duration(s.coarseness()), units.Duration(s.requested))
+	case s.InBytes != o.InBytes:
+		return "the input has no sizes, so its rate in bytes is unknown"
+	}
+	return ""
+}

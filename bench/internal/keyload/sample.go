@@ -1,0 +1,616 @@
+package keyload
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+	"sort"
+	"time"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/stat"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file gives three kinds of input one form: a trace, a timeline of buckets, and counts without times. It also
+// slides a window over them. Fixed minutes would cut a burst in two, and could halve its rate. An "amount" is a number
+// of records or bytes, which windows.go later converts to a rate.
+
+// A Sample is counted traffic in time order. Input without timestamps has a single row of [OtherKeys].
+type Sample struct {
+	Table    *partition.KeyTable
+	Digests  *partition.Digests    // of Table, under the topic's client
+	Encoding partition.KeyEncoding // of Table
+	Origin   *traffic.Origin       // nil for recorded traffic
+	Keys     int                   // upper bound of the key indexes
+	Null     int                   // index of the null key, or -1; for a stream, it is just beyond Table
+
+	Rows    traffic.Trace
+	InBytes bool  // the amounts are bytes; they are records if the input has no sizes
+	Width   int64 // length of a window, in ns
+	Widened bool  // the requested window had too few records
+
+	// RecordSize is an average record, and Unit is an amount of 1, both in the unit of the rates. For rates in records,
+	// both are 1.
+	RecordSize, Unit float64
+	sizes            traffic.Sizes // set if the rates are in bytes, but the input has no sizes
+
+	// Measured is true if the times give the rate, so that the rows are all of the topic's records. Otherwise they are
+	// scaled to a stated rate.
+	Measured bool
+	// Whole is true if the rows are a trace at its own rate, so that a plain count gives the loads.
+	Whole   bool
+	Sampled *partition.Sampling // set for a sampled table without times
+
+	// A sample from a timeline has rows only for the hot keys of each bucket, and a row of OtherKeys for the rest.
+	Bucket    int64                     // width in ns; 0 without a timeline
+	others    func(key int) traffic.Row // the total that a key has in the rows of OtherKeys; nil for a trace
+	allOthers traffic.Row               // the sum of those totals
+	part      float64                   // fraction of OtherKeys that belongs to the sample
+	capped    bool                      // some bucket lists the maximum number of hot keys
+
+	requested int64 // the window that was asked for, in ns
+
+	// Counted is the traffic of the rows, with only the times that are usable. It is nil for a stream.
+	Counted *traffic.Traffic
+}
+
+// OtherKeys is the key of a row that stands for many keys.
+const OtherKeys = -1
+
+// WindowRecords is the fewest records in the busiest window of a sample. With fewer, a handful of records would be scaled
+// up to a hot key.
+const WindowRecords = 1000
+
+// ScaleTo prepares the sample for another peak rate than its own. Far above that rate, a handful of records would look like
+// a hot key, so the windows are widened. Near that rate, such records are a hot key.
+func (s *Sample) ScaleTo(rate float64) {
+	const factor = 2 // A lower one would average away real bursts, and a higher one would scale up chance.
+	if rate > factor*s.RecordedRate() {
+		s.Measured, s.Whole = false, false
+		s.Widen(WindowRecords)
+	}
+}
+
+// MeanAmount returns the amount in an average window. Of a long recording, only whole days count: two working days and the
+// one night between them would give a mean that is 50% too high.
+func (s Sample) MeanAmount() float64 {
+	period := s.Duration()
+	days := time.Duration(period + int64(missingOfDay)).Truncate(units.Day)
+	cuts := s.CoversDay() && int64(days) < period && !s.HasStrayTimes()
+	if cuts {
+		period = int64(days)
+	}
+	var amount float64
+	for _, row := range s.Rows {
+		if !cuts || row.Time-s.Rows[0].Time < period {
+			amount += s.Amount(row)
+		}
+	}
+	return amount * float64(s.Width) / float64(period)
+}
+
+// Duration is the length without stray timestamps. Unlike covered, it keeps a quiet night at either end.
+func (s Sample) Duration() int64 {
+	if s.HasStrayTimes() {
+		return s.Covered()
+	}
+	return s.Length()
+}
+
+// missingOfDay is how much of a day a recording may lack. That changes the mean by about 4%.
+const missingOfDay = time.Hour
+
+// CoversDay reports whether a recording has a daily cycle.
+func (s Sample) CoversDay() bool {
+	return s.Origin == nil && s.Duration() >= int64(units.Day-missingOfDay)
+}
+
+// useTimeline replaces the single row with rows per bucket.
+func (s *Sample) useTimeline(t *traffic.Timeline) {
+	byKey, hot := make([]traffic.Row, s.Keys), t.HotKeys(s.Table)
+	for key := range byKey {
+		byKey[key] = s.others(key)
+	}
+	s.Rows = nil
+	s.Bucket = t.Width * 1e9
+	for i, records := range t.Records {
+		rest := traffic.Row{Time: t.Start(i).UnixNano(), Key: OtherKeys, Records: records, Bytes: t.Bytes[i]}
+		// A full list may have left out further hot keys, whose bursts then stay hidden.
+		s.capped = s.capped || len(hot) >= traffic.MaxHotKeys && hot[traffic.MaxHotKeys-1].Bucket == i
+		for ; len(hot) > 0 && hot[0].Bucket == i; hot = hot[1:] {
+			k := hot[0]
+			s.Rows = append(s.Rows, traffic.Row{Time: rest.Time, Key: int32(k.Key), Records: k.Records, Bytes: k.Bytes})
+			for _, r := range []*traffic.Row{&rest, &byKey[k.Key]} {
+				r.Records = max(0, r.Records-k.Records)
+				r.Bytes = max(0, r.Bytes-k.Bytes)
+			}
+		}
+		s.Rows = append(s.Rows, rest)
+	}
+	s.divideOthers(byKey)
+}
+
+// divideOthers assumes that every row of OtherKeys is divided as their total is, which is given by key.
+func (s *Sample) divideOthers(byKey []traffic.Row) {
+	s.others = func(key int) traffic.Row { return byKey[key] }
+	s.allOthers = traffic.Row{}
+	for _, r := range byKey {
+		s.allOthers.Records += r.Records
+		s.allOthers.Bytes += r.Bytes
+	}
+	s.part, s.Sampled = 1, nil
+}
+
+// otherShares returns the share of the rows of OtherKeys that each of n groups of keys has.
+func (s Sample) otherShares(n int, groupOf func(key int) int) []float64 {
+	shares := make([]float64, n)
+	for key := 0; key < s.Keys && s.others != nil; key++ {
+		shares[groupOf(key)] += s.Amount(s.others(key))
+	}
+	floats.Scale(ratio(1, floats.Sum(shares)), shares)
+	return shares
+}
+
+// Only returns the sample of some keys, such as those of one tenant.
+func (s Sample) Only(keeps func(key int) bool) Sample {
+	if all := s.others; all != nil {
+		s.others = func(key int) (r traffic.Row) {
+			if keeps(key) {
+				return all(key)
+			}
+			return r
+		}
+		kept := 0.0
+		for key := range s.Keys {
+			kept += s.Amount(s.others(key))
+		}
+		s.part = ratio(kept, s.Amount(s.allOthers))
+	}
+	var rows traffic.Trace
+	for _, r := range s.Rows {
+		if (r.Key == OtherKeys || keeps(int(r.Key))) && s.Amount(r) > 0 {
+			rows = append(rows, r)
+		}
+	}
+	s.Rows = rows
+	return s
+}
+
+// Widen doubles the window until the busiest one has enough records, or covers the sample.
+func (s *Sample) Widen(enough float64) {
+	// The noise of a window depends on its number of records, so they are counted even if the rates are in bytes.
+	records := *s
+	records.InBytes = false
+	widest := s.Covered()
+	if s.Counted.KeyBucket > 0 { // A wider window would average the partitions that a hot key has in turn.
+		widest = min(widest, int64(s.Counted.KeyBucket))
+	}
+	for records.Width < widest && records.Peak() < enough {
+		records.Width = min(2*records.Width, widest)
+	}
+	s.Widened = s.Widened || records.Width > s.Width
+	s.Width = records.Width
+}
+
+// hasOutliers reports whether outlying timestamps have made the buckets so wide that one holds much of the load.
+func (s Sample) hasOutliers() bool {
+	// A timeline has a limited number of buckets. One record from last year widens them until the real traffic is in
+	// one or two, whose mean hides the peak. The sign is a long timeline with much of its load in one window. The two
+	// numbers are far apart, so that an ordinary daily peak does not look like that.
+	const (
+		manyBuckets = 100 // Even traffic would have at most 1% in each.
+		muchOneIn   = 3   // Traffic that falls into two buckets has at least half in one of them.
+	)
+	if s.Bucket <= int64(DefaultWindow) || s.Length()/manyBuckets < s.Bucket {
+		return false
+	}
+	_, sum := s.Totals()
+	return muchOneIn*s.Peak() > sum.Rate
+}
+
+// coarseness returns the step of the times in ns if they are far too coarse for a window, as dates are. That is the
+// case if most records share their time with others, and no record follows for ten windows. Otherwise it returns 0.
+func (s Sample) coarseness() int64 {
+	// With dates as times, a whole day's records seem to arrive in one instant. Their real peak could be anything from
+	// the day's mean upwards. A "pile" is the records that share one time. A single record before a long gap is no
+	// pile, because a quiet topic has those too.
+	//
+	// The factor lets counts per five minutes pass for a window of a minute, and stops hourly ones.
+	const coarseWindows = 10
+	var total, piled, records, gap int64
+	step := int64(math.MaxInt64)
+	previous := s.Rows[0].Time
+	endPile := func() {
+		if records > 1 && gap/coarseWindows >= s.requested {
+			piled += records
+			step = min(step, gap)
+		}
+		total += records
+		records = 0
+	}
+	for _, r := range s.Rows {
+		if r.Records > 0 && r.Time != previous {
+			gap = r.Time - previous
+			previous = r.Time
+			endPile()
+		}
+		records += r.Records
+	}
+	// The last pile has no gap after it, so it takes the gap before it.
+	gap = max(gap, s.Bucket)
+	endPile()
+	if 2*piled <= total {
+		return 0
+	}
+	return step
+}
+
+// HiddenPeak returns a finding if the times are too coarse to show the peak of a window. With dates as times, for
+// example, a day's records could have arrived evenly or all in one minute, and no plan suits both.
+func (s Sample) HiddenPeak() (_ finding.Finding, hidden bool) {
+	var step int64
+	if s.Timed() && s.hasOutliers() {
+		step = s.Bucket
+	} else if s.Timed() {
+		step = s.coarseness()
+	}
+	return finding.Finding{Code: finding.HiddenBursts, Duration: time.Duration(step)}, step > 0
+}
+
+// Aggregated reports whether some row is not exactly one record. Such rows have no arrival times to replay.
+func (s Sample) Aggregated() bool {
+	return s.Bucket > 0 || slices.ContainsFunc(s.Rows, func(r traffic.Row) bool { return r.Records != 1 })
+}
+
+// removeJitter aligns counts that were collected at regular intervals, such as metrics scrapes. Otherwise a window of
+// one interval could hold two counts of the same key.
+func (s Sample) removeJitter() {
+	// For example, scrapes at 0 s, 60.2 s and 119.9 s put two counts into one minute, which doubles the peak. But to
+	// align times that are really irregular would invent a pattern. So these limits err towards leaving times alone.
+	const (
+		jitterOneIn   = 10  // A gap is regular if it is within a tenth of the median.
+		regularFifths = 4   // So many fifths of the gaps must be regular. The rest can be missed scrapes.
+		driftOneIn    = 100 // The interval must be within 1% of whole seconds, as a configured interval is.
+	)
+
+	// The key with the most rows is the most likely to be in every scrape.
+	rows, key := make([]int, s.Keys), s.Rows[0].Key
+	for _, r := range s.Rows {
+		rows[r.Key]++
+		if rows[r.Key] > rows[key] {
+			key = r.Key
+		}
+	}
+	var gaps []float64 // between the rows of the most frequent key, in seconds
+	previous := int64(math.MaxInt64)
+	for _, r := range s.Rows {
+		if r.Key != key {
+			continue
+		}
+		if r.Time > previous {
+			gaps = append(gaps, float64(r.Time-previous)/1e9)
+		}
+		previous = r.Time
+	}
+	if len(gaps) == 0 {
+		return
+	}
+	all, median := len(gaps), slices.Sorted(slices.Values(gaps))[len(gaps)/2]
+	gaps = slices.DeleteFunc(gaps, func(gap float64) bool { return math.Abs(gap-median) > median/jitterOneIn })
+	interval, start := stat.Mean(gaps, nil), s.Rows[0].Time
+	seconds := math.Round(interval)
+	if len(gaps) < all*regularFifths/5 || math.Abs(seconds-interval) > interval/driftOneIn {
+		return // The intervals are not regular.
+	}
+	for i, r := range s.Rows {
+		s.Rows[i].Time = start + int64(math.Round(float64(r.Time-start)/1e9/interval)*seconds)*1e9
+	}
+}
+
+// WholeSteps rounds a time up to a multiple of the resolution. Hourly timestamps say nothing about minutes.
+func (s Sample) WholeSteps(ns int64) int64 {
+	step := s.Resolution()
+	return (ns + step - 1) / step * step
+}
+
+// Covered is like length, but is not affected by a few stray timestamps.
+func (s Sample) Covered() int64 {
+	// The earliest and the latest 1% of the rows are left out. The 98% between them are stretched by 100/98, which is 1
+	// + 1/49, so that even traffic gets its whole length back.
+	stray := len(s.Rows) / NegligibleOneIn
+	central := s.Rows[len(s.Rows)-1-stray].Time - s.Rows[stray].Time
+	return min(s.Length(), s.WholeSteps(central+central/(NegligibleOneIn/2-1)+1))
+}
+
+// Timed reports whether the sample has times that can show a rate. One time for all rows shows none.
+func (s Sample) Timed() bool {
+	return len(s.Rows) > 0 && (s.Bucket > 0 || s.Rows[0].Time < s.Rows[len(s.Rows)-1].Time)
+}
+
+// Resolution returns the greatest common divisor of the times between rows, in ns.
+func (s Sample) Resolution() (step int64) {
+	// No input states its precision, but times in whole seconds differ only by multiples of a second. The inner loop is
+	// Euclid's algorithm.
+	step = s.Bucket
+	for _, r := range s.Rows {
+		divisor := r.Time - s.Rows[0].Time
+		for rest := step; rest != 0; {
+			divisor, rest = rest, divisor%rest
+		}
+		step = divisor
+	}
+	return max(1, step)
+}
+
+// Length returns the time that the sample covers, in ns. The last row lasts one step too: counts for 60 minutes are
+// only 59 minutes apart.
+func (s Sample) Length() int64 { return s.Rows[len(s.Rows)-1].Time - s.Rows[0].Time + s.Resolution() }
+
+// Amount returns the records or bytes of a row. The row of OtherKeys counts only with the fraction of it that belongs
+// to this sample.
+func (s *Sample) Amount(r traffic.Row) float64 {
+	if r.Key == OtherKeys {
+		return s.part * s.Of(r.Records, r.Bytes)
+	}
+	return s.Of(r.Records, r.Bytes)
+}
+
+// Of returns the records or the bytes, whichever the amounts are.
+func (s *Sample) Of(records, bytes int64) float64 {
+	if s.InBytes {
+		return float64(bytes)
+	}
+	return float64(records)
+}
+
+// load returns the amount of a row, and its variance if records arrive independently.
+func (s *Sample) load(r traffic.Row) Load {
+	x := s.Amount(r)
+	// A count of n independent records has the variance n (Poisson). If each has the size x/n, their sum has the
+	// variance n × (x/n)² = x²/n.
+	l := Load{Rate: x, Variance: x * x / float64(max(1, r.Records))}
+	if s.Sampled != nil {
+		// A sampled key carries the load of omitted keys, which really goes to other partitions. The added variance
+		// also makes the key rare, which keeps it out of routing tables.
+		l.Variance += x * s.Of(s.Sampled.Extra[r.Key].Records, s.Sampled.Extra[r.Key].Bytes)
+	}
+	return l
+}
+
+// Totals returns the amount of each key, and their sum.
+func (s Sample) Totals() (byKey []Load, sum Load) {
+	byKey = make([]Load, s.Keys)
+	others := 0.0
+	for _, r := range s.Rows {
+		if r.Key == OtherKeys {
+			others += s.Of(r.Records, r.Bytes)
+			continue
+		}
+		byKey[r.Key].Add(s.load(r), 1)
+		sum.Add(s.load(r), 1)
+	}
+	fraction := ratio(others, s.Amount(s.allOthers))
+	for key := 0; key < s.Keys && fraction > 0; key++ {
+		l := s.load(s.others(key))
+		byKey[key].Add(l, fraction)
+		sum.Add(l, fraction)
+	}
+	return byKey, sum
+}
+
+// A Span is a window of a sample: rows[from:to].
+type Span struct {
+	From, To int
+	Amount   float64 // records or bytes
+}
+
+// Slide moves a window over the sample, and stops at each distinct time. It calls change with the amount of each
+// row that enters, and with the negative amount of each row that leaves. It yields the window and its new rows.
+func (s Sample) Slide(change func(key int, amount float64)) iter.Seq2[Span, []traffic.Row] {
+	// An amount rises only when a row enters, so every peak is in a window that ends at some row. Each row enters and
+	// leaves once, so the time does not depend on the width. Rows with the same time enter together, because their
+	// order means nothing.
+	return func(yield func(Span, []traffic.Row) bool) {
+		var w Span
+		apply := func(r traffic.Row, sign float64) {
+			w.Amount += sign * s.Amount(r)
+			change(int(r.Key), sign*s.Amount(r))
+		}
+		for w.To < len(s.Rows) {
+			first, now := w.To, s.Rows[w.To].Time
+			for ; s.Rows[w.From].Time <= now-s.Width; w.From++ {
+				apply(s.Rows[w.From], -1)
+			}
+			for ; w.To < len(s.Rows) && s.Rows[w.To].Time == now; w.To++ {
+				apply(s.Rows[w.To], 1)
+			}
+			if !yield(w, s.Rows[first:w.To]) {
+				return
+			}
+		}
+	}
+}
+
+// peaksOf is the one exact pass over the rows. It returns the busiest window of each of n groups, such as consumers, with
+// the group's amount. partsOf divides a key among the groups, which it gives as slots. If further is not nil, it adds
+// what a group has in a window apart from the rows.
+func (s Sample) peaksOf(n int, partsOf func(key int) []Part, further func(group int, w Span) float64) []Span {
+	peaks, now := make([]Span, n), make([]float64, n)
+	parts := make([][]Part, s.Keys-OtherKeys) // by key, starting with OtherKeys
+	for w, rows := range s.Slide(func(key int, amount float64) {
+		if parts[key-OtherKeys] == nil {
+			parts[key-OtherKeys] = partsOf(key)
+		}
+		for _, p := range parts[key-OtherKeys] {
+			now[p.Slot] += p.Share * amount
+		}
+	}) {
+		for _, r := range rows { // Only a group that has just got a row can have a new peak.
+			for _, p := range parts[r.Key-OtherKeys] {
+				amount := now[p.Slot]
+				if further != nil {
+					amount += further(p.Slot, w)
+				}
+				if amount > peaks[p.Slot].Amount {
+					peaks[p.Slot] = Span{w.From, w.To, amount}
+				}
+			}
+		}
+	}
+	return peaks
+}
+
+// GroupPeaks returns the highest amount that each of n groups of keys has in any window.
+func (s Sample) GroupPeaks(n int, groupOf func(key int) int) (amounts []float64) {
+	whole := partsFrom(slices.Repeat([]float64{1}, n))
+	partsOf := func(key int) []Part {
+		if key == OtherKeys {
+			return partsFrom(s.otherShares(n, groupOf))
+		}
+		return whole[groupOf(key):][:1]
+	}
+	for _, peak := range s.peaksOf(n, partsOf, nil) {
+		amounts = append(amounts, peak.Amount)
+	}
+	return amounts
+}
+
+// Rekeyed returns the sample with other rows, whose keys are below n. Those can stand for tenants or partitions.
+func (s Sample) Rekeyed(n int, rows traffic.Trace) Sample {
+	return Sample{Rows: rows, Keys: n, Null: -1, InBytes: s.InBytes, Width: s.Width}
+}
+
+// StartOf returns the time of the first record of a window.
+func (s Sample) StartOf(w Span) time.Time { return time.Unix(0, s.Rows[w.From].Time).UTC() }
+
+// RecordedRate returns the rate in the busiest window, before any scaling. The sample must be timed.
+func (s Sample) RecordedRate() float64 { return s.Peak() * s.Unit / float64(s.Width) * 1e9 }
+
+// RecordedInTime reports whether the traffic has real times. Generated traffic can also change over time, but its
+// second half is no evidence about its first, and its times are not dates.
+func (s Sample) RecordedInTime() bool { return s.Timed() && s.Origin == nil }
+
+// Peak returns the amount in the busiest window. The window slides, because fixed minutes could cut a burst in two.
+func (s Sample) Peak() (highest float64) {
+	for w := range s.Slide(func(int, float64) {}) {
+		highest = max(highest, w.Amount)
+	}
+	return highest
+}
+
+// burstDeviance is √(2×20), or six, standard deviations, so a million keys rarely have a false burst.
+const burstDeviance = 20
+
+// deviance returns the log-likelihood ratio of a Poisson count x against its expected value: ln P(x | mean x) − ln P(x
+// | mean expected). It is about z²/2 for a count that is z standard deviations too high. Unlike z, it also works for
+// small counts, where 3 records instead of 0.1 would be nine standard deviations.
+func deviance(x, expected float64) float64 { return x*math.Log(x/expected) - (x - expected) }
+
+// Bursts finds the keys whose share of some window is significantly above their overall share. It returns each
+// one's busiest window, with the key's own amount.
+func (s Sample) Bursts(totals []Load, sum Load) map[int]Span {
+	if !s.Timed() {
+		return nil
+	}
+	now, busiest, bursts := make([]float64, s.Keys), make([]Span, s.Keys), map[int]Span{}
+	for w, rows := range s.Slide(func(key int, amount float64) {
+		if key != OtherKeys {
+			now[key] += amount
+		}
+	}) {
+		for _, r := range rows {
+			if r.Key == OtherKeys {
+				continue
+			}
+			x, total := now[r.Key], totals[r.Key]
+			if x > busiest[r.Key].Amount {
+				busiest[r.Key] = Span{w.From, w.To, x}
+			}
+			// The key is expected to keep its overall share, so a rise of all traffic is no burst. The test is for
+			// counts, and a deviance in bytes is too high by the size of a record, which is variance/amount.
+			expected, recordSize := w.Amount*total.Rate/sum.Rate, total.Variance/total.Rate
+			if x > expected && deviance(x, expected) > burstDeviance*recordSize {
+				bursts[int(r.Key)] = Span{}
+			}
+		}
+	}
+	// The window that proves a burst need not be the key's busiest, which is known only now.
+	for key := range bursts {
+		bursts[key] = busiest[key]
+	}
+	return bursts
+}
+
+// busiestWindows divides the sample into periods of one window length. It returns the busiest window that ends in
+// each period, busiest first, and the window in which the keys without bursts are busiest.
+func (s Sample) busiestWindows(bursts map[int]Span) (busiest []Span, steady Span) {
+	// The busiest windows overall would be nearly the same one, each shifted by a record. One for each period gives
+	// different moments. The steady keys need a window of their own, because a burst can make another time the busiest.
+	period, now, highest := int64(-1), 0.0, -1.0
+	for w, rows := range s.Slide(func(key int, amount float64) {
+		if _, bursty := bursts[key]; !bursty {
+			now += amount
+		}
+	}) {
+		if now > highest {
+			highest = now
+			steady = w
+		}
+		if p := (rows[0].Time - s.Rows[0].Time) / s.Width; p != period {
+			period = p
+			busiest = append(busiest, w)
+		} else if last := &busiest[len(busiest)-1]; w.Amount > last.Amount {
+			*last = w
+		}
+	}
+	slices.SortStableFunc(busiest, func(a, b Span) int { return cmp.Compare(b.Amount, a.Amount) })
+	return busiest, steady
+}
+
+// Split divides the sample into n periods, which have windows of the same length. It returns nil if a period has no
+// duration or no load.
+func (s Sample) Split(n int) []Sample {
+	if !s.Timed() {
+		return nil
+	}
+	parts := slices.Repeat([]Sample{s}, n)
+	rest, width := s.Rows, s.Width
+	for i := range parts {
+		end := len(rest)
+		if i < n-1 {
+			// The periods have equal times, but a few very old or very new timestamps must not leave one almost empty.
+			// So a boundary stays within half a period's rows of an equal split: for halves, from 25% to 75% of them.
+			earliest := s.Rows[len(s.Rows)*(2*i+1)/(2*n)].Time
+			latest := s.Rows[len(s.Rows)*(2*i+3)/(2*n)].Time
+			boundary := min(max(s.Rows[0].Time+s.Length()/int64(n)*int64(i+1), earliest), latest)
+			end = sort.Search(len(rest), func(i int) bool { return rest[i].Time >= boundary })
+		}
+		parts[i].Rows, rest = rest[:end], rest[end:]
+		if !parts[i].Timed() || parts[i].Peak() == 0 {
+			return nil
+		}
+		width = min(width, parts[i].Covered())
+	}
+	for i := range parts {
+		// Peaks can be compared only if their windows are equally long.
+		parts[i].Width = width
+	}
+	return parts
+}
+
+// HasStrayTimes reports whether a few timestamps would squeeze all others into less than half of a chart.
+func (s Sample) HasStrayTimes() bool { return s.Length()/2 > s.Covered() }
+
+// RecordsIn counts the records of a window.
+func (s Sample) RecordsIn(w Span) (records float64) {
+	for _, r := range s.Rows[w.From:w.To] {
+		records += float64(r.Records)
+	}
+	return records
+}

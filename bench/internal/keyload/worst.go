@@ -1,0 +1,215 @@
+package keyload
+
+import (
+	"iter"
+	"slices"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+)
+
+// This file finds the worst window of a routing. That need not be among the chosen windows. For example, if 30 equal keys get
+// new names every hour, the worst hour is the one in which the most keys meet, and no choice has that hour for every count.
+
+// Speed returns the factor by which the rates exceed the recorded ones.
+func (t *Traffic) Speed() float64 { return t.Scale * float64(t.Width) / 1e9 / t.Unit }
+
+// HighestRates returns the highest rate of each owner in any window. owners gives each slot a consumer, or the slot itself.
+// The slots are summed within each window, because two partitions of one consumer may peak at different times.
+func (t *Traffic) HighestRates(r *Routing, owners []int) []float64 {
+	peaks, highest := t.ownerPeaks(r, owners), make([]float64, slices.Max(owners)+1)
+	if peaks == nil || !t.Whole {
+		highest = HighestOf(t.SlotRates(r), owners)
+	}
+	for owner, peak := range peaks {
+		highest[owner] = max(highest[owner], t.Scale*peak.Amount)
+	}
+	return highest
+}
+
+// HighestOf is like [Traffic.HighestRates] for rates that are given by window and slot.
+func HighestOf(byWindow [][]float64, owners []int) []float64 {
+	highest := make([]float64, slices.Max(owners)+1)
+	for _, rates := range byWindow {
+		for owner, rate := range ByOwner(rates, owners) {
+			highest[owner] = max(highest[owner], rate)
+		}
+	}
+	return highest
+}
+
+// ownerPeaks returns the busiest window of each owner, with the owner's amount. Unless the trace is whole, the steady keys
+// have their mean shares. The result is nil if the rows can show no more than the chosen windows do.
+func (t *Traffic) ownerPeaks(r *Routing, owners []int) []Span {
+	if r.SlotsOf == nil || !t.Timed() || !t.Bursty && !t.Whole {
+		return nil
+	}
+	n := slices.Max(owners) + 1
+	whole, unkeyed := partsFrom(slices.Repeat([]float64{1}, n)), partsFrom(ByOwner(r.Unkeyed, owners))
+	partsOf := func(key int) []Part {
+		if !t.Hashed(key) {
+			return unkeyed
+		}
+		slots := r.SlotsOf(key)
+		if len(slots) == 1 {
+			return whole[owners[slots[0]]:][:1]
+		}
+		return partsFrom(ByOwner(Even(len(owners), slots), owners))
+	}
+	if t.Whole {
+		return t.peaksOf(n, partsOf, nil)
+	}
+
+	b := t.burstRows()
+	steady := ByOwner(r.In(t.divided(Window{Steady: Load{Rate: 1 / max(1, t.SteadySum.Rate)}})).Slots, owners)
+	peaks := b.peaksOf(n, partsOf, func(owner int, w Span) float64 { return steady[owner] * b.whole[w.To-1].Amount })
+	for owner, peak := range peaks {
+		if peak.Amount > 0 {
+			peaks[owner] = b.whole[peak.To-1]
+			peaks[owner].Amount = peak.Amount
+		}
+	}
+	return peaks
+}
+
+// burstRows are the rows of the bursty keys. They are usually few, so a pass over them is quick.
+type burstRows struct {
+	Sample
+	whole []Span // by row, the window of the whole sample that ends there, with the amount of the steady keys
+}
+
+func (t *Traffic) newBurstRows() *burstRows {
+	b, steady := &burstRows{Sample: t.Sample}, 0.0
+	b.Rows = nil
+	for w, rows := range t.Slide(func(key int, amount float64) {
+		if !t.IsBursty(key) {
+			steady += amount
+		}
+	}) {
+		for _, r := range rows {
+			if t.IsBursty(int(r.Key)) {
+				b.Rows = append(b.Rows, r)
+				b.whole = append(b.whole, Span{w.From, w.To, steady})
+			}
+		}
+	}
+	return b
+}
+
+// countTop is like Traffic.Top with the highest count of each key, whether or not that is a burst.
+func (t *Traffic) countTop() []TopKey {
+	peaks := t.GroupPeaks(t.Keys, func(key int) int { return key })
+	return t.largest(func(key int) float64 { return t.Scale * peaks[key] })
+}
+
+// keyPeaks returns the largest keys with the peaks by which their threads are judged.
+func (t *Traffic) keyPeaks() []TopKey {
+	if t.Whole {
+		return t.countedTop()
+	}
+	return t.Top
+}
+
+// KeyRates returns the highest rate that one key sends to each of so many slots, where the key has one thread.
+func (t *Traffic) KeyRates(slots int, slotsOf func(key int) []int) []float64 {
+	rates, parts := make([]float64, slots), make([]float64, slots)
+	for _, k := range t.keyPeaks() {
+		own := slotsOf(k.Key)
+		for _, slot := range own { // Salts that collide share a thread.
+			parts[slot] += k.Peak / float64(len(own))
+		}
+		for _, slot := range own {
+			rates[slot], parts[slot] = max(rates[slot], parts[slot]), 0
+		}
+	}
+	return rates
+}
+
+// Utilisation returns that of the busiest consumer, or of the one thread that a key can use, in the worst of all windows.
+func (t *Traffic) Utilisation(s Setup) float64 {
+	busiest := floats.Max(t.HighestRates(s.Routing, s.Owners)) / s.capacity()
+	if s.limitsKeys() && s.SlotsOf != nil {
+		return max(busiest, floats.Max(t.KeyRates(len(s.Owners), s.SlotsOf))/s.Rate)
+	}
+	return busiest
+}
+
+// Imbalance compares the busiest slot in any window with the mean at the topic's peak, for which the consumers are sized.
+// With the mean of the slot's own window, one user at night would give the highest imbalance.
+func (t *Traffic) Imbalance(r *Routing) float64 {
+	n := len(r.Unkeyed)
+	return metrics.OverMean(floats.Max(t.HighestRates(r, EachAlone(n).Owners)), t.PeakRate(), n)
+}
+
+// WorstWindow returns the window in which a setup has its highest utilisation.
+func (t *Traffic) WorstWindow(s Setup) *Window {
+	worst := t.HighestWindow(func(w *Window) float64 { return s.In(w).utilisation(s.Group) })
+	if !t.Bursty { // All windows have the same shares.
+		return worst
+	}
+	var burst Span
+	for _, peak := range t.ownerPeaks(s.Routing, s.Owners) {
+		if peak.Amount > burst.Amount {
+			burst = peak
+		}
+	}
+	if burst.Amount == 0 {
+		return worst
+	}
+	if other := t.divided(*t.newWindow(burst)); nearlyAll*s.In(other).utilisation(s.Group) > s.In(worst).utilisation(s.Group) {
+		return other
+	}
+	return worst
+}
+
+// HighestWindow returns the first of the chosen windows that has the highest score.
+func (t *Traffic) HighestWindow(score func(*Window) float64) *Window {
+	if len(t.Windows) == 1 {
+		return t.Windows[0]
+	}
+	scores := make([]float64, len(t.Windows))
+	for i, w := range t.Windows {
+		scores[i] = score(w)
+	}
+	return t.Windows[floats.MaxIdx(scores)]
+}
+
+// SlotBursts yields the slots whose share of some window is significantly above their overall share, each with its busiest
+// window. It yields none for a timeline, which has times only for its hot keys.
+func (t *Traffic) SlotBursts(r *Routing) iter.Seq2[int, Span] {
+	return func(yield func(int, Span) bool) {
+		if t.others != nil {
+			return
+		}
+		// Each slot becomes a key, so that the test for the bursts of keys applies. One more key stands for the records
+		// that are salted or have no key.
+		n := len(r.Unkeyed)
+		s := t.Rekeyed(n+1, slices.Clone(t.Rows))
+		for i, row := range s.Rows {
+			s.Rows[i].Key = int32(n)
+			if key := int(row.Key); t.Hashed(key) && len(r.SlotsOf(key)) == 1 {
+				s.Rows[i].Key = int32(r.SlotsOf(key)[0])
+			}
+		}
+		bursts := s.Bursts(s.Totals())
+		for slot := range n {
+			if at, found := bursts[slot]; found && !yield(slot, at) {
+				return
+			}
+		}
+	}
+}
+
+// Count returns the amount that each slot gets from the rows of a window. The traffic must be a trace.
+func (t *Traffic) Count(r *Routing, at Span) []float64 {
+	amounts := make([]float64, len(r.Unkeyed))
+	for _, row := range t.Rows[at.From:at.To] {
+		if key := int(row.Key); t.Hashed(key) {
+			Divide(amounts, r.SlotsOf(key), t.Amount(row))
+		} else {
+			floats.AddScaled(amounts, t.Amount(row), r.Unkeyed)
+		}
+	}
+	return amounts
+}

@@ -1,0 +1,250 @@
+package placement
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+// This file reports the loads in the busiest windows, for callers that have no consumers.
+
+// WindowOptions say how the times of traffic are read. The zero value is valid.
+type WindowOptions struct {
+	By          Weight        // the unit of the loads and of Rate
+	RecordBytes float64       // the mean size, for traffic without sizes
+	Rate        float64       // that of the topic, of which the traffic may be a sample; 0 if it has all records
+	Window      time.Duration // the default is a minute; a sparse sample gets longer windows
+}
+
+func (o WindowOptions) read(t *traffic.Traffic, topic partition.Topic) (*keyload.Input, error) {
+	return keyload.Read(t, topic, keyload.Options{InBytes: o.By == Bytes, RecordBytes: o.RecordBytes, PeakRate: o.Rate, Window: o.Window})
+}
+
+// Loads returns the records or bytes of each partition under a routing, over the whole period. It includes the records
+// without a key. It fails for an invalid routing, and for overflow, whose loads depend on the rates.
+func Loads(keys *partition.KeyTable, topic partition.Topic, routing *deploy.Plan, by Weight) (_ []float64, err error) {
+	defer partition.Recover(&err)
+	if err := check(topic.WithDefaults()); err != nil {
+		return nil, err
+	}
+	if routing != nil && routing.Overflow != nil {
+		return nil, finding.Invalid("routing", "use Advice.Apply", "with overflow, a key has no fixed partitions")
+	}
+	digests := partition.NewDigests(keys, topic.WithDefaults().Client.ForEncoding(topic.Encoding))
+	t := keyload.OfCounts(keys, digests, by == Bytes, float64(by.Of(keys.Total())))
+	r, err := deployed(t, routing, topic.Partitions)
+	if err != nil {
+		return nil, err
+	}
+	return r.In(t.Mean).Slots, nil
+}
+
+// deployed returns where a plan sends the keys on n partitions, before any overflow. A nil plan hashes all keys.
+func deployed(t *keyload.Traffic, plan *deploy.Plan, n int) (*keyload.Routing, error) {
+	hashed := t.Hashing(n)
+	if plan == nil || !plan.Routes() || plan.Overflow != nil {
+		return hashed, nil
+	}
+	fixed, err := plan.PartitionsOf(t.Table)
+	if err != nil {
+		return nil, err
+	}
+	open := keyload.EachAlone(n).Owners
+	for _, r := range plan.Isolated {
+		open = slices.DeleteFunc(open, func(p int) bool { return slices.Contains(r.Partitions, p) })
+	}
+	if t.Null >= 0 && fixed[t.Null] != nil {
+		open = fixed[t.Null]
+	}
+	return t.Route(func(key int) []int {
+		if fixed[key] == nil {
+			return hashed.SlotsOf(key)
+		}
+		return fixed[key]
+	}, keyload.Even(n, open)), nil
+}
+
+// PeakFactor returns the rate in the busiest window of recorded traffic, divided by the mean rate. There is a doubt if the
+// traffic covers less than a day. The error says why the times show no peak at all.
+func PeakFactor(t *traffic.Traffic, o WindowOptions) (factor float64, doubts []finding.Finding, err error) {
+	const peakLasts = 2 * time.Hour // A longer window would average a daily peak with the quieter hours around it.
+	in, err := o.read(t, partition.Topic{})
+	if err != nil {
+		return 0, nil, err
+	}
+	switch _, hidden := in.HiddenPeak(); {
+	case !in.RecordedInTime() || in.Peak() == 0:
+		return 0, nil, errors.New(cmp.Or(in.NoRate, "the input has no timestamps to show the peak"))
+	case hidden || in.Widened && in.Width > int64(peakLasts) || in.Width >= min(in.Duration(), int64(units.Day)):
+		return 0, nil, errors.New("the times of the input are too few or too coarse to show the peak")
+	}
+	factor = in.PeakFactor()
+	if !in.CoversDay() {
+		doubts = []finding.Finding{{Code: finding.ShortTrace, Duration: time.Duration(in.Duration()), Value: factor}}
+	}
+	return factor, doubts, nil
+}
+
+// A Peak is what the times of recorded traffic contribute to a plan.
+type Peak struct {
+	Imbalances []float64 // by partition count, of hashed keys in the busiest window, or over the whole period without usable times
+	Rate       float64   // the traffic's own in that window, per second and in the unit of the options; 0 without usable times
+}
+
+// PeakOf returns the peak in the windows that a plan uses. The imbalances are for the topic's partition count, and then
+// for any others. It fails for invalid traffic, and with a [finding.HiddenBursts] if missing times hide the peak.
+func PeakOf(recorded *traffic.Traffic, topic partition.Topic, o WindowOptions, others ...int) (peak Peak, err error) {
+	defer partition.Recover(&err)
+	in, err := o.read(recorded, topic)
+	if err != nil {
+		return Peak{}, err
+	}
+	if finding.Blocked(in.Gaps) {
+		return Peak{}, in.Gaps[0]
+	}
+	if in.Timed() {
+		peak.Rate = in.RecordedRate()
+	}
+	counts := append([]int{topic.Partitions}, others...)
+	t := perWindow(in.Sample, slices.Max(counts))
+	for _, n := range counts {
+		peak.Imbalances = append(peak.Imbalances, busiestPartition(t, n).Imbalance)
+	}
+	return peak, nil
+}
+
+// BusiestWindow returns the window in which a partition has its highest load with hashed keys, as a plan for a sample finds
+// it. Windows last a minute, or longer if the traffic is sparse, and the doubts then say so. The result is nil without
+// usable times, and if one window covers all of the traffic. It fails for invalid traffic.
+func BusiestWindow(recorded *traffic.Traffic, topic partition.Topic, by Weight) (_ *Window, doubts []finding.Finding, err error) {
+	defer partition.Recover(&err)
+	t, doubts, err := inWindows(recorded, topic, by, keyload.WindowRecords)
+	if t == nil || t.Width >= t.Covered() {
+		return nil, doubts, err
+	}
+	return busiestPartition(t, topic.Partitions), doubts, nil
+}
+
+// inWindows returns traffic whose busiest window has enough records, or nil without usable times.
+func inWindows(
+	recorded *traffic.Traffic, topic partition.Topic, by Weight, enough float64,
+) (_ *keyload.Traffic, doubts []finding.Finding, _ error) {
+	if recorded != nil && recorded.Keys != nil && recorded.Trace == nil && recorded.Timeline == nil && recorded.AsRecorded() {
+		return nil, nil, nil
+	}
+	in, err := WindowOptions{By: by}.read(recorded, topic)
+	if err != nil {
+		return nil, nil, err
+	}
+	if !in.Timed() || in.Peak() == 0 {
+		return nil, in.Gaps, nil
+	}
+	in.Widen(enough)
+	return perWindow(in.Sample, topic.Partitions), in.LongWindows(), nil
+}
+
+// perWindow returns the traffic of a sample for n partitions, with amounts per window as its rates. Without consumers, the
+// chance by which a partition gets more records in one window is no finding, so the rows count as a sample.
+func perWindow(s keyload.Sample, n int) *keyload.Traffic {
+	s.Measured, s.Whole = false, false
+	return keyload.New(s, 1, s.Peak()/float64(n))
+}
+
+// busiestPartition returns the window in which one of n partitions has the highest load.
+func busiestPartition(t *keyload.Traffic, n int) *Window {
+	if t.PeakRate() == 0 {
+		return new(Window)
+	}
+	r := t.Hashing(n)
+	highest := t.HighestRates(r, keyload.EachAlone(n).Owners)
+	worst := t.WorstWindow(keyload.Setup{Routing: r, Group: keyload.EachAlone(n)})
+	busiest := Burst{Partition: floats.MaxIdx(highest), Start: t.StartOf(worst.Span), amount: floats.Max(highest)}
+	if b := partitionBurst(t, r, 0, keyload.WindowError*busiest.amount); b.amount > 0 {
+		busiest = b
+	}
+	w := &Window{Imbalance: metrics.OverMean(busiest.amount, t.PeakRate(), n), Partition: busiest.Partition}
+	if t.Origin == nil {
+		w.Start, w.Seconds = busiest.Start, float64(t.Width)/1e9
+	}
+	return w
+}
+
+// A Burst is the share that a key or a partition has of all load in one time window.
+type Burst struct {
+	Share     float64        // 0 if there is no burst
+	Key       partition.Name // only for the burst of a key
+	Partition int            // only for the burst of a partition
+	Start     time.Time      // time of the window's first record
+	Window    time.Duration  // length of the window
+
+	amount float64 // records or bytes
+}
+
+// Bursts returns the highest shares that a key and a partition of the topic reach during a burst, in which the share
+// of a key or a partition exceeds its mean by more than chance. Both shares are 0 without one. The routing may be nil.
+//
+// Windows last a minute, or longer if the traffic is sparse. They count only if they have enough records, and if
+// their busiest partition has more than the mean load of a partition at the topic's peak. The doubts say if the times
+// are too coarse or too few to show a burst.
+func Bursts(
+	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, by Weight,
+) (ofKey, ofPartition Burst, doubts []finding.Finding, err error) {
+	defer partition.Recover(&err)
+	n := topic.Partitions
+	// A share from few records is high by chance, so the windows are widened until the busiest has enough of them.
+	// Others count if they have half as many: a burst need not come at the peak. A lower part would report more chance
+	// bursts.
+	const perPartition = 50 // records, so that the share of a partition has an error of under 15%
+	enough := max(keyload.WindowRecords, float64(perPartition*n))
+	t, doubts, err := inWindows(recorded, topic, by, enough)
+	if t == nil {
+		return ofKey, ofPartition, doubts, err
+	}
+	r, err := deployed(t, routing, n)
+	if err != nil {
+		return ofKey, ofPartition, doubts, err
+	}
+	// At night, one key can have most of very little traffic. That harms nobody, so a burst must reach this amount.
+	meanAtPeak := t.PeakRate() / float64(n)
+	ofPartition = partitionBurst(t, r, enough/2, meanAtPeak)
+	ofKey.Window = time.Duration(t.Width)
+	for i, w := range t.Windows {
+		loads := r.In(w).Slots
+		if !t.Bursty || t.RecordsIn(w.Span) < enough/2 || slices.Max(loads) < meanAtPeak {
+			continue
+		}
+		start, width := t.StartOf(w.Span), time.Duration(t.Width)
+		if share := slices.Max(loads) / w.Total(); share > ofPartition.Share {
+			ofPartition = Burst{Share: share, Partition: floats.MaxIdx(loads), Start: start, Window: width}
+		}
+		for _, k := range t.Top {
+			if share := k.Rates[i] / w.Total(); share > ofKey.Share {
+				ofKey = Burst{Share: share, Key: t.Table.Name(k.Key, topic.Encoding), Start: start, Window: width}
+			}
+		}
+	}
+	return ofKey, ofPartition, doubts, nil
+}
+
+// partitionBurst finds a burst of many keys on one partition, each of which is too small to stand out. A window
+// counts if it has minRecords, and minAmount on that partition.
+func partitionBurst(t *keyload.Traffic, r *keyload.Routing, minRecords, minAmount float64) (highest Burst) {
+	for p, at := range t.SlotBursts(r) {
+		loads := t.Count(r, at)
+		if share := loads[p] / floats.Sum(loads); t.RecordsIn(at) >= minRecords && loads[p] >= minAmount && share > highest.Share {
+			highest = Burst{Share: share, Partition: p, Start: t.StartOf(at), Window: time.Duration(t.Width), amount: loads[p]}
+		}
+	}
+	return highest
+}

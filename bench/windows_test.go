@@ -1,0 +1,128 @@
+package bench
+
+import (
+	"fmt"
+	"math"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// keyAt returns a key that the Java client sends to partition i mod n, for every n that divides 48.
+func keyAt(i int) []byte {
+	for suffix := 0; ; suffix++ {
+		if key := fmt.Appendf(nil, "k%d.%d", i, suffix); int(partition.Murmur2(key)&math.MaxInt32)%48 == i%48 {
+			return key
+		}
+	}
+}
+
+// byMinute returns a row for each minute and key. Each list has the rates of keyAt(0), keyAt(1) and so on in one minute.
+func byMinute(t *testing.T, minutes ...[]float64) *traffic.Traffic {
+	counter := traffic.NewCounter()
+	var rows traffic.Trace
+	for minute, rates := range minutes {
+		for key, rate := range rates {
+			row := traffic.Row{Time: int64(minute) * 60e9, Key: int32(key), Records: int64(math.Round(60 * rate))}
+			assert.NilError(t, counter.Add(keyAt(key), row.Records, 0, ""))
+			if row.Records > 0 {
+				rows = append(rows, row)
+			}
+		}
+	}
+	return &traffic.Traffic{Keys: counter.Table(), Trace: rows}
+}
+
+// onFour returns an experiment on four partitions, whose consumers process 100/s.
+func onFour(input *traffic.Traffic, s ...strategy.Strategy) Experiment {
+	return Experiment{Traffic: input, Topic: partition.Topic{Partitions: 4}, Group: Group{Service: sim.Service{Rate: 100}}, Strategies: s}
+}
+
+func TestLengthOfARunAtThePeak(t *testing.T) {
+	for _, c := range []struct {
+		rate, consumerRate float64
+		partitions         int
+		seconds            float64
+	}{
+		{1234.56, 1000, 12, 60},
+		{30_000, 10_000, 12, 13}, // 400,000 records
+		{10, 4, 12, 600},         // 2,000 records for each of three consumers
+		{10, 4, 2, 400},
+		{1000, 1, 8000, 1000}, // a million records
+	} {
+		keys := onFour(&traffic.Traffic{Users: traffic.Population{Count: 7}})
+		keys.Topic.Partitions, keys.Group.Service.Rate = c.partitions, c.consumerRate
+		e, _, err := AtPeak(keys, PeakOptions{PeakRate: c.rate / 2, Growth: 2})
+		assert.NilError(t, err)
+		assert.DeepEqual(t, []float64{e.Traffic.Rate, e.Traffic.Duration.Seconds(), e.Warmup.Seconds()},
+			[]float64{c.rate, c.seconds, c.seconds / 10}, rounding)
+		assert.Check(t, e.Peak == e.Traffic.Duration && e.Traffic.Users.Count == 7)
+	}
+	e, _, err := AtPeak(onFour(byMinute(t, []float64{1.0 / 60}, []float64{1.0 / 60})), PeakOptions{})
+	assert.NilError(t, err)
+	assert.Check(t, e.Traffic.Replays() && e.Warmup == 0)
+	_, _, err = AtPeak(onFour(byMinute(t, []float64{1})), PeakOptions{})
+	assert.ErrorContains(t, err, "PeakRate: ")
+}
+
+func TestEachStrategyRunsInItsWorstWindows(t *testing.T) {
+	windows := func(input *traffic.Traffic, peak float64, s strategy.Strategy, partitions, consumers int) (byWindow [][]float64) {
+		input.PeakRate, input.Duration = peak, time.Minute
+		e := onFour(input, s)
+		e.Topic.Partitions, e.Group.Consumers = partitions, consumers
+		list, err := worstWindows(trialSpec{Experiment: e.withDefaults(), excluded: noTenant})
+		assert.NilError(t, err)
+		for _, e := range list {
+			total, _ := e.Traffic.Keys.Total()
+			var rates []float64
+			for key := range e.Traffic.Keys.Len() {
+				rates = append(rates, units.Round(e.Traffic.Rate*float64(e.Traffic.Keys.Records(key))/float64(total), 6))
+			}
+			byWindow = append(byWindow, rates)
+		}
+		return byWindow
+	}
+	// Key 0 has 60/s in one minute. In the other, two keys have 45/s each.
+	first, second := []float64{60, 5, 0, 0}, []float64{10, 45, 0, 45}
+	input, chosen := byMinute(t, first, second), &strategy.Salted{Chosen: true}
+	assert.DeepEqual(t, windows(input, 200, &strategy.KeyHash{}, 4, 4), [][]float64{{120, 10, 0, 0}})
+	assert.DeepEqual(t, windows(input, 100, &strategy.KeyHash{}, 4, 1), [][]float64{second})
+	assert.DeepEqual(t, windows(input, 100, &strategy.Overflow{}, 2, 2), [][]float64{second})
+	assert.DeepEqual(t, windows(input, 100, &strategy.Isolated{Topic: "hot"}, 4, 4), [][]float64{first})
+	// At 60/s, key 0 is within the aim and stays whole. At twice the rate it is split, like the two others.
+	assert.DeepEqual(t, windows(input, 100, chosen, 4, 4), [][]float64{first})
+	assert.DeepEqual(t, windows(input, 200, chosen, 4, 4), [][]float64{{20, 90, 0, 90}})
+
+	// The salted key is hot while the consumers are not at their busiest.
+	burst, busy := []float64{90, 1, 1, 1, 1, 1}, []float64{0, 20, 20, 20, 20, 20}
+	assert.DeepEqual(t, windows(byMinute(t, burst, busy), 100, chosen, 2, 2), [][]float64{busy, burst})
+}
+
+func TestAScaledTraceKeepsItsBursts(t *testing.T) {
+	// The mean is 50/s, and the peak 80/s. Key 0 has 60/s in a minute that is not the busiest.
+	calm := []float64{10, 10, 10, 10}
+	for _, rates := range [][2]float64{{100, 0}, {0, 160}} {
+		input := byMinute(t, []float64{20, 20, 20, 20}, calm, []float64{60}, calm, calm, calm)
+		input.Rate, input.PeakRate, input.Duration = rates[0], rates[1], 10*time.Second
+		e, steps := onFour(input, &strategy.KeyHash{}, &strategy.RoundRobin{}), 0
+		runner := Runner{MaxTimings: 1, Progress: func() { steps++ }}
+		results, err := runner.Run(t.Context(), &e)
+		assert.NilError(t, err)
+		r := results[0]
+		assert.DeepEqual(t, []float64{r.Utilisation, *r.Imbalance, r.Bound.Imbalance, r.WindowSeconds}, []float64{1.2, 3, 3, 60}, rounding)
+		assert.Check(t, finding.Has(r.Findings, finding.HotKeysChange) && finding.Has(r.Findings, finding.FallsBehind), r.Findings)
+		assert.Check(t, math.Abs(*results[1].Imbalance-1) < 0.01)
+		assert.Equal(t, steps, runner.Estimate(&e).Steps)
+
+		input.Rate, input.PeakRate = 1, 1
+		assert.ErrorContains(t, e.Validate(), "PeakRate")
+	}
+}
