@@ -60,6 +60,19 @@ type Peaks struct {
 	Keys   []Peak    // largest first; only keys that the client hashes
 	// Hashed returns the rate of each of n partitions in each window, with plain hashing. The caller may change the result.
 	Hashed func(n int) [][]float64
+	// Worst searches all windows of a trace for the one in which a consumer is busiest under a table. The table has the
+	// partitions of some keys, by their index in Keys. If it isolates, the other keys leave those partitions. owners has the
+	// consumer of each partition. Worst is nil if no window can be worse than those of Hashed.
+	Worst func(table map[int][]int, isolates bool, owners []int) WorstWindow
+}
+
+// A WorstWindow holds the rates in the window that [Peaks.Worst] has found.
+type WorstWindow struct {
+	Busiest float64   // of the busiest consumer, under the table
+	Hashed  []float64 // of each partition, with plain hashing
+	Keys    []float64 // of each of [Peaks.Keys]
+	// KeyPeaks has the highest rate of each of those keys in any window. Unlike [Peak.Rate], it includes chance.
+	KeyPeaks []float64
 }
 
 // A Peak is one of the largest keys.

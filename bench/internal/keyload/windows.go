@@ -395,16 +395,3 @@ func (t *Traffic) LoadOf(key int, w *Window) Load {
 
 // Rate returns the mean rate of a key.
 func (t *Traffic) Rate(key int) float64 { return t.LoadOf(key, t.Mean).Rate }
-
-// Peaks returns the top keys in the form by which strategies are sized. nameOf returns a serialised key, and hashing the
-// routing of the client's own partitioner on n partitions.
-func (t *Traffic) Peaks(nameOf func(key int) []byte, hashing func(n int) *Routing) *traffic.Peaks {
-	p := &traffic.Peaks{Total: t.PeakRate(), Hashed: func(n int) [][]float64 { return t.SlotRates(hashing(n)) }}
-	for _, w := range t.Windows {
-		p.Totals = append(p.Totals, w.Total())
-	}
-	for _, k := range t.Top {
-		p.Keys = append(p.Keys, traffic.Peak{Key: nameOf(k.Key), Rate: k.Peak, Rates: k.Rates})
-	}
-	return p
-}

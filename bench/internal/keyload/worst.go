@@ -39,10 +39,13 @@ func HighestOf(byWindow [][]float64, owners []int) []float64 {
 	return highest
 }
 
+// hasOtherWindows reports whether the rows can show more than the chosen windows do.
+func (t *Traffic) hasOtherWindows() bool { return t.Timed() && (t.Bursty || t.Whole) }
+
 // ownerPeaks returns the busiest window of each owner, with the owner's amount. Unless the trace is whole, the steady keys
 // have their mean shares. The result is nil if the rows can show no more than the chosen windows do.
 func (t *Traffic) ownerPeaks(r *Routing, owners []int) []Span {
-	if r.SlotsOf == nil || !t.Timed() || !t.Bursty && !t.Whole {
+	if r.SlotsOf == nil || !t.hasOtherWindows() {
 		return nil
 	}
 	n := slices.Max(owners) + 1
