@@ -185,11 +185,11 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 		Group: group, Partitions: first.partitions, Keyless: dropsKeys(t.strategy),
 		Generated: func(key int) int { return first.slotsOf(key)[0] },
 		Route: func(name int, keys *partition.KeyTable, probes []int) (naming.Placer, error) {
-			p, err := st.build(st.reducedInfo(name, keys, probes))
+			p, hotKeys, err := st.build(st.reducedInfo(name, keys, probes))
 			if err = cmp.Or(err, ctx.Err()); err != nil {
 				return naming.Placer{}, err
 			}
-			return naming.Placer{Slots: p.slotsOf, Unkeyed: t.unkeyed(p, st.Traffic)}, nil
+			return naming.Placer{Slots: p.slotsOf, Unkeyed: t.unkeyed(p, st.Traffic), HotKeys: hotKeys}, nil
 		},
 	}
 	most := naming.Most
@@ -229,7 +229,7 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 // that fits every key into the gaps of the others does not do for the whole table what it does for a part.
 func (st *study) confirm(typical *sharedStream, s naming.Summary) error {
 	t := trial{spec: st.spec, stream: typical, producers: new(producers)}
-	p, err := st.build(t.streamInfo())
+	p, _, err := st.build(t.streamInfo())
 	if err != nil {
 		return err
 	}
@@ -246,19 +246,19 @@ func (st *study) confirm(typical *sharedStream, s naming.Summary) error {
 }
 
 // build returns the first router of the strategy for a stream.
-func (st *study) build(info strategy.StreamInfo) (*phase, error) {
+func (st *study) build(info strategy.StreamInfo) (_ *phase, hotKeys int, err error) {
 	s, err := sized(cmp.Or(st.sized, st.spec.Strategies[st.spec.strategy]), info)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	p := producers{phases: []phase{{partitions: st.spec.Topic.Partitions}}}
 	if err := p.buildRouters(s, info, false); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	if !slices.Equal(p.layout(0), st.generated.producers.layout(0)) { // The group would differ from naming to naming.
-		return nil, naming.ErrNeedsRecords
+		return nil, 0, naming.ErrNeedsRecords
 	}
-	return &p.phases[0], nil
+	return &p.phases[0], *cmp.Or(p.hotKeys, new(0)), nil
 }
 
 // reducedInfo describes a stream that has only the large keys of a naming, and some probes without records.

@@ -32,6 +32,7 @@ type Placer struct {
 	// is valid until the next call.
 	Slots   func(i int) []int
 	Unkeyed []float64 // as in keyload.Routing
+	HotKeys int       // the number of keys that the routing splits or isolates
 }
 
 // ErrNeedsRecords means that the loads under a routing do not follow from the rates of the large keys.
@@ -79,6 +80,7 @@ type Comparison struct {
 	comparer *comparer
 	probes   []int     // those that each naming needs; nil if the small keys' slots are the same in all
 	small    SmallKeys // under the new setup, in the first naming
+	hotKeys  []int     // of the new setup, by naming
 }
 
 // Compare returns the balance of a setup over at most so many namings, and the cost of switching to it from another. It fills in the
@@ -105,6 +107,7 @@ func (n *Namings) Compare(from, to Setup, change keyload.Change, most int) (*Com
 
 	var balances []keyload.Balance
 	var costs []keyload.Cost
+	var hotKeys []int
 	for naming := range min(most, n.Count(usual.small[1], usual.parts)) {
 		p, err := c.place(naming, few)
 		if err != nil {
@@ -123,11 +126,12 @@ func (n *Namings) Compare(from, to Setup, change keyload.Change, most int) (*Com
 		change.To = keyload.Setup{Routing: p.routings[1], Group: to.Group}
 		change.Moves = p.moves
 		balances = append(balances, n.Loads(p.routings[1]).Balance(to.Group))
+		hotKeys = append(hotKeys, p.hotKeys)
 		costs = append(costs, n.Switch(change))
 	}
 	cost := MeanCost(costs)
 	cost.KeysMoved = cmp.Or(usual.keysMoved, cost.KeysMoved)
-	return &Comparison{Summary: Summarise(balances), Cost: cost, comparer: c, probes: few, small: usual.small[1]}, nil
+	return &Comparison{Summary: Summarise(balances), Cost: cost, comparer: c, probes: few, small: usual.small[1], hotKeys: hotKeys}, nil
 }
 
 // Typical is like [Summary.Typical] for the new setup, which must have keys. Its Route should now fit any list of keys to
@@ -151,7 +155,14 @@ func (c *Comparison) Typical() (naming int, err error) {
 			p.small[1] = c.small
 		}
 		p.routings[1].Small = p.small[1].AsGenerated(loads).Shares
-		return c.comparer.Loads(p.routings[1]).Balance(to.Group)
+		b := c.comparer.Loads(p.routings[1]).Balance(to.Group)
+		// A plan lists the keys of the median naming, so a naming that treats more or fewer counts as this much further
+		// away. With a higher value, the simulated latency could belong to another utilisation than the median.
+		const otherKeys = 0.03
+		if p.hotKeys != c.hotKeys[c.Nearest[0]] {
+			b.Utilisation = c.Utilisation.Median * (1 + c.Distance(b) + otherKeys)
+		}
+		return b
 	})
 	return naming, err
 }
@@ -169,6 +180,7 @@ type placement struct {
 	small    [2]SmallKeys
 	moves    keyload.Moves
 	parts    int // the slots of all large keys under the new setup
+	hotKeys  int // of the new setup
 
 	keysMoved float64 // the share under the generated names, if that is more exact than the probes; otherwise 0
 }
@@ -212,6 +224,7 @@ func (c *comparer) place(naming int, probes []int) (p *placement, err error) {
 		} else if placers[i], err = s.Route(naming, keys, probes); err != nil {
 			return nil, err
 		} else {
+			p.hotKeys = placers[1].HotKeys
 			c.latest[i] = keyload.Routing{Parts: c.latest[i].Parts[:0], Unkeyed: placers[i].Unkeyed}
 			p.routings[i] = &c.latest[i]
 		}
