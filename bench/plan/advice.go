@@ -196,7 +196,8 @@ type Proposal struct {
 
 	Partitions int `json:"partitions"` // of the topic, once the plan is carried out
 	// CarriedRate is the highest rate at which the count is within its limits in nine trials of ten, if each partition has
-	// a consumer of its own with Threads threads. A share group keeps its members for each partition instead.
+	// a consumer of its own with Threads threads. A share group keeps its members for each partition instead. A
+	// remedy that lists keys may need a new table for that rate.
 	CarriedRate float64 `json:"carriedRate"`
 	Consumers   int     `json:"consumers"` // if they are one more than Partitions, one is a spare
 	Threads     int     `json:"threads"`   // per consumer
@@ -250,7 +251,7 @@ type Proposal struct {
 	Headroom *Headroom `json:"headroom,omitempty"` // nil for a plan without a size
 	Backtest *Backtest `json:"backtest,omitempty"` // nil without times; only [Review] has it for every plan
 	HotKeys  []HotKey  `json:"hotKeys"`            // largest first
-	Fit      *Fit      `json:"fit,omitempty"`      // only for chosen salts that are fitted to invented keys
+	Fit      *Fit      `json:"fit,omitempty"`      // only for a table that is fitted to invented keys
 	Pools    []Pool    `json:"pools,omitempty"`    // only for PerTenant; the shared pool is first
 }
 

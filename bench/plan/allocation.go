@@ -37,10 +37,6 @@ type route struct {
 	partitions []int
 }
 
-func (r route) equal(other route) bool {
-	return r.key == other.key && slices.Equal(r.partitions, other.partitions)
-}
-
 func (r route) splits() bool { return len(r.partitions) > 1 }
 
 // keyHash returns the allocation of unchanged producers, with one consumer per partition.

@@ -193,7 +193,7 @@ func (a *Advice) allocation(p *planner) (allocation, error) {
 	best := a.Plans[0]
 	alloc.consumers = min(alloc.partitions, best.Consumers)
 	alloc.threads = max(1, best.Threads)
-	alloc.fitting = best.Fit.fitting(p.demand, alloc.partitions)
+	alloc.fitting = best.Fit.fitting(best.Remedy(), p.demand, alloc.partitions)
 	alloc.keyless = best.Remedy() == NoKey
 	if best.Remedy() == ShareGroup {
 		alloc.shared = true

@@ -171,7 +171,7 @@ func layoutToday(d *Demand, s source) (allocation, error) {
 			"the keys have no tenants")
 	}
 	a, err := deployed(routing, d.Partitions, s.Keys)
-	a.fitting = d.Base.Fit.fitting(d, d.Partitions)
+	a.fitting = d.Base.Fit.fitting(d.Base.Remedy, d, d.Partitions)
 	a.keyless = d.Base.Remedy == NoKey
 	a.shared = d.Base.Remedy == ShareGroup
 	return a, err

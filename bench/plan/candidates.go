@@ -6,15 +6,16 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/internal/sizing"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/salting"
 )
 
 // This file lists the candidates of each remedy. The lists depend on the shares of the keys, but not on the rate or on
 // the speed of a consumer, apart from bounds that leave out useless sizes. That is why the cost of the recommendation
-// for an existing topic never falls as the rate rises.
+// for an existing topic never falls as the rate rises. Only a remedy with a list of keys is an exception, because its table
+// aims at the limit; see tables.go.
 //
-// A candidate is built in the order of these functions: counts, layouts, groups, routed and threadRange.
+// A candidate is built in the order of these functions: counts, layout, groups, routed, threadRange and fittings.
 
 // counts lists the partition counts of a remedy, in ascending order. A new or grown topic gets one of these only
 // if no count of count.go has a group.
@@ -165,46 +166,23 @@ func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 	return d.threadsToday(), d.mostThreads()
 }
 
-// layouts lists the ways in which a remedy places keys on about n partitions, as far as they do not depend on the group.
-func (r ranker) layouts(choice Choice, n int) []allocation {
+// layout returns how a remedy places keys on n partitions, as far as that does not depend on the group.
+func (r ranker) layout(choice Choice, n int) allocation {
 	a := keyHash(n)
 	// A change to the group alone leaves the producers as they are, so it is judged under their deployed routing.
 	if r.demand.keeps(choice) != "" && n == r.demand.Partitions && !r.evenKeys {
 		a = r.layoutToday
 		a.threads = r.demand.threadsToday()
 	}
-	switch choice {
-	case Isolated:
-		return r.isolations(n)
-	case Salted:
-		// A table for a consumer on each partition stays good when the group changes. But a smaller group can do with fewer
-		// split keys, which may make today's count enough. So plain hashing is listed too, for routed to fit to the group.
-		// That comes first, so that at the same cost a plan has the table that a simulation has.
-		if r.isNew || !r.demand.isGiven(n) {
-			return r.saltings(a)
-		}
-		return slices.Insert(r.saltings(a), 0, a)
-	case ShareGroup:
-		a.shared = true
-	}
+	a.shared = a.shared || choice == ShareGroup
 	a.keyless = r.demand.remedyOf(choice) == NoKey || r.evenKeys
-	return []allocation{a}
+	return a
 }
 
-// routed completes a layout that has its group, for the routers that depend on the group.
+// routed adds any overflow router to a layout that has its group. The router's budget is a consumer's capacity divided
+// among its partitions, so it cannot be built sooner.
 func (r ranker) routed(choice Choice, a allocation) []allocation {
-	// Pinning balances consumers, and the budget of overflow is a consumer's capacity divided among its partitions. So
-	// neither can be built before the group is known.
-	switch choice {
-	case Pinned:
-		return []allocation{r.pinned(a)}
-	case Salted:
-		if a.table == nil && a.consumers == a.partitions { // The other layouts are those tables.
-			return nil
-		} else if a.table == nil {
-			return r.saltings(a)
-		}
-	case Overflow:
+	if choice == Overflow {
 		return r.overflows(a)
 	}
 	return []allocation{a}
@@ -228,11 +206,10 @@ func (r ranker) overflows(a allocation) (list []allocation) {
 	return list
 }
 
-// isolate isolates so many of the largest keys of an allocation that hashes its keys. They must be fewer than its
-// partitions.
-func (r ranker) isolate(a allocation, keys int) allocation {
-	serialised, homes := make([][]byte, keys), make([]int, keys)
-	for i, k := range r.Top[:keys] {
+// isolate isolates some keys of an allocation that hashes its keys. They must be fewer than its partitions.
+func (r ranker) isolate(a allocation, keys []keyload.TopKey) allocation {
+	serialised, homes := make([][]byte, len(keys)), make([]int, len(keys))
+	for i, k := range keys {
 		serialised[i] = r.keyTable.Key(k.Key)
 		homes[i] = a.home(r.Digests, k.Key)[0]
 		// A key stays where a deployed routing has put it. So a key that is isolated today keeps its partition.
@@ -241,24 +218,9 @@ func (r ranker) isolate(a allocation, keys int) allocation {
 		}
 	}
 	own := salting.Isolate(serialised, homes, a.partitions)
-	for i, k := range r.Top[:keys] {
+	for i, k := range keys {
 		a.table = append(a.table, route{k.Key, []int{own[i]}})
 	}
 	a.reserve(r.keyTable, own)
-	return a
-}
-
-// pinned gives each of the largest keys the partition that keeps the load most even.
-func (r ranker) pinned(a allocation) allocation {
-	listed := sizing.Pinned(r.largest, a.partitions)
-	for _, k := range r.Top[:listed] {
-		a.table = append(a.table, route{key: k.Key}) // Without partitions, the key adds no load yet.
-	}
-	if r.dependsOnLuck(a) { // Pins even out most luck, so the search takes any naming. A candidate that passes gets the median.
-		return r.under(a, r.owners(a), 0)
-	}
-	for i, at := range sizing.Pin(r.largest, r.largest.Keys[:listed], r.partitionRates(a), r.owners(a)) {
-		a.table[i].partitions = []int{at}
-	}
 	return a
 }

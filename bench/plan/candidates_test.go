@@ -85,37 +85,18 @@ func TestRangeOfThreads(t *testing.T) {
 }
 
 func TestTablesForHotKeys(t *testing.T) {
-	// The mean of 12 partitions is 100/s, so the second key is split for the aims below 1.5.
-	p := withRates(t, Demand{}, 945, 150, 60, 30, 10, 3, 1, 1)
-	splitKeys := func(layouts []allocation) (keys []int) {
-		for _, a := range layouts {
-			keys = append(keys, a.splitKeys())
-		}
-		return within(keys, 0, MaxPartitions)
-	}
-	// At 100% of a consumer, only the aims up to 1.1 are left. The lowest of those splits two small keys too.
-	assert.DeepEqual(t, splitKeys(p.saltings(keyHash(12))), []int{2, 4})
-	p.demand.ConsumerRate = 200
-	assert.DeepEqual(t, splitKeys(p.saltings(keyHash(12))), []int{1, 2, 4})
-	assert.DeepEqual(t, splitKeys(p.saltings(withGroup(12, 3))), []int{1})
-	// Threads do not help here, because each of the largest key's 12 parts still has 79/s. Beside smaller keys, they do.
-	p.demand.PerThread = true
-	assert.DeepEqual(t, splitKeys(p.saltings(keyHash(12))), []int{1, 2, 4})
-	small := plannerOf(t, Demand{Rate: 1200, PerThread: true},
-		listOf(t, entry{records: 11_400}, entry{key: keyAt(0), records: 300}, entry{key: keyAt(1), records: 200}, entry{key: keyAt(2), records: 100}))
-	assert.DeepEqual(t, splitKeys(small.saltings(keyHash(12))), []int{1, 2, 3})
-	assert.Check(t, p.saltings(keyHash(1)) == nil && p.isolations(1) == nil)
-	isolated := p.isolate(keyHash(6), 2)
+	// The second key is split only for consumers that it would take above the aim.
+	p := withRates(t, Demand{ConsumerRate: 200}, 945, 150, 60, 30, 10, 3, 1, 1)
+	assert.Equal(t, tableOf(p, Salted, keyHash(12)).splitKeys(), 2)
+	p.demand.ConsumerRate = 210
+	assert.Equal(t, tableOf(p, Salted, keyHash(12)).splitKeys(), 1)
+	isolated := p.isolate(keyHash(6), p.Top[:2])
 	assert.DeepEqual(t, isolated.table, []route{{0, []int{0}}, {1, []int{1}}}, rounding)
 	assert.DeepEqual(t, isolated.hashed, []int{2, 3, 4, 5})
 	assert.Check(t, isolated.isolates() && !isolated.pins())
 
 	p = withRates(t, Demand{Partitions: 2}, 50, 2, 40, 12)
-	assert.DeepEqual(t, p.utilisation(p.pinned(keyHash(2))), 0.54, rounding)
-	// Today's count also gets the tables for a smaller group.
-	awaitsGroup := p.layouts(Salted, 2)[0]
-	assert.Check(t, awaitsGroup.table == nil && p.routed(Salted, awaitsGroup) == nil && p.routed(Salted, awaitsGroup.resized(1))[0].salts())
-	assert.Check(t, !slices.ContainsFunc(p.layouts(Salted, 4), func(a allocation) bool { return !a.salts() }))
+	assert.DeepEqual(t, p.utilisation(*tableOf(p, Pinned, keyHash(2))), 0.54, rounding)
 }
 
 func TestThreadsOfOverflow(t *testing.T) {

@@ -1,9 +1,5 @@
 package plan
 
-import (
-	"github.com/keyspread/keyspread/bench/internal/sizing"
-)
-
 // weights holds the numbers by which the planner ranks and estimates. If a recommendation is wrong, change one of
 // these, a constraint or the trials, and run the back-test again. Do not add a rule: an earlier planner chose by
 // thresholds and exceptions, and its advice jumped between remedies as the rate changed.
@@ -25,9 +21,7 @@ var weights = struct {
 	overflowImbalance float64
 	partitionsEach    float64
 
-	aims           []float64
-	aimWithThreads float64
-	fullKey        float64
+	fullKey float64
 
 	trials, trialKeys, trialWindows int
 	turnover                        float64
@@ -99,13 +93,6 @@ var weights = struct {
 	// On a larger count, a consumer has at most this many partitions. More would not even out its load, and would only be
 	// more chances to win by a lucky hash.
 	partitionsEach: 4,
-
-	// The aims of chosen salts and isolation, as multiples of the mean load. A plan usually runs at a mean of 40% to 70%,
-	// so the steps are finest where that reaches the limit. Finer ones would split a key less now and then, but each aim is
-	// a candidate on every count.
-	aims: []float64{sizing.LowestAim, 1.06, sizing.EvenAim, 1.2, 1.3, 1.4, 1.55, 1.75, 2, 2.5, 3, 4, 6, 8, 16, 32},
-	// Further threads make up for a less even load at little cost, so one aim is enough for the longer lists that they need.
-	aimWithThreads: 1.3,
 
 	// A key that needs this much of a thread or a partition fills it, and its queue never drains. The value is not 1,
 	// because a description has whole records: a key of 2% comes out as 1.9999%.

@@ -118,7 +118,7 @@ func cheaper(a, b *candidate) *candidate {
 // firstCount returns the first count that carries the required rate of a remedy, whatever counts the user allows.
 func (r ranker) firstCount(choice Choice) int {
 	for _, n := range r.demand.listedCounts() {
-		if n >= r.demand.countCap() || len(r.carrying(choice, n)) > 0 {
+		if n >= r.demand.countCap() || r.carries(choice, n) {
 			return n
 		}
 	}
@@ -217,19 +217,9 @@ func (r ranker) firstGroup(ctx context.Context, choice Choice, counts []int) *ca
 // groupOn returns the cheapest group for n partitions, or nil. If any group can lose a consumer, so can
 // the result. The cost alone would miss that wherever all trials fail, as they do for a list of keys that come and go.
 func (r ranker) groupOn(choice Choice, n int) *candidate {
-	layouts := r.layouts(choice, n)
-	if len(layouts) > 1 && r.demand.MaxConsumers == 0 && (r.isNew || !r.demand.isGiven(n)) {
-		// The cheapest list of salted keys could be too short for the rate that has selected the count. A group of a
-		// limited size keeps all lists, because it may fit only with a long one.
-		if carrying := r.carrying(choice, n); len(carrying) > 0 {
-			layouts = carrying
-		}
-	}
 	cheapest := func(mustSurvive bool) *candidate {
 		s := search{ranker: r, choice: choice, bound: math.Inf(1), mustSurvive: mustSurvive}
-		for _, layout := range layouts {
-			s.tryGroups(layout)
-		}
+		s.tryGroups(r.layout(choice, n))
 		return s.best
 	}
 	best := cheapest(false)
@@ -239,31 +229,20 @@ func (r ranker) groupOn(choice Choice, n int) *candidate {
 	return cmp.Or(cheapest(true), best)
 }
 
-// carrying lists the layouts of a remedy that carry its required rate on n partitions, with the most threads.
-func (r ranker) carrying(choice Choice, n int) []allocation {
+// carries reports whether n partitions carry the required rate of a remedy, with the most threads.
+func (r ranker) carries(choice Choice, n int) bool {
 	threads := r.demand.mostThreads()
 	if choice == ShareGroup {
 		threads = locksPerPartition
 	}
 	required := r.requiredRate(choice) * (1 - roundingSlack)
 	if float64(n)*r.partitionLimit(allocation{threads: threads}) < required { // Not even equal partitions would do.
-		return nil
+		return false
 	}
-	return slices.DeleteFunc(r.countedLayouts(choice, n, threads), func(a allocation) bool {
-		if choice == Overflow { // The router needs the room that routerHasRoom describes.
-			return weights.overflowImbalance*required > float64(n)*r.demand.partitionLimit() || !r.overflowCarries(n, required)
-		}
-		return r.carriedBy(choice, a, threads) < required
-	})
-}
-
-// countedLayouts lists the layouts by which a count is judged. Salting dozens of small keys would save partitions, but
-// order is worth more. Only with threads can such a key be too large.
-func (r ranker) countedLayouts(choice Choice, n, threads int) []allocation {
-	return slices.DeleteFunc(r.layouts(choice, n), func(a allocation) bool {
-		awaitsTable := choice == Salted && a.table == nil
-		return awaitsTable || threads == 1 && a.splitKeys() > sizing.Hot(r.largest, n)
-	})
+	if choice == Overflow { // The router needs the room that routerHasRoom describes.
+		return weights.overflowImbalance*required <= float64(n)*r.demand.partitionLimit() && r.overflowCarries(n, required)
+	}
+	return r.carriedBy(choice, n, threads) >= required
 }
 
 // requiredRate returns the rate that the count of a new or grown topic must carry.
@@ -306,10 +285,22 @@ func (r ranker) keyCeiling(choice Choice) float64 {
 	return d.designRate() * min(limit/key, d.writeLimit()/written)
 }
 
-// carriedBy is like carried for a layout that has no group yet.
-func (r ranker) carriedBy(choice Choice, layout allocation, threads int) float64 {
-	a := r.routed(choice, layout)[0]
+// carriedBy is like carried for a remedy on n partitions. A table can be replaced as the traffic grows, unlike the count, so
+// the count is judged with the table that it would get when it is nearly full.
+func (r ranker) carriedBy(choice Choice, n, threads int) float64 {
+	a := r.routed(choice, r.layout(choice, n))[0]
 	a.threads = threads
+	if choice.listsKeys() {
+		f := r.fittingFor(choice, a)
+		f.LimitShare = sizing.LowestAim / float64(n*threads) * (1 + roundingSlack)
+		f.AtLeast = 1
+		// Salting dozens of small keys would save partitions, but order is worth more. Only with threads can such a key
+		// be too large.
+		if threads == 1 {
+			f.atMost = sizing.Hot(r.largest, n)
+		}
+		a = r.draft(a, f)
+	}
 	return r.carried(a)
 }
 
@@ -345,11 +336,10 @@ func (t *estimate) unluckyRate(a allocation) float64 {
 // capacityOf returns the rate that the remedy and the threads of a candidate would carry on n partitions.
 func (r ranker) capacityOf(c *candidate, n int) (highest float64) {
 	if n == c.partitions {
-		return r.carried(c.allocation)
+		highest = r.carried(c.allocation)
 	}
-	choice := cmp.Or(r.demand.remedyOf(c.choice), Partitions)
-	for _, layout := range r.countedLayouts(choice, n, c.threads) {
-		highest = max(highest, r.carriedBy(choice, layout, c.threads))
+	if n != c.partitions || c.choice.listsKeys() {
+		highest = max(highest, r.carriedBy(cmp.Or(r.demand.remedyOf(c.choice), Partitions), n, c.threads))
 	}
 	return highest
 }
@@ -361,7 +351,7 @@ func (p *planner) explainCount(ctx context.Context, c *candidate) (*Count, error
 	if ceiling := p.keyCeiling(c.choice); weights.keyPart*ceiling < weights.carriedPeaks*d.Rate {
 		count.KeyCeiling = ceiling
 	}
-	count.UnevenKeys = c.partitions >= d.countCap() && p.carried(c.allocation) < count.RequiredRate*(1-roundingSlack)
+	count.UnevenKeys = c.partitions >= d.countCap() && p.capacityOf(c, c.partitions) < count.RequiredRate*(1-roundingSlack)
 	if smaller := within(d.listedCounts(), 1, c.partitions-1); len(smaller) > 0 {
 		count.Smaller = slices.Max(smaller)
 		count.SmallerRate = p.capacityOf(c, count.Smaller)

@@ -24,8 +24,7 @@ type estimate struct {
 	trials  func() *trials
 	namings func() *namingCache
 
-	uniform    sync.Map               // caches isUniform, by partition count
-	saltTables map[[3]int][]saltTable // by partitions, consumers and the most threads
+	uniform    sync.Map // caches isUniform, by partition count
 	hashings   map[hashing]*keyload.Routing
 	placements []partition.Placement // the result of place
 	overflow   overflowReplay
@@ -44,7 +43,6 @@ type hashing struct {
 // newEstimate has the arguments of [keyload.New].
 func newEstimate(s keyload.Sample, scale, limit float64, maxNamings int) *estimate {
 	t := &estimate{Traffic: keyload.New(s, scale, limit), maxNamings: max(0, maxNamings), hashings: map[hashing]*keyload.Routing{}}
-	t.saltTables = map[[3]int][]saltTable{}
 	t.trials = sync.OnceValue(t.newTrials)
 	t.namings = sync.OnceValue(t.newNamingCache)
 	t.largest = t.Peaks(s.Table.Key, func(n int) *keyload.Routing { return t.routing(keyHash(n)) })
@@ -143,10 +141,10 @@ func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
 	if t.dependsOnLuck(a) && a.named == nil && a.overflow == nil && a.fitting == nil {
 		// The lowest quarter of 64 namings is above the median once in 80,000 cases.
 		const few, quarter = 64, 0.25
-		return quantile(quarter, t.ratesByNaming(a, o, o, few))
+		return quantile(quarter, t.ratesByNaming(a, o, few))
 	}
 	rate := t.expectedRate(a, o)
-	if a.fitting != nil || a.named != nil && t.hasPins(a) {
+	if a.fitting != nil {
 		// The table is for one naming. It leaves so little to luck that the median is rarely 3% lower.
 		const luck = 0.97
 		return luck * rate

@@ -60,12 +60,12 @@ func TestRatesOfPartitions(t *testing.T) {
 	rates := func(a allocation) []float64 { return p.partitionRates(a)[0] }
 	assert.DeepEqual(t, rates(keyHash(4)), []float64{65, 30, 20, 10}, rounding)
 	assert.DeepEqual(t, rates(setup(4, 4, 1, route{0, []int{2, 3}})), []float64{5, 30, 50, 40}, rounding)
-	assert.DeepEqual(t, rates(p.isolate(keyHash(2), 1)), []float64{60, 65}, rounding)
+	assert.DeepEqual(t, rates(p.isolate(keyHash(2), p.Top[:1])), []float64{60, 65}, rounding)
 	assert.DeepEqual(t, rates(keyHash(2)), []float64{85, 40}, rounding)
 
 	p = oneKey(t, Demand{Rate: 110}, 50)
 	assert.DeepEqual(t, rates(keyHash(3)), []float64{70, 20, 20}, rounding)
-	assert.DeepEqual(t, rates(p.isolate(keyHash(3), 1)), []float64{50, 30, 30}, rounding)
+	assert.DeepEqual(t, rates(p.isolate(keyHash(3), p.Top[:1])), []float64{50, 30, 30}, rounding)
 }
 
 // withLargeRecords has three keys with 10%, 60% and 30% of the records, and 70%, 20% and 10% of the bytes. The mean size

@@ -22,7 +22,7 @@ func (p *planner) CheapestAdvice(ctx context.Context) *Advice {
 	best := &Proposal{
 		Choice: c.choice, Partitions: c.partitions, Consumers: p.groupSize(c.allocation), Threads: c.threadsEach(),
 		Utilisation: c.utilisation, Risk: c.risk, Cost: c.cost,
-		UtilisationOneDown: p.utilisationOneDown(c.allocation), CarriedRate: p.carried(c.allocation),
+		UtilisationOneDown: p.utilisationOneDown(c.allocation), CarriedRate: p.capacityOf(c, c.partitions),
 	}
 	return &Advice{Demand: *p.demand, Plans: []*Proposal{best}, Routing: p.deployable(c.allocation)}
 }
@@ -35,17 +35,20 @@ func (p *planner) CheapestOfAll() (cost float64, found bool) {
 			if !p.demand.isGiven(n) {
 				_, p.paidCount = p.lastingCounts(choice)
 			}
-			for _, layout := range p.layouts(choice, n) {
-				for _, layout.consumers = range p.groups(choice, layout.partitions) {
-					for _, a := range p.routed(choice, layout) {
-						f := p.figures(choice, a)
-						fewest, most := p.threadRange(choice, a)
-						for a.threads = fewest; a.threads <= most; a.threads++ {
-							c := &candidate{choice: choice, allocation: a}
+			layout := p.layout(choice, n)
+			for _, layout.consumers = range p.groups(choice, n) {
+				for _, a := range p.routed(choice, layout) {
+					f := p.figures(choice, a)
+					fewest, most := p.threadRange(choice, a)
+					for a.threads = fewest; a.threads <= most; a.threads++ {
+						c := &candidate{choice: choice, allocation: a}
+						if choice.listsKeys() {
+							c = p.judge(choice, p.withTable(a, p.fittingFor(choice, a)))
+						} else {
 							f.complete(c)
-							if p.fits(c) && p.routerHasRoom(a) && (!found || c.cost < cost) {
-								cost, found = c.cost, true
-							}
+						}
+						if p.fits(c) && p.routerHasRoom(a) && !c.isIdle() && (!found || c.cost < cost) {
+							cost, found = c.cost, true
 						}
 					}
 				}

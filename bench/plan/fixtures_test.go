@@ -160,6 +160,11 @@ func setup(partitions, consumers, threads int, table ...route) allocation {
 	return a
 }
 
+// tableOf returns an allocation with the table of a remedy for its group.
+func tableOf(p *planner, choice Choice, a allocation) *allocation {
+	return new(p.withTable(a, p.fittingFor(choice, a)))
+}
+
 func shareGroup(partitions, membersEach int) allocation {
 	a := setup(partitions, partitions, membersEach)
 	a.shared = true

@@ -132,8 +132,8 @@ func TestWholeAdvice(t *testing.T) {
 // figuresOf returns the ranking of every remedy, with all rates relative to the peak.
 func figuresOf(t *testing.T, p *planner) (text string) {
 	for _, choice := range p.choices() {
-		if c := p.cheapest(t.Context(), choice, math.Inf(1)); c != nil {
-			figures := []float64{c.utilisation, c.written, c.risk, c.cost, p.carried(c.allocation) / p.PeakRate()}
+		if c := p.cheapest(t.Context(), choice, math.Inf(1)); c != nil && !c.isIdle() {
+			figures := []float64{c.utilisation, c.written, c.risk, c.cost, p.capacityOf(c, c.partitions) / p.PeakRate()}
 			text += fmt.Sprintf("  %-11s %-14s %s\n", choice, sizeOf(c), outline(reflect.ValueOf(figures), ""))
 		}
 	}

@@ -53,7 +53,7 @@ func (r ranker) utilisationOneDown(a allocation) *float64 {
 	if a.members() == 1 {
 		return nil
 	}
-	if r.isFitted(a) { // The table is for the whole group, and stays as it is.
+	if a.fitting != nil { // The table is for the whole group, and stays as it is.
 		return new(r.utilisation(a.oneDown()))
 	}
 	utilisation := r.utilisation(r.typical(a.oneDown()))

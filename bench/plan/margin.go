@@ -82,10 +82,10 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 	for rank, key := range keys {
 		placements[0][rank] = partitionsOf(key)
 	}
-	if a.named != nil && !p.isFitted(a) { // Such a table is for one size of the keys, and for their one naming.
+	if a.named != nil && a.fitting == nil { // Such a table is for one size of the keys, and for their one naming.
 		placements = make([][][]int, naming.Most)
 		for name := range placements {
-			b := p.under(a, p.owners(a), name)
+			b := p.under(a, name)
 			for _, key := range keys {
 				placements[name] = append(placements[name], b.home(p.Digests, key))
 			}

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 	"sync"
@@ -10,8 +9,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
-	"github.com/keyspread/keyspread/bench/internal/sizing"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -50,30 +47,25 @@ type namingCache struct {
 type layoutID struct {
 	partitions, suffixes int
 	isolates             bool
-	salts                string // the routes of the listed keys, as far as they do not depend on the naming
+	routes               string // as far as they do not depend on the naming
 	deployed             *deploy.Plan
 	fit                  Fit
+	fitted               Choice
 }
 
 type medianID struct {
 	layoutID
-	owners, pinnedFor int // the sizes of two groups
+	owners int // the size of the group
 }
 
 func (a allocation) layoutID() layoutID {
-	if f := a.fitting; f != nil { // The table differs from naming to naming.
-		return layoutID{partitions: a.partitions, isolates: f.isolates, fit: f.Fit}
+	switch {
+	case a.fitting != nil:
+		return layoutID{partitions: a.partitions, fit: a.fitting.Fit, fitted: a.fitting.choice}
+	case a.suffixes > 0:
+		return layoutID{partitions: a.partitions, suffixes: a.suffixes, routes: fmt.Sprint(len(a.table))}
 	}
-	var salts []byte
-	for _, r := range a.table {
-		salts = binary.AppendUvarint(salts, uint64(len(r.partitions)))
-		if a.salts() && a.suffixes == 0 { // A table for real keys is the same under all namings.
-			salts = fmt.Append(salts, r)
-		}
-	}
-	return layoutID{
-		partitions: a.partitions, suffixes: a.suffixes, isolates: a.isolation != nil, salts: string(salts), deployed: a.deployed,
-	}
+	return layoutID{partitions: a.partitions, isolates: a.isolation != nil, routes: fmt.Sprint(a.table), deployed: a.deployed}
 }
 
 func (t *estimate) newNamingCache() *namingCache {
@@ -123,9 +115,9 @@ func (r ranker) typical(a allocation) allocation {
 
 // typicalFor is like typical for the given consumers. The allocation must depend on luck.
 func (t *estimate) typicalFor(a allocation, consumers owners) allocation {
-	typical := t.under(a, consumers, t.medianNaming(a, consumers, consumers))
+	typical := t.under(a, t.medianNaming(a, consumers))
 	typical.named.byPartition = sync.OnceValue(func() allocation {
-		return t.under(a, consumers, t.medianNaming(a, consumers, a.eachPartition()))
+		return t.under(a, t.medianNaming(a, a.eachPartition()))
 	})
 	return typical
 }
@@ -140,21 +132,18 @@ func (a allocation) forPartitions() allocation {
 	return a
 }
 
-// medianNaming returns the naming in which the busiest owner has its median. Any pins are chosen for the consumers. The
-// overflow router leaves a topic as it is or levels it, so it has its median where plain hashing does.
-func (t *estimate) medianNaming(a allocation, consumers, o owners) int {
+// medianNaming returns the naming in which the busiest owner has its median. The overflow router leaves a topic
+// as it is or levels it, so it has its median where plain hashing does.
+func (t *estimate) medianNaming(a allocation, o owners) int {
 	c := t.namings()
 	id := medianID{layoutID: a.layoutID(), owners: slices.Max(o)}
 	count := c.Count(t.smallKeys(a), len(c.Large)+a.saltedParts())
-	if t.hasPins(a) {
-		id.pinnedFor = slices.Max(consumers)
-	}
-	if t.isFitted(a) {
+	if a.fitting != nil {
 		count = min(count, naming.Fewest)
 	}
 	if _, known := c.medians[id]; !known {
 		var balances []keyload.Balance
-		for _, rate := range t.ratesByNaming(a, consumers, o, count) {
+		for _, rate := range t.ratesByNaming(a, o, count) {
 			balances = append(balances, keyload.Balance{Utilisation: rate})
 		}
 		c.medians[id] = naming.Summarise(balances).Nearest[0]
@@ -171,14 +160,14 @@ func (a allocation) saltedParts() (parts int) {
 }
 
 // ratesByNaming returns the highest rate of any owner under each of the first namings, before any overflow.
-func (t *estimate) ratesByNaming(a allocation, consumers, o owners, count int) []float64 {
+func (t *estimate) ratesByNaming(a allocation, o owners, count int) []float64 {
 	c := t.namings()
-	if id := a.layoutID(); id != c.layout || t.hasPins(a) {
+	if id := a.layoutID(); id != c.layout {
 		c.layout, c.loads = id, nil
 	}
 	a.overflow = nil
 	for name := len(c.loads); name < count; name++ {
-		c.loads = append(c.loads, c.Loads(t.namedRouting(t.under(a, consumers, name))))
+		c.loads = append(c.loads, c.Loads(t.namedRouting(t.under(a, name))))
 	}
 	rates, sums := make([]float64, count), make([]float64, slices.Max(o)+1)
 	for name := range rates {
@@ -221,107 +210,63 @@ func (t *estimate) smallKeys(a allocation) naming.SmallKeys {
 	return s
 }
 
-// listing returns the routes of an allocation that are made afresh for each naming. Those are its own table, or a deployed
-// one that lists an invented key, and so stands for the list that the real keys would get.
-func (t *estimate) listing(a allocation) []route {
-	if a.deployed == nil {
-		return a.table
-	}
-	var routes []route
-	lists := t.lists(a)
-	for _, k := range t.Top[:min(len(t.Top), strategy.MaxListed)] {
-		if lists(k.Key) {
-			routes = append(routes, route{k.Key, a.fixed[k.Key]})
-		}
-	}
-	if !slices.ContainsFunc(routes, func(r route) bool { return t.isInvented(r.key) }) {
-		return nil
-	}
-	return routes
-}
-
-// hasPins reports whether an allocation pins its listing into the gaps that the other keys leave in its group.
-func (t *estimate) hasPins(a allocation) bool {
-	return a.isolation == nil && a.fitting == nil && !a.salts() && t.listing(a) != nil
-}
-
-// isFitted reports whether the table of an allocation is made for the loads under one naming.
-func (t *estimate) isFitted(a allocation) bool { return a.fitting != nil || t.hasPins(a) }
-
-// under returns an allocation under one naming. Its table is made afresh, as it would be for real keys with those names.
-// Any pins are chosen for the consumers.
-func (t *estimate) under(a allocation, consumers owners, name int) allocation {
-	return t.underWith(a, consumers, name, nil)
-}
+// under returns an allocation under one naming. A fitted table is made afresh, as it would be for real keys with those names.
+func (t *estimate) under(a allocation, name int) allocation { return t.underWith(a, name, nil) }
 
 // underWith is like under, but the small keys have the given loads under plain hashing, unless those are nil.
-func (t *estimate) underWith(a allocation, consumers owners, name int, smallLoads []float64) allocation {
+func (t *estimate) underWith(a allocation, name int, smallLoads []float64) allocation {
 	c := t.namings()
 	names, homes := c.Table(name), c.Homes(name, t.Digests.Client(), a.partitions)
-	routes := slices.Clone(t.listing(a))
-	if f := a.fitting; f != nil {
-		hashed := t.underWith(keyHash(a.partitions), nil, name, smallLoads)
-		routes = t.fitted(f, t.fitUnder(hashed, f.owners, f.Threads))
+	routes := slices.Clone(a.table)
+	switch {
+	case a.fitting != nil:
+		hashed := t.underWith(keyHash(a.partitions), name, smallLoads)
+		routes = t.routes(*a.fitting, t.peaksUnder(hashed), t.Top, hashed)
 		a.isolation, a.hashed = nil, hashed.hashed
-	}
-	isolates := routes != nil && (a.isolation != nil || a.fitting != nil && a.fitting.isolates)
-	repins := t.hasPins(a)
-	var pins []traffic.Peak
-	var serialised [][]byte
-	var listedHomes []int
-	for i, r := range routes {
-		position := c.positions[r.key]
-		serialised = append(serialised, names.Key(position))
-		listedHomes = append(listedHomes, int(homes[position]))
-		switch {
-		case a.suffixes > 0:
-			routes[i].partitions = t.suffixed(names.Key(position), a)
-		case repins: // Without partitions, the key adds no load yet.
-			routes[i].partitions = partitionNumbers[:0]
-			pins = append(pins, t.largest.Keys[t.rankOf(r.key)])
+		if a.fitting.choice == Isolated && routes != nil {
+			var own []int
+			for _, r := range routes {
+				own = append(own, r.partitions...)
+			}
+			a.reserve(t.Table, own)
+		}
+	case a.suffixes > 0:
+		for i, r := range routes {
+			routes[i].partitions = t.suffixed(names.Key(c.positions[r.key]), a)
 		}
 	}
-	if isolates {
-		own := salting.Isolate(serialised, listedHomes, a.partitions)
-		for i := range routes {
-			routes[i].partitions = own[i : i+1]
-		}
-		a.hashed = partitionNumbers[:a.partitions]
-		a.reserve(t.Table, own)
+	if a.deployed == nil {
+		a.table = routes
 	}
 
 	small := t.smallKeys(a)
 	if smallLoads != nil {
 		small = small.AsGenerated(smallLoads)
 	}
-	n := &named{index: name, positions: c.positions, partitions: make([][]int, len(homes)), small: c.Small(name, small)}
+	a.named = &named{index: name, positions: c.positions, partitions: make([][]int, len(homes)), small: c.Small(name, small)}
+	lists := t.lists(a)
 	for position, key := range c.Large {
 		p := a.isolation.avoidName(names.Key(position), int(homes[position]))
-		n.partitions[position] = partitionNumbers[p : p+1]
-		if a.fixed != nil && routes == nil && a.fitting == nil && !t.isInvented(key) {
-			n.partitions[position] = a.fixed[key]
+		a.named.partitions[position] = partitionNumbers[p : p+1]
+		if a.fixed != nil && a.fitting == nil && (!t.isInvented(key) || lists(key)) {
+			a.named.partitions[position] = a.fixed[key]
 		}
 	}
-	place := func() {
-		for _, r := range routes {
-			n.partitions[c.positions[r.key]] = r.partitions
-		}
-		if a.deployed == nil {
-			a.table = routes
-		}
-	}
-	a.named = n
-	place()
-	if pins != nil { // A plan for the real keys would pin its keys into the gaps that the others leave.
-		pinned := sizing.Pin(t.largest, pins, t.partitionRates(a), consumers)
-		for i, r := range routes {
-			if len(r.partitions) == 0 {
-				routes[i].partitions, pinned = pinned[:1], pinned[1:]
-			}
-		}
-		place()
+	for _, r := range routes {
+		a.named.partitions[c.positions[r.key]] = r.partitions
 	}
 	return a
+}
+
+// peaksUnder returns the large keys under the naming of an allocation that hashes its keys.
+func (t *estimate) peaksUnder(hashed allocation) *traffic.Peaks {
+	names := t.namings().Table(hashed.named.index)
+	peaks := &traffic.Peaks{Total: t.largest.Total, Hashed: func(int) [][]float64 { return t.partitionRates(hashed) }}
+	peaks.Keys = slices.Clone(t.largest.Keys[:min(len(t.Top), keyload.LargeKeys)])
+	for rank := range peaks.Keys {
+		peaks.Keys[rank].Key = names.Key(hashed.named.positions[t.Top[rank].Key])
+	}
+	return peaks
 }
 
 // suffixed returns the partitions of a serialised key with the salts #0, #1 and so on.
@@ -356,10 +301,10 @@ func (r ranker) forSimulation(a allocation) allocation {
 	if a.named == nil {
 		return a
 	}
-	if routes := r.listing(a); a.deployed != nil && (routes != nil || a.fitting != nil) { // The deployed partitions suit only one naming.
-		a.table, a.deployed, a.fixed = routes, nil, nil
+	if a.fitting != nil { // Any deployed partitions suit only one naming.
+		a.deployed, a.fixed = nil, nil
 	}
-	c, consumers, hashed := r.namings(), r.owners(a), a
+	c, hashed := r.namings(), a
 	hashed.overflow = nil
 	loads := c.SmallLoads(a.partitions, func(key int) int { return int(r.Digests.PlaceKey(key, a.partitions)) })
 	utilisation := func(b allocation) float64 { return c.Loads(r.namedRouting(b)).Utilisation(r.group(a)) }
@@ -368,9 +313,9 @@ func (r ranker) forSimulation(a allocation) allocation {
 		median.Nearest = append(median.Nearest, name)
 	}
 	name := median.Typical(func(name int) keyload.Balance {
-		return keyload.Balance{Utilisation: utilisation(r.underWith(hashed, consumers, name, loads))}
+		return keyload.Balance{Utilisation: utilisation(r.underWith(hashed, name, loads))}
 	})
-	return r.underWith(a, consumers, name, loads)
+	return r.underWith(a, name, loads)
 }
 
 // withNames returns traffic whose large keys have the names of an allocation's naming. The keys that its routing lists keep

@@ -37,9 +37,9 @@ func TestPlanAndSimulationHaveTheSameMedians(t *testing.T) {
 			case p.Consumers == 0:
 				continue
 			case p.Choice == plan.Isolated:
-				s = &strategy.Isolated{HotSelection: strategy.HotSelection{Top: len(p.HotKeys)}}
+				s = &strategy.Isolated{}
 			case p.Choice == plan.Pinned:
-				s = &strategy.Pinned{Top: len(p.HotKeys)}
+				s = &strategy.Pinned{}
 			case p.Choice != plan.Today && p.Choice != plan.Partitions:
 				continue
 			}

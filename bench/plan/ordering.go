@@ -97,7 +97,7 @@ func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies 
 	routings := map[Choice]allocation{NoKey: keyless}
 	treatable := len(p.HotKeys()) > 0 && setup.partitions > 1
 	if treatable {
-		if a := p.asSimulated(Isolated, setup); a.table != nil {
+		if a := p.withTable(setup, p.fittingFor(Isolated, setup)); a.table != nil {
 			routings[Isolated] = a
 		}
 		// The router's budget gives each partition one thread, so it says nothing about a group with more.
@@ -157,7 +157,7 @@ func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation)
 		trade.Salts = salted.Salts
 		o.Salting = append(o.Salting, trade)
 	}
-	if a := p.asSimulated(Salted, setup); a.table != nil {
+	if a := p.withTable(setup, p.fittingFor(Salted, setup)); a.table != nil {
 		trade := p.trade(ctx, Salted, a)
 		trade.Chosen = true
 		o.Salting = append(o.Salting, trade)

@@ -129,7 +129,7 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	out.Partitions = a.partitions
 	out.CarriedRate = out.Headroom.Rate // The pools of tenants already have a consumer for each partition.
 	if !a.hasPools() {
-		out.CarriedRate = p.carried(a)
+		out.CarriedRate = p.capacityOf(r.candidate, a.partitions)
 	}
 	out.Consumers = p.groupSize(a)
 	out.Threads = a.threadsEach()

@@ -53,7 +53,7 @@ func TestRoomForANewKey(t *testing.T) {
 	assert.DeepEqual(t, p.roomForNewKey(p.withOverflow(keyHash(1))), 0.0, rounding)
 	assert.DeepEqual(t, p.roomForNewKey(setup(3, 1, 2)), 80.0, rounding)
 	assert.DeepEqual(t, p.roomForNewKey(setup(3, 1, 3)), 100.0, rounding)
-	isolated := p.isolate(keyHash(3), 1)
+	isolated := p.isolate(keyHash(3), p.Top[:1])
 	assert.DeepEqual(t, p.roomForNewKey(isolated), 80.0, rounding)
 	assert.DeepEqual(t, p.roomForNewKey(isolated.resized(2)), 0.0, rounding)
 	assert.DeepEqual(t, withRates(t, Demand{PartitionRate: perSecond(95)}, 90).roomForNewKey(keyHash(3)), 5.0, rounding)
@@ -87,7 +87,7 @@ func TestChurnFromTodaysRouting(t *testing.T) {
 	}
 	p := withRates(t, Demand{Partitions: 2}, 50, 30, 15, 5)
 	assert.DeepEqual(t, churn(p, keyHash(4)), []float64{0.5, 0.2}, rounding)
-	assert.DeepEqual(t, churn(p, p.isolate(keyHash(2), 1)), []float64{0.25, 0.15}, rounding)
+	assert.DeepEqual(t, churn(p, p.isolate(keyHash(2), p.Top[:1])), []float64{0.25, 0.15}, rounding)
 	assert.DeepEqual(t, churn(p, withoutKeys(2)), []float64{1, 1}, rounding)
 	p = withRates(t, Demand{Partitions: 2, Base: deployedTable(Pinned, 2, 1)}, 50, 30, 15, 5)
 	assert.DeepEqual(t, churn(p, keyHash(2)), []float64{0.25, 0.5}, rounding)

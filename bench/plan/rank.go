@@ -28,6 +28,8 @@ type ranker struct {
 	chosen    bool    // the remedy for an existing topic is chosen, and is now sized as in count.go
 	paidCount int     // a candidate costs at least so many partitions; see existingTopic
 	evenKeys  bool    // pretend that the keys are spread evenly
+
+	fewestTreated int // see Fit.AtLeast
 }
 
 // newRanker returns a ranker whose consumers keep enough spare capacity to recover from the demand's outage.
@@ -77,7 +79,7 @@ func (r ranker) cheapestOf(ctx context.Context, choices []Choice) (best *candida
 	bound := math.Inf(1)
 	for _, choice := range choices {
 		c := r.cheapest(ctx, choice, bound)
-		if c == nil {
+		if c == nil || c.isIdle() {
 			continue
 		}
 		found = append(found, c)
@@ -116,7 +118,17 @@ func (r ranker) withinLimit(c *candidate) bool {
 }
 
 // cheapest returns the best candidate of a remedy, or nil if none meets the constraints at a cost below the bound.
-func (r ranker) cheapest(ctx context.Context, choice Choice, bound float64) (c *candidate) {
+// The candidate may be idle, unless the user has selected the remedy.
+func (r ranker) cheapest(ctx context.Context, choice Choice, bound float64) *candidate {
+	c := r.cheapestSize(ctx, choice, bound)
+	if c.isIdle() && choice == r.demand.Choice {
+		r.fewestTreated = 1
+		return r.cheapestSize(ctx, choice, bound)
+	}
+	return c
+}
+
+func (r ranker) cheapestSize(ctx context.Context, choice Choice, bound float64) (c *candidate) {
 	switch {
 	case choice == PerTenant: // Tenants have no list of candidates, because each pool is sized by itself.
 		c = r.perTenant(ctx)
@@ -149,9 +161,7 @@ func (r ranker) existingTopic(ctx context.Context, choice Choice, bound float64)
 		if s.paidCount == 0 && !r.demand.isGiven(n) {
 			_, s.paidCount = r.lastingCounts(choice)
 		}
-		for _, layout := range r.layouts(choice, n) {
-			s.tryGroups(layout)
-		}
+		s.tryGroups(r.layout(choice, n))
 	}
 	if s.best == nil {
 		return nil
@@ -183,10 +193,17 @@ func (r ranker) fits(c *candidate) bool {
 
 // tryGroups tries every group for a layout.
 func (s *search) tryGroups(a allocation) {
-	var key, writtenKey float64 // They stay 0 for a router that takes load off the largest key once the group is known.
-	if awaitsTable := s.choice == Salted && a.table == nil; s.choice != Overflow && !awaitsTable {
+	if a.partitions == 1 && (s.choice == Salted || s.choice == Isolated) {
+		return
+	}
+	var key, writtenKey float64 // They stay 0 for overflow, with which any key may fill a partition.
+	if s.choice != Overflow {
 		key = s.busiestKey(a)
 		writtenKey = cmp.Or(s.inBytes, s.estimate).busiestKey(a)
+	}
+	if s.choice == Salted { // At best, the key has a part on every partition.
+		key /= float64(a.partitions)
+		writtenKey /= float64(a.partitions)
 	}
 	if max(key/s.demand.ConsumerRate, writtenKey/s.demand.writeRate()) >= weights.fullKey {
 		return
@@ -196,7 +213,10 @@ func (s *search) tryGroups(a allocation) {
 	var hottest func() float64
 	if alone := a; s.isNew && s.choice != Overflow {
 		hottest = sync.OnceValue(func() float64 {
-			return s.rateAtLeast(s.routed(s.choice, alone)[0], alone.eachPartition())
+			if s.choice.listsKeys() {
+				alone = s.draft(alone, s.fittingFor(s.choice, alone))
+			}
+			return s.rateAtLeast(alone, alone.eachPartition())
 		})
 	}
 	for _, consumers := range s.groups(s.choice, a.partitions) {
@@ -216,7 +236,7 @@ func (s *search) tryGroups(a allocation) {
 			return
 		}
 		for _, routed := range s.routed(s.choice, a) {
-			s.tryThreads(routed)
+			s.tryThreads(routed, key)
 		}
 	}
 }
@@ -224,43 +244,85 @@ func (s *search) tryGroups(a allocation) {
 // evenRate returns a lower bound for the rate of the busiest consumer.
 func (r ranker) evenRate(a allocation) float64 { return r.PeakRate() / float64(a.consumers) }
 
-// tryThreads tries every number of threads for an allocation. It learns the figures from the quickest to the slowest to
-// calculate, and stops as soon as they rule the candidate out.
-func (s *search) tryThreads(a allocation) {
+// tryThreads tries every number of threads for an allocation. Its busiest key has at least the given rate.
+func (s *search) tryThreads(a allocation, key float64) {
 	fewest, most := s.threadRange(s.choice, a)
 	a.threads = fewest
 	f := s.figures(s.choice, a)
 	// Fewer threads would be overloaded even with perfectly even load.
 	fewest = max(fewest, ceil(s.evenRate(a)/s.demand.ConsumerRate))
-	for a.threads = fewest; a.threads <= most; a.threads++ {
+	for a.threads = fewest; a.threads <= most; a.threads = s.nextThreads(a.threads, most) {
 		if s.isNew && !a.shared && a.threads < most && !isPoolSize(a.threads) {
 			continue
 		}
-		// A figure that is not known yet is 0 or a lower bound, so each test can only reject what the last would. The
-		// order is: the largest key, the estimated windows, the trials, and a pass over all records of a trace.
-		c := candidate{choice: s.choice, allocation: a}
-		c.utilisation = s.utilisationOf(a, 0, f.largestKey)
-		c.reordered = f.reordered()
-		if !s.admits(&c) {
-			return // More threads cost more, and help neither the largest key nor the order.
+		c := &candidate{choice: s.choice, allocation: a, utilisation: s.utilisationOf(a, 0, key)}
+		if !s.admits(c) {
+			return // More threads cost more, and do not help the largest key.
 		}
-		c.utilisation = s.utilisationOf(a, f.consumerAtLeast(), f.largestKey)
-		if !s.admits(&c) || !s.routerHasRoom(a) {
+		c.utilisation = s.utilisationOf(a, s.evenRate(a), key)
+		switch {
+		case !s.admits(c):
+		case s.choice.listsKeys():
+			s.tryTables(a)
+		case s.isPromising(c, f):
+			f.complete(c)
+			s.offer(c)
+		}
+	}
+}
+
+// nextThreads returns the number of threads to try after one, and does not pass over the most. Each number has a table of its
+// own, so beyond the default maximum, a remedy with a table takes steps of 3%. Finer steps would save hardly a thread.
+func (s *search) nextThreads(threads, most int) int {
+	if !s.choice.listsKeys() || s.isNew {
+		return threads + 1
+	}
+	return max(threads+1, min(most, threads+threads/DefaultMaxThreads))
+}
+
+// tryTables tries the table for the count, the group and the threads of an allocation, if its draft could win.
+func (s *search) tryTables(a allocation) {
+	down := a.oneDown()
+	if s.mustSurvive && (a.members() == 1 || s.evenRate(down) > s.capacity(a.threads)) {
+		return
+	}
+	for _, f := range s.fittings(s.choice, a) {
+		draft := &candidate{choice: s.choice, allocation: s.draft(a, f)}
+		if s.mustSurvive && s.rateAtLeast(draft.allocation, s.owners(down)) > s.capacity(a.threads) {
 			continue
 		}
-		c.written = f.writtenAtLeast()
-		if !s.admits(&c) {
-			continue
+		if s.isPromising(draft, s.figures(s.choice, draft.allocation)) {
+			s.offer(s.judge(s.choice, s.withTable(a, f)))
 		}
-		c.risk = f.risk(a)
-		if !s.admits(&c) {
-			continue
-		}
-		f.complete(&c)
-		if s.admits(&c) && (!s.mustSurvive || s.survives(c.allocation)) {
-			s.best = new(c)
-			s.bound = c.cost
-		}
+	}
+}
+
+// isPromising reports whether a candidate is worth a pass over all records or all namings. It learns the figures from the
+// quickest to the slowest to calculate, and stops as soon as they rule the candidate out.
+func (s *search) isPromising(c *candidate, f *figures) bool {
+	// A figure that is not known yet is 0 or a lower bound, so each test can only reject what the last would.
+	a := c.allocation
+	c.reordered = f.reordered()
+	if !s.admits(c) {
+		return false
+	}
+	c.utilisation = s.utilisationOf(a, f.consumerAtLeast(), f.largestKey)
+	if !s.admits(c) || !s.routerHasRoom(a) {
+		return false
+	}
+	c.written = f.writtenAtLeast()
+	if !s.admits(c) {
+		return false
+	}
+	c.risk = f.risk(a)
+	return s.admits(c)
+}
+
+// offer keeps a candidate with all its figures, if it is the best so far.
+func (s *search) offer(c *candidate) {
+	if s.admits(c) && (!s.mustSurvive || s.survives(c.allocation)) {
+		s.best = c
+		s.bound = c.cost
 	}
 }
 

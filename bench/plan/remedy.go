@@ -40,9 +40,9 @@ func Choices() []Choice {
 // Routes reports whether c needs a partitioner in every producer.
 func (c Choice) Routes() bool { return c.treatsHotKeys() || c == PerTenant }
 
-func (c Choice) treatsHotKeys() bool {
-	return c == Pinned || c == Isolated || c == Salted || c == Overflow
-}
+func (c Choice) treatsHotKeys() bool { return c.listsKeys() || c == Overflow }
+
+func (c Choice) listsKeys() bool { return c == Pinned || c == Isolated || c == Salted }
 
 // Reorders reports whether c gives up the order of some keys, whatever the traffic.
 func (c Choice) Reorders() bool { return c == Salted || c == Overflow || c.IgnoresOrder() }
@@ -171,6 +171,9 @@ func (p *planner) remedies(ctx context.Context, review bool) (list []*remedy, er
 	}
 	for _, choice := range p.choices() {
 		r := p.size(ctx, choice)
+		if r.isIdle() {
+			continue
+		}
 		list = append(list, r)
 		if shown(r) && !choice.treatsHotKeys() { // This row stays in any case, so it can run beside the further searches.
 			p.simulate(ctx, r.allocation, p.demand.Seed)
@@ -303,6 +306,7 @@ func (p *planner) meetLatency(ctx context.Context, r *remedy, bound float64) (bo
 	// The bisection is over the utilisation, because the candidates differ in three sizes and have no order of their
 	// own. Each step ranks them again under a lower ceiling, so the result is still the cheapest of its kind.
 	calmer := p.ranker
+	calmer.fewestTreated = 1 // The remedy has its row by now, and must do what its name says.
 	low, high := 0.0, p.ceiling
 	for range weights.latencyHalves {
 		calmer.ceiling = (low + high) / 2

@@ -69,7 +69,7 @@ func (p *planner) describeStart(plan *Proposal, first *candidate) {
 	plan.Headroom.TodayWriteUtilisation = first.written
 	plan.Headroom.TodayCarriedRate = plan.CarriedRate
 	if first.threadsEach() < plan.Threads {
-		plan.Headroom.TodayCarriedRate = p.carried(first.allocation)
+		plan.Headroom.TodayCarriedRate = p.capacityOf(first, first.partitions)
 		plan.Poll = p.safePoll(first.allocation)
 	} else if p.groupSize(first.allocation) == plan.Consumers {
 		return

@@ -137,7 +137,7 @@ func TestStrategyOfAnAllocation(t *testing.T) {
 	of := func(a allocation) strategy.Strategy { return experimentOf(t, p, a).Strategies[0] }
 	table := func(partitions ...int) salting.Table { return deployedTable("", 4, partitions...).Routing.Table }
 	got := []strategy.Strategy{
-		of(keyHash(4)), of(shareGroup(4, 2)), of(withoutKeys(4)), of(p.isolate(keyHash(4), 1)),
+		of(keyHash(4)), of(shareGroup(4, 2)), of(withoutKeys(4)), of(p.isolate(keyHash(4), p.Top[:1])),
 		of(setup(4, 4, 1, route{0, []int{3}})), of(setup(4, 4, 1, route{0, []int{2, 3}})),
 	}
 	want := []strategy.Strategy{

@@ -62,7 +62,7 @@ func (p *planner) costFromToday(to allocation, lag []float64) keyload.Cost {
 	named := func(a allocation) bool { return a.keyless || r.dependsOnLuck(a) && a.overflow == nil }
 	if r.Origin.InventsKeys() && named(from) && named(to) {
 		count := naming.Most
-		if r.isFitted(from) || r.isFitted(to) {
+		if from.fitting != nil || to.fitting != nil {
 			count = naming.Fewest
 		}
 		// The error is only for a function with a bias beneath isolated keys, which is then judged under one naming.
@@ -74,7 +74,7 @@ func (p *planner) costFromToday(to allocation, lag []float64) keyload.Cost {
 	// A key must have the same name before and after.
 	to.named = nil
 	if from.named != nil && r.dependsOnLuck(to) {
-		to = r.under(to, r.owners(to), from.named.index)
+		to = r.under(to, from.named.index)
 	} else {
 		from.named = nil
 	}
@@ -107,7 +107,7 @@ func (r ranker) setup(a allocation) naming.Setup {
 		Group: r.group(a), Partitions: a.partitions, Keyless: a.keyless, Unbiased: !a.keyless && r.smallKeys(a).Shares == nil,
 		Generated: func(key int) int { return generated.home(r.Digests, key)[0] },
 		Route: func(name int, keys *partition.KeyTable, _ []int) (naming.Placer, error) {
-			b := r.under(a, r.owners(a), name)
+			b := r.under(a, name)
 			return naming.Placer{Unkeyed: r.unkeyed(b), Slots: func(i int) []int {
 				if i < len(b.named.partitions) {
 					return b.named.partitions[i]

@@ -300,7 +300,7 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 	// move such a key, so it would depend on the luck of invented names.
 	placedByTable := 0
 	if a.salts() || a.isolation != nil && !tr.Origin.InventsKeys() {
-		placedByTable = min(sizing.Pinned(tr.largest, a.partitions), len(tr.Top))
+		placedByTable = min(sizing.Large(tr.largest, a.partitions), len(tr.Top))
 	}
 	uniform := tr.isUniform(a.partitions)
 	p.keys = make([]placedKey, 0, len(w.keys))

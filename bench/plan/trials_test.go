@@ -103,7 +103,7 @@ func TestRiskOfTwoKeys(t *testing.T) {
 	assert.DeepEqual(t, withRates(t, Demand{}, 60, 60).judge(Partitions, keyHash(2)).risk, 1.0, rounding) // A new topic has one consumer down.
 	assert.Check(t, scalar.EqualWithinRel(p.unluckyRate(keyHash(2)), 120, 1e-4))
 	assert.Check(t, scalar.EqualWithinRel(p.unluckyRate(keyHash(48)), 60, 1e-4))
-	assert.Check(t, scalar.EqualWithinRel(p.unluckyRate(p.pinned(keyHash(2))), 60, 1e-4))
+	assert.Check(t, scalar.EqualWithinRel(p.unluckyRate(*tableOf(p, Pinned, keyHash(2))), 60, 1e-4))
 
 	p = withRates(t, Demand{Partitions: 4}, 240)
 	assert.DeepEqual(t, p.judge(Salted, setup(4, 4, 8, route{0, []int{0, 1, 2}})).risk, 0.5, rounding)

@@ -78,8 +78,7 @@ func (s *Isolated) keys(info StreamInfo) ([][]byte, error) {
 	}
 	keys := s.Partitions
 	if keys == 0 {
-		fit, aim := info.fit(n)
-		keys = fit.Isolate(aim)
+		keys = len(info.fit(n).Isolate(info.limit()))
 	}
 	return largest(info.Peaks(), keys), nil
 }

@@ -1,7 +1,6 @@
 package strategy
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,10 +13,13 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// Pinned sends each of the largest keys to one partition, which is chosen to balance the consumers. Every key keeps its
-// order. See [salting.Table].
+// Pinned sends large keys to partitions that are chosen to balance the consumers. Every key keeps its order. See
+// [salting.Table].
+//
+// From the largest down, each key takes the least loaded consumer. If that misses the aim of chosen salts, one key at a
+// time then moves from the busiest consumer to the quietest; see [Salted]. With Top, no further key moves.
 type Pinned struct {
-	Top   int           `json:"top,omitempty" jsonschema:"minimum=1,maximum=1000,example=32" help:"Pin this many of the busiest keys. Default: those above a tenth of the mean partition load, up to 64."`
+	Top   int           `json:"top,omitempty" jsonschema:"minimum=1,maximum=1000,example=32" help:"Pin this many of the busiest keys. Default: those above a tenth of the mean partition load, and others that must move, up to 64."`
 	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The keys, each with its one partition, as in a file from keyspread plan."`
 }
 
@@ -34,15 +36,10 @@ func (s *Pinned) Check() error {
 
 // Sized implements [Sizer].
 func (s *Pinned) Sized(info StreamInfo) (Strategy, error) {
-	if s.Table != nil {
+	if s.Top == 0 {
 		return s, nil
 	}
-	return &Pinned{Top: len(s.keys(info))}, nil
-}
-
-func (s *Pinned) keys(info StreamInfo) []traffic.Peak {
-	peaks := info.Peaks()
-	return peaks.Keys[:min(len(peaks.Keys), cmp.Or(s.Top, sizing.Pinned(peaks, info.Topic.Partitions)))]
+	return &Pinned{Top: min(s.Top, len(info.Peaks().Keys))}, s.Check()
 }
 
 func (s *Pinned) detail() string {
@@ -61,20 +58,21 @@ func (s *Pinned) Builder(info StreamInfo) (partition.Builder, error) {
 		table, err := serialised(s.Table, info)
 		return table.Builder(info.ClientBuilder()), err
 	}
-	peaks, pinned := info.Peaks(), s.keys(info)
+	tableFor := func(n int) salting.Table { return withKeys(info.Peaks(), info.fit(n).Pin(info.limit())) }
+	if s.Top > 0 {
+		tableFor = spread(info, largest(info.Peaks(), s.Top), 1)
+	}
 	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
-		rest := peaks.Hashed(n)
-		for _, k := range pinned {
-			for window, rate := range k.Rates {
-				rest[window][info.home(k.Key, n)] -= rate
-			}
-		}
-		var table salting.Table
-		for i, at := range sizing.Pin(peaks, pinned, rest, info.Owners(n)) {
-			table = append(table, routeOf(pinned[i].Key, at))
-		}
-		return table.Builder(info.ClientBuilder())(keys, n)
+		return tableFor(n).Builder(info.ClientBuilder())(keys, n)
 	}, nil
+}
+
+// withKeys returns the routes of some peaks as a table.
+func withKeys(peaks *traffic.Peaks, routes []sizing.Route) (table salting.Table) {
+	for _, r := range routes {
+		table = append(table, routeOf(peaks.Keys[r.Rank].Key, r.Partitions...))
+	}
+	return table
 }
 
 func routeOf(serialised []byte, partitions ...int) salting.Route {

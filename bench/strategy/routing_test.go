@@ -47,7 +47,7 @@ func TestSlotsOfListedKeys(t *testing.T) {
 		slots, label string
 		hot          int
 	}{
-		{&Pinned{}, "[[0] [1] [2] [3] [3]]", "pinned, 4 keys", 0},
+		{&Pinned{}, "[[0] [1] [2] [3] [3]]", "pinned", 0},
 		{&Pinned{Top: 1}, "[[3] [1] [2] [3] [0]]", "pinned, 1 key", 0},
 		{&Pinned{Table: tableOf(1, 3)}, "[[0] [3] [2] [3] [0]]", "pinned, 1 key", 0},
 		{&Salted{Table: append(tableOf(1, 0, 2, 3), tableOf(9, 0, 1)...)}, "[[0] [0 2 3] [2] [3] [0]]", "salted, chosen", 0},

@@ -22,7 +22,8 @@ import (
 // Chosen salts aim at nine tenths of the limit on utilisation, or at a tenth above the mean load if that is higher, but
 // not above a limit that is within reach. They split the fewest of the largest keys that get there, each over the least
 // loaded partitions. A further large key that does not fit where it hashes gets one salt, and so moves but keeps its
-// order. With Top or Keys, exactly those keys are split, and no other moves.
+// order. If the table misses the limit, other aims are tried. With Top or Keys, exactly those keys are split, and no
+// other moves.
 //
 // A key that is salted only while it is hot meets loads that no table knows. With Above or online detection, and within a
 // tenant's partitions, chosen salts therefore reach partitions at equal distances.
@@ -100,18 +101,16 @@ func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
 
 // tables returns a function that gives the table of chosen salts for n partitions.
 func (s *Salted) tables(info StreamInfo) (func(n int) salting.Table, error) {
-	peaks := info.Peaks()
 	if s.isDefault() && s.Salts == 0 {
-		return func(n int) (table salting.Table) {
-			fit, aim := info.fit(n)
-			for _, r := range fit.Salt(aim) {
-				table = append(table, routeOf(peaks.Keys[r.Rank].Key, r.Partitions...))
-			}
-			return table
-		}, nil
+		return func(n int) salting.Table { return withKeys(info.Peaks(), info.fit(n).Salt(info.limit())) }, nil
 	}
-
 	names, err := s.list(info)
+	return spread(info, names, s.Salts), err
+}
+
+// spread returns a function that gives the table for some serialised keys on n partitions; see [sizing.Fit.Spread].
+func spread(info StreamInfo, names [][]byte, salts int) func(n int) salting.Table {
+	peaks := info.Peaks()
 	hot := make([]traffic.Peak, len(names))
 	for i, name := range names {
 		// A named key that is not among the largest adds no load to speak of.
@@ -125,12 +124,11 @@ func (s *Salted) tables(info StreamInfo) (func(n int) salting.Table, error) {
 		for _, name := range names {
 			homes = append(homes, info.home(name, n))
 		}
-		fit, _ := info.fit(n)
-		for i, partitions := range fit.Spread(hot, homes, s.Salts) {
+		for i, partitions := range info.fit(n).Spread(hot, homes, salts) {
 			table = append(table, routeOf(names[i], partitions...))
 		}
 		return table
-	}, err
+	}
 }
 
 // hotKeysOf counts the keys that a table splits. A table that splits none treats the keys that it moves as hot.

@@ -78,12 +78,14 @@ func (s StreamInfo) home(key []byte, n int) int {
 	return max(0, at)
 }
 
-// fit returns what sizes chosen salts and isolation on n partitions, and the load that they aim at.
-func (s StreamInfo) fit(n int) (_ *sizing.Fit, aim float64) {
+// fit returns what sizes chosen salts, pins and isolation on n partitions.
+func (s StreamInfo) fit(n int) *sizing.Fit {
 	peaks := s.Peaks()
-	fit := sizing.NewFit(peaks, func(rank int) int { return s.home(peaks.Keys[rank].Key, n) }, s.Owners(n), s.ThreadsEach)
-	return fit, sizing.Aim(metrics.UtilisationLimit*s.Throughput.PerSecond, fit.Mean())
+	return sizing.NewFit(peaks, func(rank int) int { return s.home(peaks.Keys[rank].Key, n) }, s.Owners(n), s.ThreadsEach)
 }
+
+// limit returns the highest rate that a thread should have.
+func (s StreamInfo) limit() float64 { return metrics.UtilisationLimit * s.Throughput.PerSecond }
 
 func (s StreamInfo) reportHotKeys(keys int) {
 	if s.OnHotKeys != nil {

@@ -94,10 +94,13 @@ consumers: {service: {rate: 3000/s}}`, n, client.Name))
 
 	type table struct{ Results, Plans []agreed }
 	plans := jsonResult[table](t, dir, "plan %s --allow-reorder", flags).Plans
+	// A selected remedy treats a key even where hashing is within the limit.
+	for _, choice := range []string{"salted", "isolated"} {
+		plans = append(plans, jsonResult[table](t, dir, "plan %s --choice %s", flags, choice).Plans[0])
+	}
 	planned := func(choice string) agreed {
 		return plans[slices.IndexFunc(plans, func(p agreed) bool { return p.Choice == choice })]
 	}
-	// A plan searches over the aim, and lists a key even where hashing is within the limit.
 	salted := new(strategy.Salted)
 	assert.NilError(t, json.Unmarshal(planned("salted").HotKeys, &salted.Table))
 	var isolated salting.Table

@@ -1,7 +1,7 @@
 package sizing
 
 import (
-	"maps"
+	"math"
 	"slices"
 	"sort"
 
@@ -11,54 +11,28 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// The aim of chosen salts and isolation.
-const (
-	// aimOfLimit leaves a tenth of the limit for rates that drift after a table is made. Nearer to 1, the table would go
-	// stale sooner. A lower value would give up the order of keys that fit.
-	aimOfLimit = 0.9
-	// EvenAim is the aim for a busy topic, as a multiple of its mean load. Whole keys and equal parts never add up to
-	// exactly the mean, so a lower aim would split many small keys for a point or two.
-	EvenAim = 1.1
-	// LowestAim is as near to the mean as a table usually gets. It takes more split keys than EvenAim, and is worth
-	// those only if it brings the topic within the limit.
-	LowestAim = 1.03
-	// nearBest applies if no size reaches the aim. One more key is then worth it only if it gains more than 2%.
-	nearBest = 1.02
-	// slack keeps a rounding error from deciding between equal loads.
-	slack = 1 + 1e-9
-)
-
-// Aim returns the usual aim, given the rate at which a thread reaches its limit, and the [Fit.Mean]. With a limit of 80, that
-// is 72 up to a mean of 65, then 77 at a mean of 70, 80 at 75, and 88 at 80.
-func Aim(limit, mean float64) float64 {
-	aim := max(aimOfLimit*limit, EvenAim*mean)
-	if LowestAim*mean <= limit {
-		return min(aim, limit)
-	}
-	return aim
-}
-
-// A Fit sizes chosen salts and isolation for one topic and its group. Unlike a hash, both take the load of the other keys
-// into account. A Fit is not safe for concurrent use.
+// A Fit sizes chosen salts, pins and isolation for one topic and its group. Unlike a hash, these take the load of the
+// other keys into account.
 //
 // An aim, like any other load here, is a rate for one thread, in the unit of the peaks. The load of a consumer is its
 // rate in its worst window divided by its threads, or the rate of its largest key if that is higher.
 type Fit struct {
+	AtLeast int // so many keys are split or isolated, even if the aim needs fewer
+	AtMost  int // no more keys are split, unless this is 0
+
 	peaks   *traffic.Peaks
 	home    func(rank int) int
 	hashed  [][]float64 // by window and partition
 	owners  []int
 	threads float64
 
-	partitionsOf [][]int         // by consumer
-	isolated     map[int]float64 // the results of isolating
+	partitionsOf [][]int // by consumer
 }
 
 // NewFit returns the fit for some peaks. home returns the partition to which the client hashes p.Keys[rank]. owners has
 // the consumer of each partition, and each consumer has so many threads.
 func NewFit(p *traffic.Peaks, home func(rank int) int, owners []int, threads int) *Fit {
 	f := &Fit{peaks: p, home: home, hashed: p.Hashed(len(owners)), threads: float64(max(1, threads))}
-	f.isolated = map[int]float64{}
 	// A consumer without a partition must not lower the mean, so only the others get a number.
 	numbers := make([]int, slices.Max(owners)+1)
 	for partition, owner := range owners {
@@ -73,26 +47,21 @@ func NewFit(p *traffic.Peaks, home func(rank int) int, owners []int, threads int
 	return f
 }
 
-// WithThreads returns the fit for consumers that have so many threads each.
-func (f *Fit) WithThreads(threads int) *Fit {
-	other := *f
-	other.threads = float64(threads)
-	other.isolated = map[int]float64{}
-	return &other
-}
+// mean returns the load that each thread would have at the peak with a perfect balance.
+func (f *Fit) mean() float64 { return f.peaks.Total / float64(len(f.partitionsOf)) / f.threads }
 
-// Mean returns the load that each thread would have at the peak with a perfect balance.
-func (f *Fit) Mean() float64 { return f.peaks.Total / float64(len(f.partitionsOf)) / f.threads }
-
-// fewest returns the first size up to most whose load reaches the aim. If none does, it returns the first that is near
-// the best. No size gets below floor, and none before start(target) reaches a target.
-func fewest(most int, aim, floor float64, start func(target float64) int, load func(size int) float64) (_ int, reached bool) {
-	known := map[int]float64{}
+// fewest returns the table of the first size up to most that reaches the aim. If none does, it returns the first that is
+// near the best. No size gets below floor, and none before start(target) reaches a target.
+func fewest(most int, aim, floor float64, start func(target float64) int, ofSize func(size int) table) table {
+	known, best := map[int]table{}, math.Inf(1)
 	reaches := func(size int, target float64) bool {
 		if _, ok := known[size]; !ok {
-			known[size] = load(size)
+			t := ofSize(size)
+			t.floor = floor
+			known[size] = t
+			best = min(best, t.load)
 		}
-		return known[size] <= target*slack
+		return known[size].load <= target*slack
 	}
 	// The answer is nearly always among the first few sizes. After those, the steps grow, because trying all 64 sizes
 	// made plans for traces many times slower. The last step is then searched by halves.
@@ -109,41 +78,31 @@ func fewest(most int, aim, floor float64, start func(target float64) int, load f
 		return missed + 1 + sort.Search(size-missed-1, func(i int) bool { return reaches(missed+1+i, target) }), true
 	}
 	if size, found := first(max(aim, floor)); found && floor <= aim {
-		return size, true
+		return known[size]
 	}
-	best := slices.Min(slices.Collect(maps.Values(known)))
-	size, found := first(nearBest * best)
-	for other, load := range known { // The steps may have passed over a size that is known to do.
-		if load <= nearBest*best*slack && (!found || other < size) {
+	nearly := nearBest * best
+	size, found := first(nearly)
+	for other, t := range known { // The steps may have passed over a size that is known to do.
+		if t.load <= nearly*slack && (!found || other < size) {
 			size, found = other, true
 		}
 	}
-	return size, false
+	return known[size]
 }
 
 // MostIsolated returns the largest number of n partitions that keys may have to themselves. Every other key must fit into
 // the rest, also one that becomes hot later.
 func MostIsolated(n int) int { return n / 2 }
 
-// Isolate returns the number of the largest keys that each get a partition to themselves, as [salting.Isolate] places
-// them. Those are the fewest that reach the aim, or that come near the best. On even traffic, that is none.
-func (f *Fit) Isolate(aim float64) int {
-	most := min(f.large(0), MostIsolated(len(f.owners)))
-	floor := f.Mean()
-	if most > 0 {
-		floor = max(floor, f.peaks.Keys[0].Rate)
-	}
-	keys, _ := fewest(most, aim, floor, func(float64) int { return 0 }, func(keys int) float64 {
-		if _, known := f.isolated[keys]; !known {
-			f.isolated[keys] = f.isolating(keys)
-		}
-		return f.isolated[keys]
-	})
-	return keys
+// isolated isolates the fewest keys for an aim.
+func (f *Fit) isolated(aim float64) table {
+	most := min(f.large(f.AtLeast), MostIsolated(len(f.owners)))
+	return fewest(most, aim, max(f.mean(), f.peak(0)), func(float64) int { return f.AtLeast }, f.isolating)
 }
 
-// isolating returns the highest load if so many keys are isolated.
-func (f *Fit) isolating(keys int) (highest float64) {
+// isolating isolates so many keys, as [salting.Isolate] places them.
+func (f *Fit) isolating(keys int) table {
+	t := table{isolates: true, load: f.peak(0)}
 	n := len(f.owners)
 	names, homes := make([][]byte, keys), make([]int, keys)
 	for rank := range keys {
@@ -151,8 +110,9 @@ func (f *Fit) isolating(keys int) (highest float64) {
 	}
 	own := salting.Isolate(names, homes, n)
 	isolated := make([]bool, n)
-	for _, partition := range own {
+	for rank, partition := range own {
 		isolated[partition] = true
+		t.routes = append(t.routes, Route{rank, []int{partition}})
 	}
 	// Each known key that leaves an isolated partition is followed to its next one.
 	type move struct{ rank, from, to int }
@@ -188,9 +148,9 @@ func (f *Fit) isolating(keys int) (highest float64) {
 		for partition, rate := range rates {
 			sums[f.owners[partition]] += rate
 		}
-		highest = max(highest, floats.Max(sums)/f.threads)
+		t.load = max(t.load, floats.Max(sums)/f.threads)
 	}
-	return max(highest, f.peak(0))
+	return t
 }
 
 // peak returns the rate of the key with a rank in its own busiest window, or 0 if there is no such key.

@@ -1,4 +1,4 @@
-package sizing_test
+package sizing
 
 import (
 	"fmt"
@@ -8,7 +8,6 @@ import (
 	"gonum.org/v1/gonum/floats"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -48,23 +47,23 @@ func (c topic) peaks() *traffic.Peaks {
 	return p
 }
 
-func (c topic) fit() *sizing.Fit {
+func (c topic) fit() *Fit {
 	owners := c.owners
 	for p := 0; c.owners == nil && p < len(c.small); p++ {
 		owners = append(owners, p)
 	}
-	return sizing.NewFit(c.peaks(), func(rank int) int { return c.keys[rank].home }, owners, c.threads)
+	return NewFit(c.peaks(), func(rank int) int { return c.keys[rank].home }, owners, c.threads)
 }
 
 func TestAim(t *testing.T) {
 	// The third consumer has no partition, so the mean of the other two is 50 for each of their threads.
 	fit := topic{small: []float64{50, 50, 50}, keys: []key{steady(0, 50)}, owners: []int{0, 0, 3}, threads: 2}.fit()
-	assert.Equal(t, fmt.Sprintf("%.0f %.0f %.0f", fit.Mean(), sizing.Aim(80, 50), sizing.Aim(40, 50)), "50 72 55")
-	assert.Equal(t, fmt.Sprintf("%.0f %.0f %.0f", sizing.Aim(80, 70), sizing.Aim(80, 75), sizing.Aim(80, 80)), "77 80 88")
+	assert.Equal(t, fmt.Sprintf("%.0f %.0f %.0f", fit.mean(), aim(80, 50), aim(40, 50)), "50 72 55")
+	assert.Equal(t, fmt.Sprintf("%.0f %.0f %.0f", aim(80, 70), aim(80, 75), aim(80, 80)), "77 80 88")
 }
 
 func TestSalt(t *testing.T) {
-	const aim = 72
+	const limit = 80 // The aim is 72.
 	for name, c := range map[string]struct {
 		topic
 		want string // the rank of each listed key, and its partitions
@@ -104,13 +103,60 @@ func TestSalt(t *testing.T) {
 		},
 		"one consumer": {topic{small: []float64{9, 9}, keys: []key{steady(0, 200)}, owners: []int{0, 0}}, "[]"},
 	} {
-		assert.Check(t, fmt.Sprint(c.fit().Salt(aim)) == c.want, "%s: got %v, want %s", name, c.fit().Salt(aim), c.want)
+		assert.Check(t, fmt.Sprint(c.fit().Salt(limit)) == c.want, "%s: got %v, want %s", name, c.fit().Salt(limit), c.want)
 	}
 }
 
-func TestSaltLargestSplitsEvenASmallKey(t *testing.T) {
+func TestBoundsOnTheKeysOfATable(t *testing.T) {
 	fit := topic{small: []float64{50, 10, 40}, keys: []key{steady(0, 5)}}.fit()
-	assert.Equal(t, fmt.Sprint(fit.SaltLargest(1, 72)), "[{0 [1 2]}]")
+	fit.AtLeast = 1
+	assert.Equal(t, fmt.Sprint(fit.Salt(200), fit.Isolate(200)), "[{0 [1 2]}] [{0 [0]}]")
+	fit = topic{small: make([]float64, 4), keys: []key{steady(0, 100), steady(1, 90)}}.fit()
+	fit.AtMost = 1
+	assert.Equal(t, fmt.Sprint(fit.Salt(80)), "[{0 [0 2 3]}]")
+}
+
+func TestPin(t *testing.T) {
+	for name, c := range map[string]struct {
+		topic
+		want string
+	}{
+		"the quietest consumer, and its emptier partition": {
+			topic{small: []float64{0, 50, 20, 10}, keys: []key{steady(0, 10)}, owners: []int{0, 0, 1, 1}}, "[{0 [3]}]",
+		},
+		"keys that are hot at different times share a partition": {
+			topic{small: []float64{10, 15}, keys: []key{{0, []float64{60, 0}}, {0, []float64{0, 60}}}}, "[{0 [0]} {1 [0]}]",
+		},
+		// The first partition has 78, and then 74 and 71.
+		"small keys leave the busiest consumer until it reaches the aim": {
+			topic{small: []float64{9, 30, 32}, keys: []key{steady(0, 60), steady(0, 4), steady(0, 3), steady(0, 2)}},
+			"[{0 [0]} {1 [1]} {2 [2]}]",
+		},
+		"no key moves for next to nothing": {topic{small: []float64{9, 30}, keys: []key{steady(0, 90), steady(0, 0.1)}}, "[{0 [0]}]"},
+	} {
+		got := fmt.Sprint(c.fit().Pin(80))
+		assert.Check(t, got == c.want, "%s: got %s, want %s", name, got, c.want)
+	}
+}
+
+// No table reaches the aim of 72. Hashing has 80.5, which is within 2% of the best, but above the limit.
+func TestFurtherAimReachesTheLimit(t *testing.T) {
+	fit := topic{small: []float64{1, 20, 20}, keys: []key{steady(0, 79.5)}}.fit()
+	assert.Equal(t, fmt.Sprint(fit.isolated(72).routes, fit.Isolate(80)), "[] [{0 [0]}]")
+}
+
+func TestTableIsCheckedAgainstAllWindows(t *testing.T) {
+	// Each key has its peak alone, but both have 50 in a window that the peaks lack.
+	fit := topic{small: []float64{10, 10}, keys: []key{{0, []float64{60, 0}}, {0, []float64{0, 60}}}}.fit()
+	for want, busiest := range map[string][]float64{"[{1 [1]}]": {110, 70}, "[]": {110, 120, 120, 120, 120, 120, 120}} {
+		fit.peaks.Worst = func(map[int][]int, bool, []int) traffic.WorstWindow {
+			w := traffic.WorstWindow{Busiest: busiest[0], Hashed: []float64{110, 10}, Keys: []float64{50, 50}, KeyPeaks: []float64{60, 60}}
+			busiest = busiest[1:]
+			return w
+		}
+		assert.Equal(t, fmt.Sprint(fit.Salt(80)), want)
+		assert.Equal(t, len(busiest), 0)
+	}
 }
 
 func TestSpreadMovesNoOtherKey(t *testing.T) {
@@ -137,7 +183,7 @@ func TestIsolate(t *testing.T) {
 			[]key{steady(0, 104), steady(1, 103), steady(2, 102), steady(3, 101), steady(4, 100)}, 72, 0,
 		},
 	} {
-		got := topic{small: even, keys: c.keys}.fit().Isolate(c.aim)
+		got := len(topic{small: even, keys: c.keys}.fit().isolated(c.aim).routes)
 		assert.Check(t, got == c.want, "%s: got %d keys, want %d", name, got, c.want)
 	}
 }

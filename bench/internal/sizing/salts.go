@@ -23,27 +23,15 @@ import (
 //
 // If that misses the aim, step 2 is tried again with room for the k keys. The table is that of the first k that reaches the aim.
 
-// A Route lists the partitions of one key, in ascending order. A key with one partition keeps its order.
-type Route struct {
-	Rank       int // the key's index in the peaks
-	Partitions []int
-}
-
-// Salt returns the routes of the keys that chosen salts split or move, largest first. The result is empty if plain
-// hashing reaches the aim.
-func (f *Fit) Salt(aim float64) []Route {
-	keys, _ := f.Salted(aim)
-	return f.SaltLargest(keys, aim)
-}
-
-// Salted returns the number of keys that [Fit.Salt] sets aside to split, and whether they reach the aim.
-func (f *Fit) Salted(aim float64) (keys int, reached bool) {
-	large := f.large(f.tooLarge(aim))
+// salted splits the fewest keys for an aim.
+func (f *Fit) salted(aim float64) table {
+	start := func(target float64) int { return max(f.AtLeast, f.tooLarge(target)) }
+	large := f.large(start(aim))
 	rest := f.without(large)
-	floor := max(f.Mean(), rest.highest(), f.peak(large), f.peak(0)/float64(len(f.owners)))
-	return fewest(large, aim, floor, f.tooLarge, func(split int) float64 {
-		_, highest := rest.arrange(split, large, aim)
-		return highest
+	floor := max(f.mean(), rest.highest(), f.peak(large), f.peak(0)/float64(len(f.owners)))
+	return fewest(min(large, cmp.Or(f.AtMost, large)), aim, floor, start, func(split int) table {
+		routes, highest := rest.arrange(split, large, aim)
+		return table{routes: routes, load: highest}
 	})
 }
 
@@ -51,13 +39,6 @@ func (f *Fit) Salted(aim float64) (keys int, reached bool) {
 // keys that are small beside their partition, because a key has only one thread there.
 func (f *Fit) tooLarge(aim float64) int {
 	return sort.Search(min(len(f.peaks.Keys), keyload.LargeKeys), func(rank int) bool { return f.peak(rank) <= aim*slack })
-}
-
-// SaltLargest is like [Fit.Salt] for a given number of keys to split.
-func (f *Fit) SaltLargest(split int, aim float64) []Route {
-	large := f.large(split)
-	routes, _ := f.without(large).arrange(min(split, large), large, aim)
-	return routes
 }
 
 // Spread divides each of some keys among the least loaded partitions, and moves no other key. A key gets so many salts,
@@ -186,7 +167,7 @@ func (l *layout) place(split, large int, load float64) (routes []Route) {
 	for rank := split; rank < large; rank++ {
 		k, partition := l.peaks.Keys[rank], l.home(rank)
 		if !l.fits(k, partition, load) {
-			partition = l.leastLoaded(k, partition)
+			partition, _ = l.leastLoaded(k, partition)
 		}
 		l.add(k, 1, partition)
 		if partition != l.home(rank) {
@@ -216,9 +197,9 @@ func (l *layout) fits(k traffic.Peak, partition int, load float64) bool {
 	return true
 }
 
-// leastLoaded returns the partition on which a whole key gives the lowest rate. A key does not leave its home for a
-// consumer that is no better.
-func (l *layout) leastLoaded(k traffic.Peak, home int) int {
+// leastLoaded returns the partition on which a whole key gives the lowest rate, and that rate. A key does not leave its
+// home for a consumer that is no better.
+func (l *layout) leastLoaded(k traffic.Peak, home int) (partition int, rate float64) {
 	best, rates := l.owners[home], l.with(k, 1)
 	for consumer, rate := range rates {
 		if rate*slack < rates[best] {
@@ -226,9 +207,9 @@ func (l *layout) leastLoaded(k traffic.Peak, home int) int {
 		}
 	}
 	if best == l.owners[home] {
-		return home
+		return home, rates[best]
 	}
-	return slices.MinFunc(l.partitionsOf[best], l.emptierFirst)
+	return slices.MinFunc(l.partitionsOf[best], l.emptierFirst), rates[best]
 }
 
 func (l *layout) emptierFirst(p, q int) int { return cmp.Compare(l.byPartition[p], l.byPartition[q]) }

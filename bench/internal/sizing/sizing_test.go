@@ -15,14 +15,9 @@ func TestSizes(t *testing.T) {
 		peaks.Keys = append(peaks.Keys, traffic.Peak{Rate: rate})
 	}
 	// The mean of 12 partitions is 100, and that of 2 is 600.
-	assert.Equal(t, [2]int{sizing.Hot(peaks, 12), sizing.Pinned(peaks, 12)}, [2]int{4, 6})
-	assert.Equal(t, [2]int{sizing.Hot(peaks, 2), sizing.Pinned(peaks, 2)}, [2]int{1, 1})
+	assert.Equal(t, [2]int{sizing.Hot(peaks, 12), sizing.Large(peaks, 12)}, [2]int{4, 6})
+	assert.Equal(t, [2]int{sizing.Hot(peaks, 2), sizing.Large(peaks, 2)}, [2]int{1, 1})
 	assert.Equal(t, sizing.Hot(new(traffic.Peaks), 12), 0)
-}
-
-func TestPinsBalanceConsumersAndThenPartitions(t *testing.T) {
-	peaks, key := &traffic.Peaks{Total: 100}, []traffic.Peak{{Rates: []float64{10}}}
-	assert.DeepEqual(t, sizing.Pin(peaks, key, [][]float64{{0, 50, 20, 10}}, []int{0, 0, 1, 1}), []int{3})
 }
 
 func TestPoolsStartAtHalfTheLimit(t *testing.T) {

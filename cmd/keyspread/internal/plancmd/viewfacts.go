@@ -117,6 +117,9 @@ func (v planView) room(p *plan.Proposal) string {
 		return "none within the limit, so plan again before the peak reaches " + v.roughRate(p.Headroom.ActRate)
 	case rate <= units.Round(min(d.Rate, v.Need.Rate), 3):
 		return "none within the limit, so plan again if the peak rises"
+	case v.countLastsTo(p) > rate && len(p.HotKeys) > 0: // The table is for one group and one rate.
+		return fmt.Sprintf("to %s with these consumers, and to %s with %d if you plan again",
+			v.rate(rate), v.rate(v.countLastsTo(p)), p.Partitions)
 	case v.countLastsTo(p) > rate:
 		return fmt.Sprintf("to %s with these consumers, and to %s with %d; then plan again",
 			v.rate(rate), v.rate(v.countLastsTo(p)), p.Partitions)

@@ -1,0 +1,146 @@
+package plan
+
+import (
+	"slices"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// This file asks package sizing for the pins, the isolated keys or the chosen salts of a count and a group, as a
+// simulation does. So the search selects only the sizes, and the table follows from those.
+
+// A Fit is the situation for which a table was made. For invented keys, a table is only an example, and stands for the one
+// that the real keys would get in that situation. The table stays the same when the traffic or the group grows.
+type Fit struct {
+	LimitShare float64 `json:"limitShare"`        // the highest rate that a thread should have, as a share of the peak
+	Consumers  int     `json:"consumers"`         // the group whose load is balanced
+	Threads    int     `json:"threads"`           // of each of those; a part of a key must fit into one
+	AtLeast    int     `json:"atLeast,omitempty"` // so many keys are split or isolated, even if the limit needs fewer
+}
+
+// A fitting says how to make a table.
+type fitting struct {
+	Fit
+	choice   Choice
+	owners   owners // of the group
+	atMost   int    // see sizing.Fit
+	onlyReal bool   // the table ignores where invented keys are, and lists none
+}
+
+// fitting returns how to make the table of a remedy on so many partitions, or nil for a nil Fit.
+func (f *Fit) fitting(choice Choice, d *Demand, partitions int) *fitting {
+	if f == nil {
+		return nil
+	}
+	consumers := max(1, min(f.Consumers, partitions)) // A plan file can have any numbers.
+	return &fitting{Fit: *f, choice: choice, owners: d.Assignor.Owners(partitions, consumers)}
+}
+
+// fittingFor returns the fitting of a simulation with the group of an allocation. A latency target can lower the limit.
+func (r ranker) fittingFor(choice Choice, a allocation) fitting {
+	limit := min(r.demand.consumerLimit(), r.ceiling*r.demand.ConsumerRate)
+	fit := Fit{LimitShare: limit / r.PeakRate(), Consumers: a.consumers, Threads: a.threads, AtLeast: r.fewestTreated}
+	return fitting{Fit: fit, choice: choice, owners: r.owners(a)}
+}
+
+// fittings returns the result of fittingFor, and one more for each need of a plan that a simulation does not have.
+func (r ranker) fittings(choice Choice, a allocation) []fitting {
+	f := r.fittingFor(choice, a)
+	list := []fitting{f}
+	// If the table leaves a partition above its write limit, the partitions take the place of the consumers.
+	written := r.demand.writeLimit() / r.PeakRate()
+	if written < f.LimitShare*float64(f.Threads) && r.written(r.draft(a, f)) > r.demand.writeLimit() {
+		f.Consumers, f.owners = a.partitions, a.eachPartition()
+		f.Threads = ceil(written / f.LimitShare)
+		f.LimitShare = written / float64(f.Threads)
+		list = append(list, f)
+	}
+	// A scenario can name its hot keys. Unlike a table that is fitted to invented keys, one for those alone can be
+	// deployed, so it comes first at the same cost.
+	if r.dependsOnLuck(a) && !r.isInvented(r.Top[0].Key) {
+		f.onlyReal = true
+		list = slices.Insert(list, 0, f)
+	}
+	return list
+}
+
+// withTable gives an allocation that hashes its keys a table. That takes passes over the records of a trace, or a table for
+// each of many namings.
+func (r ranker) withTable(a allocation, f fitting) allocation {
+	return r.typical(r.fitTo(*r.largest, a, f))
+}
+
+// draft is like withTable, but quick enough for every candidate. The table is only for the windows of the estimate, and
+// for the generated names of invented keys. It evens out most of their luck.
+func (r ranker) draft(a allocation, f fitting) allocation {
+	peaks := *r.largest
+	peaks.Worst = nil
+	return r.fitTo(peaks, a, f)
+}
+
+func (r ranker) fitTo(peaks traffic.Peaks, a allocation, f fitting) allocation {
+	keys := r.Top
+	if f.onlyReal {
+		peaks, keys = r.realPeaks()
+	} else if r.dependsOnLuck(a) {
+		a.fitting = &f
+	}
+	routes := r.routes(f, &peaks, keys, a)
+	if f.choice == Isolated && routes != nil {
+		return r.isolate(a, keys[:len(routes)])
+	}
+	a.table = routes
+	return a
+}
+
+// routes returns the table for the keys of some peaks, which an allocation hashes.
+func (t *estimate) routes(f fitting, peaks *traffic.Peaks, keys []keyload.TopKey, hashed allocation) (routes []route) {
+	home := func(rank int) int { return hashed.home(t.Digests, keys[rank].Key)[0] }
+	fit := sizing.NewFit(peaks, home, f.owners, f.Threads)
+	fit.AtLeast, fit.AtMost = max(0, f.AtLeast), f.atMost
+	rule := fit.Salt
+	switch f.choice {
+	case Pinned:
+		rule = fit.Pin
+	case Isolated:
+		rule = fit.Isolate
+	}
+	for _, r := range rule(f.LimitShare * peaks.Total) {
+		routes = append(routes, route{keys[r.Rank].Key, r.Partitions})
+	}
+	return routes
+}
+
+// realPeaks returns the real keys among invented ones. The partitions of the invented keys are unknown, so their load
+// counts as even.
+func (t *estimate) realPeaks() (peaks traffic.Peaks, keys []keyload.TopKey) {
+	peaks.Total = t.largest.Total
+	for rank, k := range t.Top[:min(len(t.Top), keyload.LargeKeys)] {
+		if !t.isInvented(k.Key) {
+			keys = append(keys, k)
+			peaks.Keys = append(peaks.Keys, t.largest.Keys[rank])
+		}
+	}
+	peaks.Hashed = func(n int) (byWindow [][]float64) {
+		for w, total := range t.largest.Totals {
+			rates := make([]float64, n)
+			for _, k := range keys {
+				rates[t.Digests.PlaceKey(k.Key, n)] += k.Rates[w]
+			}
+			floats.AddConst((total-floats.Sum(rates))/float64(n), rates)
+			byWindow = append(byWindow, rates)
+		}
+		return byWindow
+	}
+	return peaks, keys
+}
+
+// isIdle reports whether a candidate for salts splits no key, or one for isolation isolates none. It is then pins or plain
+// hashing under another name. The candidate may be nil.
+func (c *candidate) isIdle() bool {
+	return c != nil && (c.choice == Salted && !c.salts() || c.choice == Isolated && !c.isolates())
+}
