@@ -131,6 +131,11 @@ func (c *Client) RuleOf(key []byte) Rule {
 	return Hashed
 }
 
+// hashesAnyBytes reports whether [Client.RuleOf] is Hashed for every key that is neither null nor empty.
+func (c *Client) hashesAnyBytes() bool {
+	return c.Size == 0 && c.Keyed == Hashed && !c.Text && c.MaxRunes == 0
+}
+
 // UnplacedReason explains why key has no fixed partition, for example "round robin" or "not valid
 // UTF-8". It returns "" if the key has a fixed partition.
 func (c *Client) UnplacedReason(key []byte) string {

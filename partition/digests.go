@@ -13,7 +13,12 @@ type Digests struct {
 // NewDigests hashes every key in the table.
 func NewDigests(t *KeyTable, c *Client) *Digests {
 	d := &Digests{client: c}
-	for i := range t.Len() {
+	// Most clients hash every key that has any bytes. To ask about each of those would take longer than the hashes do.
+	hashesAny := c.hashesAnyBytes()
+	for i, end := range t.ends {
+		if hashesAny && i > 0 && end > t.ends[i-1] {
+			continue
+		}
 		if rule := c.RuleOf(t.Key(i)); rule != Hashed {
 			if d.rules == nil {
 				d.rules = make([]Rule, t.Len())
@@ -82,7 +87,11 @@ func (d *Digests) Place(placements []Placement, n int) {
 		d.client.placeTable(d.keys, placements, n)
 		return
 	}
-	if of32 := d.client.reduction.Reduce32; d.narrow != nil && of32 != nil {
+	if dividend := d.client.reduction.Dividend; d.narrow != nil && dividend != nil { // This saves a call for each key.
+		for i, h := range d.narrow {
+			placements[i] = Placement(dividend(h) % uint32(n))
+		}
+	} else if of32 := d.client.reduction.Reduce32; d.narrow != nil && of32 != nil {
 		for i, h := range d.narrow {
 			placements[i] = Placement(of32(h, int32(n)))
 		}

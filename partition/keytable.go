@@ -230,7 +230,8 @@ func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 // to dst. The null key stays as it is. The caller is responsible for avoiding duplicate keys.
 func (t *KeyTable) Renamed(appendName func(dst []byte, i int) []byte) *KeyTable {
 	view := *t
-	view.arena = make([]byte, 0, len(t.arena))
+	const spare = 1 << 12 // If only a few names get longer, the arena then need not double.
+	view.arena = make([]byte, 0, len(t.arena)+spare)
 	view.ends = make([]int, t.Len())
 	for i := range view.ends {
 		if i != t.NullIndex() {
