@@ -89,9 +89,7 @@ func (s *sharedStream) digests(client *partition.Client) *partition.Digests {
 func (s *sharedStream) placements(client *partition.Client, n int) []partition.Placement {
 	return once(s, [2]any{client, n}, func() []partition.Placement {
 		list := make([]partition.Placement, s.keys.Len())
-		for key := range list {
-			list[key] = client.Place(s.keys.Key(key), n)
-		}
+		s.digests(client).Place(list, n)
 		return list
 	})
 }

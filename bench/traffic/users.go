@@ -150,6 +150,7 @@ func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null f
 	// A recorded key can have records of several tenants. The user gets the first of them, and an entry in p.shared if
 	// there are more. Counting all its records for the first tenant would hide the load of the others.
 	weights := make([]float64, 0, table.Len())
+	p.tenant = make(membership, 0, table.Len())
 	var shares []tenantShare
 	for i := range table.Len() {
 		weight := float64(table.Records(i))
