@@ -10,8 +10,10 @@ import (
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
 
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -382,15 +384,24 @@ func (st *study) routeUnder(ctx context.Context, stream *sharedStream) (*trial, 
 	if t.producers.quota != nil {
 		t.producers.quota.onUnadmitted = func(int32, int64, int64) {}
 	}
-	m := newMeter(t)
-	err := t.drain(ctx, stream.Again(), func(b *partition.Batch, slots []int32) error {
-		if t.producers.phase == 0 { // The names are to be typical of the setup at the start.
-			m.add(b, slots)
+	meter, err := engine.NewMeter(t.config, t.group(0))
+	if err != nil {
+		return nil, keyload.Balance{}, t.spec.fromEngine(err)
+	}
+	loads := make([]float64, t.config.Layout.Slots())
+	err = t.drain(ctx, stream.Again(), func(b *partition.Batch, slots []int32) error {
+		if t.producers.phase > 0 { // The names are to be typical of the setup at the start.
+			return nil
+		}
+		meter.Add(b, slots)
+		for i, slot := range slots {
+			if t.config.Service.PerByte {
+				loads[slot] += float64(b.Bytes[i])
+			} else {
+				loads[slot]++
+			}
 		}
 		return nil
 	})
-	if err != nil {
-		return nil, keyload.Balance{}, err
-	}
-	return t, m.balance(), nil
+	return t, keyload.Balance{Utilisation: meter.Finish(), Imbalance: metrics.Imbalance(loads)}, err
 }

@@ -6,6 +6,8 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -54,6 +56,38 @@ func (s *Sim) Servers() []ServerLoad {
 		loads = append(loads, l)
 	}
 	return loads
+}
+
+// A Meter finds the utilisation that a [Sim] would report for a group that never changes, and processes no record.
+type Meter struct{ sim *Sim }
+
+// NewMeter returns a meter for the service and the times of c, with another group. The errors are those of [New].
+func NewMeter(c Config, g keyload.Group) (Meter, error) {
+	k := sim.DefaultKafka(sim.Eager)
+	k.Concurrency, k.Buffer, k.NullKeys = g.Threads, g.Threads, g.Unordered
+	s, err := New(Config{
+		Layout: partition.Layout{{Partitions: len(g.Owners)}}, Members: slices.Max(g.Owners) + 1, Kafka: k,
+		Service: c.Service, Window: c.Window, Warmup: c.Warmup, Duration: c.Duration,
+	})
+	if err != nil {
+		return Meter{}, err
+	}
+	for slot, owner := range g.Owners {
+		s.server[slot] = int32(owner)
+	}
+	return Meter{s}, nil
+}
+
+// Add counts records, which it takes as [Sim.Push] does.
+func (m Meter) Add(b *partition.Batch, slots []int32) { m.sim.meter(b, slots) }
+
+// Finish returns the highest utilisation of any consumer, or of the thread of any key.
+func (m Meter) Finish() (highest float64) {
+	for i := range m.sim.meters {
+		m.sim.closeMeter(i)
+		highest = max(highest, m.sim.meters[i].window.highest)
+	}
+	return max(highest, m.sim.kafka.stats.KeyUtilisation)
 }
 
 // threads returns the number of records that a server can process at a time. It multiplies the server's capacity. Only
