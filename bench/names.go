@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync"
 
-	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
 
 	"github.com/keyspread/keyspread/bench/internal/engine"
@@ -76,9 +75,6 @@ func (s *sharedStream) mediansFor(ctx context.Context, spec trialSpec) (*medians
 			return nil, err
 		}
 		m, err := st.run(ctx)
-		if err == nil && m.cost != nil {
-			err = st.startFromToday(m.cost)
-		}
 		// A function may accept only the numbers that the description has. Its true faults recur in the run.
 		if _, refused := errors.AsType[*partition.Fault](err); refused {
 			return nil, nil
@@ -99,17 +95,11 @@ type study struct {
 	fitsLoads   bool // the strategy has asked for the loads of the partitions
 	hashesNames bool // the strategy hashes the names of tenants
 
-	rates map[int]*traffic.Rates   // of the large keys and their probes, by the length of that table
-	small map[int]naming.SmallKeys // under plain hashing, by partition count
-
-	asGenerated bool // the medians are known, and the small keys now keep their names; see naming.Summary.Typical
-
-	peaks     traffic.Peaks // see peaksUnder
-	positions []int         // of its keys
+	rates map[int]*traffic.Rates // of the large keys and their probes, by the length of that table
 }
 
 func newStudy(s *sharedStream, spec trialSpec) (*study, error) {
-	st := &study{spec: spec, rates: map[int]*traffic.Rates{}, small: map[int]naming.SmallKeys{}}
+	st := &study{spec: spec, rates: map[int]*traffic.Rates{}}
 	var named []int
 	measures := false
 	st.generated = &trial{spec: spec, stream: s}
@@ -159,72 +149,67 @@ func (st *study) run(ctx context.Context) (m *medians, err error) {
 	return st.route(ctx)
 }
 
-// startFromToday gives a cost the backlog that all strategies start from.
-func (st *study) startFromToday(cost *keyload.Cost) error {
+// today returns plain hashing on today's topic, from which all strategies start.
+func (st *study) today() *naming.Today {
 	e, change := st.spec.Experiment, st.generated.change()
 	g := e.groupToday()
 	key := backlogKey{todayKey{st.Traffic, e.Topic.Client, e.PartitionsToday}, e.consumersToday, g.Threads, g.Rate, e.Group.Assignor}
-	today, err := onceOrError(st.generated.stream, [2]any{key, change.Transit}, func() (_ *naming.Comparison, err error) {
-		defer partition.Recover(&err)
-		return st.Compare(st.hashed(g), st.hashed(g), change, naming.Most)
+	return once(st.generated.stream, [2]any{key, change.Transit}, func() *naming.Today {
+		return st.StudyHashed(st.Digests, e.PartitionsToday, naming.Most).Today(g, change)
 	})
-	if err == nil {
-		*cost = cost.From(today.Cost)
-	}
-	return err
 }
 
-// hashed returns the setup of the client's own partitioner.
-func (st *study) hashed(g keyload.Group) naming.Setup {
-	return st.Hashed(st.generated.stream.digests(st.spec.Topic.Client), g)
+// under returns the stream under a naming.
+func (st *study) under(m naming.Naming) *sharedStream {
+	stream := st.generated.stream
+	return stream.named(m.Index, st.Renamed(stream.keys, m, st.spec.maxPartitions(), nil))
+}
+
+// setup returns the first router of the strategy, which must have no state.
+func (st *study) setup(ctx context.Context) (naming.Setup, error) {
+	t, first := st.generated, &st.generated.producers.phases[0]
+	if dropsKeys(t.strategy) {
+		return naming.Keyless(first.slots), nil
+	}
+	build := func(m naming.Naming, keys *partition.KeyTable, keyOf func(int) int) (naming.Placer, error) {
+		p, hotKeys, err := st.build(st.reducedInfo(m, keys, keyOf))
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return naming.Placer{}, err
+		}
+		return naming.Placer{Slots: p.slotsOf, Unkeyed: t.unkeyed(p, st.Traffic), HotKeys: hotKeys}, nil
+	}
+	generated := func(key int) int { return first.slotsOf(key)[0] }
+	return st.Probed(naming.Setup{Partitions: first.partitions, Fitted: st.fitsLoads, Generated: generated}, first.slots, build)
 }
 
 // calculate returns the medians of a router without state.
 func (st *study) calculate(ctx context.Context) (*medians, error) {
-	t := st.generated
-	first, group := &t.producers.phases[0], t.group(0)
-	setup := naming.Setup{
-		Group: group, Partitions: first.partitions, Keyless: dropsKeys(t.strategy),
-		Generated: func(key int) int { return first.slotsOf(key)[0] },
-		Route: func(name int, keys *partition.KeyTable, probes []int) (naming.Placer, error) {
-			p, hotKeys, err := st.build(st.reducedInfo(name, keys, probes))
-			if err = cmp.Or(err, ctx.Err()); err != nil {
-				return naming.Placer{}, err
-			}
-			return naming.Placer{Slots: p.slotsOf, Unkeyed: t.unkeyed(p, st.Traffic), HotKeys: hotKeys}, nil
-		},
+	t, group := st.generated, st.generated.group(0)
+	setup, err := st.setup(ctx)
+	if err != nil {
+		return nil, err
 	}
-	most := naming.Most
-	if st.fitsLoads { // Such a routing evens out most luck. A plan takes as many namings, and so has the same median.
-		most = naming.Fewest
-	}
-	c, err := st.Compare(st.hashed(st.spec.groupToday()), setup, t.change(), most)
+	routings, err := st.Study(setup, naming.Most)
 	if err != nil {
 		return nil, err
 	}
 	m := &medians{stream: t.stream, strategy: st.sized}
 	if len(t.producers.phases) == 1 {
-		m.cost = &c.Cost
+		m.cost = new(st.today().Switch(routings, group))
 	}
-	if setup.Keyless { // The names have mattered only for today's backlog.
+	if dropsKeys(t.strategy) { // The names have mattered only for today's backlog.
 		return m, nil
 	}
-
-	clear(st.small)
-	st.asGenerated = true
-	name, err := c.Typical()
+	summary := naming.Summarise(routings.Balances(group))
+	typical, err := st.Typical(setup, group, summary)
 	if err != nil {
 		return nil, err
 	}
-	m.stream = t.stream.named(name, st.All(name, false))
-	if err := st.confirm(m.stream, c.Summary); err != nil {
-		return nil, err
-	}
-	m.namings = len(c.Nearest)
+	m.stream, m.namings = st.under(typical), len(summary.Nearest)
 	if t.hasStableGroup() {
-		m.balance = &c.Summary
+		m.balance = &summary
 	}
-	return m, nil
+	return m, st.confirm(m.stream, summary)
 }
 
 // confirm returns [naming.ErrNeedsRecords] unless the router for all keys of a typical stream is near the medians. A strategy
@@ -264,7 +249,7 @@ func (st *study) build(info strategy.StreamInfo) (_ *phase, hotKeys int, err err
 }
 
 // reducedInfo describes a stream that has only the large keys of a naming, and some probes without records.
-func (st *study) reducedInfo(name int, keys *partition.KeyTable, probes []int) strategy.StreamInfo {
+func (st *study) reducedInfo(m naming.Naming, keys *partition.KeyTable, keyOf func(i int) int) strategy.StreamInfo {
 	stream := st.generated.stream
 	info := st.generated.streamInfo()
 	info.Keys = keys
@@ -274,101 +259,49 @@ func (st *study) reducedInfo(name int, keys *partition.KeyTable, probes []int) s
 	info.Rates = st.rates[keys.Len()]
 	if info.Tenants != nil {
 		info.Tenants = new(*info.Tenants)
-		info.Tenants.Owner = func(i int) (int32, bool) {
-			if i < len(st.Large) {
-				return stream.tenants.Owner(st.Large[i])
-			}
-			return stream.tenants.Owner(probes[i-len(st.Large)])
-		}
+		info.Tenants.Owner = func(i int) (int32, bool) { return stream.tenants.Owner(keyOf(i)) }
 	}
-	info.Peaks = sync.OnceValue(func() *traffic.Peaks { return st.peaksUnder(name, keys) })
+	info.Peaks = sync.OnceValue(func() *traffic.Peaks { return st.PeaksUnder(m) })
 	return info
-}
-
-// peaksUnder returns the peaks of a table from reducedInfo. They are valid until the next call.
-func (st *study) peaksUnder(name int, keys *partition.KeyTable) *traffic.Peaks {
-	stream, client := st.generated.stream, st.spec.Topic.Client
-	p := &st.peaks
-	if p.Keys == nil { // Only the names differ from naming to naming.
-		all := stream.peaks(st.spec.Experiment)
-		p.Total, p.Totals = all.Total, all.Totals
-		p.Keys = slices.Clone(all.Keys[:min(len(all.Keys), keyload.LargeKeys)])
-		for i := range p.Keys {
-			position, _ := slices.BinarySearch(st.Large, st.Top[i].Key)
-			st.positions = append(st.positions, position)
-		}
-	}
-	for i, position := range st.positions {
-		p.Keys[i].Key = keys.Key(position)
-	}
-	p.Hashed = func(n int) (byWindow [][]float64) {
-		if _, known := st.small[n]; !known {
-			st.small[n] = st.smallKeysOn(n)
-		}
-		for _, w := range st.Loads(st.Hashing(name, client, st.small[n], st.Unhashed(client, n))).Windows {
-			byWindow = append(byWindow, w.Slots)
-		}
-		return byWindow
-	}
-	return p
-}
-
-// smallKeysOn returns what plain hashing does with the small keys on n partitions.
-func (st *study) smallKeysOn(n int) naming.SmallKeys {
-	digests := st.generated.stream.digests(st.spec.Topic.Client)
-	small := st.SmallKeysOn(digests, n)
-	if !st.asGenerated {
-		return small
-	}
-	return small.AsGenerated(st.SmallLoads(n, func(key int) int { return int(digests.PlaceKey(key, n)) }))
 }
 
 const (
 	// routedNamings is the number of namings whose records are routed. Each takes about a third of a simulation.
 	routedNamings = 9
-	// routedStep is the fewest namings that a routed one stands for. It matters only under Runner.MaxNamings.
-	routedStep = 11
 	// routedRecords limits the records of those namings together, which then take about a second. A longer run gets fewer.
 	routedRecords = 20_000_000
 )
 
 // route returns the medians of any router, from the records of a few namings.
 func (st *study) route(ctx context.Context) (*medians, error) {
-	t, e := st.generated, st.spec.Experiment
-	// Most routers start from the client's partitioner, and share its luck. So the namings are spread evenly over the
-	// ranking under plain hashing, and their median is far nearer to the true one than that of random namings.
-	client, n := e.Topic.Client, e.Topic.Partitions
-	small, unkeyed := st.smallKeysOn(n), st.Unhashed(client, n)
-	group := e.groupOn(partition.Layout{{Partitions: n}}, e.Group.Consumers)
-	hashed := make([]float64, st.Count(small, len(st.Large)))
-	for name := range hashed {
-		hashed[name] = st.Loads(st.Hashing(name, client, small, unkeyed)).Utilisation(group)
+	t, e, n := st.generated, st.spec.Experiment, st.spec.Topic.Partitions
+	hashed := st.StudyHashed(st.Digests, n, naming.Most)
+	most := int(min(routedRecords/max(1, e.Traffic.Records()), routedNamings))
+	if large, small := st.Matter(e.maxPartitions()); !large && !small && !st.hashesNames {
+		most = 1
 	}
-	ranking := make([]int, len(hashed))
-	floats.ArgsortStable(hashed, ranking)
-
-	count := int(min(routedRecords/max(1, e.Traffic.Records()), routedNamings))
-	count = min(count, (len(ranking)+routedStep-1)/routedStep) | 1
-	names := make([]int, count)
-	balances, costs, splits := make([]keyload.Balance, count), make([]keyload.Cost, count), make([]float64, count)
-	under := func(name int) *sharedStream { return t.stream.named(name, st.All(name, small.Shares == nil)) }
-	for i := range names {
-		names[i] = ranking[(2*i+1)*len(ranking)/(2*count)]
-		routed, balance, err := st.routeUnder(ctx, under(names[i]))
+	sample := hashed.Sample(e.groupOn(partition.Layout{{Partitions: n}}, e.Group.Consumers), most)
+	var balances []keyload.Balance
+	var costs []keyload.Cost
+	var splits []float64
+	for _, m := range sample {
+		routed, balance, err := st.routeUnder(ctx, st.under(m))
 		if err != nil {
 			return nil, err
 		}
-		balances[i] = balance
-		splits[i] = routed.producers.keys.splitShare(st.Traffic)
-		costs[i] = routed.switchCost(st.Traffic, routed.routing(routed.producers.last(), st.Traffic), balance.Utilisation)
+		balances = append(balances, balance)
+		if routed.producers.keys.adapts() { // The router splits the keys that it moves, and those are a mean too.
+			splits = append(splits, routed.producers.keys.splitShare(st.Traffic))
+		}
+		costs = append(costs, routed.switchCost(st.Traffic, routed.routing(routed.producers.last(), st.Traffic), balance.Utilisation))
 	}
 	summary := naming.Summarise(balances)
-	m := &medians{stream: under(names[summary.Nearest[0]]), namings: count}
+	m := &medians{stream: st.under(sample[summary.Nearest[0]]), namings: len(sample)}
 	if len(t.producers.phases) == 1 {
 		m.imbalance = &summary.Imbalance.Median
-		m.cost = new(naming.MeanCost(costs))
+		m.cost = new(st.today().WithBacklog(naming.MeanCost(costs)))
 	}
-	if partition.Adapts(t.producers.phases[0].router) { // It splits the keys that it moves, and those are a mean too.
+	if splits != nil {
 		m.split = new(stat.Mean(splits, nil))
 	}
 	return m, nil

@@ -113,17 +113,15 @@ func (c KeyChange) meanCost(st *study, group keyload.Group, utilisation float64)
 	if err != nil {
 		return keyload.Cost{}, err
 	}
-	anywhere := naming.Setup{Group: group, Partitions: len(group.Owners), Keyless: true}
-	all, err := st.Compare(st.hashed(c.Today.groupToday()), anywhere, st.generated.change(), naming.Most)
+	anywhere, err := st.Study(naming.Keyless(len(group.Owners)), naming.Most)
 	if err != nil {
 		return keyload.Cost{}, err
 	}
-	cost := all.Cost.DrainingAt(utilisation)
+	cost := st.today().Switch(anywhere, group).DrainingAt(utilisation)
 	cost.KeysMoved *= keys
 	cost.RecordsMoved *= records
 	cost.Overtaken *= records
-	err = st.startFromToday(&cost)
-	return cost, err
+	return cost, nil
 }
 
 // chanceToMove returns the expected shares of today's invented keys, and of their records, that move. A key stays only

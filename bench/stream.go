@@ -41,8 +41,10 @@ type sharedStream struct {
 // named returns the same stream, with its keys and tenants under a naming.
 func (s *sharedStream) named(name int, keys *partition.KeyTable) *sharedStream {
 	named := *s
-	named.keys = keys
-	named.shared = new(sync.Map)
+	if keys != s.keys {
+		named.keys = keys
+		named.shared = new(sync.Map)
+	}
 	if s.tenants != nil {
 		named.tenants = new(*s.tenants)
 		named.tenants.Alias = func(tenant int) string {
@@ -125,7 +127,7 @@ func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, erro
 // keyName returns the name of a key for a result. An invented key has its rank by the mean rate.
 func (s *sharedStream) keyName(key int) partition.Name {
 	name := s.keys.Name(key, s.encoding)
-	statedByStrategy := s != s.generated && bytes.Equal(s.keys.Key(key), s.generated.keys.Key(key))
+	statedByStrategy := s.keys != s.generated.keys && bytes.Equal(s.keys.Key(key), s.generated.keys.Key(key))
 	if s.invented == nil || !s.invented(key) || statedByStrategy {
 		return name
 	}

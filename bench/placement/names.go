@@ -29,7 +29,7 @@ func (s *spreader) nameOf(key int) partition.Name {
 		return name
 	}
 	if s.largeNames != nil {
-		if position, large := slices.BinarySearch(s.namings.Large, key); large {
+		if position, large := s.namings.Positions[key]; large {
 			name = s.largeNames.Name(position, s.topic.Encoding)
 		}
 	}
@@ -46,46 +46,24 @@ func (s *spreader) nameOf(key int) partition.Name {
 }
 
 // overNames is the imbalance of invented keys on one partition count.
-type overNames struct {
-	naming.Summary
-	small naming.SmallKeys
-}
+type overNames struct{ naming.Summary }
 
 // overNames returns the imbalance on n partitions, from at most so many namings. It returns nil for real keys, and if a
 // function accepts only the numbers that the description has.
-func (s *spreader) overNames(n, most int) (o *overNames) {
+func (s *spreader) overNames(n, most int) *overNames {
 	if s.namings == nil {
 		return nil
 	}
-	var refused error
-	defer partition.Recover(&refused)
-	client := s.digests.Client()
-	small, unkeyed, group := s.namings.SmallKeysOn(s.digests, n), s.namings.Unhashed(client, n), keyload.EachAlone(n)
-	balances := make([]keyload.Balance, min(most, s.namings.Count(small, len(s.namings.Large))))
-	for name := range balances {
-		balances[name] = s.namings.Loads(s.namings.Hashing(name, client, small, unkeyed)).Balance(group)
-	}
-	return &overNames{naming.Summarise(balances), small}
+	defer naming.IgnoreRefusal()
+	study := s.namings.StudyHashed(s.digests, n, most)
+	return &overNames{naming.Summarise(study.Balances(keyload.EachAlone(n)))}
 }
 
 // rename moves the large keys in s.placements to the partitions of a naming that is near the median.
 func (s *spreader) rename(o *overNames, n int) {
-	loads := make([]float64, n)
-	large := s.namings.Large
-	for key, placement := range s.placements {
-		if len(large) > 0 && large[0] == key {
-			large = large[1:]
-		} else if p, hashed := placement.Partition(); hashed && key != s.keys.NullIndex() {
-			loads[p] += float64(s.By.Of(s.keys.Records(key), s.keys.Bytes(key)))
-		}
-	}
-	client := s.digests.Client()
-	small, unkeyed := o.small.AsGenerated(loads), s.namings.Unhashed(client, n)
-	name := o.Typical(func(name int) keyload.Balance {
-		return s.namings.Loads(s.namings.Hashing(name, client, small, unkeyed)).Balance(keyload.EachAlone(n))
-	})
-	s.largeNames = s.namings.Table(name)
-	for position, home := range s.namings.Homes(name, client, n) {
+	m, _ := s.namings.Typical(s.namings.Hashed(s.digests, n), keyload.EachAlone(n), o.Summary) // Plain hashing returns no error.
+	s.largeNames = s.namings.Table(m.Index)
+	for position, home := range s.namings.Homes(m.Index, s.digests.Client(), n) {
 		s.placements[s.namings.Large[position]] = home
 	}
 }

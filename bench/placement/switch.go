@@ -23,9 +23,8 @@ func (c *churner) switchCost(m int) keyload.Cost {
 	change := keyload.Change{LagMax: float64(p.Lag), Transit: sim.DefaultKafka(sim.Eager).Transit().Seconds()}
 	load := c.load()
 	if c.namings != nil && c.from.Encoding == c.to.Encoding && c.hashesAlike() {
-		compared, err := c.compareNames(group(n), group(m), change)
-		if err == nil { // A function may accept only the numbers that the description has.
-			return compared.Cost
+		if cost := c.costOverNames(group(n), group(m), change); cost != nil {
+			return *cost
 		}
 	}
 	slots := func(placements []partition.Placement) func(key int) []int {
@@ -44,9 +43,11 @@ func (c *churner) switchCost(m int) keyload.Cost {
 	return load.Switch(change)
 }
 
-func (c *churner) compareNames(from, to keyload.Group, change keyload.Change) (_ *naming.Comparison, err error) {
-	defer partition.Recover(&err)
-	return c.namings.Compare(c.namings.Hashed(c.today, from), c.namings.Hashed(c.digests, to), change, naming.Most)
+// costOverNames returns nil if the cost can be known only under the generated names.
+func (c *churner) costOverNames(from, to keyload.Group, change keyload.Change) *keyload.Cost {
+	defer naming.IgnoreRefusal()
+	today := c.namings.StudyHashed(c.today, len(from.Owners), naming.Most).Today(from, change)
+	return new(today.Switch(c.namings.StudyHashed(c.digests, len(to.Owners), naming.Most), to))
 }
 
 // hashesAlike reports whether the new client hashes every key that today's does.

@@ -131,7 +131,7 @@ func (t *estimate) highestRate(a allocation, o owners) float64 {
 func (t *estimate) expectedRate(a allocation, o owners) float64 {
 	// A fitted table evens out most luck, so the search takes the generated names. A candidate that passes gets the median.
 	if t.dependsOnLuck(a) && a.named == nil && a.fitting == nil {
-		a = t.typicalFor(a, o)
+		a = t.typicalFor(a, o.group())
 	}
 	return slices.Max(keyload.HighestOf(t.partitionRates(a), o))
 }
@@ -141,7 +141,7 @@ func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
 	if t.dependsOnLuck(a) && a.named == nil && a.overflow == nil && a.fitting == nil {
 		// The lowest quarter of 64 namings is above the median once in 80,000 cases.
 		const few, quarter = 64, 0.25
-		return quantile(quarter, t.ratesByNaming(a, o, few))
+		return quantile(quarter, t.study(a, few).Utilisations(o.group()))
 	}
 	rate := t.expectedRate(a, o)
 	if a.fitting != nil {

@@ -85,7 +85,7 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 	if a.named != nil && a.fitting == nil { // Such a table is for one size of the keys, and for their one naming.
 		placements = make([][][]int, naming.Most)
 		for name := range placements {
-			b := p.under(a, name)
+			b := p.under(a, naming.Naming{Index: name})
 			for _, key := range keys {
 				placements[name] = append(placements[name], b.home(p.Digests, key))
 			}

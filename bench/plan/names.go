@@ -5,12 +5,9 @@ import (
 	"slices"
 	"sync"
 
-	"gonum.org/v1/gonum/floats"
-
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -21,7 +18,7 @@ import (
 
 // A named holds where an allocation has the keys under one naming.
 type named struct {
-	index      int
+	naming.Naming
 	positions  map[int]int // of the large keys, by key
 	partitions [][]int     // of the large keys, by position
 	small      []float64   // by partition, its share of the small keys' load
@@ -34,19 +31,15 @@ type named struct {
 // namingCache holds what the search would otherwise calculate again for each group of a layout.
 type namingCache struct {
 	*naming.Namings
-	positions map[int]int
-
-	accepts map[int]bool             // by partition count, whether the client can place the new names
-	spreads map[int]naming.SmallKeys // by partition count
-	layout  layoutID                 // of loads
-	loads   []keyload.Loads          // under the first namings
-	medians map[medianID]int         // the namings
+	layout  layoutID              // the latest
+	studies map[int]*naming.Study // of that layout, by their limit
+	medians map[medianID]naming.Summary
 }
 
 // A layoutID identifies the routing of an allocation, apart from the names of the keys and from its group.
 type layoutID struct {
 	partitions, suffixes int
-	isolates             bool
+	isolates, keyless    bool
 	routes               string // as far as they do not depend on the naming
 	deployed             *deploy.Plan
 	fit                  Fit
@@ -55,7 +48,7 @@ type layoutID struct {
 
 type medianID struct {
 	layoutID
-	owners int // the size of the group
+	owners, threads int // the size of the group
 }
 
 func (a allocation) layoutID() layoutID {
@@ -65,60 +58,52 @@ func (a allocation) layoutID() layoutID {
 	case a.suffixes > 0:
 		return layoutID{partitions: a.partitions, suffixes: a.suffixes, routes: fmt.Sprint(len(a.table))}
 	}
-	return layoutID{partitions: a.partitions, isolates: a.isolation != nil, routes: fmt.Sprint(a.table), deployed: a.deployed}
+	return layoutID{
+		partitions: a.partitions, isolates: a.isolation != nil, keyless: a.keyless, routes: fmt.Sprint(a.table), deployed: a.deployed,
+	}
 }
 
 func (t *estimate) newNamingCache() *namingCache {
-	c := &namingCache{
-		Namings:   naming.New(t.Traffic, t.Table, t.Encoding, t.isInvented),
-		positions: map[int]int{}, accepts: map[int]bool{}, spreads: map[int]naming.SmallKeys{}, medians: map[medianID]int{},
-	}
+	c := &namingCache{Namings: naming.New(t.Traffic, t.Table, t.Encoding, t.isInvented), medians: map[medianID]naming.Summary{}}
 	c.Limit = t.maxNamings
-	for position, key := range c.Large {
-		c.positions[key] = position
-	}
 	return c
 }
 
 // dependsOnLuck reports whether invented names decide the loads of an allocation. Pools of tenants are sized for the
 // generated names and keep those, so only their risk covers other names.
 func (t *estimate) dependsOnLuck(a allocation) bool {
-	return t.Origin.InventsKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && len(t.Top) > 0 && t.acceptsNames(a.partitions)
+	return t.Origin.InventsKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && len(t.Top) > 0 &&
+		t.namings().Accepted(a.partitions)
 }
 
-// acceptsNames reports whether the client can place other names. A function may accept only the numbers that the
-// description has, which is no fault, because no producer sends others.
-func (t *estimate) acceptsNames(partitions int) bool {
-	if !t.Digests.Client().IsFunc() {
-		return true
-	}
-	c := t.namings()
-	if _, known := c.accepts[partitions]; !known {
-		c.accepts[partitions] = func() (err error) {
-			defer partition.Recover(&err)
-			c.Homes(0, t.Digests.Client(), partitions)
-			return nil
-		}() == nil
-	}
-	return c.accepts[partitions]
-}
-
-// typical returns an allocation under the naming in which the busiest consumer has its median. The result depends neither on
-// the threads nor on the naming that the allocation has had.
+// typical returns an allocation under the naming in which its utilisation has its median. The result does not depend on the
+// naming that the allocation has had.
 func (r ranker) typical(a allocation) allocation {
 	if !r.dependsOnLuck(a) {
 		a.named = nil
 		return a
 	}
-	return r.typicalFor(a, r.owners(a))
+	return r.typicalFor(a, r.rankedBy(a))
 }
 
-// typicalFor is like typical for the given consumers. The allocation must depend on luck.
-func (t *estimate) typicalFor(a allocation, consumers owners) allocation {
-	typical := t.under(a, t.medianNaming(a, consumers))
-	typical.named.byPartition = sync.OnceValue(func() allocation {
-		return t.under(a, t.medianNaming(a, a.eachPartition()))
-	})
+// rankedBy returns the group by which the namings of an allocation are ranked. Unless keys are split, the largest key gives its
+// thread the same load under every naming, so one median serves all numbers of threads.
+func (r ranker) rankedBy(a allocation) keyload.Group {
+	g := r.owners(a).group()
+	if a.suffixes > 0 || a.fitting != nil && a.fitting.choice == Salted {
+		g.Threads = a.threads
+	}
+	return g
+}
+
+// group returns a group whose utilisation is the rate of the busiest owner.
+func (o owners) group() keyload.Group { return keyload.Group{Owners: o, Threads: 1, Rate: 1} }
+
+// typicalFor is like typical for the given group. The allocation must depend on luck.
+func (t *estimate) typicalFor(a allocation, g keyload.Group) allocation {
+	median := func(g keyload.Group) allocation { return t.under(a, naming.Naming{Index: t.medians(a, g).Nearest[0]}) }
+	typical := median(g)
+	typical.named.byPartition = sync.OnceValue(func() allocation { return median(keyload.EachAlone(a.partitions)) })
 	return typical
 }
 
@@ -132,50 +117,49 @@ func (a allocation) forPartitions() allocation {
 	return a
 }
 
-// medianNaming returns the naming in which the busiest owner has its median. The overflow router leaves a topic
-// as it is or levels it, so it has its median where plain hashing does.
-func (t *estimate) medianNaming(a allocation, o owners) int {
-	c := t.namings()
-	id := medianID{layoutID: a.layoutID(), owners: slices.Max(o)}
-	count := c.Count(t.smallKeys(a), len(c.Large)+a.saltedParts())
-	if a.fitting != nil {
-		count = min(count, naming.Fewest)
-	}
+// medians returns the balance of an allocation with a group.
+func (t *estimate) medians(a allocation, g keyload.Group) naming.Summary {
+	c, id := t.namings(), medianID{a.layoutID(), slices.Max(g.Owners), g.Threads}
 	if _, known := c.medians[id]; !known {
-		var balances []keyload.Balance
-		for _, rate := range t.ratesByNaming(a, o, count) {
-			balances = append(balances, keyload.Balance{Utilisation: rate})
-		}
-		c.medians[id] = naming.Summarise(balances).Nearest[0]
+		c.medians[id] = naming.Summarise(t.study(a, naming.Most).Balances(g))
 	}
 	return c.medians[id]
 }
 
-// saltedParts returns the number of partitions that the listed keys have beyond one each.
-func (a allocation) saltedParts() (parts int) {
-	for _, r := range a.table {
-		parts += max(1, len(r.partitions)) - 1
+// study returns the routings of an allocation under at most so many namings.
+func (t *estimate) study(a allocation, most int) *naming.Study {
+	c, id := t.namings(), a.layoutID()
+	if id != c.layout {
+		c.layout, c.studies = id, map[int]*naming.Study{}
 	}
-	return parts
+	if c.studies[most] == nil {
+		c.studies[most], _ = c.Study(t.setup(a), most) // That setup returns no error.
+	}
+	return c.studies[most]
 }
 
-// ratesByNaming returns the highest rate of any owner under each of the first namings, before any overflow.
-func (t *estimate) ratesByNaming(a allocation, o owners, count int) []float64 {
+// setup returns an allocation as package naming takes it, before any overflow. That router leaves a topic as it is or levels
+// it, so it has its median where plain hashing does.
+func (t *estimate) setup(a allocation) naming.Setup {
+	if a.keyless {
+		return naming.Keyless(a.partitions)
+	}
 	c := t.namings()
-	if id := a.layoutID(); id != c.layout {
-		c.layout, c.loads = id, nil
+	s := c.Hashed(t.Digests, a.partitions)
+	if a.table == nil && a.fixed == nil && a.fitting == nil && a.isolation == nil {
+		return s
 	}
-	a.overflow = nil
-	for name := len(c.loads); name < count; name++ {
-		c.loads = append(c.loads, c.Loads(t.namedRouting(t.under(a, name))))
+	a.named = nil
+	s.Fitted = a.fitting != nil
+	s.Varies = s.Fitted && a.fitting.choice == Isolated
+	s.Generated = func(key int) int { return a.home(t.Digests, key)[0] }
+	s.Route = func(m naming.Naming) (naming.Routing, error) {
+		b := t.under(a, m)
+		return naming.Routing{Routing: t.namedRouting(b), Probe: func(i int) int {
+			return b.isolation.avoidName(c.Probe(i), int(t.Digests.Client().Place(c.Probe(i), a.partitions)))
+		}}, nil
 	}
-	rates, sums := make([]float64, count), make([]float64, slices.Max(o)+1)
-	for name := range rates {
-		for _, w := range c.loads[name].Windows {
-			rates[name] = max(rates[name], floats.Max(o.sumRates(sums, w.Slots)))
-		}
-	}
-	return rates
+	return s
 }
 
 // namedRouting returns the routing of an allocation that has a naming.
@@ -195,33 +179,15 @@ func (t *estimate) unkeyed(a allocation) []float64 {
 	return keyload.Even(a.partitions, a.hashed)
 }
 
-// smallKeys returns how an allocation places the small keys.
-func (t *estimate) smallKeys(a allocation) naming.SmallKeys {
-	c := t.namings()
-	s, known := c.spreads[a.partitions]
-	if !known {
-		s = c.SmallKeysOn(t.Digests, a.partitions)
-		c.spreads[a.partitions] = s
-	}
-	s.Open = a.hashed
-	if s.Shares != nil && a.isolation != nil {
-		return s.AsGenerated(s.Shares)
-	}
-	return s
-}
-
 // under returns an allocation under one naming. A fitted table is made afresh, as it would be for real keys with those names.
-func (t *estimate) under(a allocation, name int) allocation { return t.underWith(a, name, nil) }
-
-// underWith is like under, but the small keys have the given loads under plain hashing, unless those are nil.
-func (t *estimate) underWith(a allocation, name int, smallLoads []float64) allocation {
+func (t *estimate) under(a allocation, m naming.Naming) allocation {
 	c := t.namings()
-	names, homes := c.Table(name), c.Homes(name, t.Digests.Client(), a.partitions)
+	names, homes := c.Table(m.Index), c.Homes(m.Index, t.Digests.Client(), a.partitions)
 	routes := slices.Clone(a.table)
 	switch {
 	case a.fitting != nil:
-		hashed := t.underWith(keyHash(a.partitions), name, smallLoads)
-		routes = t.routes(*a.fitting, t.peaksUnder(hashed), t.Top, hashed)
+		hashed := t.under(keyHash(a.partitions), m)
+		routes = t.routes(*a.fitting, c.PeaksUnder(m), t.Top, hashed)
 		a.isolation, a.hashed = nil, hashed.hashed
 		if a.fitting.choice == Isolated && routes != nil {
 			var own []int
@@ -232,18 +198,15 @@ func (t *estimate) underWith(a allocation, name int, smallLoads []float64) alloc
 		}
 	case a.suffixes > 0:
 		for i, r := range routes {
-			routes[i].partitions = t.suffixed(names.Key(c.positions[r.key]), a)
+			routes[i].partitions = t.suffixed(names.Key(c.Positions[r.key]), a)
 		}
 	}
 	if a.deployed == nil {
 		a.table = routes
 	}
 
-	small := t.smallKeys(a)
-	if smallLoads != nil {
-		small = small.AsGenerated(smallLoads)
-	}
-	a.named = &named{index: name, positions: c.positions, partitions: make([][]int, len(homes)), small: c.Small(name, small)}
+	small := c.Small(m, t.Digests, a.partitions, a.hashed)
+	a.named = &named{Naming: m, positions: c.Positions, partitions: make([][]int, len(homes)), small: small}
 	lists := t.lists(a)
 	for position, key := range c.Large {
 		p := a.isolation.avoidName(names.Key(position), int(homes[position]))
@@ -253,20 +216,9 @@ func (t *estimate) underWith(a allocation, name int, smallLoads []float64) alloc
 		}
 	}
 	for _, r := range routes {
-		a.named.partitions[c.positions[r.key]] = r.partitions
+		a.named.partitions[c.Positions[r.key]] = r.partitions
 	}
 	return a
-}
-
-// peaksUnder returns the large keys under the naming of an allocation that hashes its keys.
-func (t *estimate) peaksUnder(hashed allocation) *traffic.Peaks {
-	names := t.namings().Table(hashed.named.index)
-	peaks := &traffic.Peaks{Total: t.largest.Total, Hashed: func(int) [][]float64 { return t.partitionRates(hashed) }}
-	peaks.Keys = slices.Clone(t.largest.Keys[:min(len(t.Top), keyload.LargeKeys)])
-	for rank := range peaks.Keys {
-		peaks.Keys[rank].Key = names.Key(hashed.named.positions[t.Top[rank].Key])
-	}
-	return peaks
 }
 
 // suffixed returns the partitions of a serialised key with the salts #0, #1 and so on.
@@ -304,18 +256,9 @@ func (r ranker) forSimulation(a allocation) allocation {
 	if a.fitting != nil { // Any deployed partitions suit only one naming.
 		a.deployed, a.fixed = nil, nil
 	}
-	c, hashed := r.namings(), a
-	hashed.overflow = nil
-	loads := c.SmallLoads(a.partitions, func(key int) int { return int(r.Digests.PlaceKey(key, a.partitions)) })
-	utilisation := func(b allocation) float64 { return c.Loads(r.namedRouting(b)).Utilisation(r.group(a)) }
-	median := naming.Summary{Utilisation: naming.Range{Median: utilisation(hashed)}, Nearest: []int{a.named.index}}
-	for name := range naming.Most {
-		median.Nearest = append(median.Nearest, name)
-	}
-	name := median.Typical(func(name int) keyload.Balance {
-		return keyload.Balance{Utilisation: utilisation(r.underWith(hashed, name, loads))}
-	})
-	return r.underWith(a, name, loads)
+	g := r.rankedBy(a)
+	m, _ := r.namings().Typical(r.setup(a), g, r.medians(a, g)) // That setup returns no error.
+	return r.under(a, m)
 }
 
 // withNames returns traffic whose large keys have the names of an allocation's naming. The keys that its routing lists keep
@@ -324,19 +267,7 @@ func (p *planner) withNames(t *traffic.Traffic, a allocation) *traffic.Traffic {
 	if a.named == nil || t.Keys == nil {
 		return t
 	}
-	names, lists := p.namings().Table(a.named.index), p.lists(a)
-	large := p.namings().Large
 	renamed := *t
-	position := 0
-	renamed.Keys = t.Keys.Renamed(func(dst []byte, key int) []byte {
-		if position == len(large) || large[position] != key {
-			return append(dst, t.Keys.Key(key)...)
-		}
-		position++
-		if lists(key) {
-			return append(dst, t.Keys.Key(key)...)
-		}
-		return append(dst, names.Key(position-1)...)
-	})
+	renamed.Keys = p.namings().Renamed(t.Keys, naming.Naming{Index: a.named.Index, AsGenerated: true}, a.partitions, p.lists(a))
 	return &renamed
 }

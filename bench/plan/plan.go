@@ -37,6 +37,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -160,12 +161,13 @@ type planner struct {
 	source        source
 	before, after *planner // for the halves of a trace; nil without usable times
 
-	background    *background
-	simulated     map[string]*simulation // by allocation and seed
-	now           *ranker                // caches beforeGrowth
-	waiting       keyload.Waiting        // at the worst moment of a replay today; nil until it is needed
-	unchangedCost *keyload.Cost          // of a switch from today to today
-	idleP99       float64                // see Need.IdleP99Seconds
+	background *background
+	simulated  map[string]*simulation // by allocation and seed
+	now        *ranker                // caches beforeGrowth
+	waiting    keyload.Waiting        // at the worst moment of a replay today; nil until it is needed
+	namedToday *naming.Today          // see switchCost
+	namedLag   []float64              // of namedToday
+	idleP99    float64                // see Need.IdleP99Seconds
 }
 
 // newPlanner returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where

@@ -2,10 +2,10 @@ package plan
 
 import (
 	"math"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -45,36 +45,28 @@ func (r ranker) group(a allocation) keyload.Group {
 
 // switchCost returns the cost of a switch from today's topic to an allocation, at today's rate. The lag may be nil.
 func (p *planner) switchCost(to allocation, lag []float64) keyload.Cost {
-	cost := p.costFromToday(to, lag)
-	if lag != nil || !p.Origin.InventsKeys() {
-		return cost
-	}
-	if p.unchangedCost == nil {
-		p.unchangedCost = new(p.costFromToday(p.today(), nil))
-	}
-	return cost.From(*p.unchangedCost)
-}
-
-// costFromToday is like switchCost, but for invented keys, its backlog depends on how many namings the allocation gets.
-func (p *planner) costFromToday(to allocation, lag []float64) keyload.Cost {
 	r, from := p.beforeGrowth(), p.today()
 	change := keyload.Change{Transit: p.kafka(from).Transit().Seconds(), Lag: lag}
 	named := func(a allocation) bool { return a.keyless || r.dependsOnLuck(a) && a.overflow == nil }
-	if r.Origin.InventsKeys() && named(from) && named(to) {
-		count := naming.Most
-		if from.fitting != nil || to.fitting != nil {
-			count = naming.Fewest
-		}
-		// The error is only for a function with a bias beneath isolated keys, which is then judged under one naming.
-		if c, err := r.namings().Compare(r.setup(from), r.setup(to), change, count); err == nil {
-			return c.Cost
-		}
+	if !r.Origin.InventsKeys() || !named(from) {
+		return p.costUnderOneNaming(to, change)
 	}
+	if p.namedToday == nil || !slices.Equal(lag, p.namedLag) {
+		p.namedToday, p.namedLag = r.study(from, naming.Most).Today(r.group(from), change), lag
+	}
+	if !named(to) {
+		return p.namedToday.WithBacklog(p.costUnderOneNaming(to, change))
+	}
+	return p.namedToday.Switch(r.study(to, naming.Most), r.group(to))
+}
 
+// costUnderOneNaming is like switchCost for real keys, or for the names that today's allocation has.
+func (p *planner) costUnderOneNaming(to allocation, change keyload.Change) keyload.Cost {
+	r, from := p.beforeGrowth(), p.today()
 	// A key must have the same name before and after.
 	to.named = nil
 	if from.named != nil && r.dependsOnLuck(to) {
-		to = r.under(to, from.named.index)
+		to = r.under(to, from.named.Naming)
 	} else {
 		from.named = nil
 	}
@@ -90,33 +82,13 @@ func (p *planner) costFromToday(to allocation, lag []float64) keyload.Cost {
 		change.To.Routing = nil
 		change.Utilisation = r.utilisation(r.typical(to))
 	}
-	if lag != nil || !p.Replayable() || from.overflow != nil {
+	if change.Lag != nil || !p.Replayable() || from.overflow != nil {
 		return r.Switch(change)
 	}
 	if p.waiting.ByKey == nil {
 		p.waiting = r.Backlog(change.From)
 	}
 	return r.Replayed(change, p.waiting, moves)
-}
-
-// setup returns an allocation for [naming.Namings.Compare].
-func (r ranker) setup(a allocation) naming.Setup {
-	generated := a
-	generated.named = nil
-	return naming.Setup{
-		Group: r.group(a), Partitions: a.partitions, Keyless: a.keyless, Unbiased: !a.keyless && r.smallKeys(a).Shares == nil,
-		Generated: func(key int) int { return generated.home(r.Digests, key)[0] },
-		Route: func(name int, keys *partition.KeyTable, _ []int) (naming.Placer, error) {
-			b := r.under(a, name)
-			return naming.Placer{Unkeyed: r.unkeyed(b), Slots: func(i int) []int {
-				if i < len(b.named.partitions) {
-					return b.named.partitions[i]
-				}
-				p := b.isolation.avoidName(keys.Key(i), int(r.Digests.Client().Place(keys.Key(i), b.partitions)))
-				return partitionNumbers[p : p+1]
-			}}, nil
-		},
-	}
 }
 
 // moves returns a function that reports whether a key has a record on another partition after a switch.

@@ -16,6 +16,7 @@ func (t *Traffic) Peaks(nameOf func(key int) []byte, hashing func(n int) *Routin
 	for _, w := range t.Windows {
 		p.Totals = append(p.Totals, w.Total())
 	}
+	p.Keys = make([]traffic.Peak, 0, len(t.Top))
 	for _, k := range t.Top {
 		p.Keys = append(p.Keys, traffic.Peak{Key: nameOf(k.Key), Rate: k.Peak, Rates: k.Rates})
 	}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // zipf returns the namings of so many keys, of which the given number are large. Key 1 is real.
@@ -35,15 +34,11 @@ func zipf(t *testing.T, keys, large int, exponent float64, encoding partition.Ke
 	return New(load.WithLarge(largest), table, encoding, func(key int) bool { return key != 1 })
 }
 
-func eachAlone(n int) keyload.Group {
-	return keyload.Group{Owners: assignor.Range.Owners(n, n), Threads: 1, Rate: 1}
-}
-
 func TestNamesKeepTheirFormAndDiffer(t *testing.T) {
 	json, err := partition.ParseKeyEncoding("json")
 	assert.NilError(t, err)
 	n := zipf(t, 50_000, 3, 1, json)
-	all, seen := n.All(7, true), map[string]bool{}
+	all, seen := n.Renamed(n.table, Naming{Index: 7}, 12, nil), map[string]bool{}
 	for key := range all.Len() {
 		name := string(all.Key(key))
 		var number int32 // A partitioner may parse the number as a Java int.
@@ -54,7 +49,7 @@ func TestNamesKeepTheirFormAndDiffer(t *testing.T) {
 	assert.Equal(t, string(all.Key(1)), `"user-1"`)
 	assert.Equal(t, string(all.Key(2)), string(n.Table(7).Key(2)))
 	assert.Check(t, string(all.Key(2)) != string(n.Table(8).Key(2)))
-	assert.Equal(t, string(n.All(7, false).Key(3)), `"user-3"`)
+	assert.Equal(t, string(n.Renamed(n.table, Naming{Index: 7, AsGenerated: true}, 12, nil).Key(3)), `"user-3"`)
 }
 
 // The small keys are drawn instead of hashed. With only two large keys, they decide the result.
@@ -65,11 +60,13 @@ func TestDrawnSmallKeysLandAsHashedOnesDo(t *testing.T) {
 		exponent         float64
 	}{{1000, 6, 0}, {300, 24, 0.2}, {1500, 12, 0.6}} {
 		n := zipf(t, c.keys, 2, c.exponent, partition.Raw)
-		small := n.SmallKeysOn(partition.NewDigests(n.table, client), c.partitions)
+		setup := n.Hashed(n.Digests, c.partitions)
 		var drawn, hashed []float64
 		for naming := range Most {
-			drawn = append(drawn, floats.Max(n.Loads(n.Hashing(naming, client, small, make([]float64, c.partitions))).Mean.Slots))
-			keys, loads := n.All(naming, true), make([]float64, c.partitions)
+			r, err := setup.Route(Naming{Index: naming})
+			assert.NilError(t, err)
+			drawn = append(drawn, floats.Max(r.In(n.Mean).Slots))
+			keys, loads := n.Renamed(n.table, Naming{Index: naming}, c.partitions, nil), make([]float64, c.partitions)
 			for key := range keys.Len() {
 				loads[client.Place(keys.Key(key), c.partitions)] += n.Rate(key)
 			}
@@ -84,19 +81,20 @@ func TestDrawnSmallKeysLandAsHashedOnesDo(t *testing.T) {
 func TestBiasedFunctionKeepsItsBias(t *testing.T) {
 	n := zipf(t, 5000, 2, 0, partition.Raw)
 	lastDigit := partition.FromFunc("last digit", func(key []byte, n int) int { return int(key[len(key)-1]-'0') % n })
-	small := n.SmallKeysOn(partition.NewDigests(n.table, lastDigit), 12)
-	assert.Check(t, floats.EqualApprox(n.Small(3, small), append(slices.Repeat([]float64{0.1}, 10), 0, 0), 1e-3))
+	small := n.Small(Naming{Index: 3}, partition.NewDigests(n.table, lastDigit), 12, keyload.EachAlone(12).Owners)
+	assert.Check(t, floats.EqualApprox(small, append(slices.Repeat([]float64{0.1}, 10), 0, 0), 1e-3))
 }
 
 // From 12 to 24 partitions, each key moves in half of the namings. So does half of the traffic, although the largest key
 // alone has most of it.
 func TestCostIsAMeanOverNames(t *testing.T) {
 	n := zipf(t, 500, 1, 2, partition.Raw)
-	digests := partition.NewDigests(n.table, partition.Topic{}.WithDefaults().Client)
-	c, err := n.Compare(n.Hashed(digests, eachAlone(12)), n.Hashed(digests, eachAlone(24)), keyload.Change{}, Most)
+	today := n.StudyHashed(n.Digests, 12, Most).Today(keyload.EachAlone(12), keyload.Change{})
+	later, err := n.Study(n.Hashed(n.Digests, 24), Most)
 	assert.NilError(t, err)
-	assert.Check(t, scalar.EqualWithinAbs(c.Cost.RecordsMoved, 0.5, 0.03), c.Cost.RecordsMoved)
-	assert.Check(t, scalar.EqualWithinAbs(c.Cost.KeysMoved, 0.5, 0.01), c.Cost.KeysMoved)
+	c := today.Switch(later, keyload.EachAlone(24))
+	assert.Check(t, scalar.EqualWithinAbs(c.RecordsMoved, 0.5, 0.03), c.RecordsMoved)
+	assert.Check(t, scalar.EqualWithinAbs(c.KeysMoved, 0.5, 0.01), c.KeysMoved)
 }
 
 func TestSummary(t *testing.T) {
@@ -107,4 +105,41 @@ func TestSummary(t *testing.T) {
 	s := Summarise(balances)
 	assert.Equal(t, s.Utilisation, Range{Median: 6, Low: 2, High: 10})
 	assert.Equal(t, s.Nearest[0], 8)
+}
+
+// The largest key takes one of 12 partitions, whose other keys leave. Each naming closes another partition.
+func TestProbesFollowAnIsolatedKey(t *testing.T) {
+	n, g := zipf(t, 5000, 1, 0, partition.Raw), keyload.EachAlone(12)
+	n.Limit = 101
+	slotOf := func(keys *partition.KeyTable, i int) int {
+		own, home := int(n.Digests.Client().Place(keys.Key(0), 12)), int(n.Digests.Client().Place(keys.Key(i), 12))
+		if i > 0 && home == own {
+			return (own + 1 + int(n.Digests.Client().Place(keys.Key(i), 11))) % 12
+		}
+		return home
+	}
+	setup, err := n.Probed(Setup{Partitions: 12, Generated: func(key int) int { return slotOf(n.table, key) }}, 12,
+		func(_ Naming, keys *partition.KeyTable, _ func(int) int) (Placer, error) {
+			return Placer{Slots: func(i int) []int { return []int{slotOf(keys, i)} }, Unkeyed: make([]float64, 12)}, nil
+		})
+	assert.NilError(t, err)
+	later, err := n.Study(setup, Most)
+	assert.NilError(t, err)
+	for _, r := range later.routings {
+		assert.Equal(t, slices.Index(r.Small, 0), r.Parts[0].Slot)
+	}
+	today := n.StudyHashed(n.Digests, 12, Most).Today(g, keyload.Change{})
+	cost := today.Switch(later, g)
+	assert.Check(t, scalar.EqualWithinAbs(cost.RecordsMoved, 1.0/12, 0.008), cost.RecordsMoved) // three standard errors
+}
+
+// With 30,000 equal keys, the load of a partition has a deviation of 0.8% among 2 partitions, and of 2% among 12.
+func TestOnlyNamesThatMatterChange(t *testing.T) {
+	n := zipf(t, 30_000, 3, 0, partition.Raw)
+	for partitions, changes := range map[int]bool{2: false, 12: true} {
+		study, err := n.Study(n.Hashed(n.Digests, partitions), 1)
+		assert.NilError(t, err)
+		m := study.Sample(keyload.EachAlone(partitions), 1)[0]
+		assert.Equal(t, n.Renamed(n.table, m, partitions, nil) != n.table, changes)
+	}
 }

@@ -49,16 +49,16 @@ func Summarise(balances []keyload.Balance) Summary {
 	// If one key on its thread decides the utilisation, all namings have the same one, and the imbalance selects among them.
 	slices.SortStableFunc(s.Nearest, func(a, b int) int {
 		return cmp.Or(
-			cmp.Compare(s.Distance(balances[a]), s.Distance(balances[b])),
+			cmp.Compare(s.distance(balances[a].Utilisation), s.distance(balances[b].Utilisation)),
 			cmp.Compare(math.Abs(balances[a].Imbalance-s.Imbalance.Median), math.Abs(balances[b].Imbalance-s.Imbalance.Median)),
 		)
 	})
 	return s
 }
 
-// Distance returns the relative difference from the median utilisation.
-func (s Summary) Distance(b keyload.Balance) float64 {
-	return math.Abs(b.Utilisation/cmp.Or(s.Utilisation.Median, 1) - 1)
+// distance returns the relative difference from the median utilisation.
+func (s Summary) distance(utilisation float64) float64 {
+	return math.Abs(utilisation/cmp.Or(s.Utilisation.Median, 1) - 1)
 }
 
 // MeanCost returns the cost of a switch over namings, of which there must be at least one.
@@ -88,25 +88,4 @@ func MeanCost(costs []keyload.Cost) keyload.Cost {
 	mean.Times = medians(func(c keyload.Cost) keyload.Times { return c.Times })
 	mean.PerHour = medians(func(c keyload.Cost) keyload.Times { return c.PerHour })
 	return mean
-}
-
-// Typical returns a naming for a simulation. The function gives the balance under a naming, with the small keys as
-// generated, and the result is the one that comes nearest to the median utilisation.
-func (s Summary) Typical(generated func(naming int) keyload.Balance) (best int) {
-	const (
-		// near is about the noise of a simulation, so a nearer naming would not change its figures.
-		near = 0.005
-		// mostTries reach about 2.5 standard deviations of the large keys' luck, to make up for that of the small ones.
-		mostTries = 200
-	)
-	nearest := math.Inf(1)
-	for _, naming := range s.Nearest[:min(mostTries, len(s.Nearest))] {
-		if distance := s.Distance(generated(naming)); distance < nearest {
-			best, nearest = naming, distance
-		}
-		if nearest <= near {
-			break
-		}
-	}
-	return best
 }

@@ -1,0 +1,154 @@
+package naming
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// The probes are small keys with new names, which show what a routing does with all small keys.
+const (
+	// With this many for each slot, an open slot gets none once in 160,000 cases. Its small keys then count elsewhere,
+	// in that one naming.
+	probesPerSlot = 12
+	// manyProbes give the share of the small keys that move to within 0.3 points. They are routed only once.
+	manyProbes = 1 << 15
+	// probedNamings are compared to see whether the small keys' slots depend on the names of the large ones. Even on two
+	// partitions, an isolated key has the same one in all of them only once in 30,000 cases.
+	probedNamings = 16
+)
+
+// probed returns the small key for which a probe stands. Each key comes about as often as its share of their load.
+func (n *Namings) probed(i int) int {
+	const stride = 20_249 // A prime near the golden section of manyProbes spreads any few neighbours over all sizes.
+	keys := n.sizes().probes
+	return keys[i%len(keys)*stride%len(keys)]
+}
+
+func (n *Namings) appendProbe(dst []byte, i int) []byte {
+	return n.appendName(dst, n.probed(i), 0, len(n.Large)+i)
+}
+
+// Probe returns the serialised name of a probe, which is the same under all namings.
+func (n *Namings) Probe(i int) []byte {
+	if i < manyProbes {
+		return n.probes().Key(i)
+	}
+	return n.appendProbe(nil, i)
+}
+
+// fewProbes returns the probes for one naming of a setup that varies. Each naming has others, so their luck averages out.
+func fewProbes(naming, slots int) (first, count int) {
+	count = probesPerSlot * slots
+	return int(number(naming, 0)) % max(1, manyProbes-count), count
+}
+
+// A Builder makes a router for a table of the large keys under a naming, which probes may follow. keyOf gives the key for
+// which an index of that table stands.
+type Builder func(m Naming, keys *partition.KeyTable, keyOf func(i int) int) (Placer, error)
+
+// A Placer places the keys of one table.
+type Placer struct {
+	// Slots returns the slots among which key i is divided equally, or none if only its records can show them. The result
+	// is valid until the next call.
+	Slots   func(i int) []int
+	Unkeyed []float64 // as in keyload.Routing
+	HotKeys int       // as in Routing
+}
+
+// ErrNeedsRecords means that the loads under a routing do not follow from the rates of the large keys.
+var ErrNeedsRecords = errors.New("the routing can be judged only by its records")
+
+// Probed completes the setup of any router with so many slots, by sending it probes. It sets Route and Varies. Its errors,
+// and those of Route, are [ErrNeedsRecords] and those of the builder.
+func (n *Namings) Probed(s Setup, slots int, build Builder) (Setup, error) {
+	_, usual, err := n.place(build, Naming{}, 0, max(manyProbes, probesPerSlot*slots))
+	// Usually one look at the small keys is enough. But an isolated key drives them from its partition in each naming.
+	for i := 1; i < probedNamings && err == nil && usual != nil && !s.Varies; i++ {
+		var probes []int
+		_, probes, err = n.place(build, Naming{Index: i}, 0, probesPerSlot*slots)
+		s.Varies = !slices.Equal(probes, usual[:len(probes)])
+	}
+	if err != nil {
+		return s, err
+	}
+	small, open := n.newSmallKeys(slots, s.Generated), distinct(usual, slots)
+	if s.Varies {
+		open = small.reached() // The generated names have open slots of their own.
+		shares, _ := small.generated()
+		for slot := range s.Partitions { // The slots that those names isolate are open under most others.
+			shares[slot] = cmp.Or(shares[slot], 1/float64(len(open)))
+		}
+	}
+	small.biased = !small.looksRandom(open)
+	s.biased = small.biased
+	if s.biased && s.Varies {
+		return s, ErrNeedsRecords
+	} else if s.biased {
+		open = small.reached()
+	}
+	s.Route = func(m Naming) (Routing, error) {
+		var first, count int
+		if s.Varies {
+			first, count = fewProbes(m.Index, slots)
+		}
+		r, probes, err := n.place(build, m, first, count)
+		switch {
+		case err != nil:
+			return Routing{}, err
+		case s.Varies:
+			r.Small = small.under(m, distinct(probes, slots))
+		default:
+			r.Small, probes = small.under(m, open), usual
+		}
+		r.Probe = func(i int) int { return probes[i-first] }
+		return r, nil
+	}
+	return s, nil
+}
+
+// place returns the routing of the large keys under a naming, and the slots of some probes. Those are nil without small keys.
+func (n *Namings) place(build Builder, m Naming, first, count int) (r Routing, probes []int, _ error) {
+	keys, large := n.Table(m.Index), len(n.Large)
+	if count > 0 && n.Mean.Small > 0 {
+		keys = tableOf(large+count, func(dst []byte, i int) []byte {
+			if i < large {
+				return append(dst, n.Table(m.Index).Key(i)...)
+			}
+			return append(dst, n.Probe(first+i-large)...)
+		})
+	}
+	placer, err := build(m, keys, func(i int) int {
+		if i < large {
+			return n.Large[i]
+		}
+		return n.probed(first + i - large)
+	})
+	if err != nil {
+		return r, nil, err
+	}
+	r = Routing{Routing: &keyload.Routing{Parts: make([]keyload.Part, 0, large), Unkeyed: placer.Unkeyed}, HotKeys: placer.HotKeys}
+	for i := range keys.Len() {
+		switch slots := placer.Slots(i); {
+		case len(slots) == 0, i >= large && len(slots) > 1:
+			return r, nil, ErrNeedsRecords
+		case i < large:
+			r.Add(i, slots...)
+		default:
+			probes = append(probes, slots[0])
+		}
+	}
+	return r, probes, nil
+}
+
+// distinct returns those of so many slots that a list has, in ascending order.
+func distinct(list []int, slots int) []int {
+	listed := make([]bool, slots)
+	for _, slot := range list {
+		listed[slot] = true
+	}
+	return slices.DeleteFunc(keyload.EachAlone(slots).Owners, func(slot int) bool { return !listed[slot] })
+}
