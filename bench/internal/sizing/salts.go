@@ -29,10 +29,14 @@ func (f *Fit) salted(aim float64) table {
 	large := f.large(start(aim))
 	rest := f.without(large)
 	floor := max(f.mean(), rest.highest(), f.peak(large), f.peak(0)/float64(len(f.owners)))
-	return fewest(min(large, cmp.Or(f.AtMost, large)), aim, floor, start, func(split int) table {
+	t := fewest(min(large, cmp.Or(f.AtMost, large)), aim, floor, start, func(split int) table {
 		routes, highest := rest.arrange(split, large, aim)
 		return table{routes: routes, load: highest}
 	})
+	for _, r := range t.routes {
+		slices.Sort(r.Partitions)
+	}
+	return t
 }
 
 // tooLarge counts the keys that exceed an aim by themselves, up to [keyload.LargeKeys]. With many threads, that includes
@@ -50,7 +54,9 @@ func (f *Fit) Spread(keys []traffic.Peak, homes []int, salts int) (partitions []
 	}
 	for _, k := range keys {
 		// A user who names a key wants it salted, so a tie must not leave that key on one partition.
-		partitions = append(partitions, loads.split(k, cmp.Or(salts, 2), cmp.Or(salts, len(f.owners))))
+		own := loads.split(k, cmp.Or(salts, 2), cmp.Or(salts, len(f.owners)))
+		slices.Sort(own)
+		partitions = append(partitions, own)
 	}
 	return partitions
 }
@@ -61,6 +67,9 @@ type layout struct {
 	rates       [][]float64 // by window and consumer
 	byPartition []float64   // summed over the windows; they only decide among the partitions of one consumer
 	largestPart float64     // the highest rate that a split key sends to one partition
+
+	sums         []float64 // the latest result of with
+	order, spare []uint64  // the latest result of ascending, and room for the next
 }
 
 // without returns the layout of plain hashing, without so many of the largest keys.
@@ -119,9 +128,10 @@ func (l *layout) highest() float64 {
 	return highest
 }
 
-// with returns the highest rate that each consumer would have with a share of a key.
+// with returns the highest rate that each consumer would have with a share of a key. The result is valid until the next call.
 func (l *layout) with(k traffic.Peak, share float64) []float64 {
-	highest := make([]float64, len(l.partitionsOf))
+	l.sums = append(l.sums[:0], make([]float64, len(l.partitionsOf))...)
+	highest := l.sums
 	for w, added := range activeWindows(k) {
 		for consumer, rate := range l.rates[w] {
 			if sum := rate + share*added; sum > highest[consumer] {
@@ -214,7 +224,7 @@ func (l *layout) leastLoaded(k traffic.Peak, home int) (partition int, rate floa
 
 func (l *layout) emptierFirst(p, q int) int { return cmp.Compare(l.byPartition[p], l.byPartition[q]) }
 
-// split divides a key equally among the least loaded partitions, and returns those. Of the numbers from fewest to most,
+// split divides a key equally among the least loaded partitions, and returns those in any order. Of the numbers from fewest to most,
 // it takes the one that makes the highest of their loads lowest.
 func (l *layout) split(k traffic.Peak, fewest, most int) []int {
 	most = min(most, len(l.owners))
@@ -234,7 +244,6 @@ func (l *layout) split(k traffic.Peak, fewest, most int) []int {
 	partitions := slices.Concat(rounds...)[:best:best]
 	l.add(k, 1/float64(best), partitions...)
 	l.largestPart = max(l.largestPart, k.Rate/float64(best))
-	slices.Sort(partitions)
 	return partitions
 }
 
@@ -265,8 +274,8 @@ func (l *layout) raise(highest []float64, rounds [][]int, rates []float64, key f
 // the first round, its next in the second, and so on. Within a round, the least loaded consumer is first.
 func (l *layout) rounds(k traffic.Peak) (rounds [][]int) {
 	// The size of a part is not known yet. It matters only for the window by which two consumers are compared.
-	for _, consumer := range ascending(l.with(k, 1/float64(len(l.partitionsOf)))) {
-		partitions := l.partitionsOf[consumer]
+	for _, number := range l.ascending(l.with(k, 1/float64(len(l.partitionsOf)))) {
+		partitions := l.partitionsOf[uint32(number)]
 		if len(partitions) > 1 {
 			partitions = slices.Clone(partitions)
 			slices.SortStableFunc(partitions, l.emptierFirst)
@@ -281,19 +290,33 @@ func (l *layout) rounds(k traffic.Peak) (rounds [][]int) {
 	return rounds
 }
 
-// ascending returns the indexes of some rates, from the lowest rate up. Rates that agree to nine digits stay in order.
-func ascending(rates []float64) []int {
-	// A table spends most of its time here, and plain integers sort several times as fast as pairs. So each number has the
-	// rate in its upper half, as a fraction of the highest, and the index in its lower half.
-	scale := math.MaxInt32 / cmp.Or(floats.Max(rates), 1)
-	numbers := make([]uint64, len(rates))
-	for i, rate := range rates {
-		numbers[i] = uint64(math.Round(rate*scale))<<32 | uint64(i)
+// ascending sorts the consumers by some rates, and those whose rates agree to nine digits by their index. The result is valid
+// until the next call.
+//
+// A table spends most of its time here, and plain integers sort several times as fast as pairs. So each number has the
+// rate in its upper half, as a fraction of the highest, and the consumer in its lower half.
+func (l *layout) ascending(rates []float64) []uint64 {
+	for consumer := len(l.order); consumer < len(rates); consumer++ {
+		l.order = append(l.order, uint64(consumer))
 	}
-	slices.Sort(numbers)
-	indexes := make([]int, len(rates))
-	for i, number := range numbers {
-		indexes[i] = int(uint32(number))
+	// The previous key has raised the least loaded consumers alike, so its order usually has two sorted parts to merge.
+	scale, second := math.MaxInt32/cmp.Or(floats.Max(rates), 1), 0
+	for i, number := range l.order {
+		consumer := number & math.MaxUint32
+		l.order[i] = uint64(rates[consumer]*scale+0.5)<<32 | consumer
+		if i > 0 && l.order[i]>>32 < l.order[i-1]>>32 {
+			second = i
+		}
 	}
-	return indexes
+	a, b, merged := l.order[:second], l.order[second:], slices.Grow(l.spare[:0], len(rates))
+	slices.Sort(a)
+	slices.Sort(b)
+	for len(a) > 0 && len(b) > 0 {
+		if b[0] < a[0] {
+			a, b = b, a
+		}
+		merged, a = append(merged, a[0]), a[1:]
+	}
+	l.order, l.spare = append(append(merged, a...), b...), l.order
+	return l.order
 }
