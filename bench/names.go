@@ -285,15 +285,16 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	var costs []keyload.Cost
 	var splits []float64
 	for _, m := range sample {
-		routed, balance, err := st.routeUnder(ctx, st.under(m))
+		routed := &trial{spec: st.spec, stream: st.under(m)}
+		balance, cost, err := st.judge(ctx, routed)
 		if err != nil {
 			return nil, err
 		}
+		costs = append(costs, cost)
 		balances = append(balances, balance)
 		if routed.producers.keys.adapts() { // The router splits the keys that it moves, and those are a mean too.
 			splits = append(splits, routed.producers.keys.splitShare(st.Traffic))
 		}
-		costs = append(costs, routed.switchCost(st.Traffic, routed.routing(routed.producers.last(), st.Traffic), balance.Utilisation))
 	}
 	summary := naming.Summarise(balances)
 	m := &medians{stream: st.under(sample[summary.Nearest[0]]), namings: len(sample)}
@@ -307,22 +308,32 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	return m, nil
 }
 
-// routeUnder passes the records through the producers, and meters their slots instead of simulating the consumers.
-func (st *study) routeUnder(ctx context.Context, stream *sharedStream) (*trial, keyload.Balance, error) {
-	t := &trial{spec: st.spec, stream: stream}
+// judge prepares a trial, and returns its balance and the cost of the switch to its strategy.
+func (st *study) judge(ctx context.Context, t *trial) (b keyload.Balance, _ keyload.Cost, err error) {
 	if err := t.prepare(t.streamInfo()); err != nil {
-		return nil, keyload.Balance{}, err
+		return b, keyload.Cost{}, err
 	}
 	t.producers.keys = newKeyTracker(t)
+	routing := t.routing(t.producers.last(), st.Traffic)
+	if routing != nil && len(t.producers.phases) == 1 { // The router needs all keys or tenants, but no records.
+		b = st.Loads(routing).Balance(t.group(0))
+	} else if b, err = t.meter(ctx); err != nil {
+		return b, keyload.Cost{}, err
+	}
+	return b, t.switchCost(st.Traffic, routing, b.Utilisation), nil
+}
+
+// meter passes the records through the producers, and meters their slots instead of simulating the consumers.
+func (t *trial) meter(ctx context.Context) (keyload.Balance, error) {
 	if t.producers.quota != nil {
 		t.producers.quota.onUnadmitted = func(int32, int64, int64) {}
 	}
 	meter, err := engine.NewMeter(t.config, t.group(0))
 	if err != nil {
-		return nil, keyload.Balance{}, t.spec.fromEngine(err)
+		return keyload.Balance{}, t.spec.fromEngine(err)
 	}
 	loads := make([]float64, t.config.Layout.Slots())
-	err = t.drain(ctx, stream.Again(), func(b *partition.Batch, slots []int32) error {
+	err = t.drain(ctx, t.stream.Again(), func(b *partition.Batch, slots []int32) error {
 		if t.producers.phase > 0 { // The names are to be typical of the setup at the start.
 			return nil
 		}
@@ -336,5 +347,5 @@ func (st *study) routeUnder(ctx context.Context, stream *sharedStream) (*trial, 
 		}
 		return nil
 	})
-	return t, keyload.Balance{Utilisation: meter.Finish(), Imbalance: metrics.Imbalance(loads)}, err
+	return keyload.Balance{Utilisation: meter.Finish(), Imbalance: metrics.Imbalance(loads)}, err
 }
