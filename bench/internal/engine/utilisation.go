@@ -203,10 +203,16 @@ type arrivals struct {
 // A serverMeter counts the arrivals of each second for the meters of a server and its lanes.
 type serverMeter struct {
 	peakMeter
-	end       int64               // end of the current second, in ns
-	open      tally               // arrivals in the current second
-	openLanes map[lane]tally      // the same by lane; nil with one thread
-	lanes     map[lane]*peakMeter // only those that have been busier than the server
+	end       int64                 // end of the current second, in ns
+	open      tally                 // arrivals in the current second
+	openLanes map[lane]tally        // the same by lane; nil with one thread
+	lanes     map[lane]*peakMeter   // only those that have been busier than the server
+	sparse    map[lane][]laneSecond // such lanes while they have no meter; see addSparse
+}
+
+type laneSecond struct {
+	end int64
+	tally
 }
 
 // addMeters gives each server a meter.
@@ -215,13 +221,13 @@ func (s *Sim) addMeters() {
 	for i := range s.meters {
 		m := &s.meters[i]
 		m.peakMeter = peakMeter{server: i, threads: s.threads()}
-		// Room for two windows means that the used-up front is removed only about once per window. A lane's window
-		// starts without room, because in slow traffic every key gets a meter, and most keys have few records.
-		m.window.seconds = make([]arrivals, 0, 2*DefaultWindow/second)
+		// Room for two windows means that the used-up front is removed only about once per window.
+		m.window.seconds = make([]arrivals, 0, min(2*DefaultWindow, wholeSeconds(s.config.Duration))/second)
 		// A key uses only one of several threads, so it can overload that thread while the server has room.
 		if m.threads > 1 && !s.kafka.NullKeys {
 			m.openLanes = map[lane]tally{}
 			m.lanes = map[lane]*peakMeter{}
+			m.sparse = map[lane][]laneSecond{}
 		}
 	}
 }
@@ -268,15 +274,33 @@ func (s *Sim) closeSecond(m *serverMeter) {
 	s.addSecond(&m.peakMeter, m.end, m.open)
 	for l, arrivals := range m.openLanes {
 		// A meter for every lane would take too much memory, and only a lane that is busier than its server matters.
-		if m.lanes[l] == nil && arrivals.sum > m.open.sum/m.threads {
-			m.lanes[l] = &peakMeter{server: m.server, threads: 1}
-		}
 		if meter := m.lanes[l]; meter != nil {
 			s.addSecond(meter, m.end, arrivals)
+		} else if m.sparse[l] != nil || arrivals.sum > m.open.sum/m.threads {
+			s.addSparse(m, l, arrivals)
 		}
 	}
 	m.open = tally{}
 	clear(m.openLanes)
+}
+
+// addSparse notes the current second of a lane, and gives that lane a meter once it has enough records for a peak.
+//
+// In slow traffic, every key is busier than its server for a second. Their meters would take most of the memory of a run.
+func (s *Sim) addSparse(m *serverMeter, l lane, t tally) {
+	seconds, records := append(m.sparse[l], laneSecond{m.end, t}), 0.0
+	for _, each := range seconds { // No window has more effective records than its seconds have together; see considerPeak.
+		records += each.sum * each.sum / max(1, each.squares)
+	}
+	if records <= noiseMargin*noiseMargin {
+		m.sparse[l] = seconds
+		return
+	}
+	delete(m.sparse, l)
+	m.lanes[l] = &peakMeter{server: m.server, threads: 1}
+	for _, each := range seconds {
+		s.addSecond(m.lanes[l], each.end, each.tally)
+	}
 }
 
 // addSecond adds the arrivals of the second before end.
@@ -388,14 +412,26 @@ func (s *Sim) closeMeter(server int) {
 	m := &s.meters[server]
 	s.closeSecond(m)
 	s.closeWindows(&m.peakMeter)
-	// Only the Kafka model has lanes. The order of the map is random, so ties between peaks need a fixed rule.
 	for _, meter := range m.lanes {
-		s.closeWindows(meter)
-		stats := &s.kafka.stats
-		stats.KeyUtilisation = max(stats.KeyUtilisation, meter.window.highest)
-		if meter.peak.above(stats.KeyPeak) {
-			stats.KeyPeak = meter.peak
+		s.closeLane(meter)
+	}
+	for _, seconds := range m.sparse {
+		meter := peakMeter{server: server, threads: 1}
+		for _, each := range seconds {
+			s.slide(&meter, arrivals{each.end, each.sum})
 		}
+		s.closeLane(&meter)
+	}
+}
+
+// closeLane reports the meter of a lane. Only the Kafka model has lanes. Their order is random, so ties between peaks need a
+// fixed rule.
+func (s *Sim) closeLane(m *peakMeter) {
+	s.closeWindows(m)
+	stats := &s.kafka.stats
+	stats.KeyUtilisation = max(stats.KeyUtilisation, m.window.highest)
+	if m.peak.above(stats.KeyPeak) {
+		stats.KeyPeak = m.peak
 	}
 }
 
