@@ -196,7 +196,7 @@ func (b *keyBuilder) listByClass() error {
 	}
 
 	rates := make([]float64, len(first))
-	sumByGroup(rates, s.users.rates(s), b.class)
+	sumByGroup(rates, s.userRates(), b.class)
 	for _, h := range s.hot {
 		for i, user := range h.users {
 			rates[b.class[user]] += h.Rate * h.shares[i]

@@ -97,7 +97,7 @@ func (s *Stream) Rates() *Rates {
 			r.Windows = append(r.Windows, hotkeys.Window{Key: key, From: h.From, To: h.To, Rate: h.Rate * h.keys[key]})
 		}
 	}
-	of := s.users.rates(s.streamPlan)
+	of := s.userRates()
 	if s.replay != nil {
 		r.Unkeyed = max(0, s.traffic.Records()*second/float64(s.duration)-pairwiseSum(of)-pairwiseSum(r.Mean()))
 	}

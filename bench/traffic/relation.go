@@ -169,7 +169,7 @@ func (s *Stream) Pairs() iter.Seq[Pair] {
 			return
 		}
 		total := s.traffic.rate()
-		for user, rate := range s.users.rates(s.streamPlan) {
+		for user, rate := range s.userRates() {
 			if rate > 0 && !yield(Pair{keyOf(int32(user)), entityOf(int32(user)), rate / total}) {
 				return
 			}

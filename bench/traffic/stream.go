@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
@@ -46,6 +47,7 @@ type streamPlan struct {
 	slices        int64 // number of time slices; the last one may be shorter
 
 	users      *userSet
+	userRates  func() []float64 // see userSet.rates; read-only
 	keys       *partition.KeyTable
 	hot        []resolvedHotKey
 	nullShare  float64       // share of the base records that have no key
@@ -69,6 +71,7 @@ func (t Traffic) Open(seed uint64) (*Stream, error) {
 	}
 	t.Rate, t.PeakRate = cmp.Or(t.Rate, t.PeakRate), 0
 	s := &streamPlan{traffic: t, replay: t.replay(), seed: seed, duration: int64(t.Length())}
+	s.userRates = sync.OnceValue(func() []float64 { return s.users.rates(s) })
 	s.keyedBy = t.KeyedBy()
 	s.order = t.OrderedBy()
 	s.sliceDuration = sliceLength(t.rate())

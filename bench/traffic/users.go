@@ -263,7 +263,7 @@ func (s *Stream) TenantRates() []float64 {
 	if len(rates) == 0 {
 		return rates
 	}
-	s.users.sumByTenant(rates, s.users.rates(s.streamPlan))
+	s.users.sumByTenant(rates, s.userRates())
 	for _, h := range s.hot {
 		for i, user := range h.users {
 			rates[s.users.tenant[user]] += h.shares[i] * h.Rate * float64(h.To-h.From) / float64(s.duration)
