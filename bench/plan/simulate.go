@@ -130,8 +130,9 @@ func (b *background) start(ctx context.Context, runner bench.Runner, e *bench.Ex
 		b.slots <- struct{}{}
 		defer func() { <-b.slots }()
 		if keys := e.Traffic.Keys; keys != nil && keys.Len() >= manyKeys {
-			// The tables of the previous simulation are garbage, but the collector would wait until the heap has doubled.
+			// The tables of the search and of a simulation become garbage, but the collector would wait until the heap has doubled.
 			runtime.GC()
+			defer runtime.GC()
 		}
 		results, err := runner.Run(ctx, e)
 		if err != nil {
