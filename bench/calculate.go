@@ -165,7 +165,9 @@ func (t *trial) change() keyload.Change {
 // and applies only without a routing.
 func (t *trial) switchCost(load *keyload.Traffic, routing *keyload.Routing, utilisation float64) keyload.Cost {
 	e, keys := t.spec.Experiment, t.producers.keys
-	keys.probe()
+	if routing == nil { // Otherwise the router has said where every key goes.
+		keys.probe()
+	}
 	var moves func(key int) bool
 	if keys.keys != nil || dropsKeys(t.strategy) || e.Topic.Partitions != e.PartitionsToday { // Otherwise this saves a pass.
 		moves = keys.moves

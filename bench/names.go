@@ -99,6 +99,7 @@ type study struct {
 }
 
 func newStudy(s *sharedStream, spec trialSpec) (*study, error) {
+	spec.onlyRoutes = true
 	st := &study{spec: spec, rates: map[int]*traffic.Rates{}}
 	var named []int
 	measures := false

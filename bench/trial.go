@@ -23,7 +23,8 @@ type trialSpec struct {
 	timing   sim.Timing
 	excluded int32 // the tenant whose records are left out, or noTenant
 
-	keepNames bool // see Runner.KeepNames
+	keepNames  bool // see Runner.KeepNames
+	onlyRoutes bool // the trial is part of a study of namings, and has no result
 }
 
 // noTenant marks a trial that includes every tenant.
@@ -168,7 +169,7 @@ func (t *trial) startProducers(info strategy.StreamInfo) error {
 		t.producers.phases = append(t.producers.phases, phase{from: seen, partitions: c.Partitions})
 	}
 
-	compare := t.spec.excluded == noTenant && t.shouldDiffer()
+	compare := t.spec.excluded == noTenant && !t.spec.onlyRoutes && t.shouldDiffer()
 	if diverts(t.strategy) {
 		t.producers.diverted = &diversions{keys: map[int32]struct{}{}}
 	}

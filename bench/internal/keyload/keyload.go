@@ -21,7 +21,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // Share returns the share of all records that some keys have. The function is not asked about the null key.
@@ -170,7 +169,13 @@ func (g Group) capacity() float64 { return g.Rate * float64(g.Threads) }
 func (g Group) limitsKeys() bool { return g.Threads > 1 && !g.Unordered }
 
 // EachAlone returns a group with one consumer for each of n slots, whose utilisation is the rate of the busiest slot.
-func EachAlone(n int) Group { return Group{Owners: assignor.Range.Owners(n, n), Threads: 1, Rate: 1} }
+func EachAlone(n int) Group {
+	g := Group{Owners: make([]int, n), Threads: 1, Rate: 1}
+	for slot := range g.Owners {
+		g.Owners[slot] = slot
+	}
+	return g
+}
 
 // ByOwner adds up values by the owners of their slots. A consumer is overloaded by all of its partitions together, so no
 // single partition need look busy.
