@@ -51,7 +51,10 @@ type TenantPeaks struct {
 	fits      float64 // the rate of a noisy tenant at which a consumer reaches quotaUtilisation
 	overloads bool    // a consumer of a noisy tenant is above 100% in some period
 
-	amounts               []map[int32]float64 // by tenant and key, over the whole run
+	// These amounts are for the whole run. Maps for all keys would take longer than the simulation does.
+	owned  []float64           // by key, if that has one tenant
+	shared []map[int32]float64 // by tenant and any other key
+
 	partitions, consumers int
 }
 
@@ -64,11 +67,12 @@ func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duratio
 	}
 	p := &TenantPeaks{
 		rates:    make([]float64, len(info.Tenants.Names)),
+		owned:    make([]float64, info.Keys.Len()),
 		capacity: info.Throughput.PerSecond * float64(max(1, info.ThreadsEach)),
 		fits:     math.Inf(1), partitions: len(owners), consumers: slices.Max(owners) + 1,
 	}
 	for range p.rates {
-		p.amounts = append(p.amounts, map[int32]float64{})
+		p.shared = append(p.shared, map[int32]float64{})
 	}
 	length := stream.Duration() + 1 // The busiest part of steady traffic would be only chance.
 	if !info.Rates.Steady() {
@@ -96,7 +100,11 @@ func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duratio
 			if info.Throughput.Bytes {
 				rate *= float64(b.Bytes[i])
 			}
-			p.amounts[tenant][b.Key[i]] += rate
+			if key := b.Key[i]; info.Tenants.owns(tenant, key) {
+				p.owned[key] += rate
+			} else {
+				p.shared[tenant][key] += rate
+			}
 			now.tenants[tenant] += rate
 			now.all[owners[slots[i]]] += rate
 			if slices.Contains(info.Tenants.Noisy, tenant) {
@@ -109,6 +117,15 @@ func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duratio
 		p.fit(busiest, consumer, len(info.Tenants.Noisy))
 	}
 	return p, nil
+}
+
+// owns reports whether only one tenant has a key.
+func (f *TenantInfo) owns(tenant, key int32) bool {
+	if key == partition.NullKey || f.Owner == nil {
+		return false
+	}
+	owner, ok := f.Owner(int(key))
+	return ok && owner == tenant
 }
 
 // A tenantPeriod holds the rates in a part of a run, with key hashing.
@@ -170,24 +187,29 @@ func (p *TenantPeaks) usable() float64 { return metrics.UtilisationLimit * p.cap
 
 // consumersFor returns the fewest consumers that a tenant needs to itself, if each reads so many consecutive partitions.
 func (p *TenantPeaks) consumersFor(info StreamInfo, tenant int32, each int) int {
-	peak, amounts := p.rates[tenant], p.amounts[tenant]
-	keys := slices.Sorted(maps.Keys(amounts)) // The order of a map would change the last bits of the sums.
-	var total float64
+	keys := slices.Sorted(maps.Keys(p.shared[tenant])) // The order of a map would change the last bits of the sums.
+	var amounts []float64
 	for _, key := range keys {
-		total += amounts[key]
+		amounts = append(amounts, p.shared[tenant][key])
 	}
+	for key, amount := range p.owned {
+		if amount > 0 && info.Tenants.owns(tenant, int32(key)) {
+			keys, amounts = append(keys, int32(key)), append(amounts, amount)
+		}
+	}
+	peak, total := p.rates[tenant], floats.Sum(amounts)
 	if total == 0 {
 		return 1
 	}
 	// busiest returns the rate of the busiest of n consumers, and that of the largest key, which no number divides.
 	busiest := func(n int) (consumer, largest float64) {
 		loads, spread := make([]float64, n), 0.0
-		for _, key := range keys {
+		for i, key := range keys {
 			var serialised []byte
 			if key >= 0 {
 				serialised = info.Keys.Key(int(key))
 			}
-			rate := peak * amounts[key] / total
+			rate := peak * amounts[i] / total
 			if at, hashed := info.Topic.Client.Place(serialised, n*each).Partition(); hashed {
 				loads[at/each] += rate
 				largest = max(largest, rate)

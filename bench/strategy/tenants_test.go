@@ -28,7 +28,7 @@ func tenantsWith(t *testing.T, n int, rates ...float64) (StreamInfo, *TenantPeak
 	for i, rate := range rates {
 		info.Tenants.Names = append(info.Tenants.Names, strconv.Itoa(i))
 		p.atTotal[int32(i)] = rate
-		p.amounts = append(p.amounts, map[int32]float64{partition.NullKey: rate})
+		p.shared = append(p.shared, map[int32]float64{partition.NullKey: rate})
 	}
 	info.TenantPeaks = func() (*TenantPeaks, error) { return p, nil }
 	return info, p
@@ -113,7 +113,7 @@ func TestConsumersOfATenant(t *testing.T) {
 		{550, map[int32]float64{0: 10, 1: 1}, 1, 1}, // No number of consumers helps the large key.
 		{1e9, map[int32]float64{partition.NullKey: 1}, 2, 5000},
 	} {
-		p.rates[0], p.amounts[0] = c.peak, c.amounts
+		p.rates[0], p.shared[0] = c.peak, c.amounts
 		assert.Check(t, p.consumersFor(info, 0, c.each) == c.want, c)
 	}
 }
@@ -183,8 +183,14 @@ func TestPeaksOfTenants(t *testing.T) {
 		p, err := MeasureTenants(info, stream, window, []int{0, 1})
 		assert.NilError(t, err)
 		assert.Equal(t, p.consumers, 2)
-		assert.Check(t, p.amounts[calm][0] > 0)
-		assert.DeepEqual(t, p.amounts[noisy][1]/p.amounts[calm][0], 135.0/430, rounding)
+		assert.Check(t, p.shared[calm][0] > 0)
+		assert.DeepEqual(t, p.shared[noisy][1]/p.shared[calm][0], 135.0/430, rounding)
+
+		info.Tenants.Owner = stream.TenantOf // Keys with one tenant are counted elsewhere, with the same result.
+		owned, err := MeasureTenants(info, stream.Again(), window, []int{0, 1})
+		assert.NilError(t, err)
+		assert.Equal(t, owned.owned[1], p.shared[noisy][1])
+		assert.Equal(t, owned.consumersFor(info, int32(noisy), 1), p.consumersFor(info, int32(noisy), 1))
 		return []any{p.rates[calm], p.rates[noisy], p.total, p.atTotal[int32(calm)], p.fits, p.overloads}
 	}
 	// Partition 0 has room for 85 − 20 per second, which is half of what the noisy tenant may send.
