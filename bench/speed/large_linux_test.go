@@ -23,9 +23,10 @@ import (
 
 // A usage is what a program has needed.
 type usage struct {
-	wall float64 // seconds
-	user float64 // seconds of processor time in user mode
-	peak float64 // resident memory in MB
+	wall   float64 // seconds
+	user   float64 // seconds of processor time in user mode
+	system float64 // the same in the kernel
+	peak   float64 // resident memory in MB
 }
 
 // run runs a program in dir.
@@ -38,9 +39,10 @@ func run(b *testing.B, dir, program string, args ...string) usage {
 	assert.NilError(b, err, "%s\n%s", cmd, output)
 	kibibytes := cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss
 	return usage{
-		wall: time.Since(start).Seconds(),
-		user: cmd.ProcessState.UserTime().Seconds(),
-		peak: float64(kibibytes) * 1024 / 1e6,
+		wall:   time.Since(start).Seconds(),
+		user:   cmd.ProcessState.UserTime().Seconds(),
+		system: cmd.ProcessState.SystemTime().Seconds(),
+		peak:   float64(kibibytes) * 1024 / 1e6,
 	}
 }
 
@@ -137,6 +139,36 @@ func BenchmarkSlowRecords(b *testing.B) {
 			}
 			b.ReportMetric(slow/fast, "x-fast")
 			b.ReportMetric(slow*1e9/float64(b.N), "ns/op")
+		})
+	}
+}
+
+// BenchmarkLargeDescription compares the processor time for many keys, tenants or partitions with that of a table for 5,000 keys.
+func BenchmarkLargeDescription(b *testing.B) {
+	const (
+		hotKey  = ",top-key=25% -p 12,24 --rate 6k/s --consumer-rate 1k/s"
+		tenants = " keys=1M,tenants=500,top-tenant=20% -p 24 --rate 10k/s --consumer-rate 1k/s"
+	)
+	program, dir := build(b), b.TempDir()
+	for _, request := range []struct{ name, command string }{
+		{"5M-keys", "simulate keys=5M" + hotKey},
+		{"500-tenants", "simulate" + tenants},
+		{"three-keys", "plan" + tenants + " --key tenant,{tenant}:{user%8},user"},
+		{"1000-partitions", "simulate keys=100k,top-key=2% -p 1000 --rate 500k/s --consumer-rate 1k/s"},
+		{"slow-records", "plan --rate 0.05/s --processing-time 60s -p 100"},
+	} {
+		b.Run("request="+request.name, func(b *testing.B) {
+			var small, large, peak float64
+			for b.Loop() {
+				u := run(b, dir, program, strings.Fields("simulate keys=5000"+hotKey)...)
+				small += u.user + u.system
+				u = run(b, dir, program, strings.Fields(request.command)...)
+				large += u.user + u.system
+				peak = max(peak, u.peak)
+			}
+			b.ReportMetric(large/small, "x-small")
+			b.ReportMetric(peak, "peak-MB")
+			b.ReportMetric(large*1e9/float64(b.N), "ns/op")
 		})
 	}
 }
