@@ -110,3 +110,29 @@ func TestRiskOfTwoKeys(t *testing.T) {
 	assert.DeepEqual(t, p.judge(Salted, setup(4, 4, 8, route{0, []int{0, 1}})).risk, 1.0, rounding)
 	assert.DeepEqual(t, p.judge(ShareGroup, shareGroup(4, 3)).risk, 0.0, rounding)
 }
+
+// The trials add up the keys themselves, for speed. Without the noise of another sample, they must agree with the model.
+func TestTrialsAgreeWithTheModel(t *testing.T) {
+	for _, p := range []*planner{withRates(t, Demand{}, 50, 31, 17, 11, 7, 5, 3, 2), plannerOf(t, Demand{}, withBurst(t))} {
+		tr := p.trials()
+		tr.keepsName = slices.Repeat([][]bool{inAllTrials}, len(tr.keepsName))
+		for i := range tr.windows {
+			tr.windows[i].dispersion = 0
+		}
+		for _, a := range []allocation{
+			keyHash(5), withGroup(7, 3), withoutKeys(4), setup(6, 4, 1, route{0, []int{1, 2, 5}}, route{2, []int{1}}),
+			p.isolate(keyHash(3), p.Top[:1]),
+		} {
+			got := tr.allPeaks(a, p.owners(a), anyKey, 1)[0]
+			want := p.Loads(p.routing(a)).Utilisation(p.owners(a).group())
+			assert.Check(t, scalar.EqualWithinRel(got, want, 1e-6), "on %d partitions: got %v, want %v", a.partitions, got, want)
+		}
+	}
+
+	// Under new names, the median of 200 trials has a standard error of 0.5%, and is 20% above even load.
+	p, a := inventedKeys(t, Demand{Rate: 4000}, 2000), keyHash(24)
+	p.namings().Limit = 0
+	got := quantile(0.5, p.trials().allPeaks(a, p.owners(a), anyKey, weights.trials))
+	want := quantile(0.5, p.study(a, 201).Utilisations(p.owners(a).group()))
+	assert.Check(t, scalar.EqualWithinRel(got, want, 0.02), "got %v, want %v", got, want)
+}
