@@ -241,6 +241,9 @@ func (b batch) trialsPerPass() int {
 	)
 	t := b.specs[0].Traffic
 	keys := max(1, t.Users.Count, cmp.Or(t.Keys, new(partition.KeyTable)).Len())
+	// A trial also holds each record until its commit, by default for 5 s. Such a record takes as much memory as two keys.
+	uncommitted := t.Records() * min(1, 5/t.Length().Seconds())
+	keys = max(keys, int(min(2*uncommitted, keysPerPass)))
 	return min(max(keysPerPass/keys, fewest), most)
 }
 
