@@ -135,8 +135,10 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 	result.Source = o.origin()
 	result.Demand = advice.Demand
 	result.Compacted = o.Demand.Compacted
-	// The keys and their shares do not depend on the count.
-	balance, err := placement.Spread(ctx, o.traffic, o.topic.Resized(input.DefaultPartitions), placement.Options{By: advice.Demand.By})
+	// The keys and their shares depend neither on the count nor on the names, whose medians would take time.
+	counted := *o.traffic
+	counted.Origin = nil
+	balance, err := placement.Spread(ctx, &counted, o.topic.Resized(input.DefaultPartitions), placement.Options{By: advice.Demand.By})
 	if err != nil {
 		return err
 	}
