@@ -33,7 +33,7 @@ func Example() {
 		fmt.Println(r, r.Findings)
 	}
 	// Output:
-	// key-hash: imbalance 3.50, utilisation 146%, split 0% [warning: falls-behind (value=1)]
+	// key-hash: imbalance 3.50, utilisation 146%, split 0% [warning: falls-behind (value=100% of normal capacity)]
 	// salted, 6 chosen salts: imbalance 1.01, utilisation 42%, split 50% []
 }
 

@@ -26,6 +26,6 @@ func Example() {
 	// Output:
 	// the records were written by librdkafka
 	// blocked: true
-	// [warning: partial-scan blocker: wrong-client (subject=java other=librdkafka)]
+	// [warning: partial-scan blocker: wrong-client (subject=java, other=librdkafka)]
 	// {"code":"wrong-client","severity":"blocker","subject":"java","other":"librdkafka"}
 }

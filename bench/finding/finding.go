@@ -84,9 +84,10 @@ type Finding struct {
 	Other   string `json:"other,omitzero"`
 }
 
-// Error returns the severity, the code and the details that are not zero, as in
+// Error returns the severity, the code and the details that are not zero, with their units, as in
 //
-//	blocker: wrong-client (count=950 subject=java other=librdkafka)
+//	blocker: wrong-client (count=950 records, subject=java, other=librdkafka)
+//	warning: hot-keys-change (value=196% of a thread, name=<key>)
 //
 // Errors end up in logs, so the Name appears only as its kind, such as <key>. JSON has the text of the Name.
 func (f Finding) Error() string {
@@ -94,13 +95,13 @@ func (f Finding) Error() string {
 	var details []string
 	for field, value := range reflect.ValueOf(f).Fields() {
 		if field.Name != "Code" && field.Name != "Severity" && !value.IsZero() {
-			details = append(details, fmt.Sprintf("%s=%v", strings.ToLower(field.Name), value.Interface()))
+			details = append(details, strings.ToLower(field.Name)+"="+f.withUnit(field.Name, value.Interface()))
 		}
 	}
 	if details == nil {
 		return text
 	}
-	return text + " (" + strings.Join(details, " ") + ")"
+	return text + " (" + strings.Join(details, ", ") + ")"
 }
 
 // Blocked reports whether any finding is a [Blocker].
