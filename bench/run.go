@@ -27,8 +27,8 @@ import (
 // and the run sends the rates of that window.
 //
 // It returns a [*finding.FieldError] if the experiment is invalid, a [*StrategyError] if a strategy cannot be
-// simulated, and the error of ctx if that ends. If a partitioner or a router panics, or gives a partition out of range,
-// the StrategyError wraps a [*partition.Fault].
+// simulated, and the error of ctx if that ends. If a partitioner or a router breaks its rules, the StrategyError
+// wraps a [*partition.Fault]. A panic outside a partitioner's function gives a [*partition.PanicError].
 func Run(ctx context.Context, e *Experiment) ([]*Result, error) { return Runner{}.Run(ctx, e) }
 
 // Sized returns the strategies of an experiment with the sizes that [Run] would give them, without simulating them. A

@@ -78,8 +78,13 @@ func (f *function) compare(earlier answer, at int) {
 
 func (f *function) call(key []byte, n int) int {
 	defer func() {
-		if value := recover(); value != nil {
-			panic(f.locate(*faultOf(value), key, n))
+		switch value := recover().(type) {
+		case nil:
+		case *Fault:
+			panic(f.locate(*value, key, n))
+		default:
+			cause := panicOf(value)
+			panic(f.locate(Fault{Problem: cause.Error(), Panic: cause}, key, n))
 		}
 	}()
 	at := f.partition(f.copy(key), n)

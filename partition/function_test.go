@@ -125,6 +125,22 @@ func TestRecoverNamesTheLineOfThePanic(t *testing.T) {
 	assert.Check(t, strings.HasPrefix(err.Error(), "panic at "+site+": runtime error: index out of range"), err)
 }
 
+// Callers take a Fault for a function's refusal of a key, and carry on. That must not hide a bug of ours.
+func TestOnlyThePartitionersPanicIsAFault(t *testing.T) {
+	placeKey := func(f func([]byte, int) int, key int) (err error) {
+		defer partition.Recover(&err)
+		partition.NewDigests(secretKeys(t), partition.FromFunc("mine", f)).PlaceKey(key, 12)
+		return nil
+	}
+	fault, blamed := errors.AsType[*partition.Fault](placeKey(func([]byte, int) int { panic("no") }, 0))
+	assert.Assert(t, blamed)
+	assert.Equal(t, fault.Panic.Value, "no")
+
+	err := placeKey(func([]byte, int) int { return 0 }, math.MaxInt32)
+	assert.ErrorType(t, err, new(partition.PanicError))
+	assert.Check(t, !strings.Contains(err.Error(), "mine"), err)
+}
+
 func TestFuncThatChangesItsAnswerLater(t *testing.T) {
 	keys := tableOf(t, nil, []keyRow{{key: "a"}, {key: "b"}})
 	for name, use := range map[string]func(*partition.Client, partition.Router){
