@@ -1,6 +1,9 @@
 package plan
 
 import (
+	"bytes"
+	"encoding/json"
+	"math"
 	"slices"
 	"time"
 
@@ -50,7 +53,7 @@ type Advice struct {
 	IgnoresKeys        bool    `json:"ignoresKeys,omitempty"`                // the client does not partition by key
 }
 
-// Find returns the plan for a choice. It is empty if the choice does not apply to the topic.
+// Find returns the plan for a choice. It has no size and no Choice if the choice does not apply to the topic.
 func (a *Advice) Find(c Choice) *Proposal {
 	// An empty plan is not feasible, so callers can ask for a.Find(c).Feasible without testing for nil.
 	for _, p := range a.Plans {
@@ -58,7 +61,7 @@ func (a *Advice) Find(c Choice) *Proposal {
 			return p
 		}
 	}
-	return new(Proposal)
+	return &Proposal{Utilisation: math.Inf(1)}
 }
 
 // AddFindings adds findings to a. A blocker withdraws every plan.
@@ -186,8 +189,8 @@ type Binding struct {
 	Plan  *Proposal `json:"plan"`  // the cheapest without that limit
 }
 
-// A Proposal is the cheapest plan of one choice. If the choice has no size, Consumers is 0 and Partitions is the
-// lower bound.
+// A Proposal is the cheapest plan of one choice. If the choice has no size, Consumers is 0, Partitions is the
+// lower bound, and Utilisation is +Inf, which is within no limit. Its JSON then has null for the figures of a size.
 type Proposal struct {
 	Choice   Choice   `json:"choice"`             // the remedy that the plan brings
 	Keeps    Choice   `json:"keeps,omitempty"`    // the remedy of Demand.Base, if it stays in force
@@ -253,6 +256,40 @@ type Proposal struct {
 	HotKeys  []HotKey  `json:"hotKeys"`            // largest first
 	Fit      *Fit      `json:"fit,omitempty"`      // only for a table that is fitted to invented keys
 	Pools    []Pool    `json:"pools,omitempty"`    // only for PerTenant; the shared pool is first
+}
+
+// proposalFields is a Proposal without its methods for JSON.
+type proposalFields Proposal
+
+// MarshalJSON writes null for the figures that a plan without a size does not have. A 0 would look like the best plan.
+func (p Proposal) MarshalJSON() ([]byte, error) {
+	var fields any = proposalFields(p)
+	if math.IsInf(p.Utilisation, 1) {
+		fields = struct {
+			proposalFields
+			CarriedRate      *float64 `json:"carriedRate"`
+			Utilisation      *float64 `json:"utilisation"`
+			UtilisationLimit *float64 `json:"utilisationLimit"`
+			HottestRate      *float64 `json:"hottestRate"`
+			Imbalance        *float64 `json:"imbalance"`
+			Risk             *float64 `json:"risk"`
+			Cost             *float64 `json:"cost"`
+		}{proposalFields: proposalFields(p)}
+	}
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false) // The caller's encoder decides that.
+	err := encoder.Encode(fields)
+	return text.Bytes(), err
+}
+
+// UnmarshalJSON reads what [Proposal.MarshalJSON] writes.
+func (p *Proposal) UnmarshalJSON(data []byte) error {
+	err := json.Unmarshal(data, (*proposalFields)(p))
+	if p.Consumers == 0 {
+		p.Utilisation = math.Inf(1)
+	}
+	return err
 }
 
 // ListsInventedKeys reports whether the routing lists keys whose real names are unknown, or is fitted to such keys. The plan

@@ -49,7 +49,8 @@ func outline(v reflect.Value, indent string) string {
 	case reflect.Struct:
 		var nested string
 		for field, value := range v.Fields() {
-			if !field.IsExported() || value.IsZero() {
+			unsized := field.Name == "Utilisation" && value.Equal(reflect.ValueOf(math.Inf(1)))
+			if !field.IsExported() || value.IsZero() || unsized {
 				continue
 			}
 			if text := outline(value, indent+"  "); strings.Contains(text, "=") {

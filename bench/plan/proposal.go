@@ -109,6 +109,7 @@ func (p *planner) proposal(r *remedy) *Proposal {
 		KeepsOrder: p.keepsOrder(r.choice), Backtest: r.backtest, Simulation: r.simulated, HotKeys: []HotKey{},
 	}
 	if r.candidate == nil {
+		out.Utilisation = math.Inf(1)
 		return out
 	}
 	a := r.allocation

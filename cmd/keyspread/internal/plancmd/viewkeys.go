@@ -115,7 +115,7 @@ func (k *KeyChoice) document() *reports.Document {
 			cell.Text("choice", c.Plan.Choice), cell.Bool("feasible", c.Plan.Feasible),
 			cell.Count("partitions", c.Plan.Partitions),
 			cell.Count("consumers", c.Plan.Consumers), cell.Count("threads", c.Plan.Threads),
-			cell.Share("utilisation", c.Plan.Utilisation))
+			cell.Share("utilisation", c.Plan.Utilisation).If(c.Plan.Consumers > 0))
 		if c.Key == k.Recommended {
 			best = c
 		}
