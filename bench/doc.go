@@ -1,7 +1,12 @@
 // Package bench simulates partitioning strategies, and reports balance, lag, latency, ordering and fairness.
 //
-// Describe an [Experiment] and pass it to [Run], as the example shows. Each [Result] has metrics and findings. To
-// get a recommendation instead, start at package plan. For balance and churn without time, use package placement.
+// Start with these:
+//
+//   - [Experiment] describes the traffic, the topic, the consumers and the strategies to compare.
+//   - [Run] simulates the experiment, and returns a [Result] with metrics and findings for each strategy.
+//   - [Runner.Run] does the same for several experiments or seeds.
+//
+// To get a recommendation instead, start at package plan. For balance and churn without time, use package placement.
 //
 // A run passes through these packages, as runPass in run.go shows:
 //

@@ -9,11 +9,16 @@
 //		fmt.Println(p.Rule()) // sticky, random, round robin, refused
 //	}
 //
+// Start with these:
+//
+//   - [Lookup] returns the client of a library, and [FromFunc] makes one from a partitioner of your own.
+//   - [Client.Place] returns the partition of one key.
+//   - [Topic] holds a client, a key encoding and a partition count, as the other packages take them.
+//   - [Change.Expected] predicts the share of the keys that move when one of those three changes.
+//
 // A nil key is Kafka's null key, which clients treat differently from an empty key. A
 // [KeyEncoding] serializes keys that are not strings.
 //
-// To place many keys, store them in a [KeyTable] and use [Digests]. A [Change] predicts how many
-// keys move when the partition count, client or encoding changes. [Jump] provides
-// consistent hashing, and a [Router] places a stream of records over time. [FromFunc] makes a Client from a
-// partitioner of your own.
+// To place many keys, store them in a [KeyTable] and use [Digests]. [Jump] provides
+// consistent hashing, and a [Router] places a stream of records over time.
 package partition

@@ -4,10 +4,13 @@
 // of a key go to one partition, and a partition is read by one consumer, so the busiest consumer decides whether a
 // group keeps up. The planner therefore works with the rate of every key, in the worst time windows.
 //
-// Start with [Advise]. The first of its plans is the recommendation, and can be used if it is feasible. It is not if no
-// plan meets the [Demand], or if the traffic has a blocker. Advice.Routing configures producers, and [Advice.Apply]
-// tests the plan against later traffic. [Review] adds the evidence for a design review. To plan again from a plan that
-// is deployed, start from [Advice.Deployed].
+// Start with these:
+//
+//   - [Advise] returns a plan for each remedy. The first is the recommendation, and can be used if it is feasible. It is
+//     not if no plan meets the [Demand], or if the traffic has a blocker. Advice.Routing configures the producers.
+//   - [Review] adds the evidence for a design review.
+//   - [Advice.Apply] tests the plan against later traffic.
+//   - [Advice.Deployed] gives the demand for planning again, once the plan is deployed.
 //
 // # How it works
 //

@@ -1,9 +1,13 @@
 // Package traffic describes keys and their rates over time, synthetic or recorded.
 //
-// Start with [Traffic]. [FromRecords] builds one from your own keys and times, and a [KeySpace] draws record counts
-// per key without generating the records. Simulations and plans take the Traffic itself, and [Traffic.Expected] lets
-// a plan see hot keys and bursts. [Traffic.Open] returns its
-// records as a [Stream]:
+// Start with these:
+//
+//   - [Traffic] is what simulations and plans take. For synthetic traffic, fill in its Users, Rate and Duration.
+//   - [FromRecords] builds a Traffic from your own keys and times.
+//   - [NewCounter] collects counts by key, which become Traffic.Keys.
+//   - [ParseKeySpace] reads a description such as "keys=5M,top-key=0.3%".
+//
+// If you need the records themselves, [Traffic.Open] returns them as a [Stream]:
 //
 //	stream, err := traffic.Traffic{
 //		Duration: 10 * time.Minute, Rate: 50_000,
