@@ -137,10 +137,15 @@ func TestFuncAgainstPlainLoop(t *testing.T) {
 		assert.Equal(t, salted[0].Records+salted[1].Records+salted[8].Records, records[0]+records[1]+records[8])
 		assert.Check(t, salted[8].Records < records[8]/2)
 
+		recorded := &traffic.Traffic{Keys: new(partition.KeyTable)} // These keys are real, and so keep their names.
+		for _, key := range slices.Sorted(maps.Keys(rates)) {
+			_, err := recorded.Keys.Add([]byte(key), int64(math.Round(10*rates[key])), 0, 0)
+			assert.NilError(t, err)
+		}
 		for change, want := range map[partition.Change]float64{
 			{From: java, To: own.Topic}: switched, {From: own.Topic, To: own.Topic.Resized(18)}: grown,
 		} {
-			churn, err := placement.Churn(t.Context(), withBot(), change)
+			churn, err := placement.Churn(t.Context(), recorded, change)
 			assert.NilError(t, err)
 			assert.Equal(t, churn.KeysMoved, int(want))
 			assert.Check(t, churn.ExpectedShare == nil)
@@ -149,11 +154,6 @@ func TestFuncAgainstPlainLoop(t *testing.T) {
 		var sweep []int
 		for n := range 70 {
 			sweep = append(sweep, n+1)
-		}
-		recorded := &traffic.Traffic{Keys: new(partition.KeyTable)} // These keys are real, and so keep their names.
-		for _, key := range slices.Sorted(maps.Keys(rates)) {
-			_, err := recorded.Keys.Add([]byte(key), int64(math.Round(10*rates[key])), 0, 0)
-			assert.NilError(t, err)
 		}
 		for _, counts := range [][]int{{12}, sweep} {
 			balances, err := placement.Spreads(t.Context(), recorded, own.Topic, counts, placement.Options{})

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 
+	"gonum.org/v1/gonum/floats"
+
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
@@ -153,15 +155,11 @@ func (c KeyChange) chanceToMove() (keys, records float64, err error) {
 			newKeys[p.Value]++
 		}
 	}
-	var allKeys, allRecords float64
+	moved := keyload.Moved{All: floats.Sum(shares)}
 	for entity, n := range newKeys {
-		moves := 1 - math.Pow(stays, n)
-		keys += moves
-		records += moves * shares[entity]
-		allKeys += min(n, 1)
-		allRecords += shares[entity]
+		moved.Add(min(n, 1), shares[entity], 1-math.Pow(stays, n))
 	}
 	// With more digits, the chance that eight new keys all stay would turn 100% into ">99.9%".
 	const digits = 4
-	return units.Round(keys/allKeys, digits), units.Round(records/allRecords, digits), nil
+	return units.Round(moved.KeyShare(), digits), units.Round(moved.RecordShare(), digits), nil
 }

@@ -13,37 +13,56 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // A Movement describes which keys move when the partition count, client or key encoding changes. Keys that have no
-// fixed partition before or after the change, such as null keys, are counted only in Undecided.
+// fixed partition before or after the change, such as null keys, are counted only in Undecided. If the client gives null
+// keys a partition, they are counted only in Flow.
 //
-// For invented keys, the records and bytes that move are means over key names, because a hot key moves or does not.
+// For invented keys, the keys, records and bytes that move are means over key names, because a hot key moves or does not.
 type Movement struct {
-	Input             string          `json:"input"`             // a label that the caller may set
-	From              partition.Topic `json:"from"`              // the topic before the change
-	To                partition.Topic `json:"to"`                // the topic after the change
-	Basis             string          `json:"basis"`             // always "simulated"
-	Keys              int             `json:"keys"`              // distinct keys with a partition before and after
-	KeysMoved         int             `json:"keysMoved"`         // those whose partition changes
-	KeysMovedShare    *float64        `json:"keysMovedShare"`    // nil without keys
-	ExpectedShare     *float64        `json:"expectedShare"`     // KeysMovedShare for a uniform hash; nil if unknown
-	OptimumShare      float64         `json:"optimumShare"`      // smallest share that must move to stay balanced
-	Records           int64           `json:"records"`           // records that belong to Keys
-	RecordsMoved      int64           `json:"recordsMoved"`      // records that belong to moved keys
-	RecordsMovedShare *float64        `json:"recordsMovedShare"` // of all records, also those without a key; nil without Records
-	Bytes             int64           `json:"bytes"`             // 0 if unknown
-	BytesMoved        int64           `json:"bytesMoved"`        // bytes that belong to moved keys
-	Tenants           int             `json:"tenants"`           // 0 if unknown
-	TenantsTouched    int             `json:"tenantsTouched"`    // tenants with at least one moved key
-	CleanSplit        bool            `json:"cleanSplit"`        // see partition.Change.CleanSplit
-	SameMapping       bool            `json:"sameMapping"`       // client and encoding are equivalent on both sides
-	TopMoved          []MovedKey      `json:"topMoved"`          // heaviest first
-	Flow              []Flow          `json:"flow"`              // non-empty flows, sorted by From and To
-	Undecided         []UndecidedFlow `json:"undecided"`         // keys without a fixed partition, by rule
-	Effects           *Effects        `json:"effects"`           // nil for systems without topics
+	Input          string          `json:"input"` // a label that the caller may set
+	From           partition.Topic `json:"from"`  // the topic before the change
+	To             partition.Topic `json:"to"`    // the topic after the change
+	Basis          string          `json:"basis"` // always "simulated"
+	Keys           int             `json:"keys"`  // distinct keys with a partition before and after
+	Moved                          // the keys whose partition changes
+	ExpectedShare  *float64        `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
+	OptimumShare   float64         `json:"optimumShare"`   // smallest share that must move to stay balanced
+	Records        int64           `json:"records"`        // records that belong to Keys
+	Bytes          int64           `json:"bytes"`          // 0 if unknown
+	BytesMoved     int64           `json:"bytesMoved"`     // bytes that belong to moved keys
+	Tenants        int             `json:"tenants"`        // 0 if unknown
+	TenantsTouched int             `json:"tenantsTouched"` // tenants with at least one moved key
+	CleanSplit     bool            `json:"cleanSplit"`     // see partition.Change.CleanSplit
+	SameMapping    bool            `json:"sameMapping"`    // client and encoding are equivalent on both sides
+	TopMoved       []MovedKey      `json:"topMoved"`       // heaviest first
+	Flow           []Flow          `json:"flow"`           // non-empty flows, sorted by From and To
+	Undecided      []UndecidedFlow `json:"undecided"`      // keys without a fixed partition, by rule
+	Effects        *Effects        `json:"effects"`        // nil for systems without topics
 
 	Findings []finding.Finding `json:"findings,omitempty"` // doubts about the traffic, and risks of the change
+}
+
+// Moved says how many keys have a record on another partition after a change. The shares are nil if no key, or no record
+// with a key, has a partition before and after.
+type Moved struct {
+	KeysMoved         int      `json:"keysMoved"`         // distinct keys
+	KeysMovedShare    *float64 `json:"keysMovedShare"`    // of the keys with a partition before and after
+	RecordsMoved      int64    `json:"recordsMoved"`      // records that belong to moved keys
+	RecordsMovedShare *float64 `json:"recordsMovedShare"` // of all records, also those without a key
+}
+
+func movedOf(m keyload.Moved) Moved {
+	moved := Moved{KeysMoved: int(math.Round(m.KeysMoved)), RecordsMoved: int64(math.Round(m.RecordsMoved))}
+	if m.Keys > 0 {
+		moved.KeysMovedShare = new(m.KeyShare())
+	}
+	if m.Records > 0 {
+		moved.RecordsMovedShare = new(m.RecordShare())
+	}
+	return moved
 }
 
 // A Flow counts the keys and records with a given old and new partition.
@@ -87,14 +106,11 @@ type ChurnSweep struct {
 
 // A SweepPoint summarises the [Movement] for one target count.
 type SweepPoint struct {
-	Partitions        int      `json:"partitions"`        // the new partition count
-	ExpectedShare     *float64 `json:"expectedShare"`     // KeysMovedShare for a uniform hash; nil if unknown
-	OptimumShare      float64  `json:"optimumShare"`      // smallest share that must move to stay balanced
-	KeysMoved         int      `json:"keysMoved"`         // distinct keys whose partition changes
-	KeysMovedShare    *float64 `json:"keysMovedShare"`    // fraction of ChurnSweep.Keys; nil without keys
-	RecordsMoved      int64    `json:"recordsMoved"`      // records that belong to moved keys
-	RecordsMovedShare *float64 `json:"recordsMovedShare"` // of all records; nil without ChurnSweep.Records
-	CleanSplit        bool     `json:"cleanSplit"`        // see partition.Change.CleanSplit
+	Partitions    int      `json:"partitions"`    // the new partition count
+	ExpectedShare *float64 `json:"expectedShare"` // KeysMovedShare for a uniform hash; nil if unknown
+	OptimumShare  float64  `json:"optimumShare"`  // smallest share that must move to stay balanced
+	Moved                  // the keys whose partition changes
+	CleanSplit    bool     `json:"cleanSplit"` // see partition.Change.CleanSplit
 }
 
 // ChurnOptions configures [Churns] and [SweepChurn]. The zero value is valid.
@@ -142,6 +158,25 @@ func Churns(
 		c.Progress()
 	}
 	return movements, nil
+}
+
+// Rerouted counts the serialised keys that move if producers switch from one plan's routing to another's. It fails as
+// [deploy.Plan.PartitionsOf] does.
+func Rerouted(keys *partition.KeyTable, from, to *deploy.Plan) (Moved, error) {
+	before, errBefore := from.PartitionsOf(keys)
+	after, errAfter := to.PartitionsOf(keys)
+	if err := cmp.Or(errBefore, errAfter); err != nil {
+		return Moved{}, err
+	}
+	all, _ := keys.Total()
+	moved := keyload.Moved{All: float64(all)}
+	for key := range keys.Len() {
+		if before[key] != nil && after[key] != nil && key != keys.NullIndex() {
+			chance := keyload.Chance(keyload.Differs(before[key], after[key], to.Partitions))
+			moved.Add(float64(keys.Represents(key)), float64(keys.Records(key)), chance)
+		}
+	}
+	return movedOf(moved), nil
 }
 
 // A churner holds what does not depend on the new partition count.
@@ -200,11 +235,40 @@ func (c *churner) change(m int) partition.Change {
 	return partition.Change{From: c.from, To: c.to.Resized(m)}
 }
 
+// placed reports whether a key has a partition today and on the latest count.
+func (c *churner) placed(key int) bool { return c.before[key].Decided() && c.after[key].Decided() }
+
+// moves reports whether a key has another partition on the latest count.
+func (c *churner) moves(key int) bool {
+	return c.before[key] != c.after[key] && c.placed(key) && key != c.keys.NullIndex()
+}
+
+// count places the keys on m partitions, and counts those that move. Under a uniform hash, an invented key moves with
+// the expected share. The mean over names tends to that share, and would take too long for each count of a sweep.
+func (c *churner) count(m int) keyload.Moved {
+	c.digests.Place(c.after, m)
+	expected := c.change(m).Expected()
+	byChance := c.namings != nil && !math.IsNaN(expected)
+	all, _ := c.keys.Total()
+	moved, null := keyload.Moved{All: float64(all)}, c.keys.NullIndex()
+	for key, before := range c.before {
+		if !c.placed(key) || key == null {
+			continue
+		}
+		chance := keyload.Chance(before != c.after[key])
+		if byChance && c.origin.Invents(key) {
+			chance = expected
+		}
+		moved.Add(float64(c.keys.Represents(key)), float64(c.keys.Records(key)), chance)
+	}
+	return moved
+}
+
 // churn returns the movement to m partitions.
 func (c *churner) churn(m int) *Movement {
-	c.digests.Place(c.after, m)
-	change := c.change(m)
+	change, moved := c.change(m), c.count(m)
 	r := &Movement{
+		Keys: int(moved.Keys), Records: int64(moved.Records), Moved: movedOf(moved),
 		From: change.From, To: change.To, Basis: "simulated",
 		ExpectedShare: finite(change.Expected()), OptimumShare: change.Optimum(),
 		CleanSplit: change.CleanSplit(), SameMapping: change.From.SameMapping(c.to),
@@ -214,7 +278,7 @@ func (c *churner) churn(m int) *Movement {
 	touched := map[string]bool{} // true if any of the tenant's keys moves
 	for i, before := range c.before {
 		after, records := c.after[i], c.keys.Records(i)
-		if !before.Decided() || !after.Decided() {
+		if !c.placed(i) {
 			rules := [2]partition.Rule{before.Rule(), after.Rule()}
 			u := undecided[rules]
 			u.Keys += c.keys.Represents(i)
@@ -227,19 +291,16 @@ func (c *churner) churn(m int) *Movement {
 		f.Keys += c.keys.Represents(i)
 		f.Records += records
 		flows[cell] = f
-
-		moved := before != after
-		r.Keys += c.keys.Represents(i)
-		r.Records += records
+		if i == c.keys.NullIndex() {
+			continue
+		}
 		r.Bytes += c.keys.Bytes(i)
-		if moved {
-			r.KeysMoved += c.keys.Represents(i)
-			r.RecordsMoved += records
+		if c.moves(i) {
 			r.BytesMoved += c.keys.Bytes(i)
 		}
 		for load := range c.keys.Tenants(i) {
 			if load.Tenant != "" {
-				touched[load.Tenant] = touched[load.Tenant] || moved
+				touched[load.Tenant] = touched[load.Tenant] || c.moves(i)
 			}
 		}
 	}
@@ -249,16 +310,14 @@ func (c *churner) churn(m int) *Movement {
 			r.TenantsTouched++
 		}
 	}
-	r.KeysMovedShare = share(int64(r.KeysMoved), int64(r.Keys))
-	r.RecordsMovedShare = c.shareOfAll(r.RecordsMoved, r.Records)
 	r.Flow = flowList(flows)
 	r.Undecided = undecidedList(undecided)
 	r.TopMoved = c.topMoved(r.Records)
 	if hasTopics(c.from.Client) && hasTopics(c.to.Client) {
 		r.Effects = effects(r, c.Effects)
 	}
-	c.addSwitch(r)
-	r.Findings = c.findingsOf(change, r.Records)
+	c.addSwitch(r, moved)
+	r.Findings = c.findingsOf(change)
 	return r
 }
 
@@ -266,7 +325,7 @@ func (c *churner) churn(m int) *Movement {
 func (c *churner) topMoved(total int64) []MovedKey {
 	// Keys that do not move get the weight -1, so they rank last and can be removed afterwards.
 	weight := func(i int) int64 {
-		if before, after := c.before[i], c.after[i]; before == after || !before.Decided() || !after.Decided() || c.keys.IsUnlisted(i) {
+		if !c.moves(i) || c.keys.IsUnlisted(i) {
 			return -1
 		}
 		return Records.Of(c.keys.Counted(i))
@@ -300,34 +359,15 @@ func SweepChurn(
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		change := c.change(m)
-		c.digests.Place(c.after, m)
-		count := SweepPoint{
-			Partitions: m, ExpectedShare: finite(change.Expected()),
+		change, moved := c.change(m), c.count(m)
+		r.Keys, r.Records = int(moved.Keys), int64(moved.Records)
+		r.Counts = append(r.Counts, SweepPoint{
+			Partitions: m, ExpectedShare: finite(change.Expected()), Moved: movedOf(moved),
 			OptimumShare: change.Optimum(), CleanSplit: change.CleanSplit(),
-		}
-		r.Keys, r.Records = 0, 0
-		for i, before := range c.before {
-			after := c.after[i]
-			if !before.Decided() || !after.Decided() {
-				continue
-			}
-			r.Keys += c.keys.Represents(i)
-			r.Records += c.keys.Records(i)
-			if before != after {
-				count.KeysMoved += c.keys.Represents(i)
-				count.RecordsMoved += c.keys.Records(i)
-			}
-		}
-		if c.namings != nil && r.Keys > 0 {
-			count.RecordsMoved = c.meanMoved(count)
-		}
-		count.KeysMovedShare = share(int64(count.KeysMoved), int64(r.Keys))
-		count.RecordsMovedShare = c.shareOfAll(count.RecordsMoved, r.Records)
-		r.Counts = append(r.Counts, count)
+		})
 		c.Progress()
 	}
-	r.Findings = c.findingsOf(c.change(c.to.Partitions), r.Records)
+	r.Findings = c.findingsOf(c.change(c.to.Partitions))
 	// The expected share does not depend on the luck of these particular keys, so it also holds for future keys.
 	slices.SortStableFunc(r.Counts, func(a, b SweepPoint) int {
 		if a.ExpectedShare != nil && b.ExpectedShare != nil {
@@ -337,37 +377,6 @@ func SweepChurn(
 	})
 	return r, nil
 }
-
-// meanMoved is a quick form of the mean over names, for the many counts of a sweep. Under a uniform hash, the records of an
-// invented key move with the expected share. The keys must have been placed on the count.
-func (c *churner) meanMoved(count SweepPoint) int64 {
-	if count.ExpectedShare == nil {
-		return count.RecordsMoved
-	}
-	var moved float64
-	for key, before := range c.before {
-		switch records := float64(c.keys.Records(key)); {
-		case !before.Decided() || !c.after[key].Decided():
-		case c.origin.Invents(key) && key != c.keys.NullIndex():
-			moved += records * *count.ExpectedShare
-		case before != c.after[key]:
-			moved += records
-		}
-	}
-	return int64(math.Round(moved))
-}
-
-// shareOfAll returns moved records as a share of all records, or nil if none has a partition on both sides.
-func (c *churner) shareOfAll(moved, placed int64) *float64 {
-	if placed == 0 {
-		return nil
-	}
-	all, _ := c.keys.Total()
-	return share(moved, all)
-}
-
-// share returns part / all, or nil if all is 0.
-func share(part, all int64) *float64 { return finite(float64(part) / float64(all)) }
 
 func flowList(flows map[[2]partition.Placement]Flow) []Flow {
 	list := make([]Flow, 0, len(flows))
@@ -397,11 +406,11 @@ func undecidedList(undecided map[[2]partition.Rule]UndecidedFlow) []UndecidedFlo
 	return list
 }
 
-// findingsOf returns the findings of a change in which the given number of records has a partition on both sides.
+// findingsOf returns the findings of a change to the latest count.
 //
 // Some changes cannot be made in place. Kafka cannot remove partitions from a topic, and Flink cannot restore keyed
 // state into another number of key groups.
-func (c *churner) findingsOf(change partition.Change, placed int64) []finding.Finding {
+func (c *churner) findingsOf(change partition.Change) []finding.Finding {
 	var found []finding.Finding
 	from, to := change.From.Client, change.To.Client
 	n, m := change.From.Partitions, change.To.Partitions
@@ -413,8 +422,14 @@ func (c *churner) findingsOf(change partition.Change, placed int64) []finding.Fi
 	default:
 		found = GrowthFindings(from, c.Consumer, n, m)
 	}
-	if total, _ := c.keys.Total(); total > placed && !from.IgnoresKey() && !to.IgnoresKey() {
-		found = append(found, finding.Finding{Code: finding.UnhashedRecords, Count: total - placed, Total: total})
+	var unhashed int64
+	for key := range c.before {
+		if !c.placed(key) {
+			unhashed += c.keys.Records(key)
+		}
+	}
+	if total, _ := c.keys.Total(); unhashed > 0 && !from.IgnoresKey() && !to.IgnoresKey() {
+		found = append(found, finding.Finding{Code: finding.UnhashedRecords, Count: unhashed, Total: total})
 	}
 	for _, client := range []*partition.Client{from, to} {
 		if client.IgnoresKey() {

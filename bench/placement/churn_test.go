@@ -20,6 +20,8 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // mapping parses a client with an optional encoding, such as "java/avro-string:1".
@@ -453,4 +455,27 @@ func TestKeyOfSeveralTenants(t *testing.T) {
 	assert.Equal(t, churner(t, keys.Table(), "java", 6, "java").Churn(12).Tenants, 2)
 	tenants := spread(t, keys.Table(), "java", 6).Tenants
 	assert.Equal(t, fmt.Sprint(tenants[0].Records, tenants[0].Partitions, tenants[1].Records, tenants[1].Partitions), "9 1 1 1")
+}
+
+func TestNullKeysCountOnlyAmongAllRecords(t *testing.T) {
+	keys := new(partition.KeyTable)
+	for i, key := range [][]byte{[]byte("bot"), []byte("user"), nil} {
+		_, err := keys.Add(key, []int64{10, 40, 50}[i], 0, 0)
+		assert.NilError(t, err)
+	}
+	for _, name := range []string{"java", "librdkafka-murmur2"} { // The second client gives null keys a partition.
+		hashing := deploy.Plan{Schema: deploy.Schema, Client: name, Partitions: 12}
+		salted := hashing
+		salted.Table = salting.Table{{KeyText: deploy.KeyOf([]byte("bot"), partition.Raw), Partitions: []int{0, 1}}}
+		moved, err := placement.Rerouted(keys, &hashing, &salted)
+		assert.NilError(t, err)
+		assert.DeepEqual(t, moved, placement.Moved{KeysMoved: 1, KeysMovedShare: new(0.5), RecordsMoved: 10, RecordsMovedShare: new(0.1)})
+
+		client, err := partition.Lookup(name)
+		assert.NilError(t, err)
+		topic := partition.Topic{Client: client, Partitions: 1}
+		churn, err := placement.Churn(t.Context(), &traffic.Traffic{Keys: keys}, partition.Change{From: topic, To: topic.Resized(1000)})
+		assert.NilError(t, err)
+		assert.DeepEqual(t, churn.Moved, placement.Moved{KeysMoved: 2, KeysMovedShare: new(1.0), RecordsMoved: 50, RecordsMovedShare: new(0.5)})
+	}
 }

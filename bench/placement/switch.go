@@ -39,7 +39,7 @@ func (c *churner) switchCost(m int) keyload.Cost {
 	if c.hashesAlike() {
 		change.To.Routing = load.Route(slots(c.after), load.Unhashed(c.digests.Client(), m))
 	}
-	change.Moves = load.Moves(slots(c.before), n, func(key int) bool { return c.after[key].Decided() && c.after[key] != c.before[key] })
+	change.Moves = load.Moves(slots(c.before), n, c.moves)
 	return load.Switch(change)
 }
 
@@ -66,7 +66,7 @@ func (c *churner) assignor() assignor.Assignor {
 }
 
 // addSwitch sets the figures of a movement that depend on the consumers, or on the names of invented keys.
-func (c *churner) addSwitch(r *Movement) {
+func (c *churner) addSwitch(r *Movement, moved keyload.Moved) {
 	p := c.Effects
 	timed := r.Effects != nil && p.ConsumerRate > 0 && (p.Lag > 0 || p.Rate > 0)
 	if r.Keys == 0 || !timed && c.namings == nil {
@@ -74,9 +74,9 @@ func (c *churner) addSwitch(r *Movement) {
 	}
 	cost := c.switchCost(r.To.Partitions)
 	if c.namings != nil {
-		all, _ := c.keys.Total()
-		r.RecordsMovedShare = &cost.RecordsMoved // The count of keys stays, because no single key can sway it.
-		r.RecordsMoved = int64(math.Round(cost.RecordsMoved * float64(all)))
+		moved.KeysMoved = cost.KeysMoved * moved.Keys
+		moved.RecordsMoved = cost.RecordsMoved * moved.All
+		r.Moved = movedOf(moved)
 		r.BytesMoved = int64(math.Round(float64(r.Bytes) * float64(r.RecordsMoved) / float64(max(1, r.Records))))
 		r.TopMoved = []MovedKey{} // Which of the largest keys move is luck.
 		if r.Effects != nil {

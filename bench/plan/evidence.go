@@ -9,7 +9,6 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
 )
 
 // This file collects the figures for the charts of a review. They reuse the planner's allocations and simulations, so
@@ -182,37 +181,30 @@ func (p *planner) addResizes(e *Evidence, planned int) {
 	const multiples = 4
 	from, last := cmp.Or(p.demand.Partitions, planned), multiples*planned
 	e.ResizedFrom = from
-	var sample []int
+	var sample, all []int
 	random := rand.New(rand.NewPCG(searchSeed, 0))
 	// Every n-th key would not do: consecutive numbers and a weak hash would put the whole sample on few partitions.
 	chance := float64(max(fewestResizeKeys, resizeWork/(last-from))) / float64(p.Keys)
 	before := slices.Clone(p.place(from))
-	for key, placement := range before {
-		if placement.Decided() && random.Float64() < chance {
+	for key := range before {
+		if !p.Hashed(key) {
+			continue
+		}
+		all = append(all, key)
+		if random.Float64() < chance {
 			sample = append(sample, key)
 		}
 	}
 	for to := from + 1; to <= last && sample != nil; to++ {
-		var keys, moved float64
-		count := func(key int, after partition.Placement) {
-			if before[key].Decided() {
-				keys++
-				if after != before[key] {
-					moved++
-				}
-			}
-		}
+		keys := sample
 		if to == planned || to%from == 0 && to <= multiples*from {
-			// The chart labels these with a number, which must agree with other commands. So all keys are counted.
-			for key, after := range p.place(to) {
-				count(key, after)
-			}
-		} else {
-			for _, key := range sample {
-				count(key, p.Digests.PlaceKey(key, to))
-			}
+			keys = all // The chart labels these counts with a number, which must agree with other commands.
 		}
-		e.Resizes = append(e.Resizes, Resize{to, moved / keys})
+		var moved keyload.Moved
+		for _, key := range keys {
+			moved.Add(float64(p.Represents(key)), 0, keyload.Chance(p.Digests.PlaceKey(key, to) != before[key]))
+		}
+		e.Resizes = append(e.Resizes, Resize{to, moved.KeyShare()})
 	}
 }
 

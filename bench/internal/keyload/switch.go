@@ -39,13 +39,10 @@ func (t *Traffic) Moves(today func(key int) []int, slots int, moves func(key int
 		m.Large = append(m.Large, moves(key))
 	}
 	all := make([]float64, slots)
-	var keys, records float64
+	small := Moved{All: t.records.Small}
 	for key := range t.Small() {
 		moved := moves(key)
-		if moved {
-			keys += float64(t.Represents(key))
-			records += t.Records(key)
-		}
+		small.Add(float64(t.Represents(key)), t.Records(key), Chance(moved))
 		homes := today(key)
 		for _, slot := range homes {
 			rate := t.Rate(key) / float64(len(homes))
@@ -58,19 +55,8 @@ func (t *Traffic) Moves(today func(key int) []int, slots int, moves func(key int
 	for slot := range all {
 		m.Small[slot] = ratio(m.Small[slot], all[slot])
 	}
-	m.SmallKeys, m.SmallRecords = ratio(keys, t.smallKeys), ratio(records, t.records.Small)
+	m.SmallKeys, m.SmallRecords = small.KeyShare(), small.RecordShare()
 	return m
-}
-
-// KeysMoved returns the share of the hashed keys that move.
-func (t *Traffic) KeysMoved(m Moves) float64 {
-	moved := m.SmallKeys * t.smallKeys
-	for _, moves := range m.Large {
-		if moves {
-			moved++
-		}
-	}
-	return share(moved, t.smallKeys+float64(len(t.Large)))
 }
 
 // A Setup is a routing with its consumers.
@@ -166,13 +152,8 @@ type lane struct {
 
 // Switch returns the cost of a change, in the window that is worst for today's setup.
 func (t *Traffic) Switch(c Change) Cost {
-	cost := Cost{KeysMoved: t.KeysMoved(c.Moves), RecordsMoved: c.Moves.SmallRecords * t.records.Small}
-	for position, moves := range c.Moves.Large {
-		if moves {
-			cost.RecordsMoved += t.records.Large[position]
-		}
-	}
-	cost.RecordsMoved = share(cost.RecordsMoved, t.records.Total())
+	moved := t.Moved(c.Moves)
+	cost := Cost{KeysMoved: moved.KeyShare(), RecordsMoved: moved.RecordShare()}
 
 	w := t.WorstWindow(c.From)
 	lanes := c.lanes(w)

@@ -47,7 +47,7 @@ func (t *Today) Switch(to *Study, g keyload.Group) keyload.Cost {
 	}
 	cost := t.meanCost(to, g, func(int) keyload.Moves { return small })
 	if keyed && moreExact {
-		cost.KeysMoved = t.namings.KeysMoved(generated)
+		cost.KeysMoved = t.namings.Moved(generated).KeyShare()
 	}
 	return t.WithBacklog(cost)
 }

@@ -62,12 +62,9 @@ type Change struct {
 
 // Moves says how many keys and records a change of a topic moves to other partitions.
 type Moves struct {
-	ExpectedShare     *float64 `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
-	KeysMoved         int      `json:"keysMoved"`      // counted in the sample
-	KeysMovedShare    *float64 `json:"keysMovedShare"` // nil without keys
-	RecordsMoved      int64    `json:"recordsMoved"`
-	RecordsMovedShare *float64 `json:"recordsMovedShare"`
-	CleanSplit        bool     `json:"cleanSplit"` // see partition.Change.CleanSplit
+	ExpectedShare   *float64 `json:"expectedShare"` // KeysMovedShare for a uniform hash; nil if unknown
+	placement.Moved          // counted in the sample
+	CleanSplit      bool     `json:"cleanSplit"` // see partition.Change.CleanSplit
 }
 
 func (k *checker) change() *Change {
@@ -88,26 +85,10 @@ func (k *checker) countRoutedMoves(c *Change) {
 		return
 	}
 	plain := &deploy.Plan{Schema: deploy.Schema, Client: c.From.Client.Name, Partitions: c.From.Partitions}
-	before, errBefore := cmp.Or(old.Routing, plain).PartitionsOf(k.keys)
-	after, errAfter := k.routing(c.To.Partitions).PartitionsOf(k.keys)
-	if errBefore != nil || errAfter != nil { // Under overflow, hashing still gives each key its usual partition.
-		return
+	moved, err := placement.Rerouted(k.keys, cmp.Or(old.Routing, plain), k.routing(c.To.Partitions))
+	if err == nil { // Under overflow, hashing still gives each key its usual partition.
+		c.Moved = moved
 	}
-	var keys, records int64
-	c.KeysMoved, c.RecordsMoved = 0, 0
-	for key, partitions := range before {
-		if partitions == nil {
-			continue
-		}
-		keys++
-		records += k.keys.Records(key)
-		if !slices.Equal(partitions, after[key]) {
-			c.KeysMoved++
-			c.RecordsMoved += k.keys.Records(key)
-		}
-	}
-	c.KeysMovedShare = new(float64(c.KeysMoved) / float64(max(1, keys)))
-	c.RecordsMovedShare = new(float64(c.RecordsMoved) / float64(max(1, records)))
 }
 
 // A step is a change to one field.
@@ -377,9 +358,8 @@ func (k *checker) moves(from, to partition.Topic) Moves {
 	if err != nil {
 		return m
 	}
-	if churn, err := placement.Churn(context.Background(), &traffic.Traffic{Keys: keys}, change); err == nil {
-		m.KeysMoved, m.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
-		m.RecordsMoved, m.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
+	if churn, err := placement.Churn(context.Background(), &traffic.Traffic{Keys: keys, Origin: k.traffic.Origin}, change); err == nil {
+		m.Moved = churn.Moved
 	}
 	return m
 }
@@ -389,15 +369,9 @@ func (k *checker) encodedAs(encoding partition.KeyEncoding) (*partition.KeyTable
 	if encoding == k.KeyEncoding {
 		return k.keys, nil
 	}
-	table := new(partition.KeyTable)
-	for i := range k.keys.Len() {
-		key := k.keys.Key(i)
-		if key != nil {
-			key = []byte(k.KeyEncoding.Text(key))
-		}
-		if _, err := table.Add(key, k.keys.Records(i), 0, 0); err != nil {
-			return nil, err
-		}
+	texts, err := k.keys.Decode(k.KeyEncoding)
+	if err != nil {
+		return nil, err
 	}
-	return table.Encode(encoding)
+	return texts.Encode(encoding)
 }

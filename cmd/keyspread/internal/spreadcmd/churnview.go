@@ -128,8 +128,7 @@ func churnChanges(flags remedy.Flags, d *reports.Document, changes []*placement.
 		}
 		d.AddChart(flowChart(r))
 		d.Benchmarks = append(d.Benchmarks, churnBenchmark(r.From, r.To, placement.SweepPoint{
-			KeysMoved: r.KeysMoved, KeysMovedShare: r.KeysMovedShare,
-			RecordsMoved: r.RecordsMoved, RecordsMovedShare: r.RecordsMovedShare,
+			Moved:         r.Moved,
 			ExpectedShare: r.ExpectedShare, OptimumShare: r.OptimumShare,
 		}))
 	}
