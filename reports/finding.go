@@ -42,8 +42,8 @@ func texts(findings []Finding, severity finding.Severity) (list []string) {
 	return list
 }
 
-// BlockedPrefix starts the first line of a result that has a blocker.
-const BlockedPrefix = "No reliable answer: "
+// blockedPrefix starts the first line of a result that has a blocker.
+const blockedPrefix = "No reliable answer: "
 
 // A Page is a document as people read it.
 type Page struct {
@@ -61,7 +61,7 @@ func (d *Document) Page() *Page {
 	blockers := d.Blockers()
 	p := d.page(blockers != nil, map[Finding]bool{})
 	for _, text := range blockers {
-		p.Summary = append(p.Summary, BlockedPrefix+text)
+		p.Summary = append(p.Summary, blockedPrefix+text)
 	}
 	return p
 }

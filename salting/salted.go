@@ -17,7 +17,7 @@ type Salted struct {
 	// Detect makes each producer detect hot keys. A detected key that cannot be salted is left
 	// unchanged.
 	Detect hotkeys.Online
-	// Salts is the number of salts per key, from 1 to [MaxSalts]. 1 disables salting.
+	// Salts is the number of salts per key, from 1 to 65,536. 1 disables salting.
 	Salts int
 	// Choose selects each record's salt.
 	Choose Choice
@@ -33,8 +33,8 @@ type Salted struct {
 	Seed uint64
 }
 
-// MaxSalts is the largest number of salts per key.
-const MaxSalts = 1 << 16
+// maxSalts is the largest number of salts per key.
+const maxSalts = 1 << 16
 
 // A Choice is a method of selecting a record's salt.
 type Choice uint8
@@ -115,8 +115,8 @@ func (s Salted) check() error {
 		return fmt.Errorf("salted: %w", err)
 	}
 	switch {
-	case s.Salts < 1 || s.Salts > MaxSalts:
-		return fmt.Errorf("salted: %d salts: must be from 1 to %d", s.Salts, MaxSalts)
+	case s.Salts < 1 || s.Salts > maxSalts:
+		return fmt.Errorf("salted: %d salts: must be from 1 to %d", s.Salts, maxSalts)
 	case s.Choose > ByRecord:
 		return fmt.Errorf("salted: unknown salt choice %d", s.Choose)
 	case s.Place > Chosen:

@@ -391,7 +391,7 @@ func TestSaltedErrors(t *testing.T) {
 	for want, change := range map[string]func(s *salting.Salted){
 		"no hot keys are configured":       func(s *salting.Salted) { s.Hot = nil },
 		"0 salts: must be from 1 to 65536": func(s *salting.Salted) { s.Salts = 0 },
-		"65537 salts":                      func(s *salting.Salted) { s.Salts = salting.MaxSalts + 1 },
+		"65537 salts":                      func(s *salting.Salted) { s.Salts = 65537 },
 		"unknown salt choice 9":            func(s *salting.Salted) { s.Choose = 9 },
 		"unknown salt placement 9":         func(s *salting.Salted) { s.Place = 9 },
 		"hot keys 0 to 7 are out of range": func(s *salting.Salted) { s.Hot = hotkeys.List(0, 7) },

@@ -86,8 +86,8 @@ const (
 	// than 1/4096 of the load, and are approximated. More keys would be more exact, and each of them costs time in
 	// every placement.
 	PlacementKeys = 4096
-	// PlacementPartitionsMax is the largest partition count tested. More would take seconds.
-	PlacementPartitionsMax = 10_000
+	// placementPartitionsMax is the largest partition count tested. More would take seconds.
+	placementPartitionsMax = 10_000
 )
 
 // placementsPerStream is the number of placements per random stream. It must divide Placements. Changing it changes the
@@ -113,21 +113,21 @@ const placementsPerStream = 100
 // partition, p is too large.
 //
 // The result does not depend on GOMAXPROCS or the order of the keys. It is NaN without records or
-// with more than [PlacementPartitionsMax] partitions.
+// with more than placementPartitionsMax partitions.
 func (w *Weights) PlacementTest(partitions int, heaviest int64, seed uint64) float64 {
-	reached, ok := w.CountOverloads(partitions, heaviest, Placements, seed)
+	reached, ok := w.countOverloads(partitions, heaviest, Placements, seed)
 	if !ok {
 		return math.NaN()
 	}
 	return float64(1+reached) / (Placements + 1)
 }
 
-// CountOverloads counts the random placements that put at least heaviest records on some
+// countOverloads counts the random placements that put at least heaviest records on some
 // partition. placements must be a multiple of 100. ok is false in the cases where
 // [Weights.PlacementTest] returns NaN.
-func (w *Weights) CountOverloads(partitions int, heaviest, placements int64, seed uint64) (reached int64, ok bool) {
+func (w *Weights) countOverloads(partitions int, heaviest, placements int64, seed uint64) (reached int64, ok bool) {
 	switch {
-	case w.sum == 0 || partitions < 1 || partitions > PlacementPartitionsMax:
+	case w.sum == 0 || partitions < 1 || partitions > placementPartitionsMax:
 		return 0, false
 	case partitions == 1: // One partition receives every record, so no sampling is needed.
 		if heaviest > w.records {

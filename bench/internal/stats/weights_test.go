@@ -273,7 +273,7 @@ func TestPlacementUndefined(t *testing.T) {
 		"no keys":             weights().PlacementTest(3, 0, 1),
 		"keys without load":   weights(0, 0).PlacementTest(3, 0, 1),
 		"no partitions":       weights(1).PlacementTest(0, 1, 1),
-		"too many partitions": weights(1).PlacementTest(stats.PlacementPartitionsMax+1, 1, 1),
+		"too many partitions": weights(1).PlacementTest(10_001, 1, 1),
 	} {
 		if !math.IsNaN(p) {
 			t.Errorf("%s: p = %v, want NaN", what, p)

@@ -87,11 +87,8 @@ func NewSpaceSaving(counters int) (*SpaceSaving, error) {
 // N returns the number of records counted.
 func (s *SpaceSaving) N() int64 { return s.n }
 
-// Len returns the number of counters in use.
-func (s *SpaceSaving) Len() int { return s.capacity - int(s.from) }
-
-// UntrackedMax returns an upper bound on the count of any key without a counter.
-func (s *SpaceSaving) UntrackedMax() int64 {
+// untrackedMax returns an upper bound on the count of any key without a counter.
+func (s *SpaceSaving) untrackedMax() int64 {
 	if s.from > 0 {
 		return 0
 	}
@@ -118,13 +115,13 @@ func (s *SpaceSaving) Add(key uint64) Estimate {
 }
 
 // Estimate returns a key's estimate and whether it has a counter. If not, Count and Error are
-// [SpaceSaving.UntrackedMax].
+// untrackedMax.
 func (s *SpaceSaving) Estimate(key uint64) (e Estimate, tracked bool) {
 	if p, tracked := s.find(key); tracked {
 		c := &s.counters[p]
 		return Estimate{key, s.groups[c.group].count, c.error}, true
 	}
-	unseen := s.UntrackedMax()
+	unseen := s.untrackedMax()
 	return Estimate{key, unseen, unseen}, false
 }
 
