@@ -26,9 +26,8 @@ func (t *estimate) isUniform(n int) bool {
 	}
 	uniform := stats.LooksRandom(t.keyCounts(n))
 	if uniform && t.Origin.InventsKeys() && len(t.Top) > 0 {
-		// A function that parses its keys may fail on other names. That is no fault, because no producer sends them.
-		counts, err := t.countRenamed(t.Top[0].Key, n)
-		uniform = err == nil && stats.LooksRandom(counts)
+		counts := t.countRenamed(t.Top[0].Key, n)
+		uniform = counts != nil && stats.LooksRandom(counts)
 	}
 	t.uniform.Store(n, uniform)
 	return uniform
@@ -70,17 +69,17 @@ func (r ranker) inseparable() float64 {
 }
 
 // countRenamed counts other names for a key by partition. They also show the bias of a function
-// if the traffic has too few keys for that.
-func (t *estimate) countRenamed(key, n int) (counts []int64, err error) {
-	defer partition.Recover(&err)
+// if the traffic has too few keys for that. The result is nil if the function refuses a name.
+func (t *estimate) countRenamed(key, n int) []int64 {
+	defer naming.IgnoreRefusal()
 	const perPartition = 50 // With fewer than about 25 names, a partition that gets none could be chance.
-	counts = make([]int64, n)
+	counts := make([]int64, n)
 	var name []byte
 	for i := range perPartition * n {
 		name = naming.Rename(name[:0], t.Table.Key(key), 0, i)
 		counts[t.Digests.Client().Place(name, n)]++
 	}
-	return counts, nil
+	return counts
 }
 
 // A bias holds what a function that is not uniform does under an allocation.

@@ -26,7 +26,5 @@ func TestFunctionThatReachesTwoPartitions(t *testing.T) {
 	peaks := p.trials().allPeaks(keyHash(6), owners{0, 0, 1, 1, 2, 2}, anyKey, 20)
 	assert.Check(t, scalar.EqualWithinRel(slices.Min(peaks), 100, 1e-6))
 	assert.Check(t, scalar.EqualWithinRel(slices.Max(peaks), 100, 1e-6))
-	counts, err := p.countRenamed(0, 4)
-	assert.NilError(t, err)
-	assert.DeepEqual(t, counts, []int64{102, 98, 0, 0})
+	assert.DeepEqual(t, p.countRenamed(0, 4), []int64{102, 98, 0, 0})
 }
