@@ -47,7 +47,7 @@ func ForHotKeys() []Strategy {
 	return []Strategy{
 		&KeyHash{},
 		// Most of the gain is in the first few salts, and further rows would make the table too long to read.
-		&Salted{Salts: 4}, &Salted{Salts: DefaultSalts},
+		&Salted{Salts: 4}, &Salted{Salts: defaultSalts},
 		&Salted{Chosen: true}, &Isolated{}, &Isolated{Topic: "hot"},
 	}
 }

@@ -36,9 +36,9 @@ type Salted struct {
 	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The partitions of each key's chosen salts, as in a file from keyspread plan."`
 }
 
-// DefaultSalts is the default number of salts that are not chosen. More would spread a key more thinly, but whoever needs
+// defaultSalts is the default number of salts that are not chosen. More would spread a key more thinly, but whoever needs
 // the key's order or its total has more parts to merge.
-const DefaultSalts = 8
+const defaultSalts = 8
 
 var saltChoices = map[string]salting.Choice{
 	"random": salting.ByRandom, "round-robin": salting.ByRoundRobin, "record": salting.ByRecord,
@@ -59,7 +59,7 @@ func (s *Salted) Sized(info StreamInfo) (Strategy, error) {
 	if sized.Chosen {
 		sized.Salts = min(s.Salts, info.Topic.Partitions)
 	} else {
-		sized.Salts = cmp.Or(s.Salts, DefaultSalts)
+		sized.Salts = cmp.Or(s.Salts, defaultSalts)
 	}
 	return &sized, nil
 }
@@ -163,7 +163,7 @@ func (s *Salted) blindBuilder(info StreamInfo) (partition.Builder, error) {
 	}
 	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
 		salted := salting.Salted{
-			Hot: hot, Detect: online, Salts: cmp.Or(s.Salts, DefaultSalts), Choose: s.choice(),
+			Hot: hot, Detect: online, Salts: cmp.Or(s.Salts, defaultSalts), Choose: s.choice(),
 			Encoding: info.Topic.Encoding, Seed: info.Seed,
 		}
 		if s.Chosen { // If the loads are unknown, a part on every partition is the safest.

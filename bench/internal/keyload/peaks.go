@@ -76,7 +76,7 @@ func (t *Traffic) ratesIn(at Span, hashed *Routing) traffic.WorstWindow {
 	}
 	amounts := make([]float64, t.Keys)
 	for _, row := range t.Rows[at.From:at.To] {
-		amounts[row.Key] += t.Amount(row)
+		amounts[row.Key] += t.amount(row)
 	}
 	for _, k := range t.Top {
 		worst.Keys = append(worst.Keys, t.Scale*amounts[k.Key])

@@ -72,7 +72,7 @@ func Read(t *traffic.Traffic, topic partition.Topic, o Options) (_ *Input, err e
 func OfCounts(keys *partition.KeyTable, digests *partition.Digests, inBytes bool, rate float64) *Traffic {
 	s := newSample(&traffic.Traffic{Keys: keys}, Options{InBytes: inBytes})
 	s.Digests = digests
-	return New(s, rate/max(1, s.Of(keys.Total())), 0)
+	return New(s, rate/max(1, s.of(keys.Total())), 0)
 }
 
 // NegligibleOneIn is the number of records of which one may be an exception, such as a record without a time or with a
@@ -125,7 +125,7 @@ func (in *Input) dropPartialTimes(t *traffic.Traffic, width time.Duration) {
 		f := finding.Finding{Code: finding.HiddenBursts, Count: untimed, Total: total}
 		// The average would hide a burst that the other records are known to have.
 		known := newSample(t, Options{Window: width})
-		if len(known.Bursts(known.Totals())) > 0 {
+		if len(known.bursts(known.Totals())) > 0 {
 			f.Severity = finding.Blocker
 		}
 		in.Gaps = []finding.Finding{f}

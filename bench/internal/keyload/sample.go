@@ -89,7 +89,7 @@ func (s Sample) MeanAmount() float64 {
 	var amount float64
 	for _, row := range s.Rows {
 		if !cuts || row.Time-s.Rows[0].Time < period {
-			amount += s.Amount(row)
+			amount += s.amount(row)
 		}
 	}
 	return amount * float64(s.Width) / float64(period)
@@ -151,7 +151,7 @@ func (s *Sample) divideOthers(byKey []traffic.Row) {
 func (s Sample) otherShares(n int, groupOf func(key int) int) []float64 {
 	shares := make([]float64, n)
 	for key := 0; key < s.Keys && s.others != nil; key++ {
-		shares[groupOf(key)] += s.Amount(s.others(key))
+		shares[groupOf(key)] += s.amount(s.others(key))
 	}
 	floats.Scale(ratio(1, floats.Sum(shares)), shares)
 	return shares
@@ -168,13 +168,13 @@ func (s Sample) Only(keeps func(key int) bool) Sample {
 		}
 		kept := 0.0
 		for key := range s.Keys {
-			kept += s.Amount(s.others(key))
+			kept += s.amount(s.others(key))
 		}
-		s.part = ratio(kept, s.Amount(s.allOthers))
+		s.part = ratio(kept, s.amount(s.allOthers))
 	}
 	var rows traffic.Trace
 	for _, r := range s.Rows {
-		if (r.Key == OtherKeys || keeps(int(r.Key))) && s.Amount(r) > 0 {
+		if (r.Key == OtherKeys || keeps(int(r.Key))) && s.amount(r) > 0 {
 			rows = append(rows, r)
 		}
 	}
@@ -352,17 +352,17 @@ func (s Sample) Resolution() (step int64) {
 // only 59 minutes apart.
 func (s Sample) Length() int64 { return s.Rows[len(s.Rows)-1].Time - s.Rows[0].Time + s.Resolution() }
 
-// Amount returns the records or bytes of a row. The row of OtherKeys counts only with the fraction of it that belongs
+// amount returns the records or bytes of a row. The row of OtherKeys counts only with the fraction of it that belongs
 // to this sample.
-func (s *Sample) Amount(r traffic.Row) float64 {
+func (s *Sample) amount(r traffic.Row) float64 {
 	if r.Key == OtherKeys {
-		return s.part * s.Of(r.Records, r.Bytes)
+		return s.part * s.of(r.Records, r.Bytes)
 	}
-	return s.Of(r.Records, r.Bytes)
+	return s.of(r.Records, r.Bytes)
 }
 
-// Of returns the records or the bytes, whichever the amounts are.
-func (s *Sample) Of(records, bytes int64) float64 {
+// of returns the records or the bytes, whichever the amounts are.
+func (s *Sample) of(records, bytes int64) float64 {
 	if s.InBytes {
 		return float64(bytes)
 	}
@@ -371,14 +371,14 @@ func (s *Sample) Of(records, bytes int64) float64 {
 
 // load returns the amount of a row, and its variance if records arrive independently.
 func (s *Sample) load(r traffic.Row) Load {
-	x := s.Amount(r)
+	x := s.amount(r)
 	// A count of n independent records has the variance n (Poisson). If each has the size x/n, their sum has the
 	// variance n × (x/n)² = x²/n.
 	l := Load{Rate: x, Variance: x * x / float64(max(1, r.Records))}
 	if s.Sampled != nil {
 		// A sampled key carries the load of omitted keys, which really goes to other partitions. The added variance
 		// also makes the key rare, which keeps it out of routing tables.
-		l.Variance += x * s.Of(s.Sampled.Extra[r.Key].Records, s.Sampled.Extra[r.Key].Bytes)
+		l.Variance += x * s.of(s.Sampled.Extra[r.Key].Records, s.Sampled.Extra[r.Key].Bytes)
 	}
 	return l
 }
@@ -389,17 +389,17 @@ func (s Sample) Totals() (byKey []Load, sum Load) {
 	others := 0.0
 	for _, r := range s.Rows {
 		if r.Key == OtherKeys {
-			others += s.Of(r.Records, r.Bytes)
+			others += s.of(r.Records, r.Bytes)
 			continue
 		}
-		byKey[r.Key].Add(s.load(r), 1)
-		sum.Add(s.load(r), 1)
+		byKey[r.Key].add(s.load(r), 1)
+		sum.add(s.load(r), 1)
 	}
-	fraction := ratio(others, s.Amount(s.allOthers))
+	fraction := ratio(others, s.amount(s.allOthers))
 	for key := 0; key < s.Keys && fraction > 0; key++ {
 		l := s.load(s.others(key))
-		byKey[key].Add(l, fraction)
-		sum.Add(l, fraction)
+		byKey[key].add(l, fraction)
+		sum.add(l, fraction)
 	}
 	return byKey, sum
 }
@@ -419,8 +419,8 @@ func (s Sample) Slide(change func(key int, amount float64)) iter.Seq2[Span, []tr
 	return func(yield func(Span, []traffic.Row) bool) {
 		var w Span
 		apply := func(r traffic.Row, sign float64) {
-			w.Amount += sign * s.Amount(r)
-			change(int(r.Key), sign*s.Amount(r))
+			w.Amount += sign * s.amount(r)
+			change(int(r.Key), sign*s.amount(r))
 		}
 		for w.To < len(s.Rows) {
 			first, now := w.To, s.Rows[w.To].Time
@@ -512,9 +512,9 @@ const burstDeviance = 20
 // small counts, where 3 records instead of 0.1 would be nine standard deviations.
 func deviance(x, expected float64) float64 { return x*math.Log(x/expected) - (x - expected) }
 
-// Bursts finds the keys whose share of some window is significantly above their overall share. It returns each
+// bursts finds the keys whose share of some window is significantly above their overall share. It returns each
 // one's busiest window, with the key's own amount.
-func (s Sample) Bursts(totals []Load, sum Load) map[int]Span {
+func (s Sample) bursts(totals []Load, sum Load) map[int]Span {
 	if !s.Timed() {
 		return nil
 	}

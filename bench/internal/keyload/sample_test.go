@@ -139,12 +139,12 @@ func TestJitterIsRemovedOnlyFromRegularTimes(t *testing.T) {
 func TestBurstsMustBeSignificant(t *testing.T) {
 	for records, want := range map[float64]map[int]Span{103: {}, 104: {1: {1, 3, 104}}} {
 		s := sampleOf(time.Minute, [][3]float64{{0, 0, 1000}, {60, 0, 1000 - records}, {60, 1, records}}...)
-		assert.DeepEqual(t, s.Bursts(s.Totals()), want, rounding)
+		assert.DeepEqual(t, s.bursts(s.Totals()), want, rounding)
 		s.InBytes = true
 		for i := range s.Rows {
 			s.Rows[i].Bytes = 50 * s.Rows[i].Records
 		}
-		assert.Equal(t, len(s.Bursts(s.Totals())), len(want))
+		assert.Equal(t, len(s.bursts(s.Totals())), len(want))
 	}
 }
 
@@ -167,9 +167,9 @@ func TestSplitIntoPeriods(t *testing.T) {
 
 func TestLoadArithmetic(t *testing.T) {
 	l := Load{1, 2, 3}
-	l.Add(Load{10, 20, 30}, 0.5)
+	l.add(Load{10, 20, 30}, 0.5)
 	assert.DeepEqual(t, l, Load{6, 12, 18}, rounding)
-	assert.DeepEqual(t, l.Times(Load{Rate: 2, Variance: 5}), Load{12, 60, 36}, rounding)
+	assert.DeepEqual(t, l.times(Load{Rate: 2, Variance: 5}), Load{12, 60, 36}, rounding)
 }
 
 func TestRareKeysAreDiscounted(t *testing.T) {

@@ -78,7 +78,7 @@ func (t *Traffic) useFormula(rates *traffic.Rates, size func(key int) float64) {
 			base = rates.Base[key]
 		}
 		t.Steady[key].Rate = base * size(key)
-		t.SteadySum.Add(t.Steady[key], 1)
+		t.SteadySum.add(t.Steady[key], 1)
 	}
 	steps := map[int][]hotkeys.Window{}
 	for _, step := range rates.Windows {
@@ -93,11 +93,11 @@ func (t *Traffic) useFormula(rates *traffic.Rates, size func(key int) float64) {
 	}
 	between := func(from, to int64) *Window {
 		w := &Window{Steady: Load{Rate: rates.Level(from, to)}}
-		w.Sum = t.SteadySum.Times(w.Steady)
+		w.Sum = t.SteadySum.times(w.Steady)
 		for _, key := range hot {
 			if l := (Load{Rate: extra(key, from, to)}); l.Rate > 0 {
 				w.Bursty = append(w.Bursty, KeyLoad{key, l})
-				w.Sum.Add(l, 1)
+				w.Sum.add(l, 1)
 			}
 		}
 		return w

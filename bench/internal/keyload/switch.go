@@ -364,7 +364,7 @@ func (t *Traffic) Backlog(s Setup) Waiting {
 			if keyed {
 				slots = s.SlotsOf(key)
 			}
-			slot, size := slots[i%len(slots)], t.Amount(row)*t.Unit
+			slot, size := slots[i%len(slots)], t.amount(row)*t.Unit
 			sent := float64(row.Time-t.Rows[0].Time) / 1e9 / speed
 			free := &consumers[s.Owners[slot]]
 			*free = max(*free, sent) + size/s.capacity()

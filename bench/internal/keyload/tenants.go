@@ -78,9 +78,9 @@ func (t *Traffic) tenantRates() (byWindow []map[string]float64) {
 func (t *Traffic) TenantShares(key int) iter.Seq2[string, float64] {
 	keys := t.Table
 	return func(yield func(string, float64) bool) {
-		total := max(1, t.Of(keys.Records(key), keys.Bytes(key)))
+		total := max(1, t.of(keys.Records(key), keys.Bytes(key)))
 		for load := range keys.Tenants(key) {
-			if !yield(load.Tenant, t.Of(load.Records, load.Bytes)/total) {
+			if !yield(load.Tenant, t.of(load.Records, load.Bytes)/total) {
 				return
 			}
 		}

@@ -38,8 +38,8 @@ type Load struct {
 	Unseen         float64 // part of rate that probably belongs to keys that the sample missed
 }
 
-// Add adds a fraction of the records of m.
-func (l *Load) Add(m Load, fraction float64) {
+// add adds a fraction of the records of m.
+func (l *Load) add(m Load, fraction float64) {
 	// The variance is multiplied by the fraction and not by its square, because fewer records are counted: half of a
 	// Poisson count has half its variance. To scale the same records, use times.
 	l.Rate += m.Rate * fraction
@@ -47,8 +47,8 @@ func (l *Load) Add(m Load, fraction float64) {
 	l.Unseen += m.Unseen * fraction
 }
 
-// Times scales l by the factors in m.
-func (l Load) Times(m Load) Load {
+// times scales l by the factors in m.
+func (l Load) times(m Load) Load {
 	return Load{l.Rate * m.Rate, l.Variance * m.Variance, l.Unseen * m.Rate}
 }
 
@@ -131,12 +131,12 @@ func New(s Sample, scale, limit float64) *Traffic {
 
 func (t *Traffic) chooseWindows() {
 	t.Steady, t.Sum = t.Totals()
-	bursts := t.Bursts(t.Steady, t.Sum)
+	bursts := t.bursts(t.Steady, t.Sum)
 	t.Bursty = len(bursts) > 0
 	perWindow := Load{Rate: t.Scale * float64(t.Width) / float64(t.Duration())}
-	t.Mean = &Window{Sum: t.Sum.Times(perWindow), Steady: perWindow}
+	t.Mean = &Window{Sum: t.Sum.times(perWindow), Steady: perWindow}
 	for _, key := range slices.Sorted(maps.Keys(bursts)) {
-		t.Mean.Bursty = append(t.Mean.Bursty, KeyLoad{key, t.Steady[key].Times(perWindow)})
+		t.Mean.Bursty = append(t.Mean.Bursty, KeyLoad{key, t.Steady[key].times(perWindow)})
 		t.Steady[key] = Load{}
 	}
 	busiest, steadyPeak := t.busiestWindows(bursts)
@@ -232,7 +232,7 @@ func (t *Traffic) discountRareKeys(limit float64) (sum Load) {
 		if rare(l) {
 			t.Steady[key].Unseen = l.Rate * (1 - math.Sqrt(max(keptSquare, 1-variance/squares)))
 		}
-		sum.Add(t.Steady[key], 1)
+		sum.add(t.Steady[key], 1)
 	}
 	return sum
 }
@@ -243,10 +243,10 @@ func (t *Traffic) newWindow(at Span) *Window {
 	for _, r := range t.Rows[at.From:at.To] {
 		if t.IsBursty(int(r.Key)) {
 			sum := amounts[int(r.Key)]
-			sum.Add(t.load(r), 1)
+			sum.add(t.load(r), 1)
 			amounts[int(r.Key)] = sum
 		} else {
-			fraction += t.Amount(r)
+			fraction += t.amount(r)
 		}
 	}
 	// This is now the part of all steady traffic that falls into the window.
@@ -258,12 +258,12 @@ func (t *Traffic) newWindow(at Span) *Window {
 		next = fraction
 	}
 	w.Steady = Load{Rate: t.Scale * fraction, Variance: t.Scale * t.Scale * (fraction*fraction + next)}
-	w.Sum = t.SteadySum.Times(w.Steady)
+	w.Sum = t.SteadySum.times(w.Steady)
 	for _, key := range slices.Sorted(maps.Keys(amounts)) {
 		// A burst is known only from this window, so both terms are the noise of one window: twice its variance.
-		l := amounts[key].Times(Load{Rate: t.Scale, Variance: 2 * t.Scale * t.Scale})
+		l := amounts[key].times(Load{Rate: t.Scale, Variance: 2 * t.Scale * t.Scale})
 		w.Bursty = append(w.Bursty, KeyLoad{key, l})
-		w.Sum.Add(l, 1)
+		w.Sum.add(l, 1)
 	}
 	return w
 }
@@ -386,9 +386,9 @@ func (t *Traffic) Rates(key int) []float64 {
 
 // LoadOf returns the load of a key in a window.
 func (t *Traffic) LoadOf(key int, w *Window) Load {
-	l := t.Steady[key].Times(w.Steady)
+	l := t.Steady[key].times(w.Steady)
 	if i, ok := slices.BinarySearchFunc(w.Bursty, key, func(a KeyLoad, key int) int { return a.Key - key }); ok {
-		l.Add(w.Bursty[i].Load, 1)
+		l.add(w.Bursty[i].Load, 1)
 	}
 	return l
 }

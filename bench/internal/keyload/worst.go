@@ -195,7 +195,7 @@ func (t *Traffic) SlotBursts(r *Routing) iter.Seq2[int, Span] {
 				s.Rows[i].Key = int32(r.SlotsOf(key)[0])
 			}
 		}
-		bursts := s.Bursts(s.Totals())
+		bursts := s.bursts(s.Totals())
 		for slot := range n {
 			if at, found := bursts[slot]; found && !yield(slot, at) {
 				return
@@ -209,9 +209,9 @@ func (t *Traffic) Count(r *Routing, at Span) []float64 {
 	amounts := make([]float64, len(r.Unkeyed))
 	for _, row := range t.Rows[at.From:at.To] {
 		if key := int(row.Key); t.Hashed(key) {
-			Divide(amounts, r.SlotsOf(key), t.Amount(row))
+			Divide(amounts, r.SlotsOf(key), t.amount(row))
 		} else {
-			floats.AddScaled(amounts, t.Amount(row), r.Unkeyed)
+			floats.AddScaled(amounts, t.amount(row), r.Unkeyed)
 		}
 	}
 	return amounts
