@@ -31,7 +31,7 @@ func TestRangesOfADemand(t *testing.T) {
 	}{
 		{"ConsumerRate", Demand{}, 1e-4, 1e7},
 		{"ConsumerRate", Demand{By: placement.Bytes}, 1000, 1e9},
-		{"Rate", Demand{}, traffic.MinRate, 1e15},
+		{"PeakRate", Demand{}, traffic.MinRate, 1e15},
 		{"Utilisation", Demand{}, 0.01, 1},
 		{"WindowSeconds", Demand{}, 0.001, longest},
 		{"GrowthPerYear", Demand{}, -0.999, 1e100},
