@@ -77,6 +77,8 @@ type Window struct {
 	Partition int       `json:"partition"`        // the one with that load, numbered from 0
 	Start     time.Time `json:"start,omitzero"`   // zero for generated traffic
 	Seconds   float64   `json:"seconds,omitzero"` // likewise
+	Bursty    bool      `json:"-"`                // false if all windows have the shares of the whole period
+	Burst     Burst     `json:"-"`                // the largest of any key, which can be in another window
 }
 
 // Share returns a load as a share of all records or bytes, including those with the null key. It is 0 without load.

@@ -119,30 +119,18 @@ func PeakOf(recorded *traffic.Traffic, topic partition.Topic, o WindowOptions, o
 	counts := append([]int{topic.Partitions}, others...)
 	t := perWindow(in.Sample, slices.Max(counts))
 	for _, n := range counts {
-		peak.Imbalances = append(peak.Imbalances, busiestPartition(t, n).Imbalance)
+		peak.Imbalances = append(peak.Imbalances, busiestPartition(t, t.Hashing(n)).Imbalance)
 	}
 	return peak, nil
 }
 
-// BusiestWindow returns the window in which a partition has its highest load with hashed keys, as a plan for a sample finds
-// it. Windows last a minute, or longer if the traffic is sparse, and the doubts then say so. The result is nil without
-// usable times, and if one window covers all of the traffic. It fails for invalid traffic.
-func BusiestWindow(recorded *traffic.Traffic, topic partition.Topic, by Weight) (_ *Window, doubts []finding.Finding, err error) {
+// BusiestWindow returns the window in which a partition has its highest load, as a plan for a sample finds it. A nil routing
+// hashes all keys. Windows last a minute, or longer if the traffic is sparse, and the doubts then say so. The result is nil
+// without usable times, and if one window covers all of the traffic. It fails for invalid traffic or an invalid routing.
+func BusiestWindow(
+	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, by Weight,
+) (_ *Window, doubts []finding.Finding, err error) {
 	defer partition.Recover(&err)
-	t, doubts, err := inWindows(recorded, topic, by, keyload.WindowRecords)
-	if t == nil || t.Width >= t.Covered() {
-		return nil, doubts, err
-	}
-	return busiestPartition(t, topic.Partitions), doubts, nil
-}
-
-// inWindows returns traffic whose busiest window has enough records, or nil without usable times.
-func inWindows(
-	recorded *traffic.Traffic, topic partition.Topic, by Weight, enough float64,
-) (_ *keyload.Traffic, doubts []finding.Finding, _ error) {
-	if recorded != nil && recorded.Keys != nil && recorded.Trace == nil && recorded.Timeline == nil && recorded.AsRecorded() {
-		return nil, nil, nil
-	}
 	in, err := WindowOptions{By: by}.read(recorded, topic)
 	if err != nil {
 		return nil, nil, err
@@ -150,8 +138,17 @@ func inWindows(
 	if !in.Timed() || in.Peak() == 0 {
 		return nil, in.Gaps, nil
 	}
-	in.Widen(enough)
-	return perWindow(in.Sample, topic.Partitions), in.LongWindows(), nil
+	if in.Widen(keyload.WindowRecords); in.Width >= in.Covered() {
+		return nil, in.LongWindows(), nil
+	}
+	t := perWindow(in.Sample, topic.Partitions)
+	r, err := deployed(t, routing, topic.Partitions)
+	if err != nil {
+		return nil, nil, err
+	}
+	w := busiestPartition(t, r)
+	w.Burst = largestBurst(t, r)
+	return w, in.LongWindows(), nil
 }
 
 // perWindow returns the traffic of a sample for n partitions, with amounts per window as its rates. Without consumers, the
@@ -161,90 +158,49 @@ func perWindow(s keyload.Sample, n int) *keyload.Traffic {
 	return keyload.New(s, 1, s.Peak()/float64(n))
 }
 
-// busiestPartition returns the window in which one of n partitions has the highest load.
-func busiestPartition(t *keyload.Traffic, n int) *Window {
+// busiestPartition returns the window in which a partition has the highest load.
+func busiestPartition(t *keyload.Traffic, r *keyload.Routing) *Window {
 	if t.PeakRate() == 0 {
 		return new(Window)
 	}
-	r := t.Hashing(n)
-	highest := t.HighestRates(r, keyload.EachAlone(n).Owners)
-	worst := t.WorstWindow(keyload.Setup{Routing: r, Group: keyload.EachAlone(n)})
-	busiest := Burst{Partition: floats.MaxIdx(highest), Start: t.StartOf(worst.Span), amount: floats.Max(highest)}
-	if b := partitionBurst(t, r, 0, keyload.WindowError*busiest.amount); b.amount > 0 {
-		busiest = b
+	each := keyload.EachAlone(len(r.Unkeyed))
+	highest, at := t.HighestRates(r, each.Owners), t.WorstWindow(keyload.Setup{Routing: r, Group: each}).Span
+	bursty := t.Bursty
+	// Many keys can have a burst on one partition, although each is too small to stand out.
+	for p, burst := range t.SlotBursts(r) {
+		if amount := t.Count(r, burst)[p]; amount > keyload.WindowError*floats.Max(highest) {
+			highest[p], at, bursty = amount, burst, true
+		}
 	}
-	w := &Window{Imbalance: metrics.OverMean(busiest.amount, t.PeakRate(), n), Partition: busiest.Partition}
+	w := &Window{Imbalance: metrics.OverMean(floats.Max(highest), t.PeakRate(), len(highest)), Partition: floats.MaxIdx(highest)}
+	w.Bursty = bursty
 	if t.Origin == nil {
-		w.Start, w.Seconds = busiest.Start, float64(t.Width)/1e9
+		w.Start, w.Seconds = t.StartOf(at), float64(t.Width)/1e9
 	}
 	return w
 }
 
-// A Burst is the share that a key or a partition has of all load in one time window.
+// A Burst is the share that a key has of all load in one time window.
 type Burst struct {
-	Share     float64        // 0 if there is no burst
-	Key       partition.Name // only for the burst of a key
-	Partition int            // only for the burst of a partition
-	Start     time.Time      // time of the window's first record
-	Window    time.Duration  // length of the window
-
-	amount float64 // records or bytes
+	Share float64        // 0 if no key exceeds its mean share by more than chance
+	Key   partition.Name // as text in the topic's key encoding
+	Start time.Time      // time of the window's first record
 }
 
-// Bursts returns the highest shares that a key and a partition of the topic reach during a burst, in which the share
-// of a key or a partition exceeds its mean by more than chance. Both shares are 0 without one. The routing may be nil.
-//
-// Windows last a minute, or longer if the traffic is sparse. They count only if they have enough records, and if
-// their busiest partition has more than the mean load of a partition at the topic's peak. The doubts say if the times
-// are too coarse or too few to show a burst.
-func Bursts(
-	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, by Weight,
-) (ofKey, ofPartition Burst, doubts []finding.Finding, err error) {
-	defer partition.Recover(&err)
-	n := topic.Partitions
-	// A share from few records is high by chance, so the windows are widened until the busiest has enough of them.
-	// Others count if they have half as many: a burst need not come at the peak. A lower part would report more chance
-	// bursts.
-	const perPartition = 50 // records, so that the share of a partition has an error of under 15%
-	enough := max(keyload.WindowRecords, float64(perPartition*n))
-	t, doubts, err := inWindows(recorded, topic, by, enough)
-	if t == nil {
-		return ofKey, ofPartition, doubts, err
-	}
-	r, err := deployed(t, routing, n)
-	if err != nil {
-		return ofKey, ofPartition, doubts, err
-	}
-	// At night, one key can have most of very little traffic. That harms nobody, so a burst must reach this amount.
-	meanAtPeak := t.PeakRate() / float64(n)
-	ofPartition = partitionBurst(t, r, enough/2, meanAtPeak)
-	ofKey.Window = time.Duration(t.Width)
-	for i, w := range t.Windows {
-		loads := r.In(w).Slots
-		if !t.Bursty || t.RecordsIn(w.Span) < enough/2 || slices.Max(loads) < meanAtPeak {
+// largestBurst returns the highest share of any key. At night, one key can have most of very little traffic, which harms
+// nobody. So a window counts only if a partition has its mean load at the peak, and if chance cannot explain the share.
+func largestBurst(t *keyload.Traffic, r *keyload.Routing) (largest Burst) {
+	const fewestRecords = keyload.WindowRecords / 2 // A burst need not come at the peak.
+	for i, loads := range t.SlotRates(r) {
+		w := t.Windows[i]
+		if !t.Bursty || t.RecordsIn(w.Span) < fewestRecords || slices.Max(loads) < t.PeakRate()/float64(len(loads)) {
 			continue
 		}
-		start, width := t.StartOf(w.Span), time.Duration(t.Width)
-		if share := slices.Max(loads) / w.Total(); share > ofPartition.Share {
-			ofPartition = Burst{Share: share, Partition: floats.MaxIdx(loads), Start: start, Window: width}
-		}
 		for _, k := range t.Top {
-			if share := k.Rates[i] / w.Total(); share > ofKey.Share {
-				ofKey = Burst{Share: share, Key: t.Table.Name(k.Key, topic.Encoding), Start: start, Window: width}
+			if share := k.Rates[i] / w.Total(); share > largest.Share {
+				largest = Burst{Share: share, Key: t.Table.Name(k.Key, t.Encoding), Start: t.StartOf(w.Span)}
 			}
 		}
 	}
-	return ofKey, ofPartition, doubts, nil
-}
-
-// partitionBurst finds a burst of many keys on one partition, each of which is too small to stand out. A window
-// counts if it has minRecords, and minAmount on that partition.
-func partitionBurst(t *keyload.Traffic, r *keyload.Routing, minRecords, minAmount float64) (highest Burst) {
-	for p, at := range t.SlotBursts(r) {
-		loads := t.Count(r, at)
-		if share := loads[p] / floats.Sum(loads); t.RecordsIn(at) >= minRecords && loads[p] >= minAmount && share > highest.Share {
-			highest = Burst{Share: share, Partition: p, Start: t.StartOf(at), Window: time.Duration(t.Width), amount: loads[p]}
-		}
-	}
-	return highest
+	return largest
 }

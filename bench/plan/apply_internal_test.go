@@ -85,9 +85,9 @@ func TestOtherGroupHasPlainConsumers(t *testing.T) {
 
 func TestBurstInATimeline(t *testing.T) {
 	topic := topicWith(t, "java").Resized(4)
-	_, ofPartition, _, err := placement.Bursts(bucketed(t, 60), topic, nil, placement.Records)
+	ofPartition, _, err := placement.BusiestWindow(bucketed(t, 60), topic, nil, placement.Records)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, []any{ofPartition.Partition, ofPartition.Start},
 		[]any{int(topic.Client.Place([]byte("0"), 4)), time.Unix(180, 0)}, rounding)
-	assert.Check(t, scalar.EqualWithinAbs(ofPartition.Share, 0.75, 0.04), ofPartition.Share) // The key has two thirds, and its neighbours about a quarter of the rest.
+	assert.Check(t, scalar.EqualWithinAbs(ofPartition.Imbalance/4, 0.75, 0.04), ofPartition.Imbalance) // The key has two thirds, and its neighbours about a quarter of the rest.
 }

@@ -114,12 +114,13 @@ func TestBursts(t *testing.T) {
 		"a short session at night":    {[]stream{busy, {"owl", 1, 3000, 3030, 1, 1}}, 0},
 		"a session in sparse traffic": {[]stream{{"u", 500, 0, 3600, 6, 1}, {"owl", 1, 3000, 3010, 1, 1}}, 0},
 	} {
-		key, partition, doubts, err := placement.Bursts(trace(t, 0, c.streams...), java(t).Resized(4), nil, placement.Records)
+		partition, doubts, err := placement.BusiestWindow(trace(t, 0, c.streams...), java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
-		assert.Check(t, finding.Has(doubts, finding.HiddenBursts) == (key.Window > time.Minute), name)
+		key := partition.Burst
+		assert.Check(t, finding.Has(doubts, finding.HiddenBursts) == (partition.Seconds > 60), name)
 		assert.Check(t, scalar.EqualWithinAbs(key.Share, c.want, 0.02), "%s: %+v", name, key)
 		if c.want > 0 { // The key's partition also has a quarter of the other half.
-			assert.Check(t, key.Key.Reveal() == "bot0" && scalar.EqualWithinAbs(partition.Share, 0.625, 0.03), "%s: %+v", name, partition)
+			assert.Check(t, key.Key.Reveal() == "bot0" && scalar.EqualWithinAbs(partition.Imbalance/4, 0.625, 0.03), "%s: %+v", name, partition)
 		}
 	}
 }
@@ -192,7 +193,7 @@ func TestCoarseTimesHideBursts(t *testing.T) {
 			assert.Check(t, f.Duration > 0, "%+v", load)
 			assert.Check(t, finding.Blocked(load.Findings) == blocked && load.Fits != blocked, "%+v", load)
 		}
-		_, _, doubts, err := placement.Bursts(coarse, java(t).Resized(4), nil, placement.Records)
+		_, doubts, err := placement.BusiestWindow(coarse, java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
 		f, _ := finding.Find(doubts, finding.HiddenBursts)
 		assert.Check(t, f.Duration > 0, doubts)
@@ -211,7 +212,7 @@ func TestMissingTimesHideNoBurst(t *testing.T) {
 		assert.NilError(t, err)
 		load, err := deployed.Apply(recorded, java(t))
 		assert.NilError(t, err)
-		_, _, doubts, err := placement.Bursts(recorded, java(t).Resized(4), nil, placement.Records)
+		_, doubts, err := placement.BusiestWindow(recorded, java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
 		e := bench.Experiment{Traffic: recorded, Topic: java(t).Resized(4), Group: bench.Group{Service: sim.Service{Rate: d.ConsumerRate}}}
 		compared, _, err := bench.AtPeak(e, bench.PeakOptions{PeakRate: d.Rate})
@@ -236,9 +237,9 @@ func TestBurstOfManyKeys(t *testing.T) {
 	}
 	recorded, err := traffic.FromRecords(slices.Values(records))
 	assert.NilError(t, err)
-	key, partition, _, err := placement.Bursts(recorded, topic, nil, placement.Records)
+	partition, _, err := placement.BusiestWindow(recorded, topic, nil, placement.Records)
 	assert.NilError(t, err)
-	assert.Check(t, key.Share == 0 && partition.Partition == 2 && scalar.EqualWithinAbs(partition.Share, 0.625, 0.03), "%+v", partition)
+	assert.Check(t, partition.Burst.Share == 0 && partition.Partition == 2 && scalar.EqualWithinAbs(partition.Imbalance/4, 0.625, 0.03), "%+v", partition)
 }
 
 // The topic has 1,000/s, evenly on 12 partitions. The limit of a consumer is 80% of its throughput.

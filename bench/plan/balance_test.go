@@ -41,15 +41,11 @@ func TestNullKeysCountInEveryWindow(t *testing.T) {
 	recorded, err := traffic.FromRecords(slices.Values(records))
 	assert.NilError(t, err)
 
-	window, _, err := placement.BusiestWindow(recorded, topic, placement.Records)
+	window, _, err := placement.BusiestWindow(recorded, topic, nil, placement.Records)
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinAbs(window.Imbalance, 2.5, 0.01), window.Imbalance)
 	assert.Check(t, window.Start.Unix() == 120 && window.Seconds == 60, "%+v", window)
-
-	ofKey, ofPartition, _, err := placement.Bursts(recorded, topic, nil, placement.Records)
-	assert.NilError(t, err)
-	assert.Check(t, scalar.EqualWithinAbs(ofKey.Share, 0.5, 0.01), ofKey.Share)
-	assert.Check(t, scalar.EqualWithinAbs(ofPartition.Share, 0.625, 0.01), ofPartition.Share)
+	assert.Check(t, scalar.EqualWithinAbs(window.Burst.Share, 0.5, 0.01), window.Burst.Share)
 
 	results, err := bench.Run(t.Context(), &bench.Experiment{
 		Traffic: recorded, Topic: topic, Group: bench.Group{Service: sim.Service{Rate: 1000}},

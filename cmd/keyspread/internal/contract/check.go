@@ -77,7 +77,7 @@ func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
 		if gaps.Total > 0 || !slices.ContainsFunc(v.Rules, RuleResult.usesWindows) {
 			v.Premise.Load = words.Averaged
 		} else {
-			v.Premise.WindowSeconds = cmp.Or(k.window, k.keyBurst.Window).Seconds()
+			v.Premise.WindowSeconds = cmp.Or(k.window.Seconds(), k.busiest.Seconds)
 		}
 	}
 	return v
@@ -95,8 +95,8 @@ type checker struct {
 	spread  *placement.Balance // partition loads for the client and partition count being checked
 	verdict *Verdict
 
-	keyBurst, partitionBurst placement.Burst // the highest shares in any time window
-	window                   time.Duration   // in which the utilisation was judged; 0 without one
+	busiest placement.Window // zero without usable times
+	window  time.Duration    // in which the utilisation was judged; 0 without one
 
 	traffic        *traffic.Traffic // has the keys
 	scan           *profile.Scan    // nil unless they come from a topic

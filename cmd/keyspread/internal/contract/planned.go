@@ -109,7 +109,7 @@ func (k *checker) utilisation() *RuleResult {
 			rate(units.Round(best.Headroom.TodayRate, 3)))
 	}
 	if load.Window > 0 {
-		r.Message += fmt.Sprintf(" That is %s.", describeWindow(load.Start, load.Window))
+		r.Message += fmt.Sprintf(" That is %s.", describeWindow(load.Start, load.Window.Seconds()))
 	}
 	if load.Scaled {
 		r.Message += fmt.Sprintf(" The sample is scaled to a peak of %s.", rate(load.Rate))
@@ -123,6 +123,9 @@ func (k *checker) utilisation() *RuleResult {
 	return r
 }
 
-func describeWindow(start time.Time, length time.Duration) string {
-	return fmt.Sprintf("in the %s from %s", units.FormatSeconds(length.Seconds()), start.Format(time.RFC3339))
+func describeWindow(start time.Time, seconds float64) string {
+	if seconds == 0 { // Generated traffic has no dates.
+		return "in its busiest window"
+	}
+	return fmt.Sprintf("in the %s from %s", units.FormatSeconds(seconds), start.Format(time.RFC3339))
 }

@@ -79,10 +79,10 @@ func (k *checker) findBursts() {
 		return
 	}
 	routing := k.routing(k.checked.Partitions)
-	var doubts []finding.Finding
 	// The only error is a routing that cannot be applied, which maxImbalance reports.
-	k.keyBurst, k.partitionBurst, doubts, _ = placement.Bursts(k.traffic, k.checked, routing, cmp.Or(k.By, placement.Records))
+	busiest, doubts, _ := placement.BusiestWindow(k.traffic, k.checked, routing, cmp.Or(k.By, placement.Records))
 	k.warn(doubts...)
+	k.busiest = *cmp.Or(busiest, new(placement.Window))
 }
 
 func (k *checker) maxImbalance() *RuleResult {
@@ -110,10 +110,10 @@ func (k *checker) maxImbalance() *RuleResult {
 			imbalance = &k.MaxImbalance
 		}
 	}
-	if b := k.partitionBurst; imbalance != nil && b.Share*float64(len(loads)) > *imbalance {
-		r := k.limitResult(RuleMaxImbalance, Ratio, subject, new(b.Share*float64(len(loads))), k.MaxImbalance)
-		r.Message += fmt.Sprintf(" %s of the %s go to %s %d %s. %s has %s.", units.FormatPercent(b.Share),
-			k.spread.By, k.spread.Unit, b.Partition, describeWindow(b.Start, b.Window), compared, units.FormatRatio(*imbalance))
+	if w := k.busiest; imbalance != nil && w.Imbalance > *imbalance*(1+1e-9) && w.Bursty {
+		r := k.limitResult(RuleMaxImbalance, Ratio, subject, &w.Imbalance, k.MaxImbalance)
+		r.Message += fmt.Sprintf(" That is %s %d %s. %s has %s.",
+			k.spread.Unit, w.Partition, describeWindow(w.Start, w.Seconds), compared, units.FormatRatio(*imbalance))
 		return r
 	}
 	r := k.limitResult(RuleMaxImbalance, Ratio, subject, imbalance, k.MaxImbalance)
@@ -164,11 +164,11 @@ func (k *checker) maxKeyShare() *RuleResult {
 		return k.limitResult(RuleMaxKeyShare, Share, subject, nil, float64(k.MaxKeyShare))
 	}
 	share := float64(k.sample.topLoad) / float64(k.By.Of(k.keys.Total()))
-	if b := k.keyBurst; b.Share > share {
+	if b := k.busiest.Burst; b.Share > share {
 		r := k.limitResult(RuleMaxKeyShare, Share, subject, &b.Share, float64(k.MaxKeyShare))
 		r.mention(" Key ", b.Key)
 		r.Message += fmt.Sprintf(" has this share %s. No key has more than %s of the whole sample.",
-			describeWindow(b.Start, b.Window), units.FormatPercent(share))
+			describeWindow(b.Start, k.busiest.Seconds), units.FormatPercent(share))
 		return r
 	}
 	r := k.limitResult(RuleMaxKeyShare, Share, subject, &share, float64(k.MaxKeyShare))

@@ -130,7 +130,7 @@ func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *
 			continue
 		}
 		var doubts []finding.Finding
-		if b.BusiestWindow, doubts, err = placement.BusiestWindow(t, topic, b.By); err != nil {
+		if b.BusiestWindow, doubts, err = placement.BusiestWindow(t, topic, nil, b.By); err != nil {
 			return err
 		}
 		if b.BusiestWindow != nil {
