@@ -98,8 +98,10 @@ func results(t *testing.T, experiments ...*Experiment) []*Result {
 func result(t *testing.T, e *Experiment) *Result {
 	t.Helper()
 	r := results(t, e)[0]
-	// Every scripted trace is shorter than a minute.
-	r.Findings = finding.Merge(slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == finding.ShortTrace }))
+	// Every scripted trace is shorter than a minute, and many have only one key.
+	r.Findings = finding.Merge(slices.DeleteFunc(r.Findings, func(f finding.Finding) bool {
+		return f.Code == finding.ShortTrace || f.Code == finding.SuspectKey
+	}))
 	return r
 }
 

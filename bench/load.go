@@ -153,25 +153,16 @@ func (s *sharedStream) peaks(e *Experiment) *traffic.Peaks {
 	})
 }
 
-// doubts returns those about the rates of recorded keys.
-func doubts(load *keyload.Traffic, threadRate float64) []finding.Finding {
-	if load == nil || load.Origin != nil {
-		return nil
-	}
-	list := slices.Concat(load.Counted.Findings, load.Doubts())
-	if f, found := load.HotKeysChange(threadRate); found {
-		list = append(list, f)
-	}
-	return list
-}
-
-// fillDoubts says how the recording was read.
+// fillDoubts says how a recording was read.
 func (t *trial) fillDoubts(r *Result) {
 	e, load := t.spec.Experiment, t.spec.recording()
+	if load == nil || load.Origin != nil {
+		return
+	}
 	r.Findings = finding.Merge(r.Findings, once(t.stream, [2]any{"doubts", e.loadKey()}, func() []finding.Finding {
-		return doubts(load, e.threadRate())
+		return slices.Concat(load.Counted.Findings, load.SuspectKey(), load.Doubts(), load.HotKeysChange(e.threadRate()))
 	}))
-	if load != nil && load.RecordedInTime() {
+	if load.Timed() {
 		r.WindowSeconds = seconds(load.Width)
 	}
 	r.OwnWindow = e.ofPeak > 0 && load.Bursty

@@ -31,8 +31,8 @@ var weights = struct {
 	latencyRuns, latencyHalves int
 	evictionRisk               float64
 
-	suspectShare, coarseFactor float64
-	partitionRecords           int64
+	coarseFactor     float64
+	partitionRecords int64
 }{
 	// What a plan takes to run.
 
@@ -122,8 +122,7 @@ var weights = struct {
 
 	// What the advice mentions.
 
-	suspectShare: 0.9, // So much traffic on one key is usually a constant or a default value.
-	coarseFactor: 3,   // Ordinary skew takes up to twice the consumers of even load.
+	coarseFactor: 3, // Ordinary skew takes up to twice the consumers of even load.
 	// In a sampled scan with fewer independent records per partition, noise of over 3% looks like skew.
 	partitionRecords: 1000,
 }

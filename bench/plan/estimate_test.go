@@ -16,7 +16,7 @@ import (
 func TestEstimateOfABurst(t *testing.T) {
 	p := plannerOf(t, Demand{ConsumerRate: 10}, withBurst(t))
 	assert.DeepEqual(t, p.Top,
-		[]keyload.TopKey{{1, 6, []float64{3, 6, 3, 3, 3, 3, 3, 3}}, {2, 5, []float64{5, 0, 0, 0, 0, 0, 0, 0}}, {0, 2, []float64{1, 2, 1, 1, 1, 1, 1, 1}}}, rounding)
+		[]keyload.TopKey{{Key: 1, Peak: 6, Rates: []float64{3, 6, 3, 3, 3, 3, 3, 3}}, {Key: 2, Peak: 5, Rates: []float64{5, 0, 0, 0, 0, 0, 0, 0}}, {Key: 0, Peak: 2, Rates: []float64{1, 2, 1, 1, 1, 1, 1, 1}}}, rounding)
 	assert.Check(t, p.IsBursty(2) && !p.IsBursty(1))
 	assert.DeepEqual(t, []int{p.KeysAbove(1), p.KeysAbove(2), p.KeysAbove(6)}, []int{3, 2, 0})
 	assert.DeepEqual(t, []int{p.Windows[0].Repeats, p.Windows[1].Repeats, p.Windows[2].Repeats}, []int{1, 2, 1})

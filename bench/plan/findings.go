@@ -22,7 +22,7 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 		return []finding.Finding{contradiction(r.simulated, plan.Utilisation)}
 	}
 	if r.obstacle != "" {
-		return nil
+		return p.HotKeysChange(p.demand.ConsumerRate)
 	}
 	add := func(f finding.Finding) { list = append(list, f) }
 	d, a := p.demand, r.allocation
@@ -77,33 +77,27 @@ func (p *planner) keyRisks(r *remedy) (list []finding.Finding) {
 	if r.backtest != nil && !r.backtest.Passed {
 		list = append(list, finding.Finding{Code: finding.BacktestFailed, Value: r.backtest.Utilisation})
 	}
-	// Overflow and null keys do not depend on which key is hot. For any other plan, overflow is the way out, and is
-	// named if only a permission is missing.
-	if f, found := p.HotKeysChange(d.ConsumerRate); found && r.overflow == nil && !r.keyless {
-		if obstacle := p.forbids(Overflow); obstacle == "" || obstacle == BreaksOrder {
-			f.Subject = string(Overflow)
-		}
-		list = append(list, f)
+	// Overflow and null keys do not depend on which key is hot. For any other plan, overflow is the way out.
+	if r.overflow != nil || r.keyless {
+		return list
 	}
-	return list
+	return append(list, p.withWayOut(Overflow, p.HotKeysChange(d.ConsumerRate))...)
 }
 
-// keyMistakes returns a finding if the largest key is empty or nearly all the traffic, and is hot.
-// Such a key is usually a default value that was never meant to keep anything in order.
+// keyMistakes returns the finding about a suspect key, unless producers send none.
 func (p *planner) keyMistakes() []finding.Finding {
-	if len(p.HotKeys()) == 0 || p.layoutToday.keyless {
+	if p.layoutToday.keyless {
 		return nil
 	}
-	k := p.Top[0]
-	share := k.Peak / p.PeakRate()
-	if share < weights.suspectShare && len(p.source.Keys.Key(k.Key)) > 0 {
-		return nil
+	return p.withWayOut(NoKey, p.SuspectKey())
+}
+
+// withWayOut names a remedy in a list of at most one finding, unless more than a permission is missing for that remedy.
+func (p *planner) withWayOut(c Choice, list []finding.Finding) []finding.Finding {
+	if obstacle := p.forbids(c); list != nil && (obstacle == "" || obstacle == BreaksOrder) {
+		list[0].Subject = string(c)
 	}
-	f := finding.Finding{Code: finding.SuspectKey, Name: p.source.Keys.Name(k.Key, p.source.Encoding), Value: min(1, share)}
-	if obstacle := p.forbids(NoKey); obstacle == "" || obstacle == BreaksOrder {
-		f.Subject = string(NoKey)
-	}
-	return []finding.Finding{f}
+	return list
 }
 
 // contradiction returns the blocker for a plan that fails in its simulation, despite its calculated utilisation.

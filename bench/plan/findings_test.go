@@ -40,8 +40,7 @@ func TestRisksOfAPlan(t *testing.T) {
 	assert.Check(t, risks(p, withoutKeys(3), Proposal{}) == nil && risks(p, p.withOverflow(keyHash(3)), Proposal{}) == nil)
 	p.demand.Compacted = true
 	assert.Equal(t, risks(p, keyHash(3), Proposal{})[0].Subject, "")
-	_, found := plannerOf(t, Demand{ConsumerRate: 70}, withBurst(t)).HotKeysChange(70)
-	assert.Check(t, !found)
+	assert.Check(t, plannerOf(t, Demand{ConsumerRate: 70}, withBurst(t)).HotKeysChange(70) == nil)
 }
 
 func TestRisksOfAReplay(t *testing.T) {

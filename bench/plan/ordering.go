@@ -5,11 +5,11 @@ import (
 	"context"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -149,8 +149,8 @@ func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation)
 		if !ok || salted.Chosen || slices.ContainsFunc(p.largest.Keys[:hot], refusesSuffix) {
 			continue
 		}
-		a, err := p.withSuffixes(setup, hot, salted.Salts)
-		if err != nil {
+		a := p.withSuffixes(setup, hot, salted.Salts)
+		if a.table == nil {
 			continue // A function that parses its keys need not accept a suffix, which no producer sends today.
 		}
 		trade := p.trade(ctx, Salted, a)
@@ -164,14 +164,14 @@ func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation)
 	}
 }
 
-// withSuffixes gives so many of the largest keys the salts #0, #1 and so on. It fails if the client refuses those.
-func (p *planner) withSuffixes(a allocation, keys, salts int) (_ allocation, err error) {
-	defer partition.Recover(&err)
+// withSuffixes gives so many of the largest keys the salts #0, #1 and so on. The result is zero if the client refuses those.
+func (p *planner) withSuffixes(a allocation, keys, salts int) allocation {
+	defer naming.IgnoreRefusal()
 	a.suffixes = salts
 	for _, k := range p.Top[:keys] {
 		a.table = append(a.table, route{k.Key, p.suffixed(p.Table.Key(k.Key), a)})
 	}
-	return a, nil
+	return a
 }
 
 // trade returns the figures of one routing. Only the overflow router takes a simulation.

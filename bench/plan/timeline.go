@@ -64,7 +64,7 @@ func (p *planner) timeline(keys []keyload.TopKey) *Timeline {
 	for len(steps) > 1 && steps[1].Seconds < float64(p.Width)/1e9 {
 		steps = steps[1:]
 	}
-	_, change := p.HotKeysChange(p.demand.ConsumerRate)
+	change := p.HotKeysChange(p.demand.ConsumerRate) != nil
 	return &Timeline{Start: time.Unix(0, start).UTC(), Steps: steps, HotKeysChange: change}
 }
 

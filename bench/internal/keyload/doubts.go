@@ -76,16 +76,27 @@ func (s Sample) LongWindows() []finding.Finding {
 
 // HotKeysChange returns the finding for the largest hot key that is hot for only part of a trace. The next such key can be
 // larger. The rate is that of one thread.
-func (t *Traffic) HotKeysChange(rate float64) (_ finding.Finding, found bool) {
+func (t *Traffic) HotKeysChange(rate float64) []finding.Finding {
 	for rank, k := range t.HotKeys() {
 		if !t.Timed() || !t.IsBursty(k.Key) {
 			continue
 		}
 		if stable := t.StableKeys(); stable != nil && !stable[rank] {
-			return finding.Finding{Code: finding.HotKeysChange, Name: t.Table.Name(k.Key, t.Encoding), Value: k.Peak / rate}, true
+			return []finding.Finding{{Code: finding.HotKeysChange, Name: t.Table.Name(k.Key, t.Encoding), Value: k.Peak / rate}}
 		}
 	}
-	return finding.Finding{}, false
+	return nil
+}
+
+// SuspectKey returns a finding if the largest key is hot, and is empty or nearly all the traffic. Such a key is usually a
+// default value that was never meant to keep anything in order.
+func (t *Traffic) SuspectKey() []finding.Finding {
+	const suspectShare = 0.9 // A real customer rarely has so much.
+	hot := t.HotKeys()
+	if len(hot) == 0 || hot[0].Peak < suspectShare*t.PeakRate() && len(t.Table.Key(hot[0].Key)) > 0 {
+		return nil
+	}
+	return []finding.Finding{{Code: finding.SuspectKey, Name: t.Table.Name(hot[0].Key, t.Encoding), Value: min(1, hot[0].Peak/t.PeakRate())}}
 }
 
 // stableFactor is the most by which the peaks of a stable key differ. A higher factor would trust tables for keys that come
