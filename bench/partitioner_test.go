@@ -203,7 +203,7 @@ func TestNilArgumentsAreErrors(t *testing.T) {
 		assert.Error(t, err, "ctx: is missing")
 	}
 	// With a rate, a plan for even load would be possible. It would be too small for the keys that the caller meant.
-	demand := plan.Demand{Rate: 400, ConsumerRate: 140, MaxPartitions: 6, MaxSimulatedRecords: 1000}
+	demand := plan.Demand{PeakRate: 400, ConsumerRate: 140, MaxPartitions: 6, MaxSimulatedRecords: 1000}
 	_, err := plan.Advise(t.Context(), nil, partition.Topic{}, demand)
 	assert.Error(t, err, "Traffic: is missing")
 	advice, err := plan.Advise(t.Context(), withBot(), partition.Topic{}, demand)

@@ -53,21 +53,21 @@ func newGenerator(i int) *generator {
 	}
 	rate := float64(g.records) / traceSeconds
 	g.demand = plan.Demand{
-		By: placement.Records, Rate: rate, ConsumerRate: rate / between(3, 30), Utilisation: 0.8,
+		By: placement.Records, PeakRate: rate, ConsumerRate: rate / between(3, 30), Utilisation: 0.8,
 		MaxPartitions: plan.MaxPartitions,
 	}
 	if i%5 == 0 {
 		g.demand.LatencyP99Seconds = between(15, 50) / g.demand.ConsumerRate
 	}
 	if g.timed {
-		g.demand.Rate = 0
+		g.demand.PeakRate = 0
 		for range random.IntN(4) {
 			from := 240 * random.Float64()
 			g.bursts = append(g.bursts, burst{from, from + between(60, 120), rate * between(0.02, 1)})
 		}
 	}
 	if g.sizes != nil {
-		g.demand.By, g.demand.Rate, g.demand.ConsumerRate = placement.Bytes, 1300*g.demand.Rate, 1300*g.demand.ConsumerRate
+		g.demand.By, g.demand.PeakRate, g.demand.ConsumerRate = placement.Bytes, 1300*g.demand.PeakRate, 1300*g.demand.ConsumerRate
 	}
 	return g
 }
@@ -112,7 +112,7 @@ func (g *generator) input(s *traffic.Traffic) *traffic.Traffic {
 func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, producers, consumers int, s *traffic.Traffic) float64 {
 	d, window := g.demand, time.Minute
 	if !g.timed {
-		seconds := float64(d.By.Of(s.Keys.Total())) / d.Rate
+		seconds := float64(d.By.Of(s.Keys.Total())) / d.PeakRate
 		window = time.Duration(seconds * 1e9)
 		s = &traffic.Traffic{Keys: s.Keys, Trace: slices.Clone(s.Trace)}
 		for i, r := range s.Trace {
@@ -148,7 +148,7 @@ func (g *generator) checkPromises(t *testing.T, a *plan.Advice, s *traffic.Traff
 	sent := s
 	if !g.timed {
 		records, size := s.Keys.Total()
-		rate := g.demand.Rate * float64(records) / float64(g.demand.By.Of(records, size))
+		rate := g.demand.PeakRate * float64(records) / float64(g.demand.By.Of(records, size))
 		sent = &traffic.Traffic{Keys: s.Keys, Rate: rate, Duration: time.Duration(math.Round(1e6/rate)) * time.Second}
 	}
 	r := simulate(t, a, p, sent)
@@ -220,7 +220,7 @@ func (g *generator) largestKey(s *traffic.Traffic) float64 {
 	if g.timed {
 		return busiest(s.Trace, d.By, time.Minute, keyOf) / 60 / d.ConsumerRate
 	}
-	return busiest(s.Trace, d.By, time.Hour, keyOf) / float64(d.By.Of(s.Keys.Total())) * d.Rate / d.ConsumerRate
+	return busiest(s.Trace, d.By, time.Hour, keyOf) / float64(d.By.Of(s.Keys.Total())) * d.PeakRate / d.ConsumerRate
 }
 
 // samplingError is by how much a fresh sample may exceed a plan's limit. A plan may be right at its limit, because the

@@ -16,7 +16,7 @@ func TestPlanWithoutASizeIsWithinNoLimit(t *testing.T) {
 	keys := new(partition.KeyTable)
 	_, err := keys.Add([]byte("too large"), 1e6, 0, 0)
 	assert.NilError(t, err)
-	demand := plan.Demand{Rate: 200, ConsumerRate: 100, MaxPartitions: 6, MaxSimulatedRecords: 1000}
+	demand := plan.Demand{PeakRate: 200, ConsumerRate: 100, MaxPartitions: 6, MaxSimulatedRecords: 1000}
 	advice, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: keys}, partition.Topic{}, demand)
 	assert.NilError(t, err)
 	text, err := json.Marshal(advice.Plans[0])

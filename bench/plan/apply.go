@@ -126,7 +126,7 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *bench
 	if a.measured() {
 		// The saved demand has the rate that was measured. If that were stated, the trace would count as a sample, and
 		// would not be replayed.
-		d.Rate = 0
+		d.PeakRate = 0
 	}
 	if t == nil && a.AssumedKeys {
 		t = assumedTraffic()
@@ -213,7 +213,7 @@ func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*pl
 	}
 	stated := a.savedDemand()
 	if rate > stated.designRate() { // Up to there, the growth that was planned for covers the rise.
-		stated.Rate, stated.GrowthPerYear = rate, 0
+		stated.PeakRate, stated.GrowthPerYear = rate, 0
 	}
 	return newPlanner(t, topic, stated)
 }
@@ -222,8 +222,8 @@ func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*pl
 // returns the stated rate, raised in proportion if the traffic is busier than both that rate and the planned trace.
 func (a *Advice) laterRate(t *traffic.Traffic, topic partition.Topic) (recorded *planner, rate float64) {
 	// Later traffic may be a sample, and a quiet sample would hide an overload. So a stated rate is never lowered.
-	stated, own := a.Demand.Rate, a.savedDemand()
-	own.Rate, own.GrowthPerYear = 0, 0
+	stated, own := a.Demand.PeakRate, a.savedDemand()
+	own.PeakRate, own.GrowthPerYear = 0, 0
 	p, err := newPlanner(t, topic, own)
 	switch {
 	case err != nil: // The traffic has no rate of its own. Any other error recurs with the stated rate.
@@ -234,7 +234,7 @@ func (a *Advice) laterRate(t *traffic.Traffic, topic partition.Topic) (recorded 
 	// For example, a plan for 5,000/s meets a trace of 6,000/s, and is judged at 6,000/s. But if it was planned from a
 	// trace of 6,000/s, the user has chosen to scale that down, and only a busier trace is news.
 	expected := max(stated, cmp.Or(a.Window, new(Window)).Rate)
-	return nil, stated * max(1, p.demand.Rate/expected)
+	return nil, stated * max(1, p.demand.PeakRate/expected)
 }
 
 // deployed returns the allocation that a routing gives the keys on n partitions. A nil routing hashes all keys.

@@ -15,8 +15,10 @@ import (
 func TestSamplingErrorOfALoad(t *testing.T) {
 	// Two samples of 1,000 records differ in a share of 60% with a variance of 2 × 0.6 × 0.4 / 1,000.
 	input := listOf(t, entry{key: keyAt(0), records: 400}, entry{key: keyAt(1), records: 600})
-	assert.DeepEqual(t, plannerOf(t, Demand{Rate: 100}, input).busiestVariance(keyHash(2), owners{0, 1}), 4.8, rounding)
-	fits := func(rate float64, a allocation) bool { return plannerOf(t, Demand{Rate: rate}, input).withinError(a) }
+	assert.DeepEqual(t, plannerOf(t, Demand{PeakRate: 100}, input).busiestVariance(keyHash(2), owners{0, 1}), 4.8, rounding)
+	fits := func(rate float64, a allocation) bool {
+		return plannerOf(t, Demand{PeakRate: rate}, input).withinError(a)
+	}
 	assert.Check(t, fits(149, keyHash(2)) && !fits(150, keyHash(2)))         // 80 / (0.6 − 3 × 0.0219)
 	assert.Check(t, fits(161, setup(2, 1, 4)) && !fits(162, setup(2, 1, 4))) // 80 / (0.6 − 3 × √1200 / 1000)
 	assert.Check(t, fits(79, withGroup(2, 1)) && !fits(81, withGroup(2, 1)))
@@ -31,7 +33,7 @@ func saved(d Demand, partitions int, plan Proposal) *Advice {
 }
 
 func TestLoadUnderASavedPlan(t *testing.T) {
-	a := saved(Demand{Rate: 5, ConsumerRate: 10, GrowthPerYear: 1, HorizonYears: 1}, 3, Proposal{Consumers: 1, Threads: 2, UtilisationLimit: 0.9})
+	a := saved(Demand{PeakRate: 5, ConsumerRate: 10, GrowthPerYear: 1, HorizonYears: 1}, 3, Proposal{Consumers: 1, Threads: 2, UtilisationLimit: 0.9})
 	apply := func(input *traffic.Traffic) *Load {
 		l, err := a.Apply(input, partition.Topic{})
 		assert.NilError(t, err)
@@ -53,15 +55,15 @@ func TestLoadUnderASavedPlan(t *testing.T) {
 	assert.DeepEqual(t, apply(withBurst(t)), want, rounding)
 	assert.Check(t, !apply(byMinute(t, []float64{10.1}, []float64{10.1})).Fits, "chance never excuses an overload")
 
-	a = saved(Demand{Rate: 12, ConsumerRate: 10}, 3, Proposal{Choice: NoKey, Consumers: 4})
+	a = saved(Demand{PeakRate: 12, ConsumerRate: 10}, 3, Proposal{Choice: NoKey, Consumers: 4})
 	assert.DeepEqual(t, []float64{apply(keysWith(t, 1)).Utilisation, apply(listOf(t, entry{records: 99})).Utilisation},
 		[]float64{0.4, 0.4}, rounding)
-	a = saved(Demand{Rate: 12, ConsumerRate: 10}, 3, Proposal{Choice: ShareGroup, Consumers: 6})
+	a = saved(Demand{PeakRate: 12, ConsumerRate: 10}, 3, Proposal{Choice: ShareGroup, Consumers: 6})
 	assert.DeepEqual(t, apply(keysWith(t, 1)).Utilisation, 0.6, rounding)
 }
 
 func TestExperimentOfASavedPlan(t *testing.T) {
-	a := saved(Demand{Rate: 5, ConsumerRate: 10}, 3, Proposal{Consumers: 2})
+	a := saved(Demand{PeakRate: 5, ConsumerRate: 10}, 3, Proposal{Consumers: 2})
 	for _, a.Window = range []*Window{nil, {}, {Scaled: true}} {
 		c, err := a.Experiment(singly(withBurst(t)), partition.Topic{Partitions: 7})
 		assert.NilError(t, err)
@@ -72,7 +74,7 @@ func TestExperimentOfASavedPlan(t *testing.T) {
 
 func TestOtherGroupHasPlainConsumers(t *testing.T) {
 	// The plan runs at 90%, so the other group may do the same.
-	a := saved(Demand{Rate: 180, ConsumerRate: 100}, 4, Proposal{Choice: ShareGroup, Consumers: 8, Utilisation: 0.9})
+	a := saved(Demand{PeakRate: 180, ConsumerRate: 100}, 4, Proposal{Choice: ShareGroup, Consumers: 8, Utilisation: 0.9})
 	for rate, want := range map[float64]int{200: 1, 199: 2, 50: 4, 49: 0} {
 		got, err := a.ConsumersFor(keysWith(t, 1, 1, 1, 1), partition.Topic{}, rate, 1)
 		assert.NilError(t, err)

@@ -35,7 +35,7 @@ func TestApply(t *testing.T) {
 	untimed.Trace = nil
 	plans := map[float64]*plan.Advice{}
 	for _, rate := range []float64{0, 40, 70} {
-		plans[rate] = adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 100, Consumers: 1}, 0, calm)
+		plans[rate] = adviseTrace(t, plan.Demand{PeakRate: rate, ConsumerRate: 100, Consumers: 1}, 0, calm)
 	}
 	for name, c := range map[string]struct {
 		rate  float64 // stated in the plan
@@ -155,7 +155,7 @@ func TestSimulationFieldsAreNotIgnored(t *testing.T) {
 		assert.NilError(t, err)
 		b, err = placement.Spread(t.Context(), s, java(t).Resized(4), placement.Options{})
 		assert.NilError(t, err)
-		return a.Demand.Rate, b
+		return a.Demand.PeakRate, b
 	}
 	rate, b := shaped(func(s *traffic.Traffic) { s.Hot = []traffic.HotKey{{Key: "bot", Rate: 500}} })
 	assert.Check(t, scalar.EqualWithinRel(rate, 1000, 0.03), rate)
@@ -187,7 +187,7 @@ func TestCoarseTimesHideBursts(t *testing.T) {
 	stretched.Trace = nil
 	for _, coarse := range []*traffic.Traffic{hourly, stretched} {
 		for rate, blocked := range map[float64]bool{0: true, 10: false} {
-			load, err := adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 100}, 0, calm).Apply(coarse, java(t))
+			load, err := adviseTrace(t, plan.Demand{PeakRate: rate, ConsumerRate: 100}, 0, calm).Apply(coarse, java(t))
 			assert.NilError(t, err)
 			f, _ := finding.Find(load.Findings, finding.HiddenBursts)
 			assert.Check(t, f.Duration > 0, "%+v", load)
@@ -203,7 +203,7 @@ func TestCoarseTimesHideBursts(t *testing.T) {
 // With 2% of the times missing, only the average is left. That must not pass for traffic with a visible burst.
 func TestMissingTimesHideNoBurst(t *testing.T) {
 	calm := stream{"u", 500, 0, 600, 0.1, 1}
-	d := plan.Demand{Rate: 10, ConsumerRate: 100}
+	d := plan.Demand{PeakRate: 10, ConsumerRate: 100}
 	deployed := adviseTrace(t, d, 0, calm)
 	for blocked, streams := range map[bool][]stream{false: {calm}, true: {calm, {"hot", 1, 300, 360, 0.2, 1}}} {
 		recorded := trace(t, 0, streams...)
@@ -215,7 +215,7 @@ func TestMissingTimesHideNoBurst(t *testing.T) {
 		_, doubts, err := placement.BusiestWindow(recorded, java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
 		e := bench.Experiment{Traffic: recorded, Topic: java(t).Resized(4), Group: bench.Group{Service: sim.Service{Rate: d.ConsumerRate}}}
-		compared, _, err := bench.AtPeak(e, bench.PeakOptions{PeakRate: d.Rate})
+		compared, _, err := bench.AtPeak(e, bench.PeakOptions{PeakRate: d.PeakRate})
 		assert.NilError(t, err)
 		for _, list := range [][]finding.Finding{compared.Traffic.Findings, advice.Findings, load.Findings, doubts} {
 			assert.Check(t, finding.Has(list, finding.HiddenBursts) && finding.Blocked(list) == blocked, "%v", list)
@@ -245,7 +245,7 @@ func TestBurstOfManyKeys(t *testing.T) {
 // The topic has 1,000/s, evenly on 12 partitions. The limit of a consumer is 80% of its throughput.
 func TestConsumersFor(t *testing.T) {
 	even := weighted(t, users(12_000))
-	a := advise(t, even, plan.Demand{Rate: 1000, Partitions: 12, ConsumerRate: 120})
+	a := advise(t, even, plan.Demand{PeakRate: 1000, Partitions: 12, ConsumerRate: 120})
 	assert.Equal(t, a.Plans[0].Partitions, 12)
 	for _, c := range []struct {
 		rate        float64

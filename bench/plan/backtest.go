@@ -31,7 +31,7 @@ func (p *planner) prepareBacktest() {
 	// The second half keeps its rate relative to the whole. If it was calmer, scaling it up would test the plan against
 	// traffic that never occurred.
 	later := *p.demand
-	later.Rate *= min(1, second.Peak()/float64(second.Width)/(p.Peak()/float64(p.Width)))
+	later.PeakRate *= min(1, second.Peak()/float64(second.Width)/(p.Peak()/float64(p.Width)))
 	p.after = plannerFor(p.source, second, later)
 }
 

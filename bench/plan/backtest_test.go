@@ -27,7 +27,7 @@ func TestBacktestSizesForTheFirstHalf(t *testing.T) {
 	assert.DeepEqual(t, backtest(p, Consumers), &Backtest{Partitions: 2, Consumers: 3, Utilisation: 1.01}, rounding)
 	assert.Check(t, !halves(d, []float64{29, 29}, []float64{101, 19}).before.Measured)
 	assert.Equal(t, halves(d, []float64{5, 5}, []float64{101, 19}).before.Width, int64(120e9))
-	d.Rate = 120 // In a sample, 1% can be chance.
+	d.PeakRate = 120 // In a sample, 1% can be chance.
 	assert.Check(t, backtest(halves(d, []float64{31, 31}, []float64{101, 19}), Consumers).Passed)
 	assert.Check(t, !backtest(halves(d, []float64{31, 31}, []float64{110, 10}), Consumers).Passed)
 }

@@ -61,7 +61,7 @@ func (a *Advice) Deployed() (Demand, error) {
 	return d, nil
 }
 
-// LaterRate returns the Demand.Rate at which to plan again for later traffic. It agrees with [Advice.Apply], so a plan
+// LaterRate returns the Demand.PeakRate at which to plan again for later traffic. It agrees with [Advice.Apply], so a plan
 // that fails there is not called healthy here. The result is 0 if the rate is to come from the times of the traffic.
 func (a *Advice) LaterRate(t *traffic.Traffic, topic partition.Topic) float64 {
 	recorded, rate := a.laterRate(t, topic.Resized(0))
@@ -115,7 +115,7 @@ func (d *Demand) shortenHorizon() {
 		return
 	}
 	// This solves Rate × (1 + GrowthPerYear)^left = HorizonRate.
-	left := math.Log(d.Base.HorizonRate/d.Rate) / math.Log1p(d.GrowthPerYear)
+	left := math.Log(d.Base.HorizonRate/d.PeakRate) / math.Log1p(d.GrowthPerYear)
 	d.HorizonYears = min(max(0, left), d.HorizonYears)
 }
 

@@ -19,7 +19,7 @@ func TestDemandAfterAPlan(t *testing.T) {
 	got := after(Demand{To: 8, Choice: Salted}, Proposal{Choice: Salted, Consumers: 1, Threads: 3})
 	assert.DeepEqual(t, got,
 		Demand{Partitions: 8, Consumers: 1, Threads: 3, AllowSalting: true, Base: &Deployment{Remedy: Salted, Routing: routing}}, rounding)
-	got = after(Demand{Rate: 10, GrowthPerYear: 0.5, HorizonYears: 1}, Proposal{Keeps: PerTenant, Consumers: 4, ConsumersToday: 2})
+	got = after(Demand{PeakRate: 10, GrowthPerYear: 0.5, HorizonYears: 1}, Proposal{Keeps: PerTenant, Consumers: 4, ConsumersToday: 2})
 	assert.DeepEqual(t, got.Base, &Deployment{Remedy: PerTenant, Routing: routing, HorizonRate: 15, HorizonConsumers: 4}, rounding)
 	assert.Check(t, got.Consumers == 2 && got.Choice == PerTenant && got.selects(Today) && !got.selects(Consumers) && !got.AllowReorder)
 	assert.Check(t, after(Demand{}, Proposal{Choice: NoKey, Consumers: 1}).Unordered)
@@ -35,12 +35,12 @@ func TestForeseenGroup(t *testing.T) {
 		d.Base.HorizonRate, d.Base.HorizonConsumers = 270, consumers
 		return evenLoad(t, d).foreseenGroup(Consumers)
 	}
-	assert.Equal(t, sizeOf(foreseen(Demand{Rate: 270, PerThread: true, Threads: 2}, 7)), "6 / 7 × 2")
-	assert.Check(t, foreseen(Demand{Rate: 200, GrowthPerYear: 1, HorizonYears: 2}, 6).foreseen)
-	assert.Check(t, foreseen(Demand{Rate: 200}, 6) == nil)
-	assert.Check(t, foreseen(Demand{Rate: 270, MaxConsumers: 5}, 6) == nil)
-	assert.Check(t, foreseen(Demand{Rate: 270}, 3) == nil)
-	assert.Check(t, foreseen(Demand{Rate: 270, ConsumerRate: 500}, 2) == nil)
+	assert.Equal(t, sizeOf(foreseen(Demand{PeakRate: 270, PerThread: true, Threads: 2}, 7)), "6 / 7 × 2")
+	assert.Check(t, foreseen(Demand{PeakRate: 200, GrowthPerYear: 1, HorizonYears: 2}, 6).foreseen)
+	assert.Check(t, foreseen(Demand{PeakRate: 200}, 6) == nil)
+	assert.Check(t, foreseen(Demand{PeakRate: 270, MaxConsumers: 5}, 6) == nil)
+	assert.Check(t, foreseen(Demand{PeakRate: 270}, 3) == nil)
+	assert.Check(t, foreseen(Demand{PeakRate: 270, ConsumerRate: 500}, 2) == nil)
 }
 
 func TestBaseMustSuitTheTopic(t *testing.T) {
@@ -54,7 +54,7 @@ func TestBaseMustSuitTheTopic(t *testing.T) {
 		"Demand.Choice Demand.Base":     {Base: deployedTable(ShareGroup, 4), Unordered: true, Choice: Isolated},
 		"Traffic.Tenants":               {Base: pools},
 	} {
-		d.Rate, d.ConsumerRate = 1, 1
+		d.PeakRate, d.ConsumerRate = 1, 1
 		_, err := newPlanner(keysWith(t, 1), partition.Topic{Partitions: 4}, d)
 		assert.Equal(t, fieldOf(err), want)
 	}

@@ -21,7 +21,7 @@ func TestDeployedPlanIsToday(t *testing.T) {
 	} {
 		t.Run(string(choice), func(t *testing.T) {
 			t.Parallel()
-			first := advise(t, keys.Keys, plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 4, MaxPartitions: 24, Choice: choice})
+			first := advise(t, keys.Keys, plan.Demand{PeakRate: 4000, ConsumerRate: 1000, Partitions: 4, MaxPartitions: 24, Choice: choice})
 			before := first.Plans[0]
 			d, err := first.Deployed()
 			assert.NilError(t, err)
@@ -71,7 +71,7 @@ func TestSecondHotKeyMovesOnlyItsNeighbours(t *testing.T) {
 	isolated := deploy.IsolatedKeys{{KeyText: partition.TextOf(first), Partitions: []int{own}}}
 	routing := &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: n, Isolated: isolated}
 	a := advise(t, weighted(t, records), plan.Demand{
-		Rate: 12_500, ConsumerRate: 1000, Partitions: n, MaxPartitions: n, Choice: plan.Isolated,
+		PeakRate: 12_500, ConsumerRate: 1000, Partitions: n, MaxPartitions: n, Choice: plan.Isolated,
 		Base: &plan.Deployment{Remedy: plan.Isolated, Routing: routing},
 	})
 	p := a.Plans[0]
@@ -85,10 +85,10 @@ func TestSecondHotKeyMovesOnlyItsNeighbours(t *testing.T) {
 // More consumers need no change to the producers, but more partitions make the routing invalid.
 func TestGroupGrowsUnderADeployedRouting(t *testing.T) {
 	keys := withWhale(t, 2000, 0.5)
-	first := advise(t, keys, plan.Demand{Rate: 2000, ConsumerRate: 1000, Partitions: 12, Consumers: 4, Choice: plan.Salted})
+	first := advise(t, keys, plan.Demand{PeakRate: 2000, ConsumerRate: 1000, Partitions: 12, Consumers: 4, Choice: plan.Salted})
 	d, err := first.Deployed()
 	assert.NilError(t, err)
-	d.Rate *= 2
+	d.PeakRate *= 2
 	again := advise(t, keys, d)
 	p := again.Plans[0]
 	assert.Assert(t, p.Choice == plan.Consumers && p.Keeps == plan.Salted && !p.KeepsOrder, summary(again))
@@ -104,7 +104,7 @@ func TestGroupGrowsUnderADeployedRouting(t *testing.T) {
 func TestRoutedKeyHasGone(t *testing.T) {
 	later := &traffic.Traffic{Keys: weighted(t, users(2000))}
 	for _, choice := range []plan.Choice{plan.Isolated, plan.Salted} {
-		first := advise(t, withWhale(t, 2000, 0.18), plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 8, Choice: choice})
+		first := advise(t, withWhale(t, 2000, 0.18), plan.Demand{PeakRate: 4000, ConsumerRate: 1000, Partitions: 8, Choice: choice})
 		d, err := first.Deployed()
 		assert.NilError(t, err)
 		again, err := reviewBriefly(t.Context(), later, java(t), d)
@@ -121,7 +121,7 @@ func TestRoutedKeyHasGone(t *testing.T) {
 func TestIsolatedKeysAreSimulatedInPlace(t *testing.T) {
 	records := users(2000)
 	records["a"], records["b"], records["c"] = 1500, 1600, 1700
-	d := plan.Demand{Rate: 6000, ConsumerRate: 1000, Partitions: 12, To: 12, Choice: plan.Isolated}
+	d := plan.Demand{PeakRate: 6000, ConsumerRate: 1000, Partitions: 12, To: 12, Choice: plan.Isolated}
 	keys := weighted(t, records)
 	a := advise(t, keys, d)
 	p := a.Plans[0]
@@ -131,7 +131,7 @@ func TestIsolatedKeysAreSimulatedInPlace(t *testing.T) {
 }
 
 func TestDedicatedTenantHasGone(t *testing.T) {
-	first := advise(t, tenantKeys(t, 3000, 100, 100), plan.Demand{Rate: 3000, ConsumerRate: 1000, Choice: plan.PerTenant})
+	first := advise(t, tenantKeys(t, 3000, 100, 100), plan.Demand{PeakRate: 3000, ConsumerRate: 1000, Choice: plan.PerTenant})
 	first.Routing.Partitions++
 	first.Routing.Tenants["gone"] = deploy.TenantPlan{Partitions: 1}
 	d, err := first.Deployed()
@@ -142,11 +142,11 @@ func TestDedicatedTenantHasGone(t *testing.T) {
 // A year into a plan for two, the topic is on course. The horizon must not start again, and ask for more partitions.
 func TestHorizonStays(t *testing.T) {
 	keys := weighted(t, users(5000))
-	first := advise(t, keys, plan.Demand{Rate: 2000, ConsumerRate: 1000, GrowthPerYear: 1, HorizonYears: 2})
+	first := advise(t, keys, plan.Demand{PeakRate: 2000, ConsumerRate: 1000, GrowthPerYear: 1, HorizonYears: 2})
 	d, err := first.Deployed()
 	assert.NilError(t, err)
 	for rate, want := range map[float64]float64{1000: 4000, 4000: 8000, 9000: 9000} {
-		d.Rate = rate
+		d.PeakRate = rate
 		again := advise(t, keys, d)
 		assert.Check(t, scalar.EqualWithinRel(again.Need.Rate, want, 1e-6), "at %v: %v", rate, again.Need.Rate)
 		assert.Equal(t, again.Plans[0].Partitions, first.Plans[0].Partitions)

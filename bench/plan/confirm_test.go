@@ -191,7 +191,7 @@ func randomDemand(t *testing.T, random *rand.Rand) (*partition.KeyTable, plan.De
 		ConsumerRate: between(2, 5000), Utilisation: between(0.5, 0.9), MaxPartitions: 100,
 		PerThread: oneIn(2), AllowReorder: !oneIn(3), Compacted: oneIn(8),
 	}
-	d.Rate = d.ConsumerRate * between(0.8, 20)
+	d.PeakRate = d.ConsumerRate * between(0.8, 20)
 	if oneIn(2) {
 		d.Partitions = int(between(1, 24))
 	}
@@ -242,7 +242,7 @@ func TestFeasiblePlansHold(t *testing.T) {
 				assert.Check(t, !d.Compacted || d.Partitions == 0 || *p.KeysMovedShare == 0, summary(a))
 				assert.Check(t, p.Utilisation <= p.UtilisationLimit+1e-6 && p.UtilisationLimit <= 1, summary(a))
 
-				r := simulate(t, a, p, steady(keys, d.Rate, max(200_000, 60*d.Rate)))
+				r := simulate(t, a, p, steady(keys, d.PeakRate, max(200_000, 60*d.PeakRate)))
 				assert.Check(t, r.MeanUtilisation <= p.UtilisationLimit+0.03 && r.Highest("evictions") == 0,
 					"%s is simulated at %.3f: %s", p.Choice, r.MeanUtilisation, summary(a))
 				assert.Check(t, !p.KeepsOrder || r.ReorderedShare == 0, "%s reorders records", p.Choice)

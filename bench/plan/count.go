@@ -254,7 +254,7 @@ func (r ranker) requiredRate(choice Choice) float64 {
 	if choice == Overflow {
 		peaks = 1
 	}
-	rate := max(d.designRate(), min(peaks*d.Rate, weights.keyPart*ceiling))
+	rate := max(d.designRate(), min(peaks*d.PeakRate, weights.keyPart*ceiling))
 	// No count exceeds the ceiling. A key that has its own partition or thread comes this near to it, despite the noise
 	// of a sample, and more partitions would then not help at all.
 	const nearly = 0.98
@@ -348,7 +348,7 @@ func (r ranker) capacityOf(c *candidate, n int) (highest float64) {
 func (p *planner) explainCount(ctx context.Context, c *candidate) (*Count, error) {
 	d := p.demand
 	count := &Count{RequiredRate: p.requiredRate(c.choice)}
-	if ceiling := p.keyCeiling(c.choice); weights.keyPart*ceiling < weights.carriedPeaks*d.Rate {
+	if ceiling := p.keyCeiling(c.choice); weights.keyPart*ceiling < weights.carriedPeaks*d.PeakRate {
 		count.KeyCeiling = ceiling
 	}
 	count.UnevenKeys = c.partitions >= d.countCap() && p.capacityOf(c, c.partitions) < count.RequiredRate*(1-roundingSlack)

@@ -22,30 +22,30 @@ func TestRequiredRateOfANewTopic(t *testing.T) {
 		{100, NoKey, math.Inf(1), 2000},
 		{100, Overflow, math.Inf(1), 1000},
 	} {
-		p := oneKey(t, Demand{Rate: 1000}, c.key)
+		p := oneKey(t, Demand{PeakRate: 1000}, c.key)
 		assert.DeepEqual(t, []float64{p.keyCeiling(c.choice), p.requiredRate(c.choice)}, []float64{c.ceiling, c.required}, rounding)
 	}
 }
 
 func TestFirstCountCarriesTwiceThePeak(t *testing.T) {
 	counts := []int{6, 12, 24, 48, 96, 144, 192, 240, 360, 480, 720, 960, 1440, 1920, 2880, 3840, 4000}
-	p := evenLoad(t, Demand{Rate: 1000})
+	p := evenLoad(t, Demand{PeakRate: 1000})
 	assert.DeepEqual(t, p.countsFrom(1), counts)
 	assert.DeepEqual(t, []int{p.firstCount(Partitions), p.firstCount(ShareGroup)}, []int{48, 12})
-	assert.Equal(t, evenLoad(t, Demand{Rate: 950}).firstCount(Partitions), 24)
-	assert.Equal(t, evenLoad(t, Demand{Rate: 1e6}).firstCount(Partitions), 4000)
+	assert.Equal(t, evenLoad(t, Demand{PeakRate: 950}).firstCount(Partitions), 24)
+	assert.Equal(t, evenLoad(t, Demand{PeakRate: 1e6}).firstCount(Partitions), 4000)
 	// Overflow needs a quarter more than the peak: 12 × 80 / 1.25 = 768.
-	assert.DeepEqual(t, []int{oneKey(t, Demand{Rate: 760}, 200).firstCount(Overflow), oneKey(t, Demand{Rate: 770}, 200).firstCount(Overflow)},
+	assert.DeepEqual(t, []int{oneKey(t, Demand{PeakRate: 760}, 200).firstCount(Overflow), oneKey(t, Demand{PeakRate: 770}, 200).firstCount(Overflow)},
 		[]int{12, 24})
-	assert.Equal(t, oneKey(t, Demand{Rate: 240}, 79).firstCount(Partitions), 8*3)
+	assert.Equal(t, oneKey(t, Demand{PeakRate: 240}, 79).firstCount(Partitions), 8*3)
 }
 
 func TestUnlistedCountsAreTheLastResort(t *testing.T) {
 	for p, want := range map[*planner][][]int{
-		evenLoad(t, Demand{Rate: 100}):                         {{10, 12, 15, 16, 18}, {8, 6}},
-		evenLoad(t, Demand{Rate: 100, To: 1}):                  {nil, nil},
-		inventedKeys(t, Demand{Rate: 100}, 4):                  {nil, nil},
-		inventedKeys(t, Demand{Rate: 100, MaxConsumers: 7}, 4): {{10, 12, 14, 15, 16, 18}, {8, 7, 6}},
+		evenLoad(t, Demand{PeakRate: 100}):                         {{10, 12, 15, 16, 18}, {8, 6}},
+		evenLoad(t, Demand{PeakRate: 100, To: 1}):                  {nil, nil},
+		inventedKeys(t, Demand{PeakRate: 100}, 4):                  {nil, nil},
+		inventedKeys(t, Demand{PeakRate: 100, MaxConsumers: 7}, 4): {{10, 12, 14, 15, 16, 18}, {8, 7, 6}},
 	} {
 		larger, smaller := p.unlistedCounts(Partitions, 9)
 		assert.DeepEqual(t, [][]int{larger, smaller}, want)
@@ -60,35 +60,35 @@ func TestReasonsForACount(t *testing.T) {
 		return count
 	}
 	// On 6 partitions, the key and its neighbours have 100/s, which reach the limit at 80% of the rate.
-	p := oneKey(t, Demand{Rate: 400}, 40)
+	p := oneKey(t, Demand{PeakRate: 400}, 40)
 	assert.DeepEqual(t, explain(p, Partitions, keyHash(12)),
 		&Count{RequiredRate: 600, KeyCeiling: 800, Smaller: 6, SmallerRate: 320}, rounding)
-	assert.Check(t, !explain(p, Partitions, keyHash(48)).UnevenKeys && explain(oneKey(t, Demand{Rate: 240}, 79), Partitions, keyHash(24)).UnevenKeys)
+	assert.Check(t, !explain(p, Partitions, keyHash(48)).UnevenKeys && explain(oneKey(t, Demand{PeakRate: 240}, 79), Partitions, keyHash(24)).UnevenKeys)
 
-	p = evenLoad(t, Demand{Rate: 450, PerThread: true})
+	p = evenLoad(t, Demand{PeakRate: 450, PerThread: true})
 	assert.DeepEqual(t, explain(p, Threads, setup(6, 2, 8)), &Count{RequiredRate: 900, WithoutThreads: &Size{12, 7, 0.75}}, rounding)
-	p = evenLoad(t, Demand{Rate: 4500, PerThread: true})
+	p = evenLoad(t, Demand{PeakRate: 4500, PerThread: true})
 	assert.Equal(t, explain(p, Partitions, keyHash(96)).PlainPartitions, 144)
-	p = evenLoad(t, Demand{Rate: 450, Partitions: 5})
+	p = evenLoad(t, Demand{PeakRate: 450, Partitions: 5})
 	assert.DeepEqual(t, explain(p, Partitions, keyHash(15)), &Count{RequiredRate: 900, Smaller: 10, SmallerRate: 800}, rounding)
 }
 
 func TestNewTopicUsesThreadsOnlyForALargeCount(t *testing.T) {
-	p := evenLoad(t, Demand{Rate: 450, PerThread: true})
+	p := evenLoad(t, Demand{PeakRate: 450, PerThread: true})
 	assert.Equal(t, sizeOf(p.newTopic(t.Context(), Threads)), "12 / 2 × 8")
 	assert.Equal(t, sizeOf(p.newTopic(t.Context(), NoKey)), "12 / 7 × 1")
 	assert.Equal(t, sizeOf(p.newTopic(t.Context(), ShareGroup)), "6 / 12 × 1")
-	p = evenLoad(t, Demand{Rate: 4500, PerThread: true})
+	p = evenLoad(t, Demand{PeakRate: 4500, PerThread: true})
 	assert.Equal(t, sizeOf(p.newTopic(t.Context(), NoKey)), "96 / 96 × 1")
-	assert.Equal(t, sizeOf(evenLoad(t, Demand{Rate: 4500}).newTopic(t.Context(), Partitions)), "144 / 72 × 1")
-	p = evenLoad(t, Demand{Rate: 7800, PerThread: true}) // 96 plain consumers would be at 81%.
+	assert.Equal(t, sizeOf(evenLoad(t, Demand{PeakRate: 4500}).newTopic(t.Context(), Partitions)), "144 / 72 × 1")
+	p = evenLoad(t, Demand{PeakRate: 7800, PerThread: true}) // 96 plain consumers would be at 81%.
 	assert.Equal(t, sizeOf(p.newTopic(t.Context(), NoKey)), "96 / 4 × 32")
 	plain := p.newTopic(t.Context(), Partitions)
 	assert.Check(t, sizeOf(plain) == "240 / 120 × 1" && !plain.needsNoThreads, sizeOf(plain))
 }
 
 func TestNewTopicKeepsTheCeiling(t *testing.T) {
-	r := evenLoad(t, Demand{Rate: 450}).ranker
+	r := evenLoad(t, Demand{PeakRate: 450}).ranker
 	r.ceiling = 0.5
 	assert.Equal(t, sizeOf(r.newTopic(t.Context(), Partitions)), "12 / 12 × 1")
 }

@@ -67,21 +67,21 @@ func forRandomDescriptions(t *testing.T, test func(r request, description string
 	for seed := range testmode.BySize(1, 6, 60) {
 		random := rand.New(rand.NewPCG(uint64(seed), 67))
 		between := func(low, high float64) float64 { return low * math.Pow(high/low, random.Float64()) }
-		d := plan.Demand{Rate: between(200, highestRate), ConsumerRate: 1 / between(0.0005, 0.05), PerThread: seed%2 == 0}
+		d := plan.Demand{PeakRate: between(200, highestRate), ConsumerRate: 1 / between(0.0005, 0.05), PerThread: seed%2 == 0}
 		keys := math.Round(between(5000, mostKeys))
 		description := fmt.Sprint("keys=", keys)
-		if share := min(0.2, between(0.05, 0.5)*d.ConsumerRate/d.Rate); share > 2/keys && seed%5 > 0 {
+		if share := min(0.2, between(0.05, 0.5)*d.ConsumerRate/d.PeakRate); share > 2/keys && seed%5 > 0 {
 			description += fmt.Sprintf(",top-key=%.4f%%", 100*share)
 		}
-		t.Run(fmt.Sprintf("%s,rate=%.0f,each=%.0f,threads=%v", description, d.Rate, d.ConsumerRate, d.PerThread), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%s,rate=%.0f,each=%.0f,threads=%v", description, d.PeakRate, d.ConsumerRate, d.PerThread), func(t *testing.T) {
 			t.Parallel()
 			test(request{T: t, traffic: described(t, description), demand: d}, description)
 		})
 		grown := d
 		grown.MaxThreads = 4
 		grown.Choice = plan.Partitions
-		grown.Partitions = max(1, int(between(0.03, 0.1)*d.Rate/d.ConsumerRate))
-		t.Run(fmt.Sprintf("%s,rate=%.0f,each=%.0f,from=%d", description, d.Rate, d.ConsumerRate, grown.Partitions), func(t *testing.T) {
+		grown.Partitions = max(1, int(between(0.03, 0.1)*d.PeakRate/d.ConsumerRate))
+		t.Run(fmt.Sprintf("%s,rate=%.0f,each=%.0f,from=%d", description, d.PeakRate, d.ConsumerRate, grown.Partitions), func(t *testing.T) {
 			t.Parallel()
 			test(request{T: t, traffic: described(t, description), demand: grown}, description)
 		})
@@ -93,7 +93,7 @@ func TestCountHoldsWithFreshNames(t *testing.T) {
 		p, d := r.planner(unchanged).Cheapest(r.Context()), r.demand
 		assert.Assert(r, p.Remedy() == "" && p.Consumers >= 2 && p.Utilisation <= 0.8, "%+v", p)
 		assert.Check(r, p.Partitions%max(1, d.Partitions) == 0, p.Partitions)
-		names, keys := withFreshNames(r.T, description, d.Rate, p.Partitions)
+		names, keys := withFreshNames(r.T, description, d.PeakRate, p.Partitions)
 		utilisation := func(consumers int, quantile float64) float64 {
 			return max(keys[0], names.busiest(consumers, quantile)/float64(p.Threads)) / d.ConsumerRate
 		}
@@ -107,8 +107,10 @@ func TestCountHoldsWithFreshNames(t *testing.T) {
 			"%s with one down: stated %.3f, true %.3f", size, *p.UtilisationOneDown, oneDown)
 
 		// With 200 trials on one side and 301 on the other, "nine of ten" has a standard error of 3 points.
-		atCarried := func(quantile float64) float64 { return utilisation(p.Partitions, quantile) * p.CarriedRate / d.Rate }
-		tolerance = max(0.01, smallestKey*p.CarriedRate/d.Rate)
+		atCarried := func(quantile float64) float64 {
+			return utilisation(p.Partitions, quantile) * p.CarriedRate / d.PeakRate
+		}
+		tolerance = max(0.01, smallestKey*p.CarriedRate/d.PeakRate)
 		assert.Check(r, atCarried(0.8) < 0.8+tolerance && atCarried(0.98) > 0.8-tolerance,
 			"%s at its carried rate: %.3f", size, atCarried(0.9))
 	})
@@ -120,7 +122,7 @@ func TestCountNeverFalls(t *testing.T) {
 		for i, factor := range []float64{0.5, 0.7, 0.85, 0.95, 1} {
 			p := r.planner(func(d *plan.Demand) {
 				if i%2 == 0 {
-					d.Rate *= factor
+					d.PeakRate *= factor
 				} else {
 					d.ConsumerRate /= factor
 				}
@@ -148,11 +150,11 @@ func TestInventedKeysHaveTheMedianLoad(t *testing.T) {
 	const description = "keys=50,top-key=10%"
 	input := described(t, description)
 	for _, d := range testmode.FirstIfQuick([]plan.Demand{{}, {Partitions: 32, Consumers: 16, Choice: plan.Today}}) {
-		d.Rate, d.ConsumerRate, d.MaxNamings = 3000, 520, allNamings
+		d.PeakRate, d.ConsumerRate, d.MaxNamings = 3000, 520, allNamings
 		a, err := adviseBriefly(t.Context(), input, java(t), d)
 		assert.NilError(t, err)
 		p := a.Plans[0]
-		names, _ := withFreshNames(t, description, d.Rate, p.Partitions)
+		names, _ := withFreshNames(t, description, d.PeakRate, p.Partitions)
 		median := names.busiest(p.Consumers, 0.5) / d.ConsumerRate
 		assert.Check(t, scalar.EqualWithinAbs(p.Utilisation, median, 0.03), "want %.3f: %s", median, summary(a))
 		simulated := rerun(t, a, input)
@@ -195,26 +197,26 @@ func TestLimitsOfANewTopic(t *testing.T) {
 		plan.Demand
 		want string
 	}{
-		"twice the peak":                  {plan.Demand{Rate: 5000}, "24 / 8 × 1"},
-		"a horizon below twice":           {plan.Demand{Rate: 5000, GrowthPerYear: 0.01, HorizonYears: 1}, "24 / 8 × 1"},
-		"a horizon beyond twice":          {plan.Demand{Rate: 4500, GrowthPerYear: 1, HorizonYears: 2}, "24 / 25 × 1"},
-		"a proposed count":                {plan.Demand{Rate: 5000, To: 7}, "7 / 8 × 1"},
-		"the highest count":               {plan.Demand{Rate: 5000, MaxPartitions: 20}, "20 / 8 × 1"},
-		"fewer than six":                  {plan.Demand{Rate: 500, MaxPartitions: 4}, "4 / 2 × 1"},
-		"one consumer":                    {plan.Demand{Rate: 500, MaxConsumers: 1}, "6 / 1 × 1"},
-		"a stated group":                  {plan.Demand{Rate: 500, Consumers: 30}, "48 / 30 × 1"},
-		"a later count for the same":      {plan.Demand{Rate: 5000, MaxConsumers: 7}, "48 / 7 × 1"},
-		"no listed count divides":         {plan.Demand{Rate: 4700, MaxConsumers: 5, MaxPartitions: 12}, "10 / 5 × 1"},
-		"threads for a small group":       {plan.Demand{Rate: 5000, PerThread: true, MaxConsumers: 2}, "24 / 2 × 8"},
-		"no threads up to 96":             {plan.Demand{Rate: 30_000, PerThread: true}, "96 / 48 × 1"},
-		"exactly full with one down":      {plan.Demand{Rate: 1000}, "6 / 3 × 1"},
-		"a stated group on a later count": {plan.Demand{Rate: 5000, Consumers: 7}, "48 / 7 × 1"},
-		"a far later count":               {plan.Demand{Rate: 7750, MaxConsumers: 10}, "240 / 10 × 1"},
-		"two maxima":                      {plan.Demand{Rate: 7400, MaxConsumers: 10, MaxPartitions: 32}, "30 / 10 × 1"},
-		"two maxima, above the limit":     {plan.Demand{Rate: 8100, MaxConsumers: 10, MaxPartitions: 32}, "18 / 10 × 1"}, // 20 cannot lose one.
-		"no threads while 96 are enough":  {plan.Demand{Rate: 40_000, PerThread: true}, "96 / 96 × 1"},
-		"threads beyond 96":               {plan.Demand{Rate: 80_000, PerThread: true}, "96 / 4 × 32"},
-		"the most threads":                {plan.Demand{Rate: 80_000, PerThread: true, MaxThreads: 21}, "96 / 5 × 21"},
+		"twice the peak":                  {plan.Demand{PeakRate: 5000}, "24 / 8 × 1"},
+		"a horizon below twice":           {plan.Demand{PeakRate: 5000, GrowthPerYear: 0.01, HorizonYears: 1}, "24 / 8 × 1"},
+		"a horizon beyond twice":          {plan.Demand{PeakRate: 4500, GrowthPerYear: 1, HorizonYears: 2}, "24 / 25 × 1"},
+		"a proposed count":                {plan.Demand{PeakRate: 5000, To: 7}, "7 / 8 × 1"},
+		"the highest count":               {plan.Demand{PeakRate: 5000, MaxPartitions: 20}, "20 / 8 × 1"},
+		"fewer than six":                  {plan.Demand{PeakRate: 500, MaxPartitions: 4}, "4 / 2 × 1"},
+		"one consumer":                    {plan.Demand{PeakRate: 500, MaxConsumers: 1}, "6 / 1 × 1"},
+		"a stated group":                  {plan.Demand{PeakRate: 500, Consumers: 30}, "48 / 30 × 1"},
+		"a later count for the same":      {plan.Demand{PeakRate: 5000, MaxConsumers: 7}, "48 / 7 × 1"},
+		"no listed count divides":         {plan.Demand{PeakRate: 4700, MaxConsumers: 5, MaxPartitions: 12}, "10 / 5 × 1"},
+		"threads for a small group":       {plan.Demand{PeakRate: 5000, PerThread: true, MaxConsumers: 2}, "24 / 2 × 8"},
+		"no threads up to 96":             {plan.Demand{PeakRate: 30_000, PerThread: true}, "96 / 48 × 1"},
+		"exactly full with one down":      {plan.Demand{PeakRate: 1000}, "6 / 3 × 1"},
+		"a stated group on a later count": {plan.Demand{PeakRate: 5000, Consumers: 7}, "48 / 7 × 1"},
+		"a far later count":               {plan.Demand{PeakRate: 7750, MaxConsumers: 10}, "240 / 10 × 1"},
+		"two maxima":                      {plan.Demand{PeakRate: 7400, MaxConsumers: 10, MaxPartitions: 32}, "30 / 10 × 1"},
+		"two maxima, above the limit":     {plan.Demand{PeakRate: 8100, MaxConsumers: 10, MaxPartitions: 32}, "18 / 10 × 1"}, // 20 cannot lose one.
+		"no threads while 96 are enough":  {plan.Demand{PeakRate: 40_000, PerThread: true}, "96 / 96 × 1"},
+		"threads beyond 96":               {plan.Demand{PeakRate: 80_000, PerThread: true}, "96 / 4 × 32"},
+		"the most threads":                {plan.Demand{PeakRate: 80_000, PerThread: true, MaxThreads: 21}, "96 / 5 × 21"},
 	} {
 		c.ConsumerRate = 1000
 		p := request{T: t, traffic: input, demand: c.Demand}.planner(unchanged).Cheapest(t.Context())
@@ -227,7 +229,7 @@ func TestLimitsOfANewTopic(t *testing.T) {
 // Pins even out whatever the other keys leave, so a description must do about as well as real keys of the same sizes.
 func TestPinsFitInventedKeys(t *testing.T) {
 	input := described(t, "zipf:1.2,keys=20k")
-	d := plan.Demand{Rate: 50_000, ConsumerRate: 5000, Partitions: 13, To: 13, Choice: plan.Salted}
+	d := plan.Demand{PeakRate: 50_000, ConsumerRate: 5000, Partitions: 13, To: 13, Choice: plan.Salted}
 	a, err := adviseBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
 	var real []float64
@@ -251,14 +253,14 @@ func TestNewGroupSurvivesWhateverItsRisk(t *testing.T) {
 
 // An isolated key of 90% is as busy on any count.
 func TestCountStopsAtTheCeiling(t *testing.T) {
-	a := advise(t, withWhale(t, 20_000, 1.0/3), plan.Demand{Rate: 2700, ConsumerRate: 1000, Choice: plan.Isolated})
+	a := advise(t, withWhale(t, 20_000, 1.0/3), plan.Demand{PeakRate: 2700, ConsumerRate: 1000, Choice: plan.Isolated})
 	assert.Check(t, a.Plans[0].Partitions == 6 && scalar.EqualWithinRel(a.Count.KeyCeiling, 2400, 0.001), summary(a))
 }
 
 func TestPlanWithGrowthIsKept(t *testing.T) {
 	for description, d := range map[string]plan.Demand{
-		"keys=40,top-key=4%": {Rate: 2000, MaxPartitions: 24, ConsumerRate: 1000, GrowthPerYear: 0.5, HorizonYears: 3},
-		"keys=5000":          {Rate: 200, MaxPartitions: 24, ConsumerRate: 40, GrowthPerYear: 2, HorizonYears: 2}, // Threads come later.
+		"keys=40,top-key=4%": {PeakRate: 2000, MaxPartitions: 24, ConsumerRate: 1000, GrowthPerYear: 0.5, HorizonYears: 3},
+		"keys=5000":          {PeakRate: 200, MaxPartitions: 24, ConsumerRate: 40, GrowthPerYear: 2, HorizonYears: 2}, // Threads come later.
 	} {
 		input := described(t, description)
 		d.PerThread = true

@@ -29,8 +29,8 @@ import (
 // ConsumerRate is required. So is Rate, unless the traffic has all records of a busy period with their times.
 // Any other field that is zero has its default, or does not apply.
 type Demand struct {
-	By   placement.Weight `json:"by"`   // records (the default) or bytes
-	Rate float64          `json:"rate"` // peak rate of the topic today; 0 takes it from the times of the traffic
+	By       placement.Weight `json:"by"`   // records (the default) or bytes
+	PeakRate float64          `json:"rate"` // peak rate of the topic today; 0 takes it from the times of the traffic
 	// PeakFactor is Rate divided by the mean rate, or 0 if only the peak is known. It affects only the disk space.
 	PeakFactor float64 `json:"peakFactor,omitempty"`
 	// WindowSeconds is the period over which rates in a trace are averaged. The default is a minute, or longer
@@ -214,7 +214,7 @@ func (d *Demand) check() error {
 	// may be huge, because 10% per day is a huge yearly figure; checkRates limits the rate that results. Kafka stores
 	// retention as 64 bits of milliseconds, and the replication factor in 16 bits. A zero means "not set".
 	for _, b := range []bound{
-		{"Rate", d.Rate, traffic.MinRate, UnlimitedRate, perSecond},
+		{"PeakRate", d.PeakRate, traffic.MinRate, UnlimitedRate, perSecond},
 		{"PeakFactor", d.PeakFactor, 1, math.MaxFloat64, ""},
 		{"PartitionRate", d.PartitionRate.PerSecond, 1e-4, UnlimitedRate, "/s"},
 		{"Utilisation", d.Utilisation, 0.01, 1, ""},
@@ -285,7 +285,7 @@ const UnlimitedRate = 1e15
 // checkRates is like check, for the rates in records. These can depend on the traffic.
 func (d *Demand) checkRates() error {
 	// Today's rate is checked first, so that the error blames the growth only if that is the cause.
-	today := bound{"Rate", d.recordRate() / d.growth(), traffic.MinRate, traffic.MaxRate, " records/s"}
+	today := bound{"PeakRate", d.recordRate() / d.growth(), traffic.MinRate, traffic.MaxRate, " records/s"}
 	if err := today.check(); err != nil {
 		return err
 	}
@@ -326,7 +326,7 @@ func (d *Demand) window() int64 {
 func (d *Demand) growth() float64 { return math.Pow(1+d.GrowthPerYear, d.HorizonYears) }
 
 // designRate returns the rate to plan for: the peak rate after HorizonYears of growth.
-func (d *Demand) designRate() float64 { return d.Rate * d.growth() }
+func (d *Demand) designRate() float64 { return d.PeakRate * d.growth() }
 
 // recovery returns the ratio of capacity to traffic needed to recover from an outage. Records keep
 // arriving, so consumers must process rate × (outage + drain) within the drain time. For example, to clear an
@@ -473,6 +473,6 @@ func (d *Demand) Complete(topic partition.Topic) error {
 // reading returns how the traffic is read.
 func (d *Demand) reading() keyload.Options {
 	return keyload.Options{
-		InBytes: d.By == placement.Bytes, RecordBytes: d.RecordBytes, PeakRate: d.Rate, Window: time.Duration(d.WindowSeconds * 1e9),
+		InBytes: d.By == placement.Bytes, RecordBytes: d.RecordBytes, PeakRate: d.PeakRate, Window: time.Duration(d.WindowSeconds * 1e9),
 	}
 }

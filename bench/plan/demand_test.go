@@ -97,11 +97,11 @@ func TestConflictsInADemand(t *testing.T) {
 
 func TestRatesOutOfRange(t *testing.T) {
 	for want, d := range map[string]Demand{
-		"":                     {By: placement.Bytes, Rate: 1e9, RecordBytes: 0.99e7, PartitionRate: perSecond(1)},
-		"Demand.ConsumerRate":  {By: placement.Bytes, Rate: 1e9, RecordBytes: 1.01e7},
-		"Demand.Rate":          {Rate: 2 * traffic.MaxRate},
-		"Demand.GrowthPerYear": {Rate: traffic.MaxRate, GrowthPerYear: 1, HorizonYears: 1},
-		"Demand.RecordBytes":   {By: placement.Bytes, Rate: 1e6, PartitionRate: perSecond(1)},
+		"":                     {By: placement.Bytes, PeakRate: 1e9, RecordBytes: 0.99e7, PartitionRate: perSecond(1)},
+		"Demand.ConsumerRate":  {By: placement.Bytes, PeakRate: 1e9, RecordBytes: 1.01e7},
+		"Demand.PeakRate":      {PeakRate: 2 * traffic.MaxRate},
+		"Demand.GrowthPerYear": {PeakRate: traffic.MaxRate, GrowthPerYear: 1, HorizonYears: 1},
+		"Demand.RecordBytes":   {By: placement.Bytes, PeakRate: 1e6, PartitionRate: perSecond(1)},
 	} {
 		d.ConsumerRate = 1000
 		assert.Equal(t, fieldOf(d.checkRates()), want)
@@ -115,15 +115,15 @@ func TestNeedOfEvenLoad(t *testing.T) {
 		want []float64 // rate, consumer limit, partition limit, partitions, consumers
 	}{
 		// https://errorhandle.ai/how-to-choose-the-no-of-partitions-for-a-kafka-topic
-		{Demand{Rate: 20, PartitionRate: perSecond(5), ConsumerRate: 3, Utilisation: 1}, []float64{20, 3, 3, 7, 7}},
+		{Demand{PeakRate: 20, PartitionRate: perSecond(5), ConsumerRate: 3, Utilisation: 1}, []float64{20, 3, 3, 7, 7}},
 		// https://conduktor.io/blog/stop-over-partitioning-kafka
-		{Demand{Rate: 100, PartitionRate: perSecond(50), ConsumerRate: 25, Utilisation: 1}, []float64{100, 25, 25, 4, 4}},
-		{Demand{By: placement.Bytes, Rate: 100e6, ConsumerRate: 25e6}, []float64{100e6, 20e6, 8e6, 13, 5}},
-		{Demand{By: placement.Bytes, Rate: 8e4, ConsumerRate: 1e5, PartitionRate: perSecond(10)}, []float64{8e4, 8e4, 8e3, 10, 1}},
-		{Demand{Rate: 1000, ConsumerRate: 500, RecordBytes: 1e5}, []float64{1000, 400, 80, 13, 3}},
-		{Demand{Rate: 1000, ConsumerRate: 500, OutageSeconds: 900, DrainSeconds: 300}, []float64{1000, 125, 125, 8, 8}},
-		{Demand{Rate: 1000, ConsumerRate: 500, OutageSeconds: 1, DrainSeconds: 300}, []float64{1000, 400, 400, 3, 3}},
-		{Demand{Rate: 1000, ConsumerRate: 500, GrowthPerYear: 1, HorizonYears: 3}, []float64{8000, 400, 400, 20, 20}},
+		{Demand{PeakRate: 100, PartitionRate: perSecond(50), ConsumerRate: 25, Utilisation: 1}, []float64{100, 25, 25, 4, 4}},
+		{Demand{By: placement.Bytes, PeakRate: 100e6, ConsumerRate: 25e6}, []float64{100e6, 20e6, 8e6, 13, 5}},
+		{Demand{By: placement.Bytes, PeakRate: 8e4, ConsumerRate: 1e5, PartitionRate: perSecond(10)}, []float64{8e4, 8e4, 8e3, 10, 1}},
+		{Demand{PeakRate: 1000, ConsumerRate: 500, RecordBytes: 1e5}, []float64{1000, 400, 80, 13, 3}},
+		{Demand{PeakRate: 1000, ConsumerRate: 500, OutageSeconds: 900, DrainSeconds: 300}, []float64{1000, 125, 125, 8, 8}},
+		{Demand{PeakRate: 1000, ConsumerRate: 500, OutageSeconds: 1, DrainSeconds: 300}, []float64{1000, 400, 400, 3, 3}},
+		{Demand{PeakRate: 1000, ConsumerRate: 500, GrowthPerYear: 1, HorizonYears: 3}, []float64{8000, 400, 400, 20, 20}},
 	} {
 		c.d.setDefaults()
 		n := c.d.need()
@@ -131,7 +131,7 @@ func TestNeedOfEvenLoad(t *testing.T) {
 			c.want, rounding)
 		assert.DeepEqual(t, []int{c.d.Replication, c.d.MaxThreads}, []int{3, 32})
 	}
-	d := Demand{By: placement.Bytes, Rate: 1e6, ConsumerRate: 2000, RecordBytes: 500}
+	d := Demand{By: placement.Bytes, PeakRate: 1e6, ConsumerRate: 2000, RecordBytes: 500}
 	assert.DeepEqual(t, d.processingP99(), math.Log(100)/4, rounding)
 	d.ConstantTimes = true
 	assert.DeepEqual(t, d.processingP99(), 0.25, rounding)

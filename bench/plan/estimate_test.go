@@ -29,10 +29,10 @@ func TestEstimateOfABurst(t *testing.T) {
 
 	// The window has 300 records of the burst, and an eleventh of the 2,640 others.
 	assert.DeepEqual(t, p.Windows[0].Sum, keyload.Load{Rate: 9, Variance: (2*300 + 2640.0/121 + 240) / 3600}, rounding)
-	scaled := plannerOf(t, Demand{Rate: 9}, withBurst(t))
+	scaled := plannerOf(t, Demand{PeakRate: 9}, withBurst(t))
 	assert.DeepEqual(t, scaled.Windows[0].Sum.Variance, (2*300+2*2640.0/121)/3600, rounding)
 	assert.Equal(t, scaled.Windows[1].Repeats, 1)
-	assert.DeepEqual(t, plannerOf(t, Demand{Rate: 4.5}, withBurst(t)).rateAtLeast(keyHash(3), owners{0, 1, 1}), 4.0, rounding)
+	assert.DeepEqual(t, plannerOf(t, Demand{PeakRate: 4.5}, withBurst(t)).rateAtLeast(keyHash(3), owners{0, 1, 1}), 4.0, rounding)
 }
 
 func TestWindowsThatAreAsBusy(t *testing.T) {
@@ -49,10 +49,10 @@ func TestQuietBurstGetsAWindowIfItIsHot(t *testing.T) {
 
 func TestRareKeysAreNotListed(t *testing.T) {
 	input := listOf(t, entry{key: keyAt(0), records: 5}, entry{key: keyAt(1), records: 95})
-	assert.Equal(t, len(plannerOf(t, Demand{Rate: 1190}, input).Top), 1)
-	assert.Equal(t, len(plannerOf(t, Demand{Rate: 1210}, input).Top), 2) // The rare key has three quarters of the limit.
+	assert.Equal(t, len(plannerOf(t, Demand{PeakRate: 1190}, input).Top), 1)
+	assert.Equal(t, len(plannerOf(t, Demand{PeakRate: 1210}, input).Top), 2) // The rare key has three quarters of the limit.
 	assert.Equal(t, len(withRates(t, Demand{}, 0.5, 0.25).Top), 2)
-	assert.Equal(t, len(inventedKeys(t, Demand{Rate: 100}, 1001).Top), 1000)
+	assert.Equal(t, len(inventedKeys(t, Demand{PeakRate: 100}, 1001).Top), 1000)
 }
 
 func TestRatesOfPartitions(t *testing.T) {
@@ -63,7 +63,7 @@ func TestRatesOfPartitions(t *testing.T) {
 	assert.DeepEqual(t, rates(p.isolate(keyHash(2), p.Top[:1])), []float64{60, 65}, rounding)
 	assert.DeepEqual(t, rates(keyHash(2)), []float64{85, 40}, rounding)
 
-	p = oneKey(t, Demand{Rate: 110}, 50)
+	p = oneKey(t, Demand{PeakRate: 110}, 50)
 	assert.DeepEqual(t, rates(keyHash(3)), []float64{70, 20, 20}, rounding)
 	assert.DeepEqual(t, rates(p.isolate(keyHash(3), p.Top[:1])), []float64{50, 30, 30}, rounding)
 }
@@ -75,7 +75,7 @@ func withLargeRecords(t *testing.T) *traffic.Traffic {
 }
 
 func TestWriteLimitCountsBytes(t *testing.T) {
-	p := plannerOf(t, Demand{Rate: 10_000, ConsumerRate: 20_000}, withLargeRecords(t))
+	p := plannerOf(t, Demand{PeakRate: 10_000, ConsumerRate: 20_000}, withLargeRecords(t))
 	assert.DeepEqual(t, p.writeRates(keyHash(3)), []float64{7000, 2000, 1000}, rounding)
 	assert.DeepEqual(t, p.writeRates(p.withOverflow(setup(3, 1, 1))), []float64{7000, 2000, 1000}, rounding)
 	assert.DeepEqual(t, p.writeUtilisation(keyHash(2)), 0.8, rounding)
@@ -85,9 +85,9 @@ func TestWriteLimitCountsBytes(t *testing.T) {
 	assert.DeepEqual(t, []any{key, utilisation, limit}, []any{0, 0.7, PartitionLimit}, rounding)
 	assert.Check(t, p.withinError(keyHash(2)) && !p.withinError(setup(3, 3, 1, route{1, []int{0}})))
 
-	assert.Check(t, plannerOf(t, Demand{Rate: 3999}, withLargeRecords(t)).inBytes == nil)
-	assert.Check(t, plannerOf(t, Demand{Rate: 4001}, withLargeRecords(t)).inBytes != nil)
-	assert.Check(t, plannerOf(t, Demand{Rate: 4001, PartitionRate: perSecond(10)}, withLargeRecords(t)).inBytes == nil)
+	assert.Check(t, plannerOf(t, Demand{PeakRate: 3999}, withLargeRecords(t)).inBytes == nil)
+	assert.Check(t, plannerOf(t, Demand{PeakRate: 4001}, withLargeRecords(t)).inBytes != nil)
+	assert.Check(t, plannerOf(t, Demand{PeakRate: 4001, PartitionRate: perSecond(10)}, withLargeRecords(t)).inBytes == nil)
 }
 
 func TestNumberOfWindowsIsLimited(t *testing.T) {
@@ -95,7 +95,7 @@ func TestNumberOfWindowsIsLimited(t *testing.T) {
 	for key := range int32(300) {
 		input.Trace = append(input.Trace, traffic.Row{Time: int64(key) * 60e9, Key: key, Records: 1e9})
 	}
-	p := plannerOf(t, Demand{Rate: 50}, input)
+	p := plannerOf(t, Demand{PeakRate: 50}, input)
 	assert.DeepEqual(t, []int{len(p.Windows), len(p.trials().windows)}, []int{256, 16})
 	assert.DeepEqual(t, p.trials().windows[0].squares, 0.0, rounding)
 }
@@ -111,7 +111,7 @@ func TestRouterSeesRecordsOfOrdinarySize(t *testing.T) {
 	// The first key has 40% of the records.
 	for size, diverts := range map[int64]bool{79: true, 81: false} {
 		input := listOf(t, entry{keyAt(0), 4e9, size * 1e11, ""}, entry{keyAt(1), 6e9, (100 - size) * 1e11, ""})
-		p := plannerOf(t, Demand{Rate: 10_000, ConsumerRate: 20_000}, input)
+		p := plannerOf(t, Demand{PeakRate: 10_000, ConsumerRate: 20_000}, input)
 		assert.Equal(t, p.written(p.withOverflow(keyHash(4))) < 7500, diverts)
 	}
 }
@@ -137,7 +137,7 @@ func changingKeys(t *testing.T, steady float64) *traffic.Traffic {
 func TestSmallKeysMeetOutsideTheEstimate(t *testing.T) {
 	input, a := changingKeys(t, 2), keyHash(4)
 	for rate, scale := range map[float64]float64{0: 1, 64: 2} {
-		p := plannerOf(t, Demand{Rate: rate, ConsumerRate: 1000}, input)
+		p := plannerOf(t, Demand{PeakRate: rate, ConsumerRate: 1000}, input)
 		assert.DeepEqual(t, slices.Max(keyload.HighestOf(p.partitionRates(a), a.eachPartition())), 12*scale, rounding)
 		assert.DeepEqual(t, p.highestRates(a, a.eachPartition()), []float64{10 * scale, 32 * scale, 10 * scale, 0}, rounding)
 		assert.DeepEqual(t, p.highestRates(a, owners{0, 1, 0, 1}), []float64{20 * scale, 32 * scale}, rounding)
@@ -151,9 +151,9 @@ func TestSmallKeysMeetOutsideTheEstimate(t *testing.T) {
 
 func TestWindowWidensOnlyForASample(t *testing.T) {
 	// The peak is 9/s. Two minutes have 1,020 records.
-	assert.Equal(t, plannerOf(t, Demand{Rate: 17}, withBurst(t)).Width, int64(60e9))
-	assert.Equal(t, plannerOf(t, Demand{Rate: 19}, withBurst(t)).Width, int64(120e9))
-	assert.Equal(t, plannerOf(t, Demand{By: placement.Bytes, Rate: 17e3, ConsumerRate: 1e4}, withBurst(t)).Width,
+	assert.Equal(t, plannerOf(t, Demand{PeakRate: 17}, withBurst(t)).Width, int64(60e9))
+	assert.Equal(t, plannerOf(t, Demand{PeakRate: 19}, withBurst(t)).Width, int64(120e9))
+	assert.Equal(t, plannerOf(t, Demand{By: placement.Bytes, PeakRate: 17e3, ConsumerRate: 1e4}, withBurst(t)).Width,
 		int64(60e9))
 	assert.Equal(t, plannerOf(t, Demand{WindowSeconds: 130}, withBurst(t)).Width, int64(180e9))
 	assert.Equal(t, plannerOf(t, Demand{WindowSeconds: 1000}, withBurst(t)).Width, int64(600e9))

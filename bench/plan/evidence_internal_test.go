@@ -16,11 +16,11 @@ func TestCountsOfTheCapacityChart(t *testing.T) {
 		planned int
 		want    []int
 	}{
-		{Demand{Rate: 100}, 20, []int{6, 12, 20, 24, 48}},
-		{Demand{Rate: 100}, 144, []int{6, 12, 24, 48, 96, 144, 192, 240}},
-		{Demand{Rate: 960}, 144, []int{12, 24, 48, 96, 144, 192, 240}},
-		{Demand{Rate: 8000}, 144, []int{24, 48, 96, 144, 192, 240}},
-		{Demand{Rate: 8000, Partitions: 1}, 16, []int{1, 2, 3, 4, 6, 8, 12, 16, 24, 32}},
+		{Demand{PeakRate: 100}, 20, []int{6, 12, 20, 24, 48}},
+		{Demand{PeakRate: 100}, 144, []int{6, 12, 24, 48, 96, 144, 192, 240}},
+		{Demand{PeakRate: 960}, 144, []int{12, 24, 48, 96, 144, 192, 240}},
+		{Demand{PeakRate: 8000}, 144, []int{24, 48, 96, 144, 192, 240}},
+		{Demand{PeakRate: 8000, Partitions: 1}, 16, []int{1, 2, 3, 4, 6, 8, 12, 16, 24, 32}},
 	} {
 		p, e := evenLoad(t, c.d), new(Evidence)
 		p.addCapacity(t.Context(), e, remedyWith(p, Threads, setup(c.planned, 2, 2)))
@@ -88,11 +88,11 @@ func reviewOf(t *testing.T, d Demand, input *traffic.Traffic) *Evidence {
 
 func TestTopicThatTheSurgeHits(t *testing.T) {
 	for d, want := range map[Demand][]int{
-		{Rate: 100, Partitions: 1, PerThread: true}:                {1, 1, 2},
-		{Rate: 100, Partitions: 2, To: 5, Choice: NoKey}:           {5, 3, 1},
-		{Rate: 300, Partitions: 2, MaxPartitions: 8}:               {2, 2, 1}, // A key is too large.
-		{Rate: 300, To: 7, Consumers: 7}:                           {7, 7, 1}, // the way out that reorders
-		{Rate: 100, Consumers: 3, To: 3, LatencyP99Seconds: 0.001}: {3, 3, 1}, // the size of plain hashing
+		{PeakRate: 100, Partitions: 1, PerThread: true}:                {1, 1, 2},
+		{PeakRate: 100, Partitions: 2, To: 5, Choice: NoKey}:           {5, 3, 1},
+		{PeakRate: 300, Partitions: 2, MaxPartitions: 8}:               {2, 2, 1}, // A key is too large.
+		{PeakRate: 300, To: 7, Consumers: 7}:                           {7, 7, 1}, // the way out that reorders
+		{PeakRate: 100, Consumers: 3, To: 3, LatencyP99Seconds: 0.001}: {3, 3, 1}, // the size of plain hashing
 	} {
 		s := reviewOf(t, d, withTenants(t)).Tenants.Surge
 		assert.DeepEqual(t, []int{s.Partitions, s.Consumers, s.Threads}, want)
@@ -100,10 +100,10 @@ func TestTopicThatTheSurgeHits(t *testing.T) {
 }
 
 func TestRunsAreShownUnlessTheTopicIsHealthy(t *testing.T) {
-	for d, shown := range map[Demand]bool{{Rate: 79}: false, {Rate: 81}: true, {Rate: 0.5, ConsumerRate: 1}: true} { // The last needs a smaller poll.
+	for d, shown := range map[Demand]bool{{PeakRate: 79}: false, {PeakRate: 81}: true, {PeakRate: 0.5, ConsumerRate: 1}: true} { // The last needs a smaller poll.
 		d.Partitions, d.MaxPartitions = 1, 1
 		e := reviewOf(t, d, keysWith(t, 1))
-		assert.Check(t, (e.After != nil) == shown && e.Ordering.Salting == nil, d.Rate)
+		assert.Check(t, (e.After != nil) == shown && e.Ordering.Salting == nil, d.PeakRate)
 	}
 }
 

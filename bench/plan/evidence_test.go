@@ -25,7 +25,7 @@ func review(t *testing.T, keys *partition.KeyTable, d plan.Demand) *plan.Advice 
 // Under modulo hashing, a key stays from n to m partitions with the probability gcd(n, m) / max(n, m).
 func TestResizesFollowTheory(t *testing.T) {
 	// There are so many keys and counts that most counts get only a sample.
-	a := review(t, weighted(t, users(30_000)), plan.Demand{Rate: 60_000, ConsumerRate: 1000})
+	a := review(t, weighted(t, users(30_000)), plan.Demand{PeakRate: 60_000, ConsumerRate: 1000})
 	e, n := a.Evidence, a.Plans[0].Partitions
 	assert.Equal(t, e.ResizedFrom, n)
 	assert.Equal(t, len(e.Resizes), 3*n)
@@ -44,7 +44,7 @@ func TestResizesFollowTheory(t *testing.T) {
 
 // The busiest of n partitions has the whale's 5%, and about 1/n of the rest.
 func TestCapacityFollowsTheory(t *testing.T) {
-	e := review(t, withWhale(t, 30_000, 0.05), plan.Demand{Rate: 300, ConsumerRate: 100}).Evidence
+	e := review(t, withWhale(t, 30_000, 0.05), plan.Demand{PeakRate: 300, ConsumerRate: 100}).Evidence
 	assert.Check(t, scalar.EqualWithinRel(e.KeyCeiling, 80/0.05, 0.001), e.KeyCeiling)
 	assert.Assert(t, len(e.Capacity) > 3)
 	for _, c := range e.Capacity {
@@ -61,7 +61,7 @@ func TestOrderingOfOneHotKey(t *testing.T) {
 			if name == "many keys" {
 				testmode.SkipUnlessLong(t)
 			}
-			a := review(t, withWhale(t, keys, 1.0/3), plan.Demand{Rate: 6000, ConsumerRate: 1000, Partitions: 12, MaxPartitions: 12})
+			a := review(t, withWhale(t, keys, 1.0/3), plan.Demand{PeakRate: 6000, ConsumerRate: 1000, Partitions: 12, MaxPartitions: 12})
 			assert.Assert(t, !a.Plans[0].Feasible)
 			o, loads := a.Evidence.Ordering, a.Find(plan.Today).Loads
 			assert.Equal(t, o.Hashing, plan.Trade{Choice: plan.Partitions, Utilisation: a.Today.Utilisation})

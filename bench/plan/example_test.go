@@ -23,7 +23,7 @@ func Example() {
 		}
 	}
 	advice, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: keys}, partition.Topic{Partitions: 6},
-		plan.Demand{Rate: 9000, ConsumerRate: 2500, AllowReorder: true})
+		plan.Demand{PeakRate: 9000, ConsumerRate: 2500, AllowReorder: true})
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -70,7 +70,7 @@ func TestSuspectKeys(t *testing.T) {
 	assert.Check(t, withRates(t, Demand{}, 89, 11).keyMistakes() == nil && withRates(t, Demand{}, 7).keyMistakes() == nil)
 	for key, want := range map[string]int{"": 1, "a": 0} {
 		input := listOf(t, entry{key: []byte(key), records: 60}, entry{key: keyAt(0), records: 40})
-		assert.Equal(t, len(plannerOf(t, Demand{Rate: 100}, input).keyMistakes()), want)
+		assert.Equal(t, len(plannerOf(t, Demand{PeakRate: 100}, input).keyMistakes()), want)
 	}
 }
 
@@ -78,9 +78,9 @@ func TestDoubtsAboutTheRates(t *testing.T) {
 	doubts := func(d Demand, input *traffic.Traffic) []finding.Finding { return plannerOf(t, d, input).doubts() }
 	// Ten partitions and 2,500 records give an error of √(9/2500). An error of 2% takes 22,500 records.
 	small := listOf(t, entry{key: keyAt(0), records: 2500})
-	assert.DeepEqual(t, doubts(Demand{Rate: 800}, small),
+	assert.DeepEqual(t, doubts(Demand{PeakRate: 800}, small),
 		[]finding.Finding{{Code: finding.NoisyPlan, Count: 2500, Total: 30_000, Value: 0.06}}, rounding)
-	assert.Check(t, doubts(Demand{Rate: 560}, small) == nil)
+	assert.Check(t, doubts(Demand{PeakRate: 560}, small) == nil)
 	assert.DeepEqual(t, doubts(Demand{WindowSeconds: 600}, withBurst(t)),
 		[]finding.Finding{{Code: finding.ShortTrace, Duration: 10 * time.Minute}}, rounding)
 	assert.Check(t, doubts(Demand{}, bucketed(t, 60)) == nil)
@@ -90,7 +90,7 @@ func TestDoubtsAboutTheRates(t *testing.T) {
 	sparse := withBurst(t)
 	sparse.Findings = []finding.Finding{{Code: finding.SparseRecords}}
 	assert.DeepEqual(t, doubts(Demand{}, sparse), []finding.Finding{{Code: finding.SparseRecords, Severity: finding.Blocker}}, rounding)
-	assert.Check(t, doubts(Demand{Rate: 9}, sparse) == nil)
+	assert.Check(t, doubts(Demand{PeakRate: 9}, sparse) == nil)
 }
 
 func TestSampledScanMustBeLargeEnough(t *testing.T) {
@@ -98,7 +98,7 @@ func TestSampledScanMustBeLargeEnough(t *testing.T) {
 	blockers := func(d Demand, partitions int) []finding.Finding {
 		input := listOf(t, entry{keyAt(0), 100_000, 1e6, ""})
 		input.Findings = []finding.Finding{{Code: finding.SampledRecords, Count: 10, Total: 20}}
-		d.Rate, d.ConsumerRate = 1000, 1000
+		d.PeakRate, d.ConsumerRate = 1000, 1000
 		list := plannerOf(t, d, input).inputFindings(&Proposal{Partitions: partitions})
 		return slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Severity != finding.Blocker })
 	}
@@ -116,7 +116,7 @@ func TestSharedKeysBlockPools(t *testing.T) {
 		blocked bool
 	}{{keyAt(0), 100, true}, {nil, 11, true}, {nil, 10, false}} {
 		input := listOf(t, entry{c.key, 500, 0, "a"}, entry{c.key, c.records, 0, "b"}, entry{keyAt(1), 500, 0, "b"})
-		p := plannerOf(t, Demand{Rate: 10}, input)
+		p := plannerOf(t, Demand{PeakRate: 10}, input)
 		f, _ := finding.Find(p.inputFindings(&Proposal{Choice: PerTenant}), finding.SharedKeys)
 		assert.DeepEqual(t, []bool{f.Severity == finding.Blocker, !p.keepsOrder(PerTenant)}, []bool{c.blocked, c.blocked})
 		assert.Check(t, p.keepsOrder(Pinned) && !finding.Blocked(p.inputFindings(new(Proposal))))

@@ -130,7 +130,7 @@ func plannerOf(t *testing.T, d Demand, input *traffic.Traffic) *planner {
 // withRates returns a planner for keys that have these rates, and take the partitions in turn.
 func withRates(t *testing.T, d Demand, rates ...float64) *planner {
 	t.Helper()
-	d.Rate = floats.Sum(rates)
+	d.PeakRate = floats.Sum(rates)
 	return plannerOf(t, d, keysWith(t, rates...))
 }
 
@@ -143,7 +143,7 @@ func evenLoad(t *testing.T, d Demand) *planner {
 // oneKey returns a planner for one key on partition 0. The rest of d.Rate is perfectly even.
 func oneKey(t *testing.T, d Demand, rate float64) *planner {
 	t.Helper()
-	return plannerOf(t, d, listOf(t, entry{key: keyAt(0), records: int64(rate * 1e9)}, entry{records: int64((d.Rate - rate) * 1e9)}))
+	return plannerOf(t, d, listOf(t, entry{key: keyAt(0), records: int64(rate * 1e9)}, entry{records: int64((d.PeakRate - rate) * 1e9)}))
 }
 
 // inventedKeys returns a planner for a description of equally busy keys.

@@ -24,9 +24,9 @@ func described(t testing.TB, description string) *traffic.Traffic {
 // The margin is calculated from a few keys. Here it is checked with whole new traffic that has the larger key.
 func TestKeyMargin(t *testing.T) {
 	for name, d := range map[string]plan.Demand{
-		"threads":   {Rate: 20_000, ConsumerRate: 125, PerThread: true, MaxPartitions: 24},
-		"consumers": {Rate: 20_000, ConsumerRate: 2000},
-		"few":       {Rate: 6000, ConsumerRate: 2500, Partitions: 12, Consumers: 4},
+		"threads":   {PeakRate: 20_000, ConsumerRate: 125, PerThread: true, MaxPartitions: 24},
+		"consumers": {PeakRate: 20_000, ConsumerRate: 2000},
+		"few":       {PeakRate: 6000, ConsumerRate: 2500, Partitions: 12, Consumers: 4},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "few" {
@@ -47,7 +47,7 @@ func TestKeyMargin(t *testing.T) {
 			}
 		})
 	}
-	recorded := advise(t, withWhale(t, 1000, 0.01), plan.Demand{Rate: 6000, ConsumerRate: 2500})
+	recorded := advise(t, withWhale(t, 1000, 0.01), plan.Demand{PeakRate: 6000, ConsumerRate: 2500})
 	assert.Check(t, recorded.KeyMargin == nil)
 }
 
@@ -74,7 +74,7 @@ func TestPlanSeesEveryBurstOfAScenario(t *testing.T) {
 
 func TestTodayCanHaveThreads(t *testing.T) {
 	input := described(t, "keys=20k,top-key=2%")
-	d := plan.Demand{Rate: 4000, ConsumerRate: 200, PerThread: true, Partitions: 12, MaxPartitions: 12, Consumers: 4, Threads: 8}
+	d := plan.Demand{PeakRate: 4000, ConsumerRate: 200, PerThread: true, Partitions: 12, MaxPartitions: 12, Consumers: 4, Threads: 8}
 	a, err := adviseBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
 	today := a.Plans[0]
@@ -82,7 +82,7 @@ func TestTodayCanHaveThreads(t *testing.T) {
 	simulated := rerun(t, a, input)
 	assert.Check(t, scalar.EqualWithinRel(today.Utilisation, simulated.MeanUtilisation, 0.03) && today.Utilisation < 0.8)
 
-	d.Rate *= 1.5
+	d.PeakRate *= 1.5
 	a, err = adviseBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
 	assert.Check(t, a.Faster.Threads == 11 && a.Plans[0].Threads >= 8, summary(a))

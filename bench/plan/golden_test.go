@@ -109,17 +109,17 @@ func TestWholeAdvice(t *testing.T) {
 		d      Demand
 		review bool
 	}{
-		"healthy":       {skewed, Demand{Rate: 37, Partitions: 4}, true},
-		"overloaded":    {skewed, Demand{Rate: 310, Partitions: 3, Consumers: 2, MaxPartitions: 24}, true},
-		"hot-key":       {skewed, Demand{Rate: 710, Partitions: 12, MaxPartitions: 24, AllowReorder: true}, true},
-		"refused":       {skewed, Demand{Rate: 710, MaxPartitions: 24}, true},
-		"too-slow":      {skewed, Demand{Rate: 170, MaxPartitions: 6, LatencyP99Seconds: 0.02}, true},
-		"threads":       {skewed, Demand{Rate: 310, Partitions: 2, MaxPartitions: 12, PerThread: true, PartitionRate: perSecond(230)}, false},
-		"small-group":   {skewed, Demand{Rate: 370, MaxConsumers: 5, MaxPartitions: 30}, false},
+		"healthy":       {skewed, Demand{PeakRate: 37, Partitions: 4}, true},
+		"overloaded":    {skewed, Demand{PeakRate: 310, Partitions: 3, Consumers: 2, MaxPartitions: 24}, true},
+		"hot-key":       {skewed, Demand{PeakRate: 710, Partitions: 12, MaxPartitions: 24, AllowReorder: true}, true},
+		"refused":       {skewed, Demand{PeakRate: 710, MaxPartitions: 24}, true},
+		"too-slow":      {skewed, Demand{PeakRate: 170, MaxPartitions: 6, LatencyP99Seconds: 0.02}, true},
+		"threads":       {skewed, Demand{PeakRate: 310, Partitions: 2, MaxPartitions: 12, PerThread: true, PartitionRate: perSecond(230)}, false},
+		"small-group":   {skewed, Demand{PeakRate: 370, MaxConsumers: 5, MaxPartitions: 30}, false},
 		"trace":         {recorded, Demand{ConsumerRate: 5.3, Partitions: 4, MaxPartitions: 8, AllowReorder: true}, true},
 		"trace-refused": {recorded, Demand{ConsumerRate: 5.3, MaxPartitions: 6}, true},
-		"described":     {described, Demand{Rate: 170, MaxPartitions: 12, GrowthPerYear: 0.4, HorizonYears: 2, PartitionRate: perSecond(170)}, true},
-		"tenants":       {withTenants(t), Demand{Rate: 97, Partitions: 2, MaxPartitions: 8, Choice: PerTenant}, true},
+		"described":     {described, Demand{PeakRate: 170, MaxPartitions: 12, GrowthPerYear: 0.4, HorizonYears: 2, PartitionRate: perSecond(170)}, true},
+		"tenants":       {withTenants(t), Demand{PeakRate: 97, Partitions: 2, MaxPartitions: 8, Choice: PerTenant}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, err := plannerOf(t, c.d, c.input).advise(t.Context(), c.review)
@@ -153,22 +153,22 @@ func zipfKeys(t *testing.T, keys int) *traffic.Traffic {
 func TestRankingUnderLimits(t *testing.T) {
 	text, input := "partitions / consumers × threads [utilisation; of the write limit; risk; cost; carried rate / peak]\n", zipfKeys(t, 25)
 	for _, d := range []Demand{
-		{Rate: 130},
-		{Rate: 130, Consumers: 1},
-		{Rate: 70, MaxConsumers: 1},
-		{Rate: 290, Consumers: 5},
-		{Rate: 290, MaxConsumers: 4, MaxPartitions: 60},
-		{Rate: 330, MaxConsumers: 4, MaxPartitions: 60},
-		{Rate: 330, MaxConsumers: 30},
-		{Rate: 410, PerThread: true, MaxThreads: 5},
-		{Rate: 410, PerThread: true, To: 5},
-		{Rate: 170, OutageSeconds: 3, DrainSeconds: 4},
-		{Rate: 4300, PerThread: true, MaxPartitions: 200},
-		{Rate: 290, PartitionRate: perSecond(83)},
-		{Rate: 290, Partitions: 1, MaxPartitions: 20, PerThread: true},
-		{Rate: 410, Partitions: 5, Consumers: 2, MaxPartitions: 40, PerThread: true, Threads: 2, MaxThreads: 3},
-		{Rate: 730, Partitions: 6, MaxPartitions: 48, PartitionRate: perSecond(83)},
-		{Rate: 290, Partitions: 6, Consumers: 2, MaxPartitions: 24, PerThread: true, Threads: 2, Base: deployedTable(Salted, 6, 0, 3)},
+		{PeakRate: 130},
+		{PeakRate: 130, Consumers: 1},
+		{PeakRate: 70, MaxConsumers: 1},
+		{PeakRate: 290, Consumers: 5},
+		{PeakRate: 290, MaxConsumers: 4, MaxPartitions: 60},
+		{PeakRate: 330, MaxConsumers: 4, MaxPartitions: 60},
+		{PeakRate: 330, MaxConsumers: 30},
+		{PeakRate: 410, PerThread: true, MaxThreads: 5},
+		{PeakRate: 410, PerThread: true, To: 5},
+		{PeakRate: 170, OutageSeconds: 3, DrainSeconds: 4},
+		{PeakRate: 4300, PerThread: true, MaxPartitions: 200},
+		{PeakRate: 290, PartitionRate: perSecond(83)},
+		{PeakRate: 290, Partitions: 1, MaxPartitions: 20, PerThread: true},
+		{PeakRate: 410, Partitions: 5, Consumers: 2, MaxPartitions: 40, PerThread: true, Threads: 2, MaxThreads: 3},
+		{PeakRate: 730, Partitions: 6, MaxPartitions: 48, PartitionRate: perSecond(83)},
+		{PeakRate: 290, Partitions: 6, Consumers: 2, MaxPartitions: 24, PerThread: true, Threads: 2, Base: deployedTable(Salted, 6, 0, 3)},
 	} {
 		shown := d
 		if d.Base != nil {
@@ -186,7 +186,7 @@ func TestRankingHasNoUnit(t *testing.T) {
 		zipfKeys(t, 230): {Partitions: 2, MaxPartitions: 24, PerThread: true, MaxThreads: 2}, described: {Partitions: 5, MaxPartitions: 5},
 	} {
 		figures := func(by placement.Weight, unit float64) string {
-			d.By, d.Rate, d.ConsumerRate = by, 370*unit, 100*unit
+			d.By, d.PeakRate, d.ConsumerRate = by, 370*unit, 100*unit
 			d.PartitionRate = units.Rate{PerSecond: 170 * unit, Bytes: by == placement.Bytes}
 			return figuresOf(t, plannerOf(t, d, input))
 		}

@@ -26,7 +26,7 @@ func BenchmarkAdvise(b *testing.B) {
 			}
 			hashing := time.Since(start) / 10
 			for b.Loop() {
-				advise(b, keys, plan.Demand{Rate: c.rate, ConsumerRate: 5000, MaxPartitions: plan.MaxPartitions, MaxSimulatedRecords: -1})
+				advise(b, keys, plan.Demand{PeakRate: c.rate, ConsumerRate: 5000, MaxPartitions: plan.MaxPartitions, MaxSimulatedRecords: -1})
 			}
 			var memory runtime.MemStats
 			runtime.ReadMemStats(&memory)

@@ -35,7 +35,7 @@ func TestPollFollowsTheLibrary(t *testing.T) {
 		{"kafka-streams", 0.4, &plan.Poll{Records: 500}}, // Java needs nothing here, because its polls are half as large.
 		{"kafka-python", 5, &plan.Poll{Records: 20}},
 	} {
-		a := advise(t, keys, plan.Demand{Rate: 1 / c.seconds, ConsumerRate: 1 / c.seconds, ConsumerClient: c.consumer})
+		a := advise(t, keys, plan.Demand{PeakRate: 1 / c.seconds, ConsumerRate: 1 / c.seconds, ConsumerClient: c.consumer})
 		best := a.Plans[0]
 		assert.DeepEqual(t, best.Poll, c.want)
 		assert.Assert(t, best.Feasible && finding.Has(a.Findings, finding.PollTooSlow) == (c.want != nil), c.consumer)

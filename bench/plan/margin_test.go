@@ -9,7 +9,7 @@ import (
 
 // With a consumer for each of 48 partitions, two keys rarely meet, so the largest key decides alone.
 func TestMarginOfTwoKeys(t *testing.T) {
-	p := inventedKeys(t, Demand{Rate: 120}, 2)
+	p := inventedKeys(t, Demand{PeakRate: 120}, 2)
 	m := p.keyMargin(p.judge(Partitions, keyHash(48)))
 	assert.Check(t, scalar.EqualWithinRel(m.Assumed, 0.5, 0.002), m.Assumed)
 	assert.Check(t, scalar.EqualWithinRel(m.Limit, 80.0/120, 0.002), m.Limit)
@@ -19,7 +19,7 @@ func TestMarginOfTwoKeys(t *testing.T) {
 		assert.Check(t, p.keyMargin(&candidate{allocation: a}) == nil)
 	}
 
-	p = inventedKeys(t, Demand{Rate: 120, PartitionRate: perSecond(200)}, 1000)
+	p = inventedKeys(t, Demand{PeakRate: 120, PartitionRate: perSecond(200)}, 1000)
 	for threads, want := range map[int]float64{1: 1.2, 10: 0.3} {
 		_, withLargest := p.growingKeys(setup(1, 1, threads))
 		consumer, written := withLargest(0.25)
@@ -37,7 +37,7 @@ func TestNextKeysGrowWithTheLargest(t *testing.T) {
 	assert.Check(t, scalar.EqualWithinRel(written, (30+30)/200.0, 1e-4), written)
 
 	// Records without a key shrink to what the one key leaves, and stay even.
-	_, withLargest = oneKey(t, Demand{Rate: 1}, 0.2).growingKeys(keyHash(2))
+	_, withLargest = oneKey(t, Demand{PeakRate: 1}, 0.2).growingKeys(keyHash(2))
 	consumer, _ = withLargest(1)
 	assert.DeepEqual(t, consumer, 0.01, rounding)
 }

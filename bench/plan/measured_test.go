@@ -38,7 +38,7 @@ func TestMeasuredRateAddsNoPartitions(t *testing.T) {
 		"new topic":      {func(d *plan.Demand) { d.Partitions = 0 }, anyCount, true, true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := plan.Demand{Rate: 240, ConsumerRate: 5, MeasuredRate: true, Partitions: 6, Consumers: 3}
+			d := plan.Demand{PeakRate: 240, ConsumerRate: 5, MeasuredRate: true, Partitions: 6, Consumers: 3}
 			c.change(&d)
 			a := advise(t, keys, d)
 			for _, p := range a.Plans {

@@ -25,12 +25,12 @@ func TestPlanAndSimulationHaveTheSameMedians(t *testing.T) {
 		description := fmt.Sprintf("zipf:%.2f,keys=%d", 0.6+0.5*random.Float64(), int(math.Pow(10, 2+2*random.Float64())))
 		input, n := described(t, description), 6+random.IntN(12)
 		topic := partition.Topic{Client: java(t).Client, Partitions: n}
-		d := plan.Demand{Rate: 55 * float64(n), ConsumerRate: 100, Partitions: n, MaxPartitions: 2 * n, MaxNamings: allNamings}
+		d := plan.Demand{PeakRate: 55 * float64(n), ConsumerRate: 100, Partitions: n, MaxPartitions: 2 * n, MaxNamings: allNamings}
 		a, err := adviseBriefly(t.Context(), input, topic, d)
 		assert.NilError(t, err)
 
 		load := *input
-		load.Rate, load.Duration = d.Rate, time.Second
+		load.Rate, load.Duration = d.PeakRate, time.Second
 		for _, p := range a.Plans {
 			s, tolerance := strategy.Strategy(&strategy.KeyHash{}), 1e-6
 			switch {
@@ -62,12 +62,12 @@ func TestReviewAndSimulationFitTheSameTables(t *testing.T) {
 	for description, consumers := range map[string]int{"keys=500,top-key=25%": 12, "zipf:0.9,keys=300": 5} {
 		input, topic := described(t, description), partition.Topic{Client: java(t).Client, Partitions: 12}
 		d := plan.Demand{
-			Rate: 60 * float64(consumers), ConsumerRate: 100, Partitions: 12, To: 12, Consumers: consumers, MaxConsumers: consumers,
+			PeakRate: 60 * float64(consumers), ConsumerRate: 100, Partitions: 12, To: 12, Consumers: consumers, MaxConsumers: consumers,
 		}
 		a, err := reviewBriefly(t.Context(), input, topic, d)
 		assert.NilError(t, err)
 		load := *input
-		load.Rate, load.Duration = d.Rate, time.Second
+		load.Rate, load.Duration = d.PeakRate, time.Second
 		results, err := bench.Runner{MaxTimings: 1, MaxNamings: a.Demand.MaxNamings}.Run(t.Context(), &bench.Experiment{
 			Traffic: &load, Topic: topic, Strategies: []strategy.Strategy{&strategy.Salted{Chosen: true}},
 			Group: bench.Group{Consumers: consumers, Service: sim.Service{Rate: 100}},

@@ -50,7 +50,7 @@ func TestBudgetOfOverflow(t *testing.T) {
 }
 
 func TestFiguresOfOverflow(t *testing.T) {
-	p := oneKey(t, Demand{Rate: 200, Partitions: 4}, 160)
+	p := oneKey(t, Demand{PeakRate: 200, Partitions: 4}, 160)
 	a := p.withOverflow(keyHash(4))
 	c := p.judge(Overflow, a)
 	assert.DeepEqual(t, []float64{c.utilisation, c.risk, c.reordered}, []float64{0.72, 0, (170 - 72) / 200.0}, rounding)

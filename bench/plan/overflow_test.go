@@ -51,7 +51,7 @@ func TestOverflowEstimateAgreesWithRouter(t *testing.T) {
 // The headroom of overflow is far above that of a single consumer.
 func TestOverflowHeadroom(t *testing.T) {
 	keys := withWhale(t, 5000, 0.4)
-	a := advise(t, keys, plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 12, Choice: plan.Overflow})
+	a := advise(t, keys, plan.Demand{PeakRate: 4000, ConsumerRate: 1000, Partitions: 12, Choice: plan.Overflow})
 	p := a.Plans[0]
 	assert.Assert(t, p.Feasible && p.Headroom.NewKeyRate > 4000, "%+v: %s", p.Headroom, summary(a))
 	withKey := steady(keys, 4000, 200_000)
@@ -75,7 +75,7 @@ func TestOrderIsMeasuredWhereKeysAreHot(t *testing.T) {
 
 // The run is too short for the decay time, but must still show the steady state.
 func TestOverflowOfHeavyTraffic(t *testing.T) {
-	d := plan.Demand{Rate: 2e6, ConsumerRate: 1e5, Choice: plan.Overflow, MaxSimulatedRecords: 20_000}
+	d := plan.Demand{PeakRate: 2e6, ConsumerRate: 1e5, Choice: plan.Overflow, MaxSimulatedRecords: 20_000}
 	best := advise(t, withWhale(t, 10_000, 0.3), d).Plans[0]
 	assert.Assert(t, best.Feasible, best.Obstacle)
 	// The whale exceeds a consumer by a quarter of all records.
@@ -84,7 +84,7 @@ func TestOverflowOfHeavyTraffic(t *testing.T) {
 
 func TestOverflowRateHeadroom(t *testing.T) {
 	keys := withWhale(t, 10_000, 0.3)
-	a := advise(t, keys, plan.Demand{Partitions: 12, Rate: 6000, ConsumerRate: 1000, Choice: plan.Overflow})
+	a := advise(t, keys, plan.Demand{Partitions: 12, PeakRate: 6000, ConsumerRate: 1000, Choice: plan.Overflow})
 	best := a.Plans[0]
 	for factor, above := range map[float64]bool{0.9: false, 1.1: true} {
 		r := simulate(t, a, best, steady(keys, factor*best.Headroom.Rate, 3e5))

@@ -85,8 +85,8 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	}
 	assumed := t == nil && d.AssumeEvenLoad
 	if assumed {
-		if d.Rate == 0 {
-			return nil, finding.Invalid("Demand.Rate", "give the peak rate", "there is no input with timestamps")
+		if d.PeakRate == 0 {
+			return nil, finding.Invalid("Demand.PeakRate", "give the peak rate", "there is no input with timestamps")
 		}
 		t = assumedTraffic()
 	}
@@ -201,10 +201,10 @@ func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner
 	if source.layoutToday, err = layoutToday(&d, source); err != nil {
 		return nil, err
 	}
-	if err := in.Check("Demand.Rate"); err != nil {
+	if err := in.Check("Demand.PeakRate"); err != nil {
 		return nil, err
 	}
-	d.Rate = in.PeakRate
+	d.PeakRate = in.PeakRate
 	d.shortenHorizon()
 	if err := d.checkRates(); err != nil {
 		return nil, err

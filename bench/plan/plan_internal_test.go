@@ -40,43 +40,43 @@ func TestTrafficThatCannotBePlanned(t *testing.T) {
 		{Demand{}, with(finding.Finding{Code: finding.PartialScan, Count: 1}), ""},
 		{Demand{}, with(finding.Finding{Code: finding.SampledRecords}), "a sampled scan"},
 		{Demand{}, with(finding.Finding{Code: finding.RelativeWeights}), "only the proportions"},
-		{Demand{Rate: 5}, with(finding.Finding{Code: finding.RelativeWeights}), ""},
+		{Demand{PeakRate: 5}, with(finding.Finding{Code: finding.RelativeWeights}), ""},
 		{Demand{}, timed(2, atTimes(49, 0, 60)), "2 of 100 records have no time"},
 		{Demand{}, timed(2, atTimes(99, 0, 60)), ""},
 		{Demand{}, timed(0, atTimes(1, 0, 0.4)), "covers only 800ms"},
-		{Demand{Rate: 5}, timed(5, atTimes(0, 0, 60)), "have no load"},
+		{Demand{PeakRate: 5}, timed(5, atTimes(0, 0, 60)), "have no load"},
 		{Demand{}, keysWith(t, 1), "no timestamps"},
 		{inBytes, withBurst(t), "has no sizes"},
 		{inBytes, &traffic.Traffic{Rate: 5, Users: traffic.Population{Count: 3}}, "the consumers is in bytes"},
-		{Demand{Rate: 5}, listOf(t, entry{key: keyAt(0)}), "no records"},
-		{Demand{Rate: 5}, listOf(t, entry{records: 5}), "no record has a key"},
-		{Demand{Rate: 5, Choice: NoKey}, listOf(t, entry{records: 5}), ""},
-		{Demand{Rate: 5}, listOf(t, entry{keyAt(0), 1, 1<<20 + 1, ""}), "no record count"},
-		{Demand{Rate: 5}, listOf(t, entry{keyAt(0), 1, 1 << 20, ""}), ""},
-		{Demand{Rate: 5, Utilisation: 2}, keysWith(t, 1), "2 is out of range"},
-		{Demand{Rate: 1e14}, keysWith(t, 1), "out of range"},
+		{Demand{PeakRate: 5}, listOf(t, entry{key: keyAt(0)}), "no records"},
+		{Demand{PeakRate: 5}, listOf(t, entry{records: 5}), "no record has a key"},
+		{Demand{PeakRate: 5, Choice: NoKey}, listOf(t, entry{records: 5}), ""},
+		{Demand{PeakRate: 5}, listOf(t, entry{keyAt(0), 1, 1<<20 + 1, ""}), "no record count"},
+		{Demand{PeakRate: 5}, listOf(t, entry{keyAt(0), 1, 1 << 20, ""}), ""},
+		{Demand{PeakRate: 5, Utilisation: 2}, keysWith(t, 1), "2 is out of range"},
+		{Demand{PeakRate: 1e14}, keysWith(t, 1), "out of range"},
 	} {
 		c.d.ConsumerRate = 1000
 		_, err := newPlanner(c.input, partition.Topic{}, c.d)
 		assert.Check(t, (err == nil) == (c.want == "") && strings.Contains(fmt.Sprint(err), c.want), "got %v, want %q", err, c.want)
 	}
 
-	p := plannerOf(t, Demand{Rate: 5}, timed(2, atTimes(49, 0, 60)))
+	p := plannerOf(t, Demand{PeakRate: 5}, timed(2, atTimes(49, 0, 60)))
 	assert.Check(t, !p.Timed() && slices.Contains(p.source.Findings, finding.Finding{Code: finding.HiddenBursts, Count: 2, Total: 100}))
 	scan := bucketed(t, 60)
 	scan.Findings = []finding.Finding{{Code: finding.PartialScan}}
-	assert.Check(t, !plannerOf(t, Demand{Rate: 5}, scan).Timed())
-	_, err := evenLoad(t, Demand{Rate: 5, Choice: Salted}).advise(t.Context(), false)
+	assert.Check(t, !plannerOf(t, Demand{PeakRate: 5}, scan).Timed())
+	_, err := evenLoad(t, Demand{PeakRate: 5, Choice: Salted}).advise(t.Context(), false)
 	assert.Equal(t, fieldOf(err), "Demand.Choice")
 }
 
 func TestRateAndSizesComeFromTheTraffic(t *testing.T) {
 	sized := &traffic.Traffic{Rate: 50, Users: traffic.Population{Count: 3}, Sizes: traffic.FixedSize(200)}
 	d := plannerOf(t, Demand{By: placement.Bytes, ConsumerRate: 1e4}, sized).demand
-	assert.DeepEqual(t, []float64{d.Rate, d.RecordBytes}, []float64{10_000, 200}, rounding)
+	assert.DeepEqual(t, []float64{d.PeakRate, d.RecordBytes}, []float64{10_000, 200}, rounding)
 
 	totals := listOf(t, entry{keyAt(0), 1, 5e6, ""}, entry{keyAt(1), 1, 10, ""})
-	keys := plannerOf(t, Demand{Rate: 5, RecordBytes: 500}, totals).source.Keys
+	keys := plannerOf(t, Demand{PeakRate: 5, RecordBytes: 500}, totals).source.Keys
 	assert.DeepEqual(t, []int64{keys.Records(0), keys.Records(1)}, []int64{10_000, 1})
 }
 
@@ -84,8 +84,8 @@ func TestEvenLoadIsAssumedOnRequest(t *testing.T) {
 	d := Demand{ConsumerRate: 100, Partitions: 1, MaxPartitions: 1, AssumeEvenLoad: true, MaxSimulatedRecords: BriefRun}
 	d.MaxNamings = 1 // On one partition, the names do not matter.
 	_, err := Advise(t.Context(), nil, partition.Topic{}, d)
-	assert.Equal(t, fieldOf(err), "Demand.Rate")
-	d.Rate = 50
+	assert.Equal(t, fieldOf(err), "Demand.PeakRate")
+	d.PeakRate = 50
 	a, err := Advise(t.Context(), nil, partition.Topic{}, d)
 	assert.NilError(t, err)
 	assert.Check(t, a.AssumedKeys && a.Evidence == nil && a.Generated.Users.Count == 1e6)
@@ -116,12 +116,12 @@ func TestBlockerWithdrawsEveryPlan(t *testing.T) {
 
 func TestClientThatIgnoresKeys(t *testing.T) {
 	topic := topicWith(t, "kafka-go")
-	a := adviceOf(t, plannerOn(t, topic, Demand{Rate: 100, Partitions: 2}, &traffic.Traffic{Users: traffic.Population{Count: 1}}))
+	a := adviceOf(t, plannerOn(t, topic, Demand{PeakRate: 100, Partitions: 2}, &traffic.Traffic{Users: traffic.Population{Count: 1}}))
 	assert.Check(t, a.IgnoresKeys && !a.Plans[0].KeepsOrder && a.KeyMargin == nil && a.Find(NoKey).Choice == "")
 	assert.DeepEqual(t, []float64{a.Today.Utilisation, a.UnkeyedShare, *a.Plans[0].KeysMovedShare}, []float64{0.5, 1, 0}, rounding)
-	assert.DeepEqual(t, plannerOn(t, topic, Demand{Rate: 100, Choice: NoKey}, keysWith(t, 1)).allowed(), []Choice{NoKey})
+	assert.DeepEqual(t, plannerOn(t, topic, Demand{PeakRate: 100, Choice: NoKey}, keysWith(t, 1)).allowed(), []Choice{NoKey})
 
-	_, err := newPlanner(keysWith(t, 1), topicWith(t, "pulsar-java"), Demand{Rate: 1, ConsumerRate: 1, ConsumerClient: "java"})
+	_, err := newPlanner(keysWith(t, 1), topicWith(t, "pulsar-java"), Demand{PeakRate: 1, ConsumerRate: 1, ConsumerClient: "java"})
 	assert.Equal(t, fieldOf(err), "Topic.Client")
 }
 

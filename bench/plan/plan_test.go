@@ -126,7 +126,7 @@ func bytesPerSecond(rate float64) units.Rate { return units.Rate{PerSecond: rate
 // demand, with a consumer for each. A partition costs far less than a consumer, so the plan may have two for each.
 func TestOverPartitioning(t *testing.T) {
 	a := advise(t, weighted(t, users(2000)),
-		plan.Demand{By: placement.Bytes, Rate: 100e6, PartitionRate: bytesPerSecond(50e6), ConsumerRate: 25e6})
+		plan.Demand{By: placement.Bytes, PeakRate: 100e6, PartitionRate: bytesPerSecond(50e6), ConsumerRate: 25e6})
 	best := a.Plans[0]
 	if !best.Feasible || best.Consumers < 6 || best.Consumers > 8 || best.Partitions > 2*best.Consumers || best.Choice != plan.Partitions {
 		t.Errorf("got %+v, want 6 to 8 consumers", best)
@@ -143,7 +143,7 @@ func TestHotKey(t *testing.T) {
 		records[keyOn(t, "user-", p, 4)] = 100e6
 	}
 	a := advise(t, weighted(t, records), plan.Demand{
-		By: placement.Bytes, Rate: 100e6, ConsumerRate: 25.1e6, PartitionRate: bytesPerSecond(100e6), Utilisation: 1,
+		By: placement.Bytes, PeakRate: 100e6, ConsumerRate: 25.1e6, PartitionRate: bytesPerSecond(100e6), Utilisation: 1,
 		Partitions: 4, Choice: plan.Salted,
 	})
 	if a.Need.Partitions != 4 {
@@ -161,7 +161,7 @@ func TestHotKey(t *testing.T) {
 }
 
 func TestMaxConsumers(t *testing.T) {
-	keys, d := weighted(t, users(5000)), plan.Demand{Rate: 10_000, ConsumerRate: 1000, MaxConsumers: 9}
+	keys, d := weighted(t, users(5000)), plan.Demand{PeakRate: 10_000, ConsumerRate: 1000, MaxConsumers: 9}
 	a := advise(t, keys, d)
 	p := a.Plans[0]
 	if p.Obstacle != plan.Overloaded || a.Binding.Limit != plan.MaxConsumersLimit || a.Need.Consumers != 13 || a.Routing != nil {
@@ -179,7 +179,7 @@ func TestTopicNeverShrinks(t *testing.T) {
 	hot := users(5000)
 	hot["whale"] = 20_000
 	keys := weighted(t, hot)
-	demand := plan.Demand{Rate: 10_000, ConsumerRate: 12_000}
+	demand := plan.Demand{PeakRate: 10_000, ConsumerRate: 12_000}
 	if best := advise(t, keys, demand).Plans[0]; best.Partitions >= 12 || best.KeysMovedShare != nil {
 		t.Fatalf("a new topic: %d partitions, %v of the keys move", best.Partitions, best.KeysMovedShare)
 	}
@@ -206,7 +206,7 @@ func TestTopicNeverShrinks(t *testing.T) {
 		}
 	}
 	if _, err := adviseBriefly(t.Context(), &traffic.Traffic{Keys: keys}, java(t),
-		plan.Demand{By: placement.Records, Rate: 1, ConsumerRate: 1, Utilisation: 1, Partitions: 101,
+		plan.Demand{By: placement.Records, PeakRate: 1, ConsumerRate: 1, Utilisation: 1, Partitions: 101,
 			MaxPartitions: 100}); err == nil {
 		t.Error("Partitions above MaxPartitions was accepted")
 	}
@@ -216,7 +216,7 @@ func TestTopicNeverShrinks(t *testing.T) {
 func TestOrderIsKept(t *testing.T) {
 	records := users(500)
 	records["whale"] = 10_000
-	a := advise(t, weighted(t, records), plan.Demand{Rate: 10_000, ConsumerRate: 2500})
+	a := advise(t, weighted(t, records), plan.Demand{PeakRate: 10_000, ConsumerRate: 2500})
 	for _, p := range a.Plans {
 		if p.Feasible {
 			t.Errorf("%s over %d partitions is feasible", p.Choice, p.Partitions)
@@ -240,7 +240,7 @@ func TestPlansMeetGoals(t *testing.T) {
 	} {
 		keys := weighted(t, records)
 		a := advise(t, keys, plan.Demand{
-			Rate: 20_000, ConsumerRate: 4000, LatencyP99Seconds: 0.05, AllowReorder: true, Choice: plan.Overflow, MaxPartitions: 48,
+			PeakRate: 20_000, ConsumerRate: 4000, LatencyP99Seconds: 0.05, AllowReorder: true, Choice: plan.Overflow, MaxPartitions: 48,
 		})
 		assert.Check(t, planFor(t, a, want).Feasible, "%s: %s", want, summary(a))
 		for _, p := range a.Plans {
@@ -272,7 +272,7 @@ func TestPlansMeetGoals(t *testing.T) {
 func TestPlanIsDeployed(t *testing.T) {
 	records := users(500)
 	records["whale"] = 10_000
-	a := advise(t, weighted(t, records), plan.Demand{Rate: 10_000, ConsumerRate: 2500, Choice: plan.Salted})
+	a := advise(t, weighted(t, records), plan.Demand{PeakRate: 10_000, ConsumerRate: 2500, Choice: plan.Salted})
 	text, err := json.Marshal(a.Routing)
 	if err != nil {
 		t.Fatal(err)
@@ -329,7 +329,7 @@ func TestAssignorOfTheGroup(t *testing.T) {
 	} {
 		client, err := partition.Lookup(c.client)
 		assert.NilError(t, err)
-		d := plan.Demand{Rate: 1000, ConsumerRate: 1000, Partitions: 4, Consumers: 2, Assignor: c.stated}
+		d := plan.Demand{PeakRate: 1000, ConsumerRate: 1000, Partitions: 4, Consumers: 2, Assignor: c.stated}
 		a, err := adviseBriefly(t.Context(), &traffic.Traffic{Keys: weighted(t, records)}, partition.Topic{Client: client}, d)
 		assert.NilError(t, err)
 		today := a.Find(plan.Today)
@@ -346,7 +346,7 @@ func TestIsolatedPartition(t *testing.T) {
 	records["whale"] = 10_000
 	keys := weighted(t, records)
 	for today, want := range map[int]int{16: 16, 11: 22} {
-		a := advise(t, keys, plan.Demand{Rate: 9900, ConsumerRate: 950, Partitions: today, Choice: plan.Isolated, Utilisation: 0.95})
+		a := advise(t, keys, plan.Demand{PeakRate: 9900, ConsumerRate: 950, Partitions: today, Choice: plan.Isolated, Utilisation: 0.95})
 		p := a.Plans[0]
 		assert.Check(t, len(p.HotKeys) == 1 && p.Partitions == want, summary(a))
 		assert.Check(t, (scalar.EqualWithinAbs(*p.KeysMovedShare, 1.0/16, 0.01)) == (want == today), *p.KeysMovedShare)
@@ -356,7 +356,7 @@ func TestIsolatedPartition(t *testing.T) {
 
 // An M/M/1 queue has a p99 latency of ln(100)/(μ-λ). For 1 s and μ = 10/s, λ must be below 5.4/s.
 func TestLatencyTarget(t *testing.T) {
-	keys, d := weighted(t, users(20_000)), plan.Demand{Rate: 50, ConsumerRate: 10, LatencyP99Seconds: 1, MaxSimulatedRecords: 60_000}
+	keys, d := weighted(t, users(20_000)), plan.Demand{PeakRate: 50, ConsumerRate: 10, LatencyP99Seconds: 1, MaxSimulatedRecords: 60_000}
 	if p := advise(t, keys, d).Plans[0]; !p.Feasible || p.Consumers < 10 || p.Consumers > 12 {
 		t.Errorf("got %+v, want 10 to 12 consumers", p)
 	}
@@ -373,7 +373,7 @@ func TestConsumersAreNotALimit(t *testing.T) {
 	for _, c := range []struct{ today, limit, want int }{
 		{0, 0, 8}, {4, 0, 8}, {10, 0, 10}, {0, 50, 8}, {4, 50, 8}, {10, 10, 10},
 	} {
-		d := plan.Demand{Rate: 5000, ConsumerRate: 1000, Consumers: c.today, MaxConsumers: c.limit}
+		d := plan.Demand{PeakRate: 5000, ConsumerRate: 1000, Consumers: c.today, MaxConsumers: c.limit}
 		if p := advise(t, keys, d).Plans[0]; !p.Feasible || p.Consumers != c.want {
 			t.Errorf("%+v: got %d consumers on %d partitions, feasible: %v", c, p.Consumers, p.Partitions, p.Feasible)
 		}
@@ -389,7 +389,7 @@ func TestPollSettings(t *testing.T) {
 		5:   {Records: 20},
 		30:  {Records: 1, IntervalMS: 900_000}, // One record in 22,000 takes over 5 minutes.
 	} {
-		a := advise(t, keys, plan.Demand{Rate: 1 / seconds, ConsumerRate: 1 / seconds})
+		a := advise(t, keys, plan.Demand{PeakRate: 1 / seconds, ConsumerRate: 1 / seconds})
 		best := a.Plans[0]
 		assert.DeepEqual(t, best.Poll, want)
 		assert.Assert(t, best.Feasible && finding.Has(a.Findings, finding.PollTooSlow) == (want != nil))
@@ -426,7 +426,7 @@ func TestAnotherClientThanTheObservedOneBlocksThePlan(t *testing.T) {
 		Partitions: 6, Loads: []traffic.Load{{Partition: 4, Records: 1000}}, Producer: &producer,
 	}}
 	for topic, blocked := range map[partition.Topic]bool{producer: false, {Partitions: 6}: true} {
-		a, err := adviseBriefly(t.Context(), recorded, topic, plan.Demand{Rate: 10, ConsumerRate: 100, MaxPartitions: 6})
+		a, err := adviseBriefly(t.Context(), recorded, topic, plan.Demand{PeakRate: 10, ConsumerRate: 100, MaxPartitions: 6})
 		assert.NilError(t, err)
 		assert.Equal(t, finding.Has(a.Findings, finding.WrongClient), blocked)
 		assert.Equal(t, a.Plans[0].Feasible, !blocked)

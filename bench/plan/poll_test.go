@@ -37,7 +37,7 @@ func TestLargestSafePoll(t *testing.T) {
 }
 
 func TestPollOfLargeRecords(t *testing.T) {
-	p := plannerOf(t, Demand{By: placement.Bytes, Rate: 1000, ConsumerRate: 1000}, withLargeRecords(t))
+	p := plannerOf(t, Demand{By: placement.Bytes, PeakRate: 1000, ConsumerRate: 1000}, withLargeRecords(t))
 	for limit, want := range map[int64]float64{500: 500, 10_000: 7490} { // 50 MiB / 7,000 bytes
 		records, seconds := p.fullPoll(limit)
 		assert.DeepEqual(t, []float64{records, seconds}, []float64{want, 7}, rounding)

@@ -92,7 +92,7 @@ func TestChurnFromTodaysRouting(t *testing.T) {
 	p = withRates(t, Demand{Partitions: 2, Base: deployedTable(Pinned, 2, 1)}, 50, 30, 15, 5)
 	assert.DeepEqual(t, churn(p, keyHash(2)), []float64{0.25, 0.5}, rounding)
 	assert.DeepEqual(t, churn(p, p.today()), []float64{0, 0}, rounding)
-	assert.DeepEqual(t, churn(oneKey(t, Demand{Rate: 100, Partitions: 2}, 10), setup(2, 2, 1, route{0, []int{1}})),
+	assert.DeepEqual(t, churn(oneKey(t, Demand{PeakRate: 100, Partitions: 2}, 10), setup(2, 2, 1, route{0, []int{1}})),
 		[]float64{1, 0.1}, rounding)
 }
 
@@ -106,8 +106,8 @@ func TestBrokersCarryThePeakAndStoreTheMean(t *testing.T) {
 	}{
 		{Demand{}, withBurst(t), []any{false, 9.0, 490.0}},
 		{Demand{RecordBytes: 10}, withBurst(t), []any{true, 90.0, 4900.0}},
-		{Demand{By: placement.Bytes, Rate: 90, ConsumerRate: 1000, RecordBytes: 10}, withBurst(t), []any{true, 90.0, 4900.0}},
-		{Demand{Rate: 5}, withLargeRecords(t), []any{true, 5000.0, 5e5}},
+		{Demand{By: placement.Bytes, PeakRate: 90, ConsumerRate: 1000, RecordBytes: 10}, withBurst(t), []any{true, 90.0, 4900.0}},
+		{Demand{PeakRate: 5}, withLargeRecords(t), []any{true, 5000.0, 5e5}},
 	} {
 		c.d.Cluster, c.d.RetentionSeconds = single, 100
 		r := adviceOf(t, plannerOf(t, c.d, c.input)).Brokers
@@ -117,11 +117,11 @@ func TestBrokersCarryThePeakAndStoreTheMean(t *testing.T) {
 
 func TestDescriptionOfTheTraffic(t *testing.T) {
 	var a Advice
-	plannerOf(t, Demand{By: placement.Bytes, Rate: 900, ConsumerRate: 1000, RecordBytes: 200, Partitions: 1}, withBurst(t)).describeTraffic(&a)
+	plannerOf(t, Demand{By: placement.Bytes, PeakRate: 900, ConsumerRate: 1000, RecordBytes: 200, Partitions: 1}, withBurst(t)).describeTraffic(&a)
 	assert.DeepEqual(t, a.Today, &Baseline{Partitions: 1, Consumers: 1, Threads: 1, Utilisation: 0.9}, rounding)
 	assert.DeepEqual(t, a.Window, &Window{Start: time.Unix(120, 0), Seconds: 60, Rate: 1800, Scaled: true}, rounding)
 	assert.DeepEqual(t, a.LargestKey, &HotKey{Key: nameAt(1), Rate: 600, Share: 2.0 / 3}, rounding)
-	oneKey(t, Demand{Rate: 50}, 10).describeTraffic(&a)
+	oneKey(t, Demand{PeakRate: 50}, 10).describeTraffic(&a)
 	assert.DeepEqual(t, []float64{a.AssumedRecordBytes, a.UnkeyedShare}, []float64{200, 0.8}, rounding)
 }
 

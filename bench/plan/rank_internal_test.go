@@ -23,7 +23,7 @@ func TestCheapestSizeForEvenLoad(t *testing.T) {
 		{Demand{Partitions: 6, PartitionRate: perSecond(74)}, Today, "none"},
 		{Demand{Partitions: 6, PartitionRate: perSecond(75)}, Today, "6 / 6 × 1"},
 	} {
-		c.d.Rate = 450
+		c.d.PeakRate = 450
 		p := evenLoad(t, c.d)
 		assert.Equal(t, sizeOf(p.cheapest(t.Context(), c.choice, math.Inf(1))), c.want)
 		assert.Check(t, p.cheapest(t.Context(), c.choice, 5) == nil)
@@ -32,7 +32,7 @@ func TestCheapestSizeForEvenLoad(t *testing.T) {
 
 func TestGrownTopicCarriesTwiceThePeak(t *testing.T) {
 	count := func(p *planner) int { return p.cheapest(t.Context(), Partitions, math.Inf(1)).partitions }
-	d := Demand{Rate: 1000, Partitions: 5}
+	d := Demand{PeakRate: 1000, Partitions: 5}
 	assert.Equal(t, count(evenLoad(t, d)), 30)   // 2,000/n ≤ 80
 	assert.Equal(t, count(oneKey(t, d, 56)), 60) // The key needs 60 at 1,071/s, and 60 + 1,011/n ≤ 80.
 	d.PartitionRate = perSecond(50)
@@ -42,13 +42,13 @@ func TestGrownTopicCarriesTwiceThePeak(t *testing.T) {
 }
 
 func TestOverflowRouterHasRoom(t *testing.T) {
-	p := evenLoad(t, Demand{Rate: 1000})
+	p := evenLoad(t, Demand{PeakRate: 1000})
 	assert.Check(t, !p.routerHasRoom(p.withOverflow(withGroup(24, 12))))
 	assert.Check(t, p.routerHasRoom(p.withOverflow(withGroup(26, 13)))) // 1.25 × 10 consumers
 }
 
 func TestHashingComesBeforeWhatATeamMayNotHave(t *testing.T) {
-	p := inventedKeys(t, Demand{Rate: 100, Partitions: 12}, 4)
+	p := inventedKeys(t, Demand{PeakRate: 100, Partitions: 12}, 4)
 	listed, threaded := setup(12, 2, 1, route{0, []int{1}}), setup(12, 2, 4)
 	for i, c := range []struct {
 		a     allocation

@@ -82,7 +82,7 @@ func TestCostFollowsTheRates(t *testing.T) {
 		r = r.existing()
 		busier, faster := r.cost(unchanged), r.cost(unchanged)
 		for _, factor := range []float64{1.03, 1.1, 1.3, 1.7, 2.5} {
-			next := r.cost(func(d *plan.Demand) { d.Rate *= factor })
+			next := r.cost(func(d *plan.Demand) { d.PeakRate *= factor })
 			assert.Check(r, next >= busier-costSlack, "the cost falls from %g to %g at %g times the rate", busier, next, factor)
 			busier = next
 			next = r.cost(func(d *plan.Demand) { d.ConsumerRate *= factor })
@@ -203,7 +203,7 @@ func TestRiskAgreesWithRenamedKeys(t *testing.T) {
 			want += overloads(func(key int) []byte { return strconv.AppendInt(prefix, int64(key), 10) }) / trials / 2
 		}
 		p, err := plan.New(&traffic.Traffic{Keys: keys}, java(t),
-			plan.Demand{Rate: rate, ConsumerRate: c.consumerRate, Partitions: c.partitions, Choice: plan.Today})
+			plan.Demand{PeakRate: rate, ConsumerRate: c.consumerRate, Partitions: c.partitions, Choice: plan.Today})
 		assert.NilError(t, err)
 		today := p.Cheapest(t.Context())
 		assert.Assert(t, today != nil, "%+v", c)
@@ -225,7 +225,7 @@ func TestRiskOfATable(t *testing.T) {
 		"no times":       {untimed, 0.5},
 		"hot at times":   {trace(t, 0, calm, hot("bot", 60, 120), hot("bot", 480, 540)), 1},
 	} {
-		p, err := plan.New(c.traffic, java(t), plan.Demand{Rate: 60, ConsumerRate: 20, Partitions: 12, Choice: plan.Salted})
+		p, err := plan.New(c.traffic, java(t), plan.Demand{PeakRate: 60, ConsumerRate: 20, Partitions: 12, Choice: plan.Salted})
 		assert.NilError(t, err)
 		risk := p.Cheapest(t.Context()).Risk
 		assert.Check(t, scalar.EqualWithinAbs(risk, c.risk, 0.05), "%s: the risk is %.2f", name, risk)

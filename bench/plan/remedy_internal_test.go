@@ -38,7 +38,7 @@ func TestAllowedRemedies(t *testing.T) {
 	}
 	p := withRates(t, Demand{Partitions: 4, To: 8, Compacted: true}, 50)
 	assert.DeepEqual(t, []Obstacle{p.forbids(Today), p.forbids(Salted)}, []Obstacle{OtherCount, KeysMustStay})
-	assert.DeepEqual(t, evenLoad(t, Demand{Rate: 50}).choices(), []Choice{Partitions, NoKey, ShareGroup})
+	assert.DeepEqual(t, evenLoad(t, Demand{PeakRate: 50}).choices(), []Choice{Partitions, NoKey, ShareGroup})
 }
 
 func TestRemediesFollowTheLibraries(t *testing.T) {
@@ -59,7 +59,7 @@ func TestRemediesFollowTheLibraries(t *testing.T) {
 		{"sarama", "", NoKey, ""},
 		{"librdkafka-murmur2", "", NoKey, OtherClient},
 	} {
-		p := plannerOn(t, topicWith(t, c.producer), Demand{Rate: 1, ConsumerClient: c.consumer, Unordered: true}, keysWith(t, 1))
+		p := plannerOn(t, topicWith(t, c.producer), Demand{PeakRate: 1, ConsumerClient: c.consumer, Unordered: true}, keysWith(t, 1))
 		assert.Check(t, p.forbids(c.choice) == c.want, c)
 	}
 }
@@ -137,7 +137,7 @@ func TestLatencyTargetEnlargesTheGroup(t *testing.T) {
 		{0.36, 1, 0, "12 / 3 × 1", TooSlow, 1},
 		{0.36, 99, 0.33, "12 / 3 × 1", TooSlow, 1},
 	} {
-		p := evenLoad(t, Demand{Rate: 195, Partitions: 12, Consumers: 1, LatencyP99Seconds: c.target})
+		p := evenLoad(t, Demand{PeakRate: 195, Partitions: 12, Consumers: 1, LatencyP99Seconds: c.target})
 		p.idleP99 = c.idle
 		for _, consumers := range p.groups(Consumers, 12) {
 			assumeResult(p, withGroup(12, consumers), 1/float64(consumers))
@@ -150,7 +150,7 @@ func TestLatencyTargetEnlargesTheGroup(t *testing.T) {
 }
 
 func TestEveryShortRunMustConfirmAPlan(t *testing.T) {
-	p := evenLoad(t, Demand{Rate: 50, Partitions: 1, LatencyP99Seconds: 1})
+	p := evenLoad(t, Demand{PeakRate: 50, Partitions: 1, LatencyP99Seconds: 1})
 	obstacle := func() Obstacle {
 		r := p.size(t.Context(), Today)
 		assert.NilError(t, p.confirm(t.Context(), r, 0))

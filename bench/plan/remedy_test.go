@@ -34,15 +34,15 @@ func TestRecommendation(t *testing.T) {
 		keys   *partition.KeyTable
 		demand plan.Demand
 	}{
-		{plan.Today, even, plan.Demand{Rate: 5000, Partitions: 12, PerThread: true}},
-		{plan.Consumers, even, plan.Demand{Rate: 4000, Partitions: 12, Consumers: 4}},
-		{plan.Threads, even, plan.Demand{Rate: 5000, Partitions: 4, PerThread: true}},
-		{plan.Partitions, even, plan.Demand{Rate: 5000, Partitions: 4}},
-		{plan.Pinned, weighted(t, colliding(t)), plan.Demand{Rate: 2500, Partitions: 4, MaxPartitions: 4}},
-		{plan.Isolated, withWhale(t, 5000, 0.33), plan.Demand{Rate: 2900, Partitions: 12}},
-		{plan.Overflow, whale, plan.Demand{Rate: 4000, Partitions: 12, AllowReorder: true}},
-		{plan.NoKey, whale, plan.Demand{Rate: 4000, Partitions: 12, Unordered: true}},
-		{plan.ShareGroup, even, plan.Demand{Rate: 5000, Partitions: 4, Unordered: true}},
+		{plan.Today, even, plan.Demand{PeakRate: 5000, Partitions: 12, PerThread: true}},
+		{plan.Consumers, even, plan.Demand{PeakRate: 4000, Partitions: 12, Consumers: 4}},
+		{plan.Threads, even, plan.Demand{PeakRate: 5000, Partitions: 4, PerThread: true}},
+		{plan.Partitions, even, plan.Demand{PeakRate: 5000, Partitions: 4}},
+		{plan.Pinned, weighted(t, colliding(t)), plan.Demand{PeakRate: 2500, Partitions: 4, MaxPartitions: 4}},
+		{plan.Isolated, withWhale(t, 5000, 0.33), plan.Demand{PeakRate: 2900, Partitions: 12}},
+		{plan.Overflow, whale, plan.Demand{PeakRate: 4000, Partitions: 12, AllowReorder: true}},
+		{plan.NoKey, whale, plan.Demand{PeakRate: 4000, Partitions: 12, Unordered: true}},
+		{plan.ShareGroup, even, plan.Demand{PeakRate: 5000, Partitions: 4, Unordered: true}},
 	} {
 		c.demand.ConsumerRate = 1000
 		a := advise(t, c.keys, c.demand)
@@ -56,7 +56,7 @@ func TestRecommendation(t *testing.T) {
 
 // Without a key, any thread can take any record. So the simulation must not queue the records of the former hot key.
 func TestNoKeyFreesTheThreads(t *testing.T) {
-	d := plan.Demand{Rate: 2000, ConsumerRate: 50, PerThread: true, Partitions: 3, Unordered: true}
+	d := plan.Demand{PeakRate: 2000, ConsumerRate: 50, PerThread: true, Partitions: 3, Unordered: true}
 	keys := withWhale(t, 2000, 0.25)
 	a := advise(t, keys, d)
 	p := a.Plans[0]
@@ -77,7 +77,7 @@ func TestBindingLimit(t *testing.T) {
 		plan.CountLimit:         {Partitions: 3, ConsumerRate: 1000, To: 5},
 		plan.RecoveryLimit:      {Partitions: 12, ConsumerRate: 1000, Compacted: true, OutageSeconds: 3600, DrainSeconds: 1800},
 	} {
-		d.Rate = 6000
+		d.PeakRate = 6000
 		a := advise(t, keys, d)
 		assert.Assert(t, a.Binding != nil, "%s: %s", want, summary(a))
 		assert.Check(t, a.Binding.Limit == want && a.Binding.Plan.Feasible, "got %s, want %s", a.Binding.Limit, want)
@@ -89,18 +89,18 @@ func TestBindingLimit(t *testing.T) {
 
 // The recommendation changes where the plan has said so.
 func TestRateAtWhichToAct(t *testing.T) {
-	keys, d := weighted(t, users(20_000)), plan.Demand{Rate: 9400, ConsumerRate: 1000, Partitions: 12}
+	keys, d := weighted(t, users(20_000)), plan.Demand{PeakRate: 9400, ConsumerRate: 1000, Partitions: 12}
 	a := advise(t, keys, d)
 	h := a.Plans[0].Headroom
-	assert.Assert(t, a.Plans[0].Choice == plan.Today && h.Rate < d.Rate && h.ActRate > d.Rate, "%+v: %s", h, summary(a))
+	assert.Assert(t, a.Plans[0].Choice == plan.Today && h.Rate < d.PeakRate && h.ActRate > d.PeakRate, "%+v: %s", h, summary(a))
 	for factor, keeps := range map[float64]bool{0.999: true, 1.01: false} {
-		d.Rate = factor * h.ActRate
+		d.PeakRate = factor * h.ActRate
 		assert.Equal(t, advise(t, keys, d).Plans[0].Choice == plan.Today, keeps)
 	}
 }
 
 func TestKeyMistakes(t *testing.T) {
-	d := plan.Demand{Rate: 1000, ConsumerRate: 2000, Partitions: 6}
+	d := plan.Demand{PeakRate: 1000, ConsumerRate: 2000, Partitions: 6}
 	records := users(1000)
 	records[""] = 5000
 	assert.Check(t, finding.Has(advise(t, weighted(t, records), d).Findings, finding.SuspectKey))
@@ -112,7 +112,7 @@ func TestKeyMistakes(t *testing.T) {
 	for key := range few {
 		few[key] = 1e6
 	}
-	d = plan.Demand{Rate: 16_000, ConsumerRate: 1000, MaxPartitions: 1000, Choice: plan.Partitions}
+	d = plan.Demand{PeakRate: 16_000, ConsumerRate: 1000, MaxPartitions: 1000, Choice: plan.Partitions}
 	assert.Equal(t, advise(t, weighted(t, users(20_000)), d).Need.EvenConsumers, 0)
 	a := advise(t, weighted(t, few), d)
 	assert.Check(t, a.Need.EvenConsumers == 25 && a.Plans[0].Consumers > 60, "%d: %s", a.Need.EvenConsumers, summary(a))
@@ -120,7 +120,7 @@ func TestKeyMistakes(t *testing.T) {
 
 // A thread handles 50/s, and the topic has 2,000/s.
 func TestThreads(t *testing.T) {
-	d := plan.Demand{Rate: 2000, ConsumerRate: 50, PerThread: true, MaxThreads: 1000}
+	d := plan.Demand{PeakRate: 2000, ConsumerRate: 50, PerThread: true, MaxThreads: 1000}
 	keys := withWhale(t, 20_000, 39.0/2000)
 	a := advise(t, keys, d)
 	p := a.Plans[0]
@@ -139,7 +139,7 @@ func TestThreads(t *testing.T) {
 func TestKeysMustStay(t *testing.T) {
 	keys := weighted(t, colliding(t))
 	for _, d := range []plan.Demand{{Compacted: true}, {Joined: true}} {
-		d.Rate = 2500
+		d.PeakRate = 2500
 		d.ConsumerRate = 1000
 		d.AllowReorder = true
 		a := advise(t, keys, d)
@@ -166,7 +166,7 @@ func TestKeysMustStay(t *testing.T) {
 
 // One key needs 88% of a consumer.
 func TestOrderOutweighsTheLimit(t *testing.T) {
-	keys, d := withWhale(t, 5000, 0.22), plan.Demand{Rate: 4000, ConsumerRate: 1000}
+	keys, d := withWhale(t, 5000, 0.22), plan.Demand{PeakRate: 4000, ConsumerRate: 1000}
 	a := advise(t, keys, d)
 	p := a.Plans[0]
 	assert.Assert(t, p.Feasible && p.KeepsOrder && p.Utilisation > 0.879 && p.Utilisation < 1, summary(a))
@@ -183,7 +183,7 @@ func TestOrderOutweighsTheLimit(t *testing.T) {
 // Three consumers would be enough for 1,000/s, also while one is down.
 func TestGroupNeverShrinks(t *testing.T) {
 	for today, want := range map[int]int{0: 12, 5: 5} {
-		d := plan.Demand{Rate: 1000, ConsumerRate: 1000, Partitions: 12, Consumers: today}
+		d := plan.Demand{PeakRate: 1000, ConsumerRate: 1000, Partitions: 12, Consumers: today}
 		a := advise(t, weighted(t, users(5000)), d)
 		p := a.Plans[0]
 		assert.Check(t, p.Choice == plan.Today && p.Consumers == want, summary(a))
@@ -199,13 +199,13 @@ func TestPartitionLimit(t *testing.T) {
 		bound  int
 		limit  plan.Limit
 	}{
-		"bytes":   {plan.Demand{By: placement.Bytes, Rate: 100e6, ConsumerRate: 100e6}, 13, plan.PartitionLimit},
-		"records": {plan.Demand{Rate: 10_000, ConsumerRate: 10_000, RecordBytes: 10_000}, 13, plan.PartitionLimit},
+		"bytes":   {plan.Demand{By: placement.Bytes, PeakRate: 100e6, ConsumerRate: 100e6}, 13, plan.PartitionLimit},
+		"records": {plan.Demand{PeakRate: 10_000, ConsumerRate: 10_000, RecordBytes: 10_000}, 13, plan.PartitionLimit},
 		"a stated rate": {
-			plan.Demand{Rate: 10_000, ConsumerRate: 10_000, PartitionRate: units.Rate{PerSecond: 2000}},
+			plan.Demand{PeakRate: 10_000, ConsumerRate: 10_000, PartitionRate: units.Rate{PerSecond: 2000}},
 			7, plan.PartitionLimit,
 		},
-		"no sizes": {plan.Demand{Rate: 10_000, ConsumerRate: 10_000}, 2, plan.ConsumerLimit},
+		"no sizes": {plan.Demand{PeakRate: 10_000, ConsumerRate: 10_000}, 2, plan.ConsumerLimit},
 	} {
 		a := advise(t, keys, c.demand)
 		p := a.Plans[0]
@@ -223,7 +223,7 @@ func TestHeadroom(t *testing.T) {
 		plan.Pinned:     {ConsumerRate: 1000},
 		plan.Threads:    {ConsumerRate: 900, PerThread: true},
 	} {
-		d.Rate = 2500
+		d.PeakRate = 2500
 		d.Partitions = 4
 		d.Choice = choice
 		records := colliding(t)
@@ -263,7 +263,7 @@ func TestHeadroom(t *testing.T) {
 // has 45,000 records left, or 30,000 without the other keys.
 func TestOversizedKeyWaits(t *testing.T) {
 	keys := withWhale(t, 5000, 0.6)
-	a := advise(t, keys, plan.Demand{Rate: 2500, ConsumerRate: 1000, Partitions: 4})
+	a := advise(t, keys, plan.Demand{PeakRate: 2500, ConsumerRate: 1000, Partitions: 4})
 	o := a.Oversized
 	assert.Check(t, o.PeakSeconds == 60 && scalar.EqualWithinRel(o.WaitSeconds, 45, 0.03) && scalar.EqualWithinRel(o.AloneSeconds, 30, 1e-6), "%+v", o)
 	assert.Check(t, scalar.EqualWithinRel(o.NeighbourShare, 0.25, 0.1), "%+v", o)
@@ -286,7 +286,7 @@ func TestPartitionLimitCountsRealBytes(t *testing.T) {
 	}
 	_, err := keys.Add([]byte("fat"), 10_000, 990e6, 0)
 	assert.NilError(t, err)
-	a := advise(t, keys, plan.Demand{Partitions: 6, Rate: 30e6 / 1980, ConsumerRate: 10_000})
+	a := advise(t, keys, plan.Demand{Partitions: 6, PeakRate: 30e6 / 1980, ConsumerRate: 10_000})
 	assert.Equal(t, a.Plans[0].Obstacle, plan.KeyTooLarge)
 	assert.Equal(t, a.Oversized.Limit, plan.PartitionLimit)
 	assert.Assert(t, scalar.EqualWithinRel(a.Oversized.Utilisation, 1.5, 0.01), a.Oversized.Utilisation)
@@ -294,7 +294,7 @@ func TestPartitionLimitCountsRealBytes(t *testing.T) {
 
 // Salting with threads fits today's topic, and overflow would need a partition for each thread.
 func TestSaltingCanSaveThePartitionsOfOverflow(t *testing.T) {
-	d := plan.Demand{Partitions: 12, Rate: 5000, ConsumerRate: 50, PerThread: true, AllowReorder: true}
+	d := plan.Demand{Partitions: 12, PeakRate: 5000, ConsumerRate: 50, PerThread: true, AllowReorder: true}
 	d.MaxPartitions = 1000
 	a := advise(t, withWhale(t, 10_000, 0.05), d)
 	assert.Assert(t, a.Plans[0].Choice == plan.Salted && a.Plans[0].Partitions == 12, summary(a))
@@ -310,14 +310,14 @@ func TestProposedCount(t *testing.T) {
 		keys     *partition.KeyTable
 		demand   plan.Demand
 	}{
-		{plan.Partitions, "", even, plan.Demand{Rate: 1000, To: 7}},
-		{plan.Partitions, "", even, plan.Demand{Rate: 2000, To: 7, PerThread: true}},
-		{plan.Threads, "", even, plan.Demand{Rate: 9000, To: 7, PerThread: true}},
-		{plan.Today, "", even, plan.Demand{Rate: 1000, To: 4}},
-		{plan.Pinned, "", weighted(t, colliding(t)), plan.Demand{Rate: 2500, To: 4}},
-		{plan.Overflow, "", withWhale(t, 1000, 0.5), plan.Demand{Rate: 4000, To: 11, AllowReorder: true}},
-		{plan.Partitions, plan.Overloaded, even, plan.Demand{Rate: 9000, To: 7}},
-		{plan.Partitions, plan.KeysMustStay, even, plan.Demand{Rate: 1000, To: 8, Compacted: true}},
+		{plan.Partitions, "", even, plan.Demand{PeakRate: 1000, To: 7}},
+		{plan.Partitions, "", even, plan.Demand{PeakRate: 2000, To: 7, PerThread: true}},
+		{plan.Threads, "", even, plan.Demand{PeakRate: 9000, To: 7, PerThread: true}},
+		{plan.Today, "", even, plan.Demand{PeakRate: 1000, To: 4}},
+		{plan.Pinned, "", weighted(t, colliding(t)), plan.Demand{PeakRate: 2500, To: 4}},
+		{plan.Overflow, "", withWhale(t, 1000, 0.5), plan.Demand{PeakRate: 4000, To: 11, AllowReorder: true}},
+		{plan.Partitions, plan.Overloaded, even, plan.Demand{PeakRate: 9000, To: 7}},
+		{plan.Partitions, plan.KeysMustStay, even, plan.Demand{PeakRate: 1000, To: 8, Compacted: true}},
 	} {
 		c.demand.ConsumerRate = 1000
 		c.demand.Partitions = 4

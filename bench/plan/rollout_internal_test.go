@@ -8,7 +8,7 @@ import (
 )
 
 func TestTimeToDrain(t *testing.T) {
-	p := evenLoad(t, Demand{Rate: 300, Partitions: 6, Consumers: 1})
+	p := evenLoad(t, Demand{PeakRate: 300, Partitions: 6, Consumers: 1})
 	p99 := math.Log(100) / 100
 	assert.DeepEqual(t, p.drain(keyHash(6)), &Drain{Seconds: 5 + p99/0.5}, rounding)
 	// One consumer leaves 200/s, which two clear in the same time.
@@ -31,7 +31,7 @@ func TestGroupToStartWith(t *testing.T) {
 		{Demand{Consumers: 2}, withGroup(12, 4), 3},
 		{Demand{Partitions: 12}, keyHash(12), 0},
 	} {
-		c.d.Rate, c.d.GrowthPerYear, c.d.HorizonYears = 150, 1, 1
+		c.d.PeakRate, c.d.GrowthPerYear, c.d.HorizonYears = 150, 1, 1
 		p, plan := evenLoad(t, c.d), &Proposal{Consumers: c.a.members(), Headroom: new(Headroom)}
 		a := &Advice{Plans: []*Proposal{plan}}
 		p.addRollout(t.Context(), a, remedyWith(p, Consumers, c.a))

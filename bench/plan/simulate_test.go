@@ -87,7 +87,7 @@ func TestOnlyWholeTracesAreReplayed(t *testing.T) {
 		return plannerOf(t, Demand{GrowthPerYear: growth, HorizonYears: 1}, records)
 	}
 	assert.Check(t, grown(-0.49).Replayable() && !grown(-0.51).Replayable())
-	assert.Check(t, !plannerOf(t, Demand{Rate: 9}, records).Replayable() && !plannerOf(t, Demand{}, withBurst(t)).Replayable())
+	assert.Check(t, !plannerOf(t, Demand{PeakRate: 9}, records).Replayable() && !plannerOf(t, Demand{}, withBurst(t)).Replayable())
 	p := grown(1)
 	e := experimentOf(t, p, keyHash(2))
 	assert.DeepEqual(t, []any{e.Traffic.Speed, e.Peak, e.Warmup}, []any{2.0, 30 * time.Second, time.Duration(0)}, rounding)
@@ -107,7 +107,7 @@ func ratesIn(sent *traffic.Traffic) (rates []float64) {
 
 func TestSimulationHasTheDecidingWindow(t *testing.T) {
 	const burst, doubled = 9.0, 8.0 // the rates of the two windows
-	for _, d := range []Demand{{}, {By: placement.Bytes, Rate: 1800, RecordBytes: 200, ConsumerRate: 1e4}} {
+	for _, d := range []Demand{{}, {By: placement.Bytes, PeakRate: 1800, RecordBytes: 200, ConsumerRate: 1e4}} {
 		p := plannerOf(t, d, withBurst(t))
 		rates := func(a allocation) float64 {
 			r, err := p.simulate(t.Context(), a, 1).result()
@@ -145,7 +145,7 @@ func TestStrategyOfAnAllocation(t *testing.T) {
 		&strategy.Isolated{Table: table(0)}, &strategy.Pinned{Table: table(3)}, &strategy.Salted{Chosen: true, Table: table(2, 3)},
 	}
 	assert.DeepEqual(t, got, want, rounding)
-	p = plannerOn(t, topicWith(t, "librdkafka-murmur2"), Demand{Rate: 1}, keysWith(t, 1))
+	p = plannerOn(t, topicWith(t, "librdkafka-murmur2"), Demand{PeakRate: 1}, keysWith(t, 1))
 	assert.Equal(t, strategy.Name(of(withoutKeys(4))), "round-robin")
 
 	var topic partition.Topic

@@ -184,7 +184,7 @@ func (p *planner) planFor(ctx context.Context, t *traffic.Traffic, best *Proposa
 	d.Base = nil // A deployed routing is for the other key.
 	d.Choice = ""
 	if p.Measured && t.Trace != nil {
-		d.Rate = 0
+		d.PeakRate = 0
 	}
 	other, err := newPlanner(t, partition.Topic{Client: p.source.Client}, d)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 )
 
 func TestFactorsOfASurge(t *testing.T) {
-	p := plannerOf(t, Demand{Rate: 100, MaxSimulatedRecords: -1}, withTenants(t))
+	p := plannerOf(t, Demand{PeakRate: 100, MaxSimulatedRecords: -1}, withTenants(t))
 	peak := p.LargestTenant()
 	assert.DeepEqual(t, peak,
 		&keyload.TenantPeak{Tenant: "big", Rate: 80, Window: p.Windows[0], Rates: map[string]float64{"big": 80, "a": 10, "b": 5}}, rounding)
@@ -59,18 +59,18 @@ func TestTenantsThatShareAKey(t *testing.T) {
 }
 
 func TestTenantAsTheKey(t *testing.T) {
-	p := plannerOf(t, Demand{Rate: 100}, withTenants(t))
+	p := plannerOf(t, Demand{PeakRate: 100}, withTenants(t))
 	keyed, err := p.keyedByTenant(p.Windows[0])
 	assert.NilError(t, err)
 	keyed.Rate = 100
 	assert.DeepEqual(t, ratesIn(keyed), []float64{80, 10, 5, 5}, rounding)
 	assert.Check(t, keyed.Keys.NullIndex() == 3 && keyed.Origin == nil && !p.tenantIsKey())
 
-	p = plannerOf(t, Demand{Rate: 100}, listOf(t, entry{nil, 10, 0, "a"}, entry{keyAt(0), 60, 0, "a"}, entry{keyAt(1), 30, 0, "b"}))
+	p = plannerOf(t, Demand{PeakRate: 100}, listOf(t, entry{nil, 10, 0, "a"}, entry{keyAt(0), 60, 0, "a"}, entry{keyAt(1), 30, 0, "b"}))
 	var r TenantReview
 	assert.NilError(t, p.compareKeys(t.Context(), &r, new(Proposal), p.Windows[0]))
 	assert.Check(t, r.ByUser == nil && r.ByTenant.Planned && r.ByTenant.Plan == nil && p.LargestTenant().Tenant == "a")
-	assert.Check(t, plannerOf(t, Demand{Rate: 1}, listOf(t, entry{keyAt(0), 9, 0, "a"}, entry{keyAt(1), 9, 0, ""})).LargestTenant() == nil)
+	assert.Check(t, plannerOf(t, Demand{PeakRate: 1}, listOf(t, entry{keyAt(0), 9, 0, "a"}, entry{keyAt(1), 9, 0, ""})).LargestTenant() == nil)
 }
 
 func TestPlanForTheOtherKey(t *testing.T) {
@@ -92,7 +92,7 @@ func TestTenantsOfATimelineAndOfADescription(t *testing.T) {
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinRel(float64(keyed.Keys.Records(0))/float64(keyed.Keys.Records(1)), 25/5, 0.01))
 
-	p = plannerOf(t, Demand{Rate: 1}, &traffic.Traffic{Users: traffic.Population{Count: 8}, Tenants: traffic.Population{Count: 2}})
+	p = plannerOf(t, Demand{PeakRate: 1}, &traffic.Traffic{Users: traffic.Population{Count: 8}, Tenants: traffic.Population{Count: 2}})
 	keyed, err = p.keyedByTenant(p.Windows[0])
 	assert.Check(t, err == nil && keyed.Origin.InventsKeys())
 	ordinary, err := p.tenantTraffic(p.LargestTenant(), 2)
@@ -101,7 +101,7 @@ func TestTenantsOfATimelineAndOfADescription(t *testing.T) {
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1), 199, 0.001))
 
 	// A few records can be scaled by a factor that is not whole.
-	p = plannerOf(t, Demand{Rate: 4}, listOf(t, entry{keyAt(0), 3, 0, "a"}, entry{keyAt(1), 1, 0, "b"}))
+	p = plannerOf(t, Demand{PeakRate: 4}, listOf(t, entry{keyAt(0), 3, 0, "a"}, entry{keyAt(1), 1, 0, "b"}))
 	surging, err := p.surgeTraffic(p.LargestTenant(), 1.5, 2)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, ratesIn(surging), []float64{4.5, 1}, rounding)

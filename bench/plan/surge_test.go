@@ -25,7 +25,7 @@ func reviewTenants(t *testing.T, input *traffic.Traffic, d plan.Demand) (*plan.A
 func TestSurgeOfTheLargestTenant(t *testing.T) {
 	// Each of 12 consumers is at 60%, and a quarter of that is one tenant's. So it fills them at 1 + 40/15 times its rate.
 	input := described(t, "keys=60k,tenants=40,top-tenant=25%")
-	a, r := reviewTenants(t, input, plan.Demand{Rate: 3600, ConsumerRate: 500, Partitions: 12, MaxPartitions: 12, MaxSimulatedRecords: 80_000})
+	a, r := reviewTenants(t, input, plan.Demand{PeakRate: 3600, ConsumerRate: 500, Partitions: 12, MaxPartitions: 12, MaxSimulatedRecords: 80_000})
 	assert.Check(t, r.Tenants == 40 && r.Largest.Key.Reveal() == "tenant-0" && scalar.EqualWithinRel(r.Largest.Rate, 900, 0.01))
 	assert.Check(t, r.ByUser.Planned && r.ByUser.Plan == a.Plans[0])
 	assert.Check(t, r.ByTenant.Plan == nil && r.ByTenant.Keys == 40, "900/s do not fit one consumer")
@@ -46,14 +46,14 @@ func TestSurgeOfTheLargestTenant(t *testing.T) {
 func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 	// The largest tenant already puts the consumers above 150%, so the review adds no surge.
 	input := &traffic.Traffic{Keys: tenantKeys(t, 9000, 400, 300, 200, 100)}
-	d := plan.Demand{Rate: 500, ConsumerRate: 50, Partitions: 6, MaxPartitions: 6, MaxSimulatedRecords: 20_000}
+	d := plan.Demand{PeakRate: 500, ConsumerRate: 50, Partitions: 6, MaxPartitions: 6, MaxSimulatedRecords: 20_000}
 	_, r := reviewTenants(t, input, d)
 	assert.Assert(t, r.Surge.Factor == 1 && *r.Surge.Unprotected.Victims == 4)
 
 	e, _, err := bench.AtPeak(bench.Experiment{
 		Traffic: input, Topic: java(t).Resized(6), Seed: 1,
 		Group: bench.Group{Service: sim.Service{Rate: d.ConsumerRate}}, Strategies: strategy.Protections(6, 1),
-	}, bench.PeakOptions{PeakRate: d.Rate, MaxRecords: d.MaxSimulatedRecords})
+	}, bench.PeakOptions{PeakRate: d.PeakRate, MaxRecords: d.MaxSimulatedRecords})
 	assert.NilError(t, err)
 	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
 	assert.NilError(t, err)
@@ -65,7 +65,7 @@ func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 }
 
 func TestKeyingByTenant(t *testing.T) {
-	d := plan.Demand{Rate: 2000, ConsumerRate: 1000, MaxPartitions: 12}
+	d := plan.Demand{PeakRate: 2000, ConsumerRate: 1000, MaxPartitions: 12}
 	byTenant := traffic.Traffic{
 		Duration: time.Minute, Rate: 2000, Key: traffic.ByTenant,
 		Users: traffic.Population{Count: 2000}, Tenants: traffic.Population{Count: 40, Top: 0.2},
@@ -104,7 +104,7 @@ func TestTenantBurstOfManyUsers(t *testing.T) {
 
 func TestOtherTenantsCanOverloadByThemselves(t *testing.T) {
 	// The smaller tenant needs 120% of the only consumer.
-	d := plan.Demand{Rate: 150, ConsumerRate: 50, Partitions: 1, MaxPartitions: 1}
+	d := plan.Demand{PeakRate: 150, ConsumerRate: 50, Partitions: 1, MaxPartitions: 1}
 	_, r := reviewTenants(t, &traffic.Traffic{Keys: tenantKeys(t, 900, 600)}, d)
 	assert.Check(t, r.Surge.OthersOverload && r.Surge.Factor == 1)
 }

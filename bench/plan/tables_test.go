@@ -86,7 +86,7 @@ func TestTableHoldsInAllWindows(t *testing.T) {
 	busy, quiet := []float64{0, 50, 50, 50, 0}, []float64{0, 1, 1, 1, 0}
 	minutes := append(slices.Repeat([][]float64{busy}, 10), []float64{60}, quiet, []float64{4: 60}, quiet, []float64{0: 50, 4: 50})
 	for _, rate := range []float64{0, 150} { // With a rate, the trace is a sample.
-		p := plannerOf(t, Demand{Rate: rate}, byMinute(t, minutes...))
+		p := plannerOf(t, Demand{PeakRate: rate}, byMinute(t, minutes...))
 		for _, choice := range []Choice{Pinned, Salted} {
 			assert.DeepEqual(t, p.utilisation(p.draft(keyHash(4), p.fittingFor(choice, keyHash(4)))), 1.0, rounding)
 			assert.DeepEqual(t, p.utilisation(*tableOf(p, choice, keyHash(4))), 0.6, rounding)

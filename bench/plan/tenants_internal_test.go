@@ -21,7 +21,7 @@ func withTenants(t *testing.T) *traffic.Traffic {
 }
 
 func TestPoolsOfTenants(t *testing.T) {
-	p := plannerOf(t, Demand{Rate: 100, Partitions: 3, ConsumerRate: 101}, withTenants(t))
+	p := plannerOf(t, Demand{PeakRate: 100, Partitions: 3, ConsumerRate: 101}, withTenants(t))
 	c := p.perTenant(t.Context())
 	// The limit is 80.8/s. The shared partition has 20/s, and the large tenant can double.
 	want := []Pool{
@@ -43,11 +43,11 @@ func TestPoolsOfTenants(t *testing.T) {
 		{Partitions: 1, ConsumerRate: 201}: "2 / 2 × 1", // All share, and 55 + 1.2 × 80 is within the limit.
 		{Partitions: 1, ConsumerRate: 246}: "1 / 1 × 1",
 	} {
-		d.Rate = 100
+		d.PeakRate = 100
 		assert.Equal(t, sizeOf(plannerOf(t, d, withTenants(t)).perTenant(t.Context())), want)
 	}
 	// The two large keys meet in half of the trials that rename them.
-	assert.Check(t, scalar.EqualWithinAbs(plannerOf(t, Demand{Rate: 100, Partitions: 1, ConsumerRate: 70}, withTenants(t)).perTenant(t.Context()).risk, 0.25, 0.05))
+	assert.Check(t, scalar.EqualWithinAbs(plannerOf(t, Demand{PeakRate: 100, Partitions: 1, ConsumerRate: 70}, withTenants(t)).perTenant(t.Context()).risk, 0.25, 0.05))
 	assert.DeepEqual(t, []int64{(&pool{quota: 2.9, peak: 2.1}).wholeQuota().Rate, new(pool).wholeQuota().Rate}, []int64{3, 1})
 	assert.DeepEqual(t, slices.Collect(sizes(6, 17, 4)), []int{6, 7, 8, 10, 12, 15, 17})
 }
@@ -60,7 +60,7 @@ func TestPoolsFromATimeline(t *testing.T) {
 	assert.Check(t, scalar.EqualWithinRel(own.peak, 25, 0.01), own.peak)
 	assert.Check(t, scalar.EqualWithinRel(own.quota, 40, 0.01), own.quota)
 
-	c = plannerOf(t, Demand{Rate: 50, Partitions: 1}, listOf(t, entry{keyAt(0), 1e6, 0, "only"})).perTenant(t.Context())
+	c = plannerOf(t, Demand{PeakRate: 50, Partitions: 1}, listOf(t, entry{keyAt(0), 1e6, 0, "only"})).perTenant(t.Context())
 	assert.DeepEqual(t, c.tenants.describe()[0], Pool{Partitions: 1, Quota: 80}, rounding)
 }
 
@@ -71,7 +71,7 @@ func TestSharedPoolRoundsTheCountUp(t *testing.T) {
 		entries = append(entries, entry{keyAt(key), 1e9, 0, "big"})
 	}
 	for today, want := range map[int]int{3: 9, 4: 12, 7: 14} {
-		p := plannerOf(t, Demand{Rate: 8 * 34, Partitions: today, MaxPartitions: want, PartitionRate: perSecond(68), ConsumerRate: 1000}, listOf(t, entries...))
+		p := plannerOf(t, Demand{PeakRate: 8 * 34, Partitions: today, MaxPartitions: want, PartitionRate: perSecond(68), ConsumerRate: 1000}, listOf(t, entries...))
 		c := p.perTenant(t.Context())
 		assert.DeepEqual(t, []any{c.partitions, len(c.tenants.pools[1].partitions), c.written}, []any{want, 8, 0.5}, rounding)
 		p.ceiling = 0.04

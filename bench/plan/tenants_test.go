@@ -55,7 +55,7 @@ func TestAdviseTenants(t *testing.T) {
 		}
 		keys := tenantKeys(t, records...)
 		total, _ := keys.Total()
-		d := plan.Demand{By: placement.Records, Rate: float64(total), ConsumerRate: 2500, Utilisation: 0.8,
+		d := plan.Demand{By: placement.Records, PeakRate: float64(total), ConsumerRate: 2500, Utilisation: 0.8,
 			MaxPartitions: 500, Choice: plan.PerTenant}
 		d.Partitions = int(seed % 2 * 7)
 		a, err := adviseBriefly(context.Background(), &traffic.Traffic{Keys: keys}, java(t), d)
@@ -107,7 +107,7 @@ func TestAdviseTenants(t *testing.T) {
 }
 
 func TestAdviseTenantsErrors(t *testing.T) {
-	d := plan.Demand{By: placement.Records, Rate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500,
+	d := plan.Demand{By: placement.Records, PeakRate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500,
 		Choice: plan.PerTenant}
 	_, err := adviseBriefly(context.Background(), &traffic.Traffic{Keys: weighted(t, users(100))}, java(t), d)
 	if err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {

@@ -73,7 +73,7 @@ func TestPeakRate(t *testing.T) {
 // The worst window for a partition need not be the busiest for the topic. A stated rate must not dilute it.
 func TestBurstInQuietPeriod(t *testing.T) {
 	for _, rate := range []float64{0, 5} {
-		p := adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 2, Choice: plan.Salted}, 0,
+		p := adviseTrace(t, plan.Demand{PeakRate: rate, ConsumerRate: 2, Choice: plan.Salted}, 0,
 			stream{"u", 500, 0, 600, 0.2, 1}, stream{"u", 500, 600, 1200, 2, 1}, stream{"bot", 1, 1000, 1060, 0.25, 1},
 		).Plans[0]
 		if p.Choice != plan.Salted || p.HotKeys[0].Key.Reveal() != "bot0" || !scalar.EqualWithinAbs(p.HotKeys[0].Rate, 4, 0.01) {
@@ -96,7 +96,7 @@ func TestBacktest(t *testing.T) {
 		a = adviseTrace(t, plan.Demand{ConsumerRate: 20, AllowReorder: true}, 0, streams...)
 		assert.Check(t, a.Plans[0].Choice == plan.Overflow && a.Plans[0].Backtest.Passed, summary(a))
 	}
-	a := advise(t, trace(t, 0, calm).Keys, plan.Demand{Rate: 60, ConsumerRate: 20})
+	a := advise(t, trace(t, 0, calm).Keys, plan.Demand{PeakRate: 60, ConsumerRate: 20})
 	assert.Check(t, a.Plans[0].Backtest == nil)
 }
 
@@ -164,7 +164,7 @@ func TestCoarseTimesNeedARate(t *testing.T) {
 		assert.NilError(t, err)
 		_, err = plan.New(recorded, java(t), plan.Demand{ConsumerRate: 10})
 		invalid, _ := errors.AsType[*finding.FieldError](err)
-		assert.Equal(t, invalid != nil && invalid.Field == "Demand.Rate", asks, "step %v: %v", step, err)
+		assert.Equal(t, invalid != nil && invalid.Field == "Demand.PeakRate", asks, "step %v: %v", step, err)
 		_, err = plan.New(recorded, java(t), plan.Demand{ConsumerRate: 10, WindowSeconds: step.Seconds()})
 		assert.NilError(t, err)
 	}

@@ -51,9 +51,9 @@ func TestTrialPlacesOnlyTheLargestKeys(t *testing.T) {
 	w := p.trials().windows[0]
 	assert.DeepEqual(t, []float64{float64(len(w.keys)), w.total, w.rest, w.squares, w.cubes},
 		[]float64{200, 600, 200, 100 * 4, 0}, rounding)
-	assert.Equal(t, len(inventedKeys(t, Demand{Rate: 600}, 300).trials().windows[0].keys), 300)
+	assert.Equal(t, len(inventedKeys(t, Demand{PeakRate: 600}, 300).trials().windows[0].keys), 300)
 
-	w = inventedKeys(t, Demand{Rate: 4000}, 2000).trials().windows[0]
+	w = inventedKeys(t, Demand{PeakRate: 4000}, 2000).trials().windows[0]
 	assert.Check(t, scalar.EqualWithinRel(w.squares, 4*1800, 0.01), w.squares)
 	assert.Check(t, scalar.EqualWithinRel(w.cubes, 8*1800, 0.01), w.cubes)
 
@@ -61,11 +61,11 @@ func TestTrialPlacesOnlyTheLargestKeys(t *testing.T) {
 	sampled := keysWith(t, 4)
 	sampled.Origin = new(traffic.Origin)
 	sampled.Keys.MarkSampled(&partition.Sampling{Keys: 4, Extra: []partition.Extra{{Records: 3e9}}})
-	w = plannerOf(t, Demand{Rate: 8}, sampled).trials().windows[0]
+	w = plannerOf(t, Demand{PeakRate: 8}, sampled).trials().windows[0]
 	assert.DeepEqual(t, []float64{w.squares, w.cubes}, []float64{4 * 4, 4 * 8}, rounding)
 
 	// Nine records give an unbiased estimate of 9 × 8 for their square. The burst is placed by itself.
-	w = plannerOf(t, Demand{Rate: 9}, listOf(t, entry{key: keyAt(0), records: 9})).trials().windows[0]
+	w = plannerOf(t, Demand{PeakRate: 9}, listOf(t, entry{key: keyAt(0), records: 9})).trials().windows[0]
 	assert.DeepEqual(t, []float64{w.squares, w.dispersion}, []float64{72, 2}, rounding)
 	p = plannerOf(t, Demand{}, withBurst(t))
 	w = p.newTrialWindow(p.Windows[0], 11*660*660, 0)
@@ -130,7 +130,7 @@ func TestTrialsAgreeWithTheModel(t *testing.T) {
 	}
 
 	// Under new names, the median of 200 trials has a standard error of 0.5%, and is 20% above even load.
-	p, a := inventedKeys(t, Demand{Rate: 4000}, 2000), keyHash(24)
+	p, a := inventedKeys(t, Demand{PeakRate: 4000}, 2000), keyHash(24)
 	p.namings().Limit = 0
 	got := quantile(0.5, p.trials().allPeaks(a, p.owners(a), anyKey, weights.trials))
 	want := quantile(0.5, p.study(a, 201).Utilisations(p.owners(a).group()))

@@ -14,7 +14,7 @@ import (
 
 func TestFunctionThatReachesTwoPartitions(t *testing.T) {
 	parity := partition.FromFunc("parity", func(key []byte, n int) int { return int(key[len(key)-1]) % 2 % n })
-	p := plannerOn(t, partition.Topic{Client: parity}, Demand{Rate: 100}, &traffic.Traffic{Users: traffic.Population{Count: 1200}})
+	p := plannerOn(t, partition.Topic{Client: parity}, Demand{PeakRate: 100}, &traffic.Traffic{Users: traffic.Population{Count: 1200}})
 	assert.DeepEqual(t, p.keyCounts(3), []int64{600, 600, 0})
 	assert.Check(t, p.isUniform(1) && !p.isUniform(6) && p.bias(withoutKeys(6)) == nil)
 	assert.DeepEqual(t, p.weakHash(6), []finding.Finding{{Code: finding.WeakHash, Partitions: 6, Value: 3}}, rounding)

@@ -53,7 +53,7 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 						testmode.SkipUnlessLong(t)
 					}
 					topic := partition.Topic{Client: partition.FromFunc("java", c.f), Partitions: today}
-					a, err := adviseBriefly(t.Context(), load, topic, plan.Demand{Rate: rate, ConsumerRate: consumerRate, MaxPartitions: 24})
+					a, err := adviseBriefly(t.Context(), load, topic, plan.Demand{PeakRate: rate, ConsumerRate: consumerRate, MaxPartitions: 24})
 					assert.NilError(t, err)
 					assert.Equal(t, a.Find(plan.Partitions).Feasible, c.feasible)
 					for _, p := range a.Plans {

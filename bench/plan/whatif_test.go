@@ -24,14 +24,14 @@ func TestFasterConsumers(t *testing.T) {
 }
 
 func TestConsumersThatEvenKeysWouldNeed(t *testing.T) {
-	p := oneKey(t, Demand{Rate: 230, Partitions: 12, Consumers: 1}, 70)
+	p := oneKey(t, Demand{PeakRate: 230, Partitions: 12, Consumers: 1}, 70)
 	assert.Equal(t, p.evenConsumers(t.Context(), &candidate{allocation: withGroup(12, 12)}), 0)
 	assert.Equal(t, p.evenConsumers(t.Context(), &candidate{allocation: withGroup(24, 13)}), 4)
 }
 
 func TestSmallerGroupIsMentioned(t *testing.T) {
 	for d, want := range map[Demand]int{
-		{Rate: 70}: 1, {Rate: 161}: 3, {Rate: 161, Consumers: 3}: 0, {Rate: 1000}: 0, {Rate: 70, LatencyP99Seconds: 1}: 0,
+		{PeakRate: 70}: 1, {PeakRate: 161}: 3, {PeakRate: 161, Consumers: 3}: 0, {PeakRate: 1000}: 0, {PeakRate: 70, LatencyP99Seconds: 1}: 0,
 	} {
 		d.Partitions = 12
 		p := evenLoad(t, d)
@@ -44,10 +44,10 @@ func TestRateAtWhichAChangePays(t *testing.T) {
 		p := evenLoad(t, d)
 		return p.actRate(t.Context(), p.judge(Today, p.today()))
 	}
-	assert.DeepEqual(t, act(Demand{Rate: 80, Partitions: 2, Consumers: 1}), 0.0, rounding)
+	assert.DeepEqual(t, act(Demand{PeakRate: 80, Partitions: 2, Consumers: 1}), 0.0, rounding)
 	// A second consumer costs 2 + 1/32, and so does the excess 4 × r/80 × (r − 80)/20 at 89.1/s. The search has steps of 0.3/s.
-	assert.Check(t, scalar.EqualWithinAbs(act(Demand{Rate: 81, Partitions: 2, Consumers: 1}), 89.1, 0.3))
-	assert.DeepEqual(t, act(Demand{Rate: 42, Partitions: 1, PartitionRate: perSecond(50)}), 50-8.0/64, rounding)
+	assert.Check(t, scalar.EqualWithinAbs(act(Demand{PeakRate: 81, Partitions: 2, Consumers: 1}), 89.1, 0.3))
+	assert.DeepEqual(t, act(Demand{PeakRate: 42, Partitions: 1, PartitionRate: perSecond(50)}), 50-8.0/64, rounding)
 }
 
 // Salting the key fits four partitions, but not two. Only then must the refusal point to more partitions.
@@ -78,7 +78,7 @@ func TestLimitThatBinds(t *testing.T) {
 		{Demand{Partitions: 2, PerThread: true}, ""},
 		{Demand{PerThread: true}, ""},
 	} {
-		c.d.Rate = 450
+		c.d.PeakRate = 450
 		got := ""
 		if b := adviceOf(t, evenLoad(t, c.d)).Binding; b != nil {
 			got = fmt.Sprintf("%s: %d / %d × %d", b.Limit, b.Plan.Partitions, b.Plan.Consumers, b.Plan.Threads)
@@ -86,7 +86,7 @@ func TestLimitThatBinds(t *testing.T) {
 		assert.Equal(t, got, c.want)
 	}
 	for obstacle, binds := range map[Obstacle]bool{Overloaded: true, TooSlow: false, Contradicted: false} {
-		b, err := evenLoad(t, Demand{Rate: 50, Partitions: 1, PerThread: true}).binding(t.Context(), costing(Today, 0, obstacle))
+		b, err := evenLoad(t, Demand{PeakRate: 50, Partitions: 1, PerThread: true}).binding(t.Context(), costing(Today, 0, obstacle))
 		assert.Check(t, err == nil && (b != nil) == binds, obstacle)
 	}
 }
@@ -96,7 +96,7 @@ func TestCountThatAMeasuredRateJustifies(t *testing.T) {
 	for d, want := range map[Demand]int{
 		{}: 12, {Compacted: true}: 12, {Joined: true}: 12, {Choice: Today}: 12, {To: 3}: 12, {To: 20}: 20, {MaxPartitions: 3}: 2,
 	} {
-		d.Rate, d.Partitions, d.ConsumerRate, d.PartitionRate = 450, 2, 1, perSecond(100)
+		d.PeakRate, d.Partitions, d.ConsumerRate, d.PartitionRate = 450, 2, 1, perSecond(100)
 		assert.Equal(t, evenLoad(t, d).justifiedCount(t.Context()), want)
 	}
 	assert.Check(t, (&Demand{MeasuredRate: true, Partitions: 1, To: 1, Choice: Partitions}).LimitsCount())

@@ -327,7 +327,7 @@ func (s *situation) askPlanner(t *testing.T) {
 	s.saved.Partitions = s.to // An infeasible plan has no routing.
 
 	advice, err := plan.Advise(t.Context(), s.traffic, partition.Topic{Partitions: s.today}, plan.Demand{
-		Rate: s.statedPeak, ConsumerRate: s.threadRate(), PerThread: true, Seed: 1, MaxSimulatedRecords: 10_000,
+		PeakRate: s.statedPeak, ConsumerRate: s.threadRate(), PerThread: true, Seed: 1, MaxSimulatedRecords: 10_000,
 		To: s.to, Consumers: s.consumers, MaxThreads: s.maxThreads, Choice: s.choice,
 	})
 	assert.NilError(t, err)

@@ -31,8 +31,8 @@ func defineGenerate(r *runner) action {
 	o.HandlesInterrupt = &handlesInterrupt
 	bind(r, &o.Strategies, single(nonEmpty), "strategy,s NAME", "strategy that selects the partitions (default: the first)")
 	bind(r, &o.Partitions, single(intRange(1, 10000)), "partitions,p N", "override the partition count")
-	bind(r, &o.Demand.Rate, positive(parseRecordRate), "rate RATE", "peak rate of the topic, such as 1k/s")
-	r.peakFactorFlag(&o.Demand.Rate, &o.Demand.PeakFactor)
+	bind(r, &o.Demand.PeakRate, positive(parseRecordRate), "rate RATE", "peak rate of the topic, such as 1k/s")
+	r.peakFactorFlag(&o.Demand.PeakRate, &o.Demand.PeakFactor)
 	r.overrideFlags(&o.Options)
 	bind(r, &r.out.Path, nonEmpty, "output,o FILE", "write the trace to FILE, which may end in .gz or .zst")
 	bind(r, &o.TopicName, nonEmpty, "topic TOPIC", "write to this topic, or to kafka://HOST:PORT/TOPIC")

@@ -245,8 +245,8 @@ func trafficFlags(r *runner, d *plan.Demand) {
 		d.PerThread = true
 		return err
 	})
-	bind(r, &d.Rate, rate, "rate RATE", "peak rate of the topic (default: from the input's timestamps)")
-	r.peakFactorFlag(&d.Rate, &d.PeakFactor)
+	bind(r, &d.PeakRate, rate, "rate RATE", "peak rate of the topic (default: from the input's timestamps)")
+	r.peakFactorFlag(&d.PeakRate, &d.PeakFactor)
 	bind(r, &d.WindowSeconds, parseSeconds, "peak-window TIME",
 		"use the busiest period of this length in a trace (default: 1m)")
 	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",

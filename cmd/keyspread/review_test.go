@@ -376,7 +376,7 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 			assert.Check(t, is.Equal(c.Marks[0].Point, at))
 			assert.Check(t, slices.ContainsFunc(c.Lines, func(l reports.Line) bool { return slices.Contains(l.Points, at) }))
 			assert.Check(t, is.Contains(c.Title, units.FormatRate(units.Round(at.Y, 3))))
-			assert.Check(t, is.Equal(c.Levels[0].Y, a.Demand.Rate))
+			assert.Check(t, is.Equal(c.Levels[0].Y, a.Demand.PeakRate))
 		case c.Name == "ordering":
 			checkOrderingChart(t, c, a)
 		case c.Name == "churn":

@@ -28,7 +28,7 @@ func compareKeys(t *testing.T, path string, rate float64, orderedBy string, keys
 	t.Helper()
 	o := Request{SetsTraffic: true, Question: demand.Question{
 		Source: &input.Reader{Console: ui.NewConsole(io.Discard, "")}, Path: path,
-		Demand: plan.Demand{Rate: rate, ConsumerRate: 10, MaxSimulatedRecords: 1000, MaxNamings: 11},
+		Demand: plan.Demand{PeakRate: rate, ConsumerRate: 10, MaxSimulatedRecords: 1000, MaxNamings: 11},
 	}}
 	o.Partitions = []int{partitions}
 	survey, err := NewSurvey(t.Context(), &o.Question, keys, orderedBy)

@@ -88,7 +88,7 @@ func (o *Request) trafficOverrides() (set []string) {
 func (o *Request) addOverrides(file *scenario.File) error {
 	d, overrides, stated := o.Demand, o.trafficOverrides(), o.Set
 	o.Set = slices.Concat(overrides, stated)
-	if d.Rate == 0 && d.HorizonYears == 0 {
+	if d.PeakRate == 0 && d.HorizonYears == 0 {
 		return nil
 	}
 
@@ -98,7 +98,7 @@ func (o *Request) addOverrides(file *scenario.File) error {
 		return err
 	}
 	factor := math.Pow(1+d.GrowthPerYear, d.HorizonYears)
-	if d.Rate > 0 {
+	if d.PeakRate > 0 {
 		t, _, err := s.Expected(time.Duration(s.Workload.Peak), traffic.HeavyKeys)
 		switch {
 		case err != nil:
@@ -112,7 +112,7 @@ func (o *Request) addOverrides(file *scenario.File) error {
 		if err := inRecords.ConvertRate(placement.Records); err != nil {
 			return err
 		}
-		factor *= inRecords.Demand.Rate / t.PeakRate
+		factor *= inRecords.Demand.PeakRate / t.PeakRate
 	}
 	o.Set = slices.Concat(overrides, s.ScaledBy(factor), stated)
 	return nil
@@ -217,7 +217,7 @@ func (o *Request) atPeak(in *formats.Input) (_ *bench.Experiment, keysExpire boo
 		Traffic: in.Traffic, Topic: in.Topic.Resized(slices.Max(o.Partitions)), Peak: o.Source.Files.Windows.Window,
 		Group: bench.Group{Assignor: d.Assignor, Service: sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes}},
 	}, bench.PeakOptions{
-		PeakRate: d.Rate, Growth: math.Pow(1+d.GrowthPerYear, d.HorizonYears), RecordBytes: d.RecordBytes, MaxRecords: d.MaxSimulatedRecords,
+		PeakRate: d.PeakRate, Growth: math.Pow(1+d.GrowthPerYear, d.HorizonYears), RecordBytes: d.RecordBytes, MaxRecords: d.MaxSimulatedRecords,
 	})
 	if err != nil {
 		return nil, false, o.Explain(err)

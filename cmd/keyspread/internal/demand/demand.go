@@ -23,7 +23,7 @@ type Question struct {
 	Source   *input.Reader
 	Path     string // the INPUT; without one, set Demand.AssumeEvenLoad
 	Demand   plan.Demand
-	Mean     Mean // set while Demand.Rate is still a mean
+	Mean     Mean // set while Demand.PeakRate is still a mean
 	Settings formats.Settings
 	Flags    Flags
 }
@@ -34,7 +34,7 @@ type Flags struct{ Rate, ConsumerRate, ProcessingTime, Peak string }
 // GiveRate is the fix for a missing throughput.
 const GiveRate = "give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms"
 
-// ConvertRate gives the demand the unit of its consumers. If Demand.Rate is in the other unit, Demand.RecordBytes converts
+// ConvertRate gives the demand the unit of its consumers. If Demand.PeakRate is in the other unit, Demand.RecordBytes converts
 // that rate. Without a size, the result is a usage error.
 func (q *Question) ConvertRate(unit placement.Weight) error {
 	d := &q.Demand
@@ -44,27 +44,27 @@ func (q *Question) ConvertRate(unit placement.Weight) error {
 		return exit.Usagef("--rate: %q is in %s, but is needed in %s; add the mean size of a record, as in --record-size 1kB",
 			q.Flags.Rate, d.By, unit)
 	case unit == placement.Bytes:
-		d.Rate *= d.RecordBytes
+		d.PeakRate *= d.RecordBytes
 	default:
-		d.Rate /= d.RecordBytes
+		d.PeakRate /= d.RecordBytes
 	}
 	d.By = unit
 	return nil
 }
 
-// ReadKeys reads the INPUT in the detail that the planner needs. Demand.Rate is a peak afterwards.
+// ReadKeys reads the INPUT in the detail that the planner needs. Demand.PeakRate is a peak afterwards.
 func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 	q.Source.Detail = traffic.HeavyKeys
 	q.Source.Seed = 1 // Synthetic keys must not change with --seed, or the plan could.
 	q.Source.Files.Windows = windowsOf(q.Demand)
 	if q.Demand.By != placement.Bytes && q.Mean == "" {
-		q.Source.Files.Rate = q.Demand.Rate
+		q.Source.Files.Rate = q.Demand.PeakRate
 	}
 	in, err := q.Source.ReadKeys(ctx, q.Path, q.Settings, formats.Rows)
 	if err != nil {
 		return nil, err
 	}
-	if in.Traffic.Timeline == nil && q.Demand.Rate > 0 && q.Flags.Peak != "" && !input.IsScenario(q.Path) {
+	if in.Traffic.Timeline == nil && q.Demand.PeakRate > 0 && q.Flags.Peak != "" && !input.IsScenario(q.Path) {
 		return nil, exit.Usagef("%s has no timestamps for its keys; remove --peak-window", in.Name)
 	}
 	if err := q.Mean.RaiseToPeak(&q.Demand, in.Traffic); err != nil {
@@ -77,14 +77,14 @@ func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 }
 
 func windowsOf(d plan.Demand) placement.WindowOptions {
-	return placement.WindowOptions{By: d.By, RecordBytes: d.RecordBytes, Rate: d.Rate, Window: time.Duration(d.WindowSeconds * 1e9)}
+	return placement.WindowOptions{By: d.By, RecordBytes: d.RecordBytes, Rate: d.PeakRate, Window: time.Duration(d.WindowSeconds * 1e9)}
 }
 
 // demandFlags maps the fields that the planner can reject to their flags. An example completes the planner's fix.
 var demandFlags = map[string]struct{ flag, example string }{
 	"PeakRate":                 {"rate", "--rate 10000/s"}, // These two are those of bench.AtPeak.
 	"Group.Service.Rate":       {"consumer-rate", ""},
-	"Demand.Rate":              {"rate", "--rate 10000/s"},
+	"Demand.PeakRate":          {"rate", "--rate 10000/s"},
 	"Demand.ConsumerRate":      {"consumer-rate", ""},
 	"Demand.PartitionRate":     {"partition-rate", ""},
 	"Demand.Utilisation":       {"utilisation", "--utilisation 80%"},

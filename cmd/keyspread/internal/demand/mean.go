@@ -23,7 +23,7 @@ func (m Mean) Refuse() error {
 	return exit.Usagef("--rate: %s is a mean, but consumers must keep up with the peak; %s", m, giveFactor)
 }
 
-// RaiseToPeak multiplies d.Rate by the peak factor of the traffic, and sets d.PeakFactor. A factor that d already has
+// RaiseToPeak multiplies d.PeakRate by the peak factor of the traffic, and sets d.PeakFactor. A factor that d already has
 // from a saved plan is never lowered, because the traffic may be from a quiet day. Without either factor, the result is
 // a usage error. Any doubt about the factor is added to t. An empty Mean changes nothing.
 func (m Mean) RaiseToPeak(d *plan.Demand, t *traffic.Traffic) error {
@@ -38,6 +38,6 @@ func (m Mean) RaiseToPeak(d *plan.Demand, t *traffic.Traffic) error {
 		t.Findings = finding.Merge(t.Findings, doubts)
 	}
 	d.PeakFactor = max(d.PeakFactor, factor)
-	d.Rate *= d.PeakFactor
+	d.PeakRate *= d.PeakFactor
 	return nil
 }

@@ -49,7 +49,7 @@ func TestRaiseToPeak(t *testing.T) {
 		"one time":            {length: day, step: day, records: 1000, failure: "no timestamps"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := plan.Demand{Rate: 100, PeakFactor: c.saved}
+			d := plan.Demand{PeakRate: 100, PeakFactor: c.saved}
 			trace := withBusyHour(t, c.length, c.step, c.records)
 			err := Mean("8.64M/day").RaiseToPeak(&d, trace)
 			if c.failure != "" {
@@ -59,7 +59,7 @@ func TestRaiseToPeak(t *testing.T) {
 			assert.NilError(t, err)
 			assert.Check(t, scalar.EqualWithinRel(d.PeakFactor, c.want, 1e-9), d.PeakFactor)
 			assert.Equal(t, len(trace.Findings) == 1, c.length < day)
-			assert.Equal(t, d.Rate, 100*d.PeakFactor)
+			assert.Equal(t, d.PeakRate, 100*d.PeakFactor)
 		})
 	}
 }

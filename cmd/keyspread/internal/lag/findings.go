@@ -58,8 +58,8 @@ func (g *Group) Doubts(a *plan.Advice, topic string, measured bool) (list []find
 	}
 	// Chance gives 100 records a deviation of 10%, so fewer could exceed the plan by accident.
 	const minArrivals = 100
-	if rate := g.TopicRate(topic); rate > distinct*d.Rate && rate*g.WatchedSeconds > minArrivals {
-		f := finding.Finding{Code: BusierThanPlanned, Subject: g.Name, Value: rate, Limit: d.Rate}
+	if rate := g.TopicRate(topic); rate > distinct*d.PeakRate && rate*g.WatchedSeconds > minArrivals {
+		f := finding.Finding{Code: BusierThanPlanned, Subject: g.Name, Value: rate, Limit: d.PeakRate}
 		if d.PeakFactor > 0 { // The factor would multiply the rate that the remedy suggests.
 			f.Other = "mean"
 		}

@@ -568,9 +568,9 @@ func TestDoubts(t *testing.T) {
 		return list
 	}
 	overloaded := world{arrivals: each(6, 70), backlog: each(6, 2000), speeds: each(3, 100), client: java}
-	right := plan.Demand{Rate: 420, ConsumerRate: 100, Partitions: 6}
+	right := plan.Demand{PeakRate: 420, ConsumerRate: 100, Partitions: 6}
 	assert.DeepEqual(t, codes(overloaded, right, true), []finding.Code(nil))
-	assert.DeepEqual(t, codes(overloaded, plan.Demand{Rate: 300, ConsumerRate: 200}, false),
+	assert.DeepEqual(t, codes(overloaded, plan.Demand{PeakRate: 300, ConsumerRate: 200}, false),
 		[]finding.Code{lag.BusierThanPlanned, lag.SlowerThanStated})
 	overloaded.client = client{name: "whole polls", fetch: 10_000, poll: 10_000, commit: 5 * time.Second, timer: true}
 	assert.Check(t, !slices.Contains(codes(overloaded, right, true), lag.ParallelPartitions))

@@ -85,10 +85,10 @@ func (o *Draft) applyBase(in *formats.Input) {
 		o.Source.Findings = append(o.Source.Findings, f)
 	}
 
-	if d.Rate == 0 && (t.Trace != nil || t.Timeline != nil) { // The times have a mean of their own.
+	if d.PeakRate == 0 && (t.Trace != nil || t.Timeline != nil) { // The times have a mean of their own.
 		d.PeakFactor = 0
 	}
-	if d.Rate == 0 && d.By == base.Demand.By {
-		d.Rate = base.Advice().LaterRate(o.traffic, o.topic)
+	if d.PeakRate == 0 && d.By == base.Demand.By {
+		d.PeakRate = base.Advice().LaterRate(o.traffic, o.topic)
 	}
 }

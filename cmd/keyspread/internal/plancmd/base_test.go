@@ -41,13 +41,13 @@ func TestBaseSuppliesToday(t *testing.T) {
 	best, d := pageOf(t, "threads").Plans[0], o.Demand
 	assert.Check(t, o.Name == "even" && o.Source.Files.Newest && o.Settings.Encoding != nil && d.Base != nil)
 	assert.Check(t, d.Consumers == best.Consumers && d.Threads == best.Threads && d.Assignor != "")
-	assert.Check(t, is.Equal(d.Rate, 300.0))
+	assert.Check(t, is.Equal(d.PeakRate, 300.0))
 	assert.Check(t, !finding.Has(o.Source.Findings, contract.NotDeployed))
 	site := o.site(pageOf(t, "threads").Advice, true)
 	assert.Check(t, site.SavedRate && site.PlanFile == "new-old.json")
 
-	o = readWithBase(t, "threads", hotKey, plan.Demand{Partitions: 5, Consumers: 1, Rate: 7})
-	assert.Check(t, o.Demand.Partitions == 5 && o.Demand.Consumers == 1 && o.Demand.Rate == 7)
+	o = readWithBase(t, "threads", hotKey, plan.Demand{Partitions: 5, Consumers: 1, PeakRate: 7})
+	assert.Check(t, o.Demand.Partitions == 5 && o.Demand.Consumers == 1 && o.Demand.PeakRate == 7)
 	assert.Check(t, !o.site(pageOf(t, "threads").Advice, true).SavedRate)
 }
 

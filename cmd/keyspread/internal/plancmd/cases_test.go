@@ -27,7 +27,7 @@ func ask(t *testing.T, path string, d plan.Demand) *Request {
 	o.Source, _ = cmdtest.Reader(t, "")
 	o.Path = path
 	o.Command.Words = words.NonEmpty([]string{"keyspread", "plan", path})
-	o.Stated = Stated{Partitions: d.Partitions > 0, Rate: d.Rate > 0}
+	o.Stated = Stated{Partitions: d.Partitions > 0, Rate: d.PeakRate > 0}
 	if d.ConsumerRate > 0 {
 		o.Flags.ConsumerRate = fmt.Sprint(d.ConsumerRate, "/s")
 	}
@@ -69,34 +69,34 @@ var cases = map[string]struct {
 	path   string
 	demand plan.Demand
 }{
-	"fine":      {evenKeys, plan.Demand{Partitions: 4, Rate: 100, ConsumerRate: 100}},
-	"consumers": {evenKeys, plan.Demand{Partitions: 6, Consumers: 2, Rate: 200, ConsumerRate: 100}},
-	"grow":      {evenKeys, plan.Demand{Partitions: 2, Rate: 250, ConsumerRate: 100, Choice: plan.Partitions}},
-	"threads":   {evenKeys, plan.Demand{Partitions: 2, Rate: 300, ConsumerRate: 50, PerThread: true}},
-	"compacted": {evenKeys, plan.Demand{Partitions: 2, Rate: 250, ConsumerRate: 100, Compacted: true}},
-	"limited":   {evenKeys, plan.Demand{Partitions: 2, Rate: 400, ConsumerRate: 100, MaxConsumers: 3}},
+	"fine":      {evenKeys, plan.Demand{Partitions: 4, PeakRate: 100, ConsumerRate: 100}},
+	"consumers": {evenKeys, plan.Demand{Partitions: 6, Consumers: 2, PeakRate: 200, ConsumerRate: 100}},
+	"grow":      {evenKeys, plan.Demand{Partitions: 2, PeakRate: 250, ConsumerRate: 100, Choice: plan.Partitions}},
+	"threads":   {evenKeys, plan.Demand{Partitions: 2, PeakRate: 300, ConsumerRate: 50, PerThread: true}},
+	"compacted": {evenKeys, plan.Demand{Partitions: 2, PeakRate: 250, ConsumerRate: 100, Compacted: true}},
+	"limited":   {evenKeys, plan.Demand{Partitions: 2, PeakRate: 400, ConsumerRate: 100, MaxConsumers: 3}},
 	"later": {evenKeys, plan.Demand{
-		Partitions: 6, Consumers: 2, Rate: 100, ConsumerRate: 100, GrowthPerYear: 0.5, HorizonYears: 2,
+		Partitions: 6, Consumers: 2, PeakRate: 100, ConsumerRate: 100, GrowthPerYear: 0.5, HorizonYears: 2,
 	}},
-	"writes":     {evenKeys, plan.Demand{Partitions: 2, By: placement.Bytes, Rate: 25e6, ConsumerRate: 50e6}},
-	"hot-key":    {hotKey, plan.Demand{Partitions: 6, Rate: 300, ConsumerRate: 100}},
-	"salted":     {hotKey, plan.Demand{Partitions: 6, Rate: 300, ConsumerRate: 100, Choice: plan.Salted}},
-	"overflow":   {hotKey, plan.Demand{Partitions: 6, Rate: 300, ConsumerRate: 100, Choice: plan.Overflow}},
-	"isolated":   {hotKey, plan.Demand{Partitions: 4, Rate: 170, ConsumerRate: 100, Choice: plan.Isolated}},
+	"writes":     {evenKeys, plan.Demand{Partitions: 2, By: placement.Bytes, PeakRate: 25e6, ConsumerRate: 50e6}},
+	"hot-key":    {hotKey, plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100}},
+	"salted":     {hotKey, plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100, Choice: plan.Salted}},
+	"overflow":   {hotKey, plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100, Choice: plan.Overflow}},
+	"isolated":   {hotKey, plan.Demand{Partitions: 4, PeakRate: 170, ConsumerRate: 100, Choice: plan.Isolated}},
 	"burst":      {minutes, plan.Demand{Partitions: 3, Consumers: 1, ConsumerRate: 15}},
-	"tenants":    {tenantKeys, plan.Demand{Partitions: 4, Rate: 100, ConsumerRate: 80}},
-	"per-tenant": {tenantKeys, plan.Demand{Partitions: 4, Rate: 100, ConsumerRate: 80, Choice: plan.PerTenant}},
+	"tenants":    {tenantKeys, plan.Demand{Partitions: 4, PeakRate: 100, ConsumerRate: 80}},
+	"per-tenant": {tenantKeys, plan.Demand{Partitions: 4, PeakRate: 100, ConsumerRate: 80, Choice: plan.PerTenant}},
 	"live":       {liveTopic, plan.Demand{}},
-	"invented":   {"keys=60,top-key=40%", plan.Demand{Partitions: 6, Rate: 300, ConsumerRate: 100, Choice: plan.Salted}},
+	"invented":   {"keys=60,top-key=40%", plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100, Choice: plan.Salted}},
 
-	"new": {evenKeys, plan.Demand{Rate: 200, ConsumerRate: 100}},
+	"new": {evenKeys, plan.Demand{PeakRate: 200, ConsumerRate: 100}},
 	"new-later": {evenKeys, plan.Demand{
-		Rate: 200, ConsumerRate: 100, GrowthPerYear: 0.4, HorizonYears: 2, OutageSeconds: 1800, DrainSeconds: 3600,
+		PeakRate: 200, ConsumerRate: 100, GrowthPerYear: 0.4, HorizonYears: 2, OutageSeconds: 1800, DrainSeconds: 3600,
 	}},
-	"new-threads": {"keys=200", plan.Demand{Rate: 400, ConsumerRate: 50, PerThread: true, Choice: plan.Threads}},
-	"new-hot-key": {"keys=60,top-key=40%", plan.Demand{Rate: 300, ConsumerRate: 100}},
-	"new-tenants": {"keys=60,tenants=5,top-tenant=50%", plan.Demand{Rate: 100, ConsumerRate: 80, Choice: plan.PerTenant}},
-	"described":   {"keys=200", plan.Demand{Rate: 200, ConsumerRate: 100}},
+	"new-threads": {"keys=200", plan.Demand{PeakRate: 400, ConsumerRate: 50, PerThread: true, Choice: plan.Threads}},
+	"new-hot-key": {"keys=60,top-key=40%", plan.Demand{PeakRate: 300, ConsumerRate: 100}},
+	"new-tenants": {"keys=60,tenants=5,top-tenant=50%", plan.Demand{PeakRate: 100, ConsumerRate: 80, Choice: plan.PerTenant}},
+	"described":   {"keys=200", plan.Demand{PeakRate: 200, ConsumerRate: 100}},
 }
 
 var pages = map[string]*ReviewPage{}

@@ -96,7 +96,7 @@ func TestTopicThatGivesNoPlan(t *testing.T) {
 	defer client.Close()
 	assert.NilError(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("x")}).FirstErr())
 	request := func(consumerRate float64) *Request {
-		o := ask(t, "kafka://"+cluster.ListenAddrs()[0]+"/orders", plan.Demand{Rate: 1, ConsumerRate: consumerRate})
+		o := ask(t, "kafka://"+cluster.ListenAddrs()[0]+"/orders", plan.Demand{PeakRate: 1, ConsumerRate: consumerRate})
 		o.Watch.Observe = time.Millisecond
 		return o
 	}

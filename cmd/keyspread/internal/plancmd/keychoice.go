@@ -165,7 +165,7 @@ func (o *Request) compareKeys(ctx context.Context, survey *comparison.Survey, re
 	case today != nil:
 		setup = &plan.Proposal{Partitions: today.Partitions, Consumers: today.Consumers, Threads: today.Threads}
 	case !setup.Feasible:
-		setup = &plan.Proposal{Partitions: max(input.DefaultPartitions, int(math.Ceil(d.Rate/d.ConsumerRate/best.Limit)))}
+		setup = &plan.Proposal{Partitions: max(input.DefaultPartitions, int(math.Ceil(d.PeakRate/d.ConsumerRate/best.Limit)))}
 	}
 	r := comparison.Request{Question: o.Question, SetsTraffic: true}
 	r.Partitions = []int{setup.Partitions}
@@ -184,7 +184,7 @@ func (o *Request) compareKeys(ctx context.Context, survey *comparison.Survey, re
 // trafficOf returns the part of a demand that simulate has too. The limits and the wishes of a plan are left out.
 func trafficOf(d plan.Demand) plan.Demand {
 	return plan.Demand{
-		By: d.By, Rate: d.Rate, PeakFactor: d.PeakFactor, WindowSeconds: d.WindowSeconds, RecordBytes: d.RecordBytes,
+		By: d.By, PeakRate: d.PeakRate, PeakFactor: d.PeakFactor, WindowSeconds: d.WindowSeconds, RecordBytes: d.RecordBytes,
 		ConsumerRate: d.ConsumerRate, PerThread: d.PerThread, GrowthPerYear: d.GrowthPerYear, HorizonYears: d.HorizonYears,
 		MaxSimulatedRecords: d.MaxSimulatedRecords, MaxNamings: d.MaxNamings,
 	}

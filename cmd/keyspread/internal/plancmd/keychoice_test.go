@@ -37,7 +37,7 @@ func partitionedOrders(t *testing.T) string {
 func TestChooseKey(t *testing.T) {
 	path := partitionedOrders(t)
 	choose := func(orderedBy string, keys ...string) *Answer {
-		o := ask(t, path, plan.Demand{Rate: 250, ConsumerRate: 100, MaxPartitions: 12})
+		o := ask(t, path, plan.Demand{PeakRate: 250, ConsumerRate: 100, MaxPartitions: 12})
 		o.Keys = keys
 		o.OrderedBy = orderedBy
 		return run(t, o)
@@ -49,7 +49,7 @@ func TestChooseKey(t *testing.T) {
 		assert.Equal(t, k.Input, path)
 		k.Input = "orders.csv"
 		d := KeysView(k)
-		assert.Check(t, d.Result == k && k.Schema == layout.Schema("keys") && k.Source != nil && k.Demand.Rate == 250)
+		assert.Check(t, d.Result == k && k.Schema == layout.Schema("keys") && k.Source != nil && k.Demand.PeakRate == 250)
 		text += cmdtest.Transcript(t, d) + "\n"
 	}
 	cmdtest.Golden(t, "keys", fourDecimals(text))
@@ -67,20 +67,20 @@ func TestCandidateThatReorders(t *testing.T) {
 {"shop":"a","id":3}
 {"shop":null,"id":4}
 `, 100))
-	o := ask(t, path, plan.Demand{Rate: 200, ConsumerRate: 100, Utilisation: 0.7, AllowReorder: true, MaxPartitions: 12})
+	o := ask(t, path, plan.Demand{PeakRate: 200, ConsumerRate: 100, Utilisation: 0.7, AllowReorder: true, MaxPartitions: 12})
 	o.Keys = []string{"shop", "id"}
 	k := run(t, o).Keys
 	shop := k.Candidates[0]
 	assert.Check(t, shop.Works && shop.Reorders && k.Recommended == "id", cmdtest.Dump(k))
 	assert.Equal(t, fmt.Sprintf("%.2f %.2f %.2f", shop.Limit, shop.TopShare, shop.UnkeyedShare), "0.70 0.75 0.25")
 
-	o = ask(t, path, plan.Demand{Partitions: 2, Rate: 10, ConsumerRate: 100, Compacted: true})
+	o = ask(t, path, plan.Demand{Partitions: 2, PeakRate: 10, ConsumerRate: 100, Compacted: true})
 	o.Keys = []string{"shop", "id"}
 	assert.Check(t, run(t, o).Keys.Compacted)
 }
 
 func TestMissingFieldNamesItsFlag(t *testing.T) {
-	o := ask(t, partitionedOrders(t), plan.Demand{Rate: 1, ConsumerRate: 100})
+	o := ask(t, partitionedOrders(t), plan.Demand{PeakRate: 1, ConsumerRate: 100})
 	o.OrderedBy = "absent"
 	_, err := try(t, o)
 	assert.ErrorContains(t, err, "--ordered-by ")

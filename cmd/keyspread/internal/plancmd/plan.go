@@ -161,7 +161,7 @@ func (o *Request) adviseBothReadings(
 	o.Source.Findings = slices.DeleteFunc(o.Source.Findings, isDoubt)
 	// At a stated rate, a remainder only evens out the load. Without one, it adds to the rate, and so to every figure.
 	best := advice.Plans[0]
-	stated := o.Demand.Rate > 0
+	stated := o.Demand.PeakRate > 0
 	agree := stated && best.Feasible && best.Choice == plan.Today
 	if !agree && (stated || doubt.Value > 0) {
 		cut, err := o.input.SecondReading(&listed, doubt)
@@ -332,7 +332,7 @@ var typicalTimes = []time.Duration{time.Millisecond, 5 * time.Millisecond, 20 * 
 func (o *Request) lacksOnlyTime() bool {
 	d := o.Demand
 	live := input.IsTopic(o.Path)
-	return d.ConsumerRate == 0 && d.Rate > 0 && d.By == placement.Records && !live && len(o.Keys) < 2 && o.OrderedBy == "" &&
+	return d.ConsumerRate == 0 && d.PeakRate > 0 && d.By == placement.Records && !live && len(o.Keys) < 2 && o.OrderedBy == "" &&
 		!o.Stated.Watch
 }
 

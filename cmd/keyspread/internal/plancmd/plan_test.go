@@ -44,7 +44,7 @@ func TestRepeatedCommandStatesWhatWasMeasured(t *testing.T) {
 
 func TestOnePlanNeedsAThroughput(t *testing.T) {
 	o := Request{OnePlan: true}
-	o.Demand = plan.Demand{AssumeEvenLoad: true, By: placement.Records, Rate: 100}
+	o.Demand = plan.Demand{AssumeEvenLoad: true, By: placement.Records, PeakRate: 100}
 	_, err := o.Run(t.Context())
 	assert.ErrorContains(t, err, demand.GiveRate)
 }
@@ -102,7 +102,7 @@ func TestUsageErrors(t *testing.T) {
 		{evenKeys, "apply only to a topic", func(o *Request) { o.Stated.Watch, o.Demand.ConsumerRate = true, 0 }},
 		{evenKeys, "--to", func(o *Request) { o.Demand.To = 1 }},
 		{evenKeys, "--to", func(o *Request) { o.Demand.To, o.Demand.ConsumerRate = 1, 0 }},
-		{evenKeys, demand.GiveRate, func(o *Request) { o.Demand.Rate, o.Demand.ConsumerRate = 0, 0 }},
+		{evenKeys, demand.GiveRate, func(o *Request) { o.Demand.PeakRate, o.Demand.ConsumerRate = 0, 0 }},
 		{evenKeys, demand.GiveRate, func(o *Request) { o.Demand.By, o.Demand.ConsumerRate = placement.Bytes, 0 }},
 		{evenKeys, demand.GiveRate, func(o *Request) { o.OrderedBy, o.Demand.ConsumerRate = "id", 0 }},
 		{evenKeys, demand.GiveRate, func(o *Request) { o.Keys, o.Demand.ConsumerRate = []string{"a", "b"}, 0 }},
@@ -119,7 +119,7 @@ func TestUsageErrors(t *testing.T) {
 		{"keys=9", "a description has no field", func(o *Request) { o.Keys = []string{"a", "b"} }},
 		{cmdtest.File(t, "a.csv", "a,b\n1,\n2,\n"), "has a value for b", func(o *Request) { o.Keys = []string{"a", "b"} }},
 	} {
-		o := ask(t, c.path, plan.Demand{Partitions: 2, Rate: 10, ConsumerRate: 100})
+		o := ask(t, c.path, plan.Demand{Partitions: 2, PeakRate: 10, ConsumerRate: 100})
 		c.change(o)
 		_, err := try(t, o)
 		assert.Check(t, is.ErrorContains(err, c.want), i)
@@ -133,8 +133,8 @@ func TestTimes(t *testing.T) {
 		path   string
 		demand plan.Demand
 	}{
-		{hotKey, plan.Demand{Rate: 100, Partitions: 1, MaxPartitions: 4, MaxThreads: 1}},
-		{evenKeys, plan.Demand{Rate: 50, MaxPartitions: 4, MaxThreads: 4}},
+		{hotKey, plan.Demand{PeakRate: 100, Partitions: 1, MaxPartitions: 4, MaxThreads: 1}},
+		{evenKeys, plan.Demand{PeakRate: 50, MaxPartitions: 4, MaxThreads: 4}},
 	} {
 		times := run(t, ask(t, c.path, c.demand)).Times
 		times.Times[0].AssumedKeys = c.path == evenKeys
@@ -144,7 +144,7 @@ func TestTimes(t *testing.T) {
 	}
 	cmdtest.Golden(t, "times", fourDecimals(text))
 
-	o := ask(t, evenKeys, plan.Demand{Rate: 1, MaxPartitions: 1, MaxThreads: 1})
+	o := ask(t, evenKeys, plan.Demand{PeakRate: 1, MaxPartitions: 1, MaxThreads: 1})
 	o.Source.Findings = []finding.Finding{{Code: finding.Coverage, Severity: finding.Blocker, Value: 0.5}}
 	d := TimesView(run(t, o).Times)
 	assert.Check(t, d.Tables == nil && d.Findings[0].Code == finding.Coverage)
@@ -166,7 +166,7 @@ func TestDoubtAboutCoverage(t *testing.T) {
 		"known, and the rate is not given": {0.5, 0, true, finding.Blocker},
 		"unknown, without a rate":          {0, 0, false, finding.Warning},
 	} {
-		o := ask(t, hotKey, plan.Demand{Partitions: 2, Rate: c.rate, ConsumerRate: 100, MaxPartitions: 2})
+		o := ask(t, hotKey, plan.Demand{Partitions: 2, PeakRate: c.rate, ConsumerRate: 100, MaxPartitions: 2})
 		assert.NilError(t, o.Read(t.Context()))
 		doubt := finding.Finding{Code: finding.Coverage, Value: c.coverage, Limit: 1}
 		o.input.Assumption = &doubt
@@ -174,7 +174,7 @@ func TestDoubtAboutCoverage(t *testing.T) {
 		o.Source.Findings = []finding.Finding{doubt}
 		advice, err := o.adviseBothReadings(t.Context(), func(listed *traffic.Traffic) (*plan.Advice, error) {
 			d := o.Demand
-			d.Rate = max(d.Rate, 10)
+			d.PeakRate = max(d.PeakRate, 10)
 			a, err := plan.Advise(t.Context(), listed, o.topic, d)
 			if err == nil && c.differs {
 				a.Plans[0].Partitions++
@@ -206,7 +206,7 @@ func TestUnevenBytes(t *testing.T) {
 	for i := range 60 {
 		text += fmt.Sprintf("user-%d,1000,100000\n", i)
 	}
-	f := run(t, ask(t, cmdtest.File(t, "sizes.csv", text), plan.Demand{Partitions: 4, Rate: 10, ConsumerRate: 100})).Plan
+	f := run(t, ask(t, cmdtest.File(t, "sizes.csv", text), plan.Demand{Partitions: 4, PeakRate: 10, ConsumerRate: 100})).Plan
 	assert.Check(t, finding.Has(f.Findings, finding.UnevenBytes))
 	assert.Check(t, f.Evidence == nil)
 }
@@ -298,7 +298,7 @@ func TestUnplanned(t *testing.T) {
 		{atLeast, nil},
 		{group("billing", lag.Behind, lag.RebalanceLoop), nil},
 		{atLeast, &plan.Demand{Partitions: 6, ConsumerRate: 50, PerThread: true}},
-		{atLeast, &plan.Demand{Partitions: 6, Consumers: 2, Rate: 90, ConsumerRate: 12.5, MeasuredRate: true}},
+		{atLeast, &plan.Demand{Partitions: 6, Consumers: 2, PeakRate: 90, ConsumerRate: 12.5, MeasuredRate: true}},
 	} {
 		o := &Request{Draft: Draft{liveTopic: "orders", groups: []*lag.Group{c.group}, planned: c.group}}
 		u := o.noPlan(c.unkeyed).Unplanned

@@ -61,8 +61,8 @@ func (v planView) addLevels(c *reports.Chart, highest float64) {
 	level := func(name string, x, rate float64) {
 		c.Levels = append(c.Levels, reports.Mark{Name: name, Point: reports.Point{X: x, Y: rate}})
 	}
-	level("peak: "+v.rate(v.Demand.Rate), right, v.Demand.Rate)
-	if v.Need.Rate != v.Demand.Rate {
+	level("peak: "+v.rate(v.Demand.PeakRate), right, v.Demand.PeakRate)
+	if v.Need.Rate != v.Demand.PeakRate {
 		level("after growth: "+v.rate(v.Need.Rate), right, v.Need.Rate)
 	}
 	if n := v.Count; n != nil && v.Need.Rate <= n.SmallerRate && n.SmallerRate < n.RequiredRate {

@@ -47,7 +47,7 @@ func (v planView) baselineName() string {
 		return "with the formula's count"
 	case v.Today == nil:
 		return "with plain hashing"
-	case v.Need.Rate != v.Demand.Rate:
+	case v.Need.Rate != v.Demand.PeakRate:
 		return "without a change"
 	}
 	return "today"

@@ -60,7 +60,7 @@ func (v planView) status() (reports.Tone, string) {
 		p = v.best
 	}
 	load := v.peakLoad(p)
-	growth := v.Need.Rate / v.Demand.Rate
+	growth := v.Need.Rate / v.Demand.PeakRate
 	limit := units.FormatLimit(v.limit())
 	// An overload that only growth brings has not happened yet.
 	overload := func(utilisation float64) reports.Tone { return reports.ToneOf(utilisation/max(1, growth), 0) }
@@ -101,7 +101,7 @@ func (v planView) peakLoad(p *plan.Proposal) string {
 		rate = v.rate(v.Need.Rate)
 	}
 	peak, verb := "At the peak of ", "gets"
-	if v.Need.Rate != v.Demand.Rate {
+	if v.Need.Rate != v.Demand.PeakRate {
 		peak, verb = "After growth to a peak of ", "will get"
 	}
 	whose := "today's" // The facts give the same figure for the plan.

@@ -345,10 +345,10 @@ func (v planView) addRouting(d *reports.Document, listKeys bool) {
 // addCalculation shows how the lower bound follows from the demand, one step per line.
 func (v planView) addCalculation(d *reports.Document) {
 	demand, need := v.Demand, v.Need
-	d.Explain("Current rate: %s", v.rate(demand.Rate))
-	if need.Rate != demand.Rate {
+	d.Explain("Current rate: %s", v.rate(demand.PeakRate))
+	if need.Rate != demand.PeakRate {
 		d.Explain("Future rate T: %s × %.4g^%.4g = %s",
-			v.rate(demand.Rate), 1+demand.GrowthPerYear, demand.HorizonYears, v.rate(need.Rate))
+			v.rate(demand.PeakRate), 1+demand.GrowthPerYear, demand.HorizonYears, v.rate(need.Rate))
 	}
 	usable := units.FormatLimit(demand.Utilisation)
 	if outage, drain := demand.OutageSeconds, demand.DrainSeconds; outage > 0 {

@@ -34,7 +34,7 @@ func (v planView) doubts() string {
 		units.Plural(v.Need.EvenConsumers, "consumer"))
 	list.Add(v.IgnoresKeys, "This assumes the default of %s, which ignores keys.%s", v.Hashing.Client.Name,
 		v.hint(" If the producers hash them, name that partitioner; see keyspread map --clients."))
-	list.Add(v.Site.SavedRate, "This assumes the saved peak of %s.%s", v.rate(v.Demand.Rate),
+	list.Add(v.Site.SavedRate, "This assumes the saved peak of %s.%s", v.rate(v.Demand.PeakRate),
 		v.hint(" If a new key has raised it, give --rate."))
 	list.Add(v.isFragile(), "This plan may hold only while the same keys stay hot.")
 	list.Add(finding.Has(v.Findings, lag.ParallelPartitions), "This plan is wrong if a consumer processes several records at "+
@@ -60,10 +60,10 @@ func (v planView) isFragile() bool {
 func (v planView) pastPeak() string {
 	const quiet = 0.5 // of the peak; the minutes of steady traffic differ by far less
 	latest := v.Site.LatestRate
-	if latest == 0 || latest > quiet*v.Demand.Rate || v.best.Choice == plan.Today {
+	if latest == 0 || latest > quiet*v.Demand.PeakRate || v.best.Choice == plan.Today {
 		return ""
 	}
-	return fmt.Sprintf("This is for a past peak of %s, and the topic now receives %s.%s", v.rate(v.Demand.Rate),
+	return fmt.Sprintf("This is for a past peak of %s, and the topic now receives %s.%s", v.rate(v.Demand.PeakRate),
 		lag.FormatRate(latest), v.hint(" If that peak will not return, add --rate %.0f/s.", math.Ceil(latest)))
 }
 
@@ -265,7 +265,7 @@ func routingOf(p *plan.Proposal) string {
 
 // designRate names the rate that the plans are for.
 func (v planView) designRate() string {
-	if v.Need.Rate != v.Demand.Rate {
+	if v.Need.Rate != v.Demand.PeakRate {
 		return v.rate(v.Need.Rate) + " (after growth)"
 	}
 	return v.rate(v.Need.Rate)

@@ -63,12 +63,12 @@ func (v planView) roughRate(x float64) string { return v.rate(units.Round(x, 3))
 // peakRate is empty if the user has typed that rate.
 func (v planView) peakRate() string {
 	switch d := v.Demand; {
-	case v.Need.Rate < d.Rate:
+	case v.Need.Rate < d.PeakRate:
 		return v.rate(v.Need.Rate) + " after the decline"
 	case d.PeakFactor > 1:
-		return fmt.Sprintf("%s, which is %.3g times the mean of %s", v.rate(d.Rate), d.PeakFactor, v.rate(d.Rate/d.PeakFactor))
+		return fmt.Sprintf("%s, which is %.3g times the mean of %s", v.rate(d.PeakRate), d.PeakFactor, v.rate(d.PeakRate/d.PeakFactor))
 	case d.PeakFactor == 1 || !v.StatedRate:
-		return v.rate(d.Rate)
+		return v.rate(d.PeakRate)
 	}
 	return ""
 }
@@ -84,7 +84,7 @@ func (v planView) today() string {
 		text += ", assuming no threads"
 	}
 	text += v.writes(p)
-	if rate := p.Headroom.Rate; v.Demand.Rate < rate && rate < v.Need.Rate { // Only growth calls for the change.
+	if rate := p.Headroom.Rate; v.Demand.PeakRate < rate && rate < v.Need.Rate { // Only growth calls for the change.
 		text += ", and within the limit up to " + v.roughRate(rate)
 	}
 	return text
@@ -113,9 +113,9 @@ func (v planView) room(p *plan.Proposal) string {
 	switch {
 	case d.LatencyP99Seconds > 0: // The target can be missed long before the limit.
 		return "unknown for the latency target, so plan again if the peak rises"
-	case rate <= units.Round(min(d.Rate, v.Need.Rate), 3) && p.Headroom.ActRate > 0:
+	case rate <= units.Round(min(d.PeakRate, v.Need.Rate), 3) && p.Headroom.ActRate > 0:
 		return "none within the limit, so plan again before the peak reaches " + v.roughRate(p.Headroom.ActRate)
-	case rate <= units.Round(min(d.Rate, v.Need.Rate), 3):
+	case rate <= units.Round(min(d.PeakRate, v.Need.Rate), 3):
 		return "none within the limit, so plan again if the peak rises"
 	case v.countLastsTo(p) > rate && len(p.HotKeys) > 0: // The table is for one group and one rate.
 		return fmt.Sprintf("to %s with these consumers, and to %s with %d if you plan again",
@@ -147,14 +147,14 @@ func (v planView) limitsGroup(p *plan.Proposal) bool {
 
 // afterGrowth ends a figure that is for the horizon. It is empty without growth.
 func (v planView) afterGrowth() string {
-	if v.Need.Rate > v.Demand.Rate {
+	if v.Need.Rate > v.Demand.PeakRate {
 		return " at the horizon"
 	}
 	return ""
 }
 
 func (v planView) horizon() string {
-	if v.Need.Rate <= v.Demand.Rate {
+	if v.Need.Rate <= v.Demand.PeakRate {
 		return ""
 	}
 	return fmt.Sprintf("%s at %s, on %s%s", v.utilisation(v.best.Utilisation), v.rate(v.Need.Rate), steps.GroupOf(v.best),
@@ -196,9 +196,9 @@ func (v planView) whyCount() string {
 		return "" // A limit of the user has decided.
 	}
 	aim := v.roughRate(c.RequiredRate)
-	if c.RequiredRate == 2*d.Rate && v.afterGrowth() == "" {
+	if c.RequiredRate == 2*d.PeakRate && v.afterGrowth() == "" {
 		aim = "twice the peak"
-	} else if c.RequiredRate < 2*d.Rate && c.KeyCeiling > 0 {
+	} else if c.RequiredRate < 2*d.PeakRate && c.KeyCeiling > 0 {
 		aim += ", near the largest key's ceiling"
 	}
 	return fmt.Sprintf("%s carry %s, and the aim is %s", units.Plural(c.Smaller, "partition"), v.roughRate(c.SmallerRate), aim)

@@ -66,7 +66,7 @@ func (u *Unplanned) request() string {
 		}
 		return fmt.Sprintf("No record has a key. %sTo plan for even load, put the peak rate into: keyspread plan --topic %s "+
 			"-p %d --consumers %d --rate %.0f/s %s", doubt, words.ShellQuote(u.Topic), d.Partitions,
-			max(1, d.Consumers), cmp.Or(d.Rate, max(1, g.TopicRate(u.Topic))), throughput)
+			max(1, d.Consumers), cmp.Or(d.PeakRate, max(1, g.TopicRate(u.Topic))), throughput)
 	}
 	var reason, which string
 	if g != nil && len(u.All) > 1 {

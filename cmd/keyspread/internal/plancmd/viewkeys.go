@@ -80,7 +80,7 @@ func KeysView(k *KeyChoice) *reports.Document {
 	}
 	d.Note("The peak is %s, and one consumer thread processes %s. Utilisation is the busiest consumer's work divided by its "+
 		"capacity, and imbalance is the busiest partition's load divided by the mean. Split traffic has no order any more.",
-		rate(k.Demand.Rate), rate(k.Demand.ConsumerRate))
+		rate(k.Demand.PeakRate), rate(k.Demand.ConsumerRate))
 	return d
 }
 

@@ -215,7 +215,7 @@ func (v planView) remedyTable(plans []*plan.Proposal) *reports.Table {
 func (v planView) remedyRows(plans []*plan.Proposal, narrow bool, name func(*plan.Proposal) reports.Cell) *reports.Table {
 	t := new(reports.Table)
 	load := "utilisation"
-	if v.Need.Rate > v.Demand.Rate { // The instruction is for today.
+	if v.Need.Rate > v.Demand.PeakRate { // The instruction is for today.
 		load = "at horizon"
 	}
 	for _, p := range plans {

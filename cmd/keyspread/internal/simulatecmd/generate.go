@@ -81,7 +81,7 @@ func (o *Generation) loadWorkload(ctx context.Context) ([]*scenario.Scenario, er
 		return o.load(ctx)
 	}
 	space, err := traffic.ParseKeySpace(path)
-	rate := o.Demand.Rate
+	rate := o.Demand.PeakRate
 	switch {
 	case err != nil:
 		return nil, exit.UsageError(err)

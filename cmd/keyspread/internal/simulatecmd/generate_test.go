@@ -41,7 +41,7 @@ func TestTrace(t *testing.T) {
 	for _, change := range []func(*Generation){
 		func(o *Generation) { o.Set = []string{"workload.duration=30ms", "topic.partitions=[2,3]"} },
 		func(o *Generation) { o.DryRun = true },
-		func(o *Generation) { o.Path, o.Demand.Rate, o.Partitions = "uniform,keys=3,records=4", 2, []int{2} },
+		func(o *Generation) { o.Path, o.Demand.PeakRate, o.Partitions = "uniform,keys=3,records=4", 2, []int{2} },
 		func(o *Generation) {
 			o.Set = []string{
 				"workload={duration: 20ms, rate: 100/s, arrivals: constant, users: {count: 1}}", "topic.keyEncoding=json",

@@ -67,7 +67,7 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 	switch {
 	case len(o.Inputs) > 1:
 		return nil, exit.Usagef("give a plan and at most one INPUT, not %d", len(o.Inputs))
-	case o.SetsTraffic || o.Demand.Rate > 0:
+	case o.SetsTraffic || o.Demand.PeakRate > 0:
 		return nil, exit.Usagef("%s is a plan, which has its own rates and group; change them with --set, "+
 			"as in --set workload.rate=8000/s --set consumers.count=6", o.Path)
 	}

@@ -44,9 +44,9 @@ func TestRateOfAScenario(t *testing.T) {
 		want   float64
 	}{
 		{want: 10},
-		{demand: plan.Demand{Rate: 30}, want: 30},
+		{demand: plan.Demand{PeakRate: 30}, want: 30},
 		{demand: plan.Demand{GrowthPerYear: 1, HorizonYears: 2}, want: 40},
-		{demand: plan.Demand{Rate: 30}, set: []string{"workload.rate=60/s"}, want: 60},
+		{demand: plan.Demand{PeakRate: 30}, set: []string{"workload.rate=60/s"}, want: 60},
 	} {
 		o := newRequest("-", tenPerSecond)
 		o.Demand = c.demand
@@ -72,7 +72,7 @@ func TestSetTakesPrecedenceOverATrafficFlag(t *testing.T) {
 func TestKeysGetTheStandardStrategies(t *testing.T) {
 	o := newRequest("-", "key,count\na,30\nb,20\nc,10\n")
 	o.SetsTraffic = true
-	o.Demand = plan.Demand{Rate: 10, ConsumerRate: 50}
+	o.Demand = plan.Demand{PeakRate: 10, ConsumerRate: 50}
 	loaded, err := o.load(t.Context())
 	assert.NilError(t, err)
 	assert.Assert(t, o.Standard && len(loaded[0].Strategies) > 1)
@@ -84,7 +84,7 @@ func TestDurationOfADescription(t *testing.T) {
 	for path, want := range durations {
 		var o Generation
 		o.Request = *newRequest(path, "")
-		o.Demand.Rate = 10
+		o.Demand.PeakRate = 10
 		loaded, err := o.loadWorkload(t.Context())
 		assert.NilError(t, err)
 		assert.Equal(t, loaded[0].Cases()[0].Traffic.Duration, want)
@@ -97,7 +97,7 @@ const hotKeys = "key,count\nbot-7,60\na,10\nb,10\nc,10\nd,10\n"
 func onKeys(path, stdin string) *Request {
 	o := newRequest(path, stdin)
 	o.SetsTraffic = true
-	o.Demand = plan.Demand{Rate: 10, ConsumerRate: 5, MaxSimulatedRecords: 300, MaxNamings: 3}
+	o.Demand = plan.Demand{PeakRate: 10, ConsumerRate: 5, MaxSimulatedRecords: 300, MaxNamings: 3}
 	o.Partitions = []int{4}
 	return o
 }
@@ -126,7 +126,7 @@ func TestSimulateKeys(t *testing.T) {
 	integers := onKeys("-", "key,count\n7,90\n8,5\n9,5\n")
 	integers.Settings.Encoding = encoding(t, "int64")
 	trace := onKeys("-", burstTrace())
-	trace.Demand.Rate = 0
+	trace.Demand.PeakRate = 0
 	trace.Demand.Consumers = 2
 	trace.Strategies = []string{"key-hash"}
 	var text strings.Builder
@@ -167,8 +167,8 @@ func TestUsageErrors(t *testing.T) {
 		"cannot be read again":     func(o *Request) { o.Path = saved },
 		"give one INPUT":           func(o *Request) { o.SetsTraffic, o.Demand.AssumeEvenLoad = true, true },
 		"--consumer-rate":          func(o *Request) { o.SetsTraffic = true },
-		"needed in records":        func(o *Request) { o.Demand = plan.Demand{Rate: 1, By: placement.Bytes} },
-		"a replay has no rate":     func(o *Request) { o.Source.Stdin, o.Demand.Rate = strings.NewReader(replay), 1 },
+		"needed in records":        func(o *Request) { o.Demand = plan.Demand{PeakRate: 1, By: placement.Bytes} },
+		"a replay has no rate":     func(o *Request) { o.Source.Stdin, o.Demand.PeakRate = strings.NewReader(replay), 1 },
 		`"salty"`:                  func(o *Request) { o.Strategies = []string{"salty"} },
 	} {
 		o := newRequest("-", tenPerSecond)

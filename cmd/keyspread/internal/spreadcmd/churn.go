@@ -131,9 +131,9 @@ func (o *ChurnRequest) read(ctx context.Context, path string, stated formats.Set
 	if err != nil {
 		return nil, err
 	}
-	d := plan.Demand{Rate: o.Effects.Rate}
+	d := plan.Demand{PeakRate: o.Effects.Rate}
 	err = o.Mean.RaiseToPeak(&d, in.Traffic)
-	o.Effects.Rate = d.Rate
+	o.Effects.Rate = d.PeakRate
 	return in, err
 }
 

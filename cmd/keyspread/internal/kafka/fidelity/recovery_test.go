@@ -130,7 +130,7 @@ func adviseSalts(t *testing.T, keys []string, lag *plan.Lag) *plan.Advice {
 		assert.NilError(t, err)
 	}
 	demand := plan.Demand{
-		Rate: recoveryRate, ConsumerRate: 1 / recoveryWork.Seconds(), ConstantTimes: true, Lag: lag,
+		PeakRate: recoveryRate, ConsumerRate: 1 / recoveryWork.Seconds(), ConstantTimes: true, Lag: lag,
 		Choice: plan.Salted, AllowReorder: true, Utilisation: recoveryUtilisation, To: recoveryPartitions, Seed: 1,
 	}
 	topic := partition.Topic{Partitions: recoveryPartitions}
