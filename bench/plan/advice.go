@@ -47,10 +47,10 @@ type Advice struct {
 	Generated *Generated `json:"-"`
 	KeyMargin *KeyMargin `json:"keyMargin,omitempty"`
 
-	AssumedKeys        bool    `json:"assumedKeys,omitempty"`                // there was no traffic, so load is even
-	UnkeyedShare       float64 `json:"unkeyedShare,omitempty"`               // of the load; assumed to spread evenly
-	AssumedRecordBytes float64 `json:"keyload.AssumedRecordBytes,omitempty"` // set if rates are in bytes, but sizes are unknown
-	IgnoresKeys        bool    `json:"ignoresKeys,omitempty"`                // the client does not partition by key
+	AssumedKeys        bool    `json:"assumedKeys,omitempty"`        // there was no traffic, so load is even
+	UnkeyedShare       float64 `json:"unkeyedShare,omitempty"`       // of the load; assumed to spread evenly
+	AssumedRecordBytes float64 `json:"assumedRecordBytes,omitempty"` // set if rates are in bytes, but sizes are unknown
+	IgnoresKeys        bool    `json:"ignoresKeys,omitempty"`        // the client does not partition by key
 }
 
 // Find returns the plan for a choice. It has no size and no Choice if the choice does not apply to the topic.
