@@ -243,7 +243,7 @@ func (t *trial) fillCalculated(r *Result) {
 func (t *trial) calculateBalance(r *Result, load *keyload.Traffic, s keyload.Setup) {
 	switch e := t.spec.Experiment; {
 	case e.Traffic.Replays() && load.Whole && e.Warmup == 0:
-		b := load.Loads(s.Routing).Balance(s.Group)
+		b := load.Balance(s.Routing, s.Group)
 		b.Utilisation = load.Utilisation(s)
 		t.setBalance(r, b)
 	case t.stream.rates.Steady():

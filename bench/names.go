@@ -226,7 +226,7 @@ func (st *study) confirm(typical *sharedStream, s naming.Summary) error {
 	}
 	// The small keys can be unlucky under their generated names, but hardly by this much beyond the range of all namings.
 	const slack = 1.1
-	u := st.Loads(st.Route(p.slotsOf, st.generated.unkeyed(p, st.Traffic))).Utilisation(st.generated.group(0))
+	u := st.Balance(st.Route(p.slotsOf, st.generated.unkeyed(p, st.Traffic)), st.generated.group(0)).Utilisation
 	if u < s.Utilisation.Low/slack || u > s.Utilisation.High*slack {
 		return naming.ErrNeedsRecords
 	}
@@ -317,7 +317,7 @@ func (st *study) judge(ctx context.Context, t *trial) (b keyload.Balance, _ keyl
 	t.producers.keys = newKeyTracker(t)
 	routing := t.routing(t.producers.last(), st.Traffic)
 	if routing != nil && len(t.producers.phases) == 1 { // The router needs all keys or tenants, but no records.
-		b = st.Loads(routing).Balance(t.group(0))
+		b = st.Balance(routing, t.group(0))
 	} else if b, err = t.meter(ctx); err != nil {
 		return b, keyload.Cost{}, err
 	}

@@ -124,7 +124,7 @@ func TestTrialsAgreeWithTheModel(t *testing.T) {
 			p.isolate(keyHash(3), p.Top[:1]),
 		} {
 			got := tr.allPeaks(a, p.owners(a), anyKey, 1)[0]
-			want := p.Loads(p.routing(a)).Utilisation(p.owners(a).group())
+			want := p.Balance(p.routing(a), p.owners(a).group()).Utilisation
 			assert.Check(t, scalar.EqualWithinRel(got, want, 1e-6), "on %d partitions: got %v, want %v", a.partitions, got, want)
 		}
 	}

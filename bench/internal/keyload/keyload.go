@@ -3,7 +3,7 @@
 //
 //	traffic → rows                   [Read] (read.go, sample.go)
 //	rows → the busiest windows       [New] (windows.go), or [OfStream] for generated records (stream.go)
-//	windows and a routing → loads    [Traffic.Loads] and [Traffic.Bound] (this file)
+//	windows and a routing → loads    [Traffic.Balance] and [Traffic.Bound] (this file)
 //	the same in the worst window     [Traffic.Utilisation] and [Traffic.Imbalance] (worst.go)
 //	two routings → what moves        [Traffic.Switch] (switch.go)
 //	the doubts about all those       [Traffic.Doubts] (doubts.go)
@@ -232,22 +232,6 @@ func (l Placed) utilisation(g Group) float64 {
 	return busiest
 }
 
-// Loads holds the rates under a routing. They do not depend on the group.
-type Loads struct {
-	Windows []Placed
-	Mean    Placed
-}
-
-// Loads returns the rates of the slots under a routing.
-func (t *Traffic) Loads(r *Routing) Loads {
-	var l Loads
-	for _, w := range t.Windows {
-		l.Windows = append(l.Windows, r.In(w))
-	}
-	l.Mean = r.In(t.Mean)
-	return l
-}
-
 // SlotRates returns the rate of each slot in each of the chosen windows.
 func (t *Traffic) SlotRates(r *Routing) (byWindow [][]float64) {
 	for _, w := range t.Windows {
@@ -256,24 +240,19 @@ func (t *Traffic) SlotRates(r *Routing) (byWindow [][]float64) {
 	return byWindow
 }
 
-// Utilisation returns the highest utilisation of a group in any window.
-func (l Loads) Utilisation(g Group) (highest float64) {
-	for _, w := range l.Windows {
-		highest = max(highest, w.utilisation(g))
-	}
-	return highest
-}
-
 // A Balance holds the figures of the same names in [metrics.Summary].
 type Balance struct {
 	Utilisation, MeanUtilisation, Imbalance float64
 }
 
-// Balance returns the balance for a group.
-func (l Loads) Balance(g Group) Balance {
-	return Balance{
-		Utilisation: l.Utilisation(g), MeanUtilisation: l.Mean.utilisation(g), Imbalance: metrics.Imbalance(l.Mean.Slots),
+// Balance returns the balance of a routing with a group. Its utilisation is the highest in the chosen windows.
+func (t *Traffic) Balance(r *Routing, g Group) Balance {
+	mean := r.In(t.Mean)
+	b := Balance{MeanUtilisation: mean.utilisation(g), Imbalance: metrics.Imbalance(mean.Slots)}
+	for _, w := range t.Windows {
+		b.Utilisation = max(b.Utilisation, r.In(w).utilisation(g))
 	}
+	return b
 }
 
 // Bound returns what no routing can beat with a group, whose limit on utilisation is given. The imbalance is that of

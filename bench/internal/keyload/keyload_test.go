@@ -54,22 +54,22 @@ func pair(threads int) Group { return Group{Owners: []int{0, 1}, Threads: thread
 
 func TestBalance(t *testing.T) {
 	load := steady(20, 120, 30, 10)
-	hashed := load.Loads(load.routed([]int{0}, []int{0}, []int{1}))
-	assert.DeepEqual(t, hashed.Mean.Slots, []float64{160, 20}, rounding)
-	assert.DeepEqual(t, hashed.Balance(pair(1)), Balance{1.6, 1.6, 160.0 / 90}, rounding)
-	assert.DeepEqual(t, hashed.Utilisation(pair(4)), 1.2, rounding) // The large key has one thread.
+	hashed := load.routed([]int{0}, []int{0}, []int{1})
+	assert.DeepEqual(t, hashed.In(load.Mean).Slots, []float64{160, 20}, rounding)
+	assert.DeepEqual(t, load.Balance(hashed, pair(1)), Balance{1.6, 1.6, 160.0 / 90}, rounding)
+	assert.DeepEqual(t, load.Balance(hashed, pair(4)).Utilisation, 1.2, rounding) // The large key has one thread.
 	shared := pair(4)
 	shared.Unordered = true
-	assert.DeepEqual(t, hashed.Utilisation(shared), 0.4, rounding)
+	assert.DeepEqual(t, load.Balance(hashed, shared).Utilisation, 0.4, rounding)
 
 	// Two of three salts collide, and so share a thread.
-	salted := load.Loads(load.routed([]int{1, 0, 1}, []int{0}, []int{1}))
-	assert.DeepEqual(t, salted.Mean, Placed{Slots: []float64{80, 100}, LargestKey: 80}, rounding)
+	salted := load.routed([]int{1, 0, 1}, []int{0}, []int{1})
+	assert.DeepEqual(t, salted.In(load.Mean), Placed{Slots: []float64{80, 100}, LargestKey: 80}, rounding)
 }
 
 func TestWorstWindowDecides(t *testing.T) {
 	load := recorded("java", [][3]float64{{0, 1, 150}, {1, 0, 90}, {1, 1, 10}, {2, 1, 5}, {3, 1, 5}, {4, 1, 10}}...)
-	assert.DeepEqual(t, load.Loads(load.routed([]int{0}, []int{1})).Balance(pair(1)), Balance{1.5, 0.36, 4.0 / 3}, rounding)
+	assert.DeepEqual(t, load.Balance(load.routed([]int{0}, []int{1}), pair(1)), Balance{1.5, 0.36, 4.0 / 3}, rounding)
 	want := metrics.Bound{Partitions: 2, Utilisation: 1.5, Imbalance: 1, EvenUtilisation: 0.75, SplitShare: 2.0 / 3}
 	assert.DeepEqual(t, load.MeanBound(pair(1), 0.9), want, rounding)
 	assert.DeepEqual(t, load.Bound(pair(1), 0.8).Imbalance, 90.0/75, rounding)

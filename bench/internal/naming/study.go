@@ -133,7 +133,7 @@ func (n *Namings) count(s Setup, r Routing) int {
 func (s *Study) Balances(g keyload.Group) []keyload.Balance {
 	balances := make([]keyload.Balance, len(s.routings))
 	for i, r := range s.routings {
-		balances[i] = s.namings.Loads(r.Routing).Balance(g)
+		balances[i] = s.namings.Balance(r.Routing, g)
 	}
 	return balances
 }
@@ -185,7 +185,7 @@ func (n *Namings) Typical(setup Setup, g keyload.Group, s Summary) (best Naming,
 		if err != nil {
 			return m, err
 		}
-		distance := s.distance(n.Loads(r.Routing).Utilisation(g))
+		distance := s.distance(n.Balance(r.Routing, g).Utilisation)
 		// A plan lists the keys of the median naming, so a naming that treats more or fewer counts as this much further
 		// away. With a higher value, the simulated latency could belong to another utilisation than the median.
 		const otherKeys = 0.03
