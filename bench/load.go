@@ -140,8 +140,8 @@ func (s *sharedStream) hashes(client *partition.Client, key int) bool {
 // hashing returns the routing of the client's own partitioner on n partitions, under the names of the stream.
 func (s *sharedStream) hashing(load *keyload.Traffic, client *partition.Client, n int) *keyload.Routing {
 	return once(s, todayKey{load, client, n}, func() *keyload.Routing {
-		placements, numbers := s.placements(client, n), keyload.EachAlone(n).Owners
-		return load.Route(inStream(load, func(key int) []int { return numbers[placements[key]:][:1] }), load.Unhashed(client, n))
+		placements := s.placements(client, n)
+		return load.HashingBy(client, n, func(key int) partition.Placement { return placements[streamKey(load, key)] })
 	})
 }
 

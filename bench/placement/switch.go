@@ -27,19 +27,13 @@ func (c *churner) switchCost(m int) keyload.Cost {
 			return *cost
 		}
 	}
-	slots := func(placements []partition.Placement) func(key int) []int {
-		slot := make([]int, 1)
-		return func(key int) []int {
-			slot[0] = int(placements[key])
-			return slot
-		}
-	}
-	change.From = keyload.Setup{Routing: load.Route(slots(c.before), load.Unhashed(c.today.Client(), n)), Group: group(n)}
+	today := load.HashingBy(c.today.Client(), n, func(key int) partition.Placement { return c.before[key] })
+	change.From = keyload.Setup{Routing: today, Group: group(n)}
 	change.To = keyload.Setup{Routing: keyload.Keyless(m), Group: group(m)}
 	if c.hashesAlike() {
-		change.To.Routing = load.Route(slots(c.after), load.Unhashed(c.digests.Client(), m))
+		change.To.Routing = load.HashingBy(c.digests.Client(), m, func(key int) partition.Placement { return c.after[key] })
 	}
-	change.Moves = load.Moves(slots(c.before), n, c.moves)
+	change.Moves = load.Moves(today.SlotsOf, n, c.moves)
 	return load.Switch(change)
 }
 

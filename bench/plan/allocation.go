@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
@@ -162,13 +163,7 @@ func (a *allocation) splitKeys() (keys int) {
 }
 
 // partitionNumbers holds 0, 1, 2, …, so that a range of partitions needs no allocation. It is read-only.
-var partitionNumbers = func() []int {
-	numbers := make([]int, 2*MaxPartitions) // A topic can have more than a plan would give it.
-	for i := range numbers {
-		numbers[i] = i
-	}
-	return numbers
-}()
+var partitionNumbers = keyload.EachAlone(2 * MaxPartitions).Owners // A topic can have more than a plan would give it.
 
 // home returns the partition of a key if the table does not list it. Records that the client does not hash use several.
 func (a *allocation) home(digests *partition.Digests, key int) []int {
@@ -216,15 +211,5 @@ func (a *allocation) router(digests *partition.Digests) func(key int) []int {
 // owners holds, for each partition, the index of whatever limits its load. That is usually its consumer. For the write
 // limit, each partition is its own owner, so the same code finds the busiest consumer and the busiest partition.
 type owners []int
-
-// sumRates is like [keyload.ByOwner]. It overwrites and returns sums, which has an element for each owner. The caller
-// supplies that slice, so that repeated calls allocate nothing.
-func (o owners) sumRates(sums, rates []float64) []float64 {
-	clear(sums)
-	for p, rate := range rates {
-		sums[o[p]] += rate
-	}
-	return sums
-}
 
 func (a *allocation) eachPartition() owners { return partitionNumbers[:a.partitions] }

@@ -116,11 +116,9 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		for _, placement := range placements {
 			floats.ScaleTo(loads, left/max(restRate, roundingSlack), rest)
 			for rank, partitions := range placement {
-				for _, at := range partitions {
-					loads[at] += rates[rank] / float64(len(partitions))
-				}
+				keyload.Divide(loads, partitions, rates[rank])
 			}
-			byConsumer = append(byConsumer, floats.Max(consumers.sumRates(sums, loads)))
+			byConsumer = append(byConsumer, floats.Max(keyload.ByOwnerTo(sums, loads, consumers)))
 			byPartition = append(byPartition, floats.Max(loads))
 		}
 		busiest, hottest := naming.RangeOf(byConsumer).Median, naming.RangeOf(byPartition).Median

@@ -118,7 +118,7 @@ func (b *bias) apply(p *trialPlacement, window int) {
 	for _, k := range p.keys {
 		keyload.Divide(rest, k.partitions, -k.rate)
 	}
-	p.bins.sumRates(p.even, rest)
+	keyload.ByOwnerTo(p.even, rest, p.bins)
 	clear(p.deviations)
 	clear(p.skews)
 	p.hashedBins = make(owners, len(b.homes))

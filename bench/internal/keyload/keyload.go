@@ -143,8 +143,13 @@ func (t *Traffic) Reroute(like Routing, slotsOf func(key int) []int) *Routing {
 // Hashing returns the routing of the client's own partitioner on n partitions. It is safe for concurrent use, and panics
 // as [partition.Client.Place] does.
 func (t *Traffic) Hashing(n int) *Routing {
+	return t.HashingBy(t.Digests.Client(), n, func(key int) partition.Placement { return t.Digests.PlaceKey(key, n) })
+}
+
+// HashingBy is like [Traffic.Hashing] for another client or other names, under which the keys have the given homes.
+func (t *Traffic) HashingBy(client *partition.Client, n int, home func(key int) partition.Placement) *Routing {
 	numbers := EachAlone(n).Owners
-	return t.Route(func(key int) []int { return numbers[t.Digests.PlaceKey(key, n):][:1] }, t.Unhashed(t.Digests.Client(), n))
+	return t.Route(func(key int) []int { return numbers[home(key):][:1] }, t.Unhashed(client, n))
 }
 
 // Divide adds a rate to some slots in equal parts.
@@ -180,7 +185,12 @@ func EachAlone(n int) Group {
 // ByOwner adds up values by the owners of their slots. A consumer is overloaded by all of its partitions together, so no
 // single partition need look busy.
 func ByOwner(bySlot []float64, owners []int) []float64 {
-	sums := make([]float64, slices.Max(owners)+1)
+	return ByOwnerTo(make([]float64, slices.Max(owners)+1), bySlot, owners)
+}
+
+// ByOwnerTo is like [ByOwner], but allocates nothing. It overwrites and returns sums, which has an element for each owner.
+func ByOwnerTo(sums, bySlot []float64, owners []int) []float64 {
+	clear(sums)
 	for slot, x := range bySlot {
 		sums[owners[slot]] += x
 	}

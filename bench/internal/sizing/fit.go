@@ -7,6 +7,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -144,10 +145,7 @@ func (f *Fit) isolating(keys int) table {
 		for _, m := range moves {
 			rates[m.to] += f.peaks.Keys[m.rank].Rates[w]
 		}
-		clear(sums)
-		for partition, rate := range rates {
-			sums[f.owners[partition]] += rate
-		}
+		keyload.ByOwnerTo(sums, rates, f.owners)
 		t.load = max(t.load, floats.Max(sums)/f.threads)
 	}
 	return t

@@ -76,11 +76,7 @@ type layout struct {
 func (f *Fit) without(keys int) *layout {
 	l := &layout{Fit: f, byPartition: make([]float64, len(f.owners))}
 	for _, hashed := range f.hashed {
-		rates := make([]float64, len(f.partitionsOf))
-		for partition, rate := range hashed {
-			rates[f.owners[partition]] += rate
-		}
-		l.rates = append(l.rates, rates)
+		l.rates = append(l.rates, keyload.ByOwner(hashed, f.owners))
 		floats.Add(l.byPartition, hashed)
 	}
 	for rank, k := range f.peaks.Keys[:keys] {
