@@ -3,6 +3,7 @@ package placement
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -167,9 +168,10 @@ func busiestPartition(t *keyload.Traffic, r *keyload.Routing) *Window {
 	highest, at := t.HighestRates(r, each.Owners), t.WorstWindow(keyload.Setup{Routing: r, Group: each}).Span
 	bursty := t.Bursty
 	// Many keys can have a burst on one partition, although each is too small to stand out.
-	for p, burst := range t.SlotBursts(r) {
-		if amount := t.Count(r, burst)[p]; amount > keyload.WindowError*floats.Max(highest) {
-			highest[p], at, bursty = amount, burst, true
+	bursts := t.SlotBursts(r)
+	for _, p := range slices.Sorted(maps.Keys(bursts)) {
+		if amount := t.Count(r, bursts[p])[p]; amount > keyload.WindowError*floats.Max(highest) {
+			highest[p], at, bursty = amount, bursts[p], true
 		}
 	}
 	w := &Window{Imbalance: metrics.OverMean(floats.Max(highest), t.PeakRate(), len(highest)), Partition: floats.MaxIdx(highest)}

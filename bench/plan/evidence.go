@@ -202,7 +202,7 @@ func (p *planner) addResizes(e *Evidence, planned int) {
 		}
 		var moved keyload.Moved
 		for _, key := range keys {
-			moved.Add(float64(p.Represents(key)), 0, keyload.Chance(p.Digests.PlaceKey(key, to) != before[key]))
+			moved.Add(float64(p.Table.Represents(key)), 0, keyload.Chance(p.Digests.PlaceKey(key, to) != before[key]))
 		}
 		e.Resizes = append(e.Resizes, Resize{to, moved.KeyShare()})
 	}

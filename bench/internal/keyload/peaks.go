@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 
+	"gonum.org/v1/gonum/floats"
+
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -71,9 +73,8 @@ func (t *Traffic) ratesIn(at Span, hashed *Routing) traffic.WorstWindow {
 		}
 		return worst
 	}
-	for _, amount := range t.Count(hashed, at) {
-		worst.Hashed = append(worst.Hashed, t.Scale*amount)
-	}
+	worst.Hashed = t.Count(hashed, at)
+	floats.Scale(t.Scale, worst.Hashed)
 	amounts := make([]float64, t.Keys)
 	for _, row := range t.Rows[at.From:at.To] {
 		amounts[row.Key] += t.amount(row)

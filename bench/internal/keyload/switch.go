@@ -41,16 +41,10 @@ func (t *Traffic) Moves(today func(key int) []int, slots int, moves func(key int
 	all := make([]float64, slots)
 	small := Moved{All: t.records.Small}
 	for key := range t.Small() {
-		moved := moves(key)
-		small.Add(float64(t.Represents(key)), t.Records(key), Chance(moved))
-		homes := today(key)
-		for _, slot := range homes {
-			rate := t.Rate(key) / float64(len(homes))
-			all[slot] += rate
-			if moved {
-				m.Small[slot] += rate
-			}
-		}
+		chance, homes, rate := Chance(moves(key)), today(key), t.Rate(key)
+		small.Add(float64(t.Table.Represents(key)), t.Records(key), chance)
+		Divide(all, homes, rate)
+		Divide(m.Small, homes, chance*rate)
 	}
 	for slot := range all {
 		m.Small[slot] = ratio(m.Small[slot], all[slot])
@@ -294,23 +288,17 @@ func (c Change) times(lanes []lane, backlog []float64, w *Window) Times {
 	}
 	times.Pause = max(times.Pause, floats.Max(owned)/today.capacity())
 	times.AtRisk = max(times.AtRisk, floats.Max(inherited)/later.capacity())
-	times.Recovery = c.recovery(lanes, backlog, inherited, w)
+	if c.To.Routing == nil { // The old partition of a large key is taken to keep its thread as busy as the busiest consumer is.
+		times.Recovery = drainTime(times.AtRisk, 1-c.Utilisation)
+	} else {
+		times.Recovery = c.recovery(lanes, backlog, inherited, w)
+	}
 	return times
 }
 
 // recovery returns the time in which the spare capacity clears a backlog, which is given by lane and by new consumer.
 func (c Change) recovery(lanes []lane, backlog, inherited []float64, w *Window) (longest float64) {
 	g := c.To.Group
-	if c.To.Routing == nil {
-		// The old partition of a large key is taken to keep its thread as busy as the busiest consumer is.
-		longest = floats.Max(inherited) / g.capacity()
-		for i, l := range lanes {
-			if l.position >= 0 && g.limitsKeys() {
-				longest = max(longest, backlog[i]/g.Rate)
-			}
-		}
-		return drainTime(longest, 1-c.Utilisation)
-	}
 	load := c.To.In(w)
 	for consumer, rate := range ByOwner(load.Slots, g.Owners) {
 		longest = max(longest, drainTime(inherited[consumer]/g.capacity(), 1-rate/g.capacity()))

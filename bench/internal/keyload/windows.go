@@ -300,7 +300,7 @@ func (t Traffic) WithLarge(keys []int) *Traffic {
 		case t.Hashed(key):
 			t.records.Small += t.Records(key)
 			t.steadyParts.Small += t.Steady[key].Rate
-			t.smallKeys += float64(t.Represents(key))
+			t.smallKeys += float64(t.Table.Represents(key))
 		default:
 			t.steadyParts.Unkeyed += t.Steady[key].Rate
 		}
@@ -357,9 +357,6 @@ func (t *Traffic) HashesNull() bool { return t.Null >= 0 && t.Digests.Client().N
 
 // Routable reports whether a routing table can list a key. The name of an unlisted key is unknown.
 func (t *Traffic) Routable(key int) bool { return t.Hashed(key) && !t.Table.IsUnlisted(key) }
-
-// Represents is like [partition.KeyTable.Represents].
-func (t *Traffic) Represents(key int) int { return t.Table.Represents(key) }
 
 // HotKeys returns the top keys that need a noticeable part of a consumer or a partition.
 func (t *Traffic) HotKeys() []TopKey { return t.Top[:t.KeysAbove(hotShare*t.limit)] }

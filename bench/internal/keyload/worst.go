@@ -1,7 +1,6 @@
 package keyload
 
 import (
-	"iter"
 	"slices"
 
 	"gonum.org/v1/gonum/floats"
@@ -178,30 +177,25 @@ func (t *Traffic) HighestWindow(score func(*Window) float64) *Window {
 	return t.Windows[floats.MaxIdx(scores)]
 }
 
-// SlotBursts yields the slots whose share of some window is significantly above their overall share, each with its busiest
-// window. It yields none for a timeline, which has times only for its hot keys.
-func (t *Traffic) SlotBursts(r *Routing) iter.Seq2[int, Span] {
-	return func(yield func(int, Span) bool) {
-		if t.others != nil {
-			return
-		}
-		// Each slot becomes a key, so that the test for the bursts of keys applies. One more key stands for the records
-		// that are salted or have no key.
-		n := len(r.Unkeyed)
-		s := t.Rekeyed(n+1, slices.Clone(t.Rows))
-		for i, row := range s.Rows {
-			s.Rows[i].Key = int32(n)
-			if key := int(row.Key); t.Hashed(key) && len(r.SlotsOf(key)) == 1 {
-				s.Rows[i].Key = int32(r.SlotsOf(key)[0])
-			}
-		}
-		bursts := s.bursts(s.Totals())
-		for slot := range n {
-			if at, found := bursts[slot]; found && !yield(slot, at) {
-				return
-			}
+// SlotBursts returns the slots whose share of some window is significantly above their overall share, each with its busiest
+// window. It returns none for a timeline, which has times only for its hot keys.
+func (t *Traffic) SlotBursts(r *Routing) map[int]Span {
+	if t.others != nil {
+		return nil
+	}
+	// Each slot becomes a key, so that the test for the bursts of keys applies. One more key stands for the records
+	// that are salted or have no key.
+	n := len(r.Unkeyed)
+	s := t.Rekeyed(n+1, slices.Clone(t.Rows))
+	for i, row := range s.Rows {
+		s.Rows[i].Key = int32(n)
+		if key := int(row.Key); t.Hashed(key) && len(r.SlotsOf(key)) == 1 {
+			s.Rows[i].Key = int32(r.SlotsOf(key)[0])
 		}
 	}
+	bursts := s.bursts(s.Totals())
+	delete(bursts, n)
+	return bursts
 }
 
 // Count returns the amount that each slot gets from the rows of a window. The traffic must be a trace.
