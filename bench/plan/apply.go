@@ -79,11 +79,11 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 	if p.RecordedInTime() {
 		result.Start = p.StartOf(p.worstWindow(alloc).Span)
 		result.Window = time.Duration(p.Width)
-	} else if p.source.gaps != nil {
-		result.Findings = append(result.Findings, p.source.gaps...)
-		result.Fits = result.Fits && !finding.Blocked(p.source.gaps)
+	} else if p.gaps != nil {
+		result.Findings = append(result.Findings, p.gaps...)
+		result.Fits = result.Fits && !finding.Blocked(p.gaps)
 	} else if a.Window != nil && !p.Timed() {
-		records, _ := p.source.Keys.Total()
+		records, _ := p.Table.Total()
 		untimed := finding.Finding{Code: finding.HiddenBursts, Count: records, Total: records}
 		result.Findings = append(result.Findings, untimed)
 	}
@@ -182,11 +182,11 @@ func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *planner, 
 // their bytes, because the same key has another index in each input.
 func (a *Advice) allocation(p *planner) (allocation, error) {
 	// The loads would mix two partitioners, and a topic without a client would silently get those of murmur2.
-	if client := p.source.Client; (a.Routing.Custom != nil || client.IsFunc()) && !a.Routing.HasClient(client) {
+	if client := p.client; (a.Routing.Custom != nil || client.IsFunc()) && !a.Routing.HasClient(client) {
 		return allocation{}, finding.Invalid("Topic.Client", "pass the client that was planned for",
 			"the plan is for %s", a.Routing.Client)
 	}
-	alloc, err := deployed(a.Routing, a.Routing.Partitions, p.source.Keys)
+	alloc, err := deployed(a.Routing, a.Routing.Partitions, p.Table)
 	if err != nil {
 		return alloc, err
 	}

@@ -26,13 +26,13 @@ func (p *planner) prepareBacktest() {
 	first, second := halves[0], halves[1]
 	// The first half is scaled to the peak of the whole trace.
 	first.ScaleTo(p.RecordedRate())
-	p.before = plannerFor(p.source, first, *p.demand)
+	p.before = p.forSample(first, *p.demand)
 
 	// The second half keeps its rate relative to the whole. If it was calmer, scaling it up would test the plan against
 	// traffic that never occurred.
 	later := *p.demand
 	later.PeakRate *= min(1, second.Peak()/float64(second.Width)/(p.Peak()/float64(p.Width)))
-	p.after = plannerFor(p.source, second, later)
+	p.after = p.forSample(second, later)
 }
 
 // backtest returns nil without a trace, or if the remedy has no size for the first half.

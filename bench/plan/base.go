@@ -144,7 +144,7 @@ func (r ranker) foreseenGroup(choice Choice) *candidate {
 }
 
 // layoutToday returns where today's producers send the keys. It has one consumer for each partition.
-func layoutToday(d *Demand, s source) (allocation, error) {
+func layoutToday(d *Demand, client *partition.Client, keys *partition.KeyTable) (allocation, error) {
 	if d.Base == nil {
 		return keyHash(d.Partitions), nil
 	}
@@ -157,7 +157,7 @@ func layoutToday(d *Demand, s source) (allocation, error) {
 	case routing.Partitions != d.Partitions:
 		return allocation{}, finding.Conflict("Demand.Partitions", "Demand.Base", "remove one of them",
 			"the deployed plan is for %d partitions", routing.Partitions)
-	case !routing.HasClient(s.Client):
+	case !routing.HasClient(client):
 		return allocation{}, finding.Conflict("Topic.Client", "Demand.Base", "remove one of them",
 			"the deployed plan is for %s", routing.Client)
 	case d.Base.Remedy.IgnoresOrder() && !d.Unordered:
@@ -166,11 +166,11 @@ func layoutToday(d *Demand, s source) (allocation, error) {
 	case d.Choice != "" && !d.canFollow(d.Choice):
 		return allocation{}, finding.Conflict("Demand.Choice", "Demand.Base", "remove one of them",
 			"after %s, a plan changes only the sizes", d.Base.Remedy)
-	case len(routing.Tenants) > 0 && !s.Keys.HasTenants():
+	case len(routing.Tenants) > 0 && !keys.HasTenants():
 		return allocation{}, finding.Invalid("Traffic.Tenants", "set it, or give Traffic.Keys tenants",
 			"the keys have no tenants")
 	}
-	a, err := deployed(routing, d.Partitions, s.Keys)
+	a, err := deployed(routing, d.Partitions, keys)
 	a.fitting = d.Base.Fit.fitting(d.Base.Remedy, d, d.Partitions)
 	a.keyless = d.Base.Remedy == NoKey
 	a.shared = d.Base.Remedy == ShareGroup

@@ -210,7 +210,7 @@ func (r ranker) overflows(a allocation) (list []allocation) {
 func (r ranker) isolate(a allocation, keys []keyload.TopKey) allocation {
 	serialised, homes := make([][]byte, len(keys)), make([]int, len(keys))
 	for i, k := range keys {
-		serialised[i] = r.keyTable.Key(k.Key)
+		serialised[i] = r.Table.Key(k.Key)
 		homes[i] = a.home(r.Digests, k.Key)[0]
 		// A key stays where a deployed routing has put it. So a key that is isolated today keeps its partition.
 		if today := r.layoutToday; today.partitions == a.partitions && today.fixed != nil && len(today.fixed[k.Key]) == 1 {
@@ -221,6 +221,6 @@ func (r ranker) isolate(a allocation, keys []keyload.TopKey) allocation {
 	for i, k := range keys {
 		a.table = append(a.table, route{k.Key, []int{own[i]}})
 	}
-	a.reserve(r.keyTable, own)
+	a.reserve(r.Table, own)
 	return a
 }

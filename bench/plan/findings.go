@@ -58,7 +58,7 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 		add(finding.Finding{Code: finding.HiddenBursts, Duration: time.Duration(step)})
 	}
 	if d.Partitions > 0 {
-		list = append(list, placement.GrowthFindings(p.source.Client, d.Consumer(), d.Partitions, a.partitions)...)
+		list = append(list, placement.GrowthFindings(p.client, d.Consumer(), d.Partitions, a.partitions)...)
 		// The switch to overflow moves no key by itself, although the plan counts those that the router diverts later.
 		moved := *plan.RecordsMovedShare
 		if a.overflow != nil {
@@ -129,8 +129,8 @@ func (p *planner) doubts() []finding.Finding {
 // inputFindings returns the findings of the traffic, and the blockers that follow from them for a plan.
 func (p *planner) inputFindings(plan *Proposal) []finding.Finding {
 	n := plan.Partitions
-	list := slices.Clone(p.source.Findings)
-	total, _ := p.source.Keys.Total()
+	list := slices.Clone(p.Counted.Findings)
+	total, _ := p.Table.Total()
 	// Keys with several tenants are harmless to other plans. Here the traffic's finding is replaced by a blocker.
 	if plan.Choice == PerTenant {
 		list = slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Code == finding.SharedKeys })
@@ -161,7 +161,7 @@ func (p *planner) inputFindings(plan *Proposal) []finding.Finding {
 
 // tenantFindings returns a blocker if keys have several tenants. The pools are sized as if each key had one.
 func (p *planner) tenantFindings() []finding.Finding {
-	keys := p.source.Keys
+	keys := p.Table
 	total, _ := keys.Total()
 	shared, found := finding.Find(traffic.KeyFindings(keys), finding.SharedKeys)
 	// The null key is one key in the table, so its records are all counted for one tenant.

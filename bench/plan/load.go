@@ -112,7 +112,7 @@ func (p *planner) describeLoads(a allocation) []ConsumerLoad {
 			}
 			for consumer, part := range parts {
 				if l := &loads[consumer]; part > l.KeyUtilisation {
-					l.Key = p.source.Keys.Name(k.Key, p.source.Encoding)
+					l.Key = p.Table.Name(k.Key, p.Encoding)
 					l.KeyUtilisation = min(part, l.Utilisation) // The estimated windows can miss a little of a burst.
 				}
 			}

@@ -26,7 +26,7 @@ type KeyMargin struct {
 // keyMargin returns nil for recorded traffic, and for a plan that no size of a key can overload.
 func (p *planner) keyMargin(c *candidate) *KeyMargin {
 	// Overflow spreads a key of any size, and the other two ignore keys.
-	if p.source.Origin == nil || c.overflow != nil || c.keyless || c.shared || p.source.Client.IgnoresKey() {
+	if p.Origin == nil || c.overflow != nil || c.keyless || c.shared || p.client.IgnoresKey() {
 		return nil
 	}
 	assumed, withLargest := p.growingKeys(c.allocation)
@@ -96,7 +96,7 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		// If the largest key was underestimated, the next ones probably were too. Under Zipf's law, the key of rank k
 		// (from 1) has share × k^−exponent. To grow only one key would overstate the margin.
 		exponent := 0.0
-		if zipf, ok := traffic.FitZipf(p.source.Keys.Distinct(), share).(traffic.Zipf); ok {
+		if zipf, ok := traffic.FitZipf(p.Table.Distinct(), share).(traffic.Zipf); ok {
 			exponent = zipf.S
 		}
 		rates := make([]float64, len(keys))

@@ -142,7 +142,7 @@ func (o *Ordering) wait() error {
 
 // addSalting adds the salted strategies that a simulation compares by default.
 func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation) {
-	refusesSuffix := func(k traffic.Peak) bool { return !salting.TakesSuffix(k.Key, p.source.Encoding) }
+	refusesSuffix := func(k traffic.Peak) bool { return !salting.TakesSuffix(k.Key, p.Encoding) }
 	hot := sizing.Hot(p.largest, setup.partitions)
 	for _, s := range strategy.ForHotKeys() {
 		salted, ok := s.(*strategy.Salted)

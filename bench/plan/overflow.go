@@ -144,9 +144,6 @@ func (t *estimate) divertedRate(a allocation) (highest float64) {
 
 // An overflowReplay sends the records of a trace through the real router. It keeps the latest result.
 type overflowReplay struct {
-	keys   *partition.KeyTable
-	client *partition.Client
-
 	router     salting.Overflow
 	partitions int
 	rows       traffic.Trace
@@ -162,15 +159,15 @@ func (t *estimate) diverted(a allocation) keyload.Sample {
 		r.partitions = a.partitions
 		r.rows = append(r.rows[:0], t.Rows...)
 		// The budgets are for the planned rate, so the trace is sped up to that rate.
-		r.route(t.Scale * float64(t.Width) / 1e9)
+		r.route(t.Table, t.Digests.Client(), t.Scale*float64(t.Width)/1e9)
 	}
 	return t.Rekeyed(a.partitions, r.rows)
 }
 
 // route replaces the keys of the rows. The records come speed times faster than they were recorded.
-func (r *overflowReplay) route(speed float64) {
-	hash := partition.NewMapping(r.client, partition.DefaultUnkeyed(r.client))
-	router, err := r.router.Builder(hash)(r.keys, r.partitions)
+func (r *overflowReplay) route(keys *partition.KeyTable, client *partition.Client, speed float64) {
+	hash := partition.NewMapping(client, partition.DefaultUnkeyed(client))
+	router, err := r.router.Builder(hash)(keys, r.partitions)
 	if err != nil {
 		panic(err) // The planner and deploy.Plan.Check accept only valid parameters.
 	}
@@ -181,7 +178,7 @@ func (r *overflowReplay) route(speed float64) {
 	for rows := range slices.Chunk(r.rows, len(slots)) {
 		b = partition.Batch{Slice: b.Slice + 1, Time: b.Time[:0], Key: b.Key[:0], Bytes: b.Bytes[:0], Source: b.Source[:0]}
 		for _, row := range rows {
-			if int(row.Key) == r.keys.NullIndex() {
+			if int(row.Key) == keys.NullIndex() {
 				row.Key = partition.NullKey
 			}
 			b.Time = append(b.Time, int64(float64(row.Time-start)/speed))

@@ -45,14 +45,6 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A source is the traffic and topic to plan for. It is a copy, so that the planner can replace the caller's fields.
-type source struct {
-	traffic.Traffic
-	partition.Topic
-	layoutToday allocation        // where today's producers send the keys
-	gaps        []finding.Finding // set if the times were dropped, because too many records have none
-}
-
 // ErrNoKeys means that all records of the traffic have a null key. Demand.AssumeEvenLoad plans without any traffic.
 var ErrNoKeys = keyload.ErrNoKeys
 
@@ -161,8 +153,9 @@ func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 // It is not safe for concurrent use.
 type planner struct {
 	ranker
-	source        source
-	before, after *planner // for the halves of a trace; nil without usable times
+	client        *partition.Client // of the topic, as the caller has given it
+	gaps          []finding.Finding // set if the times were dropped, because too many records have none
+	before, after *planner          // for the halves of a trace; nil without usable times
 
 	background *background
 	simulated  map[string]*simulation // by allocation and seed
@@ -186,19 +179,19 @@ func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner
 	if err != nil {
 		return nil, err
 	}
-	source := source{Traffic: *in.Counted, Topic: topic.WithDefaults(), gaps: in.Gaps}
-	records, size := source.Keys.Total()
-	switch client := source.Client; {
+	p := &planner{client: topic.WithDefaults().Client, gaps: in.Gaps}
+	records, size := in.Table.Total()
+	switch client := p.client; {
 	case client.System != "Kafka":
 		return nil, finding.Invalid("Topic.Client", "use a Kafka client", "%s is for %s", client.Name, client.System)
-	case d.Choice == PerTenant && !source.Keys.HasTenants():
+	case d.Choice == PerTenant && !in.Table.HasTenants():
 		return nil, finding.Invalid("Traffic.Tenants", "set it, or give Traffic.Keys tenants", "the keys have no tenants")
-	case source.Keys.Len() == 1 && source.Keys.HasNull() && d.Choice != NoKey && d.deployedRemedy() != NoKey:
+	case in.Table.Len() == 1 && in.Table.HasNull() && d.Choice != NoKey && d.deployedRemedy() != NoKey:
 		return nil, ErrNoKeys
 	case size > 0:
 		d.RecordBytes = float64(size) / float64(records)
 	}
-	if source.layoutToday, err = layoutToday(&d, source); err != nil {
+	if p.layoutToday, err = layoutToday(&d, p.client, in.Table); err != nil {
 		return nil, err
 	}
 	if err := in.Check("Demand.PeakRate"); err != nil {
@@ -209,30 +202,28 @@ func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner
 	if err := d.checkRates(); err != nil {
 		return nil, err
 	}
-	return plannerFor(source, in.Sample, d), nil
+	return p.forSample(in.Sample, d), nil
 }
 
-// plannerFor returns a planner for a sample, which it scales so that its busiest window has the rate to plan for. The
-// demand must be complete and valid.
-func plannerFor(source source, s keyload.Sample, d Demand) *planner {
+// forSample returns a planner for the same topic, and scales the sample so that its busiest window has the rate to plan
+// for. The demand must be complete and valid.
+func (p *planner) forSample(s keyload.Sample, d Demand) *planner {
 	t := newEstimate(s, d.designRate()/s.Peak(), d.partitionLimit(), d.MaxNamings)
-	t.overflow = overflowReplay{keys: source.Keys, client: source.Client.ForEncoding(source.Encoding)}
 	// Consumers may be limited in records while partitions are limited in bytes. A key with few but large records then
 	// matters only for the write limit, which takes a second estimate to see. That estimate is left out if the whole
 	// topic would fit into one partition even with records of largerRecords times the mean size. A higher factor only
 	// costs time, and a lower one could miss a peak of large records.
 	const largerRecords = 2
-	if _, size := source.Keys.Total(); size > 0 && !s.InBytes && d.limitsBytes() &&
+	if _, size := s.Table.Total(); size > 0 && !s.InBytes && d.limitsBytes() &&
 		largerRecords*d.designRate() > d.writeLimit() {
 		s.InBytes = true
 		s.Measured, s.Whole = false, false
 		t.inBytes = newEstimate(s, t.Scale/d.RecordBytes, d.writeLimit(), d.MaxNamings)
 	}
 	r := newRanker(t, &d)
-	r.keyTable = source.Keys
-	r.layoutToday = source.layoutToday
+	r.layoutToday = p.layoutToday
 	return &planner{
-		ranker: r, source: source, background: &background{slots: make(chan struct{}, concurrentRuns)},
+		ranker: r, client: p.client, gaps: p.gaps, background: &background{slots: make(chan struct{}, concurrentRuns)},
 		simulated: map[string]*simulation{},
 	}
 }

@@ -62,7 +62,7 @@ func TestTrafficThatCannotBePlanned(t *testing.T) {
 	}
 
 	p := plannerOf(t, Demand{PeakRate: 5}, timed(2, atTimes(49, 0, 60)))
-	assert.Check(t, !p.Timed() && slices.Contains(p.source.Findings, finding.Finding{Code: finding.HiddenBursts, Count: 2, Total: 100}))
+	assert.Check(t, !p.Timed() && slices.Contains(p.Counted.Findings, finding.Finding{Code: finding.HiddenBursts, Count: 2, Total: 100}))
 	scan := bucketed(t, 60)
 	scan.Findings = []finding.Finding{{Code: finding.PartialScan}}
 	assert.Check(t, !plannerOf(t, Demand{PeakRate: 5}, scan).Timed())
@@ -76,7 +76,7 @@ func TestRateAndSizesComeFromTheTraffic(t *testing.T) {
 	assert.DeepEqual(t, []float64{d.PeakRate, d.RecordBytes}, []float64{10_000, 200}, rounding)
 
 	totals := listOf(t, entry{keyAt(0), 1, 5e6, ""}, entry{keyAt(1), 1, 10, ""})
-	keys := plannerOf(t, Demand{PeakRate: 5, RecordBytes: 500}, totals).source.Keys
+	keys := plannerOf(t, Demand{PeakRate: 5, RecordBytes: 500}, totals).Table
 	assert.DeepEqual(t, []int64{keys.Records(0), keys.Records(1)}, []int64{10_000, 1})
 }
 

@@ -101,7 +101,7 @@ func (p *planner) longestPoll(records int64) float64 {
 
 // fullPoll returns the number of records in the slowest kind of poll, and their mean processing time in seconds.
 func (p *planner) fullPoll(limit int64) (records, seconds float64) {
-	d, keys := p.demand, p.source.Keys
+	d, keys := p.demand, p.Table
 	if d.By != placement.Bytes {
 		return float64(limit), 1 / d.ConsumerRate
 	}

@@ -80,7 +80,7 @@ func (p *planner) describeTraffic(a *Advice) {
 			Rate: p.RecordedRate(), Widened: p.Widened, Scaled: !p.Measured, Replayed: p.Replayable(),
 		}
 	}
-	if origin := p.source.Origin; origin != nil {
+	if origin := p.Origin; origin != nil {
 		a.Generated = &Generated{Users: origin.Traffic.Users, Tenants: origin.Traffic.Tenants}
 		if p.Timed() {
 			a.Generated.PeakSeconds = p.WindowOf(p.AtPeak()).Seconds()
@@ -97,7 +97,7 @@ func (p *planner) describeTraffic(a *Advice) {
 	if len(p.HotKeys()) > 0 {
 		a.LargestKey = new(p.hotKey(p.Top[0].Key, p.Top[0].Peak, nil))
 	}
-	a.IgnoresKeys = p.source.Client.IgnoresKey()
+	a.IgnoresKeys = p.client.IgnoresKey()
 }
 
 // proposal describes a remedy that has been confirmed.
@@ -295,7 +295,7 @@ func (p *planner) oversized() *Oversized {
 }
 
 func (p *planner) hotKey(key int, peak float64, partitions []int) HotKey {
-	name := p.source.Keys.Name(key, p.source.Encoding)
+	name := p.Table.Name(key, p.Encoding)
 	return HotKey{Key: name, Rate: peak, Share: peak / p.PeakRate(), Partitions: partitions, Invented: p.isInvented(key)}
 }
 
@@ -304,10 +304,9 @@ func (p *planner) deployable(o allocation) *deploy.Plan {
 	if o.deployed != nil {
 		return new(*o.deployed)
 	}
-	s := p.source
-	plan := &deploy.Plan{Schema: deploy.Schema, KeyEncoding: s.Encoding.String(), Partitions: o.partitions}
-	plan.SetClient(s.Client)
-	encoding := s.Encoding
+	plan := &deploy.Plan{Schema: deploy.Schema, KeyEncoding: p.Encoding.String(), Partitions: o.partitions}
+	plan.SetClient(p.client)
+	encoding := p.Encoding
 	if _, needed := encoding.Schema(); needed { // A partitioner has the serialised key, but no schema.
 		encoding = partition.Hex
 		plan.KeyEncoding = partition.Hex.String()
@@ -320,7 +319,7 @@ func (p *planner) deployable(o allocation) *deploy.Plan {
 		}
 	case o.table != nil:
 		for _, r := range o.table {
-			key := deploy.KeyOf(s.Keys.Key(r.key), encoding)
+			key := deploy.KeyOf(p.Table.Key(r.key), encoding)
 			plan.Table = append(plan.Table, salting.Route{KeyText: key, Partitions: r.partitions})
 		}
 		if o.isolates() {
@@ -347,7 +346,7 @@ func (p *planner) brokers(a allocation) *cluster.Report {
 	}
 	a.overflow = nil // Its rates are in another unit. Without it, the busiest broker can only be busier.
 	d, s, scale := p.demand, p.Sample, p.Scale
-	if _, size := p.source.Keys.Total(); size > 0 {
+	if _, size := p.Table.Total(); size > 0 {
 		s.InBytes = true
 	} else if d.By == placement.Records {
 		scale *= cmp.Or(d.RecordBytes, 1)

@@ -127,7 +127,7 @@ func TestDescriptionOfTheTraffic(t *testing.T) {
 
 func TestRoutingNeedsNoSchema(t *testing.T) {
 	p := withRates(t, Demand{}, 1)
-	p.source.Encoding = partition.KeySchema{}.WithCodec(nil)
+	p.Encoding = partition.KeySchema{}.WithCodec(nil)
 	routing := p.deployable(setup(2, 2, 1, route{0, []int{1}}))
 	key, err := routing.Table[0].Bytes()
 	assert.NilError(t, err)

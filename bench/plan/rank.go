@@ -8,16 +8,13 @@ import (
 	"sync"
 
 	"gonum.org/v1/gonum/floats"
-
-	"github.com/keyspread/keyspread/partition"
 )
 
 // A ranker finds the cheapest candidate of a remedy that meets the constraints of a demand. It only calculates, and
 // leaves the simulation to the planner.
 type ranker struct {
 	*estimate
-	demand   *Demand
-	keyTable *partition.KeyTable // has the bytes of the estimate's keys
+	demand *Demand
 	// layoutToday is where today's producers send the keys. It has no partitions for a new topic.
 	layoutToday allocation
 	// assignments caches the owners of the partitions, by the numbers of partitions and of consumers.

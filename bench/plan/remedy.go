@@ -98,7 +98,7 @@ func (p *planner) choices() []Choice {
 		case Partitions:
 			return d.To > 0 && d.To == d.Partitions || d.LimitsCount() && d.MaxPartitions == d.Partitions
 		case NoKey:
-			return p.source.Client.IgnoresKey() && d.Choice != NoKey
+			return p.client.IgnoresKey() && d.Choice != NoKey
 		case PerTenant:
 			return d.Choice != PerTenant
 		case Pinned, Isolated, Salted:
@@ -130,7 +130,7 @@ func (p *planner) forbids(c Choice) Obstacle {
 		return KeysMustStay
 	case d.Joined && c == ShareGroup: // Any member may get a key, and only one has its state.
 		return KeysMustStay
-	case !c.RunsOn(p.source.Client, d.Consumer()):
+	case !c.RunsOn(p.client, d.Consumer()):
 		return OtherClient
 	case d.remedyOf(c).Reorders() && !allowsReordering:
 		return BreaksOrder
@@ -336,7 +336,7 @@ func (p *planner) keepsOrder(c Choice) bool {
 	// Pools are selected by tenant, so a key that two tenants use is on two partitions. A client that ignores keys has
 	// never kept their order.
 	sharedKeys := c == PerTenant && finding.Has(p.tenantFindings(), finding.SharedKeys)
-	return !p.demand.remedyOf(c).Reorders() && !sharedKeys && !p.source.Client.IgnoresKey()
+	return !p.demand.remedyOf(c).Reorders() && !sharedKeys && !p.client.IgnoresKey()
 }
 
 // recommend returns the cheapest feasible remedy that the demand selects, and that need not give way to another. If

@@ -33,7 +33,7 @@ func (p *planner) beforeGrowth() ranker {
 	if p.now == nil {
 		d := *p.demand
 		d.GrowthPerYear = 0
-		p.now = &plannerFor(p.source, p.Sample, d).ranker
+		p.now = &p.forSample(p.Sample, d).ranker
 	}
 	return *p.now
 }

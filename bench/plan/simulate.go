@@ -81,7 +81,7 @@ func (p *planner) contradicts(r *bench.Result, c *candidate) bool {
 	variance := 2.0
 	if c.keyless {
 		size := cmp.Or(float64(r.Bytes)/float64(max(1, r.Records)), keyload.AssumedRecordBytes)
-		variance += float64(partition.DefaultUnkeyed(p.source.Client).BatchBytes) / size
+		variance += float64(partition.DefaultUnkeyed(p.client).BatchBytes) / size
 	}
 	// The highest of n normal values is about √(2 ln n) standard deviations above the mean, and rarely one more.
 	members := float64(c.members())
@@ -207,7 +207,7 @@ func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 	}
 	e := &bench.Experiment{
 		Traffic: t,
-		Topic:   partition.Topic{Client: p.source.Client, Encoding: p.source.Encoding, Partitions: a.partitions},
+		Topic:   partition.Topic{Client: p.client, Encoding: p.Encoding, Partitions: a.partitions},
 		Group: bench.Group{
 			Consumers: a.consumers,
 			Assignor:  d.Assignor,
@@ -242,7 +242,7 @@ func (p *planner) setStrategy(e *bench.Experiment, a allocation) {
 	switch o := a.overflow; {
 	case a.shared:
 		s = &strategy.ShareGroup{Consumers: a.members()}
-	case a.keyless && NoKey.RunsOn(p.source.Client, p.demand.Consumer()):
+	case a.keyless && NoKey.RunsOn(p.client, p.demand.Consumer()):
 		s = &strategy.NoKey{}
 	case a.keyless: // The row shows what another client would gain.
 		s = &strategy.RoundRobin{}

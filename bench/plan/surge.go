@@ -68,7 +68,7 @@ const surgeUtilisation = 1.5
 
 // reviewTenants returns nil with fewer than two tenants.
 func (p *planner) reviewTenants(ctx context.Context, a *Advice, hashed allocation) (r *TenantReview, err error) {
-	if !p.source.Keys.HasTenants() {
+	if !p.Table.HasTenants() {
 		return nil, nil
 	}
 	peak := p.LargestTenant()
@@ -106,7 +106,7 @@ func (p *planner) compareKeys(ctx context.Context, r *TenantReview, best *Propos
 		return err
 	}
 	r.ByTenant = planned
-	origin := p.source.Origin
+	origin := p.Origin
 	if origin == nil || origin.Traffic.KeyedBy() != traffic.ByTenant || origin.Traffic.Hot != nil {
 		return nil // The hot keys would be tenants, which say nothing about users.
 	}
@@ -123,7 +123,7 @@ func (p *planner) compareKeys(ctx context.Context, r *TenantReview, best *Propos
 func (p *planner) tenantIsKey() bool {
 	// The names cannot be compared, because the key may be an ID while the tenant is a name. The null key is left out,
 	// because any tenant can have records without a key.
-	keys := p.source.Keys
+	keys := p.Table
 	seen := map[string]bool{}
 	for key := range keys.Len() {
 		for load := range keys.Tenants(key) {
@@ -138,14 +138,14 @@ func (p *planner) tenantIsKey() bool {
 
 func (p *planner) keying() *Keying {
 	key, rate := p.largestKey()
-	return &Keying{Keys: p.source.Keys.Distinct(), Largest: p.hotKey(key, rate, nil)}
+	return &Keying{Keys: p.Table.Distinct(), Largest: p.hotKey(key, rate, nil)}
 }
 
 // keyedByTenant returns the traffic with the tenant as its key. A trace keeps its times, because the users of a tenant
 // can have a burst together that none of them has alone. Other traffic has the rates of one window.
 func (p *planner) keyedByTenant(w *keyload.Window) (_ *traffic.Traffic, err error) {
-	keys := p.source.Keys
-	if p.source.Trace == nil {
+	keys := p.Table
+	if p.Counted.Trace == nil {
 		busiest, err := p.During(w)
 		if err != nil {
 			return nil, err
@@ -167,7 +167,7 @@ func (p *planner) keyedByTenant(w *keyload.Window) (_ *traffic.Traffic, err erro
 			index[load.Tenant] = int32(i)
 		}
 	}
-	t := &traffic.Traffic{Keys: counter.Table(), Trace: slices.Clone(p.source.Trace)}
+	t := &traffic.Traffic{Keys: counter.Table(), Trace: slices.Clone(p.Counted.Trace)}
 	if p.Origin.InventsKeys() { // The tenants are invented too.
 		t.Origin = new(traffic.Origin)
 	}
@@ -186,7 +186,7 @@ func (p *planner) planFor(ctx context.Context, t *traffic.Traffic, best *Proposa
 	if p.Measured && t.Trace != nil {
 		d.PeakRate = 0
 	}
-	other, err := newPlanner(t, partition.Topic{Client: p.source.Client}, d)
+	other, err := newPlanner(t, partition.Topic{Client: p.client}, d)
 	if err != nil {
 		return nil, err
 	}
