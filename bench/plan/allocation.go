@@ -149,17 +149,7 @@ func (a *allocation) pins() bool {
 // salts reports whether a table splits some key, in a plan or under a deployed routing.
 func (a *allocation) salts() bool {
 	splits := func(r salting.Route) bool { return len(r.Partitions) > 1 }
-	return a.splitKeys() > 0 || a.deployed != nil && slices.ContainsFunc(a.deployed.Table, splits)
-}
-
-// splitKeys counts the keys that the table splits.
-func (a *allocation) splitKeys() (keys int) {
-	for _, r := range a.table {
-		if r.splits() {
-			keys++
-		}
-	}
-	return keys
+	return slices.ContainsFunc(a.table, route.splits) || a.deployed != nil && slices.ContainsFunc(a.deployed.Table, splits)
 }
 
 // partitionNumbers holds 0, 1, 2, …, so that a range of partitions needs no allocation. It is read-only.

@@ -170,9 +170,16 @@ func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *planner, 
 	if err := a.checkDeployable(); err != nil {
 		return nil, alloc, err
 	}
-	// The topic is given without partitions, because the count comes from the plan.
-	if p, err = a.plannerForLater(t, topic.Resized(0)); err != nil {
-		return nil, alloc, err
+	topic = topic.Resized(0) // The count comes from the plan.
+	p, rate := a.laterRate(t, topic)
+	if p == nil {
+		stated := a.savedDemand()
+		if rate > stated.designRate() { // Up to there, the growth that was planned for covers the rise.
+			stated.PeakRate, stated.GrowthPerYear = rate, 0
+		}
+		if p, err = newPlanner(t, topic, stated); err != nil {
+			return nil, alloc, err
+		}
 	}
 	alloc, err = a.allocation(p)
 	return p, alloc, err
@@ -204,19 +211,6 @@ func (a *Advice) allocation(p *planner) (allocation, error) {
 
 // measured reports whether the plan took its rate from the times of a trace.
 func (a *Advice) measured() bool { return a.Window != nil && !a.Window.Scaled }
-
-// plannerForLater selects the rate at which later traffic is judged.
-func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*planner, error) {
-	recorded, rate := a.laterRate(t, topic)
-	if recorded != nil {
-		return recorded, nil
-	}
-	stated := a.savedDemand()
-	if rate > stated.designRate() { // Up to there, the growth that was planned for covers the rise.
-		stated.PeakRate, stated.GrowthPerYear = rate, 0
-	}
-	return newPlanner(t, topic, stated)
-}
 
 // laterRate returns a planner for the traffic's own rate if the plan also took its rate from times. Otherwise it
 // returns the stated rate, raised in proportion if the traffic is busier than both that rate and the planned trace.

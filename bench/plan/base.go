@@ -64,10 +64,7 @@ func (a *Advice) Deployed() (Demand, error) {
 // LaterRate returns the Demand.PeakRate at which to plan again for later traffic. It agrees with [Advice.Apply], so a plan
 // that fails there is not called healthy here. The result is 0 if the rate is to come from the times of the traffic.
 func (a *Advice) LaterRate(t *traffic.Traffic, topic partition.Topic) float64 {
-	recorded, rate := a.laterRate(t, topic.Resized(0))
-	if recorded != nil {
-		return 0
-	}
+	_, rate := a.laterRate(t, topic.Resized(0))
 	return rate
 }
 

@@ -107,11 +107,6 @@ func (t *estimate) isInvented(key int) bool {
 	return t.Origin.Invents(key) && t.Routable(key)
 }
 
-// rankOf returns the index of a key in top, or -1.
-func (t *estimate) rankOf(key int) int {
-	return slices.IndexFunc(t.Top, func(k keyload.TopKey) bool { return k.Key == key })
-}
-
 // place hashes every key to one of n partitions. The next call overwrites the result. The search tries many partition
 // counts, and a new slice of a million keys for each would be mostly garbage.
 func (t *estimate) place(n int) []partition.Placement {

@@ -111,8 +111,7 @@ func TestOrderingHasTheRoutingsOfTheTable(t *testing.T) {
 	p := withRates(t, Demand{Partitions: 2, PerThread: true, Threads: 2}, 60, 5, 55, 1, 50)
 	others := func(a allocation) (list []string) {
 		pinned := remedyWith(p, Pinned, a)
-		o, err := p.startOrdering(t.Context(), pinned, []*remedy{pinned})
-		assert.NilError(t, err)
+		o := p.startOrdering(t.Context(), pinned, []*remedy{pinned})
 		assert.NilError(t, o.wait())
 		for _, trade := range o.Others {
 			list = append(list, fmt.Sprintf("%s %t", trade.Choice, trade.Pins))

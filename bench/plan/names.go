@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -234,15 +235,9 @@ func (t *estimate) suffixed(key []byte, a allocation) (partitions []int) {
 
 // lists returns a function that reports whether the routing of an allocation names a key.
 func (t *estimate) lists(a allocation) func(key int) bool {
-	listed := map[string]bool{}
+	listed := routedKeys(cmp.Or(a.deployed, new(deploy.Plan)))
 	for _, r := range a.table {
 		listed[string(t.Table.Key(r.key))] = true
-	}
-	if a.deployed != nil {
-		for _, r := range slices.Concat(a.deployed.Table, salting.Table(a.deployed.Isolated)) {
-			key, _ := r.Bytes() // deploy.Plan.Check has read it.
-			listed[string(key)] = true
-		}
 	}
 	return func(key int) bool { return listed[string(t.Table.Key(key))] }
 }

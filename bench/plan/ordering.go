@@ -85,7 +85,7 @@ func (p *planner) orderingSetup(proposal *remedy) allocation {
 }
 
 // startOrdering begins to compare the routings. The proposal may be nil.
-func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies []*remedy) (*Ordering, error) {
+func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies []*remedy) *Ordering {
 	setup := p.orderingSetup(proposal)
 	o := &Ordering{Partitions: setup.partitions, Consumers: setup.consumers, Threads: setup.threads}
 	o.Hashing = p.trade(ctx, Partitions, setup)
@@ -117,11 +117,10 @@ func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies 
 			o.Others = append(o.Others, p.trade(ctx, c, a))
 		}
 	}
-	if !treatable {
-		return o, nil
+	if treatable {
+		p.addSalting(ctx, o, setup)
 	}
-	p.addSalting(ctx, o, setup)
-	return o, nil
+	return o
 }
 
 // wait completes the trades, once their simulations have ended.

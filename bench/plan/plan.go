@@ -129,9 +129,7 @@ func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	best := p.recommend(remedies)
 	var ordering *Ordering
 	if review { // Its simulations run while the advice is calculated.
-		if ordering, err = p.startOrdering(ctx, proposed(best, remedies), remedies); err != nil {
-			return nil, err
-		}
+		ordering = p.startOrdering(ctx, proposed(best, remedies), remedies)
 	}
 	for _, r := range remedies {
 		if r == best || review && r.simulated != nil { // Each back-test is another ranking, and only a review compares them.

@@ -154,7 +154,8 @@ func (p *planner) proposal(r *remedy) *Proposal {
 		p.addSwitch(out, a)
 	}
 	for _, route := range a.table {
-		out.HotKeys = append(out.HotKeys, p.hotKey(route.key, p.Top[p.rankOf(route.key)].Peak, route.partitions))
+		rank := slices.IndexFunc(p.Top, func(k keyload.TopKey) bool { return k.Key == route.key })
+		out.HotKeys = append(out.HotKeys, p.hotKey(route.key, p.Top[rank].Peak, route.partitions))
 	}
 	if a.fitting != nil {
 		out.Fit = &a.fitting.Fit

@@ -264,14 +264,20 @@ func (p *planner) setStrategy(e *bench.Experiment, a allocation) {
 	e.Strategies = []strategy.Strategy{s}
 }
 
+// routedKeys returns the serialised keys that a routing names.
+func routedKeys(routing *deploy.Plan) map[string]bool {
+	keys := map[string]bool{}
+	for _, r := range slices.Concat(routing.Table, salting.Table(routing.Isolated)) {
+		key, _ := r.Bytes() // deploy.Plan.Check has read it.
+		keys[string(key)] = true
+	}
+	return keys
+}
+
 // withRouted returns traffic whose table has every key and tenant that a deployed routing names. Some may have gone quiet
 // since, and a strategy would take them for typing errors. They get no records.
 func withRouted(t *traffic.Traffic, routing *deploy.Plan) *traffic.Traffic {
-	missing := map[string]bool{}
-	for _, k := range slices.Concat(routing.Table, salting.Table(routing.Isolated)) {
-		key, _ := k.Bytes() // deploy.Plan.Check has read it.
-		missing[string(key)] = true
-	}
+	missing := routedKeys(routing)
 	for key := 0; key < t.Keys.Len() && len(missing) > 0; key++ {
 		delete(missing, string(t.Keys.Key(key)))
 	}

@@ -23,19 +23,11 @@ func (t *estimate) splitShare(a allocation) float64 {
 			return true
 		case a.keyless || !t.Digests.Rule(key).Decides():
 			return a.partitions > 1
-		case a.hasPools() && t.hasSeveralTenants(key):
+		case a.hasPools() && ofOtherTenants(t.Table, key) > 0:
 			return true
 		}
 		return listed && len(partitionsOf(key)) > 1
 	})
-}
-
-func (t *estimate) hasSeveralTenants(key int) bool {
-	tenants := 0
-	for range t.Table.Tenants(key) {
-		tenants++
-	}
-	return tenants > 1
 }
 
 // group returns the consumers of an allocation.

@@ -121,3 +121,13 @@ func TestTableForTheWriteLimit(t *testing.T) {
 	c := p.cheapest(t.Context(), Salted, math.Inf(1))
 	assert.Check(t, scalar.EqualWithinAbs(c.written, 23.0/50, 1e-9), c.written)
 }
+
+// splitKeys counts the keys that the table splits.
+func (a *allocation) splitKeys() (keys int) {
+	for _, r := range a.table {
+		if r.splits() {
+			keys++
+		}
+	}
+	return keys
+}

@@ -43,13 +43,21 @@ func (p *planner) timeline(keys []keyload.TopKey) *Timeline {
 		steps[i] = TimeStep{Seconds: float64(int64(i)*step) / 1e9, Keys: make([]float64, len(keys))}
 	}
 
-	amounts := p.keyAmounts()
-	for w, rows := range p.Slide(amounts.change) {
+	// Steady keys share one total, as they do in the estimate, so that the chart shows the rates that the plan was sized for.
+	bursts, steady := make([]float64, p.Keys), 0.0
+	for w, rows := range p.Slide(func(key int, amount float64) {
+		if p.IsBursty(key) {
+			bursts[key] += amount
+		} else {
+			steady += amount
+		}
+	}) {
 		i := min(max(0, (rows[0].Time-start)/step), int64(len(steps)-1))
 		s := &steps[i]
 		s.Total = max(s.Total, w.Amount*p.Scale)
 		for j, k := range keys {
-			s.Keys[j] = max(s.Keys[j], amounts.of(k.Key)*p.Scale)
+			amount := bursts[k.Key] + steady*p.Steady[k.Key].Rate/max(1, p.SteadySum.Rate)
+			s.Keys[j] = max(s.Keys[j], amount*p.Scale)
 		}
 	}
 	// A step without a record has no window. Its rate is 0 only if the latest record is a whole window ago.
@@ -66,30 +74,4 @@ func (p *planner) timeline(keys []keyload.TopKey) *Timeline {
 	}
 	change := p.HotKeysChange(p.demand.ConsumerRate) != nil
 	return &Timeline{Start: time.Unix(0, start).UTC(), Steps: steps, HotKeysChange: change}
-}
-
-// windowAmounts tracks the amount of every key in a sliding window.
-type windowAmounts struct {
-	*estimate
-	byKey     []float64
-	steadyNow float64 // of all steady keys
-}
-
-func (t *estimate) keyAmounts() *windowAmounts {
-	return &windowAmounts{estimate: t, byKey: make([]float64, t.Keys)}
-}
-
-// change follows records that enter or leave the window. Steady keys share one total, as they do in the estimate, so
-// that the chart shows the rates that the plan was sized for.
-func (w *windowAmounts) change(key int, amount float64) {
-	if key == keyload.OtherKeys || w.Steady[key].Rate > 0 {
-		w.steadyNow += amount
-	} else {
-		w.byKey[key] += amount
-	}
-}
-
-// of gives a steady key its share of the steady traffic, as the plans do.
-func (w *windowAmounts) of(key int) float64 {
-	return w.byKey[key] + w.steadyNow*w.Steady[key].Rate/max(1, w.SteadySum.Rate)
 }
