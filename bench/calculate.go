@@ -21,7 +21,7 @@ func (e *Experiment) groupOn(l partition.Layout, consumers int) keyload.Group {
 	g := keyload.Group{Threads: max(1, e.Group.Threads), Rate: e.threadRate()}
 	switch {
 	case e.Group.ParallelPartitions:
-		g.Owners = assignor.Range.Owners(l.Slots(), l.Slots())
+		g.Owners = keyload.EachAlone(l.Slots()).Owners
 	case len(l) == 1:
 		g.Owners = e.Group.Assignor.Owners(l.Slots(), consumers)
 	default:

@@ -68,10 +68,7 @@ func (r *Result) combine(runs []*Result) {
 			continue
 		}
 		slices.Sort(values)
-		middle := values[len(values)/2]
-		if len(values)%2 == 0 {
-			middle = (values[len(values)/2-1] + middle) / 2
-		}
+		middle := (values[(len(values)-1)/2] + values[len(values)/2]) / 2
 		r.SetValue(name, middle)
 		r.Intervals[name] = [2]float64{quantileOf(values, tail), quantileOf(values, 1-tail)}
 	}
@@ -81,10 +78,8 @@ func (r *Result) combine(runs []*Result) {
 func quantileOf(sorted []float64, q float64) float64 {
 	at := q * float64(len(sorted)-1)
 	i := int(at)
-	if i+1 >= len(sorted) {
-		return sorted[len(sorted)-1]
-	}
-	return sorted[i] + (at-float64(i))*(sorted[i+1]-sorted[i])
+	next := min(i+1, len(sorted)-1)
+	return sorted[i] + (at-float64(i))*(sorted[next]-sorted[i])
 }
 
 // p99 returns the p99 latency in seconds, or infinity if the result has none.

@@ -9,6 +9,7 @@ import (
 
 	"gonum.org/v1/gonum/stat"
 
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
@@ -333,20 +334,18 @@ func (t *trial) meter(ctx context.Context) (keyload.Balance, error) {
 	if err != nil {
 		return keyload.Balance{}, t.spec.fromEngine(err)
 	}
-	loads := make([]float64, t.config.Layout.Slots())
+	loads := collect.NewLoads(t.config.Layout.Slots())
 	err = t.drain(ctx, t.stream.Again(), func(b *partition.Batch, slots []int32) error {
 		if t.producers.phase > 0 { // The names are to be typical of the setup at the start.
 			return nil
 		}
 		meter.Add(b, slots)
-		for i, slot := range slots {
-			if t.config.Service.PerByte {
-				loads[slot] += float64(b.Bytes[i])
-			} else {
-				loads[slot]++
-			}
-		}
+		loads.Arrive(b, slots, nil, nil)
 		return nil
 	})
-	return keyload.Balance{Utilisation: meter.Finish(), Imbalance: metrics.Imbalance(loads)}, err
+	amounts := loads.Records()
+	if t.config.Service.PerByte {
+		amounts = loads.Bytes()
+	}
+	return keyload.Balance{Utilisation: meter.Finish(), Imbalance: metrics.Imbalance(amounts)}, err
 }

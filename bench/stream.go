@@ -12,7 +12,6 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // A sharedStream is the traffic of one seed, which all trials of a pass share.
@@ -193,15 +192,9 @@ func (s *sharedStream) watchTenants(noisy []partition.Name) error {
 
 // tenantPeaks measures the tenants on a copy of the stream, once for all strategies of an experiment.
 func (s *sharedStream) tenantPeaks(e *Experiment, info strategy.StreamInfo) (*strategy.TenantPeaks, error) {
-	measure := func() (*strategy.TenantPeaks, error) {
-		n := e.Topic.Partitions
-		owners := info.Owners(n)
-		if e.Group.ParallelPartitions { // Each partition then has the throughput of a consumer.
-			owners = assignor.Range.Owners(n, n)
-		}
-		return strategy.MeasureTenants(info, s.Again(), e.Peak, owners)
-	}
-	return onceOrError(s, [2]any{"tenants", e}, measure)
+	return onceOrError(s, [2]any{"tenants", e}, func() (*strategy.TenantPeaks, error) {
+		return strategy.MeasureTenants(info, s.Again(), e.Peak, info.Owners(e.Topic.Partitions))
+	})
 }
 
 // noisiest returns the tenant with the highest peak rate.
