@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -281,6 +282,7 @@ func (c *churner) churn(m int) *Movement {
 		if !c.placed(i) {
 			rules := [2]partition.Rule{before.Rule(), after.Rule()}
 			u := undecided[rules]
+			u.From, u.To = rules[0].String(), rules[1].String()
 			u.Keys += c.keys.Represents(i)
 			u.Records += records
 			undecided[rules] = u
@@ -288,6 +290,7 @@ func (c *churner) churn(m int) *Movement {
 		}
 		cell := [2]partition.Placement{before, after}
 		f := flows[cell]
+		f.From, f.To = int(before), int(after)
 		f.Keys += c.keys.Represents(i)
 		f.Records += records
 		flows[cell] = f
@@ -310,8 +313,8 @@ func (c *churner) churn(m int) *Movement {
 			r.TenantsTouched++
 		}
 	}
-	r.Flow = flowList(flows)
-	r.Undecided = undecidedList(undecided)
+	r.Flow = inOrder(flows)
+	r.Undecided = inOrder(undecided)
 	r.TopMoved = c.topMoved(r.Records)
 	if hasTopics(c.from.Client) && hasTopics(c.to.Client) {
 		r.Effects = effects(r, c.Effects)
@@ -334,11 +337,8 @@ func (c *churner) topMoved(total int64) []MovedKey {
 	list := make([]MovedKey, len(top))
 	for at, i := range top {
 		list[at] = MovedKey{
-			Key: c.keys.Name(i, c.from.Encoding), Records: weight(i),
+			Key: c.keys.Name(i, c.from.Encoding), Records: weight(i), Share: float64(weight(i)) / float64(max(1, total)),
 			From: int(c.before[i]), To: int(c.after[i]),
-		}
-		if total > 0 {
-			list[at].Share = float64(list[at].Records) / float64(total)
 		}
 	}
 	return list
@@ -378,30 +378,11 @@ func SweepChurn(
 	return r, nil
 }
 
-func flowList(flows map[[2]partition.Placement]Flow) []Flow {
-	list := make([]Flow, 0, len(flows))
-	for cell, f := range flows {
-		f.From = int(cell[0])
-		f.To = int(cell[1])
-		list = append(list, f)
-	}
-	slices.SortFunc(list, func(a, b Flow) int {
-		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
-	})
-	return list
-}
-
-func undecidedList(undecided map[[2]partition.Rule]UndecidedFlow) []UndecidedFlow {
-	list := []UndecidedFlow{}
-	// Walking through the rules, and not through the map, gives the list a fixed order.
-	for from := range partition.Refused + 1 {
-		for to := range partition.Refused + 1 {
-			if u, ok := undecided[[2]partition.Rule{from, to}]; ok {
-				u.From = from.String()
-				u.To = to.String()
-				list = append(list, u)
-			}
-		}
+// inOrder lists flows by where they come from, and then by where they go. The result is never nil.
+func inOrder[Place cmp.Ordered, F any](flows map[[2]Place]F) []F {
+	list := make([]F, 0, len(flows))
+	for _, ends := range slices.SortedFunc(maps.Keys(flows), func(a, b [2]Place) int { return slices.Compare(a[:], b[:]) }) {
+		list = append(list, flows[ends])
 	}
 	return list
 }

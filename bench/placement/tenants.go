@@ -1,7 +1,6 @@
 package placement
 
 import (
-	"math/bits"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -60,9 +59,7 @@ func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 	for r, at := range order {
 		bit[at] = 1 << r
 		tenant := list[at]
-		if total > 0 {
-			tenant.Share = float64(by.Of(tenant.Records, tenant.Bytes)) / float64(total)
-		}
+		tenant.Share = float64(by.Of(tenant.Records, tenant.Bytes)) / float64(max(1, total))
 		t.top = append(t.top, tenant)
 	}
 	// A key can belong to several tenants. The masks are built once, so that each partition count needs no lookups by
@@ -82,19 +79,16 @@ func (t *tenantIndex) spread(placements []partition.Placement, n int) []Tenant {
 	if len(t.top) == 0 {
 		return nil
 	}
-	words := (n + 63) / 64
-	reached := make([]uint64, words*len(t.top)) // one bitset of partitions per tenant
+	reached := make([]uint32, n) // by partition, a bit mask of its tenants
 	for i, place := range placements {
-		p, ok := place.Partition()
-		// ranks &= ranks − 1 clears the lowest set bit, so the loop visits each listed tenant of the key once.
-		for ranks := t.ranks[i]; ok && ranks != 0; ranks &= ranks - 1 {
-			reached[bits.TrailingZeros32(ranks)*words+p/64] |= 1 << (p % 64)
+		if p, ok := place.Partition(); ok {
+			reached[p] |= t.ranks[i]
 		}
 	}
 	list := slices.Clone(t.top)
-	for i := range list {
-		for _, word := range reached[i*words : (i+1)*words] {
-			list[i].Partitions += bits.OnesCount64(word)
+	for _, ranks := range reached {
+		for i := range list {
+			list[i].Partitions += int(ranks >> i & 1)
 		}
 	}
 	return list
