@@ -188,7 +188,7 @@ func (b *Balance) measure(t totals) {
 		test = stats.KeyCounts(t.keys)
 	case b.By == Records:
 		b.Counted = "records"
-		test = stats.RecordCounts(t.load)
+		test = stats.KeyCounts(t.load)
 	}
 	b.ChiSquared = finite(test.Statistic)
 	b.PValue = finite(test.P)

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/internal/stats"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -308,7 +309,8 @@ func (s *spreader) expect(b *Balance) {
 		hashed := float64(s.weights.Records()) / float64(s.load()) // Even load raises the mean, and not the deviation.
 		b.CVExpected = finite(hashed * stats.ExpectedCV(b.Partitions, s.weights.S2()))
 	}
-	b.Floor = finite(stats.MinImbalance(s.weights.Heaviest(), s.load(), b.Partitions))
+	// All records of the largest key go to one partition, whatever the hash.
+	b.Floor = finite(max(1, metrics.OverMean(s.weights.Heaviest(), s.load(), b.Partitions)))
 }
 
 // test compares b with random placements of the same keys, if they are comparable.

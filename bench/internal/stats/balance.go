@@ -5,14 +5,6 @@ package stats
 
 import "math"
 
-// MinImbalance returns a lower bound on the imbalance of any hash over n partitions, given the
-// record count of the largest key and the total: max(1, key · n / records). It is NaN if records
-// is 0.
-func MinImbalance(key, records int64, n int) float64 {
-	// All records of the largest key go to one partition, and the mean load is records/n.
-	return max(1, float64(key)*float64(n)/float64(records))
-}
-
 // CV returns the coefficient of variation: the population standard deviation divided by the mean.
 // It is NaN if all loads are 0.
 func CV[L int64 | float64](loads []L) float64 {

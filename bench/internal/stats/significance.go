@@ -21,23 +21,13 @@ type ChiSquare struct {
 	P float64
 }
 
-// KeyCounts tests whether the numbers of distinct keys per partition are consistent with a uniform
-// hash. Do not pass record counts, because the records of a key are not placed independently. For
-// weighted keys, use [Weights.PlacementTest].
-func KeyCounts(keys []int64) ChiSquare { return chiSquare(keys) }
-
-// RecordCounts applies the test of [KeyCounts] to records per partition, for inputs without keys.
-// It assumes that every key occurs once. Repeated keys make P too small, so a small P is
-// inconclusive.
-func RecordCounts(records []int64) ChiSquare { return chiSquare(records) }
-
 // LooksRandom reports whether a uniform random hash could give these numbers of keys per partition. They can fail by
 // being too uneven, or too even, as when consecutive numbers are dealt in turn. Too few keys for a test look random.
 func LooksRandom(keys []int64) bool {
 	// A plan tests over a hundred counts, so a higher level would now and then reject a good hash. A lower one would
 	// overlook more bias among few keys.
 	const level = 1e-7
-	c := chiSquare(keys)
+	c := KeyCounts(keys)
 	if c.DF == 0 || math.IsNaN(c.P) {
 		return true
 	}
@@ -51,7 +41,10 @@ func LooksRandom(keys []int64) bool {
 	return min(c.P, even) > level
 }
 
-func chiSquare(counts []int64) ChiSquare {
+// KeyCounts tests whether the numbers of distinct keys per partition are consistent with a uniform hash. Numbers of
+// records will do only if every key occurs once: repeated keys make P too small, so a small P is then inconclusive.
+// For weighted keys, use [Weights.PlacementTest].
+func KeyCounts(counts []int64) ChiSquare {
 	n := float64(len(counts))
 	var total float64
 	for _, c := range counts {
@@ -192,7 +185,7 @@ func newGeneratingFunction(keys, partitions int) *generatingFunction {
 // addTerm adds Pois(λ; k)·x^k at every point. The k-th power of point j is point j·k modulo points, so the table of
 // sines and cosines serves for all powers.
 func (g *generatingFunction) addTerm(k int) {
-	q := math.Exp(logPoisson(g.lambda, k))
+	q := distuv.Poisson{Lambda: g.lambda}.Prob(float64(k))
 	step, at := k%g.points, 0
 	for j := range g.re {
 		g.re[j] += q * g.cos[at]
@@ -211,7 +204,7 @@ func (g *generatingFunction) tailNegligible(c int) bool {
 	const negligible = 1e-13
 	// The tail is at most a geometric series, whose sum is its first term divided by 1 − ratio.
 	ratio := g.lambda / float64(c+2) // upper bound on the ratio of consecutive tail terms
-	return ratio < 1 && float64(g.partitions)*math.Exp(logPoisson(g.lambda, c+1))/(1-ratio) < negligible
+	return ratio < 1 && float64(g.partitions)*distuv.Poisson{Lambda: g.lambda}.Prob(float64(c+1))/(1-ratio) < negligible
 }
 
 // coefficient returns P(max ≤ c), where x^c is the last term added.
@@ -237,12 +230,6 @@ func (g *generatingFunction) coefficient() float64 {
 		}
 		sum += term
 	}
-	k := g.keys
-	return min(max(sum/float64(g.points)/math.Exp(logPoisson(float64(k), k)), 0), 1)
-}
-
-// logPoisson returns the logarithm of the Poisson probability of k.
-func logPoisson(lambda float64, k int) float64 {
-	factorial, _ := math.Lgamma(float64(k) + 1)
-	return float64(k)*math.Log(lambda) - lambda - factorial
+	k := float64(g.keys)
+	return min(max(sum/float64(g.points)/distuv.Poisson{Lambda: k}.Prob(k), 0), 1)
 }

@@ -115,31 +115,21 @@ const placementsPerStream = 100
 // The result does not depend on GOMAXPROCS or the order of the keys. It is NaN without records or
 // with more than placementPartitionsMax partitions.
 func (w *Weights) PlacementTest(partitions int, heaviest int64, seed uint64) float64 {
-	reached, ok := w.countOverloads(partitions, heaviest, Placements, seed)
-	if !ok {
-		return math.NaN()
-	}
-	return float64(1+reached) / (Placements + 1)
-}
-
-// countOverloads counts the random placements that put at least heaviest records on some
-// partition. placements must be a multiple of 100. ok is false in the cases where
-// [Weights.PlacementTest] returns NaN.
-func (w *Weights) countOverloads(partitions int, heaviest, placements int64, seed uint64) (reached int64, ok bool) {
+	pValue := func(reached int64) float64 { return float64(1+reached) / (Placements + 1) }
 	switch {
 	case w.sum == 0 || partitions < 1 || partitions > placementPartitionsMax:
-		return 0, false
+		return math.NaN()
 	case partitions == 1: // One partition receives every record, so no sampling is needed.
 		if heaviest > w.records {
-			return 0, true
+			return pValue(0)
 		}
-		return placements, true
+		return pValue(Placements)
 	}
 	t := newPlacementSampler(w, partitions, heaviest, seed)
-	streams := placements / placementsPerStream
+	const streams = Placements / placementsPerStream
 	var next, all atomic.Int64
 	var workers sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), int(streams)) {
+	for range min(runtime.GOMAXPROCS(0), streams) {
 		workers.Go(func() {
 			loads := make([]int64, partitions)
 			for {
@@ -152,7 +142,7 @@ func (w *Weights) countOverloads(partitions int, heaviest, placements int64, see
 		})
 	}
 	workers.Wait()
-	return all.Load(), true
+	return pValue(all.Load())
 }
 
 // A placementSampler holds the precomputed parameters of [Weights.PlacementTest].
@@ -193,7 +183,7 @@ func (t *placementSampler) stream(i int64, loads []int64) int64 {
 	for range placementsPerStream {
 		clear(loads)
 		place(t.head, loads, source)
-		if t.hasTail && t.reachesWithTail(loads, normal) || !t.hasTail && t.reaches(loads) {
+		if t.hasTail && t.reachesWithTail(loads, normal) || !t.hasTail && slices.Max(loads) >= t.heaviest {
 			reached++
 		}
 	}
@@ -214,15 +204,6 @@ func place(weights, loads []int64, source *rand.PCG) {
 		high, _ := bits.Mul64(source.Uint64(), n)
 		loads[high] += weights[0]
 	}
-}
-
-func (t *placementSampler) reaches(loads []int64) bool {
-	for _, l := range loads {
-		if l >= t.heaviest {
-			return true
-		}
-	}
-	return false
 }
 
 // reachesWithTail adds a random part of the tail to each load, and reports whether any partition reaches the observed
