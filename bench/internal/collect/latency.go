@@ -85,14 +85,14 @@ const (
 )
 
 // bucket returns the bucket of x. Like a floating-point number, it consists of an exponent, shift, and the leading
-// subBits+1 bits of x. For example, 256 and 257 share bucket 256, and 258 is in bucket 257.
-func bucket(x int64) int {
+// subBits+1 bits of x. With 7 bits, 256 and 257 share bucket 256, and 258 is in bucket 257.
+func bucket(x int64, subBits int) int {
 	shift := max(bits.Len64(uint64(x))-subBits-1, 0)
 	return shift<<subBits + int(uint64(x)>>(uint(shift)&63))
 }
 
 // bounds returns the inclusive range of bucket i.
-func bounds(i int) (low, high int64) {
+func bounds(i, subBits int) (low, high int64) {
 	shift := max(i>>subBits-1, 0)
 	low = int64(i-shift<<subBits) << shift
 	return low, low + 1<<shift - 1
@@ -100,19 +100,12 @@ func bounds(i int) (low, high int64) {
 
 // Add counts x, which must be non-negative or [Never].
 func (h *Histogram) Add(x int64) {
-	if h.counts == nil {
-		h.counts = make([]int64, buckets)
-		h.min = math.MaxInt64
-	}
-	h.n++
-	if x == Never {
-		h.never = true
+	if x != Never {
+		h.AddDifferences([]int64{0}, []int64{x})
 		return
 	}
-	h.counts[bucket(x)]++
-	h.sum.add(uint64(x))
-	h.min = min(h.min, x)
-	h.max = max(h.max, x)
+	h.n++
+	h.never = true
 }
 
 // AddDifferences counts to[i] - from[i] for every i. The differences must not be negative.
@@ -129,7 +122,7 @@ func (h *Histogram) AddDifferences(from, to []int64) {
 	var sum uint128
 	for i, t := range from {
 		x := to[i] - t
-		// This is bucket(x). Setting a bit takes the place of its max.
+		// This is bucket(x, subBits). Setting a bit takes the place of its max.
 		shift := uint(bits.Len64(uint64(x)|1<<subBits) - subBits - 1)
 		counts[shift<<subBits+uint(uint64(x)>>(shift&63))]++
 		sum.add(uint64(x))
@@ -166,7 +159,7 @@ func (h *Histogram) Quantile(q float64) float64 {
 		left -= n
 		if left <= 0 {
 			// The midpoint halves the worst error. Narrowing the bucket to the known extremes makes a constant exact.
-			low, high := bounds(i)
+			low, high := bounds(i, subBits)
 			low = max(low, h.min)
 			high = min(high, h.max)
 			return float64(low) + float64(high-low)/2
@@ -196,8 +189,7 @@ func (r *CompactHistogram) Add(x int64) {
 	if x == Never {
 		return
 	}
-	shift := max(bits.Len64(uint64(x))-compactSubBits-1, 0)
-	at := shift<<compactSubBits + int(x>>uint(shift)) - r.first
+	at := bucket(x, compactSubBits) - r.first
 	if uint(at) >= uint(len(r.counts)) {
 		at = r.grow(at + r.first)
 	}
@@ -232,10 +224,8 @@ func (r *CompactHistogram) Quantile(q float64) float64 {
 	for i, n := range r.counts {
 		left -= int64(n)
 		if left <= 0 {
-			bucket := r.first + i
-			shift := max(bucket>>compactSubBits-1, 0)
-			low := int64(bucket-shift<<compactSubBits) << shift
-			high := min(low+1<<shift-1, r.max)
+			low, high := bounds(r.first+i, compactSubBits)
+			high = min(high, r.max)
 			return float64(low) + float64(high-low)/2
 		}
 	}

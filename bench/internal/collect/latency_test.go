@@ -15,10 +15,10 @@ import (
 func TestHistogramBuckets(t *testing.T) {
 	next := int64(0)
 	for i := range buckets {
-		low, high := bounds(i)
-		if low != next || bucket(low) != i || bucket(high) != i {
-			t.Fatalf("bucket %d is %d to %d, after %d; its bounds are in %d and %d", i, low, high, next, bucket(low),
-				bucket(high))
+		low, high := bounds(i, subBits)
+		if low != next || bucket(low, subBits) != i || bucket(high, subBits) != i {
+			t.Fatalf("bucket %d is %d to %d, after %d; its bounds are in %d and %d", i, low, high, next, bucket(low, subBits),
+				bucket(high, subBits))
 		}
 		if float64(high-low) > float64(low)/128 {
 			t.Fatalf("bucket %d, %d to %d, is too wide", i, low, high)

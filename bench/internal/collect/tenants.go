@@ -2,9 +2,9 @@ package collect
 
 import (
 	"math/bits"
-
-	"cmp"
 	"slices"
+
+	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -129,12 +129,9 @@ func Jain(x []float64) float64 {
 // others share the remainder equally.
 func MaxMin(demands []float64, capacity float64) []float64 {
 	order := make([]int, len(demands))
-	for i := range order {
-		order[i] = i
-	}
 	// This is water-filling. From the smallest demand up, each gets at most an equal part of what is left. For example,
 	// a capacity of 10 gives the demands 2, 5 and 9 the shares 2, 4 and 4.
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(demands[a], demands[b]) })
+	floats.ArgsortStable(slices.Clone(demands), order)
 	shares := make([]float64, len(demands))
 	for served, i := range order {
 		shares[i] = min(demands[i], capacity/float64(len(order)-served))
