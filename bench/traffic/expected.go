@@ -81,15 +81,14 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 		return stream.tally(origin, peak)
 	}
 	rates := stream.Rates()
-	unkeyed := t.rate() * stream.nullShare
-	steps := rates.steps(unkeyed)
+	steps := rates.steps()
 	result := &Traffic{Keys: t.Keys, Observed: t.Observed, PeakRate: steps.peak(peak), KeyBucket: t.bucket(), Findings: t.Findings}
 	if t.Keys != nil && !t.shaped() { // The recorded keys also have their own sizes and tenants.
 		return result, nil
 	}
 
 	keys := weightedKeys{
-		weights: rates.Mean(), unkeyed: unkeyed, recordBytes: t.MeanSize(), tenants: stream.keys.TenantNames(),
+		weights: rates.Mean(), unkeyed: rates.Unkeyed, recordBytes: t.MeanSize(), tenants: stream.keys.TenantNames(),
 		name:  func(b []byte, i int) []byte { return append(b, stream.keys.Key(i)...) },
 		index: map[int32]int{}, represents: stream.derivedKey.represents(),
 	}
@@ -239,7 +238,7 @@ func (s *Stream) tally(origin *Origin, peak time.Duration) (*Traffic, error) {
 		}
 	}
 	return &Traffic{
-		Keys: counter.Table(), Timeline: timeline, PeakRate: total.steps(0).peak(peak), Origin: origin, KeyBucket: t.bucket(),
+		Keys: counter.Table(), Timeline: timeline, PeakRate: total.steps().peak(peak), Origin: origin, KeyBucket: t.bucket(),
 		Findings: t.Findings,
 	}, nil
 }
@@ -261,9 +260,8 @@ type rateSteps struct {
 }
 
 // steps averages the rates over the buckets that a [Timeline] of this length would have, so that described and recorded
-// traffic have the same resolution. unkeyed is the mean rate of the records without a key, in records/s, which Rates
-// does not have.
-func (r *Rates) steps(unkeyed float64) rateSteps {
+// traffic have the same resolution.
+func (r *Rates) steps() rateSteps {
 	seconds := (r.Duration-1)/int64(time.Second) + 1
 	s := rateSteps{keys: map[int32][]float64{}}
 	s.width = widths[slices.IndexFunc(widths, func(w int64) bool { return seconds <= w*maxBuckets })]
@@ -273,17 +271,14 @@ func (r *Rates) steps(unkeyed float64) rateSteps {
 			s.keys[w.Key] = make([]float64, len(s.total))
 		}
 	}
-	base := pairwiseSum(r.Base) + unkeyed
+	base := pairwiseSum(r.Base) + r.Unkeyed
 	width := s.width * int64(time.Second)
 	for i := range s.total {
 		from := int64(i) * width
 		to := min(from+width, r.Duration)
 		// level is the base rate in this bucket as a multiple of its mean. It does not apply to the windows of hot
 		// keys.
-		level := 1.0
-		if r.arrivals != nil {
-			level = r.arrivals.mean(from, to)
-		}
+		level := r.Level(from, to)
 		s.total[i] = base * level
 		for key, rates := range s.keys {
 			rates[i] = r.Base[key] * level
