@@ -28,7 +28,7 @@ func (t *Traffic) Share(counts func(key int) bool) float64 {
 	var counted float64
 	for key := range t.Keys {
 		if key != t.Null && counts(key) {
-			counted += t.Records(key)
+			counted += t.recordsOf(key)
 		}
 	}
 	return share(counted, t.records.Total())
@@ -200,7 +200,7 @@ func ByOwnerTo(sums, bySlot []float64, owners []int) []float64 {
 // Placed holds the rates under a routing during one window.
 type Placed struct {
 	Slots      []float64
-	LargestKey float64 // the highest rate that one key sends to one slot
+	largestKey float64 // the highest rate that one key sends to one slot
 }
 
 // small returns the rate of the small keys on each slot.
@@ -226,8 +226,8 @@ func (r *Routing) In(w *Window) Placed {
 	for _, p := range r.Parts {
 		rate := p.Share * w.Large[p.Position]
 		l.Slots[p.Slot] += rate
-		if rate > l.LargestKey {
-			l.LargestKey = rate
+		if rate > l.largestKey {
+			l.largestKey = rate
 		}
 	}
 	return l
@@ -237,7 +237,7 @@ func (r *Routing) In(w *Window) Placed {
 func (l Placed) utilisation(g Group) float64 {
 	busiest := floats.Max(ByOwner(l.Slots, g.Owners)) / g.capacity()
 	if g.limitsKeys() {
-		return max(busiest, l.LargestKey/g.Rate)
+		return max(busiest, l.largestKey/g.Rate)
 	}
 	return busiest
 }
@@ -278,7 +278,7 @@ func (t *Traffic) Bound(g Group, limit float64) metrics.Bound {
 	for _, k := range t.keyPeaks() {
 		b.Utilisation = max(b.Utilisation, k.Peak/g.Rate)
 		if k.Peak/g.Rate > limit*(1+roundingSlack) {
-			b.SplitShare += ratio(t.Records(k.Key), t.records.Total())
+			b.SplitShare += ratio(t.recordsOf(k.Key), t.records.Total())
 		}
 	}
 	return b

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"gotest.tools/v3/assert"
 
@@ -15,6 +16,9 @@ import (
 )
 
 var rounding = cmpopts.EquateApprox(1e-9, 1e-9)
+
+// allFields lets a comparison see the unexported fields too.
+var allFields = cmp.AllowUnexported(Span{}, Placed{}, Waiting{})
 
 // recorded returns traffic for the given client from rows as in sampleOf, of which only the first key is large. Key 3 is null.
 func recorded(client string, rows ...[3]float64) *Traffic {
@@ -64,7 +68,7 @@ func TestBalance(t *testing.T) {
 
 	// Two of three salts collide, and so share a thread.
 	salted := load.routed([]int{1, 0, 1}, []int{0}, []int{1})
-	assert.DeepEqual(t, salted.In(load.Mean), Placed{Slots: []float64{80, 100}, LargestKey: 80}, rounding)
+	assert.DeepEqual(t, salted.In(load.Mean), Placed{Slots: []float64{80, 100}, largestKey: 80}, rounding, allFields)
 }
 
 func TestWorstWindowDecides(t *testing.T) {
@@ -151,7 +155,7 @@ func TestHighestBacklogOfAReplay(t *testing.T) {
 	// At 1.005 s, 100 of the 150 first records are done.
 	replay := recorded("java", slices.Concat(burst(0, 0, 150), burst(1, 2, 7), burst(1.005, 1, 200), burst(9, 0, 100))...)
 	waiting := replay.Backlog(Setup{replay.routed([]int{0}, []int{0}, []int{1}), pair(1)})
-	assert.DeepEqual(t, waiting, Waiting{ByKey: map[int]float64{0: 50, 1: 200, 2: 7}, BySlot: []float64{250, 7}})
+	assert.DeepEqual(t, waiting, Waiting{ByKey: map[int]float64{0: 50, 1: 200, 2: 7}, bySlot: []float64{250, 7}}, allFields)
 
 	// On average, the consumers are healthy. But the times are for that backlog.
 	load := steady(0, 40, 10, 10)

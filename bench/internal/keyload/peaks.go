@@ -76,7 +76,7 @@ func (t *Traffic) ratesIn(at Span, hashed *Routing) traffic.WorstWindow {
 	worst.Hashed = t.Count(hashed, at)
 	floats.Scale(t.Scale, worst.Hashed)
 	amounts := make([]float64, t.Keys)
-	for _, row := range t.Rows[at.From:at.To] {
+	for _, row := range t.Rows[at.from:at.to] {
 		amounts[row.Key] += t.amount(row)
 	}
 	for _, k := range t.Top {

@@ -139,13 +139,13 @@ func (in *Input) dropPartialTimes(t *traffic.Traffic, width time.Duration) {
 // newSample returns the rows of counted traffic, in the narrowest windows that its times allow.
 func newSample(t *traffic.Traffic, o Options) Sample {
 	s := Sample{
-		Rows: t.Trace, Table: t.Keys, Origin: t.Origin, Keys: t.Keys.Len(), Null: t.Keys.NullIndex(), RecordSize: 1, Unit: 1,
+		Rows: t.Trace, Table: t.Keys, Origin: t.Origin, Keys: t.Keys.Len(), Null: t.Keys.NullIndex(), RecordSize: 1, unit: 1,
 		requested: int64(cmp.Or(o.Window, DefaultWindow)), Counted: t,
 	}
 	if o.InBytes {
 		s.RecordSize = cmp.Or(t.MeanSize(), o.RecordBytes, AssumedRecordBytes)
 		if s.InBytes = t.HasSizes(); !s.InBytes { // Assume equal record sizes.
-			s.Unit = s.RecordSize
+			s.unit = s.RecordSize
 			s.sizes = traffic.FixedSize(math.Round(s.RecordSize))
 		}
 	}

@@ -62,14 +62,14 @@ func (t *Traffic) During(w *Window) (_ *traffic.Traffic, err error) {
 		const precision = 1e9 // A table holds whole records. With so many, rounding changes no share that matters.
 		run.Keys, err = Scaled(t.Table, func(key int, _ string) float64 {
 			share := t.LoadOf(key, w).Rate / w.Total()
-			return precision * share * t.RecordSize / t.Unit / max(1, t.of(t.Table.Records(key), t.Table.Bytes(key)))
+			return precision * share * t.RecordSize / t.unit / max(1, t.of(t.Table.Records(key), t.Table.Bytes(key)))
 		})
 		if err != nil {
 			return nil, err
 		}
 	}
 	records, bytes := run.Keys.Total()
-	run.Rate = units.Round(w.Total()/t.Unit*float64(records)/t.of(records, bytes), rateDigits)
+	run.Rate = units.Round(w.Total()/t.unit*float64(records)/t.of(records, bytes), rateDigits)
 	return run, nil
 }
 

@@ -35,9 +35,9 @@ type Sample struct {
 	Width   int64 // length of a window, in ns
 	Widened bool  // the requested window had too few records
 
-	// RecordSize is an average record, and Unit is an amount of 1, both in the unit of the rates. For rates in records,
+	// RecordSize is an average record, and unit is an amount of 1, both in the unit of the rates. For rates in records,
 	// both are 1.
-	RecordSize, Unit float64
+	RecordSize, unit float64
 	sizes            traffic.Sizes // set if the rates are in bytes, but the input has no sizes
 
 	// Measured is true if the times give the rate, so that the rows are all of the topic's records. Otherwise they are
@@ -406,7 +406,7 @@ func (s Sample) Totals() (byKey []Load, sum Load) {
 
 // A Span is a window of a sample: rows[from:to].
 type Span struct {
-	From, To int
+	from, to int
 	Amount   float64 // records or bytes
 }
 
@@ -422,15 +422,15 @@ func (s Sample) Slide(change func(key int, amount float64)) iter.Seq2[Span, []tr
 			w.Amount += sign * s.amount(r)
 			change(int(r.Key), sign*s.amount(r))
 		}
-		for w.To < len(s.Rows) {
-			first, now := w.To, s.Rows[w.To].Time
-			for ; s.Rows[w.From].Time <= now-s.Width; w.From++ {
-				apply(s.Rows[w.From], -1)
+		for w.to < len(s.Rows) {
+			first, now := w.to, s.Rows[w.to].Time
+			for ; s.Rows[w.from].Time <= now-s.Width; w.from++ {
+				apply(s.Rows[w.from], -1)
 			}
-			for ; w.To < len(s.Rows) && s.Rows[w.To].Time == now; w.To++ {
-				apply(s.Rows[w.To], 1)
+			for ; w.to < len(s.Rows) && s.Rows[w.to].Time == now; w.to++ {
+				apply(s.Rows[w.to], 1)
 			}
-			if !yield(w, s.Rows[first:w.To]) {
+			if !yield(w, s.Rows[first:w.to]) {
 				return
 			}
 		}
@@ -458,7 +458,7 @@ func (s Sample) peaksOf(n int, partsOf func(key int) []Part, further func(group 
 					amount += further(p.Slot, w)
 				}
 				if amount > peaks[p.Slot].Amount {
-					peaks[p.Slot] = Span{w.From, w.To, amount}
+					peaks[p.Slot] = Span{w.from, w.to, amount}
 				}
 			}
 		}
@@ -487,10 +487,10 @@ func (s Sample) Rekeyed(n int, rows traffic.Trace) Sample {
 }
 
 // StartOf returns the time of the first record of a window.
-func (s Sample) StartOf(w Span) time.Time { return time.Unix(0, s.Rows[w.From].Time).UTC() }
+func (s Sample) StartOf(w Span) time.Time { return time.Unix(0, s.Rows[w.from].Time).UTC() }
 
 // RecordedRate returns the rate in the busiest window, before any scaling. The sample must be timed.
-func (s Sample) RecordedRate() float64 { return s.Peak() * s.Unit / float64(s.Width) * 1e9 }
+func (s Sample) RecordedRate() float64 { return s.Peak() * s.unit / float64(s.Width) * 1e9 }
 
 // RecordedInTime reports whether the traffic has real times. Generated traffic can also change over time, but its
 // second half is no evidence about its first, and its times are not dates.
@@ -530,7 +530,7 @@ func (s Sample) bursts(totals []Load, sum Load) map[int]Span {
 			}
 			x, total := now[r.Key], totals[r.Key]
 			if x > busiest[r.Key].Amount {
-				busiest[r.Key] = Span{w.From, w.To, x}
+				busiest[r.Key] = Span{w.from, w.to, x}
 			}
 			// The key is expected to keep its overall share, so a rise of all traffic is no burst. The test is for
 			// counts, and a deviance in bytes is too high by the size of a record, which is variance/amount.
@@ -609,7 +609,7 @@ func (s Sample) HasStrayTimes() bool { return s.Length()/2 > s.Covered() }
 
 // RecordsIn counts the records of a window.
 func (s Sample) RecordsIn(w Span) (records float64) {
-	for _, r := range s.Rows[w.From:w.To] {
+	for _, r := range s.Rows[w.from:w.to] {
 		records += float64(r.Records)
 	}
 	return records

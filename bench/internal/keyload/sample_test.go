@@ -40,8 +40,8 @@ func TestSlidingWindows(t *testing.T) {
 	assert.DeepEqual(t, append(byKey, sum), []Load{{41, 41, 0}, {25, 25, 0}, {66, 66, 0}}, rounding)
 
 	busiest, steady := s.busiestWindows(map[int]Span{0: {}})
-	assert.DeepEqual(t, busiest, []Span{{1, 3, 50}, {0, 2, 30}, {4, 5, 1}}, rounding)
-	assert.DeepEqual(t, steady, Span{0, 2, 30}, rounding) // Key 1 is busiest here.
+	assert.DeepEqual(t, busiest, []Span{{1, 3, 50}, {0, 2, 30}, {4, 5, 1}}, rounding, allFields)
+	assert.DeepEqual(t, steady, Span{0, 2, 30}, rounding, allFields) // Key 1 is busiest here.
 
 	for enough, want := range map[float64]int64{50: 20e9, 51: 40e9, 1000: 70e9} {
 		wider := s
@@ -139,7 +139,7 @@ func TestJitterIsRemovedOnlyFromRegularTimes(t *testing.T) {
 func TestBurstsMustBeSignificant(t *testing.T) {
 	for records, want := range map[float64]map[int]Span{103: {}, 104: {1: {1, 3, 104}}} {
 		s := sampleOf(time.Minute, [][3]float64{{0, 0, 1000}, {60, 0, 1000 - records}, {60, 1, records}}...)
-		assert.DeepEqual(t, s.bursts(s.Totals()), want, rounding)
+		assert.DeepEqual(t, s.bursts(s.Totals()), want, rounding, allFields)
 		s.InBytes = true
 		for i := range s.Rows {
 			s.Rows[i].Bytes = 50 * s.Rows[i].Records

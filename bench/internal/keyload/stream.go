@@ -16,13 +16,13 @@ import (
 // width of a window, and the units. size returns a record of a key in the unit of the rates. The limit is as in [New].
 func OfStream(stream *traffic.Stream, rates *traffic.Rates, s Sample, size func(key int) float64, limit float64) *Traffic {
 	mean := rates.Mean()
-	s.Keys, s.Null, s.Unit = len(mean), -1, 1
+	s.Keys, s.Null, s.unit = len(mean), -1, 1
 	if rates.Unkeyed > 0 {
 		s.Null, s.Keys = s.Keys, s.Keys+1
 		mean = append(mean, rates.Unkeyed)
 	}
 	s.Width = min(max(s.Width, int64(time.Second)), rates.Duration)
-	t := &Traffic{Sample: s, limit: limit, Records: func(key int) float64 { return mean[key] }}
+	t := &Traffic{Sample: s, limit: limit, recordsOf: func(key int) float64 { return mean[key] }}
 	if rates.Counted() {
 		t.count(stream)
 		t.chooseWindows()
@@ -36,7 +36,7 @@ func OfStream(stream *traffic.Stream, rates *traffic.Rates, s Sample, size func(
 func (t *Traffic) count(stream *traffic.Stream) {
 	const listed = 4 * TopKeys             // Rows for all keys would take as much memory as the records.
 	latest := map[int32]int{OtherKeys: -1} // for each key that has rows, the index of its latest
-	for _, key := range traffic.Largest(listed, t.Keys, t.Records) {
+	for _, key := range traffic.Largest(listed, t.Keys, t.recordsOf) {
 		latest[int32(key)] = -1
 	}
 	t.Bucket = (stream.Duration()-1)/max(1, stream.Duration()/int64(time.Second)) + 1

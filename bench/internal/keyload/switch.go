@@ -42,7 +42,7 @@ func (t *Traffic) Moves(today func(key int) []int, slots int, moves func(key int
 	small := Moved{All: t.records.Small}
 	for key := range t.Small() {
 		chance, homes, rate := Chance(moves(key)), today(key), t.Rate(key)
-		small.Add(float64(t.Table.Represents(key)), t.Records(key), chance)
+		small.Add(float64(t.Table.Represents(key)), t.recordsOf(key), chance)
 		Divide(all, homes, rate)
 		Divide(m.Small, homes, chance*rate)
 	}
@@ -316,7 +316,7 @@ func (c Change) recovery(lanes []lane, backlog, inherited []float64, w *Window) 
 			longest = max(longest, drainTime(backlog[i]/g.Rate, 1-stays[[2]int{l.position, l.slot}]/g.Rate))
 		}
 	}
-	return max(longest, drainTime(0, 1-load.LargestKey/g.Rate))
+	return max(longest, drainTime(0, 1-load.largestKey/g.Rate))
 }
 
 // drainTime returns the time for so many seconds of work, if a share of the capacity is spare.
@@ -330,7 +330,7 @@ func drainTime(work, spare float64) float64 {
 // Waiting counts the records of a backlog.
 type Waiting struct {
 	ByKey  map[int]float64
-	BySlot []float64
+	bySlot []float64
 }
 
 // Backlog returns the records that wait at the moment at which a consumer is furthest behind. The traffic must be
@@ -352,7 +352,7 @@ func (t *Traffic) Backlog(s Setup) Waiting {
 			if keyed {
 				slots = s.SlotsOf(key)
 			}
-			slot, size := slots[i%len(slots)], t.amount(row)*t.Unit
+			slot, size := slots[i%len(slots)], t.amount(row)*t.unit
 			sent := float64(row.Time-t.Rows[0].Time) / 1e9 / speed
 			free := &consumers[s.Owners[slot]]
 			*free = max(*free, sent) + size/s.capacity()
@@ -370,11 +370,11 @@ func (t *Traffic) Backlog(s Setup) Waiting {
 			moment, longest = sent, done-sent
 		}
 	})
-	waiting := Waiting{ByKey: map[int]float64{}, BySlot: make([]float64, len(s.Owners))}
+	waiting := Waiting{ByKey: map[int]float64{}, bySlot: make([]float64, len(s.Owners))}
 	queue(func(key, slot int, sent, done float64) {
 		if sent <= moment && done > moment {
 			waiting.ByKey[key]++
-			waiting.BySlot[slot]++
+			waiting.bySlot[slot]++
 		}
 	})
 	return waiting
@@ -383,7 +383,7 @@ func (t *Traffic) Backlog(s Setup) Waiting {
 // Replayed is like [Traffic.Switch], with the highest backlog of a replay. The function reports whether a key moves.
 func (t *Traffic) Replayed(c Change, w Waiting, moves func(key int) bool) Cost {
 	perHour := t.Switch(c).PerHour
-	c.Lag = w.BySlot
+	c.Lag = w.bySlot
 	cost := t.Switch(c)
 	cost.Backlog, cost.PerHour, cost.Overtaken = metrics.HighestLag, perHour, 0
 	for key, records := range w.ByKey { // The counts are whole numbers, so their sum does not depend on the order.

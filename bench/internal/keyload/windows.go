@@ -72,11 +72,11 @@ type Traffic struct {
 	// the client hashes are small.
 	Large []int
 
-	Records func(key int) float64 // in any one scale; they give the shares of the traffic
+	recordsOf func(key int) float64 // in any one scale; they give the shares of the traffic
 
 	limit       float64 // the rate that one partition may receive
 	steadyParts Window  // the amounts of Steady that are small, and that are not hashed
-	records     Window  // Records in the place of rates
+	records     Window  // recordsOf in the place of rates
 	smallKeys   float64 // the number of distinct small keys
 
 	// Each of these takes a pass over the rows on its first call.
@@ -124,7 +124,7 @@ const nearlyAll = 0.99
 // and the limit is the rate that one partition may receive.
 func New(s Sample, scale, limit float64) *Traffic {
 	t := &Traffic{Sample: s, Scale: scale, limit: limit}
-	t.Records = func(key int) float64 { return float64(s.Table.Records(key)) }
+	t.recordsOf = func(key int) float64 { return float64(s.Table.Records(key)) }
 	t.chooseWindows()
 	return t.WithLarge(nil)
 }
@@ -144,7 +144,7 @@ func (t *Traffic) chooseWindows() {
 	t.SteadySum = t.discountRareKeys(t.limit / t.Scale / busiest[0].Amount * t.Sum.Rate)
 
 	addWindow := func(at Span, repeats int) {
-		if !slices.ContainsFunc(t.Windows, func(w *Window) bool { return w.To == at.To }) {
+		if !slices.ContainsFunc(t.Windows, func(w *Window) bool { return w.to == at.to }) {
 			w := t.newWindow(at)
 			w.Repeats = repeats
 			t.Windows = append(t.Windows, w)
@@ -240,7 +240,7 @@ func (t *Traffic) discountRareKeys(limit float64) (sum Load) {
 // newWindow returns the rates during a span. Bursty keys get what they sent in it, and the steady keys share the rest.
 func (t *Traffic) newWindow(at Span) *Window {
 	w, amounts, fraction := &Window{Span: at}, map[int]Load{}, 0.0
-	for _, r := range t.Rows[at.From:at.To] {
+	for _, r := range t.Rows[at.from:at.to] {
 		if t.IsBursty(int(r.Key)) {
 			sum := amounts[int(r.Key)]
 			sum.add(t.load(r), 1)
@@ -296,15 +296,15 @@ func (t Traffic) WithLarge(keys []int) *Traffic {
 	for key := range t.Keys {
 		switch position := len(t.records.Large); {
 		case position < len(t.Large) && t.Large[position] == key:
-			t.records.Large = append(t.records.Large, t.Records(key))
+			t.records.Large = append(t.records.Large, t.recordsOf(key))
 		case t.Hashed(key):
-			t.records.Small += t.Records(key)
+			t.records.Small += t.recordsOf(key)
 			t.steadyParts.Small += t.Steady[key].Rate
 			t.smallKeys += float64(t.Table.Represents(key))
 		default:
 			t.steadyParts.Unkeyed += t.Steady[key].Rate
 		}
-		t.records.Sum.Rate += t.Records(key)
+		t.records.Sum.Rate += t.recordsOf(key)
 	}
 	t.Mean, t.Windows = t.divided(*t.Mean), slices.Clone(t.Windows)
 	for i, w := range t.Windows {

@@ -12,7 +12,7 @@ import (
 // new names every hour, the worst hour is the one in which the most keys meet, and no choice has that hour for every count.
 
 // Speed returns the factor by which the rates exceed the recorded ones.
-func (t *Traffic) Speed() float64 { return t.Scale * float64(t.Width) / 1e9 / t.Unit }
+func (t *Traffic) Speed() float64 { return t.Scale * float64(t.Width) / 1e9 / t.unit }
 
 // HighestRates returns the highest rate of each owner in any window. owners gives each slot a consumer, or the slot itself.
 // The slots are summed within each window, because two partitions of one consumer may peak at different times.
@@ -65,10 +65,10 @@ func (t *Traffic) ownerPeaks(r *Routing, owners []int) []Span {
 
 	b := t.burstRows()
 	steady := ByOwner(r.In(t.divided(Window{Steady: Load{Rate: 1 / max(1, t.SteadySum.Rate)}})).Slots, owners)
-	peaks := b.peaksOf(n, partsOf, func(owner int, w Span) float64 { return steady[owner] * b.whole[w.To-1].Amount })
+	peaks := b.peaksOf(n, partsOf, func(owner int, w Span) float64 { return steady[owner] * b.whole[w.to-1].Amount })
 	for owner, peak := range peaks {
 		if peak.Amount > 0 {
-			peaks[owner] = b.whole[peak.To-1]
+			peaks[owner] = b.whole[peak.to-1]
 			peaks[owner].Amount = peak.Amount
 		}
 	}
@@ -92,7 +92,7 @@ func (t *Traffic) newBurstRows() *burstRows {
 		for _, r := range rows {
 			if t.IsBursty(int(r.Key)) {
 				b.Rows = append(b.Rows, r)
-				b.whole = append(b.whole, Span{w.From, w.To, steady})
+				b.whole = append(b.whole, Span{w.from, w.to, steady})
 			}
 		}
 	}
@@ -201,7 +201,7 @@ func (t *Traffic) SlotBursts(r *Routing) map[int]Span {
 // Count returns the amount that each slot gets from the rows of a window. The traffic must be a trace.
 func (t *Traffic) Count(r *Routing, at Span) []float64 {
 	amounts := make([]float64, len(r.Unkeyed))
-	for _, row := range t.Rows[at.From:at.To] {
+	for _, row := range t.Rows[at.from:at.to] {
 		if key := int(row.Key); t.Hashed(key) {
 			Divide(amounts, r.SlotsOf(key), t.amount(row))
 		} else {

@@ -35,7 +35,7 @@ type Setup struct {
 type Routing struct {
 	*keyload.Routing
 	Probe   func(i int) (slot int) // of the key [Namings.Probe] with that index
-	HotKeys int                    // the number of keys that are split or isolated, if that differs among the namings
+	hotKeys int                    // the number of keys that are split or isolated, if that differs among the namings
 }
 
 // Keyless returns the setup of producers that send no key.
@@ -189,7 +189,7 @@ func (n *Namings) Typical(setup Setup, g keyload.Group, s Summary) (best Naming,
 		// A plan lists the keys of the median naming, so a naming that treats more or fewer counts as this much further
 		// away. With a higher value, the simulated latency could belong to another utilisation than the median.
 		const otherKeys = 0.03
-		if r.HotKeys != median.HotKeys {
+		if r.hotKeys != median.hotKeys {
 			distance += otherKeys
 		}
 		if distance < nearest {
