@@ -104,7 +104,7 @@ type filler interface {
 type component struct {
 	process    process
 	userFiller filler
-	fillers    [5]filler // for mask, tenant, bytes, source and value; nil for unused columns
+	fillers    [5]filler // for mask, tenant, bytes, source and value; those of unused columns are never called
 	from, to   int64     // period in which records are sent, in ns
 
 	seed  uint64
@@ -124,10 +124,8 @@ var fillerStreams = [...]uint64{nullStream, fallbackTenantStream, sizeStream, so
 func (c *component) open(slice, start, end int64) {
 	c.process.open(partition.DrawBase(c.seed, gapStream, slice), start, end)
 	c.bases[0] = partition.DrawBase(c.seed, userStream, slice)
-	for i, f := range c.fillers {
-		if f != nil {
-			c.bases[i+1] = partition.DrawBase(c.seed, fillerStreams[i], slice)
-		}
+	for i, stream := range fillerStreams {
+		c.bases[i+1] = partition.DrawBase(c.seed, stream, slice)
 	}
 	c.first = 0
 	c.at = 0

@@ -215,21 +215,8 @@ func (s *streamPlan) bareStream() *Stream {
 // component returns a component with the fillers of the optional columns. null is the share of its records without a
 // key. The caller sets the arrival process and the users.
 func (s *streamPlan) component(seed uint64, null float64) *component {
-	c := &component{seed: seed, to: s.duration}
-	if s.layout.mask != nil {
-		c.fillers[0] = nullShare(null)
-	}
-	if s.layout.tenant != nil {
-		c.fillers[1] = tenantFiller{s.users}
-	}
-	if s.layout.bytes != nil {
-		c.fillers[2] = s.sizes
-	}
-	if s.layout.source != nil {
-		c.fillers[3] = uniformFiller(s.traffic.Producers)
-	}
-	c.fillers[4] = s.values
-	return c
+	fillers := [...]filler{nullShare(null), tenantFiller{s.users}, s.sizes, uniformFiller(s.traffic.Producers), s.values}
+	return &component{seed: seed, to: s.duration, fillers: fillers}
 }
 
 func (s *streamPlan) baseComponent() *component {

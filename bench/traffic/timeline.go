@@ -96,18 +96,13 @@ func (t *Timeline) cover(from, to int64) error {
 	// Records need not arrive in time order, as when partitions are read one after another, so the timeline can also
 	// grow at its start.
 	first, n := floorDiv(from, t.Width), int(need(t.Width))
-	switch before := int(t.First - first); {
-	case len(t.Records) == 0:
-		t.Records = make([]int64, n)
-		t.Bytes = make([]int64, n)
-	case before > 0:
-		t.Records = shifted(t.Records, before, n)
-		t.Bytes = shifted(t.Bytes, before, n)
+	before := 0
+	if len(t.Records) > 0 && first < t.First {
+		before = int(t.First - first)
 		t.hot = shifted(t.hot, before, n)
-	default:
-		t.Records = shifted(t.Records, 0, n)
-		t.Bytes = shifted(t.Bytes, 0, n)
 	}
+	t.Records = shifted(t.Records, before, n)
+	t.Bytes = shifted(t.Bytes, before, n)
 	t.First = first
 	return nil
 }

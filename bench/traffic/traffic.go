@@ -265,13 +265,7 @@ func (t Traffic) AsRecorded() bool {
 func (t Traffic) Replays() bool { return t.replay() != nil }
 
 // HasSizes reports whether the records have sizes.
-func (t Traffic) HasSizes() bool {
-	if t.Sizes != nil || t.Keys == nil {
-		return t.Sizes != nil
-	}
-	_, bytes := t.Keys.Total()
-	return bytes > 0
-}
+func (t Traffic) HasSizes() bool { return t.Sizes != nil || t.MeanSize() > 0 }
 
 // MeanSize returns the mean size of a record in bytes, or 0 if the records have no sizes.
 func (t Traffic) MeanSize() float64 {
