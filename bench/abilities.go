@@ -20,6 +20,11 @@ func diverts(s strategy.Strategy) bool {
 	return ok && d.Diverts()
 }
 
+func followsRates(s strategy.Strategy) bool {
+	f, ok := s.(strategy.RateFollower)
+	return ok && f.FollowsRates()
+}
+
 func keepsPartitioner(s strategy.Strategy) bool {
 	k, ok := s.(strategy.PartitionerKeeper)
 	return ok && k.KeepsPartitioner()

@@ -147,7 +147,7 @@ func (t *trial) routing(p *phase, load *keyload.Traffic) *keyload.Routing {
 	switch {
 	case dropsKeys(t.strategy):
 		return keyload.Keyless(p.slots)
-	case !t.isStateless(p):
+	case !t.isStateless(p), followsRates(t.strategy) && t.spec.hasOtherWindows():
 		return nil
 	}
 	return load.Route(inStream(load, p.slotsOf), t.unkeyed(p, load))

@@ -149,6 +149,9 @@ func (s *sharedStream) hashing(load *keyload.Traffic, client *partition.Client, 
 func (s *sharedStream) peaks(e *Experiment) *traffic.Peaks {
 	return once(s, e.loadKey(), func() *traffic.Peaks {
 		load := s.load(e, nil)
+		if e.hasOtherWindows() { // A table must know all bursts, even if a field such as NullShare changes the run.
+			load = e.recording()
+		}
 		return load.Peaks(inStream(load, s.keys.Key), func(n int) *keyload.Routing { return s.hashing(load, e.Topic.Client, n) })
 	})
 }
@@ -156,7 +159,7 @@ func (s *sharedStream) peaks(e *Experiment) *traffic.Peaks {
 // fillDoubts says how a recording was read.
 func (t *trial) fillDoubts(r *Result) {
 	e, load := t.spec.Experiment, t.spec.recording()
-	if load == nil || load.Origin != nil {
+	if load == nil || load.Origin != nil || e.Traffic.Replays() && e.recorded() == nil { // Such a replay has other records.
 		return
 	}
 	r.Findings = finding.Merge(r.Findings, once(t.stream, [2]any{"doubts", e.loadKey()}, func() []finding.Finding {

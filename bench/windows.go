@@ -24,6 +24,14 @@ func (e *Experiment) inWindows() bool {
 	return (t.Trace != nil || t.Timeline != nil) && !t.Replays() && e.recording() != nil && e.recording().Timed()
 }
 
+// hasOtherWindows reports whether a run lacks some of the bursts that its keys have in the recording. The result is false if
+// the run has other keys.
+func (e *Experiment) hasOtherWindows() bool {
+	t := e.Traffic
+	sameKeys := t.KeyedBy() == traffic.ByUser && t.Hot == nil && t.Trends == traffic.Trends{}
+	return sameKeys && (e.ofPeak > 0 || e.inWindows()) && e.recording().Bursty
+}
+
 // sending returns the experiment for the constant traffic of one window.
 func (e Experiment) sending(window *traffic.Traffic) *Experiment {
 	t := *e.Traffic
@@ -91,7 +99,7 @@ func setupOf(spec trialSpec) (keyload.Setup, error) {
 	if err := t.prepare(t.streamInfo()); err != nil {
 		return keyload.Setup{}, err
 	}
-	if spec.recorded() != nil {
+	if spec.hasOtherWindows() {
 		if routing := t.routing(&t.producers.phases[0], load); routing != nil {
 			return keyload.Setup{Routing: routing, Group: t.group(0)}, nil
 		}
@@ -134,6 +142,9 @@ func (r *Result) takeWorseOrder(other *Result) {
 		return
 	}
 	r.SplitShare = max(r.SplitShare, other.SplitShare)
+	if r.RecordsMovedShare != nil && other.RecordsMovedShare != nil {
+		r.RecordsMovedShare = new(max(*r.RecordsMovedShare, *other.RecordsMovedShare))
+	}
 	r.OrderingSummary = other.OrderingSummary
 	r.WorstKeys = other.WorstKeys
 	r.HeavyKeys = other.HeavyKeys

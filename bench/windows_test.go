@@ -126,3 +126,13 @@ func TestAScaledTraceKeepsItsBursts(t *testing.T) {
 		assert.ErrorContains(t, e.Validate(), "PeakRate")
 	}
 }
+
+func TestListsForKeysThatAreHotInTurn(t *testing.T) {
+	input := byMinute(t, []float64{120, 0, 0, 0}, []float64{0, 110, 0, 0}, []float64{5, 5, 5, 5})
+	input.PeakRate, input.Duration = 120, time.Minute
+	whileHot := &strategy.Salted{Chosen: true, HotSelection: strategy.HotSelection{Above: &strategy.Threshold{Rate: 50}}}
+	assert.Check(t, result(t, new(onFour(input, whileHot))).Utilisation < 0.4)
+
+	input.NullShare = 0.001
+	assert.Equal(t, *result(t, new(onFour(input, &strategy.Salted{Chosen: true}))).HotKeys, 2)
+}

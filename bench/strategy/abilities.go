@@ -34,3 +34,9 @@ type PartitionerKeeper interface {
 	// KeepsPartitioner reports whether every record goes where the client sends it. A run fails if a key then does not.
 	KeepsPartitioner() bool
 }
+
+// A RateFollower is a Strategy that can treat other keys at other times, by their [StreamInfo.Rates].
+type RateFollower interface {
+	// FollowsRates reports whether the strategy does so. Its routing in one window of a trace then says nothing about the others.
+	FollowsRates() bool
+}

@@ -32,6 +32,9 @@ type HotSelection struct {
 
 func (h HotSelection) online() bool { return h.Detect == "online" }
 
+// FollowsRates implements [RateFollower].
+func (h HotSelection) FollowsRates() bool { return h.Above != nil || h.Top > 0 }
+
 func (h HotSelection) isDefault() bool {
 	return h.Above == nil && h.Top == 0 && h.Keys == nil && !h.online()
 }

@@ -83,6 +83,9 @@ func (s *Isolated) keys(info StreamInfo) ([][]byte, error) {
 	return largest(info.Peaks(), keys), nil
 }
 
+// FollowsRates implements [RateFollower]. Within one topic, the top keys are a fixed list.
+func (s *Isolated) FollowsRates() bool { return s.Above != nil || s.Top > 0 && s.Topic != "" }
+
 func (s *Isolated) detail() string {
 	switch keys := max(s.Partitions, len(s.Table)); {
 	case s.Topic != "":

@@ -64,6 +64,9 @@ func (s *Salted) Sized(info StreamInfo) (Strategy, error) {
 	return &sized, nil
 }
 
+// FollowsRates implements [RateFollower]. Chosen salts for the top keys are a fixed list.
+func (s *Salted) FollowsRates() bool { return s.Above != nil || s.Top > 0 && !s.Chosen }
+
 func (s *Salted) detail() string {
 	switch {
 	case s.Chosen && s.Salts > 0:

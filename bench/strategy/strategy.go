@@ -6,7 +6,7 @@
 //
 // A strategy of your own implements [Strategy]; the examples of package bench have one. If the key alone decides the
 // partition, [Partitioner] is enough. A strategy declares what it does beyond routing through optional interfaces: [Sizer],
-// [KeyDropper], [ThreadUser], [ShareGroupUser], [TenantPolicy], [Diverter] and [PartitionerKeeper].
+// [KeyDropper], [ThreadUser], [ShareGroupUser], [TenantPolicy], [Diverter], [RateFollower] and [PartitionerKeeper].
 package strategy
 
 import (
