@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -199,6 +200,10 @@ func (p *planner) addResizes(e *Evidence, planned int) {
 		keys := sample
 		if to == planned || to%from == 0 && to <= multiples*from {
 			keys = all // The chart labels these counts with a number, which must agree with other commands.
+			if p.dependsOnLuck(keyHash(from)) && to <= MaxPartitions && p.dependsOnLuck(keyHash(to)) {
+				e.Resizes = append(e.Resizes, Resize{to, p.meanKeysMoved(from, to)})
+				continue
+			}
 		}
 		var moved keyload.Moved
 		for _, key := range keys {
@@ -206,6 +211,12 @@ func (p *planner) addResizes(e *Evidence, planned int) {
 		}
 		e.Resizes = append(e.Resizes, Resize{to, moved.KeyShare()})
 	}
+}
+
+// meanKeysMoved returns the share of the invented keys that move between two counts, over their names.
+func (p *planner) meanKeysMoved(from, to int) float64 {
+	today := p.namings().StudyHashed(p.Digests, from, naming.Most).Today(keyload.EachAlone(from), keyload.Change{})
+	return today.Switch(p.namings().StudyHashed(p.Digests, to, naming.Most), keyload.EachAlone(to)).KeysMoved
 }
 
 // addRuns simulates the baseline, and the plan unless that is nil.
