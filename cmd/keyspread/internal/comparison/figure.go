@@ -147,8 +147,8 @@ func (v View) addPanels(c *reports.Chart, columns []reports.BarColumn) {
 			return line
 		}
 		for _, setup := range v.setups() {
-			for j, r := range setup {
-				add(v.lineName(j), r.Partitions, v.barCells(r)[i])
+			for _, r := range setup {
+				add(v.lineName(r), r.Partitions, v.barCells(r)[i])
 			}
 		}
 		for _, setup := range v.setups() {
@@ -168,18 +168,15 @@ func (v View) addPanels(c *reports.Chart, columns []reports.BarColumn) {
 	}
 }
 
-// lineName names the strategy that is the i-th of each count, by what stays the same from count to count.
-func (v View) lineName(i int) string {
-	var rows []*scenario.Row
-	for _, setup := range v.setups() {
-		rows = append(rows, setup[i])
-	}
+// lineName names the strategy of a row by what stays the same from count to count. A count lacks the rows that change nothing.
+func (v View) lineName(row *scenario.Row) string {
+	rows := slices.DeleteFunc(slices.Concat(v.setups()...), func(r *scenario.Row) bool { return r.Label != row.Label })
 	r := rows[0]
 	name := r.Title
 	if slices.ContainsFunc(rows, func(other *scenario.Row) bool { return other.Title != r.Title }) {
 		name = r.Curve
-		twin := func(other *scenario.Row) bool { return other != r && other.Curve == r.Curve }
-		if slices.ContainsFunc(v.setups()[0], twin) {
+		twin := func(other *scenario.Row) bool { return other.Label != r.Label && other.Curve == r.Curve }
+		if slices.ContainsFunc(slices.Concat(v.setups()...), twin) {
 			name = r.Label
 		}
 	}
