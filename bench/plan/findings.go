@@ -22,7 +22,7 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 		return []finding.Finding{contradiction(r.simulated, plan.Utilisation)}
 	}
 	if r.obstacle != "" {
-		return p.HotKeysChange(p.demand.ConsumerRate)
+		return nil
 	}
 	add := func(f finding.Finding) { list = append(list, f) }
 	d, a := p.demand, r.allocation

@@ -61,6 +61,9 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 	// The findings come last, because a blocker withdraws much of what is set above.
 	risks := append(p.sharedLimit(ctx, a, best, remedies), p.risks(best, a.Plans[0])...)
 	a.AddFindings(slices.Concat(p.inputFindings(a.Plans[0]), p.keyMistakes(), risks, p.doubts())...)
+	if best.obstacle != "" { // A refusal has no risks, but its ways out do.
+		a.AddFindings(p.HotKeysChange(p.demand.ConsumerRate)...)
+	}
 	return a, ctx.Err()
 }
 

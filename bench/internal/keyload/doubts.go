@@ -14,7 +14,7 @@ import (
 // Doubts lists the reasons to doubt the rates. The findings of the traffic itself are not among them, unless they weigh
 // more here.
 func (t *Traffic) Doubts() (list []finding.Finding) {
-	list = t.RateDoubts()
+	list = append(t.RateDoubts(), t.LongWindows()...)
 
 	// This is the standard error of the load of a full partition, relative to that load. Such a partition has 1/n of
 	// the N records, which gives √((n − 1)/N) for a binomial count. N is rate²/variance, which also allows for records
@@ -39,7 +39,7 @@ func (t *Traffic) Doubts() (list []finding.Finding) {
 	} else if t.RecordedInTime() && !slices.ContainsFunc(t.Rows, listsKey) {
 		list = append(list, finding.Finding{Code: finding.HiddenBursts})
 	}
-	return append(list, t.LongWindows()...)
+	return list
 }
 
 // RateDoubts lists the reasons to doubt a peak rate that comes from the times.

@@ -84,6 +84,10 @@ func (s *PlanScreen) fit(parts screenParts) screenParts {
 			parts.briefBasis = true
 		case len(parts.notes) > 1:
 			parts.notes = parts.notes[:len(parts.notes)-1]
+		case !v.best.Feasible && parts.warnings > 1: // The rows of a refusal are the ways out that its first lines name.
+			parts.warnings--
+		case !v.best.Feasible && len(parts.notes) > 0:
+			parts.notes = nil
 		case dropRow(false):
 		case len(parts.notes) > 0:
 			parts.notes = nil
