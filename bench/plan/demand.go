@@ -26,17 +26,17 @@ import (
 
 // A Demand holds the rates, capacity and goals to plan for. Rates are per second in the unit By.
 //
-// ConsumerRate is required. So is Rate, unless the traffic has all records of a busy period with their times.
+// ConsumerRate is required. So is PeakRate, unless the traffic has all records of a busy period with their times.
 // Any other field that is zero has its default, or does not apply.
 type Demand struct {
 	By       placement.Weight `json:"by"`   // records (the default) or bytes
 	PeakRate float64          `json:"rate"` // peak rate of the topic today; 0 takes it from the times of the traffic
-	// PeakFactor is Rate divided by the mean rate, or 0 if only the peak is known. It affects only the disk space.
+	// PeakFactor is PeakRate divided by the mean rate, or 0 if only the peak is known. It affects only the disk space.
 	PeakFactor float64 `json:"peakFactor,omitempty"`
 	// WindowSeconds is the period over which rates in a trace are averaged. The default is a minute, or longer
-	// if Rate is set and the trace is sparse.
+	// if PeakRate is set and the trace is sparse.
 	WindowSeconds float64 `json:"windowSeconds,omitempty"`
-	// AssumeEvenLoad lets [Advise] and [Review] plan for nil traffic, as if it had a million equally busy keys. Rate is
+	// AssumeEvenLoad lets [Advise] and [Review] plan for nil traffic, as if it had a million equally busy keys. PeakRate is
 	// then required.
 	AssumeEvenLoad bool `json:"-"`
 

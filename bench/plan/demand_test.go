@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
@@ -44,7 +45,7 @@ func TestRangesOfADemand(t *testing.T) {
 	} {
 		with := func(value float64) string {
 			d := c.others
-			assert.NilError(t, json.Unmarshal(fmt.Appendf(nil, "{%q: %g}", c.field, value), &d))
+			assert.NilError(t, json.Unmarshal(fmt.Appendf(nil, "{%q: %g}", strings.TrimPrefix(c.field, "Peak"), value), &d))
 			return checked(d)
 		}
 		assert.DeepEqual(t, []string{with(c.low - 1e-7), with(c.low + 1e-7), with(c.high), with(1.001 * c.high)},

@@ -233,7 +233,7 @@ func (s *situation) invented() bool { return s.traffic.Keys == nil }
 type row struct {
 	Utilisation, Imbalance, SplitShare, KeysMovedShare, RecordsMovedShare *float64
 
-	HotKeys       int
+	HotKeys       any // a number in a simulation, and a list in a plan
 	BusiestWindow *row
 }
 
@@ -368,7 +368,7 @@ func (s *situation) askSimulator(t *testing.T) {
 	o := s.run(t, "simulate %s -p %s --consumers %d --set consumers.threads=%d %s",
 		s.demand(), counts, group.Consumers, group.Threads, flags)
 	last := o.Results[len(o.Results)-1]
-	if s.choice == plan.Salted && *last.SplitShare == 0 || s.choice == plan.Isolated && last.HotKeys == 0 {
+	if s.choice == plan.Salted && *last.SplitShare == 0 || s.choice == plan.Isolated && last.HotKeys == 0.0 {
 		// No key needs the remedy, but a plan for --choice treats the largest anyway. That is another routing, which
 		// only the saved plan has. For invented keys, it is an example under one naming.
 		assert.Check(t, *last.Utilisation <= 0.8, "a key should have been treated at %v", *last.Utilisation)
@@ -445,7 +445,11 @@ func (s *situation) askCheck(t *testing.T) {
 	}
 	if !s.choice.Routes() && s.whole == nil { // Like spread, a contract takes a trace for a sample.
 		s.write(t, "after.yaml", fmt.Sprintf("{topic: orders, client: java, partitions: %d, maxImbalance: 1.01}", s.to))
-		check("after.yaml", "maxImbalance", imbalanceAtPeak)
+		higher := imbalanceAtPeak // The limit applies to both periods.
+		if spread := s.figures["spread"]; spread[imbalance] > spread[imbalanceAtPeak] {
+			higher = imbalance
+		}
+		check("after.yaml", "maxImbalance", higher)
 	}
 	if s.choice.Routes() { // Hashing has figures even if it overloads a consumer, but then there would be no table.
 		assert.Assert(t, s.saved.Plans[0].Feasible, "the situation should have a plan")
@@ -479,6 +483,9 @@ func (s *situation) compare(t *testing.T) {
 
 // tolerance returns the relative difference that two ways may have.
 func (s *situation) tolerance() float64 {
+	if s.invented() && s.choice.Routes() { // The error below can give one of the 101 namings another table.
+		return 0.5 / 101
+	}
 	if s.invented() { // Some ways draw a billion records, which gives a partition a standard error of about 0.0002.
 		return 1e-3
 	}
