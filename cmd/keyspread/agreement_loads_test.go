@@ -3,6 +3,8 @@ package main_test
 import (
 	"bytes"
 	"cmp"
+	"compress/gzip"
+	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -490,4 +492,29 @@ func (s *situation) tolerance() float64 {
 		return 1e-3
 	}
 	return 1e-5 // Some ways divide the records without a key into whole numbers.
+}
+
+// The mean shares of this trace would give 82%.
+func TestLibraryScalesATraceWithItsBursts(t *testing.T) {
+	packed, err := os.ReadFile("testdata/faults/bursts.csv.gz")
+	assert.NilError(t, err)
+	text, err := gzip.NewReader(bytes.NewReader(packed))
+	assert.NilError(t, err)
+	rows, err := csv.NewReader(text).ReadAll()
+	assert.NilError(t, err)
+	var records []traffic.Record
+	for _, row := range rows[1:] {
+		millis, err := strconv.ParseInt(row[0], 10, 64)
+		assert.NilError(t, err)
+		records = append(records, traffic.Record{Key: []byte(row[1]), Time: time.UnixMilli(millis)})
+	}
+	trace, err := traffic.FromRecords(slices.Values(records))
+	assert.NilError(t, err)
+	trace.PeakRate, trace.Duration = 6000, time.Minute
+	results, err := bench.Run(t.Context(), &bench.Experiment{
+		Traffic: trace, Topic: partition.Topic{Partitions: 12}, Group: bench.Group{Service: sim.Service{Rate: 1000}},
+	})
+	assert.NilError(t, err)
+	assert.Check(t, scalar.EqualWithinAbs(results[0].Utilisation, 2.13, 0.005), results[0])
+	assert.Check(t, finding.Has(results[0].Findings, finding.HotKeysChange))
 }
