@@ -203,7 +203,7 @@ vectors: ## regenerate the test vectors with the real clients; needs their toolc
 # This includes the long tests, which can exceed the default timeout of go test on a busy machine.
 golden: ## regenerate golden files and documentation output; review the diff afterwards
 	$(GO_TEST) -timeout 1h \
-		$$(grep -rlE 'flag.Bool\("update"|/golden"' --include '*_test.go' . | xargs -n 1 dirname | sort -u) -update
+		$$(grep -rlE 'flag.Bool\("update"|/golden"|cmdtest\.Golden' --include '*_test.go' . | xargs -n 1 dirname | sort -u) -update
 
 lint: ## run gofmt, go vet, staticcheck and actionlint, and check that the modules are tidy
 	@files=$$(gofmt -l .); [ -z "$$files" ] || { echo "run gofmt -w" $$files; exit 1; }
