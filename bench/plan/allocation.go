@@ -23,7 +23,7 @@ type allocation struct {
 	overflow   *salting.Overflow // nil unless producers divert the excess of large keys
 	hashed     []int             // the partitions that any key can reach; the others belong to isolated keys or tenants
 	isolation  *isolation        // nil unless keys have partitions to themselves
-	table      []route           // routes for some keys of estimate.top, largest first
+	table      []route           // routes for some keys of estimate.Top, largest first
 	fitting    *fitting          // nil unless the table is fitted to the loads of invented keys
 	suffixes   int               // the routes are those of the salts #0, #1 and so on, of which each key has this many
 	tenants    *poolSet          // nil unless tenants have dedicated partitions

@@ -51,7 +51,7 @@ type trialWindow struct {
 }
 
 type trialKey struct {
-	id   int // index in estimate.top; the null key follows those
+	id   int // index in estimate.Top; the null key follows those
 	key  int
 	rate float64
 }
