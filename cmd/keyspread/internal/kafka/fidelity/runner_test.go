@@ -160,13 +160,17 @@ func save(t *testing.T, name string, m measurement) {
 
 // The owner of the only partition is killed in the middle of a batch. The other member must repeat the beginning of
 // that batch and skip nothing.
+//
+// Every poll can commit, so a kill just after a poll would repeat no record. The producer therefore lingers until it has the
+// whole burst, and one poll returns all 2.5 s of work. The kill is about a second from either end of that work.
 func TestKafkaRunner(t *testing.T) {
 	c := readCase(t, `
 name: smoke
-workload: {duration: 2s, rate: 10/s, users: {count: 100}, hot: [{key: burst, rate: 1000/s, to: 250ms}]}
+workload: {duration: 2s, rate: 10/s, users: {count: 100}, hot: [{key: burst, rate: 10000/s, to: 25ms}]}
 topic: {partitions: [1]}
-consumers: {count: 2, service: {rate: 100/s, distribution: constant}, changes: [{at: 1s, consumer: 0, stop: true}]}
+consumers: {count: 2, service: {rate: 100/s, distribution: constant}, changes: [{at: 1300ms, consumer: 0, stop: true}]}
 kafka:
+  producer: {linger.ms: 300, batch.size: 100000}
   consumer: {session.timeout.ms: 3000, heartbeat.interval.ms: 200, auto.commit.interval.ms: 200}
 `, "smoke.yaml")
 	f := evaluate(t, c, run(t, servertest.SharedKafka(t), []*testCase{c}, t.TempDir(), 0)[0])
