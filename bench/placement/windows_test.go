@@ -1,8 +1,6 @@
 package placement
 
 import (
-	"fmt"
-	"math"
 	"slices"
 	"testing"
 	"time"
@@ -11,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/internal/traffictest"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
@@ -19,30 +17,10 @@ import (
 
 var rounding = gocmp.Options{cmpopts.EquateApprox(1e-9, 1e-9), cmpopts.IgnoreFields(Window{}, "Burst")}
 
-// keyAt returns a key that the Java client sends to partition i mod n, for every n that divides 48.
-func keyAt(i int) []byte {
-	for suffix := 0; ; suffix++ {
-		if key := fmt.Appendf(nil, "k%d.%d", i, suffix); int(partition.Murmur2(key)&math.MaxInt32)%48 == i%48 {
-			return key
-		}
-	}
-}
-
-// byMinute returns a row for each minute and key. Each list has the rates of keyAt(0), keyAt(1) and so on in one minute.
-func byMinute(t *testing.T, minutes ...[]float64) *traffic.Traffic {
-	counter := traffic.NewCounter()
-	var rows traffic.Trace
-	for minute, rates := range minutes {
-		for key, rate := range rates {
-			row := traffic.Row{Time: int64(minute) * 60e9, Key: int32(key), Records: int64(math.Round(60 * rate))}
-			assert.NilError(t, counter.Add(keyAt(key), row.Records, 0, ""))
-			if row.Records > 0 {
-				rows = append(rows, row)
-			}
-		}
-	}
-	return &traffic.Traffic{Keys: counter.Table(), Trace: rows}
-}
+var (
+	keyAt    = traffictest.KeyAt
+	byMinute = traffictest.ByMinute
+)
 
 func busiestOn(t *testing.T, partitions int, routing *deploy.Plan, minutes ...[]float64) *Window {
 	w, _, err := BusiestWindow(byMinute(t, minutes...), partition.Topic{Partitions: partitions}, routing, Records)

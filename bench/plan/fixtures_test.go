@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/traffictest"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -33,14 +33,10 @@ var rounding = gocmp.Options{
 	gocmp.Exporter(func(reflect.Type) bool { return true }),
 }
 
-// keyAt returns a key that the Java client sends to partition i mod n, for every n that divides 48.
-func keyAt(i int) []byte {
-	for suffix := 0; ; suffix++ {
-		if key := fmt.Appendf(nil, "k%d.%d", i, suffix); int(partition.Murmur2(key)&math.MaxInt32)%48 == i%48 {
-			return key
-		}
-	}
-}
+var (
+	keyAt    = traffictest.KeyAt
+	byMinute = traffictest.ByMinute
+)
 
 func nameAt(i int) partition.Name { return partition.KeyName(string(keyAt(i))) }
 
@@ -67,22 +63,6 @@ func keysWith(t *testing.T, weights ...float64) *traffic.Traffic {
 		entries = append(entries, entry{key: keyAt(i), records: int64(weight * 1e9)})
 	}
 	return listOf(t, entries...)
-}
-
-// byMinute returns a row for each minute and key. Each list has the rates of keyAt(0), keyAt(1) and so on in one minute.
-func byMinute(t *testing.T, minutes ...[]float64) *traffic.Traffic {
-	var entries []entry
-	var rows traffic.Trace
-	for minute, rates := range minutes {
-		for key, rate := range rates {
-			records := int64(math.Round(60 * rate))
-			entries = append(entries, entry{key: keyAt(key), records: records})
-			if records > 0 {
-				rows = append(rows, traffic.Row{Time: int64(minute) * 60e9, Key: int32(key), Records: records})
-			}
-		}
-	}
-	return &traffic.Traffic{Keys: listOf(t, entries...).Keys, Trace: rows}
 }
 
 // singly spaces the records of each row of byMinute evenly over their minute.

@@ -2,8 +2,6 @@ package strategy
 
 import (
 	"cmp"
-	"fmt"
-	"math"
 	"reflect"
 	"slices"
 	"testing"
@@ -13,6 +11,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/internal/traffictest"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -26,14 +25,7 @@ var rounding = gocmp.Options{
 	gocmp.Exporter(func(reflect.Type) bool { return true }),
 }
 
-// keyAt returns a key that the Java client sends to partition i mod n, for every n that divides 48.
-func keyAt(i int) []byte {
-	for suffix := 0; ; suffix++ {
-		if key := fmt.Appendf(nil, "k%d.%d", i, suffix); int(partition.Murmur2(key)&math.MaxInt32)%48 == i%48 {
-			return key
-		}
-	}
-}
+var keyAt = traffictest.KeyAt
 
 func named(keys ...int) (h HotSelection) {
 	for _, key := range keys {
