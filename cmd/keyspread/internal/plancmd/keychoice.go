@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -146,6 +147,7 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 		Key: key.String(), Today: key.Today, Order: key.Order, Keys: balance.Keys, UnkeyedShare: advice.UnkeyedShare,
 		Plan: advice.Plans[0], Reorders: !advice.Plans[0].KeepsOrder, Limit: consumerLimit(advice), Oversized: advice.Oversized,
 		Findings: advice.Findings, unchanged: advice.Today,
+		uniqueness: uniqueness(key.Template, balance.Keys, float64(balance.Records)*(1-advice.UnkeyedShare)),
 	}
 	if i := slices.IndexFunc(balance.TopKeys, func(k placement.TopKey) bool { return !k.Key.IsZero() }); i >= 0 {
 		c.TopShare = balance.TopKeys[i].Share
@@ -154,6 +156,20 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 	c.Works = c.Plan.Feasible && (keepsOrder || !result.NeedsOrder)
 	result.Candidates = append(result.Candidates, c)
 	return nil
+}
+
+// uniqueness returns 0 for a key such as user, which has an order of its own to offer. A key such as event_id orders almost
+// nothing, and gets its values per record, up to 1. A key with a random part gets 1.
+func uniqueness(key *keytemplate.Template, values int, records float64) float64 {
+	// A higher share would miss an ID that retries repeat. A lower one would include the users of a short sample.
+	const nearlyAll = 0.9
+	switch {
+	case key.Draws() > 1, float64(values) >= records:
+		return 1
+	case float64(values) >= nearlyAll*records:
+		return float64(values) / records
+	}
+	return 0
 }
 
 // compareKeys returns the table of simulate. All keys get today's topic and group. A new topic has neither, so they get
@@ -199,13 +215,20 @@ func (k *KeyChoice) cheapest() *KeyCandidate {
 func (k *KeyChoice) cost(c *KeyCandidate) []float64 {
 	var split, moved, utilisation float64
 	if r := k.row(c); r != nil {
-		split, moved, utilisation = r.RankedSplit(), *cmp.Or(r.RecordsMovedShare, new(0.0)), r.Utilisation
+		const digits = 6 // Further digits are the rounding errors of sums.
+		split, moved, utilisation = units.Round(r.SplitShare, digits), *cmp.Or(r.RecordsMovedShare, new(0.0)), r.Utilisation
+		// Under half, splitting is the exception, as when a few customers have changed their region. Otherwise
+		// only the shortness of the input has spared the rest.
+		if r.SplitsAnyKey && split >= 0.5 {
+			split = 1
+		}
 	}
 	if c.Reorders && !k.Demand.Unordered {
 		split = max(split, *cmp.Or(c.Plan.SplitShare, new(1.0)), oneIf(c.Plan.SplitsAnyKey))
 	}
 	return []float64{
 		oneIf(!c.Works),
+		oneIf(c.Order.Lost) * c.uniqueness,
 		split,
 		oneIf(c.Order.Lost || c.Reorders),
 		oneIf(k.NeedsOrder && c.Order.Untested()),

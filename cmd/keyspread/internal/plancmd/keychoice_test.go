@@ -101,7 +101,7 @@ func TestRankingOfKeys(t *testing.T) {
 	cheap, dear := &plan.Proposal{Cost: 1}, &plan.Proposal{Cost: 9, SplitShare: new(0.2)}
 	kept, lost := comparison.Order{Implied: true}, comparison.Order{Lost: true}
 	k := choiceOf([]*KeyCandidate{
-		{Works: true, Order: kept, Today: true, Plan: dear},
+		{Works: true, Order: kept, Today: true, Plan: dear, uniqueness: 1},
 		{Works: true, Order: kept, Plan: cheap},
 		{Works: true, Order: kept, Plan: cheap}, // It has a higher utilisation.
 		{Works: true, Order: kept, Plan: dear},
@@ -109,8 +109,9 @@ func TestRankingOfKeys(t *testing.T) {
 		{Works: true, Order: lost, Plan: dear},
 		{Works: true, Order: kept, Today: true, Reorders: true, Plan: dear},
 		{Works: true, Order: lost, Today: true, Plan: cheap},
+		{Works: true, Order: lost, Today: true, Plan: cheap, uniqueness: 0.95},
 		{Order: kept, Today: true, Plan: cheap},
-	}, 0, 0, 0, 0, 0, 0.1, 0, 1, 0)
+	}, 0, 0, 0, 0, 0, 0.1, 0, 1, 0.1, 0)
 	k.NeedsOrder = true
 	k.Comparison.Results[2].Utilisation = 0.1
 	for i, worse := range k.Candidates[1:] {

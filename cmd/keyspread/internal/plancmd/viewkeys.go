@@ -52,7 +52,8 @@ type KeyCandidate struct {
 	Oversized    *plan.Oversized   `json:"oversizedKey,omitempty"`
 	Findings     []finding.Finding `json:"-"`
 
-	unchanged *plan.Baseline // today's topic and group under this key; nil for a new topic
+	unchanged  *plan.Baseline // today's topic and group under this key; nil for a new topic
+	uniqueness float64        // see the function of that name
 }
 
 // planWords describes a feasible plan in a few words. The limit is that of a consumer's utilisation.
@@ -126,9 +127,6 @@ func (k *KeyChoice) document() *reports.Document {
 		k.recommend(d, best)
 	}
 	d.Summary = words.NonEmpty(append(d.Summary, scope(k.Groups)))
-	if best != nil && best != k.Candidates[0] && k.row(best).WithinLimit() {
-		table.Best = k.row(best)
-	}
 	table.ExplainTable()
 	figure := table.Figure()
 	figure.Title = strings.TrimSuffix(d.Summary[0], ".")
