@@ -50,6 +50,7 @@ type Cell struct {
 	Rescale *Rescale // nil if the value does not depend on the rates
 
 	verbose, heading bool
+	group, short     string // see Under
 }
 
 // Heading returns the only cell of a row that names the rows below it. The text stands in the first column.
@@ -88,6 +89,13 @@ func (t *Table) Each(add func(...Cell) bool) error {
 // Verbose returns a copy of c that only verbose output shows.
 func (c Cell) Verbose() Cell {
 	c.verbose = true
+	return c
+}
+
+// Under returns a copy of c whose column shares a heading with its neighbours in text output. Below that heading, a shorter
+// name can do: "keys moved" is "keys" under "churn". Other formats keep the full name.
+func (c Cell) Under(group, short string) Cell {
+	c.group, c.short = group, short
 	return c
 }
 
@@ -178,11 +186,10 @@ func (t *Table) SplitColumns(rows []Row, verbose bool) (parts [][]Column) {
 	return parts
 }
 
-// Fits reports whether the default text output has room for all columns side by side, with a line for each row.
+// Fits reports whether the default text output has room for all columns side by side, under the headings of [Cell.Under].
 func (t *Table) Fits() bool {
-	columns := columnsOf(t.Rows, false, EscapeText)
-	wrapHeaders(columns)
-	return tableWidth(columns) <= lineWidth
+	_, fits := underGroups(t.Title, columnsOf(t.Rows, false, EscapeText))
+	return fits
 }
 
 var longWord = regexp.MustCompile(`\S{24}`)
@@ -193,7 +200,8 @@ type column struct {
 	cells   []string
 	numeric bool
 
-	headings []int // the indices of the cells that are a [Heading]
+	group, short string // see [Cell.Under]
+	headings     []int  // the indices of the cells that are a [Heading]
 }
 
 // pageRows bounds the memory that a streamed table needs.
@@ -225,7 +233,7 @@ func columnsOf(rows []Row, verbose bool, escape func(string) string) []column {
 		for _, cell := range row {
 			if _, ok := index[cell.Column]; !ok {
 				index[cell.Column] = len(columns)
-				columns = append(columns, column{name: cell.Column})
+				columns = append(columns, column{name: cell.Column, group: cell.group, short: cell.short})
 			}
 			if cell.Value == nil || cell.verbose && !verbose {
 				continue

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
@@ -20,4 +21,18 @@ func TestShareStaysOnItsSideOfTheLimit(t *testing.T) {
 		assert.Check(t, is.Equal(c.String(), want))
 	}
 	assert.Check(t, is.Equal(Cell{Value: 0.804, Unit: units.KindRatio, Limit: 0.8}.String(), "0.80×"))
+}
+
+func TestColumnsShareAHeading(t *testing.T) {
+	d := new(Document)
+	table := d.Table("a title")
+	table.Add(Cell{Column: "row", Value: "a"}, Cell{Column: "keys moved", Value: "1"}.Under("churn", "keys"),
+		Cell{Column: "traffic moved", Value: "2"}.Under("churn", "traffic"))
+	var text strings.Builder
+	assert.NilError(t, Encode(&text, Text, d))
+	assert.Equal(t, text.String(), "a title      churn\nrow      keys  traffic\na        1     2\n")
+
+	table.Title = strings.Repeat("x", lineWidth) // Without room for the heading, the columns need their full names.
+	assert.NilError(t, Encode(&text, Text, d))
+	assert.Check(t, !table.Fits() && strings.Contains(text.String(), "keys moved"))
 }

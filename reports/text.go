@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -141,10 +142,51 @@ func (t *textWriter) table(table *Table) error {
 			return err == nil
 		})
 	}
-	t.sentences("", table.Title)
+	title := table.Title
 	return table.eachPage(t.verbose, EscapeText, func(columns []column) {
+		if short, fits := underGroups(title, columns); fits {
+			t.block(groupLine(EscapeText(title), short), alignColumns(short))
+			return
+		}
+		t.sentences("", title)
+		title = ""
 		splitColumns(columns, func(part []column) { t.block(alignColumns(part)) })
 	})
+}
+
+// underGroups returns the columns with the short names of [Cell.Under], and with room for the title above the first. It
+// reports whether there are such groups, and the result fits a line.
+func underGroups(title string, columns []column) (short []column, fits bool) {
+	if !slices.ContainsFunc(columns, func(c column) bool { return c.group != "" }) {
+		return nil, false
+	}
+	for i, c := range columns {
+		c.cells = slices.Clone(c.cells)
+		c.cells[0] = cmp.Or(EscapeText(c.short), c.cells[0])
+		alone := !slices.ContainsFunc(columns, func(other column) bool { return other.group == c.group && other.name != c.name })
+		if i == 0 {
+			c.cells[0] = text.Pad(c.cells[0], text.StringWidth(EscapeText(title)), ' ')
+		} else if alone {
+			c.cells[0] = text.AlignRight.Apply(c.cells[0], len(c.group))
+		}
+		short = append(short, c)
+	}
+	return short, tableWidth(short) <= lineWidth
+}
+
+// groupLine returns the title, followed by each heading of [Cell.Under] above the middle of its columns.
+func groupLine(line string, columns []column) string {
+	for first, end := 0, 1; first < len(columns); first = end {
+		group := columns[first].group
+		for end < len(columns) && columns[end].group == group {
+			end++
+		}
+		start := tableWidth(columns[:end]) - (tableWidth(columns[first:end])+len(group))/2
+		if group != "" {
+			line = text.Pad(line+columnGap, start, ' ') + EscapeText(group)
+		}
+	}
+	return line
 }
 
 // splitColumns calls write with parts of a table that fit the line width. Each part repeats the
