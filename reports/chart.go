@@ -126,6 +126,9 @@ type Bars struct {
 	Values []float64 // by partition, in the unit of the Y axis
 	// Even is the value of each bar under an even distribution. If it is nil, the mean is used.
 	Even []float64
+	// Imbalance labels the busiest bar, for bars that are one sample of a load whose imbalance is known. If it is 0, each
+	// bar states its own ratio to Even.
+	Imbalance float64
 	// Highlight names a part of the load, such as the largest key. Panels with the same name share a legend entry.
 	Highlight string
 	// Highlighted is the height of that part in each bar, in the unit of Values. It is nil if there is no such part.

@@ -307,7 +307,7 @@ func (c *canvas) barPanel(f frame, chart *reports.Chart, b *reports.Bars, limit 
 			reference = append(reference, vg.Point{X: at.left, Y: y}, vg.Point{X: at.right, Y: y})
 		}
 		text := span(chart.X, i, i+1) + ": " + quantity(chart.Y, b.Values[i])
-		if even[i] > 0 {
+		if even[i] > 0 && b.Imbalance == 0 {
 			text += ", " + units.FormatRatio(b.Values[i]/even[i]) + " the even share"
 		}
 		c.hover(rectangle(at.left, f.Min.Y, at.right, f.Max.Y), text)
@@ -320,7 +320,7 @@ func (c *canvas) barPanel(f frame, chart *reports.Chart, b *reports.Bars, limit 
 		}
 	}
 	if even[peak] > 0 {
-		text := units.FormatRatio(b.Values[peak] / even[peak])
+		text := units.FormatRatio(cmp.Or(b.Imbalance, b.Values[peak]/even[peak]))
 		width := noteStyle.Width(text)
 		x := min(max(f.x(float64(peak))-width/2, f.Min.X), f.Max.X-width)
 		c.FillText(noteStyle, vg.Point{X: x, Y: f.y(b.Values[peak]) + 16}, text)
