@@ -40,7 +40,9 @@ func TestRisksOfAPlan(t *testing.T) {
 	assert.Check(t, risks(p, withoutKeys(3), Proposal{}) == nil && risks(p, p.withOverflow(keyHash(3)), Proposal{}) == nil)
 	p.demand.Compacted = true
 	assert.Equal(t, risks(p, keyHash(3), Proposal{})[0].Subject, "")
-	assert.Check(t, plannerOf(t, Demand{ConsumerRate: 70}, withBurst(t)).HotKeysChange(70) == nil)
+	// A table can list a key of 5% of a consumer, but hardly a smaller one.
+	assert.Check(t, plannerOf(t, Demand{ConsumerRate: 90}, withBurst(t)).HotKeysChange(90) != nil)
+	assert.Check(t, plannerOf(t, Demand{ConsumerRate: 110}, withBurst(t)).HotKeysChange(110) == nil)
 }
 
 func TestRisksOfAReplay(t *testing.T) {

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // This file has the doubts about the rates. Every answer that rests on those rates repeats them.
@@ -74,15 +76,23 @@ func (s Sample) LongWindows() []finding.Finding {
 	return []finding.Finding{f}
 }
 
-// HotKeysChange returns the finding for the largest hot key that is hot for only part of a trace. The next such key can be
+// HotKeysChange returns the finding for the largest hot key that is hot for only part of the time. The next such key can be
 // larger. The rate is that of one thread.
 func (t *Traffic) HotKeysChange(rate float64) []finding.Finding {
-	for rank, k := range t.HotKeys() {
-		if !t.Timed() || !t.IsBursty(k.Key) {
+	return t.HotKeysChangeAs(rate, func(key int) partition.Name { return t.Table.Name(key, t.Encoding) })
+}
+
+// HotKeysChangeAs is like [Traffic.HotKeysChange] for keys whose names are not those of the table.
+func (t *Traffic) HotKeysChangeAs(rate float64, name func(key int) partition.Name) []finding.Finding {
+	// A table moves keys from a tenth of a partition's mean load, which is this part of the limit if the consumers are half
+	// busy. With a higher value, a table could rest on keys whose change goes unreported.
+	const listedShare = 0.1 * 0.5 / metrics.UtilisationLimit
+	for rank, k := range t.Top[:t.KeysAbove(listedShare*t.limit)] {
+		if !slices.ContainsFunc(t.Mean.Bursty, func(l KeyLoad) bool { return l.Key == k.Key }) {
 			continue
 		}
 		if stable := t.StableKeys(); stable != nil && !stable[rank] {
-			return []finding.Finding{{Code: finding.HotKeysChange, Name: t.Table.Name(k.Key, t.Encoding), Value: k.Peak / rate}}
+			return []finding.Finding{{Code: finding.HotKeysChange, Name: name(k.Key), Value: k.Peak / rate}}
 		}
 	}
 	return nil
@@ -125,11 +135,12 @@ func (t *Traffic) StableKeys() []bool {
 	return stable
 }
 
+// thirds are the fewest periods that show a change. With two halves, a burst in the middle would be in both.
+const thirds = 3
+
 // topPeaks returns the peak of each top key, and of all traffic, in the thirds of the trace. The keys' peaks are by period
 // and rank. Both results are nil without usable times.
 func (t *Traffic) topPeaks() (peaks [][]float64, totals []float64) {
-	// Three is the fewest periods that work. With two halves, a burst in the middle would be in both.
-	const thirds = 3
 	periods := t.Split(thirds)
 	if periods == nil {
 		return nil, nil

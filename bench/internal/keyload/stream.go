@@ -124,4 +124,17 @@ func (t *Traffic) useFormula(rates *traffic.Rates, size func(key int) float64) {
 		start, _ := peakOf(key)
 		t.Windows = append(t.Windows, between(start, start+t.Width))
 	})
+	t.peaksInThirds = func() (peaks [][]float64, totals []float64) { // These rates have no noise, so their means will do.
+		length := max(1, rates.Duration/thirds)
+		for i := range int64(thirds) {
+			w := between(i*length, (i+1)*length)
+			byRank := make([]float64, len(t.Top))
+			for rank, k := range t.Top {
+				byRank[rank] = t.LoadOf(k.Key, w).Rate
+			}
+			peaks = append(peaks, byRank)
+			totals = append(totals, w.Sum.Rate)
+		}
+		return peaks, totals
+	}
 }
