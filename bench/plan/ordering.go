@@ -8,7 +8,6 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -22,7 +21,7 @@ type Ordering struct {
 
 	Bound   metrics.Bound // what no routing can beat on that setup
 	Hashing Trade         // unchanged producers, with which the others are compared
-	// Salting has the salted strategies of [strategy.ForHotKeys]: first fixed suffixes, if the keys can take them, and
+	// Salting has first 4 and 8 fixed suffixes, if the keys can take them, and
 	// then chosen salts, unless those would list no key. It is nil if no key is hot.
 	Salting []Trade
 	// Others has no key and, if they can treat a hot key, isolation and overflow. It also has the routing of
@@ -139,21 +138,20 @@ func (o *Ordering) wait() error {
 	return nil
 }
 
-// addSalting adds the salted strategies that a simulation compares by default.
+// addSalting adds plain salts and chosen salts.
 func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation) {
 	refusesSuffix := func(k traffic.Peak) bool { return !salting.TakesSuffix(k.Key, p.Encoding) }
 	hot := sizing.Hot(p.largest, setup.partitions)
-	for _, s := range strategy.ForHotKeys() {
-		salted, ok := s.(*strategy.Salted)
-		if !ok || salted.Chosen || slices.ContainsFunc(p.largest.Keys[:hot], refusesSuffix) {
+	for _, salts := range []int{4, 8} { // Two sizes show that most of the gain is in the first few salts.
+		if slices.ContainsFunc(p.largest.Keys[:hot], refusesSuffix) {
 			continue
 		}
-		a := p.withSuffixes(setup, hot, salted.Salts)
+		a := p.withSuffixes(setup, hot, salts)
 		if a.table == nil {
 			continue // A function that parses its keys need not accept a suffix, which no producer sends today.
 		}
 		trade := p.trade(ctx, Salted, a)
-		trade.Salts = salted.Salts
+		trade.Salts = salts
 		o.Salting = append(o.Salting, trade)
 	}
 	if a := p.withTable(setup, p.fittingFor(Salted, setup)); a.table != nil {
