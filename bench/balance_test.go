@@ -30,7 +30,7 @@ func TestBalanceOfThreePartitions(t *testing.T) {
 	assert.DeepEqual(t, []float64{*r.Imbalance, *r.ImbalanceFloor, *r.BytesImbalance, r.DurationSeconds},
 		[]float64{2, 1.5, 2.5, 10}, rounding)
 	assert.DeepEqual(t, r.Heaviest, &Heaviest{Slot: 1, TopKey: &KeyLoad{partition.KeyName("a1"), 6}}, rounding)
-	assert.Check(t, r.MostLagged == nil && r.Intervals == nil && r.Findings == nil, r.Findings)
+	assert.Check(t, r.Intervals == nil && r.Findings == nil, r.Findings)
 }
 
 func TestRunsWithOneRecordOrNone(t *testing.T) {

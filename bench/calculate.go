@@ -215,8 +215,10 @@ type (
 func (t *trial) fillCalculated(r *Result) {
 	load := t.stream.load(t.spec.Experiment, nil)
 	r.Bound = t.bound(load)
+	r.LargestKey = t.largestKey(load)
 	r.SplitShare = t.producers.keys.splitShare(load)
 	r.SplitsAnyKey = t.producers.keys.adapts() || t.producers.keys.mayHaveMoreKeys && r.SplitShare < 1
+	t.extendOrder(r)
 
 	var cost keyload.Cost
 	if m := t.medians; m != nil && m.cost != nil {
@@ -230,8 +232,8 @@ func (t *trial) fillCalculated(r *Result) {
 		}
 	}
 	t.medians.fill(t, r)
-	if k := t.producers.keys; k.adapts() && k.entities == nil && t.spec.ofPeak > 0 { // Both shares are then of one window.
-		cost.RecordsMoved = max(cost.RecordsMoved, r.SplitShare)
+	if k := t.producers.keys; k.adapts() && t.spec.ofPeak > 0 { // Both shares are then of one window.
+		cost.RecordsMoved = max(cost.RecordsMoved, k.keysSplitInRun())
 	}
 	t.raiseToBound(r)
 	if load.HasKeys() {
@@ -277,6 +279,19 @@ func (t *trial) raiseToBound(r *Result) {
 	if !t.config.Service.PerByte {
 		r.Imbalance = new(raised(*r.Imbalance, r.Bound.Imbalance))
 	}
+}
+
+// largestKey returns [Result.LargestKey].
+func (t *trial) largestKey(load *keyload.Traffic) *KeyPeak {
+	key, peak := load.Largest()
+	if peak == 0 {
+		return nil
+	}
+	largest := &KeyPeak{Share: min(1, peak/load.PeakRate()), Utilisation: peak / t.spec.threadRate()}
+	if key != load.Null {
+		largest.Key = t.stream.keyName(streamKey(load, key))
+	}
+	return largest
 }
 
 // bound returns what no strategy can beat with the experiment's own group.

@@ -61,10 +61,6 @@ func (c collectors) fill(r *Result, s *engine.Sim) {
 	c.balance.fill(r, s.Layout())
 	c.latency.fill(r)
 	c.order.fill(r)
-	if slot := c.latency.lag.Max().Slot; r.LagEpisodes > 0 && r.Heaviest != nil && slot != r.Heaviest.Slot {
-		// A slow consumer can make a partition lag that is not the heaviest. The result then names both.
-		r.MostLagged = c.balance.describe(slot)
-	}
 	if c.tenants != nil {
 		c.tenants.fill(r, s.Servers())
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
 )
 
 // Record i of 200 is done after i/10 s.
@@ -22,14 +21,9 @@ func TestLatencyAndLagOfABurst(t *testing.T) {
 	assert.Check(t, scalar.EqualWithinRel(*r.LatencyP50Seconds, 10, 0.01), *r.LatencyP50Seconds) // A bucket of the histogram is up to 0.8% wide.
 	assert.Check(t, scalar.EqualWithinRel(*r.LatencyP99Seconds, 19.8, 0.005), *r.LatencyP99Seconds)
 	assert.DeepEqual(t, []float64{*r.LatencyMaxSeconds, r.DrainSeconds, r.MeanUtilisation}, []float64{20, 12.5, 2}, rounding)
-	assert.Check(t, r.LagMax == 200 && r.LagEpisodes == 1 && !r.KeepsUp() && r.MostLagged == nil)
+	assert.Check(t, r.LagMax == 200 && r.LagEpisodes == 1 && !r.KeepsUp())
 	assert.Check(t, scalar.EqualWithinAbs(r.LagLongestSeconds, 15, 1), r.LagLongestSeconds) // The lag is sampled each second, and the episode ends at 50.
 	assert.DeepEqual(t, r.Series[1:4], []SeriesPoint{{2, 0, 0}, {3, 200, 195}, {4, 195, 185}}, rounding)
-}
-
-func TestMostLaggedNeedNotBeHeaviest(t *testing.T) {
-	e := scripted(t, 2, burst{0, "a0", "", 90, 0}, burst{0, "b1", "", 120, 0}, burst{9, "a0", "", 90, 0})
-	assert.DeepEqual(t, result(t, e).MostLagged, &Heaviest{Slot: 1, TopKey: &KeyLoad{partition.KeyName("b1"), 120}}, rounding)
 }
 
 func TestEpisodeBeginsAtOneSecondOfWork(t *testing.T) {

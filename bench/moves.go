@@ -216,13 +216,7 @@ func (k *keyTracker) adapts() bool { return partition.Adapts(k.trial.producers.p
 func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
 	if k.entities == nil && k.adapts() && k.trial.spec.ofPeak > 0 {
 		// The router would split other keys in other windows, so the share of the whole recording would be too low.
-		shares, split := k.trial.stream.shares(), 0.0
-		for key := range k.keys {
-			if k.splits(key) {
-				split += shares(key)
-			}
-		}
-		return min(1, split)
+		return k.splitInRun()
 	}
 	if k.entities == nil {
 		return t.Share(inStream(t, k.splits))
@@ -235,6 +229,25 @@ func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
 	recorded := k.addPairs(hasRoom)
 	if source.Ordering != nil { // The run may have only one window of the input, and few of its small entities.
 		return recorded
+	}
+	return k.splitInRun()
+}
+
+// keysSplitInRun returns the share of the run's records whose key is split.
+func (k *keyTracker) keysSplitInRun() float64 {
+	shares, split := k.trial.stream.shares(), 0.0
+	for key := range k.today {
+		if k.splits(key) {
+			split += shares(key)
+		}
+	}
+	return min(1, split)
+}
+
+// splitInRun is like splitShare for the records of the run alone.
+func (k *keyTracker) splitInRun() float64 {
+	if k.entities == nil {
+		return k.keysSplitInRun()
 	}
 	var split int64
 	for entity, s := range k.entities {

@@ -48,6 +48,9 @@ type Result struct {
 	// SplitsAnyKey is true if the router decides at run time. SplitShare then has the keys that it has split in this run,
 	// and any key may be among them in another. The same holds if only some values of Traffic.Ordering are split.
 	SplitsAnyKey bool `json:"splitsAnyKey,omitempty"`
+	// ReorderedUnknown is true for keys with a time bucket in a trace that is not replayed. The run then mixes buckets that
+	// really follow each other, so the fields of [metrics.OrderingSummary] say nothing about the topic.
+	ReorderedUnknown bool `json:"reorderedUnknown,omitempty"`
 	// Switch has the times of the switch from today's routing. It is nil if today's client gives no key a partition.
 	Switch *metrics.Switch `json:"switch,omitempty"`
 	// Bound is what no routing can beat with the experiment's own group. It does not depend on the strategy.
@@ -76,8 +79,8 @@ type Result struct {
 	Load      []SlotLoad     `json:"load"`              // one entry per partition
 	Series    []SeriesPoint  `json:"series"`            // the lag until the backlog has drained; at most 600 points
 
-	// MostLagged is the partition with the highest lag. It is nil if that is Heaviest, or if there is no lag episode.
-	MostLagged *Heaviest `json:"mostLagged,omitempty"`
+	// LargestKey has the highest peak of all keys, before any salting. It is nil if the client places no record by its key.
+	LargestKey *KeyPeak `json:"largestKey"`
 
 	// Livelock is true if, in at least one run, the group never recovered from evictions.
 	Livelock bool `json:"livelock,omitempty"`
@@ -93,6 +96,14 @@ func (r *Result) String() string {
 }
 
 func (r *Result) add(f finding.Finding) { r.Findings = append(r.Findings, f) }
+
+// Value is like [metrics.Summary.Value], but also returns nil for a metric that ReorderedUnknown applies to.
+func (r *Result) Value(metric string) *float64 {
+	if r.ReorderedUnknown && measuresOrder(metric) {
+		return nil
+	}
+	return r.Summary.Value(metric)
+}
 
 // KeepsUp reports whether no consumer is overloaded over the whole run, and the group recovers from evictions.
 func (r *Result) KeepsUp() bool { return r.MeanUtilisation <= 1 && !r.Livelock }
@@ -191,11 +202,17 @@ type TenantDelay struct {
 	Held     int64          `json:"held"`     // records still waiting when the run ends
 }
 
-// Heaviest identifies a partition and its largest key. In [Result.Heaviest], it is the partition with the highest
-// load relative to an even share.
+// Heaviest identifies the partition with the highest load relative to an even share, and its largest key.
 type Heaviest struct {
 	Slot   int      `json:"slot"`   // index into Result.Load
 	TopKey *KeyLoad `json:"topKey"` // its largest key; nil if it has none of the tracked top keys
+}
+
+// A KeyPeak is the load of a key in its busiest window.
+type KeyPeak struct {
+	Key         partition.Name `json:"key"`         // zero for the records without a key, which some clients hash
+	Share       float64        `json:"share"`       // of the topic's peak rate, from 0 to 1
+	Utilisation float64        `json:"utilisation"` // of one consumer thread; 1 is 100%
 }
 
 // A KeyLoad is the number of records that a key has on one partition.

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"reflect"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -43,29 +45,30 @@ func (e Experiment) sending(window *traffic.Traffic) *Experiment {
 	return &e
 }
 
-// worstWindows returns the experiments for one strategy. The first has the busiest consumer. A split key can be hot at
-// another time, and then a second experiment shows the order that is lost. A protection runs at the peak of the largest
-// tenant.
+// worstWindows returns the experiments for one strategy, each with a window in which the strategy may do worst.
 func worstWindows(spec trialSpec) (list []*Experiment, err error) {
 	e, load := spec.Experiment, spec.recording()
 	if !load.Bursty { // All windows have the same shares.
 		window, err := load.During(load.Windows[0])
 		return []*Experiment{e.sending(window)}, err
 	}
+	setup, calculated, err := setupOf(spec)
+	if err != nil {
+		return nil, err
+	}
 	if _, protects := e.Strategies[spec.strategy].(strategy.TenantPolicy); protects {
-		if peak := load.LargestTenant(); peak != nil {
+		if peak := load.LargestTenant(); peak != nil { // That is where a protection has to prove itself.
 			window, err := load.Surge(peak, 1)
 			if window == nil {
 				return nil, cmp.Or(err, errors.New("the largest tenant has too high a rate"))
 			}
-			return []*Experiment{e.sending(window)}, err
+			list = append(list, e.sending(window))
 		}
 	}
-
-	setup, err := setupOf(spec)
-	if err != nil {
-		return nil, err
+	if list != nil && calculated {
+		return list, nil
 	}
+
 	split := func(w *keyload.Window) (rate float64) {
 		for _, p := range setup.Parts {
 			if p.Share < 1 {
@@ -75,8 +78,12 @@ func worstWindows(spec trialSpec) (list []*Experiment, err error) {
 		return rate
 	}
 	windows := []*keyload.Window{load.WorstWindow(setup)}
-	if w := load.HighestWindow(split); split(w) > split(windows[0]) {
+	if w := load.HighestWindow(split); split(w) > split(windows[0]) { // A split key is hot at another time.
 		windows = append(windows, w)
+	}
+	// A router that decides at run time can spread a hot key at night, and still be overloaded by all keys at noon.
+	if !calculated && windows[0].Total() < load.PeakRate()/runNoise {
+		windows = append(windows, load.Windows[0])
 	}
 	for _, w := range windows {
 		window, err := load.During(w)
@@ -88,23 +95,23 @@ func worstWindows(spec trialSpec) (list []*Experiment, err error) {
 	return list, nil
 }
 
-// setupOf returns the routing and the group by which a strategy's window is selected. A router that decides at run time
-// has most to do where plain hashing is worst.
-func setupOf(spec trialSpec) (keyload.Setup, error) {
+// setupOf returns the routing and the group by which a strategy's window is selected. For a router that decides at run
+// time, calculated is false, and the routing is plain hashing: such a router has most to do where hashing is worst.
+func setupOf(spec trialSpec) (_ keyload.Setup, calculated bool, _ error) {
 	stream, err := openStream(spec.Experiment, spec.Seed, spec.maxPartitions())
 	if err != nil {
-		return keyload.Setup{}, err
+		return keyload.Setup{}, false, err
 	}
 	t, load, n := &trial{spec: spec, stream: stream}, spec.recording(), spec.Topic.Partitions
 	if err := t.prepare(t.streamInfo()); err != nil {
-		return keyload.Setup{}, err
+		return keyload.Setup{}, false, err
 	}
 	if spec.hasOtherWindows() {
 		if routing := t.routing(&t.producers.phases[0], load); routing != nil {
-			return keyload.Setup{Routing: routing, Group: t.group(0)}, nil
+			return keyload.Setup{Routing: routing, Group: t.group(0)}, true, nil
 		}
 	}
-	return keyload.Setup{Routing: load.Hashing(n), Group: spec.groupOn(partition.Layout{{Partitions: n}}, spec.Group.Consumers)}, nil
+	return keyload.Setup{Routing: load.Hashing(n), Group: spec.groupOn(partition.Layout{{Partitions: n}}, spec.Group.Consumers)}, false, nil
 }
 
 // runWindows is like runBatch for such traffic. Each window has a table of keys, so the strategies run in turn.
@@ -127,7 +134,9 @@ func (o Runner) runWindows(ctx context.Context, b batch) (results []*Result, err
 			}
 			byWindow = append(byWindow, more...)
 		}
-		byWindow[0].takeWorseOrder(byWindow[len(byWindow)-1])
+		for _, other := range byWindow[1:] {
+			byWindow[0] = worse(byWindow[0], other)
+		}
 		results = append(results, byWindow[0])
 		for ; o.Progress != nil && steps*len(b.specs) < o.steps(b)*len(results)*b.timings; steps++ {
 			o.Progress()
@@ -136,22 +145,64 @@ func (o Runner) runWindows(ctx context.Context, b batch) (results []*Result, err
 	return results, nil
 }
 
+// extendOrder gives the reordered share of a run in one window the period of the split share, which is the whole recording.
+// For example, salted keys have 60% of the window and 24% of the recording. If half of their records were reordered in the
+// window, the result is 12%, and not 30%.
+func (t *trial) extendOrder(r *Result) {
+	k := t.producers.keys
+	if t.spec.ofPeak == 0 || len(t.producers.phases) > 1 { // Added partitions also reorder keys that are not split.
+		return
+	}
+	if inRun := k.splitInRun(); inRun > 0 && r.SplitShare < 1 {
+		r.ReorderedShare *= r.SplitShare / inRun
+	}
+	// A window can span two time buckets. The run then sends the keys of both at once, although they follow each other.
+	r.ReorderedUnknown = k.entities != nil && r.SplitShare > 0 && t.spec.recording().Counted.KeyBucket > 0
+}
+
+// runNoise is the factor by which two runs of equal load can differ in their utilisation. Without it, chance would decide
+// which window a result shows.
+const runNoise = 1.02
+
+// worse returns the result of the window with the busier consumer, and gives it the worse order of both. A quota keeps
+// the results of its tenant's peak, where it has an effect, and takes only the balance.
+func worse(first, other *Result) *Result {
+	switch {
+	case other.Utilisation <= runNoise*first.Utilisation:
+	case first.QuotaHeld != nil:
+		first.Utilisation, first.MeanUtilisation = other.Utilisation, other.MeanUtilisation
+		first.Imbalance, first.BytesImbalance = other.Imbalance, other.BytesImbalance
+		for _, metric := range []string{"utilisation", "meanUtilisation", "imbalance", "bytesImbalance"} {
+			delete(first.Intervals, metric)
+		}
+	default:
+		first, other = other, first
+	}
+	first.takeWorseOrder(other)
+	return first
+}
+
 // takeWorseOrder replaces the ordering metrics of r with those of another window, if that reorders more.
 func (r *Result) takeWorseOrder(other *Result) {
 	if other.ReorderedShare <= r.ReorderedShare {
 		return
 	}
 	r.SplitShare = max(r.SplitShare, other.SplitShare)
-	if r.RecordsMovedShare != nil && other.RecordsMovedShare != nil {
-		r.RecordsMovedShare = new(max(*r.RecordsMovedShare, *other.RecordsMovedShare))
+	if r.RecordsMovedShare != nil && other.RecordsMovedShare != nil && *other.RecordsMovedShare > *r.RecordsMovedShare {
+		r.KeysMovedShare, r.RecordsMovedShare, r.OvertakenRecords = other.KeysMovedShare, other.RecordsMovedShare, other.OvertakenRecords
 	}
+	r.DivertedShare, r.DivertedKeys = other.DivertedShare, other.DivertedKeys
 	r.OrderingSummary = other.OrderingSummary
 	r.WorstKeys = other.WorstKeys
 	r.HeavyKeys = other.HeavyKeys
 	r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == finding.NoEffect })
-	for field := range reflect.TypeOf(r.OrderingSummary).Fields() {
-		delete(r.Intervals, field.Tag.Get("json")) // They are the ranges of the replaced values.
-	}
+	maps.DeleteFunc(r.Intervals, func(metric string, _ [2]float64) bool { return measuresOrder(metric) }) // of the replaced values
+}
+
+// measuresOrder reports whether a metric is part of [metrics.OrderingSummary].
+func measuresOrder(metric string) bool {
+	fields := reflect.VisibleFields(reflect.TypeFor[metrics.OrderingSummary]())
+	return slices.ContainsFunc(fields, func(f reflect.StructField) bool { return f.Tag.Get("json") == metric })
 }
 
 // PeakOptions configure [AtPeak]. The zero value is valid.
@@ -164,10 +215,10 @@ type PeakOptions struct {
 
 // AtPeak completes an experiment whose traffic is only keys, with or without times, as the command simulate does. It replays
 // a trace that has all records of the topic. Other traffic gets a duration that is long enough for Topic.Partitions, and a
-// warm-up. keysExpire is true if keys are used for a while and then never again, so that no strategy can list the hot ones.
+// warm-up.
 //
 // It returns a [*finding.FieldError] for invalid traffic, and if neither the options nor the traffic give a rate.
-func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, keysExpire bool, err error) {
+func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, err error) {
 	defer partition.Recover(&err)
 	in, err := keyload.Read(e.Traffic, e.Topic.Resized(0), keyload.Options{
 		InBytes: e.Group.Service.PerByte, RecordBytes: o.RecordBytes, PeakRate: o.PeakRate, Window: e.Peak,
@@ -176,14 +227,14 @@ func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, keysExpire bool, err er
 		err = in.Check("PeakRate")
 	}
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	if in.Keys == 1 && in.Null == 0 {
-		return nil, false, keyload.ErrNoKeys
+		return nil, keyload.ErrNoKeys
 	}
 	peak := cmp.Or(o.Growth, 1) * in.PeakRate
 	if records := peak / in.RecordSize; !(traffic.MinRate <= records && records <= traffic.MaxRate) {
-		return nil, false, finding.Invalid("PeakRate", "use another rate or less growth", "%.3g records/s is out of range", records)
+		return nil, finding.Invalid("PeakRate", "use another rate or less growth", "%.3g records/s is out of range", records)
 	}
 	load := keyload.New(in.Sample, peak/in.Peak(), e.loadKey().limit)
 	t := load.Compared(e.Topic.Partitions, e.threadRate(), o.MaxRecords)
@@ -194,12 +245,12 @@ func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, keysExpire bool, err er
 	if bucket := in.Counted.KeyBucket; t.Keys == nil && 0 < bucket && bucket < keyload.DefaultWindow {
 		const mostRecords = 10e6 // More would take minutes, and gigabytes for a backlog.
 		if t.Rate*keyload.DefaultWindow.Seconds() > mostRecords {
-			return nil, false, finding.Conflict("PeakRate", "Group.Service.Rate", "divide both rates by 10, which keeps the utilisation",
+			return nil, finding.Conflict("PeakRate", "Group.Service.Rate", "divide both rates by 10, which keeps the utilisation",
 				"a minute has too many records to simulate its time buckets")
 		}
 		t.Duration = max(t.Duration, keyload.DefaultWindow)
 	}
 	// Without a warm-up, a router that learns would look worse than in a plan.
 	e.Traffic, e.Peak, e.Warmup = t, load.WindowOf(t), t.Duration/keyload.WarmupOneIn
-	return &e, load.KeysExpire(), nil
+	return &e, nil
 }

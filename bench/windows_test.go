@@ -40,16 +40,16 @@ func TestLengthOfARunAtThePeak(t *testing.T) {
 	} {
 		keys := onFour(&traffic.Traffic{Users: traffic.Population{Count: 7}})
 		keys.Topic.Partitions, keys.Group.Service.Rate = c.partitions, c.consumerRate
-		e, _, err := AtPeak(keys, PeakOptions{PeakRate: c.rate / 2, Growth: 2})
+		e, err := AtPeak(keys, PeakOptions{PeakRate: c.rate / 2, Growth: 2})
 		assert.NilError(t, err)
 		assert.DeepEqual(t, []float64{e.Traffic.Rate, e.Traffic.Duration.Seconds(), e.Warmup.Seconds()},
 			[]float64{c.rate, c.seconds, c.seconds / 10}, rounding)
 		assert.Check(t, e.Peak == e.Traffic.Duration && e.Traffic.Users.Count == 7)
 	}
-	e, _, err := AtPeak(onFour(byMinute(t, []float64{1.0 / 60}, []float64{1.0 / 60})), PeakOptions{})
+	e, err := AtPeak(onFour(byMinute(t, []float64{1.0 / 60}, []float64{1.0 / 60})), PeakOptions{})
 	assert.NilError(t, err)
 	assert.Check(t, e.Traffic.Replays() && e.Warmup == 0)
-	_, _, err = AtPeak(onFour(byMinute(t, []float64{1})), PeakOptions{})
+	_, err = AtPeak(onFour(byMinute(t, []float64{1})), PeakOptions{})
 	assert.ErrorContains(t, err, "PeakRate: ")
 }
 
@@ -115,4 +115,24 @@ func TestListsForKeysThatAreHotInTurn(t *testing.T) {
 
 	input.NullShare = 0.001
 	assert.Equal(t, *result(t, new(onFour(input, &strategy.Salted{Chosen: true}))).HotKeys, 2)
+}
+
+func TestOverflowIsAlsoJudgedAtThePeakOfAllKeys(t *testing.T) {
+	// Hashing is worst at night, with key 0 at 150%. But at noon, even load is 110%.
+	input := byMinute(t, []float64{110, 110, 110, 110}, []float64{150, 0, 0, 0})
+	input.PeakRate, input.Duration = 440, 20*time.Second
+	r := result(t, new(onFour(input, &strategy.Overflow{})))
+	assert.Check(t, r.Utilisation > 1.05 && !r.KeepsUp(), r)
+	assert.DeepEqual(t, []float64{r.LargestKey.Utilisation, r.LargestKey.Share}, []float64{1.5, 150.0 / 440}, rounding)
+}
+
+func TestSplitAndReorderedHaveOnePeriod(t *testing.T) {
+	// Key 0 has all of one minute, and a quarter of the whole.
+	calm := []float64{0, 50, 50, 50}
+	input := byMinute(t, []float64{150, 0, 0, 0}, calm, calm, calm)
+	input.PeakRate, input.Duration = 150, 20*time.Second
+	e := onFour(input, &strategy.Salted{Chosen: true, HotSelection: strategy.HotSelection{Top: 1}})
+	r := result(t, &e)
+	inWindow := float64(r.ReorderedRecords) / float64(r.Records)
+	assert.Check(t, r.SplitShare == 0.25 && inWindow > 0 && math.Abs(4*r.ReorderedShare/inWindow-1) < 0.1, r.ReorderedShare)
 }

@@ -68,7 +68,7 @@ type Summary struct {
 
 // OrderingSummary describes out-of-order processing and the cost of restoring order.
 type OrderingSummary struct {
-	ReorderedShare         float64 `json:"reorderedShare"`         // ReorderedRecords / records with a key
+	ReorderedShare         float64 `json:"reorderedShare"`         // of the records with a key, over the period of SplitShare
 	ReorderedRecords       int64   `json:"reorderedRecords"`       // processed after a later record of their key
 	KeysReordered          int     `json:"keysReordered"`          // keys with at least one such record
 	ResequencerMax         int64   `json:"resequencerMax"`         // most records of one key in a resequencer
@@ -160,7 +160,8 @@ var Table = []Metric{
 	{"splitShare", "split", units.KindShare, LowerIsBetter,
 		"Share of all records whose keys have no order any more, because they may use several partitions or a share group."},
 	{"reorderedShare", "reordered", units.KindShare, LowerIsBetter,
-		"Share of keyed records processed after a later record with the same key (RFC 4737)."},
+		"Share of keyed records processed after a later record with the same key (RFC 4737). If a run has only the worst " +
+			"window of a trace, this share is scaled to the period of the split traffic."},
 	{"reorderedRecords", "reordered records", units.KindCount, LowerIsBetter,
 		"Records processed after a later record with the same key."},
 	{"keysReordered", "reordered keys", units.KindCount, LowerIsBetter,

@@ -217,7 +217,7 @@ func TestMissingTimesHideNoBurst(t *testing.T) {
 		_, doubts, err := placement.BusiestWindow(recorded, java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
 		e := bench.Experiment{Traffic: recorded, Topic: java(t).Resized(4), Group: bench.Group{Service: sim.Service{Rate: d.ConsumerRate}}}
-		compared, _, err := bench.AtPeak(e, bench.PeakOptions{PeakRate: d.PeakRate})
+		compared, err := bench.AtPeak(e, bench.PeakOptions{PeakRate: d.PeakRate})
 		assert.NilError(t, err)
 		for _, list := range [][]finding.Finding{compared.Traffic.Findings, advice.Findings, load.Findings, doubts} {
 			assert.Check(t, finding.Has(list, finding.HiddenBursts) && finding.Blocked(list) == blocked, "%v", list)

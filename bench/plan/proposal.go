@@ -118,7 +118,7 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	a := r.allocation
 	if r.simulated != nil {
 		out.LatencyP99Seconds = r.simulated.LatencyP99Seconds
-		out.ReorderedShare = &r.simulated.ReorderedShare
+		out.ReorderedShare = r.simulated.Value("reorderedShare")
 		out.DivertedShare = r.simulated.DivertedShare
 	}
 	if out.SplitsAnyKey = a.overflow != nil; !out.SplitsAnyKey {

@@ -50,7 +50,7 @@ func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 	_, r := reviewTenants(t, input, d)
 	assert.Assert(t, r.Surge.Factor == 1 && *r.Surge.Unprotected.Victims == 4)
 
-	e, _, err := bench.AtPeak(bench.Experiment{
+	e, err := bench.AtPeak(bench.Experiment{
 		Traffic: input, Topic: java(t).Resized(6), Seed: 1,
 		Group: bench.Group{Service: sim.Service{Rate: d.ConsumerRate}}, Strategies: strategy.Protections(6, 1),
 	}, bench.PeakOptions{PeakRate: d.PeakRate, MaxRecords: d.MaxSimulatedRecords})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 )
 
@@ -41,15 +42,30 @@ func Kinds() []Kind {
 	}
 }
 
-// ForHotKeys returns the usual comparison: hashing, salting at two sizes, chosen salts, isolation, and isolation in a
-// separate topic. Salts that are not chosen need keys that can take a suffix; see [salting.TakesSuffix].
+// ForHotKeys returns the usual comparison: hashing, plain salts, chosen salts, overflow, isolation, and isolation in a
+// separate topic. Plain salts need keys that can take a suffix; see [salting.TakesSuffix].
 func ForHotKeys() []Strategy {
 	return []Strategy{
-		&KeyHash{},
-		// Most of the gain is in the first few salts, and further rows would make the table too long to read.
-		&Salted{Salts: 4}, &Salted{Salts: defaultSalts},
-		&Salted{Chosen: true}, &Isolated{}, &Isolated{Topic: "hot"},
+		&KeyHash{}, &Salted{Salts: defaultSalts}, &Salted{Chosen: true}, &Overflow{}, &Isolated{}, &Isolated{Topic: "hot"},
 	}
+}
+
+// MakesList reports whether a built-in strategy lists keys or tenants that it takes from the very traffic on which it runs.
+// Such a list flatters the strategy if the hot keys change. A list that the caller has stated does not count.
+func MakesList(s Strategy) bool {
+	switch s := s.(type) {
+	case *Salted:
+		return s.Table == nil && s.Keys == nil && !s.online()
+	case *Isolated:
+		return s.Table == nil && s.Keys == nil && !s.online()
+	case *Pinned:
+		return s.Table == nil
+	case *Dedicated:
+		return s.Tenants == nil
+	case *PerTenant:
+		return s.Pools == nil || slices.ContainsFunc(s.Pools, func(p Pool) bool { return p.Tenants == nil })
+	}
+	return false
 }
 
 // Name returns the name of a built-in strategy, such as "salted". Any other strategy is "custom".

@@ -52,7 +52,7 @@ func TestUsualComparisons(t *testing.T) {
 		}
 		return text
 	}
-	want := "key-hash; salted, 4 salts; salted, 8 salts; salted, chosen; isolated; isolated, separate topic; "
+	want := "key-hash; salted, 8 salts; salted, chosen; overflow; isolated; isolated, separate topic; "
 	assert.Equal(t, labels(ForHotKeys()), want)
 	assert.Equal(t, labels(Protections(4, 1)), "quota; fair-queue; dedicated; shuffle-shard, 3 each; per-tenant; ")
 	assert.Equal(t, labels(Protections(2, 2)), "quota; dedicated; per-tenant; ")

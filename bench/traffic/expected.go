@@ -77,12 +77,12 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 	}
 	origin := &Origin{Traffic: t, Seed: seed, realKeys: !t.inventsKeys()}
 	// Sessions follow each other on all partitions alike, so a timeline would add only the noise of its seconds.
-	if stream.needsCounting() && (t.bucket() > 0 || !uses(t.Key, BySession)) {
+	if stream.needsCounting() && (t.Bucket() > 0 || !uses(t.Key, BySession)) {
 		return stream.tally(origin, peak)
 	}
 	rates := stream.Rates()
 	steps := rates.steps()
-	result := &Traffic{Keys: t.Keys, Observed: t.Observed, PeakRate: steps.peak(peak), KeyBucket: t.bucket(), Findings: t.Findings}
+	result := &Traffic{Keys: t.Keys, Observed: t.Observed, PeakRate: steps.peak(peak), KeyBucket: t.Bucket(), Findings: t.Findings}
 	if t.Keys != nil && !t.shaped() { // The recorded keys also have their own sizes and tenants.
 		return result, nil
 	}
@@ -190,7 +190,7 @@ func (s *Stream) record() (*Traffic, error) {
 	t, err := FromRecords(s.records(time.Unix(0, s.traffic.Trace[0].Time)))
 	if err == nil {
 		t.Findings = finding.Merge(s.traffic.Findings, t.Findings)
-		t.KeyBucket = s.traffic.bucket()
+		t.KeyBucket = s.traffic.Bucket()
 	}
 	return t, err
 }
@@ -238,7 +238,7 @@ func (s *Stream) tally(origin *Origin, peak time.Duration) (*Traffic, error) {
 		}
 	}
 	return &Traffic{
-		Keys: counter.Table(), Timeline: timeline, PeakRate: total.steps().peak(peak), Origin: origin, KeyBucket: t.bucket(),
+		Keys: counter.Table(), Timeline: timeline, PeakRate: total.steps().peak(peak), Origin: origin, KeyBucket: t.Bucket(),
 		Findings: t.Findings,
 	}, nil
 }

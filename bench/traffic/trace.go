@@ -74,11 +74,11 @@ func FromRecords(records iter.Seq[Record]) (*Traffic, error) {
 // BucketFindings returns a warning if the keys have a time bucket that is at least as long as the window over which
 // load is averaged. A window of 0 means a minute.
 func (t *Traffic) BucketFindings(window time.Duration) []finding.Finding {
-	if t.bucket() < cmp.Or(window, time.Minute) {
+	if t.Bucket() < cmp.Or(window, time.Minute) {
 		return nil
 	}
-	return []finding.Finding{{Code: finding.TimeBucket, Duration: t.bucket()}}
+	return []finding.Finding{{Code: finding.TimeBucket, Duration: t.Bucket()}}
 }
 
-// bucket returns the length of the time bucket that the keys have, or that Key gives them.
-func (t Traffic) bucket() time.Duration { return cmp.Or(template(t.Key).Bucket(), t.KeyBucket) }
+// Bucket returns the length of the time bucket that the keys have, or that Key gives them. It is 0 without one.
+func (t Traffic) Bucket() time.Duration { return cmp.Or(template(t.Key).Bucket(), t.KeyBucket) }

@@ -18,7 +18,7 @@ var simulateCommand = command{
 	name:    "simulate",
 	args:    "[INPUT|SCENARIO|PLAN...]",
 	summary: "Compare strategies or keys on balance, ordering loss and churn",
-	help: `simulate compares hashing, salting, isolation and tenant protections at each count of -p, or the
+	help: `simulate compares hashing, salting, overflow, isolation and tenant protections on each -p, or the
 keys of --key A,B,C. An INPUT needs --consumer-rate or --processing-time. Flags override a SCENARIO.
 ` + savedPlanHelp + "\n\n" + inputHelp + "\n" + scenarioHelp + `
 See "keyspread guide scenarios". The exit code is 3 if an assertion in the scenario fails.

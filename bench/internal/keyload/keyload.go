@@ -284,6 +284,25 @@ func (t *Traffic) Bound(g Group, limit float64) metrics.Bound {
 	return b
 }
 
+// Largest returns the key that sets [Traffic.Bound], with its peak. That is the null key if the client sends more records
+// without a key to one partition than any key has. The peak is 0 if the client places no record by its key.
+func (t *Traffic) Largest() (key int, peak float64) {
+	for _, w := range t.Windows {
+		peak = max(peak, t.nullIn(w))
+	}
+	key = t.Null
+	top := t.keyPeaks()
+	if len(top) > 0 && top[0].Peak > peak {
+		return top[0].Key, top[0].Peak
+	}
+	for rare := 0; rare < t.Keys && len(top) == 0; rare++ { // No key has enough records to be listed.
+		if rate := t.LoadOf(rare, t.Windows[0]).Rate; rare != t.Null && t.Hashed(rare) && rate > peak {
+			key, peak = rare, rate
+		}
+	}
+	return key, peak
+}
+
 // MeanBound is like [Traffic.Bound], but its imbalance is that of the whole period.
 func (t *Traffic) MeanBound(g Group, limit float64) metrics.Bound {
 	b := t.Bound(g, limit)

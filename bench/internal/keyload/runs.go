@@ -43,7 +43,8 @@ func (t *Traffic) Replayable() bool {
 
 // Replay returns the records of [Traffic.Replayable] traffic, sped up to its rates.
 func (t *Traffic) Replay() *traffic.Traffic {
-	return &traffic.Traffic{Keys: t.Table, Trace: t.Rows, Speed: units.Round(t.Speed(), rateDigits), Sizes: t.sizes}
+	speed := units.Round(t.Speed(), rateDigits)
+	return &traffic.Traffic{Keys: t.Table, Trace: t.Rows, KeyBucket: t.Counted.KeyBucket, Speed: speed, Sizes: t.sizes}
 }
 
 // AtPeak returns the keys and their times with the peak rate, and without a duration. A run then selects a window itself.

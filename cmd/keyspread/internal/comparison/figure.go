@@ -1,11 +1,8 @@
 package comparison
 
 import (
-	"cmp"
-	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -22,34 +19,10 @@ func (v View) NewChart(name, title string, x, y reports.Axis) *reports.Chart {
 	return &reports.Chart{Name: name, Title: title, Subtitle: v.Subtitle, X: x, Y: y}
 }
 
-// comparisonTitle states the finding of the main figure.
-func (v View) comparisonTitle() string {
-	base := v.Results[0]
-	title := fmt.Sprintf("With %s, the busiest consumer runs at %s", v.Name(base), UtilisationOf(base))
-	switch best := v.Best; {
-	case best != nil && !best.WithinLimit(): // This is a protection.
-		return fmt.Sprintf("With %s, the tenants that are delayed go from %d to %d. That %s",
-			v.Name(best), *base.Victims, *best.Victims, v.Price(best))
-	case best != nil:
-		return fmt.Sprintf("%s. That %s", v.Gain(best), v.Price(best))
-	case base.WithinLimit():
-		return title + ", which is within the limit"
-	case len(v.Results) > 1:
-		return title + ", and no row is within the limit"
-	}
-	return title
-}
-
 // Figure draws the main table: as bars for one or two counts, and otherwise as lines against the count.
-func (v View) Figure() *reports.Chart {
+func (v View) Figure(title string) *reports.Chart {
 	c := &reports.Chart{
-		Name: "comparison", Title: v.comparisonTitle(), Subtitle: v.Subtitle, Limit: metrics.UtilisationLimit, Wide: true,
-	}
-	if slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return r.RangesOverNames("utilisation") }) {
-		c.Subtitle += " " + words.NamesMeaning("Utilisation is the median", true)
-	}
-	if v.Entity != "key" {
-		c.Subtitle += fmt.Sprintf(" Order is measured per %s.", v.Entity)
+		Name: "comparison", Title: title, Subtitle: words.Join(" ", v.Subtitle, v.legend()), Limit: metrics.UtilisationLimit, Wide: true,
 	}
 	columns := layout.ComparisonColumns(v.origin + " on " + units.Plural(v.today, "partition"))
 	if v.NewTopic {
@@ -69,40 +42,33 @@ func (v View) Figure() *reports.Chart {
 
 	c.Table = &reports.BarTable{Columns: columns}
 	for _, setup := range setups {
+		group := words.Join(", ", setup[0].Situation, v.setupName(setup))
 		for _, r := range setup {
-			row := reports.BarRow{Group: setupName(setup), Name: r.Title, Stated: slices.Contains(v.Stated(), r)}
-			row.Cells = v.barCells(r)[:len(columns)]
-			row.Remark = remarkOn(r, setup)
+			row := reports.BarRow{Group: group, Name: v.rowName(r, setup), Stated: slices.Contains(v.Stated, r)}
+			row.Cells = barCells(r)[:len(columns)]
+			if burst, has := finding.Find(r.Findings, finding.TemporaryOverload); has && r.Utilisation <= 1 {
+				row.Remark = "briefly at " + units.FormatPercent(burst.Value)
+			}
 			c.Table.Rows = append(c.Table.Rows, row)
 		}
 		if v.showsBound() {
 			c.Table.Rows = append(c.Table.Rows, reports.BarRow{
-				Group: setupName(setup), Name: "bounds", Bound: true, Cells: boundCells(setup[0].Bound)[:len(columns)],
+				Group: group, Name: "bounds", Bound: true, Cells: boundCells(setup[0].Bound)[:len(columns)],
 			})
 		}
-	}
-	if v.switches() && !v.changing {
-		i := slices.IndexFunc(v.Results, func(r *scenario.Row) bool { return r.Switch != nil })
-		c.Subtitle += " Overtaken is the moved keys' backlog " + layout.Backlogs[v.Results[i].Switch.Backlog] + "."
-	}
-	if slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return r.SplitsAnyKey }) {
-		c.Subtitle += " " + v.anyKeyMeaning()
 	}
 	return c
 }
 
 // barCells returns the figures of a row, for the columns of [layout.ComparisonColumns] and for the tenants.
-func (v View) barCells(r *scenario.Row) []reports.BarCell {
+func barCells(r *scenario.Row) []reports.BarCell {
 	balance := reports.BarCell{Value: r.Utilisation}
 	if r.RangesOverNames("utilisation") {
 		balance.Low, balance.High = r.Intervals["utilisation"][0], r.Intervals["utilisation"][1]
 	}
-	split := reports.BarCell{Value: r.SplitShare, Note: layout.ReorderedNote(r.ReorderedShare)}
+	split := reports.BarCell{Value: r.SplitShare, Note: layout.ReorderedNote(cell.OrNaN(r.Reordered))}
 	split.Suffix = layout.SplitCell(&r.SplitShare, r.SplitsAnyKey).Mark
 	churn := reports.BarCell{Value: cell.OrNaN(r.RecordsMovedShare)}
-	if churn.Value > 0 && !v.changing {
-		churn.Note = units.FormatCount(layout.Overtaken(*r.OvertakenRecords)) + " overtaken"
-	}
 	return []reports.BarCell{balance, split, churn, {Value: cell.OrNaN(r.Value("victims"))}}
 }
 
@@ -115,23 +81,6 @@ func boundCells(b metrics.Bound) []reports.BarCell {
 		cells[1] = reports.BarCell{Value: b.SplitShare, Note: "at least"}
 	}
 	return cells
-}
-
-// remarkOn names the costs of a row that its bars do not show.
-func remarkOn(r *scenario.Row, setup []*scenario.Row) string {
-	var remarks []string
-	if consumers, threads := added(r, setup); consumers > 0 {
-		remarks = append(remarks, "+"+units.Plural(consumers, "consumer"))
-	} else if threads > 0 {
-		remarks = append(remarks, units.Plural(r.Threads, "thread")+" each")
-	}
-	if r.HoldsBack() > 0 { // Otherwise a quota would seem to balance at no cost.
-		remarks = append(remarks, "holds back "+units.Plural(r.HoldsBack(), "record"))
-	}
-	if burst, has := finding.Find(r.Findings, finding.TemporaryOverload); has && r.Utilisation <= 1 {
-		remarks = append(remarks, "briefly at "+units.FormatPercent(burst.Value))
-	}
-	return strings.Join(remarks, ", ")
 }
 
 // addPanels gives a chart one panel for each column, with a line for each strategy against the partition count.
@@ -148,7 +97,7 @@ func (v View) addPanels(c *reports.Chart, columns []reports.BarColumn) {
 		}
 		for _, setup := range v.setups() {
 			for _, r := range setup {
-				add(v.lineName(r), r.Partitions, v.barCells(r)[i])
+				add(v.lineName(r), r.Partitions, barCells(r)[i])
 			}
 		}
 		for _, setup := range v.setups() {
@@ -170,19 +119,22 @@ func (v View) addPanels(c *reports.Chart, columns []reports.BarColumn) {
 
 // lineName names the strategy of a row by what stays the same from count to count. A count lacks the rows that change nothing.
 func (v View) lineName(row *scenario.Row) string {
-	rows := slices.DeleteFunc(slices.Concat(v.setups()...), func(r *scenario.Row) bool { return r.Label != row.Label })
+	rows := where(v.Results, func(r *scenario.Row) bool { return r.Label == row.Label })
 	r := rows[0]
 	name := r.Title
 	if slices.ContainsFunc(rows, func(other *scenario.Row) bool { return other.Title != r.Title }) {
 		name = r.Curve
 		twin := func(other *scenario.Row) bool { return other.Label != r.Label && other.Curve == r.Curve }
-		if slices.ContainsFunc(slices.Concat(v.setups()...), twin) {
+		if slices.ContainsFunc(v.Results, twin) {
 			name = r.Label
 		}
 	}
+	if r.Hindsight {
+		name += " " + hindsightMark
+	}
 	switch {
 	case r.SplitsAnyKey:
-		return name + " (may split any key)"
+		return name + " *"
 	case r.ExtraConsumers > 0:
 		return name + " (adds consumers)"
 	case slices.ContainsFunc(rows, func(r *scenario.Row) bool { return r.HoldsBack() > 0 }):
@@ -191,34 +143,25 @@ func (v View) lineName(row *scenario.Row) string {
 	return name
 }
 
-// OrderingChart shows what giving up order buys, on the count of the row that the summary states.
+// OrderingChart shows what giving up order buys, on the count of the rows that the first lines name.
 func (v View) OrderingChart() *reports.Chart {
-	stated, setups := cmp.Or(v.Best, v.Results[0]), v.setups()
+	stated, setups := v.Stated[len(v.Stated)-1], v.setups()
 	setup := setups[slices.IndexFunc(setups, func(rows []*scenario.Row) bool { return slices.Contains(rows, stated) })]
 	splits := slices.ContainsFunc(setup, func(r *scenario.Row) bool { return r.SplitShare > 0 })
 	if len(setup) == 1 || !splits || !v.showsBound() {
 		return nil
 	}
 	b := stated.Bound
-	title := "With every key in order, no routing gets the busiest consumer below " +
-		units.FormatUtilisation(b.Utilisation, metrics.UtilisationLimit)
-	if v.Best != nil && v.Best.WithinLimit() && v.Best.SplitShare > 0 {
-		title += fmt.Sprintf(". With %s, it runs at %s, and %s of the traffic is split",
-			v.Name(stated), UtilisationOf(stated), units.FormatPercent(stated.SplitShare))
-	}
+	title := "With every key in order, no routing gets the busiest consumer below " + percent(b.Utilisation)
 	c := v.NewChart("ordering", title, layout.SplitAxis, layout.Axis("utilisation of the busiest consumer", units.KindShare))
-	c.Subtitle = setupName(setup) + ". " + c.Subtitle
+	c.Subtitle = words.Join(" ", v.setupName(setup)+".", c.Subtitle, v.marks())
 	c.Limit = metrics.UtilisationLimit
 	for _, r := range setup {
 		m := reports.Mark{
-			Name: r.Title, Point: reports.Point{X: r.SplitShare, Y: r.Utilisation}, Tone: reports.ToneOf(r.Utilisation, c.Limit),
+			Name: v.rowName(r, setup), Point: reports.Point{X: r.SplitShare, Y: r.Utilisation}, Tone: reports.ToneOf(r.Utilisation, c.Limit),
 		}
-		remark := remarkOn(r, setup)
 		if r.SplitsAnyKey {
-			remark = words.Join(", ", "may split any key", remark)
-		}
-		if remark != "" {
-			m.Name += " (" + remark + ")"
+			m.Name += " *"
 		}
 		c.Marks = append(c.Marks, m)
 	}

@@ -88,6 +88,7 @@ func (o Request) runKey(ctx context.Context, s *Survey, k *Key, simulator bench.
 	outcome.AddPremise(o.Source.Premise)
 	for _, r := range outcome.Results {
 		r.Key = k.String()
+		r.Today = r.Today && k == s.Keys[0]
 		r.Title = words.Join(", ", r.Key, string(r.Migration))
 		r.Label, r.Kind, r.Curve = r.Title, r.Key, r.Key
 		r.Findings = finding.Merge(o.Source.Findings, r.Findings)

@@ -157,12 +157,3 @@ func TestRemaindersAreRealKeys(t *testing.T) {
 func TestShortBucketsGetAWholeWindow(t *testing.T) {
 	assert.Equal(t, compareKeys(t, "keys=4", 100, "", "{user}-{time/10s}")[0].DurationSeconds, 60.0)
 }
-
-func TestNearlyAllSplitRanksAsAll(t *testing.T) {
-	ranked := func(split float64, anyKey bool) float64 {
-		r := scenario.Row{Key: "order", Result: &bench.Result{SplitsAnyKey: anyKey}}
-		r.SplitShare = split
-		return r.RankedSplit()
-	}
-	assert.Check(t, ranked(0, false) < ranked(0, true) && ranked(0.3, true) < ranked(0.4, false) && ranked(0.999, true) == 1)
-}

@@ -1,7 +1,7 @@
 // Package comparison makes the central table, which has balance, ordering loss and churn for each row. The command simulate
 // shows that table for strategies or for keys, and plan shows it for keys.
 //
-// A [Request] turns flags and an INPUT into scenarios. A [View] words their outcome as the table and as its figure.
+// A [Request] turns flags and an INPUT into scenarios. A [View] words their outcome as the first lines, the table and its figure.
 // For several keys, make a [Survey] first, and pass it to [Request.CompareKeys].
 package comparison
 
@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -126,9 +125,6 @@ func (o *Request) withStandard(file *scenario.File) (*scenario.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if finding.Has(s.Findings(), finding.TimeBucket) { // As in Build, these keys expire.
-		return file, nil
-	}
 	standard, err := scenario.Standard(s.Cases()[0].Experiment, s.Topic.Partitions)
 	o.Standard = true
 	return file.WithStrategies(standard), err
@@ -151,7 +147,7 @@ func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *traffic.Traff
 	if err != nil {
 		return nil, nil, err
 	}
-	e, keysExpire, err := o.atPeak(in)
+	e, err := o.atPeak(in)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -169,9 +165,7 @@ func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *traffic.Traff
 	}
 	s.Workload.Warmup = units.Duration(e.Warmup)
 	s.Workload.Peak = units.Duration(e.Peak)
-	// A strategy that --strategy names has its defaults, as in any scenario. Keys that expire get only hashing, because the
-	// standard strategies would list the hot keys of the past.
-	if o.Strategies != nil || keysExpire {
+	if o.Strategies != nil { // A strategy that --strategy names has its defaults, as in any scenario.
 		return s, e.Traffic, nil
 	}
 
@@ -206,24 +200,24 @@ func (o *Request) read(ctx context.Context) (*formats.Input, error) {
 }
 
 // atPeak is like [bench.AtPeak] for the flags.
-func (o *Request) atPeak(in *formats.Input) (_ *bench.Experiment, keysExpire bool, _ error) {
+func (o *Request) atPeak(in *formats.Input) (*bench.Experiment, error) {
 	d := o.Demand
 	if err := d.Complete(in.Topic.Resized(0)); err != nil {
-		return nil, false, o.Explain(err)
+		return nil, o.Explain(err)
 	}
 	spinner := o.Source.Console.Progress("finding the peak", 0)
 	defer spinner.Close()
-	e, keysExpire, err := bench.AtPeak(bench.Experiment{
+	e, err := bench.AtPeak(bench.Experiment{
 		Traffic: in.Traffic, Topic: in.Topic.Resized(slices.Max(o.Partitions)), Peak: o.Source.Files.Windows.Window,
 		Group: bench.Group{Assignor: d.Assignor, Service: sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes}},
 	}, bench.PeakOptions{
 		PeakRate: d.PeakRate, Growth: math.Pow(1+d.GrowthPerYear, d.HorizonYears), RecordBytes: d.RecordBytes, MaxRecords: d.MaxSimulatedRecords,
 	})
 	if err != nil {
-		return nil, false, o.Explain(err)
+		return nil, o.Explain(err)
 	}
 	o.Source.Findings = e.Traffic.Findings
-	return e, keysExpire, nil
+	return e, nil
 }
 
 // Expand applies options and sweeps to a scenario whose workload sends the given traffic.

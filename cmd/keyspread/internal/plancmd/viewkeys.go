@@ -125,11 +125,10 @@ func (k *KeyChoice) document() *reports.Document {
 		k.refuse(d)
 	} else {
 		k.recommend(d, best)
+		table.Stated = []*scenario.Row{k.row(best)}
 	}
 	d.Summary = words.NonEmpty(append(d.Summary, scope(k.Groups)))
-	table.ExplainTable()
-	figure := table.Figure()
-	figure.Title = strings.TrimSuffix(d.Summary[0], ".")
+	figure := table.Figure(strings.TrimSuffix(d.Summary[0], "."))
 	if best != nil && !k.showsPlan(best) {
 		figure.Title = fmt.Sprintf("With %s and no further change, the busiest consumer runs at %s", table.Name(k.row(best)),
 			comparison.UtilisationOf(k.row(best)))

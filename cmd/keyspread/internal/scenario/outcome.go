@@ -5,16 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -51,23 +50,50 @@ type Row struct {
 	Key        string            `json:"key,omitempty"` // the template, if the rows compare keys
 	Strategy   string            `json:"strategy"`
 	Label      string            `json:"label"`               // the name with other than default parameters, and swept values
-	Title      string            `json:"title"`               // the same in plain words and with the size, as tables and charts show it
+	Title      string            `json:"title"`               // the same in plain words and with the size
 	Kind       string            `json:"-"`                   // the start of Title, such as "salted"
-	Details    []string          `json:"-"`                   // what Title has after Kind
+	Details    []string          `json:"-"`                   // what Title has after Kind, apart from the swept values of the scenario
 	Parameters strategy.Strategy `json:"parameters"`          // with the sizes that follow from the traffic
 	Curve      string            `json:"-"`                   // like Title, without any size that changes along a sweep
 	Migration  Migration         `json:"migration,omitempty"` // empty means at-once
 	Sweep      []Setting         `json:"sweep,omitempty"`
+
+	// Situation has the swept values that are no choice of a row or a count, such as "workload.rate=8k/s". It may be empty.
+	Situation string `json:"-"`
+	// Today is set for key hashing on today's partition count, with today's key.
+	Today bool `json:"today,omitempty"`
+	// Hindsight is set if the strategy has made its list from this very traffic, although the hot keys change.
+	Hindsight bool `json:"hindsight,omitempty"`
+	// Reordered takes the place of Result.ReorderedShare in JSON, so that an unknown share is null.
+	Reordered *float64 `json:"reorderedShare"`
 	*bench.Result
 }
 
-// Row names a result of the variant.
-func (r Variant) Row(result *bench.Result) *Row {
-	parts := r.titleParts(result.Strategy)
-	return &Row{
-		Strategy: r.Name, Label: r.FullLabel(), Title: strings.Join(parts, ", "), Kind: parts[0], Details: parts[1:],
-		Parameters: result.Strategy, Curve: r.curve(), Migration: r.Migration, Sweep: r.Settings(), Result: result,
+// Row names a result of the case.
+func (c Case) Row(result *bench.Result) *Row {
+	parts := c.titleParts(result.Strategy)
+	r := &Row{
+		Strategy: c.Name, Label: c.FullLabel(), Title: strings.Join(parts, ", "), Kind: parts[0], Details: parts[1:],
+		Parameters: result.Strategy, Curve: c.curve(), Migration: c.Variant.Migration, Sweep: c.Settings(),
+		Reordered: result.Value("reorderedShare"), Result: result,
 	}
+	for _, s := range c.scenarioSweep {
+		setting := shortPath(s.Path) + "=" + s.Value
+		r.Title += ", " + setting
+		if s.Path != "topic.partitions" {
+			r.Situation = words.Join(", ", r.Situation, setting)
+		}
+	}
+	r.Today = r.Hashes() && r.Partitions == cmp.Or(c.PartitionsToday, r.Partitions)
+	keysChange := finding.Has(result.Findings, finding.HotKeysChange) || c.Traffic.Bucket() > 0 && result.HotKeys != nil
+	r.Hindsight = keysChange && strategy.MakesList(c.Value)
+	return r
+}
+
+// Hashes reports whether the row has plain key hashing.
+func (r *Row) Hashes() bool {
+	_, plain := r.Parameters.(*strategy.KeyHash)
+	return plain
 }
 
 // Experiments returns the experiment of each case.
@@ -221,42 +247,19 @@ func (l limit) failsIfIncomplete(r *Row) bool {
 	return l.Operator[0] == '<' && slices.Contains(r.IncompleteLatencies, l.Metric)
 }
 
-// alternatives returns the rows that have the workload of the first row.
-func (o *Outcome) alternatives() []*Row {
-	workload := func(r *Row) []Setting {
-		return slices.DeleteFunc(slices.Clone(r.Sweep), func(s Setting) bool { return !strings.HasPrefix(s.Path, "workload.") })
-	}
-	return slices.DeleteFunc(slices.Clone(o.Results), func(r *Row) bool {
-		return !slices.Equal(workload(r), workload(o.Results[0]))
-	})
-}
-
-// ByMigration returns the first alternative to the first row for each migration.
-func (o *Outcome) ByMigration() (rows []*Row) {
-	for _, r := range o.alternatives() {
-		if !slices.ContainsFunc(rows, func(other *Row) bool { return other.Migration == r.Migration }) {
-			rows = append(rows, r)
-		}
-	}
-	return rows
-}
-
 // ComparesTenants reports whether the rows should show the tenants that are delayed. That is so if the scenario asks
 // for victims, or if any strategy is meant for tenants. If the key is the tenant, so is a strategy for hot keys.
 func (o *Outcome) ComparesTenants() bool {
 	byTenant := traffic.Traffic{Key: o.Scenario.Workload.Key}.KeyedBy() == traffic.ByTenant
-	forTenants := func(r *Row) bool { return r.Protects() || byTenant && r.HotKeys != nil }
+	forTenants := func(r *Row) bool {
+		_, protects := r.Parameters.(strategy.TenantPolicy)
+		return protects || byTenant && r.HotKeys != nil
+	}
 	return !o.ComparesKeys() && o.Results[0].Victims != nil && (o.Scenario.Victims != nil || slices.ContainsFunc(o.Results, forTenants))
 }
 
 // ComparesKeys reports whether the rows differ in their key, and not in their strategy.
 func (o *Outcome) ComparesKeys() bool { return o.Results[0].Key != "" }
-
-// Protects reports whether the strategy is meant to protect tenants from each other.
-func (r *Row) Protects() bool {
-	_, forTenants := r.Parameters.(strategy.TenantPolicy)
-	return forTenants
-}
 
 // HoldsBack returns the records that a quota keeps from the consumers until the run is over, or for ever.
 func (r *Row) HoldsBack() int {
@@ -270,86 +273,6 @@ func (r *Row) HoldsBack() int {
 func (r *Row) WithinLimit() bool {
 	const rounding = 1e-9 // A load of exactly the limit is within it.
 	return r.Utilisation <= metrics.UtilisationLimit+rounding && r.KeepsUp() && r.HoldsBack() == 0
-}
-
-// AboutTenants reports whether the latency of the other tenants decides between the rows. Beside strategies for hot keys,
-// the latency of all records decides, unless the scenario asks for victims.
-func (o *Outcome) AboutTenants() bool {
-	forHotKeys := func(r *Row) bool { return r.HotKeys != nil && !r.Protects() }
-	return o.ComparesTenants() && (o.Scenario.Victims != nil || !slices.ContainsFunc(o.Results, forHotKeys))
-}
-
-// LatencyMetric returns the name of the metric that decides between the rows.
-func (o *Outcome) LatencyMetric() string {
-	if o.AboutTenants() {
-		return "tenantP99MaxSeconds"
-	}
-	return "latencyP99Seconds"
-}
-
-// Options returns the rows between which the reader can choose: those with the workload of the first row, and with no
-// fewer partitions, because Kafka cannot remove any. The first row is among them.
-func (o *Outcome) Options() []*Row {
-	return slices.DeleteFunc(o.alternatives(), func(r *Row) bool { return r.Partitions < o.Results[0].Partitions })
-}
-
-// rankedDigits lets two rows that treat the same keys tie, although they add up their shares in other orders.
-const rankedDigits = 6
-
-// RankedSplit returns the split traffic by which a row is ranked. A row that may split any key counts as splitting all.
-//
-// But a key decides nothing at run time. If it splits under half of the traffic, as when a few customers have changed their
-// region, splitting is the exception. Such a key only ranks behind one that is sure to split as much.
-func (r *Row) RankedSplit() float64 {
-	split := units.Round(r.SplitShare, rankedDigits)
-	switch {
-	case !r.SplitsAnyKey:
-		return split
-	case r.Key != "" && split < 0.5:
-		return math.Nextafter(split, 1)
-	}
-	return 1
-}
-
-// cheaperFirst orders rows by what they give up: the split traffic, then the consumers, and then the traffic moved.
-func cheaperFirst(a, b *Row) int {
-	moved := func(r *Row) float64 { return units.Round(*cmp.Or(r.RecordsMovedShare, new(0.0)), rankedDigits) }
-	return cmp.Or(
-		cmp.Compare(a.RankedSplit(), b.RankedSplit()),
-		cmp.Compare(a.Consumers+a.ExtraConsumers, b.Consumers+b.ExtraConsumers),
-		cmp.Compare(moved(a), moved(b)),
-	)
-}
-
-// LeastSplit returns the option within the limit that gives up the least, or nil if none is within the limit. Of equal
-// ones, it returns today's, or else the least busy.
-func (o *Outcome) LeastSplit() *Row {
-	within := slices.DeleteFunc(o.Options(), func(r *Row) bool { return !r.WithinLimit() })
-	if len(within) == 0 {
-		return nil
-	}
-	best := slices.MinFunc(within, func(a, b *Row) int {
-		return cmp.Or(cheaperFirst(a, b), cmp.Compare(a.Utilisation, b.Utilisation))
-	})
-	if base := o.Results[0]; base.WithinLimit() && cheaperFirst(base, best) == 0 {
-		return base
-	}
-	return best
-}
-
-// FewestDelayed returns the option under which a noisy tenant delays the fewest others, or nil if none delays fewer than the
-// first row does. Of equal ones, it returns the one that gives up the least, and then the one with the lowest latency for
-// those others.
-func (o *Outcome) FewestDelayed() *Row {
-	delayed := func(r *Row) int { return *cmp.Or(r.Victims, new(0)) }
-	latency := func(r *Row) float64 { return *cmp.Or(r.TenantP99MaxSeconds, new(math.Inf(1))) }
-	best := slices.MinFunc(o.Options(), func(a, b *Row) int {
-		return cmp.Or(delayed(a)-delayed(b), cheaperFirst(a, b), a.HoldsBack()-b.HoldsBack(), cmp.Compare(latency(a), latency(b)))
-	})
-	if delayed(best) == delayed(o.Results[0]) {
-		return nil
-	}
-	return best
 }
 
 // BenchmarkNames names results as Go names sub-benchmarks, so that benchstat can compare them.

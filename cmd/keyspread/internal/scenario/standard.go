@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
@@ -29,9 +30,18 @@ func Standard(e *bench.Experiment, counts []int) (list []Spec, err error) {
 	hasTenants := t.Tenants.Count > 1 || t.Keys != nil && len(t.Keys.TenantNames()) > 1 // A single tenant has no neighbours.
 	switch {
 	case hot && hasTenants: // One kind of salting and one of isolation leave room for the protections.
-		strategies = append(strategies, &strategy.Salted{Chosen: true}, &strategy.Isolated{})
+		strategies = append(strategies, &strategy.Salted{Chosen: true}, &strategy.Overflow{}, &strategy.Isolated{})
 	case hot:
 		strategies = strategy.ForHotKeys()
+	}
+	if hot && !plan.Overflow.RunsOn(e.Topic.WithDefaults().Client, nil) {
+		strategies = slices.DeleteFunc(strategies, func(s strategy.Strategy) bool { return strategy.Name(s) == string(plan.Overflow) })
+		if !hasTenants { // The free row shows that most of the gain is in the first few salts.
+			strategies = slices.Insert(strategies, 1, strategy.Strategy(&strategy.Salted{Salts: 4}))
+		}
+	}
+	if t.Bucket() > 0 { // A listed key would never come back.
+		strategies = slices.DeleteFunc(strategies, strategy.MakesList)
 	}
 	if hasTenants {
 		strategies = append(strategies, strategy.Protections(slices.Min(counts), e.Group.Threads)...)

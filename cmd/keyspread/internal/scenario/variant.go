@@ -80,7 +80,8 @@ func (r Variant) FullLabel() string {
 	return label
 }
 
-// titleParts is like FullLabel in plain words, for the strategy with its sizes. The first part is the kind of strategy.
+// titleParts is like FullLabel in plain words, for the strategy with its sizes, and without the swept values of the
+// scenario. The first part is the kind of strategy.
 func (r Variant) titleParts(sized strategy.Strategy) []string {
 	parts := strategy.LabelParts(sized)
 	for name, value := range jsonFields(r.Parameters()) {
@@ -93,9 +94,6 @@ func (r Variant) titleParts(sized strategy.Strategy) []string {
 	}
 	if r.Migration != "" {
 		parts = append(parts, string(r.Migration))
-	}
-	for _, s := range r.scenarioSweep {
-		parts = append(parts, shortPath(s.Path)+"="+s.Value)
 	}
 	return parts
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
@@ -146,9 +145,12 @@ func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Ou
 	}
 	outcome.AddPremise(o.Source.Premise)
 	outcome.NoSuffixes = noSuffixes
+	for _, r := range outcome.Results { // A plan can change the group and keep the count.
+		r.Today = r.Today && !o.isPlan
+	}
 	o.markOrder(outcome, survey, cases[0].Traffic)
 	// A curve needs all of its points. And --set can replace the strategies, so that there is no row of hashing to repeat.
-	if o.Standard && o.Sweeps == nil && slices.ContainsFunc(outcome.Results, hashes) {
+	if o.Standard && o.Sweeps == nil && slices.ContainsFunc(outcome.Results, (*scenario.Row).Hashes) {
 		outcome.Results = slices.DeleteFunc(outcome.Results, treatsNoKey)
 	}
 	o.dropGeneralWarning(outcome.Results)
@@ -187,11 +189,6 @@ func (o *Request) survey(ctx context.Context) (*comparison.Survey, error) {
 		return comparison.NewSurvey(ctx, &o.Question, o.Keys, o.OrderedBy)
 	}
 	return nil, nil
-}
-
-func hashes(r *scenario.Row) bool {
-	_, plain := r.Result.Strategy.(*strategy.KeyHash)
-	return plain
 }
 
 // treatsNoKey reports whether a strategy for hot keys has found none to treat, and so only repeats plain hashing.

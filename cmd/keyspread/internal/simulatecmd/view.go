@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -22,9 +21,7 @@ import (
 
 // View compares the strategies of a simulation. Each violated assertion becomes a failed check.
 func View(flags remedy.Flags, o *scenario.Outcome) *reports.Document {
-	v := newSimulation(flags, o)
-	v.explainSalts(o)
-	return v.Document
+	return newSimulation(flags, o).Document
 }
 
 // Screen is like [View] for a terminal, and has no warning that only repeats the table.
@@ -40,32 +37,30 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 			return overload && r.Utilisation > 1 || standard && f.Code == finding.NoEffect
 		})
 	})
+	const next = "Next: run keyspread plan for a recommendation. Add -o figure.png, or --verbose for %s."
+	d.Next = fmt.Sprintf(next, "details")
 	if !standard && !o.ComparesKeys() {
 		return d
 	}
 	if !o.ComparesKeys() && !slices.ContainsFunc(o.Results, func(r *scenario.Row) bool { return r.HotKeys != nil }) {
-		d.Summarize("No key is hot enough, so there is nothing to salt or isolate.")
+		d.Note("No key stays hot, so there is nothing to salt or isolate.")
 	}
 	// Each further count or swept value lengthens the table, and takes no room from the rest.
-	const linesPerBound = 2 // its row, and the heading of its count
-	limit := layout.ScreenLines + max(0, len(o.Results)-len(o.Scenario.Strategies)) + linesPerBound*max(0, len(o.Bounds)-1)
-	const next = "Next: add -o comparison.png for the figure, or --verbose for %s."
-	d.Next = fmt.Sprintf(next, "details")
+	const rowsOfOneCount = 7
+	limit := layout.ScreenLines + max(0, len(d.Tables[0].Rows)-rowsOfOneCount)
 	hidden := 0
 	for i, f := range slices.Backward(d.Findings) {
-		stays := slices.Contains(ofInput, f) || f.Code == finding.HiddenBursts // The latter can make every row too low.
-		if f.Severity == finding.Warning && !stays && layout.LineCount(d) > limit {
+		// Hidden bursts can make every row too low, and changing keys decide which rows the first lines name.
+		stays := slices.Contains(ofInput, f) || f.Code == finding.HiddenBursts || standard && f.Code == finding.HotKeysChange
+		if f.Severity == finding.Warning && !stays && !f.Leads && layout.LineCount(d) > limit {
 			d.Findings = slices.Delete(d.Findings, i, i+1)
 			hidden++
 			d.Next = fmt.Sprintf(next, units.Plural(hidden, "more warning"))
 		}
 	}
-	if standard && len(d.Findings) > 0 && len(d.Notes) > 0 && layout.LineCount(d) > limit { // A doubt matters more than the legend.
-		d.Notes, d.Details = d.Notes[1:], append(d.Details, d.Notes[0])
-	}
-	const saltsLines = 3 // with the blank line above the note
-	if hidden == 0 && layout.LineCount(d)+saltsLines <= limit {
-		v.explainSalts(o)
+	if layout.LineCount(d) > limit { // Paragraphs take fewer lines.
+		d.Summary = []string{strings.Join(d.Summary, " ")}
+		d.Notes, d.Basis = nil, strings.Join(append(d.Notes, d.Basis), " ")
 	}
 	return d
 }
@@ -85,9 +80,9 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 		})
 		v.Summarize("Assertion failed: %s.", describeViolation(violation))
 	}
-	v.summarize(o)
+	title := v.AddAnswer()
+	v.addHarm(o)
 	v.AddTable()
-	v.ExplainTable()
 	if o.LostOrder != "" {
 		v.Note("The key itself splits every %s. Reordered counts only the records of each finished key.", comparison.Entity(o.LostOrder))
 	}
@@ -100,7 +95,7 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	v.changes()
 	v.keys()
 	v.tenants()
-	v.charts()
+	v.charts(title)
 	if r.Timings > 1 {
 		report := v.Explain
 		if v.ShowsRanges || r.Runs > 1 {
@@ -113,6 +108,10 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	}
 	if r.Runs > 1 {
 		v.Note("Named keys, tenants and charts come from the first run.")
+	}
+	if slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return r.Strategy == "salted" }) {
+		v.Explain("Salts are the key suffixes #0, #1 and so on, which can hash to the same partition. Chosen salts each reach a " +
+			"different partition. To get yours, use keyspread plan --choice salted.")
 	}
 	v.Explain(`"keyspread guide metrics" defines every metric.`)
 	return v
@@ -134,161 +133,45 @@ func describeViolation(b scenario.Violation) string {
 		b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
 }
 
-func (v *simulation) summarize(o *scenario.Outcome) {
-	base := o.Results[0]
-	if least := o.LeastSplit(); least != base && len(o.ByMigration()) == 1 {
-		v.Best = least
+// addHarm continues the first lines with the harm that no utilisation shows.
+func (v simulation) addHarm(o *scenario.Outcome) {
+	today := v.Today()
+	if today[0].KeysMovedShare == nil {
+		v.Summarize("Client %s places no record by its key, so no key has a partition or an order today.", o.Scenario.Topic.Client)
 	}
-	if v.Best != nil {
-		v.Summarize("%s.", v.Gain(v.Best))
-		v.Summarize("Of the rows within the limit of %s, that row gives up the least. It %s.",
-			units.FormatLimit(metrics.UtilisationLimit), v.Price(v.Best))
+	if i := slices.IndexFunc(v.Results, func(r *scenario.Row) bool { return r.Livelock }); i >= 0 {
+		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.Name(v.Results[i]))
 	}
-	switch {
-	case base.Livelock:
-		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.Name(base))
-	case v.OfTenants && !base.KeepsUp():
-		v.Summarize("With %s, the lag grows, and the worst p99 latency of the other tenants is %s in this run.", v.Name(base),
-			p99(base, v.Latency.Name))
-	case v.OfTenants:
-		v.Summarize("With %s, the worst p99 latency of the other tenants is %s.", v.Name(base), p99(base, v.Latency.Name))
-	case v.Best != nil: // The first line has the utilisation.
-	case !base.KeepsUp():
-		v.Summarize("With %s, the busiest consumer runs at %s, so its lag grows.", v.Name(base), comparison.UtilisationOf(base))
-	default:
-		v.Summarize("With %s, the busiest consumer runs at %s, and the p99 latency is %s.", v.Name(base),
-			comparison.UtilisationOf(base), p99(base, v.Latency.Name))
-	}
-	if v.WithTenants || base.Victims != nil && *base.Victims > 0 && len(o.ByMigration()) == 1 {
-		v.countVictims(base)
-	}
-	if i := slices.IndexFunc(v.Results, func(r *scenario.Row) bool { return r.Highest("lostRecords") > 0 }); i >= 0 {
-		v.Summarize("With %s, consumers can lose up to %s.", v.Name(v.Results[i]),
-			units.Plural(int64(v.Results[i].Highest("lostRecords")), "acknowledged record"))
-	}
-	if n := int64(base.Highest("duplicateRecords")); n > 0 {
-		v.Summarize("With %s, consumers can process up to %s again.", v.Name(base), units.Plural(n, "record"))
-	}
-	h, which := base.Heaviest, "busiest partition"
-	if base.MostLagged != nil { // A burst can cause the latency without making its partition the busiest.
-		h, which = base.MostLagged, "partition with the highest lag"
-	}
-	const notableOneIn = 10 // A smaller key is not the cause of its partition's load.
-	if base.KeysMovedShare == nil {
-		v.Summarize("Client %s places no record by its key, so no key has a partition or an order today.",
-			o.Scenario.Topic.Client)
-	} else if h != nil && h.TopKey != nil && cell.OrNaN(base.Imbalance) > metrics.UnevenImbalance &&
-		h.TopKey.Records > base.Load[h.Slot].Records/notableOneIn {
-		load := base.Load[h.Slot]
-		if h.TopKey.Key.Rank() == 0 { // The number of an invented key's partition is luck.
-			which += " (" + words.Join("-", load.Topic.Reveal(), strconv.Itoa(load.Partition)) + ")"
+	if r := worst(today, "victims"); v.WithTenants || r.Highest("victims") > 0 && r.Migration == "" {
+		noisy := units.Plural(len(r.NoisyTenants), "noisy tenant")
+		if len(r.NoisyTenants) == 1 {
+			noisy = words.Name(r.NoisyTenants[0].Tenant)
 		}
-		v.Summarize("%s sends %s of the records on the %s.", v.underBase(words.TheKey(h.TopKey.Key)),
-			units.FormatPercent(words.Fraction(h.TopKey.Records, load.Records)), which)
-	}
-	v.compare(o)
-}
-
-// underBase starts a sentence about the first row. It names that row if the lines above are about another one.
-func (v simulation) underBase(start string) string {
-	if v.Best == nil {
-		return words.Capitalise(start)
-	}
-	return "With " + v.Name(v.Results[0]) + ", " + start
-}
-
-// p99 formats a latency metric, which may be only a lower bound.
-func p99(r *scenario.Row, metric string) string {
-	latency := units.FormatSeconds(cell.OrNaN(r.Value(metric)))
-	if r.Value(metric) != nil && slices.Contains(r.IncompleteLatencies, metric) {
-		return "at least " + latency
-	}
-	return latency
-}
-
-func (v simulation) countVictims(r *scenario.Row) {
-	noisy, victims := units.Plural(len(r.NoisyTenants), "noisy tenant"), units.Plural(*r.Victims, "other tenant")
-	if len(r.NoisyTenants) == 1 {
-		noisy = words.Name(r.NoisyTenants[0].Tenant)
-	}
-	if *r.Victims == 0 {
-		victims = "no other tenant"
-	}
-	v.Summarize("%s of %s delays %s.", v.underBase("the load"), noisy, victims)
-}
-
-// compare says what the other rows gain over the first.
-func (v *simulation) compare(o *scenario.Outcome) {
-	base := o.Results[0]
-	if migrations := o.ByMigration(); len(migrations) > 1 {
-		for _, r := range migrations {
-			share := units.FormatPercent(r.Highest("reorderedShare"))
-			if share != units.FormatPercent(r.ReorderedShare) {
-				share = "up to " + share
-			}
-			v.Summarize("%s reorders %s of the records.", v.Name(r), share)
+		delayed := "no other tenant"
+		if *r.Victims > 0 {
+			delayed = units.Plural(*r.Victims, "other tenant")
 		}
-		return
-	}
-	if len(v.Results) == 1 {
-		if base.SplitShare > 0 {
-			v.Summarize("This routing %s.", v.Price(base))
+		when := "With " + v.Name(r)
+		if r.Today && len(today) == 1 {
+			when = "Today"
 		}
-		return
+		v.Summarize("%s, the load of %s delays %s.", when, noisy, delayed)
 	}
-	limit := units.FormatLimit(metrics.UtilisationLimit)
-	switch least := o.LeastSplit(); {
-	case least == base:
-		v.Summarize("That is within the limit of %s, and no other row within it gives up less.", limit)
-	case least != nil: // The first lines have stated that row.
-	case v.OfTenants: // A protection leaves the noisy tenant's consumer overloaded.
-	default:
-		v.Summarize("No %s is within the limit of %s. %s", rowNoun(o), limit, v.wayOut(o))
+	upTo := func(metric, format, noun string) {
+		if r := worst(v.Results, metric); r.Highest(metric) > 0 {
+			v.Summarize("With %s, consumers can "+format+".", v.Name(r), units.Plural(int64(r.Highest(metric)), noun))
+		}
 	}
-	if !v.WithTenants || *base.Victims == 0 {
-		return
+	upTo("lostRecords", "lose up to %s", "acknowledged record")
+	upTo("duplicateRecords", "process up to %s again", "record")
+	if today[0].Migration != "" {
+		upTo("reorderedRecords", "process up to %s out of order", "record")
 	}
-	if v.Protection = o.FewestDelayed(); v.Protection == nil {
-		v.Summarize("No other row delays fewer tenants.")
-		return
-	}
-	if v.OfTenants && v.Best == nil {
-		v.Best = v.Protection
-	}
-	delayed := fmt.Sprintf("the fewest other tenants are delayed: %d", *v.Protection.Victims)
-	if *v.Protection.Victims == 0 {
-		delayed = "no other tenant is delayed"
-	}
-	price := ""
-	// Otherwise the lines above have stated a price, and the table has this one.
-	if v.Best == v.Protection || v.Protection.HoldsBack() > 0 {
-		price = fmt.Sprintf(" That row %s.", v.Price(v.Protection))
-	}
-	v.Summarize("With %s, %s.%s", v.Name(v.Protection), delayed, price)
 }
 
-func rowNoun(o *scenario.Outcome) string {
-	if o.ComparesKeys() {
-		return "key"
-	}
-	return "row"
-}
-
-// wayOut follows the news that no row is within the limit.
-func (v simulation) wayOut(o *scenario.Outcome) string {
-	next := "To size the topic and the group, use keyspread plan."
-	options := slices.DeleteFunc(o.Options(), func(r *scenario.Row) bool { return r.HoldsBack() > 0 })
-	if len(options) == 0 {
-		return next
-	}
-	lowest := slices.MinFunc(options, func(a, b *scenario.Row) int { return cmp.Compare(a.Utilisation, b.Utilisation) })
-	if even := lowest.Bound.EvenUtilisation; even > metrics.UtilisationLimit {
-		return fmt.Sprintf("Perfectly even load would be %s. %s", units.FormatUtilisation(even, metrics.UtilisationLimit), next)
-	}
-	if o.ComparesKeys() {
-		next = cmp.Or(comparison.FinerKey(o), next)
-	}
-	return fmt.Sprintf("The lowest is %s, at %s. %s", v.Name(lowest), comparison.UtilisationOf(lowest), next)
+// worst returns the first row in which a metric gets highest.
+func worst(rows []*scenario.Row, metric string) *scenario.Row {
+	return slices.MaxFunc(rows, func(a, b *scenario.Row) int { return cmp.Compare(a.Highest(metric), b.Highest(metric)) })
 }
 
 // delivery shows duplicates and lost records, if there can be any.
@@ -307,21 +190,6 @@ func (v *simulation) delivery() {
 		}
 		t.Add(row...)
 	}
-}
-
-// explainSalts tells the two kinds of salts apart, if the table has both.
-func (v simulation) explainSalts(o *scenario.Outcome) {
-	has := func(chosen bool) bool {
-		return slices.ContainsFunc(v.Results, func(r *scenario.Row) bool {
-			s, salts := r.Parameters.(*strategy.Salted)
-			return salts && s.Chosen == chosen
-		})
-	}
-	if !has(true) || !has(false) {
-		return
-	}
-	v.Note("Salts are the key suffixes #0, #1 and so on, which can hash to the same partition. Chosen salts each reach a " +
-		"different partition. To get yours, use keyspread plan --choice salted.")
 }
 
 // allMetrics derives the verbose table, the CSV rows and the benchmark lines from the metric table.

@@ -152,18 +152,13 @@ func TestRareResults(t *testing.T) {
 			first.Intervals = map[string][2]float64{"reorderedShare": {0, 0.005}}
 			second.Utilisation, second.ReorderedShare = 0.8, 0.2
 			second.Intervals = map[string][2]float64{"reorderedShare": {0.19, 0.21}}
-			second.Switch.RecoverySeconds = nil
 		}},
-		{"most lagged", bot, func(_ *scenario.Outcome, first, second *scenario.Row) {
-			first.MostLagged = first.Heaviest
-			first.Heaviest = nil
-			first.Switch.PerHour = false
+		{"colliding salts", bot, func(_ *scenario.Outcome, first, second *scenario.Row) {
 			second.Utilisation = 0.81
 			second.HeavyKeys[0].Salting[0].Reached = 1
 		}},
 		{"pinned", bot, func(_ *scenario.Outcome, _, second *scenario.Row) {
 			second.Utilisation, second.SplitShare, second.ExtraConsumers = 0.5, 0, 1
-			second.Switch.RecoverySeconds = new(90.0)
 		}},
 		{"other groups", bot, func(_ *scenario.Outcome, first, second *scenario.Row) {
 			first.Threads, second.Threads = 2, 3
@@ -174,7 +169,6 @@ func TestRareResults(t *testing.T) {
 			first.NoisyTenants = make([]bench.NoisyTenant, 2)
 			first.IncompleteLatencies = []string{"tenantP99MaxSeconds"}
 		}},
-		{"no protection", tenants, func(_ *scenario.Outcome, first, second *scenario.Row) { second.Victims = first.Victims }},
 	} {
 		o := redact.MapNames(c.outcome, func(n partition.Name) partition.Name { return n }) // This makes a deep copy.
 		c.change(o, o.Results[0], o.Results[1])
@@ -202,17 +196,19 @@ func TestColumnsGiveWayInTurn(t *testing.T) {
 	o := simulate(t, with(botScenario, "strategies=[key-hash, salted: {top: 1, salts: 4}]").request(t))
 	var steps []string
 	for width := 2; width <= 60; width += 2 {
-		o.Results[1].Title = strings.Repeat("x", width)
+		o.Results[1].Kind = strings.Repeat("x", width)
 		var omitted []string
 		rows := View(remedy.All, o).Tables[0].Rows
-		for _, c := range slices.Concat(rows[2], rows[3]) { // the salted row and the bound
-			if c.Value == nil {
+		for _, c := range slices.Concat(rows[1][2:], rows[2]) { // the salted row and the bound
+			if c.Value == nil && c.Column != "delayed tenants" {
 				omitted = append(omitted, c.Column)
 			}
 		}
 		steps = append(steps, strings.Join(omitted, ", "))
 	}
-	assert.DeepEqual(t, slices.Compact(steps), []string{"p99", "p99, keys moved", "imbalance, p99, keys moved, imbalance"})
+	assert.DeepEqual(t, slices.Compact(steps), []string{
+		"", "p99 latency", "keys moved, p99 latency", "imbalance, keys moved, p99 latency, imbalance",
+	})
 }
 
 func TestScreen(t *testing.T) {

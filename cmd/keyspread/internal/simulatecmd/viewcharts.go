@@ -17,7 +17,8 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-func (v simulation) charts() {
+// charts adds all charts. The first one has the title.
+func (v simulation) charts(title string) {
 	var settings []scenario.Setting
 	for _, r := range v.Results {
 		settings = append(settings, r.Sweep...)
@@ -29,25 +30,22 @@ func (v simulation) charts() {
 	}
 	slices.SortStableFunc(sweeps, func(a, b []scenario.Setting) int { return values(b) - values(a) })
 	for _, same := range sweeps {
-		v.sweepCharts(same[0].Path)
+		v.sweepCharts(same[0].Path, title)
 	}
-	if len(v.Charts) > 0 { // A curve shows a sweep better than a bar for each value does.
-		v.AddChart(v.Figure())
+	v.AddChart(v.Figure(title))
+	if len(v.Charts) > 1 { // The curves show a sweep better than a chart of each value would.
 		return
 	}
-	v.AddChart(v.Figure())
 	if v.WithTenants {
 		v.AddChart(v.tenantChart())
-	}
-	if v.OfTenants { // A protection leaves the noisy tenant's consumer overloaded, so balance is not the answer.
-		slices.Reverse(v.Charts)
 	}
 	v.AddChart(v.OrderingChart())
 	// More panels or lines than these could not be told apart. The charts then keep the rows that the summary states.
 	const legible = 4
+	v.Stated = layout.First(v.Stated, legible)
 	rows := v.Results
 	if len(rows) > legible {
-		rows = v.Stated()
+		rows = v.Stated
 	}
 	if !v.InBytes { // The chart counts records, and would contradict the table.
 		v.AddChart(v.loadChart(rows))
@@ -57,11 +55,11 @@ func (v simulation) charts() {
 
 // contrast gives a figure for each of the stated rows.
 func (v simulation) contrast(subject string, figure func(*scenario.Row) string) string {
-	var parts []string
-	for _, r := range v.Stated() {
+	var parts words.Clauses
+	for _, r := range v.Stated {
 		parts = append(parts, figure(r)+" with "+v.Name(r))
 	}
-	return subject + " " + strings.Join(parts, ", and ")
+	return subject + " " + parts.String()
 }
 
 // partitionAxis explains the numbers of the partitions if a strategy has a second topic.
@@ -81,7 +79,7 @@ func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 		c.Subtitle += " The bars are for key names near the median."
 	}
 	for _, r := range results {
-		bars := &reports.Bars{Name: v.Name(r)}
+		bars := &reports.Bars{Name: v.Name(r), Imbalance: *cmp.Or(r.Imbalance, new(0.0))}
 		for _, l := range r.Load {
 			bars.Values = append(bars.Values, float64(l.Records))
 			bars.Even = append(bars.Even, l.Even)
@@ -97,17 +95,22 @@ func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 	return c
 }
 
+// tenantLatency is the metric of the tenants that are not noisy.
+const tenantLatency = "tenantP99MaxSeconds"
+
 // tenantChart is for the first count, because a row for each strategy at each count would be too many.
 func (v simulation) tenantChart() *reports.Chart {
-	const metric = "tenantP99MaxSeconds"
-	title := v.contrast("The other tenants wait", func(r *scenario.Row) string { return p99(r, metric) })
+	title := v.contrast("The other tenants wait", func(r *scenario.Row) string { return p99(r, tenantLatency) })
 	c := layout.NewTenantChart(title, v.Subtitle)
 	for _, r := range v.Results {
 		name := v.Name(r)
-		if slices.Contains(r.IncompleteLatencies, metric) {
+		if slices.Contains(r.IncompleteLatencies, tenantLatency) {
 			name += " (at least)"
 		}
-		if r.Partitions == v.Results[0].Partitions || slices.Contains(v.Stated(), r) {
+		if r.Hindsight {
+			name += ", with hindsight"
+		}
+		if r.Partitions == v.Results[0].Partitions || slices.Contains(v.Stated, r) {
 			layout.AddTenantLatency(c, name, r.Result, "")
 		}
 	}
@@ -115,14 +118,13 @@ func (v simulation) tenantChart() *reports.Chart {
 }
 
 func (v simulation) lagChart(results []*scenario.Row) *reports.Chart {
-	c := layout.NewLagChart("", v.Subtitle)
-	peaks := map[*scenario.Row]int64{}
+	title := v.contrast("The lag reaches", func(r *scenario.Row) string { return units.Plural(r.LagMax, "record") })
+	c := layout.NewLagChart(title, v.Subtitle)
 	for _, r := range results {
-		peaks[r] = layout.AddLag(c, v.Name(r), r.Result, "")
+		layout.AddLag(c, v.Name(r), r.Result, "")
 	}
-	c.Title = v.contrast("The lag reaches", func(r *scenario.Row) string { return units.Plural(peaks[r], "record") })
 	if results[0].Runs > 1 || results[0].Timings > 1 {
-		c.Subtitle += " This is one of several runs."
+		c.Subtitle += " The title has the median of several runs, and the lines show one of them."
 	}
 	return c
 }
@@ -147,6 +149,9 @@ func (v simulation) sweptName(r *scenario.Row, except string) string {
 	if v.SeveralCounts {
 		name += fmt.Sprint(" on ", r.Partitions)
 	}
+	if r.Hindsight {
+		name += ", with hindsight"
+	}
 	return name
 }
 
@@ -168,9 +173,8 @@ func (v simulation) sweepTitle(m metrics.Metric) string {
 		with(slices.MinFunc(rows, byValue)), with(slices.MaxFunc(rows, byValue)))
 }
 
-// sweepCharts plots every row against one swept parameter, if that is numeric. The first chart has the latency that
-// decides between the rows.
-func (v simulation) sweepCharts(path string) {
+// sweepCharts plots every row against one swept parameter, if that is numeric. The title is that of the utilisation.
+func (v simulation) sweepCharts(path, title string) {
 	name, x := lastField(path), layout.Axis(path, units.KindNumber)
 	if name == "distribution" {
 		name, x.Label = "skew", "Zipf exponent of "+path
@@ -187,10 +191,18 @@ func (v simulation) sweepCharts(path string) {
 	imbalance, _ := metrics.Lookup("imbalance")
 	reordered, _ := metrics.Lookup("reorderedShare")
 	reordered.Label = "share of reordered records"
-	suffixes := []string{"latency", "imbalance", "reordered"}
-	for i, m := range []metrics.Metric{v.Latency, imbalance, reordered} {
+	utilisation, _ := metrics.Lookup("utilisation")
+	latency, _ := metrics.Lookup("latencyP99Seconds")
+	if v.WithTenants {
+		latency, _ = metrics.Lookup(tenantLatency)
+	}
+	suffixes := []string{"utilisation", "latency", "imbalance", "reordered"}
+	for i, m := range []metrics.Metric{utilisation, latency, imbalance, reordered} {
 		c := v.NewChart("sweep-"+name+"-"+suffixes[i], v.sweepTitle(m), x, layout.Axis(m.Label, m.Unit))
-		if m == v.Latency {
+		switch m {
+		case utilisation:
+			c.Title, c.Limit = title, metrics.UtilisationLimit
+		case latency:
 			c.Y = layout.LogAxis(m.Label, m.Unit)
 		}
 		for _, r := range v.Results {
@@ -216,6 +228,9 @@ func (v simulation) sweepCharts(path string) {
 // sweepValue converts a swept value to its base unit, so that 90s sorts before 2m. It returns NaN
 // for a value that is not a quantity.
 func sweepValue(s string) (float64, units.Kind) {
+	if x, err := units.ParseShare(s); err == nil && strings.HasSuffix(s, "%") {
+		return x, units.KindShare
+	}
 	if x, err := units.ParseFactor(strings.TrimPrefix(s, "zipf:")); err == nil {
 		return x, units.KindNumber
 	}
@@ -228,4 +243,13 @@ func sweepValue(s string) (float64, units.Kind) {
 		return r.PerSecond, units.KindRate
 	}
 	return math.NaN(), units.KindNumber
+}
+
+// p99 formats a latency metric, which may be only a lower bound.
+func p99(r *scenario.Row, metric string) string {
+	latency := units.FormatSeconds(cell.OrNaN(r.Value(metric)))
+	if r.Value(metric) != nil && slices.Contains(r.IncompleteLatencies, metric) {
+		return "at least " + latency
+	}
+	return latency
 }

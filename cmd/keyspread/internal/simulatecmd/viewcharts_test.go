@@ -10,7 +10,6 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
@@ -64,12 +63,13 @@ strategies: [key-hash, round-robin]
 	assert.Equal(t, d.Charts[0].Name, "comparison")
 	for i, r := range o.Results {
 		heaviest := r.Load[r.Heaviest.Slot]
-		wantChart(t, d, "load", fmt.Sprintf("partition %d: %s, %s the even share",
-			r.Heaviest.Slot, units.Plural(heaviest.Records, "record"), units.FormatRatio(float64(heaviest.Records)/heaviest.Even)))
+		bars := wantChart(t, d, "load", fmt.Sprintf("partition %d: %s", r.Heaviest.Slot, units.Plural(heaviest.Records, "record")),
+			">"+units.FormatRatio(*r.Imbalance)+"<").Bars
+		assert.Equal(t, bars[i].Imbalance, *r.Imbalance) // The table has the same.
 		ends := r.Intervals["utilisation"]
 		want := []reports.BarCell{{Value: r.Utilisation, Low: ends[0], High: ends[1]}, {Value: r.SplitShare}, {Value: *r.RecordsMovedShare}}
 		for _, cell := range want {
-			wantChart(t, d, "comparison", r.Title+": "+units.FormatPercent(cell.Value))
+			wantChart(t, d, "comparison", d.Charts[0].Table.Rows[i+i/2].Name+": "+units.FormatPercent(cell.Value))
 		}
 		row := d.Charts[0].Table.Rows[i+i/2] // Each count ends with its bounds.
 		assert.DeepEqual(t, row.Cells, want, cmpopts.IgnoreFields(reports.BarCell{}, "Note"))
@@ -97,22 +97,22 @@ func TestSweepChartHasEveryRow(t *testing.T) {
 		r.LatencyP99Seconds = &latency
 		return r
 	}
-	chartOf := func(first, second string) *reports.Chart {
+	chartsOf := func(first, second string) []*reports.Chart {
 		v := simulation{comparison.View{Document: new(reports.Document), Results: []*scenario.Row{
 			row(new(strategy.KeyHash), 30), // It has no salts.
 			row(new(strategy.Salted), 9, scenario.Setting{Path: "salts", Value: first}),
 			row(new(strategy.Salted), 2, scenario.Setting{Path: "salts", Value: second}),
 		}}}
-		v.Latency, _ = metrics.Lookup("latencyP99Seconds")
-		v.charts()
-		return v.Charts[0]
+		v.Stated = v.Results
+		v.charts("")
+		return v.Charts
 	}
-	c := chartOf("2", "8")
+	c := chartsOf("2", "8")[1] // The latency follows the utilisation.
 	assert.DeepEqual(t, c.Lines, []reports.Line{
 		{Name: "key-hash", Points: []reports.Point{{X: 2, Y: 30}, {X: 8, Y: 30}}},
 		{Name: "salted", Points: []reports.Point{{X: 2, Y: 9}, {X: 8, Y: 2}}},
 	})
 	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(2)), c.Title)
 	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(30)))
-	assert.Equal(t, len(chartOf("few", "many").Table.Rows), 3)
+	assert.Equal(t, len(chartsOf("few", "many")[0].Table.Rows), 3)
 }

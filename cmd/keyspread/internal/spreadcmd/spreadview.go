@@ -63,7 +63,11 @@ func SpreadView(flags remedy.Flags, s *SpreadResults) *reports.Document {
 		}
 	}
 	if results[0].Intervals != nil {
-		d.Note("%s", words.NamesMeaning("The imbalance is the median", !s.LoadsOmitted))
+		note := words.RangeMeaning
+		if s.LoadsOmitted {
+			note = "The imbalance is the median over key names."
+		}
+		d.Note("%s", note)
 	}
 	d.Explain("Imbalance is the load of the busiest partition divided by the mean load.")
 	d.Explain("The lower bound is the imbalance that the top key causes on its own.")

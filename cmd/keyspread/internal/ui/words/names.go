@@ -30,6 +30,9 @@ func Name(n partition.Name) string {
 
 // TheKey is like inSentence with the noun, as in "key bot-1" or "the largest key".
 func TheKey(n partition.Name) string {
+	if n.IsZero() {
+		return "the null key"
+	}
 	if n.Rank() > 0 {
 		return Name(n)
 	}
@@ -61,13 +64,8 @@ func ByRank(rank int, noun string) string {
 	return fmt.Sprintf("%s of rank %d", noun, rank)
 }
 
-// NamesMeaning explains figures that are taken over the names of invented keys. The clause says which those are.
-func NamesMeaning(clause string, withRange bool) string {
-	if withRange {
-		return clause + " over key names, with the 10th and the 90th percentile."
-	}
-	return clause + " over key names."
-}
+// RangeMeaning explains the range of a figure that is taken over the names of invented keys.
+const RangeMeaning = "The range shows how much depends on where your keys happen to land."
 
 // UnnamedTopic stands in for the name of a topic whose input suggests none.
 const UnnamedTopic = "topic"
