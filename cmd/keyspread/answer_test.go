@@ -1,11 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
 	"math/rand/v2"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -65,6 +68,101 @@ func TestAnswerFitsOneScreen(t *testing.T) {
 			assert.Check(t, is.Regexp(`(?i)(run|keep) .*\d consumer`, unwrapped(blocks[0])))
 			assert.Check(t, is.Regexp(`At the peak \S+% .* down.* Room to grow .*plan again`, unwrapped(blocks[1])))
 		})
+	}
+}
+
+// randomComparison returns the arguments of a simulation of strategies, keys or a sweep.
+func randomComparison(random *rand.Rand) string {
+	pick := func(options ...string) string { return options[random.IntN(len(options))] }
+	share := 1 + random.IntN(40)
+	keys := fmt.Sprintf("keys=500,top-key=%d%%", share)
+	tenants := fmt.Sprintf("keys=500,tenants=100,top-tenant=%d%%", share)
+	return fmt.Sprintf("simulate %s -p %s --rate %d/s --consumer-rate 100/s %s",
+		pick(keys, keys, keys+" --sweep workload.topKey=20%,1%", tenants, tenants+" --key tenant", tenants+" --key tenant,user",
+			"example:airports", "testdata/faults/morning.csv.gz"),
+		pick("12", "12", "6,12", "6,24,12"), 100+random.IntN(800), pick("", "", "--consumers 8", "--client librdkafka"))
+}
+
+// A screenRow is a line of the main table of a simulation.
+type screenRow struct {
+	name, utilisation string
+	partitions        int
+}
+
+func (r screenRow) holds() bool {
+	percent, _ := strconv.ParseFloat(r.utilisation, 64)
+	return percent <= 80 && !strings.Contains(r.name, "†") && !strings.Contains(r.name, "holds back")
+}
+
+// screenRows reads a table as its reader would, and returns the rows by swept value.
+func screenRows(table string) map[string][]screenRow {
+	lines, gap := strings.Split(table, "\n"), regexp.MustCompile(`  +`)
+	columns, rows := gap.Split(lines[1], -1), map[string][]screenRow{}
+	var value string
+	var partitions int
+	for _, line := range slices.Delete(lines, 1, 2) {
+		value = cmp.Or(regexp.MustCompile(`workload\S+%`).FindString(line), value)
+		cells := gap.Split(line, -1)
+		if heading := regexp.MustCompile(`(\d+) partitions, `).FindStringSubmatch(line); heading != nil {
+			partitions, _ = strconv.Atoi(heading[1])
+		} else if len(cells) == len(columns) && !strings.HasPrefix(line, "best") {
+			if columns[1] == "partitions" {
+				partitions, _ = strconv.Atoi(cells[1])
+			}
+			percent, _, _ := strings.Cut(cells[slices.Index(columns, "utilisation")], "%")
+			rows[value] = append(rows[value], screenRow{cells[0], percent, partitions})
+		}
+	}
+	return rows
+}
+
+func TestFirstLinesAreTrueOfTheTable(t *testing.T) {
+	for seed := range testmode.BySize[uint64](1, 20, 200) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			line := randomComparison(rand.New(rand.NewPCG(seed, 96)))
+			var out strings.Builder
+			assert.Equal(t, runQuickly(t.Context(), strings.Fields(line), nil, &out, io.Discard), exitOK, line)
+			t.Logf("keyspread %s\n%s", line, &out)
+			blocks := strings.Split(out.String(), "\n\n")
+			answer, byValue := strings.Join(strings.Fields(blocks[0]), " "), screenRows(blocks[1])
+			assert.Assert(t, len(byValue) > 0)
+			for value, rows := range byValue {
+				checkFirstLines(t, answer, value, rows)
+			}
+			if len(byValue) == 1 && strings.Contains(line, "-p 12 ") {
+				assert.Check(t, strings.Count(out.String(), "\n") <= 24)
+			}
+		})
+	}
+}
+
+func checkFirstLines(t *testing.T, answer, value string, rows []screenRow) {
+	today := rows[0]
+	assert.Check(t, is.Regexp(`consumer is [a-z, ]*at (\S+ to )?`+today.utilisation+"%", answer))
+	rows = slices.DeleteFunc(rows, func(r screenRow) bool { return !r.holds() })
+	slices.SortStableFunc(rows, func(a, b screenRow) int { return a.partitions - b.partitions })
+	verdict := regexp.MustCompile(`Within the limit([^:]*)` + value + `: (.*?)\.( |$)`).FindStringSubmatch(answer)
+	switch {
+	case today.holds():
+		assert.Check(t, verdict == nil && strings.Contains(answer, ", within the limit") || value != "" && verdict[2] == "key hashing")
+		return
+	case len(rows) == 0:
+		assert.Check(t, verdict == nil || verdict[2] == "no row")
+		return
+	}
+	on := func(r screenRow) string { return fmt.Sprintf(" on %d partitions", r.partitions) }
+	assert.Check(t, strings.Contains(verdict[1], on(rows[0])) || !strings.Contains(answer, on(today)))
+	if i := slices.IndexFunc(rows, func(r screenRow) bool { return strings.HasPrefix(today.name, r.name) }); i >= 0 {
+		assert.Check(t, rows[i].partitions == rows[0].partitions || strings.Contains(answer, "is enough"+on(rows[i])))
+	}
+	named := regexp.MustCompile(`, | and `).Split(verdict[2], -1)
+	rows = slices.DeleteFunc(rows, func(r screenRow) bool { return r.partitions > rows[0].partitions })
+	assert.Assert(t, is.Len(named, len(rows)))
+	inWords := strings.NewReplacer("key-hash", "hashing", "salted, ", "", "isolated", "isolation")
+	for i, r := range rows {
+		kind, _, _ := strings.Cut(inWords.Replace(r.name), ",")
+		assert.Check(t, is.Contains(named[i], kind))
 	}
 }
 

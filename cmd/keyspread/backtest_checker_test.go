@@ -20,11 +20,8 @@ import (
 type planFile struct {
 	Client          string
 	Partitions      int
-	Table, Isolated []struct {
-		Key        string
-		Partitions []int
-	}
-	Overflow *struct {
+	Table, Isolated []listedKey
+	Overflow        *struct {
 		KeyRate, PartitionRate, DecaySeconds float64
 		ByBytes                              bool
 	}
@@ -37,6 +34,11 @@ type planFile struct {
 		Risk                           float64
 	}
 	Parameters struct{ Assignor string }
+}
+
+type listedKey struct {
+	Key        string
+	Partitions []int
 }
 
 // A record has a time in seconds.
@@ -202,8 +204,12 @@ func (p *planFile) measure(records []record, producers int, weight float64) (bus
 		anyProducer := func(record) int { return random.IntN(producers) }
 		divertedShare = float64(p.divert(records, partitions, anyProducer, weight)) / float64(len(records))
 	}
-	owners := rangeOwners(p.Partitions, p.Plans[0].Consumers)
-	busiest = weight * peakRate(records, func(i int) int { return owners[partitions[i]] })
+	ownerOf := func(i int) int { return partitions[i] } // A bare routing has a consumer for each partition.
+	if p.Plans != nil {
+		owners := rangeOwners(p.Partitions, p.Plans[0].Consumers)
+		ownerOf = func(i int) int { return owners[partitions[i]] }
+	}
+	busiest = weight * peakRate(records, ownerOf)
 	return busiest, divertedShare
 }
 

@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,7 +24,13 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // TestBacktest plans on the first half of a trace, and measures the plan on the second. With -v it prints the scores.
@@ -58,6 +65,83 @@ func TestBacktest(t *testing.T) {
 		c.checkOverflow(manyProducers)
 	})
 	scores.report(t)
+}
+
+// TestNamedRowsHoldLater simulates the first half of a trace, and measures the rows that the first lines name on the second.
+func TestNamedRowsHoldLater(t *testing.T) {
+	testmode.SkipUnlessNightly(t)
+	for name, records := range allTraces(t) {
+		halves := split(t, name, records)
+		for _, n := range []int{12, 24} {
+			t.Run(fmt.Sprint(name, "/", n), func(t *testing.T) {
+				c := backtestCase{T: t, halves: halves, even: n, slowdown: 1 - 0.8/0.5} // The mean load is 50%.
+				c.checkNamedRows()
+			})
+		}
+	}
+}
+
+func (c backtestCase) checkNamedRows() {
+	n, rate := strconv.Itoa(c.even), fmt.Sprintf("%f/s", c.consumerRate())
+	screen, err := exec.CommandContext(c.Context(), "keyspread", "simulate", c.firstFile, "-p", n, "--consumer-rate", rate).Output()
+	assert.NilError(c, err)
+	answer, _, _ := strings.Cut(string(screen), "\n\n")
+	check := func(row string, routing func() *planFile) {
+		if regexp.MustCompile(row).MatchString(answer) {
+			busiest, _ := routing().measure(c.second, 1, c.weight)
+			c.Logf("%s reaches %.1f%% later", row, 100*busiest/c.consumerRate())
+			assert.Check(c, busiest <= c.consumerRate(), answer)
+		}
+	}
+	check("overflow", func() *planFile { return c.plan([]string{"-p", n, "--to", n, "--choice", "overflow"}) })
+	for row, s := range map[string]strategy.Strategy{
+		`8\s+salts`: &strategy.Salted{}, "chosen": &strategy.Salted{Chosen: true},
+		`isolation\s+\(\d`: &strategy.Isolated{}, "separate": &strategy.Isolated{Topic: "hot"},
+	} {
+		check(row, func() *planFile { return c.listOf(s) })
+	}
+}
+
+// A spy keeps what a strategy is told about the traffic.
+type spy struct{ info strategy.StreamInfo }
+
+func (s *spy) Builder(info strategy.StreamInfo) (partition.Builder, error) {
+	s.info = info
+	return info.ClientBuilder(), nil
+}
+
+// listOf returns the routing that a strategy gives the keys of the first half. A plan would not do, because --choice treats
+// the largest key even where a simulation does not.
+func (c backtestCase) listOf(s strategy.Strategy) *planFile {
+	first, err := traffic.FromRecords(func(yield func(traffic.Record) bool) {
+		for _, r := range c.first {
+			yield(traffic.Record{Key: []byte(r.key), Time: time.Unix(1, int64(r.time*1e9))})
+		}
+	})
+	assert.NilError(c, err)
+	seen := new(spy)
+	_, err = bench.Runner{MaxTimings: 1}.Run(c.Context(), &bench.Experiment{
+		Traffic: first, Topic: partition.Topic{Partitions: c.even}, Strategies: []strategy.Strategy{seen},
+		Group: bench.Group{Service: sim.Service{Rate: c.consumerRate()}},
+	})
+	assert.NilError(c, err)
+	build, err := s.Builder(seen.info)
+	assert.NilError(c, err)
+	router, err := build(seen.info.Keys, c.even)
+	assert.NilError(c, err)
+	p := &planFile{Partitions: c.even}
+	for key := range seen.info.Keys.Len() {
+		slots := salting.EqualParts(router, key)
+		if slot, fixed := partition.FixedSlot(router, key); fixed {
+			slots = []int32{slot}
+		}
+		route := listedKey{Key: string(seen.info.Keys.Key(key))}
+		for _, slot := range slots {
+			route.Partitions = append(route.Partitions, int(slot))
+		}
+		p.Table = append(p.Table, route)
+	}
+	return p
 }
 
 func allTraces(t *testing.T) map[string][]record {
@@ -298,12 +382,12 @@ func (c backtestCase) score(p *planFile, producers int, options string) score {
 
 // halves is a trace that is split at the middle of its time span.
 type halves struct {
-	name      string
-	firstFile string
-	peak      float64 // records/s in the first half
-	second    []record
-	weight    float64 // of a record in the second half, so that growth is not held against a plan
-	keyGrowth float64 // the largest key of the second half, divided by that of the first
+	name          string
+	firstFile     string
+	peak          float64 // records/s in the first half
+	first, second []record
+	weight        float64 // of a record in the second half, so that growth is not held against a plan
+	keyGrowth     float64 // the largest key of the second half, divided by that of the first
 }
 
 func split(t *testing.T, name string, records []record) *halves {
@@ -311,7 +395,7 @@ func split(t *testing.T, name string, records []record) *halves {
 	slices.SortStableFunc(records, byTime)
 	middle := record{time: (records[0].time + records[len(records)-1].time) / 2}
 	at, _ := slices.BinarySearchFunc(records, middle, byTime)
-	h := &halves{name: name, firstFile: filepath.Join(t.TempDir(), "first.csv"), second: records[at:]}
+	h := &halves{name: name, firstFile: filepath.Join(t.TempDir(), "first.csv"), first: records[:at], second: records[at:]}
 	everyone := func(int) int { return 0 }
 	h.peak = peakRate(records[:at], everyone)
 	h.weight = min(1, h.peak/peakRate(h.second, everyone))
