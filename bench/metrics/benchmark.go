@@ -9,10 +9,17 @@ var benchmarkUnits = map[string]string{
 	"resequencerMax": "resequencer-records", "fanOutMax": "fan-out", "orderedKeyShare": "ordered-key-share",
 	"keysMovedShare": "keys-moved-share", "victims": "delayed-tenants", "consumers": "consumers",
 	"splitShare": "split-share", "recordsMovedShare": "records-moved-share", "overtakenRecords": "overtaken-records",
+	"backtest": "backtest-utilisation",
 }
 
 // Consumers is no field of [Summary]. Benchmarks report it, because a strategy that adds consumers would otherwise look free.
 var Consumers = Metric{"consumers", "consumers", units.KindCount, LowerIsBetter, "Consumers, with those that the strategy adds."}
+
+// Backtest is no field of [Summary] either. Benchmarks report it where the hot keys change, because all other figures of a
+// list are then made with hindsight.
+var Backtest = Metric{
+	"backtest", "back-test", units.KindShare, LowerIsBetter, "Utilisation in the second half of a trace, with a list from the first.",
+}
 
 // BenchmarkUnit returns the unit of the metric in the output of go test -bench, such as "reordered-share". It returns ""
 // if benchmarks do not report the metric.

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
@@ -54,9 +55,9 @@ func checkStrategyConclusions(t *testing.T, output string) {
 	checkStated(t, append([]string{d.Summary[0], section.Charts[0].Title}, section.Notes...),
 		"exceeds the limit of 80% on 7 of 9 workloads",
 		"On 5 of 9 workloads, one key alone exceeds the limit",
-		"in advance, salted-chosen is within the limit on all 5",
-		"Without a list, overflow is within the limit on all 6",
-		"Even so, two-choices exceeds the limit",
+		"On zipf, zipf-96, hot-user and tenants, the same keys are hot for the whole run. Always within the limit there: salted-chosen (",
+		"On moving and wikipedia, the hot keys change. Always within the limit there: overflow (",
+		"A list for the whole of wikipedia is made with hindsight",
 		"from 12 to 18 partitions, jump moves 33% of the keys, and key hashing moves 67%",
 		"none with quota, fair-queue, dedicated or per-tenant",
 	)
@@ -77,6 +78,8 @@ func checkStrategyConclusions(t *testing.T, output string) {
 	for _, w := range []string{"zipf", "zipf-96", "hot-user", "tenants", "wikipedia"} {
 		assert.Check(t, within(w, "salted-chosen") && figure(w, "salted-chosen", "split-share") < 0.5, w)
 	}
+	// By an independent calculation, the morning's list gives about 123% in the afternoon.
+	assert.Check(t, scalar.EqualWithinAbs(figure("wikipedia", "salted-chosen", "backtest-utilisation"), 1.23, 0.05))
 	// Two choices halve the largest key at best, which is not enough among many partitions.
 	assert.Check(t, figure("zipf-96", "two-choices", "utilisation") >= figure("zipf-96", "bound", "utilisation")/2)
 	// From 12 to 18 partitions, a third of the keys must move, and a remainder keeps only a third in place.

@@ -60,6 +60,10 @@ func Benchmark(b *testing.B, subjects ...Subject) { BenchmarkOn(b, Workloads(), 
 //	delayed-tenants      the tenants that the largest tenant delays, if the workload has tenants
 //	consumers            the size of the group, with the consumers that the strategy adds
 //
+// A list is made from the very traffic that it then routes. If a trace has [finding.HotKeysChange], that is hindsight, and
+// the output calls the problem [MovingKeys]. If the trace is replayed, a subject with [Needs].List then also reports
+// backtest-utilisation: the utilisation of the workload's group in the second half, with the routing for the first half.
+//
 // Each workload ends with "strategy=bound", which has no time. Its utilisation and imbalance are the lowest that are
 // possible with every key in order. Its split-share is the least that is needed to be within the limit, and is missing if
 // even load exceeds the limit. See [metrics.Bound].
@@ -67,7 +71,7 @@ func BenchmarkOn(b *testing.B, workloads []Workload, subjects ...Subject) {
 	if err := check(workloads, subjects); err != nil {
 		b.Fatal(err)
 	}
-	describe(b, workloads, subjects)
+	problems := describe(b, workloads, subjects)
 	for _, w := range workloads {
 		suited := slices.DeleteFunc(slices.Clone(subjects), func(s Subject) bool { return !s.suits(w) })
 		if len(suited) == 0 {
@@ -79,7 +83,7 @@ func BenchmarkOn(b *testing.B, workloads []Workload, subjects ...Subject) {
 				b.Fatal(err)
 			}
 			for _, s := range suited {
-				s.run(b, w, stream)
+				s.run(b, w, problems[w.Name], stream)
 			}
 			b.Run("strategy="+metrics.BoundBenchmark, func(b *testing.B) { reportBound(b, stream.result.Bound, stream.result.Consumers) })
 		})
@@ -122,16 +126,23 @@ func check(workloads []Workload, subjects []Subject) error {
 }
 
 // describe prints what keyspread compare and benchstat must know beyond the figures. All of it precedes the first result,
-// because benchstat would start a new table wherever a configuration line changes.
-func describe(b *testing.B, workloads []Workload, subjects []Subject) {
+// because benchstat would start a new table wherever a configuration line changes. It returns the problem that each
+// workload shows, by name.
+func describe(b *testing.B, workloads []Workload, subjects []Subject) map[string]Problem {
 	// With these lines, benchstat needs only one run of a simulated metric, and keyspread compare fails if one worsens.
-	for _, m := range append(slices.Clip(reported), metrics.Consumers) {
+	for _, m := range append(slices.Clip(reported), metrics.Consumers, metrics.Backtest) {
 		fmt.Printf("Unit %s assume=exact better=%s\n", m.BenchmarkUnit(), m.Better)
 	}
 	function, _, _ := strings.Cut(strings.TrimPrefix(b.Name(), "Benchmark"), "/")
 	function = strings.ToLower(function)
+	problems := map[string]Problem{}
 	for _, w := range workloads {
-		fmt.Printf("about-%s: workload=%s problem=%s", function, nameInBenchmark(w.Name), cmp.Or(w.Problem, HotKeys))
+		problem, err := w.shownProblem(b.Context())
+		if err != nil {
+			b.Fatal(err)
+		}
+		problems[w.Name] = problem
+		fmt.Printf("about-%s: workload=%s problem=%s", function, nameInBenchmark(w.Name), problem)
 		if w.Problem == Growth {
 			fmt.Printf(" from=%d to=%d", w.PartitionsToday, w.Topic.Partitions)
 		}
@@ -146,10 +157,11 @@ func describe(b *testing.B, workloads []Workload, subjects []Subject) {
 	if slices.ContainsFunc(subjects, Subject.isFunc) {
 		fmt.Printf("note-%s: %s\n", function, functionNote)
 	}
+	return problems
 }
 
 // run adds the sub-benchmark for one workload.
-func (s Subject) run(b *testing.B, w Workload, stream *recording) {
+func (s Subject) run(b *testing.B, w Workload, shown Problem, stream *recording) {
 	// The simulation runs only if -bench selects the subject, and only once for any -count.
 	simulate := sync.OnceValues(func() ([]*bench.Result, error) { return bench.Run(b.Context(), s.on(w)) })
 	b.Run("strategy="+s.name(), func(b *testing.B) {
@@ -176,6 +188,16 @@ func (s Subject) run(b *testing.B, w Workload, stream *recording) {
 		b.ReportMetric(float64(result.Consumers+result.ExtraConsumers), metrics.Consumers.BenchmarkUnit())
 		if result.SplitsAnyKey {
 			b.ReportMetric(1, metrics.SplitsAnyKeyUnit)
+		}
+		if shown == MovingKeys && s.Needs != nil && s.Needs.List {
+			// The result's strategy would not do, because its sizes come from the whole trace.
+			later, err := w.backtest(b.Context(), s.Strategy)
+			if err != nil {
+				b.Fatal(err)
+			}
+			if later != nil {
+				b.ReportMetric(*later, metrics.Backtest.BenchmarkUnit())
+			}
 		}
 	})
 }

@@ -30,7 +30,7 @@ type Problem string
 // The problems.
 const (
 	Even        Problem = "even"         // No key is hot, so a strategy should do no harm.
-	HotKeys     Problem = "hot-keys"     // Some keys are hot, and a team could list them in advance.
+	HotKeys     Problem = "hot-keys"     // Some keys are hot, and a team could try to list them in advance.
 	MovingKeys  Problem = "moving-keys"  // New keys become hot, which nobody could list in advance.
 	Growth      Problem = "growth"       // The topic grows from Experiment.PartitionsToday, and few keys should move.
 	NoisyTenant Problem = "noisy-tenant" // One tenant overloads the group, and should delay no other.
@@ -57,12 +57,12 @@ const (
 // otherwise, there are 12 partitions, and with a perfect balance the consumers would run at about 50%.
 //
 //	even       100,000 users send equally often
-//	zipf       their activity follows Zipf's law, and the largest sends 8% of the records
+//	zipf       their activity follows Zipf's law, and the largest sends 7.8% of the records
 //	zipf-96    the same records go to 96 partitions, whose consumers are 8 times slower
 //	hot-user   one user sends 25% of the records
 //	moving     every 10 s, a new key becomes that hot, and fades again
 //	tenants    records are keyed by tenant, and the largest of 200 tenants sends 17%
-//	wikipedia  a real day of Wikipedia edits, keyed by editor, with the wikis as tenants
+//	wikipedia  a real day of Wikipedia edits, keyed by editor, with the wikis as tenants; its hot keys change
 //	growth     the topic of zipf grows from 12 to 18 partitions, with a consumer for each
 //	noisy      records are keyed by user, and one of 100 tenants takes the group from 50% to 125%
 //

@@ -27,32 +27,15 @@ const (
 // baseline is the strategy that producers have today.
 const baseline = "key-hash"
 
-// nearlyAll is the split traffic from which a strategy counts as giving up order altogether. Two choices keep the order
-// of one key in 12 on as many partitions, and so split 92%.
-const nearlyAll = 0.8
-
 // conclusions returns what the suite shows, with the main finding first.
 func (s suite) conclusions() []string {
-	kinds := map[string][][]entry{}
-	for _, record := range s.onHotKeys() {
-		kind := s.about[parameter{"strategy", record[0].strategy}]["list"]
-		if lowest(record, entry.split).split() >= nearlyAll {
-			kind = "unordered"
-		}
-		kinds[kind] = append(kinds[kind], record)
-	}
-	others := ""
-	if kinds["true"] != nil || kinds["false"] != nil {
-		others = "Of the strategies that do not state their needs, "
-	}
 	all := []string{
 		s.hashingFinding(),
-		bestRemedy("With a list of the hot keys in advance, ", kinds["true"]),
-		bestRemedy("Without a list, ", kinds["false"]),
-		bestRemedy(others, kinds[""]),
-		unorderedFinding(kinds["unordered"]),
+		s.limitFinding(hotKeysProblem, "the same keys are hot for the whole run"),
+		s.limitFinding(movingKeysProblem, "the hot keys change"),
 	}
 	for _, c := range s.workloads {
+		all = append(all, c.backtestFinding())
 		finding := cmp.Or(c.growthFinding(), c.tenantFinding())
 		alike := where(s.workloads, func(other contest) bool { return other.problem == c.problem })
 		if finding != "" && len(alike) > 1 {
@@ -61,18 +44,6 @@ func (s suite) conclusions() []string {
 		all = append(all, finding)
 	}
 	return slices.DeleteFunc(all, func(s string) bool { return s == "" })
-}
-
-// onHotKeys returns the results of each remedy on the workloads whose hot keys need one.
-func (s suite) onHotKeys() [][]entry {
-	var all []entry
-	for _, c := range s.workloads {
-		hashing, found := c.entry(baseline)
-		if (c.problem == hotKeysProblem || c.problem == movingKeysProblem) && !(found && hashing.withinLimit()) {
-			all = append(all, where(c.entries, func(e entry) bool { return e.strategy != baseline })...)
-		}
-	}
-	return layout.GroupBy(all, func(e entry) string { return e.strategy })
 }
 
 func (s suite) hashingFinding() string {
@@ -86,12 +57,17 @@ func (s suite) hashingFinding() string {
 		return ""
 	}
 	limit := units.FormatLimit(metrics.UtilisationLimit)
-	if above := where(record, exceedsLimit); above != nil {
-		return fmt.Sprintf("With key hashing, a consumer exceeds the limit of %s on %s, and reaches %s.",
-			limit, workloadsOf(above, record, ""), worstOf(record))
+	above := where(record, func(e entry) bool { return !e.withinLimit() })
+	if above == nil {
+		return fmt.Sprintf("With key hashing, every consumer is within the limit of %s on %s.", limit, workloadsOf(record, record))
 	}
-	return fmt.Sprintf("With key hashing, every consumer is within the limit of %s on %s.", limit,
-		workloadsOf(record, record, ""))
+	worst := highest(above, entry.utilisation)
+	reached := units.FormatUtilisation(worst.utilisation(), metrics.UtilisationLimit)
+	if len(record) > 1 {
+		reached += " on " + worst.workload
+	}
+	return fmt.Sprintf("With key hashing, a consumer exceeds the limit of %s on %s, and reaches %s.",
+		limit, workloadsOf(above, record), reached)
 }
 
 // boundFinding is the title of the chart.
@@ -106,71 +82,55 @@ func (s suite) boundFinding() string {
 	if hopeless == nil {
 		return ""
 	}
-	return "On " + workloadsOf(hopeless, bounds, "") +
+	return "On " + workloadsOf(hopeless, bounds) +
 		", one key alone exceeds the limit, so a strategy must split traffic to be within it"
 }
 
-// bestRemedy describes the strategy that is within the limit most often, and among such strategies splits the least traffic.
-func bestRemedy(condition string, records [][]entry) string {
-	if records == nil {
+// limitFinding names every strategy that is within the limit on all workloads with a problem, in the order of the tables.
+func (s suite) limitFinding(problem, situation string) string {
+	var workloads, strategies []string
+	var within []entry
+	for _, c := range where(s.workloads, func(c contest) bool { return c.problem == problem }) {
+		workloads = append(workloads, c.name)
+		within = append(within, where(c.entries, func(e entry) bool { return e.withinLimit() && !e.hindsight })...)
+	}
+	if workloads == nil {
 		return ""
 	}
-	score := func(record []entry) (successes int, split float64) {
-		for _, e := range where(record, entry.withinLimit) {
-			successes++
-			split += e.split()
+	for _, record := range layout.GroupBy(within, func(e entry) string { return e.strategy }) {
+		if len(record) == len(workloads) {
+			strategies = append(strategies, record[0].strategy+" ("+priceOf(record)+")")
 		}
-		return successes, split
 	}
-	best := slices.MinFunc(records, func(a, b []entry) int {
-		successesA, splitA := score(a)
-		successesB, splitB := score(b)
-		return cmp.Or(successesB-successesA, cmp.Compare(splitA, splitB))
-	})
-	within := where(best, entry.withinLimit)
-	if within == nil {
-		nearest := lowest(slices.Concat(records...), entry.utilisation)
-		return fmt.Sprintf("%s%s comes nearest to the limit on a workload with hot keys, but still has %s on %s.",
-			condition, nearest.strategy, worstOf([]entry{nearest}), nearest.workload)
+	if strategies == nil {
+		strategies = []string{"none of these strategies"}
 	}
-	return fmt.Sprintf("%s%s is within the limit on %s. %s",
-		condition, best[0].strategy, workloadsOf(within, best, " with hot keys"), priceOf(within))
+	return fmt.Sprintf("On %s, %s. Always within the limit there: %s.",
+		enumerate(workloads, "and"), situation, enumerate(strategies, "and"))
 }
 
 // priceOf says what one strategy gives up on some workloads.
 func priceOf(record []entry) string {
-	price := "It keeps every key in order there"
-	if most := highest(record, entry.split).split(); most > 0 {
-		price = "It splits " + rangeText(units.KindShare, lowest(record, entry.split).split(), most) + " of the traffic there"
-		excess := func(e entry) float64 { return e.split() - e.leastSplit }
-		if !slices.ContainsFunc(record, func(e entry) bool { return math.IsNaN(e.leastSplit) }) {
-			const printed = 1e-4 // Package testing prints four digits.
-			points := max(1, int(math.Ceil(100*(excess(highest(record, excess))-printed))))
-			price += ", which is at most " + units.Plural(points, "point") + " above the bound"
-		}
-	}
+	price := "splits " + rangeText(units.KindShare, lowest(record, entry.split).split(), highest(record, entry.split).split())
 	if added := highest(record, func(e entry) float64 { return float64(e.added) }).added; added > 0 {
 		price += ", and adds up to " + units.Plural(added, "consumer")
 	}
 	if slices.ContainsFunc(record, entry.splitsAnyKey) {
-		price += ", but any key may be split in another run"
+		price += ", and can split any key"
 	}
-	return price + "."
+	return price
 }
 
-func unorderedFinding(records [][]entry) string {
-	if records == nil {
+func (c contest) backtestFinding() string {
+	var figures []string
+	for _, e := range where(c.entries, entry.hasBacktest) {
+		figures = append(figures, units.FormatUtilisation(e.backtest(), metrics.UtilisationLimit)+" with "+e.strategy)
+	}
+	if figures == nil {
 		return ""
 	}
-	all := slices.Concat(records...)
-	finding := fmt.Sprintf("With %s, %s of the traffic has no order.", strategiesOf(all),
-		rangeText(units.KindShare, lowest(all, entry.split).split(), highest(all, entry.split).split()))
-	worst := slices.MaxFunc(records, func(a, b []entry) int { return len(where(a, exceedsLimit)) - len(where(b, exceedsLimit)) })
-	if above := where(worst, exceedsLimit); above != nil {
-		return finding + fmt.Sprintf(" Even so, %s exceeds the limit on %s, and reaches %s.",
-			worst[0].strategy, workloadsOf(above, worst, " with hot keys"), worstOf(worst))
-	}
-	return finding + " In return, the hot keys take no consumer above the limit."
+	return fmt.Sprintf("A list for the whole of %s is made with hindsight. "+
+		"With a list from the first half, the busiest consumer of the second half is at %s.", c.name, enumerate(figures, "and"))
 }
 
 func (c contest) growthFinding() string {
@@ -222,35 +182,23 @@ func (c contest) tenantFinding() string {
 	return finding
 }
 
-func exceedsLimit(e entry) bool { return !e.withinLimit() }
-
-// workloadsOf returns a phrase such as "4 of 6 workloads", or the name if there is only one. A kind follows the noun.
-func workloadsOf(some, all []entry, kind string) string {
+// workloadsOf returns a phrase such as "4 of 6 workloads", or the name if there is only one.
+func workloadsOf(some, all []entry) string {
 	switch {
 	case len(all) == 1:
 		return all[0].workload
 	case len(some) < len(all):
-		return fmt.Sprintf("%d of %d workloads%s", len(some), len(all), kind)
+		return fmt.Sprintf("%d of %d workloads", len(some), len(all))
 	case len(all) == 2:
-		return "both workloads" + kind
+		return "both workloads"
 	}
-	return fmt.Sprintf("all %d workloads%s", len(all), kind)
-}
-
-// worstOf returns the highest utilisation, with its workload if there are several.
-func worstOf(record []entry) string {
-	worst := highest(record, entry.utilisation)
-	text := units.FormatUtilisation(worst.utilisation(), metrics.UtilisationLimit)
-	if len(record) > 1 {
-		text += " on " + worst.workload
-	}
-	return text
+	return fmt.Sprintf("all %d workloads", len(all))
 }
 
 func strategiesOf(entries []entry) string {
 	var names []string
-	for _, same := range layout.GroupBy(entries, func(e entry) string { return e.strategy }) {
-		names = append(names, same[0].strategy)
+	for _, e := range entries {
+		names = append(names, e.strategy)
 	}
 	return enumerate(names, "or")
 }

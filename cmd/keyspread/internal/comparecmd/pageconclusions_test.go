@@ -29,6 +29,7 @@ about-mine: strategy=wasteful list=true partitioner=true
 	simulatedLine("orders", "spray", 0.5, 1, "") +
 	"BenchmarkMine/workload=orders/strategy=bound 1 1.2 utilisation 0.25 split-share 0 allocs/op\n" +
 	simulatedLine("clicks", "key-hash", 0.9, 0, "") +
+	simulatedLine("clicks", "table", 0.6, 0.1, "1.3 backtest-utilisation") +
 	simulatedLine("clicks", "guess", 0.7, 0.1, "1 splits-any-key") +
 	simulatedLine("clicks", "spray", 0.85, 1, "") +
 	simulatedLine("more", "key-hash", 0.5, 0, "0.5 keys-moved-share") +
@@ -56,23 +57,25 @@ func conclusionsOf(t *testing.T, output string) []string {
 func TestConclusionsFollowTheFigures(t *testing.T) {
 	assert.DeepEqual(t, conclusionsOf(t, ownSuite), []string{
 		"With key hashing, a consumer exceeds the limit of 80% on 3 of 4 workloads, and reaches 150% on orders.",
-		"With a list of the hot keys in advance, table is within the limit on orders. " +
-			"It splits 30% of the traffic there, which is at most 5 points above the bound.",
-		"Of the strategies that do not state their needs, " +
-			"guess is within the limit on 1 of 2 workloads with hot keys. It splits 10% of the traffic there, but any key may be split in another run.",
-		"With spray, 100% of the traffic has no order. Even so, spray exceeds the limit on 1 of 2 workloads with hot keys, and reaches 85% on clicks.",
+		"On orders, the same keys are hot for the whole run. Always within the limit there: wasteful (splits 60%), table (splits 30%) and spray (splits 100%).",
+		"On clicks, the hot keys change. Always within the limit there: guess (splits 10%, and can split any key).",
+		"A list for the whole of clicks is made with hindsight. " +
+			"With a list from the first half, the busiest consumer of the second half is at 130% with table.",
 		"When the topic grows, ring moves 20% of the keys, and key hashing moves 50%.",
 		"The noisy tenant delays 7 other tenants with key-hash, and none with apart. " +
 			"Every consumer is within the limit only with apart. With apart, the group has 2 more consumers.",
 	})
+	steady := strings.Replace(ownSuite, movingKeysProblem, hotKeysProblem, 1)
+	assert.Equal(t, conclusionsOf(t, steady)[1],
+		"On orders and clicks, the same keys are hot for the whole run. Always within the limit there: table (splits 10% to 30%).")
 }
 
 func TestASubsetGetsOnlyItsOwnConclusions(t *testing.T) {
 	for want, removed := range map[string][]string{
-		"guess comes nearest to the limit on a workload with hot keys, but still has 90% on orders.": {"key-hash", "table", "wasteful", "spray", "clicks", "more", "loud"},
-		"With key hashing, every consumer is within the limit of 80% on more.":                       {"orders", "clicks", "loud", "about"},
-		"When the topic grows, ring moves 20% of the keys.":                                          {"orders", "clicks", "loud", "key-hash"},
-		"An operation takes 5 ns in Mine/workload=more/strategy=ring.":                               {"orders", "clicks", "loud", "key-hash", "about"},
+		"On orders, the same keys are hot for the whole run. Always within the limit there: none of these strategies.": {"key-hash", "table", "wasteful", "spray", "clicks", "more", "loud"},
+		"With key hashing, every consumer is within the limit of 80% on more.":                                         {"orders", "clicks", "loud", "about"},
+		"When the topic grows, ring moves 20% of the keys.":                                                            {"orders", "clicks", "loud", "key-hash"},
+		"An operation takes 5 ns in Mine/workload=more/strategy=ring.":                                                 {"orders", "clicks", "loud", "key-hash", "about"},
 	} {
 		assert.Check(t, is.DeepEqual(conclusionsOf(t, withoutRuns(ownSuite, removed...)), []string{want}))
 	}
@@ -101,7 +104,7 @@ func TestOneChartHasStrategiesAgainstWorkloads(t *testing.T) {
 	assert.DeepEqual(t, got, []string{
 		"key-hash () orders:1.5 clicks:0.9 more:0.5 more:0.5 loud:1.1 loud:7",
 		"wasteful (a list, own partitioner) orders:0.5 [60% split]",
-		"table (a list, stock partitioner) orders:0.7 [30% split]",
+		"table (a list, stock partitioner) orders:0.7 [30% split] clicks:0.6 [10% split hindsight] clicks:1.3",
 		"guess () orders:0.9 [20%* split] clicks:0.7 [10%* split]",
 		"spray () orders:0.5 [100% split] clicks:0.85 [100% split]",
 		"ring () more:0.5 more:0.2",

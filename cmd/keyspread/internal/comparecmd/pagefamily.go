@@ -169,6 +169,9 @@ func (f family) figures(overview *reports.Document, measured string) *reports.Do
 		measuredTable := d.Table(group[0].group)
 		for _, r := range group {
 			label := cell.Text(heading, r.label)
+			if f.hasHindsight(r.benchmarkSummary) {
+				label = cell.Text(heading, r.label+" ("+hindsightMark+")")
+			}
 			simulatedCells, measuredCells := r.cells()
 			if simulatedCells != nil {
 				simulatedTable.Add(slices.Insert(simulatedCells, 0, label)...)
@@ -271,6 +274,9 @@ func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 		if consumers := r.median("consumers"); consumers > fewest {
 			row.Remark = words.Join(", ", row.Remark, units.Plural(int(consumers), "consumer"))
 		}
+		if f.hasHindsight(r.benchmarkSummary) {
+			row.Remark = words.Join(", ", row.Remark, hindsightMark)
+		}
 		// Without this, a protection for tenants would seem to gain nothing over hashing.
 		if delayed := r.median("delayed-tenants"); delayed > 0 {
 			row.Remark = words.Join(", ", row.Remark, units.Plural(int(delayed), "delayed tenant"))
@@ -285,7 +291,7 @@ func (b benchmarkSummary) identifyMetrics() {
 	if !b.isSimulated() {
 		return
 	}
-	known := append(slices.Clone(metrics.Table), metrics.Consumers)
+	known := append(slices.Clone(metrics.Table), metrics.Consumers, metrics.Backtest)
 	position := func(v benchmarkValue) int {
 		return slices.IndexFunc(known, func(m metrics.Metric) bool { return m.BenchmarkUnit() == v.Unit })
 	}
@@ -300,7 +306,7 @@ func (b benchmarkSummary) identifyMetrics() {
 func (v benchmarkValue) cell() reports.Cell {
 	c := cell.Number(v.Unit, v.Median)
 	switch m := v.simulated; {
-	case m != nil && m.Name == "utilisation":
+	case m != nil && (m.Name == "utilisation" || m.Name == metrics.Backtest.Name):
 		c = cell.Utilisation(m.Label, v.Median, metrics.UtilisationLimit)
 	case m != nil:
 		c = cell.Of(m.Label, m.Unit, v.Median)

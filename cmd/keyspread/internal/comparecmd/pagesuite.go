@@ -33,12 +33,14 @@ type contest struct {
 type entry struct {
 	benchmarkSummary
 	strategy, workload string
-	added              int     // consumers
-	leastSplit         float64 // the bound; NaN if it is unknown
+	added              int // consumers
+	hindsight          bool
 }
 
 func (e entry) utilisation() float64 { return e.median("utilisation") }
 func (e entry) split() float64       { return e.median("split-share") }
+func (e entry) backtest() float64    { return e.median(metrics.Backtest.BenchmarkUnit()) }
+func (e entry) hasBacktest() bool    { return e.backtest() >= 0 }
 func (e entry) splitsAnyKey() bool   { return e.median(metrics.SplitsAnyKeyUnit) > 0 }
 func (e entry) withinLimit() bool {
 	return reports.ToneOf(e.utilisation(), metrics.UtilisationLimit) == reports.Fine
@@ -81,7 +83,7 @@ func (s suite) newContest(entries []entry) contest {
 		}
 	}
 	for _, e := range entries {
-		e.leastSplit = c.bound.median("split-share")
+		e.hindsight = s.hasHindsight(e.benchmarkSummary)
 		if added := e.median("consumers") - fewest; added > 0 {
 			e.added = int(added)
 		}
@@ -122,6 +124,14 @@ func (f family) needs(strategy string) string {
 	return words.Join(", ", list[about["list"]], partitioner[about["partitioner"]])
 }
 
+const hindsightMark = "hindsight"
+
+// hasHindsight reports whether a result rests on a list of hot keys that nobody could have made in advance.
+func (f family) hasHindsight(b benchmarkSummary) bool {
+	about := func(name string) map[string]string { return f.about[parameter{name, b.parameter(name)}] }
+	return about("workload")["problem"] == movingKeysProblem && about("strategy")["list"] == "true"
+}
+
 // chart draws the strategies against the workloads.
 func (s suite) chart() *reports.Chart {
 	c := s.comparisonChart(s.rows) // One workload leaves room for bars, and for the churn.
@@ -145,17 +155,28 @@ func (s suite) chart() *reports.Chart {
 		legend = append(legend, "The bound is the lowest utilisation with every key in order, "+
 			"and the least split within the limit.")
 	}
+	if c.Grid != nil && slices.ContainsFunc(s.workloads, contest.hasBacktest) {
+		legend = append(legend, "The back-test is the utilisation in the second half, with a list from the first.")
+	}
 	c.Subtitle = strings.Join(legend, " ")
 	return c
 }
 
-// furtherColumns has the figure by which a problem is judged, if that is not the utilisation.
-var furtherColumns = map[string]struct {
-	unit string
-	reports.Axis
-}{
-	growthProblem: {"keys-moved-share", layout.Axis("keys moved", units.KindShare)},
-	tenantProblem: {"delayed-tenants", layout.Axis("others delayed", units.KindCount)},
+func (c contest) hasBacktest() bool { return slices.ContainsFunc(c.entries, entry.hasBacktest) }
+
+// furtherColumn returns the figure by which a workload is judged beside the utilisation. The unit is "" if there is none.
+func (c contest) furtherColumn() (unit string, column reports.GridColumn) {
+	column.Title = c.name
+	switch {
+	case c.problem == growthProblem:
+		unit, column.Axis = "keys-moved-share", layout.Axis("keys moved", units.KindShare)
+	case c.problem == tenantProblem:
+		unit, column.Axis = "delayed-tenants", layout.Axis("others delayed", units.KindCount)
+	case c.hasBacktest():
+		unit, column.Axis = metrics.Backtest.BenchmarkUnit(), layout.Axis(metrics.Backtest.Label, units.KindShare)
+		column.Utilisations = true
+	}
+	return unit, column
 }
 
 func (s suite) grid() *reports.Grid {
@@ -163,8 +184,8 @@ func (s suite) grid() *reports.Grid {
 	for _, c := range s.workloads {
 		utilisation := layout.Axis("utilisation", units.KindShare)
 		g.Columns = append(g.Columns, reports.GridColumn{Title: c.name, Axis: utilisation, Utilisations: true})
-		if further, has := furtherColumns[c.problem]; has {
-			g.Columns = append(g.Columns, reports.GridColumn{Title: c.name, Axis: further.Axis})
+		if unit, column := c.furtherColumn(); unit != "" {
+			g.Columns = append(g.Columns, column)
 		}
 	}
 	// A result that is missing has no values, and so leaves its cells empty.
@@ -172,8 +193,8 @@ func (s suite) grid() *reports.Grid {
 		for _, c := range s.workloads {
 			b, notes := result(c)
 			row.Cells = append(row.Cells, reports.GridCell{Value: b.median("utilisation"), Notes: notes})
-			if further, has := furtherColumns[c.problem]; has {
-				row.Cells = append(row.Cells, reports.GridCell{Value: b.median(further.unit)})
+			if unit, _ := c.furtherColumn(); unit != "" {
+				row.Cells = append(row.Cells, reports.GridCell{Value: b.median(unit)})
 			}
 		}
 		g.Rows = append(g.Rows, row)
@@ -204,6 +225,9 @@ func (e entry) costs() (notes []string) {
 	}
 	if e.added > 0 {
 		notes = append(notes, "+"+units.Plural(e.added, "consumer"))
+	}
+	if e.hindsight {
+		notes = append(notes, hindsightMark)
 	}
 	return notes
 }

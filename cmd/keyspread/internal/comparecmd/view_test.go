@@ -120,7 +120,7 @@ func TestLongFamiliesAreFolded(t *testing.T) {
 
 func TestPhrases(t *testing.T) {
 	three := make([]entry, 3)
-	assert.Equal(t, workloadsOf(three[:2], three[:2], " here"), "both workloads here")
-	assert.Equal(t, workloadsOf(three, three, ""), "all 3 workloads")
+	assert.Equal(t, workloadsOf(three[:2], three[:2]), "both workloads")
+	assert.Equal(t, workloadsOf(three, three), "all 3 workloads")
 	assert.Equal(t, enumerate([]string{"a", "b", "c"}, "or"), "a, b or c")
 }
