@@ -140,9 +140,6 @@ type Count struct {
 	Smaller     int     `json:"smaller,omitempty"`
 	SmallerRate float64 `json:"smallerRate,omitempty"`
 
-	// PlainPartitions is the count that a new topic would get if it could never have threads. It is set only if threads
-	// lower the count.
-	PlainPartitions int `json:"plainPartitions,omitempty"`
 	// WithoutThreads is what the same routing takes on a new topic with plain consumers. It is nil for a plan without
 	// threads, and if no plain group fits.
 	WithoutThreads *Size `json:"withoutThreads,omitempty"`

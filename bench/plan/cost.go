@@ -15,7 +15,8 @@ var weights = struct {
 
 	counts                               []int
 	carriedPeaks, carriedTrials, keyPart float64
-	plainPartitions, formulaFactor       int
+	plainPartitions, threadedPartitions  int
+	formulaFactor                        int
 	firstExcess                          float64
 
 	overflowImbalance float64
@@ -77,9 +78,12 @@ var weights = struct {
 	// No count helps a large key, so the required rate ends where that key needs this part of the limit. Nearer to 1,
 	// the key would need a partition almost to itself, which hashing gives it only among very many.
 	keyPart: 0.75,
-	// Up to this count, a new topic does without threads. A higher value would recommend a hundred consumers where a few
-	// with threads would do. With a lower one, more topics would be too small for a team that has no pool.
-	plainPartitions: 96,
+	// Up to this count, a new topic does without threads. A higher value would recommend hundreds of consumers where a few
+	// with threads would do. With a lower one, more teams would have to build a pool.
+	plainPartitions: 192,
+	// Threads lower a count no further than this. They could do with very few partitions, but the team would then depend on
+	// its pool for ever. A higher value adds partitions that the pool does not need.
+	threadedPartitions: 96,
 	// With this many times the partitions of the usual formula, the mean partition needs a tenth of a consumer. More
 	// would hardly help, so a new topic stops there, and so does the search for a router on a larger topic.
 	formulaFactor: 8,

@@ -20,25 +20,21 @@ func (r ranker) newTopic(ctx context.Context, choice Choice) *candidate {
 	if choice == Threads {
 		return r.groupFrom(ctx, choice, count)
 	}
-	if count < plainCount { // The count relies on threads for twice the peak, but the peak itself may need none.
-		c := r.withoutThreads().withinLimitOf(r.demand.MaxConsumers).groupOn(choice, r.countsFrom(count)[0])
-		if c != nil && r.survives(c.allocation) {
-			c.needsNoThreads = true
-			return c
-		}
-	}
 	var threaded *candidate
 	// Hashing with threads is the remedy Threads, and the members of a share group have none.
 	if r.demand.mostThreads() > 1 && choice != Partitions && choice != ShareGroup {
 		threaded = r.groupFrom(ctx, choice, count)
 	}
+	// Most clients have no pool of threads that keeps keys in order, so plain consumers come first on a moderate count. A
+	// count that is moderate only because a maximum has cut it could leave them without any room.
+	moderate := r.countsFrom(weights.plainPartitions)[0]
+	prefersPlain := r.demand.To > 0 || plainCount <= max(moderate, weights.plainPartitions)
 	// This only saves the search among hundreds of plain consumers, each of which costs 1.
-	if count < plainCount && threaded != nil && threaded.cost < r.PeakRate()/r.demand.ConsumerRate {
+	if !prefersPlain && threaded != nil && threaded.cost < r.PeakRate()/r.demand.ConsumerRate {
 		return threaded
 	}
 	plain := r.withoutThreads().groupFrom(ctx, choice, plainCount)
-	moderate := r.countsFrom(max(count, weights.plainPartitions))[0]
-	if count >= plainCount && plain != nil && r.withinLimit(plain) && plain.partitions <= moderate {
+	if prefersPlain && plain != nil && r.withinLimit(plain) && plain.partitions <= moderate {
 		plain.needsNoThreads = true
 		return plain
 	}
@@ -84,15 +80,17 @@ func (r ranker) withoutThreads() ranker {
 	return plain
 }
 
-// lastingCounts returns the count that a remedy needs with plain consumers, and the count that the topic gets. Most
-// clients have no pool of threads that keeps keys in order, so the two differ only above weights.plainPartitions.
-func (r ranker) lastingCounts(choice Choice) (plain, count int) {
+// lastingCounts returns the counts that a remedy needs with plain consumers, and with threads where those are possible.
+func (r ranker) lastingCounts(choice Choice) (plain, threaded int) {
+	fewest := weights.threadedPartitions
+	if r.isNew && choice != Threads { // The remedy does without threads up to here, and its count must not fall as the rate rises.
+		fewest = weights.plainPartitions
+	}
 	plain = r.withoutThreads().firstCount(choice)
-	if plain <= weights.plainPartitions || r.demand.mostThreads() == 1 {
+	if plain <= fewest || r.demand.mostThreads() == 1 {
 		return plain, plain
 	}
-	// Threads could do with very few partitions, but the team would then depend on its pool for ever.
-	return plain, max(weights.plainPartitions, r.firstCount(choice))
+	return plain, max(fewest, r.firstCount(choice))
 }
 
 // listedCounts returns the counts for a new topic, or today's count times 2, 3, 4, 6, 8, 12 and so on. In a multiple, each
@@ -356,19 +354,12 @@ func (p *planner) explainCount(ctx context.Context, c *candidate) (*Count, error
 		count.Smaller = slices.Max(smaller)
 		count.SmallerRate = p.capacityOf(c, count.Smaller)
 	}
-	if !p.isNew || c.shared {
-		return count, nil
-	}
-	choice := cmp.Or(d.remedyOf(c.choice), Partitions)
-	if plainCount, lasting := p.lastingCounts(choice); lasting < plainCount {
-		count.PlainPartitions = plainCount
-	}
-	if !c.hasThreads() {
+	if !p.isNew || !c.hasThreads() {
 		return count, nil
 	}
 	plain := *p
 	plain.ranker = p.withoutThreads()
-	r := plain.size(ctx, choice)
+	r := plain.size(ctx, cmp.Or(d.remedyOf(c.choice), Partitions))
 	if r.candidate == nil || !p.fits(r.candidate) {
 		return count, nil
 	}

@@ -67,8 +67,6 @@ func TestReasonsForACount(t *testing.T) {
 
 	p = evenLoad(t, Demand{PeakRate: 450, PerThread: true})
 	assert.DeepEqual(t, explain(p, Threads, setup(6, 2, 8)), &Count{RequiredRate: 900, WithoutThreads: &Size{12, 7, 0.75}}, rounding)
-	p = evenLoad(t, Demand{PeakRate: 4500, PerThread: true})
-	assert.Equal(t, explain(p, Partitions, keyHash(96)).PlainPartitions, 144)
 	p = evenLoad(t, Demand{PeakRate: 450, Partitions: 5})
 	assert.DeepEqual(t, explain(p, Partitions, keyHash(15)), &Count{RequiredRate: 900, Smaller: 10, SmallerRate: 800}, rounding)
 }
@@ -79,10 +77,11 @@ func TestNewTopicUsesThreadsOnlyForALargeCount(t *testing.T) {
 	assert.Equal(t, sizeOf(p.newTopic(t.Context(), NoKey)), "12 / 7 × 1")
 	assert.Equal(t, sizeOf(p.newTopic(t.Context(), ShareGroup)), "6 / 12 × 1")
 	p = evenLoad(t, Demand{PeakRate: 4500, PerThread: true})
-	assert.Equal(t, sizeOf(p.newTopic(t.Context(), NoKey)), "96 / 96 × 1")
+	assert.Equal(t, sizeOf(p.newTopic(t.Context(), NoKey)), "144 / 72 × 1")
 	assert.Equal(t, sizeOf(evenLoad(t, Demand{PeakRate: 4500}).newTopic(t.Context(), Partitions)), "144 / 72 × 1")
-	p = evenLoad(t, Demand{PeakRate: 7800, PerThread: true}) // 96 plain consumers would be at 81%.
-	assert.Equal(t, sizeOf(p.newTopic(t.Context(), NoKey)), "96 / 4 × 32")
+	p = evenLoad(t, Demand{PeakRate: 7800, PerThread: true}) // 192 partitions carry just under twice that.
+	assert.Equal(t, sizeOf(p.newTopic(t.Context(), Threads)), "96 / 4 × 32")
+	assert.Equal(t, sizeOf(p.newTopic(t.Context(), NoKey)), "192 / 4 × 32")
 	plain := p.newTopic(t.Context(), Partitions)
 	assert.Check(t, sizeOf(plain) == "240 / 120 × 1" && !plain.needsNoThreads, sizeOf(plain))
 }

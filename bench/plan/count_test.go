@@ -116,9 +116,10 @@ func TestCountHoldsWithFreshNames(t *testing.T) {
 	})
 }
 
+// The recommended count can fall, where threads take over from plain consumers. That of one remedy cannot.
 func TestCountNeverFalls(t *testing.T) {
 	forRandomDescriptions(t, func(r request, _ string) {
-		previous := 0
+		previous := map[plan.Choice]int{}
 		for i, factor := range []float64{0.5, 0.7, 0.85, 0.95, 1} {
 			p := r.planner(func(d *plan.Demand) {
 				if i%2 == 0 {
@@ -127,8 +128,8 @@ func TestCountNeverFalls(t *testing.T) {
 					d.ConsumerRate /= factor
 				}
 			}).Cheapest(r.Context())
-			assert.Check(r, p.Partitions >= previous, "%d and then %d, at %g times the work", previous, p.Partitions, factor)
-			previous = p.Partitions
+			assert.Check(r, p.Partitions >= previous[p.Choice], "%d and then %d, at %g times the work", previous[p.Choice], p.Partitions, factor)
+			previous[p.Choice] = p.Partitions
 		}
 	})
 }
@@ -208,14 +209,16 @@ func TestLimitsOfANewTopic(t *testing.T) {
 		"a later count for the same":      {plan.Demand{PeakRate: 5000, MaxConsumers: 7}, "48 / 7 × 1"},
 		"no listed count divides":         {plan.Demand{PeakRate: 4700, MaxConsumers: 5, MaxPartitions: 12}, "10 / 5 × 1"},
 		"threads for a small group":       {plan.Demand{PeakRate: 5000, PerThread: true, MaxConsumers: 2}, "24 / 2 × 8"},
-		"no threads up to 96":             {plan.Demand{PeakRate: 30_000, PerThread: true}, "96 / 48 × 1"},
 		"exactly full with one down":      {plan.Demand{PeakRate: 1000}, "6 / 3 × 1"},
 		"a stated group on a later count": {plan.Demand{PeakRate: 5000, Consumers: 7}, "48 / 7 × 1"},
 		"a far later count":               {plan.Demand{PeakRate: 7750, MaxConsumers: 10}, "240 / 10 × 1"},
 		"two maxima":                      {plan.Demand{PeakRate: 7400, MaxConsumers: 10, MaxPartitions: 32}, "30 / 10 × 1"},
 		"two maxima, above the limit":     {plan.Demand{PeakRate: 8100, MaxConsumers: 10, MaxPartitions: 32}, "18 / 10 × 1"}, // 20 cannot lose one.
-		"no threads while 96 are enough":  {plan.Demand{PeakRate: 40_000, PerThread: true}, "96 / 96 × 1"},
-		"threads beyond 96":               {plan.Demand{PeakRate: 80_000, PerThread: true}, "96 / 4 × 32"},
+		"a plain group has its own count": {plan.Demand{PeakRate: 40_000, PerThread: true}, "144 / 72 × 1"},
+		"no threads up to 192":            {plan.Demand{PeakRate: 60_000, PerThread: true}, "192 / 96 × 1"},
+		"threads beyond 192":              {plan.Demand{PeakRate: 70_000, PerThread: true}, "96 / 4 × 24"},
+		"no threads on a proposed count":  {plan.Demand{PeakRate: 70_000, PerThread: true, To: 240}, "240 / 120 × 1"},
+		"threads rather than a cut count": {plan.Demand{PeakRate: 70_000, PerThread: true, MaxPartitions: 100}, "96 / 4 × 24"},
 		"the most threads":                {plan.Demand{PeakRate: 80_000, PerThread: true, MaxThreads: 21}, "96 / 5 × 21"},
 	} {
 		c.ConsumerRate = 1000

@@ -346,11 +346,6 @@ func TestNewTopicVariants(t *testing.T) {
 			v.Demand.MaxPartitions = 100
 		}},
 		{"new", "count under the peak", func(v planView) { v.best.CarriedRate = 190 }},
-		{"new", "the count relies on threads", func(v planView) { v.Count.PlainPartitions = 24 }},
-		{"new", "a limited group relies on threads", func(v planView) {
-			v.Count.PlainPartitions = 24
-			v.Demand.MaxConsumers = v.best.Consumers
-		}},
 		{"new", "joined", func(v planView) { v.Demand.Joined = true }},
 		{"new", "a mean", func(v planView) { v.Demand.PeakFactor = 2.5 }},
 		{"new", "a limited group", func(v planView) { v.Demand.MaxConsumers = v.best.Consumers }},
@@ -376,13 +371,14 @@ func TestNewTopicVariants(t *testing.T) {
 			v.offer(plan.Threads, 1, 8)
 		}},
 		{"new-later", "smaller count under the growth", func(v planView) { v.Count.SmallerRate = 300 }},
+		{"new-threads", "threads come later", func(v planView) { v.best.ThreadsToday = 1 }},
 		{"new-threads", "no plan without threads", func(v planView) { v.Count.WithoutThreads = nil }},
 		{"new-threads", "the same count without threads", func(v planView) {
 			v.Count.WithoutThreads = &plan.Size{Partitions: v.best.Partitions, Consumers: 11, Utilisation: 0.7}
 			v.Demand.MaxPartitions = 100
 		}},
 		{"new-threads", "another count without threads", func(v planView) {
-			v.Count.WithoutThreads = &plan.Size{Partitions: 60, Consumers: 11, Utilisation: 0.7}
+			v.Count.WithoutThreads = &plan.Size{Partitions: 60, Consumers: 11, Utilisation: 0.9}
 		}},
 		{"new-threads", "smaller count with room", func(v planView) {
 			v.Count.SmallerRate = v.Count.RequiredRate

@@ -161,34 +161,34 @@ func (v planView) horizon() string {
 		v.writes(v.best))
 }
 
-// threads tells a new topic how to do without a pool, or from which rate its count relies on one.
-func (v planView) threads(p *plan.Proposal) string {
-	flag := v.hint(" (--max-threads 1)")
-	if v.Demand.Choice == plan.Threads { // The flag would contradict that choice.
-		flag = ""
+// threads tells a new topic how to do without a pool, and from which rate a group that starts without one needs it.
+func (v planView) threads(first *plan.Proposal) string {
+	if v.Count == nil || v.Today != nil || v.best.Threads == 1 {
+		return ""
 	}
-	switch c := v.Count; {
-	case c == nil || v.Today != nil:
-	case p.Threads > 1 && c.WithoutThreads == nil:
-		return "needed, because no plain group fits"
-	case p.Threads > 1:
-		plain := &plan.Proposal{Partitions: c.WithoutThreads.Partitions, Consumers: c.WithoutThreads.Consumers}
-		return "without them, it takes " + sizeOf(plain) + v.afterGrowth() + flag
-	case c.PlainPartitions > p.Partitions && v.Demand.LatencyP99Seconds == 0:
-		from := v.roughRate(max(p.CarriedRate, v.countLastsTo(p)))
-		if v.limitsGroup(p) || v.Demand.To > 0 || v.Demand.MaxPartitions < c.PlainPartitions {
-			return "none yet; a pool is needed above " + from + " at the latest"
-		}
-		return fmt.Sprintf("none yet; a pool is needed above %s, unless the topic gets %s%s", from,
-			units.Plural(c.PlainPartitions, "partition"), flag)
+	var later string
+	if first.Threads == 1 { // The user's maximum for the group can bring that moment forward.
+		later = "needed above " + v.roughRate(max(first.CarriedRate, v.countLastsTo(first))) + " at the latest"
 	}
-	return ""
+	plain := v.Count.WithoutThreads
+	if plain == nil {
+		return cmp.Or(later, "needed, because no plain group fits")
+	}
+	size := sizeOf(&plan.Proposal{Partitions: plain.Partitions, Consumers: plain.Consumers})
+	text := "without them, it takes " + size + v.afterGrowth()
+	if plain.Utilisation > v.limit() {
+		text += ", at " + v.utilisation(plain.Utilisation)
+	}
+	if v.Demand.Choice != plan.Threads { // The flag would contradict that choice.
+		text += v.hint(" (--max-threads 1)")
+	}
+	return words.Join("; ", later, text)
 }
 
 func (v planView) whyCount() string {
 	c, d := v.Count, v.Demand
 	switch {
-	case c == nil || d.To > 0 || c.PlainPartitions > v.best.Partitions:
+	case c == nil || d.To > 0 || startingPlan(v.best).Threads < v.best.Threads: // The rates assume the later threads.
 		return ""
 	case c.UnevenKeys:
 		return "the keys are too few or too uneven for more partitions to help much"
