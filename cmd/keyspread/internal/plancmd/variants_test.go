@@ -345,7 +345,10 @@ func TestNewTopicVariants(t *testing.T) {
 			v.Count.KeyCeiling = 250
 			v.Demand.MaxPartitions = 100
 		}},
-		{"new", "count under the peak", func(v planView) { v.best.CarriedRate = 190 }},
+		{"new", "count under the peak", func(v planView) {
+			v.Demand.MaxPartitions = v.best.Partitions
+			v.best.CarriedRate, v.best.Headroom.Rate = 190, 190
+		}},
 		{"new", "joined", func(v planView) { v.Demand.Joined = true }},
 		{"new", "a mean", func(v planView) { v.Demand.PeakFactor = 2.5 }},
 		{"new", "a limited group", func(v planView) { v.Demand.MaxConsumers = v.best.Consumers }},

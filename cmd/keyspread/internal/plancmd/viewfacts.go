@@ -3,6 +3,7 @@ package plancmd
 import (
 	"cmp"
 	"fmt"
+	"math"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -185,15 +186,11 @@ func (v planView) threads(first *plan.Proposal) string {
 	return words.Join("; ", later, text)
 }
 
+// whyCount compares the aim with the next smaller count, or with the plan's own if a limit of the user leaves that short.
 func (v planView) whyCount() string {
-	c, d := v.Count, v.Demand
-	switch {
-	case c == nil || d.To > 0 || startingPlan(v.best).Threads < v.best.Threads: // The rates assume the later threads.
+	c, d, p := v.Count, v.Demand, v.best
+	if c == nil {
 		return ""
-	case c.UnevenKeys:
-		return "the keys are too few or too uneven for more partitions to help much"
-	case c.Smaller == 0 || c.SmallerRate >= c.RequiredRate || v.best.CarriedRate < c.RequiredRate:
-		return "" // A limit of the user has decided.
 	}
 	aim := v.roughRate(c.RequiredRate)
 	if c.RequiredRate == 2*d.PeakRate && v.afterGrowth() == "" {
@@ -201,7 +198,34 @@ func (v planView) whyCount() string {
 	} else if c.RequiredRate < 2*d.PeakRate && c.KeyCeiling > 0 {
 		aim += ", near the largest key's ceiling"
 	}
+	short := units.Round(max(p.CarriedRate, p.Headroom.Rate), 3) < units.Round(c.RequiredRate, 3)
+	isLast := p.Partitions+max(1, d.Partitions) > d.MaxPartitions // A topic grows in multiples of today's count.
+	switch {
+	case c.UnevenKeys && d.To == 0:
+		return "the keys are too few or too uneven for more partitions to help much"
+	case short && d.To > 0:
+		return fmt.Sprintf("the proposed count leaves %s, where the aim is %s", v.roomLeft(), aim)
+	case short && (isLast || p.Consumers == d.MaxConsumers):
+		return fmt.Sprintf("the maximum leaves %s, where the aim is %s", v.roomLeft(), aim)
+	case d.To > 0 || c.Smaller == 0 || c.SmallerRate >= c.RequiredRate || p.CarriedRate < c.RequiredRate:
+		return "" // Something other than the aim has decided.
+	case startingPlan(p).Threads < p.Threads:
+		return "" // The rate assumes threads that the instruction does not have.
+	}
 	return fmt.Sprintf("%s carry %s, and the aim is %s", units.Plural(c.Smaller, "partition"), v.roughRate(c.SmallerRate), aim)
+}
+
+// roomLeft says by how much the planned rate can rise until more consumers no longer help.
+func (v planView) roomLeft() string {
+	percent := math.Floor(100*v.countLastsTo(v.best)/v.Need.Rate) - 100 // Rounding up could seem to meet the aim.
+	if percent <= 0 {
+		return "no room" + v.afterGrowth()
+	}
+	text := fmt.Sprintf("%.0f%% of room%s", percent, v.afterGrowth())
+	if v.Demand.LatencyP99Seconds > 0 { // The target can be missed long before the limit.
+		return "at most " + text
+	}
+	return text
 }
 
 // largestKey says how wrong a guess of that key may be, or how much a recorded key needs.
