@@ -182,10 +182,15 @@ func (v planView) sized() (list []*plan.Proposal) {
 
 func choiceCell(p *plan.Proposal) reports.Cell { return cell.Text("remedy", p.Choice) }
 
+// groupCell shows a group such as "4 × 32". If the plan starts with another group, the cell has both: "49 → 4 × 32".
 func groupCell(p *plan.Proposal) reports.Cell {
 	c := cell.Count("consumers", p.Consumers).If(p.Consumers > 0)
 	if p.Threads > 1 {
 		c.Value = fmt.Sprintf("%d × %d", p.Consumers, p.Threads)
+	}
+	if p.ConsumersToday > 0 {
+		first := groupCell(&plan.Proposal{Consumers: p.ConsumersToday, Threads: p.ThreadsToday})
+		c.Value = first.String() + " → " + c.String()
 	}
 	return c
 }
