@@ -225,7 +225,8 @@ type Proposal struct {
 	DecidedBy        Limit     `json:"decidedBy,omitempty"` // the limit that the plan comes closest to
 
 	// Risk is the share of trials in which a consumer, or the one thread of a key, exceeds 100%. In a trial,
-	// other keys are as hot as today's, and the group of a new topic has one consumer down.
+	// other keys are as hot as today's, and the group of a new topic has one consumer down. Risk is 1 if Utilisation or
+	// WriteUtilisation is above 1.
 	Risk  float64 `json:"risk"`
 	Cost  float64 `json:"cost"`           // the sum of Costs
 	Costs Costs   `json:"costs,omitzero"` // zero for a plan without a size

@@ -55,7 +55,7 @@ type candidate struct {
 
 	utilisation float64 // of the busiest consumer, or of the thread of the largest key
 	written     float64 // utilisation of the busiest partition's write limit
-	risk        float64 // share of the trials in which a consumer exceeds 100%
+	risk        float64 // share of the trials in which a consumer exceeds 100%; 1 with an overload
 	reordered   float64 // calculated share of the records
 	cost        float64 // in consumers; the sum of terms
 	terms       Costs
@@ -418,7 +418,8 @@ func (f *figures) complete(c *candidate) {
 	c.utilisation = f.utilisationOf(c.allocation, f.consumer(), key)
 	c.written = f.written()
 	c.risk = f.risk(c.allocation)
-	if c.overflow != nil && key > f.capacity(1) { // The trials do not follow the diverted parts of a key.
+	// The trials ask whether other keys would bring an overload. Their luck is no help if these keys already do.
+	if max(c.utilisation, c.written) > 1+roundingSlack {
 		c.risk = 1
 	}
 	c.reordered = f.reordered()

@@ -97,7 +97,8 @@ func TestNoiseOfAnotherSample(t *testing.T) {
 func TestRiskOfTwoKeys(t *testing.T) {
 	p := withRates(t, Demand{Partitions: 4}, 60, 60)
 	assert.Check(t, scalar.EqualWithinAbs(p.judge(Today, keyHash(4)).risk, 0.5/4, 0.05))
-	assert.Check(t, scalar.EqualWithinAbs(p.judge(Today, withGroup(4, 2)).risk, 0.5+0.5/2, 0.05))
+	overloaded := p.judge(Today, withGroup(4, 2)) // Half of all other names would part the keys.
+	assert.DeepEqual(t, []float64{overloaded.utilisation, overloaded.risk}, []float64{1.2, 1}, rounding)
 	assert.DeepEqual(t, p.judge(NoKey, withoutKeys(2)).risk, 0.0, rounding)
 	assert.DeepEqual(t, p.judge(Threads, setup(4, 1, 2)).risk, 0.0, rounding)
 	assert.DeepEqual(t, withRates(t, Demand{}, 60, 60).judge(Partitions, keyHash(2)).risk, 1.0, rounding) // A new topic has one consumer down.
