@@ -13,9 +13,18 @@ type Backtest struct {
 	Partitions  int     `json:"partitions"`  // of the plan for the first half
 	Consumers   int     `json:"consumers"`   // size of the group in that plan
 	Utilisation float64 `json:"utilisation"` // of the busiest consumer in the worst window of the second half
-	// Passed is true up to 100%. If the trace is a sample that was scaled up, sampling error may explain an excess.
-	Passed bool `json:"passed"`
+	Outcome     Outcome `json:"outcome"`     // also covers the write limit of the partitions
 }
+
+// An Outcome says what a [Backtest] has shown.
+type Outcome string
+
+// The outcomes.
+const (
+	Passed       Outcome = "passed"       // nothing is above 100%
+	Inconclusive Outcome = "inconclusive" // the trace is a sample that was scaled up, whose error may explain the excess
+	Failed       Outcome = "failed"
+)
 
 // prepareBacktest sets the planners for the two halves, if the traffic was recorded with usable times.
 func (p *planner) prepareBacktest() {
@@ -63,6 +72,13 @@ func (p *planner) testLater(a allocation) *Backtest {
 		d.Utilisation = 1
 		d.OutageSeconds = 0
 	})
-	b.Passed = max(b.Utilisation, full.writeUtilisation(a)) <= 1+roundingSlack || !p.Measured && full.withinError(a)
+	switch {
+	case max(b.Utilisation, full.writeUtilisation(a)) <= 1+roundingSlack:
+		b.Outcome = Passed
+	case !p.Measured && full.withinError(a):
+		b.Outcome = Inconclusive
+	default:
+		b.Outcome = Failed
+	}
 	return b
 }

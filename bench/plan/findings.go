@@ -74,7 +74,7 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 // keyRisks says what the trials cannot show about the hot keys of a remedy.
 func (p *planner) keyRisks(r *remedy) (list []finding.Finding) {
 	d := p.demand
-	if r.backtest != nil && !r.backtest.Passed {
+	if r.backtest != nil && r.backtest.Outcome == Failed {
 		list = append(list, finding.Finding{Code: finding.BacktestFailed, Value: r.backtest.Utilisation})
 	}
 	// Overflow and null keys do not depend on which key is hot. For any other plan, overflow is the way out.

@@ -90,11 +90,11 @@ func TestBacktest(t *testing.T) {
 		streams := []stream{calm, hot("bot", 60, 120), hot(later, 240, 300)}
 		a := adviseTrace(t, plan.Demand{ConsumerRate: 20, Choice: plan.Salted}, 0, streams...)
 		p := a.Plans[0]
-		assert.Check(t, p.Feasible && p.Backtest.Passed == passes && p.Backtest.Utilisation > 2 != passes, "%+v", p.Backtest)
+		assert.Check(t, p.Feasible && (p.Backtest.Outcome == plan.Passed) == passes && p.Backtest.Utilisation > 2 != passes, "%+v", p.Backtest)
 		assert.Equal(t, finding.Has(a.Findings, finding.BacktestFailed), !passes)
 
 		a = adviseTrace(t, plan.Demand{ConsumerRate: 20, AllowReorder: true}, 0, streams...)
-		assert.Check(t, a.Plans[0].Choice == plan.Overflow && a.Plans[0].Backtest.Passed, summary(a))
+		assert.Check(t, a.Plans[0].Choice == plan.Overflow && a.Plans[0].Backtest.Outcome == plan.Passed, summary(a))
 	}
 	a := advise(t, trace(t, 0, calm).Keys, plan.Demand{PeakRate: 60, ConsumerRate: 20})
 	assert.Check(t, a.Plans[0].Backtest == nil)

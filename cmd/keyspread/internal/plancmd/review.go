@@ -182,7 +182,7 @@ func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
 	c := cell.Text("verdict", v.verdict(p))
 	c.Rescale = rescale(p, reports.Verdict)
 	c.Rescale.Unconfirmed = v.Demand.LatencyP99Seconds > 0 || p.Obstacle == plan.Contradicted ||
-		p.Backtest != nil && !p.Backtest.Passed
+		p.Backtest != nil && p.Backtest.Outcome == plan.Failed
 	if v.writesDecide(p) {
 		c.Gloss = "writes at " + units.FormatUtilisation(written(p), v.Demand.Utilisation)
 	}
@@ -217,6 +217,7 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 	backtest := v.backtestCell(p)
 	if p.Backtest != nil {
 		backtest.Tone = reports.ToneOf(p.Backtest.Utilisation, v.limit())
+		backtest.Gloss = string(p.Backtest.Outcome)
 	}
 	lasts := cell.Rate("limit reached at", units.Round(p.Headroom.Rate, 3))
 	if v.Demand.By == placement.Bytes {

@@ -110,7 +110,7 @@ func TestDecisionVariants(t *testing.T) {
 		}},
 		{"consumers", "failed back-test", func(v planView) {
 			v.warn(finding.Finding{Code: finding.BacktestFailed, Value: 1.2})
-			v.best.Backtest = &plan.Backtest{Utilisation: 1.2}
+			v.best.Backtest = &plan.Backtest{Utilisation: 1.2, Outcome: plan.Failed}
 		}},
 		{"fine", "one warning", func(v planView) { v.warn(finding.Finding{Code: scan.UnknownPolicy}) }},
 		{"fine", "many warnings", func(v planView) {

@@ -72,7 +72,7 @@ func TestViewForPrograms(t *testing.T) {
 	assert.Equal(t, strings.Join(ui.FigureNames(d.Charts), " "), "balance ordering churn traffic capacity lag")
 	threads := pageOf(t, "threads").File
 	threads.view().best.Poll = &plan.Poll{Records: 7, IntervalMS: 900_000}
-	threads.view().best.Backtest = &plan.Backtest{Utilisation: 0.5}
+	threads.view().best.Backtest = &plan.Backtest{Utilisation: 0.5, Outcome: plan.Passed}
 	text := cmdtest.Encode(t, reports.CSV, d) + cmdtest.Encode(t, reports.CSV, View(threads))
 	cmdtest.Golden(t, "plans-csv", fourDecimals(text))
 
@@ -207,8 +207,8 @@ func TestVerdictCells(t *testing.T) {
 		gloss string
 	}{
 		{plan.Proposal{Obstacle: plan.Contradicted}, unconfirmed, ""},
-		{plan.Proposal{Feasible: true, Backtest: &plan.Backtest{}}, unconfirmed, ""},
-		{plan.Proposal{Feasible: true, Backtest: &plan.Backtest{Passed: true}}, scales, ""},
+		{plan.Proposal{Feasible: true, Backtest: &plan.Backtest{Outcome: plan.Failed}}, unconfirmed, ""},
+		{plan.Proposal{Feasible: true, Backtest: &plan.Backtest{Outcome: plan.Passed}}, scales, ""},
 		{plan.Proposal{Obstacle: plan.KeysMustStay}, caveat, ""},
 		{plan.Proposal{Obstacle: plan.Overloaded, WriteUtilisation: new(0.9)}, written, "writes at 90%"},
 		{plan.Proposal{Feasible: true, Choice: plan.Overflow}, reports.Rescale{Shows: reports.NeedsRun}, ""},
