@@ -227,9 +227,12 @@ type Proposal struct {
 	// Risk is the share of trials in which a consumer, or the one thread of a key, exceeds 100%. In a trial,
 	// other keys are as hot as today's, and the group of a new topic has one consumer down. Risk is 1 if Utilisation or
 	// WriteUtilisation is above 1.
-	Risk  float64 `json:"risk"`
-	Cost  float64 `json:"cost"`           // the sum of Costs
-	Costs Costs   `json:"costs,omitzero"` // zero for a plan without a size
+	Risk float64 `json:"risk"`
+	// NeedsSameHotKeys is true if the plan lists keys and can fail once others are hot, and the traffic has no times to show
+	// whether that happens. Risk then assumes so in half of the trials. It serves only the ranking, and is null in JSON.
+	NeedsSameHotKeys bool    `json:"needsSameHotKeys,omitempty"`
+	Cost             float64 `json:"cost"`           // the sum of Costs
+	Costs            Costs   `json:"costs,omitzero"` // zero for a plan without a size
 
 	KeepsOrder bool `json:"keepsOrder"` // of every key, apart from the switch to the plan
 	// SplitShare is the share of all records whose keys have no order any more. It is nil for a plan without a size. With
@@ -259,7 +262,7 @@ type Proposal struct {
 // proposalFields is a Proposal without its methods for JSON.
 type proposalFields Proposal
 
-// MarshalJSON writes null for the figures that a plan without a size does not have. A 0 would look like the best plan.
+// MarshalJSON writes null for the figures that a plan does not have. A 0 would look like the best plan.
 func (p Proposal) MarshalJSON() ([]byte, error) {
 	var fields any = proposalFields(p)
 	if math.IsInf(p.Utilisation, 1) {
@@ -272,6 +275,11 @@ func (p Proposal) MarshalJSON() ([]byte, error) {
 			Imbalance        *float64 `json:"imbalance"`
 			Risk             *float64 `json:"risk"`
 			Cost             *float64 `json:"cost"`
+		}{proposalFields: proposalFields(p)}
+	} else if p.NeedsSameHotKeys {
+		fields = struct {
+			proposalFields
+			Risk *float64 `json:"risk"`
 		}{proposalFields: proposalFields(p)}
 	}
 	var text bytes.Buffer

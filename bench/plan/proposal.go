@@ -128,6 +128,8 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	}
 	out.Headroom = p.headroom(r.candidate)
 	out.Risk = r.risk
+	// A risk of 0 or 1 is the same whether or not the hot keys stay.
+	out.NeedsSameHotKeys = out.Remedy().listsKeys() && p.trials().stable == nil && 0 < r.risk && r.risk < 1
 	out.Costs = r.terms
 	out.Cost = r.cost
 	out.Partitions = a.partitions

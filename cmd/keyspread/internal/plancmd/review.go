@@ -123,16 +123,17 @@ func (v planView) opening(tenants string) *reports.Document {
 }
 
 func (v planView) remedySection() *reports.Document {
+	plans := slices.DeleteFunc(v.sized(), func(p *plan.Proposal) bool { return p.Simulation == nil })
+	if v.Today == nil && v.Find(plan.Partitions).Consumers == 0 { // The page judges the count for even load instead.
+		plans = slices.Insert(plans, 0, v.Evidence.Hashing)
+	}
 	s := &reports.Document{
-		Title: "Remedies", WhatIf: v.whatIf(), Tables: []*reports.Table{v.reviewTable()},
+		Title: "Remedies", WhatIf: v.whatIf(), Tables: []*reports.Table{v.reviewTable(plans)},
 		Findings: words.FindingsWithoutFlags(v.planFindings()),
 	}
-	s.Notes = v.asides()
+	s.Notes = append(legend(plans), v.asides()...)
 	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Split traffic has no order. Latency is simulated %s. %s",
 		v.simulatedPeriod(), riskMeaning)
-	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.SplitsAnyKey && p.SplitShare != nil }) {
-		s.Basis += " " + layout.AnyKeyMeaning
-	}
 	if cmp.Or(v.best.Backtest, v.Evidence.Hashing.Backtest) != nil {
 		s.Basis += " " + backtestMeaning
 	}
@@ -163,13 +164,9 @@ var remedyGlosses = map[plan.Choice]string{
 	plan.ShareGroup: "share each partition", plan.PerTenant: "separate the tenants",
 }
 
-// reviewTable is like the table of remedies in the terminal, and has every plan that was simulated.
-func (v planView) reviewTable() *reports.Table {
+// reviewTable is like the table of remedies in the terminal.
+func (v planView) reviewTable(plans []*plan.Proposal) *reports.Table {
 	t := &reports.Table{Whole: true}
-	plans := slices.DeleteFunc(v.sized(), func(p *plan.Proposal) bool { return p.Simulation == nil })
-	if v.Today == nil && v.Find(plan.Partitions).Consumers == 0 { // The page judges the count for even load instead.
-		plans = slices.Insert(plans, 0, v.Evidence.Hashing)
-	}
 	for _, p := range plans {
 		name := cell.Text("remedy", p.Choice)
 		name.Gloss = remedyGlosses[p.Choice]
@@ -225,7 +222,7 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 	}
 	size := topicAndGroup(p.Partitions, p, v.Today != nil && v.Window != nil) // The churn and the back-test need the room.
 	return slices.Concat(reports.Row{follows(reports.Utilisation, busiest)}, size, reports.Row{
-		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, cell.Share("risk", p.Risk)),
+		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, riskCell(p)),
 		follows(reports.NeedsRun, latencyCell("p99 latency", p)),
 		follows(reports.NeedsRun, layout.SplitCell(p.SplitShare, p.SplitsAnyKey)),
 		cell.Share("traffic moved", p.RecordsMovedShare),

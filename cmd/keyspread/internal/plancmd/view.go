@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
@@ -195,6 +196,24 @@ func groupCell(p *plan.Proposal) reports.Cell {
 	return c
 }
 
+// riskCell has no figure that would only repeat the planner's assumption. [legend] gives the condition instead.
+func riskCell(p *plan.Proposal) reports.Cell {
+	c := cell.Share("risk", p.Risk)
+	if p.NeedsSameHotKeys {
+		c.Value = "unknown"
+	}
+	return c
+}
+
+// legend explains those cells of a table of plans that are no plain figures.
+func legend(plans []*plan.Proposal) (notes words.Clauses) {
+	has := func(property func(*plan.Proposal) bool) bool { return slices.ContainsFunc(plans, property) }
+	notes.Add(has(func(p *plan.Proposal) bool { return p.SplitsAnyKey && p.SplitShare != nil }), layout.AnyKeyMeaning)
+	notes.Add(has(func(p *plan.Proposal) bool { return p.NeedsSameHotKeys }),
+		"Unknown risk: a list holds only while the same keys stay hot, which this input cannot show.")
+	return notes
+}
+
 func latencyCell(column string, p *plan.Proposal) reports.Cell {
 	c := cell.Seconds(column, p.LatencyP99Seconds)
 	if p.Utilisation > 1 { // A number would only reflect the length of the run.
@@ -249,7 +268,9 @@ func (v planView) drawback(p *plan.Proposal) string {
 		return "changes every producer"
 	case p.Consumers > best.Consumers && p.Risk < best.Risk+notableRisk:
 		return "needs " + units.Plural(p.Consumers, "consumer")
-	case p.Costs.Risk > best.Costs.Risk && p.Risk > best.Risk:
+	case p.Costs.Risk > best.Costs.Risk && p.NeedsSameHotKeys && !best.NeedsSameHotKeys:
+		return "only if keys stay hot"
+	case p.Costs.Risk > best.Costs.Risk && p.Risk > best.Risk && !p.NeedsSameHotKeys:
 		return "higher risk"
 	case v.addsThreads(p) && !v.addsThreads(best) || p.Choice == plan.ShareGroup:
 		return "changes the consumer"
@@ -268,7 +289,7 @@ func (v planView) csv() *reports.Table {
 			cell.Text("choice", p.Choice), cell.Bool("feasible", p.Feasible), cell.Text("obstacle", p.Obstacle),
 			cell.Count("partitions", p.Partitions).If(sized), cell.Count("consumers", p.Consumers).If(sized),
 			cell.Count("threads", p.Threads).If(sized), cell.Count("routedKeys", len(p.HotKeys)),
-			cell.Share("utilisation", p.Utilisation).If(sized), cell.Share("risk", p.Risk).If(sized),
+			cell.Share("utilisation", p.Utilisation).If(sized), cell.Share("risk", p.Risk).If(sized && !p.NeedsSameHotKeys),
 			cell.Number("cost", p.Cost).If(sized),
 			cell.Seconds("latencyP99Seconds", p.LatencyP99Seconds),
 			cell.Bool("keepsOrder", p.KeepsOrder), cell.Share("reorderedShare", p.ReorderedShare),
@@ -278,7 +299,7 @@ func (v planView) csv() *reports.Table {
 			cell.Count("pollIntervalMs", poll.IntervalMS).If(poll.IntervalMS > 0),
 			cell.Number("carriedRate", p.CarriedRate).If(sized), cell.Share("utilisationOneDown", p.UtilisationOneDown),
 			cell.Share("splitShare", p.SplitShare), cell.Share("recordsMovedShare", p.RecordsMovedShare),
-			cell.Count("overtakenRecords", p.OvertakenRecords),
+			cell.Count("overtakenRecords", p.OvertakenRecords), cell.Bool("needsSameHotKeys", p.NeedsSameHotKeys),
 		)
 	}
 	return t
@@ -301,7 +322,7 @@ func (v planView) costTable() *reports.Table {
 // riskMeaning defines the column of that name.
 const riskMeaning = "Risk is the share of trials in which a consumer or a thread exceeds 100%. In a trial, other keys " +
 	"are as hot as today's, apart from those that the input shows to be hot throughout. A new topic also has " +
-	"one consumer down."
+	"one consumer down. Without times, the ranking assumes that the hot keys stay in half of the trials."
 
 func (v planView) addAssumptions(d *reports.Document) {
 	if v.best.Pools != nil {

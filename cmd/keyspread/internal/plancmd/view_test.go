@@ -178,6 +178,7 @@ func TestVerdicts(t *testing.T) {
 		"overloaded":             {Obstacle: plan.Overloaded, DecidedBy: plan.RecoveryLimit, Utilisation: 1.01},
 		"latency too high":       {Obstacle: plan.TooSlow, DecidedBy: plan.PartitionLimit},
 		"needs the real keys":    {Feasible: true, Choice: plan.Pinned, HotKeys: invented},
+		"only if keys stay hot":  {Feasible: true, Cost: 100, Costs: plan.Costs{Risk: much}, NeedsSameHotKeys: true},
 		"needs a thread pool":    {Feasible: true, Choice: plan.Threads, Threads: 2},
 		"cheaper, not selected":  {Feasible: true, Choice: plan.Partitions, Threads: 1},
 		"needs 9 consumers":      fits(plan.Partitions, 6, 9, 1, plan.Costs{Running: much}),

@@ -249,7 +249,7 @@ func (v planView) largestKey() string {
 	return fmt.Sprintf("%s of the traffic, which needs %s of a %s", share, v.utilisation(k.Rate/v.Demand.ConsumerRate), v.worker())
 }
 
-// notableRisk is the risk from which a fact mentions it. The table always has it.
+// notableRisk is the risk from which a fact mentions it.
 const notableRisk = 0.1
 
 func (v planView) overloadRisk() string {

@@ -155,10 +155,7 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 		d.Summary = words.NonEmpty(v.decisionLines())
 		d.Facts = v.facts()
 		d.Tables = []*reports.Table{v.remedyTable(parts.plans)}
-		d.Notes = parts.notes
-		if slices.ContainsFunc(parts.plans, func(p *plan.Proposal) bool { return p.SplitsAnyKey && p.SplitShare != nil }) {
-			d.Notes = slices.Concat([]string{layout.AnyKeyMeaning}, d.Notes)
-		}
+		d.Notes = append(legend(parts.plans), parts.notes...)
 		d.Steps = v.planAgain()
 		if s.Verbose {
 			v.addDetails(d)
@@ -229,7 +226,7 @@ func (v planView) remedyRows(plans []*plan.Proposal, narrow bool, name func(*pla
 		}
 		size := topicAndGroup(p.Partitions, p, narrow)
 		t.Add(slices.Concat(reports.Row{name(p)}, size, reports.Row{
-			cell.Utilisation(load, p.Utilisation, v.limit()), cell.Share("risk", p.Risk), latencyCell("p99", p),
+			cell.Utilisation(load, p.Utilisation, v.limit()), riskCell(p), latencyCell("p99", p),
 			layout.SplitCell(p.SplitShare, p.SplitsAnyKey), cell.Share("traffic moved", p.RecordsMovedShare),
 			cell.Text("verdict", verdict),
 		})...)
