@@ -141,11 +141,6 @@ func (s *isolation) neighbour(key int) int { return salting.Neighbour(s.keys.Key
 // isolates reports whether the keys of the table have their partitions to themselves.
 func (a *allocation) isolates() bool { return a.table != nil && a.isolation != nil }
 
-// pins reports whether a table sends some key to one partition that the key shares with others.
-func (a *allocation) pins() bool {
-	return !a.isolates() && slices.ContainsFunc(a.table, func(r route) bool { return len(r.partitions) == 1 })
-}
-
 // salts reports whether a table splits some key, in a plan or under a deployed routing.
 func (a *allocation) salts() bool {
 	splits := func(r salting.Route) bool { return len(r.Partitions) > 1 }

@@ -93,7 +93,7 @@ func TestTablesForHotKeys(t *testing.T) {
 	isolated := p.isolate(keyHash(6), p.Top[:2])
 	assert.DeepEqual(t, isolated.table, []route{{0, []int{0}}, {1, []int{1}}}, rounding)
 	assert.DeepEqual(t, isolated.hashed, []int{2, 3, 4, 5})
-	assert.Check(t, isolated.isolates() && !isolated.pins())
+	assert.Check(t, isolated.isolates())
 
 	p = withRates(t, Demand{Partitions: 2}, 50, 2, 40, 12)
 	assert.DeepEqual(t, p.utilisation(*tableOf(p, Pinned, keyHash(2))), 0.54, rounding)

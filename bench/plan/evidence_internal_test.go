@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"fmt"
 	"testing"
 
 	"gonum.org/v1/gonum/floats/scalar"
@@ -109,18 +108,18 @@ func TestRunsAreShownUnlessTheTopicIsHealthy(t *testing.T) {
 
 func TestOrderingHasTheRoutingsOfTheTable(t *testing.T) {
 	p := withRates(t, Demand{Partitions: 2, PerThread: true, Threads: 2}, 60, 5, 55, 1, 50)
-	others := func(a allocation) (list []string) {
+	others := func(a allocation) (list []Choice) {
 		pinned := remedyWith(p, Pinned, a)
 		o := p.startOrdering(t.Context(), pinned, []*remedy{pinned})
 		assert.NilError(t, o.wait())
 		for _, trade := range o.Others {
-			list = append(list, fmt.Sprintf("%s %t", trade.Choice, trade.Pins))
+			list = append(list, trade.Choice)
 		}
 		return list
 	}
 	pin := route{0, []int{1}}
-	assert.DeepEqual(t, others(setup(2, 2, 2, pin)), []string{"pinned true", "isolated false", "no-key false"})
+	assert.DeepEqual(t, others(setup(2, 2, 2, pin)), []Choice{Pinned, Isolated, Salted, NoKey})
 	for _, a := range []allocation{setup(4, 2, 2, pin), setup(2, 1, 2, pin), setup(2, 2, 3, pin)} {
-		assert.DeepEqual(t, others(a), []string{"isolated false", "no-key false"})
+		assert.DeepEqual(t, others(a), []Choice{Isolated, Salted, NoKey})
 	}
 }

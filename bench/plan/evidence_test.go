@@ -22,6 +22,10 @@ func review(t *testing.T, keys *partition.KeyTable, d plan.Demand) *plan.Advice 
 	return a
 }
 
+func tradeOf(o *plan.Ordering, c plan.Choice) plan.Trade {
+	return o.Others[slices.IndexFunc(o.Others, func(t plan.Trade) bool { return t.Choice == c })]
+}
+
 // Under modulo hashing, a key stays from n to m partitions with the probability gcd(n, m) / max(n, m).
 func TestResizesFollowTheory(t *testing.T) {
 	// There are so many keys and counts that most counts get only a sample.
@@ -73,13 +77,13 @@ func TestOrderingOfOneHotKey(t *testing.T) {
 			assert.Equal(t, loads[1].KeyUtilisation, 0.0)
 
 			var salts []int
-			for _, s := range o.Salting {
+			for _, s := range append(o.Salting, tradeOf(o, plan.Salted)) {
 				salts = append(salts, s.Salts)
 				onPartition := make([]float64, 12)
 				parts := cmp.Or(s.Salts, 12) // The other keys are even, so chosen salts take all partitions.
 				for salt := range parts {
 					at := salt
-					if !s.Chosen {
+					if s.Salts > 0 {
 						at, _ = java(t).Client.Place(fmt.Append(nil, "whale#", salt), 12).Partition()
 					}
 					onPartition[at]++
@@ -90,12 +94,13 @@ func TestOrderingOfOneHotKey(t *testing.T) {
 			}
 			assert.DeepEqual(t, salts, []int{4, 8, 0})
 			// The plan salts the whale over all partitions too. Its simulation splits the same traffic.
-			salted, last := a.Find(plan.Salted), o.Salting[len(o.Salting)-1]
+			salted, last := a.Find(plan.Salted), tradeOf(o, plan.Salted)
+			assert.Equal(t, last.Utilisation, salted.Utilisation)
 			assert.Check(t, scalar.EqualWithinRel(last.SplitShare, salted.Simulation.SplitShare, 1e-3), "%+v", last)
 
 			wants := map[plan.Choice]float64{plan.Isolated: whale, plan.Overflow: 0.72, plan.NoKey: 0.5}
 			for choice, want := range wants {
-				got := o.Others[slices.IndexFunc(o.Others, func(t plan.Trade) bool { return t.Choice == choice })]
+				got := tradeOf(o, choice)
 				assert.Check(t, scalar.EqualWithinRel(got.Utilisation, want, 0.01), "%+v", got)
 				assert.Equal(t, got.SplitShare > 0, choice.Reorders())
 			}

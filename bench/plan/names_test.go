@@ -73,8 +73,7 @@ func TestReviewAndSimulationFitTheSameTables(t *testing.T) {
 			Group: bench.Group{Consumers: consumers, Service: sim.Service{Rate: 100}},
 		})
 		assert.NilError(t, err)
-		salting := a.Evidence.Ordering.Salting
-		chosen := salting[len(salting)-1]
-		assert.Check(t, chosen.Chosen && scalar.EqualWithinRel(chosen.Utilisation, results[0].Utilisation, 1e-6), "%+v, but %s", chosen, results[0])
+		chosen := tradeOf(a.Evidence.Ordering, plan.Salted)
+		assert.Check(t, scalar.EqualWithinRel(chosen.Utilisation, results[0].Utilisation, 1e-6), "%+v, but %s", chosen, results[0])
 	}
 }

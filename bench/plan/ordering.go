@@ -21,10 +21,9 @@ type Ordering struct {
 
 	Bound   metrics.Bound // what no routing can beat on that setup
 	Hashing Trade         // unchanged producers, with which the others are compared
-	// Salting has first 4 and 8 fixed suffixes, if the keys can take them, and
-	// then chosen salts, unless those would list no key. It is nil if no key is hot.
+	// Salting has 4 and 8 fixed suffixes. It is nil if no key is hot, or if the keys take no suffix.
 	Salting []Trade
-	// Others has no key and, if they can treat a hot key, isolation and overflow. It also has the routing of
+	// Others has no key and, if they can treat a hot key, isolation, chosen salts and overflow. It also has the routing of
 	// the first plan, or of the way out of a refusal, if that is for the same topic and group.
 	Others []Trade
 }
@@ -34,8 +33,6 @@ type Ordering struct {
 type Trade struct {
 	Choice Choice // [Partitions] stands for plain hashing
 	Salts  int    // the number of the suffixes #0, #1 and so on that each hot key has; only in Ordering.Salting
-	Chosen bool   // the salts are chosen instead; only in Ordering.Salting
-	Pins   bool   // the routing pins some keys, also if its choice is to salt others
 
 	Utilisation, WriteUtilisation, SplitShare float64 // 1 is 100%; WriteUtilisation is 0 without a write limit
 
@@ -96,8 +93,10 @@ func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies 
 	routings := map[Choice]allocation{NoKey: keyless}
 	treatable := len(p.HotKeys()) > 0 && setup.partitions > 1
 	if treatable {
-		if a := p.withTable(setup, p.fittingFor(Isolated, setup)); a.table != nil {
-			routings[Isolated] = a
+		for _, c := range []Choice{Isolated, Salted} {
+			if a := p.withTable(setup, p.fittingFor(c, setup)); a.table != nil {
+				routings[c] = a
+			}
 		}
 		// The router's budget gives each partition one thread, so it says nothing about a group with more.
 		if a := p.withOverflow(setup); !a.hasThreads() {
@@ -112,7 +111,7 @@ func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies 
 	}
 	for _, c := range Choices() {
 		a, possible := routings[c]
-		if possible && (c == Isolated || c == Overflow || c == NoKey || proposal != nil && c == proposal.choice) {
+		if possible && (c == Isolated || c.Reorders() || proposal != nil && c == proposal.choice) {
 			o.Others = append(o.Others, p.trade(ctx, c, a))
 		}
 	}
@@ -138,7 +137,7 @@ func (o *Ordering) wait() error {
 	return nil
 }
 
-// addSalting adds plain salts and chosen salts.
+// addSalting adds the fixed suffixes.
 func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation) {
 	refusesSuffix := func(k traffic.Peak) bool { return !salting.TakesSuffix(k.Key, p.Encoding) }
 	hot := sizing.Hot(p.largest, setup.partitions)
@@ -152,11 +151,6 @@ func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation)
 		}
 		trade := p.trade(ctx, Salted, a)
 		trade.Salts = salts
-		o.Salting = append(o.Salting, trade)
-	}
-	if a := p.withTable(setup, p.fittingFor(Salted, setup)); a.table != nil {
-		trade := p.trade(ctx, Salted, a)
-		trade.Chosen = true
 		o.Salting = append(o.Salting, trade)
 	}
 }
@@ -174,7 +168,7 @@ func (p *planner) withSuffixes(a allocation, keys, salts int) allocation {
 // trade returns the figures of one routing. Only the overflow router takes a simulation.
 func (p *planner) trade(ctx context.Context, c Choice, a allocation) Trade {
 	a = p.typical(a)
-	trade := Trade{Choice: c, Pins: a.pins(), Utilisation: p.utilisation(a), WriteUtilisation: p.writeUtilisation(a)}
+	trade := Trade{Choice: c, Utilisation: p.utilisation(a), WriteUtilisation: p.writeUtilisation(a)}
 	if a.overflow != nil {
 		trade.pending = p.simulate(ctx, a, p.demand.Seed)
 	} else {

@@ -232,7 +232,7 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 
 func (v planView) evidenceSection() *reports.Document {
 	s := &reports.Document{Title: "Evidence", Charts: v.evidenceCharts()}
-	if v.Evidence.Ordering.Salting != nil {
+	if v.Evidence.Keys != nil {
 		s.Basis = "A salted key is spread over several partitions, and an isolated key has one of its own. " +
 			"With overflow, any key may leave its partition while that is too busy."
 	}

@@ -300,7 +300,7 @@ func (v planView) proposed() *plan.Proposal {
 }
 
 var tradeNames = map[plan.Choice]string{
-	plan.Partitions: "hashing", plan.Pinned: "pinned keys", plan.Isolated: "isolated keys", plan.Salted: "salted keys",
+	plan.Partitions: "hashing", plan.Pinned: "pinned keys", plan.Isolated: "isolated keys", plan.Salted: "chosen salts",
 	plan.NoKey: "no key", plan.PerTenant: "pools of tenants",
 }
 
@@ -346,14 +346,8 @@ func (v planView) orderingChart() *reports.Chart {
 }
 
 func tradeName(t plan.Trade) string {
-	if t.Chosen {
-		return "chosen salts"
-	}
 	if t.Salts > 0 {
 		return units.Plural(t.Salts, "salt")
-	}
-	if t.Choice == plan.Salted && t.Pins {
-		return "salted and pinned keys"
 	}
 	return cmp.Or(tradeNames[t.Choice], string(t.Choice))
 }
