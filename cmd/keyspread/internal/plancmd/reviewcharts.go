@@ -375,49 +375,19 @@ func (v planView) proposes(t plan.Trade) bool {
 	return t.Choice == p.Choice || t == o.Hashing && p.Remedy() == ""
 }
 
-// orderingTitle is about the proposal if that gives up order. Otherwise it is about the least split traffic that is
-// within the limit or, failing that, about the lowest utilisation.
+// orderingTitle is about the proposal. If the chart lacks that, the title is about no key, which follows the remedies for hot keys.
 func (v planView) orderingTitle(subject string, limit float64) string {
-	o := v.Evidence.Ordering
-	trades := slices.Concat(o.Others, o.Salting)
-	trades = slices.DeleteFunc(trades, func(t plan.Trade) bool { return !t.Choice.Reorders() })
-	atStake := func(t plan.Trade) float64 {
-		if t.Choice == plan.Overflow { // It may split any key.
-			return 1
-		}
-		return t.SplitShare
-	}
-	stated := slices.MinFunc(trades, func(a, b plan.Trade) int {
-		p, q := v.tradePoint(a), v.tradePoint(b)
-		return cmp.Or(cmp.Compare(max(limit, p.Y), max(limit, q.Y)), cmp.Compare(atStake(a), atStake(b)), cmp.Compare(p.Y, q.Y))
-	})
-	ordered := o.Hashing
-	if i := slices.IndexFunc(o.Others, v.proposes); i >= 0 && o.Others[i].Choice.Reorders() {
-		stated = o.Others[i]
-	} else if i >= 0 && v.best.KeepsOrder {
-		ordered = o.Others[i]
-	}
-	from, to, kept := v.tradePoint(o.Hashing), v.tradePoint(stated), v.tradePoint(ordered).Y
-	before, after := units.FormatUtilisation(from.Y, limit), units.FormatUtilisation(to.Y, limit)
+	load := func(p reports.Point) string { return units.FormatUtilisation(p.Y, limit) }
 	switch {
 	case v.IgnoresKeys:
 		return "The producers ignore the key, so there is no order to give up"
-	case reports.ToneOf(kept, limit) == reports.Fine && !v.proposes(stated):
-		const noticeable = 0.05 // A smaller gain is within what the traffic varies from day to day.
-		verdict := "Giving up order buys nothing"
-		if slices.ContainsFunc(trades, func(t plan.Trade) bool { return v.tradePoint(t).Y < kept-noticeable }) {
-			verdict = "There is no need to give up order"
-		}
-		return fmt.Sprintf("%s: with %s, the busiest %s runs at %s",
-			verdict, tradeName(ordered), subject, units.FormatUtilisation(kept, limit))
 	case v.best.Feasible && v.best.KeepsOrder:
-		return fmt.Sprintf("The plan keeps every key in order at %s. With %s instead, the busiest %s would run at %s",
-			units.FormatUtilisation(v.plannedPoint().Y, limit), tradeName(stated), subject, after)
-	case before == after:
-		return fmt.Sprintf("Giving up order buys nothing: the busiest %s stays at %s", subject, before)
+		return fmt.Sprintf("The plan keeps every key in order, and its busiest %s runs at %s", subject, load(v.plannedPoint()))
 	}
+	o := v.Evidence.Ordering
+	stated := o.Others[slices.IndexFunc(o.Others, func(t plan.Trade) bool { return v.proposes(t) || t.Choice == plan.NoKey })]
 	return fmt.Sprintf("With %s, the busiest %s goes from %s to %s, and %s of the traffic is split",
-		tradeName(stated), subject, before, after, units.FormatPercent(to.X))
+		tradeName(stated), subject, load(v.tradePoint(o.Hashing)), load(v.tradePoint(stated)), units.FormatPercent(stated.SplitShare))
 }
 
 // churnChart shows what growing the topic would move. It starts from today's count, because a change from there is

@@ -415,10 +415,8 @@ func TestEvidenceVariants(t *testing.T) {
 		}},
 		{"fine", "no other counts", func(v planView) { v.Evidence.Resizes = nil }},
 		{"limited", "no count is enough", func(v planView) { v.Evidence.Capacity = v.Evidence.Capacity[:1] }},
-		{"salted", "order buys nothing", func(v planView) {
-			v.Evidence.Ordering.Others = []plan.Trade{{Choice: plan.NoKey, Utilisation: 1.5}}
-			v.Evidence.Ordering.Hashing.Utilisation = 1.5
-			v.Evidence.Ordering.Salting = nil
+		{"salted", "no overflow with threads", func(v planView) {
+			v.Evidence.Ordering.Others = []plan.Trade{{Choice: plan.NoKey, Utilisation: 0.5, SplitShare: 1}}
 			v.Evidence.Ordering.Threads = 2
 		}},
 		{"tenants", "no surge", func(v planView) { v.tenants().Surge = nil }},
