@@ -380,10 +380,10 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 			assertClose(t, "the hot key's peak", highest, a.Oversized.Rate)
 		case c.Name == "capacity" && a.Plans[0].Feasible:
 			best := a.Plans[0]
-			at := reports.Point{X: float64(best.Partitions), Y: best.CarriedRate}
+			at := reports.Point{X: float64(best.Partitions), Y: units.Round(best.CarriedRate, 3)}
 			assert.Check(t, is.Equal(c.Marks[0].Point, at))
 			assert.Check(t, slices.ContainsFunc(c.Lines, func(l reports.Line) bool { return slices.Contains(l.Points, at) }))
-			assert.Check(t, is.Contains(c.Title, units.FormatRate(units.Round(at.Y, 3))))
+			assert.Check(t, is.Contains(c.Title, units.FormatRate(at.Y)))
 			assert.Check(t, is.Equal(c.Levels[0].Y, a.Demand.PeakRate))
 		case c.Name == "ordering":
 			checkOrderingChart(t, c, a)
@@ -554,7 +554,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"write limit": { // The consumers are at 47.6%, so their bars would be green.
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 5000/s --partition-rate 2000/s --format html",
-			want:    `(?s)>Overloaded<.*The busiest partition runs at 119% today.*today&#39;s count: 1\d,\d00/s on 24`,
+			want:    `(?s)>Overloaded<.*The busiest partition runs at 119% today.*today&#39;s count alone: 1\d,\d00/s on 24`,
 		},
 		"write limit and growth": {
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 2500/s --partition-rate 2000/s " +

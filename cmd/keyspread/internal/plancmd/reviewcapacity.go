@@ -35,10 +35,10 @@ func (v planView) capacityChart() *reports.Chart {
 	for _, at := range v.Evidence.Capacity {
 		n := float64(at.Partitions)
 		c.X.TicksAt = append(c.X.TicksAt, n)
-		c.AddPoint(hashing, n, at.Hashing)
+		c.AddPoint(hashing, n, units.Round(at.Hashing, 3))
 		c.AddPoint("the usual formula, which assumes even load", n, at.Formula).Reference = true
 		if at.Planned > 0 {
-			c.AddPoint(v.plannedSetup(), n, at.Planned).Tone = v.plannedTone()
+			c.AddPoint(v.plannedSetup(), n, units.Round(at.Planned, 3)).Tone = v.plannedTone()
 		}
 		highest = max(highest, at.Formula, at.Planned)
 	}
@@ -47,9 +47,8 @@ func (v planView) capacityChart() *reports.Chart {
 	}
 	c.Marks = v.capacityMarks()
 	v.addLevels(c, highest)
-	if p := v.best; p.Feasible && p.CarriedRate < v.Need.Rate && p.Headroom.Rate >= v.Need.Rate {
-		c.Subtitle += fmt.Sprintf(" As its keys are placed, the plan is within the limit up to %s.",
-			v.roughRate(p.Headroom.Rate))
+	if p := v.best; p.Feasible {
+		c.Subtitle += fmt.Sprintf(" With its own group and placement, the plan reaches the limit at %s.", v.roughRate(p.Headroom.Rate))
 	}
 	return c
 }
@@ -114,21 +113,21 @@ func (v planView) plannedSetup() string {
 // capacityMarks labels the plan's count, and the count that the reader compares with it: today's or the next smaller one.
 func (v planView) capacityMarks() (marks []reports.Mark) {
 	mark := func(name string, n int, rate float64, tone reports.Tone) {
-		at := reports.Point{X: float64(n), Y: rate}
+		at := reports.Point{X: float64(n), Y: units.Round(rate, 3)}
 		if rate > 0 && (marks == nil || marks[0].Point != at) {
 			name = words.Join(": ", name, v.roughRate(rate)+" on "+units.FormatCount(int64(n)))
 			marks = append(marks, reports.Mark{Name: name, Point: at, Tone: tone})
 		}
 	}
 	if p := v.charted(); p != nil {
-		name := "the plan"
+		name := "the plan's count"
 		if !p.Feasible {
 			name = string(p.Choice)
 		}
 		mark(name, p.Partitions, p.CarriedRate, v.plannedTone())
 	}
 	if v.Today != nil {
-		mark("today's count", v.Today.Partitions, v.Evidence.Capacity[0].Hashing, "")
+		mark("today's count alone", v.Today.Partitions, v.Evidence.Capacity[0].Hashing, "")
 	} else if v.Count != nil && v.best.Choice == plan.Threads && v.Count.SmallerRate >= v.Count.RequiredRate {
 		// The threads could do with fewer partitions, so the count is there for the case without them.
 		i := slices.IndexFunc(v.Evidence.Capacity, func(c plan.Capacity) bool { return c.Partitions == v.best.Partitions })
@@ -143,19 +142,8 @@ func (v planView) capacityMarks() (marks []reports.Mark) {
 func (v planView) capacityTitle() string {
 	p, e, peak := v.best, v.Evidence, "the peak of "+v.designRate()
 	if p.Feasible {
-		rate := v.roughRate(p.CarriedRate)
-		if units.Round(p.CarriedRate, 3) < units.Round(p.Headroom.Rate, 3) { // The group would seem to outlast its count.
-			rate += " even with unlucky keys"
-		}
-		carries := words.Join(" ", "A count of", units.FormatCount(int64(p.Partitions)), "carries", rate, v.plannedSetup())
-		factor := roundDown(units.Round(p.CarriedRate, 3) / v.Need.Rate)
-		switch {
-		case factor < 1:
-			return fmt.Sprintf("%s, which is under %s", carries, peak)
-		case factor == 1:
-			return fmt.Sprintf("%s, which just covers %s", carries, peak)
-		}
-		return fmt.Sprintf("%s, %s times %s", carries, units.FormatNumber(factor), peak)
+		rate := words.Join(" ", v.roughRate(p.CarriedRate), v.plannedSetup())
+		return fmt.Sprintf("If the keys land badly, a count of %d carries %s, against %s", p.Partitions, rate, peak)
 	}
 	if e.KeyCeiling < v.Need.Rate {
 		return fmt.Sprintf("No count carries %s in order: the largest key sets a ceiling of %s", peak,
