@@ -52,6 +52,12 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 	if result.Comparison, err = o.compareKeys(ctx, survey, result); err != nil {
 		return nil, err
 	}
+	for _, c := range result.Candidates {
+		// A scenario rounds the rates of generated keys differently, which is enough to show 74% here and 75% there.
+		if result.showsPlan(c) {
+			result.row(c).Utilisation = c.Plan.Utilisation
+		}
+	}
 	best := result.cheapest()
 	if best.Works {
 		result.Recommended = best.Key

@@ -89,7 +89,7 @@ func KeysView(k *KeyChoice) *reports.Document {
 func (k *KeyChoice) showsPlan(c *KeyCandidate) bool {
 	p, r := c.Plan, k.row(c)
 	sameSize := p.Partitions == r.Partitions && p.Consumers == r.Consumers && max(1, p.Threads) == max(1, r.Threads)
-	return sameSize && !p.Choice.Routes() && !p.Choice.IgnoresOrder()
+	return sameSize && p.Remedy() == ""
 }
 
 func (k *KeyChoice) document() *reports.Document {
@@ -107,8 +107,7 @@ func (k *KeyChoice) document() *reports.Document {
 		if c.Works {
 			needs = planWords(c.Plan, c.Limit)
 		}
-		plans.Add(cell.Text("key", c.Key), cell.Count("keys", c.Keys).Verbose(), cell.Share("top share", c.TopShare).Verbose(),
-			cell.Text("plan", needs))
+		plans.Add(cell.Text("key", c.Key), cell.Count("keys", c.Keys).Verbose(), cell.Text("plan", needs))
 		r := k.row(c)
 		csv.Add(cell.Text("key", c.Key), cell.Bool("recommended", c.Key == k.Recommended), cell.Bool("works", c.Works),
 			cell.Count("keys", c.Keys), cell.Share("topShare", c.TopShare), cell.Ratio("imbalance", r.Imbalance),
