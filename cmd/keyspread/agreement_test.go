@@ -15,6 +15,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/testmode"
@@ -105,10 +106,14 @@ consumers: {service: {rate: 3000/s}}`, n, client.Name))
 	assert.NilError(t, json.Unmarshal(planned("salted").HotKeys, &salted.Table))
 	var isolated salting.Table
 	assert.NilError(t, json.Unmarshal(planned("isolated").HotKeys, &isolated))
+	standard := strategy.ForHotKeys()
+	if !plan.Overflow.RunsOn(client, nil) {
+		standard[1], standard[2], standard[3] = &strategy.Salted{Salts: 4}, standard[1], standard[2]
+	}
 	results, err := bench.Run(t.Context(), &bench.Experiment{
 		Traffic: &traffic.Traffic{Keys: keys, Rate: 6000, Duration: time.Minute},
 		Topic:   partition.Topic{Client: client, Partitions: n}, Group: bench.Group{Service: sim.Service{Rate: 3000}},
-		Strategies: append(strategy.ForHotKeys(), &strategy.Pinned{}, salted,
+		Strategies: append(standard, &strategy.Pinned{}, salted,
 			&strategy.Isolated{HotSelection: strategy.HotSelection{Top: len(isolated)}}),
 	})
 	assert.NilError(t, err)
@@ -118,7 +123,7 @@ consumers: {service: {rate: 3000/s}}`, n, client.Name))
 			"", strategy.Label(r.Strategy), r.Utilisation, *r.Imbalance, *r.LatencyP99Seconds, r.ReorderedShare,
 			r.SplitShare, *r.KeysMovedShare, *r.RecordsMovedShare, nil,
 		})
-		if treatsKeys := r.HotKeys == nil || *r.HotKeys > 0; treatsKeys && i <= len(strategy.ForHotKeys()) {
+		if treatsKeys := r.HotKeys == nil || *r.HotKeys > 0; treatsKeys && i <= len(standard) {
 			tabled = append(tabled, library[i])
 		}
 	}

@@ -524,11 +524,11 @@ func TestReviewFindsOverloads(t *testing.T) {
 			`equal shares, each would get 106%`,
 		},
 		"scaled peak without the hot key": {
-			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `(?s)its lag grows.* 7.2% +[1-9]\d%`,
+			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `(?s)overloaded.* 7.2% +[2-6]\.\d%`,
 		},
 		"overload in another window than that of hashing": { // Key hashing and isolation are worst in the first minute.
 			burstTrace(burst{"bot", 0, 60, 200}, burst{"", 120, 180, 600}),
-			"simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `runs at 1[2-4]\d%`,
+			"simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `overloaded, at 1[2-4]\d%`,
 		},
 		"hot keys in turn": { // Salting only one of them is not enough.
 			burstTrace(burst{"a", 0, 60, 60}, burst{"b", 60, 120, 60}, burst{"c", 120, 180, 60}),
@@ -542,7 +542,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		"small group": {
 			command: "keyspread plan example:airports -p 24 --consumers 16 --max-consumers 16 --rate 2000/s --consumer-rate 250/s " +
 				"--choice salted --format json > p.json; keyspread simulate p.json",
-			want: `runs at [1-7]\d%`,
+			want: `is at [1-7]\d%`,
 		},
 		"barely overloaded": {
 			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format markdown",
