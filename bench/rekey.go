@@ -43,8 +43,8 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 	if !stream.load(c.Today, nil).HasKeys() { // No key has a partition to leave.
 		return nil
 	}
-	st, err := newStudy(stream, trialSpec{Experiment: c.Today, excluded: noTenant})
-	if err != nil {
+	today := &trial{spec: trialSpec{Experiment: c.Today, excluded: noTenant, onlyRoutes: true}, stream: stream}
+	if err := today.prepare(today.streamInfo()); err != nil {
 		return err
 	}
 	group := c.Later.groupOn(partition.Layout{{Partitions: c.Later.Topic.Partitions}}, c.Later.Group.Consumers)
@@ -54,8 +54,8 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 	}
 	var cost keyload.Cost
 	if moves != nil {
-		cost = st.generated.costOf(st.Traffic, keyload.Setup{Group: group}, r.Utilisation, moves)
-	} else if cost, err = c.meanCost(st, group, r.Utilisation); err != nil {
+		cost = today.costOf(stream.load(c.Today, nil), keyload.Setup{Group: group}, r.Utilisation, moves)
+	} else if cost, err = c.meanCost(today, group, r.Utilisation); err != nil {
 		return err
 	}
 	r.setCost(cost)
@@ -110,7 +110,11 @@ func (c KeyChange) recordedMoves(s *sharedStream) func(key int) bool {
 }
 
 // meanCost returns the cost over the names of invented keys. It takes the backlog of all keys, and the part of those that moves.
-func (c KeyChange) meanCost(st *study, group keyload.Group, utilisation float64) (keyload.Cost, error) {
+func (c KeyChange) meanCost(today *trial, group keyload.Group, utilisation float64) (keyload.Cost, error) {
+	st, err := newStudy(today.stream, today.spec)
+	if err != nil {
+		return keyload.Cost{}, err
+	}
 	keys, records, err := c.chanceToMove()
 	if err != nil {
 		return keyload.Cost{}, err
