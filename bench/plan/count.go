@@ -82,15 +82,11 @@ func (r ranker) withoutThreads() ranker {
 
 // lastingCounts returns the counts that a remedy needs with plain consumers, and with threads where those are possible.
 func (r ranker) lastingCounts(choice Choice) (plain, threaded int) {
-	fewest := weights.threadedPartitions
-	if r.isNew && choice != Threads { // The remedy does without threads up to here, and its count must not fall as the rate rises.
-		fewest = weights.plainPartitions
-	}
 	plain = r.withoutThreads().firstCount(choice)
-	if plain <= fewest || r.demand.mostThreads() == 1 {
+	if plain <= weights.threadedPartitions || r.demand.mostThreads() == 1 {
 		return plain, plain
 	}
-	return plain, max(fewest, r.firstCount(choice))
+	return plain, max(weights.threadedPartitions, r.firstCount(choice))
 }
 
 // listedCounts returns the counts for a new topic, or today's count times 2, 3, 4, 6, 8, 12 and so on. In a multiple, each

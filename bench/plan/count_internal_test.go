@@ -81,7 +81,7 @@ func TestNewTopicUsesThreadsOnlyForALargeCount(t *testing.T) {
 	assert.Equal(t, sizeOf(evenLoad(t, Demand{PeakRate: 4500}).newTopic(t.Context(), Partitions)), "144 / 72 × 1")
 	p = evenLoad(t, Demand{PeakRate: 7800, PerThread: true}) // 192 partitions carry just under twice that.
 	assert.Equal(t, sizeOf(p.newTopic(t.Context(), Threads)), "96 / 4 × 32")
-	assert.Equal(t, sizeOf(p.newTopic(t.Context(), NoKey)), "192 / 4 × 32")
+	assert.Equal(t, sizeOf(p.newTopic(t.Context(), NoKey)), "96 / 4 × 32")
 	plain := p.newTopic(t.Context(), Partitions)
 	assert.Check(t, sizeOf(plain) == "240 / 120 × 1" && !plain.needsNoThreads, sizeOf(plain))
 }
