@@ -158,6 +158,9 @@ func (t *trial) extendOrder(r *Result) {
 	}
 	// A window can span two time buckets. The run then sends the keys of both at once, although they follow each other.
 	r.ReorderedUnknown = k.entities != nil && r.SplitShare > 0 && t.spec.recording().Counted.KeyBucket > 0
+	if r.ReorderedUnknown {
+		r.WorstKeys = []ReorderedKey{}
+	}
 }
 
 // runNoise is the factor by which two runs of equal load can differ in their utilisation. Without it, chance would decide

@@ -55,15 +55,17 @@ func ForHotKeys() []Strategy {
 func MakesList(s Strategy) bool {
 	switch s := s.(type) {
 	case *Salted:
-		return s.Table == nil && s.Keys == nil && !s.online()
+		return s != nil && s.Table == nil && s.Keys == nil && !s.online()
 	case *Isolated:
 		return s.Table == nil && s.Keys == nil && !s.online()
 	case *Pinned:
 		return s.Table == nil
 	case *Dedicated:
-		return s.Tenants == nil
+		return s.Tenants == nil || MakesList(s.Salted)
+	case *ShuffleShard:
+		return MakesList(s.Salted)
 	case *PerTenant:
-		return s.Pools == nil || slices.ContainsFunc(s.Pools, func(p Pool) bool { return p.Tenants == nil })
+		return s.Pools == nil || slices.ContainsFunc(s.Pools, func(p Pool) bool { return p.Tenants == nil }) || MakesList(s.Salted)
 	}
 	return false
 }

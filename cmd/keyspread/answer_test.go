@@ -156,7 +156,7 @@ func checkFirstLines(t *testing.T, answer, value string, rows []screenRow) {
 	if i := slices.IndexFunc(rows, func(r screenRow) bool { return strings.HasPrefix(today.name, r.name) }); i >= 0 {
 		assert.Check(t, rows[i].partitions == rows[0].partitions || strings.Contains(answer, "is enough"+on(rows[i])))
 	}
-	named := regexp.MustCompile(`, | and `).Split(verdict[2], -1)
+	named := regexp.MustCompile(`, | and `).Split(regexp.MustCompile(`, \d+ more`).ReplaceAllString(verdict[2], ""), -1)
 	rows = slices.DeleteFunc(rows, func(r screenRow) bool { return r.partitions > rows[0].partitions })
 	assert.Assert(t, is.Len(named, len(rows)))
 	inWords := strings.NewReplacer("key-hash", "hashing", "salted, ", "", "isolated", "isolation")

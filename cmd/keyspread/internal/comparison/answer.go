@@ -79,16 +79,21 @@ func (v View) load(rows []*scenario.Row) string {
 	}) {
 		start = "With " + plainName(first) + v.on(first)
 	}
+	if v.grown {
+		start += " after the growth"
+	}
 	state := "at " + span(rows, percent, func(r *scenario.Row) float64 { return r.Utilisation })
 	switch {
 	case all(rows, func(r *scenario.Row) bool { return r.Utilisation > 1 }):
 		state = "overloaded, " + state
-	case all(rows, func(r *scenario.Row) bool { return r.Hindsight }):
-		state += ", but only with hindsight"
 	case all(rows, holds):
 		state += ", within " + theLimit
 	case all(rows, func(r *scenario.Row) bool { return r.Utilisation > metrics.UtilisationLimit }):
 		state += ", above " + theLimit
+	case all(rows, func(r *scenario.Row) bool { return r.Hindsight }):
+		state += ", with a list that has hindsight"
+	case all(rows, func(r *scenario.Row) bool { return r.HoldsBack() > 0 }):
+		state += ", while records are held back"
 	}
 	return fmt.Sprintf("%s, the busiest consumer is %s.", start, state)
 }
@@ -137,10 +142,13 @@ func (v View) withinLimit(rows []*scenario.Row) []*scenario.Row {
 
 // verdict lists the named rows of one situation.
 func (v View) verdict(rows, named []*scenario.Row) string {
-	scope := theLimit
-	if slices.ContainsFunc(rows, func(r *scenario.Row) bool { return r.WithinLimit() && r.Hindsight }) {
-		scope += " without hindsight"
-	}
+	// The sentence must say why it passes over a row that the table shows within the limit.
+	low := where(rows, func(r *scenario.Row) bool { return r.Utilisation <= metrics.UtilisationLimit })
+	var without words.Clauses
+	without.Add(slices.ContainsFunc(low, func(r *scenario.Row) bool { return r.Hindsight }), "hindsight")
+	without.Add(slices.ContainsFunc(low, func(r *scenario.Row) bool { return r.HoldsBack() > 0 }), "holding back records")
+	without.Add(slices.ContainsFunc(low, func(r *scenario.Row) bool { return r.Livelock }), "evictions")
+	scope := words.Join(" without ", theLimit, strings.Join(without, " or "))
 	if len(named) > 0 {
 		scope += v.on(named[0])
 	} else if rows[0].Situation == "" {

@@ -85,7 +85,7 @@ func (o Request) runKey(ctx context.Context, s *Survey, k *Key, simulator bench.
 	if err != nil {
 		return nil, err
 	}
-	outcome.AddPremise(o.Source.Premise)
+	o.Describe(outcome)
 	for _, r := range outcome.Results {
 		r.Key = k.String()
 		r.Today = r.Today && k == s.Keys[0]

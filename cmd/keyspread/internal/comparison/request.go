@@ -12,6 +12,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
@@ -45,6 +46,14 @@ func (o *Request) Load(ctx context.Context) ([]*scenario.Scenario, error) {
 		return o.loadComparison(ctx)
 	}
 	return o.loadFile(ctx)
+}
+
+// Describe completes an outcome with what its scenarios no longer show: the key of the INPUT, and any growth.
+func (o *Request) Describe(outcome *scenario.Outcome) {
+	if outcome.Scenario.Workload.Users == nil {
+		outcome.Premise.Key = cmp.Or(outcome.Premise.Key, o.Source.Premise.Key)
+	}
+	outcome.Grown = o.Demand.HorizonYears > 0
 }
 
 // loadFile returns the scenarios of a scenario file.
@@ -175,7 +184,7 @@ func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *traffic.Traff
 		return nil, nil, err
 	}
 	s.Strategies, err = scenario.Standard(plain[0].Cases()[0].Experiment, o.Partitions)
-	o.Standard = true
+	o.Standard = !slices.ContainsFunc(o.Set, func(set string) bool { return strings.HasPrefix(set, "strategies=") })
 	return s, e.Traffic, err
 }
 

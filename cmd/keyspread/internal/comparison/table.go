@@ -38,20 +38,15 @@ func (v View) setupName(rows []*scenario.Row) string {
 // unnoticed by having more consumers or less work.
 func (v View) rowName(r *scenario.Row, setup []*scenario.Row) string {
 	fewest := slices.MinFunc(setup, func(a, b *scenario.Row) int { return a.Consumers - b.Consumers })
-	added := r.Consumers + r.ExtraConsumers - fewest.Consumers
-	parts := words.Clauses(append([]string{r.Kind}, r.Details...))
-	switch {
-	case added == 0 || len(r.Details) == 0:
-	case r.Kind == "isolated": // "separate topic" says enough.
-		parts = parts[1:]
-	case r.Kind == "dedicated": // Its size is those consumers.
-		parts = slices.Delete(parts, 1, 2)
+	parts := words.Clauses(detailsOf(r))
+	if r.Kind != "isolated" || r.ExtraConsumers == 0 { // Otherwise "separate topic" says enough.
+		parts = slices.Insert(parts, 0, r.Kind)
 	}
-	parts.Add(added > 0, "%s", units.Plural(added, "more consumer"))
+	parts.Add(r.Consumers > fewest.Consumers, "%s", units.Plural(r.Consumers-fewest.Consumers, "more consumer"))
 	held := int64(r.HoldsBack())
 	parts.Add(held > 0, "holds back %s", units.FormatPercent(words.Fraction(held, held+r.Records)))
 	name := strings.Join(parts, ", ")
-	if r.Today && !v.NewTopic && len(v.Today()) == 1 {
+	if r.Today && !v.NewTopic && !v.grown && len(v.Today()) == 1 {
 		name += " (today)"
 	}
 	if r.Hindsight {

@@ -34,6 +34,7 @@ type View struct {
 	Subtitle      string
 	Subject       string // of the rows: "strategy" or "key"
 	NewTopic      bool   // there is no switch, and so no churn
+	grown         bool   // the rows have a later rate than today's
 	hasBound      bool
 	origin        string // the routing from which keys move
 }
@@ -44,7 +45,7 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 	v := View{
 		Document: d, Results: o.Results,
 		Entity: Entity(o.OrderedBy), WithTenants: o.ComparesTenants(),
-		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil,
+		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil, grown: o.Grown,
 	}
 	v.hasBound = len(o.Bounds) > 0
 	v.Subject, v.origin = "strategy", "key hashing"
@@ -91,7 +92,7 @@ func (v View) Name(r *scenario.Row) string { return plainName(r) + v.on(r) + sit
 
 // plainName names the strategy or the key of a row, whatever its count and its situation.
 func plainName(r *scenario.Row) string {
-	name, details := r.Kind, r.Details
+	name, details := r.Kind, detailsOf(r)
 	salts, salted := r.Parameters.(*strategy.Salted)
 	switch {
 	case r.Key == "key":
@@ -111,6 +112,18 @@ func plainName(r *scenario.Row) string {
 		name += " (" + strings.Join(details, ", ") + ")"
 	}
 	return name
+}
+
+// detailsOf returns the details of a row, with the consumers that it takes for topics of its own.
+func detailsOf(r *scenario.Row) []string {
+	details := slices.Clone(r.Details)
+	if r.ExtraConsumers == 0 {
+		return details
+	}
+	if r.Kind == "dedicated" && len(details) > 0 { // The size is that of only one tenant's group.
+		details = details[1:]
+	}
+	return append(details, units.Plural(r.ExtraConsumers, "more consumer"))
 }
 
 // on continues a sentence with the count of a row, if the table has several.

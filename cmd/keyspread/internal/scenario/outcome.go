@@ -35,6 +35,8 @@ type Outcome struct {
 	LostOrder string `json:"lostOrder,omitempty"`
 	// WorstWindows is set if keys have bursts, so that each row is simulated in its own worst time window.
 	WorstWindows bool `json:"worstWindows,omitempty"`
+	// Grown is set if the traffic is that at the end of a period of growth.
+	Grown bool `json:"grown,omitempty"`
 	// NoSuffixes is set if the rows with fixed salts are left out, because the keys cannot take a suffix.
 	NoSuffixes bool `json:"noSuffixes,omitempty"`
 }
@@ -169,14 +171,6 @@ func sharedPremise(scenarios []*Scenario) words.Premise {
 		}
 	}
 	return shared
-}
-
-// AddPremise completes o.Premise with that of the INPUT from which the scenario was made, if there is one. Such a scenario
-// has only the finished keys.
-func (o *Outcome) AddPremise(input words.Premise) {
-	if o.Scenario.Workload.Users == nil {
-		o.Premise.Key = cmp.Or(o.Premise.Key, input.Key)
-	}
 }
 
 // addBound lists the bound of the rows of one partition count, unless it is listed already.

@@ -40,11 +40,11 @@ func Standard(e *bench.Experiment, counts []int) (list []Spec, err error) {
 			strategies = slices.Insert(strategies, 1, strategy.Strategy(&strategy.Salted{Salts: 4}))
 		}
 	}
-	if t.Bucket() > 0 { // A listed key would never come back.
-		strategies = slices.DeleteFunc(strategies, strategy.MakesList)
-	}
 	if hasTenants {
 		strategies = append(strategies, strategy.Protections(slices.Min(counts), e.Group.Threads)...)
+	}
+	if t.Bucket() > 0 { // A listed key would never come back.
+		strategies = slices.DeleteFunc(strategies, strategy.MakesList)
 	}
 	for _, s := range strategies[:min(len(strategies), standardRows)] {
 		list = append(list, SpecOf(s))

@@ -143,18 +143,31 @@ func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Ou
 	if err != nil {
 		return nil, err
 	}
-	outcome.AddPremise(o.Source.Premise)
+	o.Describe(outcome)
 	outcome.NoSuffixes = noSuffixes
-	for _, r := range outcome.Results { // A plan can change the group and keep the count.
-		r.Today = r.Today && !o.isPlan
+	if o.isPlan {
+		o.markPlan(outcome)
 	}
 	o.markOrder(outcome, survey, cases[0].Traffic)
 	// A curve needs all of its points. And --set can replace the strategies, so that there is no row of hashing to repeat.
 	if o.Standard && o.Sweeps == nil && slices.ContainsFunc(outcome.Results, (*scenario.Row).Hashes) {
 		outcome.Results = slices.DeleteFunc(outcome.Results, treatsNoKey)
 	}
+	for _, r := range outcome.Results { // Nobody has set the parameters of a standard strategy.
+		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return o.Standard && f.Code == finding.NoEffect })
+	}
 	o.dropGeneralWarning(outcome.Results)
 	return outcome, nil
+}
+
+// markPlan corrects the marks of a saved plan's rows. A plan can change the group and keep the count, so no row is today's.
+// And its list has hindsight on the input from which it was made.
+func (o *Request) markPlan(outcome *scenario.Outcome) {
+	for _, r := range outcome.Results {
+		r.Today = false
+		lists := slices.Contains([]plan.Choice{plan.Pinned, plan.Isolated, plan.Salted}, plan.Choice(r.Strategy)) && !r.SplitsAnyKey
+		r.Hindsight = r.Hindsight || lists && len(o.Inputs) == 0 && finding.Has(r.Findings, finding.HotKeysChange)
+	}
 }
 
 // markOrder says whose order the outcome of one key is about. The survey may be nil.

@@ -27,14 +27,14 @@ func View(flags remedy.Flags, o *scenario.Outcome) *reports.Document {
 // Screen is like [View] for a terminal, and has no warning that only repeats the table.
 //
 // With the standard strategies, one partition count must fit one screen. Those strategies include bad ones on purpose,
-// so the warnings about single rows give way. The warnings about the input stay.
+// so the warnings about single rows give way before those about the input.
 func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []reports.Finding) *reports.Document {
 	v := newSimulation(flags, o)
 	d := v.Document
 	d.Findings = words.RowFindings(flags, o.Results, func(r *scenario.Row) (string, []finding.Finding) {
 		return v.Name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
 			overload := f.Code == finding.FallsBehind || f.Code == finding.TemporaryOverload
-			return overload && r.Utilisation > 1 || standard && f.Code == finding.NoEffect
+			return overload && r.Utilisation > 1
 		})
 	})
 	const next = "Next: run keyspread plan for a recommendation. Add -o figure.png, or --verbose for %s."
@@ -48,15 +48,30 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 	// Each further count or swept value lengthens the table, and takes no room from the rest.
 	const rowsOfOneCount = 7
 	limit := layout.ScreenLines + max(0, len(d.Tables[0].Rows)-rowsOfOneCount)
+	matters := func(f reports.Finding) int {
+		switch {
+		case f.Code == finding.HotKeysChange && slices.ContainsFunc(o.Results, func(r *scenario.Row) bool { return r.Hindsight }):
+			return 3 // This decides which rows the first lines name.
+		case f.Code == finding.HiddenBursts: // This can make every row too low.
+			return 2
+		case slices.Contains(ofInput, f):
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(d.Findings, func(a, b reports.Finding) int { return matters(b) - matters(a) })
+	const keptWarnings = 2 // about the input, however full the screen is
 	hidden := 0
 	for i, f := range slices.Backward(d.Findings) {
-		// Hidden bursts can make every row too low, and changing keys decide which rows the first lines name.
-		stays := slices.Contains(ofInput, f) || f.Code == finding.HiddenBursts || standard && f.Code == finding.HotKeysChange
-		if f.Severity == finding.Warning && !stays && !f.Leads && layout.LineCount(d) > limit {
+		stays := f.Severity != finding.Warning || f.Leads || matters(f) > 0 && len(d.Page().Warnings) <= keptWarnings
+		if !stays && layout.LineCount(d) > limit {
 			d.Findings = slices.Delete(d.Findings, i, i+1)
 			hidden++
 			d.Next = fmt.Sprintf(next, units.Plural(hidden, "more warning"))
 		}
+	}
+	for _, t := range d.Tables[1:] { // The first lines have the lost and the repeated records.
+		t.Verbose = t.Verbose || layout.LineCount(d) > limit
 	}
 	if layout.LineCount(d) > limit { // Paragraphs take fewer lines.
 		d.Summary = []string{strings.Join(d.Summary, " ")}
@@ -152,7 +167,7 @@ func (v simulation) addHarm(o *scenario.Outcome) {
 			delayed = units.Plural(*r.Victims, "other tenant")
 		}
 		when := "With " + v.Name(r)
-		if r.Today && len(today) == 1 {
+		if r.Today && len(today) == 1 && !o.Grown {
 			when = "Today"
 		}
 		v.Summarize("%s, the load of %s delays %s.", when, noisy, delayed)

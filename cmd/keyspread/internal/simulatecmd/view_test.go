@@ -234,7 +234,7 @@ func TestWarningsGiveWayOnAFullScreen(t *testing.T) {
 	ofInput := all[len(all)-1:]
 	d := Screen(remedy.All, o, true, ofInput)
 	assert.Check(t, layout.LineCount(d) <= layout.ScreenLines && layout.LineCount(d) >= layout.ScreenLines-1, layout.LineCount(d))
-	assert.DeepEqual(t, d.Findings, slices.Concat(all[:len(d.Findings)-1], ofInput))
+	assert.DeepEqual(t, d.Findings, slices.Concat(ofInput, all[:len(d.Findings)-1]))
 	assert.Check(t, strings.HasSuffix(d.Next, fmt.Sprintf(" for %d more warnings.", len(all)-len(d.Findings))), d.Next)
 }
 

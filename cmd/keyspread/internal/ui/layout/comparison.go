@@ -32,15 +32,12 @@ func SplitCell(split *float64, anyKey bool) reports.Cell {
 	return c
 }
 
-// Overtaken rounds to three digits, because the backlog is an estimate.
-func Overtaken(records int) int64 { return int64(units.Round(float64(records), 3)) }
-
-// OvertakenCell is empty if the number is unknown.
+// OvertakenCell is empty if the number is unknown. It has three digits, because the backlog is an estimate.
 func OvertakenCell(records *int) reports.Cell {
 	if records == nil {
 		return cell.Text("overtaken", "")
 	}
-	return cell.Count("overtaken", Overtaken(*records))
+	return cell.Count("overtaken", int64(units.Round(float64(*records), 3)))
 }
 
 // RecoveryCell is empty unless a consumer is overloaded today, or its lag was measured. s may be nil.

@@ -68,6 +68,7 @@ var templateFuncs = template.FuncMap{
 	"time":     func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
 	"caveats":  clientCaveats,
 	"name":     Name,
+	"theKey":   TheKey,
 	"poll":     PollRemedy,
 	"library":  Library,
 	"inWords":  InWords,

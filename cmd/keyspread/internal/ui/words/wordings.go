@@ -385,7 +385,7 @@ var wordings = Table{
 		Advice: "Plan from a longer trace, and alert on lag.",
 	},
 	finding.HotKeysChange: {
-		Risk: "Hot keys change: {{if .Name.IsZero}}one key{{else}}key {{name .Name}}{{end}} " +
+		Risk: "Hot keys change: {{if .Name.IsZero}}one key{{else}}{{theKey .Name}}{{end}} " +
 			"needs {{percent .Value}} of a consumer thread, but only at times. " +
 			"Any list goes stale, and the next hot key can be larger.",
 		Remedies: []remedy.Remedy{
