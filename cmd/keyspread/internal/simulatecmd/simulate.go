@@ -3,7 +3,8 @@
 // [Verification.Run] runs them on a broker for [VerifyView].
 //
 // The loading that all three share is in simulate.go. The words of a simulation are in view.go, and its charts in
-// viewcharts.go. Package comparison has the main table and its figure, and package verify has the Kafka clients.
+// viewcharts.go. Package comparison has the first lines, the main table and its figure, and package verify has the Kafka
+// clients.
 package simulatecmd
 
 import (

@@ -247,7 +247,7 @@ func (v simulation) changes() {
 	t := v.Table(title)
 	for _, r := range v.Results {
 		for _, c := range r.Changes {
-			t.Add(cell.Text(v.Subject, v.Name(r)), cell.Seconds("at", c.AtSeconds),
+			t.Add(cell.Text(v.Subject, r.Title), cell.Count("from", r.Partitions).If(v.SeveralCounts), cell.Seconds("at", c.AtSeconds),
 				cell.Seconds("producers switch", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
 				cell.Count("partitions", c.Partitions).If(c.Partitions > 0),
 				cell.Count("consumers", c.Consumers).If(c.Consumers > 0), cell.Count("backlog", c.Backlog),
