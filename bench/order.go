@@ -112,7 +112,6 @@ func (c *changeCollector) fill(r *Result) {
 			Consumers:        change.Consumers,
 			Backlog:          stats.Backlog(),
 			BacklogSeconds:   seconds(stats.Drained() - stats.At()),
-			Reordered:        int(stats.Overtaken()),
 		}
 		switch {
 		case change.Partitions == 0: // Only adding partitions holds records back.

@@ -24,7 +24,7 @@ func TestCostOfAddingAPartition(t *testing.T) {
 	e.Group.Consumers = 2
 	e.Changes = []Change{{At: 250 * time.Millisecond, Partitions: 2}}
 	r := result(t, e)
-	want := ChangeCost{AtSeconds: 0.25, EffectiveSeconds: 0.25, Partitions: 2, Backlog: 13, BacklogSeconds: 1.25, Reordered: 7}
+	want := ChangeCost{AtSeconds: 0.25, EffectiveSeconds: 0.25, Partitions: 2, Backlog: 13, BacklogSeconds: 1.25}
 	assert.DeepEqual(t, r.Changes, []ChangeCost{want}, rounding)
 	assert.DeepEqual(t, r.OrderingSummary, metrics.OrderingSummary{
 		ReorderedShare: 7.0 / 17, ReorderedRecords: 7, KeysReordered: 1,
@@ -33,7 +33,7 @@ func TestCostOfAddingAPartition(t *testing.T) {
 	assert.DeepEqual(t, r.WorstKeys, []ReorderedKey{{partition.KeyName("a1"), 12, 7, 2, 2}}, rounding)
 	assert.DeepEqual(t, []float64{r.FanOutMean, r.OrderedKeyShare, *r.KeysMovedShare}, []float64{1.5, 0.5, 0.5}, rounding)
 
-	want.Reordered, want.Held = 0, 2
+	want.Held = 2
 	for e.Migration, want.PauseSeconds = range map[sim.Migration]float64{sim.DrainFirst: 1.25, sim.NewTopic: 0.75} {
 		r = result(t, e)
 		assert.DeepEqual(t, r.Changes, []ChangeCost{want}, rounding)
@@ -49,11 +49,11 @@ func TestMigrationsOfKafkaClients(t *testing.T) {
 		e.Kafka.MaxPollRecords = 10
 		e.Changes = []Change{{At: 4 * time.Second, Consumers: 5}, {At: 5 * time.Second, Partitions: 6}, {At: 6 * time.Second, Partitions: 8, Consumers: 4}}
 		atOnce := results(t, e)
-		assert.Check(t, atOnce[0].Changes[1].Reordered > 0 && atOnce[0].Changes[1].Held == 0)
+		assert.Check(t, atOnce[0].ReorderedRecords > 0 && atOnce[0].Changes[1].Held == 0)
 		for _, e.Migration = range []sim.Migration{sim.DrainFirst, sim.NewTopic} {
 			for i, r := range results(t, e) {
 				c := r.Changes
-				assert.Check(t, c[0].Held == 0 && c[1].Held > 0 && c[1].Reordered+c[2].Reordered == 0 && c[2].EffectiveSeconds == 6, c)
+				assert.Check(t, c[0].Held == 0 && c[1].Held > 0 && c[2].EffectiveSeconds == 6, c)
 				assert.Check(t, (r.ReorderedRecords > 0) == (i == 1), "only salting reorders")
 				assert.DeepEqual(t, r.Load, atOnce[i].Load, rounding)
 			}

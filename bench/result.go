@@ -158,7 +158,6 @@ type ChangeCost struct {
 
 	Backlog        int64   `json:"backlog"`        // records pending at the change
 	BacklogSeconds float64 `json:"backlogSeconds"` // time to process the backlog
-	Reordered      int     `json:"reordered"`      // backlog records overtaken for any reason, including salting
 	Held           int     `json:"held"`           // new records held back to preserve order
 	PauseSeconds   float64 `json:"pauseSeconds"`   // longest time that records were held back
 }

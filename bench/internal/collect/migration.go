@@ -2,14 +2,13 @@ package collect
 
 import "github.com/keyspread/keyspread/partition"
 
-// MigrationStats measures how a change during the run, such as adding partitions, affects
-// ordering. The backlog consists of the records that were sent but not completed before the
-// change.
+// MigrationStats measures the backlog at a change during the run, such as adding partitions, and the records that would
+// wait for that backlog. The backlog consists of the records that were sent but not completed before the change.
 //
-// It uses 16 bytes per backlog record and about 32 bytes per entity with a backlog.
+// It uses about 32 bytes per entity with a backlog.
 type MigrationStats struct {
 	at         int64
-	backlog    []backlogRecord
+	backlog    int64
 	entities   map[int32]*entityBacklog
 	unresolved int   // backlog records with an unknown completion time
 	drained    int64 // latest known completion time in the backlog
@@ -17,16 +16,10 @@ type MigrationStats struct {
 	during, blocked int64
 }
 
-type backlogRecord struct {
-	entity int32
-	done   int64
-}
-
 type entityBacklog struct {
 	unresolved int32 // backlog records with an unknown completion time
 	drained    int64 // latest known completion time in the backlog
 	firstSent  int64 // first send time after the change, or unknown
-	firstDone  int64 // earliest completion of a record sent after the change
 }
 
 // NewMigrationStats returns a collector for a change at the given time.
@@ -36,16 +29,15 @@ func NewMigrationStats(at int64) *MigrationStats {
 
 // Arrive implements engine.Observer.
 func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
-	// Once the backlog has drained, no new record can wait for it or overtake it.
+	// Once the backlog has drained, no new record can wait for it.
 	if b.Time[0] >= c.at && b.Time[0] >= c.drained && c.unresolved == 0 {
 		return
 	}
 	entities := b.Entities()
 	for i, time := range b.Time {
-		end := done[i]
 		if time < c.at {
-			if end > c.at {
-				c.addToBacklog(entities[i], end)
+			if done[i] > c.at {
+				c.addToBacklog(entities[i], done[i])
 			}
 			continue
 		}
@@ -60,7 +52,6 @@ func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) 
 			c.blocked++
 		}
 		s.firstSent = min(s.firstSent, time)
-		s.firstDone = min(s.firstDone, end)
 	}
 }
 
@@ -72,7 +63,7 @@ func (c *MigrationStats) addToBacklog(entity int32, done int64) {
 	}
 	s := c.entities[entity]
 	if s == nil {
-		s = &entityBacklog{firstSent: unknown, firstDone: unknown}
+		s = &entityBacklog{firstSent: unknown}
 		c.entities[entity] = s
 	}
 	if done == unknown {
@@ -82,21 +73,16 @@ func (c *MigrationStats) addToBacklog(entity int32, done int64) {
 	}
 	c.drained = max(c.drained, done)
 	s.drained = max(s.drained, done)
-	c.backlog = append(c.backlog, backlogRecord{entity, done})
+	c.backlog++
 }
 
 // Resolve implements engine.Observer.
 func (c *MigrationStats) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	entities := b.Entities()
 	for i, end := range done {
-		s := c.entities[entities[i]]
-		switch {
-		case end == unknown || s == nil:
-		case b.Time[i] >= c.at:
-			s.firstDone = min(s.firstDone, end)
-		default:
+		if end != unknown && b.Time[i] < c.at {
 			c.unresolved--
-			s.unresolved--
+			c.entities[entities[i]].unresolved--
 			c.addToBacklog(entities[i], end)
 		}
 	}
@@ -109,7 +95,7 @@ func (c *MigrationStats) Finish() {}
 func (c *MigrationStats) At() int64 { return c.at }
 
 // Backlog returns the number of records that were waiting or in progress at the change.
-func (c *MigrationStats) Backlog() int64 { return int64(len(c.backlog)) }
+func (c *MigrationStats) Backlog() int64 { return c.backlog }
 
 // Drained returns when the last backlog record completes, or the time of the change if the backlog
 // is empty.
@@ -128,16 +114,4 @@ func (c *MigrationStats) Blocked() (records, longest int64) {
 		}
 	}
 	return c.blocked, longest
-}
-
-// Overtaken returns the number of backlog records overtaken by a record of the same entity sent
-// after the change.
-func (c *MigrationStats) Overtaken() (records int64) {
-	for _, o := range c.backlog {
-		// If any new record has overtaken this one, the first to complete has.
-		if o.entity >= 0 && o.done > c.entities[o.entity].firstDone {
-			records++
-		}
-	}
-	return records
 }

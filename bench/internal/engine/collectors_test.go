@@ -180,7 +180,7 @@ func checkLatency(t *rapid.T, s *scenario, got latencies, warmup int64) {
 }
 
 func checkMigrationStats(t *rapid.T, s *scenario, got *collect.MigrationStats) {
-	type totals struct{ backlog, drained, during, blocked, longest, overtaken int64 }
+	type totals struct{ backlog, drained, during, blocked, longest int64 }
 	want := totals{drained: got.At()}
 	var old, later []*record
 	for _, r := range s.records {
@@ -203,20 +203,13 @@ func checkMigrationStats(t *rapid.T, s *scenario, got *collect.MigrationStats) {
 		}
 	}
 	for _, o := range old {
-		overtaken := false
 		for _, l := range later {
 			if same(o, l) {
 				want.longest = max(want.longest, o.done-l.time)
-				overtaken = overtaken || l.done < o.done
 			}
 		}
-		if overtaken {
-			want.overtaken++
-		}
 	}
-	have := totals{
-		backlog: got.Backlog(), drained: got.Drained(), during: got.SentWhileDraining(), overtaken: got.Overtaken(),
-	}
+	have := totals{backlog: got.Backlog(), drained: got.Drained(), during: got.SentWhileDraining()}
 	if have.blocked, have.longest = got.Blocked(); have != want {
 		t.Fatalf("change at %d: %+v, want %+v", got.At(), have, want)
 	}

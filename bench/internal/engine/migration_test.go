@@ -27,11 +27,12 @@ func TestMigrations(t *testing.T) {
 	} {
 		t.Run(c.migration.String(), func(t *testing.T) {
 			got, change := &recorder{}, collect.NewMigrationStats(150)
+			order := collect.NewOrder(3, 2, nil)
 			s, err := engine.New(engine.Config{
 				Layout: partition.Layout{{Partitions: 1}}, Members: 2, ParallelPartitions: true,
 				Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
 				Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}, Migration: c.migration}},
-			}, got, change)
+			}, got, change, order)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -44,10 +45,10 @@ func TestMigrations(t *testing.T) {
 				t.Errorf("done %v, want %v", got.done, c.done)
 			}
 			blocked, longest := change.Blocked()
-			if change.Overtaken() != c.overtaken || blocked != 2 || longest != 249 || change.Drained() != 400 ||
+			if order.Reordered() != c.overtaken || blocked != 2 || longest != 249 || change.Drained() != 400 ||
 				change.Backlog() != 3 || change.SentWhileDraining() != 3 {
 				t.Errorf("overtaken %d, blocked %d for %d, drained %d, backlog %d, sent while draining %d",
-					change.Overtaken(), blocked, longest, change.Drained(), change.Backlog(), change.SentWhileDraining())
+					order.Reordered(), blocked, longest, change.Drained(), change.Backlog(), change.SentWhileDraining())
 			}
 		})
 	}

@@ -251,7 +251,7 @@ func (v simulation) changes() {
 				cell.Seconds("producers switch", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
 				cell.Count("partitions", c.Partitions).If(c.Partitions > 0),
 				cell.Count("consumers", c.Consumers).If(c.Consumers > 0), cell.Count("backlog", c.Backlog),
-				cell.Seconds("backlog time", c.BacklogSeconds), cell.Count("reordered", c.Reordered),
+				cell.Seconds("backlog time", c.BacklogSeconds),
 				cell.Count("held back", c.Held).Verbose(), cell.Seconds("pause", c.PauseSeconds))
 		}
 	}
