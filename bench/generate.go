@@ -148,7 +148,14 @@ func openTrial(e *Experiment) (*trial, error) {
 	}
 	// Without noisy tenants, newTrial builds no baselines. A real run has none to compare with.
 	stream.noisy = nil
-	return guarded(trialSpec{Experiment: e, excluded: noTenant, keepNames: true}, stream.asGenerated)
+	t, err := guarded(trialSpec{Experiment: e, excluded: noTenant, keepNames: true}, stream.asGenerated)
+	if err != nil {
+		return nil, err
+	}
+	for i := range t.producers.phases { // Real producers have moments of their own.
+		t.producers.phases[i].seenBy = nil
+	}
+	return t, nil
 }
 
 // asGenerated returns a trial whose keys have their generated names.

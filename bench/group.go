@@ -22,6 +22,7 @@ func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) e
 	members, absences := g.membership(e.Changes)
 	// The timing also seeds the assignor, because the order in which real members join is a matter of luck too.
 	config := engine.Config{
+		Producers:          e.Traffic.Producers,
 		Members:            members,
 		Assignor:           ownersFunc(g.Assignor, assignor.NewGroup(seed+uint64(timing))),
 		Service:            g.Service,

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
@@ -83,46 +84,52 @@ func (c *orderCollector) entityName(i int) partition.Name {
 
 // A changeCollector measures what each [Change] costs.
 type changeCollector struct {
-	experiment *Experiment
-	stats      []*collect.MigrationStats // one per change
+	migration sim.Migration
+	costs     []ChangeCost              // with what is known before the run
+	stats     []*collect.MigrationStats // one per change
 }
 
 func newChangeCollector(config *engine.Config, e *Experiment) *changeCollector {
-	c := &changeCollector{experiment: e}
+	c := &changeCollector{migration: e.Migration}
 	resize := 0
 	for _, change := range e.Changes {
 		effective := int64(change.At)
+		cost := ChangeCost{AtSeconds: seconds(effective), Partitions: change.Partitions, Consumers: change.Consumers}
 		// Keys move when the producers see the new partitions, which can be minutes after their creation.
 		if change.Partitions > 0 {
-			effective = config.ProducersSee(resize)
+			seen := config.ProducersSee(resize)
+			effective = slices.Min(seen)
+			cost.LastProducerSeconds = seconds(slices.Max(seen))
+			cost.GroupSeconds = seconds(config.ConsumersSee(resize))
 			resize++
 		}
+		cost.EffectiveSeconds = seconds(effective)
+		c.costs = append(c.costs, cost)
 		c.stats = append(c.stats, collect.NewMigrationStats(effective))
 	}
 	return c
 }
 
 func (c *changeCollector) fill(r *Result) {
-	for i, change := range c.experiment.Changes {
-		stats := c.stats[i]
-		cost := ChangeCost{
-			AtSeconds:        seconds(int64(change.At)),
-			EffectiveSeconds: seconds(stats.At()),
-			Partitions:       change.Partitions,
-			Consumers:        change.Consumers,
-			Backlog:          stats.Backlog(),
-			BacklogSeconds:   seconds(stats.Drained() - stats.At()),
+	r.Changes = c.costs
+	var pause float64
+	for i, stats := range c.stats {
+		cost := &r.Changes[i]
+		cost.Backlog = stats.Backlog()
+		cost.BacklogSeconds = seconds(stats.Drained() - stats.At())
+		if cost.Partitions == 0 { // Only adding partitions holds records back.
+			continue
 		}
-		switch {
-		case change.Partitions == 0: // Only adding partitions holds records back.
-		case c.experiment.Migration == sim.DrainFirst:
+		switch c.migration {
+		case sim.DrainFirst:
 			cost.Held = int(stats.SentWhileDraining())
 			cost.PauseSeconds = cost.BacklogSeconds
-		case c.experiment.Migration == sim.NewTopic:
+		case sim.NewTopic:
 			held, longest := stats.Blocked()
 			cost.Held = int(held)
 			cost.PauseSeconds = seconds(longest)
 		}
-		r.Changes = append(r.Changes, cost)
+		pause = max(pause, cost.PauseSeconds)
+		r.PauseSeconds = &pause
 	}
 }

@@ -1,6 +1,8 @@
 package bench
 
 import (
+	"encoding/binary"
+	"math"
 	"testing"
 	"time"
 
@@ -24,7 +26,10 @@ func TestCostOfAddingAPartition(t *testing.T) {
 	e.Group.Consumers = 2
 	e.Changes = []Change{{At: 250 * time.Millisecond, Partitions: 2}}
 	r := result(t, e)
-	want := ChangeCost{AtSeconds: 0.25, EffectiveSeconds: 0.25, Partitions: 2, Backlog: 13, BacklogSeconds: 1.25}
+	want := ChangeCost{
+		AtSeconds: 0.25, EffectiveSeconds: 0.25, LastProducerSeconds: 0.25, GroupSeconds: 0.25,
+		Partitions: 2, Backlog: 13, BacklogSeconds: 1.25,
+	}
 	assert.DeepEqual(t, r.Changes, []ChangeCost{want}, rounding)
 	assert.DeepEqual(t, r.OrderingSummary, metrics.OrderingSummary{
 		ReorderedShare: 7.0 / 17, ReorderedRecords: 7, KeysReordered: 1,
@@ -37,7 +42,7 @@ func TestCostOfAddingAPartition(t *testing.T) {
 	for e.Migration, want.PauseSeconds = range map[sim.Migration]float64{sim.DrainFirst: 1.25, sim.NewTopic: 0.75} {
 		r = result(t, e)
 		assert.DeepEqual(t, r.Changes, []ChangeCost{want}, rounding)
-		assert.Check(t, r.ReorderedRecords == 0 && r.Findings == nil)
+		assert.Check(t, r.ReorderedRecords == 0 && r.Findings == nil && *r.PauseSeconds == want.PauseSeconds)
 	}
 }
 
@@ -59,6 +64,82 @@ func TestMigrationsOfKafkaClients(t *testing.T) {
 			}
 		}
 	}
+}
+
+// On Kafka 4.4, a topic grew from 12 to 24 partitions under Java clients that had started at random times. Its 500 keys
+// came in turn at 100/s, each record from a random producer, and 235 keys moved. Times are seconds after the growth.
+func TestGrowthMatchesMeasuredRuns(t *testing.T) {
+	load, err := traffic.FromRecords(func(yield func(traffic.Record) bool) {
+		for i := range 36_000 {
+			key := i % 500
+			number := 24*key + key%12
+			if key%100 < 47 {
+				number += 12
+			}
+			yield(traffic.Record{Key: binary.BigEndian.AppendUint16(nil, uint16(number)), Time: time.Unix(1, int64(i)*1e7)})
+		}
+	})
+	assert.NilError(t, err)
+	modulo := partition.FromFunc("modulo", func(key []byte, n int) int { return int(binary.BigEndian.Uint16(key)) % n })
+	for _, run := range []struct {
+		producers        []int64
+		group, reordered int64
+	}{
+		{[]int64{50, 112, 157, 203, 206, 221}, 125, 618},
+		{[]int64{70, 204, 212, 224, 228, 259}, 255, 1864},
+		{[]int64{29, 29, 137, 159, 197, 235}, 219, 3457},
+		{[]int64{18, 70, 71, 140, 166, 222}, 249, 3934},
+		{[]int64{58}, 222, 0},
+	} {
+		e := healthy()
+		e.Traffic, e.Topic = load, partition.Topic{Client: modulo, Partitions: 12}
+		e.Traffic.Producers = len(run.producers)
+		e.Group = Group{Consumers: 2, Service: sim.Service{Rate: 5000}}
+		e.Changes = []Change{{At: 30 * time.Second, Partitions: 24}}
+		e.Kafka.ResetLatest = false
+		e.Kafka.ConsumerMetadataAge = 2 * run.group * 1e9 // In the typical timing, the group waits for half of that.
+		trial, err := openTrial(e)
+		assert.NilError(t, err)
+		grown := &trial.producers.phases[1]
+		for _, after := range run.producers {
+			grown.seenBy = append(grown.seenBy, (30+after)*1e9)
+		}
+		grown.from = grown.seenBy[0]
+		trial.producers.enterPhase(0)
+		for b := new(partition.Batch); trial.stream.Next(b); {
+			trial.send(b)
+		}
+		r, err := trial.result()
+		assert.NilError(t, err)
+		t.Logf("%d records are reordered, and %d were measured", r.ReorderedRecords, run.reordered)
+		assert.Check(t, math.Abs(float64(r.ReorderedRecords-run.reordered)) <= 0.15*float64(run.reordered))
+	}
+}
+
+// The producers' moments decide what is lost and reordered, even with the three timings of a large run. They change
+// neither which keys are split nor what a second topic receives.
+func TestProducersSeePartitionsSeparately(t *testing.T) {
+	e := healthy(&strategy.KeyHash{}, &strategy.Isolated{HotSelection: strategy.HotSelection{Top: 1}, Topic: "hot", Partitions: 1})
+	e.Traffic.Users = traffic.Population{Count: 40}
+	e.Group.Service.Rate = 10_000
+	e.Kafka.ProducerMetadataAge, e.Kafka.ConsumerMetadataAge = 8e9, 8e9
+	e.Changes = []Change{{At: time.Second, Partitions: 6}, {At: 1500 * time.Millisecond, Partitions: 8}}
+	run := func(producers int) []*Result {
+		e.Traffic.Producers = producers
+		list, err := Runner{MaxTimings: 3, KeepNames: true}.Run(t.Context(), e)
+		assert.NilError(t, err)
+		return list
+	}
+	one, six := run(1), run(6)
+	assert.Check(t, *six[0].LostRecords > *one[0].LostRecords, "typically, some producers are ahead of the group")
+	assert.Check(t, six[0].Highest("lostRecords") < one[0].Highest("lostRecords"), "but hardly all of them by far")
+	assert.Equal(t, six[1].Load[8].Records, one[1].Load[8].Records)
+
+	e.Kafka.ResetLatest = false
+	r := run(6)[0]
+	assert.Check(t, r.ReorderedRecords > 50 && r.SplitShare == 0 && r.Highest("lostRecords") == 0, r.ReorderedRecords)
+	e.Migration = sim.DrainFirst
+	assert.Equal(t, run(6)[0].Highest("reorderedRecords"), 0.0)
 }
 
 // A migration of many hours must end, and must keep every key in order.

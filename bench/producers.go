@@ -18,6 +18,7 @@ type producers struct {
 	phases   []phase
 	phase    int   // index into phases
 	phaseEnd int64 // start time of the next phase
+	staleEnd int64 // when the last producer enters the phase
 
 	hotKeys  *int              // number of keys that the strategy has treated as hot; nil if it ignores hot keys
 	rerouted bool              // a record was placed differently than the client would
@@ -25,7 +26,9 @@ type producers struct {
 	keys     *keyTracker       // nil in a baseline
 	findings []finding.Finding // of the strategy
 
-	slots, clientSlots []int32 // scratch space
+	// scratch space
+	slots, clientSlots []int32
+	run                partition.Batch
 }
 
 // diversions counts the records that are placed differently than the client would, and their keys.
@@ -44,9 +47,10 @@ func (d *diversions) add(keys, slots, clientSlots []int32) {
 	}
 }
 
-// A phase is a period with a constant partition count.
+// A phase is the period in which one partition count is the newest that any producer knows.
 type phase struct {
 	from         int64
+	seenBy       []int64 // when each producer learns of the count; nil if all do at the start of the phase
 	partitions   int
 	router       partition.Router
 	clientRouter partition.Router // nil if the router is not compared with the client's
@@ -57,7 +61,8 @@ type phase struct {
 	label string // of the strategy
 	keys  *partition.KeyTable
 
-	scratch []int // for slotsOf
+	renumbered []int32 // once the phase is over, the number that each of its slots has in the current phase
+	scratch    []int   // for slotsOf
 }
 
 // route calls the router, which may be the caller's own, and checks its slots.
@@ -143,7 +148,14 @@ func (p *producers) enterPhase(next int) {
 	if next > 0 && p.keys != nil {
 		p.keys.enterPhase()
 	}
+	for i := range next {
+		p.phases[i].renumbered = p.layout(i).SlotsIn(p.layout(next))
+	}
 	p.phase = next
+	p.staleEnd = 0
+	for _, seen := range p.phases[next].seenBy {
+		p.staleEnd = max(p.staleEnd, seen)
+	}
 	p.phaseEnd = math.MaxInt64
 	if next+1 < len(p.phases) {
 		p.phaseEnd = p.phases[next+1].from
@@ -179,28 +191,67 @@ func (p *producers) route(b *partition.Batch) {
 	}
 }
 
-// routeInPhase routes records that all belong to the current phase, and passes them to the sink.
+// routeInPhase routes records that are all sent during the current phase, and passes them to the sink.
+//
+// A producer that has not refreshed its metadata yet still has the router of an earlier phase. A moved key then
+// alternates between its old and its new partition, which is how adding partitions reorders a healthy topic.
 func (p *producers) routeInPhase(b *partition.Batch) {
-	phase := &p.phases[p.phase]
 	p.slots = resized(p.slots, b.Len())
-	phase.route(b, p.slots)
+	for from := 0; from < b.Len(); {
+		known, to := p.nextRun(b, from)
+		p.run = b.Part(from, to) // Unlike a filtered copy, a run keeps the IDs of its records.
+		p.routeAs(known, &p.run, p.slots[from:to])
+		from = to
+	}
+	p.sink(b, p.slots)
+}
+
+// nextRun returns the phase that the producer of a record knows, and the end of the run of such records.
+func (p *producers) nextRun(b *partition.Batch, from int) (known, to int) {
+	if b.Time[from] >= p.staleEnd {
+		return p.phase, b.Len()
+	}
+	known = p.knownPhase(b, from)
+	to = from + 1
+	for to < b.Len() && p.knownPhase(b, to) == known {
+		to++
+	}
+	return known, to
+}
+
+// knownPhase returns the newest phase of which the producer of record i has learned.
+func (p *producers) knownPhase(b *partition.Batch, i int) int {
+	known := p.phase
+	for known > 0 && b.Time[i] < p.phases[known].seenBy[b.Source[i]] {
+		known--
+	}
+	return known
+}
+
+// routeAs routes records with the router of the given phase, and numbers their slots as in the current phase.
+func (p *producers) routeAs(known int, b *partition.Batch, slots []int32) {
+	phase := &p.phases[known]
+	phase.route(b, slots)
 	// Routing twice is expensive, so the comparison ends at the first difference, unless differences are counted.
 	if phase.clientRouter != nil && (!p.rerouted || p.diverted != nil) {
 		p.clientSlots = resized(p.clientSlots, b.Len())
 		phase.clientRouter.Route(b, p.clientSlots)
-		p.rerouted = p.rerouted || !slices.Equal(p.slots, p.clientSlots)
+		p.rerouted = p.rerouted || !slices.Equal(slots, p.clientSlots)
 		if p.diverted != nil {
-			p.diverted.add(b.Key, p.slots, p.clientSlots)
+			p.diverted.add(b.Key, slots, p.clientSlots)
 		}
-	}
-	if p.keys != nil {
-		p.keys.add(phase, b, p.slots)
 	}
 	phase.records += int64(b.Len())
 	for _, bytes := range b.Bytes {
 		phase.bytes += int64(bytes)
 	}
-	p.sink(b, p.slots)
+	if known < p.phase {
+		for i, slot := range slots {
+			slots[i] = phase.renumbered[slot]
+		}
+	} else if p.keys != nil { // With the records of a second router, the tracker would take every moved key for split.
+		p.keys.add(phase, b, slots)
+	}
 }
 
 func resized(slots []int32, n int) []int32 { return slices.Grow(slots[:0], n)[:n] }

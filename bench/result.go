@@ -153,8 +153,11 @@ type ChangeCost struct {
 	Partitions int     `json:"partitions,omitempty"` // new count; 0 if unchanged
 	Consumers  int     `json:"consumers,omitempty"`  // new size of the group; 0 if unchanged
 
-	// EffectiveSeconds is the time to which the costs refer. For added partitions, it is when producers see them.
+	// EffectiveSeconds is the time to which the costs refer. For added partitions, it is when the first producer sees them.
 	EffectiveSeconds float64 `json:"effectiveSeconds"`
+	// LastProducerSeconds and GroupSeconds are when the last producer and the group see added partitions, or 0 without any.
+	LastProducerSeconds float64 `json:"lastProducerSeconds,omitempty"`
+	GroupSeconds        float64 `json:"groupSeconds,omitempty"`
 
 	Backlog        int64   `json:"backlog"`        // records pending at the change
 	BacklogSeconds float64 `json:"backlogSeconds"` // time to process the backlog

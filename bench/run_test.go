@@ -56,7 +56,7 @@ func TestFurtherRunsHaveTheirOwnSeedsAndTimings(t *testing.T) {
 		for i, r := range list {
 			config := engine.Config{Kafka: new(*e.Kafka), Resizes: []sim.Resize{{At: 1e9}}}
 			config.Kafka.Timing = sim.Timing(3*run + i)
-			assert.DeepEqual(t, r.Changes[0].EffectiveSeconds, seconds(config.ProducersSee(0)), rounding)
+			assert.DeepEqual(t, r.Changes[0].EffectiveSeconds, seconds(config.ProducersSee(0)[0]), rounding)
 			assert.Equal(t, r.Records, result(t, &alone).Records)
 		}
 	}

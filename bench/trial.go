@@ -166,7 +166,7 @@ func (t *trial) startProducers(info strategy.StreamInfo) error {
 		t.config.Resizes = append(t.config.Resizes, sim.Resize{At: int64(c.At), Migration: e.Migration})
 		// The routers switch when the producers refresh their metadata, and not when the partitions are created.
 		seen := t.config.ProducersSee(len(t.config.Resizes) - 1)
-		t.producers.phases = append(t.producers.phases, phase{from: seen, partitions: c.Partitions})
+		t.producers.phases = append(t.producers.phases, phase{from: slices.Min(seen), seenBy: seen, partitions: c.Partitions})
 	}
 
 	compare := t.spec.excluded == noTenant && !t.spec.onlyRoutes && t.shouldDiffer()

@@ -83,7 +83,8 @@ type StatefulRouter interface {
 	Router
 
 	// Inherit takes over the state of the router being replaced. It is called before the first
-	// record, and ignores routers of a different type.
+	// record, and ignores routers of a different type. Producers that have not seen the new
+	// partitions yet go on using from, so share its state instead of taking that state away.
 	Inherit(from Router)
 }
 

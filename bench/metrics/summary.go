@@ -56,6 +56,9 @@ type Summary struct {
 	RecordsMovedShare *float64 `json:"recordsMovedShare"` // fraction of all records that those keys have
 	OvertakenRecords  *int     `json:"overtakenRecords"`  // records of those keys that wait at the switch
 
+	// PauseSeconds is the longest time for which a migration holds records back. It is nil unless the run adds partitions.
+	PauseSeconds *float64 `json:"pauseSeconds"`
+
 	FanOutMax       int     `json:"fanOutMax"`       // most partitions that one key uses
 	FanOutMean      float64 `json:"fanOutMean"`      // mean number of partitions per key
 	OrderedKeyShare float64 `json:"orderedKeyShare"` // fraction of the keys that stay on one partition
@@ -179,6 +182,8 @@ var Table = []Metric{
 		"Share of all records that the moved keys have."},
 	{"overtakenRecords", "overtaken", units.KindCount, LowerIsBetter,
 		"Records that wait under today's routing at the switch, and whose key moves. Newer records can overtake them."},
+	{"pauseSeconds", "drain at the growth", units.KindSeconds, LowerIsBetter,
+		"Longest wait for older records when a run adds partitions. The real pause also includes restarting every producer."},
 	{"fanOutMax", "max fan-out", units.KindCount, LowerIsBetter,
 		"Most partitions used by one key."},
 	{"fanOutMean", "mean fan-out", units.KindRatio, LowerIsBetter,

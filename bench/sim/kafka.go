@@ -95,7 +95,8 @@ const (
 // A Timing selects what nobody controls in a real system: the phases of the timers for metadata
 // refresh, heartbeats and commits, the order of partitions in a fetch, and network jitter.
 //
-// With Timing 0, clients see new partitions half a refresh interval after their creation. Timing 1
-// is the worst case for data loss: producers see them at once, and consumers as late as possible.
-// Timing 2 is the opposite. Higher values cover the remaining combinations evenly.
+// With Timing 0, the group sees new partitions half a refresh interval after their creation, and the producers are
+// spread evenly around that moment. Timing 1 is unlucky: the first producer sees the partitions at once, most others
+// early, and the last of several as late as possible, like the group. Timing 2 is lucky: the group sees them at once,
+// and all producers together an interval later. Higher values give each client an independent moment.
 type Timing int

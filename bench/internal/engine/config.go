@@ -22,6 +22,9 @@ type Config struct {
 	Stops    []sim.Stop        // members that pause, crash or leave
 	Resizes  []sim.Resize      // in time order
 
+	// Producers each learn of a resize at their own moment; see [Config.ProducersSee]. 0 means 1.
+	Producers int
+
 	// ParallelPartitions gives each partition a thread of its own. Otherwise one thread reads all partitions of a
 	// consumer.
 	ParallelPartitions bool

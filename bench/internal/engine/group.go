@@ -130,7 +130,7 @@ func (k *kafkaModel) scheduleChanges() {
 	c := &k.sim.config
 	for i, r := range c.Resizes {
 		k.schedule(r.At, func() {}) // A migration needs a tick at this time.
-		k.schedule(c.consumersSee(i), func() { k.noticeResize(i) })
+		k.schedule(c.ConsumersSee(i), func() { k.noticeResize(i) })
 	}
 	for _, stop := range c.Stops {
 		k.scheduleStop(stop)

@@ -55,8 +55,9 @@ type kafkaModel struct {
 	interacting bool  // members can affect each other before the next tick
 	request     produceRequest
 
-	resizes int     // number of resizes that producers know of
-	slotOf  []int32 // maps the producers' slot numbers to those of the final layout; nil if they are equal
+	firstUses []int64 // see Config.firstUses
+	resizes   int     // number of resizes that any producer knows of
+	slotOf    []int32 // maps the producers' slot numbers to those of the final layout; nil if they are equal
 
 	fresh    loggedRecords   // not yet reported to the observers
 	deferred loggedRecords   // reported with an Unknown completion time
@@ -124,6 +125,7 @@ func newKafkaModel(s *Sim) (*kafkaModel, error) {
 	// clients.
 	k.random = rand.New(rand.NewPCG(uint64(k.Timing), 0))
 	k.setDelays()
+	k.firstUses = c.firstUses()
 	k.slotOf = renumbering(c.Layout, s.layout)
 	k.target = slices.Repeat([]int32{noMember}, len(k.logs))
 	// Labels cost memory. Only worker pools and gates read a record's key or tenant.
@@ -147,13 +149,12 @@ func newKafkaModel(s *Sim) (*kafkaModel, error) {
 
 // push appends records to the logs. The consumers catch up when enough records have accumulated.
 func (k *kafkaModel) push(b *partition.Batch, slots []int32) {
-	c := &k.sim.config
 	works := k.sim.sampler.times(b)
 	n := b.Len()
 	for from := 0; from < n; {
 		to := n // A resize splits the batch, because it changes the meaning of slots.
-		if k.resizes < len(c.Resizes) {
-			at := c.ProducersSee(k.resizes)
+		if k.resizes < len(k.firstUses) {
+			at := k.firstUses[k.resizes]
 			to = from + sort.Search(n-from, func(i int) bool { return b.Time[from+i] >= at })
 		}
 		part := b.Part(from, to)
@@ -176,7 +177,7 @@ const (
 	minReportPerSlot = 4
 )
 
-// switchLayout makes the producers use the next resize.
+// switchLayout numbers the slots of further records by the next resize.
 func (k *kafkaModel) switchLayout() {
 	r := k.sim.config.Resizes[k.resizes]
 	k.resizes++
@@ -341,9 +342,8 @@ func (k *kafkaModel) runMembers(until int64) {
 
 // advance simulates the consumers up to now and reports to the observers.
 func (k *kafkaModel) advance(now int64) {
-	c := &k.sim.config
 	// A migration's gate must exist before the consumers run past its resize, even if no record has followed it.
-	for k.resizes < len(c.Resizes) && c.ProducersSee(k.resizes) <= now {
+	for k.resizes < len(k.firstUses) && k.firstUses[k.resizes] <= now {
 		k.switchLayout()
 	}
 	k.run(now)

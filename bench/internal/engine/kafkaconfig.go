@@ -2,13 +2,16 @@ package engine
 
 import (
 	"math"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/partition"
 )
 
-// The extreme timings. With auto.offset.reset=latest, a group loses what producers write to a new partition before the
-// group reads it. They have the lowest numbers after the typical case, so that three timings already span the range.
+// The typical timing and the extremes come first, so that three timings already span the range. With
+// auto.offset.reset=latest, a group loses what producers write to a new partition before the group reads it.
 const (
+	typical   sim.Timing = 0
 	mostLoss  sim.Timing = 1
 	leastLoss sim.Timing = 2
 )
@@ -28,16 +31,36 @@ func timerPhase(t sim.Timing, start, step float64) float64 {
 	return fraction
 }
 
-// metadataPhases returns when producers and consumers first refresh their metadata after the first
-// resize, as fractions of their refresh intervals.
-func metadataPhases(t sim.Timing) (producer, consumer float64) {
+// producerPhase returns when producer p of n first refreshes its metadata after the first resize, as a fraction of its
+// refresh interval. Producers have started at different times, so their timers are independent.
+func producerPhase(t sim.Timing, p, n int) float64 {
+	switch {
+	case t == typical: // These are the means of n sorted random fractions.
+		return float64(p+1) / float64(n+1)
+	case t == mostLoss:
+		// Early producers lose the most, but nothing is reordered unless a late one still writes to the old partitions.
+		// This timing must be unlucky in both ways, or the median of three timings would have no reordering. So the
+		// producers span the whole interval, and the square makes most of them early.
+		rank := float64(p) / float64(max(1, n-1))
+		return rank * rank
+	case t == leastLoss:
+		return 1
+	case p == 0:
+		return timerPhase(t, midInterval, math.Phi)
+	}
+	const stream = 301 // Any number will do that no other use of partition.Draw has.
+	return float64(partition.Draw(uint64(t), stream, 0, p)) / (1 << 64)
+}
+
+// groupPhase is like producerPhase for the leader of a group.
+func groupPhase(t sim.Timing) float64 {
 	switch t {
 	case mostLoss:
-		return 0, 1
+		return 1
 	case leastLoss:
-		return 1, 0
+		return 0
 	}
-	return timerPhase(t, midInterval, math.Phi), timerPhase(t, midInterval, math.Sqrt2)
+	return timerPhase(t, midInterval, math.Sqrt2)
 }
 
 // A timer fires at the time first, and then every period, in ns. With a period of 0, it is always due from first on.
@@ -64,28 +87,37 @@ func groupTimer(t sim.Timing, period int64, step float64) timer {
 	return newTimer(-period, period, timerPhase(t, midInterval, step))
 }
 
-// ProducersSee returns when producers start to use the layout of c.Resizes[i]. In the Kafka model,
-// that is their next metadata refresh, unless the migration restarts them.
-func (c *Config) ProducersSee(i int) int64 {
-	at := c.Resizes[i].At
+// ProducersSee returns when each producer starts to use the layout of c.Resizes[i]. In the Kafka model,
+// that is the producer's next metadata refresh, unless the migration restarts all of them.
+func (c *Config) ProducersSee(i int) []int64 {
+	at := slices.Repeat([]int64{c.Resizes[i].At}, max(1, c.Producers))
 	if k := c.Kafka; k != nil && c.Resizes[i].Migration == sim.AtOnce {
-		phase, _ := metadataPhases(k.Timing)
-		// Nothing tells a producer of new partitions, so it uses the old count for up to metadata.max.age.ms. All
-		// resizes share one timer. Its phase counts from the first resize, so that the extreme timings are exact.
-		at = newTimer(c.Resizes[0].At, k.ProducerMetadataAge, phase).next(at)
+		// Nothing tells a producer of new partitions, so it uses the old count for up to metadata.max.age.ms. One timer
+		// serves all resizes. Its phase counts from the first resize, so that the extreme timings are exact.
+		for p := range at {
+			phase := producerPhase(k.Timing, p, len(at))
+			at[p] = newTimer(c.Resizes[0].At, k.ProducerMetadataAge, phase).next(at[p])
+		}
 	}
 	return at
 }
 
-// consumersSee returns when the groups learn of c.Resizes[i].
+// firstUses returns, for each resize, when the first producer starts to use its layout.
+func (c *Config) firstUses() (times []int64) {
+	for i := range c.Resizes {
+		times = append(times, slices.Min(c.ProducersSee(i)))
+	}
+	return times
+}
+
+// ConsumersSee returns when the groups learn of c.Resizes[i].
 //
 // A classic group depends on its leader's next metadata refresh. With KIP-848 the coordinator sees the partitions
 // itself, and a migration other than AtOnce restarts the clients, so neither has a delay here.
-func (c *Config) consumersSee(i int) int64 {
+func (c *Config) ConsumersSee(i int) int64 {
 	at := c.Resizes[i].At
-	if k := c.Kafka; k.Protocol != sim.ServerSide && c.Resizes[i].Migration == sim.AtOnce {
-		_, phase := metadataPhases(k.Timing)
-		at = newTimer(c.Resizes[0].At, k.ConsumerMetadataAge, phase).next(at)
+	if k := c.Kafka; k != nil && k.Protocol != sim.ServerSide && c.Resizes[i].Migration == sim.AtOnce {
+		at = newTimer(c.Resizes[0].At, k.ConsumerMetadataAge, groupPhase(k.Timing)).next(at)
 	}
 	return at
 }

@@ -90,7 +90,7 @@ func (k *kafkaModel) newHeartbeats() timer {
 	resizes := k.sim.config.Resizes
 	if len(resizes) > 0 && (k.Timing == mostLoss || k.Timing == leastLoss) {
 		// A member learns of new partitions from a heartbeat, so the extreme cases fix its distance from the resize.
-		_, phase := metadataPhases(k.Timing)
+		phase := groupPhase(k.Timing)
 		// The phase is 0 or 1. A whole interval would put the previous heartbeat exactly on the resize, hence the -1.
 		noticed := resizes[0].At + int64(phase*float64(k.Heartbeat-1))
 		heartbeats.first = noticed%k.Heartbeat - k.Heartbeat

@@ -179,27 +179,20 @@ func renumbering(l, last partition.Layout) []int32 {
 	return slots
 }
 
-// SlotStartTimes returns when producers start to use each slot of the final layout.
+// SlotStartTimes returns when the first producer starts to use each slot of the final layout.
 //
 // Times are in ns. A measure of balance needs them, or it would count a partition as idle before anyone could use it.
 func (c *Config) SlotStartTimes() []int64 {
 	last := c.layoutAt(math.MaxInt64)
-	since := make([]int64, 0, last.Slots())
-	for i, t := range last {
-		for n := range t.Partitions {
-			since = append(since, c.firstUse(i, n))
+	since := make([]int64, last.Slots())
+	starts := append([]int64{0}, c.firstUses()...)
+	// Going backwards leaves each slot with the first layout that has it.
+	for i, layout := range slices.Backward(c.Layouts()) {
+		for _, slot := range layout.SlotsIn(last) {
+			since[slot] = starts[i]
 		}
 	}
 	return since
-}
-
-// firstUse returns when producers learn of partition n of a topic. The partition must be in the final layout. That is
-// later than the resize, because producers see new partitions only at a metadata refresh.
-func (c *Config) firstUse(topic, n int) int64 {
-	if n < c.Layout[topic].Partitions {
-		return 0
-	}
-	return c.ProducersSee(slices.IndexFunc(c.Resizes, func(r sim.Resize) bool { return n < r.Layout[topic].Partitions }))
 }
 
 // totalMembers returns the size of all groups together, given the size of the main group.

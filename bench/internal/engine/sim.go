@@ -130,7 +130,7 @@ func (s *Sim) checkEnd() error {
 func (s *Sim) Layout() partition.Layout { return s.layout }
 
 // Push adds records. Times must not decrease within or between batches. slots[i] refers to the
-// layout in effect when record i arrives.
+// newest layout that any producer uses when record i arrives.
 func (s *Sim) Push(b *partition.Batch, slots []int32) {
 	n := b.Len()
 	if s.err != nil || n == 0 {
