@@ -143,8 +143,8 @@ type Dot struct {
 	Tone             Tone    // colours the dot
 }
 
-// A BarTable is a table in which each column is a panel of horizontal bars. The first column holds utilisations, whose
-// bars have the colour of [ToneOf] for Chart.Limit. As a file, a table of four columns fits a 16:9 slide with two groups
+// A BarTable is a table in which each column is a panel of horizontal bars. With a Chart.Limit, the first column holds
+// utilisations, in the colours of [ToneOf]. As a file, a table of four columns fits a 16:9 slide with two groups
 // of eight rows, or with one group of 17.
 type BarTable struct {
 	Columns []BarColumn // from left to right

@@ -26,7 +26,7 @@ const (
 	maxTitle  = 100 // A longer title of a column is wrapped.
 	// With less room for the names or for a column's bars, the columns go below each other.
 	minNames, minBars = 150, 30
-	// The bars of the first column are this many times as long as the others, because they have the limit and ranges.
+	// The bars of utilisations are this many times as long as the others, because they have the limit and ranges.
 	firstBars = 2.5
 	// Rows grow to fill a slide, but lower rows would crowd the text, and higher ones would look like a list.
 	minRow, maxRow = 15, 28
@@ -39,7 +39,7 @@ const (
 type tableColumn struct {
 	reports.BarColumn
 	index                     int
-	limit                     float64   // of the first column
+	limit                     float64   // 0 unless the column holds utilisations
 	scale                     float64   // the value at the right end
 	values, suffixes, remarks vg.Length // the widths of the texts
 	left, right               vg.Length
@@ -56,7 +56,7 @@ func (col *tableColumn) x(value float64) vg.Length {
 
 // weight is the length of the column's bars, relative to those of other columns.
 func (col *tableColumn) weight() vg.Length {
-	if col.index == 0 {
+	if col.limit > 0 {
 		return firstBars
 	}
 	return 1
@@ -70,7 +70,7 @@ func (col *tableColumn) texts(cell reports.BarCell) (value, remark string) {
 	switch {
 	case math.IsNaN(cell.Value):
 		return "–", cell.Note
-	case col.index == 0:
+	case col.limit > 0:
 		value = units.FormatUtilisation(cell.Value, col.limit)
 	default:
 		value = col.Unit.Format(cell.Value)
@@ -139,7 +139,10 @@ func (c *canvas) barTable(chart *reports.Chart) error {
 		names = max(names, c.nameWidth(row), min(noteStyle.Width(c.escape(row.Group)), 1.2*minNames))
 	}
 	columns[0].limit = chart.Limit
-	legend := append(toneLegend(), legendEntry{label: format(chart.Table.Columns[0].Axis, chart.Limit) + " limit", line: referenceLine})
+	var legend []legendEntry
+	if chart.Limit > 0 {
+		legend = append(toneLegend(), legendEntry{label: format(chart.Table.Columns[0].Axis, chart.Limit) + " limit", line: referenceLine})
+	}
 	spare := c.Size().X // what the columns leave for the names if they stand side by side
 	for i := range columns {
 		col := &columns[i]
@@ -329,7 +332,7 @@ func (c *canvas) tableCell(col *tableColumn, row reports.BarRow, area vg.Rectang
 	cell, y := row.Cells[col.index], (area.Min.Y+area.Max.Y)/2
 	value, remark := col.texts(cell)
 	style, fill := rowStyle(row), color.Color(silver)
-	if col.index == 0 && !row.Bound {
+	if col.limit > 0 && !row.Bound {
 		tone := reports.ToneOf(cell.Value, col.limit)
 		style.Color, fill = toneInks[tone], toneColours[tone]
 	}
