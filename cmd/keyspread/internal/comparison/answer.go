@@ -33,6 +33,23 @@ func (v View) Today() []*scenario.Row {
 
 // AddAnswer writes the first lines, and sets v.Stated. It returns their main sentences, as the title of a figure.
 func (v *View) AddAnswer() (title string) {
+	if !v.Grows {
+		return v.addLoadAnswer()
+	}
+	title = v.addGrowthAnswer()
+	if !v.OnlyMigrations() {
+		v.addLoadAnswer()
+		return title
+	}
+	moved := span(v.Results, units.FormatPercent, func(r *scenario.Row) float64 { return medianOf(r, "recordsMovedShare") })
+	var facts words.Clauses
+	facts.Add(v.switches(), "the keys that move have %s of the traffic", moved)
+	facts.Add(true, "the busiest consumer reaches %s", percent(v.highestLoad()))
+	v.Summarize("%s.", words.Capitalise(facts.String()))
+	return title
+}
+
+func (v *View) addLoadAnswer() (title string) {
 	today := v.Today()
 	v.Stated = slices.Clone(today)
 	title = v.load(today)

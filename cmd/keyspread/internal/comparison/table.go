@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -27,11 +28,16 @@ func (v View) setupName(rows []*scenario.Row) string {
 	if r.Threads > 1 {
 		group = fmt.Sprintf("%d × %d threads", r.Consumers, r.Threads)
 	}
-	name := units.Plural(r.Partitions, "partition") + ", " + group
-	if v.changing {
-		return "from " + name
+	partitions := units.Plural(r.Partitions, "partition")
+	for _, c := range r.Changes {
+		if c.Partitions > 0 {
+			partitions = fmt.Sprintf("%d to %d partitions", r.Partitions, c.Partitions)
+		}
 	}
-	return name
+	if slices.ContainsFunc(r.Changes, func(c bench.ChangeCost) bool { return c.Consumers > 0 }) {
+		group += " at first"
+	}
+	return partitions + ", " + group
 }
 
 // rowName names a row within its setup. The name includes what the row takes or leaves undone, so that no row looks good
@@ -46,7 +52,7 @@ func (v View) rowName(r *scenario.Row, setup []*scenario.Row) string {
 	held := int64(r.HoldsBack())
 	parts.Add(held > 0, "holds back %s", units.FormatPercent(words.Fraction(held, held+r.Records)))
 	name := strings.Join(parts, ", ")
-	if r.Today && !v.NewTopic && !v.grown && len(v.Today()) == 1 {
+	if r.Today && !v.NewTopic && !v.grown && !v.Grows && len(v.Today()) == 1 {
 		name += " (today)"
 	}
 	if r.Hindsight {
@@ -97,6 +103,9 @@ func (v *View) cell(r *scenario.Row, name string) reports.Cell {
 
 // figures returns the cells of one row of the main table, apart from its name.
 func (v *View) figures(r *scenario.Row) reports.Row {
+	if v.Grows {
+		return v.growthFigures(r)
+	}
 	utilisation := v.cell(r, "utilisation")
 	utilisation.Tone = reports.ToneOf(r.Utilisation, metrics.UtilisationLimit)
 	imbalance := cell.Ratio(v.imbalanceHeading(), r.Imbalance)
@@ -151,7 +160,7 @@ func (v *View) AddTable() {
 		t.Rows = nil
 		v.addRows(t)
 	}
-	legend := v.legend()
+	legend := words.Join(" ", v.clients(), v.legend())
 	if v.switches() && !v.changing {
 		legend = words.Join(" ", legend, "Moved keys can be reordered during the switch.")
 		v.switchTable()

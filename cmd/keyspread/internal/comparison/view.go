@@ -26,6 +26,7 @@ type View struct {
 	WithTenants   bool            // the table counts the tenants that are delayed
 	Stated        []*scenario.Row // the rows that the first lines name, and that the charts are about
 	changing      bool            // the scenario has changes, and so simulates a switch itself
+	Grows         bool            // those changes add partitions
 	today         int             // the partition count from which keys move
 	InBytes       bool            // the consumers are limited in bytes
 	SeveralCounts bool
@@ -47,6 +48,7 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 		Entity: Entity(o.OrderedBy), WithTenants: o.ComparesTenants(),
 		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil, grown: o.Grown,
 	}
+	v.Grows = all(o.Results, func(r *scenario.Row) bool { return r.PauseSeconds != nil })
 	v.hasBound = len(o.Bounds) > 0
 	v.Subject, v.origin = "strategy", "key hashing"
 	if o.ComparesKeys() {
@@ -196,4 +198,9 @@ func (v *View) BriefCell(m metrics.Metric, r *scenario.Row) reports.Cell {
 		v.ShowsRanges = true
 	}
 	return c
+}
+
+// Worst returns the first row in which a metric gets highest.
+func Worst(rows []*scenario.Row, metric string) *scenario.Row {
+	return slices.MaxFunc(rows, func(a, b *scenario.Row) int { return cmp.Compare(a.Highest(metric), b.Highest(metric)) })
 }

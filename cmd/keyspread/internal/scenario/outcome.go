@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -60,6 +62,10 @@ type Row struct {
 	Migration  Migration         `json:"migration,omitempty"` // empty means at-once
 	Sweep      []Setting         `json:"sweep,omitempty"`
 
+	// Producers is the number of producers, and Refresh their metadata.max.age.ms. A sweep can change both.
+	Producers int           `json:"-"`
+	Refresh   time.Duration `json:"-"`
+
 	// Situation has the swept values that are no choice of a row or a count, such as "workload.rate=8k/s". It may be empty.
 	Situation string `json:"-"`
 	// Today is set for key hashing on today's partition count, with today's key.
@@ -78,6 +84,7 @@ func (c Case) Row(result *bench.Result) *Row {
 		Strategy: c.Name, Label: c.FullLabel(), Title: strings.Join(parts, ", "), Kind: parts[0], Details: parts[1:],
 		Parameters: result.Strategy, Curve: c.curve(), Migration: c.Variant.Migration, Sweep: c.Settings(),
 		Reordered: result.Value("reorderedShare"), Result: result,
+		Producers: max(1, c.Traffic.Producers), Refresh: time.Duration(c.Kafka.ProducerMetadataAge),
 	}
 	for _, s := range c.scenarioSweep {
 		setting := shortPath(s.Path) + "=" + s.Value
@@ -97,6 +104,9 @@ func (r *Row) Hashes() bool {
 	_, plain := r.Parameters.(*strategy.KeyHash)
 	return plain
 }
+
+// GrowsAtOnce reports whether the producers keep running while partitions are added, if any are.
+func (r *Row) GrowsAtOnce() bool { return r.Migration.mode() == sim.AtOnce }
 
 // Experiments returns the experiment of each case.
 func Experiments(cases []Case) (list []*bench.Experiment) {

@@ -34,11 +34,14 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 	d.Findings = words.RowFindings(flags, o.Results, func(r *scenario.Row) (string, []finding.Finding) {
 		return v.Name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
 			overload := f.Code == finding.FallsBehind || f.Code == finding.TemporaryOverload
-			return overload && r.Utilisation > 1
+			return overload && (r.Utilisation > 1 || v.OnlyMigrations())
 		})
 	})
 	const next = "Next: run keyspread plan for a recommendation. Add -o figure.png, or --verbose for %s."
 	d.Next = fmt.Sprintf(next, "details")
+	if v.Grows {
+		d.Next = `Next: "keyspread guide add-partitions" has the steps. Add -o figure.png, or --verbose for details.`
+	}
 	if !standard && !o.ComparesKeys() {
 		return d
 	}
@@ -70,7 +73,7 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 			d.Next = fmt.Sprintf(next, units.Plural(hidden, "more warning"))
 		}
 	}
-	for _, t := range d.Tables[1:] { // The first lines have the lost and the repeated records.
+	for _, t := range d.Tables[1:] { // The first lines have the repeated records.
 		t.Verbose = t.Verbose || layout.LineCount(d) > limit
 	}
 	if layout.LineCount(d) > limit { // Paragraphs take fewer lines.
@@ -157,7 +160,7 @@ func (v simulation) addHarm(o *scenario.Outcome) {
 	if i := slices.IndexFunc(v.Results, func(r *scenario.Row) bool { return r.Livelock }); i >= 0 {
 		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.Name(v.Results[i]))
 	}
-	if r := worst(today, "victims"); v.WithTenants || r.Highest("victims") > 0 && r.Migration == "" {
+	if r := comparison.Worst(today, "victims"); v.WithTenants || r.Highest("victims") > 0 && r.Migration == "" {
 		noisy := units.Plural(len(r.NoisyTenants), "noisy tenant")
 		if len(r.NoisyTenants) == 1 {
 			noisy = words.Name(r.NoisyTenants[0].Tenant)
@@ -172,28 +175,14 @@ func (v simulation) addHarm(o *scenario.Outcome) {
 		}
 		v.Summarize("%s, the load of %s delays %s.", when, noisy, delayed)
 	}
-	upTo := func(metric, format, noun string) {
-		if r := worst(v.Results, metric); r.Highest(metric) > 0 {
-			v.Summarize("With %s, consumers can "+format+".", v.Name(r), units.Plural(int64(r.Highest(metric)), noun))
-		}
-	}
-	upTo("lostRecords", "lose up to %s", "acknowledged record")
-	upTo("duplicateRecords", "process up to %s again", "record")
-	if today[0].Migration != "" {
-		upTo("reorderedRecords", "process up to %s out of order", "record")
+	if r := comparison.Worst(v.Results, "duplicateRecords"); r.Highest("duplicateRecords") > 0 {
+		v.Summarize("With %s, consumers can process up to %s again.", v.Name(r), units.Plural(int64(r.Highest("duplicateRecords")), "record"))
 	}
 }
 
-// worst returns the first row in which a metric gets highest.
-func worst(rows []*scenario.Row, metric string) *scenario.Row {
-	return slices.MaxFunc(rows, func(a, b *scenario.Row) int { return cmp.Compare(a.Highest(metric), b.Highest(metric)) })
-}
-
-// delivery shows duplicates and lost records, if there can be any.
+// delivery shows duplicates, if there can be any. The main table of a growth has them already.
 func (v *simulation) delivery() {
-	if !slices.ContainsFunc(v.Results, func(r *scenario.Row) bool {
-		return r.Highest("duplicateRecords")+r.Highest("lostRecords") > 0
-	}) {
+	if v.Grows || comparison.Worst(v.Results, "duplicateRecords").Highest("duplicateRecords") == 0 {
 		return
 	}
 	t := v.Table("")
@@ -245,14 +234,17 @@ func (v simulation) changes() {
 		title += ", for the timing with the median p99 latency"
 	}
 	t := v.Table(title)
+	t.Verbose = v.Grows
 	for _, r := range v.Results {
 		for _, c := range r.Changes {
 			t.Add(cell.Text(v.Subject, r.Title), cell.Count("from", r.Partitions).If(v.SeveralCounts), cell.Seconds("at", c.AtSeconds),
-				cell.Seconds("producers switch", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
+				cell.Seconds("first producer", c.EffectiveSeconds).If(c.Partitions > 0),
+				cell.Seconds("last producer", c.LastProducerSeconds).If(c.Partitions > 0),
+				cell.Seconds("group", c.GroupSeconds).If(c.Partitions > 0),
 				cell.Count("partitions", c.Partitions).If(c.Partitions > 0),
 				cell.Count("consumers", c.Consumers).If(c.Consumers > 0), cell.Count("backlog", c.Backlog),
 				cell.Seconds("backlog time", c.BacklogSeconds),
-				cell.Count("held back", c.Held).Verbose(), cell.Seconds("pause", c.PauseSeconds))
+				cell.Count("held back", c.Held).If(c.Partitions > 0))
 		}
 	}
 }

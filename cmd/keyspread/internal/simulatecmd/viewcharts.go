@@ -19,6 +19,12 @@ import (
 
 // charts adds all charts. The first one has the title.
 func (v simulation) charts(title string) {
+	if v.Grows {
+		v.AddChart(v.GrowthFigure(title))
+		utilisation, _ := metrics.Lookup("utilisation")
+		title = v.sweepTitle(utilisation)
+	}
+	before := len(v.Charts)
 	var settings []scenario.Setting
 	for _, r := range v.Results {
 		settings = append(settings, r.Sweep...)
@@ -32,8 +38,11 @@ func (v simulation) charts(title string) {
 	for _, same := range sweeps {
 		v.sweepCharts(same[0].Path, title)
 	}
-	v.AddChart(v.Figure(title))
-	if len(v.Charts) > 1 { // The curves show a sweep better than a chart of each value would.
+	hasCurves := len(v.Charts) > before
+	if !v.OnlyMigrations() {
+		v.AddChart(v.Figure(title))
+	}
+	if hasCurves { // The curves show a sweep better than a chart of each value would.
 		return
 	}
 	if v.WithTenants {

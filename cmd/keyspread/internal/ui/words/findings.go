@@ -156,7 +156,7 @@ func execute(source string, f finding.Finding) string {
 func Findings(flags remedy.Flags, lists ...[]finding.Finding) (worded []reports.Finding) {
 	for _, f := range finding.Merge(lists...) {
 		scalesAll := f.Code == finding.Coverage || f.Code == finding.ShortTrace && f.Value > 0
-		leads := scalesAll && f.Severity == finding.Warning
+		leads := (scalesAll || f.Code == finding.LossNotSimulated) && f.Severity == finding.Warning
 		worded = append(worded, reports.Finding{Code: f.Code, Severity: f.Severity, Text: Sentence(flags, f), Leads: leads})
 	}
 	return worded

@@ -246,11 +246,11 @@ var wordings = Table{
 	},
 	finding.RecordsLost: {
 		Risk:   "Records on the new partitions can be lost.",
-		Advice: "To prevent this, set kafka.consumer.auto.offset.reset=earliest.",
+		Advice: "With kafka.consumer.auto.offset.reset=earliest, they are late instead, and can be reordered.",
 	},
 	finding.LossNotSimulated: {
-		Risk: "Adding partitions can lose records, which this run cannot show{{if .Duration}}: it can end before the " +
-			"clients see them (metadata.max.age.ms), so it also understates reordering{{end}}.",
+		Risk: "Adding partitions can lose and reorder more records than this run shows{{if .Duration}}: it can end before the " +
+			"clients see them (metadata.max.age.ms){{else}}: with ideal queues, all clients switch together{{end}}.",
 		Advice: "{{if .Duration}}Make the run longer than {{duration .Duration}}{{else}}Simulate that with " +
 			"consumers.model=kafka{{end}}.",
 	},
