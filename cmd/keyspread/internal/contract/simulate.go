@@ -10,7 +10,10 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -27,8 +30,8 @@ type Simulation struct {
 // Simulate runs a scenario with the contract's client, key encoding and partition count, or the
 // proposed ones. If keys is not nil, it replaces the scenario's users, except in a trace replay.
 //
-// Clients use new partitions at once and skip no records. Otherwise a short scenario could end before
-// any record is reordered, and lost records would hide reordering.
+// The group skips no records, because lost records would hide reordering. A single producer reorders only the backlog, so
+// its clients see new partitions at once, and a short scenario is enough. With several, the refresh interval is the cause.
 func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *partition.KeyTable, o Options,
 	read scenario.Options, runner bench.Runner) (*Simulation, error) {
 	read.Topic = &partition.Topic{Client: cmp.Or(o.Client, c.Client), Encoding: c.KeyEncoding}
@@ -43,14 +46,21 @@ func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *part
 	}
 	cases := s.Cases()
 	for _, each := range cases {
-		each.Kafka.ProducerMetadataAge = 0
-		each.Kafka.ConsumerMetadataAge = 0
+		if each.Traffic.Producers <= 1 {
+			each.Kafka.ProducerMetadataAge = 0
+			each.Kafka.ConsumerMetadataAge = 0
+		}
 		each.Kafka.ResetLatest = false
 	}
 	runner.SkipVictims = true
 	results, err := scenario.RunCases(ctx, runner, cases)
 	if err != nil {
 		return nil, err
+	}
+	for _, r := range results {
+		if doubt, has := finding.Find(r.Findings, finding.LossNotSimulated); has && r.Producers > 1 {
+			return nil, fmt.Errorf("scenario %s: %s", s.Name, words.Sentence(remedy.All, doubt))
+		}
 	}
 	worst := slices.MaxFunc(results, func(a, b *scenario.Row) int {
 		return cmp.Compare(a.Highest("reorderedShare"), b.Highest("reorderedShare"))
@@ -77,7 +87,8 @@ func (k *checker) maxReorderedShare() *RuleResult {
 	}
 	r := k.limitResult(RuleMaxReorderedShare, Share, "The share of reordered records",
 		new(worst.Highest("reorderedShare")), limit)
-	r.Message += fmt.Sprintf(" Scenario %s was simulated with %s and %s.", k.simulation.Scenario, keys, worst.Label)
+	r.Message += fmt.Sprintf(" Scenario %s was simulated with %s and %s, for %s.", k.simulation.Scenario, keys, worst.Label,
+		units.Plural(worst.Producers, "producer"))
 	return r
 }
 
