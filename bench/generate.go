@@ -17,6 +17,8 @@ type Record struct {
 	Bytes  int            // 0 if unknown
 	Work   int64          // processing time in ns, the same as in the simulation
 
+	Producer int // index of the producer that sends the record, from 0
+
 	// Slots holds the record's slot under each of [Setup.Layouts], numbered as in the last one.
 	// A producer picks the one for the partition count that its metadata shows.
 	Slots []int32
@@ -79,6 +81,9 @@ func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err
 			}
 			if b.Tenant != nil {
 				r.Tenant = partition.TenantName(t.stream.tenants.Names[b.Tenant[i]])
+			}
+			if b.Source != nil {
+				r.Producer = int(b.Source[i])
 			}
 			if b.Bytes != nil {
 				r.Bytes = int(b.Bytes[i])
