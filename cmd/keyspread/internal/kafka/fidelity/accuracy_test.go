@@ -187,7 +187,7 @@ This page compares the simulator with Java clients on Apache Kafka 4.4.0, in %d 
 are close to the prediction. %d are further off, but inside the predicted range. %d are misses.
 
 The cases are small: 30 to 75 s of traffic at a few hundred records per second, on one machine. Loss was measured only
-with a metadata refresh of at most 5 s. The model was developed with these cases at hand, except for crash-cooperative
+with a metadata refresh of at most 10 s. The model was developed with these cases at hand, except for crash-cooperative
 and growth-kip-848, so expect more misses on others.
 
 A measured figure is the median of the runs, with their minimum and maximum. A simulated figure is the median and the
@@ -254,10 +254,11 @@ It needs JDK 17, Maven and an idle machine.
 The model has two parameters that are not Kafka settings:
 a transport delay of 2 ms, and its variation of 1 ms. They are the same in all cases.
 
-[Runner.java](testdata/Runner.java) uses one producer, and one thread per member with a poll loop and auto-commit.
+[Runner.java](testdata/Runner.java) uses one thread per member with a poll loop and auto-commit. Each producer is a
+client of its own that starts at a random time, and a case has one producer unless its description says otherwise.
 Clients have default settings unless the scenario changes them. Processing is a sleep. Values have 100 bytes unless
 the scenario gives sizes. Brokers and clients share one machine, so there is no network delay. The traffic starts at a
-random time after the group is stable. A run is repeated if the producer or the processing falls behind its schedule.
+random time after the group is stable. A run is repeated if a producer or the processing falls behind its schedule.
 
 The simulator's own collectors compute latency, max lag and the reordered share from the measured times. Committed lag
 is the peak of the log end offset minus the committed offset, on the worst partition. A lost record is one that the

@@ -72,6 +72,8 @@ type record struct {
 	Bytes int     `json:"bytes"`
 	Work  int64   `json:"work"`
 	Slots []int32 `json:"slots"`
+
+	Producer int `json:"producer,omitempty"`
 }
 
 const never = math.MaxInt64 / 2 // leaves room for the runner's arithmetic
@@ -127,7 +129,7 @@ func readCase(t *testing.T, text, file string) *testCase {
 	}
 	assert.NilError(t, bench.Generate(t.Context(), s.Cases()[0].Experiment, func(r *bench.Record) error {
 		in.Records = append(in.Records,
-			record{r.Time, slices.Clone(r.Key), cmp.Or(r.Bytes, 100), r.Work, slices.Clone(r.Slots)})
+			record{r.Time, slices.Clone(r.Key), cmp.Or(r.Bytes, 100), r.Work, slices.Clone(r.Slots), r.Producer})
 		return nil
 	}))
 	return &testCase{s, in, s.Kafka.Broker}

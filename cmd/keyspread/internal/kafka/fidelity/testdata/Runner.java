@@ -30,7 +30,7 @@ public class Runner {
     record Growth(long at, int partitions) {}
     record Plan(long join, long leave, long kill, List<Slowdown> slowdowns) {}
     record Slowdown(long from, long until, double speed) {}
-    record Item(long time, byte[] key, int bytes, long work, int[] slots) {}
+    record Item(long time, byte[] key, int bytes, long work, int[] slots, int producer) {}
     record Output(int[] partition, long[] sent, long[] done, int duplicates, long committedLagMax,
         long sendLateP99, long sendLateMax, long workLateP99, long workLateMax) {}
     record Commit(long time, int partition, long offset) {}
@@ -100,15 +100,16 @@ public class Runner {
                 threads.add(fork(name + "-" + i, new Member(i, "%06d-%d".formatted(rank, i))::run));
             }
             await("a stable group", () -> stable(initial));
-            // The random pauses give the timers of the producer and the group a different phase in every run.
-            Thread.sleep(random.nextInt(commitInterval));
-            try (var producer = new KafkaProducer<>(config(in.producer, Map.of()),
-                    new ByteArraySerializer(), new ByteArraySerializer())) {
-                warmUp(producer);
-                origin = System.nanoTime() + MILLISECONDS.toNanos(500 + random.nextInt(commitInterval));
-                threads.add(fork(name + "-admin", this::addPartitions));
-                produce(producer);
-            }
+            // Random pauses of up to one period give the timers of each producer and of the group a different phase in
+            // every run. A single producer may have the default refresh interval, which is too long to wait for.
+            int count = 1 + in.records.stream().mapToInt(Item::producer).max().orElseThrow();
+            int period = count > 1 ? Integer.parseInt(in.producer.get("metadata.max.age.ms")) : commitInterval;
+            var producers = startProducers(count, period);
+            warmUp(producers);
+            origin = System.nanoTime() + MILLISECONDS.toNanos(500 + random.nextInt(period));
+            threads.add(fork(name + "-admin", this::addPartitions));
+            produce(producers);
+            producers.forEach(Producer::close);
             await("the end of the backlog", () -> unfinished.get() == 0 && consumed());
             finished = true;
             for (var thread : threads) thread.join();
@@ -136,16 +137,31 @@ public class Runner {
             && assignments.stream().flatMap(Set::stream).distinct().count() == in.partitions;
     }
 
+    // Each producer starts at a random time within the period, which is in ms.
+    List<Producer<byte[], byte[]>> startProducers(int count, int period) {
+        var producers = new ArrayList<Producer<byte[], byte[]>>();
+        var bytes = new ByteArraySerializer();
+        long start = now();
+        for (int delay : random.ints(count, 0, period).sorted().toArray()) {
+            sleepUntil(start + MILLISECONDS.toNanos(delay));
+            var producer = new KafkaProducer<>(config(in.producer, Map.of()), bytes, bytes);
+            producer.partitionsFor(name); // Otherwise the warm-up would fetch the metadata of all producers together.
+            producers.add(producer);
+        }
+        return producers;
+    }
+
     // A member knows its position in a partition once it has received a record from it.
-    void warmUp(Producer<byte[], byte[]> producer) throws Exception {
+    void warmUp(List<Producer<byte[], byte[]>> producers) throws Exception {
         await("the first records", () -> {
             for (int i = 0; i < 1000; i++) {
+                var producer = producers.get(i % producers.size());
                 producer.send(new ProducerRecord<>(name, i % in.partitions, null, value(WARM_UP, 100)));
                 Thread.sleep(2);
             }
             return warmPartitions.size() == in.partitions;
         });
-        producer.flush();
+        producers.forEach(Producer::flush);
         if (!in.share) await("the first commits", this::committed);
     }
 
@@ -157,17 +173,21 @@ public class Runner {
         }
     }
 
-    void produce(Producer<byte[], byte[]> producer) {
+    void produce(List<Producer<byte[], byte[]>> producers) {
         sleepUntil(0);
         log("traffic starts at " + LocalTime.now());
-        for (int i = 0, stage = 0; i < sent.length; i++) {
+        var stages = new int[producers.size()]; // the number of growths that each producer has seen
+        for (int i = 0; i < sent.length; i++) {
             int id = i;
             var item = in.records.get(id);
+            var producer = producers.get(item.producer);
+            int stage = stages[item.producer];
             sleepUntil(item.time);
             // partitionsFor reads the producer's cached metadata, as its partitioner would.
             while (stage < in.growth.size() && producer.partitionsFor(name).size() >= in.growth.get(stage).partitions) {
-                log("producer sees " + in.growth.get(stage++).partitions + " partitions");
+                log("producer " + item.producer + " sees " + in.growth.get(stage++).partitions + " partitions");
             }
+            stages[item.producer] = stage;
             partition[id] = item.slots[stage];
             sent[id] = now();
             sendLate.add(sent[id] - item.time);
@@ -176,7 +196,7 @@ public class Runner {
                 offset[id] = metadata.offset();
             });
         }
-        producer.flush();
+        producers.forEach(Producer::flush);
         if (Arrays.stream(acknowledged).anyMatch(t -> t < 0)) throw new IllegalStateException(name + ": a send failed");
     }
 
