@@ -33,6 +33,9 @@ type Setup struct {
 	Stops    []sim.Stop         // the periods in which members are paused or absent
 	Kafka    *sim.Kafka         // the properties of the clients; nil with ideal queues
 
+	// ProducersSee returns when each producer starts to use the layout of Resizes[i], in the typical timing.
+	ProducersSee func(i int) []int64
+
 	ParallelPartitions bool // each partition has a thread of its own
 	SchedulesTenants   bool // the consumers apply fair queuing or a quota
 
@@ -51,7 +54,7 @@ func SetupOf(e *Experiment) (Setup, error) {
 	return Setup{
 		Duration: c.Duration, Layouts: c.Layouts(), Resizes: c.Resizes, Members: c.Members, Stops: c.Stops, Kafka: c.Kafka,
 		ParallelPartitions: c.ParallelPartitions, SchedulesTenants: c.Fair != nil || c.Quota != nil,
-		Completion: c.Completion,
+		ProducersSee: c.ProducersSee, Completion: c.Completion,
 	}, nil
 }
 

@@ -113,6 +113,9 @@ func (w *Workload) Produce(ctx context.Context, cluster Cluster, topic string,
 }
 
 // A producer sends a workload on schedule.
+//
+// One client stands for all producers of the scenario, and each of those starts to use new partitions at its simulated
+// moment. Separate clients would refresh their metadata together, unless they had started minutes apart.
 type producer struct {
 	*Workload
 	topics []string // one per topic of the layouts
@@ -141,7 +144,10 @@ func (p *producer) connect(ctx context.Context, cluster Cluster) (*kafka.Client,
 	batch := int64(1_000_000) // kgo's default
 	if k := p.config.Kafka; k != nil {
 		batch = k.BatchBytes
-		opts = append(append(opts, kgo.ProducerLinger(time.Duration(k.Linger))), metadataAge(k.ProducerMetadataAge)...)
+		opts = append(opts, kgo.ProducerLinger(time.Duration(k.Linger)))
+	}
+	if len(p.layouts) > 1 { // The client must know of new partitions before the first producer uses them.
+		opts = append(opts, metadataAge(0)...)
 	}
 	// Like Java, allow a record that is larger than batch.size. The margin is for headers.
 	const margin, limit = 1024, 100 << 20 // kgo's limit for a request
@@ -163,7 +169,11 @@ func (p *producer) run(ctx context.Context, client *kafka.Client) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var start time.Time
-	n, layout := 0, 0
+	var seen [][]int64 // by resize and producer
+	for i := range p.config.Resizes {
+		seen = append(seen, p.config.ProducersSee(i))
+	}
+	n := 0
 	err := bench.Generate(ctx, p.experiment, func(from *bench.Record) error {
 		if n == 0 {
 			start = time.Now()
@@ -172,8 +182,11 @@ func (p *producer) run(ctx context.Context, client *kafka.Client) error {
 		if !sleep(ctx, time.Duration(from.Time)-time.Since(start)) {
 			return ctx.Err()
 		}
-		for layout+1 < len(p.layouts) && int64(p.layouts[layout+1][0].Partitions) <= p.known.Load() {
-			layout++
+		layout := 0
+		for i, resize := range p.config.Resizes {
+			if seen[i][from.Producer] <= from.Time && int64(resize.Layout[0].Partitions) <= p.known.Load() {
+				layout = i + 1
+			}
 		}
 		slot, now := from.Slots[layout], time.Since(start)
 		topic, number := p.layouts[len(p.layouts)-1].At(int(slot))

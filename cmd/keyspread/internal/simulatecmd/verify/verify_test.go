@@ -158,6 +158,19 @@ func TestAddedPartitions(t *testing.T) {
 	}
 }
 
+// The three producers switch 1, 2 and 3 s after the growth, and the group finds the new partitions after the traffic.
+// The moved keys send about 100/s. A third of that is overtaken for one second and two thirds for another, or 100 records.
+func TestProducersSeeAddedPartitionsApart(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	t.Parallel()
+	c := prepare(t, short, "workload={duration: 3500ms, rate: 200/s, keys: 20, producers: 3}",
+		"changes=[{at: 100ms, partitions: 8}]", "kafka.producer={metadata.max.age.ms: 4000}",
+		"kafka.consumer={metadata.max.age.ms: 7000, fetch.max.wait.ms: 50, "+
+			"auto.commit.interval.ms: 100, heartbeat.interval.ms: 50, auto.offset.reset: earliest}")
+	r := startFake(t).measure(t, c)
+	assert.Assert(t, 50 < r.ReorderedRecords && r.ReorderedRecords < 150, r.ReorderedRecords)
+}
+
 func TestCancelCleansUp(t *testing.T) {
 	t.Parallel()
 	for _, key := range []kmsg.Key{kmsg.CreateTopics, kmsg.OffsetCommit, kmsg.SyncGroup, kmsg.Produce} {
