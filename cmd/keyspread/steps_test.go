@@ -24,7 +24,7 @@ func TestStepsForAddingPartitionsAgree(t *testing.T) {
 	const change = " example:flights -p 12 --to 24 --format json"
 	churn := procedureOf(t, quickShell(t, "", "keyspread churn"+change))
 	plan := procedureOf(t, quickShell(t, "", "keyspread plan --rate 1000/s --consumer-rate 1000/s"+change))
-	assert.Equal(t, len(churn.Steps), 7)
+	assert.Equal(t, len(churn.Steps), 8)
 	plan.Steps = slices.DeleteFunc(plan.Steps, func(s reports.Step) bool { return s.Action == "run-consumers" })
 	pause := slices.IndexFunc(plan.Steps, func(s reports.Step) bool { return s.Action == "pause-producers" })
 	assert.Check(t, strings.Contains(plan.Steps[pause].Text, " 6 s "), "only plan has the rates for an estimate")
@@ -36,7 +36,7 @@ func TestStepsForAddingPartitionsAgree(t *testing.T) {
 	assert.Check(t, strings.Contains(readText(t, "guides/reference/add-partitions.md"), text.String()))
 }
 
-// The first step saves the same plan with its real keys, and no step shows a property from the command line.
+// A step saves the same plan with its real keys, and no step shows a property from the command line.
 func TestStepsSaveThePlan(t *testing.T) {
 	testmode.RaceNightly(t)
 	t.Parallel()
@@ -48,10 +48,10 @@ func TestStepsSaveThePlan(t *testing.T) {
 	assert.Check(t, !strings.Contains(redacted, "hunter2") && !strings.Contains(redacted, "ORD"))
 
 	steps := procedureOf(t, redacted).Steps
-	assert.Equal(t, steps[0].Action, "save-plan")
-	saved := quickShell(t, dir, steps[0].Command+" >/dev/null; cat plan.json")
+	assert.Equal(t, steps[1].Action, "save-plan")
+	saved := quickShell(t, dir, steps[1].Command+" >/dev/null; cat plan.json")
 	assert.Check(t, strings.Contains(saved, `"key": "ORD"`))
-	assert.DeepEqual(t, procedureOf(t, saved).Steps, steps[1:])
+	assert.DeepEqual(t, procedureOf(t, saved).Steps, slices.Concat(steps[:1], steps[2:]))
 	assert.Equal(t, steps[len(steps)-2].Command,
 		"keyspread check plan.json kafka://localhost:9092/airports --command-config 'my client.properties'")
 }

@@ -123,8 +123,7 @@ func (c Change) exportOffsets() reports.Step {
 func (c Change) importOffsets() reports.Step {
 	arguments := "--reset-offsets --from-file offsets.csv --execute --group " + words.ShellQuote(c.shareGroup())
 	return reports.Step{
-		Text: "Give those offsets to the share group, which would otherwise skip the backlog. This needs the tools of " +
-			"Kafka 4.4. With older ones, stop the producers instead, and let today's group finish first.",
+		Text:    "Give those offsets to the share group, which would otherwise skip the backlog.",
 		Command: c.tool("kafka-share-groups.sh", arguments),
 	}
 }
@@ -148,7 +147,7 @@ func (c Change) NewTopicProcedure() reports.Procedure {
 	}
 	create := next.createTopic()
 	create.Text = "Create a new topic. Add any other settings of the old one to this command, and copy its ACLs."
-	add(c.Instead != "", "confirm-consumers", c.confirmConsumers())
+	add(c.doubts() != nil, "confirm", reports.Step{Text: words.Join(" ", c.doubts()...)})
 	add(true, "create-topic", create)
 	add(true, "copy-records", reports.Step{Text: fmt.Sprintf("Start a job that copies %s to %s, from the beginning and "+
 		"in order, with tombstones, headers and timestamps. Its producer must hash the keys as the %s client does. "+

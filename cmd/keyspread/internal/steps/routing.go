@@ -11,7 +11,7 @@ import (
 
 // prepareProducers says what the team must build. It comes before every step that cannot be undone.
 func (c Change) prepareProducers() reports.Step {
-	var how, quotas, limits string
+	var how, quotas string
 	switch library := c.Client.Library(); {
 	case len(c.To.Pools) == 1: // The plan has only quotas.
 	case library == partition.FranzGo && c.To.Pools != nil:
@@ -25,19 +25,11 @@ func (c Change) prepareProducers() reports.Step {
 	default:
 		how = c.routingRule()
 	}
-	if c.Salts != nil {
-		how += " Or keep the stock partitioner, and append each listed key's salts in turn, one to each record."
-	}
 	if c.To.Pools != nil {
 		quotas = fmt.Sprintf("Enforce the quotas in %s with a token bucket for each tenant.", c.PlanFile)
 	}
-	if c.To.Choice == plan.Overflow {
-		limits = "Overflow does not work with acks=0, and small transactions make it divert more."
-	}
-	const build = "Build and test producers that follow the plan, but do not deploy them yet. Stop here if the " +
-		"topic is compacted or joined."
-	text := words.Join(" ", build, how, c.dropOldSalts(), quotas, limits, c.FleetLimit, `See "keyspread guide deploy".`)
-	return reports.Step{Text: text}
+	const build = "Build and test producers that follow the plan, but do not deploy them yet."
+	return reports.Step{Text: words.Join(" ", build, how, c.dropOldSalts(), quotas, `See "keyspread guide deploy".`)}
 }
 
 // usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka
@@ -65,18 +57,19 @@ func (c Change) routingRule() string {
 		"the client's own partitioner.", where, c.PlanFile)
 }
 
-func (c Change) deployPartitioner() reports.Step {
-	where := "every producer"
-	if !c.IsNew() && !c.Pauses() {
-		where += ", one at a time"
+// everyProducer also says whether the producers can go on while they are deployed.
+func (c Change) everyProducer() string {
+	if c.IsNew() || c.Pauses() {
+		return "every producer"
 	}
-	s := reports.Step{Text: fmt.Sprintf("Deploy %s and the new code to %s.", c.PlanFile, where)}
+	return "every producer, one at a time"
+}
+
+func (c Change) deployPartitioner() reports.Step {
+	s := reports.Step{Text: fmt.Sprintf("Deploy %s and the new code to %s.", c.PlanFile, c.everyProducer())}
 	if !c.Live {
 		s.Text += fmt.Sprintf(" The plan applies only to the topic %s%s.", c.Topic,
 			c.hint("; for another, plan with --topic"))
-	}
-	if c.Salts != nil {
-		s.Text += " The plan file and any settings are only for producers that do not append salts."
 	}
 	if c.usesJar() {
 		s.Properties = []string{"partitioner.class=io.github.keyspread.PlanPartitioner", "keyspread.plan=" + c.PlanFile}

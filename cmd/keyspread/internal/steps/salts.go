@@ -2,7 +2,6 @@ package steps
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
@@ -36,19 +35,26 @@ func (k KeySalts) Suffixes() (text string) {
 	return text
 }
 
+// prepareSalts says what the team must build. The guide has the same plan with our partitioner.
+func (c Change) prepareSalts() reports.Step {
+	var list words.Clauses
+	list.Add(true, "Build and test producers that append these salts to their key in turn, one to each record, but do not deploy them yet.")
+	for _, k := range c.Salts.Keys {
+		list.Add(true, "Key %s: %s.", words.Name(k.Key), k.Suffixes())
+	}
+	list.Add(len(SaltedKeys(c.To)) < len(c.To.HotKeys), "A key with one salt only moves, and keeps its order.")
+	list.Add(true, "The salts need the stock partitioner, and hold %s. They are also under chosenSalts in %s.", c.Salts.Validity(), c.PlanFile)
+	list.Add(c.deployed().Routes(), "%s", words.Join(" ", c.removePartitioner(), c.dropOldSalts()))
+	return reports.Step{Text: words.Join(" ", list...)}
+}
+
 // stripSalts comes before any producer changes, because a consumer would take user-8831#7 for another user.
 func (c Change) stripSalts() reports.Step {
-	s := reports.Step{Text: fmt.Sprintf("With the keyspread partitioner, skip this step. To keep the stock "+
-		"partitioner, producers append the following salts, which hold %s. First deploy consumers that strip the "+
-		"salts from these keys, in every group.", c.Salts.Validity())}
-	for _, k := range c.Salts.Keys {
-		s.Text += fmt.Sprintf(" Key %s: %s.", words.Name(k.Key), k.Suffixes())
-	}
-	s.Text += fmt.Sprintf(" The salts are also under chosenSalts in %s.", c.PlanFile)
-	if slices.ContainsFunc(c.Salts.Keys, func(k KeySalts) bool { return len(k.Salts) == 1 }) {
-		s.Text += " A key with one salt only moves, and keeps its order."
-	}
-	return s
+	return reports.Step{Text: "In every group, deploy consumers that strip those salts from those keys."}
+}
+
+func (c Change) appendSalts() reports.Step {
+	return reports.Step{Text: fmt.Sprintf("Deploy the code that appends the salts to %s.", c.everyProducer())}
 }
 
 // dropOldSalts is needed because a key with a suffix matches no routing, and hashes elsewhere on another count.

@@ -162,8 +162,8 @@ func (c Change) runsEarly() bool {
 	return c.Pauses() && (c.To.Threads > 1 || fillsGroup)
 }
 
-// Procedure puts the steps in a safe order. Partitions cannot be removed, so every precondition comes before they are
-// added. The partitioner comes after them, because it uses the stock hash while the count differs from its plan.
+// Procedure puts the steps in a safe order. Partitions cannot be removed, so the first step has every reason to stop.
+// The routing comes after the partitions, because it holds only for the count of its plan.
 func (c Change) Procedure() reports.Procedure {
 	if c.IsEmpty() {
 		text := "The topic, its producers and the size of the group need no change."
@@ -182,10 +182,11 @@ func (c Change) Procedure() reports.Procedure {
 			steps = append(steps, s)
 		}
 	}
-	add(c.confirmConsumers().Text != "", "confirm-consumers", c.confirmConsumers)
+	add(c.confirm().Text != "", "confirm", c.confirm)
 	add(c.Routes() && c.Save != "", "save-plan", c.savePlan)
+	add(c.Salts != nil, "prepare-producers", c.prepareSalts)
 	add(c.Salts != nil, "strip-salts", c.stripSalts)
-	add(c.Routes(), "prepare-producers", c.prepareProducers)
+	add(c.Routes() && c.Salts == nil, "prepare-producers", c.prepareProducers)
 	add(c.LiveGroups.NeedsRepair(), "repair-consumers", c.repairConsumers)
 	add(c.IsNew(), "create-topic", c.createTopic)
 	add(c.IsNew() && c.KeyField != "" && !c.DropsKey(), "set-key", c.setKey)
@@ -196,7 +197,8 @@ func (c Change) Procedure() reports.Procedure {
 	add(c.Pauses(), "drain", c.drain)
 	add(c.Grows(), "add-partitions", c.addPartitions)
 	add(c.SwitchesHashing(), "switch-producers", c.switchProducers)
-	add(c.Routes(), "deploy-partitioner", c.deployPartitioner)
+	add(c.Routes() && c.Salts == nil, "deploy-partitioner", c.deployPartitioner)
+	add(c.Salts != nil, "append-salts", c.appendSalts)
 	add(c.DropsKey(), "drop-key", c.dropKey)
 	add(c.Shares() && !c.IsNew(), "export-offsets", c.exportOffsets)
 	add(c.Shares() && !c.IsNew(), "import-offsets", c.importOffsets)
@@ -208,7 +210,8 @@ func (c Change) Procedure() reports.Procedure {
 	add(true, "verify", c.checkLag)
 	steps[len(steps)-1].Text = words.Join(" ", steps[len(steps)-1].Text, c.Later)
 	if c.HasProperties {
-		steps[0].Text += " (The commands leave out your -X properties. Put them in a file for --command-config.)"
+		first := slices.IndexFunc(steps, func(s reports.Step) bool { return s.Command != "" }) // The last step has one.
+		steps[first].Text += " (The commands leave out your -X properties. Put them in a file for --command-config.)"
 	}
 	return reports.Procedure{Steps: steps, Undo: c.undo()}
 }
@@ -254,33 +257,41 @@ func (c Change) topicCommand(verb string) string {
 }
 
 func (c Change) savePlan() reports.Step {
-	text := "Save the plan for the producers."
+	text := "Save the plan."
 	if c.Live {
-		text += fmt.Sprintf(" This reads the topic again, so check that the file has %s.",
-			units.Plural(c.To.Partitions, "partition"))
+		text += " This reads the topic again, so follow the steps in the file if they differ from these."
 	}
 	return reports.Step{Text: text, Command: c.Save}
 }
 
-func (c Change) growsUnderStreams() bool { return c.Grows() && c.Consumer == partition.KafkaStreams }
+// confirm has the conditions of the change, so that nobody learns of one after a deployment.
+func (c Change) confirm() reports.Step {
+	var list words.Clauses
+	onlyQuotas := len(c.To.Pools) == 1
+	movesKeys := c.Grows() || c.Routes() && !onlyQuotas || c.SwitchesHashing() || c.DropsKey()
+	list.Add(movesKeys, "Stop here if the topic is compacted or joined, because its keys must then stay on their partitions.")
+	list.Add(c.Grows() && c.Consumer == partition.KafkaStreams, "If the application has state, stop here: after the topic "+
+		"has grown, it would not start again, because its changelog topics keep today's partition count.")
+	list.Add(c.To.Choice == plan.Salted, "Confirm that no group needs the records of a salted key in order.")
+	list.Add(c.Salts != nil, "No real key may look like a key with its salt.")
+	list.Add(c.To.Choice == plan.Overflow || c.DropsKey(), "Confirm that no group needs the records of a key in order.")
+	list.Add(c.To.Choice == plan.Overflow, "Overflow does not work with acks=0, and small transactions make it divert more.")
+	list.Add(c.Routes() && c.FleetLimit != "", "%s", c.FleetLimit)
+	list.Add(c.Shares(), "Confirm that the consumers need no order, and that the brokers run Kafka 4.2 or later.")
+	list.Add(c.Shares() && !c.IsNew(), "Handing over the offsets needs the tools of Kafka 4.4. With older ones, stop the "+
+		"producers instead, and let today's group finish first.")
+	return reports.Step{Text: strings.Join(append(c.doubts(), list...), " ")}
+}
 
-func (c Change) confirmConsumers() reports.Step {
-	var instead, confirm, shared, state string
-	if c.growsUnderStreams() && !c.Today.Joined && !c.Today.Compacted {
-		state = "If the application has state, stop here: after the topic has grown, it would not start again, because " +
-			"its changelog topics keep today's partition count."
-	}
-	if c.Instead != "" {
-		instead = fmt.Sprintf("First try to %s. If that works, stop here.", c.Instead)
-	}
-	if finding.Has(c.Findings, lag.ParallelPartitions) {
-		confirm = fmt.Sprintf("Confirm that a consumer processes one record at a time. If not, stop here%s.",
-			c.hint(", and plan with --processing-time"))
-	}
+// doubts are the reasons why the change may be needless, or may not help.
+func (c Change) doubts() (list words.Clauses) {
+	list.Add(c.Instead != "", "First try to %s. If that works, stop here.", c.Instead)
+	list.Add(finding.Has(c.Findings, lag.ParallelPartitions), "Confirm that a consumer processes one record at a time. "+
+		"If not, stop here%s.", c.hint(", and plan with --processing-time"))
 	if f, found := finding.Find(c.Findings, finding.SharedLimit); found && f.Partitions == 0 {
-		shared = words.SharedLimitCheck(f) + " If there is such a limit, stop here."
+		list = append(list, words.SharedLimitCheck(f)+" If there is such a limit, stop here.")
 	}
-	return reports.Step{Text: words.Join(" ", instead, confirm, shared, state)}
+	return list
 }
 
 func (c Change) dropKey() reports.Step {
@@ -379,7 +390,7 @@ func (c Change) runConsumers() reports.Step {
 
 func (c Change) runShareGroup() reports.Step {
 	const defaultMaxSize = 200
-	text := fmt.Sprintf("Run %s (%s, Kafka 4.2 or later)", GroupOf(c.To), c.Consumer.Share.API)
+	text := fmt.Sprintf("Run %s (%s)", GroupOf(c.To), c.Consumer.Share.API)
 	switch {
 	case c.IsNew():
 		text += ". It starts at the end of the topic, so let it fetch before any producer starts."
@@ -406,20 +417,22 @@ func (c Change) drain() reports.Step {
 }
 
 func (c Change) addPartitions() reports.Step {
-	return reports.Step{
-		Text:    "Add the partitions, unless the topic is compacted or joined. This cannot be undone.",
-		Command: c.topicCommand("alter"),
-	}
+	return reports.Step{Text: "Add the partitions. This cannot be undone.", Command: c.topicCommand("alter")}
 }
 
 // removeInterceptor belongs wherever Java producers give up overflow.
 const removeInterceptor = "Remove PlanInterceptor together with the partitioner, or the producers do not start."
 
-func (c Change) switchProducers() reports.Step {
+func (c Change) removePartitioner() string {
 	text := "Remove any routing or custom partitioner from the producers."
 	if c.deployed() == plan.Overflow && c.Client.Library() == partition.Java {
 		text += " " + removeInterceptor
 	}
+	return text
+}
+
+func (c Change) switchProducers() reports.Step {
+	text := c.removePartitioner()
 	if c.KeyField != "" {
 		text += fmt.Sprintf(" Make %s the key of their records.", c.KeyField) + c.templateAdvice()
 	}
@@ -487,8 +500,7 @@ func (c Change) undo() string {
 	add(c.reroutes() && c.needsOrder(), "Going back to the old routing moves keys, so "+
 		"stop the producers and drain every group first.")
 	add(c.Routes() && !(c.reroutes() && c.needsOrder()), "You can go back one producer at a time.")
-	add(c.Salts != nil, "With salts, change the producers back first. The consumers must strip the salts for as long as "+
-		"the topic holds salted records.")
+	add(c.Salts != nil, "The consumers must strip the salts for as long as the topic holds salted records.")
 	add(c.To.Choice == plan.Overflow && c.usesJar(), removeInterceptor)
 	if !c.IsNew() {
 		add(c.Shares(), "To return to the old group, stop the producers, drain the share group, and reset the old "+

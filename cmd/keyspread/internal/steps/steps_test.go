@@ -87,6 +87,7 @@ func checkOrder(t *testing.T, c Change, movesOrderedKey bool) {
 	for _, s := range procedure.Steps {
 		assert.Assert(t, !slices.Contains(actions, s.Action), "%s is repeated", s.Action)
 		actions = append(actions, s.Action)
+		assert.Check(t, len(actions) == 1 || !strings.Contains(s.Text, "compacted"), "%s has a condition", s.Action)
 		for _, property := range s.Properties {
 			property = strings.TrimPrefix(property, "mp.messaging.incoming.records.") // SmallRye passes these on.
 			setAt[property] = cmp.Or(setAt[property], s.Action)
@@ -112,7 +113,7 @@ func checkOrder(t *testing.T, c Change, movesOrderedKey bool) {
 	assert.Equal(t, slices.Contains(actions, "pause-producers"), drains)
 	assert.Equal(t, slices.Contains(actions, "deploy-partitioner"), c.To.Choice.Routes())
 	if grows {
-		inOrder("check-offsets", setAt["auto.offset.reset=earliest"], "add-partitions")
+		inOrder("confirm", "check-offsets", setAt["auto.offset.reset=earliest"], "add-partitions")
 		assert.Check(t, strings.Contains(procedure.Undo, "cannot be removed"))
 	}
 	if grows && drains {

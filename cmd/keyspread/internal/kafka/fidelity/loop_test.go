@@ -252,7 +252,7 @@ func (s *system) follow(p planFile) {
 		case "check-plan":
 			s.awaitRecovery()
 		case "prepare-producers": // The jar is on their class path.
-		case "confirm-consumers", "verify": // The handlers are as the plan assumes, and the lag has drained.
+		case "confirm", "verify": // The handlers are as the plan assumes, and the lag has drained.
 		default:
 			t.Fatalf("unknown action %q", step.Action)
 		}
