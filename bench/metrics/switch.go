@@ -23,14 +23,31 @@ type Switch struct {
 	// each hour that the overload has lasted.
 	PerHour bool `json:"perHourOfOverload"`
 
-	// PauseSeconds is how long today's group takes to finish the backlog, if the producers stop. Nothing is then overtaken.
-	PauseSeconds float64 `json:"pauseSeconds"`
-	// AtRiskSeconds is the least time that the new group takes to finish those records, if the producers go on. Until
-	// then, newer records can overtake them.
-	AtRiskSeconds float64 `json:"atRiskSeconds"`
+	// BacklogSeconds is how long today's group takes to finish the backlog, if the producers stop. A pause takes longer; see [Drain].
+	BacklogSeconds float64 `json:"backlogSeconds"`
 	// RecoverySeconds is the time until the lag is gone, if the producers go on at the peak rate. It is nil if a consumer
 	// has no spare capacity, or if that rate is unknown.
 	RecoverySeconds *float64 `json:"recoverySeconds"`
+}
+
+// A Drain estimates how long today's topic takes to finish its records once the producers have stopped. It is calculated,
+// for today's peak rate. The pause lasts for the drain, and then until every producer has restarted.
+type Drain struct {
+	// Seconds is the time without a backlog.
+	Seconds float64 `json:"seconds"`
+	// SecondsPerHour is what each hour at the peak adds, because consumers fall behind. It is 0 if they keep up.
+	SecondsPerHour float64 `json:"secondsPerHour"`
+}
+
+// AtRisk is the calculated period in which moved keys can lose their order, if partitions are added while today's
+// producers and consumers run. Each client sees the new partitions at its own next metadata refresh.
+type AtRisk struct {
+	RefreshSeconds float64 `json:"refreshSeconds"` // until the last client has seen the new partitions
+	Seconds        float64 `json:"seconds"`        // that time, plus the time for the backlog if that is known
+	SecondsPerHour float64 `json:"secondsPerHour"` // what each hour of overload adds; 0 if the lag is measured
+	// Records is what the moved keys send in Seconds at the peak, and 0 without a rate. It is a limit, and not a forecast.
+	Records        int64 `json:"records,omitempty"`
+	WaitingRecords int64 `json:"waitingRecords,omitempty"` // the moved keys' part of a measured lag, which is at risk too
 }
 
 // A Bound holds what no routing can beat, for one partition count and one consumer group. A strategy that adds

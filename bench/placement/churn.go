@@ -216,6 +216,7 @@ func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*c
 			return nil, fmt.Errorf("convert the keys from %v to %v: %w", from.Encoding, to.Encoding, err)
 		}
 	}
+	o.Consumer = cmp.Or(o.Consumer, from.Client.Library())
 	if o.Progress == nil {
 		o.Progress = func() {}
 	}

@@ -270,9 +270,9 @@ func TestEffects(t *testing.T) {
 	got := c.Churn(18).Effects
 	// Each of the 12 partitions lags by about 120,000 records, of which two thirds move. On 18 partitions, the first of the
 	// 12 consumers has two of the old ones.
-	assert.Check(t, scalar.EqualWithinRel(float64(*got.OvertakenRecords), 12*120_000*2/3, 0.03), *got.OvertakenRecords)
-	assert.Check(t, scalar.EqualWithinRel(got.Switch.PauseSeconds, 60, 1e-9), got.Switch.PauseSeconds)
-	assert.Check(t, scalar.EqualWithinRel(got.Switch.AtRiskSeconds, 120, 0.02), got.Switch.AtRiskSeconds)
+	assert.Check(t, scalar.EqualWithinRel(float64(got.AtRisk.WaitingRecords), 12*120_000*2/3, 0.03), got.AtRisk)
+	assert.Check(t, scalar.EqualWithinRel(got.Switch.BacklogSeconds, 60, 1e-9), got.Switch.BacklogSeconds)
+	assert.Check(t, scalar.EqualWithinRel(got.AtRisk.Seconds-300, 120, 0.02), got.AtRisk)
 	if got.State.Of != "state" || got.State.BytesMoved != 6_654_100_000 || *got.State.SecondsAll != 200 ||
 		!scalar.EqualWithinAbs(*got.State.SecondsMoved, 133.082, 1e-9) {
 		t.Errorf("state: %+v", got.State)

@@ -9,8 +9,11 @@ import (
 // Effects estimates how a change affects ordering, compaction and state stores.
 type Effects struct {
 	// OvertakenRecords and Switch are as in a simulation. They need the ConsumerRate, and the Lag or the Rate.
-	OvertakenRecords *int            `json:"overtakenRecords"`
+	OvertakenRecords *int            `json:"overtakenRecords"` // nil if the topic grows
 	Switch           *metrics.Switch `json:"switch"`
+	Drain            *metrics.Drain  `json:"drain"` // as in a plan; nil if Switch is
+	// AtRisk is nil unless added partitions move the keys of a Kafka topic, and nothing else changes.
+	AtRisk *metrics.AtRisk `json:"atRisk"`
 
 	Compaction Compaction       `json:"compaction"` // applies only if the topic is compacted
 	State      StateMove        `json:"state"`      // applies only if consumers keep state by key

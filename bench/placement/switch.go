@@ -6,25 +6,26 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // switchCost returns what a change to m partitions costs; see package keyload. The keys must have been placed on those.
-// For invented keys, the result is over many names.
-func (c *churner) switchCost(m int) keyload.Cost {
+// For invented keys, the result is over many names. The utilisation is that of today's busiest consumer.
+func (c *churner) switchCost(m int, lag int64) (cost keyload.Cost, utilisation float64) {
 	p, n := c.Effects, c.from.Partitions
 	// Added partitions bring no consumers, so some of today's then have the backlog of several partitions.
 	group := func(partitions int) keyload.Group {
 		owners := c.assignor().Owners(partitions, cmp.Or(p.Consumers, n))
 		return keyload.Group{Owners: owners, Threads: 1, Rate: cmp.Or(p.ConsumerRate, 1)}
 	}
-	change := keyload.Change{LagMax: float64(p.Lag), Transit: sim.DefaultKafka(sim.Eager).Transit().Seconds()}
+	change := keyload.Change{LagMax: float64(lag), Transit: sim.DefaultKafka(sim.Eager).Transit().Seconds()}
 	load := c.load()
 	if c.namings != nil && c.from.Encoding == c.to.Encoding && c.hashesAlike() {
-		if cost := c.costOverNames(group(n), group(m), change); cost != nil {
-			return *cost
+		if cost, utilisation := c.costOverNames(group(n), group(m), change); cost != nil {
+			return *cost, utilisation
 		}
 	}
 	today := load.HashingBy(c.today.Client(), n, func(key int) partition.Placement { return c.before[key] })
@@ -34,14 +35,15 @@ func (c *churner) switchCost(m int) keyload.Cost {
 		change.To.Routing = load.HashingBy(c.digests.Client(), m, func(key int) partition.Placement { return c.after[key] })
 	}
 	change.Moves = load.Moves(today.SlotsOf, n, c.moves)
-	return load.Switch(change)
+	return load.Switch(change), load.Utilisation(change.From)
 }
 
 // costOverNames returns nil if the cost can be known only under the generated names.
-func (c *churner) costOverNames(from, to keyload.Group, change keyload.Change) *keyload.Cost {
+func (c *churner) costOverNames(from, to keyload.Group, change keyload.Change) (cost *keyload.Cost, utilisation float64) {
 	defer naming.IgnoreRefusal()
 	today := c.namings.StudyHashed(c.today, len(from.Owners), naming.Most).Today(from, change)
-	return new(today.Switch(c.namings.StudyHashed(c.digests, len(to.Owners), naming.Most), to))
+	later := c.namings.StudyHashed(c.digests, len(to.Owners), naming.Most)
+	return new(today.Switch(later, to)), naming.RangeOf(today.Utilisations(from)).Median
 }
 
 // hashesAlike reports whether the new client hashes every key that today's does.
@@ -56,17 +58,21 @@ func (c *churner) hashesAlike() bool {
 
 // assignor returns the default of the consumers' library.
 func (c *churner) assignor() assignor.Assignor {
-	return cmp.Or(assignor.Assignor(cmp.Or(c.Consumer, c.from.Client.Library()).Assignor), assignor.Range)
+	return cmp.Or(assignor.Assignor(c.Consumer.Assignor), assignor.Range)
 }
 
 // addSwitch sets the figures of a movement that depend on the consumers, or on the names of invented keys.
 func (c *churner) addSwitch(r *Movement, moved keyload.Moved) {
 	p := c.Effects
 	timed := r.Effects != nil && p.ConsumerRate > 0 && (p.Lag > 0 || p.Rate > 0)
-	if r.Keys == 0 || !timed && c.namings == nil {
+	if r.Keys == 0 {
 		return
 	}
-	cost := c.switchCost(r.To.Partitions)
+	var cost keyload.Cost
+	var utilisation float64
+	if timed || c.namings != nil {
+		cost, utilisation = c.switchCost(r.To.Partitions, p.Lag)
+	}
 	if c.namings != nil {
 		moved.KeysMoved = cost.KeysMoved * moved.Keys
 		moved.RecordsMoved = cost.RecordsMoved * moved.All
@@ -77,12 +83,28 @@ func (c *churner) addSwitch(r *Movement, moved keyload.Moved) {
 			r.Effects = effects(r, p)
 		}
 	}
-	if !timed {
-		return
+	if timed {
+		c.addTimes(r, cost, utilisation)
+	} else {
+		cost = keyload.Cost{RecordsMoved: moved.RecordShare()}
 	}
-	r.Effects.OvertakenRecords = new(int(math.Round(cost.Overtaken)))
-	r.Effects.Switch = cost.Switch()
+	// Another mapping takes a deployment, whose length is unknown.
+	if r.KeysMoved > 0 && r.SameMapping && c.from.Client.System == "Kafka" && r.Effects != nil && r.To.Partitions > r.From.Partitions {
+		r.Effects.AtRisk = cost.AtRisk(keyload.Refresh(c.from.Client.Library(), c.Consumer), p.Rate)
+	}
+}
+
+// addTimes sets the effects of the backlog.
+func (c *churner) addTimes(r *Movement, cost keyload.Cost, utilisation float64) {
+	e, p := r.Effects, c.Effects
+	e.Switch = cost.Switch()
+	if r.To.Partitions <= r.From.Partitions {
+		e.OvertakenRecords = new(int(math.Round(cost.Overtaken)))
+	}
 	if p.Rate == 0 { // The spare capacity is unknown.
-		r.Effects.Switch.RecoverySeconds = nil
+		e.Switch.RecoverySeconds, utilisation = nil, 0
+	} else if p.Lag > 0 { // A measured lag does not show whether the consumers fall behind.
+		cost, _ = c.switchCost(r.To.Partitions, 0)
 	}
+	e.Drain = &metrics.Drain{Seconds: keyload.DrainSeconds(c.Consumer, utilisation, p.ConsumerRate), SecondsPerHour: cost.PerHour.Pause}
 }

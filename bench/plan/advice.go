@@ -36,7 +36,7 @@ type Advice struct {
 	Today     *Baseline       `json:"today,omitempty"`        // nil for a new topic
 	Faster    *Faster         `json:"faster,omitempty"`       // nil unless faster consumers would bring today's topic to the limit
 	Binding   *Binding        `json:"binding,omitempty"`      // nil unless one limit forces a refusal, or added partitions
-	Drain     *Drain          `json:"drain,omitempty"`        // nil for a new topic
+	Drain     *metrics.Drain  `json:"drain,omitempty"`        // nil for a new topic
 	Oversized *Oversized      `json:"oversizedKey,omitempty"` // nil if every key can be kept in order
 	Brokers   *cluster.Report `json:"brokers,omitempty"`      // nil without a cluster or a feasible plan
 	Window    *Window         `json:"window,omitempty"`       // nil without times
@@ -249,7 +249,8 @@ type Proposal struct {
 	// These describe the switch from today's topic, as in a [bench.Result]. They are nil for a new topic.
 	KeysMovedShare    *float64        `json:"keysMovedShare,omitempty"`
 	RecordsMovedShare *float64        `json:"recordsMovedShare,omitempty"`
-	OvertakenRecords  *int            `json:"overtakenRecords,omitempty"`
+	OvertakenRecords  *int            `json:"overtakenRecords,omitempty"` // nil if the topic grows
+	AtRisk            *metrics.AtRisk `json:"atRisk,omitempty"`           // of only adding the partitions; nil unless that moves keys
 	Switch            *metrics.Switch `json:"switch,omitempty"`
 
 	Headroom *Headroom `json:"headroom,omitempty"` // nil for a plan without a size

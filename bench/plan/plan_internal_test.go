@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -105,7 +106,7 @@ func TestBlockerWithdrawsEveryPlan(t *testing.T) {
 	kept, blocker := finding.Finding{Code: finding.ShortTrace}, finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker}
 	a := &Advice{
 		Plans: []*Proposal{{Feasible: true}}, Routing: new(deploy.Plan), Evidence: new(Evidence), Brokers: new(cluster.Report),
-		Count: new(Count), Faster: new(Faster), Binding: new(Binding), Drain: new(Drain), Oversized: new(Oversized),
+		Count: new(Count), Faster: new(Faster), Binding: new(Binding), Drain: new(metrics.Drain), Oversized: new(Oversized),
 		KeyMargin: new(KeyMargin),
 	}
 	a.AddFindings(kept, finding.Finding{Code: finding.AddsPartitions}, finding.Finding{Code: finding.NoisyPlan})

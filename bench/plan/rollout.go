@@ -3,26 +3,12 @@ package plan
 import (
 	"cmp"
 	"context"
-	"time"
 
-	"github.com/keyspread/keyspread/bench/internal/engine"
-	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
 )
 
 // This file has the figures for carrying out a plan. A plan is sized for the horizon, but carried out at today's rate.
-
-// A Drain estimates how long today's topic takes to finish its records once the producers have stopped, which is the
-// part of a pause that no script can shorten. It is calculated, for today's peak rate.
-type Drain struct {
-	// Seconds is the time without a backlog.
-	Seconds float64 `json:"seconds"`
-	// SecondsPerHour is what each hour at the peak adds, because consumers fall behind. It is 0 if they keep up.
-	SecondsPerHour float64 `json:"secondsPerHour"`
-}
-
-// usualCommitInterval is the default of auto.commit.interval.ms in Java and librdkafka. The lag shows a finished record
-// only after the next commit.
-const usualCommitInterval = 5 * time.Second
 
 // beforeGrowth returns a ranker for today's rate.
 func (p *planner) beforeGrowth() ranker {
@@ -136,20 +122,12 @@ func (r ranker) groupUpTo(ctx context.Context, choice Choice, largest allocation
 
 // drain estimates how long today's topic takes to empty. Today's group has built the backlog. The group of the allocation
 // clears it, and may already be the plan's larger one.
-func (p *planner) drain(draining allocation) *Drain {
+func (p *planner) drain(draining allocation) *metrics.Drain {
 	r := p.beforeGrowth()
-	// The formula below grows without limit towards 100%, which a real queue would take very long to follow. So a
-	// fuller queue is counted as at 95%, or 20 times the processing time, and as a backlog only above 100%. That can
-	// understate the wait after a long time just below 100%.
-	const busiestQueue = 0.95
 	u := r.utilisation(r.typical(draining))
-	// In an M/M/1 queue, the time until a record is done is exponential too, and 1/(1-u) times the processing time.
-	// Constant times give a shorter queue, so the estimate is safe for them too.
-	queue := engine.ServiceP99(sim.Service{Rate: r.demand.serviceRate()}) / 1e9 / (1 - min(u, busiestQueue))
-	commit := max(usualCommitInterval, r.demand.Consumer().CommitInterval)
-	d := &Drain{Seconds: commit.Seconds() + queue}
+	d := &metrics.Drain{Seconds: keyload.DrainSeconds(r.demand.Consumer(), u, r.demand.serviceRate())}
 	if u > 1 { // Otherwise the backlog is gone before the pause.
-		d.SecondsPerHour = p.switchCost(draining, nil).PerHour.AtRisk
+		d.SecondsPerHour = p.switchCost(draining, nil).PerHour.Inherited
 	}
 	return d
 }

@@ -5,14 +5,16 @@ import (
 	"testing"
 
 	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/metrics"
 )
 
 func TestTimeToDrain(t *testing.T) {
 	p := evenLoad(t, Demand{PeakRate: 300, Partitions: 6, Consumers: 1})
 	p99 := math.Log(100) / 100
-	assert.DeepEqual(t, p.drain(keyHash(6)), &Drain{Seconds: 5 + p99/0.5}, rounding)
+	assert.DeepEqual(t, p.drain(keyHash(6)), &metrics.Drain{Seconds: 5 + p99/0.5}, rounding)
 	// One consumer leaves 200/s, which two clear in the same time.
-	assert.DeepEqual(t, p.drain(withGroup(6, 2)), &Drain{Seconds: 5 + 20*p99, SecondsPerHour: 3600}, rounding)
+	assert.DeepEqual(t, p.drain(withGroup(6, 2)), &metrics.Drain{Seconds: 5 + 20*p99, SecondsPerHour: 3600}, rounding)
 }
 
 func TestGroupToStartWith(t *testing.T) {
@@ -41,7 +43,7 @@ func TestGroupToStartWith(t *testing.T) {
 			assert.DeepEqual(t, plan.Headroom, &Headroom{TodayRate: 240, TodayUtilisation: 0.5, TodayUtilisationOneDown: new(0.75)}, rounding)
 		}
 		if c.d.PerThread {
-			assert.DeepEqual(t, a.Drain, &Drain{Seconds: 5 + math.Log(100)/100/0.625}, rounding)
+			assert.DeepEqual(t, a.Drain, &metrics.Drain{Seconds: 5 + math.Log(100)/100/0.625}, rounding)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -123,6 +125,24 @@ func (p *planner) addSwitch(out *Proposal, a allocation) {
 		cost.RecordsMoved = max(cost.RecordsMoved, s.SplitShare)
 	}
 	out.KeysMovedShare, out.RecordsMovedShare = &cost.KeysMoved, &cost.RecordsMoved
-	out.OvertakenRecords = new(int(math.Round(cost.Overtaken)))
 	out.Switch = cost.Switch()
+	if a.partitions <= p.demand.Partitions {
+		out.OvertakenRecords = new(int(math.Round(cost.Overtaken)))
+	} else {
+		out.AtRisk = p.atRisk(a.partitions, lag)
+	}
+}
+
+// atRisk returns the risk of adding partitions without any other step, so with plain hashing and today's group.
+func (p *planner) atRisk(partitions int, lag []float64) *metrics.AtRisk {
+	cost := p.switchCost(p.unchanged(partitions), lag)
+	if cost.KeysMoved == 0 {
+		return nil
+	}
+	d := p.beforeGrowth().demand
+	rate := d.recordRate()
+	if d.By == placement.Bytes && d.RecordBytes == 0 { // An assumed size gives no limit.
+		rate = 0
+	}
+	return cost.AtRisk(keyload.Refresh(p.Digests.Client().Library(), d.Consumer()), rate)
 }

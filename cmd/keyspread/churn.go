@@ -37,7 +37,7 @@ func defineChurn(r *runner) action {
 	bind(r, &o.ToEncoding, optional(r.source.ParseEncoding), "to-key-encoding NAME", "new key encoding")
 	r.group = "Effects"
 	bind(r, &e.Lag, units.ParseCount, "lag N", "largest partition lag at the time of the change").requires("consumer-rate")
-	bind(r, &e.Rate, positiveRate, "rate RATE", "peak rate of the topic, which gives the recovery").requires("consumer-rate")
+	bind(r, &e.Rate, positiveRate, "rate RATE", "peak rate of the topic, which gives the records at risk")
 	r.peakFactorFlag(&e.Rate, new(float64))
 	bind(r, &e.ConsumerRate, positiveRate, "consumer-rate RATE", "throughput of one consumer")
 	bind(r, &e.Consumers, consumerCount, "consumers N", "size of the consumer group (default: one per partition today)").

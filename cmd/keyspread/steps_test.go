@@ -22,15 +22,13 @@ func procedureOf(t *testing.T, text string) (p reports.Procedure) {
 func TestStepsForAddingPartitionsAgree(t *testing.T) {
 	t.Parallel()
 	const change = " example:flights -p 12 --to 24 --format json"
-	churn := procedureOf(t, quickShell(t, "", "keyspread churn"+change))
-	plan := procedureOf(t, quickShell(t, "", "keyspread plan --rate 1000/s --consumer-rate 1000/s"+change))
-	assert.Equal(t, len(churn.Steps), 8)
+	const rates = " --rate 1000/s --consumer-rate 1000/s"
+	plan := procedureOf(t, quickShell(t, "", "keyspread plan"+change+rates))
 	plan.Steps = slices.DeleteFunc(plan.Steps, func(s reports.Step) bool { return s.Action == "run-consumers" })
-	pause := slices.IndexFunc(plan.Steps, func(s reports.Step) bool { return s.Action == "pause-producers" })
-	assert.Check(t, strings.Contains(plan.Steps[pause].Text, " 6 s "), "only plan has the rates for an estimate")
-	plan.Steps[pause].Text = churn.Steps[pause].Text
-	assert.DeepEqual(t, plan, churn)
+	assert.Check(t, len(plan.Steps) == 8 && strings.Contains(plan.Steps[3].Text, " 6 s "), plan.Steps)
+	assert.DeepEqual(t, plan, procedureOf(t, quickShell(t, "", "keyspread churn"+change+rates)))
 
+	churn := procedureOf(t, quickShell(t, "", "keyspread churn"+change))
 	var text strings.Builder
 	assert.NilError(t, reports.Encode(&text, reports.Text, &reports.Document{Procedure: churn}))
 	assert.Check(t, strings.Contains(readText(t, "guides/reference/add-partitions.md"), text.String()))

@@ -109,15 +109,15 @@ func TestSwitchFromAnOverload(t *testing.T) {
 	got := load.Switch(load.salting(pair(1)))
 	assert.DeepEqual(t, got, Cost{
 		KeysMoved: 1.0 / 3, RecordsMoved: 0.8, Overtaken: 60 * 50 * 0.8, Backlog: metrics.MinuteAtPeak,
-		Times: Times{Pause: 30, AtRisk: 30, Recovery: 300}, PerHour: Times{Pause: 1800, AtRisk: 1800, Recovery: 18_000},
+		Times: Times{Pause: 30, Inherited: 30, Recovery: 300}, PerHour: Times{Pause: 1800, Inherited: 1800, Recovery: 18_000},
 	}, rounding)
 	assert.DeepEqual(t, got.Switch(), &metrics.Switch{
-		Backlog: metrics.MinuteAtPeak, PerHour: true, PauseSeconds: 1800, AtRiskSeconds: 1800, RecoverySeconds: new(18_000.0),
+		Backlog: metrics.MinuteAtPeak, PerHour: true, BacklogSeconds: 1800, RecoverySeconds: new(18_000.0),
 	}, rounding)
 
 	// With threads, only the key falls behind, by 20/s. Its one thread later has 40/s to spare.
 	got = load.Switch(load.salting(pair(4)))
-	assert.DeepEqual(t, []any{got.Overtaken, got.Times}, []any{1200.0, Times{Pause: 12, AtRisk: 12, Recovery: 30}}, rounding)
+	assert.DeepEqual(t, []any{got.Overtaken, got.Times}, []any{1200.0, Times{Pause: 12, Inherited: 12, Recovery: 30}}, rounding)
 
 	load = steady(0, 120, 40, 0)
 	got = load.Switch(load.salting(pair(1)))
@@ -141,7 +141,7 @@ func TestSwitchAtAMeasuredLag(t *testing.T) {
 	c.LagMax = 1000
 	want := Cost{
 		KeysMoved: 1.0 / 3, RecordsMoved: 40.0 / 75, Overtaken: 800, Backlog: metrics.MeasuredLag,
-		Times: Times{Pause: 10, AtRisk: 15, Recovery: 60},
+		Times: Times{Pause: 10, Inherited: 15, Recovery: 60},
 	}
 	assert.DeepEqual(t, load.Switch(c), want, rounding)
 	c.Lag, c.LagMax = []float64{1000, 500}, 0
@@ -166,7 +166,7 @@ func TestHighestBacklogOfAReplay(t *testing.T) {
 
 func TestPauseIsThatOfToday(t *testing.T) {
 	today := Cost{Backlog: metrics.MinuteAtPeak, Times: Times{Pause: 2}, PerHour: Times{Pause: 120}}
-	lucky := Cost{Overtaken: 5, Backlog: metrics.MeanLag, Times: Times{Pause: 0.5, AtRisk: 1, Recovery: 2}}
+	lucky := Cost{Overtaken: 5, Backlog: metrics.MeanLag, Times: Times{Pause: 0.5, Inherited: 1, Recovery: 2}}
 	want := Cost{Overtaken: 5, Backlog: metrics.MinuteAtPeak, Times: Times{2, 4, 8}, PerHour: Times{120, 240, 480}}
 	assert.DeepEqual(t, lucky.From(today), want, rounding)
 }

@@ -75,8 +75,12 @@ type Change struct {
 	LagMax float64
 }
 
-// Times holds the fields of [metrics.Switch] in seconds. Recovery is infinite without spare capacity.
-type Times struct{ Pause, AtRisk, Recovery float64 }
+// Times holds how long a backlog takes, in seconds.
+type Times struct {
+	Pause     float64 // with today's group, and no new records
+	Inherited float64 // the same with the later group
+	Recovery  float64 // with the spare capacity of that group; infinite if there is none
+}
 
 // A Cost is what a [Change] costs.
 type Cost struct {
@@ -95,7 +99,7 @@ func (c Cost) Switch() *metrics.Switch {
 	if s.PerHour {
 		times = c.PerHour
 	}
-	s.PauseSeconds, s.AtRiskSeconds = times.Pause, times.AtRisk
+	s.BacklogSeconds = times.Pause
 	if !math.IsInf(times.Recovery, 1) {
 		s.RecoverySeconds = &times.Recovery
 	}
@@ -119,7 +123,7 @@ func (c Cost) From(today Cost) Cost {
 		if pause == 0 {
 			return Times{}
 		}
-		return Times{Pause: pause, AtRisk: pause * known.AtRisk / known.Pause, Recovery: pause * known.Recovery / known.Pause}
+		return Times{Pause: pause, Inherited: pause * known.Inherited / known.Pause, Recovery: pause * known.Recovery / known.Pause}
 	}
 	c.Backlog, c.Times, c.PerHour = today.Backlog, scaled(today.Times.Pause), scaled(today.PerHour.Pause)
 	return c
@@ -127,8 +131,8 @@ func (c Cost) From(today Cost) Cost {
 
 // DrainingAt returns the cost with the recovery of a group in which every consumer has the given utilisation.
 func (c Cost) DrainingAt(utilisation float64) Cost {
-	c.Times.Recovery = drainTime(c.Times.AtRisk, 1-utilisation)
-	c.PerHour.Recovery = drainTime(c.PerHour.AtRisk, 1-utilisation)
+	c.Times.Recovery = drainTime(c.Times.Inherited, 1-utilisation)
+	c.PerHour.Recovery = drainTime(c.PerHour.Inherited, 1-utilisation)
 	return c
 }
 
@@ -283,13 +287,13 @@ func (c Change) times(lanes []lane, backlog []float64, w *Window) Times {
 			times.Pause = max(times.Pause, backlog[i]/today.Rate)
 		}
 		if l.position >= 0 && later.limitsKeys() {
-			times.AtRisk = max(times.AtRisk, backlog[i]/later.Rate)
+			times.Inherited = max(times.Inherited, backlog[i]/later.Rate)
 		}
 	}
 	times.Pause = max(times.Pause, floats.Max(owned)/today.capacity())
-	times.AtRisk = max(times.AtRisk, floats.Max(inherited)/later.capacity())
+	times.Inherited = max(times.Inherited, floats.Max(inherited)/later.capacity())
 	if c.To.Routing == nil { // The old partition of a large key is taken to keep its thread as busy as the busiest consumer is.
-		times.Recovery = drainTime(times.AtRisk, 1-c.Utilisation)
+		times.Recovery = drainTime(times.Inherited, 1-c.Utilisation)
 	} else {
 		times.Recovery = c.recovery(lanes, backlog, inherited, w)
 	}

@@ -80,9 +80,9 @@ func MeanCost(costs []keyload.Cost) keyload.Cost {
 	mean.Overtaken /= float64(len(costs))
 	medians := func(of func(keyload.Cost) keyload.Times) keyload.Times {
 		return keyload.Times{
-			Pause:    rangeOf(costs, func(c keyload.Cost) float64 { return of(c).Pause }).Median,
-			AtRisk:   rangeOf(costs, func(c keyload.Cost) float64 { return of(c).AtRisk }).Median,
-			Recovery: rangeOf(costs, func(c keyload.Cost) float64 { return of(c).Recovery }).Median,
+			Pause:     rangeOf(costs, func(c keyload.Cost) float64 { return of(c).Pause }).Median,
+			Inherited: rangeOf(costs, func(c keyload.Cost) float64 { return of(c).Inherited }).Median,
+			Recovery:  rangeOf(costs, func(c keyload.Cost) float64 { return of(c).Recovery }).Median,
 		}
 	}
 	mean.Times = medians(func(c keyload.Cost) keyload.Times { return c.Times })

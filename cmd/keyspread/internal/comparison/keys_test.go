@@ -75,7 +75,7 @@ func TestRowsOfRandomTraces(t *testing.T) {
 		assert.Check(t, today.SplitShare == 0 && !today.SplitsAnyKey && *today.RecordsMovedShare == 0 && today.ReorderedShare == 0)
 		assert.Check(t, scalar.EqualWithinAbs(derived.SplitShare, wantSplit, 1e-6) && derived.SplitsAnyKey, "%g, not %g", derived.SplitShare, wantSplit)
 		assert.Check(t, scalar.EqualWithinAbs(*derived.RecordsMovedShare, wantMoved, 1e-6), "%g, not %g", *derived.RecordsMovedShare, wantMoved)
-		assert.Check(t, derived.ReorderedShare > 0 && derived.Switch.PauseSeconds == today.Switch.PauseSeconds)
+		assert.Check(t, derived.ReorderedShare > 0 && derived.Switch.BacklogSeconds == today.Switch.BacklogSeconds)
 		assert.DeepEqual(t, derived.Summary, rows[2].Summary)
 
 		// The customer keeps the order of each computed key, which a mix-up of the rows would lose.
@@ -89,7 +89,7 @@ func TestBacklogOfTodaysKeyIsOvertaken(t *testing.T) {
 	for path, key := range map[string]string{cmdtest.File(t, "a.csv", "key,count\na,6000\n"): "key", "keys=1": "user"} {
 		r := compareKeys(t, path, 30, "", key, "{"+key+"}:{random%100}")[1]
 		assert.Check(t, *r.OvertakenRecords == 1200 && r.SplitShare == 1 && r.ReorderedShare > 0, "%s: %+v", path, r.Summary)
-		assert.Check(t, scalar.EqualWithinRel(r.Switch.PauseSeconds, 7200, 1e-6))
+		assert.Check(t, scalar.EqualWithinRel(r.Switch.BacklogSeconds, 7200, 1e-6))
 	}
 }
 

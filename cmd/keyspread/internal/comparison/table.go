@@ -230,7 +230,7 @@ func (v View) marks() string {
 func (v View) switchTable() {
 	t := v.VerboseTable(fmt.Sprintf("The switch from %s on %s", v.origin, units.Plural(v.today, "partition")))
 	for _, r := range where(v.Results, func(r *scenario.Row) bool { return cell.OrNaN(r.KeysMovedShare) > 0 }) {
-		pause := cell.Seconds("pause", r.Switch.PauseSeconds)
+		pause := cell.Seconds("pause", r.Switch.BacklogSeconds)
 		if r.Switch.PerHour {
 			pause.Column += " per hour"
 		}

@@ -12,6 +12,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
@@ -233,7 +234,7 @@ func TestChangeForTheSteps(t *testing.T) {
 	v := pageOf(t, "grow").view()
 	v.Findings = []finding.Finding{{Code: finding.AddsPartitions}}
 	v.Salts = new(steps.ChosenSalts)
-	v.Drain = &plan.Drain{Seconds: 1}
+	v.Drain = &metrics.Drain{Seconds: 1}
 	c := v.changeTo(v.best)
 	assert.Check(t, c.Overloaded && c.Salts == nil && c.Drain == v.Drain && len(c.Findings) == 1)
 	assert.Check(t, c.Today.Consumers == 2 && c.Consumer.Name == "java" && c.Site.Topic == "even")

@@ -48,6 +48,7 @@ func (v planView) facts() []reports.Fact {
 	add("Order", v.order())
 	add("Salts", v.briefSalts())
 	add("The switch", v.theSwitch())
+	add("Without steps", v.changeTo(v.best).Risk())
 	add("Other groups", v.sizes())
 	if v.Today == nil && v.Demand.Joined {
 		add("Joins", fmt.Sprintf("a joined topic needs the same count, %d, and the same partitioner", first.Partitions))

@@ -241,8 +241,8 @@ func (v planView) addDetails(d *reports.Document) {
 	for _, p := range v.sized() {
 		more.Add(
 			cell.Text("remedy", p.Choice), cell.Ratio("imbalance", p.Imbalance), cell.Share("reordered", p.ReorderedShare),
-			cell.Share("keys moved", p.KeysMovedShare), layout.OvertakenCell(p.OvertakenRecords), layout.RecoveryCell(p.Switch),
-			v.backtestCell(p),
+			cell.Share("keys moved", p.KeysMovedShare), layout.OvertakenCell(p.OvertakenRecords), layout.AtRiskCell(p.AtRisk),
+			layout.RecoveryCell(p.Switch), v.backtestCell(p),
 		)
 	}
 	if g := v.Planned(); g != nil {

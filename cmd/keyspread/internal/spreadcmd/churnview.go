@@ -30,7 +30,7 @@ func ChurnView(flags remedy.Flags, s *ChurnResults) *reports.Document {
 	}
 	if len(s.Changes) > 0 {
 		describe(s.Changes[0].Input, s.Changes[0].Records, s.Changes[0].Keys, s.Changes[0].Findings)
-		churnChanges(flags, d, s.Changes)
+		s.addChanges(flags, d)
 	} else {
 		describe(s.Sweep.Input, s.Sweep.Records, s.Sweep.Keys, s.Sweep.Findings)
 		s.Changes = []*placement.Movement{}
@@ -58,9 +58,8 @@ func (s *ChurnResults) addSteps(d *reports.Document) {
 	case !finding.Has(m.Findings, finding.AddsPartitions), finding.Blocked(m.Findings):
 	case !keepsMapping(m):
 	default:
-		c := steps.Change{Site: *s.Site, Client: m.From.Client, To: &plan.Proposal{Partitions: m.To.Partitions}}
-		c.Consumer = cmp.Or(s.Consumer, c.Client.Library())
-		c.Today.Partitions = m.From.Partitions
+		c := s.change(m)
+		c.Site = *s.Site
 		s.Procedure = c.Procedure()
 		if s.Compacted || s.Joined {
 			d.Summarize("Do not add partitions, but move to a new topic. %s", steps.WhyKeysMustStay(s.Compacted))
@@ -68,6 +67,17 @@ func (s *ChurnResults) addSteps(d *reports.Document) {
 			s.Procedure = c.NewTopicProcedure()
 		}
 		d.Procedure = s.Procedure
+	}
+}
+
+// change returns a movement as a plan would have it, so that both commands give the same times in the same words.
+func (s *ChurnResults) change(m *placement.Movement) steps.Change {
+	e := cmp.Or(m.Effects, new(placement.Effects))
+	return steps.Change{
+		Site:   steps.Site{Switches: e.AtRisk == nil}, // Any change other than a growth is a deployment.
+		Client: m.From.Client, Consumer: cmp.Or(s.Consumer, m.From.Client.Library()), Drain: e.Drain,
+		Today: plan.Demand{Partitions: m.From.Partitions},
+		To:    &plan.Proposal{Partitions: m.To.Partitions, Switch: e.Switch, AtRisk: e.AtRisk},
 	}
 }
 
@@ -83,7 +93,8 @@ func changeName(r *placement.Movement) string {
 	return words.TopicName(r.From) + " to " + words.TopicName(r.To)
 }
 
-func churnChanges(flags remedy.Flags, d *reports.Document, changes []*placement.Movement) {
+func (s *ChurnResults) addChanges(flags remedy.Flags, d *reports.Document) {
+	changes := s.Changes
 	least := slices.MinFunc(changes, func(a, b *placement.Movement) int { return a.KeysMoved - b.KeysMoved })
 	verb := "moves"
 	if len(changes) > 1 {
@@ -96,7 +107,11 @@ func churnChanges(flags remedy.Flags, d *reports.Document, changes []*placement.
 			units.FormatPercent(cell.OrNaN(least.KeysMovedShare)), units.FormatPercent(cell.OrNaN(least.RecordsMovedShare)))
 	}
 	if slices.ContainsFunc(changes, func(r *placement.Movement) bool { return r.KeysMoved > 0 }) {
-		d.Summarize("Records of a moved key can be processed out of order until the old partition is drained.")
+		if risk := s.change(least).Risk(); risk != "" {
+			d.Summarize("Without the steps, the %s.", risk)
+		} else {
+			d.Summarize("A moved key is at risk of reordering until every producer has switched and the backlog is done.")
+		}
 		d.Explain("In a compacted topic, the last value of a moved key stays on its old partition and is never replaced.")
 		d.Explain("A consumer that uses offsets as versions drops updates of a moved key " +
 			"until the new offsets pass the old ones.")
@@ -123,8 +138,11 @@ func churnChanges(flags remedy.Flags, d *reports.Document, changes []*placement.
 			moved.Add(cell.Text("key", words.NameInCell(k.Key)), cell.Count("records", k.Records), cell.Share("share", k.Share),
 				cell.Count("from", k.From), cell.Count("to", k.To))
 		}
-		if r.Effects != nil {
-			churnEffects(d, r)
+		if risk := s.change(r).Risk(); risk != "" && risk != s.change(least).Risk() {
+			d.Note("%s: the %s.", changeName(r), risk)
+		}
+		if r.Effects != nil && r.KeysMoved > 0 {
+			churnEffects(d, r, s.change(r))
 		}
 		d.AddChart(flowChart(r))
 		d.Benchmarks = append(d.Benchmarks, churnBenchmark(r.From, r.To, placement.SweepPoint{
@@ -155,12 +173,20 @@ func describeSplit(r *placement.Movement) string {
 		units.Plural(most, "old one"))
 }
 
-func churnEffects(d *reports.Document, r *placement.Movement) {
+func churnEffects(d *reports.Document, r *placement.Movement, c steps.Change) {
 	e, name := r.Effects, changeName(r)
-	if s := e.Switch; s != nil && r.KeysMoved > 0 {
-		d.Note("%s: %s", name, switchTimes(s, e.Parameters, r.From.Partitions))
+	if s := e.Switch; s != nil {
+		var text words.Clauses
+		measured := s.Backlog == metrics.MeasuredLag
+		group := units.Plural(cmp.Or(e.Parameters.Consumers, r.From.Partitions), "consumer")
+		text.Add(true, "with %s, order is kept if %s.", group, c.Interruption())
+		text.Add(s.PerHour || measured && e.Parameters.Rate > 0, "Without a pause, the lag %s.", steps.RecoveryOf(s))
+		text.Add(measured, "This assumes that each partition lags in proportion to its load.")
+		text.Add(e.OvertakenRecords != nil, "Overtaken is the moved keys' backlog %s, if all producers switch at once.",
+			layout.Backlogs[s.Backlog])
+		d.Note("%s: %s", name, words.Join(" ", text...))
 	}
-	if s := e.State; s.SecondsMoved != nil && r.KeysMoved > 0 {
+	if s := e.State; s.SecondsMoved != nil {
 		report, assumption := d.Note, ""
 		if s.Of == "records" { // Without --state-bytes, this is only a guess.
 			report, assumption = d.Explain, ", if the state is as large as the records"
@@ -169,24 +195,6 @@ func churnEffects(d *reports.Document, r *placement.Movement) {
 			name, units.FormatBytes(float64(s.BytesMoved)), assumption, units.FormatBytes(placement.RestoreRate),
 			units.FormatSeconds(*s.SecondsMoved), units.FormatSeconds(cell.OrNaN(s.SecondsAll)))
 	}
-}
-
-// switchTimes says how long order is at risk, how long a pause would take, and when the lag is gone.
-func switchTimes(s *metrics.Switch, p placement.EffectParameters, partitions int) string {
-	each := ""
-	if s.PerHour {
-		each = " for each hour of overload"
-	}
-	text := fmt.Sprintf("with %s, order is at risk for at least %s%s, unless the producers first pause for %s.",
-		units.Plural(cmp.Or(p.Consumers, partitions), "consumer"), units.FormatSeconds(s.AtRiskSeconds), each,
-		units.FormatSeconds(s.PauseSeconds))
-	if p.Rate > 0 {
-		text += " Without a pause, the lag " + steps.RecoveryOf(s) + "."
-	}
-	if s.Backlog == metrics.MeasuredLag {
-		return text + " This assumes that each partition lags in proportion to its load."
-	}
-	return text + " Overtaken is the moved keys' backlog " + layout.Backlogs[s.Backlog] + "."
 }
 
 func churnSweep(flags remedy.Flags, d *reports.Document, s *placement.ChurnSweep) {

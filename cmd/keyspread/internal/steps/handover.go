@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
@@ -19,10 +20,10 @@ func (c Change) drainTime() string {
 	switch measured := c.measuredDrain(); {
 	case c.Drain == nil:
 		return ""
+	case measured > 0 && (c.Drain.SecondsPerHour > 0 || !c.runsEarly()):
+		return aboutSeconds(c.Drain.Seconds+measured) + " at today's lag"
 	case c.Drain.SecondsPerHour == 0: // The pause can wait until any backlog is gone.
 		return aboutSeconds(c.Drain.Seconds)
-	case measured > 0:
-		return aboutSeconds(c.Drain.Seconds+measured) + " at today's lag"
 	}
 	return aboutSeconds(c.Drain.SecondsPerHour) + " for each hour of peak traffic"
 }
@@ -31,7 +32,7 @@ func (c Change) drainTime() string {
 func (c Change) measuredDrain() float64 {
 	others, known := c.LiveGroups.drainSeconds()
 	if s := c.To.Switch; known && s != nil && s.Backlog == metrics.MeasuredLag {
-		return max(others, s.PauseSeconds)
+		return max(others, s.BacklogSeconds)
 	}
 	return 0
 }
@@ -78,20 +79,52 @@ func aboutSeconds(seconds float64) string {
 // Interruption is a clause on how long the producers must stop or, if they need not, how long the lag outlasts the
 // change. It may be empty.
 func (c Change) Interruption() string {
-	if c.Pauses() {
-		return "producers stop for " + cmp.Or(c.drainTime(), "as long as the backlog lasts") + ", plus their restart"
+	if !c.Pauses() {
+		return c.lagAfterwards()
 	}
-	return c.lagAfterwards()
+	text := "producers stop for " + cmp.Or(c.drainTime(), "as long as the backlog lasts") + ", plus their restart"
+	if c.Overloaded && c.runsEarly() { // Today's group would need a longer pause.
+		text += ", if the larger group runs first"
+	}
+	return text
+}
+
+// Risk is a clause on what the added partitions do to order without the steps. It is empty if they do nothing to it.
+func (c Change) Risk() string {
+	r := c.To.AtRisk
+	if r == nil || !c.Pauses() {
+		return ""
+	}
+	records := func(n int64) string { return units.Plural(int64(units.Round(float64(n), 2)), "record") }
+	text := "moved keys are at risk for up to " + words.InWords(time.Duration(r.RefreshSeconds)*time.Second)
+	if !c.Client.Library().Known() {
+		text += " (if the producers refresh their metadata as Java's do)"
+	}
+	if backlog := r.Seconds - r.RefreshSeconds; backlog >= 1 {
+		text += " plus " + aboutSeconds(backlog) + " for the backlog"
+	}
+	if r.Records > 0 {
+		text += ", in which they send " + records(r.Records)
+	}
+	switch {
+	case r.SecondsPerHour > 0:
+		text += "; each hour of overload adds " + aboutSeconds(r.SecondsPerHour)
+	case r.WaitingRecords > 0:
+		text += "; the backlog already holds " + records(r.WaitingRecords) + " of theirs"
+	case c.To.Switch == nil:
+		text += "; any backlog adds to that"
+	}
+	return text
 }
 
 func (c Change) pauseProducers() reports.Step {
-	const rest = "The pause also includes the time that you take until the producers run again."
+	const rest = "The pause lasts until every producer has restarted."
 	switch d := c.Drain; {
 	case d == nil:
 		return reports.Step{Text: "When the lag is low, stop every producer. The drain takes the LAG of the busiest " +
 			"consumer, divided by its throughput. " + rest}
 	case d.SecondsPerHour == 0:
-		return reports.Step{Text: fmt.Sprintf("Wait until the lag is low, and stop every producer. The drain then takes "+
+		return reports.Step{Text: fmt.Sprintf("Wait until the lag is low, and stop every producer. The drain takes "+
 			"%s (calculated). %s", c.drainTime(), words.Join(" ", rest, c.recovery()))}
 	}
 	return reports.Step{Text: fmt.Sprintf("Stop every producer, at a quiet time if you can. The consumers fall behind "+

@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/keytemplate"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -83,7 +84,7 @@ type Change struct {
 	// Instead says how to do without the added partitions. It may be empty.
 	Instead string
 	// Drain is nil if the rates are unknown.
-	Drain      *plan.Drain
+	Drain      *metrics.Drain
 	Overloaded bool // a consumer is above 100% today
 	// Later says when the group must grow further. It may be empty.
 	Later     string
