@@ -122,6 +122,9 @@ type Baseline struct {
 	Threads     int     `json:"threads"`          // in each consumer
 	Remedy      Choice  `json:"remedy,omitempty"` // that of Demand.Base
 	Utilisation float64 `json:"utilisation"`      // of the busiest consumer, in its worst window
+	// RetiredKey is the largest value of Demand.OldKey, unless the new key has that value too. A later record with this key
+	// shows that its producer has not switched.
+	RetiredKey partition.Name `json:"retiredKey,omitzero"`
 }
 
 // A Count holds the reasons for the partition count of a new or grown topic. That count is the first of 6, 12, 24, 48, 96,

@@ -80,6 +80,8 @@ type Demand struct {
 	Threads    int `json:"threads,omitempty"`    // in each consumer today; default 1; applies only with PerThread
 	// Base is what an earlier plan has put in place; see [Advice.Deployed]. Without it, producers hash their keys.
 	Base *Deployment `json:"-"`
+	// OldKey is nil unless the producers use another key today than the traffic has.
+	OldKey *OldKey `json:"-"`
 	// Lag changes only the cost of the switch, which otherwise starts from a calculated backlog.
 	Lag *Lag `json:"-"`
 	// ConsumerClient names the library of the consumers, as for [partition.LookupLibrary]. The default is the library of

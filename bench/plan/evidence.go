@@ -24,7 +24,7 @@ type Evidence struct {
 	Formula  *Proposal
 	Ordering *Ordering // what giving up order would gain
 
-	Keys     []HotKey  // the largest, in order; only those that are hot
+	Keys     []HotKey  // today's largest, in order; only those that are hot
 	Timeline *Timeline // nil unless the traffic covers several windows
 
 	// Capacity has the plan's count and its neighbours, in ascending order. An existing topic starts at today's count.
@@ -81,7 +81,7 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	switch {
 	case a.Today != nil:
 		e.Hashing = a.Find(Today)
-		baseline = p.today()
+		baseline = p.present().today()
 	case hashed >= 0 && best.obstacle == "":
 		e.Formula = p.proposal(p.formula(baseline))
 		e.Hashing = e.Formula
@@ -101,12 +101,13 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 		e.Hashing = e.Formula
 	}
 
-	hot := p.Top[:min(shownKeys, len(p.HotKeys()))]
+	present := p.present()
+	hot := present.Top[:min(shownKeys, len(present.HotKeys()))]
 	for _, k := range hot {
-		e.Keys = append(e.Keys, p.hotKey(k.Key, k.Peak, nil))
+		e.Keys = append(e.Keys, present.hotKey(k.Key, k.Peak, nil))
 	}
 	proposal := proposed(best, remedies)
-	e.Timeline = p.timeline(hot)
+	e.Timeline = present.timeline(hot)
 	p.addCapacity(ctx, e, proposal)
 	if proposal != nil {
 		p.addResizes(e, proposal.partitions)
@@ -130,7 +131,7 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	if best.obstacle == "" {
 		planned = &best.allocation
 	}
-	healthy := planned != nil && best.choice == Today && a.Plans[0].Poll == nil &&
+	healthy := planned != nil && a.Plans[0].Choice == Today && a.Plans[0].Poll == nil &&
 		p.demand.fullness(best.utilisation, best.written) <= 1
 	if (healthy || planned != nil && a.Today == nil) && !p.Replayable() {
 		return e, ctx.Err() // The runs would show only the noise of short queues.
@@ -219,18 +220,33 @@ func (p *planner) meanKeysMoved(from, to int) float64 {
 	return today.Switch(p.namings().StudyHashed(p.Digests, to, naming.Most), keyload.EachAlone(to)).KeysMoved
 }
 
-// addRuns simulates the baseline, and the plan unless that is nil.
-func (p *planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) (err error) {
-	t := p.Replay()
+// comparedTraffic returns the records for Evidence.Before and Evidence.After.
+func (p *planner) comparedTraffic(baseline allocation) (*traffic.Traffic, error) {
 	// These runs are drawn over time, and one stray timestamp would squeeze the whole replay into a corner.
-	if !p.Replayable() || len(p.Rows) > keyload.MaxReplayedRecords || p.HasStrayTimes() {
-		if t, err = p.During(p.worstWindow(baseline)); err != nil {
-			return err
-		}
-		t.Duration = p.ComparedTime(baseline.partitions, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
+	if p.Replayable() && len(p.Rows) <= keyload.MaxReplayedRecords && !p.HasStrayTimes() {
+		return p.Replay(), nil
+	}
+	t, err := p.During(p.worstWindow(baseline))
+	if err != nil {
+		return nil, err
+	}
+	t.Duration = p.ComparedTime(baseline.partitions, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
+	return t, nil
+}
+
+// addRuns simulates the baseline, and the plan unless that is nil.
+func (p *planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) error {
+	t, err := p.present().comparedTraffic(baseline)
+	if err != nil {
+		return err
 	}
 	e.Replayed = t.Replays()
-	before := p.experiment(baseline, t, p.demand.Seed)
+	before := p.present().experiment(baseline, t, p.demand.Seed)
+	if p.old != nil {
+		if t, err = p.comparedTraffic(p.today()); err != nil {
+			return err
+		}
+	}
 	if p.demand.Partitions > 0 || planned != nil { // Otherwise no group has, or is told to change, the default settings.
 		before.Kafka = nil
 	}

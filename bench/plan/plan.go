@@ -24,9 +24,9 @@
 //     partitioner that is not uniform (uniform.go). A throughput that was only measured limits the count (measured.go).
 //  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
 //     and recommends the cheapest feasible plan (remedy.go).
-//  5. It describes the result (proposal.go, findings.go, whatif.go, margin.go, switch.go, rollout.go), and
-//     tests on the second
-//     half of a trace what the first half would have given (backtest.go). None of this changes the ranking.
+//  5. It describes the result (proposal.go, findings.go, whatif.go, margin.go, switch.go, rollout.go, oldkey.go), and
+//     tests on the second half of a trace what the first half would have given (backtest.go).
+//     None of this changes the ranking.
 //
 // The other files ask further questions of the same estimate: what a review shows (evidence.go, ordering.go,
 // timeline.go, surge.go), and what happens to a saved plan (apply.go, base.go).
@@ -87,6 +87,9 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	if err != nil {
 		return nil, err
 	}
+	if p.old, err = d.OldKey.planner(topic, d); err != nil {
+		return nil, err
+	}
 	a, err := p.advise(ctx, review)
 	if err != nil {
 		return nil, err
@@ -115,6 +118,7 @@ func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	defer cancel()
 
 	requested := *p.demand // The advice keeps the user's maximum, so that a stated throughput lifts the limit again.
+	requested.OldKey = nil // A later plan starts from the new key.
 	if requested.LimitsCount() {
 		p.demand.MaxPartitions = p.justifiedCount(ctx)
 	}
@@ -154,12 +158,13 @@ type planner struct {
 	client        *partition.Client // of the topic, as the caller has given it
 	gaps          []finding.Finding // set if the times were dropped, because too many records have none
 	before, after *planner          // for the halves of a trace; nil without usable times
+	old           *planner          // for Demand.OldKey; may be nil
 
 	background *background
 	simulated  map[string]*simulation // by allocation and seed
 	now        *ranker                // caches beforeGrowth
 	waiting    keyload.Waiting        // at the worst moment of a replay today; nil until it is needed
-	namedToday *naming.Today          // see switchCost
+	namedToday *naming.Today          // see routingCost
 	namedLag   []float64              // of namedToday
 	idleP99    float64                // see Need.IdleP99Seconds
 }

@@ -35,6 +35,9 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 		}
 	}
 	p.describeTraffic(a)
+	if err := p.addOldKey(ctx, a); err != nil {
+		return nil, err
+	}
 	if best.obstacle == "" {
 		a.Routing = p.deployable(best.allocation)
 		a.Routing.InventedNames = a.Routing.InventedNames || a.Plans[0].ListsInventedKeys()
@@ -48,7 +51,7 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 		a.Plans[0].Headroom.FewestConsumers = p.fewestConsumers(ctx, best.candidate)
 	}
 	p.addRollout(ctx, a, best)
-	a.Faster = p.faster()
+	a.Faster = p.present().faster()
 	var err error
 	if a.Binding, err = p.binding(ctx, best); err != nil {
 		return nil, err
@@ -71,10 +74,10 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 func (p *planner) describeTraffic(a *Advice) {
 	d, busiest := p.demand, p.Windows[0]
 	if d.Partitions > 0 {
-		today := p.today()
+		today := p.present().today()
 		a.Today = &Baseline{
 			Partitions: d.Partitions, Consumers: p.groupSize(today), Threads: today.threadsEach(),
-			Remedy: d.deployedRemedy(), Utilisation: p.utilisation(today),
+			Remedy: d.deployedRemedy(), Utilisation: p.present().utilisation(today),
 		}
 	}
 	if p.RecordedInTime() {

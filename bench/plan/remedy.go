@@ -32,7 +32,10 @@ const (
 	PerTenant  Choice = "per-tenant"  // large tenants have dedicated partitions, and every tenant has a quota
 )
 
-// Choices lists all choices. Of two plans with the same cost, the earlier one is recommended.
+// NewKey is today's topic and group under another key. It follows from Demand.OldKey, and cannot be selected.
+const NewKey Choice = "new-key"
+
+// Choices lists the choices that a demand can select. Of two plans with the same cost, the earlier one is recommended.
 func Choices() []Choice {
 	return []Choice{Today, Consumers, Threads, Partitions, Pinned, Isolated, Salted, Overflow, NoKey, ShareGroup, PerTenant}
 }

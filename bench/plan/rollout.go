@@ -26,9 +26,10 @@ func (p *planner) beforeGrowth() ranker {
 
 // addRollout sets the group to start with, and the time to drain today's topic.
 func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
-	draining := p.today()
+	present := p.present()
+	draining := present.today()
 	if today := a.Find(Today); today.Headroom != nil && p.demand.growth() > 1 {
-		p.describeStart(today, p.beforeGrowth().judge(Today, draining))
+		present.describeStart(today, present.beforeGrowth().judge(Today, draining))
 	}
 	if best.obstacle == "" {
 		first := best.candidate
@@ -42,7 +43,7 @@ func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 		}
 	}
 	if p.demand.Partitions > 0 {
-		a.Drain = p.drain(draining)
+		a.Drain = present.drain(draining)
 	}
 }
 

@@ -39,6 +39,28 @@ func (r ranker) group(a allocation) keyload.Group {
 
 // switchCost returns the cost of a switch from today's topic to an allocation, at today's rate. The lag may be nil.
 func (p *planner) switchCost(to allocation, lag []float64) keyload.Cost {
+	routed := p.routingCost(to, lag)
+	if p.old == nil {
+		return routed
+	}
+	// The waiting records have the old key, so only the new group decides how long they take.
+	group := withGroup(to.partitions, to.consumers)
+	group.threads, group.shared = to.threads, to.shared
+	now := p.beforeGrowth()
+	cost := p.old.routingCost(group, lag).DrainingAt(now.utilisation(now.typical(to)))
+
+	// A record stays if neither the new key nor the allocation moves it. The two are taken to be independent.
+	either := func(a, b float64) float64 { return a + (1-a)*b }
+	cost.KeysMoved = either(p.demand.OldKey.KeysMovedShare, routed.KeysMoved)
+	cost.RecordsMoved = either(p.demand.OldKey.RecordsMovedShare, routed.RecordsMoved)
+	// One hot key can have the whole backlog, so a share of that backlog could be far too low. Without keys, all of it moves.
+	group.keyless = cost.RecordsMoved > 0
+	cost.Overtaken = p.old.routingCost(group, lag).Overtaken
+	return cost
+}
+
+// routingCost is like switchCost if the key stays the same.
+func (p *planner) routingCost(to allocation, lag []float64) keyload.Cost {
 	r, from := p.beforeGrowth(), p.today()
 	change := keyload.Change{Transit: p.kafka(from).Transit().Seconds(), Lag: lag}
 	named := func(a allocation) bool { return a.keyless || r.dependsOnLuck(a) && a.overflow == nil }
@@ -54,7 +76,7 @@ func (p *planner) switchCost(to allocation, lag []float64) keyload.Cost {
 	return p.namedToday.Switch(r.study(to, naming.Most), r.group(to))
 }
 
-// costUnderOneNaming is like switchCost for real keys, or for the names that today's allocation has.
+// costUnderOneNaming is like routingCost for real keys, or for the names that today's allocation has.
 func (p *planner) costUnderOneNaming(to allocation, change keyload.Change) keyload.Cost {
 	r, from := p.beforeGrowth(), p.today()
 	// A key must have the same name before and after.
