@@ -281,6 +281,7 @@ func (c *Contract) readPlan(text []byte) error {
 		deploy.Plan
 		Parameters  plan.Demand
 		Window      *plan.Window
+		Today       *plan.Baseline
 		AssumedKeys bool
 		Plans       []struct {
 			Choice, Keeps                                    plan.Choice
@@ -318,7 +319,7 @@ func (c *Contract) readPlan(text []byte) error {
 		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads, ThreadsToday: saved.ThreadsToday,
 	}
 	c.advice = &plan.Advice{
-		Demand: file.Parameters, Window: file.Window, AssumedKeys: file.AssumedKeys,
+		Demand: file.Parameters, Window: file.Window, Today: file.Today, AssumedKeys: file.AssumedKeys,
 		Plans: []*plan.Proposal{best}, Routing: &file.Plan,
 	}
 	return nil

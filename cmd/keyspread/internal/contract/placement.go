@@ -1,12 +1,14 @@
 package contract
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -47,6 +49,9 @@ func (k *checker) placement() *RuleResult {
 		return r
 	}
 	p := k.newPlacer()
+	if r.Message = p.unswitched(r); r.Message != "" {
+		return r
+	}
 	switch {
 	case k.Routing == nil && o.Producer != nil && o.Stray(o.Misplaced) && p.newest == nil:
 		return k.placementByDetection(r)
@@ -173,6 +178,36 @@ func (p placer) diverted(rec formats.Placed) bool {
 	client := p.Client.ForEncoding(p.KeyEncoding)
 	return p.before == 0 || client.Allows(p.before) != nil ||
 		rec.Partition != int(client.Place(p.keys.Key(rec.Key), p.before))
+}
+
+// unswitched looks for keys that the plan does away with: the old key, or any key if producers are to send none. Their
+// records are where hashing puts them, and at a quiet time their load fits too.
+func (p placer) unswitched(r *RuleResult) string {
+	if p.routes == nil || p.advice == nil {
+		return ""
+	}
+	keyless := p.advice.Plans[0].Remedy() == plan.NoKey
+	retired := cmp.Or(p.advice.Today, new(plan.Baseline)).RetiredKey.Reveal()
+	if !keyless && retired == "" {
+		return ""
+	}
+	anywhere := make([]int, p.Partitions)
+	for i := range anywhere {
+		anywhere[i] = i
+	}
+	p.routes = slices.Repeat([][]int{anywhere}, p.keys.Len())
+	for key := range p.routes {
+		if p.hashed[key] >= 0 && (keyless || p.keys.Name(key, p.KeyEncoding).Reveal() == retired) {
+			p.routes[key] = []int{}
+		}
+	}
+	t := p.tally(func(formats.Placed) bool { return true })
+	if t.settled() {
+		return ""
+	}
+	r.Observed = new(float64(t.wrong) / float64(t.records))
+	r.mention("A producer still sends the old key ", p.keys.Name(t.misplaced[len(t.misplaced)-1].Key, p.KeyEncoding))
+	return ". Change the key in every producer." + p.hint()
 }
 
 // unhashed looks for keys that the plan leaves to the client, but that are not where the client puts them.

@@ -119,6 +119,9 @@ func (k *checker) utilisation() *RuleResult {
 		r.Message += " has suffixes, but not the chosen salts in turn. Append those under chosenSalts in the plan."
 	} else if !r.Passed {
 		r.Message += fmt.Sprintf(" Plan again with this traffic and --base %s.", words.ShellQuote(k.Name))
+		if k.scan != nil && k.scan.Since.IsZero() {
+			r.Message += " If the load is from before the plan, leave those records out with --since."
+		}
 	}
 	return r
 }
