@@ -51,7 +51,7 @@ func TestStepsSaveThePlan(t *testing.T) {
 	assert.Check(t, strings.Contains(saved, `"key": "ORD"`))
 	assert.DeepEqual(t, procedureOf(t, saved).Steps, slices.Concat(steps[:1], steps[2:]))
 	assert.Equal(t, steps[len(steps)-2].Command,
-		"keyspread check plan.json kafka://localhost:9092/airports --command-config 'my client.properties'")
+		"keyspread check plan.json kafka://localhost:9092/airports --since 2m --command-config 'my client.properties'")
 }
 
 func TestGroupInTheTermsOfTheTeam(t *testing.T) {

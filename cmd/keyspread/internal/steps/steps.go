@@ -5,12 +5,15 @@ package steps
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -35,6 +38,8 @@ type Site struct {
 	// Switches means that the producers may not hash the planned key today, so that any key can move.
 	Switches bool
 	KeyField string // the planned key, if it is not the record's own
+	// KeyExample is one value of KeyField. It may be zero.
+	KeyExample partition.Name
 
 	PlanFile       string  // where the plan is, or will be, saved as JSON
 	QuickerClients string  // commands that simulate the request without linger.ms, and with a shorter network delay
@@ -43,7 +48,7 @@ type Site struct {
 	LatestRate     float64 // records per second in the last minute of a live topic; 0 if unknown, or with a stated rate
 	SavedRate      bool    // the rate is that of an earlier plan, because the input has none
 	Live           bool    // the input is the topic itself
-	FieldFlags     string  // the flags that select its records, keys and tenants, each after a space
+	FieldFlags     string  // the flags that decode its records and select their tenants, each after a space
 }
 
 // NewSite returns what the steps need to address a topic. The input may be nil.
@@ -184,7 +189,7 @@ func (c Change) Procedure() reports.Procedure {
 		}
 	}
 	add(c.confirm().Text != "", "confirm", c.confirm)
-	add(c.Routes() && c.Save != "", "save-plan", c.savePlan)
+	add(c.needsFile() && c.Save != "", "save-plan", c.savePlan)
 	add(c.Salts != nil, "prepare-producers", c.prepareSalts)
 	add(c.Salts != nil, "strip-salts", c.stripSalts)
 	add(c.Routes() && c.Salts == nil, "prepare-producers", c.prepareProducers)
@@ -206,7 +211,7 @@ func (c Change) Procedure() reports.Procedure {
 	add(runs && !c.runsEarly(), "run-consumers", c.runConsumers)
 	add(c.Pauses(), "resume-producers", c.resumeProducers)
 	// Only a live input says where a record has its tenant.
-	hasFile := c.PlanFile != "" && (c.Save == "" || c.Routes())
+	hasFile := c.PlanFile != "" && (c.Save == "" || c.needsFile())
 	add(hasFile && !c.Shares() && (c.Live || c.To.Pools == nil), "check-plan", c.checkPlan)
 	add(true, "verify", c.checkLag)
 	steps[len(steps)-1].Text = words.Join(" ", steps[len(steps)-1].Text, c.Later)
@@ -216,6 +221,9 @@ func (c Change) Procedure() reports.Procedure {
 	}
 	return reports.Procedure{Steps: steps, Undo: c.undo()}
 }
+
+// needsFile reports whether the plan must be saved: for the producers, or to check their new key.
+func (c Change) needsFile() bool { return c.Routes() || c.SwitchesHashing() && c.KeyField != "" }
 
 func (c Change) sharesPartitions() bool {
 	return c.To.Consumers > 1 && c.To.Consumers < c.To.Partitions && c.To.Remedy() != plan.ShareGroup
@@ -435,7 +443,7 @@ func (c Change) removePartitioner() string {
 func (c Change) switchProducers() reports.Step {
 	text := c.removePartitioner()
 	if c.KeyField != "" {
-		text += fmt.Sprintf(" Make %s the key of their records.", c.KeyField) + c.templateAdvice()
+		text += fmt.Sprintf(" Make %s the key of their records.", c.KeyField) + c.keyAdvice()
 	}
 	if !c.Routes() {
 		text = words.Join(" ", text, fmt.Sprintf("They must hash keys as the %s client does.", c.Client.Name), c.dropOldSalts())
@@ -444,15 +452,18 @@ func (c Change) switchProducers() reports.Step {
 }
 
 func (c Change) setKey() reports.Step {
-	return reports.Step{Text: fmt.Sprintf("In every producer, make %s the key of the records.", c.KeyField) + c.templateAdvice()}
+	return reports.Step{Text: fmt.Sprintf("In every producer, make %s the key of the records.", c.KeyField) + c.keyAdvice()}
 }
 
-// templateAdvice follows the sentence that names the key. It is empty if the key is simply a field.
-func (c Change) templateAdvice() string {
-	if key, err := keytemplate.Parse(c.KeyField); err != nil || key.Field() != "" {
-		return ""
+// keyAdvice follows the sentence that names the key. It may be empty.
+func (c Change) keyAdvice() (text string) {
+	if !c.KeyExample.IsZero() {
+		text = fmt.Sprintf(" One such key is %s.", words.Name(c.KeyExample))
 	}
-	return ` Build exactly the text that "keyspread guide inputs" defines, because another separator gives other partitions.`
+	if key, err := keytemplate.Parse(c.KeyField); err != nil || key.Field() != "" {
+		return text
+	}
+	return text + ` Build exactly the text that "keyspread guide inputs" defines, because another separator gives other partitions.`
 }
 
 func (c Change) resumeProducers() reports.Step {
@@ -479,12 +490,32 @@ func (c Change) checkLag() reports.Step {
 	return reports.Step{Text: text, Command: c.describeGroups()}
 }
 
+// checkPlan reads only recent records, because the topic still has those from before the change.
 func (c Change) checkPlan() reports.Step {
 	url := words.ShellQuote("kafka://" + c.Bootstrap + "/" + c.Topic)
-	return reports.Step{
-		Text:    "After some minutes of traffic, check that the producers follow the plan, and that it still fits.",
-		Command: fmt.Sprintf("keyspread check %s %s%s%s", words.ShellQuote(c.PlanFile), url, c.FieldFlags, c.configFlag()),
+	period := c.checkedPeriod()
+	text := fmt.Sprintf("After at least %s of traffic, check that the new records are on their planned partitions, and "+
+		"that the planned group can carry them.", units.FormatSeconds(period.Seconds()))
+	if c.KeyField != "" && !c.DropsKey() {
+		text += " The command does not test how the keys are built."
 	}
+	flags := fmt.Sprint(" --since ", units.Duration(period), c.FieldFlags, c.configFlag())
+	return reports.Step{Text: text, Command: fmt.Sprintf("keyspread check %s %s%s", words.ShellQuote(c.PlanFile), url, flags)}
+}
+
+// checkedPeriod returns how much traffic a check needs. Two windows hold a whole one even if the traffic has gaps.
+func (c Change) checkedPeriod() time.Duration {
+	// A partition's load then has a sampling error of 7%. With fewer records, chance would fail a slow topic.
+	const recordsPerPartition = 200
+	window := cmp.Or(c.Today.WindowSeconds, time.Minute.Seconds())
+	windows, rate := 2.0, c.Today.PeakRate
+	if c.Today.By == placement.Bytes {
+		rate /= max(1, c.Today.RecordBytes)
+	}
+	if rate > 0 {
+		windows = max(windows, math.Ceil(recordsPerPartition*float64(c.To.Partitions)/rate/window))
+	}
+	return time.Duration(math.Ceil(windows*window)) * time.Second
 }
 
 func (c Change) undo() string {
