@@ -36,16 +36,18 @@ func TestKeysOfAPartitionedExport(t *testing.T) {
 	for _, path := range []string{"orders.csv", "orders.parquet"} {
 		runHere(t, exitOK, "plan --key order,customer --rate 100/s --consumer-rate 100/s -o keys.json "+path)
 		var got struct {
-			Recommended string
-			Parameters  struct{ Partitions int }
-			Candidates  []struct{ Works, Today bool }
+			Parameters struct{ Partitions int }
+			Keys       struct {
+				Recommended string
+				Candidates  []struct{ Works, Today bool }
+			}
 		}
 		saved := readText(t, "keys.json")
 		assert.NilError(t, json.Unmarshal([]byte(saved), &got))
-		assert.Equal(t, got.Recommended, "customer")
+		assert.Equal(t, got.Keys.Recommended, "customer")
 		assert.Equal(t, got.Parameters.Partitions, 6)
-		assert.DeepEqual(t, got.Candidates, []struct{ Works, Today bool }{{Works: true}, {Works: true, Today: true}})
+		assert.DeepEqual(t, got.Keys.Candidates, []struct{ Works, Today bool }{{Works: true, Today: true}, {Works: true}})
 		_, err := deploy.Load(strings.NewReader(saved))
-		assert.ErrorContains(t, err, "is not a plan")
+		assert.NilError(t, err)
 	}
 }

@@ -133,7 +133,7 @@ func (o *planOptions) prepare(r *runner) error {
 	hasCharts := r.out.IsImage() || r.out.Figures != ""
 	o.Review = hasCharts || r.writesReview()
 	o.OnePlan = hasCharts || o.steps
-	o.Steps = o.steps
+	o.FullPlan = o.steps || r.out.Format == reports.JSON
 	o.Redacted = r.out.Redacted
 	o.Output = r.out.Path
 	o.SavesPlan = r.out.Format == reports.JSON && r.out.ToFile()

@@ -41,6 +41,8 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 		return o.advise(ctx)
 	}
 
+	// Today has the first key, unless the partitions of the input show otherwise.
+	slices.SortStableFunc(survey.Keys, func(a, b *comparison.Key) int { return cmp.Compare(oneIf(b.Today), oneIf(a.Today)) })
 	result := &KeyChoice{
 		Input: input.Name(o.Path), OrderedBy: survey.OrderedBy, NeedsOrder: o.OrderedBy != "", Groups: o.measuredGroups(),
 	}
@@ -62,34 +64,22 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 	if best.Works {
 		result.Recommended = best.Key
 	}
-	if best.Works && o.Steps {
+	if best.Works && o.FullPlan {
 		return o.adviseChosen(ctx, survey, result, best)
 	}
 	return &Answer{Keys: result}, nil
 }
 
-// A chosenKey is what a comparison has found out about the key of a plan.
-type chosenKey struct {
-	*scenario.Row
-	isNew     bool   // the producers use another key today
-	lostOrder string // may be empty
-}
-
 // adviseChosen returns the full plan for the best of several keys.
 func (o *Request) adviseChosen(ctx context.Context, survey *comparison.Survey, k *KeyChoice, best *KeyCandidate) (*Answer, error) {
-	today := max(0, slices.IndexFunc(k.Candidates, func(c *KeyCandidate) bool { return c.Today }))
-	exists := k.Demand.Partitions > 0
-	o.chosen = &chosenKey{Row: k.row(best), isNew: !exists || best != k.Candidates[today]}
-	if best.Order.Lost {
-		o.chosen.lostOrder = k.OrderedBy
-	}
-	if exists && o.chosen.isNew && (k.Compacted || k.Demand.Joined) {
-		return nil, exit.Usagef("the keys of this topic must not move, so the key %s needs a new topic; use -p 0", best.Key)
-	}
-	// The steps repeat the command for this key alone, which would not detect the topic.
-	o.Command = o.Command.With("key", best.Key)
-	if survey.Partitions > 0 {
-		o.Command = o.Command.With("partitions", fmt.Sprint(k.Demand.Partitions)).With("client", o.Settings.Topic().Client.Name)
+	o.choice = k
+	if r := k.row(best); !best.Today && k.Demand.Partitions > 0 {
+		if k.Demand.KeysMustStay() {
+			return nil, exit.Usagef("the keys of this topic must not move, so the key %s needs a new topic; use -p 0", best.Key)
+		}
+		o.Demand.OldKey = &k.oldKey
+		k.oldKey.KeysMovedShare = *cmp.Or(r.KeysMovedShare, new(0.0))
+		k.oldKey.RecordsMovedShare = *cmp.Or(r.RecordsMovedShare, new(0.0))
 	}
 	key := survey.Keys[slices.Index(k.Candidates, best)]
 	defer survey.Select(key)()
@@ -97,28 +87,29 @@ func (o *Request) adviseChosen(ctx context.Context, survey *comparison.Survey, k
 	return o.advise(ctx)
 }
 
-// addCostOfKey adds the order that the key itself gives up, and the cost of a switch to a chosen key. The planner sees only
-// the finished keys, and so counts neither.
-func (o *Request) addCostOfKey(f *File) {
+// addOrderOfKey adds the order that the key itself gives up. The planner sees only the finished keys.
+func (o *Request) addOrderOfKey(f *File) {
 	var split float64
 	switch {
 	case o.traffic == nil:
 		return
 	case o.Demand.Unordered || o.OrderedBy != "": // A key that loses a stated order gets no plan.
-	case o.chosen != nil:
-		f.LostOrder, split = o.chosen.lostOrder, o.chosen.SplitShare
+	case o.choice != nil:
+		best := o.choice.cheapest()
+		split = o.choice.row(best).SplitShare
+		if best.Order.Lost {
+			f.LostOrder = o.choice.OrderedBy
+		}
 	case o.Source.LostOrder != "":
 		f.LostOrder, split = o.Source.LostOrder, 1-f.UnkeyedShare
 	case o.traffic.Origin != nil && o.traffic.Origin.Traffic.KeepsOrder() != keytemplate.Always:
 		f.LostOrder = o.traffic.Origin.Traffic.OrderedBy()
 	}
 	for _, p := range f.Plans {
-		if p.SplitShare != nil {
+		if p.Choice == plan.Today && o.Demand.OldKey != nil {
+			p.SplitShare = &o.choice.Comparison.Results[0].SplitShare
+		} else if p.SplitShare != nil {
 			p.SplitShare = new(max(*p.SplitShare, split))
-		}
-		if c := o.chosen; c != nil && c.isNew && p.RecordsMovedShare != nil && f.Today != nil {
-			p.KeysMovedShare, p.RecordsMovedShare = c.KeysMovedShare, c.RecordsMovedShare
-			p.OvertakenRecords, p.Switch = c.OvertakenRecords, c.Switch
 		}
 	}
 }
@@ -140,8 +131,7 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 	(&File{Advice: advice}).markInvented(o.traffic)
 
 	result.Source = o.origin()
-	result.Demand = advice.Demand
-	result.Compacted = o.Demand.Compacted
+	result.Demand, result.Need = advice.Demand, advice.Need
 	// The keys and their shares depend neither on the count nor on the names, whose medians would take time.
 	counted := *o.traffic
 	counted.Origin = nil
@@ -150,13 +140,20 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 		return err
 	}
 	c := &KeyCandidate{
-		Key: key.String(), Today: key.Today, Order: key.Order, Keys: balance.Keys, UnkeyedShare: advice.UnkeyedShare,
+		Key: key.String(), detected: key.Today, Order: key.Order, Keys: balance.Keys, UnkeyedShare: advice.UnkeyedShare,
 		Plan: advice.Plans[0], Reorders: !advice.Plans[0].KeepsOrder, Limit: consumerLimit(advice), Oversized: advice.Oversized,
 		Findings: advice.Findings, unchanged: advice.Today,
 		uniqueness: uniqueness(key.Template, balance.Keys, float64(balance.Records)*(1-advice.UnkeyedShare)),
 	}
 	if i := slices.IndexFunc(balance.TopKeys, func(k placement.TopKey) bool { return !k.Key.IsZero() }); i >= 0 {
 		c.TopShare = balance.TopKeys[i].Share
+	}
+	if key == survey.Keys[0] {
+		c.Today = advice.Today != nil
+		result.oldKey = plan.OldKey{Traffic: o.traffic, Encoding: o.topic.Encoding}
+	} else { // This plan has started from its own key. The comparison has the switch from today's.
+		c.Plan.KeysMovedShare, c.Plan.RecordsMovedShare, c.Plan.OvertakenRecords, c.Plan.Switch = nil, nil, nil, nil
+		advice.Find(plan.Today).Choice = plan.NewKey
 	}
 	keepsOrder := !advice.IgnoresKeys && !c.Order.Lost // A plan reorders only with permission.
 	c.Works = c.Plan.Feasible && (keepsOrder || !result.NeedsOrder)
@@ -238,7 +235,7 @@ func (k *KeyChoice) cost(c *KeyCandidate) []float64 {
 		split,
 		oneIf(c.Order.Lost || c.Reorders),
 		oneIf(k.NeedsOrder && c.Order.Untested()),
-		oneIf(!c.Today),
+		oneIf(!c.detected),
 		math.Round(c.Plan.Cost), // Less than a consumer is no reason to prefer a key.
 		moved,
 		utilisation,

@@ -16,7 +16,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -49,7 +48,7 @@ func TestChooseKey(t *testing.T) {
 		assert.Equal(t, k.Input, path)
 		k.Input = "orders.csv"
 		d := KeysView(k)
-		assert.Check(t, d.Result == k && k.Schema == layout.Schema("keys") && k.Source != nil && k.Demand.PeakRate == 250)
+		assert.Check(t, d.Result.(*File).Keys == k && k.Source != nil && k.Demand.PeakRate == 250)
 		text += cmdtest.Transcript(t, d) + "\n"
 	}
 	cmdtest.Golden(t, "keys", fourDecimals(text))
@@ -76,7 +75,7 @@ func TestCandidateThatReorders(t *testing.T) {
 
 	o = ask(t, path, plan.Demand{Partitions: 2, PeakRate: 10, ConsumerRate: 100, Compacted: true})
 	o.Keys = []string{"shop", "id"}
-	assert.Check(t, run(t, o).Keys.Compacted)
+	assert.Check(t, run(t, o).Keys.Demand.Compacted)
 }
 
 func TestMissingFieldNamesItsFlag(t *testing.T) {
@@ -101,16 +100,16 @@ func TestRankingOfKeys(t *testing.T) {
 	cheap, dear := &plan.Proposal{Cost: 1}, &plan.Proposal{Cost: 9, SplitShare: new(0.2)}
 	kept, lost := comparison.Order{Implied: true}, comparison.Order{Lost: true}
 	k := choiceOf([]*KeyCandidate{
-		{Works: true, Order: kept, Today: true, Plan: dear, uniqueness: 1},
+		{Works: true, Order: kept, detected: true, Plan: dear, uniqueness: 1},
 		{Works: true, Order: kept, Plan: cheap},
 		{Works: true, Order: kept, Plan: cheap}, // It has a higher utilisation.
 		{Works: true, Order: kept, Plan: dear},
-		{Works: true, Today: true, Plan: cheap}, // Its order is untested.
+		{Works: true, detected: true, Plan: cheap}, // Its order is untested.
 		{Works: true, Order: lost, Plan: dear},
-		{Works: true, Order: kept, Today: true, Reorders: true, Plan: dear},
-		{Works: true, Order: lost, Today: true, Plan: cheap},
-		{Works: true, Order: lost, Today: true, Plan: cheap, uniqueness: 0.95},
-		{Order: kept, Today: true, Plan: cheap},
+		{Works: true, Order: kept, detected: true, Reorders: true, Plan: dear},
+		{Works: true, Order: lost, detected: true, Plan: cheap},
+		{Works: true, Order: lost, detected: true, Plan: cheap, uniqueness: 0.95},
+		{Order: kept, detected: true, Plan: cheap},
 	}, 0, 0, 0, 0, 0, 0.1, 0, 1, 0.1, 0)
 	k.NeedsOrder = true
 	k.Comparison.Results[2].Utilisation = 0.1
@@ -140,7 +139,7 @@ func TestWordsOfAKeyChoice(t *testing.T) {
 		c.key.Plan = feasible
 		c.key.Limit = 0.8
 		k := choiceOf([]*KeyCandidate{&c.key}, 0)
-		k.OrderedBy, k.NeedsOrder, k.Compacted = c.orderedBy, c.orderedBy != "", c.name == "untested"
+		k.OrderedBy, k.NeedsOrder, k.Demand.Compacted = c.orderedBy, c.orderedBy != "", c.name == "untested"
 		d := new(reports.Document)
 		if c.key.Works {
 			k.recommend(d, &c.key)

@@ -31,7 +31,7 @@ type Request struct {
 
 	Review   bool // also collect the evidence for a review and its charts
 	OnePlan  bool // the caller needs steps or charts, so a comparison of processing times will not do
-	Steps    bool // the caller needs steps, so the best of several keys gets its full plan
+	FullPlan bool // the caller needs steps or a plan file, so the best of several keys gets its full plan
 	Redacted bool // the output has pseudonyms, so it cannot route keys
 
 	// The steps of a plan refer to these.
@@ -40,7 +40,7 @@ type Request struct {
 	ConsumerAlias string // the consumers' library as the user named it, such as spring-kafka
 	Command       words.CommandLine
 
-	chosen *chosenKey // nil unless the plan is for the best of several keys
+	choice *KeyChoice // nil unless the plan is for the best of several keys
 }
 
 // An Answer has exactly one field that is not nil.
@@ -240,12 +240,12 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	best := a.Plans[0]
 	file := &File{
 		Schema: deploy.Schema, Topic: o.Name, Input: input.Name(o.Path), Basis: "simulated", Advice: a,
-		Hashing: o.topic, Groups: planned, Source: o.origin(), Premise: o.premise(a),
+		Hashing: o.topic, Groups: planned, Source: o.origin(), Premise: o.premise(a), Keys: o.choice,
 	}
 	// After a plan from a mean, the user could take --rate for a mean again.
 	file.StatedRate = o.Stated.Rate && (o.Base == nil || o.Base.Demand.PeakFactor == 0)
 	file.markInvented(o.traffic)
-	o.addCostOfKey(file)
+	o.addOrderOfKey(file)
 	if !best.Feasible {
 		file.Site = o.site(a, false) // A refusal can have the steps to a new topic.
 		return file, nil

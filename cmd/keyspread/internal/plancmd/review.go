@@ -118,7 +118,7 @@ func (v planView) opening(tenants string) *reports.Document {
 	const primer = "Producers write records to partitions, and consumers are the workers that process them. " +
 		"Records with one key, such as a customer, share a partition and so stay in order. " +
 		"A hot key has much of the traffic. The limit leaves room for bursts and outages."
-	d.Basis = words.Join(" ", d.Basis, primer)
+	d.Basis = words.Join(" ", d.Basis, v.whichKey(), primer)
 	return d
 }
 
@@ -161,7 +161,7 @@ var remedyGlosses = map[plan.Choice]string{
 	plan.Today: "change nothing", plan.Consumers: "only resize the group", plan.Threads: "work in parallel, by key",
 	plan.Partitions: "plain hashing", plan.Pinned: "place hot keys by load", plan.Isolated: "one partition per hot key",
 	plan.Salted: "with chosen salts", plan.Overflow: "divert a partition's excess", plan.NoKey: "send a null key",
-	plan.ShareGroup: "share each partition", plan.PerTenant: "separate the tenants",
+	plan.ShareGroup: "share each partition", plan.PerTenant: "separate the tenants", plan.NewKey: "change only the key",
 }
 
 // reviewTable is like the table of remedies in the terminal.

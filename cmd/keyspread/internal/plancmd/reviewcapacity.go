@@ -126,7 +126,9 @@ func (v planView) capacityMarks() (marks []reports.Mark) {
 		}
 		mark(name, p.Partitions, p.CarriedRate, v.plannedTone())
 	}
-	if v.Today != nil {
+	if v.hasOldKey() {
+		mark("the new key alone", v.Today.Partitions, v.Evidence.Capacity[0].Hashing, "")
+	} else if v.Today != nil {
 		mark("today's count alone", v.Today.Partitions, v.Evidence.Capacity[0].Hashing, "")
 	} else if v.Count != nil && v.best.Choice == plan.Threads && v.Count.SmallerRate >= v.Count.RequiredRate {
 		// The threads could do with fewer partitions, so the count is there for the case without them.

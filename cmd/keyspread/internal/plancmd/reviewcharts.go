@@ -306,6 +306,9 @@ var tradeNames = map[plan.Choice]string{
 
 // orderingChart shows what giving up order buys, on one topic and group.
 func (v planView) orderingChart() *reports.Chart {
+	if v.LostOrder != "" || v.hasOldKey() { // The points know only the finished new keys, and would call a lost order kept.
+		return nil
+	}
 	c, subject := v.utilisationChart("ordering")
 	o := v.Evidence.Ordering
 	c.X = layout.SplitAxis

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
@@ -41,12 +42,15 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 		s.Switches = s.KeyField != "" && (in.Scan != nil || a.Demand.Partitions > 0) ||
 			o.Source.Files.IgnoresPartitions() && !hashed && o.Base == nil
 	}
-	if c := o.chosen; c != nil && c.isNew {
-		s.KeyField = c.Key
-		s.Switches = a.Demand.Partitions > 0
-	} else if c != nil {
+	if o.choice != nil {
 		s.KeyField = ""
-		s.Switches = false
+		s.Switches = o.Demand.OldKey != nil
+		if s.Switches || a.Today == nil {
+			s.KeyField = o.choice.Recommended
+		}
+	}
+	if s.KeyField != "" && !o.Redacted { // A pseudonym would not show how a key is spelled.
+		s.KeyExample = o.exampleKey()
 	}
 	if !o.SavesPlan || !hasRealKeys {
 		s.PlanFile = "plan.json"
@@ -78,11 +82,20 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 			s.LatestRate += float64(records) / float64(int64(len(minute))*t.Width)
 		}
 	}
-	s.FieldFlags = o.Command.Only("key", "tenant", "key-schema", "value-schema", "schema-registry")
-	if periods := o.input.Scan.Periods; periods != nil { // check would read all, and judge the plan by an old peak.
-		s.FieldFlags += " --since " + periods[len(periods)-1].Since.Format(time.RFC3339)
-	}
+	// With --key, check would build the planned key itself, and pass whatever the producers send.
+	s.FieldFlags = o.Command.Only("tenant", "key-schema", "value-schema", "schema-registry")
 	return s
+}
+
+// exampleKey returns the first key of the input that has a text, or else the zero name.
+func (o *Request) exampleKey() (none partition.Name) {
+	keys := o.traffic.Keys
+	for key := range keys.Len() {
+		if name := keys.Name(key, o.topic.Encoding); name.Reveal() != "" {
+			return name
+		}
+	}
+	return none
 }
 
 // origin returns what simulate needs to read the input of a plan again, or nil without an input.
@@ -98,6 +111,9 @@ func (o *Request) origin() *contract.PlanInput {
 		if slices.Contains(input.SavedFlags, flag.Name) {
 			s.Flags[flag.Name] = flag.Value
 		}
+	}
+	if o.choice != nil {
+		s.Flags["key"] = o.choice.Recommended
 	}
 	if scan := o.input.Scan; scan != nil && input.IsTopic(s.Path) { // A relative time would mean other records tomorrow.
 		for flag, at := range map[string]time.Time{"since": scan.Since, "until": scan.Until} {

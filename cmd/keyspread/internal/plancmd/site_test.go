@@ -56,7 +56,10 @@ func TestSite(t *testing.T) {
 			o.groups = o.groups[:1]
 		}},
 		{"saved", func(o *Request) { o.SavesPlan, o.Output, o.Demand.By = true, "mine.json", placement.Bytes }},
-		{"keyed by a field", func(o *Request) { o.input.Scan.KeyField = "id" }},
+		{"keyed by a field", func(o *Request) {
+			o.input.Scan.KeyField = "id"
+			o.traffic.Keys = new(partition.KeyTable)
+		}},
 		{"two periods", func(o *Request) {
 			o.input.Scan.Periods = append(o.input.Scan.Periods, profile.Period{Since: noon.Add(time.Hour)})
 		}},

@@ -34,12 +34,13 @@ type File struct {
 	NeedsNames    bool  `json:"-"` // the routing lists invented keys or tenants
 	InventedPools []int `json:"-"` // the positions of those tenants in the pools of the best plan
 
-	Topic  string              `json:"topic"`
+	Topic  string              `json:"topic,omitempty"`
 	Input  string              `json:"input"`
 	Source *contract.PlanInput `json:"source,omitempty"` // nil without an input
 	Basis  string              `json:"basis"`            // always "simulated"
 	*plan.Advice
 	steps.Groups
+	Keys       *KeyChoice      `json:"keys,omitempty"`      // nil unless keys were compared
 	LostOrder  string          `json:"lostOrder,omitempty"` // whose order the key itself gives up, such as ad for {ad}:{random%16}
 	Premise    words.Premise   `json:"-"`
 	StatedRate bool            `json:"-"` // the user has given the rate, and knows whether that is a peak
@@ -152,7 +153,18 @@ func (v planView) basis(brief bool) string {
 	if v.Today != nil && v.Today.Remedy != "" {
 		today = fmt.Sprintf("Today is the deployed plan (%s).", v.Today.Remedy)
 	}
-	return words.Join(" ", "Simulated: "+facts+".", today, v.measurement(), periodsRead(v.Source))
+	return words.Join(" ", "Simulated: "+facts+".", today, v.whichKey(), v.measurement(), periodsRead(v.Source))
+}
+
+// hasOldKey reports whether today has another key than the remedies.
+func (v planView) hasOldKey() bool { return v.Find(plan.NewKey).Choice != "" }
+
+// whichKey is empty unless the rows of a table have different keys.
+func (v planView) whichKey() string {
+	if !v.hasOldKey() {
+		return ""
+	}
+	return fmt.Sprintf("Today is keyed by %s, and every remedy has the new key.", v.Keys.Candidates[0].Key)
 }
 
 // addCheck adds the failed check if there is no plan.
@@ -170,7 +182,7 @@ func failWithoutPlan(d *reports.Document, topic, reason string) {
 
 // sized returns the plans that have a size, in the order of [plan.Choices].
 func (v planView) sized() (list []*plan.Proposal) {
-	for _, choice := range plan.Choices() {
+	for _, choice := range slices.Insert(plan.Choices(), 1, plan.NewKey) {
 		if p := v.Find(choice); p.Consumers > 0 {
 			list = append(list, p)
 		}
@@ -245,6 +257,8 @@ func (v planView) verdict(p *plan.Proposal) string {
 		return "selected"
 	case p.Choice == v.best.Choice:
 		return "recommended"
+	case p.Choice == plan.Today && v.hasOldKey():
+		return "has the old key"
 	case !v.best.Feasible:
 		return "fits"
 	case p.Cost < v.best.Cost && v.Demand.Choice == "" && p.ListsInventedKeys():

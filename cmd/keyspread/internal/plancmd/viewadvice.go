@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -41,10 +40,9 @@ func (v planView) doubts() string {
 		"once, and that seems to be so.%s", v.hint(" In that case, add --processing-time."))
 	f, slower := finding.Find(v.Findings, lag.SlowerThanStated)
 	list.Add(slower, "This plan is wrong unless a %s gets faster, to %s.", v.worker(), v.rate(f.Limit))
-	if v.Site.Switches && v.Today != nil {
+	if v.Site.Switches && v.Today != nil && !v.hasOldKey() {
 		list.Add(v.Site.KeyField != "", "Today's utilisation is already for the new key.")
-		list.Add(v.Site.KeyField != "" && !v.forReview && cell.OrNaN(v.best.RecordsMovedShare) == 0,
-			"For the churn, list today's key first in --key.")
+		list.Add(v.Site.KeyField != "" && !v.forReview, "For the true pause and churn, list today's key first in --key.")
 		list.Add(v.Site.KeyField == "", "Today's utilisation and the churn are for plain hashing, which the producers may not use.")
 		list.Add(v.Site.KeyField == "" && !v.forReview, "If they follow a saved plan, give that with --base.")
 	}

@@ -303,7 +303,7 @@ func (v planView) theSwitch() string {
 	c := v.changeTo(v.best)
 	var moves string
 	// Overflow moves records only when it diverts them. And if producers may not hash, today's partitions are unknown.
-	known := (v.best.Remedy() != plan.Overflow || c.Grows()) && !v.Site.Switches
+	known := (v.best.Remedy() != plan.Overflow || c.Grows()) && !v.Site.Switches || v.hasOldKey()
 	if share := cell.OrNaN(v.best.RecordsMovedShare); share > 0 && known {
 		moves = "moves " + units.FormatPercent(share) + " of the traffic"
 	}

@@ -19,29 +19,31 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // A KeyChoice compares candidates for the key of a topic.
 type KeyChoice struct {
-	Schema      string              `json:"schema"` // set by KeysView
-	Input       string              `json:"input"`
-	Demand      plan.Demand         `json:"parameters"`
+	Input       string              `json:"-"`
+	Demand      plan.Demand         `json:"-"`
+	Need        plan.Need           `json:"-"`
 	Source      *contract.PlanInput `json:"-"`
 	OrderedBy   string              `json:"orderedBy,omitempty"`
-	Compacted   bool                `json:"-"`
 	NeedsOrder  bool                `json:"needsOrder"`            // the user has named OrderedBy, so a key that loses it is ruled out
 	Recommended string              `json:"recommended,omitempty"` // empty if no candidate works
-	Candidates  []*KeyCandidate     `json:"candidates"`            // in the order given
+	Candidates  []*KeyCandidate     `json:"candidates"`            // today's key, and then the others in the order given
 	Comparison  *scenario.Outcome   `json:"comparison"`            // of those keys with key hashing, as simulate gives it
 	Groups      steps.Groups        `json:"-"`                     // of a live topic
+
+	oldKey plan.OldKey // the first candidate
 }
 
 // A KeyCandidate is a possible key, with the plan that it needs.
 type KeyCandidate struct {
 	Key          string            `json:"key"`
 	Works        bool              `json:"works"` // the plan is feasible, and keeps the order that is needed
-	Today        bool              `json:"today"` // the input shows that this is today's key
+	Today        bool              `json:"today"` // the producers of an existing topic use this key
 	Keys         int               `json:"keys"`
 	TopShare     float64           `json:"topShare"`
 	UnkeyedShare float64           `json:"unkeyedShare"`
@@ -53,17 +55,23 @@ type KeyCandidate struct {
 	Findings     []finding.Finding `json:"-"`
 
 	unchanged  *plan.Baseline // today's topic and group under this key; nil for a new topic
+	detected   bool           // the input's partitions show that this is today's key
 	uniqueness float64        // see the function of that name
 }
 
 // planWords describes a feasible plan in a few words. The limit is that of a consumer's utilisation.
 func planWords(p *plan.Proposal, limit float64) string {
-	group := units.Plural(p.Consumers, "consumer")
-	if p.Threads > 1 {
-		group = fmt.Sprintf("%d × %d threads", p.Consumers, p.Threads)
+	group := func(p *plan.Proposal) string {
+		text := units.Plural(p.Consumers, "consumer")
+		if p.Threads > 1 {
+			text = fmt.Sprintf("%d × %d threads", p.Consumers, p.Threads)
+		}
+		return text + " at " + units.FormatUtilisation(p.Utilisation, limit)
 	}
-	size := fmt.Sprintf("%s, %s at %s", units.Plural(p.Partitions, "partition"), group,
-		units.FormatUtilisation(p.Utilisation, limit))
+	size := units.Plural(p.Partitions, "partition") + ", " + group(startingPlan(p))
+	if p.Headroom != nil && p.Headroom.TodayRate > 0 {
+		size += ", and after growth " + group(p)
+	}
 	if p.Utilisation > limit {
 		size += " (above the limit)"
 	}
@@ -92,10 +100,18 @@ func (k *KeyChoice) showsPlan(c *KeyCandidate) bool {
 	return sameSize && p.Remedy() == ""
 }
 
+// refusal returns the plan file for a comparison in which no key works. For any other, JSON gets the full plan.
+func (k *KeyChoice) refusal() *File {
+	nearest := *k.cheapest().Plan
+	nearest.Feasible = false
+	nearest.Obstacle = cmp.Or(nearest.Obstacle, plan.BreaksOrder) // Only a lost order rules out a key whose plan fits.
+	advice := &plan.Advice{Demand: k.Demand, Need: k.Need, Plans: []*plan.Proposal{&nearest}}
+	return &File{Schema: deploy.Schema, Input: k.Input, Source: k.Source, Basis: "simulated", Advice: advice, Keys: k}
+}
+
 func (k *KeyChoice) document() *reports.Document {
-	k.Schema = layout.Schema("keys")
 	var csv reports.Table
-	d := &reports.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k, Rows: csv.Each}
+	d := &reports.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k.refusal(), Rows: csv.Each}
 	table := comparison.NewView(d, k.Comparison)
 	d.Basis = words.Join(" ", d.Basis, periodsRead(k.Source))
 	table.NewTopic = k.Demand.Partitions == 0
@@ -215,15 +231,12 @@ func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
 		d.Note("Each %s has one %s in this input, where %s repeated. Check that this always holds.",
 			k.OrderedBy, best.Key, units.Plural(o.Repeated, "value"))
 	}
-	for i, c := range k.Candidates {
+	for _, c := range k.Candidates {
 		if c.UnkeyedShare > 0 {
 			d.Note("With %s, %s of the load has no key, and so no order.", c.Key, units.FormatPercent(c.UnkeyedShare))
 		}
-		if c.Today && i > 0 {
-			d.Note("%s is today's key. List it first to see what a switch from it costs.", c.Key)
-		}
 	}
-	if k.Compacted {
+	if k.Demand.Compacted {
 		d.Summarize("The topic is compacted, so its key also decides which records are deleted. Use a new topic for a new key.")
 	}
 	d.Next = "Next: add --steps for the full plan and its steps, -o keys.html for a page, or --verbose."
