@@ -55,6 +55,7 @@ type system struct {
 	mu         sync.Mutex
 	sending    bool
 	hotKeys    []string
+	suffixes   int        // if positive, the key is {key}:{random%suffixes}
 	deliveries []delivery // by ID
 	processed  int
 }
@@ -164,6 +165,9 @@ func (s *system) send(random *rand.Rand) {
 				key = s.hotKeys[i]
 			}
 			draw -= rate
+		}
+		if s.suffixes > 0 {
+			key = fmt.Sprint(key, ":", random.IntN(s.suffixes))
 		}
 		id := len(s.deliveries)
 		if s.sending {

@@ -48,6 +48,41 @@ func TestKafkaLoop(t *testing.T) {
 	running.Wait()
 }
 
+// With so many suffixes, every partition gets a part of the hot key.
+const newKeySuffixes = 32
+
+// TestKafkaNewKey follows the steps to a finer key, from an overload to a passing check.
+func TestKafkaNewKey(t *testing.T) {
+	t.Parallel()
+	c := lagCase{partitions: 4, rate: 30, hot: []float64{130}}
+	s := newSystem(t, newLab(t, servertest.SharedKafka(t)), c, "new-key", 1)
+	s.awaitTraffic(12 * time.Second)
+	// The short window shortens the period of the check. The rate is stated, because a busy machine sends in bursts.
+	_, err := s.shell(fmt.Sprintf("keyspread plan kafka://%s/%s --key 'key,{key}:{random%%%d}' --rate %v/s --consumer-rate %v/s "+
+		"--peak-window 10s --observe 0s -o plan.json", s.Addr, s.topic, newKeySuffixes, c.totalRate(), 1/meanWork.Seconds()))
+	assert.NilError(t, err)
+	p := s.readPlan()
+	assert.Equal(t, p.Plans[0].Choice, "new-key")
+	assert.Assert(t, p.Plans[1].Choice == "today" && p.Plans[1].Utilisation > 1, "%+v", p.Plans)
+	_, backlog := s.counts()
+	assert.Assert(t, backlog > 200, "the group must fall behind, but its backlog is %d", backlog)
+
+	check := p.Steps[len(p.Steps)-2]
+	assert.Equal(t, check.Action, "check-plan")
+	_, err = s.shell(check.Command)
+	assert.ErrorContains(t, err, "exit status 3", "the producers have not switched yet")
+
+	p.Steps = p.Steps[:len(p.Steps)-2]
+	s.follow(p)
+	s.awaitTraffic(20 * time.Second) // The step asks for two windows.
+	_, err = s.shell(check.Command)
+	assert.NilError(t, err)
+	s.await("a low lag", func() bool {
+		_, backlog := s.counts()
+		return backlog < 50
+	})
+}
+
 // measurePlans records the utilisation and the latency that plans promise, and those that their groups then have.
 func measurePlans(t *testing.T, cases []lagCase) {
 	l := newLab(t, servertest.Kafka(t, servertest.KafkaOptions{}))
@@ -247,6 +282,10 @@ func (s *system) follow(p planFile) {
 			if s.sending {
 				s.startProducers()
 			}
+		case "switch-producers":
+			s.mu.Lock()
+			s.suffixes = newKeySuffixes
+			s.mu.Unlock()
 		case "resume-producers":
 			s.startProducers()
 		case "check-plan":
