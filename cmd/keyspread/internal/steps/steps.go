@@ -145,7 +145,7 @@ func (c Change) needsOrder() bool {
 func (c Change) changesGroup() bool {
 	return c.To.Consumers > 0 && (c.IsNew() || c.Shares() || c.To.Threads > max(1, c.Today.Threads) ||
 		c.To.Consumers != c.Today.Consumers) ||
-		c.LiveGroups.Growing() != nil
+		len(c.LiveGroups.Growing()) > 0
 }
 
 // IsEmpty reports whether there is nothing to do.

@@ -208,3 +208,9 @@ func TestRoutingFollowsTheLibrary(t *testing.T) {
 		assert.Equal(t, c.deployPartitioner().Properties != nil, client == "java")
 	}
 }
+
+func TestLiveGroupThatStaysNeedsNoStep(t *testing.T) {
+	c := Change{Today: plan.Demand{Partitions: 4, Consumers: 4}, To: &plan.Proposal{Partitions: 4, Consumers: 4}}
+	c.LiveGroups.All = []*Group{{Planned: true, Readers: 4, Consumers: 4}}
+	assert.Check(t, !c.changesGroup())
+}
