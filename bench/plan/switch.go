@@ -151,7 +151,7 @@ func (p *planner) addSwitch(out *Proposal, a allocation) {
 	if a.partitions <= p.demand.Partitions {
 		out.OvertakenRecords = new(int(math.Round(cost.Overtaken)))
 	} else {
-		out.AtRisk = p.atRisk(a.partitions, lag)
+		out.AtRisk = p.present().atRisk(a.partitions, lag)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -84,6 +85,9 @@ func (v planView) changeTo(p *plan.Proposal) steps.Change {
 	c.Consumer = cmp.Or(v.Demand.Consumer(), c.Client.Library())
 	c.Findings = v.Findings
 	c.FleetLimit = v.fleetLimit()
+	if v.LostOrder != "" {
+		c.LostOrder = comparison.Entity(v.LostOrder)
+	}
 	c.ForReview = v.forReview
 	v.forReview = true // The first lines have already named the flags.
 	c.Instead = v.insteadOfGrowth()

@@ -95,6 +95,7 @@ type Change struct {
 	Later     string
 	ForReview bool // the reader does not run this command
 
+	LostOrder  string // whose order the key gives up, such as customer; may be empty
 	FleetLimit string // says how many producers overflow allows; empty for other remedies
 
 	Salts *ChosenSalts // nil unless the change brings salts that a stock partitioner can use
@@ -281,6 +282,7 @@ func (c Change) confirm() reports.Step {
 	list.Add(movesKeys, "Stop here if the topic is compacted or joined, because its keys must then stay on their partitions.")
 	list.Add(c.Grows() && c.Consumer == partition.KafkaStreams, "If the application has state, stop here: after the topic "+
 		"has grown, it would not start again, because its changelog topics keep today's partition count.")
+	list.Add(c.LostOrder != "" && c.SwitchesHashing(), "Confirm that no group needs the records of each %s in order.", c.LostOrder)
 	list.Add(c.To.Choice == plan.Salted, "Confirm that no group needs the records of a salted key in order.")
 	list.Add(c.Salts != nil, "No real key may look like a key with its salt.")
 	list.Add(c.To.Choice == plan.Overflow || c.DropsKey(), "Confirm that no group needs the records of a key in order.")
