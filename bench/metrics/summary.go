@@ -181,7 +181,7 @@ var Table = []Metric{
 	{"recordsMovedShare", "traffic moved", units.KindShare, LowerIsBetter,
 		"Share of all records that the moved keys have."},
 	{"overtakenRecords", "overtaken", units.KindCount, LowerIsBetter,
-		"Records that wait under today's routing at the switch, and whose key moves. Newer records can overtake them."},
+		"Records that wait under today's routing at the switch, and whose key moves. Added partitions put more at risk."},
 	{"pauseSeconds", "drain at the growth", units.KindSeconds, LowerIsBetter,
 		"Longest wait for older records when a run adds partitions. The real pause also includes restarting every producer."},
 	{"fanOutMax", "max fan-out", units.KindCount, LowerIsBetter,

@@ -230,15 +230,18 @@ func (v View) marks() string {
 func (v View) switchTable() {
 	t := v.VerboseTable(fmt.Sprintf("The switch from %s on %s", v.origin, units.Plural(v.today, "partition")))
 	for _, r := range where(v.Results, func(r *scenario.Row) bool { return cell.OrNaN(r.KeysMovedShare) > 0 }) {
-		pause := cell.Seconds("pause", r.Switch.BacklogSeconds)
+		backlog := cell.Seconds("backlog time", r.Switch.BacklogSeconds)
 		if r.Switch.PerHour {
-			pause.Column += " per hour"
+			backlog.Column += " per hour"
 		}
-		t.Add(cell.Text(v.Subject, v.Name(r)), layout.OvertakenCell(r.OvertakenRecords),
-			cell.Text("when", layout.Backlogs[r.Switch.Backlog]), pause, layout.RecoveryCell(r.Switch))
+		t.Add(cell.Text(v.Subject, v.Name(r)), layout.OvertakenCell(r.OvertakenRecords).If(r.Partitions <= v.today),
+			cell.Text("when", layout.Backlogs[r.Switch.Backlog]), backlog, layout.RecoveryCell(r.Switch))
 	}
-	v.Explain("Newer records can overtake the backlog of the moved keys, unless the producers pause until it has drained. " +
-		"The recovery is the time that the backlog takes without a pause. Times per hour are for each hour of overload.")
+	v.Explain("Newer records can overtake the backlog of the moved keys, unless the producers stop until it has drained, and then restart. " +
+		"The recovery is the time that the backlog takes without that pause. Times per hour are for each hour of overload.")
+	if !all(v.Results, func(r *scenario.Row) bool { return r.Partitions <= v.today }) {
+		v.Explain("Added partitions put more than the backlog at risk, because clients see them minutes apart. keyspread churn says how much.")
+	}
 }
 
 // explain adds the details of the main table, for --verbose.
