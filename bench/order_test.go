@@ -132,7 +132,7 @@ func TestProducersSeePartitionsSeparately(t *testing.T) {
 	}
 	one, six := run(1), run(6)
 	assert.Check(t, *six[0].LostRecords > *one[0].LostRecords, "typically, some producers are ahead of the group")
-	assert.Check(t, six[0].Highest("lostRecords") < one[0].Highest("lostRecords"), "but hardly all of them by far")
+	assert.Equal(t, six[0].Highest("lostRecords"), one[0].Highest("lostRecords"), "at worst, all of them are")
 	assert.Equal(t, six[1].Load[8].Records, one[1].Load[8].Records)
 
 	e.Kafka.ResetLatest = false

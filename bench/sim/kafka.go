@@ -96,7 +96,7 @@ const (
 // refresh, heartbeats and commits, the order of partitions in a fetch, and network jitter.
 //
 // With Timing 0, the group sees new partitions half a refresh interval after their creation, and the producers are
-// spread evenly around that moment. Timing 1 is unlucky: the first producer sees the partitions at once, most others
-// early, and the last of several as late as possible, like the group. Timing 2 is lucky: the group sees them at once,
-// and all producers together an interval later. Higher values give each client an independent moment.
+// spread evenly around that moment. In Timing 1, the group sees them as late as possible. With ResetLatest, the producers
+// see them at once, which loses the most. Otherwise most are early and the last is late, which reorders much. In Timing 2,
+// the group sees them at once, and all producers an interval later. Higher values give each client an independent moment.
 type Timing int

@@ -33,14 +33,16 @@ func timerPhase(t sim.Timing, start, step float64) float64 {
 
 // producerPhase returns when producer p of n first refreshes its metadata after the first resize, as a fraction of its
 // refresh interval. Producers have started at different times, so their timers are independent.
-func producerPhase(t sim.Timing, p, n int) float64 {
+func producerPhase(k *sim.Kafka, p, n int) float64 {
+	t := k.Timing
 	switch {
 	case t == typical: // These are the means of n sorted random fractions.
 		return float64(p+1) / float64(n+1)
+	case t == mostLoss && k.ResetLatest: // Producers that were deployed together come close to this.
+		return 0
 	case t == mostLoss:
-		// Early producers lose the most, but nothing is reordered unless a late one still writes to the old partitions.
-		// This timing must be unlucky in both ways, or the median of three timings would have no reordering. So the
-		// producers span the whole interval, and the square makes most of them early.
+		// The records of early producers are then late instead of lost, and are overtaken only while another producer
+		// still writes to the old partitions. So the producers span the whole interval, and the square makes most early.
 		rank := float64(p) / float64(max(1, n-1))
 		return rank * rank
 	case t == leastLoss:
@@ -95,7 +97,7 @@ func (c *Config) ProducersSee(i int) []int64 {
 		// Nothing tells a producer of new partitions, so it uses the old count for up to metadata.max.age.ms. One timer
 		// serves all resizes. Its phase counts from the first resize, so that the extreme timings are exact.
 		for p := range at {
-			phase := producerPhase(k.Timing, p, len(at))
+			phase := producerPhase(k, p, len(at))
 			at[p] = newTimer(c.Resizes[0].At, k.ProducerMetadataAge, phase).next(at[p])
 		}
 	}
