@@ -86,7 +86,7 @@ func (c *churner) addSwitch(r *Movement, moved keyload.Moved) {
 	if timed {
 		c.addTimes(r, cost, utilisation)
 	} else {
-		cost = keyload.Cost{RecordsMoved: moved.RecordShare()}
+		cost = keyload.Cost{RecordsMoved: moved.RecordShare(), UnluckyMoved: cost.UnluckyMoved}
 	}
 	// Another mapping takes a deployment, whose length is unknown.
 	if r.KeysMoved > 0 && r.SameMapping && c.from.Client.System == "Kafka" && r.Effects != nil && r.To.Partitions > r.From.Partitions {

@@ -27,7 +27,8 @@ func (c Cost) AtRisk(refresh time.Duration, rate float64) *metrics.AtRisk {
 	if c.Backlog == metrics.MeasuredLag {
 		r.WaitingRecords = int64(math.Round(c.Overtaken))
 	}
-	r.Records = int64(math.Ceil(rate * c.RecordsMoved * r.Seconds))
+	moved := max(c.RecordsMoved, c.UnluckyMoved) // A hot key moves whole, so a mean would be no limit.
+	r.Records = int64(math.Ceil(rate * moved * r.Seconds))
 	return r
 }
 

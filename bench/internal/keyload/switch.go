@@ -86,6 +86,8 @@ type Times struct {
 type Cost struct {
 	KeysMoved, RecordsMoved float64 // shares of the hashed keys, and of all records
 	Overtaken               float64 // records
+	// UnluckyMoved is the 90th percentile of RecordsMoved over the names of invented keys, and 0 for real keys.
+	UnluckyMoved float64
 
 	Backlog metrics.Backlog
 	Times   Times // for that backlog

@@ -78,6 +78,7 @@ func MeanCost(costs []keyload.Cost) keyload.Cost {
 	mean.KeysMoved /= float64(len(costs))
 	mean.RecordsMoved /= float64(len(costs))
 	mean.Overtaken /= float64(len(costs))
+	mean.UnluckyMoved = rangeOf(costs, func(c keyload.Cost) float64 { return c.RecordsMoved }).High
 	medians := func(of func(keyload.Cost) keyload.Times) keyload.Times {
 		return keyload.Times{
 			Pause:     rangeOf(costs, func(c keyload.Cost) float64 { return of(c).Pause }).Median,

@@ -97,14 +97,16 @@ func (c Change) Risk() string {
 	}
 	records := func(n int64) string { return units.Plural(int64(units.Round(float64(n), 2)), "record") }
 	text := "moved keys are at risk for up to " + words.InWords(time.Duration(r.RefreshSeconds)*time.Second)
-	if !c.Client.Library().Known() {
+	if c.Client.Library().Known() {
+		text += " (the default metadata refresh)"
+	} else {
 		text += " (if the producers refresh their metadata as Java's do)"
 	}
 	if backlog := r.Seconds - r.RefreshSeconds; backlog >= 1 {
 		text += " plus " + aboutSeconds(backlog) + " for the backlog"
 	}
 	if r.Records > 0 {
-		text += ", in which they send " + records(r.Records)
+		text += ", in which they can send " + records(r.Records)
 	}
 	switch {
 	case r.SecondsPerHour > 0:
