@@ -149,6 +149,8 @@ func (v planView) changes(p *plan.Proposal) []string {
 	}
 	if v.changeTo(p).SwitchesHashing() && !p.Choice.Routes() {
 		hashing = fmt.Sprintf("make every producer hash %s with the stock partitioner", cmp.Or(v.Site.KeyField, "the key"))
+	} else if v.changeTo(p).ChangesKey() {
+		hashing = "change the key to " + v.Site.KeyField
 	}
 	return []string{hashing, routingOf(p), size}
 }

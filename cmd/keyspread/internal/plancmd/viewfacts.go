@@ -292,6 +292,8 @@ func (v planView) order() string {
 		return fmt.Sprintf("lost for %s, with %s of the traffic", keys, units.FormatPercent(cell.OrNaN(p.SplitShare)))
 	case finding.Has(v.Findings, formats.SplitKeys):
 		return "kept only for keys on one partition, and some keys of the input are on several"
+	case v.changeTo(p).Pauses() && v.hasOldKey():
+		return "kept for every new key, if the switch follows the steps"
 	case v.changeTo(p).Pauses():
 		return "kept for every key, if the switch follows the steps"
 	}

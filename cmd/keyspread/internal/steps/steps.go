@@ -124,6 +124,9 @@ func (c Change) SwitchesHashing() bool {
 	return c.Switches && !c.IsNew() && !c.DropsKey() || c.RemovesRouting()
 }
 
+// ChangesKey reports whether the producers of an existing topic are to send KeyField in place of today's key.
+func (c Change) ChangesKey() bool { return c.SwitchesHashing() && c.KeyField != "" }
+
 // DropsKey reports whether the producers are to send no key.
 func (c Change) DropsKey() bool { return c.To.Choice == plan.NoKey }
 
@@ -191,6 +194,7 @@ func (c Change) Procedure() reports.Procedure {
 	}
 	add(c.confirm().Text != "", "confirm", c.confirm)
 	add(c.needsFile() && c.Save != "", "save-plan", c.savePlan)
+	add(c.ChangesKey(), "prepare-key", c.prepareKey)
 	add(c.Salts != nil, "prepare-producers", c.prepareSalts)
 	add(c.Salts != nil, "strip-salts", c.stripSalts)
 	add(c.Routes() && c.Salts == nil, "prepare-producers", c.prepareProducers)
@@ -224,7 +228,7 @@ func (c Change) Procedure() reports.Procedure {
 }
 
 // needsFile reports whether the plan must be saved: for the producers, or to check their new key.
-func (c Change) needsFile() bool { return c.Routes() || c.SwitchesHashing() && c.KeyField != "" }
+func (c Change) needsFile() bool { return c.Routes() || c.ChangesKey() }
 
 func (c Change) sharesPartitions() bool {
 	return c.To.Consumers > 1 && c.To.Consumers < c.To.Partitions && c.To.Remedy() != plan.ShareGroup
@@ -282,7 +286,9 @@ func (c Change) confirm() reports.Step {
 	list.Add(movesKeys, "Stop here if the topic is compacted or joined, because its keys must then stay on their partitions.")
 	list.Add(c.Grows() && c.Consumer == partition.KafkaStreams, "If the application has state, stop here: after the topic "+
 		"has grown, it would not start again, because its changelog topics keep today's partition count.")
-	list.Add(c.LostOrder != "" && c.SwitchesHashing(), "Confirm that no group needs the records of each %s in order.", c.LostOrder)
+	list.Add(c.ChangesKey(), "Confirm that no consumer depends on today's key, as an upsert by that key does.")
+	list.Add(c.LostOrder != "" && c.SwitchesHashing(), "Confirm that no group needs the records of each %s in order.%s",
+		c.LostOrder, c.hint(" If no order matters at all, --ordered-by none saves the pause."))
 	list.Add(c.To.Choice == plan.Salted, "Confirm that no group needs the records of a salted key in order.")
 	list.Add(c.Salts != nil, "No real key may look like a key with its salt.")
 	list.Add(c.To.Choice == plan.Overflow || c.DropsKey(), "Confirm that no group needs the records of a key in order.")
@@ -445,12 +451,17 @@ func (c Change) removePartitioner() string {
 func (c Change) switchProducers() reports.Step {
 	text := c.removePartitioner()
 	if c.KeyField != "" {
-		text += fmt.Sprintf(" Make %s the key of their records.", c.KeyField) + c.keyAdvice()
+		text = fmt.Sprintf("Deploy the producers with the key %s. %s", c.KeyField, text)
 	}
 	if !c.Routes() {
 		text = words.Join(" ", text, fmt.Sprintf("They must hash keys as the %s client does.", c.Client.Name), c.dropOldSalts())
 	}
 	return reports.Step{Text: text}
+}
+
+func (c Change) prepareKey() reports.Step {
+	const build = "Build and test producers that make %s the key of their records, but do not deploy them yet."
+	return reports.Step{Text: fmt.Sprintf(build, c.KeyField) + c.keyAdvice()}
 }
 
 func (c Change) setKey() reports.Step {

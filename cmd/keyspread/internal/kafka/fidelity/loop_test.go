@@ -290,7 +290,7 @@ func (s *system) follow(p planFile) {
 			s.startProducers()
 		case "check-plan":
 			s.awaitRecovery()
-		case "prepare-producers": // The jar is on their class path.
+		case "prepare-producers", "prepare-key": // The jar is on their class path, and they can build either key.
 		case "confirm", "verify": // The handlers are as the plan assumes, and the lag has drained.
 		default:
 			t.Fatalf("unknown action %q", step.Action)
