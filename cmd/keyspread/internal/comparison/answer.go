@@ -33,25 +33,18 @@ func (v View) Today() []*scenario.Row {
 
 // AddAnswer writes the first lines, and sets v.Stated. It returns their main sentences, as the title of a figure.
 func (v *View) AddAnswer() (title string) {
-	if !v.Grows {
-		return v.addLoadAnswer()
-	}
-	title = v.addGrowthAnswer()
+	v.Stated = slices.Clone(v.Today())
 	if !v.OnlyMigrations() {
-		v.addLoadAnswer()
-		return title
+		title = v.addLoadAnswer()
 	}
-	moved := span(v.Results, units.FormatPercent, func(r *scenario.Row) float64 { return medianOf(r, "recordsMovedShare") })
-	var facts words.Clauses
-	facts.Add(v.switches(), "the keys that move have %s of the traffic", moved)
-	facts.Add(true, "the busiest consumer reaches %s", percent(v.highestLoad()))
-	v.Summarize("%s.", words.Capitalise(facts.String()))
+	if v.Grows {
+		title = v.addGrowthAnswer()
+	}
 	return title
 }
 
 func (v *View) addLoadAnswer() (title string) {
 	today := v.Today()
-	v.Stated = slices.Clone(today)
 	title = v.load(today)
 	if all(today, holds) || len(v.Results) == 1 {
 		v.Summary = append(v.Summary, words.Join(" ", title, v.orderOf(today), v.cause(today)))

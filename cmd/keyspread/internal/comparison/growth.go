@@ -5,8 +5,10 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
@@ -20,20 +22,27 @@ import (
 
 // addGrowthAnswer writes the first lines about the migrations, and returns the title of their figure.
 func (v *View) addGrowthAnswer() (title string) {
-	v.Stated = v.Today()
-	if rows := where(v.Stated, (*scenario.Row).GrowsAtOnce); len(rows) > 0 {
+	today := v.Today()
+	if rows := where(today, (*scenario.Row).GrowsAtOnce); len(rows) > 0 {
 		title = fmt.Sprintf("With %s, adding partitions at once %s.", v.producers(), harm(rows))
 		v.Summary = append(v.Summary, title)
+		if slices.ContainsFunc(rows, func(r *scenario.Row) bool { return finding.Has(r.Findings, finding.LossNotSimulated) }) {
+			title = "This run shows only a part of the harm. " + title // A figure travels without its warnings.
+		}
 		if all(rows, func(r *scenario.Row) bool { return r.Producers == 1 }) {
 			v.Summarize("Producers that share keys reorder more. State how many, as in --set workload.producers=6.")
 		}
 	}
-	if rows := where(v.Stated, func(r *scenario.Row) bool { return !r.GrowsAtOnce() }); len(rows) > 0 {
+	if rows := where(today, func(r *scenario.Row) bool { return !r.GrowsAtOnce() }); len(rows) > 0 {
 		pause := span(rows, units.FormatSeconds, func(r *scenario.Row) float64 { return pauseOf(r).Value })
-		// Restarting only the producers would lose the most: they would use partitions that the group does not know yet.
-		paused := fmt.Sprintf("A pause of %s plus a restart of all clients %s.", pause, harm(rows))
+		// The model takes a planned migration to skip nothing. With latest, restarted producers would lose the most.
+		const format = "With auto.offset.reset=earliest, a pause of %s plus a restart of every producer %s."
+		paused := fmt.Sprintf(format, pause, harm(rows))
 		v.Summary = append(v.Summary, paused)
 		title = words.Join(" ", title, paused)
+	}
+	if v.OnlyMigrations() {
+		v.Summary = append(v.Summary, v.circumstances())
 	}
 	return strings.TrimSuffix(title, ".")
 }
@@ -55,8 +64,19 @@ func (v View) clients() string {
 	case v.Results[0].LostRecords == nil: // Ideal queues have no metadata.
 		return "The run assumes " + v.producers() + "."
 	}
-	interval := span(v.Results, units.FormatSeconds, func(r *scenario.Row) float64 { return r.Refresh.Seconds() })
-	return fmt.Sprintf("The run assumes %s, with a metadata refresh every %s.", v.producers(), interval)
+	interval := func(of func(*sim.Kafka) int64) string {
+		return span(v.Results, units.FormatSeconds, func(r *scenario.Row) float64 { return time.Duration(of(r.Kafka)).Seconds() })
+	}
+	producers := interval(func(k *sim.Kafka) int64 { return k.ProducerMetadataAge })
+	consumers := interval(func(k *sim.Kafka) int64 { return k.ConsumerMetadataAge })
+	text := fmt.Sprintf("The run assumes %s, with a metadata refresh every %s", v.producers(), producers)
+	if consumers != producers {
+		text += ", and every " + consumers + " in the consumers"
+	}
+	if usual := v.Results[0].UsualRefresh.Seconds(); usual > 0 && units.FormatSeconds(usual) != producers {
+		text += fmt.Sprintf(" (the client's default is %s)", units.FormatSeconds(usual))
+	}
+	return text + "."
 }
 
 func medianOf(r *scenario.Row, metric string) float64 { return cell.OrNaN(r.Value(metric)) }
@@ -84,13 +104,24 @@ func harm(rows []*scenario.Row) string {
 	return "reorders " + reordered + " and loses " + records("lostRecords")
 }
 
-// highestLoad returns the highest utilisation of any row, even in a short overload, which a window that spans the growth hides.
-func (v View) highestLoad() (highest float64) {
+// circumstances takes the place of the lines on the load. The backlog explains the pause, which a longer overload lengthens.
+func (v View) circumstances() string {
+	var load float64
+	var backlog int64
 	for _, r := range v.Results {
-		overload, _ := finding.Find(r.Findings, finding.TemporaryOverload)
-		highest = max(highest, r.Utilisation, overload.Value)
+		overload, _ := finding.Find(r.Findings, finding.TemporaryOverload) // A window that spans the growth would hide this.
+		load = max(load, r.Utilisation, overload.Value)
+		for _, c := range r.Changes {
+			if c.PauseSeconds > 0 {
+				backlog = max(backlog, c.Backlog)
+			}
+		}
 	}
-	return highest
+	var facts words.Clauses
+	facts.Add(v.switches(), "%s of the traffic moves", units.FormatPercent(medianOf(v.Results[0], "recordsMovedShare")))
+	facts.Add(true, "the busiest consumer reaches %s", percent(load))
+	facts.Add(backlog > 0, "the pause drains %s", units.Plural(backlog, "record"))
+	return words.Capitalise(facts.String()) + "."
 }
 
 // rangeOf returns the median and the range of a metric.
@@ -128,11 +159,12 @@ func (v *View) growthFigures(r *scenario.Row) reports.Row {
 		pause.Mark = " " + wait.Note
 	}
 	return reports.Row{
-		v.cell(r, "reorderedRecords"), v.cell(r, "lostRecords"), pause,
+		v.cell(r, "reorderedRecords").Under("records", "reordered"), v.cell(r, "lostRecords").Under("records", ""), pause,
 		v.cell(r, "duplicateRecords").If(anyRowHas("duplicateRecords")),
 		v.cell(r, "utilisation").If(!v.OnlyMigrations()),
 		layout.SplitCell(&r.SplitShare, r.SplitsAnyKey).If(anyRowHas("splitShare")),
 		v.cell(r, "victims").If(v.WithTenants),
+		v.cell(r, "latencyP99Seconds").If(!v.OnlyMigrations() && v.shows(latencyColumn)).Under("p99", "latency"),
 	}
 }
 

@@ -62,9 +62,10 @@ type Row struct {
 	Migration  Migration         `json:"migration,omitempty"` // empty means at-once
 	Sweep      []Setting         `json:"sweep,omitempty"`
 
-	// Producers is the number of producers, and Refresh their metadata.max.age.ms. A sweep can change both.
-	Producers int           `json:"-"`
-	Refresh   time.Duration `json:"-"`
+	// These describe the clients, which a sweep can change.
+	Producers    int           `json:"-"`
+	Kafka        *sim.Kafka    `json:"-"`
+	UsualRefresh time.Duration `json:"-"` // the default of the producers' library; 0 if unknown
 
 	// Situation has the swept values that are no choice of a row or a count, such as "workload.rate=8k/s". It may be empty.
 	Situation string `json:"-"`
@@ -84,7 +85,7 @@ func (c Case) Row(result *bench.Result) *Row {
 		Strategy: c.Name, Label: c.FullLabel(), Title: strings.Join(parts, ", "), Kind: parts[0], Details: parts[1:],
 		Parameters: result.Strategy, Curve: c.curve(), Migration: c.Variant.Migration, Sweep: c.Settings(),
 		Reordered: result.Value("reorderedShare"), Result: result,
-		Producers: max(1, c.Traffic.Producers), Refresh: time.Duration(c.Kafka.ProducerMetadataAge),
+		Producers: max(1, c.Traffic.Producers), Kafka: c.Kafka, UsualRefresh: c.Topic.WithDefaults().Client.Library().MetadataAge,
 	}
 	for _, s := range c.scenarioSweep {
 		setting := shortPath(s.Path) + "=" + s.Value

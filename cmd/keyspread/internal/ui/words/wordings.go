@@ -245,8 +245,9 @@ var wordings = Table{
 		Advice: "Raise that interval, or lower kafka.consumer.max.poll.records.",
 	},
 	finding.RecordsLost: {
-		Risk:   "Records on the new partitions can be lost.",
-		Advice: "With kafka.consumer.auto.offset.reset=earliest, they are late instead, and can be reordered.",
+		Risk: "Records on the new partitions can be lost.",
+		Advice: "Set kafka.consumer.auto.offset.reset=earliest. They can then be reordered, which " +
+			"kafka.consumer.metadata.max.age.ms=5000 makes rarer.",
 	},
 	finding.LossNotSimulated: {
 		Risk: "Adding partitions can lose and reorder more records than this run shows{{if .Duration}}: it can end before the " +
