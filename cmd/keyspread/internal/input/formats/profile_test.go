@@ -140,12 +140,12 @@ func profileOf(t testing.TB, text string, o Options) *profile.Profile {
 func TestReadProfile(t *testing.T) {
 	const second = 1796130000 // 2026-12-01T13:00:00Z
 	for name, row := range map[string]struct {
-		text                string
-		options             Options
-		timed, partitioned  bool
-		records, size       int64
-		layout, unlikeTable string
-		keyedBy             string
+		text               string
+		options            Options
+		timed, partitioned bool
+		records, size      int64
+		layout             string
+		keyedBy            string
 	}{
 		"CSV": {
 			text:  "partition,time,key,bytes\n3,2026-12-01T13:00:00Z,a,7\n",

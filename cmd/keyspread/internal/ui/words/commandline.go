@@ -50,10 +50,3 @@ func (l CommandLine) Only(names ...string) (flags string) {
 	}
 	return flags
 }
-
-// With returns a copy of the command in which a flag has the given value.
-func (l CommandLine) With(name, value string) CommandLine {
-	l.Flags = slices.DeleteFunc(slices.Clone(l.Flags), func(f Flag) bool { return f.Name == name })
-	l.Flags = append(l.Flags, Flag{Name: name, Value: value})
-	return l
-}
