@@ -51,23 +51,7 @@ func leaseExpires(t *trial, epoch dedup.Time, lifetime int) {
 	t.startTimer()
 	first := t.wantOutcome("k", dedup.Claimed)
 	t.expires(first.Expires, t.after(lifetime))
-	written := t.now
-	rest := t.waitWhileLive(lifetime)
-	second := t.claim("k")
-	record, ok := t.peek("k")
-	t.skipIfSlow(lifetime)
-	if second.Outcome != dedup.InProgress || second.Token != first.Token {
-		t.Fatalf("on the last instant of the lease: %s with token %d, want in progress with %d",
-			second.Outcome, second.Token, first.Token)
-	}
-	t.expires(second.Expires, written.Add(t.subject.units(lifetime)))
-	if !ok || record.Outcome != dedup.InProgress || record.Token != first.Token {
-		t.Fatalf("on the last instant of the lease: peek gives %+v, %v", record, ok)
-	}
-	t.expires(record.Expires, written.Add(t.subject.units(lifetime)))
-	t.wait(rest)
-	t.wantAbsent("k")
-	t.wantOutcome("k", dedup.Claimed)
+	t.wantUntilExpiry("lease", lifetime, dedup.InProgress, first.Token)
 }
 
 func ttlExpires(t *trial, epoch dedup.Time, lifetime int) {
@@ -78,17 +62,22 @@ func ttlExpires(t *trial, epoch dedup.Time, lifetime int) {
 	t.wait(1) // the TTL starts with the completion
 	t.startTimer()
 	t.complete("k", token, []byte("r"))
+	t.wantUntilExpiry("ttl", lifetime, dedup.Done, token)
+}
+
+// wantUntilExpiry checks that the key "k", which was just written, keeps its state for exactly its lifetime.
+func (t *trial) wantUntilExpiry(period string, lifetime int, want dedup.Outcome, token dedup.Token) {
 	written := t.now
 	rest := t.waitWhileLive(lifetime)
 	second := t.claim("k")
 	record, ok := t.peek("k")
 	t.skipIfSlow(lifetime)
-	if second.Outcome != dedup.Done || second.Token != token {
-		t.Fatalf("on the last instant of the ttl: %s with token %d, want done with %d", second.Outcome, second.Token, token)
+	if second.Outcome != want || second.Token != token {
+		t.Fatalf("on the last instant of the %s: %s with token %d, want %s with %d", period, second.Outcome, second.Token, want, token)
 	}
 	t.expires(second.Expires, written.Add(t.subject.units(lifetime)))
-	if !ok || record.Outcome != dedup.Done || record.Token != token {
-		t.Fatalf("on the last instant of the ttl: peek gives %+v, %v", record, ok)
+	if !ok || record.Outcome != want || record.Token != token {
+		t.Fatalf("on the last instant of the %s: peek gives %+v, %v", period, record, ok)
 	}
 	t.expires(record.Expires, written.Add(t.subject.units(lifetime)))
 	t.wait(rest)
