@@ -3,6 +3,7 @@ package partition
 import (
 	"math/rand/v2"
 	"runtime/debug"
+	"slices"
 	"syscall"
 	"testing"
 	"unsafe"
@@ -81,10 +82,7 @@ func TestMurmur2GuardPages(t *testing.T) {
 	}
 	for length := range 70 { // equal lengths; some fill the arena and touch both guard pages
 		count := min(len(arena)/max(length, 1), len(ends)/int(unsafe.Sizeof(0)))
-		lengths := make([]int, count)
-		for i := range lengths {
-			lengths[i] = length
-		}
+		lengths := slices.Repeat([]int{length}, count)
 		check(lengths, false)
 		check(lengths, true)
 	}

@@ -74,10 +74,7 @@ func checkBatch(t interface {
 func TestMurmur2Lengths(t *testing.T) {
 	for length := range 65 {
 		for _, fill := range []byte{0x00, 0x5a, 0x80, 0xff} {
-			around := make([]byte, length+16)
-			for i := range around {
-				around[i] = ^fill
-			}
+			around := slices.Repeat([]byte{^fill}, length+16)
 			key := around[8 : 8+length]
 			for i := range key {
 				key[i] = fill
@@ -214,10 +211,7 @@ func TestMurmur2TablePairs(t *testing.T) {
 	for a := range 41 {
 		for b := range 41 {
 			for _, others := range []int{0, 5, 16, 39} {
-				lengths := make([]int, 1+8+3)
-				for i := range lengths {
-					lengths[i] = others
-				}
+				lengths := slices.Repeat([]int{others}, 1+8+3)
 				lengths[0], lengths[9] = 4, 48 // padding before and after the group
 				at := random.Perm(8)
 				lengths[1+at[0]], lengths[1+at[1]] = a, b
@@ -231,10 +225,7 @@ func TestMurmur2TableSizes(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 2))
 	for size := range 41 {
 		for _, length := range []int{0, 1, 3, 4, 7, 8, 16, 23, 300} {
-			lengths := make([]int, size)
-			for i := range lengths {
-				lengths[i] = length
-			}
+			lengths := slices.Repeat([]int{length}, size)
 			checkBatch(t, keysOf(random, lengths...))
 		}
 	}

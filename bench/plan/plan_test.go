@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"testing"
@@ -40,12 +41,7 @@ func java(t testing.TB) partition.Topic {
 func weighted(t testing.TB, records map[string]int64) *partition.KeyTable {
 	t.Helper()
 	keys := new(partition.KeyTable)
-	var names []string
-	for name := range records {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(records)) {
 		if _, err := keys.Add([]byte(name), records[name], 0, 0); err != nil {
 			t.Fatal(err)
 		}
@@ -93,9 +89,7 @@ func reviewBriefly(ctx context.Context, t *traffic.Traffic, topic partition.Topi
 
 func advise(t testing.TB, keys *partition.KeyTable, d plan.Demand) *plan.Advice {
 	t.Helper()
-	if d.MaxPartitions == 0 {
-		d.MaxPartitions = 100
-	}
+	d.MaxPartitions = cmp.Or(d.MaxPartitions, 100)
 	a, err := adviseBriefly(context.Background(), &traffic.Traffic{Keys: keys}, java(t), d)
 	if err != nil {
 		t.Fatal(err)

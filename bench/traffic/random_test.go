@@ -175,10 +175,7 @@ func equalCells(n, draws int, cdf func(float64) float64, draw func(word uint64) 
 }
 
 func ones(n int) []float64 {
-	w := make([]float64, n)
-	for i := range w {
-		w[i] = 1
-	}
+	w := slices.Repeat([]float64{1}, n)
 	return w
 }
 

@@ -209,10 +209,7 @@ func (r *reference) assign(layout partition.Layout, owners engine.Assignor) {
 	if owners != nil {
 		owned = owners(layout, r.config.Members, r.present)
 	}
-	r.owner = make([]int32, r.last.Slots())
-	for i := range r.owner {
-		r.owner[i] = -1
-	}
+	r.owner = slices.Repeat([]int32{-1}, r.last.Slots())
 	for slot, m := range owned {
 		topic, p := layout.At(slot)
 		r.owner[slotOf(r.last, topic, p)] = m

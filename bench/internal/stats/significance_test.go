@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"slices"
 	"testing"
 
 	"gonum.org/v1/gonum/floats/scalar"
@@ -23,10 +24,7 @@ func TestChiSquareCriticalValues(t *testing.T) {
 	}{{5, 11.070, 15.086}, {11, 19.675, 24.725}, {23, 35.172, 41.638}, {49, 66.339, 74.919}, {99, 123.225, 134.642}} {
 		for p, critical := range map[float64]float64{.05: row.at5, .01: row.at1} {
 			const e = 1e14
-			counts := make([]int64, row.df+1)
-			for i := range counts {
-				counts[i] = e
-			}
+			counts := slices.Repeat([]int64{e}, row.df+1)
 			d := int64(math.Sqrt(critical * e / 2))
 			counts[0] += d
 			counts[1] -= d

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -62,9 +63,7 @@ var _ Set = (*Cuckoo)(nil)
 
 // NewCuckoo returns an empty filter.
 func NewCuckoo(o CuckooOptions) (*Cuckoo, error) {
-	if o.FingerprintBits == 0 {
-		o.FingerprintBits = 12
-	}
+	o.FingerprintBits = cmp.Or(o.FingerprintBits, 12)
 	switch {
 	case o.Keys < 1 || o.Keys > math.MaxInt/64:
 		return nil, fmt.Errorf("cuckoo filter for %d keys: need at least 1", o.Keys)

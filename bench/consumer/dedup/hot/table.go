@@ -13,6 +13,7 @@
 package hot
 
 import (
+	"cmp"
 	"crypto/rand"
 	"fmt"
 	"math/bits"
@@ -84,12 +85,8 @@ func New(o Options) (*Table, error) {
 	if err := o.Lifetimes.Validate(); err != nil {
 		return nil, err
 	}
-	if o.Resolution == 0 {
-		o.Resolution = time.Millisecond
-	}
-	if o.Shards == 0 {
-		o.Shards = 64
-	}
+	o.Resolution = cmp.Or(o.Resolution, time.Millisecond)
+	o.Shards = cmp.Or(o.Shards, 64)
 	switch {
 	case o.Lifetimes.Forever():
 		return nil, fmt.Errorf("ttl 0: an in-memory table needs expiry: set a ttl or use a durable store")

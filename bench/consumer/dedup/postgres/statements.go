@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -47,9 +48,7 @@ const maxTime = "9223372036854775807"
 // newStatements builds the SQL for a table, with all identifiers quoted.
 func newStatements(options Options) (s statements, name string, err error) {
 	table := options.Table
-	if table == "" {
-		table = defaultTable
-	}
+	table = cmp.Or(table, defaultTable)
 	for _, n := range []string{options.Schema, table} {
 		if strings.ContainsRune(n, 0) {
 			return s, "", fmt.Errorf("name %q: Postgres allows no zero byte in names", n)

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,12 +31,8 @@ func Dial(url string) (rueidis.Client, error) {
 		return nil, errors.New("redis url: invalid: write it like redis://USER:PASSWORD@HOST:6379/0, with %-encoded symbols")
 	}
 	option.DisableCache = true
-	if option.Dialer.Timeout == 0 {
-		option.Dialer.Timeout = DefaultTimeout
-	}
-	if option.ConnWriteTimeout == 0 {
-		option.ConnWriteTimeout = DefaultTimeout
-	}
+	option.Dialer.Timeout = cmp.Or(option.Dialer.Timeout, DefaultTimeout)
+	option.ConnWriteTimeout = cmp.Or(option.ConnWriteTimeout, DefaultTimeout)
 	client, err := rueidis.NewClient(option)
 	if isDown(err) {
 		return dialLater(option, err), nil

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"hash/crc32"
@@ -53,9 +54,7 @@ func New(client rueidis.Client, options Options) (*Store, error) {
 			l.Lease, l.TTL)
 	}
 	s := &Store{client: client, prefix: options.Prefix, lease: milliseconds(l.Lease), lifetimes: l}
-	if s.prefix == "" {
-		s.prefix = DefaultPrefix
-	}
+	s.prefix = cmp.Or(s.prefix, DefaultPrefix)
 	if strings.ContainsAny(s.prefix, "{}") {
 		return nil, fmt.Errorf("redis dedup store: prefix %q: braces would change the hash tag: remove them", s.prefix)
 	}

@@ -2,6 +2,7 @@ package storetest_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -241,9 +242,7 @@ var buggyStores = []buggyStore{
 	withLifetimeBug("nothing expires", "StrictExpiry LeaseAndTTLApart ExpiredThenClaimedOnce Takeover History",
 		func(l *dedup.Lifetimes) { l.Lease, l.TTL = unbounded, unbounded }),
 	withLifetimeBug("ttl 0 expires", "Forever", func(l *dedup.Lifetimes) {
-		if l.TTL == 0 {
-			l.TTL = 1e6
-		}
+		l.TTL = cmp.Or(l.TTL, 1e6)
 	}),
 	newBuggyStore("a duplicate renews the TTL", "Fixed StrictExpiry History", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {

@@ -13,6 +13,7 @@
 package storetest
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -80,12 +81,8 @@ type Subject struct {
 // Run runs the whole suite. With -short, it checks fewer histories. The subtest History is a property test of
 // pgregory.net/rapid, and takes its seed and its number of cases from the flags of that package, which Run does not change.
 func Run(t *testing.T, subject Subject) {
-	if subject.Tick == 0 {
-		subject.Tick = 1
-	}
-	if subject.Rounds == 0 {
-		subject.Rounds = 1000
-	}
+	subject.Tick = cmp.Or(subject.Tick, 1)
+	subject.Rounds = cmp.Or(subject.Rounds, 1000)
 	for _, test := range []struct {
 		name string
 		run  func(*testing.T, Subject)

@@ -262,12 +262,8 @@ func (s *Scenario) setDefaults() {
 		s.Workload.Arrivals = new(Arrivals)
 		s.Workload.Arrivals.Choose("poisson")
 	}
-	if s.Workload.Key == "" {
-		s.Workload.Key = traffic.ByUser
-	}
-	if s.Workload.Producers == 0 {
-		s.Workload.Producers = 1
-	}
+	s.Workload.Key = cmp.Or(s.Workload.Key, traffic.ByUser)
+	s.Workload.Producers = cmp.Or(s.Workload.Producers, 1)
 }
 
 // markTenants gives the listed tenants their kind, so that they get the same pseudonyms as in results.

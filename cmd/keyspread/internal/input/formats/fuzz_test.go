@@ -461,7 +461,7 @@ func FuzzParquet(f *testing.F) {
 	f.Add([]byte(parquetOf(f, []struct {
 		Key   int32    `parquet:"key"`
 		Count *float64 `parquet:"count,optional"`
-	}{{7, nil}, {8, ptr(2.0)}})), uint8(1))
+	}{{7, nil}, {8, new(2.0)}})), uint8(1))
 	f.Add([]byte("PAR1PAR1"), uint8(0))
 	for _, name := range []string{"duckdb", "pyarrow-v1-gzip", "pyarrow-v2-lz4", "pyarrow-uuid"} {
 		f.Add([]byte(readFile(f, "testdata/parquet/"+name+".parquet")), uint8(3))

@@ -34,8 +34,6 @@ func parquetOf[T any](tb testing.TB, rows []T, options ...parquet.WriterOption) 
 	return b.String()
 }
 
-func ptr[T any](v T) *T { return &v }
-
 func TestParquet(t *testing.T) {
 	type list struct {
 		Tenant *string `parquet:"tenant,optional"`
@@ -68,8 +66,8 @@ func TestParquet(t *testing.T) {
 	}{
 		{
 			"key list", parquetOf(t, []list{
-				{ptr("acme"), ptr("user-7"), 812, ptr(int32(40960)), []int32{1, 2}},
-				{nil, nil, 2, nil, nil}, {ptr("b"), ptr(""), 0, ptr(int32(0)), nil}, {ptr("acme"), ptr("user-7"), 1, ptr(int32(1)), nil},
+				{new("acme"), new("user-7"), 812, new(int32(40960)), []int32{1, 2}},
+				{nil, nil, 2, nil, nil}, {new("b"), new(""), 0, new(int32(0)), nil}, {new("acme"), new("user-7"), 1, new(int32(1)), nil},
 			}), Options{}, `parquet: key, count, bytes, tenant; not used: "other"`, `"user-7" 813 40961 acme | null 2 0 | "" 0 0 b`,
 		},
 		{
@@ -127,7 +125,7 @@ func TestParquetErrors(t *testing.T) {
 	type price struct {
 		Key int64 `parquet:"key,decimal(2:18)"`
 	}
-	good := parquetOf(t, []counts{{"a", ptr(1.0)}, {"b", ptr(2.0)}})
+	good := parquetOf(t, []counts{{"a", new(1.0)}, {"b", new(2.0)}})
 	for _, test := range []struct {
 		label, input string
 		options      Options
@@ -140,7 +138,7 @@ func TestParquetErrors(t *testing.T) {
 		{"decimals", parquetOf(t, []price{{150}}), Options{}, `column key is a DECIMAL(18,2) in x; cast it to a string or an integer when exporting`},
 		{"lists", parquetOf(t, []repeated{{[]string{"a"}}}), Options{}, `column key is repeated or nested in x; cast it to a string or an integer when exporting`},
 		{"count in text", parquetOf(t, []textCount{{"a", "many"}}), Options{}, `x:1: count "many": not a whole number of records; write digits only`},
-		{"negative fraction", parquetOf(t, []counts{{"a", ptr(0.5)}, {"b", ptr(-1.5)}}), Options{}, `x:2: count "-1.5": not a rate or a share; write it like 1234.5, 3.4k/s or 12.5%`},
+		{"negative fraction", parquetOf(t, []counts{{"a", new(0.5)}, {"b", new(-1.5)}}), Options{}, `x:2: count "-1.5": not a rate or a share; write it like 1234.5, 3.4k/s or 12.5%`},
 		{"null count", parquetOf(t, []counts{{"a", nil}}), Options{}, `x:1: count "null": not a whole number of records; write digits only`},
 		{"encoding", good, encoded(t, "int32"), `x:1: key "a": not a decimal integer, which int32 requires; the key encoding is int32: choose the encoding that matches the keys`},
 		{"total", parquetOf(t, []struct {
