@@ -165,8 +165,7 @@ func TestMoreSaltsNeverLookWorse(t *testing.T) {
 	lucky, err := bench.Runner{MaxTimings: 1, KeepNames: true}.Run(t.Context(), e)
 	assert.NilError(t, err)
 	assert.Check(t, *lucky[0].Imbalance < *lucky[1].Imbalance && lucky[0].Namings == 0)
-	fair, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
-	assert.NilError(t, err)
+	fair := runOnce(t, e)
 	assert.Check(t, *fair[0].Imbalance > 1.2**fair[1].Imbalance && fair[0].Namings == 1001)
 
 	// The simulation behind the other metrics has names near the median.
@@ -196,8 +195,7 @@ func TestAnyRouterGetsTheSameFigures(t *testing.T) {
 	d := description{keys: 3000, exponent: 1, partitions: 12, consumers: 12, threads: 1}
 	e := d.experiment(&strategy.TwoChoices{}, onlyRoute(&strategy.TwoChoices{}, opaque), &strategy.KeyHash{}, onlyRoute(&strategy.KeyHash{}, opaque))
 	e.Traffic.Duration = 20 * time.Second
-	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
-	assert.NilError(t, err)
+	results := runOnce(t, e)
 	ours, wrapped, hashing, hidden := results[0], results[1], results[2], results[3]
 	assert.Equal(t, *wrapped.KeysMovedShare, *ours.KeysMovedShare)
 	assert.Equal(t, *wrapped.RecordsMovedShare, *ours.RecordsMovedShare)
@@ -248,8 +246,7 @@ func TestRealKeysKeepTheirNames(t *testing.T) {
 func TestThreadsSplitATenantOnOnePartition(t *testing.T) {
 	e := smallExperiment()
 	e.Traffic.Order, e.Topic.Partitions, e.Group.Threads = traffic.ByTenant, 1, 8
-	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
-	assert.NilError(t, err)
+	results := runOnce(t, e)
 	r := results[0]
 	assert.Check(t, r.SplitShare == 1 && r.Utilisation < 0.6*r.Bound.Utilisation, "%s, %+v", r, r.Bound)
 }
@@ -257,7 +254,6 @@ func TestThreadsSplitATenantOnOnePartition(t *testing.T) {
 func TestBoundAllowsForFasterConsumers(t *testing.T) {
 	e := smallExperiment()
 	e.Topic.Partitions, e.Group.Speeds = 1, []sim.SpeedChange{{Factor: 2}}
-	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
-	assert.NilError(t, err)
+	results := runOnce(t, e)
 	assert.Check(t, scalar.EqualWithinRel(results[0].Bound.Utilisation, 0.5, 1e-9), results[0].Bound)
 }

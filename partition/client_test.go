@@ -40,10 +40,7 @@ func TestCheckValues(t *testing.T) {
 		"kafka-go-murmur2-consistent": {"4 4 24", "3 3 1", "1 7 11", "0 6 24", "3 9 31"},
 	}
 	for name, want := range rows {
-		c, err := partition.Lookup(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := lookup(t, name)
 		for i, key := range keys {
 			if want[i] == "-" {
 				continue
@@ -61,10 +58,7 @@ func TestCheckValues(t *testing.T) {
 
 // TestKinesisKeyLength checks that the limit of 256 applies to characters, not bytes.
 func TestKinesisKeyLength(t *testing.T) {
-	kinesis, err := partition.Lookup("kinesis")
-	if err != nil {
-		t.Fatal(err)
-	}
+	kinesis := lookup(t, "kinesis")
 	for text, allowed := range map[string]bool{
 		strings.Repeat("a", 256): true, strings.Repeat("a", 257): false,
 		strings.Repeat("é", 256): true, strings.Repeat("é", 257): false,
@@ -84,10 +78,7 @@ func TestSystemLimits(t *testing.T) {
 		{"flink", 32768, ""}, {"flink", 32769, "flink has at most 32768 subtasks, not 32769"},
 		{"java", partition.MaxPartitions, ""}, {"java", 0, "out of range"},
 	} {
-		c, err := partition.Lookup(row.client)
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := lookup(t, row.client)
 		if err := c.Allows(row.n); (err == nil) != (row.want == "") || err != nil && !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s with %d: %v, want %q", row.client, row.n, err, row.want)
 		}

@@ -62,10 +62,7 @@ func TestKeyEncodings(t *testing.T) {
 }
 
 func TestSerializersDecideThePartition(t *testing.T) {
-	java, err := partition.Lookup("java")
-	if err != nil {
-		t.Fatal(err)
-	}
+	java := lookup(t, "java")
 	for name, want := range map[string]partition.Placement{"raw": 2, "int64": 0, "int32": 7} {
 		key, err := encoding(t, name).AppendKey(nil, "8831")
 		if err != nil {
@@ -146,14 +143,8 @@ func TestEncodingRoundTrip(t *testing.T) {
 
 // TestObjectHashes checks that Spring and Flink use the hashCode of Integer, Long and UUID keys.
 func TestObjectHashes(t *testing.T) {
-	flink, err := partition.Lookup("flink")
-	if err != nil {
-		t.Fatal(err)
-	}
-	spring, err := partition.Lookup("spring-hashcode")
-	if err != nil {
-		t.Fatal(err)
-	}
+	flink := lookup(t, "flink")
+	spring := lookup(t, "spring-hashcode")
 	for _, row := range []struct {
 		encoding, text string
 		want           int // Integer.hashCode, Long.hashCode, UUID.hashCode mod 97
@@ -186,10 +177,7 @@ func TestObjectHashes(t *testing.T) {
 // TestPulsarBinaryKeys checks that binary keys are hashed as Base64 text, as in the Java client
 // 5.0.1. The partition of the Long was computed independently.
 func TestPulsarBinaryKeys(t *testing.T) {
-	pulsar, err := partition.Lookup("pulsar-java")
-	if err != nil {
-		t.Fatal(err)
-	}
+	pulsar := lookup(t, "pulsar-java")
 	for text, want := range map[string]partition.Placement{"/w==": 0, "wyg=": 8, "dXNlci0xMDQy": 7} { // ff, c328, user-1042
 		if got := pulsar.Place([]byte(text), 12); got != want {
 			t.Errorf("%s: partition %v, want %v", text, got, want)

@@ -367,10 +367,7 @@ func benchmarkMurmur2(b *testing.B, set *keySet) {
 func BenchmarkPlace(b *testing.B) {
 	keys := randomKeys(rand.New(rand.NewPCG(42, 1)), 1<<10, func() int { return 16 }).keys
 	for _, name := range []string{"java", "librdkafka", "sarama", "kafkajs-legacy"} {
-		c, err := Lookup(name)
-		if err != nil {
-			b.Fatal(err)
-		}
+		c := client(b, name)
 		b.Run("client="+name, func(b *testing.B) {
 			b.ReportAllocs()
 			var sum Placement

@@ -197,10 +197,7 @@ func agreement(t *testing.T, a, b string, n, keys int) float64 {
 // placeAll formats the placements of keys among n partitions, as in "6 8 1 any".
 func placeAll(t *testing.T, client string, n int, keys ...string) string {
 	t.Helper()
-	c, err := partition.Lookup(client)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := lookup(t, client)
 	var list []string
 	for _, key := range keys {
 		p := c.Place([]byte(key), n)
@@ -318,10 +315,7 @@ func TestLibrdkafkaNullKey(t *testing.T) {
 		{"librdkafka-fnv1a", 17, 0, true}, {"librdkafka-fnv1a", 7, 2, true},
 		{"librdkafka", 17, 0, false}, {"librdkafka-murmur2-random", 17, 0, false}, {"librdkafka-fnv1a-random", 17, 0, false},
 	} {
-		c, err := partition.Lookup(row.client)
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := lookup(t, row.client)
 		got := c.Place(nil, row.n)
 		if got.Decided() != row.decided || row.decided && got != row.want {
 			t.Errorf("%s, null key at %d: got %v", row.client, row.n, got)
@@ -362,10 +356,7 @@ func TestKafkaJSVectors(t *testing.T) {
 		"0": 971027396, "1": -1993445489, "128": -326012175, "2187": -1508407203,
 		"16384": -325739742, "78125": -1654490814, "279936": 1462227128, "823543": -2014198330,
 	})
-	legacy, err := partition.Lookup("kafkajs-legacy")
-	if err != nil {
-		t.Fatal(err)
-	}
+	legacy := lookup(t, "kafkajs-legacy")
 	if d, _ := legacy.Digest([]byte("0")); int32(d.Lo) != 272173970 {
 		t.Errorf("kafkajs-legacy of 0: got %d, want 272173970", int32(d.Lo))
 	}

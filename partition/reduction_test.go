@@ -288,10 +288,7 @@ func TestPlacementsAreInRange(t *testing.T) {
 }
 
 func TestCountsOutOfRangePanic(t *testing.T) {
-	java, err := Lookup("java")
-	if err != nil {
-		t.Fatal(err)
-	}
+	java := client(t, "java")
 	beyond := uint64(MaxPartitions) + 1 // converts to a negative int on 32-bit platforms
 	for _, n := range []int{math.MinInt, -1, 0, int(beyond)} {
 		if CheckCount(n) == nil {

@@ -213,10 +213,7 @@ func TestSweepCounts(t *testing.T) {
 		huge = 100_000
 	}
 	random := rand.New(rand.NewPCG(3, 4))
-	java, err := Lookup("java")
-	if err != nil {
-		t.Fatal(err)
-	}
+	java := client(t, "java")
 	for _, keys := range []int{0, 1, 2, 3, 5000} {
 		table := weighted(t, random, keys, func() int64 { return random.Int64N(10) })
 		checkSweep(t, table, java, []int{1})
@@ -268,10 +265,7 @@ func BenchmarkSweep(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	java, err := Lookup("java")
-	if err != nil {
-		b.Fatal(err)
-	}
+	java := client(b, "java")
 	d := NewDigests(&table, java)
 	counts := upTo(1000)
 	sweep, modulo, recordsOnly := time.Duration(math.MaxInt64), time.Duration(math.MaxInt64), time.Duration(math.MaxInt64)

@@ -230,10 +230,7 @@ func checkVectorsCanFail(t *testing.T, golden map[string]goldenFile) {
 		{"spring-hashcode", "pulsar-java"},
 		{"pulsar-java", "pulsar-go"},
 	} {
-		client, err := partition.Lookup(swap.preset)
-		if err != nil {
-			t.Fatal(err)
-		}
+		client := lookup(t, swap.preset)
 		differ := 0
 		for _, row := range golden[swap.vectors].Rows {
 			key, _ := hex.DecodeString(row.KeyHex)
@@ -267,10 +264,7 @@ func TestSerializers(t *testing.T) {
 	if err := json.Unmarshal(data, &file); err != nil {
 		t.Fatal(err)
 	}
-	java, err := partition.Lookup("java")
-	if err != nil {
-		t.Fatal(err)
-	}
+	java := lookup(t, "java")
 	encodings := map[string]partition.KeyEncoding{"String": partition.Raw, "UUID": partition.UUID, "Integer": partition.Int32, "Long": partition.Int64}
 	compared := map[string]int{}
 	for _, row := range file.Rows {

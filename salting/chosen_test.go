@@ -38,10 +38,7 @@ func TestTakesSuffix(t *testing.T) {
 
 func TestChooseSalts(t *testing.T) {
 	topic := func(name string, e partition.KeyEncoding) partition.Topic {
-		client, err := partition.Lookup(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		client := client(t, name)
 		return partition.Topic{Client: client, Encoding: e, Partitions: 12}
 	}
 	key := []byte("user-8831")

@@ -43,10 +43,7 @@ func TestTable(t *testing.T) {
 		}
 	}
 	hash := partition.NewMapping(java, partition.DefaultUnkeyed(java))
-	r, err := salting.Table{entry("pinned", 11), entry("quiet", 1), entry("split", 3, 5, 7)}.Builder(hash)(keys, 12)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := build(t, salting.Table{entry("pinned", 11), entry("quiet", 1), entry("split", 3, 5, 7)}.Builder(hash), keys, 12)
 	got := make([]int32, 9)
 	r.Route(&partition.Batch{
 		Time:   make([]int64, 9),

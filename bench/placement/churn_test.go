@@ -471,8 +471,7 @@ func TestNullKeysCountOnlyAmongAllRecords(t *testing.T) {
 		assert.NilError(t, err)
 		assert.DeepEqual(t, moved, placement.Moved{KeysMoved: 1, KeysMovedShare: new(0.5), RecordsMoved: 10, RecordsMovedShare: new(0.1)})
 
-		client, err := partition.Lookup(name)
-		assert.NilError(t, err)
+		client := client(t, name)
 		topic := partition.Topic{Client: client, Partitions: 1}
 		churn, err := placement.Churn(t.Context(), &traffic.Traffic{Keys: keys}, partition.Change{From: topic, To: topic.Resized(1000)})
 		assert.NilError(t, err)

@@ -140,8 +140,7 @@ func TestExpectedAgreesWithStream(t *testing.T) {
 			shaped.Users, shaped.Rate, shaped.Duration = users, 20_000, 16*time.Second
 			expected, err := shaped.Expected(3, 0, HeavyKeys)
 			assert.NilError(t, err)
-			stream, err := shaped.Open(3)
-			assert.NilError(t, err)
+			stream := openTraffic(t, shaped, 3)
 			bySecond, byKey, total := make([]float64, 16), map[string]float64{}, 0.0
 			counts := make([]float64, 1+stream.Keys().Len()) // The null key comes first.
 			for b := new(partition.Batch); stream.Next(b); {

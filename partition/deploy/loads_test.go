@@ -26,10 +26,7 @@ func TestLoads(t *testing.T) {
 		add(fmt.Appendf(nil, "user-%d", i), 1)
 	}
 	add(nil, 70) // null keys are not counted
-	java, err := partition.Lookup("java")
-	if err != nil {
-		t.Fatal(err)
-	}
+	java := client(t, "java")
 	place := func(key string, n int) int {
 		p, _ := java.Place([]byte(key), n).Partition()
 		return p

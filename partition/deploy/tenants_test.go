@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/tenancy"
 )
@@ -31,10 +30,7 @@ func TestPlanTenants(t *testing.T) {
 		t.Fatal(err)
 	}
 	tp := partitioner.ForTopic("t")
-	java, err := partition.Lookup("java")
-	if err != nil {
-		t.Fatal(err)
-	}
+	java := client(t, "java")
 	for tenant, own := range map[string]struct{ first, partitions int }{
 		"acme": {8, 3}, "zeta": {11, 1}, "small": {0, 8}, "": {0, 8},
 	} {

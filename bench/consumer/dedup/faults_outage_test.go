@@ -112,11 +112,7 @@ func openBolt(t *testing.T, path string) *bolt.Store {
 
 func newHot(t *testing.T) *hot.Table {
 	t.Helper()
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: longLease, TTL: longLease}, Secret: [16]byte{1}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return table
+	return newRounding(t, dedup.Lifetimes{Lease: longLease, TTL: longLease})
 }
 
 // Flushing the hot tier under load must not cause duplicates.

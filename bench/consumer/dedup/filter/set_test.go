@@ -30,16 +30,10 @@ func fixed(i int) (s [16]byte) {
 // sets returns one filter of each kind with the given capacity.
 func sets(t testing.TB, keys int) map[string]Set {
 	t.Helper()
-	bloom, err := NewBloom(BloomOptions{Keys: keys, Rate: 0.01, Seed: fixed(1)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	bloom := newBloom(t, keys, 0.01, 1)
 	filters := map[string]Set{"bloom": bloom}
 	for _, bits := range []int{12, 16} {
-		cuckoo, err := NewCuckoo(CuckooOptions{Keys: keys, FingerprintBits: bits, Seed: fixed(1)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		cuckoo := newCuckoo(t, keys, bits, 1)
 		filters[fmt.Sprintf("cuckoo%d", bits)] = cuckoo
 	}
 	return filters
@@ -131,10 +125,7 @@ func TestFalsePositives(t *testing.T) {
 	}{{500, 0.1}, {4_000, 0.01}, {4_000, 0.001}, {300, 0.3}} {
 		bloomOf := func(faulty bool) func(int) Set {
 			return func(r int) Set {
-				b, err := NewBloom(BloomOptions{Keys: row.keys, Rate: row.rate, Seed: fixed(r)})
-				if err != nil {
-					t.Fatal(err)
-				}
+				b := newBloom(t, row.keys, row.rate, r)
 				if faulty {
 					return sevenLanes{b}
 				}
@@ -167,10 +158,7 @@ func TestFalsePositives(t *testing.T) {
 		const keys = 5_000
 		load := float64(keys) / float64(bucketSlots*cuckooBuckets(keys))
 		mean, bound := falsePositives(func(r int) Set {
-			c, err := NewCuckoo(CuckooOptions{Keys: keys, FingerprintBits: bits, Seed: fixed(r)})
-			if err != nil {
-				t.Fatal(err)
-			}
+			c := newCuckoo(t, keys, bits, r)
 			return c
 		}, keys, 50_000)
 		// Each of the 8 slots, if filled, has one of 2^bits − 1 fingerprints.

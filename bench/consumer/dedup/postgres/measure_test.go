@@ -31,9 +31,7 @@ func TestBytesPerEntry(t *testing.T) {
 	pool := openPool(t, servertest.Postgres(t))
 	vacuumed := func(store *postgres.Store, table string) postgres.Sizes {
 		t.Helper()
-		if _, err := pool.Exec(ctx, "vacuum analyze "+table); err != nil {
-			t.Fatal(err)
-		}
+		exec(t, pool, "vacuum analyze "+table)
 		sizes, err := store.Measure(ctx)
 		if err != nil {
 			t.Fatal(err)

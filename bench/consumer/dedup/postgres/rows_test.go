@@ -60,9 +60,7 @@ func TestRebalanceRace(t *testing.T) {
 	}
 
 	clear(charges)
-	if _, err := pools[0].Exec(ctx, "create table seen (key bytea)"); err != nil {
-		t.Fatal(err)
-	}
+	exec(t, pools[0], "create table seen (key bytea)")
 	for i := range messages {
 		var lookups, writes sync.WaitGroup
 		lookups.Add(len(pools))
@@ -98,9 +96,7 @@ func fill(t testing.TB, pool *pgxpool.Pool, n int) {
 		select convert_to('k' || i, 'UTF8'), i, i, true from generate_series(1, $1::bigint) as i order by hashint8(i)`, n); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := pool.Exec(context.Background(), "analyze dedup_claims"); err != nil {
-		t.Fatal(err)
-	}
+	exec(t, pool, "analyze dedup_claims")
 }
 
 // This is a 1:1000 model of 500 rows/s with a 24 h TTL and hourly sweeps. The table peaks at 25

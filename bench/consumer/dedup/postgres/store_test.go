@@ -190,9 +190,7 @@ func TestNamesAreQuoted(t *testing.T) {
 	pool := openPool(t, servertest.Postgres(t))
 	schema := fmt.Sprintf(`odd "schema' %d`, time.Now().UnixNano())
 	quoted := `"` + strings.ReplaceAll(schema, `"`, `""`) + `"`
-	if _, err := pool.Exec(ctx, "create schema "+quoted); err != nil {
-		t.Fatal(err)
-	}
+	exec(t, pool, "create schema "+quoted)
 	t.Cleanup(func() { pool.Exec(ctx, "drop schema "+quoted+" cascade") })
 	for _, options := range []postgres.Options{
 		{Schema: schema, Table: `a"b'c; drop table x --`},
@@ -312,9 +310,7 @@ func TestErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer tx.Rollback(ctx)
-		if _, err := tx.Exec(ctx, "set transaction isolation level repeatable read"); err != nil {
-			t.Fatal(err)
-		}
+		exec(t, tx, "set transaction isolation level repeatable read")
 		within := store.InTx(tx)
 		claim(t, within, key(3), 0, dedup.Claimed) // the first statement fixes the transaction's snapshot
 		claim(t, store, key(4), 0, dedup.Claimed)

@@ -328,10 +328,7 @@ func TestSizeErrors(t *testing.T) {
 
 func TestTTLFollowsFromRedelivery(t *testing.T) {
 	p := SizeParameters{Rate: 500, EntryBytes: 150, LongestRedelivery: 10 * hour}
-	r, err := calculateSize(p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := size(t, p)
 	if r.Parameters.TTL != 11*hour || r.Keys != 500*11*3600 || r.TTL.Verdict != "enough" {
 		t.Errorf("ttl %s, %d keys, %s; want 11h, with the default margin", r.Parameters.TTL, r.Keys, r.TTL.Verdict)
 	}
