@@ -29,7 +29,7 @@ func (v *View) addGrowthAnswer() (title string) {
 		if slices.ContainsFunc(rows, func(r *scenario.Row) bool { return finding.Has(r.Findings, finding.LossNotSimulated) }) {
 			title = "This run shows only a part of the harm. " + title // A figure travels without its warnings.
 		}
-		if all(rows, func(r *scenario.Row) bool { return r.Producers == 1 }) {
+		if all(rows, hasOneProducer) {
 			v.Summarize("Producers that share keys reorder more. State how many, as in --set workload.producers=6.")
 		}
 	}
@@ -49,12 +49,13 @@ func (v *View) addGrowthAnswer() (title string) {
 
 // producers says how many producers the rows assume.
 func (v View) producers() string {
-	count := span(v.Results, units.KindCount.Format, func(r *scenario.Row) float64 { return float64(r.Producers) })
-	if count == "1" {
+	if all(v.Results, hasOneProducer) {
 		return "one producer per key"
 	}
-	return count + " producers"
+	return span(v.Results, units.KindCount.Format, func(r *scenario.Row) float64 { return float64(r.Producers) }) + " producers"
 }
+
+func hasOneProducer(r *scenario.Row) bool { return r.Producers == 1 }
 
 // clients states what decides the harm of a growth. It is empty for other runs.
 func (v View) clients() string {
@@ -70,11 +71,12 @@ func (v View) clients() string {
 	producers := interval(func(k *sim.Kafka) int64 { return k.ProducerMetadataAge })
 	consumers := interval(func(k *sim.Kafka) int64 { return k.ConsumerMetadataAge })
 	text := fmt.Sprintf("The run assumes %s, with a metadata refresh every %s", v.producers(), producers)
-	if consumers != producers {
-		text += ", and every " + consumers + " in the consumers"
+	usual := v.Results[0].UsualRefresh
+	if usual > 0 && !all(v.Results, func(r *scenario.Row) bool { return r.Kafka.ProducerMetadataAge == int64(usual) }) {
+		text += fmt.Sprintf(" (the client's default is %s)", units.FormatSeconds(usual.Seconds()))
 	}
-	if usual := v.Results[0].UsualRefresh.Seconds(); usual > 0 && units.FormatSeconds(usual) != producers {
-		text += fmt.Sprintf(" (the client's default is %s)", units.FormatSeconds(usual))
+	if !all(v.Results, func(r *scenario.Row) bool { return r.Kafka.ConsumerMetadataAge == r.Kafka.ProducerMetadataAge }) {
+		text += ", and every " + consumers + " in the consumers"
 	}
 	return text + "."
 }
