@@ -43,6 +43,6 @@ func DrainSeconds(consumer *partition.Library, utilisation, rate float64) float6
 	const busiestQueue = 0.95
 	// In an M/M/1 queue, the time until a record is done is exponential too, and 1/(1-u) times the processing time.
 	// Constant times give a shorter queue, so the estimate is safe for them too.
-	p99 := math.Log(100) / rate / (1 - min(utilisation, busiestQueue))
+	p99 := math.Log(100) / rate / (1 - min(utilisation, busiestQueue)) // One exponential time in 100 exceeds ln(100) times the mean.
 	return max(usualCommitInterval, consumer.CommitInterval).Seconds() + p99
 }
