@@ -7,6 +7,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
@@ -256,4 +257,18 @@ func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, err error) {
 	// Without a warm-up, a router that learns would look worse than in a plan.
 	e.Traffic, e.Peak, e.Warmup = t, load.WindowOf(t), t.Duration/keyload.WarmupOneIn
 	return &e, nil
+}
+
+// RecordedPeak returns the records per second that the times of a recording show in its busiest window, which by default is a
+// minute. The result is 0 if there are no times, or if those would give a false peak. Invalid traffic is a [*finding.FieldError].
+func RecordedPeak(t *traffic.Traffic, topic partition.Topic, window time.Duration) (_ float64, err error) {
+	defer partition.Recover(&err)
+	if t.Trace == nil && t.Timeline == nil {
+		return 0, nil
+	}
+	in, err := keyload.Read(t, topic.Resized(0), keyload.Options{Window: window})
+	if err != nil {
+		return 0, err
+	}
+	return in.PeakRate, nil
 }
