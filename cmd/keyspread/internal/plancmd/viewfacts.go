@@ -234,18 +234,18 @@ func (v planView) largestKey() string {
 	m, k := v.KeyMargin, v.LargestKey
 	switch o := v.Oversized; {
 	case o != nil && v.Generated != nil && !v.best.Feasible:
-		return fmt.Sprintf("%s of the traffic, but must be under %s to stay in order", shareOfKey(o.Share),
+		return fmt.Sprintf("sends %s of the traffic, but must be under %s to stay in order", shareOfKey(o.Share),
 			shareAtMost(units.Round(o.Share/o.Utilisation, 3)))
 	case m != nil && v.Demand.LatencyP99Seconds == 0 && roundDown(m.Limit) > units.Round(m.Assumed, 2):
-		return fmt.Sprintf("%s of the traffic, and the plan holds up to %s", shareOfKey(m.Assumed), shareAtMost(m.Limit))
+		return fmt.Sprintf("sends %s of the traffic; plan again if it reaches %s", shareOfKey(m.Assumed), shareAtMost(m.Limit))
 	case m != nil && roundDown(m.Overload) > units.Round(m.Assumed, 2):
-		return fmt.Sprintf("%s of the traffic, and the plan is overloaded from %s", shareOfKey(m.Assumed), shareAtMost(m.Overload))
+		return fmt.Sprintf("sends %s of the traffic, and would overload a consumer from %s", shareOfKey(m.Assumed), shareAtMost(m.Overload))
 	case k == nil:
 		return ""
 	}
-	share := shareOfKey(k.Share)
+	share := "sends " + shareOfKey(k.Share)
 	if !k.Invented {
-		share = words.Name(k.Key) + " has " + share
+		share = words.Name(k.Key) + " " + share
 	}
 	return fmt.Sprintf("%s of the traffic, which needs %s of a %s", share, v.utilisation(k.Rate/v.Demand.ConsumerRate), v.worker())
 }
