@@ -203,9 +203,6 @@ func (r *runner) describeInput() {
 	s.RecordSize = r.cli.String("record-size")
 	s.Peak, _ = units.ParseDuration(r.cli.String("peak-window")) // The flag has been checked, unless the command has none.
 	s.ScenarioFix = func(path string) string {
-		if r.cli.Command.Name == "simulate" {
-			return "add the rates, as in --rate 10000/s --consumer-rate 2500/s"
-		}
 		reading := append([]string{words.ShellQuote(path)}, r.readingFlags()...)
 		if r.isSet("peak-factor") {
 			reading = append(reading, "--peak-factor", r.cli.String("peak-factor"))

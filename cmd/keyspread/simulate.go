@@ -19,14 +19,14 @@ var simulateCommand = command{
 	args:    "[INPUT|SCENARIO|PLAN...]",
 	summary: "Compare strategies or keys on balance, ordering loss and churn",
 	help: `simulate compares hashing, salting, overflow, isolation and tenant protections on each -p, or the
-keys of --key A,B,C. An INPUT needs --consumer-rate or --processing-time. Flags override a SCENARIO.
+keys of --key A,B,C. Without --consumer-rate or --processing-time, the consumers are half busy.
 ` + savedPlanHelp + "\n\n" + inputHelp + "\n" + scenarioHelp + `
-See "keyspread guide scenarios". The exit code is 3 if an assertion in the scenario fails.
+Flags override a scenario, and a failed assertion exits with 3. See "keyspread guide scenarios".
 
 Examples:
-  keyspread simulate keys=5000,top-key=30% -p 12,24,48 --rate 6k/s --consumer-rate 1k/s
+  keyspread simulate users=5000,top-key=25%
+  keyspread simulate users=5000,top-key=25% -p 12,24,48 --rate 6k/s --consumer-rate 1k/s
   keyspread simulate many-tenants --key 'tenant,{tenant}:{user%8},user'
-  keyspread simulate bot-among-users --chart lag -o lag.png
   keyspread simulate bot-among-users --strategy salted --sweep salts=2,4,8`,
 	define: defineSimulate,
 }
@@ -59,9 +59,6 @@ func defineSimulate(r *runner) action {
 	r.chartFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if err := describeSimulation(r, &o); err != nil {
-			return nil, err
-		}
 		switch {
 		case list && len(r.args) > 0:
 			return nil, exit.Usagef("--list takes no argument; remove %q", r.args[0])
@@ -69,7 +66,11 @@ func defineSimulate(r *runner) action {
 			return simulatecmd.List()
 		case schema:
 			return nil, r.out.Print(string(scenario.Schema()) + "\n")
-		case showFile:
+		}
+		if err := describeSimulation(r, &o); err != nil {
+			return nil, err
+		}
+		if showFile {
 			return nil, o.Show(r.ctx, &r.out, r.readingFlags("coverage"))
 		}
 		outcome, err := o.Run(r.ctx, r.names)
@@ -102,7 +103,11 @@ func describeSimulation(r *runner, o *simulatecmd.Request) error {
 	r.describePlanInput(o)
 	o.SetsTraffic = slices.ContainsFunc(r.options, func(f *option) bool { return f.group == trafficGroup && r.isSet(f.names[0]) })
 	o.Keys = r.keys
-	if o.HasKeys() {
+	if o.Path == "" {
+		return exit.Usagef("give an INPUT, as in keyspread simulate users=5000,top-key=25%%, or a scenario from keyspread simulate --list")
+	}
+	o.HasKeys = !input.IsScenario(o.Path) && !input.IsPlan(o.Path) && (o.SetsTraffic || input.HoldsKeys(o.Path))
+	if o.HasKeys {
 		return r.conflict("show", "set", "sweep", "strategy", "seed")
 	}
 	return nil

@@ -83,11 +83,11 @@ func span(rows []*scenario.Row, format func(float64) string, value func(*scenari
 
 // load says how loaded some rows are.
 func (v View) load(rows []*scenario.Row) string {
-	first, start := rows[0], "In these rows"
+	first, start := rows[0], "in these rows"
 	if all(rows, func(r *scenario.Row) bool {
 		return plainName(r) == plainName(first) && r.Partitions == first.Partitions
 	}) {
-		start = "With " + plainName(first) + v.on(first)
+		start = "with " + plainName(first) + v.on(first)
 	}
 	if v.grown {
 		start += " after the growth"
@@ -105,7 +105,10 @@ func (v View) load(rows []*scenario.Row) string {
 	case all(rows, func(r *scenario.Row) bool { return r.HoldsBack() > 0 }):
 		state += ", while records are held back"
 	}
-	return fmt.Sprintf("%s, the busiest consumer is %s.", start, state)
+	if v.Assumed != nil {
+		return fmt.Sprintf("%s, the busiest %s is %s.", v.condition(), start, state)
+	}
+	return fmt.Sprintf("%s, the busiest consumer is %s.", words.Capitalise(start), state)
 }
 
 // cause says where the load of some rows comes from: from one key, or from all of the traffic.

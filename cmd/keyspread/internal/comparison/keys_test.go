@@ -26,7 +26,7 @@ const partitions = 4
 // compareKeys compares keys for consumers of 10/s. A rate of 0 replays a trace.
 func compareKeys(t *testing.T, path string, rate float64, orderedBy string, keys ...string) []*scenario.Row {
 	t.Helper()
-	o := Request{SetsTraffic: true, Question: demand.Question{
+	o := Request{HasKeys: true, Question: demand.Question{
 		Source: &input.Reader{Console: ui.NewConsole(io.Discard, "")}, Path: path,
 		Demand: plan.Demand{PeakRate: rate, ConsumerRate: 10, MaxSimulatedRecords: 1000, MaxNamings: 11},
 	}}

@@ -31,29 +31,30 @@ import (
 type Request struct {
 	demand.Question // its Path may also be a scenario
 	scenario.Options
-	SetsTraffic bool // a flag states a rate, the group or the client
-	Sweeps      []scenario.Sweep
+	HasKeys bool // Path is an INPUT and not a scenario, so Demand has any rates
+	Sweeps  []scenario.Sweep
 
-	Standard bool // set by loading if nobody has named the strategies, so that they are those of [scenario.Standard]
+	Standard bool                 // set by loading if nobody has named the strategies, so that they are those of [scenario.Standard]
+	Assumed  *scenario.Assumption // set by loading if Demand has no ConsumerRate for an INPUT
 }
-
-// HasKeys reports whether Path is an INPUT, for which Demand has the rates.
-func (o *Request) HasKeys() bool { return o.SetsTraffic && !input.IsScenario(o.Path) }
 
 // Load returns one scenario for each combination of swept values.
 func (o *Request) Load(ctx context.Context) ([]*scenario.Scenario, error) {
-	if o.HasKeys() {
+	if o.HasKeys {
 		return o.loadComparison(ctx)
 	}
 	return o.loadFile(ctx)
 }
 
-// Describe completes an outcome with what its scenarios no longer show: the key of the INPUT, and any growth.
+// Describe completes an outcome with what its scenarios no longer show: the key of the INPUT, any growth and any assumption.
 func (o *Request) Describe(outcome *scenario.Outcome) {
 	if outcome.Scenario.Workload.Users == nil {
 		outcome.Premise.Key = cmp.Or(outcome.Premise.Key, o.Source.Premise.Key)
 	}
 	outcome.Grown = o.Demand.HorizonYears > 0
+	if o.Assumed != nil {
+		outcome.Assume(o.Assumed)
+	}
 }
 
 // loadFile returns the scenarios of a scenario file.
@@ -145,6 +146,9 @@ func (o *Request) loadComparison(ctx context.Context) ([]*scenario.Scenario, err
 	if err != nil {
 		return nil, err
 	}
+	if o.Assumed != nil { // A quiet topic gets slow consumers, whose evictions would come only from the assumption.
+		s.Kafka.Consumer = scenario.Properties{"max.poll.interval.ms": strconv.Itoa(math.MaxInt32)}
+	}
 	options := o.Options
 	options.Partitions = nil // The scenario has them already, and --set may change them.
 	return o.Expand(s, t, options, o.Sweeps)
@@ -192,18 +196,16 @@ func (o *Request) consumerRate() units.Rate {
 	return units.Rate{PerSecond: o.Demand.ConsumerRate, Bytes: o.Demand.By == placement.Bytes}
 }
 
-// read reads the INPUT, and completes o.Partitions.
+// read reads the INPUT, and completes o.Partitions and the rates.
 func (o *Request) read(ctx context.Context) (*formats.Input, error) {
-	switch {
-	case o.Demand.AssumeEvenLoad:
-		return nil, exit.Usagef("give one INPUT, such as keys.csv or example:airports")
-	case o.Demand.ConsumerRate == 0:
-		return nil, exit.Usagef(demand.GiveRate)
-	}
 	o.Settings.Partitions = o.Partitions
 	in, err := o.ReadKeys(ctx)
-	if err == nil {
-		o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
+	if err != nil {
+		return nil, err
+	}
+	o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
+	if o.Demand.ConsumerRate == 0 {
+		err = o.assumeRates(in)
 	}
 	return in, err
 }

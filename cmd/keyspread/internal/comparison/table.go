@@ -133,7 +133,7 @@ func (v *View) figures(r *scenario.Row) reports.Row {
 		cell.Share("keys moved", r.KeysMovedShare).If(moves && v.shows(keysMovedColumn)).Under("churn", "keys"),
 		cell.Share("traffic moved", r.RecordsMovedShare).If(moves).Under("churn", "traffic"),
 		v.cell(r, "victims").If(v.WithTenants).Under("delayed", "tenants"),
-		v.cell(r, "latencyP99Seconds").If(v.shows(latencyColumn)).Under("p99", "latency"),
+		v.cell(r, "latencyP99Seconds").If(v.shows(latencyColumn) && v.Assumed == nil).Under("p99", "latency"),
 	}
 }
 
@@ -228,6 +228,9 @@ func (v View) marks() string {
 
 // switchTable gives the overtaken records and the times of each switch.
 func (v View) switchTable() {
+	if v.Assumed != nil {
+		return
+	}
 	t := v.VerboseTable(fmt.Sprintf("The switch from %s on %s", v.origin, units.Plural(v.today, "partition")))
 	for _, r := range where(v.Results, func(r *scenario.Row) bool { return cell.OrNaN(r.KeysMovedShare) > 0 }) {
 		backlog := cell.Seconds("backlog time", r.Switch.BacklogSeconds)

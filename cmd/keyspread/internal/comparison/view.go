@@ -37,14 +37,15 @@ type View struct {
 	NewTopic      bool   // there is no switch, and so no churn
 	grown         bool   // the rows have a later rate than today's
 	hasBound      bool
-	origin        string // the routing from which keys move
+	Assumed       *scenario.Assumption // if set, the rows have no times and no backlogs
+	origin        string               // the routing from which keys move
 }
 
 // NewView sets the basis of a document.
 func NewView(d *reports.Document, o *scenario.Outcome) View {
 	r := o.Results[0]
 	v := View{
-		Document: d, Results: o.Results,
+		Document: d, Results: o.Results, Assumed: o.Assumed,
 		Entity: Entity(o.OrderedBy), WithTenants: o.ComparesTenants(),
 		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil, grown: o.Grown,
 	}
@@ -62,7 +63,11 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 	if o.WorstWindows {
 		length = ""
 	}
-	facts := []string{length, o.Premise.String(), processing, "client " + string(o.Scenario.Topic.Client)}
+	client := "client " + string(o.Scenario.Topic.Client)
+	facts := []string{length, o.Premise.String(), processing, client}
+	if o.Assumed != nil {
+		facts = []string{assumedRates(o), o.Premise.String(), client}
+	}
 	if o.Seed != 1 { // The default would cost most screens a line.
 		facts = append(facts, fmt.Sprint("seed ", o.Seed))
 	}
@@ -71,7 +76,10 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 	}
 	v.Basis = "Simulated: " + words.Join(", ", facts...) + "."
 	v.Subtitle = v.Basis
-	if r.Sweep == nil && service.Rate > 0 { // A slide must say for which load it holds.
+	if o.Assumed != nil {
+		v.Subtitle = fmt.Sprintf("Simulated with consumers that are half busy on average on %s, %s.",
+			units.Plural(v.today, "partition"), assumedRates(o))
+	} else if r.Sweep == nil && service.Rate > 0 { // A slide must say for which load it holds.
 		v.Subtitle = fmt.Sprintf("Simulated for %s at about %s, with %s per consumer thread and %s.",
 			units.FormatSeconds(r.DurationSeconds),
 			units.KindRate.Format(units.Round(float64(r.Records)/r.DurationSeconds, 2)),

@@ -1,5 +1,5 @@
-// Package demand holds what plan and simulate both do around a call of the planner. [Question.ReadKeys] reads the
-// INPUT, and [Question.Explain] gives the planner's errors their flags.
+// Package demand holds an INPUT with its rates, for plan and simulate. [Question.ReadKeys] reads the INPUT, and
+// [Question.Explain] gives the library's errors their flags.
 package demand
 
 import (

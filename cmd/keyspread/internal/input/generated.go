@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -80,7 +79,7 @@ func (r *Reader) ReadScenario(ctx context.Context, path string, o *scenario.Opti
 		}
 		return file, resolved, err
 	}
-	if IsTopic(path) || traffic.IsKeySpace(path) || strings.HasPrefix(path, scenario.ExamplePrefix) || keyFile.MatchString(path) {
+	if HoldsKeys(path) {
 		if strings.Contains(path, "@") && IsTopic(path) { // The address may hold a password.
 			path = "the topic"
 		}
@@ -94,7 +93,18 @@ func (r *Reader) ReadScenario(ctx context.Context, path string, o *scenario.Opti
 	return scenario.ReadFile(file, name)
 }
 
-var keyFile = regexp.MustCompile(`\.(csv|tsv|parquet|ndjson)(\.gz|\.zst)?$`)
+// HoldsKeys reports whether an argument can only be an INPUT. A name without an extension, such as - or a misspelt built-in
+// name, may also be a scenario.
+func HoldsKeys(path string) bool {
+	switch extension := filepath.Ext(path); {
+	case IsTopic(path), traffic.IsKeySpace(path), strings.HasPrefix(path, scenario.ExamplePrefix):
+		return true
+	case extension == ".json": // JSON is also YAML.
+		return readPlanHeader(path).Workload == nil
+	default:
+		return extension != "" && !IsScenario(path)
+	}
+}
 
 // ConfigError turns a mistake in a YAML file into a usage error, unless the file only refers to
 // an unreadable input.

@@ -186,7 +186,7 @@ func (o *Request) compareKeys(ctx context.Context, survey *comparison.Survey, re
 	case !setup.Feasible:
 		setup = &plan.Proposal{Partitions: max(input.DefaultPartitions, int(math.Ceil(d.PeakRate/d.ConsumerRate/best.Limit)))}
 	}
-	r := comparison.Request{Question: o.Question, SetsTraffic: true}
+	r := comparison.Request{Question: o.Question, HasKeys: !input.IsScenario(o.Path)}
 	r.Partitions = []int{setup.Partitions}
 	r.Demand = trafficOf(o.Demand)
 	r.Demand.Consumers = setup.Consumers

@@ -31,6 +31,8 @@ type Outcome struct {
 
 	Premise words.Premise `json:"-"`
 
+	// Assumed is set if the speed of the consumers is unknown. See [Outcome.Assume].
+	Assumed *Assumption `json:"assumed,omitempty"`
 	// OrderedBy is the field or the template for which the ordering metrics are measured. It is empty for each row's own key.
 	OrderedBy string `json:"orderedBy,omitempty"`
 	// LostOrder is a field that the key splits, although the records no longer show its values.
@@ -73,6 +75,8 @@ type Row struct {
 	Today bool `json:"today,omitempty"`
 	// Hindsight is set if the strategy has made its list from this very traffic, although the hot keys change.
 	Hindsight bool `json:"hindsight,omitempty"`
+	// Untimed is set by [Outcome.Assume].
+	Untimed bool `json:"-"`
 	// Reordered takes the place of Result.ReorderedShare in JSON, so that an unknown share is null.
 	Reordered *float64 `json:"reorderedShare"`
 	*bench.Result

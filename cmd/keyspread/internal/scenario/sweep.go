@@ -20,6 +20,9 @@ type Sweep struct {
 	Values []string // each value is YAML text
 }
 
+// IsParameter reports whether Path is a strategy parameter.
+func (s Sweep) IsParameter() bool { return !strings.ContainsAny(s.Path, ".[") && s.Path != "seed" }
+
 // ParseSweep parses a sweep such as salts=1,2,4,8. Commas inside brackets, quotes or a distribution's parameters do
 // not separate values. A range expands in steps of its last decimal place: 1 for 1..8, and 0.1 for zipf:0.1..2.0.
 func ParseSweep(text string) (Sweep, error) {
@@ -140,7 +143,7 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 		if slices.ContainsFunc(sweeps[:i], func(other Sweep) bool { return other.Path == s.Path }) {
 			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "is listed twice", Fix: "list all values in one flag"}
 		}
-		if strings.ContainsAny(s.Path, ".[") || s.Path == "seed" { // a scenario path
+		if !s.IsParameter() {
 			scenarioSweeps = append(scenarioSweeps, s)
 			continue
 		}

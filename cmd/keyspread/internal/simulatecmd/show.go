@@ -24,7 +24,7 @@ func (o *Request) Show(ctx context.Context, out *ui.Writer, flags []string) erro
 		return exit.Usagef("a scenario has one key; give one --key and no --ordered-by, or remove --show")
 	case out.Redacted:
 		return exit.Usagef("--show prints the file unchanged; remove --show or --redact")
-	case o.HasKeys():
+	case o.HasKeys:
 		text, err := o.equivalent(ctx, out.Path, flags)
 		if err != nil {
 			return err
@@ -65,6 +65,9 @@ func (o *Request) equivalent(ctx context.Context, output string, flags []string)
 	text := string(file)
 	if len(flags) > 0 {
 		text = "# Run this scenario with " + reports.EscapeText(strings.Join(flags, " ")) + "\n" + text
+	}
+	if o.Assumed != nil {
+		text = "# The consumers are assumed to be half busy. Enter the real rates before you rely on a time or a backlog.\n" + text
 	}
 	if t.PeakRate > 0 {
 		o.Source.Console.Note("a scenario file cannot select those windows, so this one is not equivalent")

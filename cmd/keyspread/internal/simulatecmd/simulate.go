@@ -32,6 +32,7 @@ import (
 // A Request says what to simulate.
 type Request struct {
 	comparison.Request              // its Path may also be a plan
+	SetsTraffic            bool     // a flag states a rate, the group or the client
 	Inputs                 []string // the arguments after Path, of which a plan takes one
 	Keys                   []string // the templates of --key; several give a row each
 	OrderedBy              string   // as in [comparison.NewSurvey]
@@ -191,14 +192,13 @@ func (o *Request) markOrder(outcome *scenario.Outcome, survey *comparison.Survey
 func (o *Request) survey(ctx context.Context) (*comparison.Survey, error) {
 	several := len(o.Keys) > 1
 	asked := several || o.OrderedBy != ""
-	hasFields := len(o.Inputs) == 0 && !input.IsPlan(o.Path) && (o.HasKeys() || input.IsScenario(o.Path))
+	hasFields := len(o.Inputs) == 0 && !input.IsPlan(o.Path) && (o.HasKeys || input.IsScenario(o.Path))
 	switch {
 	case several && (o.Strategies != nil || o.Sweeps != nil):
 		return nil, exit.Usagef("several keys are compared with key hashing alone; remove --strategy and --sweep, or give one key, "+
 			"as in --key %s", words.ShellQuote(o.Keys[0]))
 	case asked && !hasFields:
-		return nil, exit.Usagef("several keys and --ordered-by need one scenario file, or one INPUT with its rates, " +
-			"as in orders.csv --rate 10000/s --consumer-rate 2500/s")
+		return nil, exit.Usagef("several keys and --ordered-by need one scenario file, or one INPUT such as orders.csv")
 	case hasFields && (asked || input.Spreads(o.Source.Files.Columns.Key) != ""):
 		return comparison.NewSurvey(ctx, &o.Question, o.Keys, o.OrderedBy)
 	}

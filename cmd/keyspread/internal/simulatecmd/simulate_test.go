@@ -71,7 +71,7 @@ func TestSetTakesPrecedenceOverATrafficFlag(t *testing.T) {
 
 func TestKeysGetTheStandardStrategies(t *testing.T) {
 	o := newRequest("-", "key,count\na,30\nb,20\nc,10\n")
-	o.SetsTraffic = true
+	o.HasKeys = true
 	o.Demand = plan.Demand{PeakRate: 10, ConsumerRate: 50}
 	loaded, err := o.load(t.Context())
 	assert.NilError(t, err)
@@ -96,7 +96,7 @@ const hotKeys = "key,count\nbot-7,60\na,10\nb,10\nc,10\nd,10\n"
 // onKeys returns a request for an INPUT, with both rates.
 func onKeys(path, stdin string) *Request {
 	o := newRequest(path, stdin)
-	o.SetsTraffic = true
+	o.HasKeys = true
 	o.Demand = plan.Demand{PeakRate: 10, ConsumerRate: 5, MaxSimulatedRecords: 300, MaxNamings: 3}
 	o.Partitions = []int{4}
 	return o
@@ -165,8 +165,6 @@ func TestUsageErrors(t *testing.T) {
 		"at most one INPUT, not 2": func(o *Request) { o.Path, o.Inputs = saved, []string{"a", "b"} },
 		"has its own rates":        func(o *Request) { o.Path, o.SetsTraffic = saved, true },
 		"cannot be read again":     func(o *Request) { o.Path = saved },
-		"give one INPUT":           func(o *Request) { o.SetsTraffic, o.Demand.AssumeEvenLoad = true, true },
-		"--consumer-rate":          func(o *Request) { o.SetsTraffic = true },
 		"needed in records":        func(o *Request) { o.Demand = plan.Demand{PeakRate: 1, By: placement.Bytes} },
 		"a replay has no rate":     func(o *Request) { o.Source.Stdin, o.Demand.PeakRate = strings.NewReader(replay), 1 },
 		`"salty"`:                  func(o *Request) { o.Strategies = []string{"salty"} },

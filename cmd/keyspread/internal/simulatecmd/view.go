@@ -37,7 +37,10 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 			return overload && (r.Utilisation > 1 || v.OnlyMigrations())
 		})
 	})
-	const next = "Next: run keyspread plan for a recommendation. Add -o figure.png, or --verbose for %s."
+	next := "Next: run keyspread plan for a recommendation. Add -o figure.png, or --verbose for %s."
+	if o.Assumed != nil {
+		next = "Next: give your --rate and --consumer-rate, here or to plan. Add --verbose for %s."
+	}
 	d.Next = fmt.Sprintf(next, "details")
 	if v.Grows {
 		d.Next = `Next: "keyspread guide add-partitions" has the steps. Add -o figure.png, or --verbose for details.`
@@ -170,7 +173,7 @@ func (v simulation) addHarm(o *scenario.Outcome) {
 			delayed = units.Plural(*r.Victims, "other tenant")
 		}
 		when := "With " + v.Name(r)
-		if r.Today && len(today) == 1 && !o.Grown {
+		if r.Today && len(today) == 1 && !o.Grown && o.Assumed == nil {
 			when = "Today"
 		}
 		v.Summarize("%s, the load of %s delays %s.", when, noisy, delayed)

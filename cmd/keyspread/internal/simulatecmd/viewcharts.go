@@ -45,7 +45,7 @@ func (v simulation) charts(title string) {
 	if hasCurves { // The curves show a sweep better than a chart of each value would.
 		return
 	}
-	if v.WithTenants {
+	if v.WithTenants && v.Assumed == nil {
 		v.AddChart(v.tenantChart())
 	}
 	v.AddChart(v.OrderingChart())
@@ -59,7 +59,9 @@ func (v simulation) charts(title string) {
 	if !v.InBytes { // The chart counts records, and would contradict the table.
 		v.AddChart(v.loadChart(rows))
 	}
-	v.AddChart(v.lagChart(rows))
+	if v.Assumed == nil {
+		v.AddChart(v.lagChart(rows))
+	}
 }
 
 // contrast gives a figure for each of the stated rows.
