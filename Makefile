@@ -54,9 +54,14 @@ GATE_PATTERN = $$(awk '/^Benchmark/ {gsub("/", "$$/^", $$1); print "^" $$1 "$$"}
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-demo: build ## review a real day of Wikipedia edits, and write out/review.html
+# The day of edits is scaled up to a busy topic.
+DEMO = example:wikipedia -p 12 --rate 6k/s --consumer-rate 1k/s
+
+demo: build ## compare the strategies on a real day of Wikipedia edits, plan, and write out/review.html
 	@mkdir -p out
-	bin/keyspread plan example:wikipedia -p 12 --rate 6k/s --consumer-rate 1k/s --allow-reorder -o out/review.html
+	bin/keyspread simulate $(DEMO)
+	@echo
+	bin/keyspread plan $(DEMO) --allow-reorder -o out/review.html
 
 build: ## build bin/keyspread
 	$(GO) build -o bin/keyspread ./cmd/keyspread
