@@ -230,9 +230,6 @@ func generate(t *testing.T, section string) (text string) {
 		return text
 	case "python":
 		return "```python\n" + readText(t, "../../partition/deploy/python/keyspread.py") + "```\n"
-	case "storebenchmark":
-		_, code, _ := strings.Cut(readText(t, "../../bench/consumer/dedup/bench_bbolt_test.go"), "\nfunc ")
-		return "```go\nfunc " + code + "```\n"
 	case "strategybenchmark":
 		_, code, _ := strings.Cut(readText(t, "../../bench/strategy/strategytest/example_test.go"), "\nfunc ")
 		return "```go\nfunc " + code + "```\n"
