@@ -156,11 +156,6 @@ func TestGuideIndex(t *testing.T) {
 // exampleDirectory returns a directory with a file for each YAML block that starts with "# NAME".
 func exampleDirectory(t *testing.T, text string) string {
 	dir := t.TempDir()
-	for _, folder := range []string{"bench", "cmd"} {
-		if err := os.Symlink(absolute(t, "../../"+folder), filepath.Join(dir, folder)); err != nil {
-			t.Fatal(err)
-		}
-	}
 	for _, file := range namedYAMLBlock.FindAllStringSubmatch(text, -1) {
 		writeFile(t, filepath.Join(dir, file[2]), file[1])
 	}
