@@ -98,9 +98,12 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	return a, nil
 }
 
-// assumedTraffic stands in for a missing input. A million equally busy keys are practically even load.
+// AssumedKeyCount is the number of equally busy keys that stand in for a missing input. A million keys are practically
+// even load.
+const AssumedKeyCount = 1_000_000
+
 func assumedTraffic() *traffic.Traffic {
-	users := &traffic.Traffic{Users: traffic.Population{Count: 1e6}}
+	users := &traffic.Traffic{Users: traffic.Population{Count: AssumedKeyCount}}
 	// The names stay raw, because the topic's encoding may accept only numbers. Nothing else could fail.
 	t, _ := users.Counted(partition.Topic{}, 0, traffic.HeavyKeys)
 	return t

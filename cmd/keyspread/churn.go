@@ -1,21 +1,27 @@
 package main
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
 )
 
 var churnCommand = command{
 	name:    "churn",
-	args:    "INPUT",
+	args:    "[INPUT]",
 	summary: "Show which keys move when the partition count, client or key encoding changes",
 	help: inputHelp + `
+Without INPUT, the keys are equally busy.
 
 Examples:
-  keyspread churn example:flights -p 12 --to 18,24
-  keyspread churn example:flights -p 12 --to 13 --client java,jump
-  keyspread churn example:flights -p 12 --client kafkajs-legacy --to-client kafkajs
+  keyspread churn -p 12 --to 18
+  keyspread churn example:flights -p 12,18,24
+  keyspread churn -p 12 --to 13 --client java,jump
+  keyspread churn -p 12 --client kafkajs-legacy --to-client kafkajs
   keyspread churn example:flights -p 6 --to 12 --lag 3200 --consumer-rate 100/s --consumers 6`,
 	define: defineChurn,
 }
@@ -25,7 +31,22 @@ func defineChurn(r *runner) action {
 	var o spreadcmd.ChurnRequest
 	e := &o.Effects
 	r.group = "Today"
-	bind(r, &o.From, partitionCount, "partitions,p N", "partition count (default: detected)")
+	r.flag("partitions,p N,...", "partition counts, today's first (default: detected)", func(text string) error {
+		counts, err := partitionCounts(text)
+		if err != nil {
+			return err
+		}
+		o.From = counts[0]
+		if len(counts) == 1 {
+			return nil
+		}
+		if r.isSet("to") { // Each count could then be meant as a starting point.
+			return fmt.Errorf("with --to, give only today's count, as in -p %d; or list all counts as -p %s,%s without --to",
+				o.From, text, r.cli.String("to"))
+		}
+		o.To = counts[1:]
+		return nil
+	})
 	bind(r, &o.Current.Clients, parseClients, "client,c NAME,...", clientUsage)
 	r.consumerClientFlag()
 	r.encodingFlag(&o.Current)
@@ -53,7 +74,10 @@ func defineChurn(r *runner) action {
 		o.Format = r.out.Format
 		o.Source = &r.source
 		o.ConsumerClient = r.consumerClient()
-		results, err := o.Run(r.ctx, r.args[0])
+		if slices.Contains(r.args, "") { // An unset shell variable must not select even keys.
+			return nil, exit.Usagef("the INPUT is empty; name a file, or leave it out")
+		}
+		results, err := o.Run(r.ctx, r.cli.Args().First())
 		if err != nil {
 			return nil, err
 		}

@@ -65,11 +65,9 @@ func (v planView) pastPeak() string {
 		lag.FormatRate(latest), v.hint(" If that peak will not return, add --rate %.0f/s.", math.Ceil(latest)))
 }
 
-const assumesEvenKeys = "This assumes a million equally busy keys. For skew, give an INPUT such as keys=1M,top-key=1%."
-
 func (v planView) evenKeys() string {
 	if v.AssumedKeys {
-		return assumesEvenKeys
+		return words.AssumesEvenKeys
 	}
 	return ""
 }

@@ -47,7 +47,7 @@ func TimesView(c *TimeComparison) *reports.Document {
 	d.Summarize("The plan for %s depends on how long one record takes. Choose the row that is closest to your consumer.",
 		units.Rate{PerSecond: first.Need.Rate}.Format())
 	if first.AssumedKeys {
-		d.Summarize("%s", assumesEvenKeys)
+		d.Summarize("%s", words.AssumesEvenKeys)
 	}
 	for _, a := range c.Times {
 		t.Add(timeRow(a)...)

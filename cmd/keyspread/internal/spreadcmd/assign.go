@@ -84,7 +84,7 @@ func (o *AssignRequest) validate(paths []string) error {
 	case o.Consumers == nil:
 		return exit.Usagef("--consumers is required, as in --consumers 4")
 	case even == (len(paths) > 0):
-		return exit.Usagef("give either INPUT files or --topic flags, for example --topic orders=12")
+		return exit.Usagef("give either INPUT, such as keys=1M for even keys, or --topic orders=12 without -p")
 	case even && o.Settings.Clients != nil:
 		return exit.Conflict("topic", "client")
 	case even && o.Settings.Partitions != nil:

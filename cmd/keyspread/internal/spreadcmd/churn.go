@@ -42,6 +42,7 @@ type ChurnRequest struct {
 // The view fills in Schema and Procedure.
 type ChurnResults struct {
 	Schema            string                `json:"schema"`
+	AssumedKeys       bool                  `json:"assumedKeys,omitempty"` // there was no input
 	Changes           []*placement.Movement `json:"changes"`
 	Sweep             *placement.ChurnSweep `json:"sweep,omitempty"`
 	reports.Procedure                       // only for one change that adds partitions
@@ -69,10 +70,14 @@ func (o *ChurnRequest) validate() error {
 	return nil
 }
 
-// Run reads an input, and finds the keys that each change moves.
+// Run reads an input, and finds the keys that each change moves. An empty path stands for even keys, as in a plan.
 func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
+	}
+	assumed := path == ""
+	if assumed {
+		path = fmt.Sprintf("keys=%d", plan.AssumedKeyCount)
 	}
 	stated := o.Current
 	if o.From > 0 {
@@ -95,9 +100,12 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 		return nil, exit.Usagef("--sweep %d must be greater than -p %d", o.Sweep, o.From)
 	}
 	results := &ChurnResults{
-		Premise:   words.Premise{Key: o.Source.Premise.Key, Load: words.Averaged}, // The shares are those of the whole input.
-		Compacted: in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
-		Joined:    finding.Has(in.Traffic.Findings, formats.WindowedKeys),
+		AssumedKeys: assumed,
+		Compacted:   in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
+		Joined:      finding.Has(in.Traffic.Findings, formats.WindowedKeys),
+	}
+	if !assumed {
+		results.Premise = words.Premise{Key: o.Source.Premise.Key, Load: words.Averaged} // The shares are those of the whole input.
 	}
 	results.Consumer, _ = partition.LookupLibrary(o.ConsumerClient) // It is nil if the name is not a library.
 	if !finding.Blocked(o.Source.Findings) {
@@ -144,7 +152,7 @@ func (o *ChurnRequest) compare(
 	counts := o.To
 	if counts == nil && o.Sweep == 0 {
 		if from == to {
-			return exit.Usagef("nothing changes; give --to, --to-client, --to-key-encoding or --sweep")
+			return exit.Usagef("nothing changes; add --to %d, or give --to-client, --to-key-encoding or --sweep", 2*o.From)
 		}
 		counts = []int{o.From}
 	}

@@ -42,7 +42,7 @@ func TestNewClientKeepsTheCount(t *testing.T) {
 }
 
 func TestIncompleteChurn(t *testing.T) {
-	for fix, o := range map[string]ChurnRequest{"-p 12": {To: []int{8}}, "--to,": {From: 4}, "--sweep 4": {From: 4, Sweep: 4}} {
+	for fix, o := range map[string]ChurnRequest{"-p 12": {To: []int{8}}, "--to 8": {From: 4}, "--sweep 4": {From: 4, Sweep: 4}} {
 		_, err := runChurn(t, o)
 		assert.ErrorContains(t, err, fix)
 		assert.Equal(t, exit.Code(err), exit.Usage)

@@ -43,6 +43,9 @@ func ChurnView(flags remedy.Flags, s *ChurnResults) *reports.Document {
 		d.Charts = slices.Insert(d.Charts, 0, c)
 	}
 	s.addSteps(d)
+	if s.AssumedKeys {
+		d.Summarize("%s", words.AssumesEvenKeys)
+	}
 	d.Note(`On average, this partitioner moves the "expected" share, and a consistent hash the "ideal" one.`)
 	d.Explain("In a clean split, each new partition receives keys from only one old partition.")
 	return d
