@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -66,8 +67,7 @@ func TestEveryAnswerStatesItsPremise(t *testing.T) {
 		}
 		var out, errs strings.Builder
 		shortened(rootCommand, fewestRecords).run(t.Context(), args, nil, &out, &errs)
-		_, basis, _ := strings.Cut(out.String(), "\nSimulated")
-		basis, _, _ = strings.Cut(basis, ".\n")
+		basis := regexp.MustCompile(`(?s)\n(Simulated|Calculated).*?\.\n`).FindString(out.String())
 		basis = strings.Join(strings.Fields(basis), " ")
 		assert.Check(t, is.Contains(basis, want), "%s\n%s", line, &errs)
 		assert.Check(t, strings.Count(basis, "keyed by") == strings.Count(want, "keyed by"), "%s: %s", line, basis)

@@ -195,16 +195,16 @@ func topicNames(verdicts []*contract.Verdict) map[*contract.Verdict]string {
 
 func checkBasis(v *contract.Verdict) string {
 	if v.NoKeys {
-		return "Simulated without keys, assuming a uniform hash."
+		return "Calculated without keys, assuming a uniform hash."
 	}
-	basis := "Simulated placement"
+	basis := "Calculated"
 	switch measured := v.Basis == "measured"; {
 	case measured && v.Sampled:
 		basis = "Estimated from a sample"
 	case measured:
 		basis = "Measured"
 	case v.Sampled:
-		basis += " of a sample"
+		basis += " for a sample"
 	}
 	return fmt.Sprintf("%s: %s.", basis, words.Join(", ", v.Premise.String(), words.RecordsRead(v.Records, v.Findings),
 		words.KeysRead(v.Keys, v.Findings), units.Plural(v.Partitions, v.Unit), "client "+v.Client))

@@ -42,10 +42,10 @@ func TestView(t *testing.T) {
 
 func TestBasis(t *testing.T) {
 	for want, v := range map[string]contract.Verdict{
-		"Simulated placement":             {Basis: "simulated"},
-		"Simulated placement of a sample": {Basis: "simulated", Sampled: true},
-		"Measured":                        {Basis: "measured"},
-		"Estimated from a sample":         {Basis: "measured", Sampled: true},
+		"Calculated":              {Basis: "simulated"},
+		"Calculated for a sample": {Basis: "simulated", Sampled: true},
+		"Measured":                {Basis: "measured"},
+		"Estimated from a sample": {Basis: "measured", Sampled: true},
 	} {
 		v.Records, v.Keys, v.Partitions, v.Unit, v.Client = 9, 3, 2, "shard", "java"
 		assert.Equal(t, checkBasis(&v), want+": 9 records, 3 keys, 2 shards, client java.")

@@ -23,16 +23,15 @@ import (
 func ChurnView(flags remedy.Flags, s *ChurnResults) *reports.Document {
 	s.Schema = layout.Schema("churn")
 	d := &reports.Document{Result: s}
-	describe := func(input string, records int64, keys int, findings []finding.Finding) {
+	describe := func(input string, keys int, findings []finding.Finding) {
 		d.Title = words.Join(": ", "Key movement", input)
-		d.Basis = fmt.Sprintf("Simulated placement of %s.",
-			words.Join(", ", words.RecordsRead(records, findings), words.KeysRead(keys, findings), s.Premise.String()))
+		d.Basis = fmt.Sprintf("Calculated for %s.", words.Join(", ", words.KeysRead(keys, findings), s.Premise.String()))
 	}
 	if len(s.Changes) > 0 {
-		describe(s.Changes[0].Input, s.Changes[0].Records, s.Changes[0].Keys, s.Changes[0].Findings)
+		describe(s.Changes[0].Input, s.Changes[0].Keys, s.Changes[0].Findings)
 		s.addChanges(flags, d)
 	} else {
-		describe(s.Sweep.Input, s.Sweep.Records, s.Sweep.Keys, s.Sweep.Findings)
+		describe(s.Sweep.Input, s.Sweep.Keys, s.Sweep.Findings)
 		s.Changes = []*placement.Movement{}
 	}
 	if s.Sweep != nil {
@@ -290,7 +289,7 @@ func flowChart(r *placement.Movement) *reports.Chart {
 	return &reports.Chart{
 		Name:     "churn-" + words.TopicName(r.From) + "-to-" + words.TopicName(r.To),
 		Title:    fmt.Sprintf("%s: %s of the keys move", changeName(r), units.FormatPercent(cell.OrNaN(r.KeysMovedShare))),
-		Subtitle: words.Join(". ", r.Input, "Simulated: "+words.KeysRead(r.Keys, r.Findings)+"."),
+		Subtitle: words.Join(". ", r.Input, "Calculated for "+words.KeysRead(r.Keys, r.Findings)+"."),
 		X:        layout.Axis("new "+r.To.Client.Unit, units.KindCount),
 		Y:        layout.Axis("old "+r.From.Client.Unit, units.KindCount),
 		HeatMap:  m,

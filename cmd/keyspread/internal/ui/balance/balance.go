@@ -198,7 +198,7 @@ func loadAxis(by placement.Weight) reports.Axis {
 	return reports.CountAxis("record")
 }
 
-// Basis says whether the results are measured or simulated, from how much input, and for which period. The key is that of
+// Basis says whether the results are measured or calculated, from how much input, and for which period. The key is that of
 // [words.Premise].
 func Basis(results []*placement.Balance, key string) string {
 	return fmt.Sprintf("%s, %s.", Origin(results), words.Premise{Key: key, Load: Load(results)})
@@ -235,11 +235,13 @@ func Origin(results []*placement.Balance) string {
 	case r.Sampled() && len(measured) == len(results):
 		return "Estimated from a sample: " + units.Plural(r.Records, "record") + " in total"
 	case r.Sampled():
-		return "Simulated placement of a sample: " + units.Plural(r.Records, "record") + " in total"
-	case len(measured) == 0:
-		return "Simulated placement of " + input
+		return "Calculated for a sample: " + units.Plural(r.Records, "record") + " in total"
+	case len(measured) == 0 && r.By == placement.Bytes:
+		return "Calculated for " + input
+	case len(measured) == 0: // The number of records is often only a scale.
+		return "Calculated for " + words.KeysRead(r.Keys, r.Findings)
 	case len(measured) < len(results):
-		return fmt.Sprintf("Measured for %s, otherwise simulated: %s", words.List(measured, 4), input)
+		return fmt.Sprintf("Measured for %s, otherwise calculated: %s", words.List(measured, 4), input)
 	case !OneInput(results):
 		return "Measured"
 	}
