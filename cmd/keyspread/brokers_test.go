@@ -53,7 +53,7 @@ func TestCompacted(t *testing.T) {
 		for _, args := range []string{url + policy, "profile.json", "-p 6 profile.json", "--brokers topic.txt"} {
 			assert.Equal(t, readsCompacted(t, args), want, "%s: %s", policy, args)
 		}
-		churn := shell(t, "", "keyspread churn --to 2 "+url+policy)
+		churn := shell(t, "", "keyspread churn --verbose --to 2 "+url+policy)
 		alter := "--bootstrap-server " + brokers.ListenAddrs()[0] + " --alter --topic " + policy
 		assert.Equal(t, strings.Contains(churn, alter), !want, churn)
 	}

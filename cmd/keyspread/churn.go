@@ -15,7 +15,7 @@ var churnCommand = command{
 	args:    "[INPUT]",
 	summary: "Show which keys move when the partition count, client or key encoding changes",
 	help: inputHelp + `
-Without INPUT, the keys are equally busy.
+Without INPUT, the keys are equally busy. For one larger count, --verbose adds the steps.
 
 Examples:
   keyspread churn -p 12 --to 18
@@ -58,7 +58,7 @@ func defineChurn(r *runner) action {
 	bind(r, &o.ToEncoding, optional(r.source.ParseEncoding), "to-key-encoding NAME", "new key encoding")
 	r.group = "Effects"
 	bind(r, &e.Lag, units.ParseCount, "lag N", "largest partition lag at the time of the change").requires("consumer-rate")
-	bind(r, &e.Rate, positiveRate, "rate RATE", "peak rate of the topic, which gives the records at risk")
+	bind(r, &e.Rate, positiveRate, "rate RATE", "peak rate of the topic, which gives the records that can be reordered")
 	r.peakFactorFlag(&e.Rate, new(float64))
 	bind(r, &e.ConsumerRate, positiveRate, "consumer-rate RATE", "throughput of one consumer")
 	bind(r, &e.Consumers, consumerCount, "consumers N", "size of the consumer group (default: one per partition today)").
@@ -81,6 +81,7 @@ func defineChurn(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
+		results.Brief = r.out.Format == reports.Text && !r.out.Verbose
 		return show(r, withFlags(r, spreadcmd.ChurnView), results), nil
 	}
 }

@@ -36,7 +36,7 @@ func MergeView(r *MergeResult) *reports.Document {
 			cell.Share("share", words.Fraction(k.Records, p.Records)),
 			cell.Size("bytes", k.Bytes).If(p.Bytes > 0), cell.Text("tenant", k.Tenant.Reveal()))
 	}
-	d.Table("").Rows = layout.First(csv.Rows, 10)
+	d.Table("").Rows = layout.First(csv.Rows, 8) // More would not fit one screen.
 	tenantTable(d.VerboseTable(""), p, 10)
 	t := d.VerboseTable("Partitions in the input")
 	for _, n := range p.Partitions {

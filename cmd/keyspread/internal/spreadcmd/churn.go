@@ -50,6 +50,7 @@ type ChurnResults struct {
 	Site              *steps.Site   `json:"-"` // nil if no steps are wanted
 	Premise           words.Premise `json:"-"`
 	Compacted, Joined bool          `json:"-"`
+	Brief             bool          `json:"-"` // the steps do not fit the screen
 
 	Consumer *partition.Library `json:"-"` // nil if the consumers use the library of the producers
 }

@@ -45,7 +45,7 @@ func ChurnView(flags remedy.Flags, s *ChurnResults) *reports.Document {
 	if s.AssumedKeys {
 		d.Summarize("%s", words.AssumesEvenKeys)
 	}
-	d.Note(`On average, this partitioner moves the "expected" share, and a consistent hash the "ideal" one.`)
+	d.Explain(`On average, this partitioner moves the "expected" share, and a consistent hash the "ideal" one.`)
 	d.Explain("In a clean split, each new partition receives keys from only one old partition.")
 	return d
 }
@@ -68,7 +68,11 @@ func (s *ChurnResults) addSteps(d *reports.Document) {
 			c.Today.Compacted, c.Today.Joined, c.Today.Replication = s.Compacted, s.Joined, plan.DefaultReplication
 			s.Procedure = c.NewTopicProcedure()
 		}
-		d.Procedure = s.Procedure
+		if s.Brief {
+			d.Next = "Next: add --verbose for the steps."
+		} else {
+			d.Procedure = s.Procedure
+		}
 	}
 }
 
@@ -110,9 +114,9 @@ func (s *ChurnResults) addChanges(flags remedy.Flags, d *reports.Document) {
 	}
 	if slices.ContainsFunc(changes, func(r *placement.Movement) bool { return r.KeysMoved > 0 }) {
 		if risk := s.change(least).Risk(); risk != "" {
-			d.Summarize("Without the steps, the %s.", risk)
+			d.Summarize("Unless the producers pause, %s.", risk)
 		} else {
-			d.Summarize("A moved key is at risk of reordering until every producer has switched and the backlog is done.")
+			d.Summarize("A moved key can be reordered until every producer has switched and the backlog is done.")
 		}
 		d.Explain("In a compacted topic, the last value of a moved key stays on its old partition and is never replaced.")
 		d.Explain("A consumer that uses offsets as versions drops updates of a moved key " +
@@ -131,8 +135,8 @@ func (s *ChurnResults) addChanges(flags remedy.Flags, d *reports.Document) {
 			cell.Share("of keys", r.KeysMovedShare), cell.Share("of traffic", r.RecordsMovedShare),
 			cell.Share("of bytes", words.Fraction(r.BytesMoved, r.Bytes)),
 			layout.OvertakenCell(cmp.Or(r.Effects, new(placement.Effects)).OvertakenRecords),
-			cell.Share("expected", r.ExpectedShare),
-			cell.Share("ideal", r.OptimumShare), cell.Count("tenants affected", r.TenantsTouched).If(r.Tenants > 0).Verbose(),
+			cell.Share("expected", r.ExpectedShare).Verbose(),
+			cell.Share("ideal", r.OptimumShare).Verbose(), cell.Count("tenants affected", r.TenantsTouched).If(r.Tenants > 0).Verbose(),
 		)
 		d.Explain("%s: %s", changeName(r), describeSplit(r))
 		moved := d.VerboseTable(changeName(r) + ": largest moved keys")
@@ -200,7 +204,7 @@ func churnEffects(d *reports.Document, r *placement.Movement, c steps.Change) {
 }
 
 func churnSweep(flags remedy.Flags, d *reports.Document, s *placement.ChurnSweep) {
-	const shown = 15
+	const shown = 10 // With a warning, these rows fill one screen.
 	d.Summarize("Up to %s, the best count to grow %s to is %d. It moves %s of the keys.",
 		units.Plural(s.To.Partitions, "partition"), words.TopicName(s.From), s.Counts[0].Partitions,
 		units.FormatPercent(cell.OrNaN(s.Counts[0].KeysMovedShare)))
@@ -211,8 +215,8 @@ func churnSweep(flags remedy.Flags, d *reports.Document, s *placement.ChurnSweep
 			t.Add(cell.Count("partitions", r.Partitions),
 				cell.Count("keys moved", r.KeysMoved).If(!words.HasRemainder(s.Findings)),
 				cell.Share("of keys", r.KeysMovedShare),
-				cell.Share("of traffic", r.RecordsMovedShare), cell.Share("expected", r.ExpectedShare),
-				cell.Share("ideal", r.OptimumShare), cell.Bool("clean split", r.CleanSplit))
+				cell.Share("of traffic", r.RecordsMovedShare), cell.Share("expected", r.ExpectedShare).Verbose(),
+				cell.Share("ideal", r.OptimumShare).Verbose(), cell.Bool("clean split", r.CleanSplit))
 		}
 		csv.Add(cell.Count("partitions", r.Partitions), cell.Share("expectedShare", r.ExpectedShare),
 			cell.Share("optimumShare", r.OptimumShare),

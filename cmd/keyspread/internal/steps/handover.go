@@ -96,7 +96,7 @@ func (c Change) Risk() string {
 		return ""
 	}
 	records := func(n int64) string { return units.Plural(int64(units.Round(float64(n), 2)), "record") }
-	text := "moved keys are at risk for up to " + words.InWords(time.Duration(r.RefreshSeconds)*time.Second)
+	text := "moved keys can be reordered for up to " + words.InWords(time.Duration(r.RefreshSeconds)*time.Second)
 	if c.Client.Library().Known() {
 		text += " (the default metadata refresh)"
 	} else {
