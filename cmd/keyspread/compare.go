@@ -23,7 +23,7 @@ A benchmark fails if allocs/op or B/op rises by more than noise, or if it is sig
 by more than the threshold. It also fails if an exact metric, such as the imbalance of a strategy,
 worsens. "keyspread guide benchmarks" has the rules, and "keyspread guide ci" a workflow for CI.
 
-Example:
+For example:
   keyspread compare --base main ./...
   keyspread compare base.txt head.txt`,
 	define: defineCompare,

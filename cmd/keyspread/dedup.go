@@ -27,6 +27,7 @@ Examples:
 Flags marked with ",..." take a list, and every combination is simulated.
 
 Examples:
+  keyspread dedup simulate
   keyspread dedup simulate --delay uniform:1h..24h --tiers hot --ttl 6h,12h,24h
   keyspread dedup simulate --key payment_id,user_id+amount,payload_hash
   keyspread dedup simulate --outage 6h..7h --failure-policy fail-open,fail-closed`,

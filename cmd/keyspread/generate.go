@@ -19,9 +19,9 @@ The trace is CSV with the columns time,key[,tenant][,bytes][,topic],partition. W
 records go to an existing topic at the scenario's rate.
 
 Examples:
+  keyspread generate quiet-baseline --dry-run
   keyspread generate keys=100k,top-key=15% --rate 1k/s -o trace.csv
-  keyspread generate bot-among-users --strategy salted -o trace.csv.gz
-  keyspread generate quiet-baseline --dry-run`,
+  keyspread generate bot-among-users --strategy salted -o trace.csv.gz`,
 	define: defineGenerate,
 }
 

@@ -73,7 +73,9 @@ func inputHelpText() string {
 	b.WriteString(`An INPUT is one of these:
   kafka://HOST:PORT/TOPIC     a live topic; kafka://demo/orders needs no cluster
   FILE, or - for stdin        key counts, a trace, a profile, or the output of a Kafka tool
+  users=5000,top-key=25%      synthetic keys; for tenants, add tenants=400,top-tenant=30%
   zipf:1.05,keys=1e6          synthetic keys from a distribution
+  SCENARIO                    a YAML file, or a name from "keyspread simulate --list"
   example:NAME                real keys: airports, flights, npm or wikipedia
 
 See "keyspread guide inputs" and "keyspread guide connect".

@@ -248,7 +248,7 @@ func trafficFlags(r *runner, d *plan.Demand) {
 		"use the busiest period of this length in a trace (default: 1m)")
 	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",
 		"compound growth, such as 30%/y or 2%/mo").requires("horizon")
-	bind(r, &d.HorizonYears, parseYears, "horizon TIME", "how long the plan must last, such as 2y").requires("growth")
+	bind(r, &d.HorizonYears, parseYears, "horizon TIME", "how long the growth lasts, such as 2y").requires("growth")
 	r.flag("record-size SIZE", "mean record size, for mixed units or an input without sizes", func(text string) error {
 		size, err := positiveSize(text)
 		d.RecordBytes = float64(size)

@@ -21,7 +21,7 @@ SOURCE can also be the saved output of kafka-consumer-groups.sh --describe or rp
 Prometheus metrics. LATER is a second such file. Exit code 0 means that every group keeps up.
 
 Examples:
-  keyspread lag kafka://demo --group billing || echo "billing needs attention"`,
+  keyspread lag kafka://demo || echo "a group needs attention"`,
 	define: defineLag,
 }
 

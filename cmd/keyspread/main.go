@@ -25,11 +25,14 @@ import (
 var rootCommand = command{
 	name:    "keyspread",
 	summary: "Show where Kafka keys land, what that costs, and what happens when it changes",
-	help: `Start with "keyspread plan --help", or read a guide with "keyspread guide".
+	help: `To see what your skew does, and what helps:
+  keyspread simulate users=5000,top-key=25%
+To choose a partition count, and learn what to do:
+  keyspread plan --rate 5k/s --consumer-rate 1k/s
 
 Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check or no answer.`,
 	subcommands: slices.Concat(
-		under("Start here", planCommand, scanCommand, lagCommand, simulateCommand, checkCommand),
+		under("Start here", simulateCommand, planCommand, scanCommand, lagCommand, checkCommand),
 		under("Details", spreadCommand, mapCommand, churnCommand, assignCommand, generateCommand, verifyCommand,
 			mergeCommand),
 		under("Consumers", dedupCommand, redriveCommand, rebuildCommand),

@@ -14,8 +14,8 @@ var mapCommand = command{
 With --detect, the argument is a file of keys with their observed partitions.
 
 Examples:
-  keyspread map -p 12 user-1042 user-8831
-  keyspread map -p 6,12 --client java,librdkafka,sarama user-1042
+  keyspread map -p 12 user-1042
+  keyspread map -p 6,12 --client java,librdkafka,sarama user-1042 user-8831
   keyspread map -p 12 --key-encoding int64 8831
   kcat -C -e -t orders -f '%p %k\n' | keyspread map --detect`,
 	define: defineMap,

@@ -23,12 +23,12 @@ var planCommand = command{
 	name:    "plan",
 	args:    "[INPUT]",
 	alias:   "review",
-	summary: "Compare the remedies for a topic, and recommend the cheapest",
+	summary: "Recommend a partition count, or the cheapest remedy for an overloaded topic",
 	help: inputHelp + `
 Without INPUT, load is even. -o x.html writes a review, x.json a plan. Exit code 3 means no plan.
 
 Examples:
-  keyspread plan keys=200k,top-key=2% --rate 1000/s --processing-time 5ms -o review.html`,
+  keyspread plan --rate 5k/s --consumer-rate 1k/s`,
 	define: definePlan,
 }
 

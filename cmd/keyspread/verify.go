@@ -15,7 +15,7 @@ afterwards, also on Ctrl-C. Without -b it uses kfake, which is not a real broker
 See "keyspread guide kafka-model".
 
 Examples:
-  keyspread verify bot-among-users -b localhost:9092 --dry-run
+  keyspread verify bot-among-users --dry-run
   keyspread verify quiet-baseline -s key-hash --set workload.duration=3s -o lag.png`,
 	define: defineVerify,
 }
