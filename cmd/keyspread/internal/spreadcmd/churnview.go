@@ -114,7 +114,7 @@ func (s *ChurnResults) addChanges(flags remedy.Flags, d *reports.Document) {
 	}
 	if slices.ContainsFunc(changes, func(r *placement.Movement) bool { return r.KeysMoved > 0 }) {
 		if risk := s.change(least).Risk(); risk != "" {
-			d.Summarize("Unless the producers pause, %s.", risk)
+			d.Summarize("The %s.", risk)
 		} else {
 			d.Summarize("A moved key can be reordered until every producer has switched and the backlog is done.")
 		}
