@@ -84,6 +84,8 @@ func TestParseDistributionErrors(t *testing.T) {
 		{"lognormal:0,-1", `column 13, "-1": SIGMA must not be negative; use a value such as lognormal:0,1.5`},
 		{"pareto:1", `column 8, "1": A must be above 1 for the mean to be finite; use a value such as pareto:1.16`},
 		{"hotset:20", `column 1, "hotset": hotset takes KEYS% and RECORDS%, but RECORDS% is missing; use a value such as hotset:20,80`},
+		{"top-key=25", `column 9, "25": a share needs a percent sign; write top-key=25%`},
+		{"top-key=0.07", `column 9, "0.07": a share needs a percent sign; write top-key=0.07% or top-key=7%`},
 		{"hotset:1,40%", `column 8, "1": only one of the two numbers has a percent sign; write 1%, because both are percentages`},
 		{"hotset:20%,80", `column 12, "80": only one of the two numbers has a percent sign; write 80%, because both are percentages`},
 		{"hotset:0,80", `column 8, "0": the percentage of hot keys must be above 0 and at most 100; use a value such as hotset:20,80, where 20% of the keys have 80% of the records`},

@@ -150,8 +150,12 @@ func (d *KeySpace) setOption(text string, name, value token) (err error) {
 // share parses a percentage. It requires the percent sign, because top-key=0.3 could mean 0.3% as well as 30%. It
 // rejects 0, which a KeySpace would read as no share at all.
 func (p token) share(text, option string) (float64, error) {
-	if _, err := units.ParseNumber(p.text); err == nil {
-		return 0, p.fail(text, "a share needs a percent sign", fmt.Sprintf("write it like %s=0.3%% or %[1]s=30%%", option))
+	if x, err := units.ParseNumber(p.text); err == nil && x > 0 && x <= 100 {
+		fix := fmt.Sprintf("write %s=%s%%", option, p.text)
+		if x <= 1 {
+			fix += fmt.Sprintf(" or %s=%s", option, percent(x))
+		}
+		return 0, p.fail(text, "a share needs a percent sign", fix)
 	}
 	x, err := units.ParseShare(p.text)
 	if err != nil || x == 0 {
