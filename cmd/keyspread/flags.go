@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"reflect"
@@ -10,7 +11,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -55,6 +55,16 @@ func bindRepeated[T any](r *runner, target *[]T, parse func(string) (T, error), 
 		*target = append(*target, value)
 		return err
 	}).repeatable = true
+}
+
+// option returns the flag that has a name, or nil.
+func (r *runner) option(name string) *option {
+	for _, o := range r.options {
+		if slices.Contains(o.names, name) {
+			return o
+		}
+	}
+	return nil
 }
 
 func (r *runner) boolFlag(target *bool, spec, usage string) *option {
@@ -139,7 +149,7 @@ func (o *option) apply(r *runner) error {
 	var values []string
 	switch set := r.isSet(name); {
 	case set && o.needs != "" && !r.isSet(o.needs):
-		return exit.Usagef("--%s also needs --%s; see %s --help", name, o.needs, r.path)
+		return exit.Usagef("--%s also needs --%s: %s", name, o.needs, r.option(o.needs).usage)
 	case o.repeatable:
 		values = r.cli.StringSlice(name)
 	case set:
@@ -157,100 +167,100 @@ func (o *option) apply(r *runner) error {
 	return nil
 }
 
-// reorderArguments returns the command path, then the flags, then the other arguments, because
-// urfave/cli stops parsing flags at the first argument.
-func reorderArguments(c *cli.Command, args []string) ([]string, error) {
-	path := []string{c.Name}
-	if len(args) > 0 && args[0] == "help" {
-		args = slices.Concat(args[1:], []string{"--help"})
-	}
-	if len(args) == 1 && slices.Contains([]string{"version", "--version", "-v"}, args[0]) {
-		return append(path, "--version"), nil
-	}
-	for len(c.Subcommands) > 0 {
-		if len(args) == 0 || isHelp(args[0]) {
-			return append(path, "--help"), nil
-		}
-		sub := c.Command(args[0])
-		if sub == nil {
-			return nil, exit.Usagef("unknown command %q; %s", args[0], config.Suggest(args[0], commandNames(c.Subcommands)))
-		}
-		c = sub
-		path = append(path, args[0])
-		args = args[1:]
-	}
-	reordered, err := flagsFirst(c, args)
-	if err != nil {
-		return nil, exit.Usagef("%w\nRun \"%s --help\" for usage.", err, strings.Join(path, " "))
-	}
-	return append(path, reordered...), nil
+// A typedLine is a command line before any check.
+type typedLine struct {
+	command command
+	runner  *runner  // has the command's path and options, but never runs
+	args    []string // for a group of commands, all that follows its name
+	flags   []typedFlag
 }
 
-func isHelp(arg string) bool { return arg == "-h" || arg == "--help" || arg == "-help" }
+// A typedFlag is a flag on a command line. A flag that the command knows has its long name.
+type typedFlag struct {
+	name, value string
+	hasValue    bool
+}
 
-func flagsFirst(c *cli.Command, args []string) ([]string, error) {
-	var flags, positional []string
-	seen := map[cli.Flag]bool{}
+// parse finds the deepest subcommand that args start with, and separates its flags from its arguments.
+func (c command) parse(parent string, args []string) typedLine {
+	l := typedLine{command: c, runner: c.newRunner(parent)}
+	for _, sub := range c.subcommands {
+		if len(args) > 0 && (args[0] == sub.name || args[0] == cmp.Or(sub.alias, sub.name)) {
+			return sub.parse(l.runner.path, args[1:])
+		}
+	}
+	if c.define == nil {
+		l.args = args
+		return l
+	}
+	c.define(l.runner)
 	for len(args) > 0 {
 		arg := args[0]
 		args = args[1:]
 		if arg == "--" {
 			break
-		} else if isHelp(arg) {
-			return []string{"--help"}, nil
-		} else if len(arg) < 2 || arg[0] != '-' {
-			positional = append(positional, arg)
+		} else if !isFlag(arg) {
+			l.args = append(l.args, arg)
 			continue
 		}
-		name, value, hasValue := strings.Cut(strings.TrimLeft(arg, "-"), "=")
-		i := slices.IndexFunc(c.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) })
-		if i < 0 {
-			return nil, unknownFlag(c, arg)
+		var f typedFlag
+		f.name, f.value, f.hasValue = strings.Cut(strings.TrimLeft(arg, "-"), "=")
+		takesNext := len(args) > 0 && !isFlag(args[0]) // For an unknown flag, this is a guess.
+		if o := l.runner.option(f.name); o != nil {
+			f.name = o.names[0]
+			takesNext = len(args) > 0 && o.placeholder != ""
 		}
-		flag := c.Flags[i]
-		// urfave/cli would silently drop the first value.
-		if _, repeatable := flag.(*cli.StringSliceFlag); seen[flag] && !repeatable {
-			return nil, fmt.Errorf("--%s is given twice; give it once, with commas if it takes a list", flag.Names()[0])
-		}
-		seen[flag] = true
-		flags = append(flags, arg)
-		_, isBool := flag.(*cli.BoolFlag)
-		if _, err := strconv.ParseBool(value); isBool && hasValue && err != nil {
-			return nil, fmt.Errorf("--%s: %q is not true or false; give the flag without a value", flag.Names()[0], value)
-		}
-		if !isBool && !hasValue {
-			if len(args) == 0 {
-				return nil, fmt.Errorf("%s needs a value", arg)
-			}
-			flags = append(flags, args[0])
+		if takesNext && !f.hasValue {
+			f.value, f.hasValue = args[0], true
 			args = args[1:]
 		}
+		l.flags = append(l.flags, f)
 	}
-	return slices.Concat(flags, []string{"--"}, positional, args), nil
+	l.args = append(l.args, args...)
+	return l
 }
 
-func unknownFlag(c *cli.Command, arg string) error {
-	arg, _, _ = strings.Cut(arg, "=")
-	if _, err := strconv.ParseFloat(arg, 64); err == nil {
-		return fmt.Errorf("unknown flag %s; put negative keys after --", arg)
+func isFlag(arg string) bool { return len(arg) > 1 && arg[0] == '-' }
+func isHelp(arg string) bool { return arg == "-h" || arg == "--help" || arg == "-help" }
+
+// index returns the position of the first flag that has one of the names, or -1.
+func (l *typedLine) index(names ...string) int {
+	return slices.IndexFunc(l.flags, func(f typedFlag) bool { return slices.Contains(names, f.name) })
+}
+
+func (l *typedLine) wantsHelp() bool {
+	if l.command.define == nil {
+		return len(l.args) == 0 || isHelp(l.args[0])
 	}
-	if c.Name == "scan" && (arg == "-t" || arg == "--topic") {
-		return fmt.Errorf("unknown flag %s; the topic is an argument, as in keyspread scan orders", arg)
+	return l.index("h", "help") >= 0
+}
+
+// flagsFirst returns the command path, then the flags, then the other arguments, because urfave/cli stops parsing flags
+// at the first argument.
+func (l *typedLine) flagsFirst() ([]string, error) {
+	if l.command.define == nil {
+		return nil, exit.Usagef("unknown command %q", l.args[0])
 	}
-	if connects := slices.Contains(flagNames(c), "--command-config"); connects && arg == "-F" {
-		return fmt.Errorf("unknown flag %s; use --command-config FILE", arg)
-	} else if connects && (arg == "-b" || arg == "--bootstrap-server") {
-		return fmt.Errorf("unknown flag %s; name the brokers in the input, as in kafka://localhost:9092/orders", arg)
+	args := strings.Fields(l.runner.path)
+	for i, f := range l.flags {
+		o, flag := l.runner.option(f.name), dashed(f.name)
+		_, notNumber := strconv.ParseFloat(f.name, 64)
+		_, notBool := strconv.ParseBool(f.value)
+		switch {
+		case notNumber == nil:
+			return nil, exit.Usagef("unknown flag -%s; put negative keys after --", f.name)
+		case o == nil:
+			return nil, exit.Usagef("unknown flag %s", flag)
+		case l.index(f.name) < i && !o.repeatable: // urfave/cli would silently drop the first value.
+			return nil, exit.Usagef("%s is given twice; give it once, with commas if it takes a list", flag)
+		case o.placeholder == "" && f.hasValue && notBool != nil:
+			return nil, exit.Usagef("%s: %q is not true or false; give the flag without a value", flag, f.value)
+		case o.placeholder != "" && !f.hasValue:
+			return nil, exit.Usagef("%s needs a value", flag)
+		case f.hasValue:
+			flag += "=" + f.value
+		}
+		args = append(args, flag)
 	}
-	if c.Name == "check" && (arg == "-p" || arg == "--partitions") {
-		return fmt.Errorf("unknown flag %s; the contract has today's count, and --to checks a proposed one", arg)
-	}
-	if name, ok := config.Closest(arg, flagNames(c)); ok {
-		return fmt.Errorf("unknown flag %s; did you mean %s?", arg, name)
-	}
-	longer := slices.DeleteFunc(flagNames(c), func(name string) bool { return !strings.HasPrefix(name, arg+"-") })
-	if len(longer) > 0 {
-		return fmt.Errorf("unknown flag %s; did you mean %s?", arg, strings.Join(longer, " or "))
-	}
-	return fmt.Errorf("unknown flag %s", arg)
+	return slices.Concat(args, []string{"--"}, l.args), nil
 }

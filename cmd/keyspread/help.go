@@ -30,20 +30,6 @@ func under(heading string, commands ...command) []command {
 	return commands
 }
 
-// helpFor returns the help of the deepest subcommand that words start with.
-func (c command) helpFor(parent string, words []string) string {
-	r := c.newRunner(parent)
-	for _, sub := range c.subcommands {
-		if len(words) > 0 && (words[0] == sub.name || words[0] == sub.alias) {
-			return sub.helpFor(r.path, words[1:])
-		}
-	}
-	if c.define != nil {
-		c.define(r)
-	}
-	return helpText(c, r)
-}
-
 func helpText(c command, r *runner) string {
 	var b strings.Builder
 	if c.subcommands != nil {

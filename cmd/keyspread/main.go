@@ -19,6 +19,7 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -82,11 +83,22 @@ func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout
 		fmt.Fprint(stdout, inputHelpText())
 		return exit.OK
 	}
-	root := c.build("")
+	if len(args) > 0 && args[0] == "help" {
+		args = slices.Concat(args[1:], []string{"--help"})
+	}
+	line := c.parse("", args)
+	if line.wantsHelp() {
+		fmt.Fprint(stdout, helpText(line.command, line.runner))
+		return exit.OK
+	}
+	if len(args) == 1 && slices.Contains([]string{"version", "--version", "-v"}, args[0]) {
+		fmt.Fprintln(stdout, c.name, "version", version())
+		return exit.OK
+	}
 	app := &cli.App{
-		Name:                      root.Name,
+		Name:                      c.name,
 		Version:                   version(),
-		Commands:                  root.Subcommands,
+		Commands:                  c.build("").Subcommands,
 		Reader:                    stdin,
 		Writer:                    stdout,
 		ErrWriter:                 stderr,
@@ -94,11 +106,7 @@ func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout
 		DisableSliceFlagSeparator: true,
 		ExitErrHandler:            func(*cli.Context, error) {},
 	}
-	args, err := reorderArguments(root, args)
-	if slices.Contains(args, "--help") && !slices.Contains(args, "--") { // Any other command line now has "--".
-		fmt.Fprint(stdout, c.helpFor("", args[1:]))
-		return exit.OK
-	}
+	args, err := line.flagsFirst()
 	if err == nil {
 		err = app.RunContext(ctx, args)
 	}
@@ -108,7 +116,13 @@ func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout
 	if errors.Is(err, context.Canceled) {
 		err = errors.New("interrupted")
 	}
-	fmt.Fprintf(stderr, "keyspread: %s\n", reports.EscapeControls(err.Error()))
+	message := err.Error()
+	if exit.Code(err) == exit.Usage {
+		message = words.Join("\n", message, c.advise(line))
+	} else if errors.Is(err, os.ErrNotExist) && len(line.args) == 1 && isBareWord(line.args[0]) {
+		message = words.Join("\n", message, c.advise(typedLine{command: line.command, runner: line.runner}))
+	}
+	fmt.Fprintf(stderr, "keyspread: %s\n", reports.EscapeControls(message))
 	return exit.Code(err)
 }
 

@@ -1,0 +1,356 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+)
+
+// This file turns a command line that was refused into the one that was probably meant. That line is only printed, so no
+// guess can change an answer.
+
+// ourWord translates the names of commands, flags and fields that no similarity of spelling would find.
+var ourWord = map[string]string{
+	"hash": "map", "partition": "map", "bench": "compare", "benchmark": "compare", "repartition": "churn", "demo": "simulate",
+	"from": "partitions", "p": "to", "partitions": "to", "members": "consumers", "throughput": "rate",
+	"strategy": "choice", "steps": "verbose", "consumer-group": "group", "random-seed": "seed",
+	"hot-key": "top-key", "hot-tenant": "top-tenant", "skew": "zipf", "salting": "salted", "file": "input", "keys": "key",
+	"partitioner": "client", "murmur2": "java",
+	"b": "bootstrap-server", "brokers": "bootstrap-server", "t": "topic", "F": "command-config",
+}
+
+// similar returns the names that a word can stand for: its translation, those that contain it, or one that it misspells.
+func similar(word string, names []string) (found []string) {
+	for _, name := range []string{word, ourWord[word]} {
+		if slices.Contains(names, name) {
+			return []string{name}
+		}
+	}
+	if len(word) < 2 || strings.HasPrefix(word, "no-") || strings.HasPrefix(word, "min-") {
+		return nil // One letter resembles anything, and --no-execute is no misspelling of --execute.
+	}
+	for _, name := range names {
+		if strings.Contains("-"+name+"-", "-"+word+"-") {
+			found = append(found, name)
+		}
+	}
+	if name, ok := config.Closest(word, names); ok && found == nil {
+		return []string{name}
+	}
+	return found
+}
+
+// advise returns the sentence that follows a usage error, or "" if it has nothing to add. c is the root command.
+func (c command) advise(typed typedLine) string {
+	l := typed
+	for l.command.define == nil {
+		names := commandNames(l.command.build("").Subcommands)
+		meant := similar(cmp.Or(l.args...), names)
+		if len(meant) != 1 {
+			return fmt.Sprintf("The commands of %s are %s.", l.runner.path, strings.Join(names, ", "))
+		}
+		l = c.parse("", slices.Concat(strings.Fields(l.runner.path)[1:], meant, l.args[1:]))
+	}
+	fixed, unknown := correct(l)
+	if flags := similar(unknown, l.optionNames()); len(flags) > 1 {
+		return "Did you mean --" + strings.Join(flags, " or --") + "?"
+	}
+	// These two commands take the same question, so one may have what the other lacks.
+	other := map[string]string{"keyspread plan": "simulate", "keyspread simulate": "plan"}[l.runner.path]
+	if other != "" && unknown != "" {
+		moved := c.parse("", []string{other})
+		moved.args, moved.flags = l.args, l.flags
+		if moved, stillUnknown := correct(moved); stillUnknown == "" {
+			return "Try: " + moved.text()
+		}
+	}
+	switch {
+	case unknown != "":
+		return fmt.Sprintf(`Run "%s --help" for usage.`, l.runner.path)
+	case fixed.text() == typed.text():
+		return ""
+	}
+	return "Try: " + fixed.text()
+}
+
+// isBareWord reports whether an argument is hardly meant as a file, like the group in "keyspread lag billing".
+func isBareWord(arg string) bool { return !strings.ContainsAny(arg, `./\:=-`) && !input.IsFile(arg) }
+
+const digits = "0123456789"
+
+// A correction builds a command line from the pieces of a refused one.
+type correction struct {
+	typedLine
+	typed          typedLine // the refused line
+	to             string    // new counts, for a command that lists them after today's
+	fields         []string  // of a description
+	address, topic string    // of a live topic
+}
+
+// correct puts each piece of a line where its command expects that piece. If a flag has no place, unknown is its name.
+func correct(l typedLine) (fixed typedLine, unknown string) {
+	c := correction{typed: l, typedLine: typedLine{command: l.command, runner: l.runner}}
+	var flags []typedFlag
+	for _, arg := range l.args {
+		flags = append(flags, c.placeArgument(arg)...)
+	}
+	for _, f := range slices.Concat(l.flags, flags) {
+		if !c.placeFlag(f) {
+			return l, f.name
+		}
+	}
+	if c.fields != nil {
+		c.args = append(c.args, strings.Join(c.fields, ","))
+	}
+	c.placeTopic()
+	if !c.placeCounts() {
+		return l, "partitions"
+	}
+	c.complete()
+	return c.typedLine, ""
+}
+
+// placeCounts converts between -p 12,24 and -p 12 --to 24, and reports whether the command takes that many counts.
+func (c *correction) placeCounts() bool {
+	if c.to != "" {
+		if c.index("partitions") < 0 {
+			c.add("partitions", fmt.Sprint(input.DefaultPartitions))
+		}
+		c.add("partitions", c.to)
+	}
+	i := c.index("partitions")
+	if i < 0 || c.runner.option("partitions").placeholder != "N" {
+		return true
+	}
+	counts := strings.Split(c.flags[i].value, ",")
+	if len(counts) != 2 || c.runner.option("to") == nil || c.index("to") >= 0 {
+		return len(counts) == 1
+	}
+	c.flags[i].value = counts[0]
+	c.add("to", counts[1])
+	return true
+}
+
+// takesDescription reports whether the command reads one input, so that all fields belong to the same description.
+func (c *correction) takesDescription() bool {
+	return strings.Contains(c.command.args, "INPUT") && !strings.Contains(c.command.args, "INPUT...")
+}
+
+// placeArgument keeps an argument, apart from the pieces that have to be placed like flags, which it returns.
+func (c *correction) placeArgument(arg string) (flags []typedFlag) {
+	_, notCounts := partitionCounts(arg)
+	isInput := c.takesDescription() && !input.IsFile(arg)
+	switch {
+	case isInput && notCounts == nil:
+		return []typedFlag{{"partitions", arg, true}}
+	case isInput && (traffic.IsKeySpace(arg) || traffic.MistakenKeySpace(arg) != nil):
+		for field := range strings.SplitSeq(strings.Trim(arg, ","), ",") {
+			if name, value, named := strings.Cut(field, "="); !named || traffic.IsKeySpace(field) {
+				c.fields = append(c.fields, field)
+			} else if !c.placeField(name+"s", value) { // tenant=30 is a count, unlike --tenant.
+				flags = append(flags, typedFlag{name, value, true})
+			}
+		}
+	default:
+		c.args = append(c.args, arg)
+	}
+	return flags
+}
+
+// placeFlag reports whether the command has a place for a flag. Exact names come before similar ones, because --tenants
+// is a field of a description, and no misspelling of --tenant.
+func (c *correction) placeFlag(f typedFlag) bool {
+	word := cmp.Or(ourWord[f.name], f.name)
+	path, setting, _ := strings.Cut(f.value, "=")
+	format := c.runner.option("format")
+	switch meant := similar(f.name, c.optionNames()); {
+	case word == "key" && c.command.args == "[KEY...]" && len(c.args) == 0 && c.typed.index("detect") < 0, word == "input":
+		c.args = append(c.args, strings.Split(f.value, ",")...)
+	case f.name == "set" && !slices.Contains(config.Fields(scenario.Scenario{}), path) && c.placeSetting(path, setting):
+	case c.runner.option(f.name) != nil && (f.value == "" || c.runner.option(f.name).placeholder == ""):
+		c.flags = append(c.flags, f)
+	case c.runner.option(f.name) != nil:
+		c.add(f.name, f.value)
+	case word == "bootstrap-server" && c.runner.option("command-config") != nil && c.runner.option(word) == nil:
+		c.address = f.value
+		return strings.Trim(f.value, digits) != "" // --brokers 3 is no address.
+	case word == "topic" && c.runner.option("command-config") != nil && c.runner.option(word) == nil:
+		c.topic = f.value
+	case c.placeField(f.name, f.value), c.placeField(word, f.value), c.placeSetting(f.name, f.value):
+	case f.name == "to" && c.runner.option("partitions") != nil:
+		c.to = f.value
+	case strings.TrimRight(f.name, digits+",") == "p" && c.runner.option("p") != nil && !f.hasValue: // -p12, but not --p99 2s
+		c.add("partitions", f.name[1:])
+	case format != nil && slices.Contains(strings.Split(format.usage, ", "), f.name):
+		c.add("format", f.name)
+		return c.release(f)
+	case len(meant) != 1:
+		return false
+	case c.runner.option(meant[0]).placeholder == "":
+		c.flags = append(c.flags, typedFlag{name: meant[0]})
+		if on, err := strconv.ParseBool(f.value); err == nil {
+			return on
+		}
+		return c.release(f)
+	default:
+		c.add(meant[0], cmp.Or(f.value, c.runner.option(meant[0]).placeholder))
+	}
+	return true
+}
+
+// release places the argument that was taken for the value of a flag, and reports whether that argument has a place.
+func (c *correction) release(f typedFlag) bool {
+	if !f.hasValue {
+		return true
+	}
+	for _, piece := range c.placeArgument(f.value) {
+		if !c.placeFlag(piece) {
+			return false
+		}
+	}
+	return true
+}
+
+// add adds a flag, or extends the list that the flag already has.
+func (c *correction) add(name, value string) {
+	if name == "strategy" && !strings.Contains(value, ",") {
+		value = cmp.Or(cmp.Or(similar(value, scenario.Strategies().Names())...), value)
+	} else if name == "client" && ourWord[value] == defaultClient {
+		value = defaultClient
+	}
+	if i := c.index(name); i < 0 || name != "partitions" && name != "strategy" {
+		c.flags = append(c.flags, typedFlag{name, value, true})
+	} else if !slices.Contains(strings.Split(c.flags[i].value, ","), value) {
+		c.flags[i].value += "," + value
+	}
+}
+
+// placeField reports whether a name is a field or a distribution of a description, and then adds it.
+func (c *correction) placeField(name, value string) bool {
+	switch {
+	case !c.takesDescription() || len(c.args) > 0 || value == "":
+		return false
+	case traffic.IsKeySpace(name + "="):
+		c.fields = append(c.fields, name+"="+value)
+	case traffic.IsKeySpace(name + ":"):
+		// A distribution comes first, and takes the place of the largest key's share.
+		c.fields = slices.DeleteFunc(c.fields, func(f string) bool { return strings.HasPrefix(f, "top-key=") })
+		c.fields = slices.Insert(c.fields, 0, name+":"+value)
+	default:
+		return false
+	}
+	return true
+}
+
+// placeSetting reports whether a name is a field of a scenario or a parameter of a strategy, and then sets it.
+func (c *correction) placeSetting(name, value string) bool {
+	switch {
+	case c.runner.option("strategy") == nil || value == "":
+		return false
+	case slices.Contains(config.Fields(scenario.Workload{}), name):
+		c.add("set", "workload."+name+"="+value)
+		if name == "duration" { // The warm-up was chosen for another length, and may outlast this run.
+			c.add("set", "workload.warmup=0s")
+		}
+		return true
+	case slices.Contains(config.Fields(scenario.Consumers{}), name):
+		c.add("set", "consumers."+name+"="+value)
+		return true
+	}
+	for _, s := range scenario.Strategies() {
+		if c.runner.option("sweep") != nil && slices.Contains(config.Fields(s.New()), name) {
+			c.add("strategy", s.Name)
+			c.add("sweep", name+"="+value)
+			return true
+		}
+	}
+	return false
+}
+
+// placeTopic makes one argument of the brokers and the topic, which Kafka's own tools take as flags.
+func (c *correction) placeTopic() {
+	if c.address == "" && c.topic == "" {
+		return
+	}
+	if i := c.index("topic"); i >= 0 {
+		c.topic = c.flags[i].value
+		c.flags = slices.Delete(c.flags, i, i+1)
+	}
+	if i := c.index("bootstrap-server"); i >= 0 {
+		c.address = c.flags[i].value
+		c.flags = slices.Delete(c.flags, i, i+1)
+	}
+	if len(c.args) == 1 && !input.IsFile(c.args[0]) { // The argument is the half that no flag has given.
+		c.address, c.topic = cmp.Or(c.address, c.args[0]), cmp.Or(c.topic, c.args[0])
+		c.args = nil
+	}
+	address := cmp.Or(strings.TrimPrefix(c.address, "kafka://"), "localhost:9092")
+	c.args = append(c.args, "kafka://"+words.Join("/", address, c.topic))
+}
+
+// complete takes what the line still lacks from the first example of the help, which is the smallest.
+func (c *correction) complete() {
+	_, text, _ := strings.Cut(c.command.help, "\n  "+c.runner.path+" ")
+	text, _, _ = strings.Cut(text, "\n")
+	text, _, _ = strings.Cut(text, " ||")
+	example := c.command.parse("", strings.Fields(text))
+	needsArgument := !strings.HasPrefix(c.command.args, "[") || c.command.name == "simulate" && c.index("list", "schema") < 0
+	writes := c.runner.option("dry-run") != nil || c.runner.option("journal") != nil
+	hasNoTimes := c.fields != nil || len(c.args) == 0
+	switch {
+	case len(c.args)+len(c.flags) == 0:
+		c.args, c.flags = example.args, example.flags
+	case len(c.args) == 0 && needsArgument && !writes: // An example must not reach the user's cluster or journal.
+		c.args = example.args
+	case c.command.name == "plan" && hasNoTimes && c.index("rate", "consumer-rate", "processing-time", "base") < 0:
+		c.flags = append(c.flags, example.flags...)
+	}
+}
+
+func (l *typedLine) optionNames() (names []string) {
+	for _, o := range l.runner.options {
+		names = append(names, o.names[0])
+	}
+	return names
+}
+
+// credentials matches a URL or a connection string that can hold a password.
+var credentials = regexp.MustCompile(`(?i):.*@|password`)
+
+// text returns the line as a shell would take it. Errors end up in logs, so dots stand for what can be a secret.
+func (l *typedLine) text() string {
+	quote := func(value string, isProperty bool) string {
+		if isProperty || credentials.MatchString(value) {
+			return "..."
+		}
+		return words.ShellQuote(value)
+	}
+	var args, flags []string
+	for _, arg := range l.args {
+		args = append(args, quote(arg, false))
+	}
+	for _, f := range l.flags {
+		switch o := l.runner.option(f.name); {
+		case !f.hasValue:
+			flags = append(flags, dashed(f.name))
+		case o != nil && o.placeholder == "":
+			flags = append(flags, dashed(f.name)+"="+quote(f.value, false))
+		default:
+			flags = append(flags, dashed(f.name), quote(f.value, f.name == "X"))
+		}
+	}
+	rest := slices.Concat(args, flags)
+	if slices.ContainsFunc(l.args, isFlag) {
+		rest = slices.Concat(flags, []string{"--"}, args)
+	}
+	return words.Join(" ", l.runner.path, strings.Join(rest, " "))
+}

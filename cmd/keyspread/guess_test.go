@@ -1,0 +1,81 @@
+package main
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/testmode"
+)
+
+// suggestion runs a line that must fail, and returns the line that its error offers.
+func suggestion(t *testing.T, line string) string {
+	t.Helper()
+	var stderr strings.Builder
+	assert.Check(t, runQuickly(t.Context(), strings.Fields(line), nil, io.Discard, &stderr) != exitOK, line)
+	_, fix, _ := strings.Cut(stderr.String(), "\nTry: keyspread ")
+	return strings.TrimSpace(fix)
+}
+
+func TestWrongGuessesLeadToACommandThatRuns(t *testing.T) {
+	expand := strings.NewReplacer("KEYS", "users=50,top-key=25%", "RATES", "--rate 20/s --consumer-rate 10/s").Replace
+	for guess, want := range map[string]string{
+		"simulate KEYS RATES --salts 4":                 "simulate KEYS RATES --strategy salted --sweep salts=4",
+		"simulate KEYS RATES -s salting --set salts=4":  "simulate KEYS RATES --strategy salted --sweep salts=4",
+		"simulate KEYS RATES --threads 8":               "simulate KEYS RATES --set consumers.threads=8",
+		"simulate KEYS RATES --duration 5s":             "simulate KEYS RATES --set workload.duration=5s --set workload.warmup=0s",
+		"simulate --json KEYS RATES":                    "simulate KEYS --format json RATES",
+		"simulate KEYS RATES --to 8 -p 4":               "simulate KEYS RATES --partitions 4,8",
+		"simulate KEYS RATES --to 24":                   "simulate KEYS RATES --partitions 12,24",
+		"simulate KEYS RATES -p 4 8":                    "simulate KEYS RATES --partitions 4,8",
+		"simulate KEYS RATES --skew 1.2":                "simulate zipf:1.2,users=50 RATES",
+		"simulate KEYS RATES --tenants 2":               "simulate KEYS,tenants=2 RATES",
+		"simulate KEYS,tenant=2 RATES":                  "simulate KEYS,tenants=2 RATES",
+		"simulate --users 50 --top-key 25% RATES":       "simulate KEYS RATES",
+		"simulate users=50, hot-key=25% RATES":          "simulate KEYS RATES",
+		"simulate KEYS,partitions=4 RATES":              "simulate KEYS RATES --partitions 4",
+		"simulate KEYS RATES --p99 2s":                  "plan KEYS RATES --latency-p99 2s",
+		"plan KEYS":                                     "plan KEYS --rate 5k/s --consumer-rate 1k/s",
+		"plan KEYS RATES --p99 2s --members 3 --from 4": "plan KEYS RATES --latency-p99 2s --consumers 3 --partitions 4",
+		"plan KEYS RATES -p 4,8":                        "plan KEYS RATES --partitions 4 --to 8",
+		"plan KEYS RATES -p 4,6,8":                      "simulate KEYS RATES --partitions 4,6,8",
+		"plan KEYS RATES --strategy salted":             "plan KEYS RATES --choice salted",
+		"plan -b demo --topic orders RATES":             "plan kafka://demo/orders RATES",
+		"churn --from 12 --to 18 --steps":               "churn --partitions 12 --to 18 --verbose",
+		"repartition 12 18":                             "churn --partitions 12,18",
+		"map --key alice --partitioner murmur2":         "map alice --client java",
+		"hash --partitons 3 -- -1":                      "map --partitions 3 -- -1",
+		"spread -p6":                                    "spread example:npm --partitions 6",
+		"spread --file example:airports":                "spread example:airports",
+		"scan -b demo -t orders":                        "scan kafka://demo/orders",
+		"lag --brokers demo --consumer-group billing":   "lag kafka://demo --group billing",
+		"lag kafka://demo --topic orders":               "lag kafka://demo/orders",
+		"lag billing":                                   "lag kafka://demo",
+	} {
+		t.Run(guess, func(t *testing.T) {
+			fix := suggestion(t, expand(guess))
+			assert.Equal(t, fix, expand(want))
+			t.Run("runs", func(t *testing.T) {
+				testmode.SkipUnlessLong(t)
+				var out, stderr strings.Builder
+				code := runQuickly(t.Context(), strings.Fields(fix), nil, &out, &stderr)
+				assert.Assert(t, out.Len() > 0 && (code == exitOK || code == exitCheckFailed), stderr.String())
+			})
+		})
+	}
+}
+
+func TestSuggestionsAreSafe(t *testing.T) {
+	for guess, want := range map[string]string{
+		"lag -b me:secret@host -X ssl.key.pem=secret": "lag ... -X ...",
+		"redrive run kafka://host/dlt --no-execute":   "",
+		"redrive run kafka://host/dlt --exeute=0":     "",
+		"generate --topic kafka://host/orders":        "",
+		"plan keys=9 --min-partitions 6":              "",
+		"spread keys=9 -p 0":                          "",
+	} {
+		assert.Check(t, suggestion(t, guess) == want, guess)
+	}
+}
