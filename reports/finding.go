@@ -11,7 +11,7 @@ type Finding struct {
 	Code     finding.Code     // identifies the finding for programs
 	Severity finding.Severity // decides whether and where the text is shown
 	Text     string           // what could go wrong, and what to do
-	Leads    bool             // the warning comes before the answer, because every figure depends on it
+	Leads    bool             // every figure depends on the warning, so text has it before the answer, and a page beside it
 }
 
 // AllFindings returns the findings of d and its sections once each, the most severe first.
@@ -48,7 +48,8 @@ const blockedPrefix = "No reliable answer: "
 // A Page is a document as people read it.
 type Page struct {
 	*Document          // shared unless the page is blocked, because a streamed table adds its notes at the end
-	Summary   []string // that of the document, after any warning that leads
+	Summary   []string // that of the document, or the blockers
+	Cautions  []string // the warnings that lead
 	Blocked   bool     // Summary holds blockers instead of a verdict
 	Warnings  []string // of this page, unless an earlier one has them
 	Details   []string // those of the document, and its findings that are notes
@@ -79,12 +80,12 @@ func (d *Document) page(blocked bool, shown map[Finding]bool) *Page {
 		}
 		shown[f] = true
 	}
-	p := &Page{Document: d, Blocked: blocked, Warnings: texts(fresh, finding.Warning)}
+	p := &Page{Document: d, Blocked: blocked, Cautions: leads, Warnings: texts(fresh, finding.Warning)}
 	p.Details = slices.Concat(d.Details, texts(fresh, finding.Note))
 	if blocked {
 		p.Document = &Document{Title: d.Title, Tables: d.Tables, Basis: d.Basis, Checks: d.Checks}
 	}
-	p.Summary = slices.Concat(leads, p.Document.Summary)
+	p.Summary = p.Document.Summary
 	for _, section := range d.Sections {
 		p.Sections = append(p.Sections, section.page(blocked, shown))
 	}

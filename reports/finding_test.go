@@ -90,5 +90,5 @@ func TestFactsFollowALeadingWarningAndTheSummary(t *testing.T) {
 	d.Facts = []Fact{{"Order", "kept"}, {"Why 24", long + " more"}}
 	assert.Equal(t, encode(t, Text, d),
 		"Doubt.\nGo.\n\n  Order           kept\n  Why 24          "+long+"\n                  more\n")
-	assert.Check(t, strings.HasSuffix(encode(t, Markdown, d), "\n\n- **Order:** kept\n- **Why 24:** "+long+" more\n"))
+	assert.Equal(t, encode(t, Markdown, d), "Go.\n\n**Caution:** Doubt.\n\n- **Order:** kept\n- **Why 24:** "+long+" more\n")
 }

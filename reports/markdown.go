@@ -31,10 +31,11 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 	}
 	if x := d.Decision; x != nil {
 		m.lines("**"+x.Status.Label()+".** ", x.Problem)
-		m.lines("**Caution:** ", x.Caution)
 		m.lines("**What to do:** ", x.Action)
+		m.lines("**Caution:** ", x.Caution)
 	}
 	m.lines("", d.Summary...)
+	m.lines("**Caution:** ", d.Cautions...)
 	var facts []string
 	for _, f := range d.Facts {
 		facts = append(facts, "- **"+escapeMarkdown(f.Label)+":** "+escapeMarkdown(f.Text))

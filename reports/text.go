@@ -60,7 +60,7 @@ func encodeText(w io.Writer, d *Document) error {
 }
 
 func (t *textWriter) document(d *Page) error {
-	t.sentences("", d.Summary...)
+	t.sentences("", slices.Concat(d.Cautions, d.Summary)...)
 	t.facts(d.Facts)
 	for _, table := range d.Tables {
 		if table.visible(t.verbose) {

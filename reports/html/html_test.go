@@ -51,6 +51,15 @@ func TestEveryStringIsEscaped(t *testing.T) {
 	assert.Check(t, page == encode(t, &d), "the same document gives different pages")
 }
 
+func TestCautionFollowsTheResult(t *testing.T) {
+	for _, d := range []*reports.Document{
+		{Summary: []string{"Go.", "More."}, Findings: []reports.Finding{{Text: "Doubt.", Leads: true}}},
+		{Decision: &reports.Decision{Action: "Go.", Caution: "Doubt."}, Facts: []reports.Fact{{Text: "More."}}},
+	} {
+		assert.Check(t, is.Regexp(`(?s)class="answer">Go\..*Caution.*Doubt\..*More\.`, encode(t, d)))
+	}
+}
+
 func TestVerbose(t *testing.T) {
 	d := &reports.Document{Details: []string{"definition"}}
 	d.Table("").Add(reports.Cell{Column: "lag", Value: 1234.5678, Unit: units.KindCount},

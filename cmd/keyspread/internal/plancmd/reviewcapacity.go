@@ -145,7 +145,7 @@ func (v planView) capacityTitle() string {
 	p, e, peak := v.best, v.Evidence, "the peak of "+v.designRate()
 	if p.Feasible {
 		rate := words.Join(" ", v.roughRate(p.CarriedRate), v.plannedSetup())
-		return fmt.Sprintf("If the keys land badly, a count of %d carries %s, against %s", p.Partitions, rate, peak)
+		return fmt.Sprintf("A count of %d carries %s if the keys land badly, against %s", p.Partitions, rate, peak)
 	}
 	if e.KeyCeiling < v.Need.Rate {
 		return fmt.Sprintf("No count carries %s in order: the largest key sets a ceiling of %s", peak,
