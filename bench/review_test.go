@@ -19,7 +19,7 @@ func TestReviewRunsExperimentsSideBySide(t *testing.T) {
 	advice, err := plan.Review(t.Context(), load, partition.Topic{Partitions: 4}, demand)
 	assert.NilError(t, err)
 	evidence := advice.Evidence
-	assert.Check(t, len(evidence.Ordering.Salting) > 0)
+	assert.Check(t, advice.Find(plan.Today).Simulation != nil)
 	assert.Check(t, evidence.Before != nil && evidence.After != nil)
 	assert.Check(t, len(evidence.Tenants.Surge.Protections) > 0)
 }

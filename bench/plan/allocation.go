@@ -25,7 +25,6 @@ type allocation struct {
 	isolation  *isolation        // nil unless keys have partitions to themselves
 	table      []route           // routes for some keys of estimate.Top, largest first
 	fitting    *fitting          // nil unless the table is fitted to the loads of invented keys
-	suffixes   int               // the routes are those of the salts #0, #1 and so on, of which each key has this many
 	tenants    *poolSet          // nil unless tenants have dedicated partitions
 	fixed      [][]int           // by key, its partitions under a deployed routing; nil while planning
 	deployed   *deploy.Plan      // that routing

@@ -40,29 +40,6 @@ func TestResizesOfFourKeys(t *testing.T) {
 	assert.DeepEqual(t, e.Resizes, []Resize{{2, 0.5}, {3, 0.5}, {4, 0.75}}, rounding)
 }
 
-func TestSetupOnWhichOrderIsTraded(t *testing.T) {
-	salted, threads := costing(Salted, 0, ""), costing(Threads, 0, "")
-	salted.allocation, threads.allocation = keyHash(8), setup(12, 2, 3)
-	shared := &remedy{choice: ShareGroup, candidate: &candidate{allocation: shareGroup(5, 2)}}
-	for _, c := range []struct {
-		d        Demand
-		proposal *remedy
-		want     string
-	}{
-		{Demand{}, nil, "4 / 4 × 1"},
-		{Demand{}, threads, "12 / 2 × 3"},
-		{Demand{}, shared, "5 / 5 × 1"},
-		{Demand{Partitions: 3}, threads, "3 / 3 × 1"},
-		{Demand{Partitions: 3}, shared, "3 / 3 × 1"},
-		{Demand{Partitions: 3}, salted, "8 / 8 × 1"},
-		{Demand{Partitions: 1}, threads, "12 / 2 × 3"},
-		{Demand{Partitions: 6, Consumers: 2}, nil, "6 / 6 × 1"},
-		{Demand{Partitions: 3, PartitionRate: perSecond(50)}, nil, "7 / 7 × 1"},
-	} {
-		assert.Equal(t, sizeOf(&candidate{allocation: withRates(t, c.d, 270).orderingSetup(c.proposal)}), c.want)
-	}
-}
-
 func TestRunsBeforeAndAfter(t *testing.T) {
 	input := singly(withBurst(t))
 	input.Trace[0].Time = -1e14
@@ -102,24 +79,6 @@ func TestRunsAreShownUnlessTheTopicIsHealthy(t *testing.T) {
 	for d, shown := range map[Demand]bool{{PeakRate: 79}: false, {PeakRate: 81}: true, {PeakRate: 0.5, ConsumerRate: 1}: true} { // The last needs a smaller poll.
 		d.Partitions, d.MaxPartitions = 1, 1
 		e := reviewOf(t, d, keysWith(t, 1))
-		assert.Check(t, (e.After != nil) == shown && e.Ordering.Salting == nil, d.PeakRate)
-	}
-}
-
-func TestOrderingHasTheRoutingsOfTheTable(t *testing.T) {
-	p := withRates(t, Demand{Partitions: 2, PerThread: true, Threads: 2}, 60, 5, 55, 1, 50)
-	others := func(a allocation) (list []Choice) {
-		pinned := remedyWith(p, Pinned, a)
-		o := p.startOrdering(t.Context(), pinned, []*remedy{pinned})
-		assert.NilError(t, o.wait())
-		for _, trade := range o.Others {
-			list = append(list, trade.Choice)
-		}
-		return list
-	}
-	pin := route{0, []int{1}}
-	assert.DeepEqual(t, others(setup(2, 2, 2, pin)), []Choice{Pinned, Isolated, Salted, NoKey})
-	for _, a := range []allocation{setup(4, 2, 2, pin), setup(2, 1, 2, pin), setup(2, 2, 3, pin)} {
-		assert.DeepEqual(t, others(a), []Choice{Isolated, Salted, NoKey})
+		assert.Check(t, (e.After != nil) == shown && e.Unfit == nil, d.PeakRate)
 	}
 }

@@ -1,9 +1,6 @@
 package plan_test
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
 	"testing"
 
 	"gonum.org/v1/gonum/floats/scalar"
@@ -20,10 +17,6 @@ func review(t *testing.T, keys *partition.KeyTable, d plan.Demand) *plan.Advice 
 	a, err := reviewBriefly(t.Context(), &traffic.Traffic{Keys: keys}, java(t), d)
 	assert.NilError(t, err)
 	return a
-}
-
-func tradeOf(o *plan.Ordering, c plan.Choice) plan.Trade {
-	return o.Others[slices.IndexFunc(o.Others, func(t plan.Trade) bool { return t.Choice == c })]
 }
 
 // Under modulo hashing, a key stays from n to m partitions with the probability gcd(n, m) / max(n, m).
@@ -43,7 +36,7 @@ func TestResizesFollowTheory(t *testing.T) {
 		assert.Check(t, scalar.EqualWithinAbs(r.KeysMovedShare, want, 0.015), "got %+v, want %.3f", r, want)
 	}
 	assert.Equal(t, e.Formula.Consumers, 75) // 60,000/s at 80% of 1,000/s each
-	assert.Check(t, e.Ordering.Salting == nil, "no key is hot")
+	assert.Check(t, e.Unfit == nil, "no key is hot")
 }
 
 // The busiest of n partitions has the whale's 5%, and about 1/n of the rest.
@@ -58,7 +51,7 @@ func TestCapacityFollowsTheory(t *testing.T) {
 }
 
 // The whale needs 200% of a consumer, and the other keys need a third of each of the 12 consumers.
-func TestOrderingOfOneHotKey(t *testing.T) {
+func TestRemediesForOneHotKey(t *testing.T) {
 	const whale, others = 2.0, 1.0 / 3
 	for name, keys := range map[string]int{"few keys": 10_000, "many keys": 100_000} {
 		t.Run(name, func(t *testing.T) {
@@ -67,42 +60,26 @@ func TestOrderingOfOneHotKey(t *testing.T) {
 			}
 			a := review(t, withWhale(t, keys, 1.0/3), plan.Demand{PeakRate: 6000, ConsumerRate: 1000, Partitions: 12, MaxPartitions: 12})
 			assert.Assert(t, !a.Plans[0].Feasible)
-			o, loads := a.Evidence.Ordering, a.Find(plan.Today).Loads
-			assert.Equal(t, o.Hashing, plan.Trade{Choice: plan.Partitions, Utilisation: a.Today.Utilisation})
-			assert.Check(t, scalar.EqualWithinRel(o.Bound.Utilisation, whale, 1e-6), "%+v", o.Bound)
-			assert.Check(t, scalar.EqualWithinRel(o.Bound.SplitShare, 1.0/3, 1e-3), "%+v", o.Bound)
+			loads := a.Find(plan.Today).Loads
 			assert.Equal(t, loads[0].Utilisation, a.Today.Utilisation)
 			assert.Equal(t, loads[0].Key.Reveal(), "whale")
 			assert.Check(t, scalar.EqualWithinRel(loads[0].KeyUtilisation, whale, 1e-6), "%+v", loads[0])
 			assert.Equal(t, loads[1].KeyUtilisation, 0.0)
 
-			var salts []int
-			for _, s := range append(o.Salting, tradeOf(o, plan.Salted)) {
-				salts = append(salts, s.Salts)
-				onPartition := make([]float64, 12)
-				parts := cmp.Or(s.Salts, 12) // The other keys are even, so chosen salts take all partitions.
-				for salt := range parts {
-					at := salt
-					if s.Salts > 0 {
-						at, _ = java(t).Client.Place(fmt.Append(nil, "whale#", salt), 12).Partition()
-					}
-					onPartition[at]++
-				}
-				assert.Check(t, scalar.EqualWithinRel(s.Utilisation, others+whale*slices.Max(onPartition)/float64(parts), 0.05), "%+v", s)
-				// Only the whale loses its order.
-				assert.Check(t, scalar.EqualWithinRel(s.SplitShare, 1.0/3, 1e-3), "%+v", s)
-			}
-			assert.DeepEqual(t, salts, []int{4, 8, 0})
-			// The plan salts the whale over all partitions too. Its simulation splits the same traffic.
-			salted, last := a.Find(plan.Salted), tradeOf(o, plan.Salted)
-			assert.Equal(t, last.Utilisation, salted.Utilisation)
-			assert.Check(t, scalar.EqualWithinRel(last.SplitShare, salted.Simulation.SplitShare, 1e-3), "%+v", last)
+			// The other keys are even, so chosen salts take all partitions. Only the whale loses its order.
+			salted := a.Find(plan.Salted)
+			assert.Check(t, scalar.EqualWithinRel(salted.Utilisation, others+whale/12, 0.05), salted.Utilisation)
+			assert.Check(t, scalar.EqualWithinRel(*salted.SplitShare, 1.0/3, 1e-3), *salted.SplitShare)
+			assert.Check(t, scalar.EqualWithinRel(*salted.SplitShare, salted.Simulation.SplitShare, 1e-3))
 
-			wants := map[plan.Choice]float64{plan.Isolated: whale, plan.Overflow: 0.72, plan.NoKey: 0.5}
-			for choice, want := range wants {
-				got := tradeOf(o, choice)
-				assert.Check(t, scalar.EqualWithinRel(got.Utilisation, want, 0.01), "%+v", got)
-				assert.Equal(t, got.SplitShare > 0, choice.Reorders())
+			assert.Equal(t, len(a.Evidence.Unfit), 1)
+			isolated := a.Evidence.Unfit[0]
+			assert.Check(t, isolated.Choice == plan.Isolated && !isolated.Feasible)
+			// The other keys leave the whale's partition.
+			assert.Check(t, scalar.EqualWithinRel(*isolated.RecordsMovedShare, 2.0/3/12, 0.1), *isolated.RecordsMovedShare)
+			for p, want := range map[*plan.Proposal]float64{isolated: whale, a.Find(plan.Overflow): 0.72, a.Find(plan.NoKey): 0.5} {
+				assert.Check(t, scalar.EqualWithinRel(p.Utilisation, want, 0.01), "%s: %g", p.Choice, p.Utilisation)
+				assert.Equal(t, *p.SplitShare > 0, p.Choice.Reorders())
 			}
 		})
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition/deploy"
-	"github.com/keyspread/keyspread/salting"
 )
 
 // This file gives invented keys the names of package naming. The keys user-0 to user-49 can load the busiest consumer to
@@ -39,12 +38,12 @@ type namingCache struct {
 
 // A layoutID identifies the routing of an allocation, apart from the names of the keys and from its group.
 type layoutID struct {
-	partitions, suffixes int
-	isolates, keyless    bool
-	routes               string // as far as they do not depend on the naming
-	deployed             *deploy.Plan
-	fit                  Fit
-	fitted               Choice
+	partitions        int
+	isolates, keyless bool
+	routes            string // as far as they do not depend on the naming
+	deployed          *deploy.Plan
+	fit               Fit
+	fitted            Choice
 }
 
 type medianID struct {
@@ -53,11 +52,8 @@ type medianID struct {
 }
 
 func (a allocation) layoutID() layoutID {
-	switch {
-	case a.fitting != nil:
+	if a.fitting != nil {
 		return layoutID{partitions: a.partitions, fit: a.fitting.Fit, fitted: a.fitting.choice}
-	case a.suffixes > 0:
-		return layoutID{partitions: a.partitions, suffixes: a.suffixes, routes: fmt.Sprint(len(a.table))}
 	}
 	return layoutID{
 		partitions: a.partitions, isolates: a.isolation != nil, keyless: a.keyless, routes: fmt.Sprint(a.table), deployed: a.deployed,
@@ -91,7 +87,7 @@ func (r ranker) typical(a allocation) allocation {
 // thread the same load under every naming, so one median serves all numbers of threads.
 func (r ranker) rankedBy(a allocation) keyload.Group {
 	g := r.owners(a).group()
-	if a.suffixes > 0 || a.fitting != nil && a.fitting.choice == Salted {
+	if a.fitting != nil && a.fitting.choice == Salted {
 		g.Threads = a.threads
 	}
 	return g
@@ -185,8 +181,7 @@ func (t *estimate) under(a allocation, m naming.Naming) allocation {
 	c := t.namings()
 	names, homes := c.Table(m.Index), c.Homes(m.Index, t.Digests.Client(), a.partitions)
 	routes := slices.Clone(a.table)
-	switch {
-	case a.fitting != nil:
+	if a.fitting != nil {
 		hashed := t.under(keyHash(a.partitions), m)
 		routes = t.routes(*a.fitting, c.PeaksUnder(m), t.Top, hashed)
 		a.isolation, a.hashed = nil, hashed.hashed
@@ -196,10 +191,6 @@ func (t *estimate) under(a allocation, m naming.Naming) allocation {
 				own = append(own, r.partitions...)
 			}
 			a.reserve(t.Table, own)
-		}
-	case a.suffixes > 0:
-		for i, r := range routes {
-			routes[i].partitions = t.suffixed(names.Key(c.Positions[r.key]), a)
 		}
 	}
 	if a.deployed == nil {
@@ -220,17 +211,6 @@ func (t *estimate) under(a allocation, m naming.Naming) allocation {
 		a.named.partitions[c.Positions[r.key]] = r.partitions
 	}
 	return a
-}
-
-// suffixed returns the partitions of a serialised key with the salts #0, #1 and so on.
-func (t *estimate) suffixed(key []byte, a allocation) (partitions []int) {
-	text := []byte(t.Encoding.Text(key))
-	for salt := range a.suffixes {
-		// The same key has taken these salts under its generated name.
-		salted, _ := t.Encoding.AppendKey(nil, string(salting.Codec{}.Append(nil, text, salt)))
-		partitions = append(partitions, int(t.Digests.Client().Place(salted, a.partitions)))
-	}
-	return partitions
 }
 
 // lists returns a function that reports whether the routing of an allocation names a key.

@@ -59,7 +59,7 @@ func TestPlanAndSimulationHaveTheSameMedians(t *testing.T) {
 
 // The chart of a review sizes chosen salts as a simulation does, afresh under each naming.
 func TestReviewAndSimulationFitTheSameTables(t *testing.T) {
-	for description, consumers := range map[string]int{"keys=500,top-key=25%": 12, "zipf:0.9,keys=300": 5} {
+	for description, consumers := range map[string]int{"keys=500,top-key=25%": 12, "zipf:1.4,keys=300": 5} {
 		input, topic := described(t, description), partition.Topic{Client: java(t).Client, Partitions: 12}
 		d := plan.Demand{
 			PeakRate: 60 * float64(consumers), ConsumerRate: 100, Partitions: 12, To: 12, Consumers: consumers, MaxConsumers: consumers,
@@ -73,7 +73,7 @@ func TestReviewAndSimulationFitTheSameTables(t *testing.T) {
 			Group: bench.Group{Consumers: consumers, Service: sim.Service{Rate: 100}},
 		})
 		assert.NilError(t, err)
-		chosen := tradeOf(a.Evidence.Ordering, plan.Salted)
-		assert.Check(t, scalar.EqualWithinRel(chosen.Utilisation, results[0].Utilisation, 1e-6), "%+v, but %s", chosen, results[0])
+		chosen := a.Find(plan.Salted)
+		assert.Check(t, scalar.EqualWithinRel(chosen.Utilisation, results[0].Utilisation, 1e-6), "%g, but %s", chosen.Utilisation, results[0])
 	}
 }

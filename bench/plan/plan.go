@@ -28,7 +28,7 @@
 //     tests on the second half of a trace what the first half would have given (backtest.go).
 //     None of this changes the ranking.
 //
-// The other files ask further questions of the same estimate: what a review shows (evidence.go, ordering.go,
+// The other files ask further questions of the same estimate: what a review shows (evidence.go,
 // timeline.go, surge.go), and what happens to a saved plan (apply.go, base.go).
 //
 // The weights and thresholds of the ranking are in the variable weights, in cost.go, with their reasons. README.md
@@ -134,10 +134,6 @@ func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 		return nil, err
 	}
 	best := p.recommend(remedies)
-	var ordering *Ordering
-	if review { // Its simulations run while the advice is calculated.
-		ordering = p.startOrdering(ctx, proposed(best, remedies), remedies)
-	}
 	for _, r := range remedies {
 		if r == best || review && r.simulated != nil { // Each back-test is another ranking, and only a review compares them.
 			r.backtest = p.backtest(ctx, r)
@@ -150,8 +146,7 @@ func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	if a.Evidence, err = p.evidence(ctx, a, best, remedies); err != nil {
 		return nil, err
 	}
-	a.Evidence.Ordering = ordering
-	return a, ordering.wait()
+	return a, nil
 }
 
 // A planner holds the estimated rate of every key, for several questions about the same traffic.

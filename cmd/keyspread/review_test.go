@@ -16,6 +16,7 @@ import (
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
@@ -225,28 +226,28 @@ func TestReviewDecides(t *testing.T) {
 		charts string
 	}{
 		"demo": {demo + " --allow-reorder", reports.Overloaded, `editor-603.*overflow.*Keep 12 partitions and 12 consumers.*may reorder any key`,
-			"balance ordering churn traffic capacity lag tenants"},
+			"comparison balance traffic capacity lag tenants"},
 		"no plan": {demo + " --tenant -", reports.Overloaded, `No plan keeps every key in order.*out of order \(overflow\)`,
-			"balance ordering churn traffic capacity lag"},
+			"comparison balance traffic capacity lag"},
 		"healthy": {airports + "9000/s", reports.Fine, `Keep 12 partitions.*kept for every key`,
-			"balance ordering churn traffic capacity"},
+			"balance churn traffic capacity"},
 		"uneven": {airports + "20000/s", reports.Overloaded, `125%.*uneven.*Pin .*stop for about 15 min`,
-			"balance ordering churn traffic capacity lag"},
+			"comparison balance traffic capacity lag"},
 		"growth": {airports + "20000/s --choice partitions", reports.Overloaded,
 			`times faster.*If you cannot, grow.*cannot be undone.*stop for about 15 min`,
-			"balance ordering churn traffic capacity lag"},
+			"comparison balance churn traffic capacity lag"},
 		"above the limit": {airports + "15000/s", reports.AtRisk, `94%.*above the limit`,
-			"balance ordering churn traffic capacity lag"},
+			"comparison balance traffic capacity lag"},
 		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", reports.AtRisk, `After growth.*125%`,
-			"balance ordering churn traffic capacity lag"},
+			"comparison balance traffic capacity lag"},
 		"compacted": {airports + "20000/s --compacted", reports.Overloaded, `must not move`,
-			"balance ordering churn traffic capacity lag"},
+			"comparison balance churn traffic capacity lag"},
 		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", reports.Overloaded,
-			`equal shares.*threads each.*one consumer down`, "balance ordering churn capacity lag"},
+			`equal shares.*threads each.*one consumer down`, "balance churn capacity lag"},
 		"share group": {airports + "20000/s --choice share-group", reports.Overloaded, `share group of 36.*kept for no key`,
-			"balance ordering churn traffic capacity lag"},
+			"comparison balance traffic capacity lag"},
 		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*run 6 consumers.*one consumer down`,
-			"capacity balance ordering churn"},
+			"capacity balance churn"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "uneven" {
@@ -293,7 +294,7 @@ func TestReviewKeepsToOneCount(t *testing.T) {
 			t.Parallel()
 			a := reviewOf(t, "%s", args)
 			d, e := plancmd.Review(&plancmd.ReviewPage{File: a}), a.Evidence
-			counts := []int{e.Ordering.Partitions, e.ResizedFrom}
+			counts := []int{e.ResizedFrom}
 			if name == "trace" {
 				counts = append(counts, len(e.After.Load))
 				assert.Check(t, is.Len(e.Before.Load, a.Need.Partitions))
@@ -385,8 +386,13 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 			assert.Check(t, slices.ContainsFunc(c.Lines, func(l reports.Line) bool { return slices.Contains(l.Points, at) }))
 			assert.Check(t, is.Contains(c.Title, units.FormatRate(at.Y)))
 			assert.Check(t, is.Equal(c.Levels[0].Y, a.Demand.PeakRate))
-		case c.Name == "ordering":
-			checkOrderingChart(t, c, a)
+		case c.Name == "comparison" && a.Plans[0].Feasible:
+			best := a.Plans[0]
+			cells := c.Table.Rows[slices.IndexFunc(c.Table.Rows, func(r reports.BarRow) bool { return r.Stated })].Cells
+			for i, want := range []float64{best.Utilisation, *best.SplitShare, *best.RecordsMovedShare} {
+				assert.Check(t, is.Equal(cells[i].Value, want))
+			}
+			assert.Check(t, is.Contains(c.Title, units.FormatUtilisation(best.Utilisation, c.Limit)))
 		case c.Name == "churn":
 			best, points := a.Plans[0], c.Lines[0].Points
 			stated := points[a.Evidence.ResizedFrom-1].Y // doubling
@@ -404,29 +410,18 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 	}
 }
 
-// checkOrderingChart requires that the plans on the chart's topic and group have the figures of the table, and that
-// the title has only figures of the chart or of the plan.
-func checkOrderingChart(t *testing.T, c *reports.Chart, a *plan.Advice) {
-	t.Helper()
-	o, best := a.Evidence.Ordering, a.Plans[0]
-	for _, choice := range []plan.Choice{plan.Today, plan.Isolated, plan.Overflow, plan.NoKey} {
-		p := a.Find(choice)
-		if p.Partitions == o.Partitions && p.Consumers == o.Consumers && p.Threads == o.Threads && p.Simulation != nil {
-			point := reports.Point{X: *p.SplitShare, Y: p.Utilisation}
-			assert.Check(t, slices.ContainsFunc(c.Marks, func(m reports.Mark) bool { return m.Point == point }), choice)
+// The demo prints a simulation, and then writes a review. The rows that both have must agree.
+func TestReviewHasTheFigureOfASimulation(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	t.Parallel()
+	var simulated struct{ Results []metrics.Summary }
+	assert.NilError(t, json.Unmarshal([]byte(shell(t, "", "keyspread simulate "+demo+" --format json 2>/dev/null")), &simulated))
+	figure := shell(t, t.TempDir(), "keyspread plan "+demo+" --allow-reorder -o x.svg >/dev/null && cat x.svg")
+	for i, name := range []string{"today", "chosen salts", "overflow", "isolated keys"} {
+		r := simulated.Results[i]
+		for _, share := range []float64{r.Utilisation, r.SplitShare, *r.RecordsMovedShare} {
+			assert.Check(t, regexp.MustCompile(name+"[^<]*: "+units.FormatPercent(share)).MatchString(figure), "%s: %g", name, share)
 		}
-	}
-	known := []string{units.FormatUtilisation(best.Utilisation, c.Limit)}
-	for _, m := range c.Marks {
-		known = append(known, units.FormatPercent(m.X), units.FormatUtilisation(m.Y, c.Limit))
-	}
-	stated := regexp.MustCompile(`[\d.,]*\d%`).FindAllString(c.Title, -1)
-	assert.Check(t, stated != nil, c.Title)
-	for _, figure := range stated {
-		assert.Check(t, is.Contains(known, figure))
-	}
-	if best.Feasible && best.Choice != plan.ShareGroup && o.Hashing.Utilisation > a.Demand.Utilisation {
-		assert.Check(t, is.Contains(stated, units.FormatUtilisation(best.Utilisation, c.Limit)))
 	}
 }
 

@@ -143,7 +143,6 @@ func copyOf(original *File) *File {
 	}
 	e := clone(f.Evidence)
 	e.Hashing = clone(e.Hashing)
-	e.Ordering = clone(e.Ordering)
 	e.Timeline = clone(e.Timeline)
 	if e.Tenants = clone(e.Tenants); e.Tenants != nil {
 		e.Tenants.ByUser = clone(e.Tenants.ByUser)
@@ -265,6 +264,9 @@ func (o *outline) addChart(c *reports.Chart) {
 	}
 	for _, l := range c.Loads {
 		o.add(place, cmdtest.Dump(l))
+	}
+	for _, row := range cmp.Or(c.Table, new(reports.BarTable)).Rows {
+		o.add(place, cmdtest.Dump(row))
 	}
 	var marks []string
 	for _, m := range slices.Concat(c.Marks, c.Levels) {

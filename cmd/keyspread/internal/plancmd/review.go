@@ -48,19 +48,18 @@ func ShortReview(page *ReviewPage) *reports.Document {
 	d := v.opening(words.Join(" ", v.tenantVerdicts()...)) // There is no section about the tenants.
 	if d.Decision != nil {
 		remedies := v.remedySection()
-		// Of the evidence, one chart shows the cause, and one why the plan answers it.
-		cause, reason := v.trafficChart(), v.capacityChart()
-		if v.Today == nil { // The opening has two charts, which leaves room for one.
-			cause, reason = nil, cause
-		}
-		if v.best.Choice.Routes() || v.Oversized != nil {
-			reason = v.orderingChart()
-		}
+		// The evidence shows why the plan works and, if there is room, the cause.
+		reason := v.capacityChart()
 		if v.best.Choice == plan.PerTenant {
 			reason = v.tenantChart()
+		} else if v.Today == nil { // The opening has the capacity.
+			reason = v.comparisonChart()
+		} else if v.best.Choice.Routes() || v.Oversized != nil { // The count is not the point.
+			reason = nil
 		}
-		remedies.AddChart(v.ofTopic(cause))
 		remedies.AddChart(v.ofTopic(reason))
+		remedies.AddChart(v.ofTopic(v.trafficChart()))
+		remedies.Charts = layout.First(remedies.Charts, 3-len(d.Charts))
 		d.Sections = append(d.Sections, remedies)
 	}
 	for _, s := range []*reports.Document{v.stepSection(), v.assumptionSection(page)} {
@@ -114,19 +113,29 @@ func (v planView) opening(tenants string) *reports.Document {
 	if tenants != "" {
 		d.Facts = append(d.Facts, reports.Fact{Label: "Tenants", Text: tenants})
 	}
-	d.Charts = v.mainCharts()
+	d.Charts, _ = v.charts()
 	const primer = "Producers write records to partitions, and consumers are the workers that process them. " +
 		"Records with one key, such as a customer, share a partition and so stay in order. " +
 		"A hot key has much of the traffic. The limit leaves room for bursts and outages."
 	d.Basis = words.Join(" ", d.Basis, v.whichKey(), primer)
+	if v.comparisonChart() != nil {
+		d.Basis += " A salted key is spread over several partitions, and an isolated key has one of its own. " +
+			"With overflow, any key may leave its partition while that is too busy."
+	}
 	return d
 }
 
-func (v planView) remedySection() *reports.Document {
+// reviewedPlans returns the rows of the table of remedies.
+func (v planView) reviewedPlans() []*plan.Proposal {
 	plans := slices.DeleteFunc(v.sized(), func(p *plan.Proposal) bool { return p.Simulation == nil })
 	if v.Today == nil && v.Find(plan.Partitions).Consumers == 0 { // The page judges the count for even load instead.
 		plans = slices.Insert(plans, 0, v.Evidence.Hashing)
 	}
+	return plans
+}
+
+func (v planView) remedySection() *reports.Document {
+	plans := v.reviewedPlans()
 	s := &reports.Document{
 		Title: "Remedies", WhatIf: v.whatIf(), Tables: []*reports.Table{v.reviewTable(plans)},
 		Findings: words.FindingsWithoutFlags(v.planFindings()),
@@ -231,11 +240,8 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 }
 
 func (v planView) evidenceSection() *reports.Document {
-	s := &reports.Document{Title: "Evidence", Charts: v.evidenceCharts()}
-	if v.Evidence.Keys != nil {
-		s.Basis = "A salted key is spread over several partitions, and an isolated key has one of its own. " +
-			"With overflow, any key may leave its partition while that is too busy."
-	}
+	s := &reports.Document{Title: "Evidence"}
+	_, s.Charts = v.charts()
 	s.Findings = words.FindingsWithoutFlags(without(v.Findings, migrationCodes))
 	s.Notes = v.diagnosis()
 	v.addEvidence(s)

@@ -98,7 +98,7 @@ func (v planView) plannedTone() reports.Tone {
 // plannedSetup names what the charted plan adds to plain hashing, as in "with pinned keys". It may be empty.
 func (v planView) plannedSetup() string {
 	p := v.charted()
-	setup := tradeName(plan.Trade{Choice: p.Remedy()})
+	setup := remedyName(p.Remedy())
 	if p.Remedy() == plan.ShareGroup {
 		setup = "a share group of " + units.Plural(p.Consumers/p.Partitions, "consumer") + " per partition"
 	} else if p.Threads > 1 {

@@ -16,28 +16,23 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// mainCharts open a review. For a new topic the count leads, because it lasts for years, unlike the group.
-func (v planView) mainCharts() []*reports.Chart {
-	if v.Today == nil {
-		return []*reports.Chart{v.ofTopic(v.capacityChart()), v.balanceChart()}
+// charts returns the charts that open a review, and those of its evidence. A chart with nothing to show is left out.
+func (v planView) charts() (main, evidence []*reports.Chart) {
+	list := func(charts ...*reports.Chart) []*reports.Chart {
+		var d reports.Document
+		for _, chart := range charts {
+			d.AddChart(v.ofTopic(chart))
+		}
+		return d.Charts
 	}
-	return []*reports.Chart{v.balanceChart()}
-}
-
-// evidenceCharts returns the charts that follow the main ones. Every plan has the first two, and each of the others is
-// left out if it has nothing to say.
-func (v planView) evidenceCharts() []*reports.Chart {
-	var d reports.Document
-	var capacity *reports.Chart
-	if v.Today != nil { // The review of a new topic opens with this chart.
-		capacity = v.capacityChart()
+	comparison, churn := v.comparisonChart(), v.churnChart()
+	if v.Today == nil { // The count leads, because it lasts for years, unlike the group.
+		return list(v.capacityChart(), v.balanceChart()), list(comparison, churn, v.trafficChart(), v.lagChart(), v.tenantChart())
 	}
-	for _, chart := range []*reports.Chart{
-		v.orderingChart(), v.churnChart(), v.trafficChart(), capacity, v.lagChart(), v.tenantChart(),
-	} {
-		d.AddChart(v.ofTopic(chart))
+	if p := v.proposed(); comparison != nil && (p == nil || !v.grows(p)) { // The comparison has all churn that is in question.
+		churn = nil
 	}
-	return d.Charts
+	return list(comparison, v.balanceChart()), list(churn, v.trafficChart(), v.capacityChart(), v.lagChart(), v.tenantChart())
 }
 
 // baselineName is a short adverbial for Evidence.Hashing.
@@ -137,7 +132,7 @@ func (v planView) balanceChart() *reports.Chart {
 		c.Subtitle += " A key has one thread, and a bar shows that thread if it is busier."
 	}
 	c.X = layout.Axis(subject, units.KindCount).WithRemark("busiest first")
-	return v.ofTopic(c)
+	return c
 }
 
 // consumerBars marks the hot keys, and names the largest. More names would crowd a panel.
@@ -299,98 +294,80 @@ func (v planView) proposed() *plan.Proposal {
 	return v.alternative()
 }
 
-var tradeNames = map[plan.Choice]string{
-	plan.Partitions: "hashing", plan.Pinned: "pinned keys", plan.Isolated: "isolated keys", plan.Salted: "chosen salts",
-	plan.NoKey: "no key", plan.PerTenant: "pools of tenants",
+// remedyName names a remedy after the word "with".
+func remedyName(c plan.Choice) string {
+	names := map[plan.Choice]string{
+		plan.Partitions: "key hashing", plan.Pinned: "pinned keys", plan.Isolated: "isolated keys",
+		plan.Salted: "chosen salts", plan.NoKey: "no key", plan.PerTenant: "pools of tenants", plan.ShareGroup: "a share group",
+	}
+	return cmp.Or(names[c], string(c))
 }
 
-// orderingChart shows what giving up order buys, on one topic and group.
-func (v planView) orderingChart() *reports.Chart {
-	if v.LostOrder != "" || v.hasOldKey() { // The points know only the finished new keys, and would call a lost order kept.
+// comparisonChart shows the balance, the ordering loss and the churn of each remedy, as a simulation does for its
+// strategies. It is nil unless a remedy treats a hot key, and the topic is above its limit or the plan is such a remedy.
+func (v planView) comparisonChart() *reports.Chart {
+	e, stated := v.Evidence, v.proposed()
+	plans := append(v.reviewedPlans(), e.Unfit...)
+	treatable := e.Keys != nil && slices.ContainsFunc(plans, func(p *plan.Proposal) bool { return p.Remedy().Routes() })
+	if !treatable || v.worstTone(e.Hashing) == reports.Fine && !v.best.Choice.Routes() {
 		return nil
 	}
-	c, subject := v.utilisationChart("ordering")
-	o := v.Evidence.Ordering
-	c.X = layout.SplitAxis
-	c.Y.Label = "utilisation of the busiest " + subject
-	for _, t := range slices.Concat([]plan.Trade{o.Hashing}, o.Others, o.Salting) {
-		m := reports.Mark{Name: tradeName(t), Point: v.tradePoint(t)}
-		m.Tone = reports.ToneOf(m.Y, c.Limit)
-		if v.proposes(t) && v.best.Feasible {
-			m.Name += " (the plan)"
-			m.Tone = reports.Recommended
-		} else if v.proposes(t) {
-			m.Name += " (the alternative)"
+	if v.LostOrder != "" || v.hasOldKey() { // The rows know only the finished new keys, and would call a lost order kept.
+		return nil
+	}
+	c, subject := v.utilisationChart("comparison")
+	c.Wide = true
+	c.Table = &reports.BarTable{Columns: layout.ComparisonColumns("today")}
+	c.Table.Columns[0].Label = "utilisation of the busiest " + subject
+	if v.Today == nil { // There is no switch, and so no churn.
+		c.Table.Columns = c.Table.Columns[:2]
+	}
+	c.Title = "No plan meets the requirements"
+	c.Subtitle = fmt.Sprintf("Simulated for %s, on %s and %s unless a row differs.",
+		v.rate(v.Need.Rate), v.countName(e.Hashing.Partitions), steps.GroupOf(e.Hashing))
+	for _, p := range plans {
+		row := v.comparisonRow(p)
+		row.Cells = row.Cells[:len(c.Table.Columns)]
+		row.Stated = p == stated
+		c.Table.Rows = append(c.Table.Rows, row)
+	}
+	if slices.ContainsFunc(plans, func(p *plan.Proposal) bool { return p.SplitsAnyKey }) {
+		c.Subtitle += " " + layout.AnyKeyMeaning
+	}
+	if i := slices.Index(plans, stated); i >= 0 {
+		name, cells := "The plan", c.Table.Rows[i].Cells
+		if !v.best.Feasible {
+			name = "The alternative"
 		}
-		c.Marks = append(c.Marks, m)
-	}
-	c.Title = v.orderingTitle(subject, c.Limit)
-	setup := fmt.Sprintf("%s and %s", v.countName(o.Partitions),
-		steps.GroupOf(&plan.Proposal{Consumers: o.Consumers, Threads: o.Threads}))
-	c.Subtitle = fmt.Sprintf("Every point has %s.", setup)
-	if p := v.best; p.Feasible && !v.proposes(o.Hashing) && !slices.ContainsFunc(o.Others, v.proposes) {
-		c.Marks = append(c.Marks, reports.Mark{Name: "the plan", Point: v.plannedPoint(), Tone: reports.Recommended})
-		c.Subtitle = fmt.Sprintf("The plan has %s and %s. Every other point has %s.",
-			units.Plural(p.Partitions, "partition"), steps.GroupOf(p), setup)
-	}
-	c.Subtitle += fmt.Sprintf(" Simulated %s.", v.simulatedPeriod())
-	if !v.writesAreCharted() {
-		layout.AddBounds(c, o.Bound)
-	}
-	hasOverflow := slices.ContainsFunc(o.Others, func(t plan.Trade) bool { return t.Choice == plan.Overflow })
-	if v.Evidence.Keys == nil {
-		c.Subtitle += " No key is hot, so there is nothing to salt, isolate or divert."
-	} else if hasOverflow {
-		c.Subtitle += " Overflow may split any key."
-	} else if o.Threads > 1 {
-		c.Subtitle += " Overflow is left out, because it needs a partition for each thread."
+		var figures words.Clauses
+		figures.Add(true, "runs the busiest %s at %s", subject, units.FormatUtilisation(cells[0].Value, c.Limit))
+		figures.Add(stated.KeepsOrder, "keeps every key in order")
+		figures.Add(!stated.KeepsOrder, "splits %s of the traffic", units.FormatPercent(cells[1].Value))
+		figures.Add(v.Today != nil, "moves %s of the traffic", units.FormatPercent(cell.OrNaN(stated.RecordsMovedShare)))
+		c.Title = name + " " + figures.String()
 	}
 	return c
 }
 
-func tradeName(t plan.Trade) string {
-	if t.Salts > 0 {
-		return units.Plural(t.Salts, "salt")
+// comparisonRow has the verdict of a plan, because a low bar alone would look like a recommendation.
+func (v planView) comparisonRow(p *plan.Proposal) reports.BarRow {
+	baseline := v.Evidence.Hashing
+	name := words.Clauses{remedyName(cmp.Or(p.Remedy(), plan.Partitions))}
+	if p.Choice == plan.Today {
+		name[0] = "today"
 	}
-	return cmp.Or(tradeNames[t.Choice], string(t.Choice))
-}
-
-func (v planView) tradePoint(t plan.Trade) reports.Point {
+	name.Add(p.Partitions != baseline.Partitions, "%s", units.Plural(p.Partitions, "partition"))
+	name.Add(p.Threads == 1 && (p.Consumers != baseline.Consumers || baseline.Threads > 1), "%s", units.Plural(p.Consumers, "consumer"))
+	name.Add(p.Threads > 1, "%d × %d threads", p.Consumers, p.Threads)
+	load := p.Utilisation
 	if v.writesAreCharted() {
-		return reports.Point{X: t.SplitShare, Y: t.WriteUtilisation}
+		load = written(p)
 	}
-	return reports.Point{X: t.SplitShare, Y: t.Utilisation}
-}
-
-func (v planView) plannedPoint() reports.Point {
-	p := v.best
-	return v.tradePoint(plan.Trade{
-		Utilisation: p.Utilisation, WriteUtilisation: written(p), SplitShare: cell.OrNaN(p.SplitShare),
-	})
-}
-
-// proposes reports whether a point of the ordering chart is the plan or, without one, the alternative.
-func (v planView) proposes(t plan.Trade) bool {
-	p, o := v.proposed(), v.Evidence.Ordering
-	if p == nil || t.Salts > 0 || p.Partitions != o.Partitions || p.Consumers != o.Consumers || p.Threads != o.Threads {
-		return false
-	}
-	return t.Choice == p.Choice || t == o.Hashing && p.Remedy() == ""
-}
-
-// orderingTitle is about the proposal. If the chart lacks that, the title is about no key, which follows the remedies for hot keys.
-func (v planView) orderingTitle(subject string, limit float64) string {
-	load := func(p reports.Point) string { return units.FormatUtilisation(p.Y, limit) }
-	switch {
-	case v.IgnoresKeys:
-		return "The producers ignore the key, so there is no order to give up"
-	case v.best.Feasible && v.best.KeepsOrder:
-		return fmt.Sprintf("The plan keeps every key in order, and its busiest %s runs at %s", subject, load(v.plannedPoint()))
-	}
-	o := v.Evidence.Ordering
-	stated := o.Others[slices.IndexFunc(o.Others, func(t plan.Trade) bool { return v.proposes(t) || t.Choice == plan.NoKey })]
-	return fmt.Sprintf("With %s, the busiest %s goes from %s to %s, and %s of the traffic is split",
-		tradeName(stated), subject, load(v.tradePoint(o.Hashing)), load(v.tradePoint(stated)), units.FormatPercent(stated.SplitShare))
+	return reports.BarRow{Name: words.Join(", ", name...), Remark: v.verdict(p), Cells: []reports.BarCell{
+		{Value: load},
+		{Value: cell.OrNaN(p.SplitShare), Suffix: layout.SplitCell(p.SplitShare, p.SplitsAnyKey).Mark},
+		{Value: cell.OrNaN(p.RecordsMovedShare)},
+	}}
 }
 
 // churnChart shows what growing the topic would move. It starts from today's count, because a change from there is

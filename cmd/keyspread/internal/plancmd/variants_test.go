@@ -415,10 +415,6 @@ func TestEvidenceVariants(t *testing.T) {
 		}},
 		{"fine", "no other counts", func(v planView) { v.Evidence.Resizes = nil }},
 		{"limited", "no count is enough", func(v planView) { v.Evidence.Capacity = v.Evidence.Capacity[:1] }},
-		{"salted", "no overflow with threads", func(v planView) {
-			v.Evidence.Ordering.Others = []plan.Trade{{Choice: plan.NoKey, Utilisation: 0.5, SplitShare: 1}}
-			v.Evidence.Ordering.Threads = 2
-		}},
 		{"tenants", "no surge", func(v planView) { v.tenants().Surge = nil }},
 		{"tenants", "no comparison", func(v planView) { v.tenants().ByUser = nil }},
 		{"tenants", "neither key works", func(v planView) {

@@ -85,7 +85,7 @@ func View(f *File) *reports.Document {
 	}
 	f.Procedure = v.procedure()
 	if f.Evidence != nil {
-		d.Charts = append(v.mainCharts(), v.evidenceCharts()...)
+		d.Charts = slices.Concat(v.charts())
 	}
 	return d
 }
