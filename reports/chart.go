@@ -81,8 +81,7 @@ type Line struct {
 	Points []Point // the data, which Join connects
 	// Ranges has the low and the high Y for each point, or two zeros. It may be nil. Only Chart.Panels draw ranges.
 	Ranges [][2]float64
-	// Reference marks a limit, a bound or an expectation, which is drawn dashed. In a chart with a Limit, the line is
-	// dotted instead, and in Chart.Panels a pale band.
+	// Reference marks a limit, a bound or an expectation, which is drawn dashed. In Chart.Panels, it is a pale band.
 	Reference bool
 	Tone      Tone // colours the line; the zero value leaves the choice to the figure
 	Join      Join // the zero value is Ascending
@@ -94,7 +93,6 @@ type Join int
 // The joins.
 const (
 	Ascending Join = iota // from left to right
-	InOrder               // as they are listed, for a curve whose parameter is on neither axis
 	Unjoined              // not at all, because the values between them are unknown
 )
 

@@ -45,9 +45,7 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			}
 			points = append(points, plotter.XY(point))
 		}
-		if series.Join == reports.Ascending {
-			slices.SortStableFunc(points, func(a, b plotter.XY) int { return cmp.Compare(a.X, b.X) })
-		}
+		slices.SortStableFunc(points, func(a, b plotter.XY) int { return cmp.Compare(a.X, b.X) })
 		style := seriesLine(i, series.Tone)
 		if series.Join == reports.Unjoined || len(points) == 1 && !series.Reference {
 			p.Add(markers(points, style.Color, markRadius-vg.Length(min(2, len(points)/10))))
@@ -55,9 +53,7 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			paths = append(paths, slices.Collect(slices.Chunk(points, 1))...)
 			continue
 		}
-		if series.Reference && chart.Limit > 0 { // The usual dashes are those of the limit.
-			style = boundLines[1]
-		} else if series.Reference {
+		if series.Reference {
 			style = referenceLine
 			style.Dashes = referenceDashes[i%len(referenceDashes)]
 		} else if len(points) <= 25 && (len(marks) == 0 || chart.X.TicksAt != nil) {

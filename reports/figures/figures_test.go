@@ -318,27 +318,3 @@ func TestLabelsAvoidMarksAndLimits(t *testing.T) {
 		}
 	}
 }
-
-// Fixed salts all split the same keys, and strategies that keep order split none.
-func TestMarksInColumnsAmongBounds(t *testing.T) {
-	c := &reports.Chart{
-		X: shares("split"), Y: shares("utilisation"), Limit: 0.8,
-		Levels: []reports.Mark{{Name: "best with order kept", Point: reports.Point{X: 0.4, Y: 1.5}}},
-		Lines: []reports.Line{
-			{Name: "least split", Reference: true, Points: []reports.Point{{X: 0.25, Y: 0.5}, {X: 0.25, Y: 1.8}}},
-		},
-	}
-	for i, p := range []reports.Point{
-		{Y: 1.8}, {Y: 1.5}, {Y: 1.5}, {Y: 1.52}, {X: 0.46, Y: 1.25}, {X: 0.46, Y: 1.01}, {X: 0.46, Y: 0.87}, {X: 0.46, Y: 0.81},
-	} {
-		c.Marks = append(c.Marks, reports.Mark{Name: fmt.Sprint("strategy number ", i), Point: p})
-	}
-	for _, width := range []vg.Length{340, 450, 720} {
-		d := record(t, c, width)
-		// A leader line ends at its label.
-		leader := lookOf(leaderLine.Color, leaderLine.Width, nil)
-		d.strokes = slices.DeleteFunc(d.strokes, func(s stroke) bool { return s.style == leader })
-		d.checkClear(t, width)
-		assert.Check(t, len(d.verticals(boundLines[1])) == 1, "the bound must not look like the limit")
-	}
-}

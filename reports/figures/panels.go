@@ -185,9 +185,7 @@ func (c *canvas) shiftedLine(f frame, line reports.Line, l look, stripe vg.Lengt
 			c.StrokeLine2(draw.LineStyle{Color: l.line.Color, Width: 0.8}, at.X, f.y(low), at.X, f.y(high))
 		}
 	}
-	if line.Join == reports.Ascending {
-		slices.SortStableFunc(points, func(a, b vg.Point) int { return cmp.Compare(a.X, b.X) })
-	}
+	slices.SortStableFunc(points, func(a, b vg.Point) int { return cmp.Compare(a.X, b.X) })
 	if line.Reference { // A bound is level within each stripe, or a shifted point could seem to pass the bound.
 		for _, at := range points {
 			c.StrokeLine2(l.line, at.X-stripe/2, at.Y, at.X+stripe/2, at.Y)

@@ -142,29 +142,3 @@ func (v View) lineName(row *scenario.Row) string {
 	}
 	return name
 }
-
-// OrderingChart shows what giving up order buys, on the count of the rows that the first lines name.
-func (v View) OrderingChart() *reports.Chart {
-	stated, setups := v.Stated[len(v.Stated)-1], v.setups()
-	setup := setups[slices.IndexFunc(setups, func(rows []*scenario.Row) bool { return slices.Contains(rows, stated) })]
-	splits := slices.ContainsFunc(setup, func(r *scenario.Row) bool { return r.SplitShare > 0 })
-	if len(setup) == 1 || !splits || !v.showsBound() {
-		return nil
-	}
-	b := stated.Bound
-	title := "With every key in order, no routing gets the busiest consumer below " + percent(b.Utilisation)
-	c := v.NewChart("ordering", title, layout.SplitAxis, layout.Axis("utilisation of the busiest consumer", units.KindShare))
-	c.Subtitle = words.Join(" ", v.setupName(setup)+".", c.Subtitle, v.marks())
-	c.Limit = metrics.UtilisationLimit
-	for _, r := range setup {
-		m := reports.Mark{
-			Name: v.rowName(r, setup), Point: reports.Point{X: r.SplitShare, Y: r.Utilisation}, Tone: reports.ToneOf(r.Utilisation, c.Limit),
-		}
-		if r.SplitsAnyKey {
-			m.Name += " *"
-		}
-		c.Marks = append(c.Marks, m)
-	}
-	layout.AddBounds(c, b)
-	return c
-}

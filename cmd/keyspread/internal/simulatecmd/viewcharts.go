@@ -48,7 +48,6 @@ func (v simulation) charts(title string) {
 	if v.WithTenants && v.Assumed == nil {
 		v.AddChart(v.tenantChart())
 	}
-	v.AddChart(v.OrderingChart())
 	// More panels or lines than these could not be told apart. The charts then keep the rows that the summary states.
 	const legible = 4
 	v.Stated = layout.First(v.Stated, legible)

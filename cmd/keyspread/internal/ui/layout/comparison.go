@@ -64,21 +64,16 @@ func RecoveryCell(s *metrics.Switch) reports.Cell {
 	return cell.Seconds(column, s.RecoverySeconds)
 }
 
-// SplitAxis measures the ordering loss.
-var SplitAxis = Axis("split traffic", units.KindShare).WithRemark("whose keys have no order")
-
 // ComparisonColumns has the utilisation, the split traffic and the traffic moved. The scales reach at least full capacity,
 // and a quarter of the traffic.
 func ComparisonColumns(today string) []reports.BarColumn {
+	split := Axis("split traffic", units.KindShare).WithRemark("whose keys have no order")
 	return []reports.BarColumn{
 		{Title: "Balance", Axis: Axis("utilisation of the busiest consumer", units.KindShare), AtLeast: 1, Bound: BoundName},
-		{Title: "Ordering loss", Axis: SplitAxis, AtLeast: 0.25, Bound: leastSplitName},
+		{Title: "Ordering loss", Axis: split, AtLeast: 0.25, Bound: "least split within the limit"},
 		{Title: "Churn", Axis: Axis("traffic moved from "+today, units.KindShare), AtLeast: 0.25},
 	}
 }
-
-// leastSplitName labels the bound on the split traffic.
-const leastSplitName = "least split within the limit"
 
 // ReorderedNote is empty if nothing was reordered.
 func ReorderedNote(share float64) string {
@@ -86,20 +81,4 @@ func ReorderedNote(share float64) string {
 		return ""
 	}
 	return units.FormatPercent(share) + " reordered"
-}
-
-// AddBounds draws the bounds into a chart of the utilisation against the split traffic, which has its marks.
-func AddBounds(c *reports.Chart, b metrics.Bound) {
-	low, high, right := min(b.Utilisation, c.Limit), b.Utilisation, 0.0
-	for _, m := range c.Marks {
-		low, high, right = min(low, m.Y), max(high, m.Y), max(right, m.X)
-	}
-	name := BoundName + ": " + units.FormatUtilisation(b.Utilisation, c.Limit)
-	c.Levels = append(c.Levels, reports.Mark{Name: name, Point: reports.Point{X: 0.75 * right, Y: b.Utilisation}})
-	if b.SplitShare > 0 && b.EvenUtilisation <= c.Limit {
-		c.Lines = append(c.Lines, reports.Line{
-			Name: leastSplitName + ": " + units.FormatPercent(b.SplitShare), Reference: true, Join: reports.InOrder,
-			Points: []reports.Point{{X: b.SplitShare, Y: low}, {X: b.SplitShare, Y: high}},
-		})
-	}
 }
