@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/jedib0t/go-pretty/v6/text"
+	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -98,5 +99,15 @@ func TestStreamedTable(t *testing.T) {
 		if err := Encode(io.Discard, format, d); !errors.Is(err, errFull) {
 			t.Errorf("%s: got %v, want the source's error", format, err)
 		}
+	}
+}
+
+func TestChartWithNothingToShowIsLeftOut(t *testing.T) {
+	for x, want := range []int{0, 3} {
+		var d Document
+		d.AddChart(&Chart{Lines: []Line{{Points: []Point{{1, 0}, {2, float64(x)}}}}})
+		d.AddChart(&Chart{Dots: []Dot{{}, {Value: float64(x)}}})
+		d.AddChart(&Chart{HeatMap: &HeatMap{Cells: []HeatCell{{Column: x, Value: 5}}}})
+		assert.Equal(t, len(d.Charts), want)
 	}
 }

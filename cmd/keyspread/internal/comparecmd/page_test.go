@@ -51,8 +51,8 @@ func TestEveryBenchmarkIsDrawn(t *testing.T) {
 		assert.NilError(t, err)
 		drawn += string(image)
 	}
-	for i := range rows {
-		assert.Check(t, strings.Contains(drawn, fmt.Sprintf(">n=row%d<", i)), "row %d", i)
+	for i := range rows { // The first row would be alone in its chart, and has nothing to show.
+		assert.Check(t, strings.Contains(drawn, fmt.Sprintf(">n=row%d<", i)) == (i > 0), "row %d", i)
 	}
 }
 

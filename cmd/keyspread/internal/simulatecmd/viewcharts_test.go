@@ -107,7 +107,7 @@ func TestSweepChartHasEveryRow(t *testing.T) {
 		v.charts("")
 		return v.Charts
 	}
-	c := chartsOf("2", "8")[1] // The latency follows the utilisation.
+	c := chartsOf("2", "8")[0] // The utilisation is flat, and so has no chart.
 	assert.DeepEqual(t, c.Lines, []reports.Line{
 		{Name: "key-hash", Points: []reports.Point{{X: 2, Y: 30}, {X: 8, Y: 30}}},
 		{Name: "salted", Points: []reports.Point{{X: 2, Y: 9}, {X: 8, Y: 2}}},
