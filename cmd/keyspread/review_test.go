@@ -237,7 +237,7 @@ func TestReviewDecides(t *testing.T) {
 			`times faster.*If you cannot, grow.*cannot be undone.*stop for about 15 min`,
 			"comparison balance churn traffic capacity lag"},
 		"above the limit": {airports + "15000/s", reports.AtRisk, `94%.*above the limit`,
-			"comparison balance traffic capacity lag"},
+			"comparison balance traffic capacity"},
 		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", reports.AtRisk, `After growth.*125%`,
 			"comparison balance traffic capacity lag"},
 		"compacted": {airports + "20000/s --compacted", reports.Overloaded, `must not move`,
@@ -567,7 +567,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"stray timestamp": {
 			burstTrace() + "1600000000000,old\n", "plan trace.csv -p 2 --consumer-rate 40/s --format html",
-			"If the peak lasts 60 s, the lag",
+			"The run has the worst traffic",
 		},
 		"counts in an unused column": {
 			"id,events\nuser-1,1\n" + strings.Join(strings.Fields(shell(t, "", "seq -f user-%g,7 2000")), "\n"),

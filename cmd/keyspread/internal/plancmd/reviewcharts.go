@@ -63,11 +63,6 @@ func (v planView) isBaseline(p *plan.Proposal) bool {
 	return plain && p.Partitions == h.Partitions && p.Consumers == h.Consumers
 }
 
-// needsNoRemedy reports whether plain hashing stays as it is, and is within the limit.
-func (v planView) needsNoRemedy() bool {
-	return v.best.Feasible && v.isBaseline(v.best) && v.toneOf(v.best) == reports.Fine
-}
-
 // writesAreCharted reports whether the write limit is the problem, so that charts show partitions and not consumers.
 func (v planView) writesAreCharted() bool {
 	return v.writesDecide(v.Evidence.Hashing) || v.Today == nil && v.writesDecide(v.Evidence.Formula)
@@ -239,49 +234,26 @@ func (v planView) keysChart() *reports.Chart {
 	return c
 }
 
-// runBasis describes the traffic of the charts of lag and tenants.
-func (v planView) runBasis() string {
-	if v.Evidence.Replayed {
-		return "Simulated replay of the input, starting without lag."
-	}
-	return "Simulated with the worst traffic."
-}
-
-// runLength starts a title, because under overload the lag and latency depend on it.
-func (v planView) runLength() string {
-	if v.Evidence.Replayed {
-		return "In a replay"
-	}
-	return "If the peak lasts " + units.FormatSeconds(v.Evidence.Before.DurationSeconds)
-}
-
 func (v planView) lagChart() *reports.Chart {
 	e := v.Evidence
-	if e.Before == nil || v.writesDecide(e.Hashing) && e.Hashing.Utilisation <= 1 {
-		return nil // The simulation has no write limit.
+	if e.Before == nil || !layout.Lags(e.Before) && (e.After == nil || !layout.Lags(e.After)) {
+		return nil
 	}
-	if v.needsNoRemedy() && !e.Replayed && v.best.Poll == nil || v.Today == nil && v.best.Feasible && !e.Replayed {
-		return nil // It would show only the noise of short queues.
+	c := layout.NewLagChart("The simulated lag "+layout.LagTrend(e.Before)+" "+v.baselineName(), "The run has the worst traffic throughout.")
+	if e.Replayed {
+		c.Subtitle = "The run replays the input."
 	}
-	c := layout.NewLagChart("", v.runBasis())
-	run := v.runLength()
 	if v.Site.Live { // The page also has the measured lag, which can be of any size.
-		run += " (simulated, without the measured backlog)"
-		c.Subtitle += " It shows the worst partition, whereas the measured lag is the sum of all."
+		c.Subtitle += " It starts without a backlog and shows the worst partition, whereas the measured lag is the sum of all."
 	}
-	c.Title = fmt.Sprintf("%s, the lag reaches %s %s",
-		run, units.Plural(e.Before.LagMax, "record"), v.baselineName())
 	var tone reports.Tone
 	if v.toneOf(e.Hashing) == reports.Overloaded {
 		tone = reports.Overloaded
 	}
 	layout.AddLag(c, v.baselineName(), e.Before, tone)
 	if e.After != nil && (!v.isBaseline(v.best) || v.best.Poll != nil) {
-		c.Title += fmt.Sprintf(", and %s with the plan", units.FormatCount(e.After.LagMax))
+		c.Title += fmt.Sprintf(", and %s with the plan", layout.LagTrend(e.After))
 		layout.AddLag(c, "with the plan", e.After, reports.Recommended)
-	}
-	if !e.Replayed && e.Hashing.Utilisation > 1 {
-		c.Subtitle += " With overload, the lag grows for as long as that traffic lasts."
 	}
 	return c
 }

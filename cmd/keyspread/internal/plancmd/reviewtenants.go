@@ -281,18 +281,16 @@ func (v planView) surgeBasis() string {
 
 func (v planView) tenantChart() *reports.Chart {
 	r := v.tenants()
-	if r == nil || r.Surge == nil || !(cell.OrNaN(r.Surge.Unprotected.TenantP99MaxSeconds) > 0) {
+	if r == nil || r.Surge == nil || victims(r.Surge.Unprotected) == 0 {
 		return nil
 	}
-	c := layout.NewTenantChart("", v.surgeBasis()+" An overloaded consumer falls further behind for as long as that lasts.")
+	c := layout.NewTenantChart("", v.surgeBasis())
 	layout.AddTenantLatency(c, "no protection", r.Surge.Unprotected, "")
-	c.Title = fmt.Sprintf("After %s at %s times its peak, the largest tenant makes the others wait up to %s",
-		units.FormatSeconds(r.Surge.Unprotected.DurationSeconds), units.FormatNumber(r.Surge.Factor),
-		units.FormatSeconds(c.Dots[0].Value))
-	if r.Surge.Factor == 1 {
-		c.Title = fmt.Sprintf("After %s at the largest tenant's peak, the others wait up to %s",
-			units.FormatSeconds(r.Surge.Unprotected.DurationSeconds), units.FormatSeconds(c.Dots[0].Value))
+	peak := "its peak"
+	if r.Surge.Factor != 1 {
+		peak = units.FormatNumber(r.Surge.Factor) + " times its peak"
 	}
+	c.Title = fmt.Sprintf("At %s, the largest tenant delays %s", peak, v.delayedTenants(r.Surge.Unprotected))
 	if r.Surge.OthersOverload {
 		c.Subtitle += " Other tenants also overload a consumer by themselves."
 	}
@@ -305,9 +303,8 @@ func (v planView) tenantChart() *reports.Chart {
 		}
 		layout.AddTenantLatency(c, strategy.Label(p.Strategy), p, tone)
 	}
-	if best != nil && victims(r.Surge.Unprotected) > 0 {
-		c.Title += fmt.Sprintf(", or %s with %s", units.FormatSeconds(cell.OrNaN(best.TenantP99MaxSeconds)),
-			protectionName(best.Strategy))
+	if best != nil {
+		c.Title += ", but none with " + protectionName(best.Strategy)
 	}
 	return c
 }

@@ -407,8 +407,6 @@ func TestEvidenceVariants(t *testing.T) {
 			v.Evidence.Timeline.HotKeysChange = true
 			v.Window.Rate = 8
 		}},
-		{"fine", "simulated lag", func(v planView) { v.Evidence.Before = pageOf(t, "grow").Evidence.Before }},
-		{"new", "simulated lag", func(v planView) { v.Evidence.Before = pageOf(t, "grow").Evidence.Before }},
 		{"fine", "replayed lag", func(v planView) {
 			v.Evidence.Before = pageOf(t, "grow").Evidence.Before
 			v.Evidence.Replayed = true

@@ -69,7 +69,7 @@ func VerifyView(flags remedy.Flags, v *verify.Report) *reports.Document {
 		lag.Name = fmt.Sprintf("verify-lag-%d-%s-%d", i+1, c.Simulated.Strategy, c.Partitions)
 		measuredLag := layout.AddLag(lag, "measured", c.Measured.Result, "")
 		simulatedLag := layout.AddLag(lag, "simulated", c.Simulated.Result, "")
-		lag.Title = fmt.Sprintf("With %s, the lag reaches %s, against %s in a simulated run",
+		lag.Title = fmt.Sprintf("With %s, the lag of this run reaches %s, against %s in its simulation",
 			c.Simulated.Title, units.Plural(measuredLag, "record"), units.FormatCount(simulatedLag))
 		d.AddChart(lag)
 	}

@@ -108,9 +108,14 @@ func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 // tenantLatency is the metric of the tenants that are not noisy.
 const tenantLatency = "tenantP99MaxSeconds"
 
+func delayed(r *scenario.Row) float64 { return cell.OrNaN(r.Value("victims")) }
+
 // tenantChart is for the first count, because a row for each strategy at each count would be too many.
 func (v simulation) tenantChart() *reports.Chart {
-	title := v.contrast("The other tenants wait", func(r *scenario.Row) string { return p99(r, tenantLatency) })
+	if !slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return delayed(r) > 0 }) {
+		return nil
+	}
+	title := v.contrast("The number of delayed tenants is", func(r *scenario.Row) string { return units.FormatNumber(delayed(r)) })
 	c := layout.NewTenantChart(title, v.Subtitle)
 	for _, r := range v.Results {
 		name := v.Name(r)
@@ -128,13 +133,16 @@ func (v simulation) tenantChart() *reports.Chart {
 }
 
 func (v simulation) lagChart(results []*scenario.Row) *reports.Chart {
-	title := v.contrast("The lag reaches", func(r *scenario.Row) string { return units.Plural(r.LagMax, "record") })
+	if !slices.ContainsFunc(results, func(r *scenario.Row) bool { return layout.Lags(r.Result) }) {
+		return nil
+	}
+	title := v.contrast("The lag", func(r *scenario.Row) string { return layout.LagTrend(r.Result) })
 	c := layout.NewLagChart(title, v.Subtitle)
 	for _, r := range results {
 		layout.AddLag(c, v.Name(r), r.Result, "")
 	}
 	if results[0].Runs > 1 || results[0].Timings > 1 {
-		c.Subtitle += " The title has the median of several runs, and the lines show one of them."
+		c.Subtitle += " A peak in the title is the median of several runs, and the lines show one of them."
 	}
 	return c
 }
@@ -172,6 +180,11 @@ func (v simulation) sweepTitle(m metrics.Metric) string {
 		return ""
 	}
 	byValue := func(a, b *scenario.Row) int { return cmp.Compare(*a.Value(m.Name), *b.Value(m.Name)) }
+	// The latency of an overloaded row only reflects the length of the run, unless the other tenants are protected.
+	grows := func(r *scenario.Row) bool {
+		return m.Unit == units.KindSeconds && !r.KeepsUp() && (m.Name != tenantLatency || delayed(r) != 0)
+	}
+	lowest, highest := slices.MinFunc(rows, byValue), slices.MaxFunc(rows, byValue)
 	with := func(r *scenario.Row) string {
 		text := fmt.Sprintf("%s (%s)", m.Unit.Format(*r.Value(m.Name)), v.sweptName(r, ""))
 		if slices.Contains(r.IncompleteLatencies, m.Name) {
@@ -179,8 +192,13 @@ func (v simulation) sweepTitle(m metrics.Metric) string {
 		}
 		return text
 	}
-	return fmt.Sprintf("The %s ranges from %s to %s", m.Label,
-		with(slices.MinFunc(rows, byValue)), with(slices.MaxFunc(rows, byValue)))
+	switch {
+	case grows(lowest):
+		return fmt.Sprintf("The %s keeps growing, even at best (%s)", m.Label, v.sweptName(lowest, ""))
+	case grows(highest):
+		return fmt.Sprintf("The %s is %s at best, and keeps growing at worst (%s)", m.Label, with(lowest), v.sweptName(highest, ""))
+	}
+	return fmt.Sprintf("The %s ranges from %s to %s", m.Label, with(lowest), with(highest))
 }
 
 // sweepCharts plots every row against one swept parameter, if that is numeric. The title is that of the utilisation.
@@ -253,13 +271,4 @@ func sweepValue(s string) (float64, units.Kind) {
 		return r.PerSecond, units.KindRate
 	}
 	return math.NaN(), units.KindNumber
-}
-
-// p99 formats a latency metric, which may be only a lower bound.
-func p99(r *scenario.Row, metric string) string {
-	latency := units.FormatSeconds(cell.OrNaN(r.Value(metric)))
-	if r.Value(metric) != nil && slices.Contains(r.IncompleteLatencies, metric) {
-		return "at least " + latency
-	}
-	return latency
 }

@@ -39,6 +39,7 @@ func NewChurnChart(from int, points []reports.Point) *reports.Chart {
 
 // NewTenantChart returns a chart for [AddTenantLatency].
 func NewTenantChart(title, subtitle string) *reports.Chart {
+	subtitle += " Behind an overloaded consumer, the wait grows with the length of the run."
 	x := LogAxis("worst p99 of other tenants", units.KindSeconds)
 	return &reports.Chart{Name: "tenants", Title: title, Subtitle: subtitle, X: x}
 }
@@ -71,4 +72,33 @@ func AddLag(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) (
 		}
 	}
 	return highest
+}
+
+// Lags reports whether a run has more lag than the noise of short queues, which is not worth a chart.
+func Lags(r *bench.Result) bool { return r.LagEpisodes > 0 || overloaded(r) }
+
+func overloaded(r *bench.Result) bool { return r.Utilisation > 1 || !r.KeepsUp() }
+
+// LagTrend continues a title that starts with "The lag". If an overload still builds up lag when the traffic ends, the height
+// would only reflect the length of the run, so the result has the rate of growth instead.
+func LagTrend(r *bench.Result) string {
+	// The lag of a consumer's partitions rises in turns, so the highest point need not be the last. With a lower share of the
+	// run, a burst that is already draining would count as growth.
+	const late = 0.8
+	var peak, half bench.SeriesPoint
+	for _, p := range r.Series {
+		if p.LagMax >= peak.LagMax {
+			peak = p
+		}
+	}
+	if !overloaded(r) || peak.Seconds < late*r.DurationSeconds {
+		return "peaks at " + units.Plural(r.LagMax, "record")
+	}
+	peak.Seconds = min(peak.Seconds, r.DurationSeconds)
+	for _, p := range r.Series { // The overload may have begun late, so the rate is that of the upper half of the rise.
+		if p.Seconds < peak.Seconds && p.LagMax <= peak.LagMax/2 {
+			half = p
+		}
+	}
+	return "grows by " + units.FormatRate(units.Round(float64(peak.LagMax-half.LagMax)/(peak.Seconds-half.Seconds), 2))
 }
