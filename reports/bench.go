@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // A Benchmark is one line in the Go benchmark format (https://go.dev/design/14313-benchmark-format).
@@ -31,8 +33,10 @@ func encodeBench(w io.Writer, d *Document) error {
 	if len(d.Benchmarks) == 0 {
 		return errors.New("this result has no benchmark form; use JSON")
 	}
-	for _, text := range d.Blockers() { // This is a configuration line, which benchstat shows above its tables.
-		fmt.Fprintf(w, "blocker: %s\n", EscapeText(text))
+	for _, f := range d.AllFindings() {
+		if f.Severity == finding.Blocker { // This is a configuration line, which benchstat shows above its tables.
+			fmt.Fprintf(w, "blocker-%s: %s\n", EscapeText(string(f.Code)), EscapeText(f.Text))
+		}
 	}
 	declared := map[string]bool{}
 	var lines []string

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/perf/benchfmt"
 	"golang.org/x/perf/benchproc"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
@@ -241,7 +242,7 @@ func addRemarks(d *reports.Document, functions []string, content string) (method
 		switch {
 		case seen[line], kind == "about":
 		case kind == "blocker":
-			d.Summary = slices.Insert(d.Summary, 0, remark)
+			d.Findings = append(d.Findings, reports.Finding{Code: finding.Code(subject), Severity: finding.Blocker, Text: remark})
 		case kind == "missing":
 			d.Summarize("%s", remark)
 		case i >= 0:

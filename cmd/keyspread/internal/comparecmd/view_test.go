@@ -68,7 +68,7 @@ func TestPages(t *testing.T) {
 			"BenchmarkMine/workload=clicks/strategy=bound 1 0.6 utilisation 0 split-share\n" +
 			"about-mine: strategy=guess list=false partitioner=true\nabout-other: strategy=spray list=true\n",
 		"workload": withoutRuns(ownSuite, "clicks", "more", "loud"),
-		"stores": "goos: linux\ngoarch: arm64\ncpu: M\nblocker-disk: Full.\nnote-all: In general.\nnote-dedup: About stores.\n" +
+		"stores": "goos: linux\ngoarch: arm64\ncpu: M\nnote-all: In general.\nnote-dedup: About stores.\n" +
 			claimRuns(`
 			sql new 900  sql batch 100  sql redelivered 500  two-tier-sql new 800  two-tier-sql redelivered 20
 			log new 600  log batch 300  log-no-fsync new 100  log-no-fsync batch 90`),
@@ -89,6 +89,11 @@ func TestPages(t *testing.T) {
 		}
 		cmdtest.Golden(t, "page-"+name, text)
 	}
+}
+
+func TestBlockerOfASimulationWithdrawsTheConclusions(t *testing.T) {
+	page := showBenchmarks(t, "blocker-wrong-client: Doubt.\n"+ownSuite).Page()
+	assert.DeepEqual(t, page.Summary, []string{"No reliable answer: Doubt."})
 }
 
 func TestFurtherConclusions(t *testing.T) {
