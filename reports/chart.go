@@ -229,15 +229,19 @@ func (c *Chart) AddPoint(name string, x, y float64) *Line {
 	return &c.Lines[i]
 }
 
-// AddChart appends c unless it is nil or has nothing to show: no data, only lines or dots at zero, or a heat map in which
-// nothing moves.
+// AddChart appends c unless it is nil or has nothing to show: no data, lines that all stay at one height, dots that are all
+// zero, or a heat map in which nothing moves.
 func (d *Document) AddChart(c *Chart) {
 	if c == nil {
 		return
 	}
-	rises := func(l Line) bool { return slices.ContainsFunc(l.Points, func(p Point) bool { return p.Y != 0 }) }
-	if len(c.Marks)+len(c.Loads)+len(c.Bars)+len(c.Panels) > 0 || c.Table != nil || c.Grid != nil ||
-		slices.ContainsFunc(c.Lines, rises) ||
+	heights := map[float64]bool{}
+	for _, l := range c.Lines {
+		for _, p := range l.Points {
+			heights[p.Y] = true
+		}
+	}
+	if len(c.Marks)+len(c.Loads)+len(c.Bars)+len(c.Panels) > 0 || c.Table != nil || c.Grid != nil || len(heights) > 1 ||
 		slices.ContainsFunc(c.Dots, func(dot Dot) bool { return dot.Value != 0 }) ||
 		c.HeatMap != nil && slices.ContainsFunc(c.HeatMap.Cells, func(cell HeatCell) bool { return cell.Row != cell.Column }) {
 		d.Charts = append(d.Charts, c)

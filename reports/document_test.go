@@ -105,7 +105,7 @@ func TestStreamedTable(t *testing.T) {
 func TestChartWithNothingToShowIsLeftOut(t *testing.T) {
 	for x, want := range []int{0, 3} {
 		var d Document
-		d.AddChart(&Chart{Lines: []Line{{Points: []Point{{1, 0}, {2, float64(x)}}}}})
+		d.AddChart(&Chart{Lines: []Line{{Points: []Point{{1, 3}, {2, 3 + float64(x)}}}}})
 		d.AddChart(&Chart{Dots: []Dot{{}, {Value: float64(x)}}})
 		d.AddChart(&Chart{HeatMap: &HeatMap{Cells: []HeatCell{{Column: x, Value: 5}}}})
 		assert.Equal(t, len(d.Charts), want)
