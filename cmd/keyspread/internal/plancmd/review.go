@@ -34,9 +34,8 @@ func Review(page *ReviewPage) *reports.Document {
 	v.forReview = true
 	d := v.opening(v.tenantSummary())
 	if d.Decision != nil {
-		d.Sections = []*reports.Document{v.remedySection(), v.evidenceSection(), v.tenantSection(), v.stepSection()}
+		d.Sections = []*reports.Document{v.remedySection(), v.evidenceSection(), v.tenantSection(), v.stepSection(), v.assumptionSection(page)}
 	}
-	d.Sections = append(d.Sections, v.assumptionSection(page))
 	d.Sections = slices.DeleteFunc(d.Sections, func(s *reports.Document) bool { return s == nil })
 	return d
 }
@@ -46,22 +45,23 @@ func ShortReview(page *ReviewPage) *reports.Document {
 	v := page.view()
 	v.forReview = true
 	d := v.opening(words.Join(" ", v.tenantVerdicts()...)) // There is no section about the tenants.
-	if d.Decision != nil {
-		remedies := v.remedySection()
-		// The evidence shows why the plan works and, if there is room, the cause.
-		reason := v.capacityChart()
-		if v.best.Choice == plan.PerTenant {
-			reason = v.tenantChart()
-		} else if v.Today == nil { // The opening has the capacity.
-			reason = v.comparisonChart()
-		} else if v.best.Choice.Routes() || v.Oversized != nil { // The count is not the point.
-			reason = nil
-		}
-		remedies.AddChart(v.ofTopic(reason))
-		remedies.AddChart(v.ofTopic(v.trafficChart()))
-		remedies.Charts = layout.First(remedies.Charts, 3-len(d.Charts))
-		d.Sections = append(d.Sections, remedies)
+	if d.Decision == nil {
+		return d
 	}
+	remedies := v.remedySection()
+	// The evidence shows why the plan works and, if there is room, the cause.
+	reason := v.capacityChart()
+	if v.best.Choice == plan.PerTenant {
+		reason = v.tenantChart()
+	} else if v.Today == nil { // The opening has the capacity.
+		reason = v.comparisonChart()
+	} else if v.best.Choice.Routes() || v.Oversized != nil { // The count is not the point.
+		reason = nil
+	}
+	remedies.AddChart(v.ofTopic(reason))
+	remedies.AddChart(v.ofTopic(v.trafficChart()))
+	remedies.Charts = layout.First(remedies.Charts, 3-len(d.Charts))
+	d.Sections = append(d.Sections, remedies)
 	for _, s := range []*reports.Document{v.stepSection(), v.assumptionSection(page)} {
 		if s != nil {
 			s.Tables = nil
