@@ -92,6 +92,9 @@ type simulation struct{ comparison.View }
 func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	name, r := o.Scenario.Name, o.Results[0]
 	v := simulation{comparison.NewView(&reports.Document{Title: words.Join(": ", "Simulation", name), Result: o}, o)}
+	if name == words.UnnamedTopic {
+		v.Title = "Simulation"
+	}
 	v.Findings = words.RowFindings(flags, o.Results, func(r *scenario.Row) (string, []finding.Finding) {
 		return v.Name(r), r.Findings
 	})
