@@ -226,26 +226,26 @@ func TestReviewDecides(t *testing.T) {
 		charts string
 	}{
 		"demo": {demo + " --allow-reorder", reports.Overloaded, `editor-603.*overflow.*Keep 12 partitions and 12 consumers.*may reorder any key`,
-			"comparison balance traffic capacity lag tenants"},
+			"remedies balance traffic capacity lag tenants"},
 		"no plan": {demo + " --tenant -", reports.Overloaded, `No plan keeps every key in order.*out of order \(overflow\)`,
-			"comparison balance traffic capacity lag"},
+			"remedies balance traffic capacity lag"},
 		"healthy": {airports + "9000/s", reports.Fine, `Keep 12 partitions.*kept for every key`,
 			"balance churn traffic capacity"},
 		"uneven": {airports + "20000/s", reports.Overloaded, `125%.*uneven.*Pin .*stop for about 15 min`,
-			"comparison balance traffic capacity lag"},
+			"remedies balance traffic capacity lag"},
 		"growth": {airports + "20000/s --choice partitions", reports.Overloaded,
 			`times faster.*If you cannot, grow.*cannot be undone.*stop for about 15 min`,
-			"comparison balance churn traffic capacity lag"},
+			"remedies balance churn traffic capacity lag"},
 		"above the limit": {airports + "15000/s", reports.AtRisk, `94%.*above the limit`,
-			"comparison balance traffic capacity"},
+			"remedies balance traffic capacity"},
 		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", reports.AtRisk, `After growth.*125%`,
-			"comparison balance traffic capacity lag"},
+			"remedies balance traffic capacity lag"},
 		"compacted": {airports + "20000/s --compacted", reports.Overloaded, `must not move`,
-			"comparison balance churn traffic capacity lag"},
+			"remedies balance churn traffic capacity lag"},
 		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", reports.Overloaded,
 			`equal shares.*threads each.*one consumer down`, "balance churn capacity lag"},
 		"share group": {airports + "20000/s --choice share-group", reports.Overloaded, `share group of 36.*kept for no key`,
-			"comparison balance traffic capacity lag"},
+			"remedies balance traffic capacity lag"},
 		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*run 6 consumers.*one consumer down`,
 			"capacity balance churn"},
 	} {
@@ -386,7 +386,7 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 			assert.Check(t, slices.ContainsFunc(c.Lines, func(l reports.Line) bool { return slices.Contains(l.Points, at) }))
 			assert.Check(t, is.Contains(c.Title, units.FormatRate(at.Y)))
 			assert.Check(t, is.Equal(c.Levels[0].Y, a.Demand.PeakRate))
-		case c.Name == "comparison" && a.Plans[0].Feasible:
+		case c.Name == "remedies" && a.Plans[0].Feasible:
 			best := a.Plans[0]
 			cells := c.Table.Rows[slices.IndexFunc(c.Table.Rows, func(r reports.BarRow) bool { return r.Stated })].Cells
 			for i, want := range []float64{best.Utilisation, *best.SplitShare, *best.RecordsMovedShare} {

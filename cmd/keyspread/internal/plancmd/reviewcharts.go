@@ -287,7 +287,7 @@ func (v planView) comparisonChart() *reports.Chart {
 	if v.LostOrder != "" || v.hasOldKey() { // The rows know only the finished new keys, and would call a lost order kept.
 		return nil
 	}
-	c, subject := v.utilisationChart("comparison")
+	c, subject := v.utilisationChart("remedies")
 	c.Wide = true
 	c.Table = &reports.BarTable{Columns: layout.ComparisonColumns("today")}
 	c.Table.Columns[0].Label = "utilisation of the busiest " + subject
