@@ -31,6 +31,7 @@ var (
 	namedYAMLBlock = regexp.MustCompile("(?ms)^```yaml\n(# (\\S+)\n.*?)^```\n")
 	generatedBlock = regexp.MustCompile(`(?s)(<!-- generated: (\w+) -->\n).*?(<!-- end -->)`)
 	localLink      = regexp.MustCompile(`\]\(([^):#]+)[)#]`)
+	tableCommand   = regexp.MustCompile(`(?m)^\w.*\? \| ` + "`(.+?)`") // follows a question
 	makeCommand    = regexp.MustCompile("(?m)(?:^|`)make ([a-z-]+)")
 )
 
@@ -91,8 +92,15 @@ func checkCommands(t *testing.T, page string, figures []string) {
 	dir := exampleDirectory(t, text)
 	text = consoleBlock.ReplaceAllStringFunc(text, func(block string) string { return runBlock(t, dir, block) })
 	checkGolden(t, page, text)
+	for _, command := range tableCommand.FindAllStringSubmatch(text, -1) {
+		shell(t, dir, "keyspread "+command[1]+" || [ $? = 3 ]") // The demo's group lags.
+	}
 	for _, figure := range figures {
-		checkGolden(t, figure, readText(t, filepath.Join(dir, "slides", filepath.Base(figure))))
+		drawn := filepath.Join(dir, filepath.Base(figure))
+		if strings.Contains(text, "--figures slides") {
+			drawn = filepath.Join(dir, "slides", filepath.Base(figure))
+		}
+		checkGolden(t, figure, readText(t, drawn))
 	}
 }
 
@@ -151,6 +159,12 @@ func TestGuideIndex(t *testing.T) {
 		}
 		return err
 	}))
+}
+
+// The README takes about five minutes to read.
+func TestREADMEIsShort(t *testing.T) {
+	words := len(strings.Fields(readText(t, "../../README.md")))
+	assert.Check(t, words <= 1300, "the README has %d words", words)
 }
 
 // exampleDirectory returns a directory with a file for each YAML block that starts with "# NAME".
