@@ -427,10 +427,13 @@ func (c Columns) missingColumnError(r role, header []string) *ReadError {
 }
 
 func (c Columns) noKeyError(header []string) *ReadError {
-	return &ReadError{
-		Field: "header", Problem: "no column is named key, the columns are " + quoteList(header, shownColumns),
-		Fix: "choose the key column, as in " + c.suggest(header, keyRole),
+	c.Key = c.guess(header, keyRole)
+	fix := "choose the key column, as in " + c.flags()
+	// With the key alone, the next attempt would only ask about the other column.
+	if len(header) == 2 && c.Count == "" && !c.hasRole(header, 1) && meaningOf(header[1]) == unknown {
+		fix += "; if the other column is a count, add " + Columns{Count: selector(header, 1)}.flags()
 	}
+	return &ReadError{Field: "header", Problem: "no column is named key, the columns are " + quoteList(header, shownColumns), Fix: fix}
 }
 
 // noPairError reports that the key or partition column is missing where both are required.

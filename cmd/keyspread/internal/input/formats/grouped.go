@@ -36,7 +36,7 @@ const (
 	recordCount
 )
 
-const countedNouns = `(event|request|req|message|msg|record|row|hit|order|call|click|view|edit|download|transaction|op)`
+const countedNouns = `(event|request|req|message|msg|record|row|hit|order|call|click|view|edit|download|transaction|txn|op)`
 
 var (
 	// These match all letters of a name, without digits and punctuation. So num_events and msgs_per_sec match, whereas

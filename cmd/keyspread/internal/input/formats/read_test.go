@@ -186,7 +186,7 @@ func TestReadErrors(t *testing.T) {
 		{label: "key that the encoding rejects", options: encoded(t, "int32"), input: "key,count\n7,1\nx7,1\n", want: `orders.csv:3:1: key "x7": not a decimal integer, which int32 requires; the key encoding is int32: choose the encoding that matches the keys, or skip bad lines with --skip-bad 1`},
 		{label: "bare key that the encoding rejects", name: "-", options: encoded(t, "int32"), input: "7\n\n", want: `standard input:2:1: key "": not a decimal integer, which int32 requires; the key encoding is int32: choose the encoding that matches the keys, or skip bad lines with --skip-bad 1`},
 		{label: "long text", input: "key,count\na," + long + "\n", want: `orders.csv:2:3: count "` + long[:60] + `…": not a whole number of records; write digits only`},
-		{label: "no key column", input: "id,total\na,1\n", want: `orders.csv:1: header: no column is named key, the columns are "id", "total"; choose the key column, as in --key id`},
+		{label: "no key column", input: "id,logins\na,1\n", want: `orders.csv:1: header: no column is named key, the columns are "id", "logins"; choose the key column, as in --key id; if the other column is a count, add --columns count=logins`},
 		{label: "two key columns", input: "key,count,Key\na,1,b\n", want: `orders.csv:1: duplicate column "Key"; rename one of them`},
 		{label: "five columns without a header", input: "a,1,2,3,4\n", want: `orders.csv:1: no header names the key column, the first row is "a", "1", "2", "3", "4"; choose it by position, as in --key 1 if the first key is "a"`},
 		{label: "semicolons", options: Options{Format: CSV}, input: "key;count\na;1\n", want: `orders.csv:1: "key;count": separated by semicolons, not by commas; remove --input-format`},
