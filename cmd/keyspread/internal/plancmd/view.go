@@ -222,7 +222,7 @@ func legend(plans []*plan.Proposal) (notes words.Clauses) {
 	has := func(property func(*plan.Proposal) bool) bool { return slices.ContainsFunc(plans, property) }
 	notes.Add(has(func(p *plan.Proposal) bool { return p.SplitsAnyKey && p.SplitShare != nil }), layout.AnyKeyMeaning)
 	notes.Add(has(func(p *plan.Proposal) bool { return p.NeedsSameHotKeys }),
-		"Unknown risk: a list holds only while the same keys stay hot, which this input cannot show.")
+		"Unknown risk: a list of keys works only while those keys stay hot, which this input cannot show.")
 	return notes
 }
 
@@ -240,7 +240,7 @@ func (v planView) backtestCell(p *plan.Proposal) reports.Cell {
 
 var obstacleVerdicts = map[plan.Obstacle]string{
 	plan.KeyTooLarge: "one key is too large", plan.Overloaded: "overloaded", plan.OtherCount: "not the proposed count",
-	plan.KeysMustStay: "keys must not move", plan.OtherClient: "not with this client", plan.BreaksOrder: "order is required",
+	plan.KeysMustStay: "keys must not move", plan.OtherClient: "not with this client", plan.BreaksOrder: "gives up order",
 	plan.TooSlow: "latency too high", plan.Contradicted: "fails in simulation",
 }
 

@@ -296,6 +296,8 @@ func (v planView) order() string {
 		return "kept for every new key, if the switch follows the steps"
 	case v.changeTo(p).Pauses():
 		return "kept for every key, if the switch follows the steps"
+	case p.Threads > 1: // An ordinary thread pool does not.
+		return "kept for every key, if the threads process each key's records one at a time"
 	}
 	return "kept for every key"
 }

@@ -30,16 +30,13 @@ func (f *File) chooseSalts() {
 	f.Salts = chosen
 }
 
-// remedyCell names the remedy of a row. Without "chosen", a reader would expect the row's load from #0, #1, #2 and so on.
-// Without "pinned", the reader would expect it from salting alone.
+// remedyCell names the remedy of a row, as simulate does. Without "chosen", a reader would expect the row's load from #0, #1,
+// #2 and so on.
 func remedyCell(p *plan.Proposal) reports.Cell {
-	switch {
-	case p.Choice != plan.Salted:
-		return choiceCell(p)
-	case len(steps.SaltedKeys(p)) < len(p.HotKeys):
-		return cell.Text("remedy", "salted, pinned")
+	if p.Choice == plan.Salted {
+		return cell.Text("remedy", "salted, chosen")
 	}
-	return cell.Text("remedy", "salted, chosen")
+	return choiceCell(p)
 }
 
 // briefSalts gives the salts of a salted recommendation, or says why it has none.
