@@ -3,8 +3,11 @@ package main
 import (
 	"cmp"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scancmd"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -42,6 +45,9 @@ func defineScan(r *runner) action {
 	r.chartFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
+		if path := r.cli.Args().First(); input.IsFile(path) && !r.isSet("bootstrap-server", "command-config", "X") {
+			return nil, exit.Usagef("scan reads a live topic; for the hot keys of a file, use keyspread spread %s --verbose", words.ShellQuote(path))
+		}
 		o.Args = r.args
 		o.StatedTop = r.isSet("top")
 		o.StatedFormat = r.isSet("format")
