@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
 	"path/filepath"
 	"reflect"
@@ -148,8 +149,6 @@ func (o *option) apply(r *runner) error {
 	name := o.names[0]
 	var values []string
 	switch set := r.isSet(name); {
-	case set && o.needs != "" && !r.isSet(o.needs):
-		return exit.Usagef("--%s also needs --%s: %s", name, o.needs, r.option(o.needs).usage)
 	case o.repeatable:
 		values = r.cli.StringSlice(name)
 	case set:
@@ -163,6 +162,9 @@ func (o *option) apply(r *runner) error {
 		if err := o.set(value); err != nil {
 			return exit.Usagef("--%s: %w", name, err)
 		}
+	}
+	if r.isSet(name) && o.needs != "" && !r.isSet(o.needs) {
+		return exit.Usagef("--%s also needs --%s: %s", name, o.needs, r.option(o.needs).usage)
 	}
 	return nil
 }
@@ -179,6 +181,7 @@ type typedLine struct {
 type typedFlag struct {
 	name, value string
 	hasValue    bool
+	short       bool // written with one dash
 }
 
 // parse finds the deepest subcommand that args start with, and separates its flags from its arguments.
@@ -193,6 +196,7 @@ func (c command) parse(parent string, args []string) typedLine {
 		l.args = args
 		return l
 	}
+	l.runner.cli = cli.NewContext(new(cli.App), new(flag.FlagSet), nil) // Parsing one flag can ask about others.
 	c.define(l.runner)
 	for len(args) > 0 {
 		arg := args[0]
@@ -203,7 +207,7 @@ func (c command) parse(parent string, args []string) typedLine {
 			l.args = append(l.args, arg)
 			continue
 		}
-		var f typedFlag
+		f := typedFlag{short: arg[1] != '-'}
 		f.name, f.value, f.hasValue = strings.Cut(strings.TrimLeft(arg, "-"), "=")
 		takesNext := len(args) > 0 && !isFlag(args[0]) // For an unknown flag, this is a guess.
 		if o := l.runner.option(f.name); o != nil {
@@ -243,24 +247,24 @@ func (l *typedLine) flagsFirst() ([]string, error) {
 	}
 	args := strings.Fields(l.runner.path)
 	for i, f := range l.flags {
-		o, flag := l.runner.option(f.name), dashed(f.name)
+		o, text := l.runner.option(f.name), dashed(f.name)
 		_, notNumber := strconv.ParseFloat(f.name, 64)
 		_, notBool := strconv.ParseBool(f.value)
 		switch {
 		case notNumber == nil:
 			return nil, exit.Usagef("unknown flag -%s; put negative keys after --", f.name)
 		case o == nil:
-			return nil, exit.Usagef("unknown flag %s", flag)
+			return nil, exit.Usagef("unknown flag %s", text)
 		case l.index(f.name) < i && !o.repeatable: // urfave/cli would silently drop the first value.
-			return nil, exit.Usagef("%s is given twice; give it once, with commas if it takes a list", flag)
+			return nil, exit.Usagef("%s is given twice; give it once, with commas if it takes a list", text)
 		case o.placeholder == "" && f.hasValue && notBool != nil:
-			return nil, exit.Usagef("%s: %q is not true or false; give the flag without a value", flag, f.value)
+			return nil, exit.Usagef("%s: %q is not true or false; give the flag without a value", text, f.value)
 		case o.placeholder != "" && !f.hasValue:
-			return nil, exit.Usagef("%s needs a value", flag)
+			return nil, exit.Usagef("%s needs a value", text)
 		case f.hasValue:
-			flag += "=" + f.value
+			text += "=" + f.value
 		}
-		args = append(args, flag)
+		args = append(args, text)
 	}
 	return slices.Concat(args, []string{"--"}, l.args), nil
 }

@@ -24,7 +24,7 @@ var ourWord = map[string]string{
 	"from": "partitions", "p": "to", "partitions": "to", "members": "consumers", "throughput": "rate",
 	"strategy": "choice", "steps": "verbose", "consumer-group": "group", "random-seed": "seed",
 	"hot-key": "top-key", "hot-tenant": "top-tenant", "skew": "zipf", "salting": "salted", "file": "input", "keys": "key",
-	"partitioner": "client", "murmur2": "java",
+	"partitioner": "client", "murmur2": "java", "null-keys": "nullShare", "key-type": "key-encoding", "long": "int64",
 	"b": "bootstrap-server", "brokers": "bootstrap-server", "t": "topic", "F": "command-config",
 }
 
@@ -61,8 +61,8 @@ func (c command) advise(typed typedLine) string {
 		l = c.parse("", slices.Concat(strings.Fields(l.runner.path)[1:], meant, l.args[1:]))
 	}
 	fixed, unknown := correct(l)
-	if flags := similar(unknown, l.optionNames()); len(flags) > 1 {
-		return "Did you mean --" + strings.Join(flags, " or --") + "?"
+	if flags := l.flagsLike(unknown); flags != "" {
+		return "Did you mean " + flags + "?"
 	}
 	// These two commands take the same question, so one may have what the other lacks.
 	other := map[string]string{"keyspread plan": "simulate", "keyspread simulate": "plan"}[l.runner.path]
@@ -71,6 +71,9 @@ func (c command) advise(typed typedLine) string {
 		moved.args, moved.flags = l.args, l.flags
 		if moved, stillUnknown := correct(moved); stillUnknown == "" {
 			return "Try: " + moved.text()
+		}
+		if flags := moved.flagsLike(unknown); flags != "" {
+			return fmt.Sprintf("Did you mean %s %s?", moved.runner.path, flags)
 		}
 	}
 	switch {
@@ -151,13 +154,16 @@ func (c *correction) placeArgument(arg string) (flags []typedFlag) {
 	isInput := c.takesDescription() && !input.IsFile(arg)
 	switch {
 	case isInput && notCounts == nil:
-		return []typedFlag{{"partitions", arg, true}}
+		return []typedFlag{{name: "partitions", value: arg, hasValue: true}}
 	case isInput && (traffic.IsKeySpace(arg) || traffic.MistakenKeySpace(arg) != nil):
 		for field := range strings.SplitSeq(strings.Trim(arg, ","), ",") {
 			if name, value, named := strings.Cut(field, "="); !named || traffic.IsKeySpace(field) {
 				c.fields = append(c.fields, field)
 			} else if !c.placeField(name+"s", value) { // tenant=30 is a count, unlike --tenant.
-				flags = append(flags, typedFlag{name, value, true})
+				if _, err := traffic.ParseKeySpace("keys=" + value); err == nil && c.fields == nil && c.runner.option(name) == nil {
+					name = "keys" // as in devices=80k
+				}
+				flags = append(flags, typedFlag{name: name, value: value, hasValue: true})
 			}
 		}
 	default:
@@ -174,10 +180,12 @@ func (c *correction) placeFlag(f typedFlag) bool {
 	format := c.runner.option("format")
 	switch meant := similar(f.name, c.optionNames()); {
 	case word == "key" && c.command.args == "[KEY...]" && len(c.args) == 0 && c.typed.index("detect") < 0, word == "input":
-		c.args = append(c.args, strings.Split(f.value, ",")...)
+		c.args = append(c.args, f.value)
 	case f.name == "set" && !slices.Contains(config.Fields(scenario.Scenario{}), path) && c.placeSetting(path, setting):
 	case c.runner.option(f.name) != nil && (f.value == "" || c.runner.option(f.name).placeholder == ""):
 		c.flags = append(c.flags, f)
+	case f.name == "to" && c.accepts("to-client", f.value):
+		c.add("to-client", f.value)
 	case c.runner.option(f.name) != nil:
 		c.add(f.name, f.value)
 	case word == "bootstrap-server" && c.runner.option("command-config") != nil && c.runner.option(word) == nil:
@@ -186,12 +194,18 @@ func (c *correction) placeFlag(f typedFlag) bool {
 	case word == "topic" && c.runner.option("command-config") != nil && c.runner.option(word) == nil:
 		c.topic = f.value
 	case c.placeField(f.name, f.value), c.placeField(word, f.value), c.placeSetting(f.name, f.value):
-	case f.name == "to" && c.runner.option("partitions") != nil:
+	case c.runner.option(word) == nil && c.placeSetting(word, f.value):
+	case f.name == "to" && c.accepts("partitions", f.value):
 		c.to = f.value
-	case strings.TrimRight(f.name, digits+",") == "p" && c.runner.option("p") != nil && !f.hasValue: // -p12, but not --p99 2s
+	case strings.TrimRight(f.name, digits+",") == "p" && c.runner.option("p") != nil && f.short: // -p12, but not --p99
 		c.add("partitions", f.name[1:])
+		return c.release(f)
 	case format != nil && slices.Contains(strings.Split(format.usage, ", "), f.name):
 		c.add("format", f.name)
+		if strings.HasSuffix(f.value, "."+f.name) && !input.IsFile(f.value) { // An existing file may be the input.
+			c.add("output", f.value)
+			return true
+		}
 		return c.release(f)
 	case len(meant) != 1:
 		return false
@@ -201,10 +215,18 @@ func (c *correction) placeFlag(f typedFlag) bool {
 			return on
 		}
 		return c.release(f)
+	case !c.accepts(meant[0], f.value):
+		return false
 	default:
-		c.add(meant[0], cmp.Or(f.value, c.runner.option(meant[0]).placeholder))
+		c.add(meant[0], f.value)
 	}
 	return true
+}
+
+// accepts reports whether the command has a flag that takes a value. For example, --from 2026-01-01 is no partition count.
+func (c *correction) accepts(name, value string) bool {
+	o := c.runner.option(name)
+	return o != nil && o.set(cmp.Or(ourWord[value], value)) == nil
 }
 
 // release places the argument that was taken for the value of a flag, and reports whether that argument has a place.
@@ -224,11 +246,11 @@ func (c *correction) release(f typedFlag) bool {
 func (c *correction) add(name, value string) {
 	if name == "strategy" && !strings.Contains(value, ",") {
 		value = cmp.Or(cmp.Or(similar(value, scenario.Strategies().Names())...), value)
-	} else if name == "client" && ourWord[value] == defaultClient {
-		value = defaultClient
+	} else if name == "client" || name == "key-encoding" {
+		value = cmp.Or(ourWord[value], value)
 	}
 	if i := c.index(name); i < 0 || name != "partitions" && name != "strategy" {
-		c.flags = append(c.flags, typedFlag{name, value, true})
+		c.flags = append(c.flags, typedFlag{name: name, value: value, hasValue: true})
 	} else if !slices.Contains(strings.Split(c.flags[i].value, ","), value) {
 		c.flags[i].value += "," + value
 	}
@@ -307,13 +329,23 @@ func (c *correction) complete() {
 	writes := c.runner.option("dry-run") != nil || c.runner.option("journal") != nil
 	hasNoTimes := c.fields != nil || len(c.args) == 0
 	switch {
+	case writes: // An example must not reach the user's cluster or journal.
 	case len(c.args)+len(c.flags) == 0:
 		c.args, c.flags = example.args, example.flags
-	case len(c.args) == 0 && needsArgument && !writes: // An example must not reach the user's cluster or journal.
+	case len(c.args) == 0 && needsArgument:
 		c.args = example.args
 	case c.command.name == "plan" && hasNoTimes && c.index("rate", "consumer-rate", "processing-time", "base") < 0:
 		c.flags = append(c.flags, example.flags...)
 	}
+}
+
+// flagsLike lists the other flags that a name can stand for, as in "--latency-p99 TIME".
+func (l *typedLine) flagsLike(name string) string {
+	var flags words.Clauses
+	for _, other := range similar(name, l.optionNames()) {
+		flags.Add(other != name, "%s", words.Join(" ", "--"+other, l.runner.option(other).placeholder))
+	}
+	return strings.Join(flags, " or ")
 }
 
 func (l *typedLine) optionNames() (names []string) {
@@ -324,7 +356,7 @@ func (l *typedLine) optionNames() (names []string) {
 }
 
 // credentials matches a URL or a connection string that can hold a password.
-var credentials = regexp.MustCompile(`(?i):.*@|password`)
+var credentials = regexp.MustCompile(`(?i):.*@|password|secret|token`)
 
 // text returns the line as a shell would take it. Errors end up in logs, so dots stand for what can be a secret.
 func (l *typedLine) text() string {

@@ -218,7 +218,7 @@ func parseGrowth(text string) (float64, error) {
 	growth, err := positive(units.ParseFactor)(share)
 	// "m" means minutes, which is never what the user wants here.
 	if err != nil || !strings.Contains(share, "%") || period < units.Day {
-		return 0, fmt.Errorf("%q is not a growth rate; write it like 30%%/y or 2%%/mo", text)
+		return 0, fmt.Errorf("%q is not a growth rate; give a share per y or mo, as in --growth 30%%/y --horizon 2y", text)
 	}
 	years := period.Seconds() / units.Year.Seconds()
 	return math.Pow(1+growth, 1/years) - 1, nil
