@@ -77,6 +77,9 @@ func defineSimulate(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
+		if outcome.Assumed != nil && (r.out.Format == reports.CSV || r.out.Format == reports.Bench) { // These have no first line.
+			r.out.Console.Notef("assuming that %s; give their speed with --consumer-rate", outcome.Condition())
+		}
 		view := withFlags(r, simulatecmd.View)
 		if r.out.Format == reports.Text && !r.out.Verbose {
 			view = func(outcome *scenario.Outcome) *reports.Document {
@@ -106,7 +109,14 @@ func describeSimulation(r *runner, o *simulatecmd.Request) error {
 	if o.Path == "" {
 		return exit.Usagef("give an INPUT, as in keyspread simulate users=5000,top-key=25%%, or a scenario from keyspread simulate --list")
 	}
-	o.HasKeys = !input.IsScenario(o.Path) && !input.IsPlan(o.Path) && (o.SetsTraffic || input.HoldsKeys(o.Path))
+	if input.IsPlan(o.Path) {
+		return nil
+	}
+	holdsKeys, err := r.source.HoldsKeys(r.ctx, o.Path)
+	if err != nil {
+		return err
+	}
+	o.HasKeys = holdsKeys || o.SetsTraffic && !input.IsScenario(o.Path) // Records can resemble a scenario.
 	if o.HasKeys {
 		return r.conflict("show", "set", "sweep", "strategy", "seed")
 	}

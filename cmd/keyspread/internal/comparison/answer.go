@@ -106,7 +106,7 @@ func (v View) load(rows []*scenario.Row) string {
 		state += ", while records are held back"
 	}
 	if v.Assumed != nil {
-		return fmt.Sprintf("%s, the busiest %s is %s.", v.condition(), start, state)
+		return fmt.Sprintf("If %s, the busiest %s is %s.", v.condition, start, state)
 	}
 	return fmt.Sprintf("%s, the busiest consumer is %s.", words.Capitalise(start), state)
 }

@@ -36,6 +36,7 @@ func (o *Request) assumeRates(in *formats.Input) error {
 	d.By = cmp.Or(d.By, placement.Records)
 	consumers := float64(min(cmp.Or(d.Consumers, math.MaxInt), o.Partitions[0])) // Any others have no partition.
 	o.Assumed = &scenario.Assumption{Utilisation: halfBusy}
+	o.Assumed.Varies = in.Traffic.Timeline != nil || d.PeakFactor > 1
 	peak := d.PeakRate
 	if peak == 0 {
 		var err error
@@ -52,11 +53,18 @@ func (o *Request) assumeRates(in *formats.Input) error {
 	return o.checkOverrides()
 }
 
+// withoutLimits returns the properties of an assumed consumer. That is very slow for a quiet topic, and very fast for a busy
+// one. With Kafka's defaults, the assumption alone would then cause evictions, or waits for fetches.
+func withoutLimits() scenario.Properties {
+	highest := fmt.Sprint(math.MaxInt32)
+	return scenario.Properties{"max.poll.interval.ms": highest, "max.partition.fetch.bytes": highest, "fetch.max.bytes": highest}
+}
+
 // keepsLoad has the parts of a scenario that change neither the total load nor the capacity.
 var keepsLoad = []string{
 	"name", "question", "seed", "strategies", "topic.client", "topic.keyEncoding", "consumers.assignor",
 	"workload.users", "workload.key", "workload.topKey", "workload.tenants", "workload.topTenant", "workload.order",
-	"workload.nullShare", "workload.producers", "workload.duration",
+	"workload.nullShare", "workload.producers", "workload.duration", "workload.warmup",
 }
 
 // checkOverrides refuses a value of --set or --sweep with which the consumers may no longer be half busy.
@@ -79,15 +87,6 @@ func (o *Request) checkOverrides() error {
 		return exit.Usagef("the effect of %s depends on the real rates; add yours, as in %s", path, example)
 	}
 	return nil
-}
-
-// condition starts the first sentence of an answer that rests on the assumption.
-func (v View) condition() string {
-	const condition = "If the consumers are half busy on average"
-	if v.grown {
-		return condition + " today"
-	}
-	return condition
 }
 
 // assumedRates returns a phrase such as "assuming 6,000/s in all and 1,000/s per consumer".

@@ -146,8 +146,8 @@ func (o *Request) loadComparison(ctx context.Context) ([]*scenario.Scenario, err
 	if err != nil {
 		return nil, err
 	}
-	if o.Assumed != nil { // A quiet topic gets slow consumers, whose evictions would come only from the assumption.
-		s.Kafka.Consumer = scenario.Properties{"max.poll.interval.ms": strconv.Itoa(math.MaxInt32)}
+	if o.Assumed != nil {
+		s.Kafka.Consumer = withoutLimits()
 	}
 	options := o.Options
 	options.Partitions = nil // The scenario has them already, and --set may change them.

@@ -38,6 +38,7 @@ type View struct {
 	grown         bool   // the rows have a later rate than today's
 	hasBound      bool
 	Assumed       *scenario.Assumption // if set, the rows have no times and no backlogs
+	condition     string               // the same in words
 	origin        string               // the routing from which keys move
 }
 
@@ -77,8 +78,8 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 	v.Basis = "Simulated: " + words.Join(", ", facts...) + "."
 	v.Subtitle = v.Basis
 	if o.Assumed != nil {
-		v.Subtitle = fmt.Sprintf("Simulated with consumers that are half busy on average on %s, %s.",
-			units.Plural(v.today, "partition"), assumedRates(o))
+		v.condition = o.Condition()
+		v.Subtitle = fmt.Sprintf("Simulated, %s. On %s, %s.", assumedRates(o), units.Plural(v.today, "partition"), v.condition)
 	} else if r.Sweep == nil && service.Rate > 0 { // A slide must say for which load it holds.
 		v.Subtitle = fmt.Sprintf("Simulated for %s at about %s, with %s per consumer thread and %s.",
 			units.FormatSeconds(r.DurationSeconds),

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -79,7 +80,11 @@ func (r *Reader) ReadScenario(ctx context.Context, path string, o *scenario.Opti
 		}
 		return file, resolved, err
 	}
-	if HoldsKeys(path) {
+	holdsKeys, err := r.HoldsKeys(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	if holdsKeys {
 		if strings.Contains(path, "@") && IsTopic(path) { // The address may hold a password.
 			path = "the topic"
 		}
@@ -93,17 +98,20 @@ func (r *Reader) ReadScenario(ctx context.Context, path string, o *scenario.Opti
 	return scenario.ReadFile(file, name)
 }
 
-// HoldsKeys reports whether an argument can only be an INPUT. A name without an extension, such as - or a misspelt built-in
-// name, may also be a scenario.
-func HoldsKeys(path string) bool {
-	switch extension := filepath.Ext(path); {
+// scenarioField matches a field of a scenario in YAML or JSON. A record's own field "workload" is rarely an object.
+var scenarioField = regexp.MustCompile(`(?m)\bworkload"?:\s*(\{|#|$)|^(consumers|strategies):\s`)
+
+// HoldsKeys reports whether an argument is an INPUT rather than a scenario. Unless the name decides that, the start of the
+// content does. The errors are those of [Reader.OpenScenario].
+func (r *Reader) HoldsKeys(ctx context.Context, path string) (bool, error) {
+	switch {
 	case IsTopic(path), traffic.IsKeySpace(path), strings.HasPrefix(path, scenario.ExamplePrefix):
-		return true
-	case extension == ".json": // JSON is also YAML.
-		return readPlanHeader(path).Workload == nil
-	default:
-		return extension != "" && !IsScenario(path)
+		return true, nil
+	case IsScenario(path):
+		return false, nil
 	}
+	start, err := r.peek(ctx, path)
+	return !scenarioField.Match(start), err
 }
 
 // ConfigError turns a mistake in a YAML file into a usage error, unless the file only refers to

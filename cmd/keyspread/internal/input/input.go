@@ -5,6 +5,7 @@
 package input
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -72,6 +73,7 @@ type Reader struct {
 	connected bool
 	schemas   func() (keys, values *serde.Schemas, err error) // set by EnableTopics
 	copies    map[string]*inputCopy                           // by path
+	peeked    map[string]io.ReadCloser                        // by path, the pipes that peek has opened
 }
 
 // An Output is a file that the command will write, with the flag that names it.
@@ -97,11 +99,33 @@ func (r *Reader) Open(ctx context.Context, path string) (file io.ReadCloser, nam
 	if err := r.Protect(path); err != nil {
 		return nil, "", err
 	}
-	file, err = formats.Open(path, r.Stdin)
+	if file = r.peeked[path]; file != nil {
+		delete(r.peeked, path)
+	} else {
+		file, err = formats.Open(path, r.Stdin)
+	}
 	if mistake := traffic.MistakenKeySpace(path); mistake != nil && errors.Is(err, fs.ErrNotExist) {
 		err = exit.Usagef("%s is neither a file nor a description; %w", path, mistake)
 	}
 	return file, cmp.Or(Name(path), "standard input"), err
+}
+
+// peek returns the start of a file. A pipe can be read only once, so it stays open for the next call of Open.
+func (r *Reader) peek(ctx context.Context, path string) ([]byte, error) {
+	file, _, err := r.OpenScenario(ctx, BuiltIn, path)
+	if err != nil {
+		return nil, err
+	}
+	const size = 64 << 10 // Any comments at the start of a scenario are far shorter.
+	start, err := io.ReadAll(io.LimitReader(file, size))
+	if r.IsRepeatable(path) {
+		return start, errors.Join(err, file.Close())
+	}
+	r.peeked = map[string]io.ReadCloser{path: struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(bytes.NewReader(start), file), file}}
+	return start, err
 }
 
 // ReadFile opens a path, and passes its content and name to read.

@@ -23,8 +23,6 @@ import (
 type planHeader struct {
 	Schema string
 	Source *contract.PlanInput
-
-	Workload any // only a scenario has this field
 }
 
 // readPlanHeader reads the first JSON value of a file. It returns the zero value if there is none.

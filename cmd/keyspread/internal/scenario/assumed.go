@@ -11,8 +11,9 @@ import (
 
 // An Assumption takes the place of the consumers' speed, which the user has not stated.
 type Assumption struct {
-	Utilisation float64 `json:"utilisation"`        // the mean of all consumers, on the first count and before any growth
+	Utilisation float64 `json:"utilisation"`        // the mean of all consumers at the peak, on the first count and before any growth
 	PeakRate    float64 `json:"peakRate,omitempty"` // in records per second; 0 if the topic's rate is stated or measured
+	Varies      bool    `json:"-"`                  // the traffic has quieter times, in which the consumers are less busy
 }
 
 // timedMetrics are the times and the backlogs. With an assumed speed, they would be arbitrary.
@@ -32,6 +33,18 @@ func (o *Outcome) Assume(a *Assumption) {
 		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == finding.OverQuota })
 		maps.DeleteFunc(r.Intervals, func(metric string, _ [2]float64) bool { return r.Value(metric) == nil })
 	}
+}
+
+// Condition words the assumption of an outcome, which must have one.
+func (o *Outcome) Condition() string {
+	const condition = "the consumers are half busy on average"
+	switch {
+	case o.Grown:
+		return condition + " at today's peak"
+	case o.Assumed.Varies:
+		return condition + " at the peak"
+	}
+	return condition
 }
 
 // Value is like [bench.Result.Value], and is nil for the times and the backlogs of an untimed row.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -91,9 +90,6 @@ func ReadFile(r io.Reader, name string) (*File, error) {
 	text, err := io.ReadAll(io.LimitReader(r, config.MaxFileSize+1))
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)
-	}
-	if profileRE.Match(text) {
-		return nil, fmt.Errorf("%s is a profile, not a scenario; give it to keyspread simulate with --consumer-rate 2500/s", name)
 	}
 	return &File{name, func() (*config.Document, error) { return config.Parse(bytes.NewReader(text), name) }}, nil
 }
@@ -289,9 +285,6 @@ func (s *Scenario) markTenants() {
 }
 
 const tracePath = "workload.replay.trace"
-
-// profileRE matches the start of a profile or a Spark summary.
-var profileRE = regexp.MustCompile(`(?s)^\s*\{.*"schema"\s*:\s*"keyspread/(profile|spark)/`)
 
 // loadInputs resolves the client and key encoding, and reads the trace or profile.
 func (s *Scenario) loadInputs(d *config.Document, o Options) error {
