@@ -137,7 +137,7 @@ func chance(r *placement.Balance) string {
 		return ""
 	case math.IsNaN(p) || cell.OrNaN(r.PValue) < placement.Significance:
 	case p >= placement.Significance && *r.Imbalance > metrics.UnevenImbalance:
-		return fmt.Sprintf("Another hash function is no remedy: %s would be at least this uneven.", units.FormatPercent(p))
+		return fmt.Sprintf("Another hash function is no remedy: %s of them would be at least this uneven.", units.FormatPercent(p))
 	case p >= placement.Significance:
 		return fmt.Sprintf("This is normal: %s of hash functions would be at least this uneven.", units.FormatPercent(p))
 	default:

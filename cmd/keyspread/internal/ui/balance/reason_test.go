@@ -32,7 +32,7 @@ func TestReason(t *testing.T) {
 		"This is normal: 31% of hash functions would be at least this uneven." + largest: func(b *placement.Balance) {
 			b.Imbalance = new(1.1)
 		},
-		"Another hash function is no remedy: 31% would be at least this uneven." + largest: func(*placement.Balance) {},
+		"Another hash function is no remedy: 31% of them would be at least this uneven." + largest: func(*placement.Balance) {},
 		"The key counts per partition are normal for hashing (p = 0.42)." + largest: func(b *placement.Balance) {
 			b.ImbalancePValue = nil
 		},
