@@ -47,24 +47,13 @@ func (t *Traffic) ownerPeaks(r *Routing, owners []int) []Span {
 	if r.SlotsOf == nil || !t.hasOtherWindows() {
 		return nil
 	}
-	n := slices.Max(owners) + 1
-	whole, unkeyed := partsFrom(slices.Repeat([]float64{1}, n)), partsFrom(ByOwner(r.Unkeyed, owners))
-	partsOf := func(key int) []Part {
-		if !t.Hashed(key) {
-			return unkeyed
-		}
-		slots := r.SlotsOf(key)
-		if len(slots) == 1 {
-			return whole[owners[slots[0]]:][:1]
-		}
-		return partsFrom(ByOwner(Even(len(owners), slots), owners))
-	}
+	n, partsOf := slices.Max(owners)+1, t.ownerParts(r, owners)
 	if t.Whole {
 		return t.peaksOf(n, partsOf, nil)
 	}
 
 	b := t.burstRows()
-	steady := ByOwner(r.In(t.divided(Window{Steady: Load{Rate: 1 / max(1, t.SteadySum.Rate)}})).Slots, owners)
+	steady := t.steadyShares(r, owners)
 	peaks := b.peaksOf(n, partsOf, func(owner int, w Span) float64 { return steady[owner] * b.whole[w.to-1].Amount })
 	for owner, peak := range peaks {
 		if peak.Amount > 0 {
@@ -73,6 +62,29 @@ func (t *Traffic) ownerPeaks(r *Routing, owners []int) []Span {
 		}
 	}
 	return peaks
+}
+
+// ownerParts returns a function that divides any key among the owners, which it gives as slots.
+func (t *Traffic) ownerParts(r *Routing, owners []int) func(key int) []Part {
+	whole, unkeyed := partsFrom(slices.Repeat([]float64{1}, slices.Max(owners)+1)), partsFrom(ByOwner(r.Unkeyed, owners))
+	return func(key int) []Part {
+		if !t.Hashed(key) {
+			return unkeyed
+		}
+		switch slots := r.SlotsOf(key); len(slots) {
+		case 0: // The key has left the topic.
+			return whole[:0]
+		case 1:
+			return whole[owners[slots[0]]:][:1]
+		default:
+			return partsFrom(ByOwner(Even(len(owners), slots), owners))
+		}
+	}
+}
+
+// steadyShares returns each owner's share of the steady keys.
+func (t *Traffic) steadyShares(r *Routing, owners []int) []float64 {
+	return ByOwner(r.In(t.divided(Window{Steady: Load{Rate: 1 / max(1, t.SteadySum.Rate)}})).Slots, owners)
 }
 
 // burstRows are the rows of the bursty keys. They are usually few, so a pass over them is quick.
@@ -129,12 +141,20 @@ func (t *Traffic) KeyRates(slots int, slotsOf func(key int) []int) []float64 {
 }
 
 // Utilisation returns that of the busiest consumer, or of the one thread that a key can use, in the worst of all windows.
-func (t *Traffic) Utilisation(s Setup) float64 {
-	busiest := floats.Max(t.HighestRates(s.Routing, s.Owners)) / s.capacity()
-	if s.limitsKeys() && s.SlotsOf != nil {
-		return max(busiest, floats.Max(t.KeyRates(len(s.Owners), s.SlotsOf))/s.Rate)
+func (t *Traffic) Utilisation(s Setup) float64 { return floats.Max(t.Utilisations(s)) }
+
+// Utilisations is like [Traffic.Utilisation] for each consumer.
+func (t *Traffic) Utilisations(s Setup) []float64 {
+	utilisations := t.HighestRates(s.Routing, s.Owners)
+	for consumer := range utilisations {
+		utilisations[consumer] /= s.capacity()
 	}
-	return busiest
+	if s.limitsKeys() && s.SlotsOf != nil {
+		for slot, rate := range t.KeyRates(len(s.Owners), s.SlotsOf) {
+			utilisations[s.Owners[slot]] = max(utilisations[s.Owners[slot]], rate/s.Rate)
+		}
+	}
+	return utilisations
 }
 
 // Imbalance compares the busiest slot in any window with the mean at the topic's peak, for which the consumers are sized.

@@ -7,6 +7,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -144,6 +145,42 @@ func (s *Study) Utilisations(g keyload.Group) (utilisations []float64) {
 		utilisations = append(utilisations, b.Utilisation)
 	}
 	return utilisations
+}
+
+// Delay returns the medians of the delayed keys and of their utilisation, for the others of the namings' traffic. It counts
+// no tenants, because those need a name for every key.
+func (s *Study) Delay(others keyload.Others, g keyload.Group) metrics.Delay {
+	var shares, utilisations []float64
+	for _, r := range s.routings {
+		d := others.Delay(keyload.Setup{Routing: r.Routing, Group: g})
+		if d.DelayedKeyShare == nil { // No naming has any other keys.
+			return metrics.Delay{}
+		}
+		shares = append(shares, *d.DelayedKeyShare)
+		utilisations = append(utilisations, *d.OtherUtilisation)
+		if r.Keyless { // All namings are alike, and each takes a pass over the keys.
+			break
+		}
+	}
+	return metrics.Delay{DelayedKeyShare: new(RangeOf(shares).Median), OtherUtilisation: new(RangeOf(utilisations).Median)}
+}
+
+// TypicalHashing returns the routing of the client's own partitioner under the names that its simulation has, with a slot for
+// every key. It panics as [partition.Client.Place] does.
+func (n *Namings) TypicalHashing(g keyload.Group) *keyload.Routing {
+	client, partitions := n.Digests.Client(), len(g.Owners)
+	if large, _ := n.Matter(partitions); !large || !n.Accepted(partitions) {
+		return n.Hashing(partitions)
+	}
+	summary := Summarise(n.StudyHashed(n.Digests, partitions, Most).Balances(g))
+	typical, _ := n.Typical(n.Hashed(n.Digests, partitions), g, summary) // Plain hashing returns no error.
+	homes := n.Homes(typical.Index, client, partitions)
+	return n.HashingBy(client, partitions, func(key int) partition.Placement {
+		if position, large := n.Positions[key]; large {
+			return homes[position]
+		}
+		return n.Digests.PlaceKey(key, partitions)
+	})
 }
 
 // Sample returns at most so many namings for a router with state, whose records must be routed under each. Their number is odd.

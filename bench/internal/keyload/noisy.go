@@ -1,0 +1,130 @@
+package keyload
+
+import (
+	"math"
+	"slices"
+
+	"gonum.org/v1/gonum/floats"
+)
+
+// Tenants divides the load of each key among tenants. It is read-only, and safe for concurrent use.
+type Tenants struct {
+	Names []string // the empty name stands for the records without a tenant
+
+	traffic *Traffic
+	owners  []int32               // by key, its only tenant, or -1
+	shared  map[int][]TenantShare // of the other keys
+	whole   []TenantShare         // by tenant, with a share of 1
+	inRows  bool                  // the rows of the traffic have these tenants
+}
+
+// A TenantShare is the part of a key's load that belongs to one tenant.
+type TenantShare struct {
+	Tenant int // an index of Tenants.Names
+	Share  float64
+}
+
+// Tenants returns the tenants of the table, in one pass over the keys. The result is nil if the table has none.
+func (t *Traffic) Tenants() *Tenants {
+	if !t.Table.HasTenants() {
+		return nil
+	}
+	names, indexes := t.Table.TenantNames(), map[string]int{}
+	for i, name := range names {
+		indexes[name] = i
+	}
+	tenants := t.TenantsBy(names, func(dst []TenantShare, key int) []TenantShare {
+		for name, share := range t.TenantShares(key) {
+			if share > 0 {
+				dst = append(dst, TenantShare{indexes[name], share})
+			}
+		}
+		return dst
+	})
+	tenants.inRows = t.others == nil && t.Timed()
+	return tenants
+}
+
+// TenantsBy is like [Traffic.Tenants] for a stream, whose table has no tenants. The function appends those of a key.
+func (t *Traffic) TenantsBy(names []string, appendShares func(dst []TenantShare, key int) []TenantShare) *Tenants {
+	n := &Tenants{Names: names, traffic: t, owners: make([]int32, t.Keys), shared: map[int][]TenantShare{}}
+	for tenant := range names {
+		n.whole = append(n.whole, TenantShare{tenant, 1})
+	}
+	var shares []TenantShare
+	for key := range t.Keys {
+		shares = appendShares(shares[:0], key)
+		n.owners[key] = -1
+		if len(shares) == 1 {
+			n.owners[key] = int32(shares[0].Tenant)
+		} else if len(shares) > 1 {
+			n.shared[key] = slices.Clone(shares)
+		}
+	}
+	return n
+}
+
+func (n *Tenants) of(key int) []TenantShare {
+	if owner := n.owners[key]; owner >= 0 {
+		return n.whole[owner:][:1]
+	}
+	return n.shared[key]
+}
+
+// Noisy returns the tenant with the most load on the busiest consumer, in the worst window of plain hashing. The routing
+// must have SlotsOf, and the limit is a utilisation.
+//
+// A customer with half of the traffic has more load on every consumer than a bot may have on one. So if even load would be
+// within the limit, and skew is thus the cause, only a tenant's load above its own mean counts.
+func (n *Tenants) Noisy(hashing Setup, limit float64) int {
+	t := n.traffic
+	busiest := floats.MaxIdx(t.Utilisations(hashing))
+	there, all := make([]float64, len(n.Names)), make([]float64, len(n.Names))
+	consumersOf := t.ownerParts(hashing.Routing, hashing.Owners)
+	add := func(key, tenant int, rate float64) {
+		all[tenant] += rate
+		for _, p := range consumersOf(key) {
+			if p.Slot == busiest {
+				there[tenant] += p.Share * rate
+			}
+		}
+	}
+	if n.inRows && t.Whole { // The rows also show when many small keys of a tenant are busy together.
+		at := t.busiestSpan(hashing, busiest)
+		for _, row := range t.Rows[at.from:at.to] {
+			add(int(row.Key), int(row.Tenant), t.Scale*t.amount(row))
+		}
+	} else {
+		n.visit(t.WorstWindow(hashing), add)
+	}
+	consumers := float64(hashing.consumers())
+	if mean := floats.Sum(all) / consumers; consumers > 1 && mean <= limit*hashing.capacity()*(1+roundingSlack) {
+		floats.AddScaled(there, -1/consumers, all)
+	}
+	if none := slices.Index(n.Names, ""); none >= 0 {
+		there[none] = math.Inf(-1)
+	}
+	return floats.MaxIdx(there)
+}
+
+// busiestSpan returns the window of a whole trace in which a consumer, or one of its threads, is busiest.
+func (t *Traffic) busiestSpan(s Setup, consumer int) (busiest Span) {
+	gauges, partsOf := t.gauges(s)
+	var highest float64
+	for i, peak := range t.peaksOf(len(gauges), partsOf, nil) {
+		if u := peak.Amount / gauges[i].capacity; gauges[i].consumer == consumer && u > highest {
+			busiest, highest = peak, u
+		}
+	}
+	return busiest
+}
+
+// visit calls add with the rate that each key has for each of its tenants during a window.
+func (n *Tenants) visit(w *Window, add func(key, tenant int, rate float64)) {
+	for key := range n.owners {
+		rate := n.traffic.LoadOf(key, w).Rate
+		for _, s := range n.of(key) {
+			add(key, s.Tenant, s.Share*rate)
+		}
+	}
+}

@@ -1,0 +1,15 @@
+package metrics
+
+// A Delay says who waits because of an overload. The busiest consumer cannot show that. For example, salts take a flood
+// from 2,027% on one consumer to 194% on all twelve, and so from 9% of the users to all of them.
+//
+// A key is too large if its peak alone is above the limit of one thread. All others are the other keys. One of those is
+// delayed if any of its records go to a consumer above 100%, or if its tenant exceeds a quota. Each figure is for its worst window.
+type Delay struct {
+	// DelayedKeyShare is the fraction of the other keys that are delayed. It is nil if there are no other keys.
+	DelayedKeyShare *float64 `json:"delayedKeyShare"`
+	// DelayedTenants counts the tenants that have a delayed key, without the noisy ones. It is nil without tenants.
+	DelayedTenants *int `json:"delayedTenants"`
+	// OtherUtilisation is that of the busiest consumer that has any of the other keys, or nil if there are none.
+	OtherUtilisation *float64 `json:"otherUtilisation"`
+}
