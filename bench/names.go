@@ -91,7 +91,7 @@ type study struct {
 	spec      trialSpec
 
 	// sized is set for a strategy that measures the tenants to find its size. That takes a pass over all records, so it
-	// keeps the size that it has under the generated names, unless its records are routed anyway.
+	// keeps the size that it has under the generated names, unless its records are routed anyway. See also fixSize.
 	sized       strategy.Strategy
 	fitsLoads   bool // the strategy has asked for the loads of the partitions
 	hashesNames bool // the strategy hashes the names of tenants
@@ -139,10 +139,36 @@ func newStudy(s *sharedStream, spec trialSpec) (*study, error) {
 	return st, nil
 }
 
+// fixSize gives the strategy the size that has the median number of slots over some namings. A row has one group, but a
+// separate topic can need two consumers under one set of names, and four under another.
+func (st *study) fixSize() error {
+	const namings = 51 // Each takes a table. With fewer, chance would more often decide between two sizes.
+	var trials []*trial
+	for i := range min(namings, cmp.Or(st.Limit, namings)) {
+		t := &trial{spec: st.spec, stream: st.generated.stream}
+		info := st.reducedInfo(naming.Naming{Index: i}, st.Table(i), func(position int) int { return st.Large[position] })
+		if err := t.prepare(info); err != nil {
+			return err
+		}
+		trials = append(trials, t)
+	}
+	slices.SortStableFunc(trials, func(a, b *trial) int {
+		return cmp.Or(a.config.Layout.Slots()-b.config.Layout.Slots(), a.producers.hotKeyCount()-b.producers.hotKeyCount())
+	})
+	st.sized, st.fitsLoads = trials[len(trials)/2].strategy, false
+	st.generated.medians = &medians{strategy: st.sized}
+	return st.generated.prepare(st.generated.streamInfo())
+}
+
 func (st *study) run(ctx context.Context) (m *medians, err error) {
 	defer partition.Recover(&err)
 	t := st.generated
-	treatsSmallKeys := t.producers.hotKeys != nil && *t.producers.hotKeys > len(st.Large)
+	if st.fitsLoads && len(t.config.Layout) > 1 {
+		if err := st.fixSize(); err != nil {
+			return nil, err
+		}
+	}
+	treatsSmallKeys := t.producers.hotKeyCount() > len(st.Large)
 	if dropsKeys(t.strategy) || t.isStateless(&t.producers.phases[0]) && !st.hashesNames && !treatsSmallKeys {
 		if m, err = st.calculate(ctx); !errors.Is(err, naming.ErrNeedsRecords) {
 			return m, err
@@ -247,7 +273,7 @@ func (st *study) build(info strategy.StreamInfo) (_ *phase, hotKeys int, err err
 	if !slices.Equal(p.layout(0), st.generated.producers.layout(0)) { // The group would differ from naming to naming.
 		return nil, 0, naming.ErrNeedsRecords
 	}
-	return &p.phases[0], *cmp.Or(p.hotKeys, new(0)), nil
+	return &p.phases[0], p.hotKeyCount(), nil
 }
 
 // reducedInfo describes a stream that has only the large keys of a naming, and some probes without records.

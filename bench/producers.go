@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -127,6 +128,8 @@ func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, 
 	p.enterPhase(0)
 	return nil
 }
+
+func (p *producers) hotKeyCount() int { return *cmp.Or(p.hotKeys, new(0)) }
 
 func (p *producers) last() *phase { return &p.phases[len(p.phases)-1] }
 

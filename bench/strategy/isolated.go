@@ -15,18 +15,21 @@ import (
 // Isolated gives each hot key a partition to itself. The key stays where it is, and its neighbours move; see
 // [salting.Isolated]. The partition is the key's for the whole run, even if the key is hot only for a while.
 //
-// By default, the hot keys are the fewest of the largest that reach the aim of chosen salts, or that come within 2% of the
-// best; see [Salted]. They take at most half of the partitions. On even traffic, there are none.
+// By default, the list is made for the other keys. It has every key that exceeds the limit of a thread by itself, and then
+// the next largest, until the consumers of the remaining keys reach the aim of chosen salts; see [Salted]. The keys take at
+// most half of the partitions. On even traffic, there are none.
 //
 // With Topic, the hot keys move to a separate topic instead, and no other key moves; see [salting.SeparateTopic].
 type Isolated struct {
 	HotSelection
-	Partitions int    `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Partitions for hot keys. Default: one for each, and without a separate topic the fewest that bring the load down."`
+	Partitions int    `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Partitions for hot keys. Default: one for each key that must be isolated to protect the others."`
 	Topic      string `json:"topic,omitempty" help:"Separate topic for the hot keys. Default: they stay on their partitions, and the other keys leave those."`
 	Consumers  int    `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Size of the separate topic's own consumer group. Default: one per partition."`
 	TopicSalts int    `json:"topicSalts,omitempty" jsonschema:"minimum=1,maximum=65536,example=4" help:"Salts per hot key in the separate topic. Default: the keys are not salted."`
 
 	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The keys, each with its one partition, as in a file from keyspread plan."`
+
+	separated *int // the length of the default list for a separate topic, once Sized has found it
 }
 
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
@@ -61,6 +64,7 @@ func (s *Isolated) Sized(info StreamInfo) (Strategy, error) {
 		sized.Partitions = len(hot)
 		return &sized, err
 	}
+	sized.separated = new(len(hot))
 	sized.Partitions = cmp.Or(s.Partitions, min(len(hot), sizing.MaxListed), 1)
 	sized.Consumers = cmp.Or(s.Consumers, sized.Partitions)
 	return &sized, err
@@ -68,19 +72,29 @@ func (s *Isolated) Sized(info StreamInfo) (Strategy, error) {
 
 // keys returns the serialised keys to isolate.
 func (s *Isolated) keys(info StreamInfo) ([][]byte, error) {
-	n := info.Topic.Partitions
-	if s.Topic != "" || s.Top > 0 || s.Keys != nil {
-		return s.list(info)
+	if s.isDefault() {
+		return largest(info.Peaks(), s.defaultKeys(info)), nil
 	}
-	if !s.isDefault() { // Every key below the threshold must fit into the other partitions.
-		hot, err := s.list(info)
-		return hot[:min(len(hot), cmp.Or(s.Partitions, sizing.MostIsolated(n)))], err
+	hot, err := s.list(info)
+	if s.Topic != "" || s.Above == nil {
+		return hot, err
 	}
-	keys := s.Partitions
-	if keys == 0 {
-		keys = len(info.fit(n).Isolate(info.limit()))
+	// Every key below the threshold must fit into the other partitions.
+	return hot[:min(len(hot), cmp.Or(s.Partitions, sizing.MostIsolated(info.Topic.Partitions)))], err
+}
+
+// defaultKeys returns how many of the largest keys are isolated if no field selects any.
+func (s *Isolated) defaultKeys(info StreamInfo) int {
+	switch n := info.Topic.Partitions; {
+	case s.separated != nil:
+		return *s.separated
+	case s.Topic != "":
+		return info.fit(n).Separate(info.limit())
+	case s.Partitions > 0:
+		return s.Partitions
+	default:
+		return len(info.fit(n).Isolate(info.limit()))
 	}
-	return largest(info.Peaks(), keys), nil
 }
 
 // FollowsRates implements [RateFollower]. Within one topic, the top keys are a fixed list.
@@ -106,7 +120,7 @@ func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
 		table, err := serialised(s.Table, info)
 		return salting.Isolated{Keys: table}.Builder(info.ClientBuilder()), err
 	}
-	hot, err := s.keys(info)
+	hot, err := sized.(*Isolated).keys(info)
 	if err != nil {
 		return nil, err
 	}
@@ -136,6 +150,10 @@ func (s *Isolated) separate(info StreamInfo, listed [][]byte) (partition.Builder
 	hot, online, err := s.source(info)
 	if err != nil {
 		return nil, err
+	}
+	if s.isDefault() { // Isolation has a default list of its own.
+		hot = hotkeys.List(indexesOf(info.Keys, listed)...)
+		info.reportHotKeys(len(listed))
 	}
 	topic := salting.SeparateTopic{Hot: hot, Detect: online, Partitions: s.Partitions, Name: s.Topic, Consumers: s.Consumers}
 	if s.TopicSalts > 1 {

@@ -61,9 +61,10 @@ type Peaks struct {
 	// Hashed returns the rate of each of n partitions in each window, with plain hashing. The caller may change the result.
 	Hashed func(n int) [][]float64
 	// Worst searches all windows of a trace for the one in which a consumer is busiest under a table. The table has the
-	// partitions of some keys, by their index in Keys. If it isolates, the other keys leave those partitions. owners has the
-	// consumer of each partition. Worst is nil if no window can be worse than those of Hashed.
-	Worst func(table map[int][]int, isolates bool, owners []int) WorstWindow
+	// partitions of some keys, by their index in Keys, and none for a key that leaves the topic. If it isolates, the other
+	// keys leave those partitions. owners has the consumer of each partition. ignored marks the consumers that do not count,
+	// and may be nil. Worst is nil if no window can be worse than those of Hashed.
+	Worst func(table map[int][]int, isolates bool, owners []int, ignored []bool) WorstWindow
 }
 
 // A WorstWindow holds the rates in the window that [Peaks.Worst] has found.

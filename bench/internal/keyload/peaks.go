@@ -26,9 +26,14 @@ func (t *Traffic) Peaks(nameOf func(key int) []byte, hashing func(n int) *Routin
 		return p
 	}
 	keyPeaks := sync.OnceValue(t.topKeyPeaks)
-	p.Worst = func(table map[int][]int, isolates bool, owners []int) traffic.WorstWindow {
+	p.Worst = func(table map[int][]int, isolates bool, owners []int, ignored []bool) traffic.WorstWindow {
 		hashed := hashing(len(owners))
 		peaks := t.ownerPeaks(t.withTable(hashed, table, isolates, nameOf), owners)
+		for owner, isIgnored := range ignored {
+			if isIgnored {
+				peaks[owner] = Span{}
+			}
+		}
 		w := t.ratesIn(slices.MaxFunc(peaks, func(a, b Span) int { return cmp.Compare(a.Amount, b.Amount) }), hashed)
 		w.KeyPeaks = keyPeaks()
 		return w
@@ -42,7 +47,9 @@ func (t *Traffic) withTable(hashed *Routing, table map[int][]int, isolates bool,
 	listed, isolated, numbers := map[int][]int{}, make([]bool, n), EachAlone(n).Owners
 	for rank, partitions := range table {
 		listed[t.Top[rank].Key] = partitions
-		isolated[partitions[0]] = isolates
+		for _, p := range partitions {
+			isolated[p] = isolates
+		}
 	}
 	avoid := func(name []byte, home int) []int {
 		if isolated[home] {

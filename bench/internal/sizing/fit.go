@@ -5,11 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"gonum.org/v1/gonum/floats"
-
-	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/salting"
 )
 
 // A Fit sizes chosen salts, pins and isolation for one topic and its group. Unlike a hash, these take the load of the
@@ -89,66 +85,6 @@ func fewest(most int, aim, floor float64, start func(target float64) int, ofSize
 		}
 	}
 	return known[size]
-}
-
-// MostIsolated returns the largest number of n partitions that keys may have to themselves. Every other key must fit into
-// the rest, also one that becomes hot later.
-func MostIsolated(n int) int { return n / 2 }
-
-// isolated isolates the fewest keys for an aim.
-func (f *Fit) isolated(aim float64) table {
-	most := min(f.large(f.AtLeast), MostIsolated(len(f.owners)))
-	return fewest(most, aim, max(f.mean(), f.peak(0)), func(float64) int { return f.AtLeast }, f.isolating)
-}
-
-// isolating isolates so many keys, as [salting.Isolate] places them.
-func (f *Fit) isolating(keys int) table {
-	t := table{isolates: true, load: f.peak(0)}
-	n := len(f.owners)
-	names, homes := make([][]byte, keys), make([]int, keys)
-	for rank := range keys {
-		names[rank], homes[rank] = f.peaks.Keys[rank].Key, f.home(rank)
-	}
-	own := salting.Isolate(names, homes, n)
-	isolated := make([]bool, n)
-	for rank, partition := range own {
-		isolated[partition] = true
-		t.routes = append(t.routes, Route{rank, []int{partition}})
-	}
-	// Each known key that leaves an isolated partition is followed to its next one.
-	type move struct{ rank, from, to int }
-	var moves []move
-	for rank, k := range f.peaks.Keys {
-		switch home := f.home(rank); {
-		case rank < keys:
-			moves = append(moves, move{rank, home, own[rank]})
-		case isolated[home]:
-			moves = append(moves, move{rank, home, salting.Neighbour(k.Key, isolated)})
-		}
-	}
-
-	rates, sums := make([]float64, n), make([]float64, len(f.partitionsOf))
-	for w, hashed := range f.hashed {
-		copy(rates, hashed)
-		for _, m := range moves {
-			rates[m.from] -= f.peaks.Keys[m.rank].Rates[w]
-		}
-		// The rest of those partitions belongs to small keys, which spread evenly over the others.
-		displaced := 0.0
-		for _, partition := range own {
-			displaced += rates[partition]
-		}
-		floats.AddConst(displaced/float64(n-keys), rates)
-		for _, partition := range own {
-			rates[partition] = 0
-		}
-		for _, m := range moves {
-			rates[m.to] += f.peaks.Keys[m.rank].Rates[w]
-		}
-		keyload.ByOwnerTo(sums, rates, f.owners)
-		t.load = max(t.load, floats.Max(sums)/f.threads)
-	}
-	return t
 }
 
 // peak returns the rate of the key with a rank in its own busiest window, or 0 if there is no such key.

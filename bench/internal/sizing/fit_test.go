@@ -141,15 +141,15 @@ func TestPin(t *testing.T) {
 
 // No table reaches the aim of 72. Hashing has 80.5, which is within 2% of the best, but above the limit.
 func TestFurtherAimReachesTheLimit(t *testing.T) {
-	fit := topic{small: []float64{1, 20, 20}, keys: []key{steady(0, 79.5)}}.fit()
-	assert.Equal(t, fmt.Sprint(fit.isolated(72).routes, fit.Isolate(80)), "[] [{0 [0]}]")
+	fit := topic{small: []float64{1, 79, 20}, keys: []key{steady(0, 79.5)}}.fit()
+	assert.Equal(t, fmt.Sprint(fit.Isolate(80.5), fit.Isolate(80)), "[] [{0 [0]}]")
 }
 
 func TestTableIsCheckedAgainstAllWindows(t *testing.T) {
 	// Each key has its peak alone, but both have 50 in a window that the peaks lack.
 	fit := topic{small: []float64{10, 10}, keys: []key{{0, []float64{60, 0}}, {0, []float64{0, 60}}}}.fit()
 	for want, busiest := range map[string][]float64{"[{1 [1]}]": {110, 70}, "[]": {110, 120, 120, 120, 120, 120, 120}} {
-		fit.peaks.Worst = func(map[int][]int, bool, []int) traffic.WorstWindow {
+		fit.peaks.Worst = func(map[int][]int, bool, []int, []bool) traffic.WorstWindow {
 			w := traffic.WorstWindow{Busiest: busiest[0], Hashed: []float64{110, 10}, Keys: []float64{50, 50}, KeyPeaks: []float64{60, 60}}
 			busiest = busiest[1:]
 			return w
@@ -167,23 +167,28 @@ func TestSpreadMovesNoOtherKey(t *testing.T) {
 }
 
 func TestIsolate(t *testing.T) {
-	even := slices.Repeat([]float64{30}, 8)
+	const limit = 80 // The aim is 72.
+	even, pairs := slices.Repeat([]float64{30}, 8), []int{0, 0, 1, 1, 2, 2, 3, 3}
 	for name, c := range map[string]struct {
-		keys []key
-		aim  float64
-		want int
+		topic
+		inPlace, separate int
 	}{
-		"hashing reaches the aim":   {[]key{steady(0, 40)}, 72, 0},
-		"one key reaches the aim":   {[]key{steady(0, 60), steady(1, 30)}, 72, 1},
-		"a lower aim takes two":     {[]key{steady(0, 60), steady(1, 30)}, 62, 2},
-		"nothing beats the largest": {[]key{steady(0, 150), steady(1, 60)}, 72, 1},
-		"the gain is within 2%":     {[]key{steady(0, 2000)}, 72, 0},
-		"even traffic":              {[]key{steady(0, 1), steady(1, 1)}, 20, 0},
-		"at most half of the partitions": {
-			[]key{steady(0, 104), steady(1, 103), steady(2, 102), steady(3, 101), steady(4, 100)}, 72, 0,
+		"hashing reaches the aim":   {topic{small: even, keys: []key{steady(0, 40)}}, 0, 0},
+		"one key reaches the aim":   {topic{small: even, keys: []key{steady(0, 60), steady(1, 30)}}, 1, 1},
+		"the neighbours need room":  {topic{small: even, keys: []key{steady(0, 60), steady(1, 40)}}, 2, 1},
+		"the next key delays too":   {topic{small: even, keys: []key{steady(0, 150), steady(1, 60)}}, 2, 2},
+		"a flood":                   {topic{small: even, keys: []key{steady(0, 2000)}}, 1, 1},
+		"a flood hides no bot":      {topic{small: even, keys: []key{steady(0, 9000), steady(1, 70)}}, 2, 2},
+		"a key exceeds its thread":  {topic{small: even, keys: []key{steady(0, 150), steady(1, 75)}, threads: 8}, 1, 1},
+		"a bot shares its consumer": {topic{small: even, keys: []key{steady(0, 2000), steady(1, 10)}, owners: pairs}, 1, 1},
+		"even traffic":              {topic{small: even, keys: []key{steady(0, 1), steady(1, 1)}}, 0, 0},
+		"only a separate topic exceeds half of the partitions": {
+			topic{small: even, keys: []key{steady(0, 104), steady(1, 103), steady(2, 102), steady(3, 101), steady(4, 100), steady(5, 70)}}, 4, 5,
 		},
 	} {
-		got := len(topic{small: even, keys: c.keys}.fit().isolated(c.aim).routes)
-		assert.Check(t, got == c.want, "%s: got %d keys, want %d", name, got, c.want)
+		t.Run(name, func(t *testing.T) {
+			assert.Equal(t, len(c.fit().Isolate(limit)), c.inPlace)
+			assert.Equal(t, c.fit().Separate(limit), c.separate)
+		})
 	}
 }

@@ -14,7 +14,7 @@ import (
 // The keys that a strategy lists, by their peak rate relative to the mean partition.
 const (
 	// HotLoad is the size from which a key is hot. Such a key puts its partition at about 1.5 times the mean. With a lower
-	// value, fixed salts would give up the order of more keys, and a separate topic would need more consumers.
+	// value, fixed salts would give up the order of more keys.
 	HotLoad = 0.5
 	// largeLoad is the size from which a table may move a key. It is lower, because that costs neither order nor a
 	// partition. Still smaller keys even out by themselves, and would make the table go stale sooner.
@@ -29,7 +29,7 @@ func above(p *traffic.Peaks, load float64, n int) int {
 	return min(keys, MaxListed)
 }
 
-// Hot returns the number of keys that get fixed salts, or go to a separate topic, if the topic has n partitions. The
+// Hot returns the number of keys that get fixed salts, if the topic has n partitions. The
 // largest key counts in any case, so that a strategy shows what it would do even where no key is hot.
 func Hot(p *traffic.Peaks, n int) int { return min(max(1, above(p, HotLoad, n)), len(p.Keys)) }
 

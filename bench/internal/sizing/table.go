@@ -36,23 +36,38 @@ type Route struct {
 
 // Salt returns the routes of the keys that chosen salts split or move, largest first. The limit is the highest rate that a
 // thread should have. The result is empty if plain hashing reaches the aim.
-func (f *Fit) Salt(limit float64) []Route { return f.checked((*Fit).salted, limit) }
+func (f *Fit) Salt(limit float64) []Route { return f.balanced((*Fit).salted, limit) }
 
 // Pin is like [Fit.Salt], but splits no key. It lists all large keys, also those that stay where they hash.
-func (f *Fit) Pin(limit float64) []Route { return f.checked((*Fit).pinned, limit) }
+func (f *Fit) Pin(limit float64) []Route { return f.balanced((*Fit).pinned, limit) }
 
-// Isolate is like [Fit.Salt] for the largest keys that each get a partition to themselves. Those are the fewest that reach
-// the aim, or that come near the best. On even traffic, that is none.
-func (f *Fit) Isolate(limit float64) []Route { return f.checked((*Fit).isolated, limit) }
-
-// A rule makes a table for an aim.
-type rule func(f *Fit, aim float64) table
+// balanced returns the routes of a rule whose aims follow from the mean of all keys.
+func (f *Fit) balanced(rule func(f *Fit, aim float64) table, limit float64) []Route {
+	return f.checked(func(f *Fit) table {
+		return aimed(limit, f.mean(), func(aim float64) table { return rule(f, aim) })
+	}, limit)
+}
 
 type table struct {
-	routes   []Route
+	routes []Route
+	load   float64 // the highest
+	floor  float64 // no aim gives a lower load
+
+	// These are only for isolation.
 	isolates bool
-	load     float64 // the highest
-	floor    float64 // no aim gives a lower load
+	ignored  []bool // by consumer, whether the load leaves it out
+	longest  int    // the most keys that the list may have
+}
+
+// keyLoad returns the highest load that one key gives its thread, if the keys have the given peaks. Isolation changes no
+// such load, so only the keys count that the list still has room for.
+func (t table) keyLoad(listed map[int][]int, peaks []float64) (highest float64) {
+	for rank, peak := range peaks {
+		if !t.isolates || len(t.routes) <= rank && rank < t.longest {
+			highest = max(highest, peak/float64(max(1, len(listed[rank])))) // A key has one thread on each of its partitions.
+		}
+	}
+	return highest
 }
 
 // beats reports whether a table is worth more than one that misses the limit, and which usually lists fewer keys.
@@ -72,9 +87,9 @@ func aim(limit, mean float64) float64 {
 
 // aimed returns the table of a rule for the windows of the peaks. The rules are greedy, so a table can miss a limit that
 // is within reach. A higher aim then leaves more keys at home, and a lower one moves more of them out of the way.
-func (f *Fit) aimed(makeTable rule, limit float64) table {
-	aims := []float64{aim(limit, f.mean()), limit, evenAim * f.mean(), LowestAim * f.mean()}
-	best := makeTable(f, aims[0])
+func aimed(limit, mean float64, makeTable func(aim float64) table) table {
+	aims := []float64{aim(limit, mean), limit, evenAim * mean, LowestAim * mean}
+	best := makeTable(aims[0])
 	for i, next := range aims {
 		if best.load <= limit*slack || best.floor > limit*slack {
 			break
@@ -82,17 +97,17 @@ func (f *Fit) aimed(makeTable rule, limit float64) table {
 		if i == 0 || slices.Contains(aims[:i], next) {
 			continue
 		}
-		if t := makeTable(f, next); t.beats(best, limit) {
+		if t := makeTable(next); t.beats(best, limit) {
 			best = t
 		}
 	}
 	return best
 }
 
-// checked is like aimed for all windows. The peaks have only a few, and a table can put two keys together that meet in
+// checked returns the routes for all windows. The peaks have only a few, and a table can put two keys together that meet in
 // another. If the table misses the limit there, it is made again with that window.
-func (f *Fit) checked(makeTable rule, limit float64) []Route {
-	t := f.aimed(makeTable, limit)
+func (f *Fit) checked(makeTable func(*Fit) table, limit float64) []Route {
+	t := makeTable(f)
 	if f.peaks.Worst == nil {
 		return t.routes
 	}
@@ -102,11 +117,8 @@ func (f *Fit) checked(makeTable rule, limit float64) []Route {
 		for _, r := range t.routes {
 			listed[r.Rank] = r.Partitions
 		}
-		worst, expected := f.peaks.Worst(listed, t.isolates, f.owners), t.load
-		t.load = max(expected, worst.Busiest/f.threads)
-		for rank, peak := range worst.KeyPeaks { // A key has one thread on each of its partitions.
-			t.load = max(t.load, peak/float64(max(1, len(listed[rank]))))
-		}
+		worst, expected := f.peaks.Worst(listed, t.isolates, f.owners, t.ignored), t.load
+		t.load = max(expected, worst.Busiest/f.threads, t.keyLoad(listed, worst.KeyPeaks))
 		if added == 0 || t.beats(best, limit) {
 			best = t
 		}
@@ -114,7 +126,7 @@ func (f *Fit) checked(makeTable rule, limit float64) []Route {
 			return best.routes
 		}
 		f = f.withWindow(worst)
-		t = f.aimed(makeTable, limit)
+		t = makeTable(f)
 	}
 }
 
