@@ -1,11 +1,16 @@
-// Package fairqueue schedules records fairly within a consumer, so that one tenant's backlog does
-// not block other tenants:
+// Package fairqueue schedules records fairly within a consumer, so that a tenant's burst does not block
+// other tenants, as long as the consumer can hold that burst in memory:
 //
 //	q := fairqueue.New[Record](fairqueue.Options{Quantum: 1})
 //	q.Push(record.Tenant, 1, record)
 //	record, ok := q.Pop()
 //
-// The queue is unbounded. See package tenancy for rate limits.
+// A partition is read in order, so a consumer reaches a quiet tenant's record only by holding the
+// backlog before it. The queue sets no limit of its own: pause fetching while [Queue.Len] is at the
+// size that you can afford. All tenants then wait. For example, a consumer that receives 100 records
+// per second more than it processes fills a buffer of 10,000 records in 100 seconds.
+//
+// A lasting overload therefore needs more capacity, or a rate limit at the producers; see package tenancy.
 package fairqueue
 
 // Options configures a [Queue].
