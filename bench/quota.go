@@ -13,7 +13,6 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
-	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
 // applyTenantPolicy installs the strategy's quota and fair queuing, if it has any.
@@ -27,7 +26,10 @@ func (t *trial) applyTenantPolicy(info strategy.StreamInfo) error {
 		return err
 	}
 	if sharing.Fair {
-		t.config.Fair = &fairqueue.Options{Quantum: quantum(t.config.Service)}
+		t.config.Fair = &engine.FairQueue{
+			Quantum: quantum(t.config.Service),
+			Buffer:  strategy.DefaultBuffer,
+		}
 	}
 	quota := sharing.Quota
 	if quota == nil {

@@ -8,7 +8,6 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
 // A Config describes the topics and their consumers. Times are in nanoseconds since the start of
@@ -30,8 +29,8 @@ type Config struct {
 	ParallelPartitions bool
 
 	// Fair enables fair queuing: a consumer shares its processing time between tenants and may
-	// pick any waiting record. It cannot be combined with resizes or rebalances.
-	Fair *fairqueue.Options
+	// pick any record in its buffer. It cannot be combined with resizes or rebalances.
+	Fair *FairQueue
 
 	// Quota throttles tenants at the consumers. It has the same restrictions as Fair.
 	Quota *ConsumerQuota
@@ -45,6 +44,16 @@ type Config struct {
 
 	Seed     uint64 // seed for service times
 	Duration int64  // length of the traffic, above 0; any remaining backlog is processed afterwards
+}
+
+// A FairQueue lets the tenants of each server take turns.
+type FairQueue struct {
+	Quantum int64 // processing time that a tenant gets per turn, in ns; above 0
+
+	// Buffer is the most unfinished records that a server holds, at least 1. It includes the record in progress, and the
+	// records that [Config.Quota] throttles. Further records wait in order, whatever their tenant. With
+	// ParallelPartitions, each partition's thread has a buffer of this size.
+	Buffer int
 }
 
 // An Assignor returns the owner of each slot, or -1 for none. members is the size of the main
@@ -76,6 +85,9 @@ func (c *Config) check() error {
 	}
 	if c.Members < 1 || c.Members > maxMembers {
 		return configErrorf("Members", "%d must be from 1 to %d", c.Members, maxMembers)
+	}
+	if c.Fair != nil && c.Fair.Buffer < 1 {
+		return configErrorf("Fair.Buffer", "the fair queue's buffer of %d records must be at least 1", c.Fair.Buffer)
 	}
 	if err := c.checkLayouts(); err != nil {
 		return err

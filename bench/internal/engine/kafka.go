@@ -49,6 +49,7 @@ type kafkaModel struct {
 	target  []int32    // by slot, the member that should own it; during a rebalance, partitionLog.owner differs
 	events  []event    // future changes, in time order
 	gates   []*logGate // migrations that are holding records back
+	pauseAt int        // see Config.pauseAt
 
 	now         int64 // everything before this time, in ns, has been simulated
 	nextTick    int64 // when coordinate runs next; ticks at which nothing can happen are skipped
@@ -125,6 +126,7 @@ func newKafkaModel(s *Sim) (*kafkaModel, error) {
 	// clients.
 	k.random = rand.New(rand.NewPCG(uint64(k.Timing), 0))
 	k.setDelays()
+	k.pauseAt = c.pauseAt()
 	k.firstUses = c.firstUses()
 	k.slotOf = renumbering(c.Layout, s.layout)
 	k.target = slices.Repeat([]int32{noMember}, len(k.logs))

@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/tenancy/fairqueue"
+	"github.com/keyspread/keyspread/tenancy"
 )
 
 // The comparison with real clients is in package cmd/keyspread/internal/kafka/fidelity.
@@ -249,7 +249,10 @@ func drawKafkaScenario(t *rapid.T) *scenario {
 		if k.Share = mode == 4; k.Share {
 			c.ParallelPartitions, c.Members = false, c.Members*2
 		} else {
-			c.Fair, s.batch.Tenant = &fairqueue.Options{Quantum: 100 * milli}, s.batch.Key
+			c.Fair, s.batch.Tenant = &engine.FairQueue{Quantum: 100 * milli, Buffer: int(choose("buffer", 1, 3, 1000))}, s.batch.Key
+			if rapid.Bool().Draw(t, "quota") {
+				c.Quota = quotas(tenancy.Quota{Rate: 1, Burst: 1})
+			}
 		}
 	}
 	for i := range c.Stops {
@@ -409,7 +412,7 @@ func TestWorkFollowsRecords(t *testing.T) {
 		"one thread":          func(c *engine.Config) { c.Service.Rate *= 100 }, // No poll is long enough for an eviction.
 		"threads":             func(c *engine.Config) { c.Kafka.Concurrency, c.Kafka.Buffer = 4, 100 },
 		"parallel partitions": func(c *engine.Config) { c.ParallelPartitions = true },
-		"fair queuing":        func(c *engine.Config) { c.Fair = &fairqueue.Options{Quantum: 1e13} },
+		"fair queuing":        func(c *engine.Config) { c.Fair = &engine.FairQueue{Quantum: 1e13, Buffer: 100} },
 		"a share group":       func(c *engine.Config) { c.Kafka.Share = true },
 		"a backlog after the traffic": func(c *engine.Config) {
 			c.Kafka.Concurrency, c.Kafka.Buffer = 4, 2

@@ -139,7 +139,7 @@ func (k *kafkaModel) consume(m *member, until int64) {
 // caller can make the commits that are due by then.
 func (k *kafkaModel) nextRecords(m *member, until int64) (waited, at int64) {
 	at = m.now
-	if k.Concurrency > 0 { // The member pauses its partitions while its threads have enough records.
+	if k.pauseAt > 0 { // The member pauses its partitions while its threads have enough records.
 		at = max(at, k.waitForRoom(m.pools[0], until))
 		if at >= until {
 			return until, Unknown

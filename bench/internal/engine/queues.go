@@ -27,6 +27,9 @@ type serverQueues struct {
 type bufferedQueue struct {
 	serverQueue[bufferedRecord]
 	last int64 // index in the stream of the most recently started record
+	busy bool  // that record still takes room in the buffer
+
+	pendingAtEnd int64 // see [ServerLoad.PendingAtEnd]
 }
 
 // A bufferedRecord says where a waiting record's times must be written once they are known.
@@ -41,6 +44,11 @@ type serverQueue[T any] struct {
 	fair     bool              // if false, all tenants share one FIFO queue
 	since    int64             // when the queue last became non-empty
 	throttle *throttleQueue[T] // nil without a quota
+
+	// These fields matter only with fair queuing. A FIFO server gains nothing by reading ahead.
+	room   int                // free places in the buffer
+	unread []waitingRecord[T] // records that wait for room, oldest first
+	fullAt int64              // see [ServerLoad.BufferFullAt]
 }
 
 type waitingRecord[T any] struct {
@@ -51,14 +59,15 @@ type waitingRecord[T any] struct {
 }
 
 // newServerQueue returns a queue with an optional quota in front of it. Either argument may be nil.
-func newServerQueue[T any](fair *fairqueue.Options, quota *ConsumerQuota) serverQueue[T] {
+func newServerQueue[T any](fair *FairQueue, quota *ConsumerQuota) serverQueue[T] {
 	l := serverQueue[T]{fair: fair != nil}
 	if fair == nil {
 		// A fair queue with a single tenant is a FIFO queue, so one implementation serves both cases. enqueue then
 		// gives each record the same tenant and a cost of one quantum.
-		fair = &fairqueue.Options{Quantum: 1}
+		fair = &FairQueue{Quantum: 1, Buffer: math.MaxInt}
 	}
-	l.Queue = fairqueue.New[waitingRecord[T]](*fair)
+	l.Queue = fairqueue.New[waitingRecord[T]](fairqueue.Options{Quantum: fair.Quantum})
+	l.room = fair.Buffer
 	if quota != nil {
 		l.throttle = &throttleQueue[T]{Admission: quota.New(), bytes: quota.Bytes, overtaking: l.fair}
 		l.throttle.held.Less = (*throttledRecord[T]).before
@@ -66,13 +75,32 @@ func newServerQueue[T any](fair *fairqueue.Options, quota *ConsumerQuota) server
 	return l
 }
 
-// arrive adds a record. With a quota, even a record that is admitted at once goes through the throttle, so that it
-// cannot overtake earlier records that are due but not yet moved to the queue.
+// arrive adds a record. If the buffer is full, neither the quota nor the fair queue sees the record yet, because a
+// consumer learns the tenant of a record only by reading it.
 func (l *serverQueue[T]) arrive(now int64, r waitingRecord[T]) {
+	if l.room == 0 {
+		l.unread = append(l.unread, r)
+		return
+	}
+	l.room--
+	if l.room == 0 && l.fullAt == 0 {
+		l.fullAt = max(1, now) // 0 means never.
+	}
+	// With a quota, even a record that is admitted at once goes through the throttle, so that it cannot overtake earlier
+	// records that are due but not yet moved to the queue.
 	if l.throttle != nil {
 		l.throttle.arrive(now, r)
 	} else {
 		l.enqueue(now, r)
+	}
+}
+
+// release gives the place of a record that has just completed to the oldest unread record.
+func (l *serverQueue[T]) release(now int64) {
+	l.room++
+	if len(l.unread) > 0 {
+		l.arrive(now, l.unread[0])
+		l.unread = l.unread[1:]
 	}
 }
 
@@ -101,7 +129,7 @@ type bufferedBatch struct {
 
 // newServerQueues returns nil if neither fair queuing nor quotas are enabled. A plain FIFO server needs no queue,
 // because a record's completion time is known on arrival.
-func newServerQueues(fair *fairqueue.Options, quota *ConsumerQuota, servers int) *serverQueues {
+func newServerQueues(fair *FairQueue, quota *ConsumerQuota, servers int) *serverQueues {
 	if fair == nil && quota == nil {
 		return nil
 	}
@@ -115,6 +143,16 @@ func newServerQueues(fair *fairqueue.Options, quota *ConsumerQuota, servers int)
 // Reordered reports whether fair queuing made a server take records out of arrival order.
 func (s *Sim) Reordered() bool {
 	return s.queues != nil && s.queues.reordered || s.kafka != nil && s.kafka.reordered
+}
+
+// fairBacklog returns [ServerLoad.BufferFullAt] and [ServerLoad.PendingAtEnd] of a server with a fair queue.
+func (s *Sim) fairBacklog(server int) (fullAt, pendingAtEnd int64) {
+	if s.kafka == nil {
+		l := &s.queues.byServer[server]
+		return l.fullAt, l.pendingAtEnd
+	}
+	pool := s.kafka.poolOf(server)
+	return pool.queue.(*tenantQueue).fullAt, pool.pendingAtEnd
 }
 
 // enqueue puts a batch in the servers' queues. It takes the place of serve when records can overtake each other.
@@ -161,27 +199,46 @@ func (s *Sim) catchUp(now int64) {
 // a record that arrives at now could change which one the server picks next.
 func (s *Sim) workUntil(server int32, now int64) {
 	v, l := &s.servers[server], &s.queues.byServer[server]
-	for l.Len() > 0 || l.admitNext(now) {
+	for {
+		if l.busy && v.freeAt > now {
+			return
+		}
+		if l.busy {
+			l.busy = false
+			l.release(v.freeAt)
+		}
+		if l.Len() == 0 && !l.admitNext(now) {
+			return
+		}
 		// A paused server picks its record when it resumes, because more tenants may be waiting by then.
 		start := s.resumeTime(v, max(v.freeAt, l.since))
 		l.admitUntil(min(start, now-1)) // The server may pick any record that the quota has admitted by then.
 		if start >= now {
 			return
 		}
-		r, _ := l.Pop()
-		position := r.ref.batch.first + int64(r.ref.i)
-		s.queues.reordered = s.queues.reordered || position < l.last
-		l.last = position
-		// This is the step of serve. Queues exclude rebalances, so serveGeneral never defers the record.
-		end := start + r.work
-		if end > v.fastUntil {
-			start, end = s.serveGeneral(v, start, r.work)
-		} else {
-			v.freeAt = end
-			v.work += r.work
-		}
-		r.ref.batch.begun[r.ref.i], r.ref.batch.done[r.ref.i] = start, end
-		r.ref.batch.unscheduled--
+		s.startNext(v, l, start)
+	}
+}
+
+// startNext schedules the record whose turn it is at the time start.
+func (s *Sim) startNext(v *server, l *bufferedQueue, start int64) {
+	r, _ := l.Pop()
+	l.busy = true
+	position := r.ref.batch.first + int64(r.ref.i)
+	s.queues.reordered = s.queues.reordered || position < l.last
+	l.last = position
+	// This is the step of serve. Queues exclude rebalances, so serveGeneral never defers the record.
+	end := start + r.work
+	if end > v.fastUntil {
+		start, end = s.serveGeneral(v, start, r.work)
+	} else {
+		v.freeAt = end
+		v.work += r.work
+	}
+	r.ref.batch.begun[r.ref.i], r.ref.batch.done[r.ref.i] = start, end
+	r.ref.batch.unscheduled--
+	if end > s.config.Duration {
+		l.pendingAtEnd++
 	}
 }
 
@@ -234,9 +291,8 @@ func (queues *serverQueues) buffer(b *partition.Batch, slots []int32) *bufferedB
 	return batch
 }
 
-// A ConsumerQuota limits each tenant's rate at each server. Throttled records stay in the topic.
-// With fair queuing the server continues with other tenants; otherwise a throttled record blocks
-// all later ones.
+// A ConsumerQuota limits each tenant's rate at each server. With fair queuing, the server continues with other tenants
+// until throttled records fill its buffer. Otherwise a throttled record blocks all later ones.
 type ConsumerQuota struct {
 	New   func() tenancy.Admission // creates the limiter for one server; it must not reject records
 	Bytes bool                     // count bytes instead of records

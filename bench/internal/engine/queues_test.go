@@ -15,7 +15,6 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
-	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
 // drawSteady draws a scenario with tenants and without resizes or rebalances.
@@ -36,8 +35,15 @@ func drawSteady(t *rapid.T, tenants int32) *scenario {
 	return s
 }
 
+func drawFair(t *rapid.T) engine.FairQueue {
+	return engine.FairQueue{
+		Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum"),
+		Buffer:  rapid.SampledFrom([]int{1, 2, 3, 8, 1000}).Draw(t, "buffer"),
+	}
+}
+
 // runFair is like run, with optional fair queuing and random calls to Advance.
-func (s *scenario) runFair(t *rapid.T, batch int, fair *fairqueue.Options, observers ...engine.Observer) *engine.Sim {
+func (s *scenario) runFair(t *rapid.T, batch int, fair *engine.FairQueue, observers ...engine.Observer) *engine.Sim {
 	s.config.Fair = fair
 	defer func() { s.config.Fair = nil }()
 	run, err := engine.New(s.config, observers...)
@@ -67,14 +73,17 @@ func TestFairWithOneTenant(t *testing.T) {
 		s := drawSteady(t, 1)
 		want, got := &recorder{}, &recorder{}
 		plain := s.run(t, 5, want)
-		fair := s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"),
-			&fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}, got)
+		fair := s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"), new(drawFair(t)), got)
 		if !slices.Equal(got.begun, want.begun) || !slices.Equal(got.done, want.done) ||
 			!slices.Equal(got.slots, want.slots) {
 			t.Fatalf("completion times %v, with FIFO %v", got.done, want.done)
 		}
-		if !slices.Equal(fair.Servers(), plain.Servers()) {
-			t.Fatalf("loads %+v, with FIFO %+v", fair.Servers(), plain.Servers())
+		loads := fair.Servers()
+		for i := range loads { // Only a fair queue has these figures.
+			loads[i].BufferFullAt, loads[i].PendingAtEnd = 0, 0
+		}
+		if !slices.Equal(loads, plain.Servers()) {
+			t.Fatalf("loads %+v, with FIFO %+v", loads, plain.Servers())
 		}
 	})
 }
@@ -85,9 +94,7 @@ func TestFairServers(t *testing.T) {
 	testmode.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 4)
 		s.config.Speeds, s.config.Stops, s.config.ParallelPartitions = nil, nil, true
-		fair := fairqueue.Options{
-			Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum"),
-		}
+		fair := drawFair(t)
 		got, again := &recorder{}, &recorder{}
 		s.runFair(t, 1, &fair, got)
 		s.runFair(t, 7, &fair, again)
@@ -127,7 +134,7 @@ func TestCollectorsWithFairQueuing(t *testing.T) {
 		n, step := s.last.Slots(), rapid.Int64Range(1, 500).Draw(t, "step")
 		got, order, lag, latency := &recorder{}, collect.NewOrder(3, n, nil),
 			collect.NewLag(n, step, s.config.Duration).Unordered(), newLatencies(0)
-		s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: 50}, got, order, lag, latency)
+		s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"), &engine.FairQueue{Quantum: 50, Buffer: 10}, got, order, lag, latency)
 		for i, r := range s.records {
 			r.begun, r.done = got.begun[i], got.done[i]
 		}
@@ -142,7 +149,7 @@ func TestFairInterleavesTenants(t *testing.T) {
 	got := &recorder{}
 	s, err := engine.New(engine.Config{
 		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
-		Fair: &fairqueue.Options{Quantum: 100},
+		Fair: &engine.FairQueue{Quantum: 100, Buffer: 5},
 	}, got)
 	if err != nil {
 		t.Fatal(err)
@@ -160,7 +167,7 @@ func TestFairInterleavesTenants(t *testing.T) {
 func TestFairRejectsResize(t *testing.T) {
 	_, err := engine.New(engine.Config{
 		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
-		Fair:    &fairqueue.Options{Quantum: 100},
+		Fair:    &engine.FairQueue{Quantum: 100, Buffer: 5},
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}}},
 	})
 	if wrong := (*finding.FieldError)(nil); !errors.As(err, &wrong) || wrong.Field != "Fair" {
@@ -183,11 +190,12 @@ func quotas(q tenancy.Quota) *engine.ConsumerQuota {
 // tenant every 100 ns, and processing takes 10 ns.
 func TestQuota(t *testing.T) {
 	for _, row := range []struct {
-		fair *fairqueue.Options
+		fair *engine.FairQueue
 		want []int64
 	}{
 		{nil, []int64{10, 110, 210, 310, 310 + 10}}, // Tenant 1 is blocked behind tenant 0.
-		{&fairqueue.Options{Quantum: 10}, []int64{10, 110, 210, 310, 20}},
+		{&engine.FairQueue{Quantum: 10, Buffer: 5}, []int64{10, 110, 210, 310, 20}},
+		{&engine.FairQueue{Quantum: 10, Buffer: 3}, []int64{10, 110, 210, 310, 120}}, // Throttled records fill the buffer.
 	} {
 		got := &recorder{}
 		s, err := engine.New(engine.Config{
@@ -216,7 +224,7 @@ func TestUnreachedQuotaHasNoEffect(t *testing.T) {
 		s := drawSteady(t, 3)
 		want, got := &recorder{}, &recorder{}
 		if rapid.Bool().Draw(t, "fair") {
-			fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}
+			fair := drawFair(t)
 			s.runFair(t, 3, &fair, want)
 			s.config.Quota = quotas(tenancy.Quota{Rate: 1e12, Burst: 1e6})
 			s.runFair(t, 3, &fair, got)
@@ -242,7 +250,7 @@ func TestQuotaProperties(t *testing.T) {
 			Rate: rapid.Int64Range(1e6, 1e8).Draw(t, "rate"), Burst: rapid.Int64Range(1, 5).Draw(t, "burst"),
 		}
 		s.config.Quota = quotas(quota)
-		fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}
+		fair := engine.FairQueue{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum"), Buffer: s.batch.Len()}
 		got, again := &recorder{}, &recorder{}
 		s.runFair(t, 1, &fair, got)
 		s.runFair(t, 7, &fair, again)

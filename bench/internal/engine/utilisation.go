@@ -27,6 +27,13 @@ type ServerLoad struct {
 	Peak     Peak  // busiest time window; zero unless significantly busier than the whole run
 	// Utilisation is the work that arrives in the busiest [Config.Window], divided by the work that the server can do.
 	Utilisation float64
+
+	// BufferFullAt is when the server first held [FairQueue.Buffer] records, in ns and at least 1. It is 0 if the server
+	// never did, or has no fair queue.
+	BufferFullAt int64
+	// PendingAtEnd is the number of records that complete after [Config.Duration], whether they were in the buffer by
+	// then or still in their partitions. It is 0 without a fair queue.
+	PendingAtEnd int64
 }
 
 // Load returns Work divided by Capacity; above 1, the server cannot keep up. To keep the result
@@ -52,6 +59,9 @@ func (s *Sim) Servers() []ServerLoad {
 		// Steady traffic has a busiest window too. It is news only if chance cannot explain its distance from the mean.
 		if peak := s.meters[i].peak; peak.LowerBound > l.Load(s.config.Duration) {
 			l.Peak = peak
+		}
+		if s.config.Fair != nil {
+			l.BufferFullAt, l.PendingAtEnd = s.fairBacklog(i)
 		}
 		loads = append(loads, l)
 	}

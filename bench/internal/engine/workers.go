@@ -22,9 +22,11 @@ type workerPool struct {
 	nextStart  int64 // no waiting task starts before this time
 	idleAt     int64 // when all records in progress are done
 	roomAt     int64 // when the member last resumed fetching
-	unfinished int   // tasks that are waiting or in progress; Kafka.Buffer limits them
+	unfinished int   // tasks that are waiting or in progress
 	pushed     int64 // number of tasks so far
 	latest     int64 // highest number of a started task
+
+	pendingAtEnd int64 // see [ServerLoad.PendingAtEnd]
 }
 
 // A task is a record that was handed to a pool.
@@ -52,7 +54,7 @@ type runningTask struct {
 type taskQueue interface {
 	push(now int64, t task)
 	pop(now int64) (task, bool)
-	finish(t task)
+	finish(now int64, t task)
 	nextAdmission() int64 // when a throttled record becomes available, or math.MaxInt64
 }
 
@@ -71,6 +73,28 @@ func (k *kafkaModel) newPool(m *member, server int32) *workerPool {
 		pool.queue = &tenantQueue{newServerQueue[task](k.sim.config.Fair, k.sim.config.Quota)}
 	}
 	return pool
+}
+
+// poolOf returns the pool of a server, in a run that has pools.
+func (k *kafkaModel) poolOf(server int) *workerPool {
+	if k.sim.config.ParallelPartitions {
+		return k.logs[server].pool
+	}
+	return k.members[server].pools[0]
+}
+
+// pauseAt returns the number of unfinished records at which a member pauses all its partitions, or 0 if it never does.
+//
+// With ParallelPartitions, a full fair queue holds up only its own partition. The unread records of [serverQueue] stand
+// for that pause. Otherwise they are just the rest of the poll that filled the buffer.
+func (c *Config) pauseAt() int {
+	switch {
+	case c.Kafka.Concurrency > 0:
+		return c.Kafka.Buffer
+	case c.Fair != nil && !c.ParallelPartitions:
+		return c.Fair.Buffer
+	}
+	return 0
 }
 
 // handOver passes a partition's records from its position up to end to its pool.
@@ -102,17 +126,17 @@ func (k *kafkaModel) work(pool *workerPool, until int64) {
 	}
 }
 
-// waitForRoom returns when the pool has fewer than Buffer unfinished records, or until.
+// waitForRoom returns when the pool has fewer than pauseAt unfinished records, or until.
 //
 // This is the application's back pressure (Consumer.pause). Without it, the whole backlog would move into memory, and
 // threads could pick from records that a real consumer has not fetched. With it, a hot key can fill the buffer and
 // delay all other keys.
 func (k *kafkaModel) waitForRoom(pool *workerPool, until int64) int64 {
-	if pool.unfinished < k.Buffer {
+	if pool.unfinished < k.pauseAt {
 		// Room may have appeared in an earlier call for the same poll, which must not resume before that time.
 		return pool.roomAt
 	}
-	for pool.unfinished >= k.Buffer {
+	for pool.unfinished >= k.pauseAt {
 		if !k.workOnce(pool, until) {
 			return until
 		}
@@ -148,7 +172,7 @@ func (k *kafkaModel) workOnce(pool *workerPool, until int64) bool {
 	}
 	pool.now = next
 	for pool.running.Len() > 0 && pool.running.Items[0].done <= next {
-		pool.queue.finish(pool.running.Pop().task)
+		pool.queue.finish(next, pool.running.Pop().task)
 		pool.unfinished--
 	}
 	return true
@@ -164,7 +188,8 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 		// Its entry may belong to a newer record by now. A stand-in with a known completion time counts as a duplicate.
 		e = &logEntry{work: t.work}
 	}
-	if t.key >= 0 && k.Concurrency > 0 && e.done == Unknown {
+	unprocessed := e.done == Unknown
+	if t.key >= 0 && k.Concurrency > 0 && unprocessed {
 		// A lane has one thread, so it can be overloaded while the pool as a whole is nearly idle.
 		k.laneWork[t.lane()] += e.work
 	}
@@ -174,6 +199,9 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 	// For a crashed member, processOne returns the time of the crash, which can be in the past.
 	done := max(pool.now, k.processOne(pool.member, pool.server, e, pool.now))
 	pool.idleAt = max(pool.idleAt, done)
+	if done > k.sim.config.Duration && unprocessed && e.done != Unknown {
+		pool.pendingAtEnd++
+	}
 	return done
 }
 
@@ -209,7 +237,7 @@ func (q *tenantQueue) pop(now int64) (task, bool) {
 	return r.ref, ok
 }
 
-func (q *tenantQueue) finish(task) {}
+func (q *tenantQueue) finish(now int64, _ task) { q.release(now) }
 
 // A keyQueue offers the oldest record whose lane is not in progress. Records without a key have no
 // order.
@@ -243,7 +271,7 @@ func (q *keyQueue) pop(int64) (task, bool) {
 
 // finish makes the lane's next task ready. That task keeps its number, so it goes before newer records of other keys.
 // An idle lane is deleted, so that memory follows the backlog and not the number of keys.
-func (q *keyQueue) finish(t task) {
+func (q *keyQueue) finish(_ int64, t task) {
 	if later := q.waiting[t.lane()]; len(later) > 0 {
 		q.ready.Push(later[0])
 		q.waiting[t.lane()] = later[1:]
