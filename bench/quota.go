@@ -28,7 +28,7 @@ func (t *trial) applyTenantPolicy(info strategy.StreamInfo) error {
 	if sharing.Fair {
 		t.config.Fair = &engine.FairQueue{
 			Quantum: quantum(t.config.Service),
-			Buffer:  strategy.DefaultBuffer,
+			Buffer:  cmp.Or(sharing.Buffer, strategy.DefaultBuffer),
 		}
 	}
 	quota := sharing.Quota

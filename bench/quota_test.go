@@ -119,6 +119,21 @@ func TestQuotaIsEnforced(t *testing.T) {
 	}
 }
 
+// Tenant y's record follows 20 of tenant x, which take 0.1 s each. It enters a buffer of 5 when 16 of them are done.
+func TestBufferOfAFairQueue(t *testing.T) {
+	e := scripted(t, 1, burst{0, "a0", "x", 20, 0}, burst{0.05, "b0", "y", 1, 0})
+	e.Strategies = []strategy.Strategy{
+		&strategy.FairQueue{}, &strategy.FairQueue{Buffer: 5},
+		&strategy.ShuffleShard{Partitions: 1, Sharing: strategy.Sharing{Fair: true, Buffer: 5}},
+	}
+	for i, r := range results(t, e) {
+		assert.DeepEqual(t, *r.TenantLoads[1].LatencyMaxSeconds, []float64{0.15, 1.65, 1.65}[i], rounding)
+	}
+	e.Strategies = []strategy.Strategy{&strategy.FairQueue{Buffer: -1}}
+	_, err := Run(t.Context(), e)
+	assert.ErrorContains(t, err, "Buffer: -1 must be")
+}
+
 // A throttled tenant blocks its consumer, unless that has a fair queue.
 func TestQuotaAtConsumersDelaysOthers(t *testing.T) {
 	e := scripted(t, 1, burst{0, "a0", "x", 5, 0}, burst{0.5, "b0", "y", 1, 0})

@@ -11,7 +11,7 @@ type Threads struct {
 
 // The defaults of [Threads]. Neither is a Kafka setting. The buffer holds 20 polls of the default size, so that threads
 // find other keys behind a run of one hot key. A smaller buffer lets that key stall the consumer sooner, and a larger
-// one leaves more records to repeat after a crash.
+// one leaves more records to repeat after a crash. A [FairQueue] has the same buffer, to find other tenants.
 const (
 	DefaultThreads = 16
 	DefaultBuffer  = 10_000

@@ -100,9 +100,9 @@ type Dedicated struct {
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
 func (d *Dedicated) Check() error {
 	if d.Top == 0 && d.Tenants == nil {
-		return nil
+		return d.Sharing.Check()
 	}
-	return d.TenantSelection.Check()
+	return cmp.Or(d.TenantSelection.Check(), d.Sharing.Check())
 }
 
 func (d *Dedicated) selected(f *TenantInfo) ([]int32, error) {
@@ -263,15 +263,20 @@ func (s *ShuffleShard) detail() string {
 }
 
 // FairQueue keeps the client's partitioner. Each consumer serves its tenants by deficit round-robin instead of in
-// arrival order, and reads ahead without a limit to find their records.
+// arrival order. A partition is read in order, so the consumer reaches a quiet tenant's record only by holding the
+// backlog before it. Once that backlog fills the buffer, all tenants wait.
+//
+// Records that a quota at the consumers throttles take room in the buffer too. If each partition has a thread of its own,
+// each thread has a buffer.
 type FairQueue struct {
-	Quota *Quota `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
+	Buffer int    `json:"buffer,omitempty" jsonschema:"minimum=1,maximum=100000000,example=10000" help:"Unfinished records at which all tenants wait. Default 10000."`
+	Quota  *Quota `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
 }
 
 // Sized implements Sizer.
 func (f *FairQueue) Sized(info StreamInfo) (Strategy, error) {
 	sharing, err := f.Policy().WithDefaults(info)
-	return &FairQueue{sharing.Quota}, err
+	return &FairQueue{Buffer: f.Buffer, Quota: sharing.Quota}, err
 }
 
 // Builder implements Strategy.
@@ -280,13 +285,26 @@ func (*FairQueue) Builder(info StreamInfo) (partition.Builder, error) {
 }
 
 // Policy implements TenantPolicy.
-func (f *FairQueue) Policy() Sharing { return Sharing{Quota: f.Quota, Fair: true} }
+func (f *FairQueue) Policy() Sharing { return Sharing{Quota: f.Quota, Fair: true, Buffer: f.Buffer} }
 
 // Sharing holds the options of the strategies that route by tenant.
 type Sharing struct {
 	Salted *Salted `json:"salted,omitempty" help:"Salt hot keys within their tenant's partitions."`
 	Quota  *Quota  `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
-	Fair   bool    `json:"fair,omitempty" help:"Consumers serve tenants by deficit round-robin with unlimited read-ahead, instead of in arrival order."`
+	Fair   bool    `json:"fair,omitempty" help:"Each consumer's tenants take turns."`
+	Buffer int     `json:"buffer,omitempty" jsonschema:"minimum=1,maximum=100000000,example=10000" help:"As for fair-queue."`
+}
+
+// Check returns a [*finding.FieldError] if the parameters contradict each other.
+func (s Sharing) Check() error {
+	switch {
+	case s.Buffer < 0:
+		return finding.Invalid("Buffer", fmt.Sprint("use a size such as ", DefaultBuffer), "%d must be at least 1", s.Buffer)
+	case s.Buffer > 0 && !s.Fair:
+		return finding.Conflict("Buffer", "Fair", "set Fair to true, or remove Buffer",
+			"%d has no effect without fair queuing", s.Buffer)
+	}
+	return nil
 }
 
 // additions continues a [Label] with the options that are set.
@@ -304,10 +322,13 @@ func (s Sharing) additions() (names []string) {
 }
 
 // WithDefaults returns a copy in which a quota without a rate has the default of [Quota]. It fails with [ErrNoTenants]
-// if the traffic has no tenants.
+// if the traffic has no tenants, and with a [*finding.FieldError] if s is invalid.
 func (s Sharing) WithDefaults(info StreamInfo) (Sharing, error) {
 	if info.Tenants == nil {
 		return s, ErrNoTenants
+	}
+	if err := s.Check(); err != nil {
+		return s, err
 	}
 	if s.Quota == nil {
 		return s, nil

@@ -134,7 +134,7 @@ func TestDefaultQuota(t *testing.T) {
 		info, p := tenantsWith(t, 4, c.other, c.noisy)
 		p.fits, p.overloads = c.fits, c.overloads
 		unsized := Sharing{Quota: &Quota{}}
-		for _, s := range []Sizer{unsized.Quota, &FairQueue{unsized.Quota}, &ShuffleShard{Sharing: unsized}, &Dedicated{Sharing: unsized}} {
+		for _, s := range []Sizer{unsized.Quota, &FairQueue{Quota: unsized.Quota}, &ShuffleShard{Sharing: unsized}, &Dedicated{Sharing: unsized}} {
 			policy := sizedFor(t, s, info).(TenantPolicy).Policy()
 			_, fair := s.(*FairQueue)
 			assert.DeepEqual(t, policy, Sharing{Quota: &Quota{Rate: units.Rate{PerSecond: c.want}}, Fair: fair}, rounding)

@@ -69,6 +69,7 @@ var fixes = map[blame]string{
 	{"TopicSalts", "Topic"}:      addTopic,
 	{"Table[]", ""}:              "give the table to salted",
 	{"KeyRate", "PartitionRate"}: "set both keyRate and partitionRate",
+	{"Buffer", "Fair"}:           "set fair: true, or remove buffer",
 	{"Over", "At"}:               "set over: delay or at: producers",
 	{"Rate", "At"}:               "use a value such as 500/s",
 	{"Rate", ""}:                 "use a value such as 5/s",
