@@ -174,6 +174,9 @@ type BarCell struct {
 	Low, High float64 // a range in the same unit, which is drawn as a whisker; both are 0 if there is none
 	Suffix    string  // directly follows the value, such as "*"; may be empty
 	Note      string  // a secondary figure, such as "25% reordered"; may be empty
+	Tone      Tone    // colours the value and its bar; may be empty, and a utilisation has that of the chart's limit
+	// Part is a lower utilisation that matters more than Value, or 0. The bar is pale beyond Part, which Note should name.
+	Part float64
 }
 
 // A Grid is a table whose cells are tinted, such as the utilisation of strategies against workloads. Columns that do not

@@ -62,8 +62,10 @@ func (col *tableColumn) weight() vg.Length {
 	return 1
 }
 
-// boundLine differs between the first two columns, because the legend must tell their bounds apart.
-func (col *tableColumn) boundLine() draw.LineStyle { return boundLines[col.index%len(boundLines)] }
+// boundLine differs between the first column and the others, because the legend must tell their bounds apart.
+func (col *tableColumn) boundLine() draw.LineStyle {
+	return boundLines[min(col.index, len(boundLines)-1)]
+}
 
 // texts returns the value of a cell, and what follows the suffix, such as "180%" and "(166–226)".
 func (col *tableColumn) texts(cell reports.BarCell) (value, remark string) {
@@ -333,18 +335,25 @@ func (c *canvas) tableCell(col *tableColumn, row reports.BarRow, area vg.Rectang
 	value, remark := col.texts(cell)
 	style, fill := rowStyle(row), color.Color(silver)
 	if col.limit > 0 && !row.Bound {
-		tone := reports.ToneOf(cell.Value, col.limit)
-		style.Color, fill = toneInks[tone], toneColours[tone]
+		cell.Tone = reports.ToneOf(cell.Value, col.limit)
+	}
+	if cell.Tone != "" {
+		style.Color, fill = toneInks[cell.Tone], toneColours[cell.Tone]
 	}
 	bar := rectangle(col.x(0), y-half, col.x(cell.Value), y+half).Path()
 	switch {
 	case col.hasBound(row):
 		c.SetLineStyle(levelLine)
 		c.Stroke(bar)
+	case 0 < cell.Part && cell.Part < cell.Value:
+		c.SetColor(faded(fill))
+		c.Fill(bar)
+		c.SetColor(toneColours[reports.ToneOf(cell.Part, col.limit)])
+		c.Fill(rectangle(col.x(0), y-half, col.x(cell.Part), y+half).Path())
 	case cell.Value > 0:
 		c.SetColor(fill)
 		c.Fill(bar)
-	default:
+	case cell.Tone == "" || math.IsNaN(cell.Value):
 		style.Color = muted
 	}
 	end := col.left + col.values
@@ -353,6 +362,13 @@ func (c *canvas) tableCell(col *tableColumn, row reports.BarRow, area vg.Rectang
 		c.write(remarkStyle, end+col.suffixes+wordGap, y, fit(c.escape(remark), remarkStyle, col.remarks-wordGap))
 	}
 	c.hover(area, strings.TrimSpace(row.Name+": "+value+cell.Suffix+" "+remark), col.Caption())
+}
+
+// faded mixes one part of a colour with three parts of white.
+func faded(c color.Color) color.Color {
+	r, g, b, _ := c.RGBA()
+	mix := func(x uint32) uint16 { return uint16((x + 3*math.MaxUint16) / 4) }
+	return color.RGBA64{R: mix(r), G: mix(g), B: mix(b), A: math.MaxUint16}
 }
 
 // whisker draws a range with a white edge, without which the range would vanish on a dark bar.
