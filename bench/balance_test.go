@@ -102,7 +102,7 @@ func TestBurstInATrace(t *testing.T) {
 	assert.DeepEqual(t, []int{int(r.Load[5].Records), r.ExtraPartitions, r.ExtraConsumers, len(r.HeavyKeys)},
 		[]int{2400, 2, 1, 1})
 	assert.Check(t, scalar.EqualWithinAbs(r.HeavyKeys[0].PeakShare, 2.0/3, 0.01), r.HeavyKeys[0].PeakShare)
-	assert.Equal(t, r.NoisyTenants[0].Tenant.Reveal(), "bots")
+	assert.Equal(t, r.NoisyTenants[0].Reveal(), "bots")
 }
 
 func TestBusiestKeysAreWatched(t *testing.T) {

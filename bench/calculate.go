@@ -221,6 +221,7 @@ func (t *trial) fillCalculated(r *Result) {
 	t.extendOrder(r)
 
 	var cost keyload.Cost
+	calculated := t.medians != nil && t.medians.balance != nil
 	if m := t.medians; m != nil && m.cost != nil {
 		cost = *m.cost
 	} else {
@@ -228,7 +229,7 @@ func (t *trial) fillCalculated(r *Result) {
 		cost = t.switchCost(load, routing, r.Utilisation)
 		// The noise of a run would set a row apart from a plan with the same routing, and could take it below the bound.
 		if routing != nil && !routing.Keyless && load.HasKeys() && t.hasStableGroup() && !t.spec.keepNames {
-			t.calculateBalance(r, load, keyload.Setup{Routing: routing, Group: t.group(0)})
+			calculated = t.calculateBalance(r, load, keyload.Setup{Routing: routing, Group: t.group(0)})
 		}
 	}
 	t.medians.fill(t, r)
@@ -236,13 +237,14 @@ func (t *trial) fillCalculated(r *Result) {
 		cost.RecordsMoved = max(cost.RecordsMoved, k.keysSplitInRun())
 	}
 	t.raiseToBound(r)
+	t.fillDelay(r, load, calculated)
 	if load.HasKeys() {
 		r.setCost(cost)
 	}
 }
 
 // calculateBalance sets the balance of a routing, if the model has the period of the run.
-func (t *trial) calculateBalance(r *Result, load *keyload.Traffic, s keyload.Setup) {
+func (t *trial) calculateBalance(r *Result, load *keyload.Traffic, s keyload.Setup) (done bool) {
 	switch e := t.spec.Experiment; {
 	case e.Traffic.Replays() && load.Whole && e.Warmup == 0:
 		b := load.Balance(s.Routing, s.Group)
@@ -251,7 +253,10 @@ func (t *trial) calculateBalance(r *Result, load *keyload.Traffic, s keyload.Set
 	case t.stream.rates.Steady():
 		worst := load.Utilisation(s)
 		t.setBalance(r, keyload.Balance{Utilisation: worst, MeanUtilisation: worst, Imbalance: load.Imbalance(s.Routing)})
+	default:
+		return false
 	}
+	return true
 }
 
 func (r *Result) setCost(cost keyload.Cost) {
@@ -287,11 +292,15 @@ func (t *trial) largestKey(load *keyload.Traffic) *KeyPeak {
 	if peak == 0 {
 		return nil
 	}
-	largest := &KeyPeak{Share: min(1, peak/load.PeakRate()), Utilisation: peak / t.spec.threadRate()}
+	return new(t.keyPeak(load, key, peak))
+}
+
+func (t *trial) keyPeak(load *keyload.Traffic, key int, peak float64) KeyPeak {
+	p := KeyPeak{Share: min(1, peak/load.PeakRate()), Utilisation: peak / t.spec.threadRate()}
 	if key != load.Null {
-		largest.Key = t.stream.keyName(streamKey(load, key))
+		p.Key = t.stream.keyName(streamKey(load, key))
 	}
-	return largest
+	return p
 }
 
 // bound returns what no strategy can beat with the experiment's own group.

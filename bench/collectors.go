@@ -10,7 +10,6 @@ import (
 )
 
 // The collectors of a trial observe the processed records. Each fills its own metrics of a [Result].
-// A baseline trial has only the collector for tenants.
 type collectors struct {
 	balance *balanceCollector
 	latency *latencyCollector
@@ -20,8 +19,7 @@ type collectors struct {
 	quota   *quotaStats      // nil without a quota
 }
 
-// newCollectors returns the collectors that a trial needs. A baseline is read only for its tenants' latencies, so it
-// saves the time and memory of the others.
+// newCollectors returns the collectors that a trial needs.
 func newCollectors(t *trial) collectors {
 	createdAt := t.config.SlotStartTimes()
 	slots := len(createdAt)
@@ -29,13 +27,11 @@ func newCollectors(t *trial) collectors {
 	if t.stream.tenants != nil {
 		c.tenants = newTenantCollector(t, slots)
 	}
-	if t.spec.excluded == noTenant {
-		c.balance = newBalanceCollector(t, createdAt)
-		c.latency = newLatencyCollector(&t.config, slots, t.spec.Warmup)
-		c.order = newOrderCollector(t.stream, slots, t.mayReorder())
-		c.changes = newChangeCollector(&t.config, t.spec.Experiment)
-		t.producers.keys = newKeyTracker(t)
-	}
+	c.balance = newBalanceCollector(t, createdAt)
+	c.latency = newLatencyCollector(&t.config, slots, t.spec.Warmup)
+	c.order = newOrderCollector(t.stream, slots, t.mayReorder())
+	c.changes = newChangeCollector(&t.config, t.spec.Experiment)
+	t.producers.keys = newKeyTracker(t)
 	if t.producers.quota != nil {
 		t.producers.quota.onUnadmitted = c.addUnadmitted
 	}
@@ -45,9 +41,6 @@ func newCollectors(t *trial) collectors {
 func (c collectors) observers() (list []engine.Observer) {
 	if c.tenants != nil {
 		list = append(list, c.tenants.loads)
-	}
-	if c.balance == nil {
-		return list
 	}
 	list = append(list, c.latency.latency, c.balance.loads, c.latency.lag, c.order.order, c.balance.keyLoads)
 	for _, stats := range c.changes.stats {
@@ -80,9 +73,7 @@ func (c collectors) addUnadmitted(tenant int32, sent, wait int64) {
 		c.quota.unfinished[tenant]++
 	}
 	c.tenants.loads.Loads()[tenant].Latency.Add(wait)
-	if c.latency != nil {
-		c.latency.latency.Total.Add(wait)
-	}
+	c.latency.latency.Total.Add(wait)
 }
 
 // markIncompleteLatencies flags the latency metrics that depend on records which producers rejected or still hold.
@@ -112,7 +103,7 @@ func (c collectors) markIncompleteLatencies(r *Result) {
 	mark("latencyP99Seconds", 0.99, h.Quantile(0.99), unfinished, h.Count())
 	mark("latencyMaxSeconds", 1, h.Quantile(1), unfinished, h.Count())
 	for tenant, l := range c.tenants.loads.Loads() {
-		if !slices.Contains(c.tenants.stream.noisy, int32(tenant)) {
+		if !slices.Contains(c.tenants.noisy, tenant) {
 			mark("tenantP99MaxSeconds", 0.99, c.tenants.p99(tenant), c.quota.unfinished[tenant], l.Latency.Count())
 		}
 	}

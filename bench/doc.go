@@ -23,6 +23,7 @@
 // same records. In each trial, producers (producers.go, quota.go) route the records to the simulator, and collectors
 // (collectors.go) turn its output into a Result. median.go combines the trials of a strategy.
 //
-// Some figures follow from the rates of the keys, and need no simulation: the bounds, the cost of a switch, and the
-// balance of a router without state (calculate.go, moves.go). For invented keys, names.go takes those over many names.
+// Some figures follow from the rates of the keys, and need no simulation: the bounds, the cost of a switch, the balance
+// of a router without state, and who is delayed (calculate.go, moves.go, delay.go).
+// For invented keys, names.go takes those over many names.
 package bench

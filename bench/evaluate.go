@@ -25,7 +25,7 @@ type Measurement struct {
 // Evaluate passes a measurement through the collectors that simulate the first strategy of e.
 //
 // Latency runs from a record's scheduled time to Done, and lag from Sent to Done. Lost records count as load, but
-// not in latency, lag or order. Utilisation, victims, and the costs of changes are not
+// not in latency, lag or order. Utilisation, who is delayed, and the costs of changes are not
 // measured and stay empty.
 //
 // It fails if the measurement does not fit the traffic, or if ctx ends.

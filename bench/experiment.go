@@ -43,8 +43,12 @@ type Experiment struct {
 	// Unkeyed places records without a key. The default is [partition.DefaultUnkeyed].
 	Unkeyed *partition.Unkeyed
 
-	Victims Victims       // applies only to traffic with tenants
-	Warmup  time.Duration // records that are sent earlier do not count for latency or utilisation
+	// NoisyTenants are those from which the others need protection, and which never count as delayed. The default is the
+	// tenant with the most load on the busiest consumer under key hashing. If only skew takes that consumer above the
+	// limit, just a tenant's load above its own mean per consumer counts, so that a large customer is not blamed for a bot.
+	NoisyTenants []partition.Name
+
+	Warmup time.Duration // records that are sent earlier do not count for latency or utilisation
 	// Peak is the window over which utilisation is averaged, in whole seconds. The default is a minute, or the
 	// [traffic.Traffic.ShortestPeak], so that a simulation sees the same peak as a plan. For a trace that is scaled to a rate, it
 	// is in the time of the trace; see [Result.WindowSeconds].
@@ -83,18 +87,6 @@ type Change struct {
 	Consumers  int           // the newest consumers leave first
 }
 
-// Victims defines which tenants count as delayed by a noisy tenant. By default, a tenant is delayed if its p99 latency is
-// over 10 times that in the same run without the noisy tenant, and over 10 times the p99 of the processing time. That
-// run has key hashing in place of a protection. Each noisy tenant adds one simulation per strategy.
-type Victims struct {
-	Of    []partition.Name // the noisy tenants; the default is the one with the highest peak rate
-	Above float64          // the factor; the default is [DelayFactor]
-}
-
-// DelayFactor is the default of [Victims.Above]. An M/M/1 queue reaches it at a utilisation of 90%. A factor of 2 would
-// count the ordinary queueing at 50%, and a higher one would need a longer run to show an overload.
-const DelayFactor = 10
-
 // withDefaults returns a copy of e in which no optional field is missing.
 func (e Experiment) withDefaults() *Experiment {
 	e.Topic.Client = e.Topic.WithDefaults().Client.ForEncoding(e.Topic.Encoding)
@@ -104,7 +96,6 @@ func (e Experiment) withDefaults() *Experiment {
 	e.Group.Consumers = cmp.Or(e.Group.Consumers, e.Topic.Partitions)
 	// Range comes first in the Java consumer's default partition.assignment.strategy.
 	e.Group.Assignor = cmp.Or(e.Group.Assignor, assignor.Range)
-	e.Victims.Above = cmp.Or(e.Victims.Above, DelayFactor)
 	if len(e.Strategies) == 0 {
 		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}}
 	}

@@ -11,25 +11,20 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// feed sends the whole stream to the trials and their baselines. It generates the next block
+// feed sends the whole stream to the trials. It generates the next block
 // of records while the trials process the current one.
 //
 // Generating the records once saves time, and working in blocks keeps the memory independent of the run's length. Each
 // trial sees its batches in order on one goroutine at a time, so the number of workers cannot change a result.
 func (o Runner) feed(ctx context.Context, stream *traffic.Stream, trials []*trial) error {
-	var all []*trial
-	for _, t := range trials {
-		all = append(all, t)
-		all = append(all, t.baselines...)
-	}
 	progress := progressReporter{progress: o.Progress, duration: stream.Duration()}
 	current, next := new(block), new(block)
 	for current.fill(stream); current.n > 0; current, next = next, current {
 		var generator sync.WaitGroup
 		generator.Go(func() { next.fill(stream) })
-		_, err := parallelMap(o.Workers, all, func(t *trial) (struct{}, error) {
+		_, err := parallelMap(o.Workers, trials, func(t *trial) (struct{}, error) {
 			for i := range current.n {
-				t.send(&current.batches[i].Batch)
+				t.producers.push(&current.batches[i].Batch)
 			}
 			return struct{}{}, nil
 		})

@@ -144,7 +144,7 @@ func openTrial(e *Experiment) (*trial, error) {
 		return nil, err
 	}
 	if e = e.withDefaults(); e.inWindows() {
-		windows, err := guarded(trialSpec{Experiment: e, excluded: noTenant}, worstWindows)
+		windows, err := guarded(trialSpec{Experiment: e}, worstWindows)
 		if err != nil {
 			return nil, err
 		}
@@ -154,9 +154,7 @@ func openTrial(e *Experiment) (*trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Without noisy tenants, newTrial builds no baselines. A real run has none to compare with.
-	stream.noisy = nil
-	t, err := guarded(trialSpec{Experiment: e, excluded: noTenant, keepNames: true}, stream.asGenerated)
+	t, err := guarded(trialSpec{Experiment: e, keepNames: true}, stream.asGenerated)
 	if err != nil {
 		return nil, err
 	}

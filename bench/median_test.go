@@ -33,7 +33,7 @@ func TestMedianOfRuns(t *testing.T) {
 	} {
 		r := median(c.runs, c.timings)
 		assert.DeepEqual(t, []any{r.Label, r.Runs, r.Timings, *r.LatencyP99Seconds, r.Intervals[p99]}, c.want, rounding)
-		assert.DeepEqual(t, []float64{r.Highest(p99), r.Highest("victims")}, []float64{r.Intervals[p99][1], 0}, rounding)
+		assert.DeepEqual(t, []float64{r.Highest(p99), r.Highest("delayedTenants")}, []float64{r.Intervals[p99][1], 0}, rounding)
 		assert.Check(t, r.Findings == nil)
 	}
 }

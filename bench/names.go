@@ -30,6 +30,7 @@ type medians struct {
 	namings  int
 
 	balance   *naming.Summary // nil if the run gives the utilisation
+	delay     metrics.Delay   // set with the balance, and without the tenants
 	imbalance *float64        // for such a run; nil if it gives the imbalance too
 	cost      *keyload.Cost   // nil if partitions are added, because the run then shows its own switch
 	split     *float64        // nil unless the router decides at run time which keys it splits
@@ -61,9 +62,15 @@ func (m *medians) fill(t *trial, r *Result) {
 	}
 }
 
+// renames reports whether a trial is judged over other names than the generated ones.
+func (s *sharedStream) renames(spec trialSpec) bool {
+	hasOwnWindow := (spec.ofPeak > 0 || spec.inWindows()) && spec.recording().Bursty
+	return s.invented != nil && !spec.keepNames && !hasOwnWindow
+}
+
 // mediansFor returns the medians of a trial's strategy, or nil if the keys keep their names. The timings share them.
 func (s *sharedStream) mediansFor(ctx context.Context, spec trialSpec) (*medians, error) {
-	if s.invented == nil || spec.keepNames || spec.ofPeak > 0 && spec.recording().Bursty {
+	if !s.renames(spec) {
 		return nil, nil
 	}
 	type key struct {
@@ -236,6 +243,7 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 	m.stream, m.namings = st.under(typical), len(summary.Nearest)
 	if t.hasStableGroup() {
 		m.balance = &summary
+		m.delay = routings.Delay(t.stream.others(st.spec.Experiment, st.Traffic), group)
 	}
 	return m, st.confirm(m.stream, summary)
 }

@@ -107,7 +107,7 @@ func TestGrowthMatchesMeasuredRuns(t *testing.T) {
 		grown.from = grown.seenBy[0]
 		trial.producers.enterPhase(0)
 		for b := new(partition.Batch); trial.stream.Next(b); {
-			trial.send(b)
+			trial.producers.push(b)
 		}
 		r, err := trial.result()
 		assert.NilError(t, err)

@@ -24,7 +24,7 @@ type producers struct {
 	hotKeys  *int              // number of keys that the strategy has treated as hot; nil if it ignores hot keys
 	rerouted bool              // a record was placed differently than the client would
 	diverted *diversions       // nil unless the strategy is a [strategy.Diverter]
-	keys     *keyTracker       // nil in a baseline
+	keys     *keyTracker       // nil until the trial has its collectors
 	findings []finding.Finding // of the strategy
 
 	// scratch space

@@ -112,9 +112,7 @@ func TestOrdinaryQueueingDelaysNoTenant(t *testing.T) {
 	e := tenantExperiment()
 	e.Traffic.Rate = 3000
 	e.Traffic.Tenants.Top = 55.0 / 75
-	assert.Equal(t, *runOnce(t, e)[0].Victims, 0)
-	e.Victims.Above = 2
-	assert.Check(t, *runOnce(t, e)[0].Victims > 0)
+	assert.Equal(t, *runOnce(t, e)[0].DelayedTenants, 0)
 }
 
 func TestProtectionsReportSharedKeys(t *testing.T) {
@@ -136,7 +134,8 @@ func TestProtectionsReportSharedKeys(t *testing.T) {
 func TestProtectionThatCrowdsTheOthersDelaysThem(t *testing.T) {
 	// The other 19 tenants send 1,520/s to two consumers of 500/s.
 	e := tenantExperiment()
-	pool := strategy.Pool{TenantSelection: strategy.TenantSelection{Top: 1}, Partitions: 6}
+	e.NoisyTenants = []partition.Name{partition.TenantName("tenant-0")}
+	pool := strategy.Pool{TenantSelection: strategy.TenantSelection{Tenants: e.NoisyTenants}, Partitions: 6}
 	e.Strategies = []strategy.Strategy{&strategy.PerTenant{Pools: []strategy.Pool{pool}}}
-	assert.Equal(t, *runOnce(t, e)[0].Victims, 19)
+	assert.Equal(t, *runOnce(t, e)[0].DelayedTenants, 19)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
 )
@@ -42,6 +43,7 @@ func (t *trial) applyTenantPolicy(info strategy.StreamInfo) error {
 	if err != nil {
 		return err
 	}
+	t.quotaRate = t.spec.inServiceUnit(quota.Rate)
 	t.throttled = newQuotaStats(t.stream)
 	if quota.At != strategy.AtConsumers {
 		t.producers.quota = newProducerQuota(limiter, quota.Rate.Bytes, t.throttled)
@@ -53,6 +55,17 @@ func (t *trial) applyTenantPolicy(info strategy.StreamInfo) error {
 		return &consumerQuota{own, t.throttled}
 	}}
 	return nil
+}
+
+// inServiceUnit converts a rate to records or bytes per second, whichever limits the consumers.
+func (e *Experiment) inServiceUnit(r units.Rate) float64 {
+	switch {
+	case r.Bytes == e.Group.Service.PerByte:
+		return r.PerSecond
+	case r.Bytes:
+		return r.PerSecond / e.Traffic.MeanSize()
+	}
+	return r.PerSecond * e.Traffic.MeanSize()
 }
 
 // quantum returns the processing time in ns that a tenant gets per round of fair queuing: one record, or 16 KiB if

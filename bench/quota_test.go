@@ -40,7 +40,7 @@ func TestLatencyIncludesThrottling(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := scripted(t, 2, burst{0, "b1", "y", 1, 100}, burst{0.25, "a0", "x", 20, 100}, burst{3, "c1", "", 5, 100})
-			e.Strategies, e.Victims.Of = []strategy.Strategy{&c.quota}, tenantNames("y")
+			e.Strategies, e.NoisyTenants = []strategy.Strategy{&c.quota}, tenantNames("y")
 			r := result(t, e)
 			assert.DeepEqual(t, []int{*r.QuotaDelayed, *r.QuotaRejected, *r.QuotaHeld}, c.counts)
 			assert.DeepEqual(t, r.TenantDelays,
@@ -137,10 +137,11 @@ func TestBufferOfAFairQueue(t *testing.T) {
 // A throttled tenant blocks its consumer, unless that has a fair queue.
 func TestQuotaAtConsumersDelaysOthers(t *testing.T) {
 	e := scripted(t, 1, burst{0, "a0", "x", 5, 0}, burst{0.5, "b0", "y", 1, 0})
+	e.Peak = time.Second
 	quota := &strategy.Quota{Rate: perSecond(1), At: strategy.AtConsumers}
 	e.Strategies = []strategy.Strategy{quota, &strategy.FairQueue{Quota: quota}}
 	for i, r := range results(t, e) {
-		assert.DeepEqual(t, []any{*r.TenantLoads[1].LatencyMaxSeconds, r.Series[0].LagTotal, *r.Victims},
+		assert.DeepEqual(t, []any{*r.TenantLoads[1].LatencyMaxSeconds, r.Series[0].LagTotal, *r.DelayedTenants},
 			[][]any{{3.7, int64(5), 1}, {0.1, int64(4), 0}}[i], rounding)
 	}
 	quota.Rate.Bytes = true

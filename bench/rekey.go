@@ -43,7 +43,7 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 	if !stream.load(c.Today, nil).HasKeys() { // No key has a partition to leave.
 		return nil
 	}
-	today := &trial{spec: trialSpec{Experiment: c.Today, excluded: noTenant, onlyRoutes: true}, stream: stream}
+	today := &trial{spec: trialSpec{Experiment: c.Today, onlyRoutes: true}, stream: stream}
 	if err := today.prepare(today.streamInfo()); err != nil {
 		return err
 	}

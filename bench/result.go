@@ -62,10 +62,13 @@ type Result struct {
 	// HotKeys counts the keys that were ever treated as hot. It is nil if the strategy ignores hot keys.
 	HotKeys *int `json:"hotKeys"`
 
-	VictimsAbove float64       `json:"victimsAbove,omitempty"` // p99 slowdown that makes a tenant a victim
-	NoisyTenants []NoisyTenant `json:"noisyTenants,omitempty"` // nil with fewer than two tenants, and with Runner.SkipVictims
-	TenantLoads  []TenantLoad  `json:"tenantLoads,omitempty"`  // largest, noisy and most affected tenants
-	TenantDelays []TenantDelay `json:"tenantDelays,omitempty"` // most throttled tenants
+	// BufferSeconds is how long the buffer of a fair queue holds the overload of the busiest consumer. After that, all of
+	// its tenants wait. It is 0 without such a queue, and if no other key is delayed.
+	BufferSeconds float64 `json:"bufferSeconds,omitempty"`
+
+	NoisyTenants []partition.Name `json:"noisyTenants,omitempty"` // see Experiment.NoisyTenants; nil with fewer than two tenants
+	TenantLoads  []TenantLoad     `json:"tenantLoads,omitempty"`  // largest, noisy and slowest tenants
+	TenantDelays []TenantDelay    `json:"tenantDelays,omitempty"` // most throttled tenants
 
 	// Intervals holds each metric's range: from the lowest to the highest value if there are several timings, and
 	// otherwise from the 2.5th to the 97.5th percentile over the seeds. But see [Result.RangesOverNames].
@@ -81,6 +84,8 @@ type Result struct {
 
 	// LargestKey has the highest peak of all keys, before any salting. It is nil if the client places no record by its key.
 	LargestKey *KeyPeak `json:"largestKey"`
+	// TooLarge has the keys that alone exceed the limit of a thread, largest first, and at most [strategy.MaxListed].
+	TooLarge []KeyPeak `json:"tooLargeKeys,omitempty"`
 
 	// Livelock is true if, in at least one run, the group never recovered from evictions.
 	Livelock bool `json:"livelock,omitempty"`
@@ -165,12 +170,6 @@ type ChangeCost struct {
 	PauseSeconds   float64 `json:"pauseSeconds"`   // longest time that records were held back
 }
 
-// A NoisyTenant is a tenant whose effect on the others was measured.
-type NoisyTenant struct {
-	Tenant  partition.Name `json:"tenant"`  // one of Victims.Of, or the tenant with the highest peak rate
-	Victims int            `json:"victims"` // number of victims for which this tenant is the main cause
-}
-
 // A TenantLoad holds the metrics of one tenant.
 type TenantLoad struct {
 	Tenant            partition.Name `json:"tenant"`            // never zero, because records without a tenant are not listed
@@ -182,18 +181,6 @@ type TenantLoad struct {
 	LagEnd            int64          `json:"lagEnd"`            // records pending when the traffic ends
 	LatencyP99Seconds *float64       `json:"latencyP99Seconds"` // nil without samples, or if infinite because of rejections
 	LatencyMaxSeconds *float64       `json:"latencyMaxSeconds"` // nil without samples, or if a record was rejected
-
-	Noisy              partition.Name `json:"noisy,omitzero"` // the noisy tenant that affects this one most
-	BaselineP99Seconds *float64       `json:"calmP99Seconds"` // p99 latency without that noisy tenant
-	Victim             bool           `json:"victim"`         // the noisy tenant delays this one, as [Victims] defines
-}
-
-// Slowdown returns the p99 latency relative to the baseline, or 0 if either is unknown.
-func (t *TenantLoad) Slowdown() float64 {
-	if t.LatencyP99Seconds == nil || t.BaselineP99Seconds == nil || *t.BaselineP99Seconds == 0 {
-		return 0
-	}
-	return *t.LatencyP99Seconds / *t.BaselineP99Seconds
 }
 
 // A TenantDelay describes how a quota affected one tenant.

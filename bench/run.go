@@ -95,11 +95,6 @@ type Runner struct {
 	// MaxNamings limits the sets of names over which invented keys get their medians, for a test or a first look.
 	// 0 means 1,001.
 	MaxNamings int
-	// SkipVictims leaves out the simulations that identify the victims of noisy tenants.
-	SkipVictims bool
-	// SkipBaselines leaves them out too, but still tells the noisy tenants from the others in the latencies.
-	SkipBaselines bool
-
 	// KeepNames runs invented keys under their generated names, and takes the balance from the records of the run. That
 	// is for a comparison with real clients, which get those very records from [Generate].
 	KeepNames bool
@@ -176,7 +171,7 @@ func (o Runner) batches(experiments []*Experiment) (list []batch) {
 // sameStream reports whether two experiments agree in what openStream reads, apart from the partition count.
 func sameStream(a, b *Experiment) bool {
 	return a.Traffic == b.Traffic && a.Seed == b.Seed && a.Topic.Encoding == b.Topic.Encoding &&
-		slices.Equal(a.Victims.Of, b.Victims.Of)
+		slices.Equal(a.NoisyTenants, b.NoisyTenants)
 }
 
 // newBatch lists the trials of experiments, of which the first has the given index.
@@ -191,7 +186,7 @@ func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
 	for i, e := range experiments {
 		for s := range e.Strategies {
 			for timing := range sim.Timing(b.timings) {
-				spec := trialSpec{Experiment: e, index: first + i, strategy: s, timing: timing, excluded: noTenant}
+				spec := trialSpec{Experiment: e, index: first + i, strategy: s, timing: timing}
 				spec.keepNames = o.KeepNames
 				b.specs = append(b.specs, spec)
 			}
@@ -317,10 +312,6 @@ func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Resul
 
 // runPass is the pipeline: traffic → strategy → sim → metrics → result.
 func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []trialSpec) ([]*Result, error) {
-	if o.SkipVictims {
-		stream.noisy = nil
-	}
-	stream.skipBaselines = o.SkipBaselines
 	stream.maxNamings = o.MaxNamings
 	trials, err := parallelMap(o.Workers, specs, func(spec trialSpec) (*trial, error) {
 		m, err := stream.mediansFor(ctx, spec)
@@ -384,10 +375,6 @@ func (o Runner) Estimate(experiments ...*Experiment) (w Work) {
 	for _, b := range o.batches(experiments) {
 		e := b.specs[0]
 		trials := runs * len(b.specs)
-		if e.Traffic.HasTenants() && !o.SkipVictims && !o.SkipBaselines {
-			// Each noisy tenant adds a baseline, and by default there is one such tenant.
-			trials *= 1 + max(1, len(e.Victims.Of))
-		}
 		records := e.Traffic.Records() * float64(trials)
 		workers := min(trials, cmp.Or(o.Workers, runtime.GOMAXPROCS(0)))
 		w.Records += records

@@ -95,7 +95,7 @@ func TestNeighboursShareTheirRecords(t *testing.T) {
 		func(e *Experiment) { e.Seed++ },
 		func(e *Experiment) { e.Traffic = healthy().Traffic },
 		func(e *Experiment) { e.Topic.Encoding = partition.Hex },
-		func(e *Experiment) { e.Victims.Of = tenantNames("a") },
+		func(e *Experiment) { e.NoisyTenants = tenantNames("a") },
 	} {
 		second := *first
 		change(&second)
@@ -118,11 +118,7 @@ func TestEstimateOfWork(t *testing.T) {
 	assert.DeepEqual(t, []int{int(steps.Load()), len(list), list[5].Runs, list[5].Timings}, []int{400, 6, 2, 3})
 
 	e.Traffic.Tenants.Count = 5
-	assert.DeepEqual(t, Runner{MaxTimings: 1}.Estimate(e).Records, float64(2*12_000), rounding)
-	e.Victims.Of = tenantNames("a", "b")
-	assert.DeepEqual(t, Runner{MaxTimings: 1}.Estimate(e).Records, float64(3*12_000), rounding)
-	assert.DeepEqual(t, Runner{MaxTimings: 1, SkipVictims: true}.Estimate(e).Records, 12_000.0, rounding)
-	assert.DeepEqual(t, Runner{MaxTimings: 1, SkipBaselines: true}.Estimate(e).Records, 12_000.0, rounding)
+	assert.DeepEqual(t, Runner{MaxTimings: 1}.Estimate(e).Records, 12_000.0, rounding)
 	for users, want := range map[int]int{1000: 16, 1e6: 8, 1e7: 4} {
 		e.Traffic.Users.Count = users
 		assert.Equal(t, o.batches([]*Experiment{e})[0].trialsPerPass(), want)

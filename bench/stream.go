@@ -24,12 +24,10 @@ type sharedStream struct {
 	watch    *collect.KeyWatch
 
 	tenants *strategy.TenantInfo // nil if the traffic has no tenants
-	noisy   []int32              // tenants whose effect on others is measured
 
-	statedTenants []partition.Name // Victims.Of; a user knows these by their names
+	statedTenants []partition.Name // NoisyTenants; a user knows these by their names
 
-	skipBaselines bool // see Runner.SkipBaselines
-	maxNamings    int  // see Runner.MaxNamings
+	maxNamings int // see Runner.MaxNamings
 
 	invented  func(key int) bool // nil if all keys are real
 	generated *sharedStream      // the same stream under the generated names; see named
@@ -115,10 +113,10 @@ func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, erro
 		}
 	}
 	if stream.Tenants() != nil {
-		return s, s.watchTenants(e.Victims.Of)
+		return s, s.watchTenants(e.NoisyTenants)
 	}
-	if e.Victims.Of != nil {
-		return nil, &finding.FieldError{Field: "Victims", Problem: strategy.ErrNoTenants.Error(), Err: strategy.ErrNoTenants}
+	if e.NoisyTenants != nil {
+		return nil, &finding.FieldError{Field: "NoisyTenants", Problem: strategy.ErrNoTenants.Error(), Err: strategy.ErrNoTenants}
 	}
 	return s, nil
 }
@@ -169,24 +167,15 @@ func watchKeys(mean []float64, partitions int) *collect.KeyWatch {
 	return collect.NewKeyWatch(list)
 }
 
-// watchTenants selects the noisy tenants.
+// watchTenants describes the tenants, and checks the names of the noisy ones.
 func (s *sharedStream) watchTenants(noisy []partition.Name) error {
 	s.tenants = &strategy.TenantInfo{Names: s.Tenants(), Rates: s.TenantRates(), Owner: s.TenantOf}
 	s.statedTenants = noisy
-	switch {
-	case len(s.tenants.Names) < 2: // A single tenant has no neighbours.
-	case noisy == nil:
-		s.noisy = []int32{noisiest(s.tenants, s.rates)}
-	default:
-		for _, name := range noisy {
-			tenant, err := s.tenants.Find(name)
-			if err != nil {
-				return err
-			}
-			s.noisy = append(s.noisy, tenant)
+	for _, name := range noisy {
+		if _, err := s.tenants.Find(name); err != nil {
+			return err
 		}
 	}
-	s.tenants.Noisy = s.noisy
 	return nil
 }
 
@@ -195,26 +184,6 @@ func (s *sharedStream) tenantPeaks(e *Experiment, info strategy.StreamInfo) (*st
 	return onceOrError(s, [2]any{"tenants", e}, func() (*strategy.TenantPeaks, error) {
 		return strategy.MeasureTenants(info, s.Again(), e.Peak, info.Owners(e.Topic.Partitions))
 	})
-}
-
-// noisiest returns the tenant with the highest peak rate.
-//
-// The mean would pick a large steady tenant over the one whose burst causes the harm.
-func noisiest(f *strategy.TenantInfo, rates *traffic.Rates) int32 {
-	peak := slices.Clone(f.Rates)
-	for tenant, rate := range rates.TenantPeaks() {
-		peak[tenant] = max(peak[tenant], rate)
-	}
-	for _, w := range rates.Windows {
-		if tenant, ok := f.Owner(int(w.Key)); ok {
-			outside := 1 - float64(w.To-w.From)/float64(rates.Duration) // Avoid counting the burst twice.
-			peak[tenant] = max(peak[tenant], f.Rates[tenant]+w.Rate*outside)
-		}
-	}
-	if none := slices.Index(f.Names, ""); none >= 0 { // The records without a tenant are not a tenant.
-		peak[none] = -1
-	}
-	return int32(slices.Index(peak, slices.Max(peak)))
 }
 
 // hasNullKeys reports whether some records have no key.

@@ -9,33 +9,23 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 )
 
-// A tenantCollector measures fairness, and finds the victims of noisy tenants.
+// A tenantCollector measures fairness, and the latency of each tenant.
 type tenantCollector struct {
-	stream    *sharedStream
-	config    *engine.Config
-	loads     *collect.Tenants
-	warmup    int64
-	threshold float64            // see Victims.Above
-	floor     float64            // the p99 latency up to which no tenant is delayed, in ns
-	excluded  int32              // the tenant that a baseline leaves out, or noTenant
-	baselines []*tenantCollector // one per noisy tenant
+	stream *sharedStream
+	config *engine.Config
+	loads  *collect.Tenants
+	warmup int64
+	noisy  []int
 }
 
 func newTenantCollector(t *trial, slots int) *tenantCollector {
-	warmup := int64(t.spec.Warmup)
-	loads := collect.NewTenants(len(t.stream.tenants.Names), slots, warmup, t.stream.Duration())
-	processing := engine.ServiceP99(t.config.Service)
-	if t.config.Service.PerByte {
-		processing *= t.spec.Traffic.MeanSize()
-	}
+	names, warmup := t.stream.tenants.Names, int64(t.spec.Warmup)
 	return &tenantCollector{
-		stream:    t.stream,
-		config:    &t.config,
-		loads:     loads,
-		warmup:    warmup,
-		threshold: t.spec.Victims.Above,
-		floor:     t.spec.Victims.Above * processing,
-		excluded:  t.spec.excluded,
+		stream: t.stream,
+		config: &t.config,
+		loads:  collect.NewTenants(len(names), slots, warmup, t.stream.Duration()),
+		warmup: warmup,
+		noisy:  indexesOf[int](names, t.noisyTenants()),
 	}
 }
 
@@ -43,13 +33,13 @@ func newTenantCollector(t *trial, slots int) *tenantCollector {
 type tenantShare struct {
 	tenant                       int
 	demand, processed, fairShare float64
-
-	slowdown float64          // p99 latency relative to baseline; infinite for noisy tenants
-	baseline *tenantCollector // the baseline with this tenant's lowest p99; nil for noisy tenants
-	victim   bool
+	p99                          float64 // the latency in ns; infinite for noisy tenants, and NaN without samples
 }
 
 func (c *tenantCollector) fill(r *Result, threads []engine.ServerLoad) {
+	for _, tenant := range c.noisy {
+		r.NoisyTenants = append(r.NoisyTenants, c.stream.tenantName(tenant))
+	}
 	shares := c.shares(threads)
 	if len(shares) == 0 {
 		return
@@ -61,7 +51,7 @@ func (c *tenantCollector) fill(r *Result, threads []engine.ServerLoad) {
 		relative = append(relative, s.processed/s.fairShare)
 	}
 	r.Fairness = finite(collect.Jain(relative))
-	c.fillVictims(r, shares)
+	c.fillLatencies(r, shares)
 	for _, s := range tenantsToList(shares) {
 		r.TenantLoads = append(r.TenantLoads, c.tenantLoad(s))
 	}
@@ -80,7 +70,7 @@ func (c *tenantCollector) shares(threads []engine.ServerLoad) (list []tenantShar
 		}
 		done := float64(l.Records-l.Late) / float64(l.Records)
 		demands = append(demands, demand)
-		list = append(list, tenantShare{tenant: tenant, demand: demand, processed: done * demand, slowdown: math.Inf(1)})
+		list = append(list, tenantShare{tenant: tenant, demand: demand, processed: done * demand, p99: math.Inf(1)})
 	}
 	// The fair shares divide the capacity of the whole group, as if any thread could serve any tenant. A tenant that is
 	// stuck behind a neighbour while other threads are idle thus counts as treated unfairly.
@@ -94,63 +84,20 @@ func (c *tenantCollector) shares(threads []engine.ServerLoad) (list []tenantShar
 	return list
 }
 
-// fillVictims finds the tenants whose p99 latency is much higher than in a trial without a noisy tenant.
-//
-// A high latency alone does not show its cause. The baseline has the same records and processing times except for the
-// noisy tenant's, so the difference is that tenant's effect.
-func (c *tenantCollector) fillVictims(r *Result, shares []tenantShare) {
-	r.VictimsAbove = c.threshold
-	if len(c.baselines) > 0 {
-		r.Victims = new(0)
-	}
-	for _, tenant := range c.stream.noisy {
-		r.NoisyTenants = append(r.NoisyTenants, NoisyTenant{Tenant: c.stream.tenantName(int(tenant))})
-	}
+// fillLatencies sets the latency of each tenant that is not noisy, and gives the result the highest.
+func (c *tenantCollector) fillLatencies(r *Result, shares []tenantShare) {
 	var worst float64
 	for i := range shares {
 		s := &shares[i]
-		if slices.Contains(c.stream.noisy, int32(s.tenant)) {
+		if slices.Contains(c.noisy, s.tenant) {
 			continue
 		}
-		if p99 := c.p99(s.tenant); p99 > worst { // Unlike max, this ignores NaN.
-			worst = p99
-		}
-		c.compareWithBaselines(s)
-		if s.victim {
-			*r.Victims++
-			r.NoisyTenants[slices.Index(c.baselines, s.baseline)].Victims++
+		s.p99 = c.p99(s.tenant)
+		if s.p99 > worst { // Unlike max, this ignores NaN.
+			worst = s.p99
 		}
 	}
 	r.TenantP99MaxSeconds = finite(seconds(worst))
-}
-
-// compareWithBaselines finds the noisy tenant that slows s down most.
-func (c *tenantCollector) compareWithBaselines(s *tenantShare) {
-	p99 := c.p99(s.tenant)
-	for _, baseline := range c.baselines {
-		slowdown := p99 / baseline.p99(s.tenant)
-		if s.baseline == nil || slowdown > s.slowdown {
-			s.baseline = baseline
-			s.slowdown = slowdown
-		}
-	}
-	if s.baseline != nil {
-		// The ratio alone would flag a tenant whose few records were processed very quickly in the baseline, by chance.
-		s.victim = s.slowdown > c.threshold && p99 > c.floor && p99-s.baseline.p99(s.tenant) > c.latencyNoise()
-	}
-}
-
-// latencyNoise returns by how many ns the Kafka model's latency can differ without any queueing. For a
-// tenant with few records, that can double the p99.
-func (c *tenantCollector) latencyNoise() float64 {
-	if k := c.config.Kafka; k != nil {
-		// A record waits for anything up to the whole linger, depending on the other records in its request. It may
-		// also just miss a fetch, which costs a round trip of two delays. Allowing twice that, for jitter, errs towards
-		// fewer victims. With the defaults, the sum is 13 ms.
-		const delays = 4
-		return float64(k.Linger + delays*k.Delay)
-	}
-	return 0
 }
 
 // p99 returns a tenant's p99 latency in nanoseconds, or NaN without samples.
@@ -161,17 +108,17 @@ func (c *tenantCollector) p99(tenant int) float64 {
 // maxListedTenants keeps a result small when there are thousands of tenants. The metrics still cover all of them.
 const maxListedTenants = 20
 
-// maxListedVictims is the number of affected tenants listed in addition to the largest ones.
-const maxListedVictims = 10
+// maxSlowTenants is the number of slow tenants listed in addition to the largest ones.
+const maxSlowTenants = 10
 
-// tenantsToList returns the largest tenants, followed by the noisy and most affected ones.
+// tenantsToList returns the largest tenants, followed by the noisy and the slowest ones.
 func tenantsToList(shares []tenantShare) []tenantShare {
 	slices.SortStableFunc(shares, func(a, b tenantShare) int { return cmp.Compare(b.demand, a.demand) })
-	// Victims are often small tenants, which a list by size would leave out. Noisy tenants have an infinite slowdown,
+	// Delayed tenants are often small, so a list by size would leave them out. Noisy tenants have an infinite p99,
 	// so they come first among the rest.
 	rest := shares[min(maxListedTenants, len(shares)):]
-	slices.SortStableFunc(rest, func(a, b tenantShare) int { return cmp.Compare(b.slowdown, a.slowdown) })
-	return shares[:min(maxListedTenants+maxListedVictims, len(shares))]
+	slices.SortStableFunc(rest, func(a, b tenantShare) int { return cmp.Compare(b.p99, a.p99) })
+	return shares[:min(maxListedTenants+maxSlowTenants, len(shares))]
 }
 
 func (c *tenantCollector) tenantLoad(s tenantShare) TenantLoad {
@@ -189,11 +136,6 @@ func (c *tenantCollector) tenantLoad(s tenantShare) TenantLoad {
 	if h := &l.Latency; h.Count() > 0 {
 		load.LatencyP99Seconds = finite(seconds(h.Quantile(0.99)))
 		load.LatencyMaxSeconds = maxLatency(h)
-	}
-	if s.baseline != nil {
-		load.Noisy = c.stream.tenantName(int(s.baseline.excluded))
-		load.BaselineP99Seconds = finite(seconds(s.baseline.p99(s.tenant)))
-		load.Victim = s.victim
 	}
 	return load
 }

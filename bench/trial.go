@@ -21,14 +21,10 @@ type trialSpec struct {
 	index    int // of the experiment in the arguments of Run
 	strategy int // index in Strategies
 	timing   sim.Timing
-	excluded int32 // the tenant whose records are left out, or noTenant
 
 	keepNames  bool // see Runner.KeepNames
 	onlyRoutes bool // the trial is part of a study of namings, and has no result
 }
-
-// noTenant marks a trial that includes every tenant.
-const noTenant = -1
 
 func (s trialSpec) fail(err error) error {
 	return &StrategyError{Experiment: s.index, Strategy: s.strategy, Err: err}
@@ -42,38 +38,23 @@ type trial struct {
 	config    engine.Config
 	producers *producers
 	throttled *quotaStats // nil without a quota
+	quotaRate float64     // of each tenant, in the unit of the consumers
 	sim       *engine.Sim
 	medians   *medians // nil if the keys keep their names
 
 	collectors collectors
-	baselines  []*trial        // copies of this trial, each without one noisy tenant
-	filtered   partition.Batch // scratch space for send
+	noisy      []string // caches noisyTenants
 }
 
 func (t *trial) fail(err error) error { return t.spec.fail(err) }
 
-// newTrial returns a trial with its baselines, under the names of the medians. Those may be nil.
+// newTrial returns a trial under the names of the medians. Those may be nil.
 func (s *sharedStream) newTrial(spec trialSpec, m *medians) (*trial, error) {
 	t := &trial{spec: spec, stream: s, medians: m}
 	if m != nil {
 		t.stream = m.stream
 	}
-	if err := t.connect(); err != nil {
-		return nil, err
-	}
-	if spec.excluded != noTenant || s.skipBaselines {
-		return t, nil
-	}
-	for _, tenant := range s.noisy {
-		spec.excluded = tenant
-		baseline, err := s.newTrial(spec, m)
-		if err != nil {
-			return nil, err
-		}
-		t.baselines = append(t.baselines, baseline)
-		t.collectors.tenants.baselines = append(t.collectors.tenants.baselines, baseline.collectors.tenants)
-	}
-	return t, nil
+	return t, t.connect()
 }
 
 // streamInfo returns what a strategy may know about the trial.
@@ -90,6 +71,10 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 		Seed:        t.stream.seed,
 		RecordBytes: e.Traffic.MeanSize(),
 		Throughput:  units.Rate{PerSecond: e.threadRate(), Bytes: e.Group.Service.PerByte},
+	}
+	if info.Tenants != nil {
+		info.Tenants = new(*info.Tenants)
+		info.Tenants.Noisy = indexesOf[int32](info.Tenants.Names, t.noisyTenants())
 	}
 	info.ThreadsEach = e.Group.Threads
 	info.Owners = func(n int) []int { return e.groupOn(partition.Layout{{Partitions: n}}, e.consumersOn(n)).Owners }
@@ -123,11 +108,6 @@ func (t *trial) prepare(info strategy.StreamInfo) (err error) {
 	t.strategy = t.spec.Strategies[t.spec.strategy]
 	if t.medians != nil && t.medians.strategy != nil {
 		t.strategy = t.medians.strategy
-	}
-	// Without the noisy tenant, nobody would need a protection. A baseline that kept the protection would hide the delay
-	// that the protection itself causes, as when it leaves the other tenants too few partitions.
-	if _, protects := t.strategy.(strategy.TenantPolicy); protects && t.spec.excluded != noTenant {
-		t.strategy = &strategy.KeyHash{}
 	}
 	if t.strategy, err = sized(t.strategy, info); err != nil {
 		return err
@@ -169,7 +149,7 @@ func (t *trial) startProducers(info strategy.StreamInfo) error {
 		t.producers.phases = append(t.producers.phases, phase{from: slices.Min(seen), seenBy: seen, partitions: c.Partitions})
 	}
 
-	compare := t.spec.excluded == noTenant && !t.spec.onlyRoutes && t.shouldDiffer()
+	compare := !t.spec.onlyRoutes && t.shouldDiffer()
 	if diverts(t.strategy) {
 		t.producers.diverted = &diversions{keys: map[int32]struct{}{}}
 	}
@@ -189,35 +169,11 @@ func (t *trial) shouldDiffer() bool {
 	return byTenant || !keepsPartitioner(t.strategy)
 }
 
-// send pushes a batch without the excluded tenant's records. Other records keep their IDs, so
-// their random processing times match the main trial.
-func (t *trial) send(b *partition.Batch) {
-	if t.spec.excluded == noTenant {
-		t.producers.push(b)
-		return
-	}
-	// A record's ID is its position in the stream. Passing on the runs between the excluded records keeps the
-	// positions, which a filtered copy would not.
-	for from, n := 0, b.Len(); from < n; {
-		to := from
-		for to < n && b.Tenant[to] != t.spec.excluded {
-			to++
-		}
-		if to > from {
-			t.filtered = b.Part(from, to)
-			t.producers.push(&t.filtered)
-		}
-		from = to + 1
-	}
-}
-
 // result processes the remaining backlog and gathers the metrics.
 func (t *trial) result() (*Result, error) {
-	for _, each := range append(slices.Clip(t.baselines), t) {
-		each.producers.close()
-		if err := each.sim.Finish(); err != nil {
-			return nil, err
-		}
+	t.producers.close()
+	if err := t.sim.Finish(); err != nil {
+		return nil, err
 	}
 	r := t.newResult("simulated")
 	r.Findings = finding.Merge(t.spec.Traffic.FindingsOn(t.spec.Topic), t.producers.findings)

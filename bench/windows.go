@@ -53,18 +53,21 @@ func worstWindows(spec trialSpec) (list []*Experiment, err error) {
 		window, err := load.During(load.Windows[0])
 		return []*Experiment{e.sending(window)}, err
 	}
-	setup, calculated, err := setupOf(spec)
+	stream, err := openStream(e, e.Seed, e.maxPartitions())
 	if err != nil {
 		return nil, err
 	}
-	if _, protects := e.Strategies[spec.strategy].(strategy.TenantPolicy); protects {
-		if peak := load.LargestTenant(); peak != nil { // That is where a protection has to prove itself.
-			window, err := load.Surge(peak, 1)
-			if window == nil {
-				return nil, cmp.Or(err, errors.New("the largest tenant has too high a rate"))
-			}
-			list = append(list, e.sending(window))
+	t := &trial{spec: spec, stream: stream}
+	setup, calculated, err := t.setupForWindows()
+	if err != nil {
+		return nil, err
+	}
+	if peak := t.protectedPeak(); peak != nil {
+		window, err := load.Surge(peak, 1)
+		if window == nil {
+			return nil, cmp.Or(err, errors.New("the noisy tenant has too high a rate"))
 		}
+		list = append(list, e.sending(window))
 	}
 	if list != nil && calculated {
 		return list, nil
@@ -96,14 +99,21 @@ func worstWindows(spec trialSpec) (list []*Experiment, err error) {
 	return list, nil
 }
 
-// setupOf returns the routing and the group by which a strategy's window is selected. For a router that decides at run
-// time, calculated is false, and the routing is plain hashing: such a router has most to do where hashing is worst.
-func setupOf(spec trialSpec) (_ keyload.Setup, calculated bool, _ error) {
-	stream, err := openStream(spec.Experiment, spec.Seed, spec.maxPartitions())
-	if err != nil {
-		return keyload.Setup{}, false, err
+// protectedPeak returns the peak of the first noisy tenant, at which a protection has to prove itself. It returns nil for
+// any other strategy, and unless the recording has that tenant.
+func (t *trial) protectedPeak() *keyload.TenantPeak {
+	load := t.spec.recording()
+	noisy := indexesOf[int](load.Table.TenantNames(), t.noisyTenants())
+	if _, protects := t.strategy.(strategy.TenantPolicy); !protects || noisy == nil {
+		return nil
 	}
-	t, load, n := &trial{spec: spec, stream: stream}, spec.recording(), spec.Topic.Partitions
+	return load.Tenants().Peak(noisy[0])
+}
+
+// setupForWindows returns the routing and the group by which a strategy's window is selected. For a router that decides at run
+// time, calculated is false, and the routing is plain hashing: such a router has most to do where hashing is worst.
+func (t *trial) setupForWindows() (_ keyload.Setup, calculated bool, _ error) {
+	spec, load, n := t.spec, t.spec.recording(), t.spec.Topic.Partitions
 	if err := t.prepare(t.streamInfo()); err != nil {
 		return keyload.Setup{}, false, err
 	}
@@ -168,8 +178,8 @@ func (t *trial) extendOrder(r *Result) {
 // which window a result shows.
 const runNoise = 1.02
 
-// worse returns the result of the window with the busier consumer, and gives it the worse order of both. A quota keeps
-// the results of its tenant's peak, where it has an effect, and takes only the balance.
+// worse returns the result of the window with the busier consumer, and gives it the worse order and delay of both. A quota
+// keeps the results of its tenant's peak, where it has an effect, and takes only the balance.
 func worse(first, other *Result) *Result {
 	switch {
 	case other.Utilisation <= runNoise*first.Utilisation:
@@ -183,6 +193,10 @@ func worse(first, other *Result) *Result {
 		first, other = other, first
 	}
 	first.takeWorseOrder(other)
+	first.Delay = worseDelay(first.Delay, other.Delay)
+	for _, metric := range []string{"delayedKeyShare", "delayedTenants", "otherUtilisation"} {
+		delete(first.Intervals, metric)
+	}
 	return first
 }
 

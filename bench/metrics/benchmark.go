@@ -7,9 +7,9 @@ var benchmarkUnits = map[string]string{
 	"imbalance": "imbalance", "bytesImbalance": "bytes-imbalance", "utilisation": "utilisation", "lagMax": "lag-max",
 	"latencyP50Seconds": "p50-sec", "latencyP99Seconds": "p99-sec", "reorderedShare": "reordered-share",
 	"resequencerMax": "resequencer-records", "fanOutMax": "fan-out", "orderedKeyShare": "ordered-key-share",
-	"keysMovedShare": "keys-moved-share", "victims": "delayed-tenants", "consumers": "consumers",
+	"keysMovedShare": "keys-moved-share", "delayedTenants": "delayed-tenants", "consumers": "consumers",
 	"splitShare": "split-share", "recordsMovedShare": "records-moved-share", "overtakenRecords": "overtaken-records",
-	"backtest": "backtest-utilisation",
+	"backtest": "backtest-utilisation", "delayedKeyShare": "delayed-key-share", "otherUtilisation": "other-utilisation",
 }
 
 // Consumers is no field of [Summary]. Benchmarks report it, because a strategy that adds consumers would otherwise look free.

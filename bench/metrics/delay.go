@@ -8,8 +8,11 @@ package metrics
 type Delay struct {
 	// DelayedKeyShare is the fraction of the other keys that are delayed. It is nil if there are no other keys.
 	DelayedKeyShare *float64 `json:"delayedKeyShare"`
-	// DelayedTenants counts the tenants that have a delayed key, without the noisy ones. It is nil without tenants.
+	// DelayedTenants counts the tenants that have a delayed key, without the noisy ones. It is nil with fewer than two.
 	DelayedTenants *int `json:"delayedTenants"`
 	// OtherUtilisation is that of the busiest consumer that has any of the other keys, or nil if there are none.
 	OtherUtilisation *float64 `json:"otherUtilisation"`
 }
+
+// Delays reports whether any of the other keys is known to be delayed.
+func (d Delay) Delays() bool { return d.DelayedKeyShare != nil && *d.DelayedKeyShare > 0 }

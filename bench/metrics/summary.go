@@ -22,6 +22,8 @@ type Summary struct {
 	Utilisation     float64  `json:"utilisation"`     // busiest consumer's work / capacity, in the worst window
 	MeanUtilisation float64  `json:"meanUtilisation"` // the same fraction over the whole run
 
+	Delay
+
 	LagMax            int64   `json:"lagMax"`            // most unprocessed records on one partition
 	DrainSeconds      float64 `json:"drainSeconds"`      // from the end of the traffic until no lag is left
 	LagEpisodes       int     `json:"lagEpisodes"`       // periods with over a second of throughput as lag
@@ -66,7 +68,6 @@ type Summary struct {
 	// These are nil without tenants.
 	Fairness            *float64 `json:"fairness"`            // Jain's index of throughput / fair share; 1 is fair
 	TenantP99MaxSeconds *float64 `json:"tenantP99MaxSeconds"` // highest p99 latency of a tenant that is not noisy
-	Victims             *int     `json:"victims"`             // number of tenants that a noisy tenant delays
 }
 
 // OrderingSummary describes out-of-order processing and the cost of restoring order.
@@ -123,6 +124,13 @@ var Table = []Metric{
 	{"meanUtilisation", "mean utilisation", units.KindShare, LowerIsBetter,
 		"The same over the whole run. Above 100% it cannot keep up."},
 
+	{"delayedKeyShare", "delayed keys", units.KindShare, LowerIsBetter,
+		"Share of the other keys that go to an overloaded consumer, or whose tenant exceeds its quota. The other keys are " +
+			"those that alone are within the limit."},
+	{"delayedTenants", "delayed tenants", units.KindCount, LowerIsBetter,
+		"Tenants with a delayed key, apart from the noisy ones."},
+	{"otherUtilisation", "utilisation for other keys", units.KindShare, LowerIsBetter,
+		"Utilisation of the busiest consumer that has any of the other keys."},
 	{"lagMax", "max lag", units.KindCount, LowerIsBetter,
 		"Most unprocessed records on one partition at any time."},
 	{"drainSeconds", "drain time", units.KindSeconds, LowerIsBetter,
@@ -195,8 +203,6 @@ var Table = []Metric{
 		"Jain's index of tenant throughput relative to the max-min fair share; 1 is fair."},
 	{"tenantP99MaxSeconds", "p99 of other tenants", units.KindSeconds, LowerIsBetter,
 		"Highest p99 latency of any tenant other than the noisy ones."},
-	{"victims", "delayed tenants", units.KindCount, LowerIsBetter,
-		"Tenants whose p99 latency a noisy tenant multiplies by more than victims.above, by default 10."},
 }
 
 // Lookup returns the metric with the given name.

@@ -94,7 +94,7 @@ func simulate(t *testing.T, a *plan.Advice, p *plan.Proposal, sent *traffic.Traf
 	if p.Choice == plan.NoKey {
 		e.Strategies = []strategy.Strategy{&strategy.Sticky{}}
 	}
-	results, err := bench.Runner{SkipVictims: true, MaxTimings: 1}.Run(t.Context(), e)
+	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
 	assert.NilError(t, err)
 	return results[0]
 }

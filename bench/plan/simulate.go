@@ -228,7 +228,7 @@ func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 // Runner simulates an experiment once, as the planner does. With it, [Advice.Experiment] gives the plan's own
 // figures. It leaves out the further timings and the baselines for tenants, each of which would be another run for
 // every row.
-func Runner() bench.Runner { return bench.Runner{SkipBaselines: true, MaxTimings: 1} }
+func Runner() bench.Runner { return bench.Runner{MaxTimings: 1} }
 
 // manyKeys is the size from which setting up the keys of a simulation takes more time and memory than its records. It
 // is rough. From this size, the planner collects garbage between runs.

@@ -78,7 +78,7 @@ func TestLengthOfASimulation(t *testing.T) {
 	}
 	assert.Equal(t, experimentOf(t, withRates(t, Demand{}, traffic.MinRate), keyHash(300)).Traffic.Duration,
 		traffic.MaxDuration/2)
-	assert.DeepEqual(t, Runner(), bench.Runner{SkipBaselines: true, MaxTimings: 1}, rounding)
+	assert.DeepEqual(t, Runner(), bench.Runner{MaxTimings: 1}, rounding)
 }
 
 func TestOnlyWholeTracesAreReplayed(t *testing.T) {

@@ -225,7 +225,7 @@ func (p *planner) surge(ctx context.Context, a allocation, peak *keyload.TenantP
 	}
 	experiment := func(t *traffic.Traffic) *bench.Experiment {
 		e := p.experiment(a, t, cmp.Or(p.demand.Seed, 1))
-		e.Victims.Of = []partition.Name{partition.TenantName(peak.Tenant)}
+		e.NoisyTenants = []partition.Name{partition.TenantName(peak.Tenant)}
 		return e
 	}
 	e := experiment(ordinary)
@@ -282,13 +282,13 @@ func (p *planner) surgeTraffic(peak *keyload.TenantPeak, factor float64, n int) 
 
 // surgeLength returns how long a surge with a rate in records per second is simulated.
 func (p *planner) surgeLength(rate float64) time.Duration {
-	// At 150%, a record waits half as long as the surge has lasted. That must be well above the latency at which a tenant
-	// counts as delayed, also where the 12 ms of the clients and the network decide that.
+	// At 150%, a record waits half as long as the surge has lasted. That wait must stand out from ordinary queueing, and from
+	// the 12 ms of the clients and the network.
 	const (
-		delays        = 10 // The last records then wait five times as long as counts as delayed.
-		fewestSeconds = 2  // They then wait a second, which is eight times bench.DelayFactor × 12 ms.
+		processingTimes = 100 // The last records then wait five times as long as in a queue at 90%.
+		fewestSeconds   = 2   // They then wait a second.
 	)
-	seconds := max(delays*bench.DelayFactor*p.demand.processingP99(), fewestSeconds)
+	seconds := max(processingTimes*p.demand.processingP99(), fewestSeconds)
 	// With fewer records, small tenants would have none. More would take too long, and too much memory for their backlog.
 	const fewestRecords = 100_000
 	seconds = min(max(seconds, fewestRecords/rate), p.demand.shortened(keyload.MaxReplayedRecords)/rate)

@@ -33,14 +33,14 @@ func TestSurgeOfTheLargestTenant(t *testing.T) {
 	s := r.Surge
 	assert.Check(t, scalar.EqualWithinRel(s.OverloadFactor, 1+40.0/15, 0.05), s.OverloadFactor)
 	assert.Check(t, scalar.EqualWithinRel(s.Unprotected.MeanUtilisation, 1.5, 0.05), s.Unprotected.MeanUtilisation)
-	assert.Check(t, *s.Unprotected.Victims == 39, "every tenant has users on every partition")
+	assert.Check(t, *s.Unprotected.DelayedTenants == 39, "every tenant has users on every partition")
 	assert.Assert(t, len(s.Protections) == 5 && !s.OthersOverload)
 	quota, dedicated, shuffle := s.Protections[0], s.Protections[2], s.Protections[3]
-	assert.Check(t, *s.Protections[1].Victims == 0 && *s.Protections[4].Victims == 0, "fair-queue and per-tenant")
-	assert.Check(t, *quota.Victims == 0 && quota.Strategy.(*strategy.Quota).Rate.PerSecond > 900)
-	assert.Check(t, *dedicated.Victims == 0 && dedicated.Strategy.(*strategy.Dedicated).Consumers == 3)
+	assert.Check(t, *s.Protections[1].DelayedTenants == 0 && *s.Protections[4].DelayedTenants == 0, "fair-queue and per-tenant")
+	assert.Check(t, *quota.DelayedTenants == 0 && quota.Strategy.(*strategy.Quota).Rate.PerSecond > 900)
+	assert.Check(t, *dedicated.DelayedTenants == 0 && dedicated.Strategy.(*strategy.Dedicated).Consumers == 3)
 	// Two shards of 3 among 12 partitions overlap with the probability 1 − C(9,3)/C(12,3), which is 62%.
-	assert.Check(t, scalar.EqualWithinRel(float64(*shuffle.Victims), 0.62*39, 0.3), *shuffle.Victims)
+	assert.Check(t, scalar.EqualWithinRel(float64(*shuffle.DelayedTenants), 0.62*39, 0.3), *shuffle.DelayedTenants)
 }
 
 func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
@@ -48,7 +48,7 @@ func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 	input := &traffic.Traffic{Keys: tenantKeys(t, 9000, 400, 300, 200, 100)}
 	d := plan.Demand{PeakRate: 500, ConsumerRate: 50, Partitions: 6, MaxPartitions: 6, MaxSimulatedRecords: 20_000}
 	_, r := reviewTenants(t, input, d)
-	assert.Assert(t, r.Surge.Factor == 1 && *r.Surge.Unprotected.Victims == 4)
+	assert.Assert(t, r.Surge.Factor == 1 && *r.Surge.Unprotected.DelayedTenants == 4)
 
 	e, err := bench.AtPeak(bench.Experiment{
 		Traffic: input, Topic: java(t).Resized(6), Seed: 1,
@@ -60,7 +60,7 @@ func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 	assert.Equal(t, len(results), len(r.Surge.Protections))
 	for i, reviewed := range r.Surge.Protections {
 		assert.Equal(t, strategy.Label(reviewed.Strategy), strategy.Label(results[i].Strategy))
-		assert.Equal(t, *reviewed.Victims, *results[i].Victims, strategy.Label(reviewed.Strategy))
+		assert.Equal(t, *reviewed.DelayedTenants, *results[i].DelayedTenants, strategy.Label(reviewed.Strategy))
 	}
 }
 

@@ -60,7 +60,8 @@ func TestSlotsOfListedKeys(t *testing.T) {
 		{&Isolated{HotSelection: HotSelection{Top: 3}}, "[[0] [1] [2] [3] [3]]", "isolated, 3 keys", 3},
 		{&Isolated{HotSelection: named(1, 2)}, "[[0] [1] [2] [3] [0]]", "isolated, 2 keys", 2},
 		{&Isolated{Table: append(tableOf(1, 2), tableOf(2, 1)...)}, "[[0] [2] [1] [3] [0]]", "isolated, 2 keys", 0},
-		{&Isolated{Topic: "hot"}, "[[4] [5] [6] [3] [0]]", "isolated, separate topic", 3},
+		{&Isolated{Topic: "hot"}, "[[0] [1] [2] [3] [0]]", "isolated, separate topic", 0},
+		{&Isolated{Topic: "hot", HotSelection: HotSelection{Top: 3}}, "[[4] [5] [6] [3] [0]]", "isolated, separate topic", 3},
 		{&Isolated{Topic: "hot", Partitions: 2, TopicSalts: 1, HotSelection: named(0, 2, 4)}, "[[4] [1] [5] [3] [4]]", "isolated, separate topic", 3},
 	} {
 		hot := 0

@@ -81,7 +81,9 @@ func (s StreamInfo) home(key []byte, n int) int {
 // fit returns what sizes chosen salts, pins and isolation on n partitions.
 func (s StreamInfo) fit(n int) *sizing.Fit {
 	peaks := s.Peaks()
-	return sizing.NewFit(peaks, func(rank int) int { return s.home(peaks.Keys[rank].Key, n) }, s.Owners(n), s.ThreadsEach)
+	fit := sizing.NewFit(peaks, func(rank int) int { return s.home(peaks.Keys[rank].Key, n) }, s.Owners(n), s.ThreadsEach)
+	fit.Capacity = s.Throughput.PerSecond
+	return fit
 }
 
 // limit returns the highest rate that a thread should have.

@@ -260,17 +260,6 @@ func (r *Rates) BasePeak() float64 {
 	return pairwiseSum(r.Base) + r.Unkeyed
 }
 
-// TenantPeaks returns the highest rate of each tenant's base traffic, in records/s. It
-// returns nil unless keys come from a trace or are sessions.
-func (r *Rates) TenantPeaks() (peaks []float64) {
-	if r.counts != nil {
-		for _, bins := range r.counts.tenants {
-			peaks = append(peaks, r.counts.peak(bins))
-		}
-	}
-	return peaks
-}
-
 // hotKeys returns the keys that have traffic on top of their base rate.
 func (r *Rates) hotKeys() map[int]bool {
 	keys := map[int]bool{}
@@ -308,13 +297,13 @@ func (r *Rates) countedWindows(per exposure, threshold float64) []hotkeys.Window
 	return windows
 }
 
-// counts holds a stream's record count for each second: per key, per tenant and in total.
+// counts holds a stream's record count for each second: per key and in total.
 type counts struct {
-	span          int64  // length of the counted period from the start of the run, in ns
-	end           uint32 // number of whole seconds in span; the last one also covers any remaining fraction
-	keys, tenants [][]bin
-	all           []bin     // totals of all records
-	before        []float64 // before[i] is the sum of all[:i]
+	span   int64  // length of the counted period from the start of the run, in ns
+	end    uint32 // number of whole seconds in span; the last one also covers any remaining fraction
+	keys   [][]bin
+	all    []bin     // totals of all records
+	before []float64 // before[i] is the sum of all[:i]
 }
 
 // A bin holds the number of records in one second. Seconds without records have no bin.
@@ -333,7 +322,7 @@ func addToBins(bins []bin, second uint32) []bin {
 func (s *streamPlan) count(span int64) *counts {
 	c := &counts{
 		span: span, end: uint32(max(1, span/minWindow)), before: []float64{0},
-		keys: make([][]bin, s.keys.Len()), tenants: make([][]bin, len(s.users.tenants)),
+		keys: make([][]bin, s.keys.Len()),
 	}
 	var b partition.Batch
 	for stream := s.stream(); stream.Next(&b) && b.Time[0] < span; {
@@ -348,9 +337,6 @@ func (s *streamPlan) count(span int64) *counts {
 				c.keys[key] = addToBins(c.keys[key], at)
 			}
 			c.all = addToBins(c.all, at)
-			if b.Tenant != nil {
-				c.tenants[b.Tenant[i]] = addToBins(c.tenants[b.Tenant[i]], at)
-			}
 		}
 	}
 	for i, b := range c.all {

@@ -179,7 +179,7 @@ type CompactHistogram struct {
 }
 
 // compactSubBits gives an error of at most 1/32. There is a histogram for every tenant, so size matters more than in
-// [Histogram], and the error is small beside the factor of 10 that makes a victim by default.
+// [Histogram], and the error is small beside what an overload adds to a latency.
 const compactSubBits = 4
 
 // Add counts x, which must be non-negative or [Never].

@@ -84,8 +84,6 @@ func TestFairBufferMatchesReference(t *testing.T) {
 		done, load := runBatch(t, c, b, make([]int32, records))
 		assert.DeepEqual(t, done, want)
 		assert.Equal(t, load.BufferFullAt, fullAt)
-		pending := slices.DeleteFunc(want, func(at int64) bool { return at <= c.Duration })
-		assert.Equal(t, load.PendingAtEnd, int64(len(pending)))
 	})
 }
 
@@ -137,7 +135,8 @@ func TestFairBufferMatchesTheory(t *testing.T) {
 				done, load := runBatch(t, c, b, make([]int32, b.Len()))
 				// The tolerances allow for a few records that are in transit or waiting for their turn.
 				assert.Check(t, scalar.EqualWithinAbs(float64(load.BufferFullAt)/1e9, row.fullAt, 0.2), "%+v", load)
-				assert.Check(t, scalar.EqualWithinAbs(float64(load.PendingAtEnd), row.pending, 5), "%+v", load)
+				pending := slices.DeleteFunc(slices.Clone(done), func(at int64) bool { return at <= c.Duration })
+				assert.Check(t, scalar.EqualWithinAbs(float64(len(pending)), row.pending, 5), len(pending))
 				for i, sent := range b.Time {
 					want := row.growth * max(0, float64(sent)/1e9-row.fullAt)
 					if wait := float64(done[i]-sent) / 1e9; b.Tenant[i] == 1 && math.Abs(wait-want) > 0.1 {

@@ -28,8 +28,6 @@ type bufferedQueue struct {
 	serverQueue[bufferedRecord]
 	last int64 // index in the stream of the most recently started record
 	busy bool  // that record still takes room in the buffer
-
-	pendingAtEnd int64 // see [ServerLoad.PendingAtEnd]
 }
 
 // A bufferedRecord says where a waiting record's times must be written once they are known.
@@ -145,14 +143,12 @@ func (s *Sim) Reordered() bool {
 	return s.queues != nil && s.queues.reordered || s.kafka != nil && s.kafka.reordered
 }
 
-// fairBacklog returns [ServerLoad.BufferFullAt] and [ServerLoad.PendingAtEnd] of a server with a fair queue.
-func (s *Sim) fairBacklog(server int) (fullAt, pendingAtEnd int64) {
+// bufferFullAt returns [ServerLoad.BufferFullAt] of a server with a fair queue.
+func (s *Sim) bufferFullAt(server int) int64 {
 	if s.kafka == nil {
-		l := &s.queues.byServer[server]
-		return l.fullAt, l.pendingAtEnd
+		return s.queues.byServer[server].fullAt
 	}
-	pool := s.kafka.poolOf(server)
-	return pool.queue.(*tenantQueue).fullAt, pool.pendingAtEnd
+	return s.kafka.poolOf(server).queue.(*tenantQueue).fullAt
 }
 
 // enqueue puts a batch in the servers' queues. It takes the place of serve when records can overtake each other.
@@ -237,9 +233,6 @@ func (s *Sim) startNext(v *server, l *bufferedQueue, start int64) {
 	}
 	r.ref.batch.begun[r.ref.i], r.ref.batch.done[r.ref.i] = start, end
 	r.ref.batch.unscheduled--
-	if end > s.config.Duration {
-		l.pendingAtEnd++
-	}
 }
 
 // resumeTime returns the first time, no earlier than at, when v is not stopped.

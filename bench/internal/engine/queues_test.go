@@ -80,7 +80,7 @@ func TestFairWithOneTenant(t *testing.T) {
 		}
 		loads := fair.Servers()
 		for i := range loads { // Only a fair queue has these figures.
-			loads[i].BufferFullAt, loads[i].PendingAtEnd = 0, 0
+			loads[i].BufferFullAt = 0
 		}
 		if !slices.Equal(loads, plain.Servers()) {
 			t.Fatalf("loads %+v, with FIFO %+v", loads, plain.Servers())

@@ -31,9 +31,6 @@ type ServerLoad struct {
 	// BufferFullAt is when the server first held [FairQueue.Buffer] records, in ns and at least 1. It is 0 if the server
 	// never did, or has no fair queue.
 	BufferFullAt int64
-	// PendingAtEnd is the number of records that complete after [Config.Duration], whether they were in the buffer by
-	// then or still in their partitions. It is 0 without a fair queue.
-	PendingAtEnd int64
 }
 
 // Load returns Work divided by Capacity; above 1, the server cannot keep up. To keep the result
@@ -47,25 +44,28 @@ func (l ServerLoad) Load(run int64) float64 {
 func (s *Sim) Servers() []ServerLoad {
 	var loads []ServerLoad
 	for i := range s.servers {
-		v := &s.servers[i]
-		if v.member == noMember {
-			continue
+		if s.servers[i].member != noMember {
+			loads = append(loads, s.loadOf(i))
 		}
-		l := ServerLoad{Member: int(v.member), Slot: -1, Work: v.work, Utilisation: s.meters[i].window.highest}
-		if s.config.ParallelPartitions {
-			l.Slot = i
-		}
-		l.Capacity = int64(min(maxTime, s.threads()*float64(s.sumOverOwners(i, 0, s.config.Duration, capacity))))
-		// Steady traffic has a busiest window too. It is news only if chance cannot explain its distance from the mean.
-		if peak := s.meters[i].peak; peak.LowerBound > l.Load(s.config.Duration) {
-			l.Peak = peak
-		}
-		if s.config.Fair != nil {
-			l.BufferFullAt, l.PendingAtEnd = s.fairBacklog(i)
-		}
-		loads = append(loads, l)
 	}
 	return loads
+}
+
+func (s *Sim) loadOf(i int) ServerLoad {
+	v := &s.servers[i]
+	l := ServerLoad{Member: int(v.member), Slot: -1, Work: v.work, Utilisation: s.meters[i].window.highest}
+	if s.config.ParallelPartitions {
+		l.Slot = i
+	}
+	l.Capacity = int64(min(maxTime, s.threads()*float64(s.sumOverOwners(i, 0, s.config.Duration, capacity))))
+	// Steady traffic has a busiest window too. It is news only if chance cannot explain its distance from the mean.
+	if peak := s.meters[i].peak; peak.LowerBound > l.Load(s.config.Duration) {
+		l.Peak = peak
+	}
+	if s.config.Fair != nil {
+		l.BufferFullAt = s.bufferFullAt(i)
+	}
+	return l
 }
 
 // A Meter finds the utilisation that a [Sim] would report for a group that never changes, and processes no record.
@@ -203,6 +203,9 @@ type slidingWindow struct {
 	sum     float64    // of the sizes from there on
 	highest float64    // utilisation of the busiest window so far
 	initial float64    // sum of the sizes in the run's first window, before that window has ended
+
+	overloads  []overload
+	overloaded bool // in the latest window
 }
 
 type arrivals struct {
@@ -218,6 +221,7 @@ type serverMeter struct {
 	openLanes map[lane]tally        // the same by lane; nil with one thread
 	lanes     map[lane]*peakMeter   // only those that have been busier than the server
 	sparse    map[lane][]laneSecond // such lanes while they have no meter; see addSparse
+	ofLanes   slidingWindow         // the highest utilisation and the overloads of all lanes, once they are closed
 }
 
 type laneSecond struct {
@@ -346,6 +350,7 @@ func (s *Sim) slide(m *peakMeter, latest arrivals) {
 		return
 	}
 	w := &m.window
+	s.followOverload(m, latest.end-second)
 	w.add(latest, s.config.windowLength())
 	from, to := s.config.windowUntil(latest.end)
 	if to > latest.end {
@@ -354,7 +359,7 @@ func (s *Sim) slide(m *peakMeter, latest arrivals) {
 		w.initial = w.sum
 		return
 	}
-	w.highest = max(w.highest, s.utilisation(m, from, to, w.sum))
+	w.noteWindow(to, s.utilisation(m, from, to, w.sum))
 }
 
 // windowLength returns the length of a sliding window in ns.
@@ -438,6 +443,9 @@ func (s *Sim) closeMeter(server int) {
 // fixed rule.
 func (s *Sim) closeLane(m *peakMeter) {
 	s.closeWindows(m)
+	all := &s.meters[m.server].ofLanes
+	all.highest = max(all.highest, m.window.highest)
+	all.overloads = append(all.overloads, m.window.overloads...)
 	stats := &s.kafka.stats
 	stats.KeyUtilisation = max(stats.KeyUtilisation, m.window.highest)
 	if m.peak.above(stats.KeyPeak) {
@@ -453,9 +461,11 @@ func (p Peak) above(q Peak) bool {
 // closeWindows checks the windows that have had to wait: the first sliding window, and those that are still open, which
 // would otherwise hide a burst at the end of the run.
 func (s *Sim) closeWindows(m *peakMeter) {
+	s.followOverload(m, s.config.Duration)
 	if w := &m.window; w.initial > 0 {
 		from, to := s.config.windowUntil(0)
-		w.highest = max(w.highest, s.utilisation(m, from, to, w.initial))
+		w.overloaded = false // This window does not follow the latest one.
+		w.noteWindow(to, s.utilisation(m, from, to, w.initial))
 	}
 	// No interval has the index -1, so it ends the current one. Lower levels go first, because they feed the higher ones.
 	for level := range m.levels {

@@ -25,8 +25,6 @@ type workerPool struct {
 	unfinished int   // tasks that are waiting or in progress
 	pushed     int64 // number of tasks so far
 	latest     int64 // highest number of a started task
-
-	pendingAtEnd int64 // see [ServerLoad.PendingAtEnd]
 }
 
 // A task is a record that was handed to a pool.
@@ -188,8 +186,7 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 		// Its entry may belong to a newer record by now. A stand-in with a known completion time counts as a duplicate.
 		e = &logEntry{work: t.work}
 	}
-	unprocessed := e.done == Unknown
-	if t.key >= 0 && k.Concurrency > 0 && unprocessed {
+	if t.key >= 0 && k.Concurrency > 0 && e.done == Unknown {
 		// A lane has one thread, so it can be overloaded while the pool as a whole is nearly idle.
 		k.laneWork[t.lane()] += e.work
 	}
@@ -199,9 +196,6 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 	// For a crashed member, processOne returns the time of the crash, which can be in the past.
 	done := max(pool.now, k.processOne(pool.member, pool.server, e, pool.now))
 	pool.idleAt = max(pool.idleAt, done)
-	if done > k.sim.config.Duration && unprocessed && e.done != Unknown {
-		pool.pendingAtEnd++
-	}
 	return done
 }
 

@@ -185,7 +185,7 @@ func (o Others) delayOf(c *census) (d metrics.Delay) {
 	calm := make([]bool, len(c.Utilisations)) // A quota also delays keys while no consumer is overloaded.
 	for _, overloaded := range append(slices.Clip(c.Windows), calm) {
 		keys = max(keys, c.delayedKeys(overloaded))
-		if o.Tenants != nil {
+		if o.Tenants != nil && len(o.Tenants.Names) > 1 { // A single tenant has no neighbours.
 			tenants = max(tenants, o.delayedTenants(c, overloaded))
 			d.DelayedTenants = &tenants
 		}

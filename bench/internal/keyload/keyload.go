@@ -254,6 +254,7 @@ func (t *Traffic) SlotRates(r *Routing) (byWindow [][]float64) {
 // A Balance holds the figures of the same names in [metrics.Summary].
 type Balance struct {
 	Utilisation, MeanUtilisation, Imbalance float64
+	HotKeys                                 int // that a list treats to reach this balance; only a study of namings sets it
 }
 
 // Balance returns the balance of a routing with a group. Its utilisation is the highest in the chosen windows.

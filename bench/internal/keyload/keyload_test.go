@@ -60,7 +60,7 @@ func TestBalance(t *testing.T) {
 	load := steady(20, 120, 30, 10)
 	hashed := load.routed([]int{0}, []int{0}, []int{1})
 	assert.DeepEqual(t, hashed.In(load.Mean).Slots, []float64{160, 20}, rounding)
-	assert.DeepEqual(t, load.Balance(hashed, pair(1)), Balance{1.6, 1.6, 160.0 / 90}, rounding)
+	assert.DeepEqual(t, load.Balance(hashed, pair(1)), Balance{1.6, 1.6, 160.0 / 90, 0}, rounding)
 	assert.DeepEqual(t, load.Balance(hashed, pair(4)).Utilisation, 1.2, rounding) // The large key has one thread.
 	shared := pair(4)
 	shared.Unordered = true
@@ -73,7 +73,7 @@ func TestBalance(t *testing.T) {
 
 func TestWorstWindowDecides(t *testing.T) {
 	load := recorded("java", [][3]float64{{0, 1, 150}, {1, 0, 90}, {1, 1, 10}, {2, 1, 5}, {3, 1, 5}, {4, 1, 10}}...)
-	assert.DeepEqual(t, load.Balance(load.routed([]int{0}, []int{1}), pair(1)), Balance{1.5, 0.36, 4.0 / 3}, rounding)
+	assert.DeepEqual(t, load.Balance(load.routed([]int{0}, []int{1}), pair(1)), Balance{1.5, 0.36, 4.0 / 3, 0}, rounding)
 	want := metrics.Bound{Partitions: 2, Utilisation: 1.5, Imbalance: 1, EvenUtilisation: 0.75, SplitShare: 2.0 / 3}
 	assert.DeepEqual(t, load.MeanBound(pair(1), 0.9), want, rounding)
 	assert.DeepEqual(t, load.Bound(pair(1), 0.8).Imbalance, 90.0/75, rounding)

@@ -3,6 +3,7 @@ package keyload
 import (
 	"math"
 	"slices"
+	"sync"
 
 	"gonum.org/v1/gonum/floats"
 )
@@ -16,6 +17,8 @@ type Tenants struct {
 	shared  map[int][]TenantShare // of the other keys
 	whole   []TenantShare         // by tenant, with a share of 1
 	inRows  bool                  // the rows of the traffic have these tenants
+	steady  []float64             // by tenant, the amount of its steady keys
+	peaks   func() []float64      // caches findPeaks
 }
 
 // A TenantShare is the part of a key's load that belongs to one tenant.
@@ -48,12 +51,17 @@ func (t *Traffic) Tenants() *Tenants {
 // TenantsBy is like [Traffic.Tenants] for a stream, whose table has no tenants. The function appends those of a key.
 func (t *Traffic) TenantsBy(names []string, appendShares func(dst []TenantShare, key int) []TenantShare) *Tenants {
 	n := &Tenants{Names: names, traffic: t, owners: make([]int32, t.Keys), shared: map[int][]TenantShare{}}
+	n.steady = make([]float64, len(names))
+	n.peaks = sync.OnceValue(n.findPeaks)
 	for tenant := range names {
 		n.whole = append(n.whole, TenantShare{tenant, 1})
 	}
 	var shares []TenantShare
 	for key := range t.Keys {
 		shares = appendShares(shares[:0], key)
+		for _, s := range shares {
+			n.steady[s.Tenant] += s.Share * t.Steady[key].Rate
+		}
 		n.owners[key] = -1
 		if len(shares) == 1 {
 			n.owners[key] = int32(shares[0].Tenant)
@@ -74,11 +82,13 @@ func (n *Tenants) of(key int) []TenantShare {
 // Noisy returns the tenant with the most load on the busiest consumer, in the worst window of plain hashing. The routing
 // must have SlotsOf, and the limit is a utilisation.
 //
-// A customer with half of the traffic has more load on every consumer than a bot may have on one. So if even load would be
-// within the limit, and skew is thus the cause, only a tenant's load above its own mean counts.
+// A customer with half of the traffic has more load on every consumer than a bot may have on one. So if it is skew that takes
+// the consumer above the limit, only a tenant's load above its own mean counts. On a healthy topic, that excess would be
+// mere chance, and would select any small tenant.
 func (n *Tenants) Noisy(hashing Setup, limit float64) int {
 	t := n.traffic
-	busiest := floats.MaxIdx(t.Utilisations(hashing))
+	utilisations := t.Utilisations(hashing)
+	busiest := floats.MaxIdx(utilisations)
 	there, all := make([]float64, len(n.Names)), make([]float64, len(n.Names))
 	consumersOf := t.ownerParts(hashing.Routing, hashing.Owners)
 	add := func(key, tenant int, rate float64) {
@@ -98,7 +108,9 @@ func (n *Tenants) Noisy(hashing Setup, limit float64) int {
 		n.visit(t.WorstWindow(hashing), add)
 	}
 	consumers := float64(hashing.consumers())
-	if mean := floats.Sum(all) / consumers; consumers > 1 && mean <= limit*hashing.capacity()*(1+roundingSlack) {
+	even := floats.Sum(all) / consumers / hashing.capacity()
+	limit *= 1 + roundingSlack
+	if consumers > 1 && even <= limit && utilisations[busiest] > limit {
 		floats.AddScaled(there, -1/consumers, all)
 	}
 	if none := slices.Index(n.Names, ""); none >= 0 {

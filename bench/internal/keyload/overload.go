@@ -27,6 +27,16 @@ func (o *Overload) Add(overloaded []bool) {
 	o.Windows = append(o.Windows, slices.Clone(overloaded))
 }
 
+// Set makes a consumer overloaded in all windows, or in none.
+func (o *Overload) Set(consumer int, overloaded bool) {
+	if o.Windows == nil {
+		o.Windows = [][]bool{make([]bool, len(o.Utilisations))}
+	}
+	for _, w := range o.Windows {
+		w[consumer] = overloaded
+	}
+}
+
 func includes(set, subset []bool) bool {
 	for i, has := range subset {
 		if has && !set[i] {
@@ -48,7 +58,7 @@ func (t *Traffic) overload(s Setup) Overload {
 	}
 	overloaded := make([]bool, len(o.Utilisations))
 	for _, w := range t.Windows {
-		for consumer, u := range s.utilisations(w) {
+		for consumer, u := range t.utilisationsIn(s, w) {
 			o.Utilisations[consumer] = max(o.Utilisations[consumer], u)
 			overloaded[consumer] = isOverloaded(u)
 		}
@@ -57,9 +67,12 @@ func (t *Traffic) overload(s Setup) Overload {
 	return o
 }
 
-// utilisations returns that of each consumer during a window. A key that exceeds its one thread fills the buffer of its
+// utilisationsIn returns that of each consumer during a window. A key that exceeds its one thread fills the buffer of its
 // consumer, which then stops fetching for all keys. So a consumer is as busy as its busiest thread.
-func (s Setup) utilisations(w *Window) []float64 {
+func (t *Traffic) utilisationsIn(s Setup, w *Window) []float64 {
+	if s.SlotsOf != nil && len(t.Windows) == 1 { // This also knows the threads of keys beyond the large ones.
+		return t.Utilisations(s)
+	}
 	utilisations := ByOwner(s.In(w).Slots, s.Owners)
 	floats.Scale(1/s.capacity(), utilisations)
 	if s.limitsKeys() {

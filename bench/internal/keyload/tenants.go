@@ -3,14 +3,15 @@ package keyload
 import (
 	"cmp"
 	"iter"
-	"maps"
 	"slices"
+
+	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A TenantPeak is the time at which the largest tenant is busiest.
+// A TenantPeak is the time at which a tenant is busiest.
 type TenantPeak struct {
 	Tenant string
 	Rate   float64            // the tenant's highest; from a trace, it can exceed that in window
@@ -20,57 +21,110 @@ type TenantPeak struct {
 
 // LargestTenant returns nil with fewer than two tenants.
 func (t *Traffic) LargestTenant() *TenantPeak {
-	byWindow, highest := t.tenantRates(), map[string]float64{}
-	for _, rates := range byWindow {
-		for tenant, rate := range rates {
-			highest[tenant] = max(highest[tenant], rate)
-		}
-	}
-	// The estimate knows only the bursts of single keys. A trace also shows when many keys of a tenant are busy together.
-	if t.Counted.Trace != nil && t.Timed() {
-		s, names := t.Sample, t.Table.TenantNames()
-		s.Rows = slices.Clone(s.Rows)
-		for i, row := range s.Rows {
-			s.Rows[i].Key = row.Tenant
-		}
-		for i, amount := range s.Rekeyed(len(names), s.Rows).GroupPeaks(len(names), func(tenant int) int { return tenant }) {
-			if highest[names[i]] > 0 {
-				highest[names[i]] = amount * t.Scale
-			}
-		}
-	}
-	if len(highest) < 2 {
+	n := t.Tenants()
+	if n == nil {
 		return nil
 	}
-	// The names are sorted, so that a tie has the same winner in every run.
-	tenant := slices.MaxFunc(slices.Sorted(maps.Keys(highest)), func(a, b string) int { return cmp.Compare(highest[a], highest[b]) })
-	at := traffic.Largest(1, len(byWindow), func(i int) float64 { return byWindow[i][tenant] })[0]
-	return &TenantPeak{Tenant: tenant, Rate: highest[tenant], Window: t.Windows[at], Rates: byWindow[at]}
+	peaks, largest := n.peaks(), 0
+	for tenant, name := range n.Names { // A tie goes to the first name, whatever the order of the input.
+		if cmp.Or(cmp.Compare(peaks[tenant], peaks[largest]), cmp.Compare(n.Names[largest], name)) > 0 {
+			largest = tenant
+		}
+	}
+	if peak := n.Peak(largest); peak != nil && len(peak.Rates) > 1 {
+		return peak
+	}
+	return nil
 }
 
-// tenantRates returns the rate of every tenant in each window. It leaves out the records that have no tenant.
-func (t *Traffic) tenantRates() (byWindow []map[string]float64) {
-	// The steady keys have the same proportions in every window, so one pass over them serves all windows.
-	steady := map[string]float64{}
-	for key, l := range t.Steady {
-		for tenant, share := range t.TenantShares(key) {
-			steady[tenant] += share * l.Rate
+// Peak returns the peak of a tenant, or nil if no window has any of its records.
+func (n *Tenants) Peak(tenant int) *TenantPeak {
+	peaks := n.peaks()
+	if peaks[tenant] == 0 {
+		return nil
+	}
+	w := n.traffic.HighestWindow(func(w *Window) float64 { return n.ratesIn(w)[tenant] })
+	peak := &TenantPeak{Tenant: n.Names[tenant], Rate: peaks[tenant], Window: w, Rates: map[string]float64{}}
+	for other, rate := range n.ratesIn(w) {
+		if n.Names[other] != "" {
+			peak.Rates[n.Names[other]] = rate
 		}
 	}
+	return peak
+}
+
+// findPeaks returns the highest rate of each tenant, and 0 for the records that have no tenant.
+func (n *Tenants) findPeaks() []float64 {
+	t, peaks := n.traffic, make([]float64, len(n.Names))
 	for _, w := range t.Windows {
-		rates := make(map[string]float64, len(steady))
-		for tenant, amount := range steady {
-			rates[tenant] = amount * w.Steady.Rate
-		}
-		for _, k := range w.Bursty {
-			for tenant, share := range t.TenantShares(k.Key) {
-				rates[tenant] += share * k.Rate
+		for tenant, rate := range n.ratesIn(w) {
+			if n.Names[tenant] != "" {
+				peaks[tenant] = max(peaks[tenant], rate)
 			}
 		}
-		delete(rates, "")
-		byWindow = append(byWindow, rates)
 	}
-	return byWindow
+	if !n.inRows {
+		return peaks
+	}
+	// The estimate knows only the bursts of single keys. A trace also shows when many keys of a tenant are busy together.
+	rows := slices.Clone(t.Rows)
+	for i, row := range rows {
+		rows[i].Key = row.Tenant
+	}
+	for tenant, amount := range t.Rekeyed(len(peaks), rows).GroupPeaks(len(peaks), func(tenant int) int { return tenant }) {
+		if peaks[tenant] > 0 {
+			peaks[tenant] = amount * t.Scale
+		}
+	}
+	return peaks
+}
+
+// ratesIn returns the rate of every tenant in a window.
+func (n *Tenants) ratesIn(w *Window) []float64 {
+	rates := floats.ScaleTo(make([]float64, len(n.Names)), w.Steady.Rate, n.steady)
+	for _, k := range w.Bursty {
+		for _, s := range n.of(k.Key) {
+			rates[s.Tenant] += s.Share * k.Rate
+		}
+	}
+	return rates
+}
+
+// Above reports for each tenant whether its peak exceeds a quota.
+func (n *Tenants) Above(quota float64) (above []bool) {
+	for _, peak := range n.peaks() {
+		above = append(above, peak > quota*(1+roundingSlack))
+	}
+	return above
+}
+
+// AboveOnAny is like [Tenants.Above] for a quota that each consumer applies by itself, and also returns the consumers that
+// throttle a tenant. slotsOf is as in [Others.DelayBy].
+func (n *Tenants) AboveOnAny(quota float64, owners []int, slotsOf func(key int) []int) (above []bool, consumers []int) {
+	candidates, anywhere := n.Above(quota), EachAlone(len(owners)).Owners
+	above = make([]bool, len(n.Names))
+	for _, w := range n.traffic.Windows {
+		rates := map[[2]int]float64{} // by tenant and consumer
+		n.visit(w, func(key, tenant int, rate float64) {
+			if !candidates[tenant] {
+				return
+			}
+			slots := anywhere
+			if n.traffic.Hashed(key) && len(slotsOf(key)) > 0 {
+				slots = slotsOf(key)
+			}
+			for _, slot := range slots {
+				rates[[2]int{tenant, owners[slot]}] += rate / float64(len(slots))
+			}
+		})
+		for pair, rate := range rates {
+			if rate > quota*(1+roundingSlack) {
+				above[pair[0]] = true
+				consumers = append(consumers, pair[1])
+			}
+		}
+	}
+	return above, consumers
 }
 
 // TenantShares yields the tenants of a key, with their shares of its load. Several tenants can use one key, and a surge

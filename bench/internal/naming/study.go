@@ -135,6 +135,7 @@ func (s *Study) Balances(g keyload.Group) []keyload.Balance {
 	balances := make([]keyload.Balance, len(s.routings))
 	for i, r := range s.routings {
 		balances[i] = s.namings.Balance(r.Routing, g)
+		balances[i].HotKeys = r.hotKeys
 	}
 	return balances
 }

@@ -46,10 +46,13 @@ func Summarise(balances []keyload.Balance) Summary {
 	for naming := range balances {
 		s.Nearest = append(s.Nearest, naming)
 	}
-	// If one key on its thread decides the utilisation, all namings have the same one, and the imbalance selects among them.
+	// If one key on its thread decides the utilisation, all namings have the same one. The length of the list and the
+	// imbalance then select among them.
+	hotKeys := rangeOf(balances, func(b keyload.Balance) float64 { return float64(b.HotKeys) }).Median
 	slices.SortStableFunc(s.Nearest, func(a, b int) int {
 		return cmp.Or(
 			cmp.Compare(s.distance(balances[a].Utilisation), s.distance(balances[b].Utilisation)),
+			cmp.Compare(math.Abs(float64(balances[a].HotKeys)-hotKeys), math.Abs(float64(balances[b].HotKeys)-hotKeys)),
 			cmp.Compare(math.Abs(balances[a].Imbalance-s.Imbalance.Median), math.Abs(balances[b].Imbalance-s.Imbalance.Median)),
 		)
 	})

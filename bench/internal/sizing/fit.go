@@ -16,6 +16,8 @@ import (
 type Fit struct {
 	AtLeast int // so many keys are split or isolated, even if the aim needs fewer
 	AtMost  int // no more keys are split, unless this is 0
+	// Capacity is the rate that overloads a thread. It may be 0 for a caller that has no use for a table with an overload.
+	Capacity float64
 
 	peaks   *traffic.Peaks
 	home    func(rank int) int

@@ -192,3 +192,11 @@ func TestIsolate(t *testing.T) {
 		})
 	}
 }
+
+// Isolating the second key would lower the peak from 145 to 113, but overload all six remaining partitions.
+func TestIsolationDoesNotSpreadAnOverload(t *testing.T) {
+	fit := topic{small: slices.Repeat([]float64{85}, 8), keys: []key{steady(0, 2000), steady(1, 48)}}.fit()
+	assert.Equal(t, len(fit.Isolate(80)), 2)
+	fit.Capacity = 100
+	assert.Equal(t, len(fit.Isolate(80)), 1)
+}

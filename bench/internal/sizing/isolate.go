@@ -1,6 +1,8 @@
 package sizing
 
 import (
+	"slices"
+
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
@@ -12,6 +14,7 @@ import (
 //
 //  1. Every key that exceeds the limit by itself is isolated.
 //  2. The next largest keys follow, until the consumers of the remaining keys reach the aim.
+//  3. If an overload remains even so, a shorter list is taken if that overloads less of the topic.
 
 // MostIsolated returns the largest number of n partitions that keys may have to themselves. Every other key must fit into
 // the rest, also one that becomes hot later.
@@ -42,16 +45,23 @@ func (f *Fit) isolated(limit float64, inPlace bool) table {
 
 	least := min(max(tooLarge, f.AtLeast), longest, len(f.peaks.Keys))
 	most := max(least, min(above(&others, largeLoad, n), MostIsolated(n)))
-	return aimed(limit, mean, func(aim float64) table {
-		t := fewest(most, aim, 0, func(float64) int { return least }, func(keys int) table {
-			return f.isolating(keys, tooLarge, inPlace)
-		})
-		t.longest = longest
+	ofSize := func(keys int) table { return f.isolating(keys, tooLarge, inPlace) }
+	best := aimed(limit, mean, func(aim float64) table {
+		t := fewest(most, aim, 0, func(float64) int { return least }, ofSize)
 		if t.load > aim*slack { // All sizes have been compared, so another aim would give no better one.
 			t.floor = t.load / nearBest
 		}
 		return t
 	})
+	// Each isolated key takes a partition from the others. If an overload remains, the lowest peak can thus be the list that
+	// overloads the most of them: on one real trace, six keys delayed 33% of the others, and four keys 13%.
+	for keys := len(best.routes) - 1; keys >= least && best.overloaded > 0; keys-- {
+		if t := ofSize(keys); t.overloaded < best.overloaded {
+			best = t
+		}
+	}
+	best.longest = longest
+	return best
 }
 
 // totalWithout returns the highest rate of all records, apart from those of so many of the largest keys.
@@ -101,8 +111,20 @@ func (f *Fit) isolating(keys, tooLarge int, inPlace bool) table {
 				t.load = max(t.load, rate/f.threads)
 			}
 		}
+		t.overloaded = max(t.overloaded, f.overloadedShare(sums, t.ignored, own))
 	}
 	return t
+}
+
+// overloadedShare returns the share of the partitions, apart from the isolated ones, whose consumer is overloaded and not ignored.
+func (f *Fit) overloadedShare(rates []float64, ignored []bool, isolated []int) (share float64) {
+	for partition, consumer := range f.owners {
+		overloaded := f.Capacity > 0 && rates[consumer] > f.Capacity*f.threads*slack
+		if overloaded && !ignored[consumer] && !slices.Contains(isolated, partition) {
+			share++
+		}
+	}
+	return share / float64(len(f.owners)-len(isolated))
 }
 
 // ownPartitions places so many of the largest keys, as [salting.Isolate] does.

@@ -54,9 +54,10 @@ type table struct {
 	floor  float64 // no aim gives a lower load
 
 	// These are only for isolation.
-	isolates bool
-	ignored  []bool // by consumer, whether the load leaves it out
-	longest  int    // the most keys that the list may have
+	isolates   bool
+	ignored    []bool  // by consumer, whether the load leaves it out
+	longest    int     // the most keys that the list may have
+	overloaded float64 // see Fit.overloadedShare; in the worst window
 }
 
 // keyLoad returns the highest load that one key gives its thread, if the keys have the given peaks. Isolation changes no
@@ -119,7 +120,7 @@ func (f *Fit) checked(makeTable func(*Fit) table, limit float64) []Route {
 		}
 		worst, expected := f.peaks.Worst(listed, t.isolates, f.owners, t.ignored), t.load
 		t.load = max(expected, worst.Busiest/f.threads, t.keyLoad(listed, worst.KeyPeaks))
-		if added == 0 || t.beats(best, limit) {
+		if added == 0 || t.beats(best, limit) || t.overloaded > 0 { // With an overload, the lower load need not be better.
 			best = t
 		}
 		if t.load <= max(limit, expected)*slack || added == refits {

@@ -50,7 +50,7 @@ func (w Workload) backtest(ctx context.Context, s strategy.Strategy) (*float64, 
 		return nil, err
 	}
 	stale := Subject{Strategy: madeFor{s, earlier.info}}
-	results, err := bench.Runner{MaxTimings: 1, SkipVictims: true}.Run(ctx, stale.on(second))
+	results, err := bench.Runner{MaxTimings: 1}.Run(ctx, stale.on(second))
 	if err != nil {
 		return nil, err
 	}

@@ -23,7 +23,7 @@ type recording struct {
 func (w Workload) record(ctx context.Context) (*recording, error) {
 	r := new(recording)
 	// Further timings or names, or the runs without the noisy tenant, would add the records again.
-	results, err := bench.Runner{MaxTimings: 1, SkipVictims: true, KeepNames: true}.Run(ctx, Subject{Strategy: r}.on(w))
+	results, err := bench.Runner{MaxTimings: 1, KeepNames: true}.Run(ctx, Subject{Strategy: r}.on(w))
 	if err != nil {
 		return nil, err
 	}

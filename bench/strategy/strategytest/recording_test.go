@@ -31,7 +31,7 @@ func TestReplayRoutesAsTheSimulationDoes(t *testing.T) {
 	for _, w := range Workloads() {
 		w.Traffic.Duration = 3 * time.Second // The router diverts records well within that time.
 		w.Traffic.Users.Count /= 10
-		results, err := bench.Runner{MaxTimings: 1, SkipVictims: true, KeepNames: true}.Run(t.Context(), Subject{Strategy: &strategy.Overflow{}}.on(w))
+		results, err := bench.Runner{MaxTimings: 1, KeepNames: true}.Run(t.Context(), Subject{Strategy: &strategy.Overflow{}}.on(w))
 		assert.NilError(t, err)
 		var want []int64
 		for _, load := range results[0].Load {

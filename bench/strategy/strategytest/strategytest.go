@@ -30,7 +30,7 @@ const functionNote = "The time and the allocations of a function or a franz-go p
 var reported = slices.DeleteFunc(slices.Clone(metrics.Table), func(m metrics.Metric) bool {
 	names := []string{
 		"imbalance", "utilisation", "latencyP99Seconds", "splitShare", "reorderedShare", "keysMovedShare", "recordsMovedShare",
-		"victims",
+		"delayedTenants",
 	}
 	return !slices.Contains(names, m.Name)
 })

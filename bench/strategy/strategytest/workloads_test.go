@@ -31,7 +31,7 @@ func simulate(t *testing.T, runner bench.Runner, w Workload, s strategy.Strategy
 
 // The bursts of the replay last a few seconds, and a router with a longer decay time would follow too late.
 func TestOverflowFollowsTheBurstsOfWikipedia(t *testing.T) {
-	w, runner := workload("wikipedia"), bench.Runner{MaxTimings: 1, SkipVictims: true}
+	w, runner := workload("wikipedia"), bench.Runner{MaxTimings: 1}
 	assert.Check(t, simulate(t, runner, w, &strategy.Overflow{}).Utilisation <= metrics.UtilisationLimit)
 	assert.Check(t, simulate(t, runner, w, &strategy.Overflow{Decay: peak}).Utilisation > 1)
 }
@@ -106,7 +106,7 @@ func TestWorkloadsTakeAKeyTemplate(t *testing.T) {
 		w.Traffic.Key = "{tenant}:{user%8}"
 		w.Traffic.Order = "user"
 		w.Traffic.Duration = time.Second
-		results, err := bench.Runner{MaxTimings: 1, MaxNamings: 3, SkipVictims: true}.Run(t.Context(), &w.Experiment)
+		results, err := bench.Runner{MaxTimings: 1, MaxNamings: 3}.Run(t.Context(), &w.Experiment)
 		assert.NilError(t, err)
 		// Only an editor of Wikipedia can have several tenants.
 		assert.Check(t, results[0].SplitShare == 0 || w.Name == "wikipedia", "%s: %v", w.Name, results[0])

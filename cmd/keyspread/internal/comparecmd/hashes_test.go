@@ -25,7 +25,7 @@ func balanceUnder(t *testing.T, hash *partition.Client, workloads []strategytest
 			w.Traffic.Duration = time.Second
 		}
 		w.Strategies = []strategy.Strategy{strategy.Partitioner{Client: hash}}
-		results, err := bench.Runner{MaxTimings: 1, SkipVictims: true}.Run(t.Context(), &w.Experiment)
+		results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), &w.Experiment)
 		assert.NilError(t, err)
 		output += fmt.Sprintf("Benchmark/workload=%s 1 %g utilisation %g imbalance\n", w.Name, results[0].Utilisation, *results[0].Imbalance)
 	}

@@ -47,22 +47,35 @@ func (v *View) addLoadAnswer() (title string) {
 	today := v.Today()
 	title = v.load(today)
 	if all(today, holds) || len(v.Results) == 1 {
-		v.Summary = append(v.Summary, words.Join(" ", title, v.orderOf(today), v.cause(today)))
+		v.Summary = append(v.Summary, words.Join(" ", title, v.orderOf(today), v.cause(today), v.blame(today)))
 		return strings.TrimSuffix(title, ".")
 	}
-	v.Summary = append(v.Summary, words.Join(" ", title, v.cause(today)))
+	v.Summary = append(v.Summary, words.Join(" ", title, v.cause(today), v.blame(today)))
 	situations := layout.GroupBy(v.Results, func(r *scenario.Row) string { return r.Situation })
 	for _, rows := range situations {
-		named := v.withinLimit(rows)
-		v.Stated = append(v.Stated, where(named, func(r *scenario.Row) bool { return !slices.Contains(today, r) })...)
-		verdict := v.verdict(rows, named)
-		v.Summary = append(v.Summary, words.Join(" ", verdict, v.orderOf(named)))
-		v.Summary = words.NonEmpty(append(v.Summary, v.hashingEnough(rows, named)))
+		verdict := v.addVerdict(rows)
 		if len(situations) == 1 { // A title has no room for a sentence about each value.
 			title += " " + verdict
 		}
 	}
 	return strings.TrimSuffix(title, ".")
+}
+
+// addVerdict writes the lines about the rows of one situation, and returns their main sentences.
+func (v *View) addVerdict(rows []*scenario.Row) (main string) {
+	named, containing := v.withinLimit(rows), v.containing(rows)
+	main = v.verdict(rows, named)
+	containment := v.containment(rows, containing)
+	if len(named) > 0 {
+		v.Summary = append(v.Summary, words.Join(" ", main, v.orderOf(named)), v.hashingEnough(rows, named), containment)
+	} else { // If an overload cannot be removed, the question is whom it delays.
+		v.Summary = append(v.Summary, words.Join(" ", main, containment), v.spreading(rows))
+		named = containing
+		main = words.Join(" ", cmp.Or(containment, main), v.spreading(rows))
+	}
+	v.Summary = words.NonEmpty(v.Summary)
+	v.Stated = append(v.Stated, where(named, func(r *scenario.Row) bool { return !slices.Contains(v.Stated, r) })...)
+	return main
 }
 
 // holds reports whether a row is within the limit, and can be expected to stay there.
@@ -136,10 +149,14 @@ func (v View) cause(rows []*scenario.Row) string {
 	return words.Capitalise(causes.String()) + "."
 }
 
-// withinLimit returns the rows of one situation that the first lines name. Those are today's if they hold, and otherwise all
-// that hold on the lowest count that has any. Kafka cannot remove partitions, so counts below today's come last.
+// withinLimit returns the rows of one situation that the first lines name as holding.
 func (v View) withinLimit(rows []*scenario.Row) []*scenario.Row {
-	rows = where(rows, holds)
+	return v.onBestCount(where(rows, holds))
+}
+
+// onBestCount returns today's of some rows if there are any, and otherwise all on the lowest count. Kafka cannot remove
+// partitions, so counts below today's come last.
+func (v View) onBestCount(rows []*scenario.Row) []*scenario.Row {
 	for _, preferred := range []func(*scenario.Row) bool{
 		func(r *scenario.Row) bool { return r.Today },
 		func(r *scenario.Row) bool { return r.Partitions >= v.today },
@@ -176,6 +193,10 @@ func list(rows []*scenario.Row) string {
 	for _, r := range rows {
 		names = append(names, plainName(r))
 	}
+	return joinNames(names)
+}
+
+func joinNames(names []string) string {
 	last := max(0, len(names)-1)
 	return words.Join(" and ", strings.Join(names[:last], ", "), strings.Join(names[last:], ""))
 }

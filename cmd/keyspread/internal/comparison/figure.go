@@ -22,16 +22,14 @@ func (v View) NewChart(name, title string, x, y reports.Axis) *reports.Chart {
 // Figure draws the main table: as bars for one or two counts, and otherwise as lines against the count.
 func (v View) Figure(title string) *reports.Chart {
 	c := &reports.Chart{
-		Name: "comparison", Title: title, Subtitle: words.Join(" ", v.Subtitle, v.legend()), Limit: metrics.UtilisationLimit, Wide: true,
+		Name: "comparison", Title: title, Subtitle: words.Join(" ", v.Subtitle, v.delayRemarks(), v.legend()),
+		Limit: metrics.UtilisationLimit, Wide: true,
 	}
 	columns := layout.ComparisonColumns(v.origin + " on " + units.Plural(v.today, "partition"))
 	if v.NewTopic {
 		columns = columns[:len(columns)-1]
 	}
-	if v.WithTenants {
-		columns = append(columns,
-			reports.BarColumn{Title: "Tenants", Axis: layout.Axis("others delayed", units.KindCount), AtLeast: 1})
-	}
+	columns = besideBalance(v, columns, layout.DelayColumn(v.WithTenants))
 	const mostBarCounts = 2 // A slide has no room for the rows of a third.
 	setups := v.setups()
 	counts := layout.GroupBy(v.Results, func(r *scenario.Row) int { return r.Partitions })
@@ -45,7 +43,7 @@ func (v View) Figure(title string) *reports.Chart {
 		group := words.Join(", ", setup[0].Situation, v.setupName(setup))
 		for _, r := range setup {
 			row := reports.BarRow{Group: group, Name: v.rowName(r, setup), Stated: slices.Contains(v.Stated, r)}
-			row.Cells = barCells(r)[:len(columns)]
+			row.Cells = v.barCells(r)[:len(columns)]
 			if burst, has := finding.Find(r.Findings, finding.TemporaryOverload); has && r.Utilisation <= 1 {
 				row.Remark = "briefly at " + units.FormatPercent(burst.Value)
 			}
@@ -53,34 +51,40 @@ func (v View) Figure(title string) *reports.Chart {
 		}
 		if v.showsBound() {
 			c.Table.Rows = append(c.Table.Rows, reports.BarRow{
-				Group: group, Name: "bounds", Bound: true, Cells: boundCells(setup[0].Bound)[:len(columns)],
+				Group: group, Name: "bounds", Bound: true, Cells: v.boundCells(setup[0].Bound)[:len(columns)],
 			})
 		}
 	}
 	return c
 }
 
-// barCells returns the figures of a row, for the columns of [layout.ComparisonColumns] and for the tenants.
-func barCells(r *scenario.Row) []reports.BarCell {
-	balance := reports.BarCell{Value: r.Utilisation}
+// besideBalance adds the column or the cell of the delay to those of a figure, if the figure shows the delay.
+func besideBalance[T any](v View, list []T, delay T) []T {
+	if !v.showsDelay() {
+		return list
+	}
+	return slices.Insert(list, 1, delay)
+}
+
+// barCells returns the figures of a row, for the columns of [layout.ComparisonColumns] and for the delay.
+func (v View) barCells(r *scenario.Row) []reports.BarCell {
+	balance := layout.BalanceBar(r.Utilisation, cell.OrNaN(r.OtherUtilisation), metrics.UtilisationLimit)
 	if r.RangesOverNames("utilisation") {
 		balance.Low, balance.High = r.Intervals["utilisation"][0], r.Intervals["utilisation"][1]
 	}
 	split := reports.BarCell{Value: r.SplitShare, Note: layout.ReorderedNote(cell.OrNaN(r.Reordered))}
 	split.Suffix = layout.SplitCell(&r.SplitShare, r.SplitsAnyKey).Mark
 	churn := reports.BarCell{Value: cell.OrNaN(r.RecordsMovedShare)}
-	return []reports.BarCell{balance, split, churn, {Value: cell.OrNaN(r.Value("victims"))}}
+	return besideBalance(v, []reports.BarCell{balance, split, churn}, layout.DelayBar(v.delayed(r)))
 }
 
 // boundCells is like barCells for the bounds. No split traffic is enough if even load exceeds the limit.
-func boundCells(b metrics.Bound) []reports.BarCell {
-	cells := []reports.BarCell{
-		{Value: b.Utilisation, Note: "with order kept"}, {Value: math.NaN()}, {Value: math.NaN()}, {Value: math.NaN()},
-	}
+func (v View) boundCells(b metrics.Bound) []reports.BarCell {
+	cells := []reports.BarCell{{Value: b.Utilisation, Note: "with order kept"}, {Value: math.NaN()}, {Value: math.NaN()}}
 	if b.EvenUtilisation <= metrics.UtilisationLimit {
 		cells[1] = reports.BarCell{Value: b.SplitShare, Note: "at least"}
 	}
-	return cells
+	return besideBalance(v, cells, reports.BarCell{Value: math.NaN()})
 }
 
 // addPanels gives a chart one panel for each column, with a line for each strategy against the partition count.
@@ -97,12 +101,12 @@ func (v View) addPanels(c *reports.Chart, columns []reports.BarColumn) {
 		}
 		for _, setup := range v.setups() {
 			for _, r := range setup {
-				add(v.lineName(r), r.Partitions, barCells(r)[i])
+				add(v.lineName(r), r.Partitions, v.barCells(r)[i])
 			}
 		}
 		for _, setup := range v.setups() {
 			if v.showsBound() {
-				add(column.Bound, setup[0].Partitions, boundCells(setup[0].Bound)[i]).Reference = true
+				add(column.Bound, setup[0].Partitions, v.boundCells(setup[0].Bound)[i]).Reference = true
 			}
 		}
 		if panel.Lines != nil {

@@ -165,7 +165,7 @@ func (v *View) growthFigures(r *scenario.Row) reports.Row {
 		v.cell(r, "duplicateRecords").If(anyRowHas("duplicateRecords")),
 		v.cell(r, "utilisation").If(!v.OnlyMigrations()),
 		layout.SplitCell(&r.SplitShare, r.SplitsAnyKey).If(anyRowHas("splitShare")),
-		v.cell(r, "victims").If(v.WithTenants),
+		v.delayCell(r).If(!v.OnlyMigrations()),
 		v.cell(r, "latencyP99Seconds").If(!v.OnlyMigrations() && v.shows(latencyColumn)).Under("p99", "latency"),
 	}
 }

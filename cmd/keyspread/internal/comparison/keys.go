@@ -80,7 +80,6 @@ func (o Request) runKey(ctx context.Context, s *Survey, k *Key, simulator bench.
 	if err != nil {
 		return nil, err
 	}
-	simulator.SkipVictims = true // The table does not show them.
 	outcome, err := scenario.Run(ctx, simulator, loaded...)
 	if err != nil {
 		return nil, err

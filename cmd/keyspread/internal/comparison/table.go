@@ -45,6 +45,9 @@ func (v View) setupName(rows []*scenario.Row) string {
 func (v View) rowName(r *scenario.Row, setup []*scenario.Row) string {
 	fewest := slices.MinFunc(setup, func(a, b *scenario.Row) int { return a.Consumers - b.Consumers })
 	parts := words.Clauses(detailsOf(r))
+	if r.ExtraConsumers > 0 && !v.shows(longNames) {
+		parts[len(parts)-1] = "+" + units.Plural(r.ExtraConsumers, "consumer")
+	}
 	if r.Kind != "isolated" || r.ExtraConsumers == 0 { // Otherwise "separate topic" says enough.
 		parts = slices.Insert(parts, 0, r.Kind)
 	}
@@ -85,6 +88,7 @@ func (v View) showsBound() bool {
 // A table that is too wide would be printed in two parts. So these columns give way in turn, and stay for --verbose.
 const (
 	latencyColumn = iota + 1
+	longNames     // "2 more consumers" becomes "+2 consumers"
 	keysMovedColumn
 	imbalanceColumn
 )
@@ -128,11 +132,11 @@ func (v *View) figures(r *scenario.Row) reports.Row {
 		cell.Share("largest value", largest).Under("largest", "value"),
 		utilisation,
 		imbalance.If(v.shows(imbalanceColumn)),
+		v.delayCell(r),
 		layout.SplitCell(&r.SplitShare, r.SplitsAnyKey).Under("ordering loss", ""),
 		v.cell(r, "reorderedShare").Under("ordering loss", ""),
 		cell.Share("keys moved", r.KeysMovedShare).If(moves && v.shows(keysMovedColumn)).Under("churn", "keys"),
 		cell.Share("traffic moved", r.RecordsMovedShare).If(moves).Under("churn", "traffic"),
-		v.cell(r, "victims").If(v.WithTenants).Under("delayed", "tenants"),
 		v.cell(r, "latencyP99Seconds").If(v.shows(latencyColumn) && v.Assumed == nil).Under("p99", "latency"),
 	}
 }
@@ -160,7 +164,7 @@ func (v *View) AddTable() {
 		t.Rows = nil
 		v.addRows(t)
 	}
-	legend := words.Join(" ", v.clients(), v.legend())
+	legend := words.Join(" ", v.delayRemarks(), v.clients(), v.legend())
 	if v.switches() && !v.changing {
 		legend = words.Join(" ", legend, "Moved keys can be reordered during the switch.")
 		v.switchTable()
@@ -252,6 +256,10 @@ func (v View) explain() {
 	v.Explain("Split traffic has keys that may use several partitions or a share group, and so have no order any more. " +
 		"Reordered records are those that were overtaken on healthy consumers. Both shares are of the whole input, " +
 		"but a router that decides at run time has those of the simulated period.")
+	if v.showsDelay() {
+		v.Explain("A key is delayed if it goes to an overloaded consumer, or if its tenant exceeds a quota. Keys that alone exceed " +
+			"the limit are not counted. A tenant is delayed if it has a delayed key, and is not the noisy tenant.")
+	}
 	if v.Results[0].Namings > 0 {
 		v.Explain("Invented keys have no names, so the balance is the median over many names, with the 10th and the 90th percentile.")
 	}

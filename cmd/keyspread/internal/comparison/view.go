@@ -23,7 +23,7 @@ type View struct {
 	*reports.Document
 	Results       []*scenario.Row
 	Entity        string          // unit of ordering, such as "key" or "user"
-	WithTenants   bool            // the table counts the tenants that are delayed
+	WithTenants   bool            // the table counts delayed tenants, and not keys
 	Stated        []*scenario.Row // the rows that the first lines name, and that the charts are about
 	changing      bool            // the scenario has changes, and so simulates a switch itself
 	Grows         bool            // those changes add partitions
@@ -47,7 +47,7 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 	r := o.Results[0]
 	v := View{
 		Document: d, Results: o.Results, Assumed: o.Assumed,
-		Entity: Entity(o.OrderedBy), WithTenants: o.ComparesTenants(),
+		Entity: Entity(o.OrderedBy), WithTenants: all(o.Results, func(r *scenario.Row) bool { return r.DelayedTenants != nil }),
 		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil, grown: o.Grown,
 	}
 	v.Grows = all(o.Results, func(r *scenario.Row) bool { return r.PauseSeconds != nil })

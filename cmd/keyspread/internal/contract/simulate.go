@@ -52,7 +52,6 @@ func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *part
 		}
 		each.Kafka.ResetLatest = false
 	}
-	runner.SkipVictims = true
 	results, err := scenario.RunCases(ctx, runner, cases)
 	if err != nil {
 		return nil, err

@@ -65,11 +65,11 @@ func (v planView) tenantSummary() string {
 	if !v.surgesOnPlan() {
 		surge = "with plain hashing, " + surge
 	}
-	if victims(s.Unprotected) == 0 {
+	if delayedIn(s.Unprotected) == 0 {
 		return words.Join(" ", key, sentences(surge+" would delay no other tenant"))
 	}
 	surge += " would delay " + v.delayedTenants(s.Unprotected)
-	if i := slices.IndexFunc(s.Protections, func(p *bench.Result) bool { return victims(p) == 0 }); i >= 0 {
+	if i := slices.IndexFunc(s.Protections, func(p *bench.Result) bool { return delayedIn(p) == 0 }); i >= 0 {
 		surge += ", but not with " + protectionName(s.Protections[i].Strategy) // The section has the others.
 	}
 	return words.Join(" ", key, sentences(surge))
@@ -135,13 +135,13 @@ func (v planView) surgeVerdict() string {
 	if s.OthersOverload {
 		anyway = "Other tenants also overload a consumer by themselves."
 	}
-	if victims(s.Unprotected) == 0 {
+	if delayedIn(s.Unprotected) == 0 {
 		return words.Join(" ", cause+" would delay no other tenant.", anyway)
 	}
 	var containing, failing words.Clauses
 	for _, p := range s.Protections {
-		containing.Add(victims(p) == 0, "%s", protectionName(p.Strategy))
-		failing.Add(victims(p) > 0, "%s", protectionName(p.Strategy))
+		containing.Add(delayedIn(p) == 0, "%s", protectionName(p.Strategy))
+		failing.Add(delayedIn(p) > 0, "%s", protectionName(p.Strategy))
 	}
 	contain, fail := "no protection would contain that on this topic", ""
 	if containing != nil {
@@ -166,11 +166,11 @@ func (v planView) surgesOnPlan() bool {
 	return v.best.Feasible && v.best.Remedy() == ""
 }
 
-func victims(r *bench.Result) int { return *cmp.Or(r.Victims, new(0)) }
+func delayedIn(r *bench.Result) int { return *cmp.Or(r.DelayedTenants, new(0)) }
 
 func (v planView) delayedTenants(r *bench.Result) string {
 	others := v.tenants().Tenants - 1
-	switch n := victims(r); {
+	switch n := delayedIn(r); {
 	case others == 1:
 		return "the other tenant"
 	case n < others:
@@ -222,15 +222,15 @@ func (v planView) tenantSection() *reports.Document {
 	for _, p := range surge.Protections {
 		protections.Add(v.protectionRow(strategy.Label(p.Strategy), p)...)
 	}
-	s.Basis = fmt.Sprintf("%s A tenant is delayed if its p99 latency is over %d times that without the largest tenant. "+
+	s.Basis = fmt.Sprintf("%s A tenant is delayed if one of its keys goes to an overloaded consumer, or if it exceeds its quota. "+
 		"Each protection is sized for the traffic before the surge. A quota holds each tenant's excess back at the producers. "+
-		"A fair queue lets tenants take turns, and holds the backlog in the consumer's memory. "+
+		"A fair queue lets tenants take turns, but only until a lasting surge has filled its buffer. "+
 		"Dedicated consumers are added for the largest tenant, with a topic of its own. "+
 		"Per-tenant partitions are taken from this topic for large tenants, here without quotas, and can be too few "+
 		"even before the surge; a per-tenant plan has enough of them. "+
 		"Shuffle sharding limits each tenant to %d partitions, which a large tenant overloads sooner. "+
 		"In the surge, the largest tenant's own records can wait under any protection.",
-		v.surgeBasis(), bench.DelayFactor, strategy.DefaultShardSize)
+		v.surgeBasis(), strategy.DefaultShardSize)
 	return s
 }
 
@@ -257,7 +257,7 @@ func (v planView) keyingRow(key string, k *plan.Keying) reports.Row {
 func (v planView) protectionRow(name string, r *bench.Result) reports.Row {
 	verdict := cell.Text("verdict", "others are delayed")
 	verdict.Tone = reports.Overloaded
-	if victims(r) == 0 {
+	if delayedIn(r) == 0 {
 		verdict = cell.Text("verdict", "contained")
 		verdict.Tone = reports.Fine
 	}
@@ -267,7 +267,7 @@ func (v planView) protectionRow(name string, r *bench.Result) reports.Row {
 		own = r.TenantLoads[i].LatencyP99Seconds
 	}
 	return reports.Row{
-		cell.Text("protection", name), verdict, cell.Count("delayed tenants", victims(r)),
+		cell.Text("protection", name), verdict, cell.Count("delayed tenants", delayedIn(r)),
 		cell.Seconds("their worst p99", r.TenantP99MaxSeconds), cell.Seconds("p99 of the largest", own),
 	}
 }
@@ -281,7 +281,7 @@ func (v planView) surgeBasis() string {
 
 func (v planView) tenantChart() *reports.Chart {
 	r := v.tenants()
-	if r == nil || r.Surge == nil || victims(r.Surge.Unprotected) == 0 {
+	if r == nil || r.Surge == nil || delayedIn(r.Surge.Unprotected) == 0 {
 		return nil
 	}
 	c := layout.NewTenantChart("", v.surgeBasis())
@@ -297,7 +297,7 @@ func (v planView) tenantChart() *reports.Chart {
 	var best *bench.Result
 	for _, p := range r.Surge.Protections {
 		var tone reports.Tone
-		if victims(p) == 0 && !r.Surge.OthersOverload {
+		if delayedIn(p) == 0 && !r.Surge.OthersOverload {
 			tone = reports.Fine
 			best = cmp.Or(best, p)
 		}

@@ -452,16 +452,16 @@ func TestEvidenceVariants(t *testing.T) {
 		}},
 		{"tenants", "almost any growth", func(v planView) { v.tenants().Surge.OverloadFactor = 1.05 }},
 		{"tenants", "overloaded already", func(v planView) { v.tenants().Surge.OverloadFactor = 1 }},
-		{"tenants", "nobody is delayed", func(v planView) { v.tenants().Surge.Unprotected.Victims = new(0) }},
+		{"tenants", "nobody is delayed", func(v planView) { v.tenants().Surge.Unprotected.DelayedTenants = new(0) }},
 		{"tenants", "two tenants", func(v planView) { v.tenants().Tenants = 2 }},
-		{"tenants", "some are delayed", func(v planView) { v.tenants().Surge.Unprotected.Victims = new(5) }},
+		{"tenants", "some are delayed", func(v planView) { v.tenants().Surge.Unprotected.DelayedTenants = new(5) }},
 		{"tenants", "no protection helps", func(v planView) {
 			v.tenants().Surge.Protections = v.tenants().Surge.Protections[:1]
-			v.tenants().Surge.Protections[0].Victims = new(1)
+			v.tenants().Surge.Protections[0].DelayedTenants = new(1)
 		}},
 		{"tenants", "one protection helps", func(v planView) {
 			v.tenants().Surge.Protections = v.tenants().Surge.Protections[:1]
-			v.tenants().Surge.Protections[0].Victims = new(0)
+			v.tenants().Surge.Protections[0].DelayedTenants = new(0)
 		}},
 	})
 }

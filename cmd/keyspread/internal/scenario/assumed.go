@@ -28,6 +28,7 @@ func (o *Outcome) Assume(a *Assumption) {
 	o.Assumed = a
 	for _, r := range o.Results {
 		r.Untimed = true
+		r.BufferSeconds = 0
 		r.Switch, r.Series, r.WorstKeys = nil, nil, nil
 		r.TenantLoads, r.TenantDelays, r.IncompleteLatencies = nil, nil, nil
 		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == finding.OverQuota })

@@ -57,8 +57,8 @@ func (s *Scenario) checkExperiments() *finding.FieldError {
 const addTenants = "add workload.tenants: {count: 200}"
 
 func (s *Scenario) checkStrategies(swept bool) *finding.FieldError {
-	if s.Victims != nil && !s.traffic.HasTenants() {
-		return finding.Invalid("victims", addTenants, "the workload has no tenants")
+	if s.NoisyTenants != nil && !s.traffic.HasTenants() {
+		return finding.Invalid("noisyTenants", addTenants, "the workload has no tenants")
 	}
 	for i, spec := range s.Strategies {
 		path := config.Item("strategies", i)

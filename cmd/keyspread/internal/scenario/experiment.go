@@ -55,9 +55,7 @@ func (s *Scenario) experiment(n int) *bench.Experiment {
 	for _, c := range s.Changes {
 		e.Changes = append(e.Changes, bench.Change{At: time.Duration(c.At), Partitions: c.Partitions, Consumers: c.Consumers})
 	}
-	if s.Victims != nil {
-		e.Victims = bench.Victims{Of: s.Victims.Of, Above: s.Victims.Above}
-	}
+	e.NoisyTenants = s.NoisyTenants
 	return e
 }
 

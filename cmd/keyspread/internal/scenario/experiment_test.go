@@ -24,7 +24,7 @@ func TestEveryFieldReachesTheExperiment(t *testing.T) {
 	assert.DeepEqual(t, []any{e.Topic.Client.Name, e.Topic.Encoding.String(), e.Topic.Partitions, e.PartitionsToday}, []any{"jump", "json", 4, 3})
 	assert.DeepEqual(t, []any{e.Seed, e.Warmup, e.Peak, e.Migration}, []any{uint64(3), time.Second, 2 * time.Second, sim.DrainFirst})
 	assert.DeepEqual(t, e.Changes, []bench.Change{{At: 5 * time.Second, Partitions: 8}, {At: 6 * time.Second, Consumers: 5}})
-	assert.Check(t, e.Victims.Above == 3 && e.Victims.Of[0].Reveal() == "tenant-1")
+	assert.Check(t, e.NoisyTenants[0].Reveal() == "tenant-1")
 	assert.DeepEqual(t, e.Group, bench.Group{
 		Consumers: 3, ParallelPartitions: true, Assignor: assignor.Range, Service: sim.Service{Rate: 2e6, PerByte: true},
 		Speeds: []sim.SpeedChange{{Member: 1, At: 1e9, Factor: 0.5}, {Member: 1, At: 2e9, Factor: 1}},

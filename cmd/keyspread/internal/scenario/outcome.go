@@ -256,17 +256,6 @@ func (l limit) failsIfIncomplete(r *Row) bool {
 	return l.Operator[0] == '<' && slices.Contains(r.IncompleteLatencies, l.Metric)
 }
 
-// ComparesTenants reports whether the rows should show the tenants that are delayed. That is so if the scenario asks
-// for victims, or if any strategy is meant for tenants. If the key is the tenant, so is a strategy for hot keys.
-func (o *Outcome) ComparesTenants() bool {
-	byTenant := traffic.Traffic{Key: o.Scenario.Workload.Key}.KeyedBy() == traffic.ByTenant
-	forTenants := func(r *Row) bool {
-		_, protects := r.Parameters.(strategy.TenantPolicy)
-		return protects || byTenant && r.HotKeys != nil
-	}
-	return !o.ComparesKeys() && o.Results[0].Victims != nil && (o.Scenario.Victims != nil || slices.ContainsFunc(o.Results, forTenants))
-}
-
 // ComparesKeys reports whether the rows differ in their key, and not in their strategy.
 func (o *Outcome) ComparesKeys() bool { return o.Results[0].Key != "" }
 

@@ -269,9 +269,7 @@ func (s *Scenario) markTenants() {
 			names[i] = partition.TenantName(name.Reveal())
 		}
 	}
-	if s.Victims != nil {
-		mark(s.Victims.Of)
-	}
+	mark(s.NoisyTenants)
 	for _, spec := range s.Strategies {
 		switch v := spec.Value.(type) {
 		case *strategy.Dedicated:

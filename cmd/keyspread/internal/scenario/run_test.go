@@ -103,7 +103,7 @@ func TestEmbeddedScenarios(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			for _, r := range run(t, s, bench.Runner{MaxTimings: 1, MaxNamings: namings(), SkipBaselines: true}) {
+			for _, r := range run(t, s, bench.Runner{MaxTimings: 1, MaxNamings: namings()}) {
 				if r.Records < 1000 || r.Keys == 0 || len(r.Series) == 0 {
 					t.Errorf("%s: %d records of %d keys, %d points", r.Label, r.Records, r.Keys, len(r.Series))
 				}

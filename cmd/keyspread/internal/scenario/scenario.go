@@ -31,8 +31,9 @@ type Scenario struct {
 	Strategies []Spec        `json:"strategies,omitempty" jsonschema:"minItems=1,example=key-hash" help:"Strategies to compare, with optional parameters. Default: key-hash, which simulate compares with salting and isolation unless the scenario has changes or assertions."`
 	Changes    []TopicChange `json:"changes,omitempty" help:"Changes to the topic or consumer group during the run."`
 	Migrations []Migration   `json:"migrations,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=at-once" help:"Methods of adding partitions to compare. Default [at-once]."`
-	Victims    *Victims      `json:"victims,omitempty" help:"How to identify tenants that a noisy tenant delays."`
 	Assert     []Assertion   `json:"assert,omitempty" help:"Limits such as 'salted: imbalance <= 1.5'. Omit the strategy to cover all results."`
+
+	NoisyTenants []partition.Name `json:"noisyTenants,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=tenant-0" help:"Tenants that never count as delayed. Default: the one that loads the busiest consumer most."`
 
 	// The remaining fields are resolved when the scenario is read.
 	Variants []Variant `json:"-"`
@@ -259,13 +260,6 @@ func Schema() json.RawMessage {
 		panic(err)
 	}
 	return text
-}
-
-// Victims configures noisy-neighbour analysis. A victim is a tenant whose p99 latency is much
-// higher than in the same run without the noisy tenant.
-type Victims struct {
-	Of    []partition.Name `json:"of,omitempty" jsonschema:"minItems=1,maxItems=10,uniqueItems=true,example=tenant-0" help:"Noisy tenants; each adds a simulation. Default: the tenant with the highest peak rate."`
-	Above float64          `json:"above,omitempty" jsonschema:"minimum=1,example=10" help:"A delayed tenant's p99 latency is over this many times that without the noisy tenant, and that of processing alone. Default 10."`
 }
 
 // Enumerated string fields.

@@ -281,7 +281,7 @@ const everything = `{"name": "x", "question": "?", "seed": 3, "workload": {"dura
 "changes": [{"at": "1s", "consumer": 1, "speed": 0.5, "until": "2s"}, {"at": "3s", "consumer": 0, "stop": true, "sessionTimeout": "1s"}]},
 "strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "round-robin", "chosen": true}}, {"isolated": {"keys": ["user-1/s0"], "partitions": 2, "topic": "hot"}}, "sticky",
 {"overflow": {"keyRate": "30/s", "partitionRate": 0, "decay": "2s", "topic": "excess"}}],
-"changes": [{"at": "5s", "partitions": 8}, {"at": "6s", "consumers": 5}], "migrations": ["at-once", "drain-first"], "victims": {"of": ["tenant-1"], "above": 3}, "assert": ["imbalance <= 9"]}`
+"changes": [{"at": "5s", "partitions": 8}, {"at": "6s", "consumers": 5}], "migrations": ["at-once", "drain-first"], "noisyTenants": ["tenant-1"], "assert": ["imbalance <= 9"]}`
 
 // No field name may be a YAML 1.1 boolean.
 func TestFieldNames(t *testing.T) {

@@ -20,14 +20,14 @@ topic: {partitions: [8]}
 consumers: {service: {rate: 600/s, distribution: exponential}}
 `
 
-func TestInvalidVictims(t *testing.T) {
-	_, err := scenario.Run(t.Context(), bench.Runner{}, read(t, tenantScenario+"victims: {of: [tenant-99]}"))
+func TestInvalidNoisyTenants(t *testing.T) {
+	_, err := scenario.Run(t.Context(), bench.Runner{}, read(t, tenantScenario+"noisyTenants: [tenant-99]"))
 	unknown := finding.Finding{Code: finding.UnknownName, Severity: finding.Blocker, Name: partition.TenantName("tenant-99")}
 	assert.ErrorIs(t, err, unknown)
 
-	text := strings.Replace(tenantScenario, `tenants: {count: 12, distribution: "zipf:1.5"}, `, "", 1) + "victims: {above: 3}"
+	text := strings.Replace(tenantScenario, `tenants: {count: 12, distribution: "zipf:1.5"}, `, "", 1) + "noisyTenants: [tenant-1]"
 	_, err = scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{})
-	assert.ErrorContains(t, err, "victims: the workload has no tenants")
+	assert.ErrorContains(t, err, "noisyTenants: the workload has no tenants")
 }
 
 // These embedded scenarios state their conclusions as assertions, which must hold.

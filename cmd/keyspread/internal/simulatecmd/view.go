@@ -166,21 +166,6 @@ func (v simulation) addHarm(o *scenario.Outcome) {
 	if i := slices.IndexFunc(v.Results, func(r *scenario.Row) bool { return r.Livelock }); i >= 0 {
 		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.Name(v.Results[i]))
 	}
-	if r := comparison.Worst(today, "victims"); v.WithTenants || r.Highest("victims") > 0 && r.Migration == "" {
-		noisy := units.Plural(len(r.NoisyTenants), "noisy tenant")
-		if len(r.NoisyTenants) == 1 {
-			noisy = words.Name(r.NoisyTenants[0].Tenant)
-		}
-		delayed := "no other tenant"
-		if *r.Victims > 0 {
-			delayed = units.Plural(*r.Victims, "other tenant")
-		}
-		when := "With " + v.Name(r)
-		if r.Today && len(today) == 1 && !o.Grown && o.Assumed == nil {
-			when = "Today"
-		}
-		v.Summarize("%s, the load of %s delays %s.", when, noisy, delayed)
-	}
 	if r := comparison.Worst(v.Results, "duplicateRecords"); r.Highest("duplicateRecords") > 0 {
 		v.Summarize("With %s, consumers can process up to %s again.", v.Name(r), units.Plural(int64(r.Highest("duplicateRecords")), "record"))
 	}
@@ -280,24 +265,24 @@ func (v simulation) keys() {
 
 func (v simulation) tenants() {
 	for _, r := range v.Results {
-		var noisy, victims []bench.TenantLoad
+		var noisy, others []bench.TenantLoad
 		for _, l := range r.TenantLoads {
-			if l.Victim {
-				victims = append(victims, l)
-			} else if l.Noisy.IsZero() {
+			if slices.ContainsFunc(r.NoisyTenants, l.Tenant.Equal) {
 				noisy = append(noisy, l)
+			} else {
+				others = append(others, l)
 			}
 		}
-		slices.SortStableFunc(victims, func(a, b bench.TenantLoad) int { return cmp.Compare(b.Slowdown(), a.Slowdown()) })
-		t := v.VerboseTable(v.Name(r) + ": largest and most affected tenants")
-		for _, l := range slices.Concat(layout.First(noisy, 3), layout.First(victims, 3)) {
+		slices.SortStableFunc(others, func(a, b bench.TenantLoad) int {
+			return cmp.Compare(cell.OrNaN(b.LatencyP99Seconds), cell.OrNaN(a.LatencyP99Seconds))
+		})
+		t := v.VerboseTable(v.Name(r) + ": the noisy tenant, and the slowest of the others")
+		for _, l := range slices.Concat(layout.First(noisy, 3), layout.First(others, 3)) {
 			t.Add(cell.Text("tenant", words.NameInCell(l.Tenant)), cell.Rate("throughput", l.DoneRate),
-				cell.Rate("fair share", l.EntitledRate),
-				cell.Count("partitions", l.Partitions),
-				cell.Seconds("p99 latency", l.LatencyP99Seconds), cell.Seconds("without the noisy tenant",
-					l.BaselineP99Seconds).If(l.Victim))
+				cell.Rate("fair share", l.EntitledRate), cell.Count("partitions", l.Partitions),
+				cell.Seconds("p99 latency", l.LatencyP99Seconds))
 		}
-		if len(victims) > 0 && r.Strategy == "per-tenant" {
+		if delayed(r) > 0 && r.Strategy == "per-tenant" {
 			v.Explain("%s: reserved partitions do not isolate a tenant if its consumers also read other partitions.", v.Name(r))
 		}
 	}

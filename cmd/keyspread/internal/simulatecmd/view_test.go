@@ -164,8 +164,8 @@ func TestRareResults(t *testing.T) {
 			first.Threads, second.Threads = 2, 3
 			first.Consumers++
 		}},
-		{"no victims", tenants, func(_ *scenario.Outcome, first, _ *scenario.Row) {
-			first.Victims = new(0)
+		{"no delayed tenants", tenants, func(_ *scenario.Outcome, first, _ *scenario.Row) {
+			first.DelayedTenants = new(0)
 			first.NoisyTenants = make([]bench.NoisyTenant, 2)
 			first.IncompleteLatencies = []string{"tenantP99MaxSeconds"}
 		}},

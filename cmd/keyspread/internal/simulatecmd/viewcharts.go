@@ -108,7 +108,7 @@ func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 // tenantLatency is the metric of the tenants that are not noisy.
 const tenantLatency = "tenantP99MaxSeconds"
 
-func delayed(r *scenario.Row) float64 { return cell.OrNaN(r.Value("victims")) }
+func delayed(r *scenario.Row) float64 { return cell.OrNaN(r.Value("delayedTenants")) }
 
 // tenantChart is for the first count, because a row for each strategy at each count would be too many.
 func (v simulation) tenantChart() *reports.Chart {
@@ -221,7 +221,7 @@ func (v simulation) sweepCharts(path, title string) {
 	reordered.Label = "share of reordered records"
 	utilisation, _ := metrics.Lookup("utilisation")
 	latency, _ := metrics.Lookup("latencyP99Seconds")
-	if v.WithTenants {
+	if slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return delayed(r) > 0 || r.QuotaHeld != nil }) {
 		latency, _ = metrics.Lookup(tenantLatency)
 	}
 	suffixes := []string{"utilisation", "latency", "imbalance", "reordered"}

@@ -125,7 +125,7 @@ func TestAccuracy(t *testing.T) {
 			unseen = slices.DeleteFunc(unseen, func(k miss) bool { return k.name == c.Name })
 			continue
 		}
-		runner := bench.Runner{SkipVictims: true, KeepNames: true} // The broker got the keys under their generated names.
+		runner := bench.Runner{KeepNames: true} // The broker got the keys under their generated names.
 		results, err := runner.Run(t.Context(), c.Cases()[0].Experiment)
 		assert.NilError(t, err)
 		fmt.Fprintf(&descriptions, "| [%s](testdata/%[1]s.yaml) | %s | %d |\n", c.Name, c.Question, len(recorded.Runs))

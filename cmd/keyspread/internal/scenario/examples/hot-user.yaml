@@ -18,7 +18,7 @@ strategies:
   - dedicated: {tenants: [tenant-1], partitions: 3}
   - dedicated: {tenants: [tenant-1], partitions: 3, salted: {above: 500/s, salts: 3, chosen: true}}
 assert:
-  - "key-hash: victims >= 99"
-  - "dedicated: victims <= 0"
+  - "key-hash: delayedTenants >= 99"
+  - "dedicated: delayedTenants <= 0"
   - "dedicated(tenants=1 listed, partitions=3): latencyP99Seconds >= 1s"
   - "dedicated(tenants=1 listed, partitions=3, salted={above=500/s, salts=3, chosen=true}): latencyP99Seconds <= 100ms"

@@ -13,13 +13,13 @@ workload:
   key: tenant
 topic: {partitions: [24], client: java}
 consumers: {count: 24, service: {rate: 1200/s}}
-victims: {of: [tenant-0, tenant-1, tenant-2]}
+noisyTenants: [tenant-0, tenant-1, tenant-2]
 strategies:
   - key-hash
   - dedicated: {top: 3, partitions: 1}
   - dedicated: {top: 3, partitions: 3, salted: {top: 3, salts: 3, chosen: true}}
 assert:
-  - "key-hash: victims >= 100"
-  - "dedicated: victims <= 0"
+  - "key-hash: delayedTenants >= 100"
+  - "dedicated: delayedTenants <= 0"
   - "dedicated(top=3, partitions=1): latencyP99Seconds >= 10s"
   - "dedicated(top=3, partitions=3, salted={top=3, salts=3, chosen=true}): latencyP99Seconds <= 100ms"

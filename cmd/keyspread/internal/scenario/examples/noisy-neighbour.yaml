@@ -1,7 +1,7 @@
 # One of 100 tenants sends two thirds of the records and overloads the topic. It has
-# users on every partition, so all other tenants wait for seconds. A producer quota,
-# a fair queue or per-tenant partitions each confine the delay to that tenant. Dedicated
-# consumers remove the delay, because they are added to the group.
+# users on every partition, so all other tenants wait for seconds. A producer quota or
+# per-tenant partitions confine the delay to that tenant. A fair queue does so only until
+# its buffer is full. Dedicated consumers remove the delay, because they are added.
 name: noisy-neighbour
 question: One tenant overloads the consumers. Who is delayed, and what does each fix cost?
 seed: 42
@@ -19,10 +19,10 @@ strategies:
   - dedicated
   - per-tenant
 assert:
-  - "key-hash: victims >= 99"
-  - "quota: victims <= 0"
-  - "fair-queue: victims <= 0"
-  - "per-tenant: victims <= 0"
-  - "dedicated: victims <= 0"
+  - "key-hash: delayedTenants >= 99"
+  - "quota: delayedTenants <= 0"
+  - "fair-queue: delayedTenants >= 99"
+  - "per-tenant: delayedTenants <= 0"
+  - "dedicated: delayedTenants <= 0"
   - "quota: quotaHeld >= 50000"
   - "dedicated: tenantP99MaxSeconds <= 100ms"

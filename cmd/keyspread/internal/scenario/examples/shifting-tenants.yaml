@@ -15,12 +15,12 @@ workload:
     - {key: tenant-2, rate: 4/s, from: 18h, to: 22h}
 topic: {partitions: [12], client: java}
 consumers: {count: 12, service: {rate: 3/s}}
-victims: {of: [tenant-1, tenant-2]}
+noisyTenants: [tenant-1, tenant-2]
 strategies:
   - key-hash
   - per-tenant: {pools: [{tenants: [tenant-1], partitions: 1}]}
   - quota: {rate: 1/s, burst: 1m}
 assert:
-  - "key-hash: victims >= 25"
-  - "per-tenant: victims >= 10"
-  - "quota: victims <= 0"
+  - "key-hash: delayedTenants >= 10"
+  - "per-tenant: delayedTenants >= 10"
+  - "quota: delayedTenants <= 0"

@@ -78,7 +78,6 @@ const maxRecords = 50_000_000
 // connect to Kafka. Its errors are those of [bench.Run] and [bench.Generate].
 func Prepare(ctx context.Context, s *scenario.Scenario, runner bench.Runner) (*Report, error) {
 	runner.Runs = 1
-	runner.SkipVictims = true
 	runner.KeepNames = true // The broker gets these very keys.
 	cases := s.Cases()
 	results, err := scenario.RunCases(ctx, runner, cases)

@@ -75,6 +75,36 @@ func ComparisonColumns(today string) []reports.BarColumn {
 	}
 }
 
+// BalanceBar returns a cell for the utilisation of the busiest consumer. If that consumer is overloaded but those of the other
+// keys are not, the cell shows both. The utilisation of the other keys is NaN if it is unknown.
+func BalanceBar(utilisation, others, limit float64) reports.BarCell {
+	bar := reports.BarCell{Value: utilisation}
+	if utilisation > 1 && others <= 1 {
+		bar.Part, bar.Note = others, "others "+units.FormatUtilisation(others, limit)
+	}
+	return bar
+}
+
+// DelayColumn has the other keys, or the other tenants, that are delayed. It belongs right beside the balance, which by itself
+// would favour the strategy that spreads a flood to everybody.
+func DelayColumn(tenants bool) reports.BarColumn {
+	if tenants {
+		return reports.BarColumn{Title: "Delayed", Axis: Axis("other tenants that wait", units.KindCount), AtLeast: 1}
+	}
+	return reports.BarColumn{Title: "Delayed", Axis: Axis("other keys that wait", units.KindShare), AtLeast: 0.25}
+}
+
+// DelayBar returns a cell of [DelayColumn]. The value is NaN if it is unknown.
+func DelayBar(value float64) reports.BarCell {
+	bar := reports.BarCell{Value: value}
+	if value > 0 {
+		bar.Tone = reports.Overloaded
+	} else if value == 0 {
+		bar.Tone = reports.Fine
+	}
+	return bar
+}
+
 // ReorderedNote is empty if nothing was reordered.
 func ReorderedNote(share float64) string {
 	if !(share > 0) {

@@ -63,7 +63,7 @@ workload: {duration: 1s, rate: 10/s, users: {count: 50}, tenants: {count: 5}, gr
   hot: [{key: secret, rate: 5/s}]}
 consumers: {service: {rate: 100/s}}
 strategies: [{dedicated: {tenants: [tenant-1], salted: {keys: [secret]}}}, {pinned: {table: [{key: secret, partitions: [0]}]}}]
-victims: {of: [tenant-1]}
+noisyTenants: [tenant-1]
 `
 	s, err := scenario.Read(strings.NewReader(text), "names.yaml", scenario.Options{})
 	assert.NilError(t, err)

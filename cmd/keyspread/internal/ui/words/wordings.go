@@ -213,7 +213,7 @@ var wordings = Table{
 	finding.FallsBehind: {
 		Risk: "The busiest consumer cannot keep up{{if lt .Value 1.0}} at {{percent .Value}} of its normal " +
 			"capacity{{end}}, so its lag grows.",
-		Advice: "Spread its load, or process records faster.",
+		Advice: "Spread or isolate its load, or process records faster.",
 	},
 	finding.TemporaryOverload: {
 		Risk: "{{if .Duration}}Bursts shorter than {{seconds .Duration}} load a consumer to{{else}}A consumer is " +
@@ -225,7 +225,7 @@ var wordings = Table{
 	},
 	finding.KeyExceedsThread: {
 		Risk:   "The busiest key needs {{percent .Value}} of one thread, so more threads cannot help it.",
-		Advice: "Salt it, or process its records faster.",
+		Advice: "Salt or isolate it, or process its records faster.",
 	},
 	finding.SmallFetches: {
 		Risk:   "Fetches are too small: with the wait for them, a consumer's utilisation is {{percent .Value}}.",
