@@ -72,7 +72,7 @@ func TestFigureOfTheTenantsNamesSalting(t *testing.T) {
 	figure := filepath.Join(t.TempDir(), "comparison.svg")
 	shell(t, resultsDirectory, "keyspread simulate workloads/tenants.yaml -o "+figure)
 	image := readText(t, figure)
-	assert.Check(t, regexp.MustCompile(`aria-label="[^"]*chosen salts`).MatchString(image) && strings.Contains(image, "delayed"))
+	assert.Check(t, regexp.MustCompile(`aria-label="[^"]*chosen salts`).MatchString(image) && strings.Contains(image, "other tenants that wait"))
 }
 
 func TestThePageOfAFunctionSaysWhatItsTimeIncludes(t *testing.T) {
@@ -163,7 +163,7 @@ func peerTables(t *testing.T) (ratios, memory string) {
 	return ratios + fmt.Sprintf("\nMeasured on %s, with %s.\n", results[0].GetConfig("cpu"), results[0].GetConfig("versions")), memory + "\n"
 }
 
-// checkAgainstSimulate runs one workload through the command, from its scenario file, and compares all metrics. The
+// checkAgainstSimulate runs two workloads through the command, from their scenario files, and compares all metrics. The
 // nightly run takes every workload. It returns the results of the benchmarks by workload.
 func checkAgainstSimulate(t *testing.T, output string) map[string][]*benchfmt.Result {
 	byWorkload := map[string][]*benchfmt.Result{}
@@ -172,7 +172,7 @@ func checkAgainstSimulate(t *testing.T, output string) map[string][]*benchfmt.Re
 		byWorkload[workload] = append(byWorkload[workload], r)
 	}
 	for workload, results := range byWorkload {
-		if !testmode.Nightly() && workload != "hot-user" {
+		if !testmode.Nightly() && workload != "hot-user" && workload != "flood" {
 			continue
 		}
 		command := "keyspread simulate workloads/" + workload + ".yaml --format bench"
@@ -187,7 +187,7 @@ func checkAgainstSimulate(t *testing.T, output string) map[string][]*benchfmt.Re
 		for i, r := range results {
 			for _, unit := range []string{
 				"imbalance", "utilisation", "p99-sec", "split-share", "reordered-share", "keys-moved-share", "records-moved-share",
-				"delayed-tenants",
+				"delayed-key-share", "delayed-tenants", "other-utilisation",
 			} {
 				got, reported := r.Value(unit)
 				want, exists := simulated[i].Value(unit)

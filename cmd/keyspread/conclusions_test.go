@@ -53,13 +53,14 @@ func checkStrategyConclusions(t *testing.T, output string) {
 	assert.NilError(t, err)
 	section := sectionOf(t, d, "Strategy")
 	checkStated(t, append([]string{d.Summary[0], section.Charts[0].Title}, section.Notes...),
-		"exceeds the limit of 80% on 7 of 9 workloads",
-		"On 5 of 9 workloads, one key alone exceeds the limit",
+		"exceeds the limit of 80% on 8 of 10 workloads",
+		"On 5 of 10 workloads, a strategy must split traffic to be within the limit, and on 2 more even that is not enough",
 		"On zipf, zipf-96, hot-user and tenants, the same keys are hot for the whole run. Always within the limit there: salted-chosen (",
 		"On moving and wikipedia, the hot keys change. Always within the limit there: overflow (",
 		"A list for the whole of wikipedia is made with hindsight",
+		"the whole group delays no other key with isolated or isolated-topic, ",
 		"from 12 to 18 partitions, jump moves 33% of the keys, and key hashing moves 67%",
-		"none with quota, fair-queue, dedicated or per-tenant",
+		"no other tenant with quota, dedicated or per-tenant",
 	)
 
 	median := mediansIn(t, output)
@@ -82,11 +83,23 @@ func checkStrategyConclusions(t *testing.T, output string) {
 	assert.Check(t, scalar.EqualWithinAbs(figure("wikipedia", "salted-chosen", "backtest-utilisation"), 1.23, 0.05))
 	// Two choices halve the largest key at best, which is not enough among many partitions.
 	assert.Check(t, figure("zipf-96", "two-choices", "utilisation") >= figure("zipf-96", "bound", "utilisation")/2)
+	for _, w := range []string{"zipf", "zipf-96", "hot-user", "tenants", "flood"} {
+		for _, isolation := range []string{"isolated", "isolated-topic"} {
+			assert.Check(t, figure(w, isolation, "delayed-key-share") == 0, "%s on %s", isolation, w)
+			assert.Check(t, figure(w, isolation, "other-utilisation") <= metrics.UtilisationLimit, "%s on %s", isolation, w)
+		}
+	}
+	// Under key hashing, the bot shares one of 12 partitions. The strategies that balance best take it to all of them.
+	assert.Check(t, scalar.EqualWithinAbs(figure("flood", "key-hash", "delayed-key-share"), 1.0/12, 0.01))
+	for _, spreading := range []string{"salted-chosen", "overflow"} {
+		assert.Check(t, figure("flood", spreading, "delayed-key-share") == 1, spreading)
+	}
 	// From 12 to 18 partitions, a third of the keys must move, and a remainder keeps only a third in place.
 	assert.Check(t, figure("growth", "jump", "keys-moved-share") < 0.34)
 	assert.Check(t, figure("growth", "key-hash", "keys-moved-share") > 0.66)
 	assert.Check(t, figure("noisy", "key-hash", "delayed-tenants") == 99)
-	for _, protection := range []string{"quota", "fair-queue", "dedicated", "per-tenant"} {
+	assert.Check(t, figure("noisy", "fair-queue", "delayed-tenants") == 99, "a lasting overload fills the buffer")
+	for _, protection := range []string{"quota", "dedicated", "per-tenant"} {
 		assert.Check(t, figure("noisy", protection, "delayed-tenants") == 0, protection)
 	}
 }

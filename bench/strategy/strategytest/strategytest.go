@@ -30,7 +30,7 @@ const functionNote = "The time and the allocations of a function or a franz-go p
 var reported = slices.DeleteFunc(slices.Clone(metrics.Table), func(m metrics.Metric) bool {
 	names := []string{
 		"imbalance", "utilisation", "latencyP99Seconds", "splitShare", "reorderedShare", "keysMovedShare", "recordsMovedShare",
-		"delayedTenants",
+		"delayedKeyShare", "delayedTenants", "otherUtilisation",
 	}
 	return !slices.Contains(names, m.Name)
 })
@@ -47,17 +47,19 @@ func Benchmark(b *testing.B, subjects ...Subject) { BenchmarkOn(b, Workloads(), 
 // from [partition.FromFunc], both figures include our checks of its answers, so compare them only with another function's.
 //
 // The other metrics come from [bench.Run] with a fixed seed, so they do not depend on b.N or on the machine's speed. For
-// invented keys, the first two are medians over key names:
+// invented keys, the first four are medians over key names:
 //
 //	imbalance            the records on the busiest partition, divided by the mean
 //	utilisation          the busiest consumer's work divided by its capacity, in its worst 5 s
+//	delayed-key-share    the share of the other keys that wait because of an overload; see [metrics.Delay]
+//	other-utilisation    the utilisation of the busiest consumer that has any of the other keys
 //	p99-sec              the 99th percentile of the latency; while a lag grows, a longer run would give more
 //	split-share          the share of the records whose keys have no order any more
 //	splits-any-key       1 if the router decides at run time, so that split-share has only the keys of this run
 //	reordered-share      the share of the records that are processed after a later record of their key
 //	keys-moved-share     the share of the keys with a record on another partition than under key hashing
 //	records-moved-share  the share of the records that those keys have
-//	delayed-tenants      the tenants that the largest tenant delays, if the workload has tenants
+//	delayed-tenants      the tenants with a delayed key, without the noisy one, if the workload has tenants
 //	consumers            the size of the group, with the consumers that the strategy adds
 //
 // A list is made from the very traffic that it then routes. If a trace has [finding.HotKeysChange], that is hindsight, and

@@ -29,8 +29,8 @@ type Needs struct {
 // the placement.
 func Builtin() []Subject {
 	// A strategy with a list runs only where there is something to list. The others cannot know that no key is hot.
-	listed := []Problem{HotKeys, Growth}
-	unlisted := []Problem{Even, HotKeys, MovingKeys, Growth}
+	listed := []Problem{HotKeys, Flood, Growth}
+	unlisted := []Problem{Even, HotKeys, MovingKeys, Flood, Growth}
 	tenants := []Problem{NoisyTenant}
 	online := strategy.HotSelection{Detect: "online"}
 	return []Subject{

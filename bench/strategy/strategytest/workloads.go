@@ -32,6 +32,7 @@ const (
 	Even        Problem = "even"         // No key is hot, so a strategy should do no harm.
 	HotKeys     Problem = "hot-keys"     // Some keys are hot, and a team could try to list them in advance.
 	MovingKeys  Problem = "moving-keys"  // New keys become hot, which nobody could list in advance.
+	Flood       Problem = "flood"        // One key exceeds the capacity of the whole group, and should delay no other.
 	Growth      Problem = "growth"       // The topic grows from Experiment.PartitionsToday, and few keys should move.
 	NoisyTenant Problem = "noisy-tenant" // One tenant overloads the group, and should delay no other.
 )
@@ -63,10 +64,11 @@ const (
 //	moving     every 10 s, a new key becomes that hot, and fades again
 //	tenants    records are keyed by tenant, and the largest of 200 tenants sends 17%
 //	wikipedia  a real day of Wikipedia edits, keyed by editor, with the wikis as tenants; its hot keys change
+//	flood      one bot needs 20 consumers, beside 2,000 users who take the group to 50%
 //	growth     the topic of zipf grows from 12 to 18 partitions, with a consumer for each
 //	noisy      records are keyed by user, and one of 100 tenants takes the group from 50% to 125%
 //
-// Only the hot user and the editors are real keys. The others are invented, so their figures are medians over key names.
+// Only the hot user, the bot and the editors are real keys. The figures of invented keys are medians over key names.
 func Workloads() []Workload {
 	synthetic := func(name string, problem Problem, t traffic.Traffic) Workload {
 		t.Duration = time.Minute
@@ -113,9 +115,27 @@ func Workloads() []Workload {
 			Rate: rate, Key: traffic.ByTenant, Tenants: traffic.Population{Count: 200, Distribution: zipf},
 		}),
 		wikipedia,
+		flood(),
 		growth,
 		noisy,
 	}
+}
+
+// flood returns a workload that no routing brings within the limit, so that only the delayed keys tell the strategies apart.
+func flood() Workload {
+	const (
+		slowRate = 25            // records/s of a consumer; the run then has a ninth of the usual records
+		botRate  = 20 * slowRate // The bot overloads all 12 consumers, even if it is spread evenly.
+		users    = 2000          // Nearly all of so few send a record during the run.
+	)
+	w := standard("flood", Flood, &traffic.Traffic{
+		Duration: time.Minute,
+		Rate:     partitions * slowRate / 2,
+		Users:    traffic.Population{Count: users},
+		Hot:      []traffic.HotKey{{Key: "bot-a", Rate: botRate}},
+	})
+	w.Group.Service.Rate = slowRate
+	return w
 }
 
 // standard returns a workload with the usual producers, topic and consumers.

@@ -35,7 +35,7 @@ func balanceUnder(t *testing.T, hash *partition.Client, workloads []strategytest
 }
 
 func TestTheGateTellsAGoodHashFromARuinedOne(t *testing.T) {
-	testmode.SkipUnlessLong(t) // The test simulates eight workloads under three hashes.
+	testmode.SkipUnlessLong(t) // The test simulates nine workloads under three hashes.
 	t.Parallel()
 	invented := slices.DeleteFunc(strategytest.Workloads(), func(w strategytest.Workload) bool { return w.Traffic.Replays() })
 	murmur2 := balanceUnder(t, nil, invented)

@@ -192,7 +192,7 @@ func benchmarks(s *benchmarkResults, content string) *reports.Document {
 	d := &reports.Document{Title: "Benchmarks", Result: s, Rows: csv.Each}
 	d.Basis = "Times are " + measured + ". Values are medians, with the range of the runs in brackets."
 	if slices.ContainsFunc(s.Results, benchmarkSummary.isSimulated) {
-		d.Basis = "Balance, ordering loss and churn are simulated. " + d.Basis
+		d.Basis = "Balance, delays, ordering loss and churn are simulated. " + d.Basis
 	}
 	rest := &reports.Document{Title: "All figures"}
 	var functions []string

@@ -129,9 +129,9 @@ func TestAStrategysRowStatesItsGroupAndDelayedTenants(t *testing.T) {
 	output := fmt.Sprintf(result, "isolated", 13, 2) + fmt.Sprintf(result, "dedicated", 18, 0) + fmt.Sprintf(result, "quota", 12, 0)
 	var remarks []string
 	for _, row := range showBenchmarks(t, output).AllCharts()[0].Table.Rows {
-		remarks = append(remarks, row.Remark)
+		remarks = append(remarks, fmt.Sprint(row.Remark, ": ", row.Cells[1].Value))
 	}
-	assert.DeepEqual(t, remarks, []string{"13 consumers, 2 delayed tenants", "18 consumers", ""})
+	assert.DeepEqual(t, remarks, []string{"13 consumers: 2", "18 consumers: 0", ": 0"})
 }
 
 func encode(t *testing.T, format reports.Format, d *reports.Document) string {

@@ -20,6 +20,7 @@ import (
 const (
 	hotKeysProblem    = "hot-keys"
 	movingKeysProblem = "moving-keys"
+	floodProblem      = "flood"
 	growthProblem     = "growth"
 	tenantProblem     = "noisy-tenant"
 )
@@ -36,7 +37,7 @@ func (s suite) conclusions() []string {
 	}
 	for _, c := range s.workloads {
 		all = append(all, c.backtestFinding())
-		finding := cmp.Or(c.growthFinding(), c.tenantFinding())
+		finding := cmp.Or(c.floodFinding(), c.growthFinding(), c.tenantFinding())
 		alike := where(s.workloads, func(other contest) bool { return other.problem == c.problem })
 		if finding != "" && len(alike) > 1 {
 			finding = c.name + ": " + finding
@@ -78,12 +79,16 @@ func (s suite) boundFinding() string {
 			bounds = append(bounds, entry{benchmarkSummary: c.bound, workload: c.name})
 		}
 	}
-	hopeless := where(bounds, func(e entry) bool { return e.split() > 0 })
-	if hopeless == nil {
+	mustSplit := where(bounds, func(e entry) bool { return e.split() > 0 })
+	if mustSplit == nil {
 		return ""
 	}
-	return "On " + workloadsOf(hopeless, bounds) +
-		", one key alone exceeds the limit, so a strategy must split traffic to be within it"
+	finding := "On " + workloadsOf(mustSplit, bounds) + ", a strategy must split traffic to be within the limit"
+	// A bound has no split if even load exceeds the limit.
+	if hopeless := where(bounds, func(e entry) bool { return math.IsNaN(e.split()) }); hopeless != nil {
+		finding += fmt.Sprintf(", and on %d more even that is not enough", len(hopeless))
+	}
+	return finding
 }
 
 // limitFinding names every strategy that is within the limit on all workloads with a problem, in the order of the tables.
@@ -149,37 +154,6 @@ func (c contest) growthFinding() string {
 		finding += ", and key hashing moves " + units.FormatPercent(moved(hashing))
 	}
 	return finding + "."
-}
-
-func (c contest) tenantFinding() string {
-	delayed := func(e entry) float64 { return e.median("delayed-tenants") }
-	entries := where(c.entries, func(e entry) bool { return delayed(e) >= 0 })
-	if c.problem != tenantProblem || entries == nil {
-		return ""
-	}
-	slices.SortStableFunc(entries, func(a, b entry) int { return cmp.Compare(delayed(b), delayed(a)) })
-	var parts []string
-	for _, same := range layout.GroupBy(entries, delayed) {
-		number := "none"
-		if n := int(delayed(same[0])); parts == nil {
-			number = units.Plural(n, "other tenant")
-		} else if n > 0 {
-			number = units.FormatCount(int64(n))
-		}
-		parts = append(parts, number+" with "+strategiesOf(same))
-	}
-	if last := len(parts) - 1; last > 0 {
-		parts[last] = "and " + parts[last]
-	}
-	finding := fmt.Sprintf("The noisy tenant delays %s.", strings.Join(parts, ", "))
-	// The others spare the neighbours at the expense of the noisy tenant.
-	if within := where(entries, entry.withinLimit); within != nil && len(within) < len(entries) {
-		finding += " Every consumer is within the limit only with " + strategiesOf(within) + "."
-	}
-	for _, e := range where(entries, func(e entry) bool { return e.added > 0 }) {
-		finding += fmt.Sprintf(" With %s, the group has %s.", e.strategy, units.Plural(e.added, "more consumer"))
-	}
-	return finding
 }
 
 // workloadsOf returns a phrase such as "4 of 6 workloads", or the name if there is only one.

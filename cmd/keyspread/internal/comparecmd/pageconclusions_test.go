@@ -62,7 +62,7 @@ func TestConclusionsFollowTheFigures(t *testing.T) {
 		"A list for the whole of clicks is made with hindsight. " +
 			"With a list from the first half, the busiest consumer of the second half is at 130% with table.",
 		"When the topic grows, ring moves 20% of the keys, and key hashing moves 50%.",
-		"The noisy tenant delays 7 other tenants with key-hash, and none with apart. " +
+		"The noisy tenant delays no other tenant with apart, and 7 other tenants with key-hash. " +
 			"Every consumer is within the limit only with apart. With apart, the group has 2 more consumers.",
 	})
 	steady := strings.Replace(ownSuite, movingKeysProblem, hotKeysProblem, 1)

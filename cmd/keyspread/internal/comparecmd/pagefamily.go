@@ -58,6 +58,10 @@ func (b benchmarkSummary) splitMark() string {
 	return layout.SplitCell(new(0.0), b.median(metrics.SplitsAnyKeyUnit) > 0).Mark
 }
 
+func (b benchmarkSummary) balanceBar() reports.BarCell {
+	return layout.BalanceBar(b.median("utilisation"), b.median(otherUtilisationUnit), metrics.UtilisationLimit)
+}
+
 // median returns NaN if the benchmark does not report the unit.
 func (b benchmarkSummary) median(unit string) float64 {
 	if i := slices.IndexFunc(b.Values, func(v benchmarkValue) bool { return v.Unit == unit }); i >= 0 {
@@ -167,12 +171,13 @@ func (f family) figures(overview *reports.Document, measured string) *reports.Do
 		// Both kinds of metrics would not fit one table, and a reader should not mistake one for the other.
 		simulatedTable := d.Table(words.Join(", ", group[0].group, "simulated"))
 		measuredTable := d.Table(group[0].group)
+		showsDelay := delayUnit(group) != ""
 		for _, r := range group {
 			label := cell.Text(heading, r.label)
 			if f.hasHindsight(r.benchmarkSummary) {
 				label = cell.Text(heading, r.label+" ("+hindsightMark+")")
 			}
-			simulatedCells, measuredCells := r.cells()
+			simulatedCells, measuredCells := r.cells(showsDelay)
 			if simulatedCells != nil {
 				simulatedTable.Add(slices.Insert(simulatedCells, 0, label)...)
 			}
@@ -199,7 +204,7 @@ func (f family) figures(overview *reports.Document, measured string) *reports.Do
 	return d
 }
 
-func (b benchmarkSummary) cells() (simulated, measured reports.Row) {
+func (b benchmarkSummary) cells(showsDelay bool) (simulated, measured reports.Row) {
 	for i, v := range b.Values {
 		// Beside the time, these ranges would only widen the table. CSV and JSON have them.
 		if i > 0 && (v.Unit == "B/op" || v.Unit == "allocs/op" || strings.HasSuffix(v.Unit, "/s")) {
@@ -210,6 +215,7 @@ func (b benchmarkSummary) cells() (simulated, measured reports.Row) {
 			c.Mark = b.splitMark()
 		}
 		switch {
+		case v.simulated != nil && isDelayUnit(v.Unit) && !showsDelay: // CSV and JSON have the value.
 		case v.simulated != nil:
 			simulated = append(simulated, c)
 		case v.Unit != metrics.SplitsAnyKeyUnit && !b.isBound(): // With -benchmem, even a bound reports allocations.
@@ -254,14 +260,16 @@ func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 		Subtitle: "Simulated", Limit: metrics.UtilisationLimit,
 		Table: &reports.BarTable{Columns: layout.ComparisonColumns("hashing")}, Wide: true,
 	}
+	delay := delayUnit(rows)
+	if delay != "" {
+		c.Table.Columns = slices.Insert(c.Table.Columns, 1, layout.DelayColumn(delay == delayedTenantsUnit))
+	}
 	fewest := math.Inf(1)
 	for _, r := range f.rows {
 		fewest = min(fewest, r.median("consumers"))
 	}
 	for _, r := range rows {
-		cells := []reports.BarCell{
-			{Value: r.median("utilisation")}, {Value: r.median("split-share")}, {Value: r.median("records-moved-share")},
-		}
+		cells := []reports.BarCell{r.balanceBar(), {Value: r.median("split-share")}, {Value: r.median("records-moved-share")}}
 		if math.IsNaN(cells[0].Value) || math.IsNaN(cells[1].Value) && !r.isBound() {
 			return nil
 		}
@@ -277,9 +285,8 @@ func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 		if f.hasHindsight(r.benchmarkSummary) {
 			row.Remark = words.Join(", ", row.Remark, hindsightMark)
 		}
-		// Without this, a protection for tenants would seem to gain nothing over hashing.
-		if delayed := r.median("delayed-tenants"); delayed > 0 {
-			row.Remark = words.Join(", ", row.Remark, units.Plural(int(delayed), "delayed tenant"))
+		if delay != "" {
+			row.Cells = slices.Insert(cells, 1, layout.DelayBar(r.median(delay)))
 		}
 		c.Table.Rows = append(c.Table.Rows, row)
 	}
@@ -306,7 +313,7 @@ func (b benchmarkSummary) identifyMetrics() {
 func (v benchmarkValue) cell() reports.Cell {
 	c := cell.Number(v.Unit, v.Median)
 	switch m := v.simulated; {
-	case m != nil && (m.Name == "utilisation" || m.Name == metrics.Backtest.Name):
+	case m != nil && (m.Name == "utilisation" || m.Name == "otherUtilisation" || m.Name == metrics.Backtest.Name):
 		c = cell.Utilisation(m.Label, v.Median, metrics.UtilisationLimit)
 	case m != nil:
 		c = cell.Of(m.Label, m.Unit, v.Median)

@@ -142,8 +142,15 @@ func (s suite) chart() *reports.Chart {
 		c.Title = "What each strategy gains in balance, and what it costs in order"
 	}
 	c.Title = cmp.Or(s.boundFinding(), c.Title)
+	if len(s.workloads) == 1 {
+		c.Title = cmp.Or(s.workloads[0].containment(), c.Title)
+	}
 	legend := []string{fmt.Sprintf("Simulated: the utilisation of the busiest consumer in its worst window, with a limit of %s. "+
 		"Split traffic has keys without an order.", units.FormatLimit(c.Limit))}
+	if delayUnit(s.rows) != "" {
+		legend = append(legend, `"Delayed" counts the other keys or tenants that wait, `+
+			`and "others" is the busiest consumer of the other keys.`)
+	}
 	if slices.ContainsFunc(s.rows, func(r familyRow) bool { return r.median(metrics.SplitsAnyKeyUnit) > 0 }) {
 		legend = append(legend, layout.AnyKeyMeaning)
 	}
@@ -164,37 +171,61 @@ func (s suite) chart() *reports.Chart {
 
 func (c contest) hasBacktest() bool { return slices.ContainsFunc(c.entries, entry.hasBacktest) }
 
-// furtherColumn returns the figure by which a workload is judged beside the utilisation. The unit is "" if there is none.
-func (c contest) furtherColumn() (unit string, column reports.GridColumn) {
-	column.Title = c.name
-	switch {
-	case c.problem == growthProblem:
-		unit, column.Axis = "keys-moved-share", layout.Axis("keys moved", units.KindShare)
-	case c.problem == tenantProblem:
-		unit, column.Axis = "delayed-tenants", layout.Axis("others delayed", units.KindCount)
-	case c.hasBacktest():
-		unit, column.Axis = metrics.Backtest.BenchmarkUnit(), layout.Axis(metrics.Backtest.Label, units.KindShare)
-		column.Utilisations = true
+// A gridColumn shows one unit of the results for a workload.
+type gridColumn struct {
+	reports.GridColumn
+	unit string
+}
+
+// columns returns the figures by which a workload is judged.
+func (c contest) columns() (columns []gridColumn) {
+	add := func(unit, label string, kind units.Kind) {
+		column := reports.GridColumn{Title: c.name, Axis: layout.Axis(label, kind)}
+		column.Utilisations = unit == "utilisation" || unit == metrics.Backtest.BenchmarkUnit()
+		columns = append(columns, gridColumn{column, unit})
 	}
-	return unit, column
+	add("utilisation", "utilisation", units.KindShare)
+	switch unit := delayUnit(c.entries); unit {
+	case delayedKeysUnit:
+		add(unit, "delayed keys", units.KindShare)
+	case delayedTenantsUnit:
+		add(unit, "delayed tenants", units.KindCount)
+	}
+	if c.problem == growthProblem {
+		add("keys-moved-share", "keys moved", units.KindShare)
+	}
+	if c.hasBacktest() {
+		add(metrics.Backtest.BenchmarkUnit(), metrics.Backtest.Label, units.KindShare)
+	}
+	return columns
+}
+
+// cell is empty for a result that is missing, because that has no values. The costs stand below the utilisation.
+func (c gridColumn) cell(b benchmarkSummary, costs []string) reports.GridCell {
+	cell := reports.GridCell{Value: b.median(c.unit)}
+	switch {
+	case c.unit == "utilisation":
+		cell.Notes = costs
+		if others := b.balanceBar().Note; others != "" {
+			cell.Notes = append([]string{others}, costs...)
+		}
+	case isDelayUnit(c.unit):
+		cell.Tone = layout.DelayBar(cell.Value).Tone
+	}
+	return cell
 }
 
 func (s suite) grid() *reports.Grid {
 	g := new(reports.Grid)
 	for _, c := range s.workloads {
-		utilisation := layout.Axis("utilisation", units.KindShare)
-		g.Columns = append(g.Columns, reports.GridColumn{Title: c.name, Axis: utilisation, Utilisations: true})
-		if unit, column := c.furtherColumn(); unit != "" {
-			g.Columns = append(g.Columns, column)
+		for _, column := range c.columns() {
+			g.Columns = append(g.Columns, column.GridColumn)
 		}
 	}
-	// A result that is missing has no values, and so leaves its cells empty.
 	add := func(row reports.GridRow, result func(contest) (benchmarkSummary, []string)) {
 		for _, c := range s.workloads {
-			b, notes := result(c)
-			row.Cells = append(row.Cells, reports.GridCell{Value: b.median("utilisation"), Notes: notes})
-			if unit, _ := c.furtherColumn(); unit != "" {
-				row.Cells = append(row.Cells, reports.GridCell{Value: b.median(unit)})
+			for _, column := range c.columns() {
+				row.Cells = append(row.Cells, column.cell(result(c)))
 			}
 		}
 		g.Rows = append(g.Rows, row)
