@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -45,15 +46,7 @@ func (v *View) delayCell(r *scenario.Row) reports.Cell {
 }
 
 // whom names those who are delayed in a row, as "9.0% of the other keys" or "36 other tenants".
-func (v View) whom(r *scenario.Row) string {
-	switch _, noun := v.delayMetric(); {
-	case v.delayed(r) == 0:
-		return "no other " + noun
-	case v.WithTenants:
-		return units.Plural(*r.DelayedTenants, "other tenant")
-	}
-	return units.FormatPercent(v.delayed(r)) + " of the other keys"
-}
+func (v View) whom(r *scenario.Row) string { return layout.Delayed(v.delayed(r), v.WithTenants) }
 
 // blame names the noisy tenant of today's overload. It is empty without either.
 func (v View) blame(today []*scenario.Row) string {

@@ -105,6 +105,19 @@ func DelayBar(value float64) reports.BarCell {
 	return bar
 }
 
+// Delayed words a value of [DelayColumn], as "9.0% of the other keys" or "36 other tenants".
+func Delayed(value float64, tenants bool) string {
+	switch {
+	case tenants && value == 0:
+		return "no other tenant"
+	case tenants:
+		return units.Plural(int(value), "other tenant")
+	case value == 0:
+		return "no other key"
+	}
+	return units.FormatPercent(value) + " of the other keys"
+}
+
 // ReorderedNote is empty if nothing was reordered.
 func ReorderedNote(share float64) string {
 	if !(share > 0) {
