@@ -190,7 +190,7 @@ type Grid struct {
 type GridColumn struct {
 	Title string // heads the consecutive columns that have it
 	Axis         // the label stands below the title
-	// Utilisations gives each cell the colour of [ToneOf] for Chart.Limit. Other cells are grey.
+	// Utilisations gives each cell the colour of [ToneOf] for Chart.Limit. Other cells have their own Tone.
 	Utilisations bool
 }
 
@@ -206,6 +206,7 @@ type GridRow struct {
 type GridCell struct {
 	Value float64  // in the unit of the column; NaN leaves the cell empty
 	Notes []string // short lines below the value, such as "25% split"
+	Tone  Tone     // the colour, unless the column has utilisations; grey if empty
 }
 
 // A HeatMap is a sparse matrix of the keys that go from one partition (row) to another (column).

@@ -153,7 +153,7 @@ func (c *canvas) gridHeadings(p gridPart) {
 
 func (c *canvas) gridCell(p gridPart, row reports.GridRow, i int, area vg.Rectangle) {
 	column, cell := p.Columns[i], row.Cells[i]
-	value, tone := column.Unit.Format(cell.Value), reports.Tone("")
+	value, tone := column.Unit.Format(cell.Value), cell.Tone
 	if column.Utilisations {
 		value, tone = units.FormatUtilisation(cell.Value, p.limit), reports.ToneOf(cell.Value, p.limit)
 	}

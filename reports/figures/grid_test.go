@@ -40,12 +40,14 @@ func TestAGridShowsEveryValueAtAnyWidth(t *testing.T) {
 	}
 }
 
-func TestOnlyUtilisationsAreTinted(t *testing.T) {
+func TestOnlyUtilisationsAndCellsWithAToneAreTinted(t *testing.T) {
 	c := gridOf(1)
 	overloaded := func() int { return strings.Count(string(render(t, c, "svg")), "#B3261E") }
 	tinted := overloaded()
 	c.Grid.Columns[1].Utilisations = false
 	assert.Equal(t, overloaded(), tinted-1)
+	c.Grid.Rows[0].Cells[1].Tone = reports.Overloaded
+	assert.Equal(t, overloaded(), tinted)
 }
 
 func TestAGridNeedsACellForEachColumn(t *testing.T) {
