@@ -52,7 +52,7 @@ func TestProtectionsRunOnTrafficThatIsKeyedByUser(t *testing.T) {
 	w.Traffic.Users.Count /= 100
 	partitionsOfNoisy := func(s strategy.Strategy) int {
 		r := simulate(t, bench.Runner{MaxTimings: 1, KeepNames: true}, w, s)
-		i := slices.IndexFunc(r.TenantLoads, func(l bench.TenantLoad) bool { return l.Tenant == r.NoisyTenants[0].Tenant })
+		i := slices.IndexFunc(r.TenantLoads, func(l bench.TenantLoad) bool { return l.Tenant == r.NoisyTenants[0] })
 		return r.TenantLoads[i].Partitions
 	}
 	assert.Equal(t, partitionsOfNoisy(&strategy.KeyHash{}), partitions)
