@@ -40,6 +40,7 @@ type benchmarkSummary struct {
 	Values []benchmarkValue `json:"values"`
 
 	parameters []parameter
+	machine    []string // the system, the architecture and the processor
 }
 
 // A benchmarkValue holds the median, minimum and maximum over all runs.
@@ -153,6 +154,9 @@ func endInCoreCounts(runs []*benchfmt.Result) bool {
 
 func summarizeRuns(name string, runs []*benchfmt.Result) (s benchmarkSummary, err error) {
 	s = benchmarkSummary{Name: name, Runs: len(runs), parameters: parametersOf(name)}
+	for _, key := range []string{"goos", "goarch", "cpu"} {
+		s.machine = append(s.machine, runs[0].GetConfig(key))
+	}
 	var all []benchfmt.Value
 	for _, r := range runs {
 		all = append(all, r.Values...)
@@ -182,15 +186,8 @@ func benchmarks(s *benchmarkResults, content string) *reports.Document {
 				cell.Number("low", v.Low), cell.Number("high", v.High))
 		}
 	}
-	var machine []string
-	for _, c := range s.Config {
-		if c.Key == "goos" || c.Key == "goarch" || c.Key == "cpu" {
-			machine = append(machine, c.Value)
-		}
-	}
-	measured := words.Join(" on ", "measured", words.List(machine, 6))
 	d := &reports.Document{Title: "Benchmarks", Result: s, Rows: csv.Each}
-	d.Basis = "Times are " + measured + ". Values are medians, with the range of the runs in brackets."
+	d.Basis = "Times are " + measuredOn(s.Results) + ". Values are medians, with the range of the runs in brackets."
 	if slices.ContainsFunc(s.Results, benchmarkSummary.isSimulated) {
 		d.Basis = "Balance, delays, ordering loss and churn are simulated. " + d.Basis
 	}
@@ -200,6 +197,7 @@ func benchmarks(s *benchmarkResults, content string) *reports.Document {
 		f := newFamily(results)
 		functions = append(functions, f.name)
 		f.about = describedIn(content, f.name)
+		measured := measuredOn(results)
 		overview := f.overview(measured)
 		figures := f.figures(overview, measured)
 		if overview == nil {
@@ -222,6 +220,19 @@ func benchmarks(s *benchmarkResults, content string) *reports.Document {
 		}
 	}
 	return d
+}
+
+// measuredOn names the machines of some results, as in "measured on linux, amd64".
+func measuredOn(results []benchmarkSummary) string {
+	var machines []string
+	for _, b := range results {
+		for _, part := range b.machine {
+			if part != "" && !slices.Contains(machines, part) {
+				machines = append(machines, part)
+			}
+		}
+	}
+	return words.Join(" on ", "measured", words.List(machines, 6))
 }
 
 // remarkLine matches the configuration lines that are meant for the reader. They are read from the text, because

@@ -56,6 +56,13 @@ func TestEveryBenchmarkIsDrawn(t *testing.T) {
 	}
 }
 
+func TestAChartNamesOnlyItsOwnMachine(t *testing.T) {
+	const function = "cpu: %s\nBenchmark%s/n=1 1 1 ns/op\nBenchmark%[2]s/n=2 1 2 ns/op\n"
+	d := showBenchmarks(t, fmt.Sprintf(function, "old", "A")+fmt.Sprintf(function, "new", "B"))
+	assert.Check(t, is.Contains(d.Basis, "measured on old, new."))
+	assert.Check(t, is.Regexp("measured on new$", d.AllCharts()[1].Subtitle))
+}
+
 func TestBenchmarkRemarks(t *testing.T) {
 	d := showBenchmarks(t, `
 note-dedup: First.
