@@ -216,6 +216,8 @@ type Proposal struct {
 	Utilisation float64 `json:"utilisation"`
 	// UtilisationOneDown is the same while one consumer is down. It is nil for a group of one, which then stops.
 	UtilisationOneDown *float64 `json:"utilisationOneDown"`
+	// Delay says who waits behind an overload. Its fields are nil for a plan without a size.
+	metrics.Delay
 	// Loads holds the utilisation for every consumer, busiest first.
 	Loads []ConsumerLoad `json:"-"`
 	// UtilisationLimit is the limit for [Advice.Apply]: Demand.Utilisation, or the plan's own if that is higher.
@@ -363,12 +365,9 @@ type Oversized struct {
 	Limit       Limit   `json:"limit"`       // ConsumerLimit or PartitionLimit
 	Utilisation float64 `json:"utilisation"` // of that thread or partition, from this key alone
 	// The rest applies to hashed keys and today's group, or to the topic for even load. After PeakSeconds at the peak,
-	// the key's consumer is WaitSeconds behind. That delays NeighbourShare of the other records too. If the key had
-	// a consumer to itself, it would wait AloneSeconds, and no other key would.
-	PeakSeconds    float64 `json:"peakSeconds"`
-	WaitSeconds    float64 `json:"waitSeconds"`
-	NeighbourShare float64 `json:"neighbourShare"`
-	AloneSeconds   float64 `json:"aloneSeconds"`
+	// the key's consumer is WaitSeconds behind. Proposal.Delay says who else waits.
+	PeakSeconds float64 `json:"peakSeconds"`
+	WaitSeconds float64 `json:"waitSeconds"`
 }
 
 // A HotKey is one of the largest keys.

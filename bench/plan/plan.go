@@ -24,7 +24,7 @@
 //     partitioner that is not uniform (uniform.go). A throughput that was only measured limits the count (measured.go).
 //  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
 //     and recommends the cheapest feasible plan (remedy.go).
-//  5. It describes the result (proposal.go, findings.go, whatif.go, margin.go, switch.go, rollout.go, oldkey.go), and
+//  5. It describes the result (proposal.go, delay.go, findings.go, whatif.go, margin.go, switch.go, rollout.go, oldkey.go), and
 //     tests on the second half of a trace what the first half would have given (backtest.go).
 //     None of this changes the ranking.
 //
@@ -157,6 +157,9 @@ type planner struct {
 	gaps          []finding.Finding // set if the times were dropped, because too many records have none
 	before, after *planner          // for the halves of a trace; nil without usable times
 	old           *planner          // for Demand.OldKey; may be nil
+
+	other      keyload.Others // caches otherKeys
+	otherLimit float64        // for which that was calculated
 
 	background *background
 	simulated  map[string]*simulation // by allocation and seed

@@ -161,6 +161,7 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	if d.Partitions > 0 {
 		p.addSwitch(out, a)
 	}
+	out.Delay = p.delay(r.candidate)
 	for _, route := range a.table {
 		rank := slices.IndexFunc(p.Top, func(k keyload.TopKey) bool { return k.Key == route.key })
 		out.HotKeys = append(out.HotKeys, p.hotKey(route.key, p.Top[rank].Peak, route.partitions))
@@ -283,23 +284,17 @@ func (p *planner) oversized() *Oversized {
 		PeakSeconds: float64(d.window()) / 1e9,
 	}
 	// A refusal should also say what happens without a change. A consumer at 300% gets three minutes of work in each
-	// minute, and so falls two minutes behind: the wait is the time × (utilisation − 1). The other keys of that
-	// consumer wait as long, which is what isolating the key would still prevent.
+	// minute, and so falls two minutes behind: the wait is the time × (utilisation − 1).
 	a := p.baseline()
 	window := floats.MaxIdx(p.Rates(key))
 	consumers := p.owners(a)
 	home := a.home(p.Digests, key) // A deployed plan may have salted the key.
 	together := keyload.ByOwner(p.partitionRates(a)[window], consumers)[consumers[home[0]]]
-	own := p.Rates(key)[window]
-	neighbours := max(0, together-own/float64(len(home)))
-	if !a.shared { // The members of a share group divide a key among them.
-		o.AloneSeconds = o.PeakSeconds * max(0, o.Utilisation/float64(len(home))-1)
+	busiest := together / (d.ConsumerRate * float64(a.threads))
+	if !a.shared { // The key has one thread, unless the members of a share group divide it among them.
+		busiest = max(busiest, o.Utilisation/float64(len(home)))
 	}
-	o.WaitSeconds = max(o.AloneSeconds, o.PeakSeconds*(together/(d.ConsumerRate*float64(a.threads))-1))
-	// The key holds only one thread, so its neighbours fall behind only if the other threads are too few for them.
-	if others := p.Windows[window].Total() - own; others > 0 && o.WaitSeconds > 0 && neighbours > p.capacity(a.threads-1) {
-		o.NeighbourShare = min(1, neighbours/others)
-	}
+	o.WaitSeconds = o.PeakSeconds * max(0, busiest-1)
 	return o
 }
 

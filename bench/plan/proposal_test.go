@@ -64,17 +64,18 @@ func TestRoomForANewKey(t *testing.T) {
 func TestWaitBehindAnOversizedKey(t *testing.T) {
 	for _, c := range []struct {
 		d    Demand
-		want []float64 // wait, wait alone, share of the neighbours
+		want []float64 // wait, share of the delayed keys, their utilisation
 	}{
-		{Demand{}, []float64{150, 120, 0.625}},
-		{Demand{Consumers: 1, WindowSeconds: 10}, []float64{28, 20, 1}},
-		{Demand{PerThread: true, Threads: 2}, []float64{120, 120, 0}},
-		{Demand{Base: deployedTable(Salted, 2, 0, 1)}, []float64{60, 30, 0.625}},
-		{Demand{Base: deployedTable(ShareGroup, 2), Unordered: true, Consumers: 4}, []float64{45, 0, 0}},
+		{Demand{}, []float64{150, 0.5, 3.5}},
+		{Demand{Consumers: 1, WindowSeconds: 10}, []float64{28, 1, 3.8}},
+		{Demand{PerThread: true, Threads: 2}, []float64{120, 0.5, 3}},
+		{Demand{Base: deployedTable(Salted, 2, 0, 1)}, []float64{60, 1, 2}},
+		{Demand{Base: deployedTable(ShareGroup, 2), Unordered: true, Consumers: 4}, []float64{45, 0.5, 1.75}},
 	} {
 		c.d.Partitions = 2
-		o := withRates(t, c.d, 300, 30, 50).oversized()
-		assert.DeepEqual(t, []float64{o.WaitSeconds, o.AloneSeconds, o.NeighbourShare}, c.want, rounding)
+		p := withRates(t, c.d, 300, 30, 50)
+		o, delay := p.oversized(), p.delay(p.judge(Today, p.today()))
+		assert.DeepEqual(t, []float64{o.WaitSeconds, *delay.DelayedKeyShare, *delay.OtherUtilisation}, c.want, rounding)
 		assert.DeepEqual(t, []float64{o.Rate, o.Utilisation}, []float64{300, 3}, rounding)
 	}
 	assert.Check(t, withRates(t, Demand{}, 99).oversized() == nil)

@@ -260,21 +260,17 @@ func TestHeadroom(t *testing.T) {
 }
 
 // A key of 1,500/s shares a consumer of 1,000/s with a quarter of the other 1,000/s. After a minute, that consumer
-// has 45,000 records left, or 30,000 without the other keys.
+// has 45,000 records left.
 func TestOversizedKeyWaits(t *testing.T) {
 	keys := withWhale(t, 5000, 0.6)
 	a := advise(t, keys, plan.Demand{PeakRate: 2500, ConsumerRate: 1000, Partitions: 4})
 	o := a.Oversized
-	assert.Check(t, o.PeakSeconds == 60 && scalar.EqualWithinRel(o.WaitSeconds, 45, 0.03) && scalar.EqualWithinRel(o.AloneSeconds, 30, 1e-6), "%+v", o)
-	assert.Check(t, scalar.EqualWithinRel(o.NeighbourShare, 0.25, 0.1), "%+v", o)
+	assert.Check(t, o.PeakSeconds == 60 && scalar.EqualWithinRel(o.WaitSeconds, 45, 0.03), "%+v", o)
+	today := planFor(t, a, plan.Today)
+	assert.Check(t, scalar.EqualWithinRel(*today.DelayedKeyShare, 0.25, 0.1), *today.DelayedKeyShare)
 
-	for want, sent := range map[float64]*traffic.Traffic{
-		o.WaitSeconds:  {Keys: keys, Rate: 2500, Duration: time.Minute},
-		o.AloneSeconds: {Keys: weighted(t, map[string]int64{"whale": 1}), Rate: 1500, Duration: time.Minute},
-	} {
-		longest := *simulate(t, a, planFor(t, a, plan.Today), sent).LatencyMaxSeconds
-		assert.Check(t, scalar.EqualWithinRel(longest, want, 0.05), "the last record waits %.1f s, want %.1f s", longest, want)
-	}
+	longest := *simulate(t, a, today, &traffic.Traffic{Keys: keys, Rate: 2500, Duration: time.Minute}).LatencyMaxSeconds
+	assert.Check(t, scalar.EqualWithinRel(longest, o.WaitSeconds, 0.05), "the last record waits %.1f s", longest)
 }
 
 // One key has 1% of the records and half of the 30 MB/s.

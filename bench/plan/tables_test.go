@@ -92,7 +92,7 @@ func TestTableHoldsInAllWindows(t *testing.T) {
 			assert.DeepEqual(t, p.utilisation(*tableOf(p, choice, keyHash(4))), 0.6, rounding)
 		}
 		isolated := p.isolate(keyHash(2), p.Top[:1])
-		worst := p.largest.Worst(map[int][]int{0: {0}}, true, []int{0, 1})
+		worst := p.largest.Worst(map[int][]int{0: {0}}, true, []int{0, 1}, nil)
 		assert.DeepEqual(t, []float64{worst.Busiest, p.busiestConsumer(isolated)}, []float64{150, 150}, rounding)
 	}
 }

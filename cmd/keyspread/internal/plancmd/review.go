@@ -49,6 +49,7 @@ func ShortReview(page *ReviewPage) *reports.Document {
 		return d
 	}
 	remedies := v.remedySection()
+	remedies.Tables = remedies.Tables[:1]
 	// The evidence shows why the plan works and, if there is room, the cause.
 	reason := v.capacityChart()
 	if v.best.Choice == plan.PerTenant {
@@ -140,6 +141,9 @@ func (v planView) remedySection() *reports.Document {
 		Title: "Remedies", WhatIf: v.whatIf(), Tables: []*reports.Table{v.reviewTable(plans)},
 		Findings: words.FindingsWithoutFlags(v.planFindings()),
 	}
+	if slices.ContainsFunc(plans, isOverloaded) {
+		s.Tables = append(s.Tables, v.delayTable(slices.Concat(plans, v.Evidence.Unfit)))
+	}
 	s.Notes = append(legend(plans), v.asides()...)
 	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Split traffic has no order. Latency is simulated %s. %s",
 		v.simulatedPeriod(), riskMeaning)
@@ -147,6 +151,20 @@ func (v planView) remedySection() *reports.Document {
 		s.Basis += " " + backtestMeaning
 	}
 	return s
+}
+
+func isOverloaded(p *plan.Proposal) bool { return p.Utilisation > 1 }
+
+// delayTable says who waits behind an overload under each plan.
+func (v planView) delayTable(plans []*plan.Proposal) *reports.Table {
+	t := &reports.Table{Title: "Who is delayed at " + v.designRate() + ", apart from any key that is too large by itself"}
+	for _, p := range plans {
+		t.Add(
+			choiceCell(p), cell.Share("other keys delayed", p.DelayedKeyShare), cell.Count("other tenants delayed", p.DelayedTenants),
+			cell.Utilisation("busiest consumer with other keys", cell.OrNaN(p.OtherUtilisation), v.limit()).If(p.OtherUtilisation != nil),
+		)
+	}
+	return t
 }
 
 // whatIf returns nil if the page could not judge its own proposal at other rates.

@@ -304,7 +304,7 @@ func TestRefusalVariants(t *testing.T) {
 		{"hot-key", "only salting would fit", func(v planView) { v.Find(plan.Overflow).Obstacle = plan.Overloaded }},
 		{"hot-key", "empty key", func(v planView) {
 			v.Oversized.Key = partition.Name{}
-			v.Oversized.NeighbourShare = 0
+			v.Find(plan.Today).DelayedKeyShare = new(0.0)
 		}},
 		{"hot-key", "suspect key", func(v planView) {
 			v.warn(finding.Finding{Code: finding.SuspectKey, Name: partition.KeyName("null"), Value: 0.4})

@@ -314,6 +314,8 @@ func (v planView) csv() *reports.Table {
 			cell.Number("carriedRate", p.CarriedRate).If(sized), cell.Share("utilisationOneDown", p.UtilisationOneDown),
 			cell.Share("splitShare", p.SplitShare), cell.Share("recordsMovedShare", p.RecordsMovedShare),
 			cell.Count("overtakenRecords", p.OvertakenRecords), cell.Bool("needsSameHotKeys", p.NeedsSameHotKeys),
+			cell.Share("delayedKeyShare", p.DelayedKeyShare), cell.Count("delayedTenants", p.DelayedTenants),
+			cell.Share("otherUtilisation", p.OtherUtilisation),
 		)
 	}
 	return t

@@ -191,9 +191,8 @@ func (v planView) oversizedWait() string {
 	}
 	wait := fmt.Sprintf("Without a change, after %s at its peak of %s, the key's records would wait %s",
 		units.FormatSeconds(k.PeakSeconds), v.rate(k.Rate), units.FormatSeconds(k.WaitSeconds))
-	if k.NeighbourShare > 0 {
-		wait += fmt.Sprintf(", and so would %s of the others. With a consumer to itself, the key would wait %s "+
-			"and delay no other", units.FormatPercent(k.NeighbourShare), units.FormatSeconds(k.AloneSeconds))
+	if share := v.Find(plan.Today).DelayedKeyShare; share != nil && *share > 0 {
+		wait += fmt.Sprintf(", and %s of the other keys are delayed", units.FormatPercent(*share))
 	}
 	return wait + "."
 }
