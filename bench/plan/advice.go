@@ -32,7 +32,7 @@ type Advice struct {
 	// Evidence is set only by [Review], and is nil with a blocker.
 	Evidence *Evidence `json:"-"`
 
-	Count     *Count          `json:"count,omitempty"`        // nil unless the first plan is feasible, sets a new count, and is not PerTenant
+	Count     *Count          `json:"count,omitempty"`        // nil unless the first plan is feasible, sets a new count, and has no pools or containment
 	Today     *Baseline       `json:"today,omitempty"`        // nil for a new topic
 	Faster    *Faster         `json:"faster,omitempty"`       // nil unless faster consumers would bring today's topic to the limit
 	Binding   *Binding        `json:"binding,omitempty"`      // nil unless one limit forces a refusal, or added partitions
@@ -239,7 +239,12 @@ type Proposal struct {
 	Cost             float64 `json:"cost"`           // the sum of Costs
 	Costs            Costs   `json:"costs,omitzero"` // zero for a plan without a size
 
-	KeepsOrder bool `json:"keepsOrder"` // of every key, apart from the switch to the plan
+	// Containment is nil unless the plan is feasible although a key stays overloaded.
+	Containment *Containment `json:"containment,omitempty"`
+
+	// KeepsOrder is true if every key stays in order, provided that the topic is drained for the switch. A plan with a
+	// Containment has no drain, and so keeps the order only if no key moves.
+	KeepsOrder bool `json:"keepsOrder"`
 	// SplitShare is the share of all records whose keys have no order any more. It is nil for a plan without a size. With
 	// SplitsAnyKey, it has the keys that the overflow router splits in the simulation, and is nil without one.
 	SplitShare   *float64 `json:"splitShare"`
@@ -364,6 +369,8 @@ type Oversized struct {
 	HotKey
 	Limit       Limit   `json:"limit"`       // ConsumerLimit or PartitionLimit
 	Utilisation float64 `json:"utilisation"` // of that thread or partition, from this key alone
+	// Isolation is empty if there is an ordinary plan, if the demand selects another remedy, and if no list of keys applies.
+	Isolation Prospect `json:"isolation,omitempty"`
 	// The rest applies to hashed keys and today's group, or to the topic for even load. After PeakSeconds at the peak,
 	// the key's consumer is WaitSeconds behind. Proposal.Delay says who else waits.
 	PeakSeconds float64 `json:"peakSeconds"`

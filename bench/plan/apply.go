@@ -20,7 +20,8 @@ import (
 // This file judges a saved plan under later traffic. It uses the planner's own estimate and loads, so that a check and
 // a plan cannot disagree about the same traffic. It reads only what survives in a plan file.
 
-// A Load is what some traffic does to a plan. Rates are per second, in the unit of the plan's demand.
+// A Load is what some traffic does to a plan. Rates are per second, in the unit of the plan's demand. For a plan with a
+// [Containment], Utilisation and Rate are those of the other keys.
 type Load struct {
 	Utilisation float64 // of the busiest consumer, in its worst window
 	OneKey      bool    // Utilisation is that of one key on its thread, so more threads would not help
@@ -41,7 +42,7 @@ type Load struct {
 }
 
 // Apply calculates the load of the first plan under other traffic, in the way in which it was planned. It uses only
-// a.Demand, a.Window, a.Routing and the first plan's choice, consumers, threads, fit and limit. It returns a
+// a.Demand, a.Window, a.Routing and the first plan's choice, consumers, threads, fit, containment and limit. It returns a
 // [*finding.FieldError] without a routing, as for an infeasible plan. The JSON of an Advice has none either; save it
 // separately for [deploy.Load].
 //
@@ -54,20 +55,32 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 	if err != nil {
 		return nil, err
 	}
-	best := a.Plans[0]
+	best, whole := a.Plans[0], p
+	written := whole.written(alloc)
+	if best.Containment != nil {
+		if p = a.others(whole, alloc); p == nil {
+			return nil, finding.Invalid("Traffic", "use a larger sample", "the input has only the keys that the plan leaves overloaded")
+		}
+		alloc = p.typical(alloc)
+	}
 	// A plan that was accepted above the limit would otherwise fail its first check, on unchanged traffic.
 	p.demand.Utilisation = max(p.demand.Utilisation, best.UtilisationLimit)
 	d := p.demand
 	result := &Load{
 		Utilisation: p.utilisation(alloc), Limit: d.consumerLimit() / d.ConsumerRate,
-		HottestRate: p.written(alloc), PartitionLimit: p.partitionLimit(alloc),
-		Rate: d.designRate(), Scaled: !p.Measured, Findings: p.doubts(),
+		HottestRate: written, PartitionLimit: p.partitionLimit(alloc),
+		Rate: d.designRate(), Scaled: !p.Measured, Findings: whole.doubts(),
 	}
 	result.OneKey = alloc.hasThreads() && alloc.overflow == nil &&
 		p.busiestKey(alloc) > p.busiestConsumer(alloc)/float64(alloc.threads)
 	// A plan is often just below its limit, so another sample of the same traffic exceeds that by chance. A check that
 	// failed then would soon be ignored. An overload is never excused.
 	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(alloc)
+	if p != whole && written > d.writeRate() { // See AboveWriteLimit.
+		result.Fits, result.PartitionLimit = false, d.writeRate()
+	} else if p != whole {
+		result.HottestRate = p.written(alloc)
+	}
 	if f, hidden := p.HiddenPeak(); hidden && !p.Measured {
 		if a.measured() { // The planner would not take a rate from these times either.
 			f.Severity = finding.Blocker
@@ -102,13 +115,22 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	// The other group shares only the topic and its producers with the plan. It is taken to have plain consumers.
 	alloc.shared = false
 	alloc.threads = 1
-	limit := consumerRate * max(a.Need.ConsumerRate/a.Demand.ConsumerRate, a.Plans[0].Utilisation) * (1 + roundingSlack)
+	best, allowed := a.Plans[0], a.Need.ConsumerRate/a.Demand.ConsumerRate
+	if best.Containment == nil {
+		allowed = max(allowed, best.Utilisation)
+	}
+	limit := consumerRate * allowed * (1 + roundingSlack)
 	fewest := max(today, ceil(p.PeakRate()/limit))
 	// A bisection would not do: one more consumer changes the assignment, and can put two hot partitions together.
 	for n := min(fewest, alloc.partitions); n <= alloc.partitions; n++ {
 		alloc.consumers = n
 		if p.busiestConsumer(alloc) <= limit {
 			return max(today, n), nil
+		}
+	}
+	if best.Containment != nil { // This group can contain the overload too.
+		if others := a.others(p, alloc); others != nil && others.busiestConsumer(others.typical(alloc)) <= limit {
+			return max(today, alloc.partitions), nil
 		}
 	}
 	return 0, nil

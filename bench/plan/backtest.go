@@ -47,7 +47,7 @@ func (p *planner) prepareBacktest() {
 // backtest returns nil without a trace, or if the remedy has no size for the first half.
 func (p *planner) backtest(ctx context.Context, whole *remedy) *Backtest {
 	switch {
-	case p.before == nil, whole.candidate == nil, whole.choice.treatsHotKeys() && len(p.before.Top) == 0:
+	case p.before == nil, whole.candidate == nil, whole.flood != nil, whole.choice.treatsHotKeys() && len(p.before.Top) == 0:
 		return nil
 	case whole.choice == Today:
 		// Today's setup was not fitted to the trace, so there is nothing to size again.

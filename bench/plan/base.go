@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -18,9 +19,10 @@ import (
 // A Deployment is what an earlier plan has put in place, apart from the sizes of the topic and the group.
 type Deployment struct {
 	// Remedy is a routing, [NoKey] or [ShareGroup]. It is empty for plain hashing and an ordinary group.
-	Remedy  Choice
-	Routing *deploy.Plan // what the producers have loaded; required
-	Fit     *Fit         // that of the plan; may be nil
+	Remedy    Choice
+	Routing   *deploy.Plan // what the producers have loaded; required
+	Fit       *Fit         // that of the plan; may be nil
+	Contained []int        // the partitions whose overload the plan has accepted; see [Containment]
 	// HorizonRate is the rate that the plan has expected after growth, or 0. Traffic that has since grown towards that
 	// rate has used up a part of Demand.HorizonYears.
 	HorizonRate      float64
@@ -38,7 +40,7 @@ func (a *Advice) Deployed() (Demand, error) {
 	}
 	d, best := a.Demand, a.Plans[0]
 	remedy := best.Remedy()
-	d.Base = &Deployment{Remedy: remedy, Routing: a.Routing, Fit: best.Fit}
+	d.Base = &Deployment{Remedy: remedy, Routing: a.Routing, Fit: best.Fit, Contained: best.Containment.partitions()}
 	if d.growth() > 1 {
 		d.Base.HorizonRate = d.designRate()
 		d.Base.HorizonConsumers = best.Consumers
@@ -65,6 +67,16 @@ func (a *Advice) Deployed() (Demand, error) {
 // that fails there is not called healthy here. The result is 0 if the rate is to come from the times of the traffic.
 func (a *Advice) LaterRate(t *traffic.Traffic, topic partition.Topic) float64 {
 	_, rate := a.laterRate(t, topic.Resized(0))
+	if rate == 0 || len(a.Plans) == 0 || a.Plans[0].Containment == nil {
+		return rate
+	}
+	// The other keys get the rate that they have in Apply. An error recurs when the caller plans.
+	if p, alloc, err := a.deploy(t, topic); err == nil {
+		if others := a.others(p, alloc); others != nil {
+			const digits = 6 // An unchanged input then gets the saved rate, despite rounding errors.
+			return units.Round(rate*others.Scale/p.Scale, digits)
+		}
+	}
 	return rate
 }
 

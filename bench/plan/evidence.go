@@ -30,6 +30,7 @@ type Evidence struct {
 	Timeline *Timeline // nil unless the traffic covers several windows
 
 	// Capacity has the plan's count and its neighbours, in ascending order. An existing topic starts at today's count.
+	// Capacity and KeyCeiling are not set for a plan with a [Containment], whose traffic no count carries.
 	Capacity []Capacity
 	// KeyCeiling is the rate at which the largest key reaches the limit by itself, on its thread or its partition. No
 	// count carries more while that key stays in order. It is infinite if the client hashes no frequent key.
@@ -111,7 +112,9 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	e.Unfit = p.unfit(a, baseline.withPlainHashing())
 	proposal := proposed(best, remedies)
 	e.Timeline = present.timeline(hot)
-	p.addCapacity(ctx, e, proposal)
+	if best.flood == nil {
+		p.addCapacity(ctx, e, proposal)
+	}
 	if proposal != nil {
 		p.addResizes(e, proposal.partitions)
 	} else {

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -29,7 +30,7 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	if plan.Poll != nil {
 		add(p.pollFinding(a, plan.Poll))
 	}
-	if p.costs(r.candidate).Excess > 0 {
+	if r.flood == nil && p.costs(r.candidate).Excess > 0 {
 		add(finding.Finding{Code: finding.AboveLimit, Value: max(r.utilisation, r.written), Limit: d.Utilisation})
 	}
 	list = slices.Concat(list, p.weakHash(a.partitions), p.keyRisks(r))
@@ -44,7 +45,7 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	}
 	// The plan is for the mean of a window, but a replay also shows shorter overloads. They are real only if the times
 	// are precise to a second: coarser times pile records up by themselves.
-	burst, bursts := finding.Find(r.simulated.Findings, finding.TemporaryOverload)
+	burst, bursts := finding.Find(cmp.Or(r.others, r).simulated.Findings, finding.TemporaryOverload)
 	if p.Replayable() && bursts &&
 		p.Resolution() <= int64(time.Second) && p.Width > int64(time.Second) {
 		burst.Duration = time.Duration(p.Width)
@@ -64,7 +65,7 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 		if a.overflow != nil {
 			moved = p.switchCost(a.withPlainHashing(), nil).RecordsMoved
 		}
-		if moved > 0 && !d.Unordered && !a.keyless {
+		if moved > 0 && !d.Unordered && !a.keyless && r.flood == nil { // The finding calls for a drain.
 			add(finding.Finding{Code: finding.PlanMovesKeys, Value: moved})
 		}
 	}

@@ -208,7 +208,9 @@ func (t *estimate) under(a allocation, m naming.Naming) allocation {
 		}
 	}
 	for _, r := range routes {
-		a.named.partitions[c.Positions[r.key]] = r.partitions
+		if position, large := c.Positions[r.key]; large { // The estimate may have left out a listed key.
+			a.named.partitions[position] = r.partitions
+		}
 	}
 	return a
 }

@@ -23,7 +23,8 @@
 //     only its group (count.go). Invented keys get the names that have the median load (names.go), also under a
 //     partitioner that is not uniform (uniform.go). A throughput that was only measured limits the count (measured.go).
 //  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
-//     and recommends the cheapest feasible plan (remedy.go).
+//     and recommends the cheapest feasible plan (remedy.go). If a key is too large for any, isolation may still protect
+//     the other keys (contain.go).
 //  5. It describes the result (proposal.go, delay.go, findings.go, whatif.go, margin.go, switch.go, rollout.go, oldkey.go), and
 //     tests on the second half of a trace what the first half would have given (backtest.go).
 //     None of this changes the ranking.
@@ -133,6 +134,11 @@ func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	if err != nil {
 		return nil, err
 	}
+	if p.recommend(remedies).obstacle != "" {
+		if p.prospect, err = p.contain(ctx, remedies); err != nil {
+			return nil, err
+		}
+	}
 	best := p.recommend(remedies)
 	for _, r := range remedies {
 		if r == best || review && r.simulated != nil { // Each back-test is another ranking, and only a review compares them.
@@ -168,6 +174,7 @@ type planner struct {
 	namedToday *naming.Today          // see routingCost
 	namedLag   []float64              // of namedToday
 	idleP99    float64                // see Need.IdleP99Seconds
+	prospect   Prospect               // see Oversized.Isolation
 }
 
 // newPlanner returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where

@@ -42,10 +42,13 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 		a.Routing = p.deployable(best.allocation)
 		a.Routing.InventedNames = a.Routing.InventedNames || a.Plans[0].ListsInventedKeys()
 		a.Brokers = p.brokers(best.allocation)
+	}
+	ordinary := best.obstacle == "" && best.flood == nil
+	if ordinary {
 		a.KeyMargin = p.keyMargin(best.candidate)
 		a.Need.EvenConsumers = p.evenConsumers(ctx, best.candidate)
 	}
-	if best.obstacle == "" && best.choice == Today {
+	if ordinary && best.choice == Today {
 		// "Change nothing" raises two more questions: for how long, and whether a smaller group would do.
 		a.Plans[0].Headroom.ActRate = p.actRate(ctx, best.candidate)
 		a.Plans[0].Headroom.FewestConsumers = p.fewestConsumers(ctx, best.candidate)
@@ -56,7 +59,7 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 	if a.Binding, err = p.binding(ctx, best); err != nil {
 		return nil, err
 	}
-	if best.obstacle == "" && best.partitions > d.Partitions && best.choice != PerTenant {
+	if ordinary && best.partitions > d.Partitions && best.choice != PerTenant {
 		if a.Count, err = p.explainCount(ctx, best.candidate); err != nil {
 			return nil, err
 		}
@@ -172,6 +175,9 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	if a.tenants != nil {
 		out.Pools = a.tenants.describe()
 	}
+	if r.flood != nil {
+		r.flood.describe(out, r.others)
+	}
 	return out
 }
 
@@ -281,7 +287,7 @@ func (p *planner) oversized() *Oversized {
 	}
 	o := &Oversized{
 		HotKey: p.hotKey(key, peak, nil), Limit: limit, Utilisation: max(1, utilisation),
-		PeakSeconds: float64(d.window()) / 1e9,
+		PeakSeconds: float64(d.window()) / 1e9, Isolation: p.prospect,
 	}
 	// A refusal should also say what happens without a change. A consumer at 300% gets three minutes of work in each
 	// minute, and so falls two minutes behind: the wait is the time × (utilisation − 1).

@@ -79,6 +79,10 @@ type remedy struct {
 
 	simulated *bench.Result
 	backtest  *Backtest
+
+	// These are nil unless the remedy only contains an overload. others has its figures for the keys outside the flood.
+	flood  *flood
+	others *remedy
 }
 
 // choices lists the remedies that have any candidate for this topic and traffic.

@@ -28,12 +28,12 @@ func (p *planner) beforeGrowth() ranker {
 func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 	present := p.present()
 	draining := present.today()
-	if today := a.Find(Today); today.Headroom != nil && p.demand.growth() > 1 {
+	if today := a.Find(Today); today.Headroom != nil && today.Containment == nil && p.demand.growth() > 1 {
 		present.describeStart(today, present.beforeGrowth().judge(Today, draining))
 	}
 	if best.obstacle == "" {
 		first := best.candidate
-		if p.demand.growth() > 1 {
+		if p.demand.growth() > 1 && best.flood == nil { // A smaller group would share the consumer of the flood.
 			first = p.startingGroup(ctx, best.candidate)
 			p.describeStart(a.Plans[0], first)
 		}

@@ -169,6 +169,9 @@ func (p *planner) experimentFor(a allocation, seed uint64) *bench.Experiment {
 		return e
 	}
 	t, rate := p.AtPeak(), p.demand.recordRate()
+	if p.Partial { // The table still has the keys that are left out. A copy with fewer records cannot fail.
+		t, _ = p.During(p.worstWindow(a))
+	}
 	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
 	// The router must settle within half of a run, which may be twice as long for that.
 	records = max(records, 2*min(a.settling().Seconds()*rate, maxSimulatedRecords))

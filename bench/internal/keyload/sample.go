@@ -34,6 +34,7 @@ type Sample struct {
 	InBytes bool  // the amounts are bytes; they are records if the input has no sizes
 	Width   int64 // length of a window, in ns
 	Widened bool  // the requested window had too few records
+	Partial bool  // the rows have only some keys of Table; see [Sample.Only]
 
 	// RecordSize is an average record, and unit is an amount of 1, both in the unit of the rates. For rates in records,
 	// both are 1.
@@ -178,7 +179,7 @@ func (s Sample) Only(keeps func(key int) bool) Sample {
 			rows = append(rows, r)
 		}
 	}
-	s.Rows = rows
+	s.Rows, s.Partial = rows, true
 	return s
 }
 

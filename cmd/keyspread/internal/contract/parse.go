@@ -289,6 +289,7 @@ func (c *Contract) readPlan(text []byte) error {
 			Headroom                                         *plan.Headroom
 			UtilisationLimit                                 float64
 			Fit                                              *plan.Fit
+			Containment                                      *plan.Containment
 		}
 	}
 	if err := json.Unmarshal(text, &file); err != nil {
@@ -315,7 +316,7 @@ func (c *Contract) readPlan(text []byte) error {
 	saved := file.Plans[0]
 	best := &plan.Proposal{
 		Choice: saved.Choice, Keeps: saved.Keeps, UtilisationLimit: saved.UtilisationLimit, Headroom: saved.Headroom,
-		Fit:       saved.Fit,
+		Fit: saved.Fit, Containment: saved.Containment,
 		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads, ThreadsToday: saved.ThreadsToday,
 	}
 	c.advice = &plan.Advice{

@@ -80,6 +80,11 @@ func (k *checker) utilisation() *RuleResult {
 	if load.OneKey {
 		subject = "The utilisation of the one thread that the largest key can use"
 	}
+	best, sample := a.Plans[0], "The sample is"
+	if best.Containment != nil {
+		subject = "Without the keys that the plan leaves overloaded, the highest utilisation"
+		sample = "The other keys are"
+	}
 	limit := units.Round(load.Limit, 15) // The limit is a quotient, whose last digit is floating-point error.
 	r = k.limitResult(RuleUtilisation, Share, subject, &load.Utilisation, limit)
 	if finding.Blocked(load.Findings) {
@@ -96,7 +101,6 @@ func (k *checker) utilisation() *RuleResult {
 			rate(load.HottestRate), rate(load.PartitionLimit))
 	}
 	r.Passed = load.Fits
-	best := a.Plans[0]
 	if k.scan != nil || best.ConsumersToday > 0 { // The group that runs may be another.
 		group := units.Plural(best.Consumers, "consumer")
 		if best.Threads > 1 {
@@ -112,7 +116,7 @@ func (k *checker) utilisation() *RuleResult {
 		r.Message += fmt.Sprintf(" That is %s.", describeWindow(load.Start, load.Window.Seconds()))
 	}
 	if load.Scaled {
-		r.Message += fmt.Sprintf(" The sample is scaled to a peak of %s.", rate(load.Rate))
+		r.Message += fmt.Sprintf(" %s scaled to a peak of %s.", sample, rate(load.Rate))
 	}
 	if !k.missalted.IsZero() {
 		r.mention(" Key ", k.missalted)

@@ -83,6 +83,7 @@ var cases = map[string]struct {
 	"salted":     {hotKey, plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100, Choice: plan.Salted}},
 	"overflow":   {hotKey, plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100, Choice: plan.Overflow}},
 	"isolated":   {hotKey, plan.Demand{Partitions: 4, PeakRate: 170, ConsumerRate: 100, Choice: plan.Isolated}},
+	"contained":  {hotKey, plan.Demand{Partitions: 6, Consumers: 3, PeakRate: 300, ConsumerRate: 100, Choice: plan.Isolated}},
 	"burst":      {minutes, plan.Demand{Partitions: 3, Consumers: 1, ConsumerRate: 15}},
 	"tenants":    {tenantKeys, plan.Demand{Partitions: 4, PeakRate: 100, ConsumerRate: 80}},
 	"per-tenant": {tenantKeys, plan.Demand{Partitions: 4, PeakRate: 100, ConsumerRate: 80, Choice: plan.PerTenant}},

@@ -156,7 +156,8 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 		advice.Find(plan.Today).Choice = plan.NewKey
 	}
 	keepsOrder := !advice.IgnoresKeys && !c.Order.Lost // A plan reorders only with permission.
-	c.Works = c.Plan.Feasible && (keepsOrder || !result.NeedsOrder)
+	// A key whose overload is only contained must not win against one that keeps up.
+	c.Works = c.Plan.Feasible && c.Plan.Containment == nil && (keepsOrder || !result.NeedsOrder)
 	result.Candidates = append(result.Candidates, c)
 	return nil
 }

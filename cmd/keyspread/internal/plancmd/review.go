@@ -146,7 +146,7 @@ func (v planView) remedySection() *reports.Document {
 	}
 	s.Notes = append(legend(plans), v.asides()...)
 	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Split traffic has no order. Latency is simulated %s. %s",
-		v.simulatedPeriod(), riskMeaning)
+		v.simulatedPeriod(), v.riskMeaning())
 	if cmp.Or(v.best.Backtest, v.Evidence.Hashing.Backtest) != nil {
 		s.Basis += " " + backtestMeaning
 	}
@@ -222,9 +222,9 @@ func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
 }
 
 // rescale says how a figure of a plan follows the rates. The overflow router reacts to them, so its loads are not
-// proportional.
+// proportional. A plan that contains an overload is not judged by its busiest consumer.
 func rescale(p *plan.Proposal, figure reports.Figure) *reports.Rescale {
-	if p.Consumers == 0 || p.Remedy() == plan.Overflow || figure == reports.NeedsRun {
+	if p.Consumers == 0 || p.Remedy() == plan.Overflow || p.Containment != nil || figure == reports.NeedsRun {
 		return &reports.Rescale{Shows: reports.NeedsRun}
 	}
 	return &reports.Rescale{Shows: figure, Consumer: p.Utilisation, Write: written(p)}
@@ -246,6 +246,9 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 	lasts := cell.Rate("limit reached at", units.Round(p.Headroom.Rate, 3))
 	if v.Demand.By == placement.Bytes {
 		lasts.Column, lasts.Unit = "limit reached at, per second", units.KindBytes
+	}
+	if p.Containment != nil {
+		lasts.Gloss = "of the other keys"
 	}
 	size := topicAndGroup(p.Partitions, p, v.Today != nil && v.Window != nil) // The churn and the back-test need the room.
 	return slices.Concat(reports.Row{follows(reports.Utilisation, busiest)}, size, reports.Row{

@@ -14,7 +14,7 @@ import (
 // capacityChart shows the rate that each partition count carries, beside what the usual formula promises.
 // It is nil if it would prescribe the partitions that a measured throughput does not justify.
 func (v planView) capacityChart() *reports.Chart {
-	if v.withheldAbove() > 0 || v.Demand.LimitsCount() && !v.best.Feasible {
+	if v.Evidence.Capacity == nil || v.withheldAbove() > 0 || v.Demand.LimitsCount() && !v.best.Feasible {
 		return nil
 	}
 	c := &reports.Chart{

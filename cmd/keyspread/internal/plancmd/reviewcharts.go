@@ -317,6 +317,13 @@ func (v planView) comparisonChart() *reports.Chart {
 		figures.Add(!stated.KeepsOrder, "splits %s of the traffic", units.FormatPercent(cells[1].Value))
 		figures.Add(v.Today != nil, "moves %s of the traffic", units.FormatPercent(cell.OrNaN(stated.RecordsMovedShare)))
 		c.Title = name + " " + figures.String()
+		if stated.Containment != nil {
+			c.Title = "The plan contains the overload, and runs the consumers of the other keys at up to " +
+				v.utilisation(*stated.OtherUtilisation)
+		}
+		if stated.Containment != nil && !stated.KeepsOrder {
+			c.Subtitle += " The moved keys also lose their order at the plan's switch."
+		}
 	}
 	return c
 }

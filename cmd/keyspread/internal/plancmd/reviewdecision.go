@@ -20,9 +20,9 @@ func (v planView) decision() *reports.Decision {
 	d.Status, d.Problem = v.status()
 	d.Problem = words.Join(" ", d.Problem, scope(v.Groups))
 	if v.best.Feasible {
-		d.Action = v.instruction()
+		d.Action = words.Join(" ", v.instruction(), v.whatStaysLate())
 	} else {
-		d.Action = words.Join(" ", v.noPlan(v.alternative()), v.moreConsumers())
+		d.Action = words.Join(" ", v.noPlan(v.alternative()), v.isolationOffer(), v.moreConsumers())
 	}
 	return d
 }

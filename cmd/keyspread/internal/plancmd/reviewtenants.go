@@ -246,6 +246,9 @@ func (v planView) keyingRow(key string, k *plan.Keying) reports.Row {
 	}
 	if k.Plan != nil && !k.Plan.KeepsOrder {
 		order = "not the hot keys"
+		if k.Plan.Containment != nil {
+			order = "not the moved keys"
+		}
 	}
 	return reports.Row{
 		name, cell.Count("keys", k.Keys), cell.Share("largest key", k.Largest.Share),

@@ -253,6 +253,8 @@ func (v planView) verdict(p *plan.Proposal) string {
 		return "recovers too slowly"
 	case !p.Feasible:
 		return obstacleVerdicts[p.Obstacle]
+	case p.Containment != nil:
+		return "contains the overload"
 	case p.Choice == v.best.Choice && v.Demand.Choice != "":
 		return "selected"
 	case p.Choice == v.best.Choice:
@@ -335,8 +337,8 @@ func (v planView) costTable() *reports.Table {
 	return t
 }
 
-// riskMeaning defines the column of that name.
-const riskMeaning = "Risk is the share of trials in which a consumer or a thread exceeds 100%. In a trial, other keys " +
+// trialsMeaning defines the risk.
+const trialsMeaning = "Risk is the share of trials in which a consumer or a thread exceeds 100%. In a trial, other keys " +
 	"are as hot as today's, apart from those that the input shows to be hot throughout. A new topic also has " +
 	"one consumer down. Without times, the ranking assumes that the hot keys stay in half of the trials."
 

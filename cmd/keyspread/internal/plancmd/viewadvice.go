@@ -23,7 +23,7 @@ func (v planView) decisionLines() []string {
 	if !v.best.Feasible {
 		return append(lines, v.refusal()...)
 	}
-	return append(lines, words.Join(" ", v.doubts(), v.instruction()), v.evenKeys())
+	return append(lines, words.Join(" ", v.doubts(), v.instruction()), v.whatStaysLate(), v.evenKeys())
 }
 
 // doubts states whatever could change the answer. It is usually empty.
@@ -94,6 +94,9 @@ func (v planView) suspectKey() string {
 	f, found := finding.Find(v.Findings, finding.SuspectKey)
 	if !found {
 		return ""
+	}
+	if v.best.Containment != nil { // A null key would spread the flood to every consumer.
+		return words.Risk(f)
 	}
 	if v.forReview || v.best.Feasible && v.Demand.Unordered || v.best.Choice == plan.NoKey { // The table already has no-key.
 		return words.Risk(f)
@@ -279,6 +282,9 @@ func (v planView) reserves() string {
 	catchUp := "never catches up"
 	if h.CatchUpSeconds != nil {
 		catchUp = "needs " + units.FormatSeconds(*h.CatchUpSeconds) + " to catch up"
+	}
+	if v.best.Containment != nil {
+		catchUp += " with the other keys"
 	}
 	return fmt.Sprintf("The plan has room for a new hot key of %s. After a one-hour outage at the peak, it %s.",
 		v.rate(units.Round(h.NewKeyRate, 2)), catchUp)

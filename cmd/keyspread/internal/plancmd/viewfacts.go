@@ -38,9 +38,14 @@ func (v planView) facts() []reports.Fact {
 		return list
 	}
 	first := startingPlan(v.best)
-	add("At the peak", v.load(first))
-	add("Room to grow", v.room(first))
-	add("At the horizon", v.horizon())
+	if v.best.Containment != nil {
+		add("Other keys", v.otherKeys())
+		add("Room to grow", v.roomForOthers())
+	} else {
+		add("At the peak", v.load(first))
+		add("Room to grow", v.room(first))
+		add("At the horizon", v.horizon())
+	}
 	add("Threads", v.threads(first))
 	add("Why "+units.FormatCount(int64(first.Partitions)), v.whyCount())
 	add("Largest key", largestKey)
@@ -290,6 +295,10 @@ func (v planView) order() string {
 			keys = keyNames(steps.SaltedKeys(p)...)
 		}
 		return fmt.Sprintf("lost for %s, with %s of the traffic", keys, units.FormatPercent(cell.OrNaN(p.SplitShare)))
+	case v.changeTo(p).SkipsDrain():
+		return "lost for the moved keys, until their old records are processed"
+	case p.Containment != nil && v.Today != nil: // An earlier switch may have left such records.
+		return "lost for any moved key that still has old records in the backlog"
 	case finding.Has(v.Findings, formats.SplitKeys):
 		return "kept only for keys on one partition, and some keys of the input are on several"
 	case v.changeTo(p).Pauses() && v.hasOldKey():

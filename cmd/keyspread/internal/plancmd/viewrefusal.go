@@ -42,7 +42,7 @@ func (v planView) refusal() []string {
 		}
 	}
 	ways := words.Join(" ", orElse(preferred, lift, lasting), v.moreConsumers())
-	return []string{v.suspectKey(), words.Join(" ", v.whyNoPlan(), ways), v.permissions()}
+	return []string{v.suspectKey(), words.Join(" ", v.whyNoPlan(), ways), v.isolationOffer(), v.permissions()}
 }
 
 func sizeOf(p *plan.Proposal) string {

@@ -248,7 +248,7 @@ func (v planView) addDetails(d *reports.Document) {
 	if g := v.Planned(); g != nil {
 		d.Tables = append(d.Tables, g.MemberTable(len(g.Members)))
 	}
-	d.Explain("%s", riskMeaning)
+	d.Explain("%s", v.riskMeaning())
 	if v.best.Backtest != nil {
 		d.Explain("%s", backtestMeaning)
 	}

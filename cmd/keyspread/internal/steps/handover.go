@@ -1,7 +1,6 @@
 package steps
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"time"
@@ -79,10 +78,15 @@ func aboutSeconds(seconds float64) string {
 // Interruption is a clause on how long the producers must stop or, if they need not, how long the lag outlasts the
 // change. It may be empty.
 func (c Change) Interruption() string {
-	if !c.Pauses() {
+	switch {
+	case c.SkipsDrain():
+		return "a drain instead would stop the producers for " + c.backlogTime()
+	case c.contains():
+		return ""
+	case !c.Pauses():
 		return c.lagAfterwards()
 	}
-	text := "producers stop for " + cmp.Or(c.drainTime(), "as long as the backlog lasts") + ", plus their restart"
+	text := "producers stop for " + c.backlogTime() + ", plus their restart"
 	if c.Overloaded && c.runsEarly() { // Today's group would need a longer pause.
 		text += ", if the larger group runs first"
 	}

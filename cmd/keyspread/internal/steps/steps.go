@@ -139,7 +139,7 @@ func (c Change) reroutes() bool {
 
 // Pauses reports whether the topic must be drained. A moved key could otherwise overtake its own older records.
 func (c Change) Pauses() bool {
-	return !c.IsNew() && c.needsOrder() && (c.reroutes() || c.Grows())
+	return !c.IsNew() && !c.contains() && c.needsOrder() && (c.reroutes() || c.Grows())
 }
 
 func (c Change) needsOrder() bool {
@@ -166,10 +166,11 @@ func (c Change) hint(text string) string {
 	return text
 }
 
-// runsEarly reports whether the new group shortens the drain, with threads or with more consumers that have work.
+// runsEarly reports whether the new group shortens the drain, with threads or with more consumers that have work. Without a
+// drain, the group comes first so that no moved key lands on the consumer of the flood.
 func (c Change) runsEarly() bool {
 	fillsGroup := c.Today.Consumers < min(c.To.Consumers, c.Today.Partitions)
-	return c.Pauses() && (c.To.Threads > 1 || fillsGroup)
+	return c.Pauses() && (c.To.Threads > 1 || fillsGroup) || c.SkipsDrain() && c.changesGroup()
 }
 
 // Procedure puts the steps in a safe order. Partitions cannot be removed, so the first step has every reason to stop.
@@ -192,6 +193,7 @@ func (c Change) Procedure() reports.Procedure {
 			steps = append(steps, s)
 		}
 	}
+	add(c.SkipsDrain(), "raise-retention", c.raiseRetention) // Records can expire while the team prepares the rest.
 	add(c.confirm().Text != "", "confirm", c.confirm)
 	add(c.needsFile() && c.Save != "", "save-plan", c.savePlan)
 	add(c.ChangesKey(), "prepare-key", c.prepareKey)
@@ -218,7 +220,8 @@ func (c Change) Procedure() reports.Procedure {
 	// Only a live input says where a record has its tenant.
 	hasFile := c.PlanFile != "" && (c.Save == "" || c.needsFile())
 	add(hasFile && !c.Shares() && (c.Live || c.To.Pools == nil), "check-plan", c.checkPlan)
-	add(true, "verify", c.checkLag)
+	add(!c.contains(), "verify", c.checkLag)
+	add(c.contains(), "verify", c.checkOthers)
 	steps[len(steps)-1].Text = words.Join(" ", steps[len(steps)-1].Text, c.Later)
 	if c.HasProperties {
 		first := slices.IndexFunc(steps, func(s reports.Step) bool { return s.Command != "" }) // The last step has one.
@@ -286,6 +289,9 @@ func (c Change) confirm() reports.Step {
 	list.Add(movesKeys, "Stop here if the topic is compacted or joined, because its keys must then stay on their partitions.")
 	list.Add(c.Grows() && c.Consumer == partition.KafkaStreams, "If the application has state, stop here: after the topic "+
 		"has grown, it would not start again, because its changelog topics keep today's partition count.")
+	list.Add(c.SkipsDrain() && c.needsOrder(), "%s", c.drainInstead())
+	list.Add(c.SkipsDrain() && c.deployed() == plan.Isolated, "If the plan no longer isolates a partition, that partition must "+
+		"have no lag, because other keys return there.")
 	list.Add(c.ChangesKey(), "Confirm that no consumer depends on today's key, as an upsert by that key does.")
 	list.Add(c.LostOrder != "" && c.SwitchesHashing(), "Confirm that no group needs the records of each %s in order.%s",
 		c.LostOrder, c.hint(" If no order matters at all, --ordered-by none saves the pause."))
@@ -541,6 +547,7 @@ func (c Change) undo() string {
 	add(c.IsNew(), "Partitions can be added later, but never removed.")
 	add(c.Grows(), "Partitions cannot be removed. Use "+c.settings().Latest+" only when every new partition has "+
 		"a committed offset.")
+	add(c.contains(), "Keep the routing and the group until the flood has ended and its lag is gone, or other keys wait behind it.")
 	add(c.DropsKey(), "You can send the key again at any time. Its order holds once the backlog is gone.")
 	add(c.reroutes() && c.needsOrder(), "Going back to the old routing moves keys, so "+
 		"stop the producers and drain every group first.")
@@ -550,7 +557,7 @@ func (c Change) undo() string {
 	if !c.IsNew() {
 		add(c.Shares(), "To return to the old group, stop the producers, drain the share group, and reset the old "+
 			"group's offsets to the latest.")
-		add(!c.Shares() && c.changesGroup(), "You can return to today's consumers at any time.")
+		add(!c.Shares() && !c.contains() && c.changesGroup(), "You can return to today's consumers at any time.")
 	}
 	add(parts == nil, "You can restore the settings at any time.")
 	return strings.Join(parts, " ")

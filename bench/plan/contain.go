@@ -1,0 +1,295 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
+)
+
+// This file has the plan for a key that no consumer can keep up with. Isolation cannot remove that overload, but it can keep
+// the other keys out of it. A second planner, whose traffic has only those other keys, judges the plan as it would any other.
+
+// A Containment describes a plan that leaves the largest keys overloaded, each on a consumer of its own. The plan's
+// Utilisation is that of the largest key. Its Risk, Headroom, CarriedRate and UtilisationLimit are for the other keys, and so
+// are a latency target and [Advice.Apply].
+type Containment struct {
+	Keys      []HotKey `json:"keys"`      // each is above the limit by itself; largest first
+	Lagging   int      `json:"lagging"`   // so many of them need 100% or more at today's peak
+	OtherRate float64  `json:"otherRate"` // the peak of all other records
+	// OtherP99Seconds is the simulated p99 latency of those records.
+	OtherP99Seconds float64 `json:"otherLatencyP99Seconds"`
+}
+
+// partitions returns those of the keys. The containment may be nil.
+func (c *Containment) partitions() (list []int) {
+	for _, k := range cmp.Or(c, new(Containment)).Keys {
+		list = append(list, k.Partitions...)
+	}
+	return list
+}
+
+// A Prospect says whether the choice [Isolated] gives a plan with a [Containment], or else why not.
+type Prospect string
+
+// The prospects.
+const (
+	Contains        Prospect = "contains"
+	MovesKeys       Prospect = "moves-keys"        // the topic is compacted or joined
+	NeedsSameCount  Prospect = "needs-same-count"  // Demand.To adds partitions, for which the producers would have to stop
+	NeedsConsumers  Prospect = "needs-consumers"   // Demand.MaxConsumers is below today's partition count
+	AboveWriteLimit Prospect = "above-write-limit" // the key's records would pile up in the producers, which all keys share
+	TooManyKeys     Prospect = "too-many-keys"     // more keys are too large than the topic can isolate
+	OthersTooBusy   Prospect = "others-too-busy"   // the other keys would be above the limit
+	OthersTooSlow   Prospect = "others-too-slow"   // they would miss the latency target, or fail in their simulation
+)
+
+// A flood divides the traffic into the keys that are too large, and the others.
+type flood struct {
+	*planner
+	keys   []keyload.TopKey // largest first
+	others *planner
+}
+
+// flood returns nil unless a key that a table can list fills its thread today, and the traffic has other records.
+func (p *planner) flood() *flood {
+	// The peaks are those of the estimate, so that a key is a flood here only if it is one for Advice.Oversized.
+	tooLarge := map[int]bool{}
+	for _, k := range p.otherKeys().TooLarge {
+		tooLarge[k.Key] = true
+	}
+	keys := slices.DeleteFunc(slices.Clone(p.Top), func(k keyload.TopKey) bool { return !tooLarge[k.Key] })
+	if len(keys) == 0 || !p.lagsToday(keys[0]) {
+		return nil
+	}
+	f := &flood{planner: p, keys: keys}
+	if f.others = p.without(f.has); f.others == nil {
+		return nil
+	}
+	return f
+}
+
+func (p *planner) lagsToday(k keyload.TopKey) bool {
+	return k.Peak/p.demand.growth() >= weights.fullKey*p.demand.ConsumerRate
+}
+
+func (f *flood) has(key int) bool {
+	return slices.ContainsFunc(f.keys, func(k keyload.TopKey) bool { return k.Key == key })
+}
+
+// without returns a planner in which some keys send nothing, and all others keep their rates. It is nil if nothing is left.
+func (p *planner) without(isLeftOut func(key int) bool) *planner {
+	s := p.Only(func(key int) bool { return !isLeftOut(key) })
+	if len(s.Rows) == 0 {
+		return nil
+	}
+	d := *p.demand
+	d.PeakRate *= s.Peak() / p.Peak()
+	others := p.forSample(s, d)
+	others.background = p.background
+	others.isNew = false // Each partition has its own consumer, so there is no group to select.
+	return others
+}
+
+// contain is for a demand that has no other plan. It makes a remedy feasible if the user has accepted the overload, with the
+// choice [Isolated] or with the deployed plan. The prospect is empty if isolation is not in question.
+func (p *planner) contain(ctx context.Context, remedies []*remedy) (prospect Prospect, err error) {
+	d, f := p.demand, p.flood()
+	if f == nil {
+		return "", nil
+	}
+	for _, r := range remedies {
+		var others *remedy
+		switch {
+		case !d.selects(r.choice):
+		case r.choice == Today && f.isContainedToday():
+			others, prospect, err = f.try(ctx, Today, p.today())
+		case r.choice == Isolated:
+			others, prospect, err = f.search(ctx)
+		}
+		if err != nil {
+			return "", err
+		}
+		if others != nil && (r.choice == Today || d.Choice == Isolated) {
+			return prospect, f.accept(ctx, r, others)
+		}
+	}
+	return prospect, nil
+}
+
+// isContainedToday reports whether the deployed plan has accepted the overload of all these keys.
+func (f *flood) isContainedToday() bool {
+	d := f.demand
+	if d.Base == nil || d.groupToday() < d.Partitions || f.forbids(Today) != "" {
+		return false
+	}
+	accepted := f.layoutToday.isolatedOn(d.Base.Contained)
+	return !slices.ContainsFunc(f.keys, func(k keyload.TopKey) bool { return !accepted(k.Key) })
+}
+
+// isolatedOn returns a function that reports whether a deployed routing isolates a key on one of some partitions.
+func (a allocation) isolatedOn(partitions []int) func(key int) bool {
+	return func(key int) bool {
+		if a.isolation == nil || len(a.fixed[key]) != 1 {
+			return false
+		}
+		own := a.fixed[key][0]
+		return a.isolation.isolated[own] && slices.Contains(partitions, own)
+	}
+}
+
+// search returns the smallest setup that suits the other keys, with their figures. Without one, the prospect says why.
+func (f *flood) search(ctx context.Context) (others *remedy, prospect Prospect, err error) {
+	d := f.demand
+	switch given := cmp.Or(d.Partitions, d.To); {
+	case d.KeysMustStay():
+		return nil, MovesKeys, nil
+	case d.To > given:
+		return nil, NeedsSameCount, nil
+	case cmp.Or(d.MaxConsumers, given) < given:
+		return nil, NeedsConsumers, nil
+	}
+	prospect = TooManyKeys
+	for _, n := range f.partitionCounts() {
+		for threads := range sizes(d.threadsToday(), d.mostThreads(), 1) {
+			for _, a := range f.isolations(n, threads) {
+				if others, prospect, err = f.try(ctx, Isolated, a); others != nil || err != nil {
+					return others, prospect, err
+				}
+				if prospect != OthersTooBusy { // A longer list would leave the other keys fewer consumers.
+					break
+				}
+			}
+		}
+	}
+	return nil, prospect, nil
+}
+
+// partitionCounts returns today's count or, for a new topic, the count that the other keys would get in count.go. The next
+// one follows, for real keys that collide and for a latency target.
+func (f *flood) partitionCounts() []int {
+	d := f.demand
+	if given := cmp.Or(d.Partitions, d.To); given > 0 {
+		return []int{given}
+	}
+	first := f.firstCarrying(1)
+	if first > weights.plainPartitions && d.mostThreads() > 1 {
+		first = max(weights.threadedPartitions, f.firstCarrying(d.mostThreads()))
+	}
+	staffed := f.with(func(d *Demand) { d.MaxPartitions = min(d.MaxPartitions, cmp.Or(d.MaxConsumers, MaxPartitions)) })
+	counts := staffed.countsFrom(first)
+	return counts[:min(2, len(counts))]
+}
+
+// firstCarrying is like firstCount for the other keys.
+func (f *flood) firstCarrying(threads int) int {
+	for _, n := range f.demand.listedCounts() {
+		for _, a := range f.isolations(n, threads) {
+			if n-len(f.keys) >= f.others.demand.countCap() || f.others.carried(a) >= f.others.requiredRate(Isolated) {
+				return n
+			}
+		}
+	}
+	return MaxPartitions
+}
+
+// isolations returns the lists of keys to try on n partitions that each have a consumer. Real keys get that of package
+// sizing. Its length would depend on the names of invented keys, so those get lists of rising length.
+func (f *flood) isolations(n, threads int) (list []allocation) {
+	most := min(sizing.MostIsolated(n), sizing.MaxListed)
+	if len(f.keys) > most {
+		return nil
+	}
+	a := keyHash(n)
+	a.threads = threads
+	const stepDivisor = 4 // Every length up to 8 is tried. Each takes a study of the namings.
+	lengths := slices.Collect(sizes(len(f.keys), most, stepDivisor))
+	if !f.dependsOnLuck(a) {
+		lengths = []int{max(len(f.keys), len(f.withTable(a, f.fittingFor(Isolated, a)).table))}
+	}
+	ranked := slices.Concat(f.keys, slices.DeleteFunc(slices.Clone(f.Top), func(k keyload.TopKey) bool { return f.has(k.Key) }))
+	for _, length := range within(lengths, 1, min(most, len(ranked))) {
+		list = append(list, f.isolate(a, ranked[:length]))
+	}
+	return list
+}
+
+// try returns what an allocation does for the other keys, or nil with the reason why that is not enough.
+func (f *flood) try(ctx context.Context, choice Choice, a allocation) (*remedy, Prospect, error) {
+	a.named = nil // The other keys have namings of their own.
+	r := &remedy{choice: choice, candidate: f.others.judge(choice, a), ceiling: f.ceiling}
+	switch {
+	case !f.others.withinLimit(r.candidate):
+		return nil, OthersTooBusy, ctx.Err()
+	case f.writeUtilisation(a) > 1:
+		return nil, AboveWriteLimit, ctx.Err()
+	}
+	if err := f.others.confirm(ctx, r, 0); err != nil || r.obstacle != "" {
+		return nil, OthersTooSlow, err
+	}
+	return r, Contains, nil
+}
+
+// accept gives a remedy the setup that has been found for the other keys.
+func (f *flood) accept(ctx context.Context, r, others *remedy) (err error) {
+	a := others.allocation
+	a.named = nil
+	r.candidate = f.judge(r.choice, a)
+	r.risk, r.cost, r.terms = others.risk, others.cost, others.terms
+	r.obstacle, r.flood, r.others = "", f, others
+	r.simulated, err = f.simulate(ctx, r.allocation, f.demand.Seed).result()
+	return err
+}
+
+// describe replaces those figures of a plan that are for the other keys.
+func (f *flood) describe(out *Proposal, others *remedy) {
+	c := &Containment{OtherRate: f.others.demand.designRate(), OtherP99Seconds: p99(others.simulated)}
+	a := others.allocation
+	a.named = nil
+	partitionsOf := a.router(f.Digests)
+	for _, k := range f.keys {
+		c.Keys = append(c.Keys, f.hotKey(k.Key, k.Peak, partitionsOf(k.Key)))
+		if f.lagsToday(k) {
+			c.Lagging++
+		}
+	}
+	if f.dependsOnLuck(a) && a.table != nil && !f.isNew {
+		// Under other names, the listed keys would keep other partitions. No consumer nears this limit, so no key is added.
+		sameKeys := Fit{LimitShare: 2, Consumers: a.consumers, Threads: a.threads, AtLeast: len(a.table)}
+		a.fitting = sameKeys.fitting(Isolated, f.demand, a.partitions)
+		f.addSwitch(out, a)
+	}
+	out.Containment = c
+	out.OtherUtilisation = &others.utilisation
+	out.Headroom = f.others.headroom(others.candidate)
+	out.CarriedRate = f.others.carried(others.allocation)
+	out.UtilisationLimit = f.demand.Utilisation
+	out.KeepsOrder = out.RecordsMovedShare == nil || *out.RecordsMovedShare == 0
+}
+
+// others returns a planner for the later traffic of p without the keys that the first plan contains, or nil if there is none.
+//
+// A sample is scaled to the planned peak, of which most was the flood. That would hide the other keys if the flood has grown,
+// and would give them all of that peak once it has ended. So they have at least their own planned rate, and their part of the
+// peak counts only while the flood lasts.
+func (a *Advice) others(p *planner, alloc allocation) *planner {
+	c := a.Plans[0].Containment
+	isContained := alloc.isolatedOn(c.partitions())
+	others := p.without(isContained)
+	if others == nil || p.Measured {
+		return others
+	}
+	rate := c.OtherRate
+	if slices.ContainsFunc(p.Top, func(k keyload.TopKey) bool { return isContained(k.Key) && p.lagsToday(k) }) {
+		rate = max(rate, others.demand.designRate())
+	}
+	if p.RecordedInTime() { // As in laterRate, the user may have chosen to scale a trace down.
+		stated := a.Demand.PeakRate
+		rate = max(rate, others.RecordedRate()*stated/max(stated, cmp.Or(a.Window, new(Window)).Rate))
+	}
+	d := *others.demand
+	d.PeakRate, d.GrowthPerYear = rate, 0
+	return p.forSample(others.Sample, d)
+}

@@ -1,0 +1,36 @@
+package plancmd
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/plan"
+)
+
+func TestContainedOverloadPromisesNoOrder(t *testing.T) {
+	promises := func(name string) []string {
+		page := pageOf(t, name)
+		o := outlineOf(page)
+		o.addDocument("details", Screen(&PlanScreen{File: page.File, Verbose: true, WithSteps: true}))
+		return regexp.MustCompile(`kept for every|keeps every key|[Ss]top every producer`).FindAllString(strings.Join(o, "\n"), -1)
+	}
+	assert.Check(t, promises("isolated") != nil)
+	assert.DeepEqual(t, promises("contained"), []string(nil))
+}
+
+func TestRefusalOffersIsolationOrSaysWhyNot(t *testing.T) {
+	for prospect, want := range map[plan.Prospect]string{
+		plan.Contains: "--choice isolated", plan.MovesKeys: "must stay", plan.NeedsSameCount: "--to",
+		plan.NeedsConsumers: "--max-consumers", plan.AboveWriteLimit: "10 MB/s", plan.TooManyKeys: "too many keys",
+		plan.OthersTooBusy: "above the limit on 6 partitions", plan.OthersTooSlow: "latency",
+	} {
+		v := pageOf(t, "hot-key").view()
+		v.Oversized.Isolation = prospect
+		text := strings.Join(v.refusal(), " ")
+		assert.Check(t, strings.Contains(text, want), text)
+		assert.Equal(t, strings.Contains(text, "--choice isolated"), prospect == plan.Contains)
+	}
+}
