@@ -156,6 +156,7 @@ func newLab(t *testing.T, broker *servertest.Cluster) *lab {
 		"testdata/Clients.java", "testdata/Groups.java"))
 	for name, class := range map[string]string{
 		"kafka-topics.sh":          "org.apache.kafka.tools.TopicCommand",
+		"kafka-configs.sh":         "org.apache.kafka.tools.ConfigCommand",
 		"kafka-consumer-groups.sh": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
 		"kafka-share-groups.sh":    "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
 	} {
@@ -257,6 +258,8 @@ func (s *system) follow(p planFile) {
 			step.Properties)
 		switch step.Action {
 		case "check-offsets", "add-partitions": // They have only a command.
+		case "raise-retention":
+			step.Command = strings.Replace(step.Command, "MILLISECONDS", "1209600000", 1) // twice the default
 		case "configure-consumers":
 			n := s.consumers
 			s.stopConsumers()
