@@ -389,7 +389,11 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 		case c.Name == "remedies" && a.Plans[0].Feasible:
 			best := a.Plans[0]
 			cells := c.Table.Rows[slices.IndexFunc(c.Table.Rows, func(r reports.BarRow) bool { return r.Stated })].Cells
-			for i, want := range []float64{best.Utilisation, *best.SplitShare, *best.RecordsMovedShare} {
+			figures := []float64{best.Utilisation, *best.SplitShare, *best.RecordsMovedShare}
+			if a.Oversized != nil {
+				figures = slices.Insert(figures, 1, *best.DelayedKeyShare)
+			}
+			for i, want := range figures {
 				assert.Check(t, is.Equal(cells[i].Value, want))
 			}
 			assert.Check(t, is.Contains(c.Title, units.FormatUtilisation(best.Utilisation, c.Limit)))

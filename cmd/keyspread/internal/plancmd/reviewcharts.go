@@ -325,7 +325,19 @@ func (v planView) comparisonChart() *reports.Chart {
 			c.Subtitle += " The moved keys also lose their order at the plan's switch."
 		}
 	}
+	if v.Oversized != nil && !v.writesAreCharted() {
+		v.addDelays(c.Table, plans)
+	}
 	return c
+}
+
+// addDelays shows what each plan does for the other keys. Beside a key that is too large, the balance cannot show that.
+func (v planView) addDelays(t *reports.BarTable, plans []*plan.Proposal) {
+	t.Columns = slices.Insert(t.Columns, 1, layout.DelayColumn(false))
+	for i, p := range plans {
+		balance := layout.BalanceBar(p.Utilisation, cell.OrNaN(p.OtherUtilisation), v.limit())
+		t.Rows[i].Cells = slices.Replace(t.Rows[i].Cells, 0, 1, balance, layout.DelayBar(cell.OrNaN(p.DelayedKeyShare)))
+	}
 }
 
 // comparisonRow has the verdict of a plan, because a low bar alone would look like a recommendation.
