@@ -29,6 +29,8 @@ type fitting struct {
 	owners   owners // of the group
 	atMost   int    // see sizing.Fit
 	onlyReal bool   // the table ignores where invented keys are, and lists none
+
+	capacityShare float64 // like LimitShare for a thread at 100%; 0 if no overload matters
 }
 
 // fitting returns how to make the table of a remedy on so many partitions, or nil for a nil Fit.
@@ -37,14 +39,15 @@ func (f *Fit) fitting(choice Choice, d *Demand, partitions int) *fitting {
 		return nil
 	}
 	consumers := max(1, min(f.Consumers, partitions)) // A plan file can have any numbers.
-	return &fitting{Fit: *f, choice: choice, owners: d.Assignor.Owners(partitions, consumers)}
+	capacity := f.LimitShare * d.ConsumerRate / d.consumerLimit()
+	return &fitting{Fit: *f, choice: choice, owners: d.Assignor.Owners(partitions, consumers), capacityShare: capacity}
 }
 
 // fittingFor returns the fitting of a simulation with the group of an allocation. A latency target can lower the limit.
 func (r ranker) fittingFor(choice Choice, a allocation) fitting {
 	limit := min(r.demand.consumerLimit(), r.ceiling*r.demand.ConsumerRate)
 	fit := Fit{LimitShare: limit / r.PeakRate(), Consumers: a.consumers, Threads: a.threads, AtLeast: r.fewestTreated}
-	return fitting{Fit: fit, choice: choice, owners: r.owners(a)}
+	return fitting{Fit: fit, choice: choice, owners: r.owners(a), capacityShare: r.demand.ConsumerRate / r.PeakRate()}
 }
 
 // fittings returns the result of fittingFor, and one more for each need of a plan that a simulation does not have.
@@ -102,6 +105,7 @@ func (t *estimate) routes(f fitting, peaks *traffic.Peaks, keys []keyload.TopKey
 	home := func(rank int) int { return hashed.home(t.Digests, keys[rank].Key)[0] }
 	fit := sizing.NewFit(peaks, home, f.owners, f.Threads)
 	fit.AtLeast, fit.AtMost = max(0, f.AtLeast), f.atMost
+	fit.Capacity = f.capacityShare * peaks.Total
 	rule := fit.Salt
 	switch f.choice {
 	case Pinned:
