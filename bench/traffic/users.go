@@ -251,7 +251,7 @@ func (s *Stream) TenantOf(key int) (tenant int32, ok bool) {
 		// The session belongs to the last user whose sessions start at or before this key.
 		user = sort.Search(len(s.starts), func(u int) bool { return int(s.starts[u]) > key }) - 1
 	}
-	if p.shared[int32(user)] != nil {
+	if len(p.shared) > 0 && p.shared[int32(user)] != nil { // Even an empty map takes a call for each key.
 		return 0, false
 	}
 	return p.tenant[user], true

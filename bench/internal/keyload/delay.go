@@ -17,6 +17,8 @@ type Others struct {
 	Tenants  *Tenants // nil if no tenants are counted
 	Noisy    []int    // the tenants that never count as delayed
 	HeldBack []bool   // by tenant, whether a quota delays all of its keys; may be nil
+	// SlotFor returns where one tenant sends a key that several tenants use. It is nil unless the router places by tenant.
+	SlotFor func(key, tenant int) int
 
 	traffic    *Traffic
 	isOther    []bool  // by key
@@ -31,7 +33,7 @@ func (t *Traffic) Others(limit float64) Others {
 	for key := range t.Keys {
 		if key != t.Null && !t.Table.IsUnlisted(key) && t.recordsOf(key) > 0 {
 			// Only the top keys have peaks of their own, and those follow below.
-			o.isOther[key] = t.LoadOf(key, t.Windows[0]).Rate <= limit*float64(t.Table.Represents(key))
+			o.isOther[key] = t.rateIn(key, t.Windows[0]) <= limit*float64(t.Table.Represents(key))
 		}
 	}
 	for _, k := range t.keyPeaks() {
@@ -99,27 +101,38 @@ func (o Others) DelayBy(overload Overload, slotsOf func(key int) []int) metrics.
 		if o.traffic.Hashed(key) {
 			slots = slotsOf(key)
 		}
-		o.add(c, c.cohortOn(slots), key)
+		o.add(c, key, slots)
 	}
 	return o.delayOf(c)
 }
 
-// add counts a key, and its tenants, for the cohort of its consumers.
-func (o Others) add(c *census, to *cohort, key int) {
-	to.keys += o.keys(key)
-	if o.Tenants == nil {
-		return
+// add counts a key, and its tenants, for the cohort of its slots.
+func (o Others) add(c *census, key int, slots []int) {
+	var shares []TenantShare
+	if o.Tenants != nil && (len(c.Windows) > 0 || o.HeldBack != nil || len(slots) != 1) { // Otherwise no tenant matters.
+		shares = o.Tenants.of(key)
 	}
-	held := false
-	for _, s := range o.Tenants.of(key) {
+	byTenant, held := o.SlotFor != nil && len(shares) > 1, false
+	if byTenant {
+		slots = nil
+	}
+	for _, s := range shares {
+		own := slots
+		if byTenant {
+			own = []int{o.SlotFor(key, s.Tenant)}
+			slots = append(slots, own...)
+		}
+		if len(c.Windows) > 0 { // Without an overload, this saves a list of a million keys.
+			to := c.cohortOn(own)
+			to.tenants = append(to.tenants, int32(s.Tenant))
+		}
 		if o.HeldBack != nil && o.HeldBack[s.Tenant] {
 			held = true
 			c.heldTenants[s.Tenant] = true
 		}
-		if len(c.Windows) > 0 { // Without an overload, this saves a list of a million keys.
-			to.tenants = append(to.tenants, int32(s.Tenant))
-		}
 	}
+	to := c.cohortOn(slots)
+	to.keys += o.keys(key)
 	if held {
 		to.held += o.keys(key)
 	}

@@ -155,8 +155,11 @@ func (t *Traffic) HashingBy(client *partition.Client, n int, home func(key int) 
 
 // Divide adds a rate to some slots in equal parts.
 func Divide(rates []float64, slots []int, rate float64) {
+	if len(slots) > 1 { // A division for each of a million keys would be slow.
+		rate /= float64(len(slots))
+	}
 	for _, slot := range slots {
-		rates[slot] += rate / float64(len(slots))
+		rates[slot] += rate
 	}
 }
 

@@ -119,6 +119,34 @@ func (n *Tenants) Noisy(hashing Setup, limit float64) int {
 	return floats.MaxIdx(there)
 }
 
+// OverloadWithout returns the chosen window in which the other tenants overload a consumer most by themselves, or nil if they
+// never do. The routing must have SlotsOf.
+func (n *Tenants) OverloadWithout(tenant int, s Setup) *Window {
+	consumersOf := n.traffic.ownerParts(s.Routing, s.Owners)
+	utilisation := func(w *Window) (highest float64) {
+		rates := make([]float64, s.consumers())
+		if !isOverloaded(s.In(w).utilisation(s.Group)) { // This saves a pass over the keys.
+			return 0
+		}
+		n.visit(w, func(key, of int, rate float64) {
+			if of == tenant {
+				return
+			}
+			for _, p := range consumersOf(key) {
+				rates[p.Slot] += p.Share * rate
+			}
+			if n.traffic.Hashed(key) {
+				highest = max(highest, rate/s.Rate)
+			}
+		})
+		return max(highest, floats.Max(rates)/s.capacity())
+	}
+	if w := n.traffic.HighestWindow(utilisation); isOverloaded(utilisation(w)) {
+		return w
+	}
+	return nil
+}
+
 // busiestSpan returns the window of a whole trace in which a consumer, or one of its threads, is busiest.
 func (t *Traffic) busiestSpan(s Setup, consumer int) (busiest Span) {
 	gauges, partsOf := t.gauges(s)
@@ -134,7 +162,7 @@ func (t *Traffic) busiestSpan(s Setup, consumer int) (busiest Span) {
 // visit calls add with the rate that each key has for each of its tenants during a window.
 func (n *Tenants) visit(w *Window, add func(key, tenant int, rate float64)) {
 	for key := range n.owners {
-		rate := n.traffic.LoadOf(key, w).Rate
+		rate := n.traffic.rateIn(key, w)
 		for _, s := range n.of(key) {
 			add(key, s.Tenant, s.Share*rate)
 		}

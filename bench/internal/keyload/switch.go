@@ -26,6 +26,9 @@ type Moves struct {
 // slots of other topics follow those of the main topic, which later has so many partitions. Such a slot can have the
 // number of today's partition if today's topic is larger.
 func Differs(today, later []int, partitions int) bool {
+	if len(today) == 1 && len(later) == 1 { // This is the case for nearly all of a million keys.
+		return later[0] != today[0] || later[0] >= partitions
+	}
 	if len(today) > 1 && len(today) != len(later) {
 		return true
 	}

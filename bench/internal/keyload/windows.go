@@ -391,4 +391,12 @@ func (t *Traffic) LoadOf(key int, w *Window) Load {
 }
 
 // Rate returns the mean rate of a key.
-func (t *Traffic) Rate(key int) float64 { return t.LoadOf(key, t.Mean).Rate }
+func (t *Traffic) Rate(key int) float64 { return t.rateIn(key, t.Mean) }
+
+// rateIn is the rate of [Traffic.LoadOf]. Without bursts it is quicker, which matters in a pass over a million keys.
+func (t *Traffic) rateIn(key int, w *Window) float64 {
+	if len(w.Bursty) == 0 {
+		return t.Steady[key].Rate * w.Steady.Rate
+	}
+	return t.LoadOf(key, w).Rate
+}
