@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -118,7 +119,7 @@ func (t *trial) fillDelay(r *Result, load *keyload.Traffic, calculated bool) {
 	for _, k := range others.TooLarge[:min(len(others.TooLarge), sizing.MaxListed)] {
 		r.TooLarge = append(r.TooLarge, t.keyPeak(load, k.Key, k.Peak))
 	}
-	if r.Livelock || finding.Has(r.Findings, finding.SmallFetches) { // No load shows which consumers are behind then.
+	if r.TooLarge == nil && finding.Has(r.Findings, finding.SmallFetches) { // No load shows which consumers are behind then.
 		return
 	}
 	if t.stream.tenants != nil {
@@ -154,6 +155,7 @@ func (t *trial) meteredDelay(others keyload.Others, load *keyload.Traffic, utili
 	var from int64
 	for _, to := range t.stageEnds() {
 		overload, slotsOf := t.sim.Overload(from, to), inStream(load, t.homesBefore(to))
+		others.SlotFor = t.tenantSlotsBefore(to, load, others.Tenants)
 		if utilisation <= 1 {
 			overload.Windows = nil
 		}
@@ -201,12 +203,35 @@ func (t *trial) stageEnds() []int64 {
 	return slices.DeleteFunc(slices.Compact(ends), func(end int64) bool { return end <= t.config.MeteredFrom() || end > duration })
 }
 
+// phaseBefore returns the phase just before a time, and the number that each of its slots has in the last layout.
+func (t *trial) phaseBefore(time int64) (p *phase, final []int32) {
+	phases := t.producers.phases
+	i := sort.Search(len(phases), func(i int) bool { return phases[i].from >= time }) - 1
+	return &phases[i], t.producers.layout(i).SlotsIn(t.sim.Layout())
+}
+
+// tenantSlotsBefore returns [keyload.Others.SlotFor], which sends the router one record for each question.
+func (t *trial) tenantSlotsBefore(time int64, load *keyload.Traffic, tenants *keyload.Tenants) func(key, tenant int) int {
+	if _, byTenant := t.strategy.(strategy.TenantPolicy); !byTenant || !t.producers.rerouted {
+		return nil
+	}
+	indexes := map[string]int32{}
+	for i, name := range t.stream.tenants.Names {
+		indexes[name] = int32(i)
+	}
+	p, final := t.phaseBefore(time)
+	b, slot := t.stream.probes([]int32{partition.NullKey}, 0), make([]int32, 1)
+	return func(key, tenant int) int {
+		b.Key[0], b.Tenant[0] = int32(streamKey(load, key)), indexes[tenants.Names[tenant]]
+		p.route(&b, slot)
+		return int(final[slot[0]])
+	}
+}
+
 // homesBefore returns a function that gives the slots on which a key counts just before a time, numbered as in the last
 // layout. The result of that function is valid until its next call.
 func (t *trial) homesBefore(time int64) func(key int) []int {
-	phases := t.producers.phases
-	i := sort.Search(len(phases), func(i int) bool { return phases[i].from >= time }) - 1
-	p, final := &phases[i], t.producers.layout(i).SlotsIn(t.sim.Layout())
+	p, final := t.phaseBefore(time)
 	hashed := t.stream.placements(t.spec.Topic.Client, p.partitions)
 	var slots []int
 	return func(key int) []int {
@@ -225,9 +250,9 @@ func (t *trial) appendHomes(dst []int, p *phase, key int, hashed partition.Place
 		return append(dst, slots...)
 	}
 	if partition.SplitsKey(p.router, key) && !partition.Adapts(p.router) {
-		parts, _ := salting.Parts(p.router, key)
-		for _, slot := range parts {
-			dst = append(dst, int(slot))
+		// Two choices avoid the busier candidate, so a key that counted on both would seem to be delayed twice as often.
+		if candidates, _ := salting.Parts(p.router, key); len(candidates) > 0 {
+			dst = append(dst, int(candidates[0]))
 		}
 		return dst
 	}

@@ -62,8 +62,9 @@ func worstWindows(spec trialSpec) (list []*Experiment, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if peak := t.protectedPeak(); peak != nil {
-		window, err := load.Surge(peak, 1)
+	tenants, noisy := t.protectedFrom()
+	if tenants != nil && tenants.Peak(noisy) != nil { // That is where a protection has to prove itself.
+		window, err := load.Surge(tenants.Peak(noisy), 1)
 		if window == nil {
 			return nil, cmp.Or(err, errors.New("the noisy tenant has too high a rate"))
 		}
@@ -89,6 +90,11 @@ func worstWindows(spec trialSpec) (list []*Experiment, err error) {
 	if !calculated && windows[0].Total() < load.PeakRate()/runNoise {
 		windows = append(windows, load.Windows[0])
 	}
+	if tenants != nil && !calculated { // A protection from one tenant does nothing about the bot of another.
+		if w := tenants.OverloadWithout(noisy, setup); w != nil && !slices.Contains(windows, w) {
+			windows = append(windows, w)
+		}
+	}
 	for _, w := range windows {
 		window, err := load.During(w)
 		if err != nil {
@@ -99,15 +105,15 @@ func worstWindows(spec trialSpec) (list []*Experiment, err error) {
 	return list, nil
 }
 
-// protectedPeak returns the peak of the first noisy tenant, at which a protection has to prove itself. It returns nil for
-// any other strategy, and unless the recording has that tenant.
-func (t *trial) protectedPeak() *keyload.TenantPeak {
+// protectedFrom returns the tenants of the recording, and the first noisy one. The tenants are nil unless the strategy is a
+// protection, and the recording has that tenant.
+func (t *trial) protectedFrom() (_ *keyload.Tenants, noisy int) {
 	load := t.spec.recording()
-	noisy := indexesOf[int](load.Table.TenantNames(), t.noisyTenants())
-	if _, protects := t.strategy.(strategy.TenantPolicy); !protects || noisy == nil {
-		return nil
+	indexes := indexesOf[int](load.Table.TenantNames(), t.noisyTenants())
+	if _, protects := t.strategy.(strategy.TenantPolicy); !protects || indexes == nil {
+		return nil, 0
 	}
-	return load.Tenants().Peak(noisy[0])
+	return load.Tenants(), indexes[0]
 }
 
 // setupForWindows returns the routing and the group by which a strategy's window is selected. For a router that decides at run
@@ -136,6 +142,11 @@ func (o Runner) runWindows(ctx context.Context, b batch) (results []*Result, err
 		}
 		var byWindow []*Result
 		for _, e := range windows {
+			s := timings[0].strategy
+			if _, protects := e.Strategies[s].(strategy.TenantPolicy); protects && byWindow != nil {
+				e.Strategies = slices.Clone(e.Strategies)
+				e.Strategies[s] = byWindow[0].Strategy // A deployed protection has one size in all windows.
+			}
 			for i := range timings {
 				timings[i].Experiment = e
 			}
