@@ -120,10 +120,14 @@ func (t *trial) isStateless(p *phase) bool {
 	return true
 }
 
-// unkeyed returns keyload.Routing.Unkeyed for the router of a phase. It routes records, and so changes the router's state.
+// unkeyed returns keyload.Routing.Unkeyed for the router of a phase. Its first call routes records, and so changes the
+// router's state.
 func (t *trial) unkeyed(p *phase, load *keyload.Traffic) []float64 {
 	if load.Mean.Unkeyed == 0 || !hasNullKeys(t.spec.Traffic) {
 		return keyload.Keyless(p.slots).Unkeyed
+	}
+	if p.unkeyed != nil { // For the same times again, a client that is sticky by time would stay on one partition.
+		return p.unkeyed
 	}
 	// Each record fills a batch, so that a sticky client moves on. It then misses a partition once in 160,000 cases.
 	const recordsPerSlot, fullBatch = 12, 1 << 30
@@ -139,7 +143,8 @@ func (t *trial) unkeyed(p *phase, load *keyload.Traffic) []float64 {
 	for _, slot := range slices.Compact(slots) {
 		reached = append(reached, int(slot))
 	}
-	return keyload.Even(p.slots, reached)
+	p.unkeyed = keyload.Even(p.slots, reached)
+	return p.unkeyed
 }
 
 // routing returns where a phase sends the keys, or nil if only the records can show that.

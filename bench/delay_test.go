@@ -280,3 +280,33 @@ func TestDelayWithoutOtherKeysIsUnknown(t *testing.T) {
 	r := calculated(t, e)[0]
 	assert.Check(t, r.Delay == metrics.Delay{} && len(r.TooLarge) == 2)
 }
+
+// Both tenants use the key, but only the records of one of them go to the overloaded topic.
+func TestDedicatedTopicSparesTheOtherTenantsOfAKey(t *testing.T) {
+	e := scripted(t, 2, burst{0, "bot0", "loud", 300, 0}, burst{1, "both0", "loud", 1, 0}, burst{2, "both0", "quiet", 1, 0})
+	e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, &strategy.Dedicated{Partitions: 1}}
+	for i, r := range results(t, e) {
+		assert.DeepEqual(t, []any{*r.DelayedKeyShare, *r.DelayedTenants}, []any{1.0, 1 - i})
+	}
+}
+
+// A scaled trace runs only in a few windows. Those must include the one in which another tenant has a bot.
+func TestProtectionIsJudgedBeyondTheNoisyTenantsPeak(t *testing.T) {
+	bursts := []burst{{0, "bot0", "loud", 900, 0}, {15, "bot1", "second", 500, 0}, {8, "a1", "quiet", 5, 0}, {8, "a1", "loud", 5, 0}}
+	e := scripted(t, 2, bursts...)
+	e.Traffic.PeakRate, e.Peak = 90, 5*time.Second
+	e.Strategies = []strategy.Strategy{&strategy.Dedicated{}}
+	assert.Equal(t, *result(t, e).DelayedTenants, 1)
+}
+
+func TestNullKeysOfAStickyClientDelayNobody(t *testing.T) {
+	p := plainTopic{partitions: 12, consumers: 12, threads: 1, capacity: 1000, windows: []map[string]int{{"a": 100, "b": 100}}}
+	e := p.experiment(t)
+	_, err := e.Traffic.Keys.Add(nil, 4800, 0, 0)
+	assert.NilError(t, err)
+	e.Traffic.Rate = 50
+	e.Topic.Client, err = partition.Lookup("librdkafka")
+	assert.NilError(t, err)
+	r := calculated(t, e)[0]
+	assert.DeepEqual(t, r.Delay, metrics.Delay{DelayedKeyShare: new(0.0), OtherUtilisation: new(0.5)}, rounding)
+}

@@ -112,6 +112,9 @@ func streamKey(load *keyload.Traffic, key int) int {
 
 // inStream converts a function of the stream's keys to one of the model's keys.
 func inStream[T any](load *keyload.Traffic, f func(key int) T) func(key int) T {
+	if load.Null < 0 {
+		return f
+	}
 	return func(key int) T { return f(streamKey(load, key)) }
 }
 

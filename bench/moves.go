@@ -299,12 +299,14 @@ func (k *keyTracker) addPairs(hasRoom bool) (share float64) {
 // slotsOf returns the slots among which the router divides a key equally, or nil if they depend on its state. The result is
 // valid until the next call.
 func (p *phase) slotsOf(key int) []int {
-	p.scratch = p.scratch[:0]
-	if slot, fixed := partition.FixedSlot(p.router, key); fixed {
-		p.check(int32(key), slot)
-		p.scratch = append(p.scratch, int(slot))
-		return p.scratch
+	if p.fixed != nil {
+		if slot, ok := p.fixed.Fixed(key); ok {
+			p.check(int32(key), slot)
+			p.oneSlot[0] = int(slot)
+			return p.oneSlot[:]
+		}
 	}
+	p.scratch = p.scratch[:0]
 	for _, slot := range salting.EqualParts(p.router, key) {
 		p.scratch = append(p.scratch, int(slot))
 	}

@@ -250,14 +250,16 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 
 // confirm returns [naming.ErrNeedsRecords] unless the router for all keys of a typical stream is near the medians. A strategy
 // that fits every key into the gaps of the others does not do for the whole table what it does for a part.
-func (st *study) confirm(typical *sharedStream, s naming.Summary) error {
-	t := trial{spec: st.spec, stream: typical, producers: new(producers)}
-	p, _, err := st.build(t.streamInfo())
-	if err != nil {
-		return err
-	}
-	if !t.isStateless(p) {
-		return naming.ErrNeedsRecords
+func (st *study) confirm(typical *sharedStream, s naming.Summary) (err error) {
+	p := &st.generated.producers.phases[0]
+	if typical.keys != st.generated.stream.keys { // Otherwise the names cannot sway the loads, and that router is the same.
+		t := trial{spec: st.spec, stream: typical, producers: new(producers)}
+		if p, _, err = st.build(t.streamInfo()); err != nil {
+			return err
+		}
+		if !t.isStateless(p) {
+			return naming.ErrNeedsRecords
+		}
 	}
 	// The small keys can be unlucky under their generated names, but hardly by this much beyond the range of all namings.
 	const slack = 1.1

@@ -54,7 +54,8 @@ type phase struct {
 	seenBy       []int64 // when each producer learns of the count; nil if all do at the start of the phase
 	partitions   int
 	router       partition.Router
-	clientRouter partition.Router // nil if the router is not compared with the client's
+	fixed        partition.FixedRouter // the same router, or nil; a type assertion for each of a million keys would be slow
+	clientRouter partition.Router      // nil if the router is not compared with the client's
 	records      int64
 	bytes        int64
 
@@ -62,8 +63,10 @@ type phase struct {
 	label string // of the strategy
 	keys  *partition.KeyTable
 
-	renumbered []int32 // once the phase is over, the number that each of its slots has in the current phase
-	scratch    []int   // for slotsOf
+	renumbered []int32   // once the phase is over, the number that each of its slots has in the current phase
+	scratch    []int     // for slotsOf
+	oneSlot    [1]int    // likewise
+	unkeyed    []float64 // caches trial.unkeyed
 }
 
 // route calls the router, which may be the caller's own, and checks its slots.
@@ -80,8 +83,13 @@ func (p *phase) route(b *partition.Batch, slots []int32) {
 // check panics with a fault if the router's slot for a key does not exist; see guarded.
 func (p *phase) check(key, slot int32) {
 	if uint(slot) >= uint(p.slots) {
-		panic(p.fault(key, fmt.Sprintf("partition %d is out of range: give every record one from 0 to %d", slot, p.slots-1)))
+		panic(p.outOfRange(key, slot))
 	}
+}
+
+// outOfRange is a function of its own, so that the compiler inlines check.
+func (p *phase) outOfRange(key, slot int32) *partition.Fault {
+	return p.fault(key, fmt.Sprintf("partition %d is out of range: give every record one from 0 to %d", slot, p.slots-1))
 }
 
 func (p *phase) fault(key int32, problem string) *partition.Fault {
@@ -115,6 +123,7 @@ func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, 
 		if isNil(phase.router) {
 			return fmt.Errorf("strategy %q returned a nil Router and no error for %d partitions", label, phase.partitions)
 		}
+		phase.fixed, _ = phase.router.(partition.FixedRouter)
 		phase.slots = p.layout(i).Slots()
 		phase.label = label
 		phase.keys = info.Keys

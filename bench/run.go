@@ -73,6 +73,7 @@ func HasHotKey(e *Experiment) (_ bool, err error) {
 	}
 	// Several smaller keys can overload a consumer together.
 	moves := false
+	stream.tenants = nil // Finding the noisy tenant would take a pass over the keys.
 	info := (&trial{spec: trialSpec{Experiment: e}, stream: stream}).streamInfo()
 	info.OnHotKeys = func(keys int) { moves = moves || keys > 0 }
 	for _, n := range slices.Compact([]int{e.PartitionsToday, e.maxPartitions()}) {
