@@ -161,7 +161,7 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *bench
 	if err != nil {
 		return nil, err
 	}
-	return p.experimentFor(alloc, d.Seed), nil
+	return a.anchored(p, alloc).experimentFor(alloc, d.Seed), nil
 }
 
 // savedDemand returns the demand under which other traffic is read.
@@ -203,8 +203,10 @@ func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *planner, 
 			return nil, alloc, err
 		}
 	}
-	alloc, err = a.allocation(p)
-	return p, alloc, err
+	if alloc, err = a.allocation(p); err != nil {
+		return nil, alloc, err
+	}
+	return a.anchored(p, alloc), alloc, nil
 }
 
 // allocation returns what the first plan does with the keys of a planner. It starts from the saved routing, which names keys by

@@ -71,11 +71,9 @@ func (a *Advice) LaterRate(t *traffic.Traffic, topic partition.Topic) float64 {
 		return rate
 	}
 	// The other keys get the rate that they have in Apply. An error recurs when the caller plans.
-	if p, alloc, err := a.deploy(t, topic); err == nil {
-		if others := a.others(p, alloc); others != nil {
-			const digits = 6 // An unchanged input then gets the saved rate, despite rounding errors.
-			return units.Round(rate*others.Scale/p.Scale, digits)
-		}
+	if p, _, err := a.deploy(t, topic); err == nil {
+		const digits = 5 // People read this rate.
+		return units.Round(p.demand.PeakRate, digits)
 	}
 	return rate
 }

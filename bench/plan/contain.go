@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // This file has the plan for a key that no consumer can keep up with. Isolation cannot remove that overload, but it can keep
@@ -195,8 +196,8 @@ func (f *flood) firstCarrying(threads int) int {
 	return MaxPartitions
 }
 
-// isolations returns the lists of keys to try on n partitions that each have a consumer. Real keys get that of package
-// sizing. Its length would depend on the names of invented keys, so those get lists of rising length.
+// isolations returns the lists of keys to try on n partitions that each have a consumer. The first is that of package
+// sizing. For invented keys, its length is only the median over names, so longer lists follow.
 func (f *flood) isolations(n, threads int) (list []allocation) {
 	most := min(sizing.MostIsolated(n), sizing.MaxListed)
 	if len(f.keys) > most {
@@ -204,10 +205,10 @@ func (f *flood) isolations(n, threads int) (list []allocation) {
 	}
 	a := keyHash(n)
 	a.threads = threads
-	const stepDivisor = 4 // Every length up to 8 is tried. Each takes a study of the namings.
-	lengths := slices.Collect(sizes(len(f.keys), most, stepDivisor))
-	if !f.dependsOnLuck(a) {
-		lengths = []int{max(len(f.keys), len(f.withTable(a, f.fittingFor(Isolated, a)).table))}
+	lengths := []int{max(len(f.keys), len(f.withTable(a, f.fittingFor(Isolated, a)).table))}
+	if f.dependsOnLuck(a) {
+		const stepDivisor = 4 // Every length up to 8 is tried. Each takes a study of the namings.
+		lengths = slices.Collect(sizes(lengths[0], most, stepDivisor))
 	}
 	ranked := slices.Concat(f.keys, slices.DeleteFunc(slices.Clone(f.Top), func(k keyload.TopKey) bool { return f.has(k.Key) }))
 	for _, length := range within(lengths, 1, min(most, len(ranked))) {
@@ -270,26 +271,41 @@ func (f *flood) describe(out *Proposal, others *remedy) {
 }
 
 // others returns a planner for the later traffic of p without the keys that the first plan contains, or nil if there is none.
-//
-// A sample is scaled to the planned peak, of which most was the flood. That would hide the other keys if the flood has grown,
-// and would give them all of that peak once it has ended. So they have at least their own planned rate, and their part of the
-// peak counts only while the flood lasts.
 func (a *Advice) others(p *planner, alloc allocation) *planner {
+	return p.without(alloc.isolatedOn(a.Plans[0].Containment.partitions()))
+}
+
+// anchored returns the planner for a later sample, at the scale at which the other keys have their planned rate.
+//
+// A sample is usually scaled to the planned peak. But most of that peak was the flood, which may since have grown, ended or
+// changed its key. The other keys would then seem to have shrunk, or to send all of the flood themselves.
+func (a *Advice) anchored(p *planner, alloc allocation) *planner {
 	c := a.Plans[0].Containment
+	if c == nil || p.Measured {
+		return p
+	}
 	isContained := alloc.isolatedOn(c.partitions())
-	others := p.without(isContained)
-	if others == nil || p.Measured {
-		return others
+	floods := map[int]bool{}
+	for known := -1; known < len(floods); { // Leaving out a new flood raises the scale, which can show the next one.
+		known = len(floods)
+		others := p.Only(func(key int) bool { return !isContained(key) && !floods[key] })
+		if len(others.Rows) == 0 {
+			break
+		}
+		rate := c.OtherRate
+		if p.RecordedInTime() { // As in laterRate, the user may have chosen to scale a trace down.
+			stated := a.Demand.PeakRate
+			rate = max(rate, others.RecordedRate()*stated/max(stated, cmp.Or(a.Window, new(Window)).Rate))
+		}
+		const digits = 6 // An unchanged input then keeps the saved rate, despite rounding errors.
+		if factor := units.Round(rate/(others.Peak()*p.Scale), digits); factor != 1 {
+			d := *p.demand
+			d.PeakRate *= factor
+			p = p.forSample(p.Sample, d)
+		}
+		for _, k := range p.Top[:p.KeysAbove(p.demand.consumerLimit())] {
+			floods[k.Key] = true
+		}
 	}
-	rate := c.OtherRate
-	if slices.ContainsFunc(p.Top, func(k keyload.TopKey) bool { return isContained(k.Key) && p.lagsToday(k) }) {
-		rate = max(rate, others.demand.designRate())
-	}
-	if p.RecordedInTime() { // As in laterRate, the user may have chosen to scale a trace down.
-		stated := a.Demand.PeakRate
-		rate = max(rate, others.RecordedRate()*stated/max(stated, cmp.Or(a.Window, new(Window)).Rate))
-	}
-	d := *others.demand
-	d.PeakRate, d.GrowthPerYear = rate, 0
-	return p.forSample(others.Sample, d)
+	return p
 }

@@ -73,13 +73,13 @@ func TestApplyJudgesTheOtherKeys(t *testing.T) {
 		rate  float64
 		fits  bool
 	}{
-		"the same":            {withBots(t, 200, map[string]int64{"bot": 1000}), 200, true},
-		"the flood has ended": {withBots(t, 200, nil), 200, true},
-		"the flood has grown": {withBots(t, 200, map[string]int64{"bot": 9000}), 200, true},
-		"more users":          {withBots(t, 600, map[string]int64{"bot": 600}), 600, false},
-		"a second bot":        {withBots(t, 200, map[string]int64{"bot": 900, "next": 100}), 300, false},
-		"another bot":         {withBots(t, 200, map[string]int64{"next": 1000}), 200, false},
-		"a busier trace":      {trace(t, 0, stream{"u", 200, 0, 61, 0.002, 1}), 500, false},
+		"the same":             {withBots(t, 200, map[string]int64{"bot": 1000}), 200, true},
+		"the flood has ended":  {withBots(t, 200, nil), 200, true},
+		"the flood has grown":  {withBots(t, 200, map[string]int64{"bot": 9000}), 200, true},
+		"the flood has slowed": {withBots(t, 200, map[string]int64{"bot": 200}), 200, true},
+		"a second bot":         {withBots(t, 200, map[string]int64{"bot": 900, "next": 100}), 200, false},
+		"another bot":          {withBots(t, 200, map[string]int64{"next": 1000}), 1200, false},
+		"a busier trace":       {trace(t, 0, stream{"u", 200, 0, 61, 0.002, 1}), 500, false},
 	} {
 		load, err := a.Apply(c.later, java(t))
 		assert.NilError(t, err)
@@ -87,6 +87,10 @@ func TestApplyJudgesTheOtherKeys(t *testing.T) {
 	}
 
 	assert.Equal(t, a.LaterRate(withBots(t, 200, nil), java(t)), 200.0)
+	assert.Equal(t, a.LaterRate(withBots(t, 200, map[string]int64{"next": 1000}), java(t)), 1200.0)
+	calm, err := a.Experiment(withBots(t, 200, nil), java(t))
+	assert.NilError(t, err)
+	assert.Check(t, scalar.EqualWithinRel(calm.Traffic.Rate, 200, 1e-4), calm.Traffic.Rate)
 
 	// Another group needs a consumer for each partition too, unless it keeps up with the bot.
 	for rate, want := range map[float64]int{20: 0, 200: 6, 2000: 1} {

@@ -152,7 +152,11 @@ func (t *estimate) setup(a allocation) naming.Setup {
 	s.Generated = func(key int) int { return a.home(t.Digests, key)[0] }
 	s.Route = func(m naming.Naming) (naming.Routing, error) {
 		b := t.under(a, m)
-		return naming.Routing{Routing: t.namedRouting(b), Probe: func(i int) int {
+		var isolated int // The largest key gives all such tables one utilisation, so their lengths select the typical one.
+		if b.isolates() {
+			isolated = len(b.table)
+		}
+		return naming.Routing{Routing: t.namedRouting(b), HotKeys: isolated, Probe: func(i int) int {
 			return b.isolation.avoidName(c.Probe(i), int(t.Digests.Client().Place(c.Probe(i), a.partitions)))
 		}}, nil
 	}

@@ -36,7 +36,8 @@ func TestSurgeOfTheLargestTenant(t *testing.T) {
 	assert.Check(t, *s.Unprotected.DelayedTenants == 39, "every tenant has users on every partition")
 	assert.Assert(t, len(s.Protections) == 5 && !s.OthersOverload)
 	quota, dedicated, shuffle := s.Protections[0], s.Protections[2], s.Protections[3]
-	assert.Check(t, *s.Protections[1].DelayedTenants == 0 && *s.Protections[4].DelayedTenants == 0, "fair-queue and per-tenant")
+	assert.Check(t, *s.Protections[1].DelayedTenants == 39, "the surge lasts, and so fills the buffer of a fair queue")
+	assert.Check(t, *s.Protections[4].DelayedTenants == 0, "per-tenant")
 	assert.Check(t, *quota.DelayedTenants == 0 && quota.Strategy.(*strategy.Quota).Rate.PerSecond > 900)
 	assert.Check(t, *dedicated.DelayedTenants == 0 && dedicated.Strategy.(*strategy.Dedicated).Consumers == 3)
 	// Two shards of 3 among 12 partitions overlap with the probability 1 − C(9,3)/C(12,3), which is 62%.

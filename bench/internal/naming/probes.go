@@ -130,7 +130,7 @@ func (n *Namings) place(build Builder, m Naming, first, count int) (r Routing, p
 	if err != nil {
 		return r, nil, err
 	}
-	r = Routing{Routing: &keyload.Routing{Parts: make([]keyload.Part, 0, large), Unkeyed: placer.Unkeyed}, hotKeys: placer.HotKeys}
+	r = Routing{Routing: &keyload.Routing{Parts: make([]keyload.Part, 0, large), Unkeyed: placer.Unkeyed}, HotKeys: placer.HotKeys}
 	for i := range keys.Len() {
 		switch slots := placer.Slots(i); {
 		case len(slots) == 0, i >= large && len(slots) > 1:

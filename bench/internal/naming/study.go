@@ -36,7 +36,7 @@ type Setup struct {
 type Routing struct {
 	*keyload.Routing
 	Probe   func(i int) (slot int) // of the key [Namings.Probe] with that index
-	hotKeys int                    // the number of keys that are split or isolated, if that differs among the namings
+	HotKeys int                    // the number of keys that are split or isolated, if that differs among the namings
 }
 
 // Keyless returns the setup of producers that send no key.
@@ -135,7 +135,7 @@ func (s *Study) Balances(g keyload.Group) []keyload.Balance {
 	balances := make([]keyload.Balance, len(s.routings))
 	for i, r := range s.routings {
 		balances[i] = s.namings.Balance(r.Routing, g)
-		balances[i].HotKeys = r.hotKeys
+		balances[i].HotKeys = r.HotKeys
 	}
 	return balances
 }
@@ -227,7 +227,7 @@ func (n *Namings) Typical(setup Setup, g keyload.Group, s Summary) (best Naming,
 		// A plan lists the keys of the median naming, so a naming that treats more or fewer counts as this much further
 		// away. With a higher value, the simulated latency could belong to another utilisation than the median.
 		const otherKeys = 0.03
-		if r.hotKeys != median.hotKeys {
+		if r.HotKeys != median.HotKeys {
 			distance += otherKeys
 		}
 		if distance < nearest {
