@@ -155,10 +155,13 @@ func (v planView) remedySection() *reports.Document {
 
 func isOverloaded(p *plan.Proposal) bool { return p.Utilisation > 1 }
 
-// delayTable says who waits behind an overload under each plan.
+// delayTable says who waits under each plan that has an overload. The other plans delay nobody.
 func (v planView) delayTable(plans []*plan.Proposal) *reports.Table {
 	t := &reports.Table{Title: "Who is delayed at " + v.designRate() + ", apart from any key that is too large by itself"}
 	for _, p := range plans {
+		if !isOverloaded(p) {
+			continue
+		}
 		t.Add(
 			choiceCell(p), cell.Share("other keys delayed", p.DelayedKeyShare), cell.Count("other tenants delayed", p.DelayedTenants),
 			cell.Utilisation("busiest consumer with other keys", cell.OrNaN(p.OtherUtilisation), v.limit()).If(p.OtherUtilisation != nil),

@@ -33,7 +33,11 @@ func (v planView) doubts() string {
 		units.Plural(v.Need.EvenConsumers, "consumer"))
 	list.Add(v.IgnoresKeys, "This assumes the default of %s, which ignores keys.%s", v.Hashing.Client.Name,
 		v.hint(" If the producers hash them, name that partitioner; see keyspread map --clients."))
-	list.Add(v.Site.SavedRate, "This assumes the saved peak of %s.%s", v.rate(v.Demand.PeakRate),
+	saved := "the saved peak of"
+	if base := v.Demand.Base; base != nil && base.Contained != nil {
+		saved = "that the other keys have their saved rate, which gives a peak of"
+	}
+	list.Add(v.Site.SavedRate, "This assumes %s %s.%s", saved, v.rate(v.Demand.PeakRate),
 		v.hint(" If a new key has raised it, give --rate."))
 	list.Add(v.isFragile(), "This plan may hold only while the same keys stay hot.")
 	list.Add(finding.Has(v.Findings, lag.ParallelPartitions), "This plan is wrong if a consumer processes several records at "+

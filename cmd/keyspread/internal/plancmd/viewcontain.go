@@ -3,6 +3,7 @@ package plancmd
 import (
 	"fmt"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -30,17 +31,17 @@ func (v planView) isolationOffer() string {
 	case plan.NeedsSameCount:
 		why = "added partitions would stop the producers" + v.hint("; try without --to")
 	case plan.NeedsConsumers:
-		why = "it needs a consumer for each partition" + v.hint("; try without --max-consumers")
+		why = "it needs a consumer for each partition" + v.hint("; try without --max-consumers, or a separate topic (keyspread guide hot-key)")
 	case plan.AboveWriteLimit:
 		why = "a key is above the write limit of " + v.partitionRate() + v.hint(" (--partition-rate)")
 	case plan.TooManyKeys:
-		why = "too many keys would need a partition of their own"
+		why = "too many keys would need their own partition"
 	case plan.OthersTooBusy:
 		why = "they would be above the limit" + count
 	case plan.OthersTooSlow:
 		why = "their simulated latency would be too high" + count
 	}
-	return fmt.Sprintf("Isolation cannot protect the other keys, because %s.", why)
+	return fmt.Sprintf("Isolation in place cannot protect the other keys: %s.", why)
 }
 
 // whatStaysLate says what a plan that contains an overload gives up. It is empty for any other plan.
@@ -53,8 +54,12 @@ func (v planView) whatStaysLate() string {
 	if c.Lagging > 1 {
 		records = "their unread records unless they slow down"
 	}
+	grows := "keeps growing"
+	if finding.Has(v.Findings, finding.HotKeysChange) {
+		grows += " while the peak lasts"
+	}
 	var list words.Clauses
-	list.Add(true, "The lag of %s keeps growing, and retention will delete %s.", everyKeyName(c.Keys[:c.Lagging]), records)
+	list.Add(true, "The lag of %s %s, and retention will delete %s.", everyKeyName(c.Keys[:c.Lagging]), grows, records)
 	list.Add(v.changeTo(v.best).SkipsDrain(), "No producer stops, so the records that the moved keys already have in that "+
 		"backlog arrive late and out of order.")
 	return words.Join(" ", list...)
@@ -87,6 +92,9 @@ func (v planView) otherKeys() string {
 		v.afterGrowth(), units.FormatSeconds(v.best.Containment.OtherP99Seconds))
 	if v.best.Consumers == v.best.Partitions { // Two partitions then share a consumer.
 		text += "; some can wait while a consumer is down"
+	}
+	if v.Today != nil && v.Today.Consumers < v.best.Partitions {
+		text += "; a separate topic may need fewer consumers (keyspread guide hot-key)"
 	}
 	return text
 }

@@ -33,7 +33,8 @@ func (c Change) raiseRetention() reports.Step {
 		words.ShellQuote(c.Topic))
 	return reports.Step{
 		Text: fmt.Sprintf("Raise the retention above the wait of the moved keys' old records, or those are lost. They wait %s "+
-			"(calculated), and that grows until the producers have switched. Check retention.bytes and the disks too.", c.backlogTime()),
+			"(calculated), and that grows until the producers have switched. Keep today's retention if that is longer. "+
+			"Check retention.bytes and the disks too.", c.backlogTime()),
 		Command: c.tool("kafka-configs.sh", arguments),
 	}
 }
