@@ -148,9 +148,11 @@ func (v View) spreading(rows []*scenario.Row) string {
 func (v View) delayRemarks() string {
 	var remarks []string
 	if i := slices.IndexFunc(v.Results, sharesConsumer); i >= 0 {
-		r := v.Results[i]
-		remarks = append(remarks, fmt.Sprintf("Even when isolated, %s shares its consumer with other keys, unless each partition has a consumer.",
-			words.Name(r.LargestKey.Key)))
+		r, key := v.Results[i], "a hot key can share"
+		if *r.OtherUtilisation >= r.LargestKey.Utilisation {
+			key = words.Name(r.LargestKey.Key) + " still shares"
+		}
+		remarks = append(remarks, "Isolated in place, "+key+" its consumer, because there are more partitions than consumers.")
 	}
 	if i := slices.IndexFunc(v.Results, func(r *scenario.Row) bool { return r.BufferSeconds > 0 && v.delayed(r) > 0 }); i >= 0 {
 		r := v.Results[i]
@@ -160,8 +162,8 @@ func (v View) delayRemarks() string {
 	return words.Join(" ", remarks...)
 }
 
-// sharesConsumer reports whether the largest key is isolated in place, and overloads a consumer that has further partitions.
+// sharesConsumer reports whether isolation in place leaves keys delayed in a group whose consumers have several partitions.
 func sharesConsumer(r *scenario.Row) bool {
 	inPlace := r.Kind == "isolated" && r.ExtraPartitions == 0 && len(r.TooLarge) > 0
-	return inPlace && r.Consumers < r.Partitions && r.Delays() && *r.OtherUtilisation >= r.LargestKey.Utilisation
+	return inPlace && r.Consumers < r.Partitions && r.Delays()
 }

@@ -164,12 +164,12 @@ func (v *View) AddTable() {
 		t.Rows = nil
 		v.addRows(t)
 	}
-	legend := words.Join(" ", v.delayRemarks(), v.clients(), v.legend())
+	v.Legend = words.Join(" ", v.clients(), v.legend())
 	if v.switches() && !v.changing {
-		legend = words.Join(" ", legend, "Moved keys can be reordered during the switch.")
+		v.Legend = words.Join(" ", v.Legend, "Moved keys can be reordered during the switch.")
 		v.switchTable()
 	}
-	v.Notes = words.NonEmpty(append(v.Notes, legend))
+	v.Notes = words.NonEmpty(append(v.Notes, words.Join(" ", v.delayRemarks(), v.Legend)))
 	v.explain()
 }
 

@@ -33,6 +33,7 @@ type View struct {
 	omitted       int // the optional columns up to this one do not fit the main table
 	ShowsRanges   bool
 	Subtitle      string
+	Legend        string // of the table; AddTable makes a note of it, after any remarks on single rows
 	Subject       string // of the rows: "strategy" or "key"
 	NewTopic      bool   // there is no switch, and so no churn
 	grown         bool   // the rows have a later rate than today's

@@ -81,7 +81,12 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 	}
 	if layout.LineCount(d) > limit { // Paragraphs take fewer lines.
 		d.Summary = []string{strings.Join(d.Summary, " ")}
-		d.Notes, d.Basis = nil, strings.Join(append(d.Notes, d.Basis), " ")
+		notes := append(d.Notes, d.Basis)
+		d.Notes, d.Basis = nil, strings.Join(notes, " ")
+		if layout.LineCount(d) > limit && v.Legend != "" { // The remarks on single rows stay for --verbose.
+			notes[0] = v.Legend
+			d.Basis = strings.Join(notes, " ")
+		}
 	}
 	return d
 }

@@ -166,7 +166,7 @@ func TestRareResults(t *testing.T) {
 		}},
 		{"no delayed tenants", tenants, func(_ *scenario.Outcome, first, _ *scenario.Row) {
 			first.DelayedTenants = new(0)
-			first.NoisyTenants = make([]bench.NoisyTenant, 2)
+			first.NoisyTenants = make([]partition.Name, 2)
 			first.IncompleteLatencies = []string{"tenantP99MaxSeconds"}
 		}},
 	} {
@@ -194,13 +194,14 @@ func TestTheLoadChartHighlightsOnlyTheLargestKey(t *testing.T) {
 
 func TestColumnsGiveWayInTurn(t *testing.T) {
 	o := simulate(t, with(botScenario, "strategies=[key-hash, salted: {top: 1, salts: 4}]").request(t))
+	o.Results[0].Utilisation, o.Results[0].DelayedKeyShare = 0.9, new(0.0) // The delayed keys would leave the p99 no room.
 	var steps []string
 	for width := 2; width <= 60; width += 2 {
 		o.Results[1].Kind = strings.Repeat("x", width)
 		var omitted []string
 		rows := View(remedy.All, o).Tables[0].Rows
 		for _, c := range slices.Concat(rows[1][2:], rows[2]) { // the salted row and the bound
-			if c.Value == nil && c.Column != "delayed tenants" {
+			if c.Value == nil && c.Column != "delayed keys" {
 				omitted = append(omitted, c.Column)
 			}
 		}

@@ -67,12 +67,15 @@ strategies: [key-hash, round-robin]
 			">"+units.FormatRatio(*r.Imbalance)+"<").Bars
 		assert.Equal(t, bars[i].Imbalance, *r.Imbalance) // The table has the same.
 		ends := r.Intervals["utilisation"]
-		want := []reports.BarCell{{Value: r.Utilisation, Low: ends[0], High: ends[1]}, {Value: r.SplitShare}, {Value: *r.RecordsMovedShare}}
+		want := []reports.BarCell{
+			{Value: r.Utilisation, Low: ends[0], High: ends[1]}, {Value: *r.DelayedKeyShare}, {Value: r.SplitShare}, {Value: *r.RecordsMovedShare},
+		}
 		for _, cell := range want {
 			wantChart(t, d, "comparison", d.Charts[0].Table.Rows[i+i/2].Name+": "+units.FormatPercent(cell.Value))
 		}
 		row := d.Charts[0].Table.Rows[i+i/2] // Each count ends with its bounds.
-		assert.DeepEqual(t, row.Cells, want, cmpopts.IgnoreFields(reports.BarCell{}, "Note"))
+		assert.DeepEqual(t, row.Cells, want, cmpopts.IgnoreFields(reports.BarCell{}, "Note", "Tone"))
+		assert.Equal(t, row.Cells[1].Tone == reports.Overloaded, r.Delays())
 		bounds := d.Charts[0].Table.Rows[3*(i/2)+2]
 		assert.Check(t, bounds.Bound && bounds.Cells[0].Value == r.Bound.Utilisation)
 		var peak int64
