@@ -77,7 +77,8 @@ func (s *sharedStream) noisyTenants(spec trialSpec) (names []string) {
 	}
 	s, e := s.generated, spec.Experiment
 	for _, name := range e.NoisyTenants {
-		names = append(names, name.Reveal())
+		tenant, _ := s.tenants.Find(name) // openStream has checked the names.
+		names = append(names, s.tenants.Names[tenant])
 	}
 	if names != nil {
 		return names
