@@ -1,5 +1,15 @@
 package tenancy
 
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"golang.org/x/time/rate"
+)
+
 // An Admission delays or rejects records to enforce tenant quotas. It must receive records in send
 // order, and is not safe for concurrent use.
 type Admission interface {
@@ -11,38 +21,73 @@ type Admission interface {
 
 // Quotas configures one token bucket per tenant. A zero [Quota] means unlimited.
 type Quotas struct {
-	Default Quota // applies to each tenant
-	Reject  bool  // reject excess records instead of delaying them
+	Default  Quota           // applies to each tenant that is not in ByTenant
+	ByTenant map[int32]Quota // by tenant index
+	Reject   bool            // reject excess records instead of delaying them
 }
 
 // Admission returns an Admission whose buckets start full. It fails if a quota is out of range.
 func (q Quotas) Admission() (Admission, error) {
-	if q.Default != (Quota{}) {
-		if err := q.Default.Check(); err != nil {
-			return nil, err
+	if err := q.Default.checkIfLimited(); err != nil {
+		return nil, err
+	}
+	for _, tenant := range slices.Sorted(maps.Keys(q.ByTenant)) {
+		if err := q.ByTenant[tenant].checkIfLimited(); err != nil {
+			return nil, fmt.Errorf("tenant %d: %w", tenant, err)
 		}
 	}
-	return &buckets{Quotas: q, byTenant: map[int32]*Bucket{}}, nil
+	return &admission{quotas: q, accounts: map[int32]*account{}}, nil
 }
 
-// buckets creates each tenant's bucket on first use.
-type buckets struct {
-	Quotas
-	byTenant map[int32]*Bucket
+func (q Quota) checkIfLimited() error {
+	if q == (Quota{}) {
+		return nil
+	}
+	return q.Check()
 }
+
+type admission struct {
+	quotas   Quotas
+	accounts map[int32]*account
+}
+
+// An account is a tenant's bucket in virtual time.
+type account struct {
+	bucket   *rate.Limiter
+	admitted int64 // time of the latest record, which rounding must not let the next one overtake
+}
+
+// maxDelay caps a wait at about 73 years, so that sums of times cannot overflow.
+const maxDelay = math.MaxInt64 / 4
 
 // Admit implements [Admission].
-func (b *buckets) Admit(tenant int32, now, units int64) (at int64, ok bool) {
-	if tenant < 0 || b.Default == (Quota{}) {
+func (a *admission) Admit(tenant int32, now, units int64) (at int64, ok bool) {
+	own := a.account(tenant)
+	if own == nil {
 		return now, true
 	}
-	bucket, seen := b.byTenant[tenant]
-	if !seen {
-		bucket = NewBucket(b.Default)
-		b.byTenant[tenant] = bucket
+	sent := time.Unix(0, now)
+	if a.quotas.Reject && exceeds(own.bucket, sent, int(units), 0) {
+		return now, false
 	}
-	if b.Reject {
-		return now, bucket.Take(now, units)
+	wait := min(reserve(own.bucket, sent, int(units)), maxDelay)
+	own.admitted = max(own.admitted, now+int64(wait))
+	return own.admitted, true
+}
+
+// account opens a tenant's account on first use. It returns nil if the tenant is unlimited.
+func (a *admission) account(tenant int32) *account {
+	if own, seen := a.accounts[tenant]; seen {
+		return own
 	}
-	return bucket.Wait(now, units), true
+	quota, listed := a.quotas.ByTenant[tenant]
+	if !listed {
+		quota = a.quotas.Default
+	}
+	if tenant < 0 || quota == (Quota{}) {
+		return nil
+	}
+	own := &account{bucket: quota.newBucket()}
+	a.accounts[tenant] = own
+	return own
 }

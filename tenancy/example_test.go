@@ -3,7 +3,6 @@ package tenancy_test
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
@@ -42,17 +41,4 @@ func Example() {
 	// Output:
 	// acme [2 12 13]
 	// globex [9 10 14]
-}
-
-// A producer enforces a tenant's quota by waiting before it sends each of the tenant's records.
-func ExampleBucket_Wait() {
-	// The burst is a tenth of a second, because a larger one would let a backlog through.
-	bucket := tenancy.NewBucket(tenancy.Quota{Rate: 17_000, Burst: 1_700})
-	start := time.Now()
-	throttle := func() { // Call this before each record, in a goroutine that serves only this tenant.
-		now := time.Since(start)
-		allowed := time.Duration(bucket.Wait(int64(now), 1))
-		time.Sleep(allowed - now)
-	}
-	throttle()
 }

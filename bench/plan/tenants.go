@@ -184,7 +184,7 @@ func (t *poolSet) describe() (pools []Pool) {
 func (o *pool) wholeQuota() deploy.TenantPlan {
 	// Rounding down keeps the quota within the capacity, but must not throttle traffic that the tenant already sends.
 	rate := int64(max(1, math.Floor(o.quota), math.Ceil(o.peak)))
-	return deploy.TenantPlan{Rate: rate, Burst: rate}
+	return deploy.TenantPlan{Rate: float64(rate), Burst: rate}
 }
 
 // sizes yields numbers from lower to upper, inclusive. Each step is 1/divisor of the number, and at least 1. So a

@@ -3,6 +3,7 @@ package strategy
 import (
 	"cmp"
 	"math"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
@@ -56,11 +57,6 @@ const (
 	AtConsumers = "consumers"
 )
 
-// defaultBurst is a tenth of a second, so that a quota of 500/s lets 50 records through at once. A smaller bucket would
-// delay the random bunching of a tenant that is within its rate. A whole second would let a backlog through that delays
-// the neighbours.
-const defaultBurst = units.Duration(1e8)
-
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
 func (q *Quota) Check() error {
 	if q.Over == "reject" && q.At == AtConsumers {
@@ -81,8 +77,6 @@ func (q *Quota) Limiter() (tenancy.Admission, error) {
 	if err := q.Check(); err != nil {
 		return nil, err
 	}
-	const maxBurst = 1e18 // prevents int64 overflow
-	burst := min(maxBurst, q.Rate.PerSecond*(float64(cmp.Or(q.Burst, defaultBurst))/1e9))
-	quota := tenancy.Quota{Rate: int64(q.Rate.PerSecond), Burst: max(1, int64(burst))}
+	quota := tenancy.NewQuota(q.Rate.PerSecond, cmp.Or(time.Duration(q.Burst), tenancy.DefaultBurst), 1)
 	return tenancy.Quotas{Default: quota, Reject: q.Over == "reject"}.Admission()
 }

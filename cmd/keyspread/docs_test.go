@@ -220,8 +220,6 @@ func generate(t *testing.T, section string) (text string) {
 		return "```go\n" + readText(t, "../../bench/example_jump_test.go") + "```\n"
 	case "email":
 		return excerpt(t, "bench/consumer/dedup/example_test.go", "return err == nil && found\n\t}\n", "}\n\n// A payment")
-	case "quota":
-		return excerpt(t, "tenancy/example_test.go", "func ExampleBucket_Wait() {", "\tthrottle()")
 	case "payments":
 		return excerpt(t, "bench/consumer/example_test.go", "// from postgres.New", "\t_ = consumer.Config")
 	case "charges":

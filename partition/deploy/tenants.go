@@ -13,13 +13,13 @@ import (
 //
 //	{"partitions": 3, "rate": 7000, "burst": 7000}
 type TenantPlan struct {
-	Partitions int   `json:"partitions,omitempty"` // dedicated partitions at the end of the topic; 0 means shared
-	Rate       int64 `json:"rate,omitempty"`       // records or bytes per second (see Plan.QuotaBy); 0 means unlimited
-	Burst      int64 `json:"burst,omitempty"`      // token bucket size
+	Partitions int     `json:"partitions,omitempty"` // dedicated partitions at the end of the topic; 0 means shared
+	Rate       float64 `json:"rate,omitempty"`       // records or bytes per second (see Plan.QuotaBy); 0 means unlimited
+	Burst      int64   `json:"burst,omitempty"`      // token bucket size
 }
 
 // Quota returns a tenant's quota, or false if it is unlimited. A partitioner cannot delay records,
-// so the producer must enforce the quota with [tenancy.NewBucket].
+// so the producer must enforce the quota.
 func (p *Plan) Quota(tenant string) (q tenancy.Quota, ok bool) {
 	own, named := p.Tenants[tenant]
 	if !named && p.Others != nil {

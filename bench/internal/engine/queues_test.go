@@ -247,7 +247,7 @@ func TestQuotaProperties(t *testing.T) {
 		s := drawSteady(t, 3)
 		s.config.Speeds, s.config.Stops, s.config.ParallelPartitions = nil, nil, true
 		quota := tenancy.Quota{
-			Rate: rapid.Int64Range(1e6, 1e8).Draw(t, "rate"), Burst: rapid.Int64Range(1, 5).Draw(t, "burst"),
+			Rate: rapid.Float64Range(1e6, 1e8).Draw(t, "rate"), Burst: rapid.Int64Range(1, 5).Draw(t, "burst"),
 		}
 		s.config.Quota = quotas(quota)
 		fair := engine.FairQueue{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum"), Buffer: s.batch.Len()}
@@ -258,7 +258,7 @@ func TestQuotaProperties(t *testing.T) {
 			t.Fatalf("completion times %v, with another batch size %v", got.done, again.done)
 		}
 		for slot := range s.config.Layout.Slots() {
-			buckets, free := map[int32]*tenancy.Bucket{}, int64(0)
+			buckets, free := s.config.Quota.New(), int64(0)
 			var in, begun []int64
 			work := map[int64]int64{}
 			for i, at := range s.slots {
@@ -266,10 +266,7 @@ func TestQuotaProperties(t *testing.T) {
 					continue
 				}
 				tenant := s.batch.Tenant[i]
-				if buckets[tenant] == nil {
-					buckets[tenant] = tenancy.NewBucket(quota)
-				}
-				admitted := buckets[tenant].Wait(s.batch.Time[i], 1)
+				admitted, _ := buckets.Admit(tenant, s.batch.Time[i], 1)
 				if got.begun[i] < admitted {
 					t.Fatalf("record %d of tenant %d starts at %d, before its admission at %d", i, tenant, got.begun[i], admitted)
 				}
