@@ -191,6 +191,14 @@ func Round(x float64, digits int) float64 {
 	return rounded
 }
 
+// RoundDown is like [Round], but rounds a number other than 0 towards minus infinity. It forgives the rounding errors of
+// earlier arithmetic, so 99.99999999999999 gives 100.
+func RoundDown(x float64, digits int) float64 {
+	const slack = 1e-9 // of the last digit
+	last := math.Pow10(int(math.Floor(math.Log10(math.Abs(x)))) + 1 - digits)
+	return Round(math.Floor(x/last+slack)*last, digits)
+}
+
 // significant rounds x to the given number of significant digits, but keeps all integer digits.
 func significant(x float64, digits int) string {
 	size := math.Abs(x)

@@ -88,10 +88,7 @@ func shareOfKey(share float64) string {
 func shareAtMost(share float64) string { return shareOfKey(roundDown(share)) }
 
 // roundDown keeps two digits of a positive number.
-func roundDown(x float64) float64 {
-	digit := math.Pow10(int(math.Floor(math.Log10(x))) - 1)
-	return units.Round(math.Floor(x/digit+1e-9)*digit, 2)
-}
+func roundDown(x float64) float64 { return units.RoundDown(x, 2) }
 
 // suspectKey says that the largest key is probably a mistake. It is usually empty.
 func (v planView) suspectKey() string {
