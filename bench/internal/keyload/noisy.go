@@ -12,13 +12,14 @@ import (
 type Tenants struct {
 	Names []string // the empty name stands for the records without a tenant
 
-	traffic *Traffic
-	owners  []int32               // by key, its only tenant, or -1
-	shared  map[int][]TenantShare // of the other keys
-	whole   []TenantShare         // by tenant, with a share of 1
-	inRows  bool                  // the rows of the traffic have these tenants
-	steady  []float64             // by tenant, the amount of its steady keys
-	peaks   func() []float64      // caches findPeaks
+	traffic   *Traffic
+	owners    []int32               // by key, its only tenant, or -1
+	shared    map[int][]TenantShare // of the other keys
+	whole     []TenantShare         // by tenant, with a share of 1
+	inRows    bool                  // the rows of the traffic have these tenants
+	steady    []float64             // by tenant, the amount of its steady keys
+	peaks     func() []float64      // caches findPeaks
+	peakSpans func() []Span         // caches findPeakSpans
 }
 
 // A TenantShare is the part of a key's load that belongs to one tenant.
@@ -53,6 +54,7 @@ func (t *Traffic) TenantsBy(names []string, appendShares func(dst []TenantShare,
 	n := &Tenants{Names: names, traffic: t, owners: make([]int32, t.Keys), shared: map[int][]TenantShare{}}
 	n.steady = make([]float64, len(names))
 	n.peaks = sync.OnceValue(n.findPeaks)
+	n.peakSpans = sync.OnceValue(n.findPeakSpans)
 	for tenant := range names {
 		n.whole = append(n.whole, TenantShare{tenant, 1})
 	}
@@ -66,7 +68,7 @@ func (t *Traffic) TenantsBy(names []string, appendShares func(dst []TenantShare,
 		if len(shares) == 1 {
 			n.owners[key] = int32(shares[0].Tenant)
 		} else if len(shares) > 1 {
-			n.shared[key] = slices.Clone(shares)
+			n.shared[key] = slices.SortedFunc(slices.Values(shares), func(a, b TenantShare) int { return a.Tenant - b.Tenant })
 		}
 	}
 	return n
@@ -77,6 +79,14 @@ func (n *Tenants) of(key int) []TenantShare {
 		return n.whole[owner:][:1]
 	}
 	return n.shared[key]
+}
+
+// Any returns one of the tenants of a key, or 0 if the key has no records.
+func (n *Tenants) Any(key int) int {
+	if shares := n.of(key); len(shares) > 0 {
+		return shares[0].Tenant
+	}
+	return 0
 }
 
 // Noisy returns the tenant with the most load on the busiest consumer, in the worst window of plain hashing. The routing
@@ -107,16 +117,28 @@ func (n *Tenants) Noisy(hashing Setup, limit float64) int {
 	} else {
 		n.visit(t.WorstWindow(hashing), add)
 	}
-	consumers := float64(hashing.consumers())
-	even := floats.Sum(all) / consumers / hashing.capacity()
-	limit *= 1 + roundingSlack
-	if consumers > 1 && even <= limit && utilisations[busiest] > limit {
+	if utilisations[busiest] > limit*(1+roundingSlack) {
+		hashing.discountEven(there, all, limit)
+	}
+	return n.largest(there)
+}
+
+// discountEven subtracts each tenant's mean per consumer from its rate on one consumer, unless even load would exceed the
+// limit too. all has the whole rate of each tenant.
+func (g Group) discountEven(there, all []float64, limit float64) {
+	consumers := float64(g.consumers())
+	even := floats.Sum(all) / consumers / g.capacity()
+	if consumers > 1 && even <= limit*(1+roundingSlack) {
 		floats.AddScaled(there, -1/consumers, all)
 	}
+}
+
+// largest returns the tenant with the highest rate, and overwrites the rate of the records without a tenant.
+func (n *Tenants) largest(rates []float64) int {
 	if none := slices.Index(n.Names, ""); none >= 0 {
-		there[none] = math.Inf(-1)
+		rates[none] = math.Inf(-1)
 	}
-	return floats.MaxIdx(there)
+	return floats.MaxIdx(rates)
 }
 
 // OverloadWithout returns the chosen window in which the other tenants overload a consumer most by themselves, or nil if they

@@ -63,20 +63,25 @@ func (n *Tenants) findPeaks() []float64 {
 			}
 		}
 	}
-	if !n.inRows {
-		return peaks
-	}
 	// The estimate knows only the bursts of single keys. A trace also shows when many keys of a tenant are busy together.
-	rows := slices.Clone(t.Rows)
-	for i, row := range rows {
-		rows[i].Key = row.Tenant
-	}
-	for tenant, amount := range t.Rekeyed(len(peaks), rows).GroupPeaks(len(peaks), func(tenant int) int { return tenant }) {
+	for tenant, at := range n.peakSpans() {
 		if peaks[tenant] > 0 {
-			peaks[tenant] = amount * t.Scale
+			peaks[tenant] = at.Amount * t.Scale
 		}
 	}
 	return peaks
+}
+
+// findPeakSpans returns the busiest window of each tenant, or nil unless the rows have tenants.
+func (n *Tenants) findPeakSpans() []Span {
+	if !n.inRows {
+		return nil
+	}
+	rows := slices.Clone(n.traffic.Rows)
+	for i, row := range rows {
+		rows[i].Key = row.Tenant
+	}
+	return n.traffic.Rekeyed(len(n.Names), rows).keySpans()
 }
 
 // ratesIn returns the rate of every tenant in a window.
