@@ -109,9 +109,6 @@ func (t *trial) hasStableGroup() bool {
 
 // isStateless reports whether the loads of a phase follow from the rates of the keys.
 func (t *trial) isStateless(p *phase) bool {
-	if t.producers.quota != nil {
-		return false
-	}
 	for key := range t.stream.keys.Len() {
 		if p.slotsOf(key) == nil && t.stream.hashes(t.spec.Topic.Client, key) {
 			return false
@@ -126,25 +123,35 @@ func (t *trial) unkeyed(p *phase, load *keyload.Traffic) []float64 {
 	if load.Mean.Unkeyed == 0 || !hasNullKeys(t.spec.Traffic) {
 		return keyload.Keyless(p.slots).Unkeyed
 	}
-	if p.unkeyed != nil { // For the same times again, a client that is sticky by time would stay on one partition.
+	if p.unkeyed != nil {
 		return p.unkeyed
 	}
+	p.unkeyed = keyload.Even(p.slots, p.reached(t.unkeyedProbes(p)))
+	return p.unkeyed
+}
+
+// unkeyedProbes returns enough records without a key to reach every slot that such records can have. Each call gives later times.
+func (t *trial) unkeyedProbes(p *phase) partition.Batch {
 	// Each record fills a batch, so that a sticky client moves on. It then misses a partition once in 160,000 cases.
 	const recordsPerSlot, fullBatch = 12, 1 << 30
-	b := t.stream.probes(slices.Repeat([]int32{partition.NullKey}, recordsPerSlot*p.slots), 0)
+	b := t.stream.probes(slices.Repeat([]int32{partition.NullKey}, recordsPerSlot*p.slots), p.probes)
 	b.Bytes = slices.Repeat([]int32{int32(min(t.spec.Unkeyed.BatchBytes, fullBatch))}, b.Len())
 	for i := range b.Time { // Other sticky clients move on after some time.
-		b.Time[i] += int64(i) * int64(time.Minute)
+		b.Time[i] += int64(p.probes+i) * int64(time.Minute)
 	}
+	p.probes += b.Len()
+	return b
+}
+
+// reached routes a batch, and returns its distinct slots.
+func (p *phase) reached(b partition.Batch) (reached []int) {
 	slots := make([]int32, b.Len())
 	p.route(&b, slots)
 	slices.Sort(slots)
-	var reached []int
 	for _, slot := range slices.Compact(slots) {
 		reached = append(reached, int(slot))
 	}
-	p.unkeyed = keyload.Even(p.slots, reached)
-	return p.unkeyed
+	return reached
 }
 
 // routing returns where a phase sends the keys, or nil if only the records can show that.
@@ -233,11 +240,18 @@ func (t *trial) fillCalculated(r *Result) {
 		routing := t.routing(t.producers.last(), load)
 		cost = t.switchCost(load, routing, r.Utilisation)
 		// The noise of a run would set a row apart from a plan with the same routing, and could take it below the bound.
-		if routing != nil && !routing.Keyless && load.HasKeys() && t.hasStableGroup() && !t.spec.keepNames {
+		if routing != nil && !routing.Keyless && load.HasKeys() && t.hasStableGroup() && !t.spec.keepNames && !t.holdsBack() {
 			calculated = t.calculateBalance(r, load, keyload.Setup{Routing: routing, Group: t.group(0)})
 		}
 	}
 	t.medians.fill(t, r)
+	if t.admitted != nil {
+		r.Quotas = t.admitted.Quotas
+	}
+	if t.holdsBack() {
+		calculated = t.calculateAdmitted(r, load)
+		cost = cost.DrainingAt(r.Utilisation) // By the routing alone, the overload would go on.
+	}
 	if k := t.producers.keys; k.adapts() && t.spec.ofPeak > 0 { // Both shares are then of one window.
 		cost.RecordsMoved = max(cost.RecordsMoved, k.keysSplitInRun())
 	}
@@ -275,7 +289,7 @@ func (r *Result) setCost(cost keyload.Cost) {
 func (t *trial) raiseToBound(r *Result) {
 	e, g := t.spec.Experiment, t.group(0)
 	sameGroup := t.hasStableGroup() && r.ExtraPartitions == 0 && g.Threads == max(1, e.Group.Threads) && !g.Unordered
-	if !sameGroup || r.SplitShare > 0 || r.SplitsAnyKey || t.producers.quota != nil || t.spec.keepNames || r.Imbalance == nil {
+	if !sameGroup || r.SplitShare > 0 || r.SplitsAnyKey || t.holdsBack() || t.spec.keepNames || r.Imbalance == nil {
 		return
 	}
 	raised := func(simulated, bound float64) float64 {

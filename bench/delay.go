@@ -131,6 +131,9 @@ func (t *trial) fillDelay(r *Result, load *keyload.Traffic, calculated bool) {
 	switch {
 	case !calculated || t.config.Quota != nil || t.mayAbsorb():
 		r.Delay = t.meteredDelay(others, load, r.Utilisation)
+	case t.holdsBack():
+		others.HeldBack = t.admitted.HeldBack
+		r.Delay = others.DelayBy(t.admitted.Overload, inStream(load, t.producers.last().slotsOf))
 	case overNames && others.Tenants == nil:
 		r.Delay = t.medians.delay
 	default:
@@ -180,9 +183,9 @@ func (t *trial) applyQuota(tenants *keyload.Tenants, overload *keyload.Overload,
 	case t.throttled == nil:
 		return nil
 	case t.config.Quota == nil:
-		return tenants.Above(t.quotaRate)
+		return t.admitted.HeldBack
 	}
-	held, throttling := tenants.AboveOnAny(t.quotaRate, overload.Owners, slotsOf)
+	held, throttling := tenants.AboveOnAny(t.quotas, overload.Owners, slotsOf)
 	for _, consumer := range throttling {
 		overload.Set(consumer, true)
 	}
@@ -211,22 +214,14 @@ func (t *trial) phaseBefore(time int64) (p *phase, final []int32) {
 	return &phases[i], t.producers.layout(i).SlotsIn(t.sim.Layout())
 }
 
-// tenantSlotsBefore returns [keyload.Others.SlotFor], which sends the router one record for each question.
+// tenantSlotsBefore returns [keyload.Others.SlotFor].
 func (t *trial) tenantSlotsBefore(time int64, load *keyload.Traffic, tenants *keyload.Tenants) func(key, tenant int) int {
 	if _, byTenant := t.strategy.(strategy.TenantPolicy); !byTenant || !t.producers.rerouted {
 		return nil
 	}
-	indexes := map[string]int32{}
-	for i, name := range t.stream.tenants.Names {
-		indexes[name] = int32(i)
-	}
 	p, final := t.phaseBefore(time)
-	b, slot := t.stream.probes([]int32{partition.NullKey}, 0), make([]int32, 1)
-	return func(key, tenant int) int {
-		b.Key[0], b.Tenant[0] = int32(streamKey(load, key)), indexes[tenants.Names[tenant]]
-		p.route(&b, slot)
-		return int(final[slot[0]])
-	}
+	slotsFor := t.tenantSlots(p, load, tenants)
+	return func(key, tenant int) int { return int(final[slotsFor(key, tenant)[0]]) }
 }
 
 // homesBefore returns a function that gives the slots on which a key counts just before a time, numbered as in the last

@@ -180,37 +180,43 @@ func TestDelayEqualsAPlainCount(t *testing.T) {
 	}
 }
 
+// traceWithBots returns a minute of 200 users, of which some have a burst of ten seconds.
+func traceWithBots(t *testing.T, random *rand.Rand, bots int) (plainTopic, *Experiment) {
+	const seconds, window, rate = 60, 5, 10.03
+	p := plainTopic{partitions: 12, consumers: 6 + random.IntN(7), threads: 1 + random.IntN(2), capacity: window * rate, tenants: map[string]string{}}
+	for range seconds + window {
+		p.windows = append(p.windows, map[string]int{})
+	}
+	var records []traffic.Record
+	send := func(user, second int) {
+		key := fmt.Sprint("u", user)
+		p.tenants[key] = fmt.Sprint("org", user%70)
+		records = append(records, traffic.Record{Key: []byte(key), Tenant: p.tenants[key], Time: time.Unix(int64(1+second), 0)})
+		for _, w := range p.windows[second:][:window] {
+			w[key]++
+		}
+	}
+	for i := range 20 * seconds {
+		send(random.IntN(200), i/20)
+	}
+	for range bots {
+		bot, start := random.IntN(200), 5+random.IntN(40)
+		for range 60 + random.IntN(150) {
+			send(bot, start+random.IntN(10))
+		}
+	}
+	trace, err := traffic.FromRecords(slices.Values(records))
+	assert.NilError(t, err)
+	e := p.experiment(t)
+	e.Traffic, e.Peak, e.Group.Service.Rate, e.NoisyTenants = trace, window*time.Second, rate, tenantNames("org0")
+	return p, e
+}
+
 // Bots come and go, so the worst window has only some of the consumers that are ever overloaded.
 func TestDelayOfATraceEqualsAPlainCount(t *testing.T) {
-	const seconds, window, rate = 60, 5, 10.03
 	random := rand.New(rand.NewPCG(3, 4))
 	for range testmode.BySize(6, 40, 400) {
-		p := plainTopic{partitions: 12, consumers: 6 + random.IntN(7), threads: 1 + random.IntN(2), capacity: window * rate, tenants: map[string]string{}}
-		for range seconds + window {
-			p.windows = append(p.windows, map[string]int{})
-		}
-		var records []traffic.Record
-		send := func(user, second int) {
-			key := fmt.Sprint("u", user)
-			p.tenants[key] = fmt.Sprint("org", user%70)
-			records = append(records, traffic.Record{Key: []byte(key), Tenant: p.tenants[key], Time: time.Unix(int64(1+second), 0)})
-			for _, w := range p.windows[second:][:window] {
-				w[key]++
-			}
-		}
-		for i := range 20 * seconds {
-			send(random.IntN(200), i/20)
-		}
-		for range 8 {
-			bot, start := random.IntN(200), 5+random.IntN(40)
-			for range 60 + random.IntN(150) {
-				send(bot, start+random.IntN(10))
-			}
-		}
-		trace, err := traffic.FromRecords(slices.Values(records))
-		assert.NilError(t, err)
-		e := p.experiment(t)
-		e.Traffic, e.Peak, e.Group.Service.Rate, e.NoisyTenants = trace, window*time.Second, rate, tenantNames("org0")
+		p, e := traceWithBots(t, random, 8)
 		want := p.delay("org0", p.hashing)
 		assert.DeepEqual(t, calculated(t, e)[0].Delay, want, rounding)
 		if p.threads == 1 { // The meter follows a thread only from the second in which that thread stands out.

@@ -45,6 +45,9 @@ func (m *medians) fill(t *trial, r *Result) {
 	if m.split != nil {
 		r.SplitShare = *m.split
 	}
+	if t.holdsBack() { // The study has left out the quota, whose rates belong to the simulated names.
+		return
+	}
 	if m.imbalance != nil {
 		t.setImbalance(r, *m.imbalance)
 	}
@@ -124,7 +127,7 @@ func newStudy(s *sharedStream, spec trialSpec) (*study, error) {
 		return &watched
 	})
 	measure := info.TenantPeaks
-	info.TenantPeaks = func() (*strategy.TenantPeaks, error) {
+	info.TenantPeaks = func() *strategy.TenantPeaks {
 		measures = true
 		return measure()
 	}
@@ -363,9 +366,6 @@ func (st *study) judge(ctx context.Context, t *trial) (b keyload.Balance, _ keyl
 
 // meter passes the records through the producers, and meters their slots instead of simulating the consumers.
 func (t *trial) meter(ctx context.Context) (keyload.Balance, error) {
-	if t.producers.quota != nil {
-		t.producers.quota.onUnadmitted = func(int32, int64, int64) {}
-	}
 	meter, err := engine.NewMeter(t.config, t.group(0))
 	if err != nil {
 		return keyload.Balance{}, t.spec.fromEngine(err)

@@ -67,6 +67,7 @@ type phase struct {
 	scratch    []int     // for slotsOf
 	oneSlot    [1]int    // likewise
 	unkeyed    []float64 // caches trial.unkeyed
+	probes     int       // counts the records of trial.unkeyedProbes
 }
 
 // route calls the router, which may be the caller's own, and checks its slots.

@@ -63,23 +63,23 @@ func TestSizesOfProtections(t *testing.T) {
 	for name, c := range map[string]struct {
 		largest, others   float64 // records/s
 		change            func(*bench.Experiment)
-		quota             float64
+		quota             float64 // of the largest tenant
 		dedicated, pooled int
 	}{
-		"room to grow":         {800, 1200, nil, 0.85*4000 - 1200, 3, 3},
-		"too small for a pool": {180, 1200, nil, 0.85*4000 - 1200, 1, 0},
-		"above 85%":            {2450, 1100, nil, 2500, 8, 5}, // The others fit into 3 consumers at 80%.
-		"overloaded":           {3400, 1200, nil, 0.85*4000 - 1200, 11, 4},
-		"two partitions each":  {800, 1200, func(e *bench.Experiment) { e.Topic.Partitions = 16 }, 2200, 3, 6},
+		"room to grow":         {800, 1200, nil, 0.9*4000 - 1200, 3, 3},
+		"too small for a pool": {180, 1200, nil, 0.9*4000 - 1200, 1, 0},
+		"above the limit":      {2450, 1100, nil, 0.95*4000 - 1100, 8, 5}, // The others fit into 3 consumers at 80%.
+		"overloaded":           {3400, 1200, nil, 0.8*4000 - 1200, 11, 4},
+		"two partitions each":  {800, 1200, func(e *bench.Experiment) { e.Topic.Partitions = 16 }, 2400, 3, 6},
 		"threads": {800, 1200, func(e *bench.Experiment) {
 			e.Group.Threads = 10
 			e.Group.Service.Rate = 50
-		}, 2200, 3, 3},
+		}, 2400, 3, 3},
 		"bytes": {800, 1200, func(e *bench.Experiment) {
 			e.Traffic.Sizes = traffic.FixedSize(100)
 			e.Group.Service = sim.Service{Rate: 50_000, PerByte: true}
-		}, 220_000, 3, 3},
-		"one key": {800, 8, func(e *bench.Experiment) { e.Traffic.Key = traffic.ByTenant }, 0.85 * 500, 1, 1},
+		}, 240_000, 3, 3},
+		"one key": {800, 8, func(e *bench.Experiment) { e.Traffic.Key = traffic.ByTenant }, 0.8 * 500, 1, 1},
 	} {
 		e := tenantExperiment()
 		e.Traffic.Duration = 2 * time.Minute
@@ -94,7 +94,7 @@ func TestSizesOfProtections(t *testing.T) {
 		sized, err := bench.Sized(e)
 		assert.NilError(t, err, name)
 		// Hashing is not quite even, so the busiest consumer has a little less room than the mean.
-		quota := sized[0].(*strategy.Quota).Rate.PerSecond
+		quota := sized[0].(*strategy.Quota).Tenants[0].Rate.PerSecond
 		assert.Check(t, quota <= c.quota && quota >= 0.9*c.quota, "%s: quota %g", name, quota)
 		assert.Check(t, quota >= c.largest || c.quota < c.largest, "%s: %g throttles ordinary traffic", name, quota)
 		assert.Equal(t, sized[1].(*strategy.Dedicated).Consumers, c.dedicated, name)

@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
 )
@@ -22,7 +21,7 @@ func (t *trial) applyTenantPolicy(info strategy.StreamInfo) error {
 	if !ok {
 		return nil
 	}
-	sharing, err := policy.Policy().WithDefaults(info)
+	sharing, err := policy.Policy().WithDefaults(info, t.strategy)
 	if err != nil {
 		return err
 	}
@@ -33,39 +32,28 @@ func (t *trial) applyTenantPolicy(info strategy.StreamInfo) error {
 		}
 	}
 	quota := sharing.Quota
-	if quota == nil {
+	if quota == nil || t.spec.onlyRoutes {
 		return nil
 	}
 	if quota.Rate.Bytes && !t.spec.Traffic.HasSizes() {
 		return errors.New("the quota is in bytes, but the records have no sizes; give them sizes, or use a record rate")
 	}
-	limiter, err := quota.Limiter()
+	limiter, err := quota.Limiter(info)
 	if err != nil {
 		return err
 	}
-	t.quotaRate = t.spec.inServiceUnit(quota.Rate)
+	t.quotas = t.spec.quotaRates(quota)
 	t.throttled = newQuotaStats(t.stream)
 	if quota.At != strategy.AtConsumers {
 		t.producers.quota = newProducerQuota(limiter, quota.Rate.Bytes, t.throttled)
-		return nil
+		return t.admit()
 	}
 	// Consumers share no state, so each has a limiter of its own. A tenant on four consumers gets four times the rate.
 	t.config.Quota = &engine.ConsumerQuota{Bytes: quota.Rate.Bytes, New: func() tenancy.Admission {
-		own, _ := quota.Limiter() // The same call succeeded above.
+		own, _ := quota.Limiter(info) // The same call succeeded above.
 		return &consumerQuota{own, t.throttled}
 	}}
 	return nil
-}
-
-// inServiceUnit converts a rate to records or bytes per second, whichever limits the consumers.
-func (e *Experiment) inServiceUnit(r units.Rate) float64 {
-	switch {
-	case r.Bytes == e.Group.Service.PerByte:
-		return r.PerSecond
-	case r.Bytes:
-		return r.PerSecond / e.Traffic.MeanSize()
-	}
-	return r.PerSecond * e.Traffic.MeanSize()
 }
 
 // quantum returns the processing time in ns that a tenant gets per round of fair queuing: one record, or 16 KiB if

@@ -66,6 +66,10 @@ type Result struct {
 	// its tenants wait. It is 0 without such a queue, and if no other key is delayed.
 	BufferSeconds float64 `json:"bufferSeconds,omitempty"`
 
+	// Quotas has the rates of a quota at the producers, and who is held back. For invented keys, those rates belong to the
+	// simulated names, and so does the balance if a tenant is held back.
+	Quotas *metrics.Quotas `json:"quotas,omitempty"`
+
 	NoisyTenants []partition.Name `json:"noisyTenants,omitempty"` // see Experiment.NoisyTenants; nil with fewer than two tenants
 	TenantLoads  []TenantLoad     `json:"tenantLoads,omitempty"`  // largest, noisy and slowest tenants
 	TenantDelays []TenantDelay    `json:"tenantDelays,omitempty"` // most throttled tenants

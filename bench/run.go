@@ -43,9 +43,9 @@ func Sized(e *Experiment) (_ []strategy.Strategy, err error) {
 	if err != nil {
 		return nil, err
 	}
-	t := trial{spec: trialSpec{Experiment: e}, stream: stream}
 	list := slices.Clone(e.Strategies)
 	for i, s := range list {
+		t := trial{spec: trialSpec{Experiment: e, strategy: i}, stream: stream}
 		if list[i], err = sized(s, t.streamInfo()); err != nil {
 			return nil, &StrategyError{Strategy: i, Err: err}
 		}

@@ -137,7 +137,16 @@ func (s *sharedStream) tenantName(tenant int) partition.Name {
 	if name.IsZero() || !s.InventsTenant(tenant) || slices.ContainsFunc(s.statedTenants, name.Equal) {
 		return name
 	}
-	return name.Invented(rankOf(tenant, s.tenants.Rates))
+	// Quotas can list every tenant, so a pass over the rates for each name would take too long.
+	ranks := once(s.generated, "ranks of tenants", func() []int {
+		rates := s.tenants.Rates
+		ranks := make([]int, len(rates))
+		for i, tenant := range traffic.Largest(len(rates), len(rates), func(i int) float64 { return rates[i] }) {
+			ranks[tenant] = 1 + i
+		}
+		return ranks
+	})
+	return name.Invented(ranks[tenant])
 }
 
 // rankOf returns the rank of one of some rates, which is 1 for the highest. Ties go to the lower index.
@@ -180,8 +189,8 @@ func (s *sharedStream) watchTenants(noisy []partition.Name) error {
 }
 
 // tenantPeaks measures the tenants on a copy of the stream, once for all strategies of an experiment.
-func (s *sharedStream) tenantPeaks(e *Experiment, info strategy.StreamInfo) (*strategy.TenantPeaks, error) {
-	return onceOrError(s, [2]any{"tenants", e}, func() (*strategy.TenantPeaks, error) {
+func (s *sharedStream) tenantPeaks(e *Experiment, info strategy.StreamInfo) *strategy.TenantPeaks {
+	return once(s, [2]any{"tenants", e}, func() *strategy.TenantPeaks {
 		return strategy.MeasureTenants(info, s.Again(), e.Peak, info.Owners(e.Topic.Partitions))
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -23,7 +24,7 @@ type trialSpec struct {
 	timing   sim.Timing
 
 	keepNames  bool // see Runner.KeepNames
-	onlyRoutes bool // the trial is part of a study of namings, and has no result
+	onlyRoutes bool // the trial only says where keys go, and has no quota and no result
 }
 
 func (s trialSpec) fail(err error) error {
@@ -38,12 +39,14 @@ type trial struct {
 	config    engine.Config
 	producers *producers
 	throttled *quotaStats // nil without a quota
-	quotaRate float64     // of each tenant, in the unit of the consumers
+	quotas    keyload.QuotaRates
+	admitted  *keyload.Admitted // nil without a quota at the producers
 	sim       *engine.Sim
 	medians   *medians // nil if the keys keep their names
 
-	collectors collectors
-	noisy      []string // caches noisyTenants
+	collectors  collectors
+	noisy       []string             // caches noisyTenants
+	tenantLoads *keyload.TenantLoads // caches loadsUnder
 }
 
 func (t *trial) fail(err error) error { return t.spec.fail(err) }
@@ -83,7 +86,10 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 		info.Threads = e.Group.Consumers * max(1, e.Group.Threads)
 	}
 	info.Unkeyed.Seed = t.stream.seed
-	info.TenantPeaks = func() (*strategy.TenantPeaks, error) { return t.stream.tenantPeaks(e, info) }
+	info.TenantPeaks = func() *strategy.TenantPeaks { return t.stream.tenantPeaks(e, info) }
+	if !t.spec.onlyRoutes {
+		info.Quotas = t.defaultQuotas
+	}
 	return info
 }
 
@@ -224,7 +230,9 @@ func (t *trial) checkEffect(r *Result) {
 	throttled := t.throttled != nil && t.throttled.total() != collect.ThrottleStats{}
 	addIf(noHotKey && !finding.Has(r.Findings, finding.HotKeysUndetected), "hot-key handling")
 	if !t.producers.rerouted && !throttled && !t.sim.Reordered() {
-		addIf(!noHotKey && !changesConsumers(t.strategy), "strategy")
+		// Quotas that nobody exceeds are what a healthy topic should have, and no mistake in their parameters.
+		addIf(t.throttled != nil, "quota")
+		addIf(t.throttled == nil && !noHotKey && !changesConsumers(t.strategy), "strategy")
 		return
 	}
 	addIf(t.throttled != nil && !throttled, "quota")

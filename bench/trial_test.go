@@ -28,7 +28,7 @@ func TestStrategiesWithoutEffect(t *testing.T) {
 		{&strategy.FairQueue{}, same, ""},
 		{&strategy.Quota{Rate: perSecond(10)}, func(e *Experiment) { e.Group.Consumers = 1 }, ""},
 		{&strategy.Salted{Salts: 1}, func(e *Experiment) { e.Changes = []Change{{At: time.Second, Partitions: 8}} }, "strategy"},
-		{unreached, same, "strategy"},
+		{unreached, same, "quota"},
 		{&strategy.FairQueue{}, func(e *Experiment) { e.Traffic.Tenants, e.Group.IdealQueues = traffic.Population{Count: 1}, true }, "strategy"},
 		{&strategy.Salted{HotSelection: above(1000)}, same, "hot-key handling"},
 		{&strategy.FairQueue{Quota: unreached}, same, "quota"},

@@ -57,6 +57,7 @@ func worstWindows(spec trialSpec) (list []*Experiment, err error) {
 	if err != nil {
 		return nil, err
 	}
+	spec.onlyRoutes = true
 	t := &trial{spec: spec, stream: stream}
 	setup, calculated, err := t.setupForWindows()
 	if err != nil {
@@ -189,18 +190,9 @@ func (t *trial) extendOrder(r *Result) {
 // which window a result shows.
 const runNoise = 1.02
 
-// worse returns the result of the window with the busier consumer, and gives it the worse order and delay of both. A quota
-// keeps the results of its tenant's peak, where it has an effect, and takes only the balance.
+// worse returns the result of the window with the busier consumer, and gives it the worse order and delay of both.
 func worse(first, other *Result) *Result {
-	switch {
-	case other.Utilisation <= runNoise*first.Utilisation:
-	case first.QuotaHeld != nil:
-		first.Utilisation, first.MeanUtilisation = other.Utilisation, other.MeanUtilisation
-		first.Imbalance, first.BytesImbalance = other.Imbalance, other.BytesImbalance
-		for _, metric := range []string{"utilisation", "meanUtilisation", "imbalance", "bytesImbalance"} {
-			delete(first.Intervals, metric)
-		}
-	default:
+	if other.Utilisation > runNoise*first.Utilisation {
 		first, other = other, first
 	}
 	first.takeWorseOrder(other)

@@ -229,7 +229,7 @@ func (p *planner) surge(ctx context.Context, a allocation, peak *keyload.TenantP
 		return e
 	}
 	e := experiment(ordinary)
-	e.Strategies = strategy.Protections(a.partitions, a.threads)
+	e.Strategies = strategy.Protections(a.partitions)
 	protections, err := bench.Sized(e)
 	if err != nil {
 		return nil, err

@@ -53,7 +53,7 @@ func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 
 	e, err := bench.AtPeak(bench.Experiment{
 		Traffic: input, Topic: java(t).Resized(6), Seed: 1,
-		Group: bench.Group{Service: sim.Service{Rate: d.ConsumerRate}}, Strategies: strategy.Protections(6, 1),
+		Group: bench.Group{Service: sim.Service{Rate: d.ConsumerRate}}, Strategies: strategy.Protections(6),
 	}, bench.PeakOptions{PeakRate: d.PeakRate, MaxRecords: d.MaxSimulatedRecords})
 	assert.NilError(t, err)
 	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)

@@ -54,9 +54,8 @@ func TestUsualComparisons(t *testing.T) {
 	}
 	want := "key-hash; salted, 8 salts; salted, chosen; overflow; isolated; isolated, separate topic; "
 	assert.Equal(t, labels(ForHotKeys()), want)
-	assert.Equal(t, labels(Protections(4, 1)), "quota; fair-queue; dedicated; shuffle-shard, 3 each; per-tenant; ")
-	assert.Equal(t, labels(Protections(2, 2)), "quota; dedicated; per-tenant; ")
-	assert.DeepEqual(t, []int{len(Protections(3, 2)), len(Protections(1, 2))}, []int{3, 2})
+	assert.Equal(t, labels(Protections(4)), "quota; dedicated; per-tenant; ")
+	assert.Equal(t, labels(Protections(1)), "quota; dedicated; ")
 }
 
 // The help of a field states its default in words, which must agree with the value.
@@ -104,7 +103,7 @@ func TestContradictingParameters(t *testing.T) {
 		"Partitions":              {&Isolated{HotSelection: named(0, 1), Partitions: 1}, &Overflow{Partitions: 1}},
 		"Over":                    {&Quota{Rate: five, Over: "reject", At: AtConsumers}, &Quota{Over: "drop"}},
 		"At":                      {&Quota{At: "brokers"}},
-		"Rate":                    {&Quota{At: AtConsumers}, &Quota{Rate: units.Rate{PerSecond: 0.5}}, &Quota{Rate: units.Rate{PerSecond: 1e12 + 1}}},
+		"Rate":                    {&Quota{At: AtConsumers}, &Quota{Rate: units.Rate{PerSecond: -1}}, &Quota{Rate: units.Rate{PerSecond: 1e12 + 1}}},
 		"no tenants are selected": {TenantSelection{}},
 	} {
 		for _, s := range list {

@@ -14,42 +14,28 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Protections returns the strategies that keep a noisy tenant from delaying the others, as far as they apply to a topic
-// with so many partitions, and to consumers with so many threads each. Every one sizes itself.
-func Protections(partitions, threads int) []Strategy {
-	list := []Strategy{&Quota{}}
-	if threads <= 1 { // The simulator has no fair queue in front of threads.
-		list = append(list, &FairQueue{})
-	}
-	list = append(list, &Dedicated{})
-	if partitions > DefaultShardSize { // Otherwise every shard would be the whole topic.
-		list = append(list, &ShuffleShard{})
-	}
+// Protections returns the strategies that keep a lasting surge of one tenant from delaying the others, as far as they apply
+// to a topic with so many partitions. Every one sizes itself. A [FairQueue] absorbs only a burst, and a [ShuffleShard]
+// protects only some tenants, so those are not among them.
+func Protections(partitions int) []Strategy {
+	list := []Strategy{&Quota{}, &Dedicated{}}
 	if partitions > 1 {
 		list = append(list, &PerTenant{})
 	}
 	return list
 }
 
-const (
-	// TenantRoom is the factor by which a tenant can exceed its peak within its quota or its partitions. With less, the
-	// next busy day would throttle the tenant. More takes further consumers, and lets more of a noisy tenant through.
-	TenantRoom = 1.2
-	// quotaUtilisation is how far a quota lets a noisy tenant fill a shared consumer. At 80%, a plan at its limit would
-	// leave the tenant no room. From 90%, the other tenants count as delayed.
-	quotaUtilisation = 0.85
-)
+// TenantRoom is the factor by which a tenant can exceed its peak within its own partitions. With less, the next busy day
+// would take the tenant above the limit. More takes further consumers.
+const TenantRoom = 1.2
 
-// TenantPeaks describes the tenants of a stream at their busiest, which is what the protections are sized for.
+// TenantPeaks describes the tenants of a stream at their busiest, which is what their own partitions are sized for.
 type TenantPeaks struct {
 	// Rates are per second, in the unit of StreamInfo.Throughput.
 	rates    []float64         // by tenant, each in its own busiest period
 	total    float64           // in the topic's busiest period
 	atTotal  map[int32]float64 // by tenant, in that period
 	capacity float64           // of one consumer
-
-	fits      float64 // the rate of a noisy tenant at which a consumer reaches quotaUtilisation
-	overloads bool    // a consumer of a noisy tenant is above 100% in some period
 
 	// These amounts are for the whole run. Maps for all keys would take longer than the simulation does.
 	owned  []float64           // by key, if that has one tenant
@@ -59,17 +45,13 @@ type TenantPeaks struct {
 }
 
 // MeasureTenants reads a stream to its end, for [StreamInfo.TenantPeaks]. It averages rates over at most the window.
-// Owners has the consumer of each partition, counted from 0. It fails if the client cannot place the keys.
-func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duration, owners []int) (*TenantPeaks, error) {
-	router, err := info.ClientBuilder()(info.Keys, len(owners))
-	if err != nil {
-		return nil, err
-	}
+// Owners has the consumer of each partition, counted from 0.
+func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duration, owners []int) *TenantPeaks {
 	p := &TenantPeaks{
-		rates:    make([]float64, len(info.Tenants.Names)),
-		owned:    make([]float64, info.Keys.Len()),
-		capacity: info.Throughput.PerSecond * float64(max(1, info.ThreadsEach)),
-		fits:     math.Inf(1), partitions: len(owners), consumers: slices.Max(owners) + 1,
+		rates:      make([]float64, len(info.Tenants.Names)),
+		owned:      make([]float64, info.Keys.Len()),
+		capacity:   info.Throughput.PerSecond * float64(max(1, info.ThreadsEach)),
+		partitions: len(owners), consumers: slices.Max(owners) + 1,
 	}
 	for range p.rates {
 		p.shared = append(p.shared, map[int32]float64{})
@@ -79,22 +61,12 @@ func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duratio
 		const fewestPeriods = 10 // Fewer would average away a burst in a short run, and more would have too few records.
 		length = min(int64(window), length/fewestPeriods+1)
 	}
-	now := p.newPeriod(0)
-	var busiest tenantPeriod // of the noisy tenants
-	endPeriod := func() {
-		p.add(now, len(info.Tenants.Noisy))
-		if floats.Sum(now.noisy) > floats.Sum(busiest.noisy) {
-			busiest = now
-		}
-	}
-	var slots []int32
+	period, rates := int64(0), map[int32]float64{}
 	for b := new(partition.Batch); stream.Next(b); {
-		slots = slices.Grow(slots[:0], b.Len())[:b.Len()]
-		router.Route(b, slots)
 		for i, tenant := range b.Tenant {
-			if index := b.Time[i] / length; index != now.index {
-				endPeriod()
-				now = p.newPeriod(index)
+			if index := b.Time[i] / length; index != period {
+				p.add(rates)
+				period, rates = index, map[int32]float64{}
 			}
 			rate := 1e9 / float64(length)
 			if info.Throughput.Bytes {
@@ -105,18 +77,11 @@ func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duratio
 			} else {
 				p.shared[tenant][key] += rate
 			}
-			now.tenants[tenant] += rate
-			now.all[owners[slots[i]]] += rate
-			if slices.Contains(info.Tenants.Noisy, tenant) {
-				now.noisy[owners[slots[i]]] += rate
-			}
+			rates[tenant] += rate
 		}
 	}
-	endPeriod()
-	for consumer := range busiest.noisy { // This finds how far the tenant can grow, if it fills no consumer yet.
-		p.fit(busiest, consumer, len(info.Tenants.Noisy))
-	}
-	return p, nil
+	p.add(rates)
+	return p
 }
 
 // owns reports whether only one tenant has a key.
@@ -128,58 +93,16 @@ func (f *TenantInfo) owns(tenant, key int32) bool {
 	return ok && owner == tenant
 }
 
-// A tenantPeriod holds the rates in a part of a run, with key hashing.
-type tenantPeriod struct {
-	index      int64
-	tenants    map[int32]float64
-	noisy, all []float64 // by consumer
-}
-
-func (p *TenantPeaks) newPeriod(index int64) tenantPeriod {
-	return tenantPeriod{index, map[int32]float64{}, make([]float64, p.consumers), make([]float64, p.consumers)}
-}
-
-func (p *TenantPeaks) add(period tenantPeriod, noisyTenants int) {
-	if total := floats.Sum(period.all); total > p.total {
-		p.total = total
-		p.atTotal = period.tenants
+// add takes the rates of the tenants in one period.
+func (p *TenantPeaks) add(rates map[int32]float64) {
+	var total float64
+	for _, tenant := range slices.Sorted(maps.Keys(rates)) { // The order of a map would change the last bits of the sum.
+		total += rates[tenant]
+		p.rates[tenant] = max(p.rates[tenant], rates[tenant])
 	}
-	for tenant, rate := range period.tenants {
-		p.rates[tenant] = max(p.rates[tenant], rate)
+	if total > p.total {
+		p.total, p.atTotal = total, rates
 	}
-	for consumer, rate := range period.all {
-		if rate > quotaUtilisation*p.capacity { // The few records of a calm period say little about a surge.
-			p.fit(period, consumer, noisyTenants)
-		}
-	}
-}
-
-// fit lowers p.fits to what one consumer has room for. A quota scales a tenant's load on every consumer alike.
-func (p *TenantPeaks) fit(period tenantPeriod, consumer, noisyTenants int) {
-	if own, all := period.noisy[consumer], period.all[consumer]; own > 0 {
-		room := quotaUtilisation*p.capacity - (all - own)
-		p.fits = min(p.fits, room/own*floats.Sum(period.noisy)/float64(noisyTenants))
-		p.overloads = p.overloads || all > p.capacity
-	}
-}
-
-// quota returns the highest rate per tenant that leaves every consumer room for the other tenants.
-func (p *TenantPeaks) quota(noisy []int32) float64 {
-	least := 1.0
-	for tenant, rate := range p.rates {
-		if !slices.Contains(noisy, int32(tenant)) { // A quota applies to the other tenants too.
-			least = max(least, TenantRoom*rate)
-		} else if !p.overloads { // Traffic with which the consumers cope is not throttled.
-			least = max(least, rate)
-		}
-	}
-	rate := least
-	if !math.IsInf(p.fits, 1) {
-		rate = max(least, p.fits)
-	}
-	// The rate is an estimate, so it has two significant digits. Rounding must not throttle a tenant at its peak.
-	step := max(1, math.Pow(10, math.Floor(math.Log10(rate))-1))
-	return step * max(math.Round(rate/step), math.Ceil(least/step))
 }
 
 // usable returns the peak rate that one consumer of a pool may have.

@@ -2,10 +2,11 @@ package strategy
 
 import (
 	"cmp"
-	"math"
+	"fmt"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
@@ -20,13 +21,40 @@ type TenantPolicy interface {
 
 // A Quota keeps the client's partitioner, and limits the rate of each tenant.
 //
-// The default rate lets the noisy tenant fill a consumer to 85%. It is at least [TenantRoom] times the peak of every other
-// tenant, and at least the noisy tenant's own peak if the consumers cope with that.
+// Without a Rate, each large tenant gets a rate of its own, and the others get a small default. No single tenant can then
+// take a consumer much above 90% by sending more with all of its keys. Only a tenant that causes an overload today gets
+// less than its peak. Quotas contain one surge at a time, and do not stop one hot key inside a large tenant.
 type Quota struct {
-	Rate  units.Rate     `json:"rate,omitzero" positive:"true" jsonschema:"example=500/s" help:"Sustained rate per tenant, such as 500/s or 10MB/s. Default: what the consumers have room for."`
-	Burst units.Duration `json:"burst,omitempty" positive:"true" jsonschema:"example=2s" help:"Token bucket size, as time at the sustained rate. Default 100ms."`
-	Over  string         `json:"over,omitempty" enum:"delay,reject" help:"Action for excess records: delay (default) or reject."`
-	At    string         `json:"at,omitempty" enum:"producers,consumers" help:"Enforce at producers (default) or consumers. Without fair queuing, a throttled tenant blocks its consumer."`
+	Rate units.Rate `json:"rate,omitzero" positive:"true" jsonschema:"example=500/s" help:"Sustained rate per tenant, such as 500/s or 10MB/s. Default: for each tenant, what its consumers have room for."`
+	// Tenants may name a tenant that the traffic lacks, because deployed quotas outlive their tenants.
+	Tenants []TenantRate   `json:"tenants,omitempty" jsonschema:"minItems=1" help:"Exceptions to the rate."`
+	Burst   units.Duration `json:"burst,omitempty" positive:"true" jsonschema:"example=2s" help:"Token bucket size, as time at the sustained rate. Default 100ms."`
+	Over    string         `json:"over,omitempty" enum:"delay,reject" help:"Action for excess records: delay (default) or reject."`
+	At      string         `json:"at,omitempty" enum:"producers,consumers" help:"Enforce at producers (default) or consumers. Without fair queuing, a throttled tenant blocks its consumer."`
+}
+
+// A TenantRate is the quota of one tenant, in the same unit as [Quota.Rate].
+type TenantRate struct {
+	Tenant partition.Name `json:"tenant" jsonschema:"example=tenant-0" help:"Its name."`
+	Rate   units.Rate     `json:"rate" positive:"true" jsonschema:"example=2000/s" help:"Its sustained rate."`
+}
+
+// QuotaOf returns the strategy that applies the rates of a result or a plan, for example to other traffic.
+func QuotaOf(quotas *metrics.Quotas) *Quota {
+	q := &Quota{Rate: units.Rate{PerSecond: quotas.Default, Bytes: quotas.Bytes}}
+	for _, t := range quotas.Tenants {
+		q.Tenants = append(q.Tenants, TenantRate{t.Tenant, units.Rate{PerSecond: t.Rate, Bytes: quotas.Bytes}})
+	}
+	return q
+}
+
+// Listed returns the rates of q.Tenants by name.
+func (q *Quota) Listed() map[string]units.Rate {
+	rates := map[string]units.Rate{}
+	for _, t := range q.Tenants {
+		rates[t.Tenant.Reveal()] = t.Rate
+	}
+	return rates
 }
 
 // Sized implements Sizer.
@@ -34,7 +62,7 @@ func (q *Quota) Sized(info StreamInfo) (Strategy, error) {
 	if err := q.Check(); err != nil { // Sharing would report the field as one of its own Quota.
 		return q, err
 	}
-	sharing, err := q.Policy().WithDefaults(info)
+	sharing, err := q.Policy().WithDefaults(info, q)
 	return new(*sharing.Quota), err
 }
 
@@ -45,7 +73,7 @@ func (*Quota) Builder(info StreamInfo) (partition.Builder, error) { return info.
 func (q *Quota) Policy() Sharing { return Sharing{Quota: q} }
 
 func (q *Quota) detail() string {
-	if q.Rate.PerSecond == 0 {
+	if q.Rate.PerSecond == 0 || q.Tenants != nil { // The default alone would look like a limit on the large tenants.
 		return ""
 	}
 	return q.Rate.Format()
@@ -65,18 +93,56 @@ func (q *Quota) Check() error {
 	if q.Rate.PerSecond == 0 && q.At == AtConsumers { // The default is for the whole topic, and not for each consumer.
 		return finding.Conflict("Rate", "At", "set a PerSecond such as 500", "is required for a quota at the consumers")
 	}
-	if rate := q.Rate.PerSecond; rate != math.Trunc(rate) || rate > 1e12 {
-		return finding.Invalid("Rate", "use a PerSecond such as 5",
-			"%s must be a whole number per second, at most 1e12", q.Rate)
-	}
-	return cmp.Or(checkEnum("Over", q.Over, "delay", "reject"), checkEnum("At", q.At, AtProducers, AtConsumers))
+	return cmp.Or(q.checkRates(), checkEnum("Over", q.Over, "delay", "reject"), checkEnum("At", q.At, AtProducers, AtConsumers))
 }
 
-// Limiter returns a new rate limiter, which counts in the unit of q.Rate. It fails if q is invalid.
-func (q *Quota) Limiter() (tenancy.Admission, error) {
-	if err := q.Check(); err != nil {
+func (q *Quota) checkRates() error {
+	if q.Rate.PerSecond == 0 && q.Tenants != nil {
+		return finding.Conflict("Rate", "Tenants", "set a PerSecond such as 500", "is required for the tenants that are not listed")
+	}
+	check := func(field string, rate units.Rate) error {
+		if err := (tenancy.Quota{Rate: rate.PerSecond, Burst: 1}).Check(); err != nil {
+			return finding.Invalid(field, "use a PerSecond such as 5", "%s is out of range", rate)
+		}
+		return nil
+	}
+	seen := map[string]bool{}
+	for i, t := range q.Tenants {
+		field := fmt.Sprintf("Tenants[%d]", i)
+		if t.Tenant.Reveal() == "" || seen[t.Tenant.Reveal()] {
+			return finding.Invalid(field, "name each tenant once", "has no name, or is already listed")
+		}
+		seen[t.Tenant.Reveal()] = true
+		if t.Rate.Bytes != q.Rate.Bytes {
+			return finding.Invalid(field+".Rate", "give all rates in records, or all in bytes", "%s has another unit than %s", t.Rate, q.Rate)
+		}
+		if err := check(field+".Rate", t.Rate); err != nil {
+			return err
+		}
+	}
+	if q.Rate.PerSecond == 0 {
+		return nil
+	}
+	return check("Rate", q.Rate)
+}
+
+// Limiter returns a new rate limiter for the tenants of a stream, which counts in the unit of q.Rate. It fails if q is invalid.
+func (q *Quota) Limiter(info StreamInfo) (tenancy.Admission, error) {
+	if err := q.Policy().checkFor(info); err != nil {
 		return nil, err
 	}
-	quota := tenancy.NewQuota(q.Rate.PerSecond, cmp.Or(time.Duration(q.Burst), tenancy.DefaultBurst), 1)
-	return tenancy.Quotas{Default: quota, Reject: q.Over == "reject"}.Admission()
+	burst, recordSize := cmp.Or(time.Duration(q.Burst), tenancy.DefaultBurst), 1.0
+	if q.Rate.Bytes {
+		recordSize = info.RecordBytes
+	}
+	quotas := tenancy.Quotas{
+		Default: tenancy.NewQuota(q.Rate.PerSecond, burst, recordSize), ByTenant: map[int32]tenancy.Quota{}, Reject: q.Over == "reject",
+	}
+	listed := q.Listed()
+	for tenant, name := range info.Tenants.Names {
+		if rate, ok := listed[name]; ok {
+			quotas.ByTenant[int32(tenant)] = tenancy.NewQuota(rate.PerSecond, burst, recordSize)
+		}
+	}
+	return quotas.Admission()
 }

@@ -59,7 +59,10 @@ type StreamInfo struct {
 	OnNamedKey func(key int)
 
 	// TenantPeaks returns the result of [MeasureTenants] for the start of the run. It needs Tenants.
-	TenantPeaks func() (*TenantPeaks, error)
+	TenantPeaks func() *TenantPeaks
+	// Quotas returns the default rates of [Quota] for the routing of a strategy. It needs Tenants, and is nil if only the
+	// routing is asked for.
+	Quotas func(Strategy) (*metrics.Quotas, error)
 
 	Tenants     *TenantInfo // nil if the workload has no tenants
 	Producers   int         // number of producers; 0 means 1

@@ -115,7 +115,7 @@ func (d *Dedicated) selected(f *TenantInfo) ([]int32, error) {
 // Sized implements Sizer.
 func (d *Dedicated) Sized(info StreamInfo) (_ Strategy, err error) {
 	sized := *d
-	if sized.Sharing, err = d.WithDefaults(info); err != nil {
+	if err := d.checkFor(info); err != nil {
 		return nil, err
 	}
 	selected, err := d.selected(info.Tenants)
@@ -124,16 +124,14 @@ func (d *Dedicated) Sized(info StreamInfo) (_ Strategy, err error) {
 	}
 	sized.Consumers = cmp.Or(d.Consumers, d.Partitions)
 	if sized.Consumers == 0 {
-		peaks, err := info.TenantPeaks()
-		if err != nil {
-			return nil, err
-		}
+		peaks := info.TenantPeaks()
 		for _, tenant := range selected {
 			sized.Consumers = max(sized.Consumers, peaks.consumersFor(info, tenant, 1))
 		}
 	}
 	sized.Partitions = cmp.Or(d.Partitions, sized.Consumers)
-	return &sized, nil
+	sized.Sharing, err = d.WithDefaults(info, &sized)
+	return &sized, err
 }
 
 // Builder implements Strategy.
@@ -181,15 +179,14 @@ type Pool struct {
 // Sized implements Sizer.
 func (t *PerTenant) Sized(info StreamInfo) (_ Strategy, err error) {
 	sized := *t
-	if sized.Sharing, err = t.WithDefaults(info); err != nil || t.Pools != nil {
-		return &sized, err
-	}
-	peaks, err := info.TenantPeaks()
-	if err != nil {
+	if err := t.checkFor(info); err != nil {
 		return nil, err
 	}
-	sized.Pools = peaks.pools(info)
-	return &sized, nil
+	if t.Pools == nil {
+		sized.Pools = info.TenantPeaks().pools(info)
+	}
+	sized.Sharing, err = t.WithDefaults(info, &sized)
+	return &sized, err
 }
 
 // Builder implements Strategy.
@@ -254,7 +251,7 @@ func (s *ShuffleShard) Builder(info StreamInfo) (partition.Builder, error) {
 
 // Sized implements Sizer.
 func (s *ShuffleShard) Sized(info StreamInfo) (Strategy, error) {
-	sharing, err := s.WithDefaults(info)
+	sharing, err := s.WithDefaults(info, s)
 	return &ShuffleShard{cmp.Or(s.Partitions, DefaultShardSize), sharing}, err
 }
 
@@ -275,7 +272,7 @@ type FairQueue struct {
 
 // Sized implements Sizer.
 func (f *FairQueue) Sized(info StreamInfo) (Strategy, error) {
-	sharing, err := f.Policy().WithDefaults(info)
+	sharing, err := f.Policy().WithDefaults(info, f)
 	return &FairQueue{Buffer: f.Buffer, Quota: sharing.Quota}, err
 }
 
@@ -321,27 +318,32 @@ func (s Sharing) additions() (names []string) {
 	return names
 }
 
-// WithDefaults returns a copy in which a quota without a rate has the default of [Quota]. It fails with [ErrNoTenants]
-// if the traffic has no tenants, and with a [*finding.FieldError] if s is invalid.
-func (s Sharing) WithDefaults(info StreamInfo) (Sharing, error) {
+func (s Sharing) checkFor(info StreamInfo) error {
 	if info.Tenants == nil {
-		return s, ErrNoTenants
+		return ErrNoTenants
 	}
-	if err := s.Check(); err != nil {
+	if err := s.Check(); err != nil || s.Quota == nil {
+		return err
+	}
+	return finding.Within("Quota", s.Quota.Check())
+}
+
+// WithDefaults returns a copy in which a quota without a rate has the default rates of [Quota], for the routing of a
+// strategy. It fails with [ErrNoTenants] if the traffic has no tenants, and with a [*finding.FieldError] if s is invalid.
+func (s Sharing) WithDefaults(info StreamInfo, routing Strategy) (Sharing, error) {
+	if err := s.checkFor(info); err != nil {
 		return s, err
 	}
-	if s.Quota == nil {
+	if s.Quota == nil || s.Quota.Rate.PerSecond != 0 || info.Quotas == nil {
 		return s, nil
 	}
-	if err := s.Quota.Check(); err != nil || s.Quota.Rate.PerSecond != 0 {
-		return s, finding.Within("Quota", err)
-	}
-	peaks, err := info.TenantPeaks()
+	quotas, err := info.Quotas(routing)
 	if err != nil {
 		return s, err
 	}
+	rates := QuotaOf(quotas)
 	s.Quota = new(*s.Quota)
-	s.Quota.Rate = units.Rate{PerSecond: peaks.quota(info.Tenants.Noisy), Bytes: info.Throughput.Bytes}
+	s.Quota.Rate, s.Quota.Tenants = rates.Rate, rates.Tenants
 	return s, nil
 }
 

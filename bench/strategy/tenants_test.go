@@ -3,7 +3,6 @@ package strategy
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -30,7 +30,7 @@ func tenantsWith(t *testing.T, n int, rates ...float64) (StreamInfo, *TenantPeak
 		p.atTotal[int32(i)] = rate
 		p.shared = append(p.shared, map[int32]float64{partition.NullKey: rate})
 	}
-	info.TenantPeaks = func() (*TenantPeaks, error) { return p, nil }
+	info.TenantPeaks = func() *TenantPeaks { return p }
 	return info, p
 }
 
@@ -118,44 +118,48 @@ func TestConsumersOfATenant(t *testing.T) {
 	}
 }
 
-func TestDefaultQuota(t *testing.T) {
-	for _, c := range []struct {
-		other, noisy, fits float64
-		overloads          bool
-		want               float64
-	}{
-		{10, 900, 344, true, 340},
-		{10, 900, 346, true, 350},
-		{301, 900, 344, true, 370}, // 1.2 times the other tenant, rounded up
-		{10, 901, 344, false, 910},
-		{1, 4.2, math.Inf(1), false, 5},
-		{0, 0, -5, true, 1},
-	} {
-		info, p := tenantsWith(t, 4, c.other, c.noisy)
-		p.fits, p.overloads = c.fits, c.overloads
-		unsized := Sharing{Quota: &Quota{}}
-		for _, s := range []Sizer{unsized.Quota, &FairQueue{Quota: unsized.Quota}, &ShuffleShard{Sharing: unsized}, &Dedicated{Sharing: unsized}} {
-			policy := sizedFor(t, s, info).(TenantPolicy).Policy()
-			_, fair := s.(*FairQueue)
-			assert.DeepEqual(t, policy, Sharing{Quota: &Quota{Rate: units.Rate{PerSecond: c.want}}, Fair: fair}, rounding)
-		}
-		assert.DeepEqual(t, *unsized.Quota, Quota{}, rounding)
-		assert.Equal(t, Label(sizedFor(t, &Quota{Rate: units.Rate{PerSecond: 7}}, info)), "quota, 7/s")
+func TestOnlyAQuotaWithoutARateIsSized(t *testing.T) {
+	info, _ := tenantsWith(t, 4, 10, 900)
+	large := partition.TenantName("1")
+	var routed Strategy
+	info.Quotas = func(s Strategy) (*metrics.Quotas, error) {
+		routed = s
+		return &metrics.Quotas{Default: 0.5, Tenants: []metrics.TenantQuota{{Tenant: large, Rate: 340}}}, nil
 	}
+	want := &Quota{Rate: units.Rate{PerSecond: 0.5}, Tenants: []TenantRate{{large, units.Rate{PerSecond: 340}}}, Over: "reject"}
+	unsized := Sharing{Quota: &Quota{Over: "reject"}}
+	for _, s := range []Sizer{
+		unsized.Quota, &FairQueue{Quota: unsized.Quota}, &ShuffleShard{Sharing: unsized}, &Dedicated{Sharing: unsized}, &PerTenant{Sharing: unsized},
+	} {
+		assert.DeepEqual(t, sizedFor(t, s, info).(TenantPolicy).Policy().Quota, want)
+		assert.Equal(t, Name(routed), Name(s.(Strategy)))
+	}
+	assert.DeepEqual(t, *unsized.Quota, Quota{Over: "reject"})
+	assert.Equal(t, Label(sizedFor(t, &Quota{Rate: units.Rate{PerSecond: 7}}, info)), "quota, 7/s")
 }
 
 func TestBurstOfAQuota(t *testing.T) {
-	for q, want := range map[Quota]int{
-		{Rate: units.Rate{PerSecond: 500}}: 50, {Rate: units.Rate{PerSecond: 5}}: 1, {Rate: units.Rate{PerSecond: 5}, Burst: 2e9, Over: "reject"}: 10,
+	info, _ := tenantsWith(t, 4, 10, 900)
+	slow := units.Rate{PerSecond: 0.5}
+	listed := func(name string) []TenantRate {
+		return []TenantRate{{partition.TenantName(name), units.Rate{PerSecond: 300}}}
+	}
+	for q, want := range map[*Quota]int{
+		{Rate: units.Rate{PerSecond: 500}}:        50,
+		{Rate: slow}:                              1,
+		{Rate: slow, Burst: 20e9, Over: "reject"}: 10,
+		{Rate: slow, Tenants: listed("0")}:        30,
+		{Rate: slow, Tenants: listed("1")}:        1,
+		{Rate: slow, Tenants: listed("gone")}:     1,
 	} {
-		limiter, err := q.Limiter()
+		limiter, err := q.Limiter(info)
 		assert.NilError(t, err)
 		for i := range want + 1 {
 			at, admitted := limiter.Admit(0, 0, 1)
 			assert.DeepEqual(t, []bool{admitted && at == 0, admitted}, []bool{i < want, i < want || q.Over == ""})
 		}
 	}
-	_, err := (&Quota{Rate: units.Rate{PerSecond: 1e12}, Burst: 1e17}).Limiter()
+	_, err := (&Quota{Rate: units.Rate{PerSecond: 1e12}, Burst: 1e17}).Limiter(info)
 	assert.ErrorContains(t, err, "burst of 1000000000000000000 is out of range")
 }
 
@@ -180,28 +184,20 @@ func TestPeaksOfTenants(t *testing.T) {
 		info.Keys, info.Rates, info.Throughput, info.ThreadsEach = stream.Keys(), stream.Rates(), throughput, threads
 		calm, noisy := slices.Index(stream.Tenants(), "calm"), slices.Index(stream.Tenants(), "noisy")
 		info.Tenants = &TenantInfo{Names: stream.Tenants(), Noisy: []int32{int32(noisy)}}
-		p, err := MeasureTenants(info, stream, window, []int{0, 1})
-		assert.NilError(t, err)
+		p := MeasureTenants(info, stream, window, []int{0, 1})
 		assert.Equal(t, p.consumers, 2)
 		assert.Check(t, p.shared[calm][0] > 0)
 		assert.DeepEqual(t, p.shared[noisy][1]/p.shared[calm][0], 135.0/430, rounding)
 
 		info.Tenants.Owner = stream.TenantOf // Keys with one tenant are counted elsewhere, with the same result.
-		owned, err := MeasureTenants(info, stream.Again(), window, []int{0, 1})
-		assert.NilError(t, err)
+		owned := MeasureTenants(info, stream.Again(), window, []int{0, 1})
 		assert.Equal(t, owned.owned[1], p.shared[noisy][1])
 		assert.Equal(t, owned.consumersFor(info, int32(noisy), 1), p.consumersFor(info, int32(noisy), 1))
-		return []any{p.rates[calm], p.rates[noisy], p.total, p.atTotal[int32(calm)], p.fits, p.overloads}
+		return []any{p.rates[calm], p.rates[noisy], p.total, p.atTotal[int32(calm)], p.capacity}
 	}
-	// Partition 0 has room for 85 − 20 per second, which is half of what the noisy tenant may send.
-	assert.DeepEqual(t, measure(units.Rate{PerSecond: 100}, 0, time.Second), []any{50.0, 80.0, 100.0, 20.0, 130.0, false}, rounding)
-	// With less capacity, the last second decides: 2 × (0.85 × 590 − 500) bytes/s.
+	assert.DeepEqual(t, measure(units.Rate{PerSecond: 100}, 0, time.Second), []any{50.0, 80.0, 100.0, 20.0, 100.0}, rounding)
 	assert.DeepEqual(t, measure(units.Rate{PerSecond: 295, Bytes: true}, 2, time.Second),
-		[]any{500.0, 800.0, 1000.0, 200.0, 3.0, true}, rounding)
+		[]any{500.0, 800.0, 1000.0, 200.0, 590.0}, rounding)
 	// A period is at most a tenth of the run, which ends just after 19 s.
 	assert.Check(t, scalar.EqualWithinRel(measure(units.Rate{PerSecond: 100}, 0, time.Minute)[1].(float64), 90/1.9, 0.002))
-
-	p := &TenantPeaks{capacity: 100, fits: math.Inf(1)}
-	p.fit(tenantPeriod{noisy: []float64{0.5, 1.5}, all: []float64{25.5, 0}}, 0, 2)
-	assert.DeepEqual(t, p.fits, float64(60*4/2), rounding) // Two noisy tenants divide the room.
 }

@@ -95,23 +95,15 @@ func (n *Tenants) ratesIn(w *Window) []float64 {
 	return rates
 }
 
-// Above reports for each tenant whether its peak exceeds a quota.
-func (n *Tenants) Above(quota float64) (above []bool) {
-	for _, peak := range n.peaks() {
-		above = append(above, peak > quota*(1+roundingSlack))
-	}
-	return above
-}
-
-// AboveOnAny is like [Tenants.Above] for a quota that each consumer applies by itself, and also returns the consumers that
-// throttle a tenant. slotsOf is as in [Others.DelayBy].
-func (n *Tenants) AboveOnAny(quota float64, owners []int, slotsOf func(key int) []int) (above []bool, consumers []int) {
-	candidates, anywhere := n.Above(quota), EachAlone(len(owners)).Owners
+// AboveOnAny reports for each tenant whether it exceeds a quota that each consumer applies by itself, and returns the
+// consumers that throttle a tenant. slotsOf is as in [Others.DelayBy].
+func (n *Tenants) AboveOnAny(q QuotaRates, owners []int, slotsOf func(key int) []int) (above []bool, consumers []int) {
+	quotas, peaks, anywhere := n.byTenant(q), n.peaks(), EachAlone(len(owners)).Owners
 	above = make([]bool, len(n.Names))
 	for _, w := range n.traffic.Windows {
 		rates := map[[2]int]float64{} // by tenant and consumer
 		n.visit(w, func(key, tenant int, rate float64) {
-			if !candidates[tenant] {
+			if peaks[tenant] <= quotas[tenant] {
 				return
 			}
 			slots := anywhere
@@ -123,7 +115,7 @@ func (n *Tenants) AboveOnAny(quota float64, owners []int, slotsOf func(key int) 
 			}
 		})
 		for pair, rate := range rates {
-			if rate > quota*(1+roundingSlack) {
+			if rate > quotas[pair[0]]*(1+roundingSlack) {
 				above[pair[0]] = true
 				consumers = append(consumers, pair[1])
 			}

@@ -39,7 +39,7 @@ func TestOverflowFollowsTheBurstsOfWikipedia(t *testing.T) {
 // If each tenant has one key, a shuffle shard is just another hash.
 func TestProtectionsRunOnTrafficThatIsKeyedByUser(t *testing.T) {
 	workloads := Workloads()
-	for _, protection := range strategy.Protections(partitions, 1) {
+	for _, protection := range append(strategy.Protections(partitions), &strategy.FairQueue{}, &strategy.ShuffleShard{}) {
 		i := slices.IndexFunc(Builtin(), func(s Subject) bool { return s.name() == strategy.Name(protection) })
 		assert.Assert(t, i >= 0, "%s is not in the suite", strategy.Name(protection))
 		for _, w := range workloads {

@@ -144,7 +144,7 @@ func (v View) spreading(rows []*scenario.Row) string {
 	return fmt.Sprintf("More %ss are delayed with %s than with %s%s.", noun, joinNames(briefNames(rows, worse)), plainName(today), v.on(today))
 }
 
-// delayRemarks explains the rows that delay others, although they are meant to prevent just that.
+// delayRemarks explains who still waits in the rows that are meant to prevent delays.
 func (v View) delayRemarks() string {
 	var remarks []string
 	if i := slices.IndexFunc(v.Results, sharesConsumer); i >= 0 {
@@ -159,7 +159,20 @@ func (v View) delayRemarks() string {
 		remarks = append(remarks, fmt.Sprintf("The fair queue protects only until its buffer is full, after about %s%s%s.",
 			units.FormatSeconds(units.Round(r.BufferSeconds, 2)), v.on(r), situationOf(r)))
 	}
-	return words.Join(" ", remarks...)
+	return words.Join(" ", append(remarks, v.quotaRemark())...)
+}
+
+// quotaRemark says whom the first row with such a quota holds back.
+func (v View) quotaRemark() string {
+	rows := where(v.Results, func(r *scenario.Row) bool { return r.Quotas != nil })
+	i := slices.IndexFunc(rows, func(r *scenario.Row) bool { return r.Quotas.HeldBack() != nil })
+	switch {
+	case i < 0 || rows[i].Untimed || *rows[i].QuotaRejected > 0: // The rates are arbitrary, or there is no backlog.
+		return ""
+	case len(rows) > 1:
+		return words.Capitalise(v.Name(rows[i])) + ": " + words.HeldBack(rows[i].Quotas)
+	}
+	return words.HeldBack(rows[i].Quotas)
 }
 
 // sharesConsumer reports whether isolation in place leaves keys delayed in a group whose consumers have several partitions.

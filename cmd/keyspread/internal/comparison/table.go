@@ -52,8 +52,7 @@ func (v View) rowName(r *scenario.Row, setup []*scenario.Row) string {
 		parts = slices.Insert(parts, 0, r.Kind)
 	}
 	parts.Add(r.Consumers > fewest.Consumers, "%s", units.Plural(r.Consumers-fewest.Consumers, "more consumer"))
-	held := int64(r.HoldsBack())
-	parts.Add(held > 0, "holds back %s", units.FormatPercent(words.Fraction(held, held+r.Records)))
+	parts.Add(r.HoldsBack() > 0, "holds back %s", units.FormatPercent(r.HoldsBack()))
 	name := strings.Join(parts, ", ")
 	if r.Today && !v.NewTopic && !v.grown && !v.Grows && len(v.Today()) == 1 {
 		name += " (today)"

@@ -259,12 +259,19 @@ func (l limit) failsIfIncomplete(r *Row) bool {
 // ComparesKeys reports whether the rows differ in their key, and not in their strategy.
 func (o *Outcome) ComparesKeys() bool { return o.Results[0].Key != "" }
 
-// HoldsBack returns the records that a quota keeps from the consumers until the run is over, or for ever.
-func (r *Row) HoldsBack() int {
+// HoldsBack returns the share of the traffic that a quota keeps from the consumers.
+func (r *Row) HoldsBack() float64 {
 	if r.QuotaHeld == nil {
 		return 0
 	}
-	return *r.QuotaHeld + *r.QuotaRejected
+	if r.Quotas.HeldBack() != nil {
+		return r.Quotas.HeldBackShare
+	}
+	kept := *r.QuotaRejected
+	if r.Quotas == nil { // Otherwise every tenant is within its quota, and records wait at the end of the run only by chance.
+		kept += *r.QuotaHeld
+	}
+	return float64(kept) / max(1, float64(kept)+float64(r.Records))
 }
 
 // WithinLimit reports whether the consumers process all of the traffic within the usual limit on utilisation.

@@ -271,6 +271,12 @@ func (s *Scenario) markTenants() {
 	}
 	mark(s.NoisyTenants)
 	for _, spec := range s.Strategies {
+		if policy, ok := spec.Value.(strategy.TenantPolicy); ok && policy.Policy().Quota != nil {
+			listed := policy.Policy().Quota.Tenants
+			for i := range listed {
+				listed[i].Tenant = partition.TenantName(listed[i].Tenant.Reveal())
+			}
+		}
 		switch v := spec.Value.(type) {
 		case *strategy.Dedicated:
 			mark(v.Tenants)

@@ -41,7 +41,7 @@ func Standard(e *bench.Experiment, counts []int) (list []Spec, err error) {
 		}
 	}
 	if hasTenants {
-		strategies = append(strategies, strategy.Protections(slices.Min(counts), e.Group.Threads)...)
+		strategies = append(strategies, strategy.Protections(slices.Min(counts))...)
 	}
 	if t.Bucket() > 0 { // A listed key would never come back.
 		strategies = slices.DeleteFunc(strategies, strategy.MakesList)

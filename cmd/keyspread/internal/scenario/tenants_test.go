@@ -57,8 +57,11 @@ func TestInvalidTenantStrategies(t *testing.T) {
 	for _, row := range []struct{ strategy, set, want string }{
 		{"fair-queue", "changes=[{at: 1s, partitions: 24}]", "fair queuing cannot be combined with partition"},
 		{"quota: {rate: 1MB/s}", "", "the quota is in bytes, but the records have no sizes"},
-		{"quota: {rate: 0.5/s}", "", "quota.rate: 0.5/s must be a whole number per second"},
+		{"quota: {tenants: [{tenant: a, rate: 5/s}]}", "", "quota.rate: is required for the tenants that are not listed"},
+		{"quota: {rate: 1/s, tenants: [{tenant: a, rate: 5MB/s}]}", "", "quota.tenants[0].rate: 5MB/s has another unit"},
+		{"quota: {rate: 1/s, tenants: [{tenant: a, rate: 5/s}, {tenant: a, rate: 6/s}]}", "", "quota.tenants[1]: has no name, or is already"},
 		{"quota: {rate: 1e12/s, burst: 8760h}", "", "burst of 1000000000000000000 is out of range"},
+		{"quota: {rate: 1e13/s}", "", "is out of range"},
 		{"per-tenant: {pools: [{top: 3, partitions: 12}]}", "", "12 of 12 partitions are dedicated"},
 		{"dedicated: {top: 3, partitions: 1, consumers: 1000000}", "", "the limit is 1048576"},
 		{"per-tenant: {pools: [{partitions: 4}]}", "", "per-tenant.pools[0]: no tenants are selected"},

@@ -66,16 +66,18 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 		return 0
 	}
 	slices.SortStableFunc(d.Findings, func(a, b reports.Finding) int { return matters(b) - matters(a) })
-	const keptWarnings = 2 // about the input, however full the screen is
 	hidden := 0
-	for i, f := range slices.Backward(d.Findings) {
-		stays := f.Severity != finding.Warning || f.Leads || matters(f) > 0 && len(d.Page().Warnings) <= keptWarnings
-		if !stays && layout.LineCount(d) > limit {
-			d.Findings = slices.Delete(d.Findings, i, i+1)
-			hidden++
-			d.Next = fmt.Sprintf(next, units.Plural(hidden, "more warning"))
+	hideWarnings := func(kept int) { // So many warnings about the input stay, however full the screen is.
+		for i, f := range slices.Backward(d.Findings) {
+			stays := f.Severity != finding.Warning || f.Leads || matters(f) > 0 && len(d.Page().Warnings) <= kept
+			if !stays && layout.LineCount(d) > limit {
+				d.Findings = slices.Delete(d.Findings, i, i+1)
+				hidden++
+				d.Next = fmt.Sprintf(next, units.Plural(hidden, "more warning"))
+			}
 		}
 	}
+	hideWarnings(layout.ScreenWarnings)
 	for _, t := range d.Tables[1:] { // The first lines have the repeated records.
 		t.Verbose = t.Verbose || layout.LineCount(d) > limit
 	}
@@ -87,6 +89,9 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 			notes[0] = v.Legend
 			d.Basis = strings.Join(notes, " ")
 		}
+	}
+	if limit == layout.ScreenLines { // A longer table scrolls anyway.
+		hideWarnings(1)
 	}
 	return d
 }

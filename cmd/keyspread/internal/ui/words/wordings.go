@@ -258,12 +258,13 @@ var wordings = Table{
 	finding.OverQuota: {
 		Risk: `The quota {{.Subject}}s {{plural .Count "record"}}{{if eq .Subject "delay"}} past the end of the ` +
 			"run{{end}}, so latencies that depend on those records are incomplete.",
-		Advice: `If the tenant must catch up, raise the quota{{if eq .Subject "reject"}}, or set over: delay{{end}}.`,
+		Advice: `{{if eq .Subject "reject"}}To keep them, set over: delay{{else}}A higher quota can need more capacity{{end}}.`,
 	},
 	finding.NoEffect: {
 		Risk: "The {{.Subject}} has no effect in this run.",
 		Advice: `{{if eq .Subject "hot-key handling"}}No key is hot. Lower the threshold with above, or select keys ` +
 			`with top.{{else if eq .Subject "share group"}}Give it more consumers than partitions.` +
+			`{{else if eq .Subject "quota"}}No tenant exceeds its quota. A review from keyspread plan simulates a surge.` +
 			`{{else if eq .Subject "routing"}}One consumer reads all partitions, so add consumers.` +
 			`{{else if eq .Subject "group size"}}Set consumers.parallelPartitions=false.` +
 			"{{else}}Check its parameters against the load and the partition count.{{end}}",
