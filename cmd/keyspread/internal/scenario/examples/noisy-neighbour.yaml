@@ -1,7 +1,7 @@
 # One of 100 tenants sends two thirds of the records and overloads the topic. It has
-# users on every partition, so all other tenants wait for seconds. A producer quota or
-# per-tenant partitions confine the delay to that tenant. A fair queue does so only until
-# its buffer is full. Dedicated consumers remove the delay, because they are added.
+# users on every partition, so all other tenants wait for seconds. Quotas or per-tenant
+# partitions confine the delay to that tenant, which never catches up. A fair queue does
+# so only until its buffer is full. Dedicated consumers are added, and remove the delay.
 name: noisy-neighbour
 question: One tenant overloads the consumers. Who is delayed, and what does each fix cost?
 seed: 42
@@ -24,5 +24,6 @@ assert:
   - "fair-queue: delayedTenants >= 99"
   - "per-tenant: delayedTenants <= 0"
   - "dedicated: delayedTenants <= 0"
+  - "quota: utilisation <= 81%"
   - "quota: quotaHeld >= 50000"
   - "dedicated: tenantP99MaxSeconds <= 100ms"

@@ -1,6 +1,6 @@
 # Tenant-1 is busy in the morning and tenant-2 in the evening. A partition reserved for
-# tenant-1 is idle for most of the day and does not help in the evening. A quota works
-# for whichever tenant is busy.
+# tenant-1 is idle for most of the day and does not help in the evening. Quotas hold back
+# whichever tenant is busy, and that tenant catches up after its peak.
 name: shifting-tenants
 question: Tenants peak at different times of day. Does a reserved partition help?
 seed: 42
@@ -19,8 +19,9 @@ noisyTenants: [tenant-1, tenant-2]
 strategies:
   - key-hash
   - per-tenant: {pools: [{tenants: [tenant-1], partitions: 1}]}
-  - quota: {rate: 1/s, burst: 1m}
+  - quota
 assert:
   - "key-hash: delayedTenants >= 10"
   - "per-tenant: delayedTenants >= 10"
   - "quota: delayedTenants <= 0"
+  - "quota: utilisation <= 81%"
