@@ -100,8 +100,13 @@ func (c contest) tenantFinding() string {
 	}
 	finding := "The noisy tenant delays " + delayed + "."
 	// The others spare the neighbours at the expense of the noisy tenant.
-	if within := where(c.entries, entry.withinLimit); within != nil && len(within) < len(c.entries) {
+	within := where(c.entries, entry.withinLimit)
+	if within != nil && len(within) < len(c.entries) {
 		finding += " Every consumer is within the limit only with " + strategiesOf(within) + "."
+	}
+	// Without an overload, only a quota can delay a key.
+	if holding := where(within, func(e entry) bool { return e.median(delayedKeysUnit) > 0 }); holding != nil {
+		finding += " With " + strategiesOf(holding) + ", the excess is held back at the producers."
 	}
 	return finding + c.addedConsumers()
 }
