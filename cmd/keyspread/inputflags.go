@@ -310,7 +310,6 @@ func (r *runner) describeDraft(d *plancmd.Draft) error {
 		Replication:    r.isSet("replication"),
 		Joined:         r.isGiven("joined"), // Unlike isSet, this counts --joined=false.
 		Rate:           r.isSet("rate"),
-		PerTenant:      r.isSet("per-tenant"),
 		ConsumerClient: r.isSet("consumer-client"),
 		Assignor:       r.isSet("assignor"),
 		MaxThreads:     r.isSet("max-threads"),

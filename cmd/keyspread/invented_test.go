@@ -15,7 +15,7 @@ import (
 const (
 	slowRates = " --rate 60/s --consumer-rate 10/s"
 	oneHotKey = "keys=500,top-key=12.5% -p 12"
-	bigTenant = "keys=500,tenants=30,top-tenant=30% -p 12 --per-tenant"
+	bigTenant = "keys=500,tenants=30,top-tenant=30% -p 12 --choice per-tenant"
 )
 
 func TestInventedKeysHaveNoNames(t *testing.T) {

@@ -61,7 +61,7 @@ func (o *planOptions) flags(r *runner) {
 	r.clientFlag(&o.Settings)
 	r.consumerClientFlag()
 	r.encodingFlag(&o.Settings)
-	limitFlags(r, d, &o.Stated.PerTenant)
+	limitFlags(r, d)
 	r.comparesKeys = true
 	bind(r, &o.OrderedBy, nonEmpty, "ordered-by FIELD", "field whose order must be kept, or none; --key A,B compares keys")
 	r.inputFlags()
@@ -74,7 +74,7 @@ func (o *planOptions) flags(r *runner) {
 	r.redactFlags()
 }
 
-func limitFlags(r *runner, d *plan.Demand, perTenant *bool) {
+func limitFlags(r *runner, d *plan.Demand) {
 	r.group = "Limits"
 	bind(r, &d.Utilisation, positive(units.ParseShare), "utilisation,utilization SHARE",
 		"limit that a consumer or partition should stay within").def("80%")
@@ -97,7 +97,6 @@ func limitFlags(r *runner, d *plan.Demand, perTenant *bool) {
 	r.boolFlag(&d.AllowReorder, "allow-reorder", "allow salting, and overflow, which may reorder any key")
 	bind(r, &d.Choice, oneOf(plan.Choices()...), "choice NAME",
 		"select a remedy from the table instead of the recommendation")
-	r.boolFlag(perTenant, "per-tenant", "give large tenants their own partitions, and every tenant a quota")
 }
 
 func (o *planOptions) brokerFlags(r *runner) {
@@ -113,7 +112,7 @@ func (o *planOptions) brokerFlags(r *runner) {
 
 // prepare checks the flags, and completes the request from them.
 func (o *planOptions) prepare(r *runner) error {
-	err := cmp.Or(r.describeDraft(&o.Draft), r.conflict("choice", "per-tenant"), r.conflict("to", "max-partitions"))
+	err := cmp.Or(r.describeDraft(&o.Draft), r.conflict("to", "max-partitions"))
 	if err != nil {
 		return err
 	}
@@ -177,7 +176,7 @@ func (o *planOptions) inheritBase(r *runner) error {
 	inherit(r, &d.AllowReorder, base.AllowReorder, "allow-reorder")
 	inherit(r, &d.AllowSalting, base.AllowSalting, "allow-reorder")
 	inherit(r, &d.Unordered, base.Unordered, "ordered-by")
-	inherit(r, &d.Choice, base.Choice, "choice", "per-tenant")
+	inherit(r, &d.Choice, base.Choice, "choice")
 	inherit(r, &d.Replication, base.Replication, "replication")
 	return nil
 }

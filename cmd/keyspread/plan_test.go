@@ -51,10 +51,10 @@ func TestCheckAcceptsTheRoutedTopic(t *testing.T) {
 	testmode.RaceNightly(t)
 	t.Chdir(t.TempDir())
 	for flags, hot := range map[string]int{
-		"--rate 10000/s --consumer-rate 2500/s --choice salted": 6000,
-		"--rate 10000/s --consumer-rate 1300/s --choice pinned": 100,
-		"--rate 10000/s --consumer-rate 1650/s -p 12":           500, // isolated
-		"--rate 10000/s --consumer-rate 2500/s --per-tenant":    0,
+		"--rate 10000/s --consumer-rate 2500/s --choice salted":     6000,
+		"--rate 10000/s --consumer-rate 1300/s --choice pinned":     100,
+		"--rate 10000/s --consumer-rate 1650/s -p 12":               500, // isolated
+		"--rate 10000/s --consumer-rate 2500/s --choice per-tenant": 0,
 	} {
 		writeFile(t, "before.csv", writtenBy(hot, hashedBy(t, 12, "java")))
 		if !strings.Contains(flags, "-p 12") {

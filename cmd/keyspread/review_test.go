@@ -477,7 +477,7 @@ func TestReviewCommandReproducesIt(t *testing.T) {
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "my keys.csv"), "it's,n\na,9000\nb,500\nc,500\n")
 	page := quickShell(t, dir, `keyspread plan 'my keys.csv' --key "it's" --columns count=n -p 2 --rate 100/s `+
-		"--consumer-rate 200/s --allow-reorder --per-tenant=false --seed 7 --format markdown")
+		"--consumer-rate 200/s --allow-reorder --compacted=false --seed 7 --format markdown")
 	command := regexp.MustCompile(`(?m)^ *keyspread plan (.*\\\n)*.*`)
 	assert.Equal(t, quickShell(t, dir, command.FindString(page)), page)
 

@@ -101,7 +101,7 @@ var demandFlags = map[string]struct{ flag, example string }{
 	"Demand.To":                {"to", ""},
 	"Demand.MaxThreads":        {"max-threads", ""},
 	"Demand.MaxPartitions":     {"max-partitions", ""},
-	"Traffic.Tenants":          {"per-tenant", "--tenant merchant_id"},
+	"Traffic.Tenants":          {"choice", "--tenant merchant_id"},
 	"Demand.Compacted":         {"compacted", ""},
 	"Demand.Choice":            {"choice", ""},
 	"Demand.Consumers":         {"consumers", ""},

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -49,7 +50,7 @@ type Draft struct {
 // partitions ask for a new topic if they are stated, and are otherwise replaced by the count of the input.
 type Stated struct {
 	Partitions, Replication, Joined             bool
-	Rate, PerTenant                             bool
+	Rate                                        bool
 	ConsumerClient, Assignor, MaxThreads, Watch bool
 }
 
@@ -115,8 +116,11 @@ func (o *Draft) readKeys(ctx context.Context) error {
 	if o.Demand.AssumeEvenLoad {
 		o.topic = o.Settings.Topic()
 		o.Name = cmp.Or(o.Name, "topic")
-		if o.Settings.Encoding != nil || o.Source.Files.Coverage > 0 || o.Flags.Peak != "" || o.Stated.PerTenant {
-			return exit.Usagef("--key-encoding, --coverage, --peak-window and --per-tenant need keys; give an INPUT")
+		if o.Demand.Choice == plan.PerTenant {
+			return exit.Usagef("--choice %s needs keys with tenants; give an INPUT, and name its field with --tenant", o.Demand.Choice)
+		}
+		if o.Settings.Encoding != nil || o.Source.Files.Coverage > 0 || o.Flags.Peak != "" {
+			return exit.Usagef("--key-encoding, --coverage and --peak-window need keys; give an INPUT")
 		}
 		return nil
 	}

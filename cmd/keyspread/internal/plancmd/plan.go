@@ -62,9 +62,6 @@ func (o *Request) Prepare(ctx context.Context) error {
 	if o.OrderedBy != "" && d.Choice.IgnoresOrder() {
 		return exit.Usagef("--choice %s keeps no order, but --ordered-by %s needs it; remove one of them", d.Choice, o.OrderedBy)
 	}
-	if o.Stated.PerTenant {
-		d.Choice = plan.PerTenant
-	}
 	if consumer, _ := partition.LookupLibrary(o.ConsumerAlias); consumer != nil {
 		d.ConsumerClient = consumer.Name
 		// Most Streams applications have state, and those do not start again after partitions have been added.

@@ -70,8 +70,8 @@ func TestPrepare(t *testing.T) {
 	}
 	o := prepared(func(o *Request) { o.OrderedBy, o.Demand.Choice = "none", plan.NoKey })
 	assert.Check(t, o.Demand.Unordered && o.OrderedBy == "")
-	o = prepared(func(o *Request) { o.Stated.PerTenant, o.ConsumerAlias = true, "spring-kafka" })
-	assert.Check(t, o.Demand.Choice == plan.PerTenant && o.Demand.ConsumerClient == "java" && !o.Demand.Joined)
+	o = prepared(func(o *Request) { o.ConsumerAlias = "spring-kafka" })
+	assert.Check(t, o.Demand.ConsumerClient == "java" && !o.Demand.Joined)
 	for _, stated := range []bool{false, true} {
 		o = prepared(func(o *Request) { o.ConsumerAlias, o.Stated.Joined = partition.KafkaStreams.Name, stated })
 		assert.Check(t, o.Demand.Joined != stated)
@@ -114,7 +114,7 @@ func TestUsageErrors(t *testing.T) {
 		{"", "need keys", func(o *Request) { o.Settings.Encoding = &int64Keys }},
 		{"", "need keys", func(o *Request) { o.Source.Files.Coverage = 0.5 }},
 		{"", "need keys", func(o *Request) { o.Flags.Peak = "1m" }},
-		{"", "need keys", func(o *Request) { o.Stated.PerTenant = true }},
+		{"", "needs keys with tenants", func(o *Request) { o.Demand.Choice = plan.PerTenant }},
 		{"", "choosing a key needs an INPUT", func(o *Request) { o.OrderedBy = "id" }},
 		{"keys=9", "a description has no field", func(o *Request) { o.Keys = []string{"a", "b"} }},
 		{cmdtest.File(t, "a.csv", "a,b\n1,\n2,\n"), "has a value for b", func(o *Request) { o.Keys = []string{"a", "b"} }},

@@ -66,7 +66,7 @@ var wordings = Table{
 			`{{else}}{{plural .Count "key"}} belong{{if eq .Count 1}}s{{end}} to several tenants. Routing by tenant would ` +
 			`reorder their records. The input has {{number .Total}} tenants.{{end}}`,
 		Remedies: []remedy.Remedy{
-			{Text: "{{if eq .Severity 1}}plan without --per-tenant{{end}}", Flag: "per-tenant"},
+			{Text: "{{if eq .Severity 1}}plan without --choice per-tenant{{end}}", Flag: "choice"},
 			{Text: "if order matters only within a tenant, join the tenant and the key fields with + in --key", Flag: "key"},
 		},
 	},

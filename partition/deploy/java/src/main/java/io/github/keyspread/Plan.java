@@ -82,7 +82,7 @@ final class Plan {
     Field isolated = file.get("isolated");
     int sections = (table.isEmpty() ? 0 : 1) + (isolated.isSet() ? 1 : 0) + (file.get("overflow").isSet() ? 1 : 0);
     file.require(!file.get("tenants").isSet() && !file.get("otherTenants").isSet(),
-        "a Java partitioner cannot see a record's tenant: use the Go package, or plan again without --per-tenant");
+        "a Java partitioner cannot see a record's tenant: use the Go package, or plan again without --choice per-tenant");
     checkFields(file, sections > 0);
     file.require(sections <= 1, "table, isolated and overflow cannot be combined: keep one");
 
