@@ -41,6 +41,10 @@ type Advice struct {
 	Brokers   *cluster.Report `json:"brokers,omitempty"`      // nil without a cluster or a feasible plan
 	Window    *Window         `json:"window,omitempty"`       // nil without times
 
+	// WithoutQuotas is set only for the choice [Quota]. It is the cheapest plan that holds nobody back, and is empty if there
+	// is none. [Advise] tries only [Today] if that is within its limits.
+	WithoutQuotas Choice `json:"withoutQuotas,omitempty"`
+
 	LargestKey *HotKey `json:"largestKey,omitempty"` // nil unless it needs a noticeable part of a consumer
 	// Generated is set for traffic that was not recorded. KeyMargin is then set too, unless the first plan is
 	// infeasible or a key of any size fits.
@@ -86,6 +90,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	a.Drain = nil
 	a.Oversized = nil
 	a.KeyMargin = nil
+	a.WithoutQuotas = ""
 }
 
 // planCodes are the findings that describe a plan, and not the traffic.
@@ -268,6 +273,12 @@ type Proposal struct {
 	HotKeys  []HotKey  `json:"hotKeys"`            // largest first
 	Fit      *Fit      `json:"fit,omitempty"`      // only for a table that is fitted to invented keys
 	Pools    []Pool    `json:"pools,omitempty"`    // only for PerTenant; the shared pool is first
+
+	// Quotas is set for [Quota] and [PerTenant]. The loads and the delay of the former are those of the admitted traffic. That
+	// plan is not ranked, so its Risk and Cost are 0, and null in JSON.
+	Quotas *metrics.Quotas `json:"quotas,omitempty"`
+	// UnthrottledRate is the peak of the other tenants together, if some are held back.
+	UnthrottledRate float64 `json:"unthrottledRate,omitempty"`
 }
 
 // proposalFields is a Proposal without its methods for JSON.
@@ -286,6 +297,12 @@ func (p Proposal) MarshalJSON() ([]byte, error) {
 			Imbalance        *float64 `json:"imbalance"`
 			Risk             *float64 `json:"risk"`
 			Cost             *float64 `json:"cost"`
+		}{proposalFields: proposalFields(p)}
+	} else if p.Choice == Quota {
+		fields = struct {
+			proposalFields
+			Risk *float64 `json:"risk"`
+			Cost *float64 `json:"cost"`
 		}{proposalFields: proposalFields(p)}
 	} else if p.NeedsSameHotKeys {
 		fields = struct {
@@ -393,7 +410,6 @@ type Pool struct {
 	Tenants    int            `json:"tenants"`         // number of tenants that use the pool
 	Partitions int            `json:"partitions"`      // length of the range; each partition has its own consumer
 	Rate       float64        `json:"rate"`            // peak of the largest tenant
-	Quota      float64        `json:"quota"`           // for each tenant
 }
 
 // A Window is the busiest period of a trace.

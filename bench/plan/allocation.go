@@ -15,20 +15,21 @@ import (
 // changing it.
 type allocation struct {
 	partitions int
-	consumers  int               // at most partitions
-	spare      bool              // one more consumer has no partition, and takes over from any other
-	threads    int               // per consumer, at least 1
-	shared     bool              // a share group; each of the threads is then a consumer of its own
-	keyless    bool              // producers send no key, so every partition gets the same load
-	overflow   *salting.Overflow // nil unless producers divert the excess of large keys
-	hashed     []int             // the partitions that any key can reach; the others belong to isolated keys or tenants
-	isolation  *isolation        // nil unless keys have partitions to themselves
-	table      []route           // routes for some keys of estimate.Top, largest first
-	fitting    *fitting          // nil unless the table is fitted to the loads of invented keys
-	tenants    *poolSet          // nil unless tenants have dedicated partitions
-	fixed      [][]int           // by key, its partitions under a deployed routing; nil while planning
-	deployed   *deploy.Plan      // that routing
-	named      *named            // nil unless invented keys have other names; see ranker.typical
+	consumers  int                 // at most partitions
+	spare      bool                // one more consumer has no partition, and takes over from any other
+	threads    int                 // per consumer, at least 1
+	shared     bool                // a share group; each of the threads is then a consumer of its own
+	keyless    bool                // producers send no key, so every partition gets the same load
+	overflow   *salting.Overflow   // nil unless producers divert the excess of large keys
+	hashed     []int               // the partitions that any key can reach; the others belong to isolated keys or tenants
+	isolation  *isolation          // nil unless keys have partitions to themselves
+	table      []route             // routes for some keys of estimate.Top, largest first
+	fitting    *fitting            // nil unless the table is fitted to the loads of invented keys
+	tenants    *poolSet            // nil unless tenants have dedicated partitions
+	quotas     *keyload.QuotaRates // nil unless tenants are limited; only quota.go applies them to the loads
+	fixed      [][]int             // by key, its partitions under a deployed routing; nil while planning
+	deployed   *deploy.Plan        // that routing
+	named      *named              // nil unless invented keys have other names; see ranker.typical
 }
 
 // A route divides the records of a key equally among partitions.

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -38,11 +39,15 @@ type Load struct {
 	Start  time.Time     // of the worst window; zero if the traffic has no times
 	Window time.Duration // 0 if the traffic has no times
 
+	// These tenants are above their quotas, largest first. The plan has accepted that for those in HeldBack, and with any in
+	// Outgrown the load does not fit. Utilisation and HottestRate are those of the admitted traffic.
+	HeldBack, Outgrown []metrics.TenantQuota `json:",omitempty"`
+
 	Findings []finding.Finding `json:"findings,omitempty"` // reasons to doubt these rates
 }
 
 // Apply calculates the load of the first plan under other traffic, in the way in which it was planned. It uses only
-// a.Demand, a.Window, a.Routing and the first plan's choice, consumers, threads, fit, containment and limit. It returns a
+// a.Demand, a.Window, a.Routing and the first plan's choice, consumers, threads, fit, containment, quotas and limit. It returns a
 // [*finding.FieldError] without a routing, as for an infeasible plan. The JSON of an Advice has none either; save it
 // separately for [deploy.Load].
 //
@@ -81,6 +86,9 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 	} else if p != whole {
 		result.HottestRate = p.written(alloc)
 	}
+	if alloc.quotas != nil {
+		p.applyQuotas(result, alloc, best)
+	}
 	if f, hidden := p.HiddenPeak(); hidden && !p.Measured {
 		if a.measured() { // The planner would not take a rate from these times either.
 			f.Severity = finding.Blocker
@@ -112,6 +120,10 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	if err != nil {
 		return 0, err
 	}
+	var admitted *throttled
+	if a.Plans[0].Quotas.HeldBack() != nil {
+		admitted = p.throttle(alloc)
+	}
 	// The other group shares only the topic and its producers with the plan. It is taken to have plain consumers.
 	alloc.shared = false
 	alloc.threads = 1
@@ -121,10 +133,15 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	}
 	limit := consumerRate * allowed * (1 + roundingSlack)
 	fewest := max(today, ceil(p.PeakRate()/limit))
+	busiest := p.busiestConsumer
+	if admitted != nil {
+		fewest = max(today, 1)
+		busiest = func(a allocation) float64 { return admitted.with(p.owners(a).group()).Utilisation }
+	}
 	// A bisection would not do: one more consumer changes the assignment, and can put two hot partitions together.
 	for n := min(fewest, alloc.partitions); n <= alloc.partitions; n++ {
 		alloc.consumers = n
-		if p.busiestConsumer(alloc) <= limit {
+		if busiest(alloc) <= limit {
 			return max(today, n), nil
 		}
 	}
@@ -170,6 +187,9 @@ func (a *Advice) savedDemand() Demand {
 	d.Base = nil
 	if a.Plans[0].Remedy() == NoKey { // Later records may then all be without a key.
 		d.Choice = NoKey
+	}
+	if a.Plans[0].Keeps == PerTenant { // Later records must have tenants.
+		d.Choice = PerTenant
 	}
 	return d
 }
@@ -230,7 +250,10 @@ func (a *Advice) allocation(p *planner) (allocation, error) {
 		alloc.shared = true
 		alloc.threads = max(1, best.Consumers/alloc.partitions)
 	}
-	return p.typical(alloc), nil
+	if cmp.Or(best.Keeps, best.Choice).LimitsTenants() {
+		alloc.quotas, err = p.demand.savedQuotas(a.Routing)
+	}
+	return p.typical(alloc), err
 }
 
 // measured reports whether the plan took its rate from the times of a trace.
@@ -292,20 +315,22 @@ func (r ranker) partitionLimit(a allocation) float64 {
 	return min(r.demand.consumerLimit()*float64(a.threads), r.demand.writeLimit())
 }
 
-// withinError reports whether every load is less than three standard deviations above its limit.
-func (r ranker) withinError(a allocation) bool {
+// nearLimit reports whether a rate is less than three standard deviations above its limit.
+func nearLimit(rate, variance, limit float64) bool {
 	// Chance alone takes a load three standard deviations above its mean about once in 740 samples. With two, a healthy
 	// topic at its limit would fail once in 44. With more, a real rise would be noticed later.
 	const deviations = 3
+	// Without the cap, a tiny sample would excuse any load.
+	deviation := min(math.Sqrt(max(0, variance)), weights.maxSamplingError*limit)
+	return rate <= limit*(1+roundingSlack)+deviations*deviation
+}
+
+// withinError reports whether sampling error can explain every load that is above its limit.
+func (r ranker) withinError(a allocation) bool {
 	d := r.demand
-	within := func(rate, variance, limit float64) bool {
-		// Without the cap, a tiny sample would excuse any load.
-		deviation := min(math.Sqrt(max(0, variance)), weights.maxSamplingError*limit)
-		return rate <= limit*(1+roundingSlack)+deviations*deviation
-	}
 	consumers, partitions := r.owners(a), a.eachPartition()
-	if !within(r.highestRate(a, consumers), r.busiestVariance(a, consumers), d.consumerLimit()*float64(a.threads)) ||
-		!within(r.highestRate(a, partitions), r.busiestVariance(a, partitions), r.partitionLimit(a)) {
+	if !nearLimit(r.highestRate(a, consumers), r.busiestVariance(a, consumers), d.consumerLimit()*float64(a.threads)) ||
+		!nearLimit(r.highestRate(a, partitions), r.busiestVariance(a, partitions), r.partitionLimit(a)) {
 		return false
 	}
 	// The variances above are for records. The load in bytes gets a fixed allowance instead.
@@ -317,7 +342,7 @@ func (r ranker) withinError(a allocation) bool {
 	}
 	// With threads, the consumer may have room while the thread of the largest key has none.
 	largest := r.LoadOf(r.Top[0].Key, r.Windows[floats.MaxIdx(r.Top[0].Rates)])
-	return within(r.busiestKey(a), largest.Variance, d.consumerLimit())
+	return nearLimit(r.busiestKey(a), largest.Variance, d.consumerLimit())
 }
 
 // busiestVariance returns the variance of the highest load of any owner, from one sample to another.

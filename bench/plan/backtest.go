@@ -49,6 +49,8 @@ func (p *planner) backtest(ctx context.Context, whole *remedy) *Backtest {
 	switch {
 	case p.before == nil, whole.candidate == nil, whole.flood != nil, whole.choice.treatsHotKeys() && len(p.before.Top) == 0:
 		return nil
+	case whole.choice == Quota: // A tenant that sends more later would be held back, which no utilisation shows.
+		return nil
 	case whole.choice == Today:
 		// Today's setup was not fitted to the trace, so there is nothing to size again.
 		return p.testLater(whole.allocation)

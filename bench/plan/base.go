@@ -53,8 +53,8 @@ func (a *Advice) Deployed() (Demand, error) {
 	// These two were requests for the earlier plan, and have been met. Kept, they would rule out every other remedy.
 	d.To = 0
 	d.Choice = ""
-	if remedy == PerTenant { // Quotas are a requirement, and no other remedy would bring them.
-		d.Choice = PerTenant
+	if c := cmp.Or(remedy, best.Choice); c.LimitsTenants() { // Quotas are a requirement, and no other remedy would bring them.
+		d.Choice = c
 	}
 	// To select a remedy was to accept what it does to the order of records.
 	d.AllowSalting = d.AllowSalting || remedy == Salted
@@ -67,7 +67,7 @@ func (a *Advice) Deployed() (Demand, error) {
 // that fails there is not called healthy here. The result is 0 if the rate is to come from the times of the traffic.
 func (a *Advice) LaterRate(t *traffic.Traffic, topic partition.Topic) float64 {
 	_, rate := a.laterRate(t, topic.Resized(0))
-	if rate == 0 || len(a.Plans) == 0 || a.Plans[0].Containment == nil {
+	if rate == 0 || len(a.Plans) == 0 || a.Plans[0].Containment == nil && a.Plans[0].UnthrottledRate == 0 {
 		return rate
 	}
 	// The other keys get the rate that they have in Apply. An error recurs when the caller plans.
@@ -173,11 +173,14 @@ func layoutToday(d *Demand, client *partition.Client, keys *partition.KeyTable) 
 	case d.Choice != "" && !d.canFollow(d.Choice):
 		return allocation{}, finding.Conflict("Demand.Choice", "Demand.Base", "remove one of them",
 			"after %s, a plan changes only the sizes", d.Base.Remedy)
-	case len(routing.Tenants) > 0 && !keys.HasTenants():
+	case d.Base.Remedy == PerTenant && !keys.HasTenants():
 		return allocation{}, finding.Invalid("Traffic.Tenants", "set it, or give Traffic.Keys tenants",
 			"the keys have no tenants")
 	}
 	a, err := deployed(routing, d.Partitions, keys)
+	if err == nil && d.Base.Remedy == PerTenant {
+		a.quotas, err = d.savedQuotas(routing)
+	}
 	a.fitting = d.Base.Fit.fitting(d.Base.Remedy, d, d.Partitions)
 	a.keyless = d.Base.Remedy == NoKey
 	a.shared = d.Base.Remedy == ShareGroup

@@ -133,7 +133,7 @@ func TestIsolatedKeysAreSimulatedInPlace(t *testing.T) {
 func TestDedicatedTenantHasGone(t *testing.T) {
 	first := advise(t, tenantKeys(t, 3000, 100, 100), plan.Demand{PeakRate: 3000, ConsumerRate: 1000, Choice: plan.PerTenant})
 	first.Routing.Partitions++
-	first.Routing.Tenants["gone"] = deploy.TenantPlan{Partitions: 1}
+	first.Routing.Tenants["gone"] = deploy.TenantPlan{Partitions: 1, Rate: 900, Burst: 90}
 	d, err := first.Deployed()
 	assert.NilError(t, err)
 	assert.Check(t, advise(t, tenantKeys(t, 3000, 100, 100), d).Find(plan.Today).Simulation != nil)

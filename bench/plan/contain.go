@@ -278,9 +278,14 @@ func (a *Advice) others(p *planner, alloc allocation) *planner {
 // anchored returns the planner for a later sample, at the scale at which the other keys have their planned rate.
 //
 // A sample is usually scaled to the planned peak. But most of that peak was the flood, which may since have grown, ended or
-// changed its key. The other keys would then seem to have shrunk, or to send all of the flood themselves.
+// changed its key. The other keys would then seem to have shrunk, or to send all of the flood themselves. The same
+// goes for a tenant that is held back, whose excess no longer reaches the topic.
 func (a *Advice) anchored(p *planner, alloc allocation) *planner {
-	c := a.Plans[0].Containment
+	best := a.Plans[0]
+	if others := p.notHeldBack(best.Quotas); len(others.Rows) > 0 && best.UnthrottledRate > 0 && !p.Measured {
+		return a.scaled(p, others, best.UnthrottledRate)
+	}
+	c := best.Containment
 	if c == nil || p.Measured {
 		return p
 	}
@@ -292,20 +297,26 @@ func (a *Advice) anchored(p *planner, alloc allocation) *planner {
 		if len(others.Rows) == 0 {
 			break
 		}
-		rate := c.OtherRate
-		if p.RecordedInTime() { // As in laterRate, the user may have chosen to scale a trace down.
-			stated := a.Demand.PeakRate
-			rate = max(rate, others.RecordedRate()*stated/max(stated, cmp.Or(a.Window, new(Window)).Rate))
-		}
-		const digits = 6 // An unchanged input then keeps the saved rate, despite rounding errors.
-		if factor := units.Round(rate/(others.Peak()*p.Scale), digits); factor != 1 {
-			d := *p.demand
-			d.PeakRate *= factor
-			p = p.forSample(p.Sample, d)
-		}
+		p = a.scaled(p, others, c.OtherRate)
 		for _, k := range p.Top[:p.KeysAbove(p.demand.consumerLimit())] {
 			floods[k.Key] = true
 		}
 	}
 	return p
+}
+
+// scaled returns a planner in which a part of the sample has its planned rate.
+func (a *Advice) scaled(p *planner, part keyload.Sample, rate float64) *planner {
+	if p.RecordedInTime() { // As in laterRate, the user may have chosen to scale a trace down.
+		stated := a.Demand.PeakRate
+		rate = max(rate, part.RecordedRate()*stated/max(stated, cmp.Or(a.Window, new(Window)).Rate))
+	}
+	const digits = 6 // An unchanged input then keeps the saved rate, despite rounding errors.
+	factor := units.Round(rate/(part.Peak()*p.Scale), digits)
+	if factor == 1 {
+		return p
+	}
+	d := *p.demand
+	d.PeakRate *= factor
+	return p.forSample(p.Sample, d)
 }

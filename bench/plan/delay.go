@@ -37,18 +37,10 @@ func (p *planner) delay(c *candidate) metrics.Delay {
 
 // delayedTenants counts the tenants under the names that the simulation of an allocation has.
 func (p *planner) delayedTenants(a allocation) *int {
-	routing := func(a allocation) *keyload.Routing {
-		if a.named == nil {
-			return p.routing(a)
-		}
-		a = p.forSimulation(a)
-		return p.Route(a.router(p.Digests), p.unkeyed(a))
-	}
 	others, hashed := p.otherKeys(), p.typical(p.unchanged(cmp.Or(p.demand.Partitions, a.partitions)))
 	others.Tenants = p.Tenants()
-	hashing := keyload.Setup{Routing: routing(hashed), Group: p.group(hashed)}
-	others.Noisy = []int{others.Tenants.Noisy(hashing, p.demand.Utilisation)}
-	return p.delayOf(others, a, routing(a)).DelayedTenants
+	others.Noisy = []int{others.Tenants.Noisy(p.simulatedSetup(hashed), p.demand.Utilisation)}
+	return p.delayOf(others, a, p.simulatedSetup(a).Routing).DelayedTenants
 }
 
 func (p *planner) delayOf(others keyload.Others, a allocation, routing *keyload.Routing) metrics.Delay {

@@ -257,7 +257,7 @@ func (d *Demand) consumerRates() (slowest, fastest float64) {
 // checkChoice rejects a selected remedy that contradicts the rest of the demand.
 func (d *Demand) checkChoice() error {
 	// To ignore either of two conflicting fields would answer another question than the user has asked.
-	keepsCount := d.Choice == Today || d.Choice == Consumers
+	keepsCount := d.Choice == Today || d.Choice == Consumers || d.Choice == Quota
 	switch {
 	case d.Choice != "" && !slices.Contains(Choices(), d.Choice):
 		return finding.Invalid("Demand.Choice", fmt.Sprint("use one of ", Choices()), "%q is unknown", d.Choice)
@@ -269,6 +269,12 @@ func (d *Demand) checkChoice() error {
 	case d.Choice == Partitions && d.To > 0 && d.To == d.Partitions:
 		return finding.Conflict("Demand.To", "Demand.Choice", "remove one of them",
 			"%s needs more than today's count", d.Choice)
+	case d.Choice == Quota && d.GrowthPerYear != 0:
+		return finding.Conflict("Demand.Choice", "Demand.GrowthPerYear", "remove one of them",
+			"quotas divide today's capacity, and add none for growth")
+	case d.Choice == Quota && d.deployedRemedy() != "":
+		return finding.Conflict("Demand.Choice", "Demand.Base", "remove the choice",
+			"quota is for plain hashing, but the deployed plan is %s", d.deployedRemedy())
 	case d.Choice == NoKey && d.Compacted:
 		return finding.Conflict("Demand.Choice", "Demand.Compacted", "remove one of them",
 			"a compacted topic rejects records without a key")

@@ -124,6 +124,7 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	// The protections for tenants are routers themselves, so the surge needs a topic with plain hashing.
 	if best.obstacle == "" && p.demand.remedyOf(best.choice) == "" {
 		surged = best.allocation
+		surged.quotas = nil
 	} else if best.obstacle == "" || p.isNew && proposal != nil {
 		surged = p.typical(proposal.withPlainHashing())
 	} else if p.isNew {

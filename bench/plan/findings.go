@@ -121,7 +121,7 @@ func contradiction(simulated *bench.Result, calculated float64) finding.Finding 
 
 // doubts lists the reasons to doubt the estimated rates.
 func (p *planner) doubts() []finding.Finding {
-	if p.Bucket > 0 && p.RecordedInTime() && p.demand.Choice == PerTenant { // A timeline lists no tenants.
+	if p.Bucket > 0 && p.RecordedInTime() && p.limitsTenants { // A timeline lists no tenants.
 		return finding.Merge(p.Doubts(), []finding.Finding{{Code: finding.HiddenBursts}})
 	}
 	return p.Doubts()

@@ -24,7 +24,7 @@
 //     partitioner that is not uniform (uniform.go). A throughput that was only measured limits the count (measured.go).
 //  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
 //     and recommends the cheapest feasible plan (remedy.go). If a key is too large for any, isolation may still protect
-//     the other keys (contain.go).
+//     the other keys (contain.go). Quotas come only on request (quota.go, quotarates.go).
 //  5. It describes the result (proposal.go, delay.go, findings.go, whatif.go, margin.go, switch.go, rollout.go, oldkey.go), and
 //     tests on the second half of a trace what the first half would have given (backtest.go).
 //     None of this changes the ranking.
@@ -121,8 +121,12 @@ func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	defer p.background.running.Wait()
 	defer cancel()
 
-	requested := *p.demand // The advice keeps the user's maximum, so that a stated throughput lifts the limit again.
-	requested.OldKey = nil // A later plan starts from the new key.
+	requested := *p.demand         // The advice keeps the user's maximum, so that a stated throughput lifts the limit again.
+	requested.OldKey = nil         // A later plan starts from the new key.
+	if requested.Choice == Quota { // The ranking then finds the plan that holds nobody back.
+		p.demand.Choice = ""
+		p.onlyToday = !review && requested.LatencyP99Seconds == 0 && p.withinLimit(p.judge(Today, p.today()))
+	}
 	if requested.LimitsCount() {
 		p.demand.MaxPartitions = p.justifiedCount(ctx)
 	}
@@ -140,6 +144,15 @@ func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 		}
 	}
 	best := p.recommend(remedies)
+	if requested.Choice == Quota {
+		if best.obstacle == "" {
+			p.withoutQuotas = best.choice
+		}
+		if best, err = p.quota(ctx); err != nil {
+			return nil, err
+		}
+		remedies = append(remedies, best)
+	}
 	for _, r := range remedies {
 		if r == best || review && r.simulated != nil { // Each back-test is another ranking, and only a review compares them.
 			r.backtest = p.backtest(ctx, r)
@@ -175,6 +188,10 @@ type planner struct {
 	namedLag   []float64              // of namedToday
 	idleP99    float64                // see Need.IdleP99Seconds
 	prospect   Prospect               // see Oversized.Isolation
+
+	limitsTenants bool   // the user has asked for quotas
+	onlyToday     bool   // quotas are for a topic that needs no other remedy, so the search for one is saved
+	withoutQuotas Choice // see Advice.WithoutQuotas
 }
 
 // newPlanner returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
@@ -195,7 +212,7 @@ func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner
 	switch client := p.client; {
 	case client.System != "Kafka":
 		return nil, finding.Invalid("Topic.Client", "use a Kafka client", "%s is for %s", client.Name, client.System)
-	case d.Choice == PerTenant && !in.Table.HasTenants():
+	case d.Choice.LimitsTenants() && !in.Table.HasTenants():
 		return nil, finding.Invalid("Traffic.Tenants", "set it, or give Traffic.Keys tenants", "the keys have no tenants")
 	case in.Table.Len() == 1 && in.Table.HasNull() && d.Choice != NoKey && d.deployedRemedy() != NoKey:
 		return nil, ErrNoKeys
@@ -235,6 +252,6 @@ func (p *planner) forSample(s keyload.Sample, d Demand) *planner {
 	r.layoutToday = p.layoutToday
 	return &planner{
 		ranker: r, client: p.client, gaps: p.gaps, background: &background{slots: make(chan struct{}, concurrentRuns)},
-		simulated: map[string]*simulation{},
+		simulated: map[string]*simulation{}, limitsTenants: d.Choice.LimitsTenants(),
 	}
 }

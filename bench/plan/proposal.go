@@ -24,7 +24,7 @@ import (
 // advice describes the remedies, with the best one first.
 func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, remedies []*remedy) (*Advice, error) {
 	d := p.demand
-	a := &Advice{Demand: requested, Need: d.need(), Oversized: p.oversized()}
+	a := &Advice{Demand: requested, Need: d.need(), Oversized: p.oversized(), WithoutQuotas: p.withoutQuotas}
 	a.Need.IdleP99Seconds = p.idleP99
 	for _, r := range remedies {
 		proposal := p.proposal(r)
@@ -43,7 +43,7 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 		a.Routing.InventedNames = a.Routing.InventedNames || a.Plans[0].ListsInventedKeys()
 		a.Brokers = p.brokers(best.allocation)
 	}
-	ordinary := best.obstacle == "" && best.flood == nil
+	ordinary := best.obstacle == "" && best.flood == nil && best.choice != Quota
 	if ordinary {
 		a.KeyMargin = p.keyMargin(best.candidate)
 		a.Need.EvenConsumers = p.evenConsumers(ctx, best.candidate)
@@ -148,23 +148,27 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	out.Poll = p.safePoll(a)
 	out.DecidedBy = p.decidedBy(r)
 	if !math.IsInf(d.writeRate(), 1) {
-		for _, rate := range slices.Backward(slices.Sorted(slices.Values(p.writeRates(a)))) {
+		for _, rate := range descending(p.writeRates(a)) {
 			out.WriteLoads = append(out.WriteLoads, rate/d.writeRate())
 		}
 		out.WriteUtilisation = &out.WriteLoads[0]
 	}
 	out.Loads = p.describeLoads(a)
-	out.Utilisation = out.Loads[0].Utilisation
 	out.UtilisationOneDown = p.utilisationOneDown(a)
+	if r.throttled != nil {
+		p.describeThrottled(out, a, r.throttled)
+	} else {
+		out.HottestRate = p.highestRate(a.forPartitions(), a.eachPartition())
+		out.Imbalance = metrics.OverMean(out.HottestRate, p.PeakRate(), a.partitions)
+		out.Delay = p.delay(r.candidate)
+	}
+	out.Utilisation = out.Loads[0].Utilisation
 	// The limit is rounded up, so that a plan above Demand.Utilisation passes a check on its own traffic.
 	const shown = 1000 // Near a limit, utilisations are shown to 0.1%, so a finer limit could not be told from the plan's own figure.
 	out.UtilisationLimit = max(d.Utilisation, float64(ceil(shown*max(out.Utilisation, r.written)))/shown)
-	out.HottestRate = p.highestRate(a.forPartitions(), a.eachPartition())
-	out.Imbalance = metrics.OverMean(out.HottestRate, p.PeakRate(), a.partitions)
 	if d.Partitions > 0 {
 		p.addSwitch(out, a)
 	}
-	out.Delay = p.delay(r.candidate)
 	for _, route := range a.table {
 		rank := slices.IndexFunc(p.Top, func(k keyload.TopKey) bool { return k.Key == route.key })
 		out.HotKeys = append(out.HotKeys, p.hotKey(route.key, p.Top[rank].Peak, route.partitions))
@@ -174,6 +178,7 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	}
 	if a.tenants != nil {
 		out.Pools = a.tenants.describe()
+		out.Quotas = p.throttle(a).Quotas
 	}
 	if r.flood != nil {
 		r.flood.describe(out, r.others)
@@ -336,15 +341,8 @@ func (p *planner) deployable(o allocation) *deploy.Plan {
 			plan.Isolated = deploy.IsolatedKeys(plan.Table)
 			plan.Table = nil
 		}
-	case o.tenants != nil:
-		plan.Tenants = map[string]deploy.TenantPlan{}
-		plan.QuotaBy = string(p.demand.By)
-		plan.Others = new(o.tenants.pools[0].wholeQuota())
-		for _, pool := range o.tenants.pools[1:] {
-			own := pool.wholeQuota()
-			own.Partitions = len(pool.partitions)
-			plan.Tenants[pool.tenant] = own
-		}
+	case o.quotas != nil:
+		p.saveQuotas(plan, o)
 	}
 	return plan
 }

@@ -8,13 +8,14 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // This file takes each remedy from a ranked candidate to a verdict. Arithmetic ranks thousands of candidates, but knows
 // nothing of queues, polls or locks. So the cheapest candidate of each remedy is then confirmed in a simulation.
 
-// A Choice is a kind of remedy. Any remedy after [Threads] may also have more consumers, threads or partitions.
+// A Choice is a kind of remedy. Any remedy after [Threads], except [Quota], may also have more consumers, threads or partitions.
 type Choice string
 
 // The choices.
@@ -30,6 +31,7 @@ const (
 	NoKey      Choice = "no-key"      // producers send a null key
 	ShareGroup Choice = "share-group" // several consumers read each partition (KIP-932)
 	PerTenant  Choice = "per-tenant"  // large tenants have dedicated partitions, and every tenant has a quota
+	Quota      Choice = "quota"       // every tenant has a quota, on today's topic and group
 )
 
 // NewKey is today's topic and group under another key. It follows from Demand.OldKey, and cannot be selected.
@@ -37,11 +39,14 @@ const NewKey Choice = "new-key"
 
 // Choices lists the choices that a demand can select. Of two plans with the same cost, the earlier one is recommended.
 func Choices() []Choice {
-	return []Choice{Today, Consumers, Threads, Partitions, Pinned, Isolated, Salted, Overflow, NoKey, ShareGroup, PerTenant}
+	return []Choice{Today, Consumers, Threads, Partitions, Pinned, Isolated, Salted, Overflow, NoKey, ShareGroup, PerTenant, Quota}
 }
 
 // Routes reports whether c needs a partitioner in every producer.
 func (c Choice) Routes() bool { return c.treatsHotKeys() || c == PerTenant }
+
+// LimitsTenants reports whether c needs a rate limiter for each tenant in every producer.
+func (c Choice) LimitsTenants() bool { return c == PerTenant || c == Quota }
 
 func (c Choice) treatsHotKeys() bool { return c.listsKeys() || c == Overflow }
 
@@ -67,6 +72,7 @@ const (
 	BreaksOrder  Obstacle = "breaks-order"   // it needs Demand.AllowReorder, or Demand.Unordered
 	TooSlow      Obstacle = "too-slow"       // it misses the latency target
 	Contradicted Obstacle = "contradicted"   // the simulation fails, although the arithmetic fits
+	Outgrown     Obstacle = "outgrown"       // it keeps deployed quotas that now hold a tenant back
 	Blocked      Obstacle = "blocked"        // Advice.Findings has a blocker
 )
 
@@ -83,6 +89,8 @@ type remedy struct {
 	// These are nil unless the remedy only contains an overload. others has its figures for the keys outside the flood.
 	flood  *flood
 	others *remedy
+
+	throttled *throttled // only for Quota
 }
 
 // choices lists the remedies that have any candidate for this topic and traffic.
@@ -92,7 +100,7 @@ func (p *planner) choices() []Choice {
 	// and not about capacity, so it competes only if the user asks for it.
 	d := p.demand
 	return slices.DeleteFunc(Choices(), func(c Choice) bool {
-		if !d.canFollow(c) {
+		if !d.canFollow(c) || p.onlyToday && c != Today {
 			return true
 		}
 		switch c {
@@ -108,6 +116,8 @@ func (p *planner) choices() []Choice {
 			return p.client.IgnoresKey() && d.Choice != NoKey
 		case PerTenant:
 			return d.Choice != PerTenant
+		case Quota: // See quota.go.
+			return true
 		case Pinned, Isolated, Salted:
 			// A list of keys that have expired balances only the past. The trials give such a list the risk of plain
 			// hashing, but the list could still win by its utilisation.
@@ -231,6 +241,9 @@ func (p *planner) size(ctx context.Context, choice Choice) *remedy {
 	r := &remedy{choice: choice, ceiling: p.ceiling, obstacle: p.forbids(choice)}
 	r.candidate = p.cheapest(ctx, choice, math.Inf(1))
 	if r.candidate != nil {
+		if d.keeps(choice) == PerTenant && p.throttle(r.allocation).Quotas.HeldBack() != nil {
+			r.obstacle = cmp.Or(r.obstacle, Outgrown)
+		}
 		return r
 	}
 	r.obstacle = p.whyNoSize(choice)
@@ -343,6 +356,9 @@ func (p *planner) keepsOrder(c Choice) bool {
 	// Pools are selected by tenant, so a key that two tenants use is on two partitions. A client that ignores keys has
 	// never kept their order.
 	sharedKeys := c == PerTenant && finding.Has(p.tenantFindings(), finding.SharedKeys)
+	if c == Quota { // One tenant's record can wait, and be overtaken by that of another tenant.
+		sharedKeys = finding.Has(traffic.KeyFindings(p.Table), finding.SharedKeys)
+	}
 	return !p.demand.remedyOf(c).Reorders() && !sharedKeys && !p.client.IgnoresKey()
 }
 

@@ -108,7 +108,7 @@ func (a allocation) id(seed uint64) string {
 	}
 	name := cmp.Or(a.named, &named{Naming: naming.Naming{Index: -1}}).Index
 	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.isolates(), a.table, a.overflow,
-		a.deployed != nil, pools, name, seed)
+		a.deployed != nil, a.quotas != nil, pools, name, seed)
 }
 
 // A background runs simulations while the planner goes on. They share only the traffic, which none of them changes, so
@@ -261,8 +261,10 @@ func (p *planner) setStrategy(e *bench.Experiment, a allocation) {
 		s = &strategy.Salted{Chosen: true, Table: tableIn(&e.Topic, routing.Table)}
 	case routing.Table != nil:
 		s = &strategy.Pinned{Table: tableIn(&e.Topic, routing.Table)}
-	case len(routing.Tenants) > 0:
-		s = tenantStrategy(routing.Tenants)
+	case routing.Routes():
+		s = &strategy.PerTenant{Pools: poolsOf(routing.Tenants), Sharing: strategy.Sharing{Quota: p.demand.quotaStrategy(a.quotas)}}
+	case a.quotas != nil:
+		s = p.demand.quotaStrategy(a.quotas)
 	}
 	e.Strategies = []strategy.Strategy{s}
 }
@@ -285,7 +287,7 @@ func withRouted(t *traffic.Traffic, routing *deploy.Plan) *traffic.Traffic {
 		delete(missing, string(t.Keys.Key(key)))
 	}
 	tenants := slices.DeleteFunc(slices.Sorted(maps.Keys(routing.Tenants)), func(name string) bool {
-		return slices.Contains(t.Keys.TenantNames(), name)
+		return routing.Tenants[name].Partitions == 0 || slices.Contains(t.Keys.TenantNames(), name)
 	})
 	if len(missing)+len(tenants) == 0 {
 		return t
@@ -323,13 +325,13 @@ func tableIn(topic *partition.Topic, planned salting.Table) salting.Table {
 	return table
 }
 
-// tenantStrategy gives each tenant its own partitions. The quotas, which are at least each tenant's planned peak, are
-// not simulated.
-func tenantStrategy(tenants map[string]deploy.TenantPlan) *strategy.PerTenant {
-	s := new(strategy.PerTenant)
+// poolsOf lists the tenants that have partitions of their own.
+func poolsOf(tenants map[string]deploy.TenantPlan) (pools []strategy.Pool) {
 	for _, name := range slices.Sorted(maps.Keys(tenants)) {
-		selection := strategy.TenantSelection{Tenants: []partition.Name{partition.TenantName(name)}}
-		s.Pools = append(s.Pools, strategy.Pool{TenantSelection: selection, Partitions: tenants[name].Partitions})
+		if n := tenants[name].Partitions; n > 0 {
+			selection := strategy.TenantSelection{Tenants: []partition.Name{partition.TenantName(name)}}
+			pools = append(pools, strategy.Pool{TenantSelection: selection, Partitions: n})
+		}
 	}
-	return s
+	return pools
 }

@@ -157,7 +157,7 @@ func TestQuietKeysAndTenantsOfARoutingAreAdded(t *testing.T) {
 	routing := deployedTable(Pinned, 4, 1).Routing
 	present := keysWith(t, 1, 2)
 	assert.Check(t, withRouted(present, routing) == present)
-	routing.Tenants = map[string]deploy.TenantPlan{"a": {}, "x": {}, "y": {}}
+	routing.Tenants = map[string]deploy.TenantPlan{"a": {Partitions: 1}, "x": {Partitions: 1}, "y": {Partitions: 1}, "shares": {Rate: 1}}
 	keys := withRouted(listOf(t, entry{keyAt(1), 5, 50, "a"}), routing).Keys
 	records, size := keys.Total()
 	assert.DeepEqual(t, []int64{int64(keys.Len()), records, size}, []int64{4, 5, 50})

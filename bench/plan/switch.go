@@ -142,6 +142,9 @@ func (p *planner) addSwitch(out *Proposal, a allocation) {
 		lag = append(lag, float64(p.demand.Lag.Records[at]))
 	}
 	cost := p.switchCost(a, lag)
+	if out.Quotas.HeldBack() != nil {
+		cost = cost.DrainingAt(p.throttle(a).relieved())
+	}
 	if s := out.Simulation; out.Choice == Overflow && s != nil && s.KeysMovedShare != nil { // A run diverts further keys.
 		cost.KeysMoved = max(cost.KeysMoved, *s.KeysMovedShare)
 		cost.RecordsMoved = max(cost.RecordsMoved, s.SplitShare)

@@ -5,18 +5,16 @@ import (
 	"context"
 	"iter"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // This file sizes the remedy [PerTenant]. Its aim is that no tenant can delay another, which takes two things. A large
-// tenant gets partitions and consumers of its own. The small tenants share the rest, and each has a quota that fits
-// into the spare capacity there.
+// tenant gets partitions and consumers of its own. The small tenants share the rest, and every tenant gets a quota
+// that fits into the spare capacity of its consumers.
 
 // A poolSet divides the partitions into pools. The first is shared, and each other belongs to one tenant.
 type poolSet struct {
@@ -30,7 +28,6 @@ type pool struct {
 	tenants    int     // number of tenants in the pool
 	peak       float64 // highest rate of any one tenant
 	partitions []int
-	quota      float64 // per tenant
 }
 
 // tenantPools gives each large tenant a pool, in order of name. The limit is the rate that one partition may receive.
@@ -112,36 +109,29 @@ func (r ranker) perTenant(ctx context.Context) *candidate {
 	if total > cmp.Or(d.MaxConsumers, total) {
 		return nil
 	}
+	// A surge must also stay below the write limit, and here a partition receives what its consumer does.
+	slowest := r.with(func(d *Demand) { d.ConsumerRate = min(d.ConsumerRate, d.writeRate()) })
+	a.quotas = ratesOf(slowest.quotasOn(a).Quotas)
 	return &candidate{
 		choice: PerTenant, allocation: a, utilisation: r.utilisation(a), written: r.writeUtilisation(a), risk: 1 - safe,
 	}
 }
 
-// size returns the cheapest of the counts at which the pool has room for its quotas, or nil. It also sets the quota.
-//
-// A large tenant's quota is the capacity of its partitions. A small tenant's quota is the spare capacity of the
-// busiest shared partition, so it does no harm even if all its records have one key.
+// size returns the cheapest of the counts at which the pool has room for its quotas, or nil.
 func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []int, poolOf []*pool) (best *candidate) {
 	// The pool gets an estimate of its own, because its worst windows can be others than those of the topic.
 	s := whole.Only(func(key int) bool { return poolOf[key] == o })
 	if len(counts) == 0 {
 		return nil
 	} else if len(s.Rows) == 0 {
-		o.quota = limit
 		return &candidate{allocation: keyHash(counts[0])}
 	}
 	alone := *whole.demand // The pool is ranked like a new topic with plain consumers.
 	alone.Partitions = 0
 	alone.PerThread = false
 	r := newRanker(newEstimate(s, whole.Scale, limit, alone.MaxNamings), &alone)
-	r.isNew = false // Each partition of a pool has its own consumer, so there is no group to select.
-	// The usable rate leaves room for the quota. A large tenant must be able to grow by TenantRoom. In the shared pool,
-	// the largest tenant must be able to send its whole quota to the busiest partition, on top of the usual load.
-	usable := limit / strategy.TenantRoom
-	if o.tenant == "" {
-		usable = limit - strategy.TenantRoom*o.peak
-	}
-	usable *= 1 + roundingSlack
+	r.isNew = false                                             // Each partition of a pool has its own consumer, so there is no group to select.
+	usable := limit / strategy.TenantRoom * (1 + roundingSlack) // Every tenant can then grow within its quota.
 	for _, n := range counts {
 		a := keyHash(n)
 		if best != nil && r.costs(&candidate{allocation: a}).Running >= best.cost || ctx.Err() != nil {
@@ -155,36 +145,18 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 			best = c
 		}
 	}
-	if best == nil {
-		return nil
-	}
-	busiest := r.busiestConsumer(best.allocation)
-	if o.tenant == "" {
-		o.quota = limit - busiest
-	} else {
-		// At this rate, the tenant's busiest partition reaches the limit, if its keys keep their shares.
-		o.quota = o.peak * limit / busiest
-	}
 	return best
 }
 
-// describe returns the pools for the advice. It reports the quota as the whole number that the plan file has, so that
-// the two agree.
+// describe returns the pools for the advice.
 func (t *poolSet) describe() (pools []Pool) {
 	for _, o := range t.pools {
 		pools = append(pools, Pool{
 			Tenant: partition.TenantName(o.tenant), Tenants: o.tenants, Partitions: len(o.partitions),
-			Rate: o.peak, Quota: float64(o.wholeQuota().Rate),
+			Rate: o.peak,
 		})
 	}
 	return pools
-}
-
-// wholeQuota returns the quota as an integer, with one second of burst.
-func (o *pool) wholeQuota() deploy.TenantPlan {
-	// Rounding down keeps the quota within the capacity, but must not throttle traffic that the tenant already sends.
-	rate := int64(max(1, math.Floor(o.quota), math.Ceil(o.peak)))
-	return deploy.TenantPlan{Rate: float64(rate), Burst: rate}
 }
 
 // sizes yields numbers from lower to upper, inclusive. Each step is 1/divisor of the number, and at least 1. So a

@@ -23,45 +23,43 @@ func withTenants(t *testing.T) *traffic.Traffic {
 func TestPoolsOfTenants(t *testing.T) {
 	p := plannerOf(t, Demand{PeakRate: 100, Partitions: 3, ConsumerRate: 101}, withTenants(t))
 	c := p.perTenant(t.Context())
-	// The limit is 80.8/s. The shared partition has 20/s, and the large tenant can double.
+	// A surge may take a consumer to 90.9/s. The busiest have 40/s, so the default is 50.9/s.
 	want := []Pool{
-		{Tenants: 2, Partitions: 1, Rate: 10, Quota: 60},
-		{Tenant: partition.TenantName("big"), Tenants: 1, Partitions: 2, Rate: 80, Quota: 161},
+		{Tenants: 2, Partitions: 1, Rate: 10},
+		{Tenant: partition.TenantName("big"), Tenants: 1, Partitions: 2, Rate: 80},
 	}
 	assert.DeepEqual(t, c.tenants.describe(), want, rounding)
 	assert.DeepEqual(t, p.partitionRates(c.allocation)[0], []float64{20, 40, 40}, rounding)
 	assert.DeepEqual(t, []any{c.utilisation, c.risk, c.hashed}, []any{40.0 / 101, 0.0, []int{0}}, rounding)
 	routing := p.deployable(c.allocation)
-	assert.DeepEqual(t, routing.Tenants, map[string]deploy.TenantPlan{"big": {Partitions: 2, Rate: 161, Burst: 161}}, rounding)
-	assert.DeepEqual(t, []any{*routing.Others, routing.QuotaBy}, []any{deploy.TenantPlan{Rate: 60, Burst: 60}, "records"}, rounding)
-	assert.Equal(t, strategy.Label(experimentOf(t, p, c.allocation).Strategies[0]), "per-tenant, 2 partitions")
+	assert.DeepEqual(t, routing.Tenants, map[string]deploy.TenantPlan{"big": {Partitions: 2, Rate: 181, Burst: 18}}, rounding)
+	assert.DeepEqual(t, []any{*routing.Others, routing.QuotaBy}, []any{deploy.TenantPlan{Rate: 50.9, Burst: 5}, "records"}, rounding)
+	assert.Equal(t, strategy.Label(experimentOf(t, p, c.allocation).Strategies[0]), "per-tenant, 2 partitions, quota")
 
 	for d, want := range map[Demand]string{
 		{}: "6 / 6 × 1", {Partitions: 1}: "3 / 3 × 1", {Partitions: 2}: "4 / 4 × 1", {To: 5}: "5 / 5 × 1",
 		{To: 2}: "none", {MaxPartitions: 5}: "none", {MaxConsumers: 5}: "none", {ConsumerRate: 59}: "none",
 		{Partitions: 1, ConsumerRate: 121}: "2 / 2 × 1",
-		{Partitions: 1, ConsumerRate: 201}: "2 / 2 × 1", // All share, and 55 + 1.2 × 80 is within the limit.
-		{Partitions: 1, ConsumerRate: 246}: "1 / 1 × 1",
+		{Partitions: 1, ConsumerRate: 201}: "1 / 1 × 1", // All share, and 1.2 × 100 is within the limit.
 	} {
 		d.PeakRate = 100
 		assert.Equal(t, sizeOf(plannerOf(t, d, withTenants(t)).perTenant(t.Context())), want)
 	}
 	// The two large keys meet in half of the trials that rename them.
 	assert.Check(t, scalar.EqualWithinAbs(plannerOf(t, Demand{PeakRate: 100, Partitions: 1, ConsumerRate: 70}, withTenants(t)).perTenant(t.Context()).risk, 0.25, 0.05))
-	assert.DeepEqual(t, []int64{(&pool{quota: 2.9, peak: 2.1}).wholeQuota().Rate, new(pool).wholeQuota().Rate}, []int64{3, 1})
 	assert.DeepEqual(t, slices.Collect(sizes(6, 17, 4)), []int{6, 7, 8, 10, 12, 15, 17})
 }
 
 func TestPoolsFromATimeline(t *testing.T) {
 	// The tenants peak at 25/s and 5/s.
 	c := plannerOf(t, Demand{Partitions: 1, ConsumerRate: 50}, bucketed(t, 60)).perTenant(t.Context())
-	shared, own := c.tenants.pools[0], c.tenants.pools[1]
-	assert.Check(t, scalar.EqualWithinRel(shared.quota, 40-5, 0.01), shared.quota)
+	own := c.tenants.pools[1]
+	assert.Check(t, scalar.EqualWithinRel(c.quotas.Default, 45-25, 0.01), c.quotas)
 	assert.Check(t, scalar.EqualWithinRel(own.peak, 25, 0.01), own.peak)
-	assert.Check(t, scalar.EqualWithinRel(own.quota, 40, 0.01), own.quota)
+	assert.Check(t, scalar.EqualWithinRel(c.quotas.Listed[own.tenant], 45, 0.01), c.quotas)
 
 	c = plannerOf(t, Demand{PeakRate: 50, Partitions: 1}, listOf(t, entry{keyAt(0), 1e6, 0, "only"})).perTenant(t.Context())
-	assert.DeepEqual(t, c.tenants.describe()[0], Pool{Partitions: 1, Quota: 80}, rounding)
+	assert.DeepEqual(t, c.tenants.describe()[0], Pool{Partitions: 1}, rounding)
 }
 
 func TestSharedPoolRoundsTheCountUp(t *testing.T) {

@@ -37,8 +37,7 @@ func tenantKeys(t testing.TB, records ...int64) *partition.KeyTable {
 	return keys
 }
 
-// Under the deployed plan, no partition may exceed its limit, even if a small tenant sends its
-// whole quota to one partition.
+// Under the deployed plan, no partition may exceed its limit, or 90% if an unlisted tenant sends its whole quota there.
 func TestAdviseTenants(t *testing.T) {
 	seeds := uint64(20)
 	if testmode.Quick() {
@@ -87,12 +86,12 @@ func TestAdviseTenants(t *testing.T) {
 		for _, own := range file.Tenants {
 			shared -= own.Partitions
 		}
-		if noisy := slices.Max(loads[:shared]) + float64(file.Others.Rate); noisy > upper {
+		if noisy := slices.Max(loads[:shared]) + file.Others.Rate; noisy > upper*90/80 {
 			t.Errorf("a small tenant can raise a partition's load to %g", noisy)
 		}
 		for tenant, n := range records {
 			name := fmt.Sprint("tenant-", tenant)
-			if quota, limited := file.Quota(name); !limited || quota.Rate < n*12/10 {
+			if quota, limited := file.Quota(name); !limited || quota.Rate < float64(n*12/10) {
 				t.Errorf("%s sends %d/s but has quota %+v", name, n, quota)
 			}
 			if own := file.Tenants[name]; (own.Partitions > 0) != (n >= 1000) {

@@ -100,6 +100,9 @@ func (p *planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
 	d := p.demand
 	refused := best.obstacle != ""
 	grows := func(c *candidate) bool { return d.To == 0 && p.grows(c) }
+	if best.choice == Quota { // It has only one size.
+		return nil, nil
+	}
 	// A plan that failed in its simulation already names its cause.
 	if !refused && !grows(best.candidate) || best.obstacle == TooSlow || best.obstacle == Contradicted {
 		return nil, nil

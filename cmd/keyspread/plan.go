@@ -96,7 +96,7 @@ func limitFlags(r *runner, d *plan.Demand) {
 		"most threads per consumer, with --processing-time").def(plan.DefaultMaxThreads)
 	r.boolFlag(&d.AllowReorder, "allow-reorder", "allow salting, and overflow, which may reorder any key")
 	bind(r, &d.Choice, oneOf(plan.Choices()...), "choice NAME",
-		"select a remedy from the table instead of the recommendation")
+		"select a remedy from the table, or quota or per-tenant")
 }
 
 func (o *planOptions) brokerFlags(r *runner) {
@@ -161,8 +161,10 @@ func (o *planOptions) inheritBase(r *runner) error {
 	if o.Mean != "" || !r.isSet("rate") { // A stated peak says nothing about the mean.
 		d.PeakFactor = base.PeakFactor
 	}
-	inherit(r, &d.GrowthPerYear, base.GrowthPerYear, "growth")
-	inherit(r, &d.HorizonYears, base.HorizonYears, "growth")
+	if d.Choice != plan.Quota { // Quotas are for today's rate.
+		inherit(r, &d.GrowthPerYear, base.GrowthPerYear, "growth")
+		inherit(r, &d.HorizonYears, base.HorizonYears, "growth")
+	}
 	inherit(r, &d.Compacted, base.Compacted, "compacted")
 	inherit(r, &d.Joined, base.Joined || d.Joined, "joined")
 	inherit(r, &d.Utilisation, base.Utilisation, "utilisation")

@@ -29,6 +29,7 @@ func TestSimulateGivesThePlansFigures(t *testing.T) {
 		"slow polls":   "uniform,keys=5000 -p 24 --rate 0.5/s --processing-time 30s",
 		"no input":     "--rate 20MB/s --consumer-rate 5MB/s --growth 30%/y --horizon 2y",
 		"tenants":      "example:flights --rate 5000/s --consumer-rate 400/s --choice per-tenant",
+		"quotas":       "example:flights -p 12 --rate 5000/s --consumer-rate 400/s --choice quota",
 		"integer keys": "ids.csv --key-encoding int64 --rate 900/s --consumer-rate 200/s --choice salted",
 		"trace":        "trace.csv -p 6 --consumer-rate 50/s --allow-reorder",
 		"scaled trace": "trace.csv -p 6 --rate 5000/s --consumer-rate 1500/s --choice pinned",

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
@@ -290,6 +291,8 @@ func (c *Contract) readPlan(text []byte) error {
 			UtilisationLimit                                 float64
 			Fit                                              *plan.Fit
 			Containment                                      *plan.Containment
+			Quotas                                           *metrics.Quotas
+			UnthrottledRate                                  float64
 		}
 	}
 	if err := json.Unmarshal(text, &file); err != nil {
@@ -316,7 +319,7 @@ func (c *Contract) readPlan(text []byte) error {
 	saved := file.Plans[0]
 	best := &plan.Proposal{
 		Choice: saved.Choice, Keeps: saved.Keeps, UtilisationLimit: saved.UtilisationLimit, Headroom: saved.Headroom,
-		Fit: saved.Fit, Containment: saved.Containment,
+		Fit: saved.Fit, Containment: saved.Containment, Quotas: saved.Quotas, UnthrottledRate: saved.UnthrottledRate,
 		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads, ThreadsToday: saved.ThreadsToday,
 	}
 	c.advice = &plan.Advice{

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -66,9 +67,15 @@ func (k *checker) utilisation() *RuleResult {
 	r := k.result(RuleUtilisation, Share)
 	a := *k.advice
 	a.Routing = k.routing(k.checked.Partitions)
+	if saved := k.advice.Routing; k.Routing == nil { // Quotas alone are no routing.
+		a.Routing.Tenants, a.Routing.Others, a.Routing.QuotaBy = saved.Tenants, saved.Others, saved.QuotaBy
+	}
 	load, err := a.Apply(k.traffic, k.checked)
 	if invalid, ok := errors.AsType[*finding.FieldError](err); ok { // Its field is not one of the contract.
 		err = errors.New(invalid.Problem)
+		if invalid.Field == "Traffic.Tenants" {
+			err = fmt.Errorf("%w; name their field with --tenant", err)
+		}
 	}
 	if err != nil {
 		r.Message = fmt.Sprintf("The utilisation cannot be calculated: %v.", err)
@@ -96,11 +103,13 @@ func (k *checker) utilisation() *RuleResult {
 	switch {
 	case load.Fits && !r.Passed:
 		r.Message += " Sampling error can explain the excess."
-	case !load.Fits && r.Passed:
+	case !load.Fits && r.Passed && load.Outgrown == nil:
 		r.Message += fmt.Sprintf(" But a partition receives %s, and its limit is %s.",
 			rate(load.HottestRate), rate(load.PartitionLimit))
 	}
 	r.Passed = load.Fits
+	r.mentionTenants(load.Outgrown, "has outgrown its quota of", rate)
+	r.mentionTenants(load.HeldBack, "is held back as planned, to", rate)
 	if k.scan != nil || best.ConsumersToday > 0 { // The group that runs may be another.
 		group := units.Plural(best.Consumers, "consumer")
 		if best.Threads > 1 {
@@ -112,7 +121,7 @@ func (k *checker) utilisation() *RuleResult {
 		r.Message += fmt.Sprintf(" The %d to start with are enough only up to %s.", best.ConsumersToday,
 			rate(units.Round(best.Headroom.TodayRate, 3)))
 	}
-	if load.Window > 0 {
+	if load.Window > 0 && load.HeldBack == nil && load.Outgrown == nil { // The window is the worst one without quotas.
 		r.Message += fmt.Sprintf(" That is %s.", describeWindow(load.Start, load.Window.Seconds()))
 	}
 	if load.Scaled {
@@ -128,6 +137,18 @@ func (k *checker) utilisation() *RuleResult {
 		}
 	}
 	return r
+}
+
+// mentionTenants names the largest of some tenants that are above their quotas.
+func (r *RuleResult) mentionTenants(tenants []metrics.TenantQuota, verb string, rate func(float64) string) {
+	const most = 3 // Each takes about a line.
+	for _, t := range tenants[:min(most, len(tenants))] {
+		r.mention(" Tenant ", t.Tenant)
+		r.Message += fmt.Sprintf(" sends %s, and %s %s.", rate(t.Peak), verb, rate(t.Rate))
+	}
+	if more := len(tenants) - most; more > 0 {
+		r.Message += fmt.Sprintf(" The same goes for %s.", units.Plural(more, "more tenant"))
+	}
 }
 
 func describeWindow(start time.Time, seconds float64) string {

@@ -86,6 +86,7 @@ var cases = map[string]struct {
 	"contained":  {hotKey, plan.Demand{Partitions: 6, Consumers: 3, PeakRate: 300, ConsumerRate: 100, Choice: plan.Isolated}},
 	"burst":      {minutes, plan.Demand{Partitions: 3, Consumers: 1, ConsumerRate: 15}},
 	"tenants":    {tenantKeys, plan.Demand{Partitions: 4, PeakRate: 100, ConsumerRate: 80}},
+	"quota":      {tenantKeys, plan.Demand{Partitions: 4, PeakRate: 300, ConsumerRate: 80, Choice: plan.Quota}},
 	"per-tenant": {tenantKeys, plan.Demand{Partitions: 4, PeakRate: 100, ConsumerRate: 80, Choice: plan.PerTenant}},
 	"live":       {liveTopic, plan.Demand{}},
 	"invented":   {"keys=60,top-key=40%", plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100, Choice: plan.Salted}},

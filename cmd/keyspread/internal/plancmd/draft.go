@@ -8,7 +8,6 @@ import (
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -116,7 +115,7 @@ func (o *Draft) readKeys(ctx context.Context) error {
 	if o.Demand.AssumeEvenLoad {
 		o.topic = o.Settings.Topic()
 		o.Name = cmp.Or(o.Name, "topic")
-		if o.Demand.Choice == plan.PerTenant {
+		if o.Demand.Choice.LimitsTenants() {
 			return exit.Usagef("--choice %s needs keys with tenants; give an INPUT, and name its field with --tenant", o.Demand.Choice)
 		}
 		if o.Settings.Encoding != nil || o.Source.Files.Coverage > 0 || o.Flags.Peak != "" {

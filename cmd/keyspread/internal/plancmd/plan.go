@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -61,6 +62,9 @@ func (o *Request) Prepare(ctx context.Context) error {
 	}
 	if o.OrderedBy != "" && d.Choice.IgnoresOrder() {
 		return exit.Usagef("--choice %s keeps no order, but --ordered-by %s needs it; remove one of them", d.Choice, o.OrderedBy)
+	}
+	if d.Choice == plan.Quota && len(o.Keys) > 1 {
+		return exit.Usagef("--choice quota keeps today's key; give only that one with --key")
 	}
 	if consumer, _ := partition.LookupLibrary(o.ConsumerAlias); consumer != nil {
 		d.ConsumerClient = consumer.Name
@@ -203,8 +207,10 @@ func (o *Request) checkTimeColumn(ctx context.Context, advice *plan.Advice) erro
 // sameAdvice reports whether two plans ask for the same change, or both fail for the same reason.
 func sameAdvice(a, b *plan.Proposal) bool {
 	sameKey := func(x, y plan.HotKey) bool { return x.Key == y.Key }
+	sameTenant := func(x, y metrics.TenantQuota) bool { return x.Tenant == y.Tenant }
 	return a.Obstacle == b.Obstacle && a.Choice == b.Choice && a.Partitions == b.Partitions &&
-		a.Consumers == b.Consumers && a.Threads == b.Threads && slices.EqualFunc(a.HotKeys, b.HotKeys, sameKey)
+		a.Consumers == b.Consumers && a.Threads == b.Threads && slices.EqualFunc(a.HotKeys, b.HotKeys, sameKey) &&
+		slices.EqualFunc(a.Quotas.HeldBack(), b.Quotas.HeldBack(), sameTenant)
 }
 
 // checkBytes warns if a plan in records overlooks that hashing spreads the bytes much less evenly.
@@ -247,7 +253,7 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 		file.Site = o.site(a, false) // A refusal can have the steps to a new topic.
 		return file, nil
 	}
-	if remedy := best.Remedy(); o.Redacted && remedy.Routes() && remedy != plan.Overflow {
+	if remedy := best.Remedy(); o.Redacted && (remedy.Routes() && remedy != plan.Overflow || best.Quotas != nil) {
 		a.Routing = nil // Pseudonyms route no records, and the limits need the routing.
 	} else {
 		file.Plan = a.Routing
@@ -337,6 +343,9 @@ func (o *Request) lacksOnlyTime() bool {
 func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
 	if o.OnePlan {
 		return nil, exit.Usagef("steps and charts are for one plan; " + demand.GiveRate)
+	}
+	if o.Demand.Choice == plan.Quota { // Every row would fit, by holding back more.
+		return nil, exit.Usagef("quotas divide what the consumers can do; " + demand.GiveRate)
 	}
 	o.Demand.PerThread = true
 	o.Demand.ConsumerRate = 1 / typicalTimes[0].Seconds()

@@ -52,7 +52,7 @@ func ShortReview(page *ReviewPage) *reports.Document {
 	remedies.Tables = remedies.Tables[:1]
 	// The evidence shows why the plan works and, if there is room, the cause.
 	reason := v.capacityChart()
-	if v.best.Choice == plan.PerTenant {
+	if v.best.Choice.LimitsTenants() {
 		reason = v.tenantChart()
 	} else if v.Today == nil { // The opening has the capacity.
 		reason = v.comparisonChart()
@@ -192,6 +192,7 @@ var remedyGlosses = map[plan.Choice]string{
 	plan.Partitions: "plain hashing", plan.Pinned: "place hot keys by load", plan.Isolated: "one partition per hot key",
 	plan.Salted: "with chosen salts", plan.Overflow: "divert a partition's excess", plan.NoKey: "send a null key",
 	plan.ShareGroup: "share each partition", plan.PerTenant: "separate the tenants", plan.NewKey: "change only the key",
+	plan.Quota: "limit each tenant",
 }
 
 // reviewTable is like the table of remedies in the terminal.
@@ -225,9 +226,9 @@ func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
 }
 
 // rescale says how a figure of a plan follows the rates. The overflow router reacts to them, so its loads are not
-// proportional. A plan that contains an overload is not judged by its busiest consumer.
+// proportional. A plan that contains an overload is not judged by its busiest consumer, and quotas hold for one rate.
 func rescale(p *plan.Proposal, figure reports.Figure) *reports.Rescale {
-	if p.Consumers == 0 || p.Remedy() == plan.Overflow || p.Containment != nil || figure == reports.NeedsRun {
+	if p.Consumers == 0 || p.Remedy() == plan.Overflow || p.Containment != nil || p.Choice == plan.Quota || figure == reports.NeedsRun {
 		return &reports.Rescale{Shows: reports.NeedsRun}
 	}
 	return &reports.Rescale{Shows: figure, Consumer: p.Utilisation, Write: written(p)}
@@ -253,6 +254,7 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 	if p.Containment != nil {
 		lasts.Gloss = "of the other keys"
 	}
+	lasts = lasts.If(p.Quotas.HeldBack() == nil)
 	size := topicAndGroup(p.Partitions, p, v.Today != nil && v.Window != nil) // The churn and the back-test need the room.
 	return slices.Concat(reports.Row{follows(reports.Utilisation, busiest)}, size, reports.Row{
 		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, riskCell(p)),

@@ -47,7 +47,7 @@ func (v planView) capacityChart() *reports.Chart {
 	}
 	c.Marks = v.capacityMarks()
 	v.addLevels(c, highest)
-	if p := v.best; p.Feasible {
+	if p := v.best; p.Feasible && p.Quotas.HeldBack() == nil {
 		c.Subtitle += fmt.Sprintf(" With its own group and placement, the plan reaches the limit at %s.", v.roughRate(p.Headroom.Rate))
 	}
 	return c

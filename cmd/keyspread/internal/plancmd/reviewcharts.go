@@ -96,7 +96,7 @@ func (v planView) balanceChart() *reports.Chart {
 		if !v.writesAreCharted() && p.Partitions != v.Demand.Partitions {
 			l.Name += " on " + units.Plural(p.Partitions, "partition")
 		}
-		if p.Remedy() == plan.Overflow {
+		if p.Remedy() == plan.Overflow || p.Choice == plan.Quota {
 			l.Follows = ""
 		}
 		l.Name = words.Capitalise(name) + ": " + l.Name
@@ -271,6 +271,7 @@ func remedyName(c plan.Choice) string {
 	names := map[plan.Choice]string{
 		plan.Partitions: "key hashing", plan.Pinned: "pinned keys", plan.Isolated: "isolated keys",
 		plan.Salted: "chosen salts", plan.NoKey: "no key", plan.PerTenant: "pools of tenants", plan.ShareGroup: "a share group",
+		plan.Quota: "quotas",
 	}
 	return cmp.Or(names[c], string(c))
 }
@@ -317,6 +318,9 @@ func (v planView) comparisonChart() *reports.Chart {
 		figures.Add(!stated.KeepsOrder, "splits %s of the traffic", units.FormatPercent(cells[1].Value))
 		figures.Add(v.Today != nil, "moves %s of the traffic", units.FormatPercent(cell.OrNaN(stated.RecordsMovedShare)))
 		c.Title = name + " " + figures.String()
+		if stated.Choice == plan.Quota {
+			c.Title = fmt.Sprintf("%s %s, and holds back %s of the traffic", name, figures[0], units.FormatPercent(stated.Quotas.HeldBackShare))
+		}
 		if stated.Containment != nil {
 			c.Title = "The plan contains the overload, and runs the consumers of the other keys at up to " +
 				v.utilisation(*stated.OtherUtilisation)
@@ -344,8 +348,8 @@ func (v planView) addDelays(t *reports.BarTable, plans []*plan.Proposal) {
 func (v planView) comparisonRow(p *plan.Proposal) reports.BarRow {
 	baseline := v.Evidence.Hashing
 	name := words.Clauses{remedyName(cmp.Or(p.Remedy(), plan.Partitions))}
-	if p.Choice == plan.Today {
-		name[0] = "today"
+	if p.Choice == plan.Today || p.Choice == plan.Quota {
+		name[0] = remedyName(p.Choice)
 	}
 	name.Add(p.Partitions != baseline.Partitions, "%s", units.Plural(p.Partitions, "partition"))
 	name.Add(p.Threads == 1 && (p.Consumers != baseline.Consumers || baseline.Threads > 1), "%s", units.Plural(p.Consumers, "consumer"))

@@ -20,7 +20,7 @@ func (v planView) decision() *reports.Decision {
 	d.Status, d.Problem = v.status()
 	d.Problem = words.Join(" ", d.Problem, scope(v.Groups))
 	if v.best.Feasible {
-		d.Action = words.Join(" ", v.instruction(), v.whatStaysLate())
+		d.Action = words.Join(" ", v.instruction(), v.whoIsHeldBack(), v.priceOfQuotas(), v.whatStaysLate())
 	} else {
 		d.Action = words.Join(" ", v.noPlan(v.alternative()), v.isolationOffer(), v.moreConsumers())
 	}
@@ -82,7 +82,7 @@ func (v planView) status() (reports.Tone, string) {
 			load, units.FormatSeconds(v.Demand.LatencyP99Seconds))
 	case finding.Has(v.Findings, finding.HotKeysChange):
 		return reports.AtRisk, load + ". But the hot keys change, and the next one could overload a consumer."
-	case p.Risk > highRisk || v.best.Feasible && p.Costs.Risk > 0 && v.best.Cost < p.Cost:
+	case p.Risk > highRisk || v.best.Feasible && v.best.Choice != plan.Quota && p.Costs.Risk > 0 && v.best.Cost < p.Cost:
 		return reports.AtRisk, fmt.Sprintf("%s. But %s.", load, v.riskClause(p))
 	case v.Today == nil && !v.best.Feasible:
 		return reports.AtRisk, load + ", but no plan meets all requirements."
@@ -170,6 +170,9 @@ func (v planView) reorderingWayOut() *plan.Proposal {
 // noPlan says why there is no plan, and names the ways out. The other plan may be nil.
 func (v planView) noPlan(other *plan.Proposal) string {
 	d := v.Demand
+	if d.Choice == plan.Quota {
+		return words.Join(" ", v.whyNoQuotas(), v.withoutQuotas())
+	}
 	why, way := "No plan meets the requirements", v.faster()
 	switch {
 	case v.best.Obstacle == plan.TooSlow:

@@ -152,6 +152,8 @@ func (v planView) basis(brief bool) string {
 	var today string
 	if v.Today != nil && v.Today.Remedy != "" {
 		today = fmt.Sprintf("Today is the deployed plan (%s).", v.Today.Remedy)
+	} else if v.hasDeployedQuotas() {
+		today = "Today is without the deployed quotas."
 	}
 	return words.Join(" ", "Simulated: "+facts+".", today, v.whichKey(), v.measurement(), periodsRead(v.Source))
 }
@@ -211,6 +213,9 @@ func groupCell(p *plan.Proposal) reports.Cell {
 // riskCell has no figure that would only repeat the planner's assumption. [legend] gives the condition instead.
 func riskCell(p *plan.Proposal) reports.Cell {
 	c := cell.Share("risk", p.Risk)
+	if p.Choice == plan.Quota { // The trials know no tenants.
+		return c.If(false)
+	}
 	if p.NeedsSameHotKeys {
 		c.Value = "unknown"
 	}
@@ -228,7 +233,7 @@ func legend(plans []*plan.Proposal) (notes words.Clauses) {
 
 func latencyCell(column string, p *plan.Proposal) reports.Cell {
 	c := cell.Seconds(column, p.LatencyP99Seconds)
-	if p.Utilisation > 1 { // A number would only reflect the length of the run.
+	if p.Utilisation > 1 || neverCatchesUp(p) { // A number would only reflect the length of the run.
 		c.Value = "grows"
 	}
 	return c
@@ -241,7 +246,7 @@ func (v planView) backtestCell(p *plan.Proposal) reports.Cell {
 var obstacleVerdicts = map[plan.Obstacle]string{
 	plan.KeyTooLarge: "one key is too large", plan.Overloaded: "overloaded", plan.OtherCount: "not the proposed count",
 	plan.KeysMustStay: "keys must not move", plan.OtherClient: "not with this client", plan.BreaksOrder: "gives up order",
-	plan.TooSlow: "latency too high", plan.Contradicted: "fails in simulation",
+	plan.TooSlow: "latency too high", plan.Contradicted: "fails in simulation", plan.Outgrown: "a quota is too low",
 }
 
 // verdict says in a few words why a plan is, or is not, the recommendation.
@@ -259,6 +264,8 @@ func (v planView) verdict(p *plan.Proposal) string {
 		return "selected"
 	case p.Choice == v.best.Choice:
 		return "recommended"
+	case v.Demand.Choice == plan.Quota:
+		return "limits no tenant"
 	case p.Choice == plan.Today && v.hasOldKey():
 		return "has the old key"
 	case !v.best.Feasible:
@@ -300,13 +307,14 @@ func (v planView) csv() *reports.Table {
 	t := new(reports.Table)
 	for _, p := range v.Plans {
 		sized := p.Consumers > 0
+		ranked := sized && p.Choice != plan.Quota
 		poll := cmp.Or(p.Poll, new(plan.Poll))
 		t.Add(
 			cell.Text("choice", p.Choice), cell.Bool("feasible", p.Feasible), cell.Text("obstacle", p.Obstacle),
 			cell.Count("partitions", p.Partitions).If(sized), cell.Count("consumers", p.Consumers).If(sized),
 			cell.Count("threads", p.Threads).If(sized), cell.Count("routedKeys", len(p.HotKeys)),
-			cell.Share("utilisation", p.Utilisation).If(sized), cell.Share("risk", p.Risk).If(sized && !p.NeedsSameHotKeys),
-			cell.Number("cost", p.Cost).If(sized),
+			cell.Share("utilisation", p.Utilisation).If(sized), cell.Share("risk", p.Risk).If(ranked && !p.NeedsSameHotKeys),
+			cell.Number("cost", p.Cost).If(ranked),
 			cell.Seconds("latencyP99Seconds", p.LatencyP99Seconds),
 			cell.Bool("keepsOrder", p.KeepsOrder), cell.Share("reorderedShare", p.ReorderedShare),
 			cell.Share("keysMovedShare", p.KeysMovedShare),
@@ -328,6 +336,9 @@ func (v planView) costTable() *reports.Table {
 	t := &reports.Table{Title: "What each remedy costs at its cheapest size, in consumers. A verdict says why a cheaper one lost."}
 	term := func(name string, x float64) reports.Cell { return cell.Number(name, math.Round(10*x)/10) }
 	for _, p := range v.sized() {
+		if p.Choice == plan.Quota { // It is not ranked.
+			continue
+		}
 		c := p.Costs
 		t.Add(
 			cell.Text("remedy", p.Choice), term("to run", c.Running), term("effort", c.Effort), term("risk", c.Risk),
@@ -343,9 +354,6 @@ const trialsMeaning = "Risk is the share of trials in which a consumer or a thre
 	"one consumer down. Without times, the ranking assumes that the hot keys stay in half of the trials."
 
 func (v planView) addAssumptions(d *reports.Document) {
-	if v.best.Pools != nil {
-		d.Note("The shared partitions have room for one tenant at its full quota, but not for all at once.")
-	}
 	if v.AssumedRecordBytes > 0 {
 		d.Note("The input has no sizes, so each record is assumed to be %s.", units.FormatBytes(v.AssumedRecordBytes))
 	}
@@ -376,9 +384,9 @@ func (v planView) addRouting(d *reports.Document, listKeys bool) {
 		pools.Add(
 			cell.Text("tenant", v.poolLabel(i)),
 			cell.Count("partitions", p.Partitions), cell.Text("peak rate", v.rate(p.Rate)),
-			cell.Text("quota per tenant", v.rate(p.Quota)),
 		)
 	}
+	v.addQuotas(d)
 	if v.Plan != nil && v.Overflow != nil {
 		o := v.Overflow
 		d.Note("The router diverts keys that seem above %s while their partition is above %s, over %s.",

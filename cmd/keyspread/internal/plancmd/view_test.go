@@ -43,7 +43,7 @@ func TestCases(t *testing.T) {
 		"later": "consumers", "writes": "grow", "hot-key": "salted", "overflow": "salted", "isolated": "salted",
 		"invented": "salted", "burst": "consumers", "tenants": "fine", "per-tenant": "tenants", "fine": "salted",
 		"new": "new-later", "new-threads": "new", "new-hot-key": "new", "new-tenants": "new", "described": "new", "live": "burst",
-		"contained": "isolated",
+		"contained": "isolated", "quota": "tenants",
 	}
 	for name, other := range similar {
 		t.Run(name, func(t *testing.T) {

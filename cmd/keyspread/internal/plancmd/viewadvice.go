@@ -23,7 +23,7 @@ func (v planView) decisionLines() []string {
 	if !v.best.Feasible {
 		return append(lines, v.refusal()...)
 	}
-	return append(lines, words.Join(" ", v.doubts(), v.instruction()), v.whatStaysLate(), v.evenKeys())
+	return append(lines, words.Join(" ", v.doubts(), v.instruction(), v.whoIsHeldBack()), v.priceOfQuotas(), v.whatStaysLate(), v.evenKeys())
 }
 
 // doubts states whatever could change the answer. It is usually empty.
@@ -36,6 +36,8 @@ func (v planView) doubts() string {
 	saved := "the saved peak of"
 	if base := v.Demand.Base; base != nil && base.Contained != nil {
 		saved = "that the other keys have their saved rate, which gives a peak of"
+	} else if v.hasDeployedQuotas() {
+		saved = "the saved rate for the tenants that were not held back, and so a peak of"
 	}
 	list.Add(v.Site.SavedRate, "This assumes %s %s.%s", saved, v.rate(v.Demand.PeakRate),
 		v.hint(" If a new key has raised it, give --rate."))
@@ -245,7 +247,7 @@ func routingOf(p *plan.Proposal) string {
 	switch {
 	case p.Choice == plan.Overflow:
 		return "use the overflow partitioner in every producer"
-	case len(p.Pools) == 1:
+	case len(p.Pools) == 1 || p.Choice == plan.Quota:
 		return "give every tenant a quota"
 	case len(p.Pools) > 1:
 		return fmt.Sprintf("dedicate partitions to %s, and give every tenant a quota", units.Plural(len(p.Pools)-1, "tenant"))
@@ -283,6 +285,9 @@ func (v planView) reserves() string {
 	catchUp := "never catches up"
 	if h.CatchUpSeconds != nil {
 		catchUp = "needs " + units.FormatSeconds(*h.CatchUpSeconds) + " to catch up"
+	}
+	if v.best.Choice == plan.Quota { // The quotas decide what a new key may send.
+		return fmt.Sprintf("After a one-hour outage at the peak, the plan %s with the admitted traffic.", catchUp)
 	}
 	if v.best.Containment != nil {
 		catchUp += " with the other keys"

@@ -41,11 +41,15 @@ func (v planView) facts() []reports.Fact {
 	if v.best.Containment != nil {
 		add("Other keys", v.otherKeys())
 		add("Room to grow", v.roomForOthers())
+	} else if v.best.Choice == plan.Quota {
+		add("At the peak", v.load(first))
 	} else {
 		add("At the peak", v.load(first))
 		add("Room to grow", v.room(first))
 		add("At the horizon", v.horizon())
 	}
+	add("Quotas", v.firstQuotas())
+	add("Their limits", v.limitsOfQuotas())
 	add("Threads", v.threads(first))
 	add("Why "+units.FormatCount(int64(first.Partitions)), v.whyCount())
 	add("Largest key", largestKey)
@@ -295,6 +299,8 @@ func (v planView) order() string {
 			keys = keyNames(steps.SaltedKeys(p)...)
 		}
 		return fmt.Sprintf("lost for %s, with %s of the traffic", keys, units.FormatPercent(cell.OrNaN(p.SplitShare)))
+	case p.Choice == plan.Quota && !p.KeepsOrder:
+		return "kept only within a tenant, because several tenants use the same keys"
 	case v.changeTo(p).SkipsDrain():
 		return "lost for the moved keys, until their old records are processed"
 	case p.Containment != nil && v.Today != nil: // An earlier switch may have left such records.

@@ -1,10 +1,12 @@
 package plancmd
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -16,14 +18,13 @@ import (
 // This file words keys and tenants that may be invented. A reader would look for user-0 in vain, so such a key is
 // called by its rank.
 
-// markInvented notes which names in a plan the generator of the traffic has made up, and keeps producers from loading a
-// routing that lists any. It must run before the names are redacted. The traffic may be nil.
+// markInvented notes which names in a plan the generator of the traffic has made up.
+// It must run before the names are redacted. The traffic may be nil.
 func (f *File) markInvented(t *traffic.Traffic) {
 	if t != nil && t.Origin != nil {
 		f.markNames(t.Origin)
 	}
-	if r := f.Routing; r != nil { // The planner has marked a list of invented keys.
-		r.InventedNames = r.InventedNames || f.InventedPools != nil
+	if r := f.Routing; r != nil { // The planner has marked the routing.
 		f.NeedsNames = r.InventedNames
 	}
 }
@@ -45,6 +46,14 @@ func (f *File) markNames(o *traffic.Origin) {
 	for i, pool := range f.Plans[0].Pools {
 		if !pool.Tenant.IsZero() && !stated(pool.Tenant) {
 			f.InventedPools = append(f.InventedPools, i)
+		}
+	}
+	if q := f.Plans[0].Quotas; q != nil {
+		byPeak := slices.SortedStableFunc(slices.Values(q.Tenants), func(a, b metrics.TenantQuota) int { return cmp.Compare(b.Peak, a.Peak) })
+		for i, t := range q.Tenants {
+			if !stated(t.Tenant) {
+				q.Tenants[i].Tenant = t.Tenant.Invented(1 + slices.Index(byPeak, t))
+			}
 		}
 	}
 	if r := f.view().tenants(); r != nil {

@@ -21,6 +21,9 @@ func (v planView) refusal() []string {
 	if v.best.Obstacle == plan.OtherClient { // No faster consumer or higher limit would change that.
 		return []string{v.whyNoPlan(), v.permissions()}
 	}
+	if v.best.Choice == plan.Quota {
+		return []string{v.whyNoQuotas(), v.withoutQuotas()}
+	}
 	var first words.Clauses
 	if k := v.Oversized; v.best.Obstacle == plan.KeyTooLarge && v.suspectKey() == "" {
 		first.Add(k.Key.IsZero(), "give these records distinct keys")
@@ -58,6 +61,8 @@ func (v planView) whyNoPlan() string {
 	}
 	noPlanFits := fmt.Sprintf("%s fits %s", noPlan, v.designRate())
 	switch {
+	case p.Choice == plan.Quota:
+		return v.whyNoQuotas()
 	case p.Obstacle == plan.TooSlow:
 		return v.tooSlow(noPlan)
 	case p.Obstacle == plan.OtherClient:

@@ -111,6 +111,8 @@ func (v planView) nobodyWouldChoose(p *plan.Proposal) bool {
 	switch {
 	case p.Choice == plan.Today || p.Choice == best.Choice:
 		return false
+	case best.Choice == plan.Quota:
+		return p.Choice != v.WithoutQuotas
 	case p.Obstacle == plan.TooSlow || p.Obstacle == plan.Contradicted:
 		return true
 	case !best.Feasible || p.Cost < best.Cost:

@@ -11,7 +11,7 @@ import (
 
 // prepareProducers says what the team must build. It comes before every step that cannot be undone.
 func (c Change) prepareProducers() reports.Step {
-	var how, quotas string
+	var how string
 	switch library := c.Client.Library(); {
 	case len(c.To.Pools) == 1: // The plan has only quotas.
 	case library == partition.FranzGo && c.To.Pools != nil:
@@ -25,11 +25,8 @@ func (c Change) prepareProducers() reports.Step {
 	default:
 		how = c.routingRule()
 	}
-	if c.To.Pools != nil {
-		quotas = fmt.Sprintf("Enforce the quotas in %s with a token bucket for each tenant.", c.PlanFile)
-	}
 	const build = "Build and test producers that follow the plan, but do not deploy them yet."
-	return reports.Step{Text: words.Join(" ", build, how, c.dropOldSalts(), quotas, `See "keyspread guide deploy".`)}
+	return reports.Step{Text: words.Join(" ", build, how, c.dropOldSalts(), `See "keyspread guide deploy".`)}
 }
 
 // usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka

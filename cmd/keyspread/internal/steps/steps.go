@@ -154,7 +154,7 @@ func (c Change) changesGroup() bool {
 
 // IsEmpty reports whether there is nothing to do.
 func (c Change) IsEmpty() bool {
-	return !c.changesGroup() && !c.Grows() && !c.Routes() && !c.SwitchesHashing() && !c.DropsKey() &&
+	return !c.changesGroup() && !c.Grows() && !c.Routes() && !c.limitsTenants() && !c.liftsQuotas() && !c.SwitchesHashing() && !c.DropsKey() &&
 		c.To.Poll == nil && !c.LiveGroups.NeedsRepair()
 }
 
@@ -200,6 +200,7 @@ func (c Change) Procedure() reports.Procedure {
 	add(c.Salts != nil, "prepare-producers", c.prepareSalts)
 	add(c.Salts != nil, "strip-salts", c.stripSalts)
 	add(c.Routes() && c.Salts == nil, "prepare-producers", c.prepareProducers)
+	add(c.limitsTenants(), "prepare-quotas", c.prepareQuotas)
 	add(c.LiveGroups.NeedsRepair(), "repair-consumers", c.repairConsumers)
 	add(c.IsNew(), "create-topic", c.createTopic)
 	add(c.IsNew() && c.KeyField != "" && !c.DropsKey(), "set-key", c.setKey)
@@ -211,15 +212,17 @@ func (c Change) Procedure() reports.Procedure {
 	add(c.Grows(), "add-partitions", c.addPartitions)
 	add(c.SwitchesHashing(), "switch-producers", c.switchProducers)
 	add(c.Routes() && c.Salts == nil, "deploy-partitioner", c.deployPartitioner)
+	add(c.To.Choice == plan.Quota, "deploy-quotas", c.deployQuotas)
 	add(c.Salts != nil, "append-salts", c.appendSalts)
 	add(c.DropsKey(), "drop-key", c.dropKey)
 	add(c.Shares() && !c.IsNew(), "export-offsets", c.exportOffsets)
 	add(c.Shares() && !c.IsNew(), "import-offsets", c.importOffsets)
 	add(runs && !c.runsEarly(), "run-consumers", c.runConsumers)
 	add(c.Pauses(), "resume-producers", c.resumeProducers)
+	add(c.liftsQuotas(), "remove-quotas", c.removeQuotas)
 	// Only a live input says where a record has its tenant.
 	hasFile := c.PlanFile != "" && (c.Save == "" || c.needsFile())
-	add(hasFile && !c.Shares() && (c.Live || c.To.Pools == nil), "check-plan", c.checkPlan)
+	add(hasFile && !c.Shares() && (c.Live || !c.limitsTenants()), "check-plan", c.checkPlan)
 	add(!c.contains(), "verify", c.checkLag)
 	add(c.contains(), "verify", c.checkOthers)
 	steps[len(steps)-1].Text = words.Join(" ", steps[len(steps)-1].Text, c.Later)
@@ -231,7 +234,7 @@ func (c Change) Procedure() reports.Procedure {
 }
 
 // needsFile reports whether the plan must be saved: for the producers, or to check their new key.
-func (c Change) needsFile() bool { return c.Routes() || c.ChangesKey() }
+func (c Change) needsFile() bool { return c.Routes() || c.limitsTenants() || c.ChangesKey() }
 
 func (c Change) sharesPartitions() bool {
 	return c.To.Consumers > 1 && c.To.Consumers < c.To.Partitions && c.To.Remedy() != plan.ShareGroup
@@ -296,6 +299,7 @@ func (c Change) confirm() reports.Step {
 	list.Add(c.LostOrder != "" && c.SwitchesHashing(), "Confirm that no group needs the records of each %s in order.%s",
 		c.LostOrder, c.hint(" If no order matters at all, --ordered-by none saves the pause."))
 	list.Add(c.To.Choice == plan.Salted, "Confirm that no group needs the records of a salted key in order.")
+	list.Add(c.To.Quotas.HeldBack() != nil, "Confirm that the tenants that are held back can send less, or send later.")
 	list.Add(c.Salts != nil, "No real key may look like a key with its salt.")
 	list.Add(c.To.Choice == plan.Overflow || c.DropsKey(), "Confirm that no group needs the records of a key in order.")
 	list.Add(c.To.Choice == plan.Overflow, "Overflow does not work with acks=0, and small transactions make it divert more.")
@@ -548,6 +552,8 @@ func (c Change) undo() string {
 	add(c.Grows(), "Partitions cannot be removed. Use "+c.settings().Latest+" only when every new partition has "+
 		"a committed offset.")
 	add(c.contains(), "Keep the routing and the group until the flood has ended and its lag is gone, or other keys wait behind it.")
+	add(c.To.Choice == plan.Quota, "You can raise or remove the quotas at any time, one producer at a time. Let the waiting "+
+		"records go first, or newer ones overtake them.")
 	add(c.DropsKey(), "You can send the key again at any time. Its order holds once the backlog is gone.")
 	add(c.reroutes() && c.needsOrder(), "Going back to the old routing moves keys, so "+
 		"stop the producers and drain every group first.")
@@ -593,7 +599,7 @@ func WhyKeysMustStay(compacted bool) string {
 
 // Listed says what the routing of a plan lists.
 func Listed(p *plan.Proposal) string {
-	if p.Remedy() == plan.PerTenant {
+	if cmp.Or(p.Keeps, p.Choice).LimitsTenants() {
 		return "tenants"
 	}
 	return "keys"

@@ -1,0 +1,204 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/tenancy"
+)
+
+// This file has the remedy [Quota], and applies the quotas of any plan. The remedy is not ranked, because it adds no capacity:
+// it would always be cheapest to refuse the traffic.
+
+// quota returns today's topic and group, with a quota for each tenant.
+func (p *planner) quota(ctx context.Context) (*remedy, error) {
+	a := p.today()
+	a.quotas = ratesOf(p.quotasOn(a).Quotas)
+	t := p.throttle(a)
+	c := &candidate{choice: Quota, allocation: a, utilisation: t.Utilisation, written: slices.Max(t.written) / p.demand.writeRate()}
+	r := &remedy{choice: Quota, candidate: c, ceiling: p.ceiling, throttled: t}
+	if !p.fits(c) {
+		r.obstacle = Overloaded
+	} else if p.demand.LatencyP99Seconds > 0 && t.Quotas.HeldBack() != nil { // A simulation ends before that wait does.
+		r.obstacle = TooSlow
+	}
+	return r, p.confirm(ctx, r, 0)
+}
+
+func ratesOf(q *metrics.Quotas) *keyload.QuotaRates {
+	rates := &keyload.QuotaRates{Default: q.Default, Listed: map[string]float64{}}
+	for name, rate := range strategy.QuotaOf(q).Listed() {
+		rates.Listed[name] = rate.PerSecond
+	}
+	return rates
+}
+
+// A throttled is the traffic that the quotas of an allocation admit.
+type throttled struct {
+	keyload.Admitted
+	partitions, written []float64 // by partition, the highest rate, and that for its write limit
+
+	tenants *keyload.Tenants
+	setup   keyload.Setup
+	rates   keyload.QuotaRates
+}
+
+// throttle applies the quotas of an allocation.
+func (p *planner) throttle(a allocation) *throttled {
+	t := &throttled{tenants: p.Tenants(), setup: p.simulatedSetup(a), rates: *a.quotas}
+	t.Admitted = t.with(t.setup.Group)
+	t.partitions = t.with(keyload.EachAlone(a.partitions)).Overload.Utilisations
+	t.written = t.partitions
+	if p.inBytes != nil { // The quotas count records, so the limit in bytes must hold without them.
+		t.written = p.writeRates(a)
+	}
+	return t
+}
+
+// with returns the loads of a group.
+func (t *throttled) with(g keyload.Group) keyload.Admitted {
+	return t.tenants.Under(keyload.Setup{Routing: t.setup.Routing, Group: g}, nil).Admit(t.rates)
+}
+
+// relieved returns the highest utilisation of the consumers that are overloaded without the quotas, and so have a backlog.
+func (t *throttled) relieved() (highest float64) {
+	unlimited := t.tenants.Under(t.setup, nil).Admit(keyload.QuotaRates{})
+	for consumer, utilisation := range unlimited.Overload.Utilisations {
+		if utilisation > 1 {
+			highest = max(highest, t.Overload.Utilisations[consumer])
+		}
+	}
+	return highest
+}
+
+// describeThrottled replaces the loads of a plan with those that its quotas admit.
+func (p *planner) describeThrottled(out *Proposal, a allocation, t *throttled) {
+	out.Quotas = t.Quotas
+	out.Loads = make([]ConsumerLoad, len(out.Loads))
+	for i, utilisation := range descending(t.Overload.Utilisations) {
+		out.Loads[i].Utilisation = utilisation
+	}
+	if out.UtilisationOneDown != nil {
+		a.spare = p.demand.Consumers > a.partitions
+		out.UtilisationOneDown = new(t.with(p.group(a.oneDown())).Utilisation)
+	}
+	for i, rate := range descending(t.written)[:len(out.WriteLoads)] {
+		out.WriteLoads[i] = rate / p.demand.writeRate()
+	}
+	out.HottestRate = slices.Max(t.partitions)
+	out.Imbalance = t.Imbalance
+
+	others := p.otherKeys()
+	others.Tenants = t.tenants
+	others.HeldBack = t.HeldBack
+	others.Noisy = []int{t.tenants.Noisy(t.setup, p.demand.Utilisation)}
+	out.Delay = others.DelayBy(t.Overload, t.setup.SlotsOf)
+	if free := p.notHeldBack(t.Quotas); len(free.Rows) > 0 {
+		out.UnthrottledRate = free.Peak() * p.Scale
+	}
+}
+
+func descending(list []float64) []float64 {
+	return slices.SortedFunc(slices.Values(list), func(a, b float64) int { return cmp.Compare(b, a) })
+}
+
+// heldBackIn returns the names of the tenants that some quotas hold back. The quotas may be nil.
+func heldBackIn(q *metrics.Quotas) map[partition.Name]bool {
+	names := map[partition.Name]bool{}
+	for name := range ratesOf(&metrics.Quotas{Tenants: q.HeldBack()}).Listed {
+		names[partition.TenantName(name)] = true // A name from a file has lost its kind.
+	}
+	return names
+}
+
+// notHeldBack returns the keys of the tenants that are within their quotas. It has no rows if all or none are.
+func (p *planner) notHeldBack(q *metrics.Quotas) keyload.Sample {
+	held := heldBackIn(q)
+	if len(held) == 0 {
+		return keyload.Sample{}
+	}
+	return p.Only(func(key int) bool { return !held[partition.TenantName(p.Table.Tenant(key))] })
+}
+
+// applyQuotas corrects a load for the quotas of a saved plan.
+func (p *planner) applyQuotas(load *Load, a allocation, planned *Proposal) {
+	t, accepted := p.throttle(a), heldBackIn(planned.Quotas)
+	for _, tenant := range t.Quotas.HeldBack() {
+		if accepted[tenant.Tenant] {
+			load.HeldBack = append(load.HeldBack, tenant)
+		} else {
+			load.Outgrown = append(load.Outgrown, tenant)
+		}
+	}
+	if planned.Choice != Quota && load.Outgrown == nil { // Pools are planned for all of their traffic.
+		return
+	}
+	load.OneKey = load.OneKey && t.Quotas.HeldBack() == nil
+	load.Utilisation = t.Utilisation
+	load.HottestRate = slices.Max(t.written)
+	capacity := p.capacity(a.threads)
+	load.Fits = load.Outgrown == nil && t.Utilisation <= 1+roundingSlack &&
+		nearLimit(t.Utilisation*capacity, p.busiestVariance(a, p.owners(a)), load.Limit*capacity) &&
+		nearLimit(load.HottestRate, p.busiestVariance(a, a.eachPartition()), p.demand.writeLimit())
+}
+
+// saveQuotas adds the quotas of an allocation to a routing, and the partitions of any pools.
+func (p *planner) saveQuotas(routing *deploy.Plan, a allocation) {
+	bucket := func(rate float64) deploy.TenantPlan {
+		q := tenancy.NewQuota(rate, tenancy.DefaultBurst, p.RecordSize)
+		return deploy.TenantPlan{Rate: q.Rate, Burst: q.Burst}
+	}
+	routing.QuotaBy = string(p.demand.By)
+	routing.Others = new(bucket(a.quotas.Default))
+	routing.Tenants = map[string]deploy.TenantPlan{}
+	for name, rate := range a.quotas.Listed {
+		routing.Tenants[name] = bucket(rate)
+	}
+	if a.tenants != nil {
+		for _, pool := range a.tenants.pools[1:] {
+			own := cmp.Or(routing.Tenants[pool.tenant], *routing.Others)
+			own.Partitions = len(pool.partitions)
+			routing.Tenants[pool.tenant] = own
+		}
+	}
+	// A tenant's rate depends on the partitions of its keys.
+	routing.InventedNames = p.Origin.InventsKeys() || p.Origin != nil && p.Origin.Traffic.Tenants.Count > 0
+}
+
+// savedQuotas returns the quotas of a routing. A missing one is an error, because that tenant could overload any consumer.
+func (d *Demand) savedQuotas(routing *deploy.Plan) (*keyload.QuotaRates, error) {
+	if err := routing.Check(); err != nil {
+		return nil, err
+	}
+	rates := &keyload.QuotaRates{Default: cmp.Or(routing.Others, new(deploy.TenantPlan)).Rate, Listed: map[string]float64{}}
+	complete := rates.Default > 0 && routing.QuotaBy == string(d.By)
+	for name, own := range routing.Tenants {
+		rates.Listed[name] = own.Rate
+		complete = complete && own.Rate > 0
+	}
+	if !complete {
+		return nil, finding.Invalid("Routing", "plan again", "the plan needs a rate in %s for otherTenants and for each of its tenants", d.By)
+	}
+	return rates, nil
+}
+
+// quotaStrategy returns nil for nil rates.
+func (d *Demand) quotaStrategy(rates *keyload.QuotaRates) *strategy.Quota {
+	if rates == nil {
+		return nil
+	}
+	q := &metrics.Quotas{Default: rates.Default, Bytes: d.By == placement.Bytes}
+	for _, name := range slices.Sorted(maps.Keys(rates.Listed)) {
+		q.Tenants = append(q.Tenants, metrics.TenantQuota{Tenant: partition.TenantName(name), Rate: rates.Listed[name]})
+	}
+	return strategy.QuotaOf(q)
+}

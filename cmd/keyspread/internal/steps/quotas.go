@@ -1,0 +1,34 @@
+package steps
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/keyspread/keyspread/reports"
+)
+
+// limitsTenants reports whether the producers get new quotas.
+func (c Change) limitsTenants() bool { return c.To.Choice.LimitsTenants() }
+
+// liftsQuotas reports whether the producers have quotas today that the plan does without.
+func (c Change) liftsQuotas() bool {
+	base := c.Today.Base
+	return base != nil && base.Routing != nil && base.Routing.Others != nil && !cmp.Or(c.To.Keeps, c.To.Choice).LimitsTenants()
+}
+
+func (c Change) prepareQuotas() reports.Step {
+	return reports.Step{Text: fmt.Sprintf(`In the code that calls the producer, give each tenant a token bucket with its rate `+
+		`under "tenants" in %s, or else that under "otherTenants". Refuse the excess to its sender, or let it wait in a bounded `+
+		`queue for that tenant alone; never drop it in silence. A rate is for all producers together, so divide it among `+
+		`those that serve the tenant. See "keyspread guide noisy-tenant".`, c.PlanFile)}
+}
+
+func (c Change) deployQuotas() reports.Step {
+	return reports.Step{Text: fmt.Sprintf("Deploy %s and the new code to %s. Quotas need no other partitioner, and work with "+
+		"any client. Set an alert on the refused and waiting records, because the lag does not show those.", c.PlanFile, c.everyProducer())}
+}
+
+func (Change) removeQuotas() reports.Step {
+	return reports.Step{Text: "Remove the deployed quotas from every producer, because this plan is for all traffic. To limit " +
+		"the tenants again, plan new quotas for the new setup."}
+}
