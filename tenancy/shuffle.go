@@ -10,9 +10,10 @@ import (
 	"github.com/twmb/murmur3"
 )
 
-// Shuffle gives each tenant a small subset of the partitions, called its shard. Shards rarely
-// overlap completely, which limits the impact of a noisy tenant. With 3 of 24 partitions, the
-// chance is 1 in 2,024.
+// Shuffle gives each tenant a small subset of the partitions, called its shard, so a noisy tenant
+// overloads only those. A keyed record cannot fail over to another partition of its shard, so one
+// shared partition is enough to delay a tenant. With 3 of 24 partitions, the chance that two tenants
+// share any is 34%. With k of n, it is 1 - C(n-k, k) / C(n, k).
 //
 // Shards are chosen by rendezvous hashing of the tenant name (Thaler and Ravishankar, 1998).
 // Producers therefore need no coordination, and adding a partition changes few shards.

@@ -50,6 +50,15 @@ func fit(counts []float64, pairs, k, n int) float64 {
 	return distuv.ChiSquared{K: float64(len(seen) - 1)}.Survival(stat.ChiSquare(seen, want))
 }
 
+// The documentation of Shuffle quotes this figure.
+func TestChanceOfAnySharedPartition(t *testing.T) {
+	const pairs = 20_000 // The standard error is a third of a point.
+	sharing := 1 - overlaps(shard, pairs, 3, 24)[0]/pairs
+	if !scalar.EqualWithinAbs(sharing, 0.34, 0.01) {
+		t.Errorf("%g of the pairs share a partition, want 0.34", sharing)
+	}
+}
+
 // TestShuffleOverlap checks that shards overlap like random subsets. The table gives the exact
 // probabilities of no overlap and full overlap.
 func TestShuffleOverlap(t *testing.T) {
