@@ -3,7 +3,6 @@ package tenancy
 import (
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
@@ -57,9 +56,6 @@ type account struct {
 	admitted int64 // time of the latest record, which rounding must not let the next one overtake
 }
 
-// maxDelay caps a wait at about 73 years, so that sums of times cannot overflow.
-const maxDelay = math.MaxInt64 / 4
-
 // Admit implements [Admission].
 func (a *admission) Admit(tenant int32, now, units int64) (at int64, ok bool) {
 	own := a.account(tenant)
@@ -67,10 +63,10 @@ func (a *admission) Admit(tenant int32, now, units int64) (at int64, ok bool) {
 		return now, true
 	}
 	sent := time.Unix(0, now)
-	if a.quotas.Reject && exceeds(own.bucket, sent, int(units), 0) {
+	if a.quotas.Reject && waitFor(own.bucket, sent, int(units)) > 0 {
 		return now, false
 	}
-	wait := min(reserve(own.bucket, sent, int(units)), maxDelay)
+	wait := reserve(own.bucket, sent, int(units))
 	own.admitted = max(own.admitted, now+int64(wait))
 	return own.admitted, true
 }

@@ -7,6 +7,6 @@
 //	build := tenancy.Shuffle{Names: tenants, Partitions: 3}.Builder(partition.NewMapping(java, unkeyed))
 //	router, err := build(keys, 24)
 //
-// An [Admission] limits each tenant's rate. [Quotas] uses token buckets.
+// A [Throttle] limits each tenant's rate in a producer, and an [Admission] does so in a simulation.
 // Package fairqueue provides fair scheduling in the consumer.
 package tenancy

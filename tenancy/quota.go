@@ -57,12 +57,15 @@ func reserve(bucket *rate.Limiter, now time.Time, units int) time.Duration {
 		bucket.ReserveN(now, debt)
 		bucket.SetBurstAt(now, burst)
 	}
-	return wait
+	return min(wait, maxDelay)
 }
 
-// exceeds reports whether [reserve] would return more than maxWait. Like package rate, it ignores parts of a nanosecond.
-func exceeds(bucket *rate.Limiter, now time.Time, units int, maxWait time.Duration) bool {
+// maxDelay caps a wait at about 73 years, so that sums of times cannot overflow.
+const maxDelay = math.MaxInt64 / 4
+
+// waitFor returns the wait of [reserve], but takes no tokens.
+func waitFor(bucket *rate.Limiter, now time.Time, units int) time.Duration {
 	missing := float64(min(units, bucket.Burst())) - bucket.TokensAt(now)
-	wait := missing / float64(bucket.Limit()) * float64(time.Second)
-	return math.Trunc(wait) > float64(maxWait)
+	wait := max(0, missing) / float64(bucket.Limit()) * float64(time.Second)
+	return time.Duration(min(wait, maxDelay))
 }
