@@ -166,6 +166,7 @@ func decodeStrictly(text []byte, p *Plan) error {
 type proposal struct {
 	Choice, Keeps string
 	Feasible      bool
+	Quotas        struct{ Tenants []json.RawMessage }
 }
 
 // decodeAdvice reads the routing in a file from "keyspread plan". The other fields change between releases, and must
@@ -195,6 +196,10 @@ func (p *Plan) decodeAdvice(text []byte, best proposal) error {
 	case needsRouting && !p.Routes() && p.Others == nil:
 		return fmt.Errorf("the choice is %s, but the file has no table, isolated, overflow or tenants: "+
 			"check their spelling", best.Choice)
+	case best.Choice == "quota" && p.Others == nil:
+		return errors.New("the choice is quota, but the file has no otherTenants: check its spelling")
+	case len(best.Quotas.Tenants) > 0 && p.Tenants == nil:
+		return errors.New("plans[0].quotas lists tenants, but the file has no tenants: check its spelling")
 	}
 	return nil
 }

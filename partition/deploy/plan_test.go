@@ -23,6 +23,8 @@ const (
 	// Earlier plans gave these keys the last partitions.
 	earlierIsolatedField = `"isolated":{"keys":[{"key":"vip"},{"key":"bot"}],"partitions":2}`
 	overflowField        = `"overflow":{"keyRate":10,"partitionRate":200,"decaySeconds":1.5}`
+	defaultQuotaFields   = `"otherTenants":{"rate":1e-6,"burst":1},"quotaBy":"records"`
+	listingAdvice        = `"plans":[{"choice":"threads","keeps":"quota","feasible":true,"quotas":{"tenants":[{"tenant":"a"}]}}]`
 	int64Fields          = `"keyEncoding":"int64","table":[{"key":"8831","keyHex":"000000000000227f","partitions":[10,11]}]`
 )
 
@@ -53,6 +55,8 @@ var validPlans = []string{
 	planWith(`"keyEncoding":"protobuf:7:shop.Order"`),
 	planWith(`"Overflow":{"keyrate":1e3,"decaySeconds":1}`),
 	planWith(advice("threads")),
+	planWith(advice("quota") + "," + defaultQuotaFields),
+	planWith(listingAdvice + `,"tenants":{"a":{"rate":3.89,"burst":1}},` + defaultQuotaFields),
 	planWith(advice("salted") + "," + tableField),
 }
 
@@ -83,6 +87,12 @@ var invalidPlans = map[string]string{
 	`{"schema":"keyspread/plan/v1","plans":[{"feasible":true}]}`:  `keys are redacted`,
 	planWith(advice("pinned") + `,"tabel":[]`):                    `the choice is pinned, but the file has no table`,
 	planWith(advice("overflow") + `,"overflow":{"rate":1}`):       `unknown field "rate"`,
+
+	planWith(advice("quota") + `,"otherTenant":{}`):                `has no otherTenants`,
+	planWith(listingAdvice + `,"tenant":{},` + defaultQuotaFields): `has no tenants`,
+	planWith(`"otherTenants":{"rat":1,"burst":1}`):                 `unknown field "rat"`,
+	planWith(`"otherTenants":{"burst":1}`):                         `otherTenants: quota of 0`,
+	planWith(`"otherTenants":{"rate":1,"burst":1}`):                `quotaBy is ""`,
 
 	planWith(tableField + "," + isolatedField):    `cannot be combined`,
 	planWith(tableField + "," + overflowField):    `cannot be combined`,

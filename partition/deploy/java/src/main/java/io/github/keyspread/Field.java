@@ -60,6 +60,15 @@ final class Field {
     return isSet() ? value.getAsJsonObject().entrySet() : new ArrayList<>();
   }
 
+  /** Returns the values of an object whose names are data. */
+  List<Field> values() {
+    List<Field> values = new ArrayList<>();
+    for (Map.Entry<String, JsonElement> member : members()) {
+      values.add(new Field(path + "[\"" + member.getKey() + "\"]", member.getValue()));
+    }
+    return values;
+  }
+
   List<Field> items() {
     List<Field> items = new ArrayList<>();
     if (isSet()) {

@@ -39,6 +39,7 @@ final class Plan {
   final BitSet isolatedPartitions = new BitSet(); // not changed after the constructor
   final Routes routes; // pinned, salted and isolated keys
   final Overflow.Settings overflow; // null if the plan has none
+  final boolean hasQuotas; // which only the application can enforce
   private final boolean rawKeys;
 
   /** Reads a file or a resource, and throws a ConfigException unless it is a plan that can run here. */
@@ -81,8 +82,7 @@ final class Plan {
     List<Field> table = file.get("table").items();
     Field isolated = file.get("isolated");
     int sections = (table.isEmpty() ? 0 : 1) + (isolated.isSet() ? 1 : 0) + (file.get("overflow").isSet() ? 1 : 0);
-    file.require(!file.get("tenants").isSet() && !file.get("otherTenants").isSet(),
-        "a Java partitioner cannot see a record's tenant: use the Go package, or plan again without --choice per-tenant");
+    hasQuotas = checkQuotas(file);
     checkFields(file, sections > 0);
     file.require(sections <= 1, "table, isolated and overflow cannot be combined: keep one");
 
@@ -126,6 +126,33 @@ final class Plan {
     String choice = (kept.isSet() ? kept : plans.get(0).get("choice")).string();
     file.require(routes || !choice.matches("pinned|isolated|salted|overflow|per-tenant"),
         "the choice is " + choice + ", but the file has no table, isolated, overflow or tenants: check their spelling");
+    file.require(!choice.equals("quota") || file.get("otherTenants").isSet(),
+        "the choice is quota, but the file has no otherTenants: check its spelling");
+    file.require(plans.get(0).get("quotas").get("tenants").items().isEmpty() || file.get("tenants").isSet(),
+        "plans[0].quotas lists tenants, but the file has no tenants: check its spelling");
+  }
+
+  /** Refuses dedicated partitions and invalid quotas, and reports whether any tenant has a quota. */
+  private static boolean checkQuotas(Field file) {
+    List<Field> tenants = file.get("tenants").values();
+    tenants.add(file.get("otherTenants"));
+    boolean limited = false;
+    for (Field tenant : tenants) {
+      tenant.allowOnly("partitions", "rate", "burst");
+      tenant.require(tenant.get("partitions").integer() == 0,
+          "a Java partitioner cannot see a record's tenant: use the Go package, or plan again with --choice quota");
+      double rate = tenant.get("rate").number();
+      long burst = tenant.get("burst").integer();
+      if (rate != 0 || burst != 0) {
+        tenant.require(rate > 0 && rate <= 1e12,
+            "quota of " + rate + "/s is out of range: want a rate above 0, and at most 1e12");
+        tenant.require(burst >= 1 && burst <= 1e12, "quota burst of " + burst + " is out of range: want 1 to 1e12");
+        limited = true;
+      }
+    }
+    String unit = file.get("quotaBy").string();
+    file.require(!limited || unit.matches("records|bytes"), "quotaBy is \"" + unit + "\": want records or bytes");
+    return limited;
   }
 
   /** Lists a key, and returns its partitions. */

@@ -100,6 +100,9 @@ public final class PlanPartitioner implements Partitioner {
         throw new ConfigException(PLAN_CONFIG, files, "two plans are for the topic \"" + plan.topic + "\": remove one");
       }
       LOG.info("Loaded the plan {} for topic \"{}\" with {} partitions.", file, plan.topic, plan.partitions);
+      if (plan.hasQuotas) {
+        LOG.warn("The plan {} has quotas, which a partitioner cannot enforce. Limit each tenant before you send.", file);
+      }
     }
     List<?> interceptors = (List<?>) values.get(ProducerConfig.INTERCEPTOR_CLASSES_CONFIG);
     boolean intercepted = interceptors != null
