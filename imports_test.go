@@ -35,7 +35,7 @@ var (
 		`cmd/.*`:              `cmd/.*`,
 		`reports.*`:           `(cmd|reports).*`,
 		`bench.*`:             `(cmd|reports|bench).*`,
-		`(salting|tenancy).*`: `(cmd|reports|bench|salting|tenancy).*|partition/deploy`,
+		`(salting|tenancy).*`: `(cmd|reports|bench|salting|tenancy).*|partition/deploy.*`,
 
 		// Only the command reads files and talks to other systems.
 		`github.com/urfave/cli/.*`:           `cmd/keyspread`,
@@ -47,7 +47,7 @@ var (
 		`github.com/(twmb/avro|bufbuild/.*)`: internal + `kafka/serde`,
 		`gonum.org/v1/plot.*`:                `reports/figures`,
 
-		`github.com/twmb/franz-go/.*`: internal + `(kafka.*|redrivecmd|simulatecmd/verify)|partition/deploy|bench/servertest|` +
+		`github.com/twmb/franz-go/.*`: internal + `(kafka.*|redrivecmd|simulatecmd/verify)|partition/deploy.*|bench/servertest|` +
 			`bench/consumer(/deadletter/headers|/examples/.*)?`,
 		`github.com/jackc/pgx/.*`:               internal + `redrivecmd|bench/(consumer/(dedup/postgres|examples/.*)|servertest)`,
 		`github.com/redis/rueidis`:              internal + `redrivecmd|bench/(consumer/dedup/redis|servertest)`,

@@ -11,7 +11,7 @@ import (
 
 // A TenantPlan holds a tenant's dedicated partitions and quota, for example:
 //
-//	{"partitions": 3, "rate": 7000, "burst": 7000}
+//	{"partitions": 3, "rate": 7000, "burst": 700}
 type TenantPlan struct {
 	Partitions int     `json:"partitions,omitempty"` // dedicated partitions at the end of the topic; 0 means shared
 	Rate       float64 `json:"rate,omitempty"`       // records or bytes per second (see Plan.QuotaBy); 0 means unlimited
@@ -19,13 +19,48 @@ type TenantPlan struct {
 }
 
 // Quota returns a tenant's quota, or false if it is unlimited. A partitioner cannot delay records,
-// so the producer must enforce the quota.
+// so the producer must enforce the quota, as [Plan.Throttle] does.
 func (p *Plan) Quota(tenant string) (q tenancy.Quota, ok bool) {
 	own, named := p.Tenants[tenant]
 	if !named && p.Others != nil {
 		own = *p.Others
 	}
 	return tenancy.Quota{Rate: own.Rate, Burst: own.Burst}, own.Rate > 0
+}
+
+// Throttle returns a throttle for one of several producers of a topic. Each gets an equal part of every rate and
+// burst, and can always send at least one record at once. Pass 1 if each tenant sends through only one producer.
+//
+// Throttle fails if the plan is invalid, names another topic, or leaves any tenant unlimited.
+func (p *Plan) Throttle(topic string, producers int) (*tenancy.Throttle, error) {
+	if err := p.Check(); err != nil {
+		return nil, err
+	}
+	switch {
+	case producers < 1:
+		return nil, fmt.Errorf("plan: cannot divide quotas among %d producers: want 1 or more", producers)
+	case p.Topic != "" && p.Topic != topic:
+		return nil, fmt.Errorf(`plan: the topic is %q, and not %q: load that topic's plan, or correct "topic"`, p.Topic, topic)
+	case p.Others == nil || p.Others.Rate == 0:
+		return nil, errors.New("plan: otherTenants has no rate, so tenants would be unlimited: plan again with the choice quota")
+	}
+	config := tenancy.ThrottleConfig{
+		Default:  p.Others.dividedAmong(producers),
+		ByTenant: map[string]tenancy.Quota{},
+		Bytes:    p.QuotaBy == "bytes",
+	}
+	for name, own := range p.Tenants {
+		config.ByTenant[name] = own.dividedAmong(producers)
+	}
+	throttle, err := tenancy.NewThrottle(config)
+	if err != nil {
+		return nil, fmt.Errorf("plan: %w", err)
+	}
+	return throttle, nil
+}
+
+func (t TenantPlan) dividedAmong(producers int) tenancy.Quota {
+	return tenancy.Quota{Rate: t.Rate / float64(producers), Burst: max(1, t.Burst/int64(producers))}
 }
 
 func (p *Plan) checkTenants() error {

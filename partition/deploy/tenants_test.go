@@ -3,8 +3,11 @@ package deploy_test
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/tenancy"
@@ -56,6 +59,33 @@ func TestPlanTenants(t *testing.T) {
 		if got, limited := p.Quota(tenant); got != want || limited != (want.Rate > 0) {
 			t.Errorf("the quota of %s is %+v (%v), want %+v", tenant, got, limited, want)
 		}
+	}
+}
+
+func TestProducersDivideAQuota(t *testing.T) {
+	const quotas = `"tenants":{"big":{"rate":80,"burst":8}},"otherTenants":{"rate":0.5,"burst":1},"quotaBy":`
+	for _, row := range []struct {
+		unit, tenant string
+		producers    int
+		want         time.Duration // for ten records of 100 bytes
+	}{
+		{`"records"`, "big", 1, 25 * time.Millisecond},
+		{`"records"`, "big", 4, 400 * time.Millisecond},
+		{`"records"`, "new", 4, 72 * time.Second},
+		{`"bytes"`, "big", 4, 45 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p, err := deploy.Load(strings.NewReader(planWith(quotas + row.unit)))
+			assert.NilError(t, err)
+			throttle, err := p.Throttle("orders", row.producers)
+			assert.NilError(t, err)
+			start := time.Now()
+			for range 10 {
+				assert.NilError(t, throttle.Submit(row.tenant, 100, func(err error) { assert.Check(t, err) }))
+			}
+			assert.NilError(t, throttle.Close(t.Context()))
+			assert.Equal(t, time.Since(start).Round(time.Microsecond), row.want, "%+v", row)
+		})
 	}
 }
 
