@@ -82,15 +82,22 @@ type Row struct {
 	*bench.Result
 }
 
+// Row names a result of the variant, as far as that is possible without its experiment.
+func (r Variant) Row(result *bench.Result) *Row {
+	parts := r.titleParts(result.Strategy)
+	return &Row{
+		Strategy: r.Name, Label: r.FullLabel(), Title: strings.Join(parts, ", "), Kind: parts[0], Details: parts[1:],
+		Parameters: result.Strategy, Curve: r.curve(), Migration: r.Migration, Sweep: r.Settings(),
+		Reordered: result.Value("reorderedShare"), Result: result,
+	}
+}
+
 // Row names a result of the case.
 func (c Case) Row(result *bench.Result) *Row {
-	parts := c.titleParts(result.Strategy)
-	r := &Row{
-		Strategy: c.Name, Label: c.FullLabel(), Title: strings.Join(parts, ", "), Kind: parts[0], Details: parts[1:],
-		Parameters: result.Strategy, Curve: c.curve(), Migration: c.Variant.Migration, Sweep: c.Settings(),
-		Reordered: result.Value("reorderedShare"), Result: result,
-		Producers: max(1, c.Traffic.Producers), Kafka: c.Kafka, UsualRefresh: c.Topic.WithDefaults().Client.Library().MetadataAge,
-	}
+	r := c.Variant.Row(result)
+	r.Producers = max(1, c.Traffic.Producers)
+	r.Kafka = c.Kafka
+	r.UsualRefresh = c.Topic.WithDefaults().Client.Library().MetadataAge
 	for _, s := range c.scenarioSweep {
 		setting := shortPath(s.Path) + "=" + s.Value
 		r.Title += ", " + setting
