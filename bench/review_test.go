@@ -21,5 +21,5 @@ func TestReviewRunsExperimentsSideBySide(t *testing.T) {
 	evidence := advice.Evidence
 	assert.Check(t, advice.Find(plan.Today).Simulation != nil)
 	assert.Check(t, evidence.Before != nil && evidence.After != nil)
-	assert.Check(t, len(evidence.Tenants.Surge.Protections) > 0)
+	assert.Check(t, len(evidence.Tenants.Surge.Results) > 1)
 }

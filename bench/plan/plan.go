@@ -64,7 +64,7 @@ func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	return advise(ctx, t, topic, d, false)
 }
 
-// Review is like [Advise], and also sets Advice.Evidence. That takes about ten more simulations.
+// Review is like [Advise], and also sets Advice.Evidence. That takes about eight more simulations.
 func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
 	return advise(ctx, t, topic, d, true)
 }

@@ -129,11 +129,8 @@ func (b *background) start(ctx context.Context, runner bench.Runner, e *bench.Ex
 	s := &simulation{sync.OnceValues(func() (*bench.Result, error) {
 		b.slots <- struct{}{}
 		defer func() { <-b.slots }()
-		if keys := e.Traffic.Keys; keys != nil && keys.Len() >= manyKeys {
-			// The tables of the search and of a simulation become garbage, but the collector would wait until the heap has doubled.
-			runtime.GC()
-			defer runtime.GC()
-		}
+		collectGarbage(e)
+		defer collectGarbage(e)
 		results, err := runner.Run(ctx, e)
 		if err != nil {
 			return nil, err
@@ -142,6 +139,14 @@ func (b *background) start(ctx context.Context, runner bench.Runner, e *bench.Ex
 	})}
 	b.running.Go(func() { _, _ = s.result() }) // Whoever asks for the result gets the error.
 	return s
+}
+
+// collectGarbage makes room for an experiment with many keys. The tables of the search and of a simulation become garbage,
+// but the collector would wait until the heap has doubled.
+func collectGarbage(e *bench.Experiment) {
+	if keys := e.Traffic.Keys; keys != nil && keys.Len() >= manyKeys {
+		runtime.GC()
+	}
 }
 
 // run returns the result of an experiment.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -19,11 +20,11 @@ import (
 )
 
 // This file reviews the tenants. At the planned rate, a good plan delays nobody, so a simulation at that rate would
-// make every protection look needless. The largest tenant is therefore raised until it overloads a consumer, which is
+// make every protection look needless. One tenant is therefore raised until it overloads a consumer, which is
 // called a surge, and each protection is simulated under that load.
 
 // A TenantReview answers the two questions that tenants raise: whether the tenant should be the key, and what happens
-// to the others when the largest tenant sends more than usual.
+// to the others when one tenant sends more than usual.
 type TenantReview struct {
 	Tenants int    // number of distinct tenants
 	Largest HotKey // the tenant with the highest rate in any window
@@ -44,22 +45,24 @@ type Keying struct {
 	Plan    *Proposal // nil if none is feasible
 }
 
-// A Surge is a period in which every key of the largest tenant sends more, and all other keys send as much as before.
+// A Surge is a lasting period in which every key of one tenant sends more, and all other keys send as much as before.
 type Surge struct {
 	// The surge hits the topic and group of the recommendation. The protections cannot be combined with a router for
 	// hot keys, so the surge uses plain hashing. Without a plan, it hits the count of Evidence.ResizedFrom.
 	Partitions, Consumers, Threads int
 
-	// OverloadFactor is the factor on the tenant's rate at which a consumer reaches 100%. It is at most 1 if one already
-	// does. Factor is the simulated one.
+	// Tenant is the noisy tenant if plain hashing overloads a consumer, on that topic or on today's, and else the largest.
+	Tenant partition.Name
+	Rate   float64 // of that tenant during the surge, in the unit of Demand.PeakRate
+
+	// OverloadFactor is the factor on the tenant's peak at which a consumer reaches 100%. It is 0 if a consumer is
+	// overloaded without a surge. Factor is the simulated one, and at least 1.
 	OverloadFactor, Factor float64
 
-	// OthersOverload is true if the other tenants overload a consumer by themselves, which no protection changes.
-	OthersOverload bool
-
-	Unprotected *bench.Result // the surge with plain hashing
-	// Protections has a result for each of [strategy.Protections], which is sized for the traffic before the surge.
-	Protections []*bench.Result
+	Quotas *metrics.Quotas // for that topic and group, with the traffic before the surge
+	// Results has plain hashing, and then each of [strategy.Protections], which is sized for the traffic before the surge.
+	// Per-tenant partitions are left out if no tenant gets any.
+	Results []*bench.Result
 }
 
 // surgeUtilisation is what the simulated surge gives the busiest consumer. With less, its backlog would take a long run
@@ -84,7 +87,7 @@ func (p *planner) reviewTenants(ctx context.Context, a *Advice, hashed allocatio
 	if err := p.compareKeys(ctx, r, a.Plans[0], peak.Window); err != nil {
 		return nil, err
 	}
-	r.Surge, err = p.surge(ctx, hashed, peak)
+	r.Surge, err = p.surge(ctx, hashed, cmp.Or(p.overloadingTenant(hashed), peak))
 	return r, err
 }
 
@@ -207,63 +210,128 @@ func (p *planner) planFor(ctx context.Context, t *traffic.Traffic, best *Proposa
 	return k, nil
 }
 
-// surge simulates a surge of the largest tenant with plain hashing, and with each protection.
-func (p *planner) surge(ctx context.Context, a allocation, peak *keyload.TenantPeak) (*Surge, error) {
-	factorFor, others := p.surgeFactors(a, peak)
-	s := &Surge{
-		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads,
-		OverloadFactor: factorFor(1), Factor: units.Round(max(1, factorFor(surgeUtilisation)), readableDigits),
-		OthersOverload: others > 1,
+// overloadingTenant returns the noisy tenant of the surged topic or else of today's, or nil if neither is overloaded. With
+// the largest tenant in its place, a review would blame an evenly spread customer for a bot.
+func (p *planner) overloadingTenant(surged allocation) *keyload.TenantPeak {
+	topics := []allocation{surged}
+	if p.demand.Partitions > 0 {
+		topics = append(topics, p.typical(p.unchanged(p.demand.Partitions)))
 	}
-	ordinary, err := p.tenantTraffic(peak, a.partitions)
-	if err != nil {
-		return nil, err
+	i := slices.IndexFunc(topics, p.overloads)
+	if i < 0 {
+		return nil
+	}
+	tenants := p.Tenants()
+	return tenants.Peak(tenants.Noisy(p.simulatedSetup(topics[i]), p.demand.Utilisation))
+}
+
+func (p *planner) overloads(a allocation) bool { return p.utilisation(a) > 1+roundingSlack }
+
+// surge simulates a surge of a tenant with plain hashing, and with each protection.
+func (p *planner) surge(ctx context.Context, a allocation, peak *keyload.TenantPeak) (*Surge, error) {
+	named := p.forSimulation(a) // The quotas fit only these names of invented keys.
+	factorFor := p.surgeFactors(named, peak)
+	s := &Surge{
+		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads, Tenant: partition.TenantName(peak.Tenant),
+		Factor: units.Round(max(1, factorFor(surgeUtilisation)), readableDigits), Quotas: p.quotasOn(a).Quotas,
+	}
+	s.Rate = s.Factor * peak.Rate
+	if factor := factorFor(1); factor >= 1 && !p.overloads(a) { // The overload can be in another window than the tenant's peak.
+		s.OverloadFactor = factor
 	}
 	surging, err := p.surgeTraffic(peak, s.Factor, a.partitions)
-	if err != nil || surging == nil || ordinary == nil {
+	if surging == nil {
 		return nil, err
 	}
-	experiment := func(t *traffic.Traffic) *bench.Experiment {
-		e := p.experiment(a, t, cmp.Or(p.demand.Seed, 1))
-		e.NoisyTenants = []partition.Name{partition.TenantName(peak.Tenant)}
-		return e
-	}
-	e := experiment(ordinary)
-	e.Strategies = strategy.Protections(a.partitions)
-	protections, err := bench.Sized(e)
+	protections, err := p.protections(named, s, peak)
 	if err != nil {
 		return nil, err
 	}
-	e = experiment(surging)
+	e := p.surgeExperiment(named, s, surging)
+	e.Strategies = append(e.Strategies, protections...)
 	e.Warmup = surging.Duration / keyload.WarmupOneIn
-	var started []*simulation
-	for _, each := range append(e.Strategies, protections...) {
-		one := *e
-		one.Strategies = []strategy.Strategy{each} // One run for all would need six times the memory for the keys.
-		started = append(started, p.background.start(ctx, bench.Runner{MaxTimings: 1}, &one))
+	collectGarbage(e)
+	if s.Results, err = Runner().Run(ctx, e); err != nil {
+		return nil, err
 	}
-	all := make([]*bench.Result, len(started))
-	for i, run := range started {
-		if all[i], err = run.result(); err != nil {
-			return nil, err
-		}
-	}
-	s.Unprotected = all[0]
-	s.Protections = all[1:]
+	p.rankInvented(s, peak.Rates)
 	return s, nil
 }
 
-// tenantTraffic returns the traffic for which a review and a comparison size the protections on n partitions: a replay
-// or a description as it is compared, and otherwise the peak of the largest tenant.
-func (p *planner) tenantTraffic(peak *keyload.TenantPeak, n int) (*traffic.Traffic, error) {
-	t := p.Compared(n, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
-	// Generating a million users takes over 100 MB. Beyond that, the planner's smaller table stands in for them, and the
-	// last digit of a size can differ from the comparison's.
-	const mostUsers = 1_000_000
-	if users := t.Users.Count; t.Replays() || users > 0 && users <= mostUsers {
-		return t, nil
+func (p *planner) surgeExperiment(a allocation, s *Surge, t *traffic.Traffic) *bench.Experiment {
+	e := p.experiment(a, t, cmp.Or(p.demand.Seed, 1))
+	e.NoisyTenants = []partition.Name{s.Tenant}
+	e.PartitionsToday = a.partitions // The churn is that of a protection, and not that of the plan.
+	return e
+}
+
+// protections returns the protections with their sizes for the traffic before a surge. As in a comparison, that is a replay
+// if there can be one, and otherwise the peak of the tenant.
+func (p *planner) protections(a allocation, s *Surge, peak *keyload.TenantPeak) (_ []strategy.Strategy, err error) {
+	ordinary := p.Compared(a.partitions, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
+	if !ordinary.Replays() {
+		if ordinary, err = p.surgeTraffic(peak, 1, a.partitions); err != nil {
+			return nil, err
+		}
 	}
-	return p.surgeTraffic(peak, 1, n)
+	e := p.surgeExperiment(a, s, ordinary)
+	e.Strategies = strategy.Protections(a.partitions)
+	for i, protection := range e.Strategies {
+		if _, isQuota := protection.(*strategy.Quota); isQuota { // Its own sizing does not know the limit of the demand.
+			e.Strategies[i] = strategy.QuotaOf(s.Quotas)
+		}
+	}
+	collectGarbage(e)
+	sized, err := bench.Sized(e)
+	return slices.DeleteFunc(sized, hasNoPool), err
+}
+
+// hasNoPool reports whether a protection would only repeat plain hashing, because no tenant is large enough for a pool.
+func hasNoPool(s strategy.Strategy) bool {
+	perTenant, ok := s.(*strategy.PerTenant)
+	return ok && len(perTenant.Pools) == 0
+}
+
+// rankInvented marks the invented names of a surge, which its runs take for real. rates has the tenants before the surge.
+func (p *planner) rankInvented(s *Surge, rates map[string]float64) {
+	if p.Origin == nil {
+		return
+	}
+	mark := func(name *partition.Name, invents bool, rank int) {
+		stated := slices.ContainsFunc(p.Origin.Traffic.Hot, func(k traffic.HotKey) bool { return name.Equal(name.Replace(k.Key)) })
+		if invents && !stated {
+			*name = name.Invented(rank)
+		}
+	}
+	ranks := ranksOf(rates)
+	markTenant := func(name *partition.Name) { mark(name, p.Origin.Traffic.Tenants.Count > 0, ranks[name.Invented(0)]) }
+	markQuotas := func(q *metrics.Quotas) {
+		for i := 0; q != nil && i < len(q.Tenants); i++ {
+			markTenant(&q.Tenants[i].Tenant)
+		}
+	}
+	markTenant(&s.Tenant)
+	markQuotas(s.Quotas)
+	for _, r := range s.Results {
+		r.NoisyTenants = []partition.Name{s.Tenant}
+		markQuotas(r.Quotas)
+		if r.LargestKey != nil {
+			mark(&r.LargestKey.Key, p.Origin.InventsKeys(), 1)
+		}
+		for i := range r.TooLarge {
+			mark(&r.TooLarge[i].Key, p.Origin.InventsKeys(), i+1)
+		}
+	}
+}
+
+// ranksOf returns the rank of each tenant, which is 1 for the highest rate. A tie goes to the first name.
+func ranksOf(rates map[string]float64) map[partition.Name]int {
+	largerFirst := func(a, b string) int { return cmp.Or(cmp.Compare(rates[b], rates[a]), cmp.Compare(a, b)) }
+	ranks := map[partition.Name]int{}
+	for i, name := range slices.SortedFunc(maps.Keys(rates), largerFirst) {
+		ranks[partition.TenantName(name)] = i + 1
+	}
+	return ranks
 }
 
 // surgeTraffic returns constant traffic in which a tenant sends factor times its peak rate. It returns nil if the topic
@@ -291,47 +359,46 @@ func (p *planner) surgeLength(rate float64) time.Duration {
 	seconds := max(processingTimes*p.demand.processingP99(), fewestSeconds)
 	// With fewer records, small tenants would have none. More would take too long, and too much memory for their backlog.
 	const fewestRecords = 100_000
-	seconds = min(max(seconds, fewestRecords/rate), p.demand.shortened(keyload.MaxReplayedRecords)/rate)
+	seconds = min(max(seconds, fewestRecords/rate), p.demand.shortened(maxSimulatedRecords)/rate)
 	return time.Duration(min(units.Round(seconds, readableDigits)*1e9, float64(keyload.LongestRun)))
 }
 
-// surgeFactors returns a function that answers: by what factor must the tenant's peak rate rise until a consumer has
-// this utilisation? It also returns the highest utilisation that the other tenants cause by themselves.
-func (p *planner) surgeFactors(a allocation, peak *keyload.TenantPeak) (factorFor func(float64) float64, others float64) {
-	// A key of the tenant that overloads only its own thread does not count, because the other threads still serve the
-	// other tenants.
-	tenant, w := peak.Tenant, peak.Window
-	byKey, byPartition := make([]float64, p.Keys), make([]float64, a.partitions)
+// surgeFactors returns a function that answers: by what factor must the tenant's peak rate rise until a consumer, or the
+// thread of one key, has this utilisation?
+func (p *planner) surgeFactors(a allocation, peak *keyload.TenantPeak) func(utilisation float64) float64 {
+	type load struct{ own, all float64 } // the utilisation that the tenant causes, and that all tenants cause
+	var loads []load
+	own, all := make([]float64, a.partitions), make([]float64, a.partitions)
 	partitionsOf := a.router(p.Digests)
-	for key := range byKey {
-		for of, share := range p.TenantShares(key) {
-			if of == tenant {
-				byKey[key] = share * p.LoadOf(key, w).Rate
-				keyload.Divide(byPartition, partitionsOf(key), byKey[key])
+	for key := range p.Keys {
+		utilisation, partitions := p.LoadOf(key, peak.Window).Rate/p.demand.ConsumerRate, partitionsOf(key)
+		keyload.Divide(all, partitions, utilisation)
+		for tenant, share := range p.TenantShares(key) {
+			if tenant != peak.Tenant {
+				continue
+			}
+			keyload.Divide(own, partitions, share*utilisation)
+			if a.hasThreads() && p.Hashed(key) {
+				loads = append(loads, load{share * utilisation, utilisation})
 			}
 		}
 	}
-	own := keyload.ByOwner(byPartition, p.owners(a))
-	all := keyload.ByOwner(p.routing(a).In(w).Slots, p.owners(a))
-	for consumer, rate := range all {
-		others = max(others, (rate-own[consumer])/p.capacity(a.threads))
-	}
-	for _, k := range p.Top {
-		others = max(others, (p.LoadOf(k.Key, w).Rate-byKey[k.Key])/p.demand.ConsumerRate)
+	own, all = keyload.ByOwner(own, p.owners(a)), keyload.ByOwner(all, p.owners(a))
+	for consumer := range own {
+		loads = append(loads, load{own[consumer] / float64(a.threads), all[consumer] / float64(a.threads)})
 	}
 	return func(utilisation float64) float64 {
 		factor := math.Inf(1)
-		for consumer, rate := range own {
-			if rate > 0 {
-				// A consumer has the load all + (factor − 1) × own. This solves for the factor at which that reaches
-				// the utilisation, and the first consumer to get there decides.
-				factor = min(factor, 1+(utilisation*p.capacity(a.threads)-all[consumer])/rate)
+		for _, l := range loads {
+			if l.own > 0 {
+				// The load becomes all + (factor − 1) × own. The first to reach the utilisation decides.
+				factor = min(factor, 1+(utilisation-l.all)/l.own)
 			}
 		}
 		// So far the factor is on the tenant's rate in this window, which can be below its peak.
-		return factor * peak.Rates[tenant] / peak.Rate
-	}, others
+		return factor * peak.Rates[peak.Tenant] / peak.Rate
+	}
 }
 
-// readableDigits is the number of significant digits in a duration, a factor or a quota, whose exact value is a free choice.
+// readableDigits is the number of significant digits in a duration or a factor, whose exact value is a free choice.
 const readableDigits = 2

@@ -17,11 +17,10 @@ func TestFactorsOfASurge(t *testing.T) {
 	peak := p.LargestTenant()
 	assert.DeepEqual(t, peak,
 		&keyload.TenantPeak{Tenant: "big", Rate: 80, Window: p.Windows[0], Rates: map[string]float64{"big": 80, "a": 10, "b": 5}}, rounding)
-	factorFor, others := p.surgeFactors(keyHash(2), peak)
+	factorFor := p.surgeFactors(keyHash(2), peak)
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1.5), (150-15)/40.0, 1e-6))
-	assert.Check(t, scalar.EqualWithinRel(others, 0.15, 1e-6), others)
-	_, others = p.surgeFactors(setup(2, 2, 4), peak)
-	assert.DeepEqual(t, others, 0.1, rounding)
+	factorFor = p.surgeFactors(setup(2, 2, 4), peak)
+	assert.Check(t, scalar.EqualWithinRel(factorFor(1.5), 150/40.0, 1e-6), "one key fills its thread first")
 
 	surging, err := p.surgeTraffic(peak, 1.5, 2)
 	assert.NilError(t, err)
@@ -29,11 +28,8 @@ func TestFactorsOfASurge(t *testing.T) {
 	assert.Equal(t, surging.Duration, 710*time.Second) // 100,000 records
 	surging, err = p.surgeTraffic(peak, traffic.MaxRate, 2)
 	assert.Check(t, surging == nil && err == nil)
-	ordinary, err := p.tenantTraffic(peak, 2)
-	assert.NilError(t, err)
-	assert.DeepEqual(t, ratesIn(ordinary), []float64{40, 40, 10, 5, 5}, rounding)
 
-	assert.DeepEqual(t, []float64{p.surgeLength(1e5).Seconds(), p.surgeLength(2e6).Seconds()}, []float64{4.6, 1}, rounding)
+	assert.DeepEqual(t, []float64{p.surgeLength(1e5).Seconds(), p.surgeLength(2e6).Seconds()}, []float64{4.6, 0.5}, rounding)
 	assert.Equal(t, withRates(t, Demand{ConsumerRate: 1000, MaxSimulatedRecords: -1}, 1).surgeLength(1e5), 2*time.Second)
 }
 
@@ -54,7 +50,7 @@ func TestTenantsThatShareAKey(t *testing.T) {
 	run, err = p.Surge(p.LargestTenant(), 1)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, ratesIn(run), []float64{2, 6 + 1.2, 0}, rounding)
-	factorFor, _ := p.surgeFactors(keyHash(1), p.LargestTenant())
+	factorFor := p.surgeFactors(keyHash(1), p.LargestTenant())
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1), (100-3.2)/6, 1e-6))
 }
 
@@ -95,9 +91,7 @@ func TestTenantsOfATimelineAndOfADescription(t *testing.T) {
 	p = plannerOf(t, Demand{PeakRate: 1}, &traffic.Traffic{Users: traffic.Population{Count: 8}, Tenants: traffic.Population{Count: 2}})
 	keyed, err = p.keyedByTenant(p.Windows[0])
 	assert.Check(t, err == nil && keyed.Origin.InventsKeys())
-	ordinary, err := p.tenantTraffic(p.LargestTenant(), 2)
-	assert.Check(t, err == nil && ordinary.Users.Count == 8)
-	factorFor, _ := p.surgeFactors(keyHash(1), p.LargestTenant())
+	factorFor := p.surgeFactors(keyHash(1), p.LargestTenant())
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1), 199, 0.001))
 
 	// A few records can be scaled by a factor that is not whole.

@@ -32,16 +32,24 @@ func TestSurgeOfTheLargestTenant(t *testing.T) {
 
 	s := r.Surge
 	assert.Check(t, scalar.EqualWithinRel(s.OverloadFactor, 1+40.0/15, 0.05), s.OverloadFactor)
-	assert.Check(t, scalar.EqualWithinRel(s.Unprotected.MeanUtilisation, 1.5, 0.05), s.Unprotected.MeanUtilisation)
-	assert.Check(t, *s.Unprotected.DelayedTenants == 39, "every tenant has users on every partition")
-	assert.Assert(t, len(s.Protections) == 5 && !s.OthersOverload)
-	quota, dedicated, shuffle := s.Protections[0], s.Protections[2], s.Protections[3]
-	assert.Check(t, *s.Protections[1].DelayedTenants == 39, "the surge lasts, and so fills the buffer of a fair queue")
-	assert.Check(t, *s.Protections[4].DelayedTenants == 0, "per-tenant")
-	assert.Check(t, *quota.DelayedTenants == 0 && quota.Strategy.(*strategy.Quota).Rate.PerSecond > 900)
-	assert.Check(t, *dedicated.DelayedTenants == 0 && dedicated.Strategy.(*strategy.Dedicated).Consumers == 3)
-	// Two shards of 3 among 12 partitions overlap with the probability 1 − C(9,3)/C(12,3), which is 62%.
-	assert.Check(t, scalar.EqualWithinRel(float64(*shuffle.DelayedTenants), 0.62*39, 0.3), *shuffle.DelayedTenants)
+	assert.Check(t, scalar.EqualWithinRel(s.Results[0].MeanUtilisation, 1.5, 0.05), s.Results[0].MeanUtilisation)
+	assert.Check(t, *s.Results[0].DelayedTenants == 39, "every tenant has users on every partition")
+	assert.Assert(t, len(s.Results) == 4 && s.Tenant.Rank() == 1)
+	for _, protected := range s.Results[1:] {
+		assert.Check(t, *protected.DelayedTenants == 0, strategy.Label(protected.Strategy))
+	}
+	assert.Check(t, s.Quotas.HeldBack() == nil && len(s.Results[1].Quotas.HeldBack()) == 1, "only the surge is held back")
+	assert.Equal(t, s.Results[2].Strategy.(*strategy.Dedicated).Consumers, 3)
+}
+
+func TestQuotasAndSurgeHaveTheSameInventedNames(t *testing.T) {
+	// With so few keys, other names would give other loads.
+	input := described(t, "keys=200,tenants=10,top-tenant=25%")
+	_, r := reviewTenants(t, input, plan.Demand{PeakRate: 2000, ConsumerRate: 500, Partitions: 12, Choice: plan.Today})
+	hashing, quota := r.Surge.Results[0], r.Surge.Results[1]
+	assert.Check(t, scalar.EqualWithinAbs(hashing.Utilisation, 1.5, 0.02), hashing.Utilisation)
+	assert.Check(t, scalar.EqualWithinAbs(quota.Utilisation, 0.9, 0.005), quota.Utilisation)
+	assert.Check(t, hashing.LargestKey.Key.Rank() == 1 && quota.Quotas.Tenants[0].Tenant.Rank() == 1)
 }
 
 func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
@@ -49,7 +57,7 @@ func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 	input := &traffic.Traffic{Keys: tenantKeys(t, 9000, 400, 300, 200, 100)}
 	d := plan.Demand{PeakRate: 500, ConsumerRate: 50, Partitions: 6, MaxPartitions: 6, MaxSimulatedRecords: 20_000}
 	_, r := reviewTenants(t, input, d)
-	assert.Assert(t, r.Surge.Factor == 1 && *r.Surge.Unprotected.DelayedTenants == 4)
+	assert.Assert(t, r.Surge.Factor == 1 && *r.Surge.Results[0].DelayedTenants == 4)
 
 	e, err := bench.AtPeak(bench.Experiment{
 		Traffic: input, Topic: java(t).Resized(6), Seed: 1,
@@ -58,8 +66,8 @@ func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 	assert.NilError(t, err)
 	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
 	assert.NilError(t, err)
-	assert.Equal(t, len(results), len(r.Surge.Protections))
-	for i, reviewed := range r.Surge.Protections {
+	assert.Equal(t, len(results), len(r.Surge.Results[1:]))
+	for i, reviewed := range r.Surge.Results[1:] {
 		assert.Equal(t, strategy.Label(reviewed.Strategy), strategy.Label(results[i].Strategy))
 		assert.Equal(t, *reviewed.DelayedTenants, *results[i].DelayedTenants, strategy.Label(reviewed.Strategy))
 	}
@@ -107,5 +115,5 @@ func TestOtherTenantsCanOverloadByThemselves(t *testing.T) {
 	// The smaller tenant needs 120% of the only consumer.
 	d := plan.Demand{PeakRate: 150, ConsumerRate: 50, Partitions: 1, MaxPartitions: 1}
 	_, r := reviewTenants(t, &traffic.Traffic{Keys: tenantKeys(t, 900, 600)}, d)
-	assert.Check(t, r.Surge.OthersOverload && r.Surge.Factor == 1)
+	assert.Check(t, r.Surge.OverloadFactor == 0 && r.Surge.Factor == 1)
 }

@@ -102,9 +102,7 @@ func (v View) load(rows []*scenario.Row) string {
 	}) {
 		start = "with " + plainName(first) + v.on(first)
 	}
-	if v.grown {
-		start += " after the growth"
-	}
+	start = words.Join(" ", start, v.when)
 	state := "at " + span(rows, percent, func(r *scenario.Row) float64 { return r.Utilisation })
 	switch {
 	case all(rows, func(r *scenario.Row) bool { return r.Utilisation > 1 }):
@@ -182,7 +180,7 @@ func (v View) verdict(rows, named []*scenario.Row) string {
 	if len(named) > 0 {
 		scope += v.on(named[0])
 	} else if rows[0].Situation == "" {
-		return "No row is within " + scope + "."
+		return "No " + cmp.Or(v.rowNoun, "row") + " is within " + scope + "."
 	}
 	return fmt.Sprintf("Within %s%s: %s.", scope, situationOf(rows[0]), cmp.Or(list(named), "no row"))
 }

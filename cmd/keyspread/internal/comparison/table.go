@@ -54,7 +54,7 @@ func (v View) rowName(r *scenario.Row, setup []*scenario.Row) string {
 	parts.Add(r.Consumers > fewest.Consumers, "%s", units.Plural(r.Consumers-fewest.Consumers, "more consumer"))
 	parts.Add(r.HoldsBack() > 0, "holds back %s", units.FormatPercent(r.HoldsBack()))
 	name := strings.Join(parts, ", ")
-	if r.Today && !v.NewTopic && !v.grown && !v.Grows && len(v.Today()) == 1 {
+	if r.Today && !v.NewTopic && v.when == "" && !v.Grows && len(v.Today()) == 1 {
 		name += " (today)"
 	}
 	if r.Hindsight {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -36,7 +37,8 @@ type View struct {
 	Legend        string // of the table; AddTable makes a note of it, after any remarks on single rows
 	Subject       string // of the rows: "strategy" or "key"
 	NewTopic      bool   // there is no switch, and so no churn
-	grown         bool   // the rows have a later rate than today's
+	when          string // such as "after the growth", unless the rows have today's traffic
+	rowNoun       string // replaces "row" in first lines that can stand without their table
 	hasBound      bool
 	Assumed       *scenario.Assumption // if set, the rows have no times and no backlogs
 	condition     string               // the same in words
@@ -49,7 +51,10 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 	v := View{
 		Document: d, Results: o.Results, Assumed: o.Assumed,
 		Entity: Entity(o.OrderedBy), WithTenants: all(o.Results, func(r *scenario.Row) bool { return r.DelayedTenants != nil }),
-		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil, grown: o.Grown,
+		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil,
+	}
+	if o.Grown {
+		v.when = "after the growth"
 	}
 	v.Grows = all(o.Results, func(r *scenario.Row) bool { return r.PauseSeconds != nil })
 	v.hasBound = len(o.Bounds) > 0
@@ -86,6 +91,20 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 			units.FormatSeconds(r.DurationSeconds),
 			units.KindRate.Format(units.Round(float64(r.Records)/r.DurationSeconds, 2)),
 			o.Scenario.Consumers.Service.Rate.Format(), processing)
+	}
+	return v
+}
+
+// OfSurge returns the view of the surge in a review. The caller sets the basis and the subtitle.
+func OfSurge(d *reports.Document, s *plan.Surge) View {
+	v := View{
+		Document: d, Entity: "key", WithTenants: true, Subject: "strategy",
+		today: s.Partitions, origin: "key hashing", when: "during the surge", rowNoun: "protection",
+	}
+	for _, result := range s.Results {
+		r := scenario.Variant{Spec: scenario.SpecOf(result.Strategy)}.Row(result)
+		r.Today = r.Hashes()
+		v.Results = append(v.Results, r)
 	}
 	return v
 }

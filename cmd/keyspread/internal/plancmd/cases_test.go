@@ -150,8 +150,8 @@ func copyOf(original *File) *File {
 		e.Tenants.ByUser = clone(e.Tenants.ByUser)
 		e.Tenants.ByTenant = clone(e.Tenants.ByTenant)
 		e.Tenants.Surge = clone(e.Tenants.Surge)
-		e.Tenants.Surge.Unprotected = clone(e.Tenants.Surge.Unprotected)
-		e.Tenants.Surge.Protections = cloneEach(e.Tenants.Surge.Protections)
+		e.Tenants.Surge.Quotas = clone(e.Tenants.Surge.Quotas)
+		e.Tenants.Surge.Results = cloneEach(e.Tenants.Surge.Results)
 	}
 	f.Evidence = e
 	return f

@@ -50,7 +50,7 @@ func ShortReview(page *ReviewPage) *reports.Document {
 	}
 	remedies := v.remedySection()
 	remedies.Tables = remedies.Tables[:1]
-	// The evidence shows why the plan works and, if there is room, the cause.
+	// The evidence shows why the plan works and, if there is room, the cause and the surge.
 	reason := v.capacityChart()
 	if v.best.Choice.LimitsTenants() {
 		reason = v.tenantChart()
@@ -61,6 +61,9 @@ func ShortReview(page *ReviewPage) *reports.Document {
 	}
 	remedies.AddChart(v.ofTopic(reason))
 	remedies.AddChart(v.ofTopic(v.trafficChart()))
+	if !v.best.Choice.LimitsTenants() {
+		remedies.AddChart(v.ofTopic(v.tenantChart()))
+	}
 	remedies.Charts = layout.First(remedies.Charts, 3-len(d.Charts))
 	d.Sections = append(d.Sections, remedies)
 	for _, s := range []*reports.Document{v.stepSection(), v.assumptionSection(page)} {

@@ -27,12 +27,12 @@ func (v planView) charts() (main, evidence []*reports.Chart) {
 	}
 	comparison, churn := v.comparisonChart(), v.churnChart()
 	if v.Today == nil { // The count leads, because it lasts for years, unlike the group.
-		return list(v.capacityChart(), v.balanceChart()), list(comparison, churn, v.trafficChart(), v.lagChart(), v.tenantChart())
+		return list(v.capacityChart(), v.balanceChart()), list(comparison, churn, v.trafficChart(), v.lagChart())
 	}
 	if p := v.proposed(); comparison != nil && (p == nil || !v.grows(p)) { // The comparison has all churn that is in question.
 		churn = nil
 	}
-	return list(comparison, v.balanceChart()), list(churn, v.trafficChart(), v.capacityChart(), v.lagChart(), v.tenantChart())
+	return list(comparison, v.balanceChart()), list(churn, v.trafficChart(), v.capacityChart(), v.lagChart())
 }
 
 // baselineName is a short adverbial for Evidence.Hashing.

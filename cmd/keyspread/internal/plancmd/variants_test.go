@@ -11,6 +11,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -447,21 +448,18 @@ func TestEvidenceVariants(t *testing.T) {
 			v.tenants().ByTenant.Plan.Cost = v.tenants().ByUser.Plan.Cost + 1.1
 		}},
 		{"tenants", "present peak", func(v planView) {
-			v.tenants().Surge.Factor = 1
-			v.tenants().Surge.OthersOverload = true
+			v.surge().Factor = 1
+			v.surge().OverloadFactor = 0
 		}},
-		{"tenants", "almost any growth", func(v planView) { v.tenants().Surge.OverloadFactor = 1.05 }},
-		{"tenants", "overloaded already", func(v planView) { v.tenants().Surge.OverloadFactor = 1 }},
-		{"tenants", "nobody is delayed", func(v planView) { v.tenants().Surge.Unprotected.DelayedTenants = new(0) }},
-		{"tenants", "two tenants", func(v planView) { v.tenants().Tenants = 2 }},
-		{"tenants", "some are delayed", func(v planView) { v.tenants().Surge.Unprotected.DelayedTenants = new(5) }},
-		{"tenants", "no protection helps", func(v planView) {
-			v.tenants().Surge.Protections = v.tenants().Surge.Protections[:1]
-			v.tenants().Surge.Protections[0].DelayedTenants = new(1)
-		}},
-		{"tenants", "one protection helps", func(v planView) {
-			v.tenants().Surge.Protections = v.tenants().Surge.Protections[:1]
-			v.tenants().Surge.Protections[0].DelayedTenants = new(0)
+		{"tenants", "almost any growth", func(v planView) { v.surge().OverloadFactor = 1.05 }},
+		{"tenants", "nobody is delayed", func(v planView) { v.surge().Results[0].DelayedTenants = new(0) }},
+		{"tenants", "surge on another group", func(v planView) { v.surge().Consumers = 1 }},
+		{"tenants", "no listed quota", func(v planView) { v.surge().Quotas.Tenants = nil }},
+		{"tenants", "held back and not contained", func(v planView) {
+			v.surge().Quotas.Tenants = []metrics.TenantQuota{
+				{Tenant: partition.TenantName("importer"), Rate: 20, Peak: 30, HeldBack: true},
+				{Tenant: partition.TenantName("nightly"), Rate: 10, Peak: 10, SurgeUtilisation: 1.2},
+			}
 		}},
 	})
 }

@@ -90,6 +90,14 @@ func (v planView) firstQuotas() string {
 	if q == nil {
 		return ""
 	}
+	if v.NeedsNames {
+		return v.ratesOf(q) + "; for the simulated names"
+	}
+	return v.ratesOf(q)
+}
+
+// ratesOf words some quotas, as in "a default of 247/s, and 12 listed tenants, with 3,890/s for org0".
+func (v planView) ratesOf(q *metrics.Quotas) string {
 	if len(q.Tenants) == 0 {
 		return v.rate(q.Default) + " for each tenant"
 	}
@@ -98,20 +106,18 @@ func (v planView) firstQuotas() string {
 	for _, t := range layout.First(q.Tenants, shown) {
 		list.Add(true, "%s for %s", v.rate(t.Rate), words.Name(t.Tenant))
 	}
-	list.Add(len(q.Tenants) > shown, "%s", units.Plural(len(q.Tenants)-shown, "more listed rate"))
-	text := fmt.Sprintf("%s; by default %s", list, v.rate(q.Default))
-	if v.NeedsNames {
-		text += "; for the simulated names"
-	}
-	return text
+	return fmt.Sprintf("a default of %s, and %s, with %s", v.rate(q.Default), units.Plural(len(q.Tenants), "listed tenant"), list)
 }
+
+// quotaLimits is what quotas can and cannot do, without a subject.
+const quotaLimits = "contain one surge at a time, and not one hot key inside a large tenant"
 
 // limitsOfQuotas is the fact about what quotas cannot do.
 func (v planView) limitsOfQuotas() string {
 	if v.best.Quotas == nil {
 		return ""
 	}
-	text := "they contain one surge at a time, and not one hot key inside a large tenant"
+	text := "they " + quotaLimits
 	if v.best.Choice == plan.Quota && v.best.DecidedBy == plan.PartitionLimit {
 		text += "; a surge can still pass the write limit"
 	}
