@@ -9,6 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -99,4 +100,13 @@ func TestTenantsOfATimelineAndOfADescription(t *testing.T) {
 	surging, err := p.surgeTraffic(p.LargestTenant(), 1.5, 2)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, ratesIn(surging), []float64{4.5, 1}, rounding)
+}
+
+func TestSurgeInBytes(t *testing.T) {
+	// Tenant "a" has a tenth of the records, but two thirds of the bytes.
+	input := listOf(t, entry{keyAt(0), 10, 1800, "a"}, entry{keyAt(1), 90, 900, "b"})
+	p := plannerOf(t, Demand{PeakRate: 2700, ConsumerRate: 5000, By: placement.Bytes}, input)
+	surging, err := p.surgeTraffic(p.LargestTenant(), 3, 2)
+	assert.NilError(t, err)
+	assert.DeepEqual(t, ratesIn(surging), []float64{30, 90}, rounding)
 }

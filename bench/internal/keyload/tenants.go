@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // A TenantPeak is the time at which a tenant is busiest.
@@ -142,12 +143,11 @@ func (t *Traffic) TenantShares(key int) iter.Seq2[string, float64] {
 // The result is nil beyond [traffic.MaxRate].
 func (t *Traffic) Surge(peak *TenantPeak, factor float64) (*traffic.Traffic, error) {
 	run, err := t.During(peak.Window)
-	inWindow := peak.Rates[peak.Tenant]
-	growth := units.Round(factor*peak.Rate/inWindow, rateDigits)
+	growth := units.Round(factor*peak.Rate/peak.Rates[peak.Tenant], rateDigits)
 	if err != nil || growth == 1 {
 		return run, err
 	}
-	run.Rate = units.Round(run.Rate*(1+(growth-1)*inWindow/peak.Window.Total()), rateDigits)
+	run.Rate = units.Round(run.Rate*(1+(growth-1)*recordShare(run.Keys, peak.Tenant)), rateDigits)
 	if !(run.Rate <= traffic.MaxRate) { // No such run is possible, and its counts could overflow.
 		return nil, nil
 	}
@@ -160,4 +160,18 @@ func (t *Traffic) Surge(peak *TenantPeak, factor float64) (*traffic.Traffic, err
 		return precision
 	})
 	return run, err
+}
+
+// recordShare returns a tenant's share of the records. The rate of a run is in records, even if the load is in bytes.
+func recordShare(keys *partition.KeyTable, tenant string) float64 {
+	var own int64
+	for key := range keys.Len() {
+		for load := range keys.Tenants(key) {
+			if load.Tenant == tenant {
+				own += load.Records
+			}
+		}
+	}
+	all, _ := keys.Total()
+	return float64(own) / float64(all)
 }
