@@ -335,12 +335,20 @@ func (v planView) comparisonChart() *reports.Chart {
 	return c
 }
 
-// addDelays shows what each plan does for the other keys. Beside a key that is too large, the balance cannot show that.
+// addDelays shows what each plan does for the other keys or tenants. Beside a key that is too large, the balance cannot.
 func (v planView) addDelays(t *reports.BarTable, plans []*plan.Proposal) {
-	t.Columns = slices.Insert(t.Columns, 1, layout.DelayColumn(false))
+	withTenants := v.tenants() != nil
+	t.Columns = slices.Insert(t.Columns, 1, layout.DelayColumn(withTenants))
 	for i, p := range plans {
+		delayed := cell.OrNaN(p.DelayedKeyShare)
+		if withTenants {
+			delayed = math.NaN()
+			if p.DelayedTenants != nil {
+				delayed = float64(*p.DelayedTenants)
+			}
+		}
 		balance := layout.BalanceBar(p.Utilisation, cell.OrNaN(p.OtherUtilisation), v.limit())
-		t.Rows[i].Cells = slices.Replace(t.Rows[i].Cells, 0, 1, balance, layout.DelayBar(cell.OrNaN(p.DelayedKeyShare)))
+		t.Rows[i].Cells = slices.Replace(t.Rows[i].Cells, 0, 1, balance, layout.DelayBar(delayed))
 	}
 }
 
