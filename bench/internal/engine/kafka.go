@@ -60,11 +60,12 @@ type kafkaModel struct {
 	resizes   int     // number of resizes that any producer knows of
 	slotOf    []int32 // maps the producers' slot numbers to those of the final layout; nil if they are equal
 
-	fresh    loggedRecords   // not yet reported to the observers
-	deferred loggedRecords   // reported with an Unknown completion time
-	entities []int32         // scratch space for reportFresh
-	filled   []*partitionLog // scratch space for fetch
-	polled   []pollPart      // scratch space for polls
+	fresh     loggedRecords   // not yet reported to the observers
+	inTransit int             // the fresh records that the latest report has left
+	deferred  loggedRecords   // reported with an Unknown completion time
+	entities  []int32         // scratch space for reportFresh
+	filled    []*partitionLog // scratch space for fetch
+	polled    []pollPart      // scratch space for polls
 
 	risks minheap.Heap[evictionRisk] // scratch space for skipIdleTicks
 
@@ -167,9 +168,10 @@ func (k *kafkaModel) push(b *partition.Batch, slots []int32) {
 		}
 	}
 	// Each report visits all deferred records and all slots. Waiting for at least as many new records keeps the cost
-	// per record constant, however large the backlog grows.
-	if len(k.fresh.slots) >= max(minReport, len(k.deferred.slots), minReportPerSlot*len(k.logs)) {
+	// per record constant, however large the backlog grows. At a million records per second, the same goes for those in transit.
+	if len(k.fresh.slots) >= max(minReport, len(k.deferred.slots), 2*k.inTransit, minReportPerSlot*len(k.logs)) {
 		k.advance(b.Time[b.Len()-1])
+		k.inTransit = len(k.fresh.slots)
 	}
 }
 
