@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,10 +20,15 @@ var (
 	ErrClosed         = errors.New("the throttle is closed")
 )
 
+// DefaultMaxWait is the window in which a plan judges the peak of a tenant. With less, a tenant that sends one batch each
+// minute would be refused although it is within its quota.
+const DefaultMaxWait = time.Minute
+
 const (
-	// queueTime is the size of a tenant's queue, as time at its rate. In a lasting surge, a longer queue would only add
-	// delay and memory.
-	queueTime = time.Second
+	// maxQueueBytes bounds the memory for one tenant. It is the default buffer.memory of a whole Java producer.
+	maxQueueBytes = 32 << 20
+	// recordOverhead is roughly what a queued record takes beyond its own bytes.
+	recordOverhead = 256
 	// minQueue is the queue of a slow tenant, in records. Random arrivals at 90% of the rate find it full a few times in
 	// a million. A queue of 10 would refuse one record in a hundred.
 	minQueue = 50
@@ -32,9 +38,9 @@ const (
 
 // A Throttle enforces quotas in a producer, with the token buckets of golang.org/x/time/rate. It is safe for concurrent use.
 //
-// Each tenant has a queue in memory, which holds its burst and one second of its rate, and at least 50 records. A tenant is
-// forgotten when its queue is empty and its bucket is full. While 100,000 tenants are remembered, further ones are
-// refused unless they are listed.
+// Each tenant has a queue in memory, which holds what its quota admits within MaxWait, up to 32 MiB, and at least 50
+// records. A tenant is forgotten when its queue is empty and its bucket is full. While 100,000 tenants are remembered,
+// further ones are refused unless they are listed.
 type Throttle struct {
 	config  ThrottleConfig
 	senders sync.WaitGroup
@@ -51,6 +57,7 @@ type ThrottleConfig struct {
 	Default  Quota            // applies to each tenant that is not listed
 	ByTenant map[string]Quota // the listed tenants
 	Bytes    bool             // the quotas count bytes instead of records
+	MaxWait  time.Duration    // the size of a queue, as time at its rate; 0 means [DefaultMaxWait]
 }
 
 // A queue has a goroutine of its own exactly while it has records. A record stays in the queue until it is sent.
@@ -60,11 +67,13 @@ type queue struct {
 	bucket  *rate.Limiter
 	records []waiting
 	units   int         // the sum over records
+	bytes   int         // likewise
 	expiry  *time.Timer // nil unless the queue is idle
 }
 
 type waiting struct {
 	units int
+	bytes int // of memory
 	send  func(error)
 }
 
@@ -78,6 +87,7 @@ func NewThrottle(c ThrottleConfig) (*Throttle, error) {
 			return nil, fmt.Errorf("tenant %q: %w", tenant, err)
 		}
 	}
+	c.MaxWait = cmp.Or(c.MaxWait, DefaultMaxWait)
 	c.ByTenant = maps.Clone(c.ByTenant)
 	t := &Throttle{config: c, queues: map[string]*queue{}}
 	t.aborted, t.abort = context.WithCancel(context.Background())
@@ -93,7 +103,7 @@ func (t *Throttle) Submit(tenant string, size int, send func(error)) error {
 	if tenant == "" {
 		return t.sendNow(send)
 	}
-	record := waiting{units: 1, send: send}
+	record := waiting{units: 1, bytes: size + recordOverhead, send: send}
 	if t.config.Bytes {
 		record.units = max(1, size)
 	}
@@ -106,7 +116,7 @@ func (t *Throttle) Submit(tenant string, size int, send func(error)) error {
 	if err != nil {
 		return err
 	}
-	if q.isFull() {
+	if q.isFull(t.config.MaxWait) {
 		return ErrOverQuota
 	}
 	q.push(record)
@@ -157,9 +167,9 @@ func (t *Throttle) queueOf(tenant string) (*queue, error) {
 	return q, nil
 }
 
-func (q *queue) isFull() bool {
-	room := float64(q.quota.Burst) + q.quota.Rate*queueTime.Seconds()
-	return len(q.records) >= minQueue && float64(q.units) >= room
+func (q *queue) isFull(maxWait time.Duration) bool {
+	room := float64(q.quota.Burst) + q.quota.Rate*maxWait.Seconds()
+	return len(q.records) >= minQueue && (float64(q.units) >= room || q.bytes >= maxQueueBytes)
 }
 
 func (q *queue) push(record waiting) {
@@ -169,6 +179,7 @@ func (q *queue) push(record waiting) {
 	}
 	q.records = append(q.records, record)
 	q.units += record.units
+	q.bytes += record.bytes
 }
 
 // drain takes a record's tokens only when its turn comes, so that a stall is not followed by more than a burst.
@@ -197,6 +208,7 @@ func (t *Throttle) advance(q *queue) (next waiting, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	q.units -= q.records[0].units
+	q.bytes -= q.records[0].bytes
 	q.records[0] = waiting{}
 	q.records = q.records[1:]
 	if len(q.records) > 0 {

@@ -35,7 +35,7 @@ func waitOf(t *testing.T, throttle *Throttle, tenant string, size int) time.Dura
 }
 
 func TestThrottleDelaysOnlyTheSurgingTenant(t *testing.T) {
-	c := ThrottleConfig{Default: Quota{1, 1}, ByTenant: map[string]Quota{"big": {100, 10}}}
+	c := ThrottleConfig{Default: Quota{1, 1}, ByTenant: map[string]Quota{"big": {100, 10}}, MaxWait: time.Second}
 	withThrottle(t, c, func(t *testing.T, throttle *Throttle) {
 		start := time.Now()
 		var accepted, sent []int
@@ -60,7 +60,7 @@ func TestThrottleDelaysOnlyTheSurgingTenant(t *testing.T) {
 }
 
 func TestThrottleIsBoundedWhileSendBlocks(t *testing.T) {
-	withThrottle(t, ThrottleConfig{Default: Quota{10, 1}}, func(t *testing.T, throttle *Throttle) {
+	withThrottle(t, ThrottleConfig{Default: Quota{10, 1}, MaxWait: time.Second}, func(t *testing.T, throttle *Throttle) {
 		stall := make(chan struct{})
 		defer close(stall)
 		for range minQueue {
@@ -74,7 +74,7 @@ func TestThrottleIsBoundedWhileSendBlocks(t *testing.T) {
 
 func TestThrottleAcceptsRandomArrivalsBelowTheQuota(t *testing.T) {
 	for _, rate := range []float64{0.001, 0.25, 8, 4000} {
-		withThrottle(t, ThrottleConfig{Default: NewQuota(rate, DefaultBurst, 1)}, func(t *testing.T, throttle *Throttle) {
+		withThrottle(t, ThrottleConfig{Default: NewQuota(rate, DefaultBurst, 1), MaxWait: time.Second}, func(t *testing.T, throttle *Throttle) {
 			random := rand.New(rand.NewPCG(1, 2))
 			for range 5000 {
 				time.Sleep(time.Duration(random.ExpFloat64() / (0.9 * rate) * second))
@@ -82,6 +82,31 @@ func TestThrottleAcceptsRandomArrivalsBelowTheQuota(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestThrottleAcceptsBatchesThatAPlanAccepts(t *testing.T) {
+	withThrottle(t, ThrottleConfig{Default: Quota{7, 1}}, func(t *testing.T, throttle *Throttle) {
+		for range 5 {
+			for range 7 * 60 {
+				assert.NilError(t, throttle.Submit("cron", 1000, ignore))
+			}
+			time.Sleep(time.Minute)
+		}
+	})
+}
+
+func TestThrottleBoundsTheMemoryOfATenant(t *testing.T) {
+	withThrottle(t, ThrottleConfig{Default: Quota{1000, 1}}, func(t *testing.T, throttle *Throttle) {
+		for range 2 {
+			accepted := 0
+			for throttle.Submit("a", 64<<10-recordOverhead, ignore) == nil {
+				accepted++
+				synctest.Wait()
+			}
+			assert.Equal(t, accepted, 1+512)
+			time.Sleep(time.Second)
+		}
+	})
 }
 
 func TestThrottleChargesARecordLargerThanTheBurst(t *testing.T) {

@@ -42,7 +42,7 @@ func TestKafkaQuota(t *testing.T) {
 func testSurge(t *testing.T, broker *servertest.Cluster, noisy string, factor float64) {
 	limited := newSurgeRun(t, broker, "quota-"+noisy)
 	control := newSurgeRun(t, broker, "no-quota-"+noisy)
-	p, err := producer.New(planQuotas(t, limited.topic), limited.topic, 1, kgo.SeedBrokers(broker.Addr))
+	p, err := producer.New(planQuotas(t, limited.topic), limited.topic, 1, time.Second, kgo.SeedBrokers(broker.Addr))
 	assert.NilError(t, err)
 	plain, err := kgo.NewClient(kgo.SeedBrokers(broker.Addr), kgo.DefaultProduceTopic(control.topic))
 	assert.NilError(t, err)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/keyspread/keyspread/tenancy"
 )
@@ -30,9 +31,10 @@ func (p *Plan) Quota(tenant string) (q tenancy.Quota, ok bool) {
 
 // Throttle returns a throttle for one of several producers of a topic. Each gets an equal part of every rate and
 // burst, and can always send at least one record at once. Pass 1 if each tenant sends through only one producer.
+// maxWait is that of [tenancy.ThrottleConfig].
 //
 // Throttle fails if the plan is invalid, names another topic, or leaves any tenant unlimited.
-func (p *Plan) Throttle(topic string, producers int) (*tenancy.Throttle, error) {
+func (p *Plan) Throttle(topic string, producers int, maxWait time.Duration) (*tenancy.Throttle, error) {
 	if err := p.Check(); err != nil {
 		return nil, err
 	}
@@ -48,6 +50,7 @@ func (p *Plan) Throttle(topic string, producers int) (*tenancy.Throttle, error) 
 		Default:  p.Others.dividedAmong(producers),
 		ByTenant: map[string]tenancy.Quota{},
 		Bytes:    p.QuotaBy == "bytes",
+		MaxWait:  maxWait,
 	}
 	for name, own := range p.Tenants {
 		config.ByTenant[name] = own.dividedAmong(producers)

@@ -77,7 +77,7 @@ func TestProducersDivideAQuota(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			p, err := deploy.Load(strings.NewReader(planWith(quotas + row.unit)))
 			assert.NilError(t, err)
-			throttle, err := p.Throttle("orders", row.producers)
+			throttle, err := p.Throttle("orders", row.producers, time.Second)
 			assert.NilError(t, err)
 			start := time.Now()
 			for range 10 {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"os"
+	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -19,10 +21,11 @@ type Producer struct {
 	throttle *tenancy.Throttle
 	running  context.Context
 	giveUp   context.CancelFunc
+	pending  sync.WaitGroup
 }
 
 // New fails if the plan is missing, damaged, for another topic, or without quotas.
-func New(planFile, topic string, producers int, opts ...kgo.Opt) (*Producer, error) {
+func New(planFile, topic string, producers int, maxWait time.Duration, opts ...kgo.Opt) (*Producer, error) {
 	file, err := os.Open(planFile)
 	if err != nil {
 		return nil, err
@@ -32,7 +35,7 @@ func New(planFile, topic string, producers int, opts ...kgo.Opt) (*Producer, err
 	if err != nil {
 		return nil, err
 	}
-	throttle, err := plan.Throttle(topic, producers)
+	throttle, err := plan.Throttle(topic, producers, maxWait)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +45,7 @@ func New(planFile, topic string, producers int, opts ...kgo.Opt) (*Producer, err
 		return nil, err
 	}
 	running, giveUp := context.WithCancel(context.Background())
-	return &Producer{topic, client, throttle, running, giveUp}, nil
+	return &Producer{topic: topic, client: client, throttle: throttle, running: running, giveUp: giveUp}, nil
 }
 
 // Send refuses the record with an error, or calls done later with the result.
@@ -56,12 +59,18 @@ func (p *Producer) Send(tenant string, key, value []byte, done func(*kgo.Record,
 			done(record, err)
 			return
 		}
-		p.client.Produce(p.running, record, done) // If the brokers stall, the queue fills, and Send refuses.
+		p.pending.Add(1)
+		// If the brokers stall, this blocks, and the queue fills.
+		p.client.Produce(p.running, record, func(r *kgo.Record, err error) {
+			defer p.pending.Done()
+			done(r, err)
+		})
 	})
 }
 
 // Close sends the waiting records. When ctx ends, the rest fail.
 func (p *Producer) Close(ctx context.Context) error {
+	defer p.pending.Wait()
 	defer p.client.Close()
 	stop := context.AfterFunc(ctx, p.giveUp)
 	defer stop()

@@ -40,12 +40,12 @@ func TestBadPlanStopsTheStart(t *testing.T) {
 		{quotas, ``, "otherTenants has no rate"},
 		{`"orders"`, `"audit"`, `the topic is "audit", and not "orders"`},
 	} {
-		_, err := New(save(t, strings.Replace(plan, row.old, row.new, 1)), "orders", 1)
+		_, err := New(save(t, strings.Replace(plan, row.old, row.new, 1)), "orders", 1, time.Minute)
 		assert.ErrorContains(t, err, row.want)
 	}
-	_, err := New("missing.json", "orders", 1)
+	_, err := New("missing.json", "orders", 1, time.Minute)
 	assert.ErrorIs(t, err, fs.ErrNotExist)
-	_, err = New(save(t, plan), "orders", 0)
+	_, err = New(save(t, plan), "orders", 0, time.Minute)
 	assert.ErrorContains(t, err, "among 0 producers")
 }
 
@@ -53,7 +53,7 @@ func TestEveryRecordHasAResult(t *testing.T) {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(3, "orders"))
 	assert.NilError(t, err)
 	defer cluster.Close()
-	p, err := New(save(t, plan), "orders", 1, kgo.SeedBrokers(cluster.ListenAddrs()...))
+	p, err := New(save(t, plan), "orders", 1, time.Minute, kgo.SeedBrokers(cluster.ListenAddrs()...))
 	assert.NilError(t, err)
 	results := make(chan error, 100)
 	send := func(tenant string) error {
@@ -89,7 +89,7 @@ func TestAcceptedRecordsWaitForTheBrokers(t *testing.T) {
 	assert.NilError(t, err)
 	defer cluster.Close()
 	atOnce := strings.Replace(plan, `"rate":1000,"burst":1`, `"rate":1000,"burst":100`, 1)
-	p, err := New(save(t, atOnce), "orders", 1, kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.MaxBufferedRecords(1))
+	p, err := New(save(t, atOnce), "orders", 1, time.Minute, kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.MaxBufferedRecords(1))
 	assert.NilError(t, err)
 	results := make(chan error, 20)
 	sendAll := func() {
@@ -107,6 +107,7 @@ func TestAcceptedRecordsWaitForTheBrokers(t *testing.T) {
 	soon, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	assert.ErrorIs(t, p.Close(soon), context.DeadlineExceeded)
+	assert.Equal(t, len(results), cap(results)) // The process may exit now.
 	for range cap(results) {
 		assert.Check(t, <-results != nil)
 	}
