@@ -42,6 +42,8 @@ type Load struct {
 	// These tenants are above their quotas, largest first. The plan has accepted that for those in HeldBack, and with any in
 	// Outgrown the load does not fit. Utilisation and HottestRate are those of the admitted traffic.
 	HeldBack, Outgrown []metrics.TenantQuota `json:",omitempty"`
+	// Uncontained has the listed tenants that can overload a consumer within their quotas. The load can still fit.
+	Uncontained []metrics.TenantQuota `json:",omitempty"`
 
 	Findings []finding.Finding `json:"findings,omitempty"` // reasons to doubt these rates
 }

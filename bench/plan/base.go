@@ -91,10 +91,10 @@ func (p *Proposal) Remedy() Choice {
 func (d *Demand) deployedRemedy() Choice { return cmp.Or(d.Base, new(Deployment)).Remedy }
 
 // keeps returns the deployed remedy if it stays in force under a choice, and otherwise "". A routing is for one
-// partition count, so only a change to the group keeps it. A null key and a share group suit any count.
+// partition count, so only a change to the group or the quotas keeps it. A null key and a share group suit any count.
 func (d *Demand) keeps(c Choice) Choice {
 	remedy := d.deployedRemedy()
-	if remedy.IgnoresOrder() || c == Today || c == Consumers || c == Threads {
+	if remedy.IgnoresOrder() || c == Today || c == Consumers || c == Threads || c == Quota {
 		return remedy
 	}
 	return ""

@@ -272,7 +272,7 @@ func (d *Demand) checkChoice() error {
 	case d.Choice == Quota && d.GrowthPerYear != 0:
 		return finding.Conflict("Demand.Choice", "Demand.GrowthPerYear", "remove one of them",
 			"quotas divide today's capacity, and add none for growth")
-	case d.Choice == Quota && d.deployedRemedy() != "":
+	case d.Choice == Quota && d.deployedRemedy() != "" && d.deployedRemedy() != PerTenant:
 		return finding.Conflict("Demand.Choice", "Demand.Base", "remove the choice",
 			"quota is for plain hashing, but the deployed plan is %s", d.deployedRemedy())
 	case d.Choice == NoKey && d.Compacted:

@@ -121,6 +121,9 @@ func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	defer p.background.running.Wait()
 	defer cancel()
 
+	if p.needsOnlyNewQuotas() {
+		p.demand.Choice = Quota
+	}
 	requested := *p.demand         // The advice keeps the user's maximum, so that a stated throughput lifts the limit again.
 	requested.OldKey = nil         // A later plan starts from the new key.
 	if requested.Choice == Quota { // The ranking then finds the plan that holds nobody back.

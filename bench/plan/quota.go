@@ -23,6 +23,10 @@ import (
 func (p *planner) quota(ctx context.Context) (*remedy, error) {
 	a := p.today()
 	a.quotas = ratesOf(p.quotasOn(a).Quotas)
+	if a.deployed != nil {
+		a.deployed = new(*a.deployed)
+		p.saveQuotas(a.deployed, a)
+	}
 	t := p.throttle(a)
 	c := &candidate{choice: Quota, allocation: a, utilisation: t.Utilisation, written: slices.Max(t.written) / p.demand.writeRate()}
 	r := &remedy{choice: Quota, candidate: c, ceiling: p.ceiling, throttled: t}
@@ -32,6 +36,17 @@ func (p *planner) quota(ctx context.Context) (*remedy, error) {
 		r.obstacle = TooSlow
 	}
 	return r, p.confirm(ctx, r, 0)
+}
+
+// needsOnlyNewQuotas reports whether a tenant has outgrown its quota in deployed pools that still have room. New pools would
+// move most keys, and gain nothing.
+func (p *planner) needsOnlyNewQuotas() bool {
+	d := p.demand
+	if d.Choice != PerTenant || d.deployedRemedy() != PerTenant || d.To > d.Partitions || d.GrowthPerYear != 0 {
+		return false
+	}
+	today := p.today()
+	return p.withinLimit(p.judge(Today, today)) && p.throttle(today).Quotas.HeldBack() != nil
 }
 
 func ratesOf(q *metrics.Quotas) *keyload.QuotaRates {
@@ -139,6 +154,7 @@ func (p *planner) applyQuotas(load *Load, a allocation, planned *Proposal) {
 			load.Outgrown = append(load.Outgrown, tenant)
 		}
 	}
+	load.Uncontained = t.Quotas.Uncontained()
 	if planned.Choice != Quota && load.Outgrown == nil { // Pools are planned for all of their traffic.
 		return
 	}
@@ -157,17 +173,26 @@ func (p *planner) saveQuotas(routing *deploy.Plan, a allocation) {
 		q := tenancy.NewQuota(rate, tenancy.DefaultBurst, p.RecordSize)
 		return deploy.TenantPlan{Rate: q.Rate, Burst: q.Burst}
 	}
+	pools := map[string]int{} // the partitions by tenant
+	for name, own := range routing.Tenants {
+		pools[name] = own.Partitions
+	}
+	if a.tenants != nil {
+		for _, pool := range a.tenants.pools[1:] {
+			pools[pool.tenant] = len(pool.partitions)
+		}
+	}
 	routing.QuotaBy = string(p.demand.By)
 	routing.Others = new(bucket(a.quotas.Default))
 	routing.Tenants = map[string]deploy.TenantPlan{}
 	for name, rate := range a.quotas.Listed {
 		routing.Tenants[name] = bucket(rate)
 	}
-	if a.tenants != nil {
-		for _, pool := range a.tenants.pools[1:] {
-			own := cmp.Or(routing.Tenants[pool.tenant], *routing.Others)
-			own.Partitions = len(pool.partitions)
-			routing.Tenants[pool.tenant] = own
+	for name, partitions := range pools {
+		if partitions > 0 {
+			own := cmp.Or(routing.Tenants[name], *routing.Others)
+			own.Partitions = partitions
+			routing.Tenants[name] = own
 		}
 	}
 	// A tenant's rate depends on the partitions of its keys.

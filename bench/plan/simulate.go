@@ -108,7 +108,7 @@ func (a allocation) id(seed uint64) string {
 	}
 	name := cmp.Or(a.named, &named{Naming: naming.Naming{Index: -1}}).Index
 	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.isolates(), a.table, a.overflow,
-		a.deployed != nil, a.quotas != nil, pools, name, seed)
+		a.deployed != nil, a.quotas, pools, name, seed)
 }
 
 // A background runs simulations while the planner goes on. They share only the traffic, which none of them changes, so

@@ -110,6 +110,7 @@ func (k *checker) utilisation() *RuleResult {
 	r.Passed = load.Fits
 	r.mentionTenants(load.Outgrown, "has outgrown its quota of", rate)
 	r.mentionTenants(load.HeldBack, "is held back as planned, to", rate)
+	r.mentionTenants(load.Uncontained, "can overload a consumer within its quota of", rate)
 	if k.scan != nil || best.ConsumersToday > 0 { // The group that runs may be another.
 		group := units.Plural(best.Consumers, "consumer")
 		if best.Threads > 1 {
