@@ -178,7 +178,11 @@ func (o *planOptions) inheritBase(r *runner) error {
 	inherit(r, &d.AllowReorder, base.AllowReorder, "allow-reorder")
 	inherit(r, &d.AllowSalting, base.AllowSalting, "allow-reorder")
 	inherit(r, &d.Unordered, base.Unordered, "ordered-by")
-	inherit(r, &d.Choice, base.Choice, "choice")
+	choosing := []string{"choice"}
+	if base.Choice == plan.Quota { // These flags ask for capacity, which quotas do not add.
+		choosing = append(choosing, "to", "growth", "max-threads")
+	}
+	inherit(r, &d.Choice, base.Choice, choosing...)
 	inherit(r, &d.Replication, base.Replication, "replication")
 	return nil
 }

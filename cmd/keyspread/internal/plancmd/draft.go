@@ -132,6 +132,10 @@ func (o *Draft) readKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if d.Choice.LimitsTenants() && in.Traffic.Keys != nil && in.Traffic.Keys.HasRemainder() {
+		return exit.Usagef("quotas need the whole rate of each tenant, but the input lists only some keys; " +
+			"export all keys, or a random sample of the records")
+	}
 	o.input = in
 	o.traffic = in.Traffic
 	d.Joined = d.Joined || finding.Has(in.Traffic.Findings, formats.WindowedKeys) // Kafka Streams has state by partition.

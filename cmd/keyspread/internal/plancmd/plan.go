@@ -3,8 +3,10 @@ package plancmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -65,6 +67,10 @@ func (o *Request) Prepare(ctx context.Context) error {
 	}
 	if d.Choice == plan.Quota && len(o.Keys) > 1 {
 		return exit.Usagef("--choice quota keeps today's key; give only that one with --key")
+	}
+	if d.Choice == plan.Quota && o.Stated.MaxThreads && d.MaxThreads > 1 { // The user probably means threads that run today.
+		return exit.Usagef("--choice quota adds no threads, so remove --max-threads; if the consumers have threads today, " +
+			"give their plan with --base, or the speed of a whole consumer with --consumer-rate")
 	}
 	if consumer, _ := partition.LookupLibrary(o.ConsumerAlias); consumer != nil {
 		d.ConsumerClient = consumer.Name
@@ -252,6 +258,11 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	if !best.Feasible {
 		file.Site = o.site(a, false) // A refusal can have the steps to a new topic.
 		return file, nil
+	}
+	for name := range a.Routing.Tenants {
+		if !utf8.ValidString(name) {
+			return nil, errors.New("a plan cannot list a tenant whose name is not UTF-8; convert the input, as with iconv -f latin1 -t utf-8")
+		}
 	}
 	if remedy := best.Remedy(); o.Redacted && (remedy.Routes() && remedy != plan.Overflow || best.Quotas != nil) {
 		a.Routing = nil // Pseudonyms route no records, and the limits need the routing.

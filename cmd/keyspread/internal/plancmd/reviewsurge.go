@@ -94,7 +94,7 @@ func (v planView) surgeSummary() string {
 // quotaRates gives the rates of the row "quota", how to get them, and their limits. It is empty without a surge.
 func (v planView) quotaRates() string {
 	s := v.surge()
-	if s == nil {
+	if s == nil || v.best.Choice == plan.Quota && v.surgesOnPlan() { // The plan itself has said all of that.
 		return ""
 	}
 	rates := "The quotas have " + v.ratesOf(s.Quotas) + "."
@@ -114,6 +114,8 @@ func (v planView) savingQuotas() string {
 	switch {
 	case v.Generated != nil && v.Generated.Tenants.Count > 0:
 		return "These rates fit only the invented keys, so use --choice quota once the real keys are known."
+	case words.HasRemainder(v.Findings):
+		return "These rates leave out the unlisted keys, so use --choice quota on a full list."
 	case hashesToday && s.Partitions == today.Partitions && s.Consumers == today.Consumers && s.Threads == today.Threads:
 		return "To save these rates, plan with --choice quota."
 	}
@@ -124,7 +126,7 @@ func (v planView) savingQuotas() string {
 func (v planView) addSurge(d *reports.Document) {
 	c, _ := v.compareSurge()
 	c.AddTable()
-	d.Summary = []string{v.surgePremise(), words.Join(" ", c.Summary...), v.quotaRates()}
+	d.Summary = words.NonEmpty([]string{v.surgePremise(), words.Join(" ", c.Summary...), v.quotaRates()})
 	d.AddChart(v.ofTopic(v.tenantChart()))
 	c.Tables[0].Title = ""  // The figure right above names the group.
 	d.Tables = c.Tables[:1] // Nobody switches during the surge, so the cost of that is left out.

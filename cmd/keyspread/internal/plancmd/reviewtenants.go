@@ -41,7 +41,7 @@ func (v planView) tenantNews() (news []string) {
 	if r.Surge != nil && v.surgesOnPlan() {
 		news = append(news, v.surgeAnswer(), v.quotaRates())
 	}
-	return news
+	return words.NonEmpty(news)
 }
 
 // tenantSummary is like tenantVerdicts in two lines, so that the first screen of a review keeps its chart.

@@ -19,13 +19,14 @@ func (c Change) liftsQuotas() bool {
 func (c Change) prepareQuotas() reports.Step {
 	return reports.Step{Text: fmt.Sprintf(`In the code that calls the producer, give each tenant a token bucket with its rate `+
 		`under "tenants" in %s, or else that under "otherTenants". Refuse the excess to its sender, or let it wait in a bounded `+
-		`queue for that tenant alone; never drop it in silence. A rate is for all producers together, so divide it among `+
+		`queue for that tenant alone; never drop it in silence. A queue for less than a minute can refuse ordinary batches. `+
+		`A rate is for all producers together, so divide it among `+
 		`those that serve the tenant. See "keyspread guide noisy-tenant".`, c.PlanFile)}
 }
 
 func (c Change) deployQuotas() reports.Step {
 	return reports.Step{Text: fmt.Sprintf("Deploy %s and the new code to %s. Quotas need no other partitioner, and work with "+
-		"any client. Set an alert on the refused and waiting records, because the lag does not show those.", c.PlanFile, c.everyProducer())}
+		"any client. Set an alert on the refusals and the time to send, because the lag shows neither.", c.PlanFile, c.everyProducer())}
 }
 
 func (Change) removeQuotas() reports.Step {

@@ -27,7 +27,7 @@ func catchingUp(held []metrics.TenantQuota) string {
 	behind := slices.DeleteFunc(slices.Clone(held), metrics.TenantQuota.CatchesUp)
 	switch len(behind) {
 	case 0:
-		return "That backlog drains after the peak."
+		return "If all of those records can wait, the backlog drains after the peak."
 	case 1:
 		return fmt.Sprintf("At this rate, %s never catches up.", Tenants(behind))
 	case len(held):
