@@ -155,6 +155,7 @@ func BenchmarkLargeDescription(b *testing.B) {
 		{"500-tenants", "simulate" + tenants},
 		{"three-keys", "plan" + tenants + " --key tenant,{tenant}:{user%8},user"},
 		{"quotas", "plan" + tenants + " --choice quota"},
+		{"tenant-review", "plan" + tenants + " -o review.html"},
 		{"1000-partitions", "simulate keys=100k,top-key=2% -p 1000 --rate 500k/s --consumer-rate 1k/s"},
 		{"slow-records", "plan --rate 0.05/s --processing-time 60s -p 100"},
 	} {

@@ -62,6 +62,7 @@ func checkStrategyConclusions(t *testing.T, output string) {
 		"from 12 to 18 partitions, jump moves 33% of the keys, and key hashing moves 67%",
 		"no other tenant with quota, dedicated or per-tenant",
 	)
+	assert.Check(t, strings.Contains(strings.Join(section.Notes, " "), "With quota, the excess is held back at the producers."))
 
 	median := mediansIn(t, output)
 	figure := func(workload, strategy, unit string) float64 {
@@ -99,6 +100,7 @@ func checkStrategyConclusions(t *testing.T, output string) {
 	assert.Check(t, figure("growth", "key-hash", "keys-moved-share") > 0.66)
 	assert.Check(t, figure("noisy", "key-hash", "delayed-tenants") == 99)
 	assert.Check(t, figure("noisy", "fair-queue", "delayed-tenants") == 99, "a lasting overload fills the buffer")
+	assert.Check(t, within("noisy", "quota"), "the quota brings the overloaded consumers to the limit")
 	for _, protection := range []string{"quota", "dedicated", "per-tenant"} {
 		assert.Check(t, figure("noisy", protection, "delayed-tenants") == 0, protection)
 	}
