@@ -27,7 +27,7 @@ func aboutTenants(f *plancmd.File) string {
 func TestReviewHasARateForEachLargeTenant(t *testing.T) {
 	t.Parallel()
 	f := reviewOnTwelve(t, "accounts.csv --rate 7k/s")
-	for _, want := range []string{"12 listed tenants, with 3,890/s for org0", "default of 247/s", "plan with --choice quota"} {
+	for _, want := range []string{"12 listed tenants, with 3,890/s for org0", "default of 247/s", "plan with the choice quota"} {
 		assert.Check(t, is.Contains(aboutTenants(f), want))
 	}
 	s := f.Evidence.Tenants.Surge

@@ -1,6 +1,7 @@
 package plancmd
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -107,19 +108,19 @@ func (v planView) quotaRates() string {
 	return words.Join(" ", rates, v.savingQuotas(), "Quotas "+quotaLimits+".")
 }
 
-// savingQuotas names --choice quota, which keeps the topic and the group that it is given.
+// savingQuotas points to the choice quota, which keeps the topic and the group that it is given.
 func (v planView) savingQuotas() string {
 	s, today := v.surge(), v.Find(plan.Today)
 	hashesToday := v.Today != nil && today.Remedy() == ""
 	switch {
 	case v.Generated != nil && v.Generated.Tenants.Count > 0:
-		return "These rates fit only the invented keys, so use --choice quota once the real keys are known."
+		return "These rates fit only the invented keys, so plan the quotas once the real keys are known."
 	case words.HasRemainder(v.Findings):
-		return "These rates leave out the unlisted keys, so use --choice quota on a full list."
+		return "These rates leave out the unlisted keys, so plan the quotas from a full list."
 	case hashesToday && s.Partitions == today.Partitions && s.Consumers == today.Consumers && s.Threads == today.Threads:
-		return "To save these rates, plan with --choice quota."
+		return "To save these rates, plan with " + cmp.Or(v.hint("--choice quota"), "the choice quota") + "."
 	}
-	return fmt.Sprintf("These rates fit only key hashing on %s. Once the topic has that, --choice quota saves them.", v.surgedTopic())
+	return fmt.Sprintf("These rates fit only key hashing on %s. Once the topic has that, the choice quota saves them.", v.surgedTopic())
 }
 
 // addSurge writes the first lines, the figure and the table of the comparison.

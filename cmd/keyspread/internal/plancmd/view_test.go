@@ -155,7 +155,9 @@ func TestWideTableIsNarrowed(t *testing.T) {
 func TestShortReview(t *testing.T) {
 	page := pageOf(t, "tenants")
 	d := ShortReview(page)
-	assert.Equal(t, d.Facts[len(d.Facts)-1].Text, strings.Join(page.view().tenantVerdicts(), " "))
+	v := page.view()
+	v.forReview = true
+	assert.Equal(t, d.Facts[len(d.Facts)-1].Text, strings.Join(v.tenantVerdicts(), " "))
 	var got []string
 	for _, s := range ShortReview(pageOf(t, "salted")).Sections {
 		got = append(got, fmt.Sprint(s.Title, " ", s.Collapsed, " ", len(s.Tables)))
