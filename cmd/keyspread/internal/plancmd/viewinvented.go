@@ -50,9 +50,13 @@ func (f *File) markNames(o *traffic.Origin) {
 	}
 	if q := f.Plans[0].Quotas; q != nil {
 		byPeak := slices.SortedStableFunc(slices.Values(q.Tenants), func(a, b metrics.TenantQuota) int { return cmp.Compare(b.Peak, a.Peak) })
+		ranks := map[partition.Name]int{} // An overloaded topic can list every tenant, so a search for each would be slow.
+		for i, t := range byPeak {
+			ranks[t.Tenant] = 1 + i
+		}
 		for i, t := range q.Tenants {
 			if !stated(t.Tenant) {
-				q.Tenants[i].Tenant = t.Tenant.Invented(1 + slices.Index(byPeak, t))
+				q.Tenants[i].Tenant = t.Tenant.Invented(ranks[t.Tenant])
 			}
 		}
 	}
