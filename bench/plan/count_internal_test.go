@@ -14,10 +14,10 @@ func TestRequiredRateOfANewTopic(t *testing.T) {
 		ceiling, required float64
 	}{
 		{10, Partitions, 8000, 2000},
-		{40, Partitions, 2000, 1500},
+		{40, Partitions, 2000, 1200},
 		{64, Isolated, 1250, 1000},
 		{100, Pinned, 800, 0.98 * 800},
-		{160, ShareGroup, 2000, 1500},
+		{160, ShareGroup, 2000, 1200},
 		{100, Salted, math.Inf(1), 2000},
 		{100, NoKey, math.Inf(1), 2000},
 		{100, Overflow, math.Inf(1), 1000},
@@ -62,7 +62,7 @@ func TestReasonsForACount(t *testing.T) {
 	// On 6 partitions, the key and its neighbours have 100/s, which reach the limit at 80% of the rate.
 	p := oneKey(t, Demand{PeakRate: 400}, 40)
 	assert.DeepEqual(t, explain(p, Partitions, keyHash(12)),
-		&Count{RequiredRate: 600, KeyCeiling: 800, Smaller: 6, SmallerRate: 320}, rounding)
+		&Count{RequiredRate: 480, KeyCeiling: 800, Smaller: 6, SmallerRate: 320}, rounding)
 	assert.Check(t, !explain(p, Partitions, keyHash(48)).UnevenKeys && explain(oneKey(t, Demand{PeakRate: 240}, 79), Partitions, keyHash(24)).UnevenKeys)
 
 	p = evenLoad(t, Demand{PeakRate: 450, PerThread: true})

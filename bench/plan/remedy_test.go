@@ -38,7 +38,7 @@ func TestRecommendation(t *testing.T) {
 		{plan.Consumers, even, plan.Demand{PeakRate: 4000, Partitions: 12, Consumers: 4}},
 		{plan.Threads, even, plan.Demand{PeakRate: 5000, Partitions: 4, PerThread: true}},
 		{plan.Partitions, even, plan.Demand{PeakRate: 5000, Partitions: 4}},
-		{plan.Pinned, weighted(t, colliding(t)), plan.Demand{PeakRate: 2500, Partitions: 4, MaxPartitions: 4}},
+		{plan.Pinned, weighted(t, colliding(t)), plan.Demand{PeakRate: 2300, Partitions: 4, MaxPartitions: 4}},
 		{plan.Isolated, withWhale(t, 5000, 0.33), plan.Demand{PeakRate: 2900, Partitions: 12}},
 		{plan.Overflow, whale, plan.Demand{PeakRate: 4000, Partitions: 12, AllowReorder: true}},
 		{plan.NoKey, whale, plan.Demand{PeakRate: 4000, Partitions: 12, Unordered: true}},
@@ -288,13 +288,16 @@ func TestPartitionLimitCountsRealBytes(t *testing.T) {
 	assert.Assert(t, scalar.EqualWithinRel(a.Oversized.Utilisation, 1.5, 0.01), a.Oversized.Utilisation)
 }
 
-// Salting with threads fits today's topic, and overflow would need a partition for each thread.
+// Salting with threads fits today's topic, and overflow would need a partition for each thread. But a list of keys can go
+// stale, which is the greater cost for a topic that has the work of 125 of today's consumers.
 func TestSaltingCanSaveThePartitionsOfOverflow(t *testing.T) {
-	d := plan.Demand{Partitions: 12, PeakRate: 5000, ConsumerRate: 50, PerThread: true, AllowReorder: true}
-	d.MaxPartitions = 1000
-	a := advise(t, withWhale(t, 10_000, 0.05), d)
-	assert.Assert(t, a.Plans[0].Choice == plan.Salted && a.Plans[0].Partitions == 12, summary(a))
-	assert.Assert(t, planFor(t, a, plan.Overflow).Partitions > 100)
+	d := plan.Demand{Partitions: 12, PeakRate: 5000, ConsumerRate: 50, PerThread: true, AllowReorder: true, MaxPartitions: 1000}
+	for threads, want := range map[int]plan.Choice{1: plan.Overflow, 16: plan.Salted} {
+		d.Threads = threads
+		a := advise(t, withWhale(t, 10_000, 0.05), d)
+		assert.Check(t, a.Plans[0].Choice == want && planFor(t, a, plan.Salted).Partitions == 12, summary(a))
+		assert.Check(t, planFor(t, a, plan.Overflow).Partitions > 100, summary(a))
+	}
 }
 
 // A feasible plan has exactly the proposed count, even if today's would do.
@@ -310,7 +313,7 @@ func TestProposedCount(t *testing.T) {
 		{plan.Partitions, "", even, plan.Demand{PeakRate: 2000, To: 7, PerThread: true}},
 		{plan.Threads, "", even, plan.Demand{PeakRate: 9000, To: 7, PerThread: true}},
 		{plan.Today, "", even, plan.Demand{PeakRate: 1000, To: 4}},
-		{plan.Pinned, "", weighted(t, colliding(t)), plan.Demand{PeakRate: 2500, To: 4}},
+		{plan.Pinned, "", weighted(t, colliding(t)), plan.Demand{PeakRate: 2300, To: 4}},
 		{plan.Overflow, "", withWhale(t, 1000, 0.5), plan.Demand{PeakRate: 4000, To: 11, AllowReorder: true}},
 		{plan.Partitions, plan.Overloaded, even, plan.Demand{PeakRate: 9000, To: 7}},
 		{plan.Partitions, plan.KeysMustStay, even, plan.Demand{PeakRate: 1000, To: 8, Compacted: true}},
