@@ -101,6 +101,9 @@ func (r ranker) groups(choice Choice, partitions int) []int {
 	case Consumers:
 		fewest++ // Today's size is the candidate of Today.
 	}
+	if r.lowRisk { // A size between the useful ones still relieves some partitions, which can be just enough.
+		list = append(list, most)
+	}
 	mostEach := partitions
 	if !r.isSettled(partitions) { // Under a write limit, a fast consumer needs several partitions to be kept busy.
 		kept := max(1, d.ConsumerRate*float64(d.mostThreads())/d.writeRate())

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"context"
+	"math"
 )
 
 // Cheapest returns the candidate that the ranking recommends, without simulating it, or nil. That is quick enough to
@@ -27,7 +28,18 @@ func (p *planner) CheapestAdvice(ctx context.Context) *Advice {
 	return &Advice{Demand: *p.demand, Plans: []*Proposal{best}, Routing: p.deployable(c.allocation)}
 }
 
-// CheapestOfAll is like Cheapest, but judges every candidate in full, without the bounds that shorten the search.
+// LowestCost returns the cost of the cheapest candidate, also if that gives way to another. It is infinite without any.
+func (p *planner) LowestCost(ctx context.Context) float64 {
+	lowest := math.Inf(1)
+	for _, choice := range p.allowed() {
+		if c := p.cheapest(ctx, choice, lowest); c != nil && !c.isIdle() {
+			lowest = c.cost
+		}
+	}
+	return lowest
+}
+
+// CheapestOfAll is like LowestCost, but judges every candidate in full, without the bounds that shorten the search.
 func (p *planner) CheapestOfAll() (cost float64, found bool) {
 	for _, choice := range p.allowed() {
 		for _, n := range p.counts(choice) {

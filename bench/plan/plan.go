@@ -23,8 +23,9 @@
 //     only its group (count.go). Invented keys get the names that have the median load (names.go), also under a
 //     partitioner that is not uniform (uniform.go). A throughput that was only measured limits the count (measured.go).
 //  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
-//     and recommends the cheapest feasible plan (remedy.go). If a key is too large for any, isolation may still protect
-//     the other keys (contain.go). Quotas come only on request (quota.go, quotarates.go).
+//     and recommends the cheapest feasible plan (remedy.go), unless more consumers are enough (precedence.go). If a key is
+//     too large for any plan, isolation may still protect the other keys (contain.go). Quotas come only on request
+//     (quota.go, quotarates.go).
 //  5. It describes the result (proposal.go, delay.go, findings.go, whatif.go, margin.go, switch.go, rollout.go, oldkey.go), and
 //     tests on the second half of a trace what the first half would have given (backtest.go).
 //     None of this changes the ranking.

@@ -34,7 +34,7 @@ func TestGrownTopicCarriesTwiceThePeak(t *testing.T) {
 	count := func(p *planner) int { return p.cheapest(t.Context(), Partitions, math.Inf(1)).partitions }
 	d := Demand{PeakRate: 1000, Partitions: 5}
 	assert.Equal(t, count(evenLoad(t, d)), 30)   // 2,000/n ≤ 80
-	assert.Equal(t, count(oneKey(t, d, 56)), 60) // The key needs 60 at 1,071/s, and 60 + 1,011/n ≤ 80.
+	assert.Equal(t, count(oneKey(t, d, 36)), 60) // The key needs 48 at 1,333/s, and 48 + 1,285/n ≤ 80.
 	d.PartitionRate = perSecond(50)
 	assert.Equal(t, count(evenLoad(t, d)), 60) // 2,000/n ≤ 40
 	d.MaxPartitions = 58
@@ -45,30 +45,6 @@ func TestOverflowRouterHasRoom(t *testing.T) {
 	p := evenLoad(t, Demand{PeakRate: 1000})
 	assert.Check(t, !p.routerHasRoom(p.withOverflow(withGroup(24, 12))))
 	assert.Check(t, p.routerHasRoom(p.withOverflow(withGroup(26, 13)))) // 1.25 × 10 consumers
-}
-
-func TestHashingComesBeforeWhatATeamMayNotHave(t *testing.T) {
-	p := inventedKeys(t, Demand{PeakRate: 100, Partitions: 12}, 4)
-	listed, threaded := setup(12, 2, 1, route{0, []int{1}}), setup(12, 2, 4)
-	for i, c := range []struct {
-		a     allocation
-		rival candidate
-		want  bool
-	}{
-		{listed, candidate{allocation: withGroup(12, 6), utilisation: 0.8}, true},
-		{listed, candidate{allocation: withGroup(12, 6), utilisation: 0.81}, false},
-		{listed, candidate{allocation: withGroup(12, 7)}, false},
-		{listed, candidate{allocation: withGroup(24, 6)}, false},
-		{setup(24, 2, 1, listed.table...), candidate{allocation: withGroup(24, 6)}, true},
-		{listed, candidate{choice: NoKey}, false},
-		{listed, candidate{choice: Overflow}, false},
-		{threaded, candidate{}, false},
-		{threaded, candidate{needsNoThreads: true}, true},
-		{keyHash(12), candidate{needsNoThreads: true}, false},
-		{keyHash(12), candidate{foreseen: true}, true},
-	} {
-		assert.Check(t, p.givesWay(&candidate{allocation: c.a}, []*candidate{&c.rival}) == c.want, "case %d", i)
-	}
 }
 
 func TestHalfOfASaltedKeyCountsAsReordered(t *testing.T) {

@@ -58,12 +58,10 @@ func (r request) planner(change func(*plan.Demand)) *plan.Planner {
 	return p
 }
 
-// cost returns that of the recommendation for a changed demand. A refusal has an infinite cost.
+// cost returns that of the cheapest candidate for a changed demand. The recommendation can cost more, because more
+// consumers come first. A refusal has an infinite cost.
 func (r request) cost(change func(*plan.Demand)) float64 {
-	if best := r.planner(change).Cheapest(r.Context()); best != nil {
-		return best.Cost
-	}
-	return math.Inf(1)
+	return r.planner(change).LowestCost(r.Context())
 }
 
 // existing gives the request a topic, if it has none. Only then does the cost select the count.

@@ -45,8 +45,10 @@ func TestRateAtWhichAChangePays(t *testing.T) {
 		return p.actRate(t.Context(), p.judge(Today, p.today()))
 	}
 	assert.DeepEqual(t, act(Demand{PeakRate: 80, Partitions: 2, Consumers: 1}), 0.0, rounding)
-	// A second consumer costs 2 + 1/32, and so does the excess 4 × r/80 × (r − 80)/20 at 89.1/s. The search has steps of 0.3/s.
-	assert.Check(t, scalar.EqualWithinAbs(act(Demand{PeakRate: 81, Partitions: 2, Consumers: 1}), 89.1, 0.3))
+	// A second thread costs 3 + 1/32, and so does the excess 4 × r/80 × (r − 80)/20 at 93/s. The search has steps of 0.3/s.
+	assert.Check(t, scalar.EqualWithinAbs(act(Demand{PeakRate: 81, Partitions: 1, PerThread: true}), 93, 0.3))
+	// A second consumer does not wait until it pays.
+	assert.Check(t, scalar.EqualWithinAbs(act(Demand{PeakRate: 81, Partitions: 2, Consumers: 1}), 85, 0.3))
 	assert.DeepEqual(t, act(Demand{PeakRate: 42, Partitions: 1, PartitionRate: perSecond(50)}), 50-8.0/64, rounding)
 }
 
