@@ -135,6 +135,31 @@ func (t *estimate) moves(from, to allocation) func(key int) bool {
 	}
 }
 
+// movedByList returns the share of the records that a new list of keys moves on today's count, and otherwise 0. Unlike
+// switchCost, it visits only the top keys, and so is quick enough for every candidate.
+func (r ranker) movedByList(to allocation) float64 {
+	from := r.layoutToday
+	if to.table == nil || to.deployed != nil || to.partitions != from.partitions {
+		return 0
+	}
+	if to.named != nil && r.dependsOnLuck(from) {
+		from = r.under(from, to.named.Naming)
+	}
+	moves := r.moves(from, to)
+	total, _ := r.Table.Total()
+	moved, rest := 0.0, 1.0
+	for _, k := range r.Top {
+		share := float64(r.Table.Records(k.Key)) / float64(total)
+		rest -= share
+		if moves(k.Key) {
+			moved += share
+		}
+	}
+	// The other keys move only if their partition becomes isolated, or ceases to be.
+	changed := math.Abs(float64(len(from.hashed) - len(to.hashed)))
+	return moved + max(0, rest)*changed/float64(to.partitions)
+}
+
 // addSwitch sets what the switch from today's topic costs. The allocation has the group that the plan starts with.
 func (p *planner) addSwitch(out *Proposal, a allocation) {
 	var lag []float64
