@@ -67,6 +67,29 @@ func TestBacktest(t *testing.T) {
 	scores.report(t)
 }
 
+// TestBacktestOfExistingTopics is like TestBacktest for topics whose group has about the size that even load needs. Two
+// thirds of the topics have partitions for more consumers.
+func TestBacktestOfExistingTopics(t *testing.T) {
+	testmode.SkipUnlessNightly(t)
+	traces := allTraces(t)
+	scores := &scoreboard{totals: map[string]total{}}
+	for _, name := range slices.Sorted(maps.Keys(traces)) {
+		t.Run(name, func(t *testing.T) {
+			halves := split(t, name, traces[name])
+			for _, topic := range []struct{ even, partitions, consumers int }{
+				{4, 6, 6}, {4, 12, 4}, {4, 24, 4}, {10, 12, 12}, {10, 24, 12}, {10, 48, 12},
+			} {
+				c := backtestCase{T: t, halves: halves, even: topic.even, scores: scores}
+				for _, permission := range []string{"", " --allow-reorder"} {
+					options := fmt.Sprintf("-p %d --consumers %d%s", topic.partitions, topic.consumers, permission)
+					c.addTotals("plan"+permission, c.score(c.plan(strings.Fields(options)), 1, options))
+				}
+			}
+		})
+	}
+	scores.report(t)
+}
+
 // TestNamedRowsHoldLater simulates the first half of a trace, and measures the rows that the first lines name on the second.
 func TestNamedRowsHoldLater(t *testing.T) {
 	testmode.SkipUnlessNightly(t)
