@@ -41,6 +41,9 @@ type Advice struct {
 	Brokers   *cluster.Report `json:"brokers,omitempty"`      // nil without a cluster or a feasible plan
 	Window    *Window         `json:"window,omitempty"`       // nil without times
 
+	// Enough is [Today], or else [Consumers], if that plan meets the demand within the limit and with a risk of at most 10%,
+	// whatever Demand.Choice and Demand.To ask for. It is empty if neither plan does.
+	Enough Choice `json:"enough,omitempty"`
 	// WithoutQuotas is set only for the choice [Quota]. It is the cheapest plan that holds nobody back, and is empty if there
 	// is none. [Advise] tries only [Today] if that is within its limits.
 	WithoutQuotas Choice `json:"withoutQuotas,omitempty"`
@@ -90,6 +93,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	a.Drain = nil
 	a.Oversized = nil
 	a.KeyMargin = nil
+	a.Enough = ""
 	a.WithoutQuotas = ""
 }
 

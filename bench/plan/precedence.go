@@ -53,7 +53,7 @@ func (r ranker) givesWay(c *candidate, rivals []*candidate) bool {
 // makesNeedless reports whether consumers like today's, on today's partitions, do so well that a candidate is not worth
 // its change.
 func (r ranker) makesNeedless(plain, c *candidate) bool {
-	stays := plain.choice == Today && r.nearLimit(plain) && plain.risk <= weights.ordinaryRisk
+	stays := plain.choice == Today && r.mayStay(plain)
 	if !stays && !r.suffices(plain) {
 		return false
 	}
@@ -73,9 +73,27 @@ func (r ranker) makesNeedless(plain, c *candidate) bool {
 	return true
 }
 
+// mayStay reports whether today's setup is good enough to leave its code, its producers and its topic alone.
+func (r ranker) mayStay(today *candidate) bool {
+	// A deployed plan has stated its risk, and passes its check while it is within the limit.
+	accepted := r.demand.Base != nil && r.withinLimit(today)
+	return accepted || r.nearLimit(today) && today.risk <= weights.ordinaryRisk
+}
+
 // suffices reports whether a candidate changes at most the size of the group, and is within the limit at a low risk.
 func (r ranker) suffices(c *candidate) bool {
 	return (c.choice == Today || c.choice == Consumers) && r.withinLimit(c) && c.risk <= weights.ordinaryRisk
+}
+
+// enough returns Advice.Enough.
+func (p *planner) enough(remedies []*remedy) Choice {
+	for _, r := range remedies {
+		confirmed := r.simulated != nil && (r.obstacle == "" || r.obstacle == OtherCount)
+		if confirmed && p.suffices(r.candidate) {
+			return r.choice
+		}
+	}
+	return ""
 }
 
 // nearLimit reports whether a candidate is within the limit, or so little above it that it may stay there.

@@ -26,6 +26,7 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 	d := p.demand
 	a := &Advice{Demand: requested, Need: d.need(), Oversized: p.oversized(), WithoutQuotas: p.withoutQuotas}
 	a.Need.IdleP99Seconds = p.idleP99
+	a.Enough = p.enough(remedies)
 	for _, r := range remedies {
 		proposal := p.proposal(r)
 		if r == best {

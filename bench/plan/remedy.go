@@ -184,7 +184,7 @@ func (p *planner) allowed() []Choice {
 func (p *planner) remedies(ctx context.Context, review bool) (list []*remedy, err error) {
 	// Simulations take most of the time. Today is always simulated, because every plan is compared with it.
 	shown := func(r *remedy) bool {
-		return r.candidate != nil && (r.obstacle == "" || r.choice == Today || review && r.choice.treatsHotKeys())
+		return r.candidate != nil && (r.obstacle == "" || r.choice == Today || p.suffices(r.candidate) || review && r.choice.treatsHotKeys())
 	}
 	for _, choice := range p.choices() {
 		r := p.size(ctx, choice)
@@ -316,7 +316,7 @@ func (p *planner) confirm(ctx context.Context, r *remedy, bound float64) (err er
 // bisection finds the highest utilisation at which the cheapest candidate does.
 func (p *planner) meetLatency(ctx context.Context, r *remedy, bound float64) (bool, error) {
 	met, err := p.meetsLatency(ctx, r.allocation)
-	if err != nil || met || r.cost >= bound {
+	if err != nil || met || r.cost >= bound && r.choice != Consumers { // More consumers can come first at any cost.
 		return met, err
 	}
 	// No size helps if the clients and the network, or the processing time alone, already miss the target.

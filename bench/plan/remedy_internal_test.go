@@ -134,7 +134,7 @@ func TestLatencyTargetEnlargesTheGroup(t *testing.T) {
 		{0.36, 99, 0, "12 / 4 × 1", "", 20.0 / 32}, // just below the 65% of three consumers
 		{0.10, 99, 0.09, "12 / 12 × 1", "", 10.0 / 32},
 		{0.09, 99, 0, "12 / 3 × 1", TooSlow, 1},
-		{0.36, 1, 0, "12 / 3 × 1", TooSlow, 1},
+		{0.36, 1, 0, "12 / 4 × 1", "", 20.0 / 32}, // More consumers can come before a cheaper remedy.
 		{0.36, 99, 0.33, "12 / 3 × 1", TooSlow, 1},
 	} {
 		p := evenLoad(t, Demand{PeakRate: 195, Partitions: 12, Consumers: 1, LatencyP99Seconds: c.target})

@@ -112,7 +112,7 @@ func (v planView) instruction() string {
 	c := v.changeTo(v.best)
 	var list words.Clauses
 	list.Add(v.NeedsRepair(), "Repair the group first.")
-	list = append(list, orElse(v.insteadOfGrowth(), v.changes(c.To)...), v.moreConsumers())
+	list = append(list, v.waysTo(c.To), v.moreConsumers())
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
 		list.Add(true, "Set %s, or consumers can be evicted.", words.PollRemedy(f))
 		list.Add(!words.Library(f.Subject).Known(), "That assumes that %s polls as Java does.", words.Library(f.Subject).Title)
@@ -126,6 +126,22 @@ func (v planView) instruction() string {
 	list.Add(c.Grows(), "Adding partitions cannot be undone, and can lose records unless you follow the steps.")
 	list.Add(!c.Grows() && c.Shares() && !c.IsNew(), "The switch can lose records unless you follow the steps.")
 	return words.Join(" ", list...)
+}
+
+// waysTo says how to reach a plan, after any way that needs no more partitions.
+func (v planView) waysTo(p *plan.Proposal) string {
+	asked := v.Demand.Choice == plan.Partitions || v.Demand.To > 0
+	if !asked || !v.grows(p) || v.Enough != plan.Consumers {
+		return orElse(v.insteadOfGrowth(), v.changes(p)...)
+	}
+	return sentences(v.consumersWouldDo(), "if you still want more partitions, "+words.Join("; ", v.changes(p)...))
+}
+
+// consumersWouldDo is a clause for a user who has asked for partitions that the topic does not need.
+func (v planView) consumersWouldDo() string {
+	p := v.Find(plan.Consumers)
+	return fmt.Sprintf("more consumers alone would do: %s reach %s on today's %s", steps.GroupOf(p),
+		v.utilisation(p.Utilisation), units.Plural(p.Partitions, "partition"))
 }
 
 // changes returns the clauses that lead to a plan, some of which may be empty.
