@@ -92,7 +92,7 @@ func TestPeaksOfAStream(t *testing.T) {
 	e.Traffic.Hot = []traffic.HotKey{{Key: "c1", Rate: 20, From: 2 * time.Second, To: 4 * time.Second}}
 	p := infoOf(t, e).Peaks()
 	assert.DeepEqual(t, []any{p.Total, p.Keys[0], p.Keys[1].Rate},
-		[]any{30.0, traffic.Peak{Key: []byte("c1"), Rate: 20, Rates: []float64{20, 0}}, 5.0}, rounding)
+		[]any{30.0, traffic.Peak{Key: []byte("c1"), Rate: 20, Rates: []float64{20, 0}, Bursty: true}, 5.0}, rounding)
 	assert.DeepEqual(t, p.Hashed(2), [][]float64{{5 + 2, 21 + 2}, {5 + 2, 1 + 2}}, rounding)
 	e.Group.Service = sim.Service{Rate: 1000, PerByte: true}
 	assert.DeepEqual(t, infoOf(t, e).Peaks().Hashed(2)[0], []float64{50 + 2*22, 90 + 22*22}, rounding)

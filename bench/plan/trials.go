@@ -295,11 +295,13 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		w = trialWindow{rest: w.total}
 	}
 	partitionsOf, lists := a.router(tr.Digests), tr.lists(a)
-	// Chosen salts and isolation are sized for all large keys, also those that they leave where they hash. Those keep their
-	// names when the listed keys do, or the table would be judged against neighbours that it never saw. But isolation cannot
-	// move such a key, so it would depend on the luck of invented names.
+	// A table is sized for all large keys, also those that it leaves where they hash. Those keep their names when the listed
+	// keys do, or the table would be judged against neighbours that it never saw. But isolation cannot move such a key, nor can
+	// pins for the real keys alone, so they would depend on the luck of invented names.
 	placedByTable := 0
-	if a.salts() || a.isolation != nil && !tr.Origin.InventsKeys() {
+	hasList := a.table != nil || a.isolation != nil
+	fitsPins := a.fitting != nil && a.fitting.choice == Pinned
+	if a.salts() || fitsPins || hasList && !tr.Origin.InventsKeys() {
 		placedByTable = min(sizing.Large(tr.largest, a.partitions), len(tr.Top))
 	}
 	uniform := tr.isUniform(a.partitions)

@@ -16,10 +16,11 @@ import (
 // Pinned sends large keys to partitions that are chosen to balance the consumers. Every key keeps its order. See
 // [salting.Table].
 //
-// From the largest down, each key takes the least loaded consumer. If that misses the aim of chosen salts, one key at a
-// time then moves from the busiest consumer to the quietest; see [Salted]. With Top, no further key moves.
+// One key at a time moves from the busiest consumer to the quietest, up to the aim of chosen salts; see [Salted]. If that
+// misses the limit, or if a large key has bursts, each large key first takes the least loaded consumer. With Top, so many
+// keys do that, and no further key moves.
 type Pinned struct {
-	Top   int           `json:"top,omitempty" jsonschema:"minimum=1,maximum=1000,example=32" help:"Pin this many of the busiest keys. Default: those above a tenth of the mean partition load, and others that must move, up to 64."`
+	Top   int           `json:"top,omitempty" jsonschema:"minimum=1,maximum=1000,example=32" help:"Pin this many of the busiest keys. Default: those above half of the mean partition load, and others that must move, up to 64."`
 	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The keys, each with its one partition, as in a file from keyspread plan."`
 }
 

@@ -39,6 +39,12 @@ func TestRoutersWithoutSizes(t *testing.T) {
 	assert.ErrorContains(t, failure(&NoKey{}, info), "does not spread")
 }
 
+func TestPinsMoveANeighbourForTheLimit(t *testing.T) {
+	info := streamWith(t, 4, 45, 30, 14, 2, 9)
+	info.Throughput.PerSecond = 0.6 * info.Peaks().Total // The first partition is at 90%.
+	assert.Equal(t, fmt.Sprint(reached(t, &Pinned{}, info)), "[[0] [1] [2] [3] [3]]")
+}
+
 func TestSlotsOfListedKeys(t *testing.T) {
 	// Keys 0, 1 and 2 are hot, and key 4 shares the partition of key 0.
 	info := streamWith(t, 4, 45, 30, 14, 2, 9)
@@ -47,7 +53,7 @@ func TestSlotsOfListedKeys(t *testing.T) {
 		slots, label string
 		hot          int
 	}{
-		{&Pinned{}, "[[0] [1] [2] [3] [3]]", "pinned", 0},
+		{&Pinned{}, "[[0] [1] [2] [3] [0]]", "pinned", 0},
 		{&Pinned{Top: 1}, "[[3] [1] [2] [3] [0]]", "pinned, 1 key", 0},
 		{&Pinned{Table: tableOf(1, 3)}, "[[0] [3] [2] [3] [0]]", "pinned, 1 key", 0},
 		{&Salted{Table: append(tableOf(1, 0, 2, 3), tableOf(9, 0, 1)...)}, "[[0] [0 2 3] [2] [3] [0]]", "salted, chosen", 0},

@@ -81,4 +81,7 @@ type Peak struct {
 	Key   []byte    // serialised
 	Rate  float64   // in the key's own busiest window
 	Rates []float64 // in each window of [Peaks.Hashed]
+
+	Bursty   bool // the key is hot in only some windows
+	Reliable bool // the key would have about the same share in another sample, so a table may list it even if it is small
 }

@@ -19,8 +19,10 @@ func (t *Traffic) Peaks(nameOf func(key int) []byte, hashing func(n int) *Routin
 		p.Totals = append(p.Totals, w.Total())
 	}
 	p.Keys = make([]traffic.Peak, 0, len(t.Top))
-	for _, k := range t.Top {
-		p.Keys = append(p.Keys, traffic.Peak{Key: nameOf(k.Key), Rate: k.Peak, Rates: k.Rates})
+	for rank, k := range t.Top {
+		p.Keys = append(p.Keys, traffic.Peak{
+			Key: nameOf(k.Key), Rate: k.Peak, Rates: k.Rates, Bursty: t.IsBursty(k.Key), Reliable: t.isReliable(rank),
+		})
 	}
 	if !t.hasOtherWindows() || t.Origin.InventsKeys() { // Under a naming, only the chosen windows count.
 		return p
@@ -39,6 +41,18 @@ func (t *Traffic) Peaks(nameOf func(key int) []byte, hashing func(n int) *Routin
 		return w
 	}
 	return p
+}
+
+// isReliable returns [traffic.Peak.Reliable] for the top key with a rank.
+func (t *Traffic) isReliable(rank int) bool {
+	// Such a count has an error of 14%. With fewer records, the largest of many equal keys would be mostly the lucky ones,
+	// and moving them would gain much less than it seems to.
+	const records = 50
+	if rank >= LargeKeys && t.Origin.InventsKeys() { // A naming does not place such a key by itself.
+		return false
+	}
+	l := t.Steady[t.Top[rank].Key]
+	return l.Rate*l.Rate > records*l.Variance
 }
 
 // withTable returns the routing for a table of [traffic.Peaks.Worst], on top of plain hashing.

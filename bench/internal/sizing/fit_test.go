@@ -25,6 +25,8 @@ type topic struct {
 	keys    []key
 	owners  []int // nil for a consumer on each partition
 	threads int
+
+	bursty, reliable bool // of every key
 }
 
 func (c topic) peaks() *traffic.Peaks {
@@ -39,7 +41,9 @@ func (c topic) peaks() *traffic.Peaks {
 		return byWindow
 	}}
 	for i, k := range c.keys {
-		p.Keys = append(p.Keys, traffic.Peak{Key: fmt.Append(nil, "key-", i), Rate: slices.Max(k.rates), Rates: k.rates})
+		p.Keys = append(p.Keys, traffic.Peak{
+			Key: fmt.Append(nil, "key-", i), Rate: slices.Max(k.rates), Rates: k.rates, Bursty: c.bursty, Reliable: c.reliable,
+		})
 	}
 	for _, rates := range p.Hashed(len(c.small)) {
 		p.Total = max(p.Total, floats.Sum(rates))
@@ -121,8 +125,12 @@ func TestPin(t *testing.T) {
 		topic
 		want string
 	}{
-		"the quietest consumer, and its emptier partition": {
-			topic{small: []float64{0, 50, 20, 10}, keys: []key{steady(0, 10)}, owners: []int{0, 0, 1, 1}}, "[{0 [3]}]",
+		"the smallest neighbour that reaches the aim moves": {
+			topic{small: []float64{15, 0}, keys: []key{steady(0, 45), steady(0, 9), steady(0, 7), steady(0, 2)}}, "[{0 [0]} {2 [1]}]",
+		},
+		"the largest key moves if its neighbours cannot": {topic{small: []float64{40, 10}, keys: []key{steady(0, 60)}}, "[{0 [1]}]"},
+		"a burst takes the quietest consumer, and its emptier partition": {
+			topic{small: []float64{0, 50, 20, 10}, keys: []key{steady(0, 10)}, owners: []int{0, 0, 1, 1}, bursty: true}, "[{0 [3]}]",
 		},
 		"keys that are hot at different times share a partition": {
 			topic{small: []float64{10, 15}, keys: []key{{0, []float64{60, 0}}, {0, []float64{0, 60}}}}, "[{0 [0]} {1 [0]}]",

@@ -36,16 +36,13 @@ type Route struct {
 
 // Salt returns the routes of the keys that chosen salts split or move, largest first. The limit is the highest rate that a
 // thread should have. The result is empty if plain hashing reaches the aim.
-func (f *Fit) Salt(limit float64) []Route { return f.balanced((*Fit).salted, limit) }
+func (f *Fit) Salt(limit float64) []Route {
+	return f.checked(func(f *Fit) table { return aimed(limit, f.mean(), f.salted) }, limit)
+}
 
-// Pin is like [Fit.Salt], but splits no key. It lists all large keys, also those that stay where they hash.
-func (f *Fit) Pin(limit float64) []Route { return f.balanced((*Fit).pinned, limit) }
-
-// balanced returns the routes of a rule whose aims follow from the mean of all keys.
-func (f *Fit) balanced(rule func(f *Fit, aim float64) table, limit float64) []Route {
-	return f.checked(func(f *Fit) table {
-		return aimed(limit, f.mean(), func(aim float64) table { return rule(f, aim) })
-	}, limit)
+// Pin is like [Fit.Salt], but splits no key. It lists the keys that move, and the [Hot] keys even if they stay.
+func (f *Fit) Pin(limit float64) []Route {
+	return f.checked(func(f *Fit) table { return f.pinned(limit) }, limit)
 }
 
 type table struct {
