@@ -59,11 +59,13 @@ func TestAnswerFitsOneScreen(t *testing.T) {
 			}
 			blocks := strings.Split(out.String(), "\n\n")
 			unwrapped := func(block string) string { return strings.Join(strings.Fields(block), " ") }
+			assert.Check(t, strings.Contains(out.String(), "\ntoday ") == strings.Contains(line, " -p "))
 			if code != exitOK {
 				assert.Check(t, code == exitCheckFailed)
 				assert.Check(t, is.Regexp(`(?i)no plan`, unwrapped(blocks[0])))
 				return
 			}
+			assert.Check(t, is.Regexp(`(?m)  (recommended|selected|contains the overload)$`, out.String()))
 			assert.Check(t, is.Regexp(`\d partitions`, unwrapped(blocks[0])))
 			assert.Check(t, is.Regexp(`(?i)(run|keep) .*\d consumer`, unwrapped(blocks[0])))
 			assert.Check(t, is.Regexp(`At the peak \S+% .* down.* Room to grow .*plan again`, unwrapped(blocks[1])))

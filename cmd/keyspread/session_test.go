@@ -182,6 +182,10 @@ func checkOneScreen(ts *testscript.TestScript, command []string, screen string) 
 	if lines, warnings := strings.Count(screen, "\n"), strings.Count(screen, "\nWarning: "); lines > 24 || warnings > 2 {
 		ts.Fatalf("the plan has %d lines and %d warnings", lines, warnings)
 	}
+	// A blocker, a comparison of keys and a refusal for a new topic can do without the table of remedies.
+	if regexp.MustCompile(`(?m)^  (Today|At the peak|Other keys|Order)  `).MatchString(screen) && !strings.Contains(screen, "\nremedy ") {
+		ts.Fatalf("the plan has no table")
+	}
 }
 
 func (s *session) record(withStdout bool) {

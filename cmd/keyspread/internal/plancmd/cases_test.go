@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -171,11 +172,33 @@ func cloneEach[T any](list []*T) (copies []*T) {
 	return copies
 }
 
+// checkScreen holds the default screen to its length and its essential rows, also if its first lines get longer.
+func checkScreen(t *testing.T, f *File) {
+	t.Helper()
+	const spareLines = 2
+	s := &PlanScreen{File: f}
+	for _, lines := range []int{layout.ScreenLines, layout.ScreenLines - spareLines} {
+		parts := s.fit(s.allParts(), lines)
+		d := s.document(parts)
+		text := cmdtest.Encode(t, reports.Text, d)
+		assert.Check(t, layout.LineCount(d) <= lines, text)
+		for _, essential := range []func(*plan.Proposal) bool{
+			func(p *plan.Proposal) bool { return p.Choice == plan.Today },
+			func(p *plan.Proposal) bool { return p == f.Plans[0] },
+			func(p *plan.Proposal) bool { return p.Feasible && p.Remedy() == "" && p.Choice != plan.Quota },
+		} {
+			assert.Check(t, slices.ContainsFunc(parts.plans, essential) == slices.ContainsFunc(f.view().sized(), essential), text)
+		}
+	}
+	assert.Check(t, len(s.fit(s.allParts(), 0).facts) == 0, "a fact has no place in the order in which facts are left out")
+}
+
 // An outline has a line for each sentence, row and part of a chart. Unlike wrapped text, it changes only where
 // the content does. Each line starts with its place.
 type outline []string
 
-func outlineOf(page *ReviewPage) (o outline) {
+func outlineOf(t *testing.T, page *ReviewPage) (o outline) {
+	checkScreen(t, page.File)
 	o.addDocument("screen", Screen(&PlanScreen{File: page.File}))
 	o.addDocument("review", Review(page))
 	short := ShortReview(page)

@@ -35,11 +35,11 @@ func checkVariants(t *testing.T, golden string, variants []variant) {
 	var text strings.Builder
 	for _, c := range variants {
 		if before[c.of] == nil {
-			before[c.of] = outlineOf(pageOf(t, c.of))
+			before[c.of] = outlineOf(t, pageOf(t, c.of))
 		}
 		page := pageOf(t, c.of)
 		c.change(page.view())
-		fmt.Fprintf(&text, "# %s: %s\n%s\n", c.of, c.name, cmp.Or(outlineOf(page).since(before[c.of]), "no change\n"))
+		fmt.Fprintf(&text, "# %s: %s\n%s\n", c.of, c.name, cmp.Or(outlineOf(t, page).since(before[c.of]), "no change\n"))
 	}
 	cmdtest.Golden(t, "variants-"+golden, text.String())
 }

@@ -47,7 +47,7 @@ func TestCases(t *testing.T) {
 	}
 	for name, other := range similar {
 		t.Run(name, func(t *testing.T) {
-			difference := outlineOf(pageOf(t, name)).since(outlineOf(pageOf(t, other)))
+			difference := outlineOf(t, pageOf(t, name)).since(outlineOf(t, pageOf(t, other)))
 			cmdtest.Golden(t, "case-"+name, fmt.Sprintf("# Compared with the case %s\n%s", other, difference))
 		})
 	}
@@ -57,7 +57,7 @@ func TestReviewHasTheFactsOfTheScreen(t *testing.T) {
 	flag := regexp.MustCompile(` \(--.*?\)`)
 	for name := range cases {
 		page := pageOf(t, name)
-		facts := Screen(&PlanScreen{File: page.File}).Facts
+		facts := Screen(&PlanScreen{File: page.File, Verbose: true}).Facts
 		assert.Assert(t, facts != nil, name)
 		for i := range facts {
 			facts[i].Text = flag.ReplaceAllString(facts[i].Text, "")
@@ -124,13 +124,14 @@ func TestScreenFits(t *testing.T) {
 		f.Findings = []finding.Finding{{Code: scan.UnknownPolicy}, {Code: finding.HotKeysChange}}[:min(lines, 2)]
 		f.view().Find(plan.Salted).Cost = 0 // It is not allowed, but would be better.
 		s := &PlanScreen{File: f}
-		parts := s.fit(screenParts{plans: f.view().sized()})
+		parts := s.fit(s.allParts(), layout.ScreenLines)
 		var rows []plan.Choice
 		for _, p := range parts.plans {
 			rows = append(rows, p.Choice)
 		}
 		d := s.document(parts)
-		text += fmt.Sprintf("%d lines, %d notes, %d warnings, %v\n", layout.LineCount(d), len(parts.notes), len(d.Findings), rows)
+		text += fmt.Sprintf("%d lines, %d facts, %d notes, %d warnings, %v\n",
+			layout.LineCount(d), len(d.Facts), len(parts.notes), len(d.Findings), rows)
 	}
 	cmdtest.Golden(t, "screen-fits", text)
 }

@@ -13,7 +13,7 @@ import (
 func TestContainedOverloadPromisesNoOrder(t *testing.T) {
 	promises := func(name string) []string {
 		page := pageOf(t, name)
-		o := outlineOf(page)
+		o := outlineOf(t, page)
 		o.addDocument("details", Screen(&PlanScreen{File: page.File, Verbose: true, WithSteps: true}))
 		return regexp.MustCompile(`kept for every|keeps every key|[Ss]top every producer`).FindAllString(strings.Join(o, "\n"), -1)
 	}

@@ -3,6 +3,7 @@ package plancmd
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -35,10 +36,9 @@ var summarisedCodes = []finding.Code{
 // fit on one screen. It has a failed check if the first plan is not feasible.
 func Screen(s *PlanScreen) *reports.Document {
 	v := s.view()
-	all := screenParts{plans: v.sized(), notes: v.remarks(v.sized(), v.tenantVerdicts()), warnings: len(v.Findings)}
-	shown := all
+	shown := s.allParts()
 	if !s.Verbose {
-		shown = s.fit(all)
+		shown = s.fit(shown, layout.ScreenLines)
 	}
 	d := s.document(shown)
 	if s.WithSteps {
@@ -55,21 +55,31 @@ func Screen(s *PlanScreen) *reports.Document {
 
 // screenParts are the parts of a screen that can be shortened.
 type screenParts struct {
+	facts      []reports.Fact
 	plans      []*plan.Proposal
 	notes      []string
 	warnings   int // the most to show
 	briefBasis bool
 }
 
-// fit leaves out the least important parts, until the screen is short enough.
-func (s *PlanScreen) fit(parts screenParts) screenParts {
+func (s *PlanScreen) allParts() screenParts {
+	v := s.view()
+	all := screenParts{plans: v.sized(), notes: v.remarks(v.sized(), v.tenantVerdicts()), warnings: len(v.Findings)}
+	if !finding.Blocked(v.Findings) {
+		all.facts = v.facts()
+	}
+	return all
+}
+
+// fit leaves out the least important parts, until the screen has at most so many lines. The first lines and the table always stay.
+func (s *PlanScreen) fit(parts screenParts, lines int) screenParts {
 	v := s.view()
 	parts.warnings = layout.ScreenWarnings
 	parts.plans = slices.DeleteFunc(parts.plans, v.nobodyWouldChoose)
 	parts.notes = v.remarks(parts.plans, v.tenantNews())
 	dropRow := func(feasible bool) bool {
 		others := slices.DeleteFunc(slices.Clone(parts.plans), func(p *plan.Proposal) bool {
-			return p.Feasible != feasible || p.Choice == plan.Today || p.Choice == v.best.Choice
+			return p.Feasible != feasible || v.alwaysShows(p)
 		})
 		if len(others) == 0 {
 			return false
@@ -78,7 +88,7 @@ func (s *PlanScreen) fit(parts screenParts) screenParts {
 		parts.plans = slices.DeleteFunc(parts.plans, func(p *plan.Proposal) bool { return p == costliest })
 		return true
 	}
-	for layout.LineCount(s.document(parts)) > layout.ScreenLines {
+	for layout.LineCount(s.document(parts)) > lines {
 		switch {
 		case !parts.briefBasis:
 			parts.briefBasis = true
@@ -94,10 +104,10 @@ func (s *PlanScreen) fit(parts screenParts) screenParts {
 		case parts.warnings > 1:
 			parts.warnings--
 		case dropRow(true):
-		case parts.plans != nil: // The facts already describe today and the recommendation.
-			parts.plans = nil
+		case parts.dropFact(minorFacts):
 		case parts.warnings > 0: // The last line still counts it.
 			parts.warnings--
+		case parts.dropFact(consequences):
 		default:
 			return parts
 		}
@@ -105,11 +115,50 @@ func (s *PlanScreen) fit(parts screenParts) screenParts {
 	return parts
 }
 
+// These are the starts of the labels of the facts, in the order in which a full screen leaves them to --verbose.
+var (
+	// minorFacts explain the plan, or repeat a part of the table or of the steps.
+	minorFacts = []string{
+		"Brokers", "Why", "Without steps", "Salts", "Largest key", "Threads", "Today", "At the horizon", "At the peak", "Room to grow",
+	}
+	// consequences can make a reader reject the plan, so they outlast the warnings.
+	consequences = []string{"Peak rate", "Other keys", "Risk", "Joins", "Other groups", "Their limits", "The switch", "Quotas", "Order"}
+)
+
+// dropFact removes the fact of the first label that has one, and reports whether there was any.
+func (parts *screenParts) dropFact(labels []string) bool {
+	for _, label := range labels {
+		i := slices.IndexFunc(parts.facts, func(f reports.Fact) bool { return strings.HasPrefix(f.Label, label) })
+		if i >= 0 {
+			parts.facts = slices.Delete(parts.facts, i, i+1)
+			return true
+		}
+	}
+	return false
+}
+
+// alwaysShows reports whether a plan keeps its row even on a full screen.
+func (v planView) alwaysShows(p *plan.Proposal) bool {
+	return p.Choice == plan.Today || p.Choice == v.best.Choice || p == v.bestWithHashing()
+}
+
+// bestWithHashing returns the best feasible plan with plain hashing, or nil. Today's setup counts only if it is within the
+// limit or recommended, because a reader would otherwise not see what plain hashing takes.
+func (v planView) bestWithHashing() *plan.Proposal {
+	hashes := func(p *plan.Proposal) bool { return p.Feasible && p.Remedy() == "" && p.Choice != plan.Quota }
+	if hashes(v.best) && v.Demand.Choice == "" {
+		return v.best
+	}
+	return v.cheapest(func(p *plan.Proposal) bool {
+		return hashes(p) && (p.Choice != plan.Today || v.worstTone(p) == reports.Fine)
+	})
+}
+
 // nobodyWouldChoose reports whether a plan fails, or costs more than the recommendation for no real advantage.
 func (v planView) nobodyWouldChoose(p *plan.Proposal) bool {
 	best := v.best
 	switch {
-	case p.Choice == plan.Today || p.Choice == best.Choice:
+	case v.alwaysShows(p):
 		return false
 	case best.Choice == plan.Quota:
 		return p.Choice != v.WithoutQuotas
@@ -155,7 +204,7 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 		findings = append(v.causes(), findings...)
 	} else {
 		d.Summary = words.NonEmpty(v.decisionLines())
-		d.Facts = v.facts()
+		d.Facts = parts.facts
 		d.Tables = []*reports.Table{v.remedyTable(parts.plans)}
 		d.Notes = append(legend(parts.plans), parts.notes...)
 		d.Steps = v.planAgain()
