@@ -63,7 +63,7 @@ func TestLoadUnderASavedPlan(t *testing.T) {
 }
 
 func TestExperimentOfASavedPlan(t *testing.T) {
-	a := saved(Demand{PeakRate: 5, ConsumerRate: 10}, 3, Proposal{Consumers: 2})
+	a := saved(Demand{PeakRate: 4, ConsumerRate: 10}, 3, Proposal{Consumers: 2})
 	for _, a.Window = range []*Window{nil, {}, {Scaled: true}} {
 		c, err := a.Experiment(singly(withBurst(t)), partition.Topic{Partitions: 7})
 		assert.NilError(t, err)

@@ -104,9 +104,11 @@ func rerun(t *testing.T, a *plan.Advice, input *traffic.Traffic) *bench.Result {
 	t.Helper()
 	e, err := a.Experiment(input, java(t))
 	assert.NilError(t, err)
-	e.Traffic.Duration = time.Duration(150_000 / cmp.Or(e.Traffic.Rate, e.Traffic.PeakRate) * 1e9)
+	if !e.Traffic.Replays() { // A replay has its own length.
+		e.Traffic.Duration = time.Duration(150_000 / cmp.Or(e.Traffic.Rate, e.Traffic.PeakRate) * 1e9)
+	}
 	e.Seed = 77
-	if e.Traffic.PeakRate == 0 {
+	if e.Traffic.Rate > 0 {
 		e.Peak = e.Traffic.Duration
 	}
 	results, err := plan.Runner().Run(t.Context(), e)

@@ -87,7 +87,10 @@ func TestOnlyWholeTracesAreReplayed(t *testing.T) {
 		return plannerOf(t, Demand{GrowthPerYear: growth, HorizonYears: 1}, records)
 	}
 	assert.Check(t, grown(-0.49).Replayable() && !grown(-0.51).Replayable())
-	assert.Check(t, !plannerOf(t, Demand{PeakRate: 9}, records).Replayable() && !plannerOf(t, Demand{}, withBurst(t)).Replayable())
+	for rate, want := range map[float64]bool{4: false, 5: true, 17: true, 19: false} { // The trace has 9/s.
+		assert.Check(t, plannerOf(t, Demand{PeakRate: rate}, records).Replayable() == want, rate)
+	}
+	assert.Check(t, !plannerOf(t, Demand{}, withBurst(t)).Replayable())
 	p := grown(1)
 	e := experimentOf(t, p, keyHash(2))
 	assert.DeepEqual(t, []any{e.Traffic.Speed, e.Peak, e.Warmup}, []any{2.0, 30 * time.Second, time.Duration(0)}, rounding)

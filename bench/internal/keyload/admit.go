@@ -73,7 +73,7 @@ func (l *TenantLoads) Describe(rates QuotaRates) *metrics.Quotas {
 	if t.Counted == nil || t.Timed() { // A stream has times too.
 		means = l.ratesIn(t.Mean)
 	}
-	q := &metrics.Quotas{Default: rates.Default, Bytes: t.InBytes || t.sizes != nil}
+	q := &metrics.Quotas{Default: rates.Default, Bytes: t.InBytes || t.byteRates}
 	var free []metrics.TenantQuota
 	for _, tenant := range tenants {
 		each := metrics.TenantQuota{

@@ -63,9 +63,19 @@ func Read(t *traffic.Traffic, topic partition.Topic, o Options) (_ *Input, err e
 	in.Digests = partition.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding))
 	in.Encoding = topic.Encoding
 	in.findRate(o)
-	const rounding = 1e-5 // A scenario states the measured rate with six digits.
-	in.Whole = in.others == nil && (in.Measured || math.Abs(in.PeakRate/in.RecordedRate()-1) < rounding)
+	in.Whole = in.others == nil && (in.Measured || in.nearOwnRate(o))
 	return in, nil
+}
+
+// nearOwnRate reports whether a stated rate leaves a trace its own counts and bursts.
+func (in *Input) nearOwnRate(o Options) bool {
+	const rounding = 1e-5 // A scenario states the measured rate with six digits.
+	factor := in.PeakRate / in.RecordedRate()
+	if math.Abs(factor-1) < rounding {
+		return true
+	}
+	o.InBytes = in.InBytes // An assumed size is good enough here.
+	return 1/NearFactor <= factor && factor <= NearFactor && in.Origin == nil && !in.Aggregated() && in.falsePeak(o) == ""
 }
 
 // OfCounts returns the traffic of a table without times, at the given rate of all records.
@@ -140,7 +150,7 @@ func (in *Input) dropPartialTimes(t *traffic.Traffic, width time.Duration) {
 func newSample(t *traffic.Traffic, o Options) Sample {
 	s := Sample{
 		Rows: t.Trace, Table: t.Keys, Origin: t.Origin, Keys: t.Keys.Len(), Null: t.Keys.NullIndex(), RecordSize: 1, unit: 1,
-		requested: int64(cmp.Or(o.Window, DefaultWindow)), Counted: t,
+		requested: int64(cmp.Or(o.Window, DefaultWindow)), Counted: t, byteRates: o.InBytes,
 	}
 	if o.InBytes {
 		s.RecordSize = cmp.Or(t.MeanSize(), o.RecordBytes, AssumedRecordBytes)
@@ -148,6 +158,8 @@ func newSample(t *traffic.Traffic, o Options) Sample {
 			s.unit = s.RecordSize
 			s.sizes = traffic.FixedSize(math.Round(s.RecordSize))
 		}
+	} else if o.RecordBytes > 0 && !t.HasSizes() { // The size decides how many records share a batch.
+		s.sizes = traffic.FixedSize(math.Round(o.RecordBytes))
 	}
 	s.Rows.Sort()
 	if !s.Timed() {

@@ -29,13 +29,14 @@ const rateDigits = 6
 func (t *Traffic) Replayable() bool {
 	// A sample is not replayed, because its bursts would shrink as it is sped up to the stated rate. Aggregated rows
 	// have no arrival times. Slowing a trace down much would turn the producer's batches into bursts.
-	const slowest = 0.5
-	if !t.Measured || !t.Timed() || t.Speed() < slowest || t.Aggregated() {
-		return false
-	}
+	return t.Whole && t.Timed() && t.Speed() >= 1/NearFactor && !t.Aggregated() && t.fitsSimulator(t.Speed())
+}
+
+// fitsSimulator reports whether the simulator accepts the rows at a speed.
+func (t *Traffic) fitsSimulator(speed float64) bool {
 	// One stray timestamp, such as 0, can make a trace too long for the simulator.
 	length := float64(t.Rows[len(t.Rows)-1].Time) - float64(t.Rows[0].Time)
-	if length/min(1, t.Speed()) >= float64(LongestRun) {
+	if length/min(1, speed) >= float64(LongestRun) {
 		return false
 	}
 	return slices.ContainsFunc(t.Rows, func(r traffic.Row) bool { return int(r.Key) != t.Null })

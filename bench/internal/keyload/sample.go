@@ -39,12 +39,13 @@ type Sample struct {
 	// RecordSize is an average record, and unit is an amount of 1, both in the unit of the rates. For rates in records,
 	// both are 1.
 	RecordSize, unit float64
-	sizes            traffic.Sizes // set if the rates are in bytes, but the input has no sizes
+	sizes            traffic.Sizes // set if the input has no sizes, but a size is stated or the rates need one
+	byteRates        bool          // the rates are in bytes
 
 	// Measured is true if the times give the rate, so that the rows are all of the topic's records. Otherwise they are
 	// scaled to a stated rate.
 	Measured bool
-	// Whole is true if the rows are a trace at its own rate, so that a plain count gives the loads.
+	// Whole is true if the rows are a trace at or near its own rate, so that a plain count gives the loads.
 	Whole   bool
 	Sampled *partition.Sampling // set for a sampled table without times
 
@@ -68,11 +69,14 @@ const OtherKeys = -1
 // up to a hot key.
 const WindowRecords = 1000
 
+// NearFactor is the most by which a rate differs from that of a trace that still counts as the whole topic. A lower factor
+// would average away real bursts, and a higher one would scale up chance.
+const NearFactor = 2.0
+
 // ScaleTo prepares the sample for another peak rate than its own. Far above that rate, a handful of records would look like
 // a hot key, so the windows are widened. Near that rate, such records are a hot key.
 func (s *Sample) ScaleTo(rate float64) {
-	const factor = 2 // A lower one would average away real bursts, and a higher one would scale up chance.
-	if rate > factor*s.RecordedRate() {
+	if rate > NearFactor*s.RecordedRate() {
 		s.Measured, s.Whole = false, false
 		s.Widen(WindowRecords)
 	}

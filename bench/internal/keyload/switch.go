@@ -8,6 +8,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // This file has the cost of a switch from one routing to another. Records that wait at that moment stay on their
@@ -342,45 +343,57 @@ type Waiting struct {
 	bySlot []float64
 }
 
-// Backlog returns the records that wait at the moment at which a consumer is furthest behind. The traffic must be
-// [Traffic.Replayable].
+// queue sends single records through plain queues at a speed, and visits each with its times in seconds.
 //
 // Source: Lindley's recursion, with constant processing times. Random ones hardly change a backlog that matters.
-func (t *Traffic) Backlog(s Setup) Waiting {
+func (t *Traffic) queue(s Setup, rows traffic.Trace, speed float64, visit func(key, slot int, sent, done float64)) {
 	var unkeyed []int
 	for _, p := range partsFrom(s.Unkeyed) {
 		unkeyed = append(unkeyed, p.Slot)
 	}
-	speed := t.Speed()
-	queue := func(visit func(key, slot int, sent, done float64)) {
-		consumers := make([]float64, s.consumers()) // when each has finished its records, in seconds
-		threads := map[[2]int]float64{}             // the same by key and slot
-		for i, row := range t.Rows {
-			key, slots := int(row.Key), unkeyed
-			keyed := !s.Keyless && t.Hashed(key)
-			if keyed {
-				slots = s.SlotsOf(key)
-			}
-			slot, size := slots[i%len(slots)], t.amount(row)*t.unit
-			sent := float64(row.Time-t.Rows[0].Time) / 1e9 / speed
-			free := &consumers[s.Owners[slot]]
-			*free = max(*free, sent) + size/s.capacity()
-			done := *free
-			if at := [2]int{key, slot}; keyed && s.limitsKeys() {
-				threads[at] = max(threads[at], sent) + size/s.Rate
-				done = max(done, threads[at])
-			}
-			visit(key, slot, sent, done)
+	consumers := make([]float64, s.consumers()) // when each has finished its records, in seconds
+	threads := map[[2]int]float64{}             // the same by key and slot
+	for i, row := range rows {
+		key, slots := int(row.Key), unkeyed
+		keyed := !s.Keyless && t.Hashed(key)
+		if keyed {
+			slots = s.SlotsOf(key)
 		}
+		slot, size := slots[i%len(slots)], t.amount(row)*t.unit
+		sent := float64(row.Time-rows[0].Time) / 1e9 / speed
+		free := &consumers[s.Owners[slot]]
+		*free = max(*free, sent) + size/s.capacity()
+		done := *free
+		if at := [2]int{key, slot}; keyed && s.limitsKeys() {
+			threads[at] = max(threads[at], sent) + size/s.Rate
+			done = max(done, threads[at])
+		}
+		visit(key, slot, sent, done)
 	}
+}
+
+// LateShare returns the share of the records of a replay that take longer than some seconds in plain queues.
+func (t *Traffic) LateShare(s Setup, replay *traffic.Traffic, seconds float64) float64 {
+	late := 0.0
+	t.queue(s, replay.Trace, replay.Speed, func(_, _ int, sent, done float64) {
+		if done-sent > seconds {
+			late++
+		}
+	})
+	return late / float64(len(replay.Trace))
+}
+
+// Backlog returns the records that wait at the moment at which a consumer is furthest behind. The traffic must be
+// [Traffic.Replayable].
+func (t *Traffic) Backlog(s Setup) Waiting {
 	var moment, longest float64
-	queue(func(_, _ int, sent, done float64) {
+	t.queue(s, t.Rows, t.Speed(), func(_, _ int, sent, done float64) {
 		if done-sent > longest {
 			moment, longest = sent, done-sent
 		}
 	})
 	waiting := Waiting{ByKey: map[int]float64{}, bySlot: make([]float64, len(s.Owners))}
-	queue(func(key, slot int, sent, done float64) {
+	t.queue(s, t.Rows, t.Speed(), func(key, slot int, sent, done float64) {
 		if sent <= moment && done > moment {
 			waiting.ByKey[key]++
 			waiting.bySlot[slot]++

@@ -216,6 +216,7 @@ func TestShow(t *testing.T) {
 			for _, file := range [][2]string{{"keys.csv", hotKeys}, {"trace.csv", burstTrace()}} {
 				assert.NilError(t, os.WriteFile(file[0], []byte(file[1]), 0o644))
 				o := onKeys(file[0], "")
+				o.Demand.PeakRate = 2 // Nearer to its own rate, the trace would be replayed.
 				o.Source.Console = ui.NewConsole(&text, "keyspread")
 				equivalent, err := o.equivalent(t.Context(), filepath.Join("out", "s.yaml"), []string{"--key key"})
 				assert.NilError(t, err)
