@@ -54,6 +54,10 @@ type Advice struct {
 	Generated *Generated `json:"-"`
 	KeyMargin *KeyMargin `json:"keyMargin,omitempty"`
 
+	// LatencyUnconfirmed is true if the input has no times, or is too sparse or too coarse to show the bursts that decide
+	// the latency target. A feasible plan then meets that target only if there are no such bursts.
+	LatencyUnconfirmed bool `json:"latencyUnconfirmed,omitempty"`
+
 	AssumedKeys        bool    `json:"assumedKeys,omitempty"`        // there was no traffic, so load is even
 	UnkeyedShare       float64 `json:"unkeyedShare,omitempty"`       // of the load; assumed to spread evenly
 	AssumedRecordBytes float64 `json:"assumedRecordBytes,omitempty"` // set if rates are in bytes, but sizes are unknown
@@ -248,6 +252,9 @@ type Proposal struct {
 	Cost             float64 `json:"cost"`           // the sum of Costs
 	Costs            Costs   `json:"costs,omitzero"` // zero for a plan without a size
 
+	// Wait is set for an overloaded plan whose replay drains, and for one that [Proposal.LetsBurstsWait]. The latter has its
+	// limit and its cost for the mean utilisation. Its Risk is 0, and null in JSON.
+	Wait *Wait `json:"wait,omitempty"`
 	// Containment is nil unless the plan is feasible although a key stays overloaded.
 	Containment *Containment `json:"containment,omitempty"`
 
@@ -308,7 +315,7 @@ func (p Proposal) MarshalJSON() ([]byte, error) {
 			Risk *float64 `json:"risk"`
 			Cost *float64 `json:"cost"`
 		}{proposalFields: proposalFields(p)}
-	} else if p.NeedsSameHotKeys {
+	} else if p.NeedsSameHotKeys || p.LetsBurstsWait() {
 		fields = struct {
 			proposalFields
 			Risk *float64 `json:"risk"`

@@ -30,6 +30,9 @@ type Load struct {
 	// Fits is true if no consumer is overloaded, and if sampling error explains any excess over a limit.
 	// It is false with a blocker.
 	Fits bool
+	// Wait is set if the plan lets bursts wait, and the traffic has one that drains. Fits then says whether the mean is within
+	// Limit, and the p99 within the latency target.
+	Wait *Wait `json:",omitempty"`
 
 	HottestRate    float64 // of the busiest partition, in its worst window
 	PartitionLimit float64 // the highest rate that the plan allows a partition
@@ -49,7 +52,7 @@ type Load struct {
 }
 
 // Apply calculates the load of the first plan under other traffic, in the way in which it was planned. It uses only
-// a.Demand, a.Window, a.Routing and the first plan's choice, consumers, threads, fit, containment, quotas and limit. It returns a
+// a.Demand, a.Window, a.Routing and the first plan's choice, consumers, threads, fit, containment, wait, quotas and limit. It returns a
 // [*finding.FieldError] without a routing, as for an infeasible plan. The JSON of an Advice has none either; save it
 // separately for [deploy.Load].
 //
@@ -83,6 +86,11 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 	// A plan is often just below its limit, so another sample of the same traffic exceeds that by chance. A check that
 	// failed then would soon be ignored. An overload is never excused.
 	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(alloc)
+	if best.LetsBurstsWait() && !result.Fits {
+		if err := p.applyWait(result, alloc); err != nil {
+			return nil, err
+		}
+	}
 	if p != whole && written > d.writeRate() { // See AboveWriteLimit.
 		result.Fits, result.PartitionLimit = false, d.writeRate()
 	} else if p != whole {
@@ -165,8 +173,7 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *bench
 	}
 	d := a.savedDemand()
 	if a.measured() {
-		// The saved demand has the rate that was measured. If that were stated, the trace would count as a sample, and
-		// would not be replayed.
+		// The saved demand has the rate that was measured. If that were stated, other traffic would be scaled to it.
 		d.PeakRate = 0
 	}
 	if t == nil && a.AssumedKeys {

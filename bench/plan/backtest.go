@@ -51,6 +51,8 @@ func (p *planner) backtest(ctx context.Context, whole *remedy) *Backtest {
 		return nil
 	case whole.choice == Quota: // A tenant that sends more later would be held back, which no utilisation shows.
 		return nil
+	case whole.wait != nil: // The replay has both halves, and their peaks are no failure.
+		return nil
 	case whole.choice == Today:
 		// Today's setup was not fitted to the trace, so there is nothing to size again.
 		return p.testLater(whole.allocation)

@@ -140,7 +140,7 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	}
 	healthy := planned != nil && a.Plans[0].Choice == Today && a.Plans[0].Poll == nil &&
 		p.demand.fullness(best.utilisation, best.written) <= 1
-	if (healthy || planned != nil && a.Today == nil) && !p.Replayable() {
+	if (healthy || planned != nil && a.Today == nil) && p.replay() == nil {
 		return e, ctx.Err() // The runs would show only the noise of short queues.
 	}
 	return e, cmp.Or(p.addRuns(ctx, e, baseline, planned), ctx.Err())
@@ -269,8 +269,8 @@ func (p *planner) meanKeysMoved(from, to int) float64 {
 // comparedTraffic returns the records for Evidence.Before and Evidence.After.
 func (p *planner) comparedTraffic(baseline allocation) (*traffic.Traffic, error) {
 	// These runs are drawn over time, and one stray timestamp would squeeze the whole replay into a corner.
-	if p.Replayable() && len(p.Rows) <= keyload.MaxReplayedRecords && !p.HasStrayTimes() {
-		return p.Replay(), nil
+	if t := p.replay(); t != nil && len(p.Rows) <= keyload.MaxReplayedRecords && !p.HasStrayTimes() {
+		return new(*t), nil
 	}
 	t, err := p.During(p.worstWindow(baseline))
 	if err != nil {

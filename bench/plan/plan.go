@@ -25,7 +25,7 @@
 //  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
 //     and recommends the cheapest feasible plan (remedy.go), unless more consumers are enough (precedence.go). If a key is
 //     too large for any plan, isolation may still protect the other keys (contain.go). Quotas come only on request
-//     (quota.go, quotarates.go).
+//     (quota.go, quotarates.go). A latency target is judged on the bursts of a trace, and may let them wait (bursts.go).
 //  5. It describes the result (proposal.go, delay.go, findings.go, whatif.go, margin.go, switch.go, rollout.go, oldkey.go), and
 //     tests on the second half of a trace what the first half would have given (backtest.go).
 //     None of this changes the ranking.
@@ -39,6 +39,7 @@ package plan
 
 import (
 	"context"
+	"sync"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
@@ -184,6 +185,7 @@ type planner struct {
 	other      keyload.Others // caches otherKeys
 	otherLimit float64        // for which that was calculated
 
+	replay     func() *traffic.Traffic // caches newReplay
 	background *background
 	simulated  map[string]*simulation // by allocation and seed
 	now        *ranker                // caches beforeGrowth
@@ -254,8 +256,10 @@ func (p *planner) forSample(s keyload.Sample, d Demand) *planner {
 	}
 	r := newRanker(t, &d)
 	r.layoutToday = p.layoutToday
-	return &planner{
+	scaled := &planner{
 		ranker: r, client: p.client, gaps: p.gaps, background: &background{slots: make(chan struct{}, concurrentRuns)},
 		simulated: map[string]*simulation{}, limitsTenants: d.Choice.LimitsTenants(),
 	}
+	scaled.replay = sync.OnceValue(scaled.newReplay)
+	return scaled
 }

@@ -44,10 +44,10 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 		a.Routing.InventedNames = a.Routing.InventedNames || a.Plans[0].ListsInventedKeys()
 		a.Brokers = p.brokers(best.allocation)
 	}
-	ordinary := best.obstacle == "" && best.flood == nil && best.choice != Quota
+	ordinary := best.obstacle == "" && best.flood == nil && best.choice != Quota && best.wait == nil
 	if ordinary {
 		a.KeyMargin = p.keyMargin(best.candidate)
-		a.Need.EvenConsumers = p.evenConsumers(ctx, best.candidate)
+		a.Need.EvenConsumers = p.evenConsumers(ctx, best)
 	}
 	if ordinary && best.choice == Today {
 		// "Change nothing" raises two more questions: for how long, and whether a smaller group would do.
@@ -87,7 +87,7 @@ func (p *planner) describeTraffic(a *Advice) {
 	if p.RecordedInTime() {
 		a.Window = &Window{
 			Start: p.StartOf(busiest.Span), Seconds: float64(p.Width) / 1e9,
-			Rate: p.RecordedRate(), Widened: p.Widened, Scaled: !p.Measured, Replayed: p.Replayable(),
+			Rate: p.RecordedRate(), Widened: p.Widened, Scaled: !p.Measured, Replayed: p.replay() != nil,
 		}
 	}
 	if origin := p.Origin; origin != nil {
@@ -107,6 +107,7 @@ func (p *planner) describeTraffic(a *Advice) {
 	if len(p.HotKeys()) > 0 {
 		a.LargestKey = new(p.hotKey(p.Top[0].Key, p.Top[0].Peak, nil))
 	}
+	a.LatencyUnconfirmed = p.latencyUnconfirmed()
 	a.IgnoresKeys = p.client.IgnoresKey()
 }
 
@@ -133,7 +134,11 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	} else if r.simulated != nil {
 		out.SplitShare = &r.simulated.SplitShare
 	}
-	out.Headroom = p.headroom(r.candidate)
+	atPeak := r.candidate
+	if r.wait != nil {
+		atPeak = p.judge(r.choice, a)
+	}
+	out.Headroom = p.headroom(atPeak)
 	out.Risk = r.risk
 	// A risk of 0 or 1 is the same whether or not the hot keys stay.
 	out.NeedsSameHotKeys = out.Remedy().listsKeys() && p.trials().stable == nil && 0 < r.risk && r.risk < 1
@@ -161,12 +166,18 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	} else {
 		out.HottestRate = p.highestRate(a.forPartitions(), a.eachPartition())
 		out.Imbalance = metrics.OverMean(out.HottestRate, p.PeakRate(), a.partitions)
-		out.Delay = p.delay(r.candidate)
+		out.Delay = p.delay(atPeak)
 	}
 	out.Utilisation = out.Loads[0].Utilisation
 	// The limit is rounded up, so that a plan above Demand.Utilisation passes a check on its own traffic.
 	const shown = 1000 // Near a limit, utilisations are shown to 0.1%, so a finer limit could not be told from the plan's own figure.
 	out.UtilisationLimit = max(d.Utilisation, float64(ceil(shown*max(out.Utilisation, r.written)))/shown)
+	if r.wait != nil {
+		out.Wait = r.wait
+		out.UtilisationLimit = d.Utilisation
+	} else if !out.Feasible && r.utilisation > 1 && r.choice != Quota {
+		out.Wait = p.waitIn(r.simulated)
+	}
 	if d.Partitions > 0 {
 		p.addSwitch(out, a)
 	}
@@ -197,7 +208,7 @@ func (p *planner) evenCount() int {
 func (p *planner) decidedBy(r *remedy) Limit {
 	d := p.demand
 	switch {
-	case r.ceiling < p.ceiling: // Only meetLatency lowers the ceiling of a single remedy.
+	case r.wait != nil, r.ceiling < p.ceiling: // Only meetLatency lowers the ceiling of a single remedy.
 		return LatencyLimit
 	case d.fullness(0, r.written) > d.fullness(r.utilisation, 0):
 		return PartitionLimit

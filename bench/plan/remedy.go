@@ -188,6 +188,9 @@ func (p *planner) remedies(ctx context.Context, review bool) (list []*remedy, er
 	}
 	for _, choice := range p.choices() {
 		r := p.size(ctx, choice)
+		if err := p.letBurstsWait(ctx, r); err != nil {
+			return nil, err
+		}
 		if r.isIdle() {
 			continue
 		}

@@ -33,7 +33,9 @@ func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 	}
 	if best.obstacle == "" {
 		first := best.candidate
-		if p.demand.growth() > 1 && best.flood == nil { // A smaller group would share the consumer of the flood.
+		if p.demand.growth() > 1 && best.wait != nil { // Only the plan's own group was replayed.
+			p.describeStart(a.Plans[0], p.beforeGrowth().judge(best.choice, best.allocation))
+		} else if p.demand.growth() > 1 && best.flood == nil { // A smaller group would share the consumer of the flood.
 			first = p.startingGroup(ctx, best.candidate)
 			p.describeStart(a.Plans[0], first)
 		}

@@ -42,6 +42,9 @@ func (p *planner) meetsLatency(ctx context.Context, a allocation) (bool, error) 
 	if p.demand.LatencyP99Seconds == 0 {
 		return true, nil
 	}
+	if p.plainlyTooSlow(a) {
+		return false, nil
+	}
 	// The search keeps the first size that passes, and so favours a lucky run. Every run must therefore pass. The seeds
 	// are fixed, so that the caller's seed cannot change the size.
 	for seed := range uint64(weights.latencyRuns) {
@@ -164,11 +167,11 @@ func (p *planner) simulate(ctx context.Context, a allocation, seed uint64) *simu
 	return p.simulated[id]
 }
 
-// experimentFor returns the experiment that gives the simulated figures of a plan: a replay of a measured trace, or else
+// experimentFor returns the experiment that gives the simulated figures of a plan: a replay of a trace, or else
 // Poisson arrivals at the key rates of the plan's worst window.
 func (p *planner) experimentFor(a allocation, seed uint64) *bench.Experiment {
-	if p.Replayable() {
-		e := p.experiment(a, p.Replay(), seed)
+	if replay := p.replay(); replay != nil {
+		e := p.experiment(a, new(*replay), seed)
 		// Only a router needs a warm-up here, and a short one, because the start of a trace may hold its peak.
 		e.Warmup = min(a.settling(), e.Traffic.Length()/keyload.WarmupOneIn)
 		return e

@@ -135,12 +135,13 @@ func (p *planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
 
 // evenConsumers returns the group of the cheapest plan for evenly spread keys, if the best candidate needs several
 // times as many. Otherwise it returns 0.
-func (p *planner) evenConsumers(ctx context.Context, best *candidate) int {
+func (p *planner) evenConsumers(ctx context.Context, best *remedy) int {
 	// A plan can fit and still be absurd, with hundreds of consumers that mostly idle so that the largest keys stay
 	// apart. A finer key is then the better cure. The comparison is with a ranked plan and not with the formula, so
 	// that today's group and the user's limits count on both sides.
 	even := p.ranker
 	even.evenKeys = true
+	even.ceiling = best.ceiling // A latency target needs idle consumers under any key.
 	plain := slices.DeleteFunc(p.allowed(), func(c Choice) bool { return c.Routes() || c.IgnoresOrder() })
 	c := even.cheapestOf(ctx, plain)
 	if c == nil || float64(best.members()) <= weights.coarseFactor*float64(c.members()) {

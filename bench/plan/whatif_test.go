@@ -25,8 +25,8 @@ func TestFasterConsumers(t *testing.T) {
 
 func TestConsumersThatEvenKeysWouldNeed(t *testing.T) {
 	p := oneKey(t, Demand{PeakRate: 230, Partitions: 12, Consumers: 1}, 70)
-	assert.Equal(t, p.evenConsumers(t.Context(), &candidate{allocation: withGroup(12, 12)}), 0)
-	assert.Equal(t, p.evenConsumers(t.Context(), &candidate{allocation: withGroup(24, 13)}), 4)
+	assert.Equal(t, p.evenConsumers(t.Context(), &remedy{candidate: &candidate{allocation: withGroup(12, 12)}, ceiling: 1}), 0)
+	assert.Equal(t, p.evenConsumers(t.Context(), &remedy{candidate: &candidate{allocation: withGroup(24, 13)}, ceiling: 1}), 4)
 }
 
 func TestSmallerGroupIsMentioned(t *testing.T) {

@@ -289,6 +289,8 @@ func (c *Contract) readPlan(text []byte) error {
 			Consumers, ConsumersToday, Threads, ThreadsToday int
 			Headroom                                         *plan.Headroom
 			UtilisationLimit                                 float64
+			Feasible                                         bool
+			Wait                                             *plan.Wait
 			Fit                                              *plan.Fit
 			Containment                                      *plan.Containment
 			Quotas                                           *metrics.Quotas
@@ -319,6 +321,7 @@ func (c *Contract) readPlan(text []byte) error {
 	saved := file.Plans[0]
 	best := &plan.Proposal{
 		Choice: saved.Choice, Keeps: saved.Keeps, UtilisationLimit: saved.UtilisationLimit, Headroom: saved.Headroom,
+		Feasible: saved.Feasible, Wait: saved.Wait,
 		Fit: saved.Fit, Containment: saved.Containment, Quotas: saved.Quotas, UnthrottledRate: saved.UnthrottledRate,
 		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads, ThreadsToday: saved.ThreadsToday,
 	}

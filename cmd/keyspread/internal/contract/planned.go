@@ -92,8 +92,12 @@ func (k *checker) utilisation() *RuleResult {
 		subject = "Without the keys that the plan leaves overloaded, the highest utilisation"
 		sample = "The other keys are"
 	}
+	judged := load.Utilisation
+	if load.Wait != nil {
+		subject, judged = "The mean utilisation of the busiest consumer", load.Wait.MeanUtilisation
+	}
 	limit := units.Round(load.Limit, 15) // The limit is a quotient, whose last digit is floating-point error.
-	r = k.limitResult(RuleUtilisation, Share, subject, &load.Utilisation, limit)
+	r = k.limitResult(RuleUtilisation, Share, subject, &judged, limit)
 	if finding.Blocked(load.Findings) {
 		return r
 	}
@@ -101,6 +105,12 @@ func (k *checker) utilisation() *RuleResult {
 		return units.Rate{PerSecond: x, Bytes: a.Demand.By == placement.Bytes}.Format()
 	}
 	switch {
+	case load.Wait != nil:
+		r.Message += fmt.Sprintf(" Bursts wait, with a simulated p99 of %s for a target of %s. The peak is %s.",
+			units.FormatSeconds(load.Wait.P99Seconds), units.FormatSeconds(a.Demand.LatencyP99Seconds),
+			units.FormatUtilisation(load.Utilisation, limit))
+	case best.LetsBurstsWait() && !load.Fits && !r.Passed:
+		r.Message += " The plan lets bursts wait, but this input does not show that the backlog drains."
 	case load.Fits && !r.Passed:
 		r.Message += " Sampling error can explain the excess."
 	case !load.Fits && r.Passed && load.Outgrown == nil:

@@ -69,6 +69,8 @@ func (v planView) status() (reports.Tone, string) {
 	case v.writesDecide(p):
 		return overload(written(p)), fmt.Sprintf("%s. One partition receives %s of the %s that it can take.",
 			load, units.FormatUtilisation(written(p), v.Demand.Utilisation), v.partitionRate())
+	case v.Find(p.Choice).LetsBurstsWait() && v.backlogs() == "":
+		return reports.Fine, load + ", but only in bursts, which drain within the latency target."
 	case v.toneOf(p) == reports.Overloaded:
 		return overload(p.Utilisation), words.Join(" ", v.backlogs(), load+", so records pile up.", v.whyBusy(p))
 	case v.toneOf(p) == reports.AtRisk:
@@ -84,6 +86,8 @@ func (v planView) status() (reports.Tone, string) {
 		return reports.AtRisk, load + ". But the hot keys change, and the next one could overload a consumer."
 	case p.Risk > highRisk || v.best.Feasible && v.best.Choice != plan.Quota && p.Costs.Risk > 0 && v.best.Cost < p.Cost:
 		return reports.AtRisk, fmt.Sprintf("%s. But %s.", load, v.riskClause(p))
+	case v.LatencyUnconfirmed && v.best.Feasible:
+		return reports.AtRisk, load + ", but bursts could miss the latency target."
 	case v.Today == nil && !v.best.Feasible:
 		return reports.AtRisk, load + ", but no plan meets all requirements."
 	}

@@ -28,7 +28,7 @@ func (v planView) decisionLines() []string {
 
 // doubts states whatever could change the answer. It is usually empty.
 func (v planView) doubts() string {
-	list := words.Clauses{v.undeployable(), v.suspectKey(), v.pastPeak()}
+	list := words.Clauses{v.undeployable(), v.suspectKey(), v.pastPeak(), v.unconfirmedLatency()}
 	list.Add(v.Need.EvenConsumers > 0, "The key is too coarse: with a finer one, %s would do.",
 		units.Plural(v.Need.EvenConsumers, "consumer"))
 	list.Add(v.IgnoresKeys, "This assumes the default of %s, which ignores keys.%s", v.Hashing.Client.Name,
@@ -112,7 +112,8 @@ func (v planView) instruction() string {
 	c := v.changeTo(v.best)
 	var list words.Clauses
 	list.Add(v.NeedsRepair(), "Repair the group first.")
-	list = append(list, v.waysTo(c.To), v.moreConsumers())
+	list.Add(c.Grows() || v.best.Choice.Routes(), "%s", v.waitInstead())
+	list = append(list, v.waysTo(c.To), v.moreConsumers(), v.acceptedWait())
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
 		list.Add(true, "Set %s, or consumers can be evicted.", words.PollRemedy(f))
 		list.Add(!words.Library(f.Subject).Known(), "That assumes that %s polls as Java does.", words.Library(f.Subject).Title)
@@ -316,7 +317,7 @@ func (v planView) reserves() string {
 func (v planView) otherSpeeds() string {
 	p := v.best
 	switch {
-	case !p.Feasible || v.grows(p):
+	case !p.Feasible || v.grows(p) || p.LetsBurstsWait():
 		return ""
 	case p.Headroom.FewestConsumers > 0 && v.Planned() != nil && v.Planned().Status != lag.KeepsUp:
 		return "" // An incident is no time to scale down.

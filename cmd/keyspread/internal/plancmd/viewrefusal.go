@@ -44,7 +44,7 @@ func (v planView) refusal() []string {
 			lasting = "added partitions cannot be removed"
 		}
 	}
-	ways := words.Join(" ", orElse(preferred, lift, lasting), v.moreConsumers())
+	ways := words.Join(" ", orElse(preferred, lift, lasting), v.moreConsumers(), v.waitInstead())
 	return []string{v.suspectKey(), words.Join(" ", v.whyNoPlan(), ways), v.isolationOffer(), v.permissions()}
 }
 

@@ -162,13 +162,15 @@ func (v planView) nobodyWouldChoose(p *plan.Proposal) bool {
 		return false
 	case best.Choice == plan.Quota:
 		return p.Choice != v.WithoutQuotas
-	case p.Obstacle == plan.TooSlow || p.Obstacle == plan.Contradicted:
+	case p.Obstacle == plan.TooSlow: // A reader who needs no order would ask why the records still have a key.
+		return p.Choice != plan.NoKey || !v.Demand.Unordered
+	case p.Obstacle == plan.Contradicted:
 		return true
 	case !best.Feasible || p.Cost < best.Cost:
 		return false
 	}
 	const noticeable = 0.01 // The table rounds utilisations to this.
-	gains := v.worstTone(best) != reports.Fine && p.Headroom.Rate > best.Headroom.Rate*(1+noticeable) ||
+	gains := v.worstTone(best) != reports.Fine && !best.LetsBurstsWait() && p.Headroom.Rate > best.Headroom.Rate*(1+noticeable) ||
 		p.Risk <= best.Risk-notableRisk
 	// Nobody changes the producers or the count to save a few consumers.
 	saves := p.Consumers < best.Consumers && (p.Choice == plan.Threads || 2*p.Consumers <= best.Consumers)

@@ -1,0 +1,183 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// This file judges a latency target on the bursts of a trace. A burst within a window can miss a short target, although the
+// utilisation is low. And a burst that overloads a whole window can meet a long one.
+
+// A Wait describes a replay in which a burst takes a consumer above the limit, and the backlog drains again. Its figures are
+// simulated.
+type Wait struct {
+	MeanUtilisation float64 `json:"meanUtilisation"` // of the busiest consumer, over the whole trace
+	P99Seconds      float64 `json:"p99Seconds"`      // latency
+	LongestSeconds  float64 `json:"longestSeconds"`  // latency of the slowest record
+}
+
+// LetsBurstsWait reports whether the plan is feasible because its replay meets the latency target, whatever its Utilisation.
+func (p *Proposal) LetsBurstsWait() bool { return p.Feasible && p.Wait != nil }
+
+// newReplay returns the records that the simulations send, or nil for constant traffic.
+func (p *planner) newReplay() *traffic.Traffic {
+	if p.demand.LatencyP99Seconds > 0 && !p.tooSparse() {
+		if t := p.Arrivals(); t != nil {
+			return t
+		}
+	}
+	if p.Replayable() {
+		return p.Replay()
+	}
+	return nil
+}
+
+// tooSparse reports whether chance alone would make a sample miss the latency target. In a sample of 1%, a record stands
+// for 100 that arrive together, and a few such records in a row look like a burst.
+func (p *planner) tooSparse() bool {
+	const queued = 12 // At a utilisation of 80%, the p99 latency of an M/D/1 queue is about so many processing times.
+	return p.Speed() > keyload.NearFactor && queued*p.Speed()/p.demand.serviceRate() > p.demand.LatencyP99Seconds
+}
+
+// keepsBursts reports whether the simulations have the bursts of the input, at about their length.
+func (p *planner) keepsBursts() bool {
+	return p.replay() != nil && p.replay().Speed <= weights.latencyMargin
+}
+
+// hasLongTarget reports whether records may wait for a whole window.
+func (p *planner) hasLongTarget() bool {
+	return p.Timed() && p.demand.LatencyP99Seconds >= time.Duration(p.Width).Seconds()
+}
+
+// latencyUnconfirmed reports whether bursts that no simulation has could miss the latency target.
+func (p *planner) latencyUnconfirmed() bool {
+	switch target := p.demand.LatencyP99Seconds; {
+	case target == 0 || p.Origin != nil: // Generated traffic has only the bursts that it describes.
+		return false
+	case p.keepsBursts():
+		return target < time.Duration(p.Resolution()).Seconds()
+	}
+	_, hidden := p.HiddenPeak()
+	return hidden || !p.hasLongTarget() // A consumer that keeps up in every window delays no record for longer than one.
+}
+
+// plainlyTooSlow reports whether a replay misses the latency target even in plain queues, which take far less time than a
+// simulation. They know neither routers with state nor quotas.
+func (p *planner) plainlyTooSlow(a allocation) bool {
+	if p.replay() == nil || a.overflow != nil || a.quotas != nil {
+		return false
+	}
+	const aboveP99 = 0.01
+	setup := keyload.Setup{Routing: p.routing(a), Group: p.group(a)}
+	return p.LateShare(setup, p.replay(), p.demand.LatencyP99Seconds) > aboveP99
+}
+
+// waitIn returns nil unless a simulation shows that its backlog drains.
+func (p *planner) waitIn(r *bench.Result) *Wait {
+	// A stray timestamp would add idle time, in which any backlog drains.
+	if r == nil || !p.keepsBursts() || p.HasStrayTimes() || !r.KeepsUp() || r.LatencyMaxSeconds == nil {
+		return nil
+	}
+	// A trace that ends in its burst cannot show how long that lasts. So half of the backlog must be gone by then.
+	if r.DrainSeconds > *r.LatencyMaxSeconds/2 {
+		return nil
+	}
+	return &Wait{MeanUtilisation: r.MeanUtilisation, P99Seconds: p99(r), LongestSeconds: *r.LatencyMaxSeconds}
+}
+
+// mayWait reports whether a replay can excuse a window above the limit. A recovery target needs spare capacity at the peak.
+func (p *planner) mayWait() bool {
+	return p.demand.LatencyP99Seconds > 0 && p.demand.OutageSeconds == 0 && p.keepsBursts() && !p.latencyUnconfirmed()
+}
+
+// letBurstsWait gives a remedy its smallest size that is above the limit only in bursts, and meets the latency target. The
+// remedy stays as it is if it has no such size, or a cheaper one.
+func (p *planner) letBurstsWait(ctx context.Context, r *remedy) error {
+	if p.isNew || !p.mayWait() || p.forbids(r.choice) != "" || p.demand.keeps(r.choice) == PerTenant {
+		return nil
+	}
+	for _, a := range p.waitingSizes(r) {
+		c := p.judge(r.choice, a)
+		if p.withinLimit(c) || r.obstacle == "" && p.withinLimit(r.candidate) && c.terms.Running >= r.terms.Running {
+			break
+		}
+		wait, err := p.acceptedWait(ctx, c)
+		if err != nil {
+			return err
+		}
+		if wait != nil {
+			c.wait = wait
+			c.utilisation = wait.MeanUtilisation
+			c.risk = 0 // The trials count the overloads of one window, which this candidate accepts.
+			p.price(c)
+			r.candidate, r.obstacle = c, ""
+			break
+		}
+	}
+	return nil
+}
+
+// waitingSizes lists the allocations that letBurstsWait tries, smallest first.
+func (p *planner) waitingSizes(r *remedy) (list []allocation) {
+	d := p.demand
+	switch {
+	case r.choice == Today:
+		return []allocation{p.today()}
+	case r.choice == Consumers && !p.today().shared && (r.obstacle != "" || !p.withinLimit(r.candidate)):
+		for _, size := range p.groups(Consumers, d.Partitions) {
+			list = append(list, p.today().resized(size))
+		}
+	case r.choice == Partitions && p.hasLongTarget():
+		// Each count takes a simulation, so the counts double.
+		for n := cmp.Or(d.To, 2*d.Partitions); n <= cmp.Or(d.To, d.MaxPartitions); n *= 2 {
+			a := withGroup(n, min(n, cmp.Or(d.MaxConsumers, n)))
+			a.threads = d.threadsToday()
+			list = append(list, a)
+		}
+	}
+	return list
+}
+
+// acceptedWait returns nil unless the replay of a candidate drains, meets the latency target, and has its mean within the
+// limit.
+func (p *planner) acceptedWait(ctx context.Context, c *candidate) (*Wait, error) {
+	d := p.demand
+	// The p99 of a long trace overlooks a rare burst, however late its records are. So the backlog of the worst window may
+	// take only this many times the target. With 1, the target would be for the slowest record.
+	const slowest = 2
+	backlog := (c.utilisation - 1) * time.Duration(p.Width).Seconds()
+	if backlog > slowest*d.LatencyP99Seconds || d.fullness(0, c.written) > 1 || p.plainlyTooSlow(c.allocation) {
+		return nil, nil
+	}
+	r, err := p.simulate(ctx, c.allocation, searchSeed).result()
+	limit := d.Utilisation
+	if p.grows(c) && d.To == 0 { // A new count must last, as in count.go.
+		limit /= weights.carriedPeaks
+	}
+	wait := p.waitIn(r)
+	if wait == nil || wait.MeanUtilisation > limit {
+		return nil, err
+	}
+	if met, err := p.meetsLatency(ctx, c.allocation); !met {
+		return nil, err
+	}
+	return wait, nil
+}
+
+// applyWait judges later traffic by its replay, for a plan that lets bursts wait.
+func (p *planner) applyWait(load *Load, a allocation) error {
+	d := p.demand
+	if !p.mayWait() || d.fullness(0, p.writeUtilisation(a)) > 1 {
+		return nil
+	}
+	r, err := p.simulate(context.Background(), a, searchSeed).result()
+	if load.Wait = p.waitIn(r); load.Wait != nil {
+		load.Fits = load.Wait.MeanUtilisation <= d.Utilisation && load.Wait.P99Seconds <= d.LatencyP99Seconds
+	}
+	return err
+}

@@ -1,0 +1,100 @@
+package plan_test
+
+import (
+	"math"
+	"slices"
+	"testing"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// plainP99 returns the p99 latency of single records in one queue, in seconds.
+func plainP99(records *traffic.Traffic, rate float64) float64 {
+	records.Trace.Sort()
+	var latencies []float64
+	free := math.Inf(-1)
+	for _, row := range records.Trace {
+		sent := float64(row.Time) / 1e9
+		free = max(free, sent) + 1/rate
+		latencies = append(latencies, free-sent)
+	}
+	slices.Sort(latencies)
+	return latencies[len(latencies)*99/100]
+}
+
+// onOnePartition plans for a topic that cannot grow.
+func onOnePartition(t *testing.T, d plan.Demand, input *traffic.Traffic) *plan.Advice {
+	t.Helper()
+	d.Partitions, d.MaxPartitions = 1, 1
+	a, err := adviseBriefly(t.Context(), input, java(t), d)
+	assert.NilError(t, err)
+	return a
+}
+
+func TestBurstsKeepTheirLengthAtAnyRate(t *testing.T) {
+	// The busiest minute has 60 records per second, most of them within two seconds.
+	records := trace(t, 0, stream{"u", 500, 0, 180, 0.1, 1}, stream{"v", 500, 60, 62, 1.0 / 1500, 1})
+	counts := trace(t, 0, stream{"u", 1, 0, 180, 1, 10}, stream{"v", 2, 60, 62, 1, 1500})
+	want := plainP99(records, 100)
+	for name, c := range map[string]struct {
+		input *traffic.Traffic
+		d     plan.Demand
+	}{
+		"as recorded": {records, plan.Demand{ConsumerRate: 100}},
+		"a third":     {records, plan.Demand{ConsumerRate: 100.0 / 3, PeakRate: 20}},
+		"tenfold":     {records, plan.Demand{ConsumerRate: 1000, PeakRate: 600}},
+		"growth":      {records, plan.Demand{ConsumerRate: 300, GrowthPerYear: 2, HorizonYears: 1}},
+		"counts":      {counts, plan.Demand{ConsumerRate: 100}},
+	} {
+		c.d.LatencyP99Seconds = 20
+		a := onOnePartition(t, c.d, c.input)
+		today := a.Find(plan.Today)
+		assert.Check(t, today.Obstacle == plan.TooSlow && !a.LatencyUnconfirmed, name)
+		assert.Check(t, scalar.EqualWithinRel(*today.LatencyP99Seconds, want, 0.1), "%s: %g s, want %g s", name, *today.LatencyP99Seconds, want)
+	}
+}
+
+func TestLongTargetLetsABurstWait(t *testing.T) {
+	withBurst := func(from, to, end float64) *traffic.Traffic {
+		return trace(t, 0, stream{"u", 500, 0, end, 1, 1}, stream{"v", 500, from, to, 0.02, 1})
+	}
+	d := plan.Demand{ConsumerRate: 10, LatencyP99Seconds: 300}
+	planned := withBurst(60, 120, 1800)
+	a := onOnePartition(t, d, planned)
+	assert.Assert(t, a.Plans[0].LetsBurstsWait())
+	assert.Check(t, scalar.EqualWithinRel(a.Plans[0].Wait.P99Seconds, plainP99(planned, 10), 0.05))
+
+	for name, input := range map[string]*traffic.Traffic{
+		"the planned trace":      planned,
+		"a longer burst":         withBurst(60, 180, 1800),
+		"a burst at the end":     withBurst(1740, 1800, 1800),
+		"a mean above the limit": withBurst(10, 70, 380),
+	} {
+		load, err := a.Apply(input, java(t))
+		assert.NilError(t, err)
+		assert.Check(t, load.Fits == (input == planned), name)
+		assert.Check(t, onOnePartition(t, d, input).Plans[0].Feasible == load.Fits, name)
+	}
+}
+
+func TestUnconfirmedLatency(t *testing.T) {
+	records, minutes := trace(t, 0, stream{"u", 500, 0, 120, 0.05, 1}), trace(t, 0, stream{"u", 1, 0, 300, 60, 1200})
+	for name, c := range map[string]struct {
+		input        *traffic.Traffic
+		rate, target float64
+		want         bool
+	}{
+		"a whole trace":                   {records, 20, 0.5, false},
+		"a sparse sample":                 {records, 1000, 0.1, true},
+		"counts per minute":               {minutes, 20, 0.5, true},
+		"those counts, and a long target": {minutes, 20, 60, false},
+		"no times":                        {&traffic.Traffic{Keys: records.Keys}, 20, 60, true},
+	} {
+		a := onOnePartition(t, plan.Demand{PeakRate: c.rate, ConsumerRate: 4 * c.rate, LatencyP99Seconds: c.target}, c.input)
+		assert.Check(t, a.Plans[0].Feasible && a.LatencyUnconfirmed == c.want, name)
+	}
+}

@@ -1,0 +1,50 @@
+package plancmd
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// This file says what bursts mean for the latency. Each function returns an empty text if it does not apply.
+
+// unconfirmedLatency says that the input cannot show whether the latency target is met.
+func (v planView) unconfirmedLatency() string {
+	switch {
+	case !v.LatencyUnconfirmed:
+		return ""
+	case v.Window == nil:
+		return "The latency target is not confirmed, because an input without times shows no bursts."
+	}
+	return "The latency target is not confirmed: short bursts show only in a trace with the exact time of each record, near the " +
+		"planned rate."
+}
+
+// acceptedWait says why a plan may be above the limit.
+func (v planView) acceptedWait() string {
+	if !v.best.LetsBurstsWait() {
+		return ""
+	}
+	return fmt.Sprintf("Bursts wait and then drain, with a p99 of %s for a target of %s. On average, the busiest consumer is at %s.",
+		units.FormatSeconds(*v.best.LatencyP99Seconds), units.FormatSeconds(v.Demand.LatencyP99Seconds),
+		v.utilisation(v.best.Wait.MeanUtilisation))
+}
+
+// waitInstead names the latency target under which today's setup could stay.
+func (v planView) waitInstead() string {
+	today, d := v.Find(plan.Today), v.Demand
+	wantsMore := d.OutageSeconds > 0 || d.Choice != "" || d.To > 0 || v.hasOldKey()
+	if today.Wait == nil || today.Wait.MeanUtilisation > v.limit() || written(today) > d.Utilisation || wantsMore {
+		return ""
+	}
+	const margin = 1.25 // The planner wants 10% of room in each of several runs.
+	target := time.Duration(math.Ceil(margin*today.Wait.LongestSeconds/60)) * time.Minute
+	if target.Seconds() <= d.LatencyP99Seconds { // Something other than the target rules today out.
+		return ""
+	}
+	return fmt.Sprintf("Nothing has to change if a burst may wait up to %s%s.", units.FormatSeconds(today.Wait.LongestSeconds),
+		v.hint(" (--latency-p99 %v)", units.Duration(target)))
+}
