@@ -212,7 +212,8 @@ func (r ranker) firstGroup(ctx context.Context, choice Choice, counts []int) *ca
 // the result. The cost alone would miss that wherever all trials fail, as they do for a list of keys that come and go.
 func (r ranker) groupOn(choice Choice, n int) *candidate {
 	cheapest := func(mustSurvive bool) *candidate {
-		s := search{ranker: r, choice: choice, bound: math.Inf(1), mustSurvive: mustSurvive}
+		s := r.newSearch(choice, math.Inf(1))
+		s.mustSurvive = mustSurvive
 		s.tryGroups(r.layout(choice, n))
 		return s.best
 	}

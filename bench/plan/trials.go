@@ -395,6 +395,25 @@ func (p *trialPlacement) overloadsThread(capacity float64, trial int) bool {
 	return false
 }
 
+// renamesKeyAbove returns the share of the trials in which a key above some rate gets a new name, whatever a table lists.
+func (tr *trials) renamesKeyAbove(rate float64) float64 {
+	var large []trialKey
+	for _, w := range tr.windows {
+		for _, k := range w.keys {
+			if k.rate > rate {
+				large = append(large, k)
+			}
+		}
+	}
+	renamed := 0
+	for trial := range weights.trials {
+		if slices.ContainsFunc(large, func(k trialKey) bool { return !tr.keepsName[k.id][trial] }) {
+			renamed++
+		}
+	}
+	return float64(renamed) / float64(weights.trials)
+}
+
 // busiest returns the highest rate of the consumers, once each has the noise of another sample.
 func (tr *trials) busiest(rates []float64, w trialWindow, trial int) (highest float64) {
 	if w.dispersion == 0 {
