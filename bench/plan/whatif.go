@@ -117,6 +117,9 @@ func (p *planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
 			d.PartitionRate = cmp.Or(d.PartitionRate, DefaultPartitionRate())
 			relax.lift(d)
 		})
+		if !refused && !relaxed.fitsTodaysCount(ctx) { // That saves the search among all larger counts.
+			continue
+		}
 		c := relaxed.cheapestOf(ctx, relaxed.allowed())
 		if c == nil || !refused && grows(c) {
 			continue
@@ -131,6 +134,12 @@ func (p *planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
 		}
 	}
 	return nil, nil
+}
+
+// fitsTodaysCount reports whether any allowed remedy has a candidate that adds no partitions.
+func (p *planner) fitsTodaysCount(ctx context.Context) bool {
+	kept := p.with(func(d *Demand) { d.MaxPartitions = d.Partitions })
+	return slices.ContainsFunc(p.allowed(), func(c Choice) bool { return kept.cheapest(ctx, c, math.Inf(1)) != nil })
 }
 
 // evenConsumers returns the group of the cheapest plan for evenly spread keys, if the best candidate needs several
