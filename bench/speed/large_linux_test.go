@@ -143,11 +143,12 @@ func BenchmarkSlowRecords(b *testing.B) {
 	}
 }
 
-// BenchmarkLargeDescription compares the processor time for many keys, tenants or partitions with that of a table for 5,000 keys.
+// BenchmarkLargeDescription compares the processor time for large inputs and wide searches with that of a table for 5,000 keys.
 func BenchmarkLargeDescription(b *testing.B) {
 	const (
-		hotKey  = ",top-key=25% -p 12,24 --rate 6k/s --consumer-rate 1k/s"
-		tenants = " keys=1M,tenants=500,top-tenant=20% -p 24 --rate 10k/s --consumer-rate 1k/s"
+		hotKey   = ",top-key=25% -p 12,24 --rate 6k/s --consumer-rate 1k/s"
+		tenants  = " keys=1M,tenants=500,top-tenant=20% -p 24 --rate 10k/s --consumer-rate 1k/s"
+		hotTrace = " example:wikipedia --processing-time 20ms --allow-reorder"
 	)
 	program, dir := build(b), b.TempDir()
 	for _, request := range []struct{ name, command string }{
@@ -158,6 +159,9 @@ func BenchmarkLargeDescription(b *testing.B) {
 		{"tenant-review", "plan" + tenants + " -o review.html"},
 		{"1000-partitions", "simulate keys=100k,top-key=2% -p 1000 --rate 500k/s --consumer-rate 1k/s"},
 		{"slow-records", "plan --rate 0.05/s --processing-time 60s -p 100"},
+		{"hot-trace-10k", "plan" + hotTrace + " -p 24 --rate 10k/s"},
+		{"hot-trace-3k", "plan" + hotTrace + " -p 12 --rate 3k/s"},
+		{"more-consumers", "plan keys=100k -p 12 --consumers 4 --rate 745/s --processing-time 5ms"},
 	} {
 		b.Run("request="+request.name, func(b *testing.B) {
 			var small, large, peak float64
