@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"gonum.org/v1/gonum/floats"
+
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
@@ -101,6 +103,9 @@ func (t *estimate) splitLoads(rates []float64, a allocation, window int) splitLo
 // It returns the rate that was shed.
 func (l splitLoads) divert(o *salting.Overflow, width int64) (shed float64) {
 	for p, rate := range l.rates {
+		if rate <= o.PartitionRate {
+			continue
+		}
 		rest := rate - l.movable[p]
 		// Small keys never move, so a partition keeps them even if they exceed its budget.
 		kept := max(rest, o.PartitionRate)
@@ -117,20 +122,31 @@ func (l splitLoads) divert(o *salting.Overflow, width int64) (shed float64) {
 	}
 	// The router prefers the less loaded of two partitions, which in the long run fills them like water. For example,
 	// 30 shed onto rates of 10, 20 and 70 raises the first two to 30, and leaves the third.
-	ascending := slices.Clone(l.rates)
-	slices.Sort(ascending)
-	filled, level := shed, 0.0
-	for i, rate := range ascending {
-		filled += rate
-		level = filled / float64(i+1)
-		if i+1 < len(ascending) && level <= ascending[i+1] {
-			break
-		}
-	}
-	for p := range l.rates {
-		l.rates[p] = max(l.rates[p], level)
+	level := waterLevel(l.rates, shed)
+	for p, rate := range l.rates {
+		l.rates[p] = max(rate, level)
 	}
 	return shed
+}
+
+// waterLevel returns the level to which an added rate fills the lowest of some rates. Each pass levels the rates that are
+// not above the previous result. A few passes are enough, and take far less time than sorting.
+func waterLevel(rates []float64, added float64) float64 {
+	level := (added + floats.Sum(rates)) / float64(len(rates))
+	for {
+		sum, filled := added, 0
+		for _, rate := range rates {
+			if rate <= level {
+				sum += rate
+				filled++
+			}
+		}
+		lower := sum / float64(filled)
+		if lower >= level {
+			return level
+		}
+		level = lower
+	}
 }
 
 // divertedRate returns the highest rate that the router sheds in any window.

@@ -254,7 +254,7 @@ func (tr *trials) peaks(a allocation, consumers owners, renames renaming, count 
 				// The router evens out the noise as it does any other load. Only that of the load which must stay remains.
 				floats.SubTo(staying, loads.rates, loads.movable)
 				loads.divert(a.overflow, tr.Width)
-				peaks[trial] = max(peaks[trial], slices.Max(keyload.ByOwnerTo(byConsumer, loads.rates, consumers)))
+				peaks[trial] = max(peaks[trial], floats.Max(keyload.ByOwnerTo(byConsumer, loads.rates, consumers)))
 				noisy = keyload.ByOwnerTo(byConsumer, staying, consumers)
 			}
 			peaks[trial] = max(peaks[trial], tr.busiest(noisy, w, trial))
