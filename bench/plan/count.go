@@ -83,7 +83,7 @@ func (r ranker) withoutThreads() ranker {
 // lastingCounts returns the counts that a remedy needs with plain consumers, and with threads where those are possible.
 func (r ranker) lastingCounts(choice Choice) (plain, threaded int) {
 	plain = r.withoutThreads().firstCount(choice)
-	if plain <= weights.threadedPartitions || r.demand.mostThreads() == 1 {
+	if plain <= weights.threadedPartitions || r.demand.mostThreads() == 1 || choice == Overflow { // A budget is for one thread.
 		return plain, plain
 	}
 	return plain, max(weights.threadedPartitions, r.firstCount(choice))
