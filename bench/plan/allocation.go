@@ -97,6 +97,11 @@ func (a *allocation) partitionsPerConsumer() int {
 
 func (a *allocation) hasThreads() bool { return a.threads > 1 && !a.shared }
 
+// onlyHashes reports whether every key starts on the partition to which the client hashes its name in the input.
+func (a *allocation) onlyHashes() bool {
+	return !a.keyless && a.table == nil && a.isolation == nil && a.tenants == nil && a.fixed == nil && a.named == nil
+}
+
 // hasPools reports whether tenants have dedicated partitions, in a plan or under a deployed routing.
 func (a *allocation) hasPools() bool {
 	return a.tenants != nil || a.deployed != nil && len(a.deployed.Tenants) > 0

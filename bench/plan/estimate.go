@@ -28,6 +28,7 @@ type estimate struct {
 	hashings   map[hashing]*keyload.Routing
 	placements []partition.Placement // the result of place
 	overflow   overflowReplay
+	fluid      fluid // the latest result of hashedFluid
 
 	// inBytes is for a demand in records whose partitions have a limit in bytes, and is otherwise nil. Its rates count
 	// each record by its size relative to the mean.
@@ -73,13 +74,15 @@ func (t *estimate) routing(a allocation) *keyload.Routing {
 	return t.Reroute(*t.hashings[id], a.router(t.Digests))
 }
 
-// partitionRates returns the rate of each partition in each window.
+// partitionRates returns the rate of each partition in each window. The caller must not change the result.
 func (t *estimate) partitionRates(a allocation) [][]float64 {
-	byWindow := t.SlotRates(t.routing(a))
-	for i := 0; i < len(byWindow) && a.overflow != nil; i++ {
-		t.splitLoads(byWindow[i], a, i).divert(a.overflow, t.Width)
+	switch {
+	case a.overflow == nil:
+		return t.SlotRates(t.routing(a))
+	case a.onlyHashes():
+		return t.hashedFluid(a).rates
 	}
-	return byWindow
+	return t.newFluid(a, t.routing(a)).rates
 }
 
 // hasExactRates reports whether the records themselves give the rates of an allocation, in every window.

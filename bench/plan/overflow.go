@@ -150,12 +150,34 @@ func waterLevel(rates []float64, added float64) float64 {
 }
 
 // divertedRate returns the highest rate that the router sheds in any window.
-func (t *estimate) divertedRate(a allocation) (highest float64) {
-	// The loads are those of plain hashing, because that is what the router starts from.
-	for i, loads := range t.partitionRates(keyHash(a.partitions)) {
-		highest = max(highest, t.splitLoads(loads, a, i).divert(a.overflow, t.Width))
+func (t *estimate) divertedRate(a allocation) float64 { return t.hashedFluid(a).shed }
+
+// A fluid is the result of divert for all windows. It is read-only.
+type fluid struct {
+	router     salting.Overflow
+	partitions int
+	rates      [][]float64 // by window and partition
+	shed       float64     // the highest of any window
+}
+
+// newFluid applies the router of an allocation to the loads of a routing.
+func (t *estimate) newFluid(a allocation, start *keyload.Routing) fluid {
+	f := fluid{router: *a.overflow, partitions: a.partitions, rates: t.SlotRates(start)}
+	for i, rates := range f.rates {
+		f.shed = max(f.shed, t.splitLoads(rates, a, i).divert(a.overflow, t.Width))
 	}
-	return highest
+	return f
+}
+
+// hashedFluid is like newFluid for plain hashing. Most groups on a count have the same router, so it keeps the latest result.
+func (t *estimate) hashedFluid(a allocation) fluid {
+	if !a.onlyHashes() {
+		return t.newFluid(a, t.routing(keyHash(a.partitions)))
+	}
+	if t.fluid.router != *a.overflow || t.fluid.partitions != a.partitions {
+		t.fluid = t.newFluid(a, t.routing(a))
+	}
+	return t.fluid
 }
 
 // An overflowReplay sends the records of a trace through the real router. It keeps the latest result.
