@@ -319,7 +319,11 @@ func (r ranker) carried(a allocation) float64 {
 // overflowCarries reports whether n partitions with the overflow router carry a rate.
 func (r ranker) overflowCarries(n int, rate float64) bool {
 	growth := rate / r.demand.designRate()
-	return growth*r.unluckyRate(r.withOverflow(keyHash(n)).afterGrowth(growth)) <= r.demand.partitionLimit()
+	a := r.withOverflow(keyHash(n)).afterGrowth(growth)
+	limit := r.demand.partitionLimit() / growth
+	// Unlike those of unluckyRate, these trials can end as soon as they exceed the limit.
+	peaks := r.trials().peaks(a, a.eachPartition(), unlistedKeys, weights.trials, limit, math.Inf(1))
+	return quantile(weights.carriedTrials, peaks) <= limit
 }
 
 // unluckyRate returns the rate that the busiest partition exceeds in one trial of ten. The listed keys keep their names,
