@@ -247,6 +247,7 @@ func (l *layout) split(k traffic.Peak, fewest, most int) []int {
 // partitions of the rounds. The consumers have the given rates without the key.
 func (l *layout) raise(highest []float64, rounds [][]int, rates []float64, key float64) {
 	busiest := make([]float64, len(rounds)) // among the consumers of each round; those of round i have i+1 parts or more
+	first := 0                              // No earlier round matters, because this one has as busy a consumer, with more parts.
 	salts := 0
 	for round, partitions := range rounds {
 		for _, partition := range partitions {
@@ -255,10 +256,13 @@ func (l *layout) raise(highest []float64, rounds [][]int, rates []float64, key f
 			}
 			if rate := rates[l.owners[partition]]; rate > busiest[round] {
 				busiest[round] = rate
+				if rate >= busiest[first] {
+					first = round
+				}
 			}
 			part := key / float64(salts)
-			for i, rate := range busiest[:round+1] {
-				if sum := rate + float64(i+1)*part; sum > highest[salts] {
+			for i := first; i <= round; i++ {
+				if sum := busiest[i] + float64(i+1)*part; sum > highest[salts] {
 					highest[salts] = sum
 				}
 			}
