@@ -52,3 +52,13 @@ func TestHalfOfASaltedKeyCountsAsReordered(t *testing.T) {
 	assert.DeepEqual(t, p.reorderedShare(p.today()), 0.3, rounding)
 	assert.DeepEqual(t, p.reorderedShare(setup(2, 2, 1, route{0, []int{1}}, route{1, []int{0, 1}})), 0.2, rounding)
 }
+
+func TestSearchForSaltsKnowsWhatNoSizeAvoids(t *testing.T) {
+	p := oneKey(t, Demand{PeakRate: 1000, Partitions: 24}, 300) // The key needs three consumers.
+	least := p.newSearch(Salted, math.Inf(1)).atBest(p.today())
+	best := p.cheapest(t.Context(), Salted, math.Inf(1))
+	for _, c := range []*candidate{least, best} {
+		assert.Equal(t, c.risk, 0.5) // Without times, a key gets a new name in every other trial.
+		assert.DeepEqual(t, c.reordered, 0.15, rounding)
+	}
+}
