@@ -132,17 +132,25 @@ func (v planView) instruction() string {
 // waysTo says how to reach a plan, after any way that needs no more partitions.
 func (v planView) waysTo(p *plan.Proposal) string {
 	asked := v.Demand.Choice == plan.Partitions || v.Demand.To > 0
-	if !asked || !v.grows(p) || v.Enough != plan.Consumers {
-		return orElse(v.insteadOfGrowth(), v.changes(p)...)
+	if enough := v.whatWouldDo(p); asked && v.grows(p) && enough != "" {
+		return sentences(enough, "if you still want more partitions, "+words.Join("; ", v.changes(p)...))
 	}
-	return sentences(v.consumersWouldDo(), "if you still want more partitions, "+words.Join("; ", v.changes(p)...))
+	return orElse(v.insteadOfGrowth(), v.changes(p)...)
 }
 
-// consumersWouldDo is a clause for a user who has asked for partitions that the topic does not need.
-func (v planView) consumersWouldDo() string {
-	p := v.Find(plan.Consumers)
-	return fmt.Sprintf("more consumers alone would do: %s reach %s on today's %s", steps.GroupOf(p),
-		v.utilisation(p.Utilisation), units.Plural(p.Partitions, "partition"))
+// whatWouldDo is a clause for a user who has asked for a plan with partitions that the topic does not need. It may be empty.
+func (v planView) whatWouldDo(asked *plan.Proposal) string {
+	switch p := v.Find(v.Enough); {
+	case v.hasOldKey(): // The new key is a change in any case.
+	case v.Enough == plan.Today:
+		return fmt.Sprintf("today's topic and group are enough, at %s", v.utilisation(p.Utilisation))
+	case v.Enough == plan.Consumers:
+		return fmt.Sprintf("more consumers alone would do: %s reach %s on today's %s", steps.GroupOf(p),
+			v.utilisation(p.Utilisation), units.Plural(p.Partitions, "partition"))
+	case v.Faster != nil && v.Faster.Threads > 0 && v.Faster.Threads <= asked.Threads: // The plan needs those threads too.
+		return v.faster()
+	}
+	return ""
 }
 
 // changes returns the clauses that lead to a plan, some of which may be empty.
@@ -189,6 +197,8 @@ func (v planView) insteadOfGrowth() string {
 	switch b := v.Binding; {
 	case !v.moves() && !(v.best.Feasible && v.grows(v.best)):
 		return ""
+	case b == nil && v.Faster == nil && v.Find(plan.Today).Obstacle == plan.TooSlow && !v.Demand.PerThread:
+		return "make each consumer faster, with threads or batches" + v.hint(" (--processing-time sizes the threads)")
 	case b == nil || v.moves():
 		return v.faster()
 	case b.Limit == plan.MaxThreadsLimit:
