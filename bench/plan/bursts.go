@@ -26,7 +26,7 @@ func (p *Proposal) LetsBurstsWait() bool { return p.Feasible && p.Wait != nil }
 
 // newReplay returns the records that the simulations send, or nil for constant traffic.
 func (p *planner) newReplay() *traffic.Traffic {
-	if p.demand.LatencyP99Seconds > 0 && !p.tooSparse() {
+	if p.demand.LatencyP99Seconds > 0 && p.RecordedInTime() && !p.tooSparse() {
 		if t := p.Arrivals(); t != nil {
 			return t
 		}
@@ -40,8 +40,9 @@ func (p *planner) newReplay() *traffic.Traffic {
 // tooSparse reports whether chance alone would make a sample miss the latency target. In a sample of 1%, a record stands
 // for 100 that arrive together, and a few such records in a row look like a burst.
 func (p *planner) tooSparse() bool {
-	const queued = 12 // At a utilisation of 80%, the p99 latency of an M/D/1 queue is about so many processing times.
-	return p.Speed() > keyload.NearFactor && queued*p.Speed()/p.demand.serviceRate() > p.demand.LatencyP99Seconds
+	const queued = 12                                                                    // At a utilisation of 80%, the p99 latency of an M/D/1 queue is about so many processing times.
+	repeats := p.Replay().Speed > 1 && !p.Aggregated() || p.Speed() > keyload.NearFactor // A count is spread over its step.
+	return repeats && queued*p.Speed()/p.demand.serviceRate() > p.demand.LatencyP99Seconds
 }
 
 // keepsBursts reports whether the simulations have the bursts of the input, at about their length.

@@ -98,3 +98,13 @@ func TestUnconfirmedLatency(t *testing.T) {
 		assert.Check(t, a.Plans[0].Feasible && a.LatencyUnconfirmed == c.want, name)
 	}
 }
+
+// Records that are repeated to reach a rate arrive in pairs, which must not be what misses a target.
+func TestRateInventsNoBursts(t *testing.T) {
+	smooth := trace(t, 0, stream{"u", 500, 0, 600, 0.05, 1})
+	p99 := func(target float64) float64 {
+		a := onOnePartition(t, plan.Demand{PeakRate: 38, ConsumerRate: 80, LatencyP99Seconds: target}, smooth)
+		return *a.Find(plan.Today).LatencyP99Seconds
+	}
+	assert.Equal(t, p99(0.15), p99(0))
+}
