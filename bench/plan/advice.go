@@ -54,7 +54,7 @@ type Advice struct {
 	Generated *Generated `json:"-"`
 	KeyMargin *KeyMargin `json:"keyMargin,omitempty"`
 
-	// LatencyUnconfirmed is true if the input has no times, or is too sparse or too coarse to show the bursts that decide
+	// LatencyUnconfirmed is true if the input has no times, or is too sparse, coarse or large to show the bursts that decide
 	// the latency target. A feasible plan then meets that target only if there are no such bursts.
 	LatencyUnconfirmed bool `json:"latencyUnconfirmed,omitempty"`
 

@@ -24,17 +24,28 @@ type Wait struct {
 // LetsBurstsWait reports whether the plan is feasible because its replay meets the latency target, whatever its Utilisation.
 func (p *Proposal) LetsBurstsWait() bool { return p.Feasible && p.Wait != nil }
 
-// newReplay returns the records that the simulations send, or nil for constant traffic.
-func (p *planner) newReplay() *traffic.Traffic {
-	if p.demand.LatencyP99Seconds > 0 && p.RecordedInTime() && !p.tooSparse() {
+// replay returns the records that the simulations send, or nil for constant traffic.
+func (p *planner) replay() *traffic.Traffic {
+	records, _ := p.replayed()
+	return records
+}
+
+// newReplay calculates the result of replay, and reports whether that covers the whole trace.
+func (p *planner) newReplay() (records *traffic.Traffic, whole bool) {
+	needsBursts := p.demand.LatencyP99Seconds > 0 && p.RecordedInTime() && !p.tooSparse()
+	if needsBursts {
 		if t := p.Arrivals(); t != nil {
-			return t
+			return t, true
 		}
 	}
 	if p.Replayable() {
-		return p.Replay()
+		return p.Replay(), true
 	}
-	return nil
+	// The peak of a large trace can show that the target is missed, although not that it is met.
+	if needsBursts && !p.hasLongTarget() && p.Resolution() < p.Width {
+		return p.ArrivalsAround(p.worstWindow(p.baseline()).Span), false
+	}
+	return nil, false
 }
 
 // tooSparse reports whether chance alone would make a sample miss the latency target. In a sample of 1%, a record stands
@@ -45,9 +56,10 @@ func (p *planner) tooSparse() bool {
 	return repeats && queued*p.Speed()/p.demand.serviceRate() > p.demand.LatencyP99Seconds
 }
 
-// keepsBursts reports whether the simulations have the bursts of the input, at about their length.
+// keepsBursts reports whether the simulations have all bursts of the input, at about their length.
 func (p *planner) keepsBursts() bool {
-	return p.replay() != nil && p.replay().Speed <= weights.latencyMargin
+	records, whole := p.replayed()
+	return whole && records.Speed <= weights.latencyMargin
 }
 
 // hasLongTarget reports whether records may wait for a whole window.

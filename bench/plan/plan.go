@@ -185,7 +185,7 @@ type planner struct {
 	other      keyload.Others // caches otherKeys
 	otherLimit float64        // for which that was calculated
 
-	replay     func() *traffic.Traffic // caches newReplay
+	replayed   func() (*traffic.Traffic, bool) // caches newReplay
 	background *background
 	simulated  map[string]*simulation // by allocation and seed
 	now        *ranker                // caches beforeGrowth
@@ -260,6 +260,6 @@ func (p *planner) forSample(s keyload.Sample, d Demand) *planner {
 		ranker: r, client: p.client, gaps: p.gaps, background: &background{slots: make(chan struct{}, concurrentRuns)},
 		simulated: map[string]*simulation{}, limitsTenants: d.Choice.LimitsTenants(),
 	}
-	scaled.replay = sync.OnceValue(scaled.newReplay)
+	scaled.replayed = sync.OnceValues(scaled.newReplay)
 	return scaled
 }

@@ -3,6 +3,7 @@ package keyload
 import (
 	"math"
 	"math/rand/v2"
+	"sort"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -14,17 +15,41 @@ import (
 //
 // The result is nil without a recorded trace, and if the records would be too many to simulate, or too few for a p99.
 func (t *Traffic) Arrivals() *traffic.Traffic {
-	if !t.RecordedInTime() || t.others != nil || !t.fitsSimulator(1) {
+	if !t.hasArrivals() {
 		return nil
 	}
 	if t.Replayable() && t.Replay().Speed == 1 && t.Resolution() < int64(time.Second) {
 		return t.Replay()
 	}
-	records := t.Speed() * t.RecordsIn(Span{to: len(t.Rows)})
+	return t.arrivalsIn(Span{to: len(t.Rows)})
+}
+
+// ArrivalsAround is like [Traffic.Arrivals] for one window of a trace that has too many records as a whole. A burst
+// can cross the edge of that window, so the result has half a window more on each side, if those fit.
+func (t *Traffic) ArrivalsAround(w Span) *traffic.Traffic {
+	if !t.hasArrivals() || w.from == w.to {
+		return nil
+	}
+	firstFrom := func(time int64) int {
+		return sort.Search(len(t.Rows), func(i int) bool { return t.Rows[i].Time >= time })
+	}
+	wider := Span{from: firstFrom(t.Rows[w.from].Time - t.Width/2), to: firstFrom(t.Rows[w.to-1].Time + t.Width/2 + 1)}
+	if arrivals := t.arrivalsIn(wider); arrivals != nil {
+		return arrivals
+	}
+	return t.arrivalsIn(w)
+}
+
+func (t *Traffic) hasArrivals() bool {
+	return t.RecordedInTime() && t.others == nil && t.fitsSimulator(1)
+}
+
+func (t *Traffic) arrivalsIn(w Span) *traffic.Traffic {
+	records := t.Speed() * t.RecordsIn(w)
 	if records < WindowRecords || records > MaxReplayedRecords {
 		return nil
 	}
-	trace, counts := t.resample(int(records))
+	trace, counts := t.resample(t.Rows[w.from:w.to], int(records))
 	keys, err := Scaled(t.Table, func(key int, _ string) float64 {
 		return counts[key] / float64(max(1, t.Table.Records(key))) * (1 + roundingSlack)
 	})
@@ -35,12 +60,12 @@ func (t *Traffic) Arrivals() *traffic.Traffic {
 }
 
 // resample repeats or omits records to reach the rate of the traffic. It also returns the number of records of each key.
-func (t *Traffic) resample(expected int) (trace traffic.Trace, counts []float64) {
+func (t *Traffic) resample(rows traffic.Trace, expected int) (trace traffic.Trace, counts []float64) {
 	random := rand.New(rand.NewPCG(1, 1)) // The seed is fixed, so that a saved plan meets the same records again.
 	factor, step := t.Speed(), t.Resolution()
 	trace = make(traffic.Trace, 0, expected+expected/NegligibleOneIn)
 	counts = make([]float64, t.Keys)
-	for _, row := range t.Rows {
+	for _, row := range rows {
 		copies := math.Floor(factor*float64(row.Records) + random.Float64())
 		counts[row.Key] += copies
 		for range int(copies) {

@@ -19,8 +19,7 @@ func (v planView) unconfirmedLatency() string {
 	case v.Window == nil:
 		return "The latency target is not confirmed, because an input without times shows no bursts."
 	}
-	return "The latency target is not confirmed: short bursts show only in a trace with the exact time of each record, near the " +
-		"planned rate."
+	return "The latency target is not confirmed: this trace is too coarse, sparse or long to replay all of its bursts at this rate."
 }
 
 // acceptedWait says why a plan may be above the limit.
@@ -37,6 +36,9 @@ func (v planView) acceptedWait() string {
 func (v planView) waitInstead() string {
 	today, d := v.Find(plan.Today), v.Demand
 	wantsMore := d.OutageSeconds > 0 || d.Choice != "" || d.To > 0 || v.hasOldKey()
+	if w := v.Window; w != nil && !w.Replayed && d.LatencyP99Seconds >= w.Seconds && today.Utilisation > 1 && !wantsMore {
+		return "This is for the peak, although a short one could wait: the trace cannot be replayed at this rate."
+	}
 	if today.Wait == nil || today.Wait.MeanUtilisation > v.limit() || written(today) > d.Utilisation || wantsMore {
 		return ""
 	}
