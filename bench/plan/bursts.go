@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
@@ -92,15 +93,18 @@ func (p *planner) plainlyTooSlow(a allocation) bool {
 
 // waitIn returns nil unless a simulation shows that its backlog drains.
 func (p *planner) waitIn(r *bench.Result) *Wait {
+	records, whole := p.replayed()
 	// A stray timestamp would add idle time, in which any backlog drains.
-	if r == nil || !p.keepsBursts() || p.HasStrayTimes() || !r.KeepsUp() || r.LatencyMaxSeconds == nil {
+	if r == nil || !whole || p.HasStrayTimes() || !r.KeepsUp() || r.LatencyMaxSeconds == nil {
 		return nil
 	}
 	// A trace that ends in its burst cannot show how long that lasts. So half of the backlog must be gone by then.
 	if r.DrainSeconds > *r.LatencyMaxSeconds/2 {
 		return nil
 	}
-	return &Wait{MeanUtilisation: r.MeanUtilisation, P99Seconds: p99(r), LongestSeconds: *r.LatencyMaxSeconds}
+	// A replay at twice the speed has bursts of half the length, and so half the wait.
+	speed := records.Speed
+	return &Wait{MeanUtilisation: r.MeanUtilisation, P99Seconds: speed * p99(r), LongestSeconds: speed * *r.LatencyMaxSeconds}
 }
 
 // mayWait reports whether a replay can excuse a window above the limit. A recovery target needs spare capacity at the peak.
@@ -111,7 +115,8 @@ func (p *planner) mayWait() bool {
 // letBurstsWait gives a remedy its smallest size that is above the limit only in bursts, and meets the latency target. The
 // remedy stays as it is if it has no such size, or a cheaper one.
 func (p *planner) letBurstsWait(ctx context.Context, r *remedy) error {
-	if p.isNew || !p.mayWait() || p.forbids(r.choice) != "" || p.demand.keeps(r.choice) == PerTenant {
+	forbidden := p.forbids(r.choice) // A user who proposes another count learns that today's would do.
+	if p.isNew || !p.mayWait() || forbidden != "" && forbidden != OtherCount || p.demand.keeps(r.choice) == PerTenant {
 		return nil
 	}
 	for _, a := range p.waitingSizes(r) {
@@ -128,11 +133,21 @@ func (p *planner) letBurstsWait(ctx context.Context, r *remedy) error {
 			c.utilisation = wait.MeanUtilisation
 			c.risk = 0 // The trials count the overloads of one window, which this candidate accepts.
 			p.price(c)
-			r.candidate, r.obstacle = c, ""
+			r.candidate, r.obstacle = c, forbidden
 			break
 		}
 	}
 	return nil
+}
+
+// waitingGroup returns a larger group that lets bursts wait, or nil.
+func (p *planner) waitingGroup(ctx context.Context) (*candidate, error) {
+	if !p.mayWait() || !slices.Contains(p.allowed(), Consumers) {
+		return nil, nil
+	}
+	r := &remedy{choice: Consumers, obstacle: Overloaded}
+	err := p.letBurstsWait(ctx, r)
+	return r.candidate, err
 }
 
 // waitingSizes lists the allocations that letBurstsWait tries, smallest first.
@@ -141,7 +156,7 @@ func (p *planner) waitingSizes(r *remedy) (list []allocation) {
 	switch {
 	case r.choice == Today:
 		return []allocation{p.today()}
-	case r.choice == Consumers && !p.today().shared && (r.obstacle != "" || !p.withinLimit(r.candidate)):
+	case r.choice == Consumers && !p.today().shared && (r.candidate == nil || !p.withinLimit(r.candidate) || p.hasLongTarget()):
 		for _, size := range p.groups(Consumers, d.Partitions) {
 			list = append(list, p.today().resized(size))
 		}

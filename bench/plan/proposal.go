@@ -140,6 +140,9 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	}
 	out.Headroom = p.headroom(atPeak)
 	out.Risk = r.risk
+	if !out.Feasible {
+		out.Risk = atPeak.risk
+	}
 	// A risk of 0 or 1 is the same whether or not the hot keys stay.
 	out.NeedsSameHotKeys = out.Remedy().listsKeys() && p.trials().stable == nil && 0 < r.risk && r.risk < 1
 	out.Costs = r.terms
@@ -176,7 +179,9 @@ func (p *planner) proposal(r *remedy) *Proposal {
 		out.Wait = r.wait
 		out.UtilisationLimit = d.Utilisation
 	} else if !out.Feasible && r.utilisation > 1 && r.choice != Quota {
-		out.Wait = p.waitIn(r.simulated)
+		if out.Wait = p.waitIn(r.simulated); out.Wait != nil {
+			out.LatencyP99Seconds = &out.Wait.P99Seconds
+		}
 	}
 	if d.Partitions > 0 {
 		p.addSwitch(out, a)

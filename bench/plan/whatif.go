@@ -120,7 +120,16 @@ func (p *planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
 		if !refused && !relaxed.fitsTodaysCount(ctx) { // That saves the search among all larger counts.
 			continue
 		}
-		c := relaxed.cheapestOf(ctx, relaxed.allowed())
+		var c *candidate
+		if relax.limit == MaxConsumersLimit {
+			var err error
+			if c, err = relaxed.waitingGroup(ctx); err != nil {
+				return nil, err
+			}
+		}
+		if c == nil {
+			c = relaxed.cheapestOf(ctx, relaxed.allowed())
+		}
 		if c == nil || !refused && grows(c) {
 			continue
 		}

@@ -142,6 +142,8 @@ func (v planView) waysTo(p *plan.Proposal) string {
 func (v planView) whatWouldDo(asked *plan.Proposal) string {
 	switch p := v.Find(v.Enough); {
 	case v.hasOldKey(): // The new key is a change in any case.
+	case p.Wait != nil:
+		return fmt.Sprintf("%s already meet the latency target", sizeOf(p))
 	case v.Enough == plan.Today:
 		return fmt.Sprintf("today's topic and group are enough, at %s", v.utilisation(p.Utilisation))
 	case v.Enough == plan.Consumers:
