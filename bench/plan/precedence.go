@@ -46,7 +46,7 @@ func (r ranker) bestOf(found []*candidate) (best *candidate) {
 // deployed plan comes before all others.
 func (r ranker) givesWay(c *candidate, rivals []*candidate) bool {
 	return !c.foreseen && slices.ContainsFunc(rivals, func(rival *candidate) bool {
-		return rival != c && (rival.foreseen || r.makesNeedless(rival, c) || r.needsLess(rival, c))
+		return rival != c && (rival.foreseen || r.makesNeedless(rival, c) || r.savesGrowth(rival, c) || r.needsLess(rival, c))
 	})
 }
 
@@ -77,7 +77,19 @@ func (r ranker) makesNeedless(plain, c *candidate) bool {
 func (r ranker) mayStay(today *candidate) bool {
 	// A deployed plan has stated its risk, and passes its check while it is within the limit.
 	accepted := r.demand.Base != nil && r.withinLimit(today)
-	return accepted || r.nearLimit(today) && today.risk <= weights.ordinaryRisk
+	return accepted || r.isTolerable(today)
+}
+
+// savesGrowth reports whether a change to the group alone leaves the topic in a state that may stay, whereas a candidate adds
+// partitions. Otherwise 3 consumers would get a larger topic because 32 threads each take them only to 84%.
+func (r ranker) savesGrowth(group, c *candidate) bool {
+	onlyGroup := (group.choice == Consumers || group.choice == Threads) && !r.grows(group)
+	return onlyGroup && r.isTolerable(group) && r.grows(c) && c.choice != Overflow
+}
+
+// isTolerable reports whether a candidate is near the limit at a low risk.
+func (r ranker) isTolerable(c *candidate) bool {
+	return r.nearLimit(c) && c.risk <= weights.ordinaryRisk
 }
 
 // suffices reports whether a candidate changes at most the size of the group, and is within the limit at a low risk.

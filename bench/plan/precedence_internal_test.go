@@ -20,9 +20,10 @@ func TestConsumersComeFirst(t *testing.T) {
 		"threads within the user's maximum":        {Demand{PeakRate: 900, Partitions: 12, Consumers: 3, MaxConsumers: 6}, "12 / 3 × 5"},
 		"consumers have today's threads":           {Demand{PeakRate: 1100, Partitions: 12, Consumers: 3, Threads: 2}, "12 / 12 × 2"},
 		"a full group just above the limit stays":  {Demand{PeakRate: 8160, Partitions: 96}, "96 / 96 × 1"},
-		"unless it asks for threads":               {Demand{PeakRate: 8160, Partitions: 96, Choice: Threads}, "96 / 96 × 2"},
-		"or recovers too slowly":                   {Demand{PeakRate: 8160, Partitions: 96, OutageSeconds: 1, DrainSeconds: 4}, "96 / 96 × 2"},
-		"or is beyond 5 points":                    {Demand{PeakRate: 8200, Partitions: 96}, "96 / 96 × 2"},
+		"a half group grows to that":               {Demand{PeakRate: 8160, Partitions: 96, Consumers: 48, MaxThreads: 1}, "96 / 97 × 1"},
+		"a group can ask for threads":              {Demand{PeakRate: 8160, Partitions: 96, Choice: Threads}, "96 / 96 × 2"},
+		"a recovery target comes first":            {Demand{PeakRate: 8160, Partitions: 96, OutageSeconds: 1, DrainSeconds: 4}, "96 / 96 × 2"},
+		"a full group beyond 5 points":             {Demand{PeakRate: 8200, Partitions: 96}, "96 / 96 × 2"},
 	} {
 		c.d.PerThread = true
 		p := evenLoad(t, c.d)
