@@ -290,8 +290,8 @@ func routingOf(p *plan.Proposal) string {
 		return fmt.Sprintf("salt %s with chosen salts, and pin %d more", keyCount(salted), len(p.HotKeys)-len(salted))
 	case p.Choice == plan.Salted:
 		return fmt.Sprintf("salt %s with chosen salts", keyCount(salted))
-	case p.Choice == plan.Pinned:
-		return fmt.Sprintf("pin %s", keyCount(p.HotKeys))
+	case p.Choice == plan.Pinned: // Pins also move small keys, to make room for a hot neighbour.
+		return "pin " + units.Plural(len(p.HotKeys), "key")
 	}
 	return ""
 }
