@@ -187,10 +187,13 @@ type Need struct {
 
 // Faster says how fast today's consumers must become to be within the limit, on today's topic. Only their owners know
 // whether that is possible, so it has no cost. But unlike added partitions, it can be undone.
+//
+// With a latency target, the factor is simulated and meets that target, for which bursts may wait. The advice then has no
+// factor if it only enlarges the group, or if no remedy meets the target.
 type Faster struct {
 	Factor float64 `json:"factor"` // by which each consumer must become faster
 	// Threads is the number of threads per consumer that gives that factor. It is 0 without Demand.PerThread, if
-	// the largest key fills its one thread, and if the demand has its own MaxThreads, which is lower.
+	// the largest key fills its one thread, if threads miss the latency target, and if the demand has its own MaxThreads, which is lower.
 	Threads int `json:"threads,omitempty"`
 	// KeyUtilisation is what the largest key alone needs of one thread. Threads do not lower it.
 	KeyUtilisation float64 `json:"keyUtilisation"`

@@ -108,3 +108,26 @@ func TestRateInventsNoBursts(t *testing.T) {
 	}
 	assert.Equal(t, p99(0.15), p99(0))
 }
+
+// Whoever makes the consumers as fast as advised must meet the target, and a fifth less must not be enough.
+func TestFasterConsumersMeetTheTarget(t *testing.T) {
+	short := trace(t, 0, stream{"u", 500, 0, 180, 0.1, 1}, stream{"v", 500, 60, 62, 1.0 / 1500, 1})
+	long := trace(t, 0, stream{"u", 500, 0, 1800, 1, 1}, stream{"v", 500, 60, 120, 0.02, 1})
+	for name, c := range map[string]struct {
+		input        *traffic.Traffic
+		rate, target float64
+	}{
+		"above the limit, with a short target":  {short, 55, 5},
+		"within the limit, with a short target": {short, 100, 5},
+		"a burst that may wait":                 {long, 10, 120},
+	} {
+		d := plan.Demand{Partitions: 1, ConsumerRate: c.rate, LatencyP99Seconds: c.target}
+		a, err := adviseBriefly(t.Context(), c.input, java(t), d)
+		assert.NilError(t, err)
+		assert.Assert(t, a.Faster != nil, name)
+		d.ConsumerRate *= a.Faster.Factor
+		assert.Check(t, plainP99(c.input, d.ConsumerRate) <= c.target, name)
+		assert.Check(t, plainP99(c.input, 0.8*d.ConsumerRate) > c.target, name)
+		assert.Check(t, onOnePartition(t, d, c.input).Plans[0].Feasible, name)
+	}
+}

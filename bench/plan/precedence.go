@@ -83,8 +83,12 @@ func (r ranker) mayStay(today *candidate) bool {
 // savesGrowth reports whether a change to the group alone leaves the topic in a state that may stay, whereas a candidate adds
 // partitions. Otherwise 3 consumers would get a larger topic because 32 threads each take them only to 84%.
 func (r ranker) savesGrowth(group, c *candidate) bool {
-	onlyGroup := (group.choice == Consumers || group.choice == Threads) && !r.grows(group)
-	return onlyGroup && r.isTolerable(group) && r.grows(c) && c.choice != Overflow
+	return r.changesOnlyGroup(group) && r.isTolerable(group) && r.grows(c) && c.choice != Overflow
+}
+
+// changesOnlyGroup reports whether a candidate adds consumers or threads, and leaves the topic and its producers alone.
+func (r ranker) changesOnlyGroup(c *candidate) bool {
+	return (c.choice == Consumers || c.choice == Threads) && !r.grows(c)
 }
 
 // isTolerable reports whether a candidate is near the limit at a low risk.

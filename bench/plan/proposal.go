@@ -55,8 +55,10 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 		a.Plans[0].Headroom.FewestConsumers = p.fewestConsumers(ctx, best.candidate)
 	}
 	p.addRollout(ctx, a, best)
-	a.Faster = p.present().faster()
 	var err error
+	if a.Faster, err = p.present().faster(ctx, best); err != nil {
+		return nil, err
+	}
 	if a.Binding, err = p.binding(ctx, best); err != nil {
 		return nil, err
 	}

@@ -9,33 +9,6 @@ import (
 
 // This file explains a recommendation by ranking again with one thing changed. None of it affects the recommendation.
 
-// faster returns how fast today's consumers must become, or nil if that is not what today's topic lacks.
-func (p *planner) faster() *Faster {
-	// Teams often cure lag by making the consumer faster, which unlike added partitions can be undone. So the advice
-	// always gives that a size. It is no help if a partition is over its write limit.
-	d := p.demand
-	if d.Partitions == 0 {
-		return nil
-	}
-	today := p.today()
-	f := &Faster{Factor: d.fullness(p.utilisation(today), 0)}
-	if f.Factor <= 1+roundingSlack || p.writeUtilisation(today) > 1 {
-		return nil
-	}
-	_, key := p.largestKey()
-	if d.deployedRemedy().Reorders() { // Only a part of the key reaches one thread.
-		key = p.busiestKey(today)
-	}
-	f.KeyUtilisation = key / d.ConsumerRate
-	threads := ceil(f.Factor * float64(today.threads))
-	allowed := threads <= d.MaxThreads || d.isDefault(MaxThreadsLimit)
-	// Threads are an answer only if the largest key fits into one of them.
-	if d.PerThread && !today.shared && f.KeyUtilisation <= min(p.ceiling, weights.fullKey) && allowed {
-		f.Threads = threads
-	}
-	return f
-}
-
 // isDefault reports whether the user may never have chosen a limit. Such a limit must not silently force added
 // partitions, whereas the advice should not begin with what the user has ruled out.
 func (d *Demand) isDefault(limit Limit) bool {

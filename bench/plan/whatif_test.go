@@ -11,7 +11,11 @@ import (
 )
 
 func TestFasterConsumers(t *testing.T) {
-	faster := func(d Demand) *Faster { return withRates(t, d, 90, 80, 70).faster() }
+	faster := func(d Demand) *Faster {
+		f, err := withRates(t, d, 90, 80, 70).faster(t.Context(), &remedy{obstacle: Overloaded})
+		assert.NilError(t, err)
+		return f
+	}
 	assert.DeepEqual(t, faster(Demand{Partitions: 1}), &Faster{Factor: 3, KeyUtilisation: 0.9}, rounding)
 	assert.DeepEqual(t, faster(Demand{Partitions: 1, PerThread: true, Threads: 2}),
 		&Faster{Factor: 1.5, Threads: 3, KeyUtilisation: 0.9}, rounding)

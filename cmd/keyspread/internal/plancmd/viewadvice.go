@@ -199,8 +199,6 @@ func (v planView) insteadOfGrowth() string {
 	switch b := v.Binding; {
 	case !v.moves() && !(v.best.Feasible && v.grows(v.best)):
 		return ""
-	case b == nil && v.Faster == nil && v.Find(plan.Today).Obstacle == plan.TooSlow && !v.Demand.PerThread:
-		return "make each consumer faster, with threads or batches" + v.hint(" (--processing-time sizes the threads)")
 	case b == nil || v.moves():
 		return v.faster()
 	case b.Limit == plan.MaxThreadsLimit:
@@ -222,7 +220,7 @@ func (v planView) faster() string {
 		return fmt.Sprintf("give each consumer %d threads, with --max-threads %[1]d", f.Threads)
 	case f.Threads > 0:
 		return fmt.Sprintf("give each consumer %d threads", f.Threads)
-	case v.Demand.PerThread && f.KeyUtilisation > v.limit() && v.Demand.MaxThreads > 1:
+	case v.Demand.PerThread && f.KeyUtilisation > v.limit() && v.Demand.MaxThreads > 1 && v.Demand.LatencyP99Seconds == 0:
 		// Threads can do the rest, so only the largest key sets the factor.
 		return fmt.Sprintf("process each record %s faster and use threads", times(f.KeyUtilisation/v.limit()))
 	case !plan.Threads.RunsOn(v.Hashing.Client, v.Demand.Consumer()): // A stream thread takes one record at a time.
@@ -336,7 +334,11 @@ func (v planView) otherSpeeds() string {
 	case p.Headroom.FewestConsumers > 0:
 		return fmt.Sprintf("A smaller group of %d would also be enough.", p.Headroom.FewestConsumers)
 	case v.Faster != nil && (v.Faster.Threads == 0 || v.Faster.Threads > v.Demand.MaxThreads):
-		return "To be within the limit without any other change, " + v.faster() + "."
+		aim := "be within the limit"
+		if v.Demand.LatencyP99Seconds > 0 {
+			aim = "meet your targets"
+		}
+		return fmt.Sprintf("To %s without any other change, %s.", aim, v.faster())
 	case p.Threads > 1 && p.Threads == v.Demand.MaxThreads && v.Today != nil:
 		return v.hint("The plan uses all %d threads that --max-threads allows.", p.Threads)
 	}

@@ -247,6 +247,7 @@ func (v planView) moreConsumers() string {
 	case !v.Demand.LimitsCount():
 	case v.best.Feasible && v.best.Consumers > v.Today.Consumers && v.sharedLimit() == "":
 		return "More consumers help only if they share no limit, such as a database."
+	case v.Demand.LatencyP99Seconds > 0: // The next factor is only for the limit.
 	case !v.best.Feasible && v.Faster != nil && p.Utilisation > v.limit() && p.Utilisation < v.Today.Utilisation:
 		return fmt.Sprintf("With %s, each must be %s faster.", steps.GroupOf(p), times(p.Utilisation/v.limit()))
 	}

@@ -1,0 +1,101 @@
+package plan
+
+import (
+	"context"
+	"math"
+)
+
+// Teams often cure lag by making the consumer faster, which unlike added partitions can be undone. This file gives that cure a
+// size. None of it affects the recommendation.
+
+// faster returns how fast today's consumers must become, or nil if that is not what today's topic lacks.
+func (p *planner) faster(ctx context.Context, best *remedy) (*Faster, error) {
+	d := p.demand
+	if d.Partitions == 0 || p.writeUtilisation(p.today()) > 1 {
+		return nil, nil
+	}
+	today := p.today()
+	factor, err := p.neededSpeed(ctx, best)
+	if err != nil || factor <= 1+roundingSlack {
+		return nil, err
+	}
+	_, key := p.largestKey()
+	if d.deployedRemedy().Reorders() { // Only a part of the key reaches one thread.
+		key = p.busiestKey(today)
+	}
+	f := &Faster{Factor: factor, KeyUtilisation: key / d.ConsumerRate}
+	threaded := today
+	threaded.threads = ceil(factor * float64(today.threads))
+	allowed := threaded.threads <= d.MaxThreads || d.isDefault(MaxThreadsLimit)
+	// Threads are an answer only if the largest key fits into one of them.
+	if !d.PerThread || today.shared || f.KeyUtilisation > min(p.ceiling, weights.fullKey) || !allowed || threaded.threads > maxThreads {
+		return f, nil
+	}
+	// Threads shorten neither the time of a record nor the burst of one key, so they can miss a target that the factor meets.
+	met, err := p.meetsLatency(ctx, threaded)
+	if met {
+		f.Threads = threaded.threads
+	}
+	return f, err
+}
+
+// neededSpeed returns Faster.Factor, or at most 1 if there is no such advice.
+func (p *planner) neededSpeed(ctx context.Context, best *remedy) (float64, error) {
+	d := p.demand
+	forLimit := d.fullness(p.utilisation(p.today()), 0)
+	if d.LatencyP99Seconds == 0 {
+		return forLimit, nil
+	}
+	// Each step of the search takes a simulation. That is not worth the wait if a larger group does, or if the advice is to
+	// relax the target.
+	if best.obstacle == TooSlow || best.obstacle == "" && p.changesOnlyGroup(best.candidate) {
+		return 0, nil
+	}
+	if met, err := p.meetsTargets(ctx); met || err != nil {
+		return 0, err
+	}
+	// The limit is only a first guess. A group at 104% needs a factor of 1.3 for the limit, but can need 5 to work off a burst
+	// within a short target. With a long target, it can need less than the limit does.
+	const precision = 1.05 // The advice has two digits, and the margin for the latency is wider than this.
+	tooLow, enough := 1.0, math.Inf(1)
+	if !p.mayWait() {
+		tooLow = max(1, forLimit)
+	}
+	_, fastest := d.consumerRates()
+	for factor := max(precision, forLimit); enough > precision*tooLow; factor = min(2*tooLow, math.Sqrt(tooLow*enough)) {
+		if factor*d.ConsumerRate > fastest {
+			return 0, nil
+		}
+		met, err := p.withSpeed(factor).meetsTargets(ctx)
+		switch {
+		case err != nil:
+			return 0, err
+		case met:
+			enough = factor
+		default:
+			tooLow = factor
+		}
+	}
+	return enough, nil
+}
+
+// withSpeed returns a planner whose consumers are so many times faster.
+func (p *planner) withSpeed(factor float64) *planner {
+	faster := *p
+	faster.ranker = p.with(func(d *Demand) { d.ConsumerRate *= factor })
+	faster.simulated = map[string]*simulation{}
+	return &faster
+}
+
+// meetsTargets reports whether today's group meets the latency target, and is above the limit only in bursts that may wait.
+func (p *planner) meetsTargets(ctx context.Context) (bool, error) {
+	today := p.today()
+	if p.demand.fullness(p.utilisation(today), 0) <= 1+roundingSlack {
+		return p.meetsLatency(ctx, today)
+	}
+	if !p.mayWait() {
+		return false, nil
+	}
+	wait, err := p.acceptedWait(ctx, p.judge(Today, today))
+	return wait != nil, err
+}
