@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"testing"
@@ -130,4 +131,18 @@ func TestFasterConsumersMeetTheTarget(t *testing.T) {
 		assert.Check(t, plainP99(c.input, 0.8*d.ConsumerRate) > c.target, name)
 		assert.Check(t, onOnePartition(t, d, c.input).Plans[0].Feasible, name)
 	}
+}
+
+// Pins for keys that never return would fit the trace, and leave the next bursts as they are.
+func TestPastBurstsAreNotWorthPins(t *testing.T) {
+	streams := []stream{{"steady", 2000, 0, 600, 0.05, 1}, {"hot", 1, 0, 600, 0.5, 1}}
+	for i := range 50 {
+		from := 11 * float64(i)
+		streams = append(streams, stream{fmt.Sprint("burst", i, "-"), 1, from, from + 30, 0.25, 1})
+	}
+	a, err := adviseBriefly(t.Context(), trace(t, 0, streams...), java(t), plan.Demand{Partitions: 6, ConsumerRate: 10.9})
+	assert.NilError(t, err)
+	pins := a.Find(plan.Pinned)
+	assert.Assert(t, a.Today.Utilisation > 0.85 && pins.Feasible && pins.Utilisation < 0.8, summary(a))
+	assert.Check(t, a.Plans[0].Choice != plan.Pinned, summary(a))
 }
