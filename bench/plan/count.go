@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
@@ -41,6 +42,24 @@ func (r ranker) newTopic(ctx context.Context, choice Choice) *candidate {
 	return cheaper(plain, threaded)
 }
 
+// grownCount returns a function that gives the count of a remedy's plan, if its cheapest candidate has n partitions.
+func (r ranker) grownCount(choice Choice) func(n int) int {
+	lasting := sync.OnceValue(func() int {
+		_, threaded := r.lastingCounts(choice)
+		return threaded
+	})
+	return func(n int) int {
+		switch {
+		case r.demand.isGiven(n):
+			return n
+		case lasting() < r.demand.countCap() || n <= lasting():
+			return lasting()
+		}
+		// A count that ends at the cap may not carry the peak, and the next plan would then grow the topic again.
+		return r.countsFrom(n)[0]
+	}
+}
+
 // resize gives the cheapest candidate for an existing topic the sizes of a plan. A topic that grows gets the given count,
 // because a second repartition costs as much as the first. A group that changes anyway is within the limit and can
 // lose a consumer, if any group on its count does. The result keeps the cost by which the remedy is chosen.
@@ -58,9 +77,6 @@ func (r ranker) resize(ctx context.Context, c *candidate, count int) *candidate 
 	r.ceiling = min(r.ceiling, max(d.Utilisation, c.utilisation)) // The plan may be no busier than the candidate.
 	var sized *candidate
 	if r.grows(c) {
-		if count >= d.countCap() { // That count may not carry the peak, and the next plan would then grow the topic again.
-			count = max(count, c.partitions)
-		}
 		sized = r.groupFrom(ctx, c.choice, count)
 	}
 	if sized == nil {

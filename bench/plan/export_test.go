@@ -42,11 +42,10 @@ func (p *planner) LowestCost(ctx context.Context) float64 {
 // CheapestOfAll is like LowestCost, but judges every candidate in full, without the bounds that shorten the search.
 func (p *planner) CheapestOfAll() (cost float64, found bool) {
 	for _, choice := range p.allowed() {
+		grownCount := p.grownCount(choice)
 		for _, n := range p.counts(choice) {
 			p := *p
-			if !p.demand.isGiven(n) {
-				_, p.paidCount = p.lastingCounts(choice)
-			}
+			p.paidCount = grownCount(n)
 			layout := p.layout(choice, n)
 			for _, layout.consumers = range p.groups(choice, n) {
 				for _, a := range p.routed(choice, layout) {
