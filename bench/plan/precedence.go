@@ -20,9 +20,9 @@ func (r ranker) cheapestOf(ctx context.Context, choices []Choice) *candidate {
 		if r.givesWay(cmp.Or(r.foreseenGroup(choice), &candidate{choice: choice}), found) {
 			continue
 		}
-		// With real keys, a remedy after Consumers can win only by its cost, so its search can end early.
+		// With real keys, most remedies can win only by their cost, so their search can end early.
 		bound := math.Inf(1)
-		if best := r.bestOf(found); best != nil && choice != Consumers && !r.isNew && !r.Origin.InventsKeys() {
+		if best := r.bestOf(found); best != nil && !r.canComeFirst(choice) && !r.isNew && !r.Origin.InventsKeys() {
 			bound = best.cost
 		}
 		if c := r.cheapest(ctx, choice, bound); c != nil && !c.isIdle() {
@@ -30,6 +30,11 @@ func (r ranker) cheapestOf(ctx context.Context, choices []Choice) *candidate {
 		}
 	}
 	return r.bestOf(found)
+}
+
+// canComeFirst reports whether a remedy has consumers like today's, on today's count or on the one that the user proposes.
+func (r ranker) canComeFirst(choice Choice) bool {
+	return choice == Consumers || choice == Partitions && !r.isNew && r.demand.To > 0
 }
 
 // bestOf returns the cheapest candidate that gives way to no other, or nil.
@@ -138,13 +143,40 @@ func (r ranker) sufficientGroup(c *candidate) *candidate {
 	return sized
 }
 
+// grownTopic is like existingTopic for [Partitions]. Where threads alone would do, the only reason to add partitions is to
+// do without threads. So the candidate then has consumers like today's, unless that takes a far larger group.
+func (r ranker) grownTopic(ctx context.Context, bound float64) *candidate {
+	d := r.demand
+	most := weights.largeGrowth*d.groupToday() + 1 // One may be a spare.
+	evenLoadFits := r.PeakRate() <= float64(most*d.threadsToday())*d.consumerLimit()
+	if d.mostThreads() == d.threadsToday() || !evenLoadFits || !r.threadsAloneDo() {
+		return r.existingTopic(ctx, Partitions, bound)
+	}
+	plain := r.withoutThreads().existingTopic(ctx, Partitions, math.Inf(1))
+	switch {
+	case plain == nil || !r.withinLimit(plain) || plain.risk > weights.ordinaryRisk || plain.members() > most:
+		return r.existingTopic(ctx, Partitions, bound)
+	case plain.cost >= bound:
+		return nil
+	}
+	plain.needsNoThreads = true
+	return plain
+}
+
+// threadsAloneDo reports whether today's topic and group are within the limit with the most threads.
+func (r ranker) threadsAloneDo() bool {
+	a := r.layout(Threads, r.demand.Partitions).resized(r.demand.groupToday())
+	a.threads = r.demand.mostThreads()
+	return r.withinLimit(r.judge(Threads, a))
+}
+
 // needsLess reports whether a candidate needs what the team may not have, and plain hashing does well enough without it:
-// a pool of threads for a new topic, or the names of keys that are only described.
+// a pool of threads for a new or grown topic, or the names of keys that are only described.
 func (r ranker) needsLess(hashing, c *candidate) bool {
 	if hashing.choice.Routes() || hashing.choice.IgnoresOrder() || !r.withinLimit(hashing) {
 		return false
 	}
-	if c.hasThreads() && hashing.needsNoThreads {
+	if c.hasThreads() && hashing.needsNoThreads && (r.isNew || c.choice == Threads && r.grows(c)) {
 		return true
 	}
 	invented := c.fitting != nil || slices.ContainsFunc(c.table, func(listed route) bool { return r.isInvented(listed.key) })

@@ -24,6 +24,10 @@ func TestConsumersComeFirst(t *testing.T) {
 		"a group can ask for threads":              {Demand{PeakRate: 8160, Partitions: 96, Choice: Threads}, "96 / 96 × 2"},
 		"a recovery target comes first":            {Demand{PeakRate: 8160, Partitions: 96, OutageSeconds: 1, DrainSeconds: 4}, "96 / 96 × 2"},
 		"a full group beyond 5 points":             {Demand{PeakRate: 8200, Partitions: 96}, "96 / 96 × 2"},
+		"a proposed count gets consumers":          {Demand{PeakRate: 1100, Partitions: 12, To: 24}, "24 / 24 × 1"},
+		"unless they are above the limit":          {Demand{PeakRate: 1400, Partitions: 12, To: 16}, "16 / 12 × 3"},
+		"or are a far larger group":                {Demand{PeakRate: 1100, Partitions: 12, Consumers: 2, To: 24}, "24 / 2 × 12"},
+		"partitions are the way without threads":   {Demand{PeakRate: 1100, Partitions: 12, Choice: Partitions}, "36 / 18 × 1"},
 	} {
 		c.d.PerThread = true
 		p := evenLoad(t, c.d)
@@ -59,7 +63,7 @@ func TestWhatComesBeforeOverflow(t *testing.T) {
 
 func TestHashingComesBeforeWhatATeamMayNotHave(t *testing.T) {
 	p := inventedKeys(t, Demand{PeakRate: 100, Partitions: 12}, 4)
-	listed, threaded := setup(12, 2, 1, route{0, []int{1}}), setup(12, 2, 4)
+	listed := setup(12, 2, 1, route{0, []int{1}})
 	for i, c := range []struct {
 		a     allocation
 		rival candidate
@@ -72,11 +76,27 @@ func TestHashingComesBeforeWhatATeamMayNotHave(t *testing.T) {
 		{setup(24, 2, 1, listed.table...), candidate{allocation: withGroup(24, 6)}, true},
 		{listed, candidate{choice: NoKey}, false},
 		{listed, candidate{choice: Overflow}, false},
-		{threaded, candidate{}, false},
-		{threaded, candidate{needsNoThreads: true}, true},
-		{keyHash(12), candidate{needsNoThreads: true}, false},
 		{keyHash(12), candidate{foreseen: true}, true},
 	} {
 		assert.Check(t, p.givesWay(&candidate{allocation: c.a}, []*candidate{&c.rival}) == c.want, "case %d", i)
+	}
+}
+
+func TestPlainConsumersComeBeforeThreadsOnANewCount(t *testing.T) {
+	for i, c := range []struct {
+		today          int
+		a              allocation
+		needsNoThreads bool
+		want           bool
+	}{
+		{0, setup(12, 2, 4), false, false},
+		{0, setup(12, 2, 4), true, true},
+		{0, keyHash(12), true, false},
+		{12, setup(24, 2, 4), true, true},
+		{12, setup(12, 2, 4), true, false}, // Threads are still better than a repartition.
+	} {
+		p := inventedKeys(t, Demand{PeakRate: 100, Partitions: c.today}, 4)
+		rivals := []*candidate{{needsNoThreads: c.needsNoThreads}}
+		assert.Check(t, p.givesWay(&candidate{choice: Threads, allocation: c.a}, rivals) == c.want, "case %d", i)
 	}
 }

@@ -319,7 +319,7 @@ func (p *planner) confirm(ctx context.Context, r *remedy, bound float64) (err er
 // bisection finds the highest utilisation at which the cheapest candidate does.
 func (p *planner) meetLatency(ctx context.Context, r *remedy, bound float64) (bool, error) {
 	met, err := p.meetsLatency(ctx, r.allocation)
-	if err != nil || met || r.cost >= bound && r.choice != Consumers { // More consumers can come first at any cost.
+	if err != nil || met || r.cost >= bound && !p.canComeFirst(r.choice) {
 		return met, err
 	}
 	// No size helps if the clients and the network, or the processing time alone, already miss the target.
