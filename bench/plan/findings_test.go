@@ -74,6 +74,9 @@ func TestSuspectKeys(t *testing.T) {
 		input := listOf(t, entry{key: []byte(key), records: 60}, entry{key: keyAt(0), records: 40})
 		assert.Equal(t, len(plannerOf(t, Demand{PeakRate: 100}, input).keyMistakes()), want)
 	}
+	calm, burst := []float64{5, 5}, []float64{5, 5, 190}
+	assert.Check(t, plannerOf(t, Demand{}, byMinute(t, calm, calm, burst, calm, calm, calm)).keyMistakes() == nil, "a burst is no mistake")
+	assert.Equal(t, len(plannerOf(t, Demand{}, byMinute(t, burst, burst, burst)).keyMistakes()), 1)
 }
 
 func TestDoubtsAboutTheRates(t *testing.T) {

@@ -103,10 +103,16 @@ func (t *Traffic) HotKeysChangeAs(rate float64, name func(key int) partition.Nam
 func (t *Traffic) SuspectKey() []finding.Finding {
 	const suspectShare = 0.9 // A real customer rarely has so much.
 	hot := t.HotKeys()
-	if len(hot) == 0 || hot[0].Peak < suspectShare*t.PeakRate() && len(t.Table.Key(hot[0].Key)) > 0 {
+	if len(hot) == 0 {
 		return nil
 	}
-	return []finding.Finding{{Code: finding.SuspectKey, Name: t.Table.Name(hot[0].Key, t.Encoding), Value: min(1, hot[0].Peak/t.PeakRate())}}
+	// The share is of the whole period, because one customer's import can well be nearly all of a single window.
+	key := hot[0].Key
+	share := min(1, t.Rate(key)/t.Mean.Sum.Rate)
+	if share < suspectShare && len(t.Table.Key(key)) > 0 {
+		return nil
+	}
+	return []finding.Finding{{Code: finding.SuspectKey, Name: t.Table.Name(key, t.Encoding), Value: share}}
 }
 
 // stableFactor is the most by which the peaks of a stable key differ. A higher factor would trust tables for keys that come
