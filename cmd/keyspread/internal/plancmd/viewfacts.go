@@ -222,7 +222,11 @@ func (v planView) whyCount() string {
 	case startingPlan(p).Threads < p.Threads:
 		return "" // The rate assumes threads that the instruction does not have.
 	}
-	return fmt.Sprintf("%s carry %s, and the aim is %s", units.Plural(c.Smaller, "partition"), v.roughRate(c.SmallerRate), aim)
+	carried := v.roughRate(c.SmallerRate)
+	if carried == v.roughRate(c.RequiredRate) {
+		carried = "just under " + carried
+	}
+	return fmt.Sprintf("%s carry %s, and the aim is %s", units.Plural(c.Smaller, "partition"), carried, aim)
 }
 
 // roomLeft says by how much the planned rate can rise until more consumers no longer help.
