@@ -255,7 +255,7 @@ type Proposal struct {
 	Cost             float64 `json:"cost"`           // the sum of Costs
 	Costs            Costs   `json:"costs,omitzero"` // zero for a plan without a size
 
-	// Wait is set for an overloaded plan whose replay drains, and for one that [Proposal.LetsBurstsWait]. The latter has its
+	// Wait is set for an overloaded plan whose backlog drains, and for one that [Proposal.LetsBurstsWait]. The latter has its
 	// limit and its cost for the mean utilisation. Its Risk is 0, and null in JSON.
 	Wait *Wait `json:"wait,omitempty"`
 	// Containment is nil unless the plan is feasible although a key stays overloaded.

@@ -59,6 +59,7 @@ type Load struct {
 // If the plan took its rate from the times of a trace, so does Apply, and times that are too coarse for that are a
 // blocker. If the plan has a stated rate, or the traffic has no times, the traffic counts as a sample and is scaled to
 // the rate of the plan. A trace that is busier than both that rate and the planned trace raises the rate in proportion.
+// If the plan lets bursts wait, a trace with smaller bursts gets the plan's mean rate instead.
 func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err error) {
 	defer partition.Recover(&err)
 	p, alloc, err := a.deploy(t, topic)
@@ -87,9 +88,7 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 	// failed then would soon be ignored. An overload is never excused.
 	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(alloc)
 	if best.LetsBurstsWait() && !result.Fits {
-		if err := p.applyWait(result, alloc); err != nil {
-			return nil, err
-		}
+		p.applyWait(result, alloc)
 	}
 	if p != whole && written > d.writeRate() { // See AboveWriteLimit.
 		result.Fits, result.PartitionLimit = false, d.writeRate()

@@ -67,7 +67,7 @@ func (a *Advice) Deployed() (Demand, error) {
 // that fails there is not called healthy here. The result is 0 if the rate is to come from the times of the traffic.
 func (a *Advice) LaterRate(t *traffic.Traffic, topic partition.Topic) float64 {
 	_, rate := a.laterRate(t, topic.Resized(0))
-	if rate == 0 || len(a.Plans) == 0 || a.Plans[0].Containment == nil && a.Plans[0].UnthrottledRate == 0 {
+	if rate == 0 || len(a.Plans) == 0 || a.Plans[0].Containment == nil && a.Plans[0].UnthrottledRate == 0 && !a.Plans[0].LetsBurstsWait() {
 		return rate
 	}
 	// The other keys get the rate that they have in Apply. An error recurs when the caller plans.

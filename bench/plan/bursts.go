@@ -14,15 +14,16 @@ import (
 // This file judges a latency target on the bursts of a trace. A burst within a window can miss a short target, although the
 // utilisation is low. And a burst that overloads a whole window can meet a long one.
 
-// A Wait describes a replay in which a burst takes a consumer above the limit, and the backlog drains again. Its figures are
-// simulated.
+// A Wait describes a trace in which a burst takes a consumer above the limit, and the backlog drains again. The latencies are
+// simulated if the whole trace can be replayed, and are otherwise calculated for plain queues.
 type Wait struct {
+	MeanRate        float64 `json:"meanRate"`        // of the topic, per second in the unit of the demand
 	MeanUtilisation float64 `json:"meanUtilisation"` // of the busiest consumer, over the whole trace
 	P99Seconds      float64 `json:"p99Seconds"`      // latency
 	LongestSeconds  float64 `json:"longestSeconds"`  // latency of the slowest record
 }
 
-// LetsBurstsWait reports whether the plan is feasible because its replay meets the latency target, whatever its Utilisation.
+// LetsBurstsWait reports whether the plan is feasible because the trace meets the latency target, whatever its Utilisation.
 func (p *Proposal) LetsBurstsWait() bool { return p.Feasible && p.Wait != nil }
 
 // replay returns the records that the simulations send, or nil for constant traffic.
@@ -91,25 +92,37 @@ func (p *planner) plainlyTooSlow(a allocation) bool {
 	return p.LateShare(setup, p.replay(), p.demand.LatencyP99Seconds) > aboveP99
 }
 
-// waitIn returns nil unless a simulation shows that its backlog drains.
-func (p *planner) waitIn(r *bench.Result) *Wait {
-	records, whole := p.replayed()
-	// A stray timestamp would add idle time, in which any backlog drains.
-	if r == nil || !whole || p.HasStrayTimes() || !r.KeepsUp() || r.LatencyMaxSeconds == nil {
+// waitOf returns nil unless the trace shows that the backlog of an allocation drains. Plain queues know neither routers with
+// state nor quotas.
+func (p *planner) waitOf(a allocation) *Wait {
+	if a.overflow != nil || a.quotas != nil {
 		return nil
 	}
-	// A trace that ends in its burst cannot show how long that lasts. So half of the backlog must be gone by then.
-	if r.DrainSeconds > *r.LatencyMaxSeconds/2 {
+	waits := p.Waits(keyload.Setup{Routing: p.routing(a), Group: p.group(a)}, p.demand.Utilisation)
+	if waits == nil {
 		return nil
 	}
-	// A replay at twice the speed has bursts of half the length, and so half the wait.
-	speed := records.Speed
-	return &Wait{MeanUtilisation: r.MeanUtilisation, P99Seconds: speed * p99(r), LongestSeconds: speed * *r.LatencyMaxSeconds}
+	least := max(p.idleP99, p.demand.processingP99()) // A fluid has no latency between its bursts.
+	return &Wait{
+		MeanRate: p.PeakRate() / p.PeakFactor(), MeanUtilisation: waits.MeanUtilisation,
+		P99Seconds: max(least, waits.P99), LongestSeconds: max(least, waits.Longest),
+	}
 }
 
-// mayWait reports whether a replay can excuse a window above the limit. A recovery target needs spare capacity at the peak.
+// replayedWait returns a wait with the latencies of its simulation, if that has the same bursts. Either may be nil.
+func (p *planner) replayedWait(w *Wait, r *bench.Result) *Wait {
+	if w == nil || r == nil || r.LatencyMaxSeconds == nil || !p.keepsBursts() {
+		return w
+	}
+	replayed := *w
+	replayed.P99Seconds = p99(r)
+	replayed.LongestSeconds = *r.LatencyMaxSeconds
+	return &replayed
+}
+
+// mayWait reports whether the trace can excuse a window above the limit. A recovery target needs spare capacity at the peak.
 func (p *planner) mayWait() bool {
-	return p.demand.LatencyP99Seconds > 0 && p.demand.OutageSeconds == 0 && p.keepsBursts() && !p.latencyUnconfirmed()
+	return p.demand.LatencyP99Seconds > 0 && p.demand.OutageSeconds == 0 && p.RecordedInTime() && !p.latencyUnconfirmed()
 }
 
 // letBurstsWait gives a remedy its smallest size that is above the limit only in bursts, and meets the latency target. The
@@ -171,7 +184,7 @@ func (p *planner) waitingSizes(r *remedy) (list []allocation) {
 	return list
 }
 
-// acceptedWait returns nil unless the replay of a candidate drains, meets the latency target, and has its mean within the
+// acceptedWait returns nil unless the backlog of a candidate drains, meets the latency target, and has its mean within the
 // limit.
 func (p *planner) acceptedWait(ctx context.Context, c *candidate) (*Wait, error) {
 	d := p.demand
@@ -179,33 +192,33 @@ func (p *planner) acceptedWait(ctx context.Context, c *candidate) (*Wait, error)
 	// take only this many times the target. With 1, the target would be for the slowest record.
 	const slowest = 2
 	backlog := (c.utilisation - 1) * time.Duration(p.Width).Seconds()
-	if backlog > slowest*d.LatencyP99Seconds || d.fullness(0, c.written) > 1 || p.plainlyTooSlow(c.allocation) {
+	if backlog > slowest*d.LatencyP99Seconds || d.fullness(0, c.written) > 1 {
 		return nil, nil
 	}
-	r, err := p.simulate(ctx, c.allocation, searchSeed).result()
 	limit := d.Utilisation
 	if p.grows(c) && d.To == 0 { // A new count must last, as in count.go.
 		limit /= weights.carriedPeaks
 	}
-	wait := p.waitIn(r)
-	if wait == nil || wait.MeanUtilisation > limit {
-		return nil, err
+	wait := p.waitOf(c.allocation)
+	if wait == nil || wait.MeanUtilisation > limit || wait.P99Seconds*weights.latencyMargin > d.LatencyP99Seconds {
+		return nil, nil
 	}
-	if met, err := p.meetsLatency(ctx, c.allocation); !met {
-		return nil, err
+	// Without a whole replay, the target is at least a window. The Kafka model adds little to a wait of that length.
+	if p.keepsBursts() {
+		if met, err := p.meetsLatency(ctx, c.allocation); !met {
+			return nil, err
+		}
 	}
 	return wait, nil
 }
 
-// applyWait judges later traffic by its replay, for a plan that lets bursts wait.
-func (p *planner) applyWait(load *Load, a allocation) error {
+// applyWait judges later traffic by its queues, for a plan that lets bursts wait.
+func (p *planner) applyWait(load *Load, a allocation) {
 	d := p.demand
 	if !p.mayWait() || d.fullness(0, p.writeUtilisation(a)) > 1 {
-		return nil
+		return
 	}
-	r, err := p.simulate(context.Background(), a, searchSeed).result()
-	if load.Wait = p.waitIn(r); load.Wait != nil {
+	if load.Wait = p.waitOf(a); load.Wait != nil {
 		load.Fits = load.Wait.MeanUtilisation <= d.Utilisation && load.Wait.P99Seconds <= d.LatencyP99Seconds
 	}
-	return err
 }

@@ -74,11 +74,58 @@ func TestLongTargetLetsABurstWait(t *testing.T) {
 		"a longer burst":         withBurst(60, 180, 1800),
 		"a burst at the end":     withBurst(1740, 1800, 1800),
 		"a mean above the limit": withBurst(10, 70, 380),
+		"a lasting rise to 101%": trace(t, 0, stream{"u", 500, 0, 1800, 1, 1}, stream{"v", 500, 1200, 1800, 1 / 9.1, 1}),
 	} {
 		load, err := a.Apply(input, java(t))
 		assert.NilError(t, err)
 		assert.Check(t, load.Fits == (input == planned), name)
 		assert.Check(t, onOnePartition(t, d, input).Plans[0].Feasible == load.Fits, name)
+	}
+}
+
+// At 10,000 times its rate, this trace has far too many records for a replay. The waits depend only on the utilisation.
+func TestLongTargetNeedsNoReplay(t *testing.T) {
+	const factor = 10_000
+	records := trace(t, 0, stream{"u", 500, 0, 1800, 1, 1}, stream{"v", 500, 60, 120, 0.02, 1})
+	counts := trace(t, 0, stream{"u", 1, 0, 1800, 60, 60 * factor}, stream{"v", 1, 60, 120, 60, 3000 * factor})
+	oneKey := trace(t, 0, stream{"u", 500, 0, 1800, 1, 1}, stream{"v", 1, 60, 120, 0.02, 1})
+	want := plainP99(records, 10)
+	for name, c := range map[string]struct {
+		input *traffic.Traffic
+		d     plan.Demand
+	}{
+		"a stated rate":     {records, plan.Demand{PeakRate: 51 * factor}},
+		"counts per minute": {counts, plan.Demand{}},
+		"one key's thread":  {oneKey, plan.Demand{PeakRate: 51 * factor, PerThread: true, Threads: 8, MaxThreads: 8}},
+	} {
+		c.d.ConsumerRate = 10 * factor
+		for target, keeps := range map[float64]bool{0: false, 200: false, 300: true} {
+			c.d.LatencyP99Seconds = target
+			today := onOnePartition(t, c.d, c.input).Find(plan.Today)
+			assert.Check(t, today.LetsBurstsWait() == keeps, "%s, target of %g s", name, target)
+			assert.Check(t, scalar.EqualWithinRel(*today.LatencyP99Seconds, want, 0.05), "%s: %g s, want %g s", name, *today.LatencyP99Seconds, want)
+		}
+	}
+}
+
+// The stated rate is that of the burst, so a later sample without a burst must not be scaled up to that rate.
+func TestQuietTrafficFitsAPlanThatLetsBurstsWait(t *testing.T) {
+	planned := trace(t, 0, stream{"u", 500, 0, 1800, 1, 1}, stream{"v", 500, 60, 120, 0.02, 1})
+	a := onOnePartition(t, plan.Demand{PeakRate: 51, ConsumerRate: 10, LatencyP99Seconds: 300}, planned)
+	assert.Assert(t, a.Plans[0].LetsBurstsWait())
+	for name, c := range map[string]struct {
+		input *traffic.Traffic
+		rate  float64
+		fits  bool
+	}{
+		"the planned trace": {planned, 51, true},
+		"a quiet hour":      {trace(t, 0, stream{"u", 500, 0, 3600, 1, 1}), 4800.0 / 1800, true},
+		"a busy hour":       {trace(t, 0, stream{"u", 500, 0, 3600, 0.05, 1}), 20, false},
+	} {
+		load, err := a.Apply(c.input, java(t))
+		assert.NilError(t, err)
+		assert.Check(t, load.Fits == c.fits && scalar.EqualWithinRel(load.Rate, c.rate, 0.01), "%s: %+v", name, load)
+		assert.Check(t, scalar.EqualWithinRel(a.LaterRate(c.input, java(t)), c.rate, 0.01), name)
 	}
 }
 

@@ -279,11 +279,14 @@ func (a *Advice) others(p *planner, alloc allocation) *planner {
 //
 // A sample is usually scaled to the planned peak. But most of that peak was the flood, which may since have grown, ended or
 // changed its key. The other keys would then seem to have shrunk, or to send all of the flood themselves. The same
-// goes for a tenant that is held back, whose excess no longer reaches the topic.
+// goes for a tenant that is held back, whose excess no longer reaches the topic, and for a burst that the plan lets wait.
 func (a *Advice) anchored(p *planner, alloc allocation) *planner {
 	best := a.Plans[0]
 	if others := p.notHeldBack(best.Quotas); len(others.Rows) > 0 && best.UnthrottledRate > 0 && !p.Measured {
 		return a.scaled(p, others, best.UnthrottledRate)
+	}
+	if best.LetsBurstsWait() && p.RecordedInTime() && !p.Measured { // A quiet hour has the planned mean, and not the burst's rate.
+		return a.scaled(p, p.Sample, min(p.PeakRate(), best.Wait.MeanRate*p.PeakFactor()))
 	}
 	c := best.Containment
 	if c == nil || p.Measured {

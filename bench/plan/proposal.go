@@ -181,9 +181,10 @@ func (p *planner) proposal(r *remedy) *Proposal {
 		out.Wait = r.wait
 		out.UtilisationLimit = d.Utilisation
 	} else if !out.Feasible && r.utilisation > 1 && r.choice != Quota {
-		if out.Wait = p.waitIn(r.simulated); out.Wait != nil {
-			out.LatencyP99Seconds = &out.Wait.P99Seconds
-		}
+		out.Wait = p.waitOf(a)
+	}
+	if out.Wait = p.replayedWait(out.Wait, r.simulated); out.Wait != nil {
+		out.LatencyP99Seconds = &out.Wait.P99Seconds
 	}
 	if d.Partitions > 0 {
 		p.addSwitch(out, a)

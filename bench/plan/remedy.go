@@ -296,8 +296,9 @@ func (p *planner) confirm(ctx context.Context, r *remedy, bound float64) (err er
 		return nil
 	}
 	fast := true
-	// An overloaded candidate is here only to be shown. Its queues grow without end, so it meets no latency target.
-	if p.fits(r.candidate) {
+	// An overloaded candidate is here only to be shown. Its queues grow without end, so it meets no latency target. One
+	// that lets bursts wait has met the target already.
+	if p.fits(r.candidate) && r.wait == nil {
 		if fast, err = p.meetLatency(ctx, r, bound); err != nil {
 			return err
 		}

@@ -97,6 +97,9 @@ func (p *planner) contradicts(r *bench.Result, c *candidate) bool {
 	// The simulation can show what the arithmetic leaves out, such as fetches that are too small, evictions and expired
 	// locks. A utilisation above the calculated one is a contradiction only if it is also an overload.
 	overloaded := r.MeanUtilisation > max(1, c.utilisation*(1+tolerance))
+	if c.wait != nil && !p.keepsBursts() { // The run has only the peak, whose overload the candidate accepts.
+		overloaded = false
+	}
 	return overloaded || r.Highest("evictions") > 0 || finding.Has(r.Findings, finding.LocksExpire)
 }
 

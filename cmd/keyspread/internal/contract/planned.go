@@ -106,7 +106,7 @@ func (k *checker) utilisation() *RuleResult {
 	}
 	switch {
 	case load.Wait != nil:
-		r.Message += fmt.Sprintf(" Bursts wait, with a simulated p99 of %s for a target of %s. The peak is %s.",
+		r.Message += fmt.Sprintf(" Bursts wait, with a p99 of %s for a target of %s. The peak is %s.",
 			units.FormatSeconds(load.Wait.P99Seconds), units.FormatSeconds(a.Demand.LatencyP99Seconds),
 			units.FormatUtilisation(load.Utilisation, limit))
 	case best.LetsBurstsWait() && !load.Fits && !r.Passed:

@@ -27,23 +27,28 @@ func (v planView) acceptedWait() string {
 	if !v.best.LetsBurstsWait() {
 		return ""
 	}
-	return fmt.Sprintf("Bursts wait and then drain, with a p99 of %s for a target of %s. On average, the busiest consumer is at %s.",
-		units.FormatSeconds(*v.best.LatencyP99Seconds), units.FormatSeconds(v.Demand.LatencyP99Seconds),
-		v.utilisation(v.best.Wait.MeanUtilisation))
+	return fmt.Sprintf("Bursts wait up to %s and then drain, with a p99 of %s for a target of %s. On average, the busiest consumer is at %s.",
+		units.FormatSeconds(v.best.Wait.LongestSeconds), units.FormatSeconds(*v.best.LatencyP99Seconds),
+		units.FormatSeconds(v.Demand.LatencyP99Seconds), v.utilisation(v.best.Wait.MeanUtilisation))
 }
 
 // waitInstead names the latency target under which today's setup could stay.
 func (v planView) waitInstead() string {
 	today, d := v.Find(plan.Today), v.Demand
 	wantsMore := d.OutageSeconds > 0 || d.Choice != "" || d.To > 0 || v.hasOldKey()
-	if w := v.Window; w != nil && !w.Replayed && d.LatencyP99Seconds >= w.Seconds && today.Utilisation > 1 && !wantsMore {
-		return "This is for the peak, although a short one could wait: the trace cannot be replayed at this rate."
-	}
 	if today.Wait == nil || today.Wait.MeanUtilisation > v.limit() || written(today) > d.Utilisation || wantsMore {
 		return ""
 	}
+	// Few teams would wait for hours, so only a step that cannot be undone is worth a line about that.
+	if today.Wait.LongestSeconds > time.Hour.Seconds() && !v.grows(v.best) {
+		return ""
+	}
 	const margin = 1.25 // The planner wants 10% of room in each of several runs.
-	target := time.Duration(math.Ceil(margin*today.Wait.LongestSeconds/60)) * time.Minute
+	seconds := margin * today.Wait.LongestSeconds
+	if !v.Window.Replayed { // No shorter target could be confirmed.
+		seconds = max(seconds, v.Window.Seconds)
+	}
+	target := time.Duration(math.Ceil(seconds/60)) * time.Minute
 	if target.Seconds() <= d.LatencyP99Seconds { // Something other than the target rules today out.
 		return ""
 	}

@@ -40,6 +40,7 @@ func (c Change) measuredDrain() float64 {
 func (c Change) lagAfterwards() string {
 	switch s := c.To.Switch; {
 	case s == nil || c.IsEmpty() || s.RecoverySeconds != nil && *s.RecoverySeconds == 0:
+	case s.PerHour && c.To.LetsBurstsWait(): // Its peak does not last for an hour.
 	case s.PerHour:
 		return "the lag " + RecoveryOf(s)
 	case s.Backlog == metrics.MeasuredLag && c.Overloaded:
