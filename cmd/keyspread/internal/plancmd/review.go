@@ -149,7 +149,7 @@ func (v planView) remedySection() *reports.Document {
 	}
 	s.Notes = append(legend(plans), v.asides()...)
 	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Split traffic has no order. Latency is simulated %s. %s",
-		v.simulatedPeriod(), v.riskMeaning())
+		v.latencyPeriod(), v.riskMeaning())
 	if cmp.Or(v.best.Backtest, v.Evidence.Hashing.Backtest) != nil {
 		s.Basis += " " + backtestMeaning
 	}

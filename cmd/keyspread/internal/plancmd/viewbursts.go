@@ -3,13 +3,14 @@ package plancmd
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// This file says what bursts mean for the latency. Each function returns an empty text if it does not apply.
+// This file says what bursts mean for the latency. A sentence is empty if it does not apply.
 
 // unconfirmedLatency says that the input cannot show whether the latency target is met.
 func (v planView) unconfirmedLatency() string {
@@ -30,6 +31,19 @@ func (v planView) acceptedWait() string {
 	return fmt.Sprintf("Bursts wait up to %s and then drain, with a p99 of %s for a target of %s. On average, the busiest consumer is at %s.",
 		units.FormatSeconds(v.best.Wait.LongestSeconds), units.FormatSeconds(*v.best.LatencyP99Seconds),
 		units.FormatSeconds(v.Demand.LatencyP99Seconds), v.utilisation(v.best.Wait.MeanUtilisation))
+}
+
+// hasCalculatedWait reports whether some p99 is for the whole trace, although the simulations have only its peak.
+func (v planView) hasCalculatedWait() bool {
+	return slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Wait != nil && !v.Window.Replayed })
+}
+
+// latencyPeriod names the time that the latencies refer to.
+func (v planView) latencyPeriod() string {
+	if v.hasCalculatedWait() {
+		return v.simulatedPeriod() + ", but calculated over the whole input where an overload drains"
+	}
+	return v.simulatedPeriod()
 }
 
 // waitInstead names the latency target under which today's setup could stay.
