@@ -253,18 +253,9 @@ func TestOverflowErrors(t *testing.T) {
 	}
 }
 
-// One producer sends 400 keys of 10/s each. It stalls for 20 s, and then catches up at ten times its rate. Every
-// partition is then above its budget and every key above the key rate, but no key is hot.
-func TestOverflowLeavesOrdinaryKeysWhileCatchingUp(t *testing.T) {
-	const n, stalled, resumed = 12, 5 * second, 25 * second
-	keys, java := users(t, 400), plain(t, "java")
-	b := poisson(keys.Len(), 10, 10, 1, 30)
-	for i, due := range b.Time {
-		if due > stalled {
-			b.Time[i] = max(due, resumed+(due-stalled)/10)
-		}
-	}
-	o := salting.Overflow{KeyRate: 32, PartitionRate: 720, Decay: 2 * time.Second}
+// movedKeys returns the keys that have a record on another partition than hashing gives them.
+func movedKeys(t *testing.T, o salting.Overflow, keys *partition.KeyTable, n int, b *partition.Batch) map[int32]bool {
+	java := plain(t, "java")
 	hashed := route(build(t, java, keys, n), b)
 	moved := map[int32]bool{}
 	for i, slot := range route(build(t, o.Builder(java), keys, n), b) {
@@ -272,8 +263,91 @@ func TestOverflowLeavesOrdinaryKeysWhileCatchingUp(t *testing.T) {
 			moved[b.Key[i]] = true
 		}
 	}
-	if len(moved) > 0 {
-		t.Errorf("%d keys were diverted, want none", len(moved))
+	return moved
+}
+
+// usualOverflow is the default for consumers that process 1,000 records per second.
+var usualOverflow = salting.Overflow{KeyRate: 32, PartitionRate: 720, Decay: 2 * time.Second}
+
+// Two keys share their partition with a bot, which sends most of the topic's 6,000/s. A key needs 50/s there, and not a
+// tenth of the bot.
+func TestOverflowMovesKeysAboveTheMovableRate(t *testing.T) {
+	const n, topicRate, bot = 12, 6000, 0
+	movable := usualOverflow.MovableRate(topicRate, n)
+	assert.Assert(t, scalar.EqualWithinRel(movable, 50, 1e-9), movable)
+
+	keys := users(t, 200)
+	java := partition.Topic{}.WithDefaults().Client
+	var neighbours []int32
+	for key := range keys.Len() {
+		if key != bot && java.Place(keys.Key(key), n) == java.Place(keys.Key(bot), n) {
+			neighbours = append(neighbours, int32(key))
+		}
+	}
+	above, below := neighbours[0], neighbours[1]
+
+	b := new(partition.Batch)
+	for i := range int64(20 * topicRate) {
+		key := int32(bot)
+		switch {
+		case i%110 == 1: // 55/s
+			key = above
+		case i%140 == 2: // 43/s, which is above the key rate
+			key = below
+		}
+		b.Time = append(b.Time, i*second/topicRate)
+		b.Key = append(b.Key, key)
+	}
+	assert.DeepEqual(t, movedKeys(t, usualOverflow, keys, n, b), map[int32]bool{bot: true, above: true})
+}
+
+func TestMovableRateIsAtLeastTheKeyRate(t *testing.T) {
+	assert.Equal(t, usualOverflow.MovableRate(6000, 48), 32.0)
+	assert.Equal(t, salting.Overflow{KeyRate: 32}.MovableRate(6000, 1), 32.0, "without a budget, no share is needed")
+}
+
+// On every count, 400 equal keys keep the consumers a third busy. Each key then has 3%, 6% or 12% of the mean partition.
+// These are the figures of "Ordinary keys under overflow" in bench/plan/README.md.
+func TestOverflowMovesOrdinaryKeys(t *testing.T) {
+	const ordinary, owners, hot = 400, 8, 0
+	keys := users(t, 1+ordinary)
+	withHotKey := func(keyRate float64) *partition.Batch { return poisson(keys.Len(), 2500, keyRate, owners, 30) }
+	// After a stall of 20 s, ten times the rate takes every key above the key rate, and every partition above its budget.
+	catchingUp := func(keyRate float64) *partition.Batch {
+		const stalled, resumed = 5 * second, 25 * second
+		b := poisson(keys.Len(), 0, keyRate, 1, 30)
+		for i, due := range b.Time {
+			if due > stalled {
+				b.Time[i] = max(due, resumed+(due-stalled)/10)
+			}
+		}
+		return b
+	}
+	const none = 1 + ordinary
+	for name, c := range map[string]struct {
+		records    func(keyRate float64) *partition.Batch
+		firstOwned int32  // This key and all later ones each come from one of 8 producers.
+		want       [3]int // on 12, 24 and 48 partitions
+	}{
+		"a hot key, and no owners":    {withHotKey, none, [3]int{0, 0, 3}},
+		"a hot key from all owners":   {withHotKey, hot + 1, [3]int{27, 13, 3}},
+		"a hot key from one owner":    {withHotKey, hot, [3]int{26, 10, 3}},
+		"a lone producer catches up":  {catchingUp, none, [3]int{0, 0, 392}},
+		"the owners catch up at once": {catchingUp, hot, [3]int{400, 400, 400}},
+	} {
+		var got [3]int
+		for i, n := range []int{12, 24, 48} {
+			b := c.records(float64(n) * 1000 / 3 / ordinary)
+			for record, key := range b.Key {
+				if key >= c.firstOwned {
+					b.Source[record] = key % owners
+				}
+			}
+			moved := movedKeys(t, usualOverflow, keys, n, b)
+			delete(moved, hot)
+			got[i] = len(moved)
+		}
+		assert.Check(t, got == c.want, "%s: %v ordinary keys moved, want %v", name, got, c.want)
 	}
 }
 

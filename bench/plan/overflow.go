@@ -76,22 +76,20 @@ func newSplitLoads(n int) splitLoads {
 	return splitLoads{rates: make([]float64, n), movable: make([]float64, n), sudden: make([]bool, n)}
 }
 
-// markMovable notes that the router may move a key above its key rate, if the key has enough of its partition's rate.
-// That rate must be complete.
+// markMovable notes that the router may move a key.
 func (l splitLoads) markMovable(partition int, rate float64, sudden bool) {
-	if rate >= salting.OverflowMinShare*l.rates[partition] {
-		l.movable[partition] += rate
-		l.sudden[partition] = l.sudden[partition] || sudden
-	}
+	l.movable[partition] += rate
+	l.sudden[partition] = l.sudden[partition] || sudden
 }
 
-// splitLoads finds the movable part of the partition loads of one window. The router never diverts a key below its key
-// rate, so a partition that is overloaded by small keys stays overloaded.
+// splitLoads finds the movable part of the partition loads of one window. The router diverts only large keys, so a partition
+// that is overloaded by small keys stays overloaded.
 func (t *estimate) splitLoads(rates []float64, a allocation, window int) splitLoads {
 	l := newSplitLoads(len(rates))
 	l.rates = rates
+	movableRate := a.overflow.MovableRate(floats.Sum(rates), a.partitions)
 	for _, k := range t.Top {
-		if rate := k.Rates[window]; rate > a.overflow.KeyRate {
+		if rate := k.Rates[window]; rate > movableRate {
 			l.markMovable(a.home(t.Digests, k.Key)[0], rate, t.IsBursty(k.Key))
 		}
 	}

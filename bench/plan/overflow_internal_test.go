@@ -25,7 +25,7 @@ func TestDivertingFillsTheEmptiestPartitions(t *testing.T) {
 		{71, 50, false, 1, []float64{20, 70, 11}},
 		{100, 50, false, 30, []float64{30, 70, 30}},
 		{100, 20, false, 20, []float64{25, 80, 25}},
-		{100, 9, false, 0, []float64{20, 100, 10}}, // The key has under a tenth of its partition.
+		{100, 0, false, 0, []float64{20, 100, 10}},
 		{100, 50, true, 28, []float64{29, 72, 29}},
 		{270, 250, false, 200, []float64{100, 100, 100}},
 	} {

@@ -4,11 +4,12 @@ import (
 	"math"
 	"slices"
 
+	"gonum.org/v1/gonum/floats"
+
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/salting"
 )
 
 // This file says what a plan gives up, and what the switch to it costs. Package keyload has the arithmetic, which a
@@ -115,9 +116,10 @@ func (t *estimate) moves(from, to allocation) func(key int) bool {
 		hashed := to
 		hashed.overflow = nil
 		for window, rates := range t.partitionRates(hashed) {
+			movableRate := o.MovableRate(floats.Sum(rates), to.partitions)
 			for _, k := range t.Top {
-				rate, all := k.Rates[window], rates[to.home(t.Digests, k.Key)[0]]
-				if rate > o.KeyRate && all > o.PartitionRate && rate >= salting.OverflowMinShare*all {
+				home := to.home(t.Digests, k.Key)[0]
+				if k.Rates[window] > movableRate && rates[home] > o.PartitionRate {
 					diverted[k.Key] = true
 				}
 			}

@@ -267,7 +267,7 @@ func (tr *trials) peaks(a allocation, consumers owners, renames renaming, count 
 type trialPlacement struct {
 	*trials
 	keys       []placedKey
-	large      []placedKey // those of keys that are above the key rate of the overflow router
+	large      []placedKey // those of keys that the overflow router may move
 	bins       owners      // of the partitions
 	hashedBins owners      // of those to which a new name can be hashed
 	even       []float64   // the mean load that each bin gets from the small keys
@@ -315,7 +315,7 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		case renames == unlistedKeys && listed:
 			placed.keepsName = inAllTrials
 		}
-		if a.overflow != nil && k.key != tr.Null && k.rate > a.overflow.KeyRate {
+		if a.overflow != nil && k.key != tr.Null && k.rate > a.overflow.MovableRate(w.total, a.partitions) {
 			// The router takes as long to notice a burst on any count, so only the group must allow for that time.
 			placed.sudden = tr.IsBursty(k.key) && renames != unlistedKeys
 			p.large = append(p.large, placed)

@@ -109,13 +109,13 @@ func (p *planFile) divert(records []record, partitions []int, senderOf func(reco
 	at := func(c count, now, decay float64) float64 { return c.value * math.Exp((c.time-now)/decay) }
 	type view struct {
 		own, seconds count
-		offered      count   // before any diversion
 		others       float64 // per second
 		offset       int     // from 1
 	}
 	type producer struct {
-		keys  map[string]count
-		views []view
+		keys    map[string]count
+		offered count // to all partitions
+		views   []view
 	}
 	all := map[int]*producer{}
 	ends := make([]int, p.Partitions)
@@ -137,8 +137,8 @@ func (p *planFile) divert(records []record, partitions []int, senderOf func(reco
 		v := &sender.views[home]
 		keyRate := ofKey / (4 * decay) * max(1, (rate(home)*decay+1)/(at(v.own, r.time, decay)+1))
 		fresh := v.offset > 0 && r.time-v.own.time <= decay
-		v.offered = count{at(v.offered, r.time, 4*decay) + 1, r.time}
-		large := ofKey > 2 && ofKey >= v.offered.value/10
+		sender.offered = count{at(sender.offered, r.time, 4*decay) + 1, r.time}
+		large := ofKey > 2 && ofKey >= sender.offered.value/float64(p.Partitions)/10
 		if fresh && large && weight*rate(home) >= o.PartitionRate && weight*keyRate > o.KeyRate {
 			others := p.Partitions - 1
 			first := random.IntN(others)

@@ -113,8 +113,7 @@ func (c backtestCase) checkNamedRows() {
 		if regexp.MustCompile(row).MatchString(answer) {
 			busiest, _ := routing().measure(c.second, 1, c.weight)
 			c.Logf("%s reaches %.1f%% later", row, 100*busiest/c.consumerRate())
-			// Overflow is only reported, because it cannot help against many small keys. TestBacktest judges its plans.
-			assert.Check(c, busiest <= c.consumerRate() || row == "overflow", answer)
+			assert.Check(c, busiest <= c.consumerRate(), answer)
 		}
 	}
 	check("overflow", func() *planFile { return c.plan([]string{"-p", n, "--to", n, "--choice", "overflow"}) })

@@ -86,6 +86,39 @@ func TestPlacement(t *testing.T) {
 	}
 }
 
+// A bot is diverted, but five neighbours of 60/s stay on its partition, whose budget is 130/s. Each has under a tenth of
+// what is meant for that partition, and far over a tenth of the mean partition. So the router would have moved them.
+func TestPlacementFindsNeighboursThatStay(t *testing.T) {
+	const partitions, rate = 12, 1000
+	t.Chdir(t.TempDir())
+	writeFile(t, "plan.json", `{"schema": "keyspread/plan/v1", "client": "java", "partitions": 12,
+		"overflow": {"keyRate": 6, "partitionRate": 130, "decaySeconds": 3},
+		"parameters": {"partitions": 12}, "contract": {"topic": "orders", "client": "java", "partitions": 12}}`)
+	java := partition.Topic{}.WithDefaults().Client
+	home := int(java.Place([]byte("bot"), partitions))
+	var neighbours []string
+	for i := 0; len(neighbours) < 5; i++ {
+		if key := fmt.Sprint("user-", i); int(java.Place([]byte(key), partitions)) == home {
+			neighbours = append(neighbours, key)
+		}
+	}
+	text := []byte("time,key,partition\n")
+	for i := range 20 * rate {
+		key, at := "bot", (home+1+i%(partitions-1))%partitions
+		if i%50 < 15 {
+			key, at = neighbours[i%5], home
+		} else if i < rate { // The router takes a second to notice the bot.
+			at = home
+		}
+		text = fmt.Appendf(text, "%d,%s,%d\n", 1_700_000_000_000+i, key, at)
+	}
+	writeFile(t, "orders.csv", string(text))
+
+	var out strings.Builder
+	code := runQuickly(t.Context(), strings.Fields("check plan.json orders.csv"), nil, &out, &out)
+	assert.Check(t, code == 3 && strings.Contains(out.String(), "300/s"), &out)
+}
+
 // The topic of an overflow plan grows from 6 to 8 partitions. The advice of check leads to a plan that passes.
 func TestOverflowOnAGrownTopic(t *testing.T) {
 	t.Chdir(t.TempDir())

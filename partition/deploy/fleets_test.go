@@ -4,10 +4,14 @@ package deploy_test
 
 import (
 	"bufio"
+	"bytes"
 	"context"
+	"encoding/csv"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -49,8 +53,8 @@ type fleet struct {
 func (j jvm) testFleets(t *testing.T) {
 	cluster := servertest.SharedKafka(t)
 	const most = 20 // The fleets of a language share its producers, which keep separate state for each topic.
-	sendGo, flushGo := goProducers(t, cluster.Addr, most)
-	sendJava, flushJava := j.producers(t, cluster.Addr, most)
+	sendGo, flushGo := goProducers(t, cluster.Addr, most, fleetPlan)
+	sendJava, flushJava := j.producers(t, cluster.Addr, most, fleetPlan)
 	var fleets []fleet
 	for language, send := range map[string]func(int, string, string){"go": sendGo, "java": sendJava} {
 		for _, f := range []fleet{
@@ -82,12 +86,25 @@ func (j jvm) testFleets(t *testing.T) {
 	}
 }
 
-// run sends Poisson arrivals. After a pause of the machine it does not catch up, because that burst would be an
-// overload. So check goes by the records' timestamps, and not by this schedule.
-func (f fleet) run() {
+// sendPoisson calls send for each arrival, and send returns the present rate. After a pause of the machine it does not catch
+// up, because that burst would be an overload. So a check must go by the records' timestamps, and not by this schedule.
+func sendPoisson(length time.Duration, send func(at time.Duration, random *rand.Rand) (rate float64)) {
 	random := rand.New(rand.NewPCG(1, 2))
 	next := time.Now()
-	for at := time.Duration(0); at < calmTime+hotTime; {
+	for at := time.Duration(0); at < length; {
+		rate := send(at, random)
+		gap := time.Duration(random.ExpFloat64() / rate * 1e9)
+		at += gap
+		next = next.Add(gap)
+		if time.Since(next) > 200*time.Millisecond {
+			next = time.Now()
+		}
+		time.Sleep(time.Until(next))
+	}
+}
+
+func (f fleet) run() {
+	sendPoisson(calmTime+hotTime, func(at time.Duration, random *rand.Rand) float64 {
 		rate := float64(calmRate)
 		if at >= calmTime {
 			rate += hotRate
@@ -107,46 +124,106 @@ func (f fleet) run() {
 			producer = int(partition.Murmur2([]byte(key))>>16) % f.size
 		}
 		f.send(producer, f.topic, key)
-
-		gap := time.Duration(random.ExpFloat64() / rate * 1e9)
-		at += gap
-		next = next.Add(gap)
-		if time.Since(next) > 200*time.Millisecond {
-			next = time.Now()
-		}
-		time.Sleep(time.Until(next))
-	}
+		return rate
+	})
 }
 
 func (f fleet) check(t *testing.T, cluster *servertest.Cluster) {
-	all := readTopic(t, cluster, f.topic)
-	all = slices.DeleteFunc(all, func(r *kgo.Record) bool { return string(r.Key) == "first" })
-	slices.SortFunc(all, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
+	all := sentTo(t, cluster, f.topic)
 	java := client(t, "java")
-	home := func(r *kgo.Record) int32 { return int32(java.Place(r.Key, fleetPartitions)) }
-
 	calm := slices.IndexFunc(all, func(r *kgo.Record) bool { return string(r.Key) == "hot" })
 	diverted := 0.0
 	for _, r := range all[:calm] {
-		if r.Partition != home(r) {
+		if r.Partition != int32(java.Place(r.Key, fleetPartitions)) {
 			diverted += 1 / float64(calm)
 		}
 	}
-	from := all[calm].Timestamp.Add(settleTime)
-	capacity := consumerRate * all[len(all)-1].Timestamp.Sub(from).Seconds()
-	var routed, hashed [fleetPartitions]float64
-	for _, r := range all {
-		if r.Timestamp.After(from) {
-			routed[r.Partition] += 1 / capacity
-			hashed[home(r)] += 1 / capacity
-		}
-	}
-	busiest, without := slices.Max(routed[:]), slices.Max(hashed[:])
+	routed, hashed := highestRates(t, all, fleetPartitions, all[calm].Timestamp.Add(settleTime))
+	busiest, without := routed/consumerRate, hashed/consumerRate
 	t.Logf("%s: %.1f%% of %d calm records diverted; then %.0f%% of a consumer, where hashing has %.0f%%",
 		f.topic, 100*diverted, calm, 100*busiest, 100*without)
 	assert.Check(t, diverted < 0.02, f.topic)
 	assert.Check(t, without > 1.2, "%s: the machine was too slow to overload a partition", f.topic)
 	assert.Check(t, busiest < 1, f.topic)
+}
+
+// testMasked sends a bot of 240% of a consumer, which shares its partition with five keys of about 24%. None of those has a
+// tenth of that partition, and together they overload it.
+func (j jvm) testMasked(t *testing.T) {
+	const (
+		partitions, producers = 12, 3
+		rate, consumerRate    = 600, 100
+		settleTime, length    = 10 * time.Second, 40 * time.Second
+
+		plan = `"overflow":{"keyRate":3.2,"partitionRate":72,"decaySeconds":5}` // the defaults for that consumer rate
+	)
+	drawKey := readCounts(t, "../../cmd/keyspread/testdata/faults/masked.csv")
+	cluster := servertest.SharedKafka(t)
+	sendGo, flushGo := goProducers(t, cluster.Addr, producers, plan)
+	sendJava, flushJava := j.producers(t, cluster.Addr, producers, plan)
+	senders := map[string]func(int, string, string){"masked-go": sendGo, "masked-java": sendJava}
+	for topic, send := range senders {
+		cluster.CreateTopic(t, topic, partitions, 1)
+		for producer := range producers {
+			send(producer, topic, "first")
+		}
+	}
+	flushGo()
+	flushJava()
+	sendPoisson(length, func(_ time.Duration, random *rand.Rand) float64 {
+		key, producer := drawKey(random), random.IntN(producers)
+		for topic, send := range senders {
+			send(producer, topic, key)
+		}
+		return rate
+	})
+	flushGo()
+	flushJava()
+	for topic := range senders {
+		all := sentTo(t, cluster, topic)
+		routed, hashed := highestRates(t, all, partitions, all[0].Timestamp.Add(settleTime))
+		t.Logf("%s: %.0f%% of a consumer, where hashing has %.0f%%", topic, 100*routed/consumerRate, 100*hashed/consumerRate)
+		// The five keys are 37% of what hashing sends to that partition. So above 250%, they alone exceed the limit.
+		assert.Check(t, hashed > 2.5*consumerRate, "%s: the machine was too slow to overload a partition", topic)
+		assert.Check(t, routed <= 0.8*consumerRate, topic)
+	}
+}
+
+// readCounts reads a CSV file of keys and their counts, and returns a function that draws a key.
+func readCounts(t *testing.T, path string) func(*rand.Rand) string {
+	text, err := os.ReadFile(path)
+	assert.NilError(t, err)
+	rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
+	assert.NilError(t, err)
+	var keys []string // one for each record
+	for _, row := range rows[1:] {
+		count, err := strconv.Atoi(row[1])
+		assert.NilError(t, err)
+		keys = append(keys, slices.Repeat(row[:1], count)...)
+	}
+	return func(random *rand.Rand) string { return keys[random.IntN(len(keys))] }
+}
+
+// sentTo returns the records of a topic in the order of their timestamps, without those that opened the connections.
+func sentTo(t *testing.T, cluster *servertest.Cluster, topic string) []*kgo.Record {
+	all := readTopic(t, cluster, topic)
+	all = slices.DeleteFunc(all, func(r *kgo.Record) bool { return string(r.Key) == "first" })
+	slices.SortFunc(all, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
+	return all
+}
+
+// highestRates returns the records per second of the busiest partition since a moment, as routed and as hashing would have it.
+func highestRates(t *testing.T, all []*kgo.Record, partitions int, from time.Time) (routed, hashed float64) {
+	java := client(t, "java")
+	asRouted, asHashed := make([]float64, partitions), make([]float64, partitions)
+	for _, r := range all {
+		if r.Timestamp.After(from) {
+			asRouted[r.Partition]++
+			asHashed[java.Place(r.Key, partitions)]++
+		}
+	}
+	seconds := all[len(all)-1].Timestamp.Sub(from).Seconds()
+	return slices.Max(asRouted) / seconds, slices.Max(asHashed) / seconds
 }
 
 func readTopic(t *testing.T, cluster *servertest.Cluster, topic string) (all []*kgo.Record) {
@@ -172,10 +249,10 @@ func readTopic(t *testing.T, cluster *servertest.Cluster, topic string) (all []*
 // fleetLinger saves the broker most requests, and makes acknowledgements later than they usually are.
 const fleetLinger = 200 * time.Millisecond
 
-func goProducers(t *testing.T, addr string, n int) (send func(int, string, string), flush func()) {
+func goProducers(t *testing.T, addr string, n int, plan string) (send func(int, string, string), flush func()) {
 	var clients []*kgo.Client
 	for range n {
-		clients = append(clients, clientOf(t, planWith(fleetPlan), deploy.Options{}, kgo.SeedBrokers(addr),
+		clients = append(clients, clientOf(t, planWith(plan), deploy.Options{}, kgo.SeedBrokers(addr),
 			kgo.ProducerLinger(fleetLinger), kgo.MetadataMinAge(10*time.Millisecond)))
 	}
 	send = func(producer int, topic, key string) {
@@ -190,8 +267,8 @@ func goProducers(t *testing.T, addr string, n int) (send func(int, string, strin
 	}
 }
 
-func (j jvm) producers(t *testing.T, addr string, n int) (send func(int, string, string), flush func()) {
-	j.write(t, "fleet.json", planWith(fleetPlan))
+func (j jvm) producers(t *testing.T, addr string, n int, plan string) (send func(int, string, string), flush func()) {
+	j.write(t, "fleet.json", planWith(plan))
 	j.write(t, "fleet.properties", fmt.Sprintf(`bootstrap.servers=%s
 		key.serializer=org.apache.kafka.common.serialization.StringSerializer
 		value.serializer=org.apache.kafka.common.serialization.StringSerializer

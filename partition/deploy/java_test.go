@@ -186,6 +186,7 @@ func TestKafkaJava(t *testing.T) {
 	go func() {
 		defer close(fleets)
 		t.Run("OverflowFleets", j.testFleets)
+		t.Run("OverflowBesideABot", j.testMasked)
 	}()
 	defer func() { <-fleets }()
 	t.Run("SameDecisions", j.testSameDecisions)

@@ -71,6 +71,9 @@ func (p placer) undiverted(r *RuleResult) string {
 	}
 	list := p.recent()
 	seconds := list[len(list)-1].Time.Sub(list[0].Time).Seconds()
+	if seconds == 0 {
+		return ""
+	}
 	loads := make([]float64, p.Partitions)
 	atHome := make([]float64, p.keys.Len())
 	for _, rec := range list {
@@ -80,14 +83,9 @@ func (p placer) undiverted(r *RuleResult) string {
 		}
 	}
 	busiest := floats.MaxIdx(loads)
-	var offered float64 // to the busiest partition, before any diversion
-	for _, rec := range list {
-		if p.hashed[rec.Key] == busiest || p.hashed[rec.Key] < 0 && rec.Partition == busiest {
-			offered += p.size(rec.Key)
-		}
-	}
-	// A key with this amount is above the key rate from any start, and has the share that the router demands.
-	large := max(o.KeyRate*(seconds+keyDecays*o.DecaySeconds), salting.OverflowMinShare*offered)
+	// The router's count of a key starts at 0. With this key rate, a key is above the real one from any start.
+	rule := salting.Overflow{KeyRate: o.KeyRate * (1 + keyDecays*o.DecaySeconds/seconds), PartitionRate: o.PartitionRate}
+	large := seconds * rule.MovableRate(floats.Sum(loads)/seconds, p.Partitions)
 	unmovable := loads[busiest]
 	for key, amount := range atHome {
 		if p.hashed[key] != busiest {
@@ -98,7 +96,7 @@ func (p placer) undiverted(r *RuleResult) string {
 	}
 	budget := o.PartitionRate * (seconds + o.DecaySeconds/2) // An idle partition accepts a burst.
 	excess := loads[busiest] / max(budget, unmovable, floats.Sum(loads)/float64(len(loads)))
-	if seconds == 0 || excess <= suspicious {
+	if excess <= suspicious {
 		return ""
 	}
 	ratio := loads[busiest] / seconds / o.PartitionRate

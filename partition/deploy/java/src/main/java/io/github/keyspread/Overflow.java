@@ -37,7 +37,7 @@ final strictfp class Overflow {
     }
   }
 
-  private static final double MIN_SHARE = 0.1;
+  private static final double MIN_PART_OF_MEAN = 0.1;
   private static final int KEY_DECAYS = 4;
   private static final int MIN_KEY_RECORDS = 2;
   private static final double ASSUMED_IDLE = 0.25;
@@ -89,7 +89,8 @@ final strictfp class Overflow {
   private final int setBits;
   private final int[] hashes;
   private final double[] amounts;
-  private final double[] offered; // by usual partition, before any diversion
+  private final double minShare; // the share of offered that a key needs
+  private double offered; // to the whole topic
   private long agedAt;
 
   private long random; // the state of SplitMix64, as in Go's partition.DrawAt
@@ -105,7 +106,7 @@ final strictfp class Overflow {
     setBits = Math.min(Math.max(Long.SIZE - Long.numberOfLeadingZeros(4L * partitions - 1), 8), 16);
     hashes = new int[KEYS_PER_SET << setBits];
     amounts = new double[hashes.length];
-    offered = new double[partitions];
+    minShare = settings.partitionRate == 0 ? 0 : MIN_PART_OF_MEAN / partitions;
     random = seed;
   }
 
@@ -117,7 +118,7 @@ final strictfp class Overflow {
   synchronized int place(int hash, int usual, int bytes) {
     long now = clock.getAsLong();
     double amount = byBytes ? bytes : 1;
-    offer(usual, amount, now);
+    offer(amount, now);
     double ofKey = countKey(hash, amount);
     int partition = ofKey > MIN_KEY_RECORDS * amount ? choose(usual, ofKey, now) : usual;
     count(loads[partition], amount, now);
@@ -128,7 +129,7 @@ final strictfp class Overflow {
   synchronized void countUnkeyed(int partition, int bytes) {
     long now = clock.getAsLong();
     double amount = byBytes ? bytes : 1;
-    offer(partition, amount, now);
+    offer(amount, now);
     count(loads[partition], amount, now);
   }
 
@@ -167,7 +168,7 @@ final strictfp class Overflow {
   private int choose(int usual, double ofKey, long now) {
     Load home = loads[usual];
     double rate = home.rate(now);
-    boolean small = budget > 0 && ofKey < MIN_SHARE * offered[usual];
+    boolean small = ofKey < minShare * offered;
     if (small || !home.isFresh(now) || rate < budget || loads.length == 1) {
       return usual;
     }
@@ -207,20 +208,18 @@ final strictfp class Overflow {
     return Math.max(0, to - from);
   }
 
-  /** Counts a record for its usual partition. That count decays together with those of the keys. */
-  private void offer(int usual, double amount, long now) {
+  /** Counts a record for the whole topic. That count decays together with those of the keys. */
+  private void offer(double amount, long now) {
     double age = elapsed(agedAt, now);
     if (age >= decay) {
       double kept = KEY_DECAYS * decay / (KEY_DECAYS * decay + age);
       for (int i = 0; i < amounts.length; i++) {
         amounts[i] *= kept;
       }
-      for (int i = 0; i < offered.length; i++) {
-        offered[i] *= kept;
-      }
+      offered *= kept;
       agedAt = now;
     }
-    offered[usual] += amount;
+    offered += amount;
   }
 
   /** Adds a record to its key's count, and returns that. It returns 0 for a key that is too rare to be counted. */
