@@ -1,25 +1,30 @@
 package salting
 
 import (
+	"cmp"
+	"math/bits"
 	"time"
 
 	"github.com/keyspread/keyspread/partition"
 )
 
+// DefaultAckDelay is Java's default linger.ms of 5, and as long again for the round trip and the replicas.
+const DefaultAckDelay = 10 * time.Millisecond
+
 const (
-	// ackDelay is the time from sending a simulated record to its acknowledgement: Java's default linger.ms of 5, and
-	// as long again for the round trip and the replicas.
-	ackDelay = int64(10 * time.Millisecond)
 	// maxInFlight bounds the memory. Above 400,000 records per second, acknowledgements therefore arrive sooner.
 	maxInFlight = 1 << 12
+
+	fleetStream = 113 // for [partition.Draw]
 )
 
 // Builder returns the Builder for the "overflow" strategy, which fails if a parameter is out of range. wrapped gives
 // the usual partition of a record.
 //
-// The router simulates the producers of a batch's Source column, and the logs that they write to. Each producer is an
-// [OverflowProducer], and learns the offsets of its own records 10 ms after sending them.
+// The router simulates the producers of a batch's Source column, or else those of Fleet, and the logs that they write to.
+// Each producer is an [OverflowProducer], and learns the offsets of its own records AckDelay after sending them.
 func (o Overflow) Builder(wrapped partition.Builder) partition.Builder {
+	o.AckDelay = cmp.Or(o.AckDelay, DefaultAckDelay)
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		usual, err := wrapped(keys, partitions)
 		if err != nil {
@@ -37,6 +42,7 @@ func (o Overflow) Builder(wrapped partition.Builder) partition.Builder {
 			hashes:    make([]int64, 1+keys.Len()),
 			producers: []*OverflowProducer{first},
 			ends:      make([]int64, len(first.slots)),
+			senders:   partition.DrawBase(o.Seed, fleetStream, 0),
 		}
 		if o.Topic.Partitions > 0 {
 			f.layout = append(layout[:len(layout):len(layout)], o.Topic)
@@ -56,6 +62,7 @@ type overflowFleet struct {
 	hashes    []int64             // by key + 1; entry 0 is the null key
 	producers []*OverflowProducer // by source; nil until its first record
 	ends      []int64             // by slot: the next offset
+	senders   uint64              // the base of the draws for Fleet
 
 	inFlight    [maxInFlight]pendingAck // a ring, in the order of sending
 	sent, acked uint
@@ -85,6 +92,10 @@ func (f *overflowFleet) RouteKey(key []byte, b *partition.Batch) int32 {
 // send returns the slot of record i, given its usual slot.
 func (f *overflowFleet) send(b *partition.Batch, i int, hash int64, usual int32) int32 {
 	source, now := sourceOf(b, i), b.Time[i]
+	if b.Source == nil && f.Fleet > 1 {
+		drawn, _ := bits.Mul64(partition.DrawAt(f.senders, int(f.sent)), uint64(f.Fleet))
+		source = int(drawn)
+	}
 	f.acknowledge(now)
 	var size int32
 	if f.ByBytes {
@@ -92,7 +103,7 @@ func (f *overflowFleet) send(b *partition.Batch, i int, hash int64, usual int32)
 	}
 	slot := f.producer(source).place(hash, usual, size, now)
 	f.inFlight[f.sent%maxInFlight] = pendingAck{
-		source: int32(source), slot: slot, offset: f.ends[slot], due: now + ackDelay,
+		source: int32(source), slot: slot, offset: f.ends[slot], due: now + int64(f.AckDelay),
 	}
 	f.sent++
 	f.ends[slot]++

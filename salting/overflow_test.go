@@ -245,6 +245,7 @@ func TestOverflowErrors(t *testing.T) {
 		"decay 8761h":       {KeyRate: 1, Decay: 8761 * time.Hour},
 		"key rate 1.5e+15":  {KeyRate: 1.5e15, Decay: time.Second},
 		"not be negative":   {KeyRate: 1, Decay: time.Second, Topic: partition.Destination{Partitions: 1, Consumers: -1}},
+		"fleet of -1":       {KeyRate: 1, Decay: time.Second, Fleet: -1},
 		"one partition":     {KeyRate: 1, Decay: time.Second, Topic: partition.Destination{Name: "overflow"}},
 	} {
 		if _, err := o.Builder(plain(t, "java"))(users(t, 1), 4); err == nil || !strings.Contains(err.Error(), want) {
@@ -349,6 +350,23 @@ func TestOverflowMovesOrdinaryKeys(t *testing.T) {
 		}
 		assert.Check(t, got == c.want, "%s: %v ordinary keys moved, want %v", name, got, c.want)
 	}
+}
+
+// A producer of a large fleet counts so few records that small keys can look large. The size of the batches has no effect.
+func TestOverflowSimulatesAFleetWithoutSources(t *testing.T) {
+	const n = 12
+	keys, java := users(t, 200), plain(t, "java")
+	b := poisson(keys.Len(), 2000, 10, 1, 10)
+	o := usualOverflow
+	o.Fleet = 200
+	assert.Equal(t, len(movedKeys(t, o, keys, n, b)), 1, "the column has one producer")
+	b.Source = nil
+	assert.Assert(t, len(movedKeys(t, o, keys, n, b)) > 1)
+
+	first, second := b.Part(0, 1000), b.Part(1000, b.Len())
+	r := build(t, o.Builder(java), keys, n)
+	inParts := slices.Concat(route(r, &first), route(r, &second))
+	assert.Assert(t, slices.Equal(inParts, route(build(t, o.Builder(java), keys, n), b)))
 }
 
 // The router must decide as separate producers do that write to shared logs.

@@ -79,7 +79,7 @@ func simulate(t *testing.T, a *plan.Advice, p *plan.Proposal, sent *traffic.Traf
 		Kafka:      sim.DefaultKafka(sim.Eager),
 		Seed:       77,
 	}
-	e.Traffic.Producers = plan.TypicalFleet
+	e.Traffic.Producers = strategy.TypicalFleet
 	if sent.Trace == nil {
 		e.Warmup = sent.Duration / 5
 	}

@@ -69,8 +69,6 @@ func (p *planner) CheapestOfAll() (cost float64, found bool) {
 	return cost, found
 }
 
-const TypicalFleet = typicalFleet
-
 // BriefRun is the Demand.MaxSimulatedRecords of a test that reads no simulated figure precisely. Simulations take most of
 // the time of a plan, and affect its size only through a latency target.
 const BriefRun = 5000

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -42,11 +41,6 @@ func (r ranker) withOverflow(a allocation) allocation {
 
 // decaysToSettle is the number of decay times after which the router has followed 95% of a change: 1 − e⁻³.
 const decaysToSettle = 3
-
-// typicalFleet is the number of producers that a plan is simulated with, each sending a random part of every key. The
-// router does not know the number, and the number changes little: see the traces with 1 to 200 in README.md. A lone
-// producer would flatter the router, because it sees every record without waiting for offsets.
-const typicalFleet = 5
 
 // overflowFullness returns the load of an allocation as a share of its limits, if the traffic grows by a factor. The
 // router keeps a hot partition near its budget, so the load is not proportional to the rate.
@@ -203,16 +197,17 @@ func (t *estimate) diverted(a allocation) keyload.Sample {
 // route replaces the keys of the rows. The records come speed times faster than they were recorded.
 func (r *overflowReplay) route(keys *partition.KeyTable, client *partition.Client, speed float64) {
 	hash := partition.NewMapping(client, partition.DefaultUnkeyed(client))
-	router, err := r.router.Builder(hash)(keys, r.partitions)
+	fleet := r.router
+	fleet.Fleet = strategy.TypicalFleet
+	router, err := fleet.Builder(hash)(keys, r.partitions)
 	if err != nil {
 		panic(err) // The planner and deploy.Plan.Check accept only valid parameters.
 	}
 	start := r.rows[0].Time
-	producers := rand.New(rand.NewPCG(searchSeed, 0))
 	var b partition.Batch
 	slots := make([]int32, traffic.DefaultBatchSize)
 	for rows := range slices.Chunk(r.rows, len(slots)) {
-		b = partition.Batch{Slice: b.Slice + 1, Time: b.Time[:0], Key: b.Key[:0], Bytes: b.Bytes[:0], Source: b.Source[:0]}
+		b = partition.Batch{Slice: b.Slice + 1, Time: b.Time[:0], Key: b.Key[:0], Bytes: b.Bytes[:0]}
 		for _, row := range rows {
 			if int(row.Key) == keys.NullIndex() {
 				row.Key = partition.NullKey
@@ -220,8 +215,6 @@ func (r *overflowReplay) route(keys *partition.KeyTable, client *partition.Clien
 			b.Time = append(b.Time, int64(float64(row.Time-start)/speed))
 			b.Key = append(b.Key, row.Key)
 			b.Bytes = append(b.Bytes, int32(min(row.Bytes, traffic.MaxSize)))
-			// Each record comes from a random producer, so that no producer sees all of a key.
-			b.Source = append(b.Source, producers.Int32N(typicalFleet))
 		}
 		router.Route(&b, slots[:len(rows)])
 		for i := range rows {

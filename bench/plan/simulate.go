@@ -179,16 +179,29 @@ func (p *planner) experimentFor(a allocation, seed uint64) *bench.Experiment {
 		e.Warmup = min(a.settling(), e.Traffic.Length()/keyload.WarmupOneIn)
 		return e
 	}
+	if a.overflow != nil {
+		return p.comparison(a, seed)
+	}
 	t, rate := p.AtPeak(), p.demand.recordRate()
 	if p.Partial { // The table still has the keys that are left out. A copy with fewer records cannot fail.
 		t, _ = p.During(p.worstWindow(a))
 	}
 	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
-	// The router must settle within half of a run, which may be twice as long for that.
-	records = max(records, 2*min(a.settling().Seconds()*rate, maxSimulatedRecords))
 	t.Duration = time.Duration(math.Ceil(min(p.demand.shortened(records)/rate*1e9, float64(keyload.LongestRun))))
 	e := p.experiment(p.forSimulation(a), t, seed)
-	e.Warmup = min(max(t.Duration/keyload.WarmupOneIn, a.settling()), t.Duration/2) // At least half of the run counts.
+	e.Warmup = t.Duration / keyload.WarmupOneIn
+	return e
+}
+
+// comparison is like experimentFor for the overflow router, and sends the traffic of [bench.AtPeak]. Only a run shows which
+// keys that router splits, and a longer run or other names would split other keys. So a plan must run what a comparison of
+// strategies does, and leave the names of invented keys to package bench, which takes the mean over several sets.
+func (p *planner) comparison(a allocation, seed uint64) *bench.Experiment {
+	t := p.Compared(a.partitions, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
+	t.Order = ""                   // All rows of a plan judge the order of the key.
+	a.named, a.deployed = nil, nil // The router lists no key.
+	e := p.experiment(a, t, seed)
+	e.Warmup = t.Duration / keyload.WarmupOneIn
 	return e
 }
 
@@ -212,9 +225,6 @@ func (a allocation) settling() time.Duration {
 // experiment sends traffic through an allocation.
 func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *bench.Experiment {
 	d := p.demand
-	if a.overflow != nil {
-		t.Producers = typicalFleet
-	}
 	t = p.withNames(t, a)
 	if a.deployed != nil {
 		t = withRouted(t, a.deployed)
@@ -262,8 +272,8 @@ func (p *planner) setStrategy(e *bench.Experiment, a allocation) {
 		s = &strategy.RoundRobin{}
 	case o != nil:
 		decay := o.Decay
-		if !e.Traffic.Replays() { // A run of heavy traffic is too short to settle in. The steady state is the same.
-			decay = min(decay, max(e.Traffic.Duration/2/decaysToSettle, time.Millisecond))
+		if !e.Traffic.Replays() && decay > strategy.OverflowDecayInRun(e.Traffic.Duration) {
+			decay = 0 // A run of heavy traffic is too short to settle in. The default is a quicker router with the same steady state.
 		}
 		s = &strategy.Overflow{KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: decay, ByBytes: o.ByBytes}
 	case routing.Isolated != nil:

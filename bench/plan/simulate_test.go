@@ -56,7 +56,7 @@ func experimentOf(t *testing.T, p *planner, a allocation) *bench.Experiment {
 }
 
 func TestLengthOfASimulation(t *testing.T) {
-	overflow := withRates(t, Demand{}, 1).withOverflow(keyHash(4)) // It settles in 15 s.
+	overflow := withRates(t, Demand{}, 1).withOverflow(keyHash(4)) // Its decay time is 5 s.
 	for _, c := range []struct {
 		rate            float64
 		a               allocation
@@ -65,15 +65,15 @@ func TestLengthOfASimulation(t *testing.T) {
 		{1000, keyHash(4), 200, 20},
 		{1000, keyHash(100), 500, 50},
 		{1000, keyHash(300), 1000, 100},
-		{2000, overflow, 100, 15},
-		{10_000, overflow, 30, 15},
-		{1e6, overflow, 2, 1},
+		{2000, overflow, 60, 6},
+		{10_000, overflow, 40, 4},
+		{1e6, overflow, 0.4, 0.04},
 	} {
 		e := experimentOf(t, withRates(t, Demand{}, c.rate), c.a)
 		assert.DeepEqual(t, []float64{e.Traffic.Rate, e.Traffic.Duration.Seconds(), e.Peak.Seconds(), e.Warmup.Seconds()},
 			[]float64{c.rate, c.seconds, c.seconds, c.warmup}, rounding)
-		if s, diverts := e.Strategies[0].(*strategy.Overflow); diverts {
-			assert.DeepEqual(t, []float64{s.Decay.Seconds(), float64(e.Traffic.Producers)}, []float64{c.warmup / 3, 5}, rounding)
+		if s, diverts := e.Strategies[0].(*strategy.Overflow); diverts { // A short run leaves the decay time to the strategy.
+			assert.Equal(t, s.Decay == 0, c.seconds < 50)
 		}
 	}
 	assert.Equal(t, experimentOf(t, withRates(t, Demand{}, traffic.MinRate), keyHash(300)).Traffic.Duration,

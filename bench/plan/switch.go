@@ -172,7 +172,11 @@ func (p *planner) addSwitch(out *Proposal, a allocation) {
 	if out.Quotas.HeldBack() != nil {
 		cost = cost.DrainingAt(p.throttle(a).relieved())
 	}
-	if s := out.Simulation; out.Choice == Overflow && s != nil && s.KeysMovedShare != nil { // A run diverts further keys.
+	switch s := out.Simulation; {
+	case out.Choice != Overflow || s == nil || s.KeysMovedShare == nil:
+	case s.Namings > 0 && p.layoutToday.onlyHashes(): // The run has the mean over names, and the calculation only one set.
+		cost.KeysMoved, cost.RecordsMoved = *s.KeysMovedShare, *s.RecordsMovedShare
+	default: // A run diverts further keys, but has only some of the windows.
 		cost.KeysMoved = max(cost.KeysMoved, *s.KeysMovedShare)
 		cost.RecordsMoved = max(cost.RecordsMoved, s.SplitShare)
 	}

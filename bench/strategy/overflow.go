@@ -48,6 +48,15 @@ const (
 	maxOverflowDecay = 20 * time.Second
 )
 
+// TypicalFleet is the number of producers with which overflow is simulated, unless the traffic states a number. Each sends a
+// random part of every key. A lone producer would flatter the router, because it counts every key exactly, and so splits
+// fewer. The number hardly changes the load: see the traces with 1 to 200 in bench/plan/README.md.
+const TypicalFleet = 5
+
+// OverflowDecayInRun returns the longest decay time for a simulation. In a short run, a slow router would still be learning
+// the traffic when the run ends. A tenth leaves most of the run to show the settled router, at the price of noisier rates.
+func OverflowDecayInRun(length time.Duration) time.Duration { return max(length/10, time.Millisecond) }
+
 // DefaultOverflow returns the router for partitions of which consumers can process capacity per second. The planner
 // and the simulator both use it, so that they mean the same by overflow.
 //
@@ -128,21 +137,27 @@ func (s *Overflow) Builder(info StreamInfo) (partition.Builder, error) {
 	if consumer.Bytes {
 		recordBytes = info.RecordBytes
 	}
-	// In a short run, a slow router would still be learning the traffic when the run ends. A tenth leaves most of the
-	// run to show the settled router, at the price of noisier rates.
-	const decaysPerRun = 10
-	longestDecay := max(time.Duration(info.Rates.Duration)/decaysPerRun, time.Millisecond)
+	length := time.Duration(info.Rates.Duration)
+	longestDecay := OverflowDecayInRun(length)
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		// A producer does not know the assignment, so each partition gets an equal part of its consumer's throughput.
 		capacity := consumer.PerSecond / float64(info.partitionsPerThread(partitions))
 		o := DefaultOverflow(capacity, recordBytes)
-		if info.Window > 0 {
+		if 0 < info.Window && info.Window < length { // A window of the whole run says nothing about a deployment.
 			o.Decay = min(o.Decay, LongestOverflowDecay(info.Window, o.PartitionRate/cmp.Or(recordBytes, 1)))
 		}
 		o.KeyRate = cmp.Or(s.KeyRate, o.KeyRate)
-		o.Decay = cmp.Or(s.Decay, min(o.Decay, longestDecay))
+		if s.Decay == 0 && o.Decay > longestDecay {
+			// The acknowledgements must be as much quicker. A hot key can stay on its partition for one delay in each decay
+			// time, so the real delay would show an overload that the deployed router does not have.
+			shortened := float64(longestDecay) / float64(o.Decay)
+			o.AckDelay = max(1, time.Duration(shortened*float64(salting.DefaultAckDelay)))
+			o.Decay = longestDecay
+		}
+		o.Decay = cmp.Or(s.Decay, o.Decay)
 		o.ByBytes = byBytes
 		o.Seed = info.Seed
+		o.Fleet = cmp.Or(info.Producers, TypicalFleet)
 		if hasBudget {
 			o.PartitionRate = *s.PartitionRate
 		}

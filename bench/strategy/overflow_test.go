@@ -36,7 +36,7 @@ func TestTheDecayOfOverflowFollowsTheWindow(t *testing.T) {
 		3 * time.Second:  time.Second,
 	} {
 		info.Window = window
-		want := salting.Overflow{KeyRate: 3.2, PartitionRate: 72, Decay: decay, Seed: 7}
+		want := salting.Overflow{KeyRate: 3.2, PartitionRate: 72, Decay: decay, Seed: 7, Fleet: TypicalFleet}
 		assertRoutesAs(t, &Overflow{}, info, want.Builder(info.ClientBuilder()))
 	}
 }
@@ -46,6 +46,7 @@ func TestParametersOfOverflow(t *testing.T) {
 	check := func(s Overflow, want salting.Overflow) {
 		t.Helper()
 		want.Seed, want.Decay = 7, cmp.Or(want.Decay, 5*time.Second)
+		want.Fleet = cmp.Or(want.Fleet, TypicalFleet)
 		assertRoutesAs(t, &s, info, want.Builder(info.ClientBuilder()))
 	}
 	check(Overflow{}, salting.Overflow{KeyRate: 3.2, PartitionRate: 72})
@@ -60,8 +61,9 @@ func TestParametersOfOverflow(t *testing.T) {
 	check(Overflow{}, salting.Overflow{KeyRate: 1.6, PartitionRate: 36})
 	info.Throughput = units.Rate{PerSecond: 10_000, Bytes: true}
 	check(Overflow{}, salting.Overflow{KeyRate: 160, PartitionRate: 3600, ByBytes: true})
-	info.Rates.Duration = 10e9
-	check(Overflow{KeyRate: 1, PartitionRate: new(50.0)}, salting.Overflow{KeyRate: 1, PartitionRate: 50, Decay: time.Second})
+	info.Rates.Duration, info.Producers = 10e9, 1 // The router of a short run is five times as quick, and so is its news.
+	check(Overflow{KeyRate: 1, PartitionRate: new(50.0)},
+		salting.Overflow{KeyRate: 1, PartitionRate: 50, Decay: time.Second, Fleet: 1, AckDelay: 2 * time.Millisecond})
 	assert.ErrorContains(t, failure(&Overflow{KeyRate: 5}, info), "set both")
 	assert.ErrorContains(t, failure(&Overflow{PartitionRate: new(5.0)}, info), "set both")
 	info.Producers = 65_537

@@ -65,7 +65,7 @@ type StreamInfo struct {
 	Quotas func(Strategy) (*metrics.Quotas, error)
 
 	Tenants     *TenantInfo // nil if the workload has no tenants
-	Producers   int         // number of producers; 0 means 1
+	Producers   int         // number of producers; 0 if the traffic states none, and then has one
 	RecordBytes float64     // mean size of a record; 0 if the records have no sizes
 
 	Throughput  units.Rate // of one consumer thread

@@ -52,7 +52,7 @@ type Traffic struct {
 	Hot       []HotKey // extra records for single keys, on top of Rate
 	Trends    Trends   // a series of short-lived hot keys; the zero value adds none
 	NullShare float64  // share of base records with a null key, 0 to 1
-	Producers int      // each record comes from a random producer; default 1
+	Producers int      // each record comes from a random producer; default 1, and 5 for the overflow strategy
 	Sizes     Sizes    // default: the sizes of Keys or Trace, if any
 
 	// Findings are the doubts about this traffic. Every result that is computed from it repeats them.

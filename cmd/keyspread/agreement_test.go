@@ -178,6 +178,25 @@ consumers: {service: {rate: 3000/s}}`, n, client.Name))
 	assert.Equal(t, len(want), 0)
 }
 
+// Only a run shows which keys overflow splits. The names, the producers and the length of that run all change the answer.
+func TestOverflowHasOneSetOfFigures(t *testing.T) {
+	inputs := []string{
+		"keys=300,top-key=15% --rate 760/s --consumer-rate 100/s",
+		"testdata/faults/feeds.csv --rate 700/s --consumer-rate 100/s",
+		"users=5000,top-key=25% --rate 6k/s --consumer-rate 1k/s",
+		"keys=1M,top-key=20% --rate 70MB/s --consumer-rate 10MB/s --record-size 1KB",
+	}
+	for _, input := range inputs[:testmode.BySize(2, len(inputs), len(inputs))] {
+		t.Run(input, func(t *testing.T) {
+			t.Parallel()
+			type table struct{ Results, Plans []agreed }
+			simulated := jsonResult[table](t, ".", "simulate %s -p 12 -s overflow", input).Results[0]
+			planned := jsonResult[table](t, ".", "plan %s -p 12 --to 12 --choice overflow", input).Plans[0]
+			planned.check(t, input, simulated)
+		})
+	}
+}
+
 func TestComparisonFitsOneScreen(t *testing.T) {
 	for _, input := range []string{"testdata/faults/orders.csv", "example:wikipedia"} {
 		output := quickShell(t, ".", "keyspread simulate -p 12 --rate 6k/s --consumer-rate 1k/s "+input)

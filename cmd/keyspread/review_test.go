@@ -467,7 +467,7 @@ func TestOverrideOfInputChangesOnlyItsField(t *testing.T) {
 			assert.Equal(t, runQuickly(t.Context(), args, nil, &out, &remarks), exitOK, &remarks)
 			return decode[map[string]any](t, out.String())
 		}
-		assertSameJSON(t, flags, simulate(" --set workload.producers=1"), simulate(""))
+		assertSameJSON(t, flags, simulate(" --set workload.nullShare=0"), simulate(""))
 	}
 }
 

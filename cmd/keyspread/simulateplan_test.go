@@ -14,8 +14,8 @@ import (
 // Every kind of plan goes through its file and a scenario, and must come back with its own figures.
 func TestSimulateGivesThePlansFigures(t *testing.T) {
 	type figures struct {
-		Choice                                         string
-		Utilisation, LatencyP99Seconds, ReorderedShare float64
+		Choice                                                     string
+		Utilisation, LatencyP99Seconds, ReorderedShare, SplitShare float64
 	}
 	const airports = "example:airports -p 12 --consumers 6 --rate 9000/s --consumer-rate 2100/s "
 	for name, args := range map[string]string{
@@ -25,6 +25,7 @@ func TestSimulateGivesThePlansFigures(t *testing.T) {
 		"share group":  airports + "--choice share-group",
 		"uniform":      airports + "--assignor uniform",
 		"overflow":     airports + "--choice overflow",
+		"described":    "users=5000,top-key=25% -p 12 --rate 600/s --consumer-rate 100/s --choice overflow",
 		"threads":      "zipf:0.8,keys=5000 -p 6 --rate 1000/s --processing-time 10ms",
 		"slow polls":   "uniform,keys=5000 -p 24 --rate 0.5/s --processing-time 30s",
 		"no input":     "--rate 20MB/s --consumer-rate 5MB/s --growth 30%/y --horizon 2y",
@@ -47,6 +48,7 @@ func TestSimulateGivesThePlansFigures(t *testing.T) {
 			want := saved.Plans[0]
 			got := jsonResult[struct{ Results []figures }](t, dir, "simulate plan.json").Results[0]
 			same := got.LatencyP99Seconds == want.LatencyP99Seconds && got.ReorderedShare == want.ReorderedShare
+			same = same && (want.Choice != "overflow" || got.SplitShare == want.SplitShare) // Other plans calculate that share.
 			// The plan calculates its utilisation, and the simulation counts random records.
 			assert.Check(t, same &&
 				scalar.EqualWithinAbs(got.Utilisation, want.Utilisation, 0.03), "got %+v, want %+v", got, want)

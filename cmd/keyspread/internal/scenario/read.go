@@ -259,7 +259,6 @@ func (s *Scenario) setDefaults() {
 		s.Workload.Arrivals.Choose("poisson")
 	}
 	s.Workload.Key = cmp.Or(s.Workload.Key, traffic.ByUser)
-	s.Workload.Producers = cmp.Or(s.Workload.Producers, 1)
 }
 
 // markTenants gives the listed tenants their kind, so that they get the same pseudonyms as in results.

@@ -84,7 +84,7 @@ type Workload struct {
 	Sessions  *Sessions         `json:"sessions,omitempty" help:"Session length. Applies only if the key or the order has the session."`
 	Hot       []HotKeySpec      `json:"hot,omitempty" help:"Extra traffic for individual keys."`
 	Trends    *Trends           `json:"trends,omitempty" help:"A series of new hot keys, trend-0, trend-1 and so on, which appear, peak and fade."`
-	Producers int               `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Each record has a random one, and each producer sees added partitions at its own moment. Default 1, which also stands for keys that each have one sender."`
+	Producers int               `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Each record has a random one, and each producer sees added partitions at its own moment. Default 1, which also stands for keys that each have one sender; 5 for overflow."`
 	Sizes     *Sizes            `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
 	NullShare config.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
 	Warmup    units.Duration    `json:"warmup,omitempty" help:"Initial period to exclude from latency and utilisation."`

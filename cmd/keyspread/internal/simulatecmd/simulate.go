@@ -92,7 +92,9 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 		return nil, fmt.Errorf("%s: %w", o.Path, err)
 	}
 	s := scenario.OfSavedPlan(saved.Topic, path, e)
-	if t != nil && t.Origin.InventsKeys() { // The keys have typical names already, but the output must not show those.
+	// Unless the experiment asks for names, its keys have typical ones already, and the output must not show those.
+	asksForNames := e.Traffic.Keys == nil || e.Traffic.Origin != nil
+	if t != nil && t.Origin.InventsKeys() && !asksForNames {
 		e.Traffic.Origin = t.Origin
 		o.keepNames = true
 	}
