@@ -248,7 +248,11 @@ func TestChangeForTheSteps(t *testing.T) {
 	c = v.changeTo(v.best)
 	assert.Check(t, c.Later == v.laterGroup(v.best) && c.To.Consumers == v.best.ConsumersToday)
 	v = pageOf(t, "overflow").view()
-	assert.Check(t, is.Contains(v.changeTo(v.best).FleetLimit, "producers"))
+	assert.Check(t, is.Regexp("producers. Above 600/s, [^/]*$", v.changeTo(v.best).OverflowLimits))
+	threaded := &plan.Proposal{Choice: plan.Overflow, Partitions: 6, Consumers: 7, Threads: 4}
+	assert.Check(t, is.Regexp("^Above 2,400/s .* 600/s of one key", v.floodLimit(threaded)))
+	uneven := &plan.Proposal{Choice: plan.Overflow, Partitions: 12, Consumers: 8}
+	assert.Check(t, is.Regexp("^Above 600/s, .* that has 2 partitions", v.floodLimit(uneven)))
 	v = pageOf(t, "fine").view()
 	assert.Check(t, !v.changeTo(v.best).Overloaded)
 	v = pageOf(t, "compacted").view()

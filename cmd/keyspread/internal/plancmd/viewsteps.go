@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -58,6 +59,27 @@ func (v planView) fleetLimit() string {
 		units.Plural(int64(max(1, units.Round(records, 2))), "producer"))
 }
 
+// floodLimit says from which rate the overflow router of a plan spreads an overload. The result is empty for other plans.
+func (v planView) floodLimit(p *plan.Proposal) string {
+	if p.Remedy() != plan.Overflow {
+		return ""
+	}
+	// The router levels the partitions, and not the consumers. So of 8 consumers on 12 partitions, those with 2 are
+	// overloaded when the topic has the rate of 6 consumers.
+	most := (p.Partitions + p.Consumers - 1) / p.Consumers
+	threads := max(1, p.Threads)
+	limit := v.rate(float64(p.Partitions*threads) / float64(most) * v.Demand.ConsumerRate)
+	if threads > most { // On each partition, one thread processes all records of a key.
+		limit += " in all, or " + v.rate(float64(p.Partitions)*v.Demand.ConsumerRate) + " of one key"
+	}
+	overloaded := "every consumer"
+	if p.Partitions%min(p.Consumers, p.Partitions) != 0 {
+		overloaded += " that has " + units.Plural(most, "partition")
+	}
+	return fmt.Sprintf("Above %s, overflow overloads %s, whereas a hashed key overloads only its own. "+
+		"A quota at the producers, or isolation%s, contains such a flood.", limit, overloaded, v.hint(" (--choice isolated)"))
+}
+
 // procedure returns the steps of the best plan, or those to a new topic. It has none for any other refusal.
 func (v planView) procedure() reports.Procedure {
 	switch {
@@ -84,7 +106,7 @@ func (v planView) changeTo(p *plan.Proposal) steps.Change {
 	c.Later = v.laterGroup(p)
 	c.Consumer = cmp.Or(v.Demand.Consumer(), c.Client.Library())
 	c.Findings = v.Findings
-	c.FleetLimit = v.fleetLimit()
+	c.OverflowLimits = words.Join(" ", v.fleetLimit(), v.floodLimit(c.To))
 	if v.LostOrder != "" {
 		c.LostOrder = comparison.Entity(v.LostOrder)
 	}

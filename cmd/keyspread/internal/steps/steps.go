@@ -95,8 +95,8 @@ type Change struct {
 	Later     string
 	ForReview bool // the reader does not run this command
 
-	LostOrder  string // whose order the key gives up, such as customer; may be empty
-	FleetLimit string // says how many producers overflow allows; empty for other remedies
+	LostOrder      string // whose order the key gives up, such as customer; may be empty
+	OverflowLimits string // says how many producers and what rate overflow allows; empty for other remedies
 
 	Salts *ChosenSalts // nil unless the change brings salts that a stock partitioner can use
 }
@@ -303,7 +303,7 @@ func (c Change) confirm() reports.Step {
 	list.Add(c.Salts != nil, "No real key may look like a key with its salt.")
 	list.Add(c.To.Choice == plan.Overflow || c.DropsKey(), "Confirm that no group needs the records of a key in order.")
 	list.Add(c.To.Choice == plan.Overflow, "Overflow does not work with acks=0, and small transactions make it divert more.")
-	list.Add(c.Routes() && c.FleetLimit != "", "%s", c.FleetLimit)
+	list.Add(c.Routes() && c.OverflowLimits != "", "%s", c.OverflowLimits)
 	list.Add(c.Shares(), "Confirm that the consumers need no order, and that the brokers run Kafka 4.2 or later.")
 	list.Add(c.Shares() && !c.IsNew(), "Handing over the offsets needs the tools of Kafka 4.4. With older ones, stop the "+
 		"producers instead, and let today's group finish first.")
