@@ -42,6 +42,17 @@ func Kinds() []Kind {
 	}
 }
 
+// Forms returns further forms of the [Kinds], under the names that they have in benchmarks and on the command line. Each is
+// a built-in strategy with one parameter set, so [Name] returns the name of its kind.
+func Forms() []Kind {
+	return []Kind{
+		{"salted-chosen", &Salted{Chosen: true}, "Is salted with chosen: true, which puts the salts on the least loaded partitions."},
+		{"salted-online", &Salted{HotSelection: HotSelection{Detect: "online"}},
+			"Is salted with detect: online, in which each producer finds the hot keys."},
+		{"isolated-topic", &Isolated{Topic: "hot"}, "Is isolated with topic: hot, which moves the hot keys to a separate topic."},
+	}
+}
+
 // ForHotKeys returns the usual comparison: hashing, plain salts, chosen salts, overflow, isolation, and isolation in a
 // separate topic. Plain salts need keys that can take a suffix; see [salting.TakesSuffix].
 func ForHotKeys() []Strategy {

@@ -79,6 +79,14 @@ func (s *Salted) detail() string {
 	return ""
 }
 
+// additions continues a [Label]. Without it, salts for detected keys would have the label of salts for a list.
+func (s *Salted) additions() []string {
+	if s.online() {
+		return []string{"online"}
+	}
+	return nil
+}
+
 // Builder implements Strategy.
 func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
 	if !s.Chosen || s.Table != nil || s.Above != nil || s.online() {

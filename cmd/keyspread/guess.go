@@ -245,7 +245,7 @@ func (c *correction) release(f typedFlag) bool {
 // add adds a flag, or extends the list that the flag already has.
 func (c *correction) add(name, value string) {
 	if name == "strategy" && !strings.Contains(value, ",") {
-		value = cmp.Or(cmp.Or(similar(value, scenario.Strategies().Names())...), value)
+		value = cmp.Or(cmp.Or(similar(value, scenario.SelectableNames())...), value)
 	} else if name == "client" || name == "key-encoding" {
 		value = cmp.Or(ourWord[value], value)
 	}

@@ -32,16 +32,15 @@ func Builtin() []Subject {
 	listed := []Problem{HotKeys, Flood, Growth}
 	unlisted := []Problem{Even, HotKeys, MovingKeys, Flood, Growth}
 	tenants := []Problem{NoisyTenant}
-	online := strategy.HotSelection{Detect: "online"}
 	return []Subject{
 		{Strategy: &strategy.KeyHash{}, Needs: &Needs{}},
 		{Strategy: strategy.Partitioner{Client: partition.Jump()}, For: []Problem{Growth}, Needs: &Needs{Partitioner: true}},
 		{Strategy: &strategy.Pinned{}, For: listed, Needs: &Needs{List: true, Partitioner: true}},
 		{Strategy: &strategy.Isolated{}, For: listed, Needs: &Needs{List: true, Partitioner: true}},
-		{Name: "isolated-topic", Strategy: &strategy.Isolated{Topic: "hot"}, For: listed, Needs: &Needs{List: true}},
+		form("isolated-topic", listed, Needs{List: true}),
 		{Strategy: &strategy.Salted{}, For: listed, Needs: &Needs{List: true}},
-		{Name: "salted-chosen", Strategy: &strategy.Salted{Chosen: true}, For: listed, Needs: &Needs{List: true}},
-		{Name: "salted-online", Strategy: &strategy.Salted{HotSelection: online}, For: unlisted, Needs: &Needs{}},
+		form("salted-chosen", listed, Needs{List: true}),
+		form("salted-online", unlisted, Needs{}),
 		{Strategy: &strategy.Overflow{}, For: unlisted, Needs: &Needs{Partitioner: true}},
 		{Strategy: &strategy.TwoChoices{}, For: unlisted, Needs: &Needs{Partitioner: true}},
 		{Strategy: &strategy.WChoices{}, For: unlisted, Needs: &Needs{Partitioner: true}},
@@ -52,6 +51,13 @@ func Builtin() []Subject {
 		{Strategy: &strategy.ShuffleShard{}, For: tenants, Needs: &Needs{Partitioner: true}},
 		{Strategy: &strategy.PerTenant{}, For: tenants, Needs: &Needs{List: true, Partitioner: true}},
 	}
+}
+
+// form returns the subject for one of [strategy.Forms].
+func form(name string, problems []Problem, needs Needs) Subject {
+	forms := strategy.Forms()
+	i := slices.IndexFunc(forms, func(k strategy.Kind) bool { return k.Name == name })
+	return Subject{Name: name, Strategy: forms[i].Default, For: problems, Needs: &needs}
 }
 
 func (s Subject) name() string {

@@ -63,7 +63,7 @@ func (o *Request) loadFile(ctx context.Context) (scenarios []*scenario.Scenario,
 	if err == nil {
 		err = o.addOverrides(file)
 	}
-	if err == nil && o.Strategies == nil && file.DescribesOnlyTraffic(o.Options) {
+	if err == nil && o.startsFromStandard() && file.DescribesOnlyTraffic(o.Options) {
 		file, err = o.withStandard(file)
 	}
 	if err == nil {
@@ -127,16 +127,20 @@ func (o *Request) addOverrides(file *scenario.File) error {
 	return nil
 }
 
+// startsFromStandard reports whether the rows include the standard strategies, unless a scenario has its own.
+func (o *Request) startsFromStandard() bool { return o.Strategies == nil || o.SelectsAll() }
+
 // withStandard gives a scenario the strategies that a file of keys would get.
 func (o *Request) withStandard(file *scenario.File) (*scenario.File, error) {
 	quiet := o.Options
 	quiet.Note = nil // The scenario is read again.
+	quiet.Strategies = nil
 	s, err := file.Scenario(quiet)
 	if err != nil {
 		return nil, err
 	}
-	standard, err := scenario.Standard(s.Cases()[0].Experiment, s.Topic.Partitions)
-	o.Standard = true
+	standard, err := scenario.Standard(s.Cases()[0].Experiment, s.Topic.Partitions, o.SelectsAll())
+	o.Standard = !o.SelectsAll()
 	return file.WithStrategies(standard), err
 }
 
@@ -178,7 +182,7 @@ func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *traffic.Traff
 	}
 	s.Workload.Warmup = units.Duration(e.Warmup)
 	s.Workload.Peak = units.Duration(e.Peak)
-	if o.Strategies != nil { // A strategy that --strategy names has its defaults, as in any scenario.
+	if !o.startsFromStandard() { // A strategy that --strategy names has its defaults, as in any scenario.
 		return s, e.Traffic, nil
 	}
 
@@ -187,8 +191,8 @@ func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *traffic.Traff
 	if err != nil {
 		return nil, nil, err
 	}
-	s.Strategies, err = scenario.Standard(plain[0].Cases()[0].Experiment, o.Partitions)
-	o.Standard = !slices.ContainsFunc(o.Set, func(set string) bool { return strings.HasPrefix(set, "strategies=") })
+	s.Strategies, err = scenario.Standard(plain[0].Cases()[0].Experiment, o.Partitions, o.SelectsAll())
+	o.Standard = !o.SelectsAll() && !slices.ContainsFunc(o.Set, func(set string) bool { return strings.HasPrefix(set, "strategies=") })
 	return s, e.Traffic, err
 }
 

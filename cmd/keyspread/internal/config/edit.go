@@ -144,20 +144,11 @@ func (d *Document) Choices(path, name string) (items []*Node) {
 	return items
 }
 
-// Select keeps only the named options in a top-level list of choices, in the order of names.
-// Options that are not in the list are added with default parameters.
-func (d *Document) Select(path string, names []string, origin string) {
-	list := &Node{Kind: List, Origin: origin}
-	before, exact := d.find(path)
-	if exact && before.Kind == List {
-		list = &Node{Kind: List, Line: before.Line, Column: before.Column, Origin: before.Origin}
-	}
-	for _, name := range names {
-		items := d.Choices(path, name)
-		if items == nil {
-			items = []*Node{{Kind: String, Text: name, Origin: origin}}
-		}
-		list.Items = append(list.Items, items...)
+// Select replaces the items of a top-level list. An error about the list keeps its place in the file, if it has one.
+func (d *Document) Select(path string, items []*Node, origin string) {
+	list := &Node{Kind: List, Origin: origin, Items: items}
+	if before, exact := d.find(path); exact && before.Kind == List {
+		list.Line, list.Column, list.Origin = before.Line, before.Column, before.Origin
 	}
 	d.Put(path, list)
 }

@@ -98,7 +98,11 @@ func (s *Scenario) checkAsserts(o Options, swept bool) *finding.FieldError {
 		l, _ := parseLimit(string(text)) // The decoder has checked the syntax.
 		name, _, _ := strings.Cut(l.Strategy, "(")
 		_, listed := labels[name]
-		switch label, known := labels[l.Strategy]; {
+		label, known := labels[l.Strategy]
+		if label == "" && o.replaces(name) { // A limit must not pass for another strategy than it names.
+			listed, known = false, false
+		}
+		switch {
 		case known || l.Strategy == "":
 			l.label = label
 		case swept && listed:

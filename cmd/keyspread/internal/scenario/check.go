@@ -23,7 +23,7 @@ func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 	var errs config.Errors
 	for _, check := range []func() *finding.FieldError{
 		s.checkNames, s.checkConsumerChanges, s.checkExperiments, s.checkListedKeys,
-		func() *finding.FieldError { return s.checkStrategies(swept) },
+		func() *finding.FieldError { return s.checkStrategies(swept || o.Strategies != nil) },
 		func() *finding.FieldError { return s.checkAsserts(o, swept) },
 	} {
 		if problem := check(); problem != nil {
@@ -56,7 +56,7 @@ func (s *Scenario) checkExperiments() *finding.FieldError {
 
 const addTenants = "add workload.tenants: {count: 200}"
 
-func (s *Scenario) checkStrategies(swept bool) *finding.FieldError {
+func (s *Scenario) checkStrategies(mayRepeat bool) *finding.FieldError {
 	if s.NoisyTenants != nil && !s.traffic.HasTenants() {
 		return finding.Invalid("noisyTenants", addTenants, "the workload has no tenants")
 	}
@@ -83,7 +83,7 @@ func (s *Scenario) checkStrategies(swept bool) *finding.FieldError {
 			}
 		}
 		for _, other := range s.Strategies[:i] {
-			if other.Equal(spec) && !swept {
+			if other.Equal(spec) && !mayRepeat {
 				return finding.Invalid(path, "remove one", "%s is listed twice", spec.Label())
 			}
 		}

@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -175,6 +174,9 @@ func (s *Scenario) resolve(d *config.Document, o Options, swept bool) error {
 	if err := s.check(d, o, swept); err != nil {
 		return err
 	}
+	if o.Strategies != nil { // The name salted selects all that a file lists, which may include salted-chosen.
+		s.Strategies = distinct(s.Strategies)
+	}
 	var variants []Variant
 	for _, spec := range s.Strategies {
 		variants = append(variants, Variant{Spec: spec})
@@ -204,49 +206,6 @@ func (o Options) selectKey(d *config.Document) (err error) {
 		err = d.Set("workload.order", strconv.Quote(o.Order), "--ordered-by")
 	}
 	return err
-}
-
-// AllStrategies selects every strategy. Those for tenants and consumers are included only if the
-// scenario lists them.
-const AllStrategies = "all"
-
-const strategyFlag = "--strategy"
-
-// selectStrategies checks, expands and applies [Options.Strategies].
-func (o Options) selectStrategies(d *config.Document) error {
-	known := registry.Names()
-	var names []string
-	for _, name := range o.Strategies {
-		// These rows of a plan are plain hashing, and differ only in the sizes of the topic and the group.
-		if c := plan.Choice(name); c != plan.Today && c != plan.Consumers && c != plan.Partitions {
-			names = append(names, name)
-		} else if hashing := strategy.Name(&strategy.KeyHash{}); !slices.Contains(slices.Concat(names, o.Strategies), hashing) {
-			names = append(names, hashing)
-		}
-	}
-	if slices.Equal(names, []string{AllStrategies}) {
-		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool {
-			return !routesKeys(name) && d.Choices("strategies", name) == nil
-		})
-	}
-	for i, name := range names {
-		problem := func(text, fix string) error {
-			return &config.Error{Name: strategyFlag + " " + strings.Join(names, ","), Problem: text, Fix: fix}
-		}
-		if name == AllStrategies {
-			return problem("all cannot be combined with other names", "use --strategy "+AllStrategies)
-		}
-		if !slices.Contains(known, name) {
-			return problem("unknown strategy "+config.Quote(name), config.Suggest(name, append(known, AllStrategies)))
-		}
-		if slices.Contains(names[:i], name) {
-			return problem(name+" is listed twice", "remove one")
-		}
-	}
-	if names != nil {
-		d.Select("strategies", names, strategyFlag)
-	}
-	return nil
 }
 
 func (s *Scenario) setDefaults() {

@@ -77,6 +77,16 @@ func (s Spec) Equal(other Spec) bool {
 	return s.Name == other.Name && bytes.Equal(s.Parameters(), other.Parameters())
 }
 
+// distinct returns a list without the strategies that equal an earlier one.
+func distinct(list []Spec) (result []Spec) {
+	for _, spec := range list {
+		if !slices.ContainsFunc(result, spec.Equal) {
+			result = append(result, spec)
+		}
+	}
+	return result
+}
+
 // Label returns the name and the non-default parameters, such as "salted(above=500/s, salts=16)".
 // The parameters in include are shown even if they have their default value.
 func (s Spec) Label(include ...string) string {

@@ -16,8 +16,9 @@ import (
 const standardRows = 6
 
 // Standard returns the strategies that are compared if the user names none. Those are hashing, the strategies for hot keys
-// if a key is hot on any of the counts, and the protections if the traffic has tenants. The errors are those of [bench.Run].
-func Standard(e *bench.Experiment, counts []int) (list []Spec, err error) {
+// if a key is hot on any of the counts, and the protections if the traffic has tenants. If all is set, the list has no limit,
+// and also every form of each strategy that only places keys. The errors are those of [bench.Run].
+func Standard(e *bench.Experiment, counts []int, all bool) (list []Spec, err error) {
 	largest := *e
 	largest.Topic.Partitions = slices.Max(counts)
 	largest.Strategies = nil
@@ -46,10 +47,31 @@ func Standard(e *bench.Experiment, counts []int) (list []Spec, err error) {
 	if t.Bucket() > 0 { // A listed key would never come back.
 		strategies = slices.DeleteFunc(strategies, strategy.MakesList)
 	}
-	for _, s := range strategies[:min(len(strategies), standardRows)] {
+	if all {
+		strategies = append(placingKeys(), strategies...)
+	} else {
+		strategies = strategies[:min(len(strategies), standardRows)]
+	}
+	for _, s := range strategies {
 		list = append(list, SpecOf(s))
 	}
-	return list, nil
+	return distinct(list), nil
+}
+
+// placingKeys returns every form of each strategy that only places keys. It may repeat a form.
+func placingKeys() []strategy.Strategy {
+	list := strategy.ForHotKeys()
+	for _, kind := range strategy.Kinds() {
+		// The usual comparison may state a size that is the default, and would then have the same row twice.
+		isUsual := slices.ContainsFunc(list, func(s strategy.Strategy) bool { return strategy.Name(s) == kind.Name })
+		if routesKeys(kind.Name) && !isUsual {
+			list = append(list, kind.Default)
+		}
+	}
+	for _, form := range strategy.Forms() {
+		list = append(list, form.Default)
+	}
+	return list
 }
 
 // WithStrategies returns a file that lists the given strategies in place of its own.

@@ -26,7 +26,7 @@ func List() (*reports.Document, error) {
 		}
 		scenarios = append(scenarios, entry{Name: name, Text: file.Question()})
 	}
-	for _, s := range scenario.Strategies() {
+	for _, s := range scenario.Selectable() {
 		strategies = append(strategies, entry{Name: s.Name, Text: s.Help})
 	}
 	return listView(scenarios, strategies), nil

@@ -256,7 +256,7 @@ func TestList(t *testing.T) {
 	d, err := List()
 	assert.NilError(t, err)
 	assert.Equal(t, len(d.Tables[0].Rows), len(scenario.Examples()))
-	assert.Equal(t, len(d.Tables[1].Rows), len(scenario.Strategies()))
+	assert.Equal(t, len(d.Tables[1].Rows), len(scenario.Selectable()))
 	csv := cmdtest.Encode(t, reports.CSV, d)
 	for _, want := range []string{"kind,name,about\n", "\nscenario,quiet-baseline,Is plain", "\nstrategy,quota,Limits"} {
 		assert.Check(t, strings.Contains(csv, want), csv)
