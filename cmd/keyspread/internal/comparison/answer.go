@@ -40,8 +40,14 @@ func (v *View) AddAnswer() (title string) {
 	if v.Grows {
 		title = v.addGrowthAnswer()
 	}
+	if rows := where(v.Results, needsOtherClient); len(rows) > 0 {
+		v.Summarize("The client %s cannot run %s. Its row shows what Java or franz-go producers would gain.",
+			rows[0].UnableClient, rows[0].Kind)
+	}
 	return title
 }
+
+func needsOtherClient(r *scenario.Row) bool { return r.UnableClient != "" }
 
 func (v *View) addLoadAnswer() (title string) {
 	today := v.Today()
@@ -78,8 +84,8 @@ func (v *View) addVerdict(rows []*scenario.Row) (main string) {
 	return main
 }
 
-// holds reports whether a row is within the limit, and can be expected to stay there.
-func holds(r *scenario.Row) bool { return r.WithinLimit() && !r.Hindsight }
+// holds reports whether a row is within the limit with today's client, and can be expected to stay there.
+func holds(r *scenario.Row) bool { return r.WithinLimit() && !r.Hindsight && !needsOtherClient(r) }
 
 func all(rows []*scenario.Row, meets func(*scenario.Row) bool) bool {
 	return len(where(rows, meets)) == len(rows)
@@ -176,6 +182,7 @@ func (v View) verdict(rows, named []*scenario.Row) string {
 	without.Add(slices.ContainsFunc(low, func(r *scenario.Row) bool { return r.Hindsight }), "hindsight")
 	without.Add(slices.ContainsFunc(low, func(r *scenario.Row) bool { return r.HoldsBack() > 0 }), "holding back records")
 	without.Add(slices.ContainsFunc(low, func(r *scenario.Row) bool { return r.Livelock }), "evictions")
+	without.Add(len(named) == 0 && slices.ContainsFunc(low, needsOtherClient), "another client") // A later line explains.
 	scope := words.Join(" without ", theLimit, strings.Join(without, " or "))
 	if len(named) > 0 {
 		scope += v.on(named[0])

@@ -75,6 +75,8 @@ type Row struct {
 	Today bool `json:"today,omitempty"`
 	// Hindsight is set if the strategy has made its list from this very traffic, although the hot keys change.
 	Hindsight bool `json:"hindsight,omitempty"`
+	// UnableClient is the client of the producers, if that cannot run the strategy. The row then shows what another would gain.
+	UnableClient string `json:"unableClient,omitempty"`
 	// Untimed is set by [Outcome.Assume].
 	Untimed bool `json:"-"`
 	// Reordered takes the place of Result.ReorderedShare in JSON, so that an unknown share is null.
@@ -97,7 +99,11 @@ func (c Case) Row(result *bench.Result) *Row {
 	r := c.Variant.Row(result)
 	r.Producers = max(1, c.Traffic.Producers)
 	r.Kafka = c.Kafka
-	r.UsualRefresh = c.Topic.WithDefaults().Client.Library().MetadataAge
+	client := c.Topic.WithDefaults().Client
+	r.UsualRefresh = client.Library().MetadataAge
+	if !runsOn(client, c.Value) {
+		r.UnableClient = client.Name
+	}
 	for _, s := range c.scenarioSweep {
 		setting := shortPath(s.Path) + "=" + s.Value
 		r.Title += ", " + setting

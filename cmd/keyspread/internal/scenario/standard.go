@@ -35,8 +35,9 @@ func Standard(e *bench.Experiment, counts []int, all bool) (list []Spec, err err
 	case hot:
 		strategies = strategy.ForHotKeys()
 	}
-	if hot && !plan.Overflow.RunsOn(e.Topic.WithDefaults().Client, nil) {
-		strategies = slices.DeleteFunc(strategies, func(s strategy.Strategy) bool { return strategy.Name(s) == string(plan.Overflow) })
+	needsOtherClient := func(s strategy.Strategy) bool { return !runsOn(e.Topic.WithDefaults().Client, s) }
+	if slices.ContainsFunc(strategies, needsOtherClient) {
+		strategies = slices.DeleteFunc(strategies, needsOtherClient)
 		if !hasTenants { // The free row shows that most of the gain is in the first few salts.
 			strategies = slices.Insert(strategies, 1, strategy.Strategy(&strategy.Salted{Salts: 4}))
 		}
@@ -72,6 +73,13 @@ func placingKeys() []strategy.Strategy {
 		list = append(list, form.Default)
 	}
 	return list
+}
+
+// runsOn reports whether producers with a client can run a strategy, by the planner's rule. Only overflow needs more of a
+// client than a simulation of that client shows.
+func runsOn(client *partition.Client, s strategy.Strategy) bool {
+	_, overflows := s.(*strategy.Overflow)
+	return !overflows || plan.Overflow.RunsOn(client, nil)
 }
 
 // WithStrategies returns a file that lists the given strategies in place of its own.
