@@ -8,7 +8,7 @@ const NullKey = -1
 //
 // A stream is divided into time slices, and each slice into batches. The pair (Slice, First+i)
 // identifies record i. Routers pass this pair to [Draw], so results do not depend on batch
-// boundaries.
+// boundaries. First must therefore advance within a slice, or later records repeat the random choices of earlier ones.
 type Batch struct {
 	Slice  int64   // index of the time slice
 	First  int     // index of the first record within the time slice

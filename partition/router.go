@@ -45,6 +45,12 @@ type KeyRouter interface {
 
 	// RouteKey routes a single-record batch using key instead of b.Key. A nil key is the null key.
 	// It returns -1 if the client rejects the key.
+	//
+	// b.First must advance from one record to the next, because a router draws its random numbers from that index. With a
+	// new Batch for each record, a salted key would always get the same salt, and so stay on one partition.
+	//
+	// This call is for a simulation, or for a router that wraps another. A producer should call deploy.NewClient with a
+	// saved plan, or append the salt itself with salting.Codec.Append.
 	RouteKey(key []byte, b *Batch) int32
 }
 

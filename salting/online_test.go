@@ -168,3 +168,20 @@ func TestDetectedKeysKeepTheirRecord(t *testing.T) {
 	r.(partition.KeyRouter).RouteKey([]byte("other"), batch(7))
 	assert.DeepEqual(t, s.last.Entity, []int32{7})
 }
+
+// The documentation of RouteKey says that First must advance, and what happens otherwise.
+func TestRouteKeyDrawsTheSaltFromFirst(t *testing.T) {
+	const records, salts = 10_000, 4
+	busiest := func(step int) int {
+		s := salting.Salted{Salts: salts, Place: salting.Chosen, Detect: hotkeys.Threshold{Share: 0.2, Window: second}}
+		r := build(t, s.Builder(plain(t, "java")), users(t, 1), 12).(partition.KeyRouter)
+		var counts [12]int
+		for i := range records {
+			b := &partition.Batch{First: step * i, Time: []int64{int64(i)}, Key: []int32{0}}
+			counts[r.RouteKey([]byte("hot"), b)]++
+		}
+		return slices.Max(counts[:])
+	}
+	assert.Check(t, busiest(1) < 1.05*records/salts, busiest(1))
+	assert.Check(t, busiest(0) >= records-hotkeys.MinRecords, busiest(0))
+}

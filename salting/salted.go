@@ -11,6 +11,11 @@ import (
 
 // Salted spreads each hot key over several keys, such as user-8831#0 to user-8831#7. Order is
 // preserved only among records with the same salt.
+//
+// Its router is made for a simulation, and draws a random salt from the index of a record. So whoever calls its RouteKey
+// must advance [partition.Batch.First], or a hot key always gets the same salt. A producer should call deploy.NewClient with
+// a saved plan instead. To find hot keys by itself, it can call [hotkeys.Detector.Hot] and [Codec.Append], as in the
+// example of [Codec.Append].
 type Salted struct {
 	// Hot provides the keys to salt. Set either Hot or Detect.
 	Hot hotkeys.Source
