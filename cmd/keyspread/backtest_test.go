@@ -109,8 +109,9 @@ func (c backtestCase) checkNamedRows() {
 	screen, err := exec.CommandContext(c.Context(), "keyspread", "simulate", c.firstFile, "-p", n, "--consumer-rate", rate).Output()
 	assert.NilError(c, err)
 	answer, _, _ := strings.Cut(string(screen), "\n\n")
+	named := regexp.MustCompile(`Within the limit[^.]*`).FindString(answer) // Other sentences name rows that do badly.
 	check := func(row string, routing func() *planFile) {
-		if regexp.MustCompile(row).MatchString(answer) {
+		if regexp.MustCompile(row).MatchString(named) {
 			busiest, _ := routing().measure(c.second, 1, c.weight)
 			c.Logf("%s reaches %.1f%% later", row, 100*busiest/c.consumerRate())
 			assert.Check(c, busiest <= c.consumerRate(), answer)
