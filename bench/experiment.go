@@ -53,7 +53,10 @@ type Experiment struct {
 	// [traffic.Traffic.ShortestPeak], so that a simulation sees the same peak as a plan. For a trace that is scaled to a rate, it
 	// is in the time of the trace; see [Result.WindowSeconds].
 	Peak time.Duration
-	Seed uint64 // determines all random choices
+	// SplitPeriod, if it is above 0, limits to the start of the run the records that show which keys are split and moved. A
+	// router that decides at run time splits further keys by chance, so runs of different lengths agree only in such a period.
+	SplitPeriod time.Duration
+	Seed        uint64 // determines all random choices
 
 	consumersToday int                     // Group.Consumers, or one for each of today's partitions; set by withDefaults
 	recording      func() *keyload.Traffic // caches readRecording; set by withDefaults
@@ -143,6 +146,9 @@ func (e *Experiment) Validate() error {
 	}
 	if e.Peak < 0 {
 		return finding.Invalid("Peak", "use a value such as 1m", "%s is negative", units.Duration(e.Peak))
+	}
+	if e.SplitPeriod < 0 {
+		return finding.Invalid("SplitPeriod", "use a value such as 1m", "%s is negative", units.Duration(e.SplitPeriod))
 	}
 	if run := e.Traffic.Length(); e.Warmup >= run {
 		return finding.Invalid("Warmup", "use a shorter warm-up", "%s is not shorter than the run, %s",

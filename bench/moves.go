@@ -69,6 +69,10 @@ func (k *keyTracker) enterPhase() {
 
 // add observes records that were routed during a phase.
 func (k *keyTracker) add(p *phase, b *partition.Batch, slots []int32) {
+	if period := k.trial.spec.SplitPeriod; period > 0 {
+		n, _ := slices.BinarySearch(b.Time, int64(period))
+		b, slots = new(b.Part(0, n)), slots[:n]
+	}
 	k.records += int64(b.Len())
 	k.addKeys(p, b.Key, slots)
 	if k.entities == nil {

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"sync"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
@@ -338,14 +340,22 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 		}
 	}
 	summary := naming.Summarise(balances)
-	m := &medians{stream: st.under(sample[summary.Nearest[0]]), namings: len(sample)}
+	m, typical := &medians{namings: len(sample)}, summary.Nearest[0]
 	if len(t.producers.phases) == 1 {
 		m.imbalance = &summary.Imbalance.Median
 		m.cost = new(st.today().WithBacklog(naming.MeanCost(costs)))
 	}
 	if splits != nil {
 		m.split = new(stat.Mean(splits, nil))
+		// A router that holds a budget has the same utilisation under all names, so that alone would leave the choice to chance.
+		for i, b := range balances {
+			asBusy := scalar.EqualWithinRel(b.Utilisation, summary.Utilisation.Median, runNoise-1)
+			if asBusy && math.Abs(splits[i]-*m.split) < math.Abs(splits[typical]-*m.split) {
+				typical = i
+			}
+		}
 	}
+	m.stream = st.under(sample[typical])
 	return m, nil
 }
 

@@ -124,7 +124,7 @@ func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, producers, c
 
 // knownMisses has the workloads whose overflow plan misses its stated utilisation, and the further tolerance that each
 // needs. README.md reports them. They must still keep the limit.
-var knownMisses = map[string]float64{"w7": 0.06, "w34": 0.05}
+var knownMisses = map[string]float64{"w7": 0.05}
 
 // checkPromises tests a recommendation on the sample that it was made for.
 func (g *generator) checkPromises(t *testing.T, a *plan.Advice, s *traffic.Traffic) {
@@ -141,7 +141,7 @@ func (g *generator) checkPromises(t *testing.T, a *plan.Advice, s *traffic.Traff
 		asPlanned = g.utilisation(t, a.Routing, 5, p.Consumers, s)
 	}
 	// The planner divides the bytes of a salted key exactly, but a partitioner divides its records.
-	if alone > min(limit, p.Utilisation+0.03) || !scalar.EqualWithinAbs(asPlanned, p.Utilisation, 0.03+miss) {
+	if alone > min(limit, p.Utilisation+0.03+miss) || !scalar.EqualWithinAbs(asPlanned, p.Utilisation, 0.03+miss) {
 		t.Errorf("%s: the deployed plan has a utilisation of %.3f, and %.3f with one producer; promised %.3f",
 			p.Choice, asPlanned, alone, p.Utilisation)
 	}

@@ -182,12 +182,12 @@ func (p *planner) experimentFor(a allocation, seed uint64) *bench.Experiment {
 	if a.overflow != nil {
 		return p.comparison(a, seed)
 	}
-	t, rate := p.AtPeak(), p.demand.recordRate()
+	t := p.AtPeak()
 	if p.Partial { // The table still has the keys that are left out. A copy with fewer records cannot fail.
 		t, _ = p.During(p.worstWindow(a))
 	}
 	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
-	t.Duration = time.Duration(math.Ceil(min(p.demand.shortened(records)/rate*1e9, float64(keyload.LongestRun))))
+	t.Duration = p.demand.timeFor(records)
 	e := p.experiment(p.forSimulation(a), t, seed)
 	e.Warmup = t.Duration / keyload.WarmupOneIn
 	return e
@@ -200,9 +200,16 @@ func (p *planner) comparison(a allocation, seed uint64) *bench.Experiment {
 	t := p.Compared(a.partitions, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
 	t.Order = ""                   // All rows of a plan judge the order of the key.
 	a.named, a.deployed = nil, nil // The router lists no key.
+	period := t.Duration
+	t.Duration = max(period, p.demand.timeFor(minSimulatedRecords)) // A plan promises its latency, which takes more records.
 	e := p.experiment(a, t, seed)
-	e.Warmup = t.Duration / keyload.WarmupOneIn
+	e.Warmup, e.SplitPeriod = t.Duration/keyload.WarmupOneIn, period
 	return e
+}
+
+// timeFor returns the length of a simulation with so many records, or with MaxSimulatedRecords if those are fewer.
+func (d *Demand) timeFor(records float64) time.Duration {
+	return time.Duration(math.Ceil(min(d.shortened(records)/d.recordRate()*1e9, float64(keyload.LongestRun))))
 }
 
 // shortened applies MaxSimulatedRecords to the records that a simulation would have.

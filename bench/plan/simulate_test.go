@@ -65,7 +65,7 @@ func TestLengthOfASimulation(t *testing.T) {
 		{1000, keyHash(4), 200, 20},
 		{1000, keyHash(100), 500, 50},
 		{1000, keyHash(300), 1000, 100},
-		{2000, overflow, 60, 6},
+		{2000, overflow, 100, 10},
 		{10_000, overflow, 40, 4},
 		{1e6, overflow, 0.4, 0.04},
 	} {
@@ -74,6 +74,7 @@ func TestLengthOfASimulation(t *testing.T) {
 			[]float64{c.rate, c.seconds, c.seconds, c.warmup}, rounding)
 		if s, diverts := e.Strategies[0].(*strategy.Overflow); diverts { // A short run leaves the decay time to the strategy.
 			assert.Equal(t, s.Decay == 0, c.seconds < 50)
+			assert.DeepEqual(t, e.SplitPeriod.Seconds(), min(60, c.seconds), rounding)
 		}
 	}
 	assert.Equal(t, experimentOf(t, withRates(t, Demand{}, traffic.MinRate), keyHash(300)).Traffic.Duration,

@@ -50,6 +50,7 @@ func (s *Scenario) experiment(n int) *bench.Experiment {
 		Unkeyed:         s.unkeyed(),
 		Warmup:          time.Duration(s.Workload.Warmup),
 		Peak:            time.Duration(s.Workload.Peak),
+		SplitPeriod:     s.SplitPeriod,
 		Seed:            uint64(s.Seed),
 	}
 	for _, c := range s.Changes {

@@ -37,10 +37,13 @@ type Scenario struct {
 
 	// The remaining fields are resolved when the scenario is read.
 	Variants []Variant `json:"-"`
-	limits   []limit
-	keyedBy  string           // of the trace or profile; see formats.Input
-	topic    partition.Topic  // without the partition count
-	traffic  *traffic.Traffic // with the findings about the scenario
+	// SplitPeriod is as in [bench.Experiment]. Only the scenario of a saved plan has one, which the caller sets.
+	SplitPeriod time.Duration `json:"-"`
+
+	limits  []limit
+	keyedBy string           // of the trace or profile; see formats.Input
+	topic   partition.Topic  // without the partition count
+	traffic *traffic.Traffic // with the findings about the scenario
 }
 
 // Findings about a scenario file.

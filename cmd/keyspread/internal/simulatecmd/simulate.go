@@ -99,7 +99,13 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 		o.keepNames = true
 	}
 	s.Question = fmt.Sprintf("How does the plan (%s) run?", advice.Plans[0].Choice)
-	return o.Expand(s, e.Traffic, o.Options, o.Sweeps)
+	scenarios, err := o.Expand(s, e.Traffic, o.Options, o.Sweeps)
+	if err == nil && o.Set == nil && o.Sweeps == nil { // An override can add a hot key after that period.
+		for _, s := range scenarios {
+			s.SplitPeriod = e.SplitPeriod
+		}
+	}
+	return scenarios, err
 }
 
 // Run loads the scenarios and simulates them. The redactor applies to the swept values in the labels.
