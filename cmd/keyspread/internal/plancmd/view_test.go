@@ -251,6 +251,7 @@ func TestChangeForTheSteps(t *testing.T) {
 	assert.Check(t, is.Regexp("producers. Above 600/s, [^/]*$", v.changeTo(v.best).OverflowLimits))
 	threaded := &plan.Proposal{Choice: plan.Overflow, Partitions: 6, Consumers: 7, Threads: 4}
 	assert.Check(t, is.Regexp("^Above 2,400/s .* 600/s of one key", v.floodLimit(threaded)))
+	assert.Check(t, v.floodLimit(&plan.Proposal{Choice: plan.Overflow, Partitions: 12}) == "")
 	uneven := &plan.Proposal{Choice: plan.Overflow, Partitions: 12, Consumers: 8}
 	assert.Check(t, is.Regexp("^Above 600/s, .* that has 2 partitions", v.floodLimit(uneven)))
 	v = pageOf(t, "fine").view()

@@ -61,7 +61,7 @@ func (v planView) fleetLimit() string {
 
 // floodLimit says from which rate the overflow router of a plan spreads an overload. The result is empty for other plans.
 func (v planView) floodLimit(p *plan.Proposal) string {
-	if p.Remedy() != plan.Overflow {
+	if p.Remedy() != plan.Overflow || p.Consumers == 0 { // A remedy without a size has no group.
 		return ""
 	}
 	// The router levels the partitions, and not the consumers. So of 8 consumers on 12 partitions, those with 2 are
