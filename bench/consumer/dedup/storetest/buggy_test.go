@@ -21,11 +21,13 @@ type buggyStore struct {
 	fails  string
 	open   func(reference *dedup.Reference, lifetimes dedup.Lifetimes) dedup.Store
 	reopen func(store dedup.Store) dedup.Store
+
+	ownClock bool
 }
 
 func (w buggyStore) subject() storetest.Subject {
 	subject := storetest.Subject{
-		Rounds: 40,
+		Rounds: 40, OwnClock: w.ownClock,
 		Open: func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store {
 			return w.open(open(t, lifetimes), lifetimes)
 		},
@@ -231,6 +233,10 @@ var buggyStores = []buggyStore{
 			return record, exists, err
 		}
 	}),
+	{
+		name: "an own clock without Claim.Lease", fails: "ReleaseFrees", ownClock: true,
+		open: func(reference *dedup.Reference, _ dedup.Lifetimes) dedup.Store { return reference },
+	},
 	withLifetimeBug("the lease lasts as long as the ttl", "LeaseAndTTLApart StrictExpiry Takeover",
 		func(l *dedup.Lifetimes) {
 			if l.TTL > 0 {

@@ -87,6 +87,9 @@ func (o *ownClock) now() dedup.Time {
 func (o *ownClock) Claim(ctx context.Context, key dedup.Key, _ dedup.Time) (dedup.Claim, error) {
 	claim, err := o.store.Claim(ctx, key, o.now())
 	claim.Result, claim.TookOver = nil, false
+	if claim.Outcome == dedup.Claimed {
+		claim.Lease = o.store.Lifetimes().Lease
+	}
 	return claim, err
 }
 

@@ -76,6 +76,10 @@ func (t *trial) claim(key string) dedup.Claim {
 	if claim.Token == 0 {
 		t.Fatalf("claim %q: %s with token 0", abbreviate(key), claim.Outcome)
 	}
+	if t.subject.OwnClock && claim.Outcome == dedup.Claimed && claim.Lease <= 0 {
+		t.Fatalf("claim %q: a store with its own clock must set Claim.Lease, or a guard can take every claim for late",
+			abbreviate(key))
+	}
 	return claim
 }
 
