@@ -58,20 +58,23 @@ func withoutServers(t *testing.T) (env []string) {
 func TestBenchmarkEqualEntries(t *testing.T) {
 	testmode.SkipUnlessLong(t)
 	results := benchResults(t, nil, "Dedup", "100x")
-	assert.Equal(t, len(results), 7*4, "seven stores have four cases each")
+	assert.Equal(t, len(results), 8*4+5+1, "eight stores have four cases each, five have batches, and one has a hot key")
 	for name, result := range results {
 		assert.Equal(t, metric(t, result, "entries"), 10_000.0, name)
 	}
 	// A read of either durable store allocates, so the hot tier has answered these redeliveries.
-	for _, store := range []string{"two-tier-bbolt", "two-tier-postgres"} {
+	for _, store := range []string{"two-tier-memory-bbolt", "two-tier-memory-postgres"} {
 		assert.Equal(t, metric(t, results["Dedup/store="+store+"/claims=redelivered"], "allocs/op"), 0.0, store)
 	}
+	// A miss in Redis would add the allocations of Postgres.
+	assert.Check(t, metric(t, results["Dedup/store=two-tier-redis-postgres/claims=redelivered"], "allocs/op") <
+		metric(t, results["Dedup/store=postgres/claims=redelivered"], "allocs/op"))
 }
 
 func TestBenchmarkWithoutServers(t *testing.T) {
 	env := withoutServers(t)
-	results := benchResults(t, env, "Dedup/store=(memory|redis|postgres|two-tier-postgres)|Filter/store=postgres", "1x")
-	assert.Equal(t, len(results), 4)
+	results := benchResults(t, env, "Dedup/store=(memory|redis|postgres|two-tier-.*-postgres)|Filter/store=postgres", "1x")
+	assert.Equal(t, len(results), 6)
 	for _, result := range results {
 		assert.Equal(t, result.GetConfig("missing-redis"), `Redis is not installed, so it was not measured. `+
 			`Install it with "sudo apt-get install redis-server" (Debian/Ubuntu) or "brew install redis" (macOS).`)
@@ -81,6 +84,10 @@ func TestBenchmarkWithoutServers(t *testing.T) {
 	out, err := runSelf(env, "-test.bench=Dedup/store=memory", "-test.benchtime=1x")
 	assert.NilError(t, err, out)
 	assert.Check(t, !strings.Contains(out, "missing-"), "a store that was not selected is reported:\n%s", out)
+
+	out, err = runSelf(env, "-test.bench=Dedup/store=two-tier-redis", "-test.benchtime=1x")
+	assert.NilError(t, err, out)
+	assert.Equal(t, strings.Count(out, "missing-"), 2, "the row needs both servers:\n%s", out)
 }
 
 func TestBenchmarkWithBrokenServer(t *testing.T) {
@@ -91,7 +98,7 @@ func TestBenchmarkWithBrokenServer(t *testing.T) {
 	assert.Check(t, err != nil)
 	assert.Check(t, cmp.Contains(out, "redis-server exited during startup"))
 
-	assert.Equal(t, len(benchResults(t, env, "Dedup/store=memory", "1x")), 4)
+	assert.Equal(t, len(benchResults(t, env, "Dedup/store=memory", "1x")), 6)
 }
 
 func TestBenchmarkSyncsBbolt(t *testing.T) {

@@ -1,9 +1,8 @@
 package dedup_test
 
 import (
-	"context"
-	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -12,41 +11,43 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/internal/benchkeys"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
 	"github.com/keyspread/keyspread/bench/servertest"
 )
 
-// BenchmarkDedup times the claims of every store, with the same 10,000 entries and the same keys.
+// BenchmarkDedup times whole records and single claims in every store, with the same 10,000 entries and the same keys.
 // [storetest.Benchmark] describes the cases, the concurrency, and how new keys make a store grow.
 //
-// bbolt, Redis and Postgres all sync a claim to the disk of the temporary directory before they answer. If that
+// bbolt, Redis and Postgres all sync a write to the disk of the temporary directory before they answer. If that
 // directory is in memory, set TMPDIR. Redis is often run without that guarantee, so redis-no-fsync is a server without
 // persistence. The servers share the machine and listen on a Unix socket, so add the round trip of your network.
 // Every store fits in memory, and no read waits for the disk.
 //
-// A two-tier store is the table in memory in front of a durable store, with [dedup.ClaimsDurable], which makes a claim
-// as safe as in the durable store alone. The hot tier answers every redelivery here. [BenchmarkFilter] times
+// A name such as two-tier-redis-postgres is Redis in front of Postgres. Two tiers use [dedup.ClaimsDurable], which makes
+// a claim as safe as in the durable store alone. The hot tier answers every redelivery here. [BenchmarkFilter] times
 // [dedup.ClaimsHot], and redeliveries that the hot tier has forgotten.
 func BenchmarkDedup(b *testing.B) {
 	runStores(b, storetest.Benchmark, []benchStore{
 		{"memory", nil, memorySubject()},
 		{"bbolt", nil, bboltSubject()},
-		{"redis", redisServer, redisSubject("--appendonly", "yes", "--appendfsync", "always")},
-		{"redis-no-fsync", redisServer, redisSubject()},
-		{"postgres", postgresServer, postgresSubject()},
-		{"two-tier-bbolt", nil, twoTierSubject(bboltSubject())},
-		{"two-tier-postgres", postgresServer, twoTierSubject(postgresSubject())},
+		{"redis", needs{redisServer}, redisSubject("--appendonly", "yes", "--appendfsync", "always")},
+		{"redis-no-fsync", needs{redisServer}, redisSubject()},
+		{"postgres", needs{postgresServer}, postgresSubject()},
+		{"two-tier-memory-bbolt", nil, twoTierSubject(bboltSubject())},
+		{"two-tier-memory-postgres", needs{postgresServer}, twoTierSubject(postgresSubject())},
+		{"two-tier-redis-postgres", needs{redisServer, postgresServer}, mailerSubject()},
 	})
 }
 
 type benchStore struct {
 	name    string
-	server  *benchServer // nil if the store needs only Go
+	servers needs // nil if the store needs only Go
 	subject storetest.Subject
 }
+
+type needs []*benchServer
 
 type benchServer struct {
 	name, program    string
@@ -59,14 +60,15 @@ var (
 	postgresServer = &benchServer{name: "Postgres", program: "postgres", debian: "postgresql", homebrew: "postgresql@17"}
 )
 
-// skipMissing prints a configuration line of the benchmark format, because go test shows a skip only with -v.
-func (s *benchServer) skipMissing(b *testing.B) {
+func (s *benchServer) installed() bool { return servertest.Installed(s.program) }
+
+// reportMissing prints a configuration line of the benchmark format, because go test shows a skip only with -v.
+func (s *benchServer) reportMissing() {
 	s.reported.Do(func() {
 		fmt.Printf("missing-%s: %s is not installed, so it was not measured. "+
 			"Install it with %q (Debian/Ubuntu) or %q (macOS).\n",
 			strings.ToLower(s.name), s.name, "sudo apt-get install "+s.debian, "brew install "+s.homebrew)
 	})
-	b.SkipNow()
 }
 
 // runStores runs a sub-benchmark for each store that -bench selects. The missing servers come first, because a
@@ -74,11 +76,17 @@ func (s *benchServer) skipMissing(b *testing.B) {
 func runStores(b *testing.B, benchmark func(*testing.B, storetest.Subject), stores []benchStore) {
 	var installed []benchStore
 	for _, s := range stores {
-		if s.server == nil || servertest.Installed(s.server.program) {
+		missing := slices.DeleteFunc(slices.Clone(s.servers), (*benchServer).installed)
+		if len(missing) == 0 {
 			installed = append(installed, s)
-		} else {
-			b.Run("store="+s.name, s.server.skipMissing)
+			continue
 		}
+		b.Run("store="+s.name, func(b *testing.B) {
+			for _, server := range missing {
+				server.reportMissing()
+			}
+			b.SkipNow()
+		})
 	}
 	for _, s := range installed {
 		s.subject.Tick = time.Millisecond // the resolution of the table in memory
@@ -111,7 +119,7 @@ func postgresSubject() storetest.Subject {
 	var pool *pgxpool.Pool
 	open := func(t testing.TB, l dedup.Lifetimes) dedup.Store {
 		var err error
-		// With the default pool, the fill and a high -cpu would wait for connections.
+		// With the default pool, the fill and 16 callers would wait for connections.
 		pool, err = pgxpool.New(t.Context(), servertest.Postgres(t)+" pool_max_conns=32")
 		if err != nil {
 			t.Fatal(err)
@@ -135,51 +143,26 @@ func postgresSubject() storetest.Subject {
 	return storetest.Subject{Open: open, AfterFill: reconnect}
 }
 
-// twoTierSubject adds the hot tier after the fill. The untimed redeliveries then copy every entry to that tier.
+// twoTierSubject adds a hot tier in memory after the fill. The untimed redeliveries then copy every entry to that tier.
 func twoTierSubject(durable storetest.Subject) storetest.Subject {
 	addHotTier := func(t testing.TB, store dedup.Store, l dedup.Lifetimes) dedup.Store {
 		store = durable.AfterFill(t, store, l)
 		options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: l.TTL}
-		return oneByOne{tiers(t, newRounding(t, l), store, options)}
+		return tiers(t, newRounding(t, l), store, options)
 	}
 	return storetest.Subject{Open: durable.Open, AfterFill: addHotTier}
 }
 
-// oneByOne claims a batch as the caller of a two-tier store must, because that store has no call for batches.
-type oneByOne struct{ *dedup.TwoTier }
-
-func (s oneByOne) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) (err error) {
-	for i, key := range keys {
-		if claims[i], err = s.Claim(ctx, key, now); err != nil {
-			return err
-		}
+// mailerSubject has the lifetimes and options of examples/mailer. Redis is only a cache there, so it needs no fsync.
+func mailerSubject() storetest.Subject {
+	durable := postgresSubject()
+	open := func(t testing.TB, _ dedup.Lifetimes) dedup.Store {
+		return durable.Open(t, dedup.Lifetimes{Lease: time.Minute})
 	}
-	return nil
-}
-
-// BenchmarkGuard claims, applies and completes a new message.
-func BenchmarkGuard(b *testing.B) {
-	const lifetime = benchkeys.Entries * time.Millisecond
-	var now dedup.Time
-	table := newRounding(b, dedup.Lifetimes{Lease: lifetime, TTL: lifetime})
-	guard, err := dedup.NewGuard(table, dedup.FailClosed, func() dedup.Time { return now })
-	if err != nil {
-		b.Fatal(err)
+	addRedis := func(t testing.TB, store dedup.Store, l dedup.Lifetimes) dedup.Store {
+		store = durable.AfterFill(t, store, l)
+		cache := redisSubject().Open(t, dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour})
+		return tiers(t, cache.(dedup.Cache), store, dedup.TwoTierOptions{HotTimeout: 100 * time.Millisecond})
 	}
-	key := make(dedup.Key, 36)
-	effect := func(context.Context, dedup.Token) ([]byte, error) { return nil, nil }
-	deliver := func() {
-		now = now.Add(time.Millisecond)
-		binary.LittleEndian.PutUint64(key, uint64(now))
-		if verdict, _, err := guard.Do(context.Background(), key, effect); verdict != dedup.Applied {
-			b.Fatal(verdict, err)
-		}
-	}
-	for range benchkeys.Entries {
-		deliver()
-	}
-	b.ReportAllocs()
-	for b.Loop() {
-		deliver()
-	}
+	return storetest.Subject{Open: open, AfterFill: addRedis, OwnClock: true}
 }

@@ -24,7 +24,7 @@ import (
 func BenchmarkFilter(b *testing.B) {
 	runStores(b, benchmarkFilters, []benchStore{
 		{"bbolt", nil, bboltSubject()},
-		{"postgres", postgresServer, postgresSubject()},
+		{"postgres", needs{postgresServer}, postgresSubject()},
 	})
 }
 

@@ -61,8 +61,11 @@ func (x xsyncStore) Claim(_ context.Context, key dedup.Key, _ dedup.Time) (dedup
 			outcome = dedup.Claimed
 		}
 	}
-	return dedup.Claim{Outcome: outcome}, nil
+	return dedup.Claim{Outcome: outcome, Expires: dedup.MaxTime}, nil
 }
+
+// NeverBlocks spares the map the timer of a guard, as it does the table.
+func (xsyncStore) NeverBlocks() {}
 
 func (x xsyncStore) Complete(_ context.Context, key dedup.Key, _ dedup.Token, _ []byte, _ dedup.Time) error {
 	x.outcomes.Store(string(key), dedup.Done)

@@ -3,6 +3,7 @@ package storetest
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"runtime"
 	"sync/atomic"
@@ -17,38 +18,43 @@ import (
 // larger than that to be measured.
 const minHeapBytes = 256 << 10
 
-// Benchmark times the claims of a store, and fails if an outcome is wrong. It opens one store and
-// completes Subject.Entries keys of 36 bytes, however long that takes. Every store gets the same
-// keys. An untimed redelivery of each key proves that the store has them all, and warms its caches.
-// Benchmark then runs these sub-benchmarks:
+// Benchmark measures how many records a store handles per second, and fails if a verdict or an
+// outcome is wrong. It opens one store and completes Subject.Entries keys of 36 bytes, however long
+// that takes. Every store gets the same keys. An untimed redelivery of each key proves that the store
+// has them all, and warms its caches.
+//
+// In the main sub-benchmarks, one operation is a whole record: [dedup.Guard.Do] claims its key, runs
+// an empty effect and completes the claim. One record in 100 is a redelivery.
+//
+//	callers=1           one record at a time, so ns/op is the time that the store adds to a record
+//	callers=16          16 concurrent callers, whatever the -cpu flag of go test is
+//
+// The other sub-benchmarks explain those figures. There, one operation is only a claim, and -cpu
+// sets the number of callers, so ns/op is the latency of a call only with -cpu 1.
 //
 //	claims=redelivered  redeliveries of all completed keys, equally often and in a random order
-//	claims=hot-key      redeliveries of one key
+//	claims=hot-key      redeliveries of one key, if Subject.OnHeap is set
 //	claims=new          new keys, which are not completed
 //	claims=batch        new keys in batches of 64, if the store is a [dedup.BatchStore]
 //
-// One operation is the claim of one message. A consumer also completes each new message, which is
-// a second write. The -cpu flag of go test sets the number of concurrent consumers, so ns/op is the
-// latency of a call only with -cpu 1.
-//
 // All runs of -count and -cpu share the store. The redeliveries run first, and so see exactly
-// Subject.Entries records. Each new key then advances the time by one Subject.Tick, so that the
-// oldest record expires. A store that has its own clock or needs sweeps grows by one record for each
+// Subject.Entries entries. Each new key then advances the time by one Subject.Tick, so that the
+// oldest entry expires. A store that has its own clock or needs sweeps grows by one entry for each
 // new key, and a fast store grows more than a slow one. With -cpu 1 and a fixed number of operations,
-// such as -benchtime 2000x, all stores receive exactly the same claims.
+// such as -benchtime 2000x, all stores receive exactly the same keys.
 //
-// The results include allocations and three more metrics, which "keyspread dedup size --benchmark"
-// reads:
+// The results include allocations and these metrics. "keyspread dedup size --benchmark" reads those
+// of whole records.
 //
-//	claims/s  the throughput of all consumers together
-//	entries   the number of completed keys at the start
-//	B/entry   the heap size per completed key, only if Subject.OnHeap is set
+//	records/s  the throughput of all callers together; claims/s where nothing is completed
+//	entries    the number of completed keys at the start
+//	B/entry    the heap size per completed key, only if Subject.OnHeap is set
 func Benchmark(b *testing.B, subject Subject) {
 	subject.Tick = cmp.Or(subject.Tick, 1)
 	isDefault := subject.Entries == 0
 	subject.Entries = cmp.Or(subject.Entries, benchkeys.Entries)
-	if subject.Entries < 0 {
-		b.Fatalf("Subject.Entries is %d: must be positive, or 0 for the default", subject.Entries)
+	if subject.Entries < minEntries {
+		b.Fatalf("Subject.Entries is %d: must be at least %d, or 0 for the default", subject.Entries, minEntries)
 	}
 	lifetime := time.Duration(subject.Entries) * subject.Tick
 	if subject.OwnClock {
@@ -58,7 +64,7 @@ func Benchmark(b *testing.B, subject Subject) {
 	before := heapBytes()
 	f := &fixture{
 		store: subject.Open(b, lifetimes), entries: uint64(subject.Entries),
-		epoch: subject.epoch(), tick: dedup.Time(subject.Tick),
+		epoch: subject.epoch(), tick: dedup.Time(subject.Tick), ownClock: subject.OwnClock,
 	}
 	empty := heapBytes() - before
 	if err := benchkeys.Fill(b.Context(), f.store, f.entries, f.time); err != nil {
@@ -82,11 +88,16 @@ func Benchmark(b *testing.B, subject Subject) {
 	}
 
 	shuffled := rand.New(rand.NewPCG(1, 2)).Perm(subject.Entries)
-	b.Run("claims=redelivered", func(b *testing.B) { f.run(b, shuffled, 1) })
-	b.Run("claims=hot-key", func(b *testing.B) { f.run(b, shuffled[:1], 1) })
-	b.Run("claims=new", func(b *testing.B) { f.run(b, nil, 1) })
+	b.Run("claims=redelivered", func(b *testing.B) { f.timeClaims(b, shuffled, 1) })
+	if subject.OnHeap { // A file or a server takes as long for one key as for many.
+		b.Run("claims=hot-key", func(b *testing.B) { f.timeClaims(b, shuffled[:1], 1) })
+	}
+	for _, callers := range []int{1, manyCallers} {
+		b.Run(fmt.Sprint("callers=", callers), func(b *testing.B) { f.timeRecords(b, callers) })
+	}
+	b.Run("claims=new", func(b *testing.B) { f.timeClaims(b, nil, 1) })
 	if _, ok := f.store.(dedup.BatchStore); ok {
-		b.Run("claims=batch", func(b *testing.B) { f.run(b, nil, benchkeys.Batch) })
+		b.Run("claims=batch", func(b *testing.B) { f.timeClaims(b, nil, benchkeys.Batch) })
 	}
 }
 
@@ -94,20 +105,28 @@ func Benchmark(b *testing.B, subject Subject) {
 type fixture struct {
 	store       dedup.Store
 	epoch, tick dedup.Time
-	entries     uint64        // keys with lower numbers are completed
+	ownClock    bool
+	entries     uint64        // the keys of the fill
 	entryBytes  float64       // 0 if not measured
-	issued      atomic.Uint64 // new keys since the fill
+	delivered   uint64        // whole records since the fill
+	issued      atomic.Uint64 // new keys that were only claimed, after those records
 }
 
-func (f *fixture) time(number uint64) dedup.Time { return f.epoch + dedup.Time(number)*f.tick }
+func (f *fixture) time(number uint64) dedup.Time {
+	if f.ownClock {
+		return dedup.Now() // As a hot tier, Redis would drop at once a copy whose expiry is in the past.
+	}
+	return f.epoch + dedup.Time(number)*f.tick
+}
 
-// run claims the completed keys with the numbers in redelivered, or new keys if it is nil.
-func (f *fixture) run(b *testing.B, redelivered []int, batch int) {
+// timeClaims claims the completed keys with the numbers in redelivered, or new keys if it is nil.
+func (f *fixture) timeClaims(b *testing.B, redelivered []int, batch int) {
 	want, counter := dedup.Claimed, &f.issued
 	if redelivered != nil {
 		want = dedup.Done
 		counter = new(atomic.Uint64)
 	}
+	firstNew := f.keysBefore(f.delivered)
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {
 		// A context that can be cancelled would add its own cost to every call.
@@ -121,15 +140,15 @@ func (f *fixture) run(b *testing.B, redelivered []int, batch int) {
 		for now := f.time(f.entries - 1); ; {
 			n := 0
 			for ; n < batch && pb.Next(); n, next = n+1, next+1 {
-				if next == end { // reserve many positions, so that consumers do not contend for the counter
+				if next == end { // reserve many positions, so that callers do not contend for the counter
 					end = counter.Add(benchkeys.Batch)
 					next = end - benchkeys.Batch
 				}
 				if redelivered != nil {
 					benchkeys.Put(keys[n], uint64(redelivered[next%uint64(len(redelivered))]))
 				} else {
-					benchkeys.Put(keys[n], f.entries+next)
-					now = f.time(f.entries + next)
+					benchkeys.Put(keys[n], firstNew+next)
+					now = f.time(firstNew + next)
 				}
 			}
 			var err error
@@ -152,7 +171,11 @@ func (f *fixture) run(b *testing.B, redelivered []int, batch int) {
 		}
 	})
 	b.StopTimer()
-	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "claims/s")
+	f.report(b, "claims/s")
+}
+
+func (f *fixture) report(b *testing.B, rateUnit string) {
+	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), rateUnit)
 	b.ReportMetric(float64(f.entries), "entries")
 	if f.entryBytes > 0 {
 		b.ReportMetric(f.entryBytes, "B/entry")

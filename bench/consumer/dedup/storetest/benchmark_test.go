@@ -88,6 +88,20 @@ var benchmarked = []struct {
 			}
 		}),
 	}},
+	{"stops-completing/callers=1", "wait, want skipped", changedAfterFill(func(c *patchedStore) {
+		c.complete = func(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error { return nil }
+	})},
+	{"releases/callers=1", "applied, want skipped", changedAfterFill(func(c *patchedStore) {
+		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, _ []byte, now dedup.Time) error {
+			return c.Release(ctx, key, token, now)
+		}
+	})},
+	{"fills-up/callers=16", "unprotected, want applied", changedAfterFill(func(c *patchedStore) {
+		c.complete = func(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error { return dedup.ErrFull }
+	})},
+	{"skips-all/callers=16", "skipped, want applied", changedAfterFill(func(c *patchedStore) {
+		c.claim = always(dedup.Done, nil)
+	})},
 	{"skips-last/claims=batch", "outcome 0, want claimed", storetest.Subject{
 		Open: patched(func(c *patchedStore) {
 			c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
@@ -113,6 +127,16 @@ func patched(change func(*patchedStore)) func(testing.TB, dedup.Lifetimes) dedup
 		}
 		change(c)
 		return c
+	}
+}
+
+func changedAfterFill(change func(*patchedStore)) storetest.Subject {
+	return storetest.Subject{
+		Open: patched(func(*patchedStore) {}),
+		AfterFill: func(_ testing.TB, filled dedup.Store, _ dedup.Lifetimes) dedup.Store {
+			change(filled.(*patchedStore))
+			return filled
+		},
 	}
 }
 
@@ -161,19 +185,22 @@ func TestBenchmark(t *testing.T) {
 			results[strings.TrimPrefix(r.Name.String(), "Child/")] = r.Clone()
 		}
 	}
-	for _, claims := range []string{"redelivered", "hot-key", "new-3", "batch"} {
-		r, ok := results["heap/claims="+claims]
+	for name, unit := range map[string]string{
+		"claims=redelivered": "claims/s", "claims=hot-key": "claims/s", "claims=new-3": "claims/s", "claims=batch": "claims/s",
+		"callers=1": "records/s", "callers=16-3": "records/s",
+	} {
+		r, ok := results["heap/"+name]
 		if !ok {
-			t.Fatalf("no result for %s in %v", claims, slices.Sorted(maps.Keys(results)))
+			t.Fatalf("no result for %s in %v", name, slices.Sorted(maps.Keys(results)))
 		}
 		seconds, _ := r.Value("sec/op")
-		rate, _ := r.Value("claims/s")
+		rate, _ := r.Value(unit)
 		entries, _ := r.Value("entries")
 		// A map entry has a key of 48 bytes, a string header and a Record of 64 bytes, at a load above 7/16.
 		bytes, _ := r.Value("B/entry")
 		// Benchmarks print four digits.
 		if !scalar.EqualWithinRel(seconds*rate, 1, 0.01) || entries != 10_000 || bytes < 128 || bytes > 250 {
-			t.Errorf("%s: %v", claims, r.Values)
+			t.Errorf("%s: %v", name, r.Values)
 		}
 	}
 	if _, ok := results["own-clock/claims=new"].Value("B/entry"); ok {
@@ -181,6 +208,9 @@ func TestBenchmark(t *testing.T) {
 	}
 	if results["own-clock/claims=batch"] != nil {
 		t.Error("a store without batches has a result for them")
+	}
+	if results["own-clock/claims=hot-key"] != nil {
+		t.Error("a store without OnHeap has a result for a hot key")
 	}
 	if t.Failed() {
 		t.Logf("%s", out)

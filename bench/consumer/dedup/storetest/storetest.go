@@ -61,7 +61,7 @@ type Subject struct {
 	// Rounds scales the concurrency tests (default 1,000). Use fewer for network stores.
 	Rounds int
 
-	// Entries is the number of completed keys that [Benchmark] starts with (default 10,000).
+	// Entries is the number of completed keys that [Benchmark] starts with (default 10,000, at least 32).
 	// If the store allocates its capacity in advance, set it to that capacity.
 	Entries int
 
@@ -70,7 +70,7 @@ type Subject struct {
 	AfterFill func(t testing.TB, filled dedup.Store, lifetimes dedup.Lifetimes) dedup.Store
 
 	// OnHeap means that the store keeps all its records on the Go heap. [Benchmark] then reports
-	// their size. Leave it false if any record is in a file or on a server.
+	// their size, and times a hot key. Leave it false if any record is in a file or on a server.
 	OnHeap bool
 
 	step    time.Duration // real duration of one time unit if OwnClock is set
