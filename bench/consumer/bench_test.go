@@ -31,7 +31,7 @@ func BenchmarkKafka(b *testing.B) {
 
 	// The target for the ratio is 0.5.
 	b.Run("PostgresBatch", func(b *testing.B) {
-		db := newBenchDatabase(b)
+		db := newBenchDatabase(b, defaultPool)
 		handler := consumer.ExactlyOnceBatch(db.store, 500,
 			func(ctx context.Context, tx postgres.Tx, records []consumer.Record) error {
 				ids := make([]string, len(records))
@@ -48,7 +48,7 @@ func BenchmarkKafka(b *testing.B) {
 
 	// The target is 3 round trips. The peer needs 1, because it claims and books in one statement.
 	b.Run("Postgres", func(b *testing.B) {
-		db := newBenchDatabase(b)
+		db := newBenchDatabase(b, defaultPool)
 		handler := consumer.ExactlyOnce(db.store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
 			_, err := tx.Exec(ctx, "INSERT INTO ledger VALUES ($1)", string(r.DedupKey))
 			return err
@@ -105,6 +105,27 @@ func BenchmarkKafka(b *testing.B) {
 	}
 }
 
+// BenchmarkEmptyHandler checks BenchmarkDedup of package dedup against a real consumer, which reads one partition from
+// Apache Kafka. The stores have the same settings as there, and a thread is a caller, so the records/s should be alike.
+func BenchmarkEmptyHandler(b *testing.B) {
+	kafka := servertest.Kafka(b, servertest.KafkaOptions{})
+	run := func(b *testing.B, store dedup.Store) {
+		for _, threads := range []int{1, 16} {
+			b.Run(fmt.Sprint("callers=", threads), func(b *testing.B) {
+				r := newRace(b, kafka, 1, 10_000)
+				r.reportRate(r.run(atLeastOnce(store, doNothing), threads))
+			})
+		}
+	}
+	b.Run("store=redis", func(b *testing.B) {
+		server := servertest.NewRedis(b, "--appendonly", "yes", "--appendfsync", "always")
+		run(b, newRedis(b, server.Address(), longLease))
+	})
+	b.Run("store=redis-no-fsync", func(b *testing.B) { run(b, newRedis(b, servertest.NewRedis(b).Address(), longLease)) })
+	b.Run("store=postgres", func(b *testing.B) { run(b, newBenchDatabase(b, 32).store) })
+	b.Run("store=postgres-default-pool", func(b *testing.B) { run(b, newBenchDatabase(b, defaultPool).store) })
+}
+
 // benchmarkThreads runs 64 threads on one partition. The handler takes 10 ms, plus or minus up to spread.
 // The target is 0.85 of the ideal 6,400 records/s, and the time in the store counts against it.
 func benchmarkThreads(b *testing.B, kafka *servertest.Cluster, store dedup.Store, spread time.Duration) {
@@ -115,12 +136,7 @@ func benchmarkThreads(b *testing.B, kafka *servertest.Cluster, store dedup.Store
 		time.Sleep(work - spread + time.Duration(random.Int64N(int64(2*spread)+1)))
 		return nil
 	})
-	var took time.Duration
-	for b.Loop() {
-		took += r.measure(r.run(handler, threads))
-	}
-	rate := float64(r.records) * float64(b.N) / took.Seconds()
-	b.ReportMetric(rate, "records/s")
+	rate := r.reportRate(r.run(handler, threads))
 	b.ReportMetric(rate*work.Seconds()/threads, "rate-ratio")
 }
 
@@ -165,6 +181,17 @@ func (r *race) compare(ours, peer func(context.Context)) {
 	r.b.ReportMetric(total/peerTime.Seconds(), "peer-records/s")
 	r.b.ReportMetric(total/ourTime.Seconds(), "records/s")
 	r.b.ReportMetric(peerTime.Seconds()/ourTime.Seconds(), "rate-ratio")
+}
+
+// reportRate times a consumer without a peer, and returns its records per second.
+func (r *race) reportRate(consume func(context.Context)) float64 {
+	var took time.Duration
+	for r.b.Loop() {
+		took += r.measure(consume)
+	}
+	rate := float64(r.records) * float64(r.b.N) / took.Seconds()
+	r.b.ReportMetric(rate, "records/s")
+	return rate
 }
 
 func (r *race) measure(consume func(context.Context)) (took time.Duration) {
@@ -245,9 +272,12 @@ type benchDatabase struct {
 	writes atomic.Int64
 }
 
-func newBenchDatabase(b *testing.B) *benchDatabase {
+// defaultPool is the number of connections that pgxpool allows on a machine with up to four cores.
+const defaultPool = 4
+
+func newBenchDatabase(b *testing.B, connections int) *benchDatabase {
 	db := &benchDatabase{b: b}
-	config, err := pgxpool.ParseConfig(servertest.Postgres(b) + " pool_max_conns=4")
+	config, err := pgxpool.ParseConfig(fmt.Sprint(servertest.Postgres(b), " pool_max_conns=", connections))
 	assert.NilError(b, err)
 	config.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := new(net.Dialer).DialContext(ctx, network, address)
