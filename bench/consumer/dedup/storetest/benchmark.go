@@ -80,7 +80,7 @@ func Benchmark(b *testing.B, subject Subject) {
 				"allocate the store in Open, or leave Subject.OnHeap false", f.entries, full)
 		}
 		if isDefault && empty > full/2 {
-			b.Fatalf("the empty store uses %.0f bytes: set Subject.Entries to its capacity", empty)
+			b.Fatalf("the empty store uses %.0f bytes: set Subject.Entries to two thirds of its capacity", empty)
 		}
 	}
 	if err := benchkeys.Redeliver(b.Context(), f.store, f.entries, f.time(f.entries-1)); err != nil {

@@ -43,7 +43,7 @@ var benchmarked = []struct {
 			c.complete = func(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error { return nil }
 		}),
 	}},
-	{"preallocated", "set Subject.Entries to its capacity", storetest.Subject{OnHeap: true,
+	{"preallocated", "set Subject.Entries to two thirds of its capacity", storetest.Subject{OnHeap: true,
 		Open: patched(func(c *patchedStore) {
 			capacity := make([]byte, 100<<20)
 			c.key = func(key dedup.Key) dedup.Key { return append(capacity[:0], key...) }

@@ -20,8 +20,8 @@ const (
 	// One in so many records is a redelivery. A redelivery writes nothing, so a higher share would flatter the stores
 	// that sync to disk.
 	recordsPerRedelivery = 100
-	// minEntries gives each caller a record in every round.
-	minEntries = 2 * manyCallers
+	// With fewer entries, a round would be so short that starting its goroutines would show in the results.
+	minEntries = 200
 )
 
 // timeRecords delivers b.N records through guards, with so many concurrent callers.
@@ -89,7 +89,7 @@ func newCaller(b *testing.B, f *fixture) *caller {
 }
 
 // deliverAll delivers the records at the positions from start to end-1. A redelivery repeats the caller's last record,
-// as a producer's retry does. That also proves that the timed completions are stored.
+// as a producer's retry does. That also checks a sample of the timed completions.
 func (c *caller) deliverAll(start, end uint64) error {
 	last := c.fixture.keysBefore(c.fixture.delivered) - 1 // completed before this round
 	for position := start; position < end; position++ {

@@ -61,8 +61,9 @@ type Subject struct {
 	// Rounds scales the concurrency tests (default 1,000). Use fewer for network stores.
 	Rounds int
 
-	// Entries is the number of completed keys that [Benchmark] starts with (default 10,000, at least 32).
-	// If the store allocates its capacity in advance, set it to that capacity.
+	// Entries is the number of completed keys that [Benchmark] starts with (default 10,000, at least 200).
+	// If the store has a fixed capacity, set it to two thirds of that capacity, because concurrent
+	// callers add keys before the oldest ones expire. B/entry then includes that room.
 	Entries int
 
 	// AfterFill, if set, receives the store that [Benchmark] has filled, and returns the store to time.
