@@ -111,19 +111,29 @@ func checkDedupConclusions(t *testing.T, output string) {
 	assert.NilError(t, err)
 	section := sectionOf(t, d, "Dedup")
 	checkStated(t, append(section.Summary, section.Notes...),
-		"with the memory store", "with the memory store", "as fast in bbolt, redis",
-		"in front of bbolt or postgres", "The sync to disk is most of a new claim in redis",
+		"whole records reach", "They bring no clear gain in bbolt or memory",
+		"With memory in front, bbolt", "With memory in front, postgres", "With redis in front, postgres handles 0.",
+		"Without the sync to disk, redis", "as fast in bbolt, postgres, redis",
 	)
 
 	median := mediansIn(t, output)
+	rate := func(store, callers string) float64 {
+		return median("Dedup/store="+store+"/callers="+callers, "records/s")
+	}
 	seconds := func(store, claims string) float64 { return median("Dedup/store="+store+"/claims="+claims, "sec/op") }
 	for _, store := range []string{"bbolt", "redis", "postgres"} {
-		assert.Check(t, seconds(store, "new") > 100*seconds("memory", "new"), store)
+		assert.Check(t, rate("memory", "1") > 100*rate(store, "1"), store)
+		assert.Check(t, rate(store, "1") < 0.8/seconds(store, "new"), "%s: a record is a claim and a second write", store)
+		assert.Check(t, (rate(store, "16") > 2*rate(store, "1")) == (store != "bbolt"), store)
 		assert.Check(t, seconds(store, "new") > 2*seconds(store, "batch"), store)
 	}
-	for _, store := range []string{"bbolt", "postgres"} {
-		assert.Check(t, seconds(store, "redelivered") > 2*seconds("two-tier-"+store, "redelivered"), store)
-		assert.Check(t, seconds(store, "new") < 2*seconds("two-tier-"+store, "new"), store)
+	for tiers, store := range map[string]string{"memory-bbolt": "bbolt", "memory-postgres": "postgres", "redis-postgres": "postgres"} {
+		assert.Check(t, seconds(store, "redelivered") > 2*seconds("two-tier-"+tiers, "redelivered"), tiers)
+		assert.Check(t, rate("two-tier-"+tiers, "1") < 1.5*rate(store, "1"), tiers)
 	}
-	assert.Check(t, seconds("redis", "new") > 2*seconds("redis-no-fsync", "new"))
+	// The guide "consume" says that Redis costs the mailer about a quarter of its rate.
+	for _, callers := range []string{"1", "16"} {
+		assert.Check(t, scalar.EqualWithinAbs(rate("two-tier-redis-postgres", callers)/rate("postgres", callers), 0.75, 0.1))
+	}
+	assert.Check(t, rate("redis-no-fsync", "1") > 2*rate("redis", "1"))
 }

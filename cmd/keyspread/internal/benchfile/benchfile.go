@@ -42,6 +42,15 @@ func Read(r io.Reader, name string, add func(*benchfmt.Result) error) (benchfmt.
 	return reader.Units(), reader.Err()
 }
 
+// minSeconds accepts -benchtime 50ms. A much shorter run mostly times the start of its goroutines and connections.
+const minSeconds = 0.04
+
+// IsTooShort reports whether a run, such as one with -benchtime 1x, says nothing about a throughput.
+func IsTooShort(r *benchfmt.Result) bool {
+	seconds, _ := r.Value("sec/op")
+	return float64(r.Iters)*seconds < minSeconds
+}
+
 // Sample returns a sorted copy of values.
 func Sample(values []float64) *benchmath.Sample {
 	return benchmath.NewSample(slices.Clone(values), &benchmath.DefaultThresholds)

@@ -41,6 +41,8 @@ type benchmarkSummary struct {
 
 	parameters []parameter
 	machine    []string // the system, the architecture and the processor
+	oneCore    bool     // the benchmark ran with -cpu 1
+	tooShort   bool     // a run was too short to show a throughput
 }
 
 // A benchmarkValue holds the median, minimum and maximum over all runs.
@@ -154,6 +156,8 @@ func endInCoreCounts(runs []*benchfmt.Result) bool {
 
 func summarizeRuns(name string, runs []*benchfmt.Result) (s benchmarkSummary, err error) {
 	s = benchmarkSummary{Name: name, Runs: len(runs), parameters: parametersOf(name)}
+	s.oneCore = !coreSuffix.Match(runs[0].Name)
+	s.tooShort = slices.ContainsFunc(runs, benchfile.IsTooShort)
 	for _, key := range []string{"goos", "goarch", "cpu"} {
 		s.machine = append(s.machine, runs[0].GetConfig(key))
 	}

@@ -118,17 +118,6 @@ func TestOneWorkloadGetsBars(t *testing.T) {
 	assert.Check(t, slices.ContainsFunc(chart.Table.Rows, func(r reports.BarRow) bool { return r.Bound }))
 }
 
-func TestAStoreIsFasterOnlyIfEveryRunShowsIt(t *testing.T) {
-	const stores = `BenchmarkDedup/store=disk/claims=new 1 900 ns/op
-BenchmarkDedup/store=disk/claims=batch 1 100 ns/op
-BenchmarkDedup/store=disk/claims=batch 1 100 ns/op
-BenchmarkDedup/store=disk-no-fsync/claims=new 1 600 ns/op
-`
-	first := "A new claim takes 600 ns with the disk-no-fsync store, and 900 ns with the disk store."
-	assert.DeepEqual(t, conclusionsOf(t, stores), []string{first, "Batches make a new claim 9 times as fast in disk."})
-	assert.DeepEqual(t, conclusionsOf(t, stores+"BenchmarkDedup/store=disk/claims=batch 1 950 ns/op\n"), []string{first})
-}
-
 func TestOtherBenchmarksOpenWithTheirRange(t *testing.T) {
 	for output, want := range map[string]string{
 		"BenchmarkA 1 7 hits/op\nBenchmarkB 1 30 ns/op\nBenchmarkC/n=1 1 20 ns/op\n": "An operation takes from 20 ns in C/n=1 to 30 ns in B.",

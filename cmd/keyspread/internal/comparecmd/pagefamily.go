@@ -142,8 +142,9 @@ func (f family) overview(measured string) *reports.Document {
 	if s, ok := newSuite(f); ok {
 		conclusions = s.conclusions()
 		d.AddChart(s.chart())
-	} else if conclusions = newClaimTimes(f).conclusions(); len(conclusions) > 0 && len(f.rows) <= reports.MaxRows {
-		d.AddChart(f.dotChart(f.rows, measured))
+	} else if all := newStores(f); all != nil {
+		conclusions = all.conclusions()
+		d.AddChart(all.chart(f.name, measured))
 	} else {
 		return nil
 	}

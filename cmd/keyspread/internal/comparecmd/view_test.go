@@ -2,7 +2,6 @@ package comparecmd
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -54,14 +53,6 @@ func TestComparisonNamesAMissingServer(t *testing.T) {
 	assert.Equal(t, d.Summary[0], "No regression was found in 1 benchmark. 1 check could not be made.")
 }
 
-// claimRuns returns the runs of a benchmark of stores, for triples of a store, a kind of claim and nanoseconds.
-func claimRuns(triples string) (output string) {
-	for triple := range slices.Chunk(strings.Fields(triples), 3) {
-		output += fmt.Sprintf("BenchmarkDedup/store=%s/claims=%s 1 %s ns/op\n", triple[0], triple[1], triple[2])
-	}
-	return output
-}
-
 func TestPages(t *testing.T) {
 	for name, output := range map[string]string{
 		"suite": "about-mine: workload=more problem=growth from=12 to=18\n" + withoutRuns(ownSuite, "workload=more problem") +
@@ -69,9 +60,10 @@ func TestPages(t *testing.T) {
 			"about-mine: strategy=guess list=false partitioner=true\nabout-other: strategy=spray list=true\n",
 		"workload": withoutRuns(ownSuite, "clicks", "more", "loud"),
 		"stores": "goos: linux\ngoarch: arm64\ncpu: M\nnote-all: In general.\nnote-dedup: About stores.\n" +
-			claimRuns(`
-			sql new 900  sql batch 100  sql redelivered 500  two-tier-sql new 800  two-tier-sql redelivered 20
-			log new 600  log batch 300  log-no-fsync new 100  log-no-fsync batch 90`),
+			storeRuns(`
+			sql 1 2000  sql 16 500  sql new 900  sql batch 100  sql redelivered 500
+			two-tier-kv-sql 1 2600  two-tier-kv-sql 16 700  two-tier-kv-sql redelivered 100
+			log 1 1200  log 16 1250  log-no-fsync 1 200  log-no-fsync 16 250`),
 		"metrics": "BenchmarkA/runs=1 1 5 ns/op 2 MB/s 8 B/op 1 allocs/op 3 p99-sec 64 heap-B\n" +
 			"BenchmarkA/runs=1 1 7 ns/op 4 MB/s 16 B/op 3 allocs/op 4 p99-sec 32 heap-B\n" +
 			"BenchmarkA/runs=2 1 9 ns/op\nBenchmarkB/plain 1 -1 drift\nBenchmarkC 1 0 hits\n" +
@@ -104,8 +96,6 @@ func TestFurtherConclusions(t *testing.T) {
 		"about-mine: workload=a problem=noisy-tenant\nabout-mine: workload=b problem=noisy-tenant\n" +
 			simulatedLine("a", "x", 0.5, 0, "1 delayed-tenants") + simulatedLine("a", "y", 0.5, 0, "3 delayed-tenants") +
 			simulatedLine("b/seed=2", "x", 0.9, 0, "0 delayed-tenants"),
-		claimRuns("sql new 900  sql redelivered 500  two-tier-sql new 450  two-tier-sql redelivered 250  only batch 1"),
-		claimRuns("sql new 900  sql batch 451  two-tier-sql redelivered 5"),
 	} {
 		fmt.Fprintf(&text, "%s\n\n", strings.Join(conclusionsOf(t, output), "\n"))
 	}

@@ -342,7 +342,7 @@ func TestCallers(t *testing.T) {
 		single, batched float64
 		warned          int64 // the callers in the finding, or 0 without one
 	}{
-		{4600, nil, 1, 1, 0}, {5000, nil, 2, 1, 2}, {69_000, nil, 15, 2, 15}, {8820, twelve, 12, 2, 0}, {10_000, twelve, 14, 2, 14},
+		{4200, nil, 1, 1, 0}, {5000, nil, 2, 1, 2}, {63_000, nil, 15, 2, 15}, {8820, twelve, 12, 2, 0}, {10_000, twelve, 14, 2, 14},
 	} {
 		p := payments()
 		p.Rate, p.Benchmarked = c.rate, c.benchmarked

@@ -68,7 +68,7 @@ var storeConstants = []StoreConstant{
 		Source: "file size with sweeps, interpolated between six lengths of random keys; " +
 			"bbolt v1.5, 2026-12 (make measure-dedup)",
 		Expires: "needs a periodic sweep; the file does not shrink",
-		Callers: 1, ClaimsPerSecond: 3_100, BatchClaimsPerSecond: 30_000,
+		Callers: 1, ClaimsPerSecond: 2_800, BatchClaimsPerSecond: 32_000,
 		ClaimsSource: "with fsync, 2027-01 (make bench)",
 	},
 	{
@@ -76,7 +76,7 @@ var storeConstants = []StoreConstant{
 		Source: "used_memory with a TTL, calculated for this length and number of keys, and checked on " +
 			"Redis 7.0.15 with jemalloc, 2026-12 (make measure-dedup)",
 		Expires: "automatic",
-		Callers: 1, ClaimsPerSecond: 4_600, BatchClaimsPerSecond: 60_000,
+		Callers: 1, ClaimsPerSecond: 4_200, BatchClaimsPerSecond: 61_000,
 		ClaimsSource: "local server with appendfsync always, 2027-01 (make bench)",
 	},
 	{
@@ -84,7 +84,7 @@ var storeConstants = []StoreConstant{
 		Source: "table and indexes with sweeps and vacuums, interpolated between six lengths of random keys; " +
 			"PostgreSQL 15, 2026-12 (make measure-dedup)",
 		Expires: "needs a periodic sweep",
-		Callers: 1, ClaimsPerSecond: 2_300, BatchClaimsPerSecond: 54_000,
+		Callers: 1, ClaimsPerSecond: 2_400, BatchClaimsPerSecond: 65_000,
 		ClaimsSource: "one connection with fsync, 2027-01 (make bench)",
 	},
 	{
