@@ -13,12 +13,12 @@ var dedupCommand = command{
 	help:    `These commands contact no store. See "keyspread guide dedup-sizing".`,
 	subcommands: []command{{
 		name:    "size",
-		summary: "Calculate the size of a dedup store",
+		summary: "Show the size and the speed of each dedup store",
 		help: `Give --ttl, --redelivery or both.
 
 Examples:
-  keyspread dedup size --rate 500/s --ttl 24h --entry-size 150B
-  keyspread dedup size --rate 2000/s --redelivery 12h --entry-size 150B -p 12`,
+  keyspread dedup size --rate 5000/s --ttl 24h
+  keyspread dedup size --rate 2000/s --redelivery 12h --key-size 64B -p 12`,
 		define: defineDedupSize,
 	}, {
 		name:    "simulate",
@@ -45,10 +45,11 @@ func defineDedupSize(r *runner) action {
 	p := &o.Parameters
 	duration := positive(dedupDuration)
 	bind(r, &p.Rate, positiveRate, "rate RATE", "rate of new messages").required("500/s")
-	bind(r, &p.EntryBytes, positiveSize, "entry-size SIZE", "size of one entry; for real stores, the length of a key").required("150B")
 	bind(r, &p.TTL, duration, "ttl TIME", "how long an entry is kept (default --redelivery plus 10%)")
 	bind(r, &p.LongestRedelivery, duration, "redelivery TIME", "longest delay until a redelivery")
-	bind(r, &o.Benchmark, nonEmpty, "benchmark FILE", "results of storetest.Benchmark for your own store")
+	bind(r, &p.KeyBytes, positiveSize, "key-size SIZE", "length of a key, with any prefix (default 36B, a UUID)")
+	bind(r, &p.EntryBytes, positiveSize, "entry-size SIZE", "whole size of an entry, in place of each store's own")
+	bind(r, &o.Benchmark, nonEmpty, "benchmark FILE", "output of BenchmarkDedup, or of storetest.Benchmark")
 	bind(r, &p.Partitions, partitionCount, "partitions,p N", "also size one store per partition")
 	r.outputFlags()
 	r.chartFlags()

@@ -62,7 +62,7 @@ var testPages = []testPage{
 	{name: "spread", charts: true, command: "spread example:npm -p 12,50,1000"},
 	{name: "simulate", charts: true, command: "simulate bot-among-users"},
 	{name: "churn", charts: true, command: "churn example:flights -p 12 --to 18,24"},
-	{name: "dedup", charts: true, command: "dedup size --rate 5000/s --ttl 24h --entry-size 150B"},
+	{name: "dedup", charts: true, command: "dedup size --rate 5000/s --ttl 24h"},
 	{name: "benchmarks", charts: true, command: "compare bench.txt"},
 	{name: "hostile-review", charts: true, hostile: true,
 		command: "plan hostile.csv -p 3 --rate 100/s --consumer-rate 40/s --choice salted --verbose"},

@@ -12,13 +12,43 @@ import (
 // TestBytesPerEntry compares each with its real store.
 type entrySize func(keyBytes int, keys int64) float64
 
-// entrySizes has the built-in stores whose size is known for every key length.
-var entrySizes = map[string]entrySize{
-	"memory":   func(int, int64) float64 { return hotEntryBytes },
-	"bbolt":    interpolated(128, 188, 389, 682, 1412, 3044),
-	"redis":    redisEntryBytes,
-	"postgres": interpolated(174, 255, 586, 1106, 2280, 5797),
+// storeKinds has the built-in stores, whose size is known for every key length.
+var storeKinds = map[string]struct {
+	entrySize               entrySize
+	medium, source, expires string
+}{
+	"memory": {
+		medium:    "RAM",
+		entrySize: func(int, int64) float64 { return hotEntryBytes },
+		source: "heap size at the lowest table load, for any key length; " +
+			"go1.26.8 linux/amd64, 2026-12 (BenchmarkMillionEntries)",
+		expires: "automatic",
+	},
+	"bbolt": {
+		medium:    "disk",
+		entrySize: interpolated(128, 188, 389, 682, 1412, 3044),
+		source: "file size with sweeps, interpolated between six lengths of random keys; " +
+			"bbolt v1.5, 2026-12 (make measure-dedup)",
+		expires: "by sweeps, which consumer.Run makes; the file does not shrink",
+	},
+	"redis": {
+		medium:    "RAM",
+		entrySize: redisEntryBytes,
+		source: "used_memory with a TTL, calculated for this length and number of keys, and checked on " +
+			"Redis 7.0.15 with jemalloc, 2026-12 (make measure-dedup)",
+		expires: "automatic",
+	},
+	"postgres": {
+		medium:    "disk",
+		entrySize: interpolated(174, 255, 586, 1106, 2280, 5797),
+		source: "table and indexes with sweeps and vacuums, interpolated between six lengths of random keys; " +
+			"PostgreSQL 15, 2026-12 (make measure-dedup)",
+		expires: "by sweeps, which consumer.Run makes",
+	},
 }
+
+// uuidBytes is the length of a UUID in text form, which is the commonest dedup key, and the key of the benchmarks.
+const uuidBytes = 36
 
 // hotEntryBytes holds for any key, because the table in memory keeps only a fingerprint.
 const hotEntryBytes = 34.4

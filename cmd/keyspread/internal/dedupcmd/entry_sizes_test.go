@@ -52,7 +52,7 @@ func TestBytesPerEntry(t *testing.T) {
 		for _, length := range lengths {
 			t.Run(fmt.Sprint(store.name, "/", length), func(t *testing.T) {
 				measured := float64(store.measure(t, int(length), store.keys)) / float64(store.keys)
-				calculated := entrySizes[store.name](int(length), int64(store.keys))
+				calculated := storeKinds[store.name].entrySize(int(length), int64(store.keys))
 				t.Logf("%s, keys of %g B: measured %.1f B/entry, calculated %g", store.name, length, measured, calculated)
 				assert.Check(t, scalar.EqualWithinRel(calculated, measured, store.tolerance))
 			})
@@ -72,21 +72,20 @@ func TestStoresFollowTheKeyLength(t *testing.T) {
 		{"bbolt", 0.1, map[int64]float64{22: 158.5, 77: 271.8, 300: 840.5, 800: 2508.2}},
 	} {
 		for length, perEntry := range row.measured {
-			r := size(t, SizeParameters{Rate: 116, TTL: 30 * 24 * hour, EntryBytes: length})
+			r := size(t, SizeParameters{Rate: 116, TTL: 30 * 24 * hour, KeyBytes: length})
 			i := slices.IndexFunc(r.Stores, func(s StoreSize) bool { return s.Store == row.store })
-			got := float64(*r.Stores[i].Bytes)
+			got := float64(r.Stores[i].Bytes)
 			assert.Check(t, scalar.EqualWithinRel(got, perEntry*300_672_000, row.tolerance), "%s, %d B: %g", row.store, length, got)
 		}
 	}
 }
 
-func TestEntryThatIsTooLongForAKey(t *testing.T) {
-	p := payments()
-	p.EntryBytes = dedup.MaxKeyBytes
-	assert.Equal(t, len(size(t, p).sizedStores()), len(entrySizes))
-	p.EntryBytes++
-	d := SizeView(size(t, p))
-	assert.Check(t, d.Charts == nil && strings.Contains(strings.Join(d.Summary, " "), "at most 1,024 bytes"))
+func TestLongestKey(t *testing.T) {
+	p := SizeParameters{Rate: 1, TTL: hour, KeyBytes: dedup.MaxKeyBytes}
+	assert.Check(t, size(t, p).Stores[0].Bytes > 0)
+	p.KeyBytes++
+	_, err := calculateSize(p)
+	assert.ErrorContains(t, err, "key of 1025 bytes")
 }
 
 var oneDay = dedup.Lifetimes{Lease: time.Hour, TTL: 24 * time.Hour}

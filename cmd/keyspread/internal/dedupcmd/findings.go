@@ -7,9 +7,6 @@ const (
 	// ShortTTL means that the TTL does not cover the longest redelivery delay with a margin. Duration is the TTL that
 	// would.
 	ShortTTL finding.Code = "short-ttl"
-	// SlowStore means that Value claims per second need at least Count concurrent callers of the store Subject. Only
-	// Total callers were measured, and they made Limit claims per second.
-	SlowStore finding.Code = "slow-store"
 	// SharedKey means that different messages can have the same key. Count were lost, or the key is only the field
 	// Subject, which different effects share.
 	SharedKey finding.Code = "shared-dedup-key"

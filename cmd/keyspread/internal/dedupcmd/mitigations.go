@@ -32,7 +32,7 @@ func (r *SizeResult) mitigations() {
 
 	window := p.TTL / hotWindowParts
 	r.addMitigation("two tiers", fmt.Sprintf(
-		"Keep %s in memory and the rest in a durable store. Late redeliveries and unfiltered new keys each cost a durable read.",
+		"Keep %s in memory and all keys in a durable store. New records are no faster than in that store alone.",
 		window), keysIn(window), r.Bytes)
 }
 
@@ -40,23 +40,8 @@ func (r *SizeResult) addMitigation(name, text string, keys, durable int64) {
 	bytes := keys * r.Parameters.EntryBytes
 	r.Mitigations = append(r.Mitigations, Mitigation{
 		Name: name, Text: text, Keys: keys, Bytes: bytes, GB: gb(bytes), GiB: gib(bytes),
-		Saved: 1 - float64(bytes)/float64(r.Bytes), DurableBytes: durable,
+		Saved: 1 - float64(keys)/float64(r.Keys), DurableBytes: durable,
 	})
-}
-
-// advise adds the findings, most important first.
-func (r *SizeResult) advise() {
-	if r.Parameters.TTL < r.TTL.Required {
-		r.Findings = append(r.Findings, finding.Finding{Code: ShortTTL, Duration: time.Duration(r.TTL.Required)})
-	}
-	for _, s := range r.Stores {
-		if s.MinCallers != nil && r.Parameters.Rate > s.ClaimsPerSecond {
-			r.Findings = append(r.Findings, finding.Finding{
-				Code: SlowStore, Subject: s.Store, Value: r.Parameters.Rate, Limit: s.ClaimsPerSecond,
-				Count: int64(*s.MinCallers), Total: int64(s.Callers),
-			})
-		}
-	}
 }
 
 // longTTL is the multiple of the required TTL at which a TTL is reported as too long.
@@ -70,6 +55,9 @@ func (r *SizeResult) checkTTL() {
 		return
 	}
 	r.TTL.Required = p.requiredTTL()
+	if p.TTL < r.TTL.Required {
+		r.Findings = append(r.Findings, finding.Finding{Code: ShortTTL, Duration: time.Duration(r.TTL.Required)})
+	}
 	switch {
 	case p.TTL < p.LongestRedelivery:
 		r.TTL.Verdict = ttlShort

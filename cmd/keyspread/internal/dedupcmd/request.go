@@ -24,6 +24,10 @@ func (o SizeRequest) Run(ctx context.Context) (_ *SizeResult, err error) {
 	if p.TTL == 0 && p.LongestRedelivery == 0 {
 		return nil, exit.Usagef("--ttl or --redelivery is required, for example --ttl 24h")
 	}
+	if p.KeyBytes != 0 && p.EntryBytes != 0 {
+		return nil, exit.Usagef("--entry-size already includes the key; " +
+			"give only --key-size for each store's own size, or only --entry-size for the plain product")
+	}
 	if o.Benchmark != "" {
 		if p.Benchmarked, err = input.ReadFile(ctx, o.Source, o.Benchmark, readBenchmark); err != nil {
 			return nil, err

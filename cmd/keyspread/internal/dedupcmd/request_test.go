@@ -23,9 +23,10 @@ func requestSize(t *testing.T, o SizeRequest) (*SizeResult, error) {
 
 func TestSizeView(t *testing.T) {
 	for name, o := range map[string]SizeRequest{
-		"day": {Parameters: SizeParameters{Rate: 500, TTL: 24 * hour, EntryBytes: 150}},
+		"day":  {Parameters: SizeParameters{Rate: 500, TTL: 24 * hour, EntryBytes: 150}},
+		"uuid": {Parameters: SizeParameters{Rate: 5000, TTL: 24 * hour}},
 		"benchmark": {
-			Parameters: SizeParameters{Rate: 2000, TTL: hour / 2, LongestRedelivery: hour, EntryBytes: 150, Partitions: 12},
+			Parameters: SizeParameters{Rate: 2000, TTL: hour / 2, LongestRedelivery: hour, KeyBytes: 150, Partitions: 12},
 			Benchmark:  "testdata/stores.txt",
 		},
 	} {
@@ -60,8 +61,8 @@ func TestOnlyGigabytesAreAlsoInGiB(t *testing.T) {
 func TestSizeRequestErrors(t *testing.T) {
 	_, err := requestSize(t, SizeRequest{Parameters: SizeParameters{Rate: 1, EntryBytes: 1}})
 	cmdtest.Fails(t, err, exit.Usage, "--ttl or --redelivery")
-	_, err = requestSize(t, SizeRequest{Parameters: SizeParameters{Rate: 1, TTL: hour}})
-	cmdtest.Fails(t, err, exit.Usage, "entry of 0 bytes")
+	_, err = requestSize(t, SizeRequest{Parameters: SizeParameters{Rate: 1, TTL: hour, KeyBytes: 36, EntryBytes: 150}})
+	cmdtest.Fails(t, err, exit.Usage, "--entry-size already includes the key")
 	_, err = requestSize(t, SizeRequest{Parameters: SizeParameters{TTL: hour}, Benchmark: "testdata/short.txt"})
 	cmdtest.Fails(t, err, exit.Failure, "short.txt")
 }

@@ -5,22 +5,25 @@ import (
 	"fmt"
 	"math"
 	"math/big"
-	"slices"
 	"strconv"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // sizeSchema identifies the JSON format of a [SizeResult].
 const sizeSchema = "keyspread/dedup-size/v1"
 
-// SizeParameters configures [calculateSize]. Rate, EntryBytes and either TTL or LongestRedelivery are
-// required.
+// SizeParameters configures [calculateSize]. Rate and either TTL or LongestRedelivery are required.
 type SizeParameters struct {
-	Rate       float64  `json:"rate"`       // new keys per second
-	TTL        Duration `json:"ttlSeconds"` // defaults to LongestRedelivery plus a margin of 10%
-	EntryBytes int64    `json:"entryBytes"` // for the sizes in real stores, the length of a key
+	Rate float64  `json:"rate"`       // new keys per second
+	TTL  Duration `json:"ttlSeconds"` // defaults to LongestRedelivery plus a margin of 10%
+
+	// KeyBytes is the length of a key, from which each store gets its own size. The default is that of a UUID.
+	// EntryBytes is instead the whole size of an entry in any store. At most one of the two is set.
+	KeyBytes   int64 `json:"keyBytes,omitzero"`
+	EntryBytes int64 `json:"entryBytes,omitzero"`
 
 	// LongestRedelivery is the maximum time from a first delivery to a redelivery.
 	LongestRedelivery Duration `json:"longestRedeliverySeconds"`
@@ -28,24 +31,25 @@ type SizeParameters struct {
 	// Partitions enables sizing one store per partition.
 	Partitions int `json:"partitions"`
 
-	// Benchmarked holds the stores from [readBenchmark]. Their claim rates replace all built-in
+	// Benchmarked holds the stores from [readBenchmark]. Their rates replace all built-in
 	// rates, which come from another machine. The built-in entry sizes remain.
-	Benchmarked []StoreConstant `json:"-"`
+	Benchmarked []StoreSpeed `json:"-"`
 }
 
 // A SizeResult is the computed size of a dedup store. Parameters includes the defaults.
+// With Parameters.EntryBytes, all sizes are multiples of that. Otherwise only the stores and the filters have sizes.
 type SizeResult struct {
 	Schema     string         `json:"schema"`
 	Basis      string         `json:"basis"`
 	Parameters SizeParameters `json:"parameters"`
 
-	Keys  int64   `json:"keys"`  // live keys: rate · TTL, rounded up
-	Bytes int64   `json:"bytes"` // Keys · EntryBytes
-	GB    float64 `json:"gb"`    // 10⁹ bytes
-	GiB   float64 `json:"gib"`   // 2³⁰ bytes
+	Keys  int64   `json:"keys"`           // live keys: rate · TTL, rounded up
+	Bytes int64   `json:"bytes,omitzero"` // Keys · EntryBytes
+	GB    float64 `json:"gb,omitzero"`    // 10⁹ bytes
+	GiB   float64 `json:"gib,omitzero"`   // 2³⁰ bytes
 
-	Estimates   []Estimate      `json:"readings"` // without and with overheadBytes
-	Stores      []StoreSize     `json:"stores"`   // sizes in real stores
+	Estimates   []Estimate      `json:"readings,omitzero"` // without and with overheadBytes
+	Stores      []StoreSize     `json:"stores"`
 	Filters     []FilterSize    `json:"filters"`
 	Partitions  *PartitionSizes `json:"partitions"` // nil without partitions
 	Mitigations []Mitigation    `json:"waysOut"`
@@ -53,6 +57,8 @@ type SizeResult struct {
 	TTL         TTLVerdict      `json:"ttl"`
 
 	Findings []finding.Finding `json:"-"`
+
+	assumesUUID bool // neither size was stated
 }
 
 // An Estimate is the total store size, assuming that EntryBytes either includes or excludes the
@@ -66,17 +72,20 @@ type Estimate struct {
 	GiB        float64 `json:"gib"`
 }
 
-// A StoreSize is the space that the keys need in one store. Fields are nil where no measurement
-// exists.
+// A StoreSize is the space that the keys need in one store, beside the speed of that store. The sizes are zero where
+// they are unknown. For two tiers, they are those of the durable tier.
 type StoreSize struct {
-	StoreConstant
-	Bytes *int64   `json:"bytes"`
-	GB    *float64 `json:"gb"`
-	GiB   *float64 `json:"gib"`
-	// MinCallers and MinBatchCallers are the concurrent callers that the key rate needs if each is as fast as it was
-	// measured, for single calls and batches. They are whole numbers, and exclude completions and redeliveries.
-	MinCallers      *float64 `json:"minCallers"`
-	MinBatchCallers *float64 `json:"minBatchCallers"`
+	StoreSpeed
+	Verdict string `json:"verdict"` // for one store that gets the whole rate
+
+	BytesPerEntry  float64 `json:"bytesPerEntry,omitzero"` // for a completed key without a result
+	Bytes          int64   `json:"bytes,omitzero"`
+	GB             float64 `json:"gb,omitzero"`
+	GiB            float64 `json:"gib,omitzero"`
+	PartitionBytes int64   `json:"partitionBytes,omitzero"` // the mean, with one store per partition
+	Medium         string  `json:"medium,omitzero"`         // RAM or disk
+	Source         string  `json:"source,omitzero"`         // where BytesPerEntry comes from
+	Expires        string  `json:"expires,omitzero"`
 }
 
 // A FilterSize is the size of a filter that holds all keys. One MB is 10⁶ bytes.
@@ -107,8 +116,8 @@ type FilterSize struct {
 type PartitionSizes struct {
 	Count     int     `json:"count"`
 	MeanKeys  int64   `json:"meanKeys"`
-	MeanBytes int64   `json:"meanBytes"`
-	MeanGB    float64 `json:"meanGb"`
+	MeanBytes int64   `json:"meanBytes,omitzero"`
+	MeanGB    float64 `json:"meanGb,omitzero"`
 }
 
 // A Mitigation is a way to reduce the memory needed per node.
@@ -116,13 +125,13 @@ type Mitigation struct {
 	Name  string  `json:"name"` // shard, shorter ttl, two tiers
 	Text  string  `json:"text"` // the change and its trade-off
 	Keys  int64   `json:"keys"` // per shard, or in the hot tier
-	Bytes int64   `json:"bytes"`
-	GB    float64 `json:"gb"`
-	GiB   float64 `json:"gib"`
+	Bytes int64   `json:"bytes,omitzero"`
+	GB    float64 `json:"gb,omitzero"`
+	GiB   float64 `json:"gib,omitzero"`
 	// Saved is the reduction as a fraction of the original size.
 	Saved float64 `json:"saved"`
 	// DurableBytes is the size of the durable tier, if any.
-	DurableBytes int64 `json:"durableBytes"`
+	DurableBytes int64 `json:"durableBytes,omitzero"`
 }
 
 // A SweepSize is the cost of deleting expired rows from a relational table, every [sweepInterval]
@@ -168,10 +177,14 @@ const (
 // calculateSize computes the size of a dedup store. It returns an error if a parameter is invalid or a
 // result overflows int64.
 func calculateSize(p SizeParameters) (*SizeResult, error) {
+	assumesUUID := p.KeyBytes == 0 && p.EntryBytes == 0
+	if assumesUUID {
+		p.KeyBytes = uuidBytes
+	}
 	if err := p.complete(); err != nil {
 		return nil, fmt.Errorf("dedup size: %w", err)
 	}
-	r := &SizeResult{Schema: sizeSchema, Basis: "simulated", Parameters: p}
+	r := &SizeResult{Schema: sizeSchema, Basis: "simulated", Parameters: p, assumesUUID: assumesUUID}
 	for _, part := range []func() error{r.count, r.stores, r.sweep} {
 		if err := part(); err != nil {
 			return nil, fmt.Errorf("dedup size: %w", err)
@@ -181,7 +194,6 @@ func calculateSize(p SizeParameters) (*SizeResult, error) {
 	r.checkTTL()
 	r.mitigations()
 	r.Filters = filterSizes(r.Keys)
-	r.advise()
 	return r, nil
 }
 
@@ -196,7 +208,10 @@ func (p *SizeParameters) complete() error {
 		return fmt.Errorf("rate %g: must be positive", p.Rate)
 	case p.TTL <= 0:
 		return fmt.Errorf("ttl %s: must be positive", p.TTL)
-	case p.EntryBytes <= 0 || p.EntryBytes > maxEntryBytes:
+	case p.KeyBytes < 0 || p.KeyBytes > dedup.MaxKeyBytes:
+		return fmt.Errorf("key of %d bytes: the stores accept 1 to %d; hash a longer key, and give --key-size 32B for SHA-256",
+			p.KeyBytes, dedup.MaxKeyBytes)
+	case p.EntryBytes < 0 || p.EntryBytes > maxEntryBytes:
 		return fmt.Errorf("entry of %d bytes: must be between 1 and %d", p.EntryBytes, maxEntryBytes)
 	case p.Partitions < 0:
 		return fmt.Errorf("%d partitions: must not be negative", p.Partitions)
@@ -216,6 +231,9 @@ func (r *SizeResult) count() error {
 	if r.Keys > maxKeys {
 		return fmt.Errorf("keys = rate · ttl: %g/s · %s is more than 10¹⁵: check the units", p.Rate, p.TTL)
 	}
+	if p.EntryBytes == 0 {
+		return nil
+	}
 	for _, estimate := range []Estimate{
 		{Name: "all included", Formula: "keys · entry", EntryBytes: p.EntryBytes},
 		{Name: "payload plus overhead", Formula: "keys · (entry + overhead)", EntryBytes: p.EntryBytes + overheadBytes},
@@ -234,32 +252,29 @@ func (r *SizeResult) count() error {
 	return nil
 }
 
-func (r *SizeResult) stores() error {
-	own := r.Parameters.Benchmarked
-	for i, c := range slices.Concat(own, storeConstants) {
-		if len(own) > 0 && i >= len(own) {
-			c.ClaimsPerSecond = 0
-			c.BatchClaimsPerSecond = 0
-			c.Callers = 0
-			c.ClaimsSource = ""
+func (r *SizeResult) stores() (err error) {
+	p := r.Parameters
+	for _, speed := range speedsFor(p.Benchmarked) {
+		kind, isBuiltIn := storeKinds[speed.sizedAs]
+		s := StoreSize{StoreSpeed: speed, Verdict: speed.verdict(p.Rate), Medium: kind.medium, Expires: kind.expires}
+		switch {
+		case isBuiltIn && p.KeyBytes > 0:
+			s.BytesPerEntry = kind.entrySize(int(p.KeyBytes), r.Keys)
+			s.Source = kind.source
+		case speed.heapBytes > 0 && p.KeyBytes == uuidBytes:
+			s.BytesPerEntry = speed.heapBytes
+			s.Source = "heap size in your benchmark"
+			s.Medium = "RAM"
 		}
-		c = c.withKeys(r.Parameters.EntryBytes, r.Keys)
-		s := StoreSize{StoreConstant: c}
-		if c.BytesPerEntry > 0 {
-			total := new(big.Rat).Mul(decimal(c.BytesPerEntry), new(big.Rat).SetInt64(r.Keys))
-			bytes, err := toInt64("bytes in "+c.Store, ceilRat(total))
-			if err != nil {
-				return err
-			}
-			s.Bytes, s.GB, s.GiB = &bytes, new(gb(bytes)), new(gib(bytes))
+		total := new(big.Rat).Mul(decimal(s.BytesPerEntry), new(big.Rat).SetInt64(r.Keys))
+		if s.Bytes, err = toInt64("bytes in "+s.Store, ceilRat(total)); err != nil {
+			return err
 		}
-		callers := func(measured float64) *float64 {
-			if measured == 0 {
-				return nil
-			}
-			return new(math.Ceil(r.Parameters.Rate * float64(c.Callers) / measured))
+		s.GB = gb(s.Bytes)
+		s.GiB = gib(s.Bytes)
+		if p.Partitions > 0 {
+			s.PartitionBytes = s.Bytes / int64(p.Partitions)
 		}
-		s.MinCallers, s.MinBatchCallers = callers(c.ClaimsPerSecond), callers(c.BatchClaimsPerSecond)
 		r.Stores = append(r.Stores, s)
 	}
 	return nil

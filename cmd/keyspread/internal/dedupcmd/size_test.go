@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
@@ -292,16 +293,20 @@ func TestSizeExact(t *testing.T) {
 	}
 }
 
-func TestStoreSizes(t *testing.T) {
+// A result has either each store's own size or the plain product, so that no two totals compete.
+func TestOneKindOfSize(t *testing.T) {
+	r := size(t, SizeParameters{Rate: 5000, TTL: 24 * hour, Partitions: 10})
+	assert.Check(t, r.Parameters.KeyBytes == 36 && r.Bytes == 0 && r.Estimates == nil)
+	perKey := map[string]float64{}
+	for _, s := range r.Stores {
+		perKey[s.Store] = math.Round(float64(s.Bytes) / 432e6)
+		assert.Equal(t, s.PartitionBytes, s.Bytes/10)
+	}
+	assert.DeepEqual(t, perKey, map[string]float64{
+		"memory": 34, "bbolt": 188, "redis": 164, "redis-no-fsync": 164, "postgres": 255, "two-tier-redis-postgres": 255,
+	})
 	for _, s := range size(t, payments()).Stores {
-		if (s.Bytes == nil) != (s.BytesPerEntry == 0) || (s.Basis == "not measured") != (s.BytesPerEntry == 0) ||
-			s.Source == "" {
-			t.Errorf("%+v", s)
-		}
-		if s.Store == "redis, keys with empty values" && (!scalar.EqualWithinAbs(s.BytesPerEntry, 87.8, 0.05) ||
-			!scalar.EqualWithinAbs(*s.GB, 3.79, 0.005)) {
-			t.Errorf("%+v", s)
-		}
+		assert.Check(t, s.Bytes == 0 && s.OneCaller > 0, "%+v", s)
 	}
 }
 
@@ -311,7 +316,7 @@ func TestSizeErrors(t *testing.T) {
 		"rate NaN":             func(p *SizeParameters) { p.Rate = math.NaN() },
 		"rate +Inf":            func(p *SizeParameters) { p.Rate = math.Inf(1) },
 		"ttl 0s":               func(p *SizeParameters) { p.TTL = 0 },
-		"entry of 0 bytes":     func(p *SizeParameters) { p.EntryBytes = 0 },
+		"entry of -1 bytes":    func(p *SizeParameters) { p.EntryBytes = -1 },
 		"more than 2⁶³":        func(p *SizeParameters) { p.Rate = 1e300 },
 		"more than 10¹⁵":       func(p *SizeParameters) { p.Rate = 1e12 },
 		"bytes = keys · entry": func(p *SizeParameters) { p.Rate, p.EntryBytes = 1e9, 1<<40 },
@@ -334,34 +339,22 @@ func TestTTLFollowsFromRedelivery(t *testing.T) {
 	}
 }
 
-func TestCallers(t *testing.T) {
-	twelve := []StoreConstant{{Store: "redis", Callers: 12, ClaimsPerSecond: 8820, BatchClaimsPerSecond: 60_000}}
-	for _, c := range []struct {
-		rate            float64
-		benchmarked     []StoreConstant
-		single, batched float64
-		warned          int64 // the callers in the finding, or 0 without one
-	}{
-		{4200, nil, 1, 1, 0}, {5000, nil, 2, 1, 2}, {63_000, nil, 15, 2, 15}, {8820, twelve, 12, 2, 0}, {10_000, twelve, 14, 2, 14},
+func TestAStoreIsTooSlowOnlyAboveBothRates(t *testing.T) {
+	p := SizeParameters{TTL: hour, Benchmarked: []StoreSpeed{
+		{Store: "gains", OneCaller: 1000, SixteenCallers: 8000}, {Store: "loses", OneCaller: 2000, SixteenCallers: 1500},
+	}}
+	for rate, want := range map[float64]struct{ gains, loses, summary string }{
+		1600: {fastEnough, fastEnough, "Every store that was measured"},
+		2000: {fastEnough, littleRoom, "Every store that was measured"},
+		2001: {fastEnough, tooSlow, "Too slow for 2,001/s in your benchmark: loses"},
+		8000: {littleRoom, tooSlow, "Too slow for 8,000/s in your benchmark: loses"},
+		8001: {tooSlow, tooSlow, "No store that was measured"},
 	} {
-		p := payments()
-		p.Rate, p.Benchmarked = c.rate, c.benchmarked
+		p.Rate = rate
 		r := size(t, p)
-		redis := r.Stores[slices.IndexFunc(r.Stores, func(s StoreSize) bool { return s.Store == "redis" })]
-		var warned int64
-		for _, f := range r.Findings {
-			if f.Code == SlowStore && f.Subject == "redis" {
-				warned = f.Count
-			}
-		}
-		if *redis.MinCallers != c.single || *redis.MinBatchCallers != c.batched || warned != c.warned {
-			t.Errorf("got %g, %g and %d callers; want %+v", *redis.MinCallers, *redis.MinBatchCallers, warned, c)
-		}
-		for _, s := range r.Stores {
-			if (s.MinCallers == nil) != (s.ClaimsPerSecond == 0) || (s.MinBatchCallers == nil) != (s.BatchClaimsPerSecond == 0) {
-				t.Errorf("%+v has callers without a measurement, or the reverse", s)
-			}
-		}
+		assert.Check(t, r.Stores[0].Verdict == want.gains && r.Stores[1].Verdict == want.loses, "%g/s: %+v", rate, r.Stores[:2])
+		assert.Check(t, strings.HasPrefix(describeSpeed(r), want.summary), describeSpeed(r))
+		assert.DeepEqual(t, r.storesWith(notMeasured), []string{"memory", "bbolt", "redis", "postgres"})
 	}
 }
 

@@ -1,11 +1,12 @@
 package dedupcmd
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
@@ -14,67 +15,136 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// SizeView shows how large a deduplication store must be, and how to make it smaller.
+// SizeView shows how large a deduplication store must be, which stores are too slow, and how to use less memory.
 func SizeView(r *SizeResult) *reports.Document {
 	p := r.Parameters
 	d := &reports.Document{
 		Title: "Dedup store size", Result: r, Rows: sizeRows(r).Each, Findings: words.Findings(remedy.All, r.Findings),
-		Basis: "Calculated as rate × TTL × entry size. The basis column gives the source of each entry size.",
+		Basis: "Sizes are calculated. Rates were measured with 10,000 entries and no network. " +
+			"A larger store is slower, and a larger server faster. --benchmark reads the rates of your machine.",
 	}
-	d.Summarize("At %s with a TTL of %s, the store holds %s.", units.FormatRate(p.Rate), p.TTL,
-		units.Plural(r.Keys, "key"))
-	gigabytes := func(bytes int64) string {
-		if bytes < 1e9 || bytes >= 1e12 {
-			return units.FormatBytes(float64(bytes))
-		}
-		return fmt.Sprintf("%s GB (%s GiB)", units.FormatNumber(float64(bytes)/1e9),
-			units.FormatNumber(float64(bytes)/(1<<30)))
+	if p.Benchmarked != nil {
+		d.Basis = "Sizes are calculated. Rates are measured, but a larger store or a busy machine is slower."
 	}
-	d.Summarize("That is %s if the %d bytes per entry include the store's overhead.",
-		gigabytes(r.Estimates[0].Bytes), p.EntryBytes)
-	d.Summarize("It is %s if the store adds %d bytes per entry.", gigabytes(r.Estimates[1].Bytes), overheadBytes)
-	d.Summarize("%s.", storeRange(r))
+	d.Summarize("At %s with a TTL of %s, the store holds %s.", units.FormatRate(p.Rate), p.TTL, units.Plural(r.Keys, "key"))
+	switch {
+	case r.assumesUUID:
+		d.Summarize("This assumes that a key is a UUID of %d bytes. --key-size states another length.", p.KeyBytes)
+	case p.KeyBytes > 0:
+		d.Summarize("The sizes are for keys of %s.", units.Plural(p.KeyBytes, "byte"))
+	default:
+		d.Summarize("That is %s at %s per entry, which must include the store's overhead.",
+			gigabytes(r.Bytes), units.Plural(p.EntryBytes, "byte"))
+		d.Note("For each store's own size, give the length of a key with --key-size instead.")
+		d.Explain("If the store adds %d bytes to each entry, the total is %s.", overheadBytes, gigabytes(r.Estimates[1].Bytes))
+	}
+	d.Summarize("%s.", describeSpeed(r))
+
+	storeTable(d, r)
+	storeNotes(d, r)
 	d.Note("%s", describeTTL(r))
-	d.Note("Sizes for your key length are calculated from measurements. Other rows are for comparison.")
-	d.Note("Your rate needs at least so many concurrent callers, at the measured speed of one caller.")
-	if r.benchmarked() {
-		d.Note(`All claim rates come from your benchmark. The "measured" and "published" sizes are built in.`)
-		if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.Bytes == nil }) {
-			d.Note("A benchmark measures the entry size only of a store on the Go heap.")
-		}
-	}
-	t := d.Table("")
-	for _, s := range r.Stores {
-		t.Add(cell.Text("store", s.Store), cell.Size("key", int64(s.KeyBytes)).If(s.Bytes != nil && s.KeyBytes > 0),
-			cell.Number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil),
-			cell.Size("size", s.Bytes),
-			cell.Count("callers", s.MinCallers), cell.Count("if batched", s.MinBatchCallers), cell.Text("basis", s.Basis))
-		about := words.Join(". ", s.Source, s.ClaimsSource)
-		if s.Expires != "" {
-			about += ". Expiry: " + s.Expires
-		}
-		d.Explain("%s: %s.", s.Store, about)
-	}
-	d.Explain("A filter saves durable reads for new keys. Confirm every match with the store, or messages will be lost.")
-	d.Explain("Store sizes are for completed keys without a stored result.")
-	d.Explain("Claim rates were measured on %s.", r.claimsCaveat())
-	d.Explain("Batching means %d claims per call. Completions and redeliveries add further load.", claimBatch)
-	if n := r.Partitions; n != nil {
+	if n := r.Partitions; n != nil && n.MeanBytes > 0 {
 		d.Note("With %s, the mean partition needs %s. A busier partition needs more in proportion.",
 			units.Plural(n.Count, "partition"), units.FormatBytes(float64(n.MeanBytes)))
 	}
 	sizeDetails(d, r)
-	if len(r.sizedStores()) > 0 {
-		d.AddChart(sizeChart(r, d.Summary[0]))
-	}
+	d.AddChart(sizeChart(r, d.Summary[0]))
+	d.AddChart(speedChart(r))
 	return d
+}
+
+func gigabytes(bytes int64) string {
+	if bytes < 1e9 || bytes >= 1e12 {
+		return units.FormatBytes(float64(bytes))
+	}
+	return fmt.Sprintf("%s GB (%s GiB)", units.FormatNumber(gb(bytes)), units.FormatNumber(gib(bytes)))
+}
+
+func (r *SizeResult) measuredWhere() string {
+	if r.Parameters.Benchmarked != nil {
+		return "in your benchmark"
+	}
+	return "on two shared cores"
+}
+
+// describeSpeed names the machine, because a larger one can reverse the verdict.
+func describeSpeed(r *SizeResult) string {
+	slow, fast := r.storesWith(tooSlow), r.storesWith(fastEnough, littleRoom)
+	where, rate := r.measuredWhere(), units.FormatRate(r.Parameters.Rate)
+	switch {
+	case slow == nil:
+		return fmt.Sprintf("Every store that was measured %s reached %s", where, rate)
+	case fast == nil:
+		return fmt.Sprintf("No store that was measured %s reached %s", where, rate)
+	case len(fast) < len(slow):
+		return fmt.Sprintf("Only these reached %s %s: %s", rate, where, strings.Join(fast, ", "))
+	}
+	return fmt.Sprintf("Too slow for %s %s: %s", rate, where, strings.Join(slow, ", "))
+}
+
+// storesWith returns the names of the stores that have one of the verdicts.
+func (r *SizeResult) storesWith(verdicts ...string) []string {
+	return storeNames(slices.DeleteFunc(slices.Clone(r.Stores), func(s StoreSize) bool { return !slices.Contains(verdicts, s.Verdict) }))
+}
+
+func storeTable(d *reports.Document, r *SizeResult) {
+	t := d.Table("")
+	for _, s := range r.Stores {
+		t.Add(cell.Text("store", s.Store),
+			cell.Number("bytes/entry", s.BytesPerEntry).If(s.Bytes > 0).Verbose(),
+			cell.Size("size", s.Bytes).If(s.Bytes > 0),
+			cell.Text("of", s.Medium).If(s.Bytes > 0),
+			cell.Size("mean partition", s.PartitionBytes).If(s.PartitionBytes > 0),
+			cell.Rate("1 caller", s.OneCaller).If(s.OneCaller > 0),
+			cell.Rate("16 callers", s.SixteenCallers).If(s.SixteenCallers > 0),
+			cell.Text("for "+units.FormatRate(r.Parameters.Rate), s.Verdict))
+	}
+}
+
+// storeNotes says what the table cannot show, for the stores that the table has.
+func storeNotes(d *reports.Document, r *SizeResult) {
+	d.Note("Callers are threads that claim and complete records in one store. Compare the rates with your peak.")
+	if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.sizedAs == "memory" }) {
+		d.Note("Only one process can use memory or bbolt. A crash loses keys in memory, or in Redis without fsync.")
+	}
+	if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.Bytes > 0 && strings.HasPrefix(s.Store, "two-tier-") }) {
+		d.Note("The size of two tiers is that of the durable tier. The tier in front adds its recent keys.")
+	}
+	if r.Parameters.KeyBytes > 0 && slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.Bytes == 0 }) {
+		d.Note("A benchmark gives a size only for a store on the Go heap, and for keys of %d bytes.", uuidBytes)
+	}
+	if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.sizedAs == "postgres" && s.OneCaller > 0 }) {
+		d.Note("In Postgres, 16 callers need pool_max_conns=16. For effects there, ExactlyOnceBatch is much faster.")
+	}
+
+	for _, alike := range layout.GroupBy(r.Stores, func(s StoreSize) string { return s.Source }) {
+		if s := alike[0]; s.Source != "" {
+			d.Explain("The size of %s: %s.", strings.Join(storeNames(alike), ", "), words.Join(". Expiry: ", s.Source, s.Expires))
+		}
+	}
+	for _, alike := range layout.GroupBy(r.Stores, func(s StoreSize) string { return s.RateSource }) {
+		if source := alike[0].RateSource; source != "" {
+			d.Explain("The rates of %s: %s.", strings.Join(storeNames(alike), ", "), source)
+		}
+	}
+	d.Explain("The rates include 1%% of redeliveries. Beyond them, a store needs a larger server or shards.")
+	if r.Parameters.KeyBytes > 0 {
+		d.Explain("Store sizes are for completed keys without a stored result.")
+	}
+}
+
+func storeNames(stores []StoreSize) (names []string) {
+	for _, s := range stores {
+		names = append(names, s.Store)
+	}
+	return names
 }
 
 func sizeDetails(d *reports.Document, r *SizeResult) {
 	t := d.VerboseTable("Ways to use less memory")
 	for _, m := range r.Mitigations {
-		t.Add(cell.Text("option", m.Name), cell.Count("keys", m.Keys), cell.Size("memory", m.Bytes), cell.Share("saved", m.Saved),
-			cell.Size("disk", m.DurableBytes).If(m.DurableBytes > 0))
+		t.Add(cell.Text("option", m.Name), cell.Count("keys", m.Keys), cell.Size("memory", m.Bytes).If(m.Bytes > 0),
+			cell.Share("saved", m.Saved), cell.Size("disk", m.DurableBytes).If(m.DurableBytes > 0))
 		d.Explain("%s: %s", m.Name, m.Text)
 	}
 	t = d.VerboseTable("Filters in front of the durable tier")
@@ -84,7 +154,8 @@ func sizeDetails(d *reports.Document, r *SizeResult) {
 			cell.Size("size", f.Bytes), cell.Size("two generations", f.TwoGenerationsBytes), cell.Bool("can delete", f.CanDelete),
 			cell.Count("false positives per TTL", math.Round(f.DroppedPerTTL)))
 	}
-	d.Explain("A consumer that trusts a filter without checking the store loses one message per false positive.")
+	d.Explain("A filter saves durable reads for new keys, if only one process writes to the store. " +
+		"Confirm every match with the store, or each false positive loses a message.")
 	s := r.Sweep
 	d.VerboseTable(fmt.Sprintf("A database table that is cleaned every %s, %s at a time", sweepInterval,
 		units.Plural(sweepBatch, "row"))).Add(
@@ -92,59 +163,67 @@ func sizeDetails(d *reports.Document, r *SizeResult) {
 		cell.Count("rows per cleanup", s.RowsPerSweep), cell.Count("delete statements", s.Batches))
 }
 
-// sizedStores returns the stores whose size is known for keys as long as the entry.
-func (r *SizeResult) sizedStores() []StoreSize {
-	return slices.DeleteFunc(slices.Clone(r.Stores), func(s StoreSize) bool {
-		return s.Bytes == nil || int64(s.KeyBytes) != r.Parameters.EntryBytes
-	})
-}
-
-// storeRange gives the smallest and the largest size of a store, for keys as long as the entry.
-func storeRange(r *SizeResult) string {
+// sizeChart returns nil if no store has a size.
+func sizeChart(r *SizeResult, keys string) *reports.Chart {
+	c := &reports.Chart{Name: "dedup-memory", Subtitle: "Calculated. " + keys, X: layout.Axis("size", units.KindBytes)}
 	var sizes []float64
-	for _, s := range r.sizedStores() {
-		sizes = append(sizes, float64(*s.Bytes))
+	for _, s := range r.Stores {
+		if size := float64(s.Bytes); size > 0 {
+			c.Dots = append(c.Dots, reports.Dot{Name: s.Store, Value: size, High: size})
+			sizes = append(sizes, size)
+		}
 	}
 	if sizes == nil {
-		return fmt.Sprintf("A key has at most %s. For the sizes of real stores, give its length, as in --entry-size 36B",
-			units.Plural(dedup.MaxKeyBytes, "byte"))
+		return nil
 	}
-	return fmt.Sprintf("With keys of %s, real stores need from %s to %s", units.Plural(r.Parameters.EntryBytes, "byte"),
+	c.Title = fmt.Sprintf("With keys of %s, the stores need from %s to %s", units.Plural(r.Parameters.KeyBytes, "byte"),
 		units.FormatBytes(slices.Min(sizes)), units.FormatBytes(slices.Max(sizes)))
+	return c
 }
 
-func sizeChart(r *SizeResult, keys string) *reports.Chart {
+func speedChart(r *SizeResult) *reports.Chart {
 	c := &reports.Chart{
-		Name: "dedup-memory", Title: storeRange(r), Subtitle: "Calculated. " + keys, X: layout.Axis("size", units.KindBytes),
+		Name: "dedup-rate", Title: describeSpeed(r), X: layout.LogAxis("records", units.KindRate),
+		Subtitle: "Measured. Each line joins the rates with 1 and with 16 callers, and the dot is the higher one.",
 	}
-	for _, s := range r.sizedStores() {
-		c.Dots = append(c.Dots, reports.Dot{Name: s.Store, Value: float64(*s.Bytes), High: float64(*s.Bytes)})
+	for _, s := range r.Stores {
+		low, high := min(s.OneCaller, s.SixteenCallers), max(s.OneCaller, s.SixteenCallers)
+		if low > 0 {
+			c.Dots = append(c.Dots, reports.Dot{Group: s.Verdict, Name: s.Store, Value: high, Low: low, High: high})
+		}
 	}
+	slices.SortStableFunc(c.Dots, func(a, b reports.Dot) int { return cmp.Compare(b.Value, a.Value) })
 	return c
 }
 
 func sizeRows(r *SizeResult) *reports.Table {
 	t, entry := new(reports.Table), float64(r.Parameters.EntryBytes)
-	add := func(part, name string, perEntry float64, keys int64, bytes *int64) {
+	add := func(part, name string, perEntry float64, keys, bytes int64, s StoreSize) {
 		t.Add(cell.Text("part", part), cell.Text("name", name), cell.Number("bytesPerEntry", perEntry).If(perEntry > 0),
-			cell.Count("keys", keys), cell.Size("bytes", bytes))
+			cell.Count("keys", keys), cell.Size("bytes", bytes).If(bytes > 0),
+			cell.Rate("rateWith1Caller", s.OneCaller).If(s.OneCaller > 0),
+			cell.Rate("rateWith16Callers", s.SixteenCallers).If(s.SixteenCallers > 0), cell.Text("verdict", s.Verdict))
 	}
+	var noStore StoreSize
 	for _, e := range r.Estimates {
-		add("estimate", e.Name, float64(e.EntryBytes), r.Keys, &e.Bytes)
+		add("estimate", e.Name, float64(e.EntryBytes), r.Keys, e.Bytes, noStore)
 	}
 	for _, s := range r.Stores {
-		add("store", s.Store, s.BytesPerEntry, r.Keys, s.Bytes)
+		add("store", s.Store, s.BytesPerEntry, r.Keys, s.Bytes, s)
+		if s.PartitionBytes > 0 {
+			add("partition", s.Store, s.BytesPerEntry, r.Partitions.MeanKeys, s.PartitionBytes, noStore)
+		}
 	}
 	if p := r.Partitions; p != nil {
-		add("partition", "mean", entry, p.MeanKeys, &p.MeanBytes)
+		add("partition", "mean", entry, p.MeanKeys, p.MeanBytes, noStore)
 	}
 	for _, m := range r.Mitigations {
-		add("mitigation", m.Name, entry, m.Keys, &m.Bytes)
+		add("mitigation", m.Name, entry, m.Keys, m.Bytes, noStore)
 	}
 	for _, f := range r.Filters {
-		add("filter", fmt.Sprintf("%s %.4g%%", f.Kind, 100*f.Target), f.BitsPerKey/8, r.Keys, &f.Bytes)
+		add("filter", fmt.Sprintf("%s %.4g%%", f.Kind, 100*f.Target), f.BitsPerKey/8, r.Keys, f.Bytes, noStore)
 	}
-	add("sweep", "peak rows", entry, r.Sweep.PeakRows, nil)
+	add("sweep", "peak rows", entry, r.Sweep.PeakRows, 0, noStore)
 	return t
 }
 

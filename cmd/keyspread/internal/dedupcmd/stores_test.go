@@ -3,7 +3,7 @@ package dedupcmd
 import (
 	"context"
 	"encoding/binary"
-	"strings"
+	"regexp"
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -29,27 +29,18 @@ func TestHotConstant(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c := storeConstants[0]
-	if got := float64(table.Bytes()) / n; c.Store != "memory" || got < c.BytesPerEntryMin || got > c.BytesPerEntryMax {
-		t.Errorf("%s: measured %.1f B per record, but storeConstants has %g to %g; update it",
-			c.Store, got, c.BytesPerEntryMin, c.BytesPerEntryMax)
+	const fullTable = 30.2 // just before the table grows
+	if got := float64(table.Bytes()) / n; got < fullTable || got > hotEntryBytes {
+		t.Errorf("measured %.1f B per record, want %g to %g; update hotEntryBytes", got, fullTable, hotEntryBytes)
 	}
 }
 
-// Every constant must have a size, within its range if there is one, and cite a source.
-func TestStoreConstants(t *testing.T) {
-	for _, c := range storeConstants {
-		c = c.withKeys(36, 1_000_000)
-		inRange := c.BytesPerEntryMin > 0 && c.BytesPerEntryMin <= c.BytesPerEntry && c.BytesPerEntry <= c.BytesPerEntryMax
-		if c.BytesPerEntry <= 0 || c.BytesPerEntryMax > 0 && !inRange {
-			t.Errorf("%s: %g of %g to %g", c.Store, c.BytesPerEntry, c.BytesPerEntryMin, c.BytesPerEntryMax)
-		}
-		if timed := c.ClaimsPerSecond > 0; timed != (c.ClaimsSource != "") || timed != (c.Basis == "measured") {
-			t.Errorf("%s: %g claims a second, %s, source %q", c.Store, c.ClaimsPerSecond, c.Basis, c.ClaimsSource)
-		}
-		if c.Basis == "measured" && !(strings.Contains(c.Source, "2026-") && strings.Contains(c.Source, "make ") ||
-			strings.Contains(c.Source, "Benchmark")) {
-			t.Errorf("%s: source %q has no date or no command", c.Store, c.Source)
+// Every built-in store must have a size and both rates, and cite a date and a command for each.
+func TestBuiltInStores(t *testing.T) {
+	cited := regexp.MustCompile(`20\d\d-\d\d \((make |Benchmark)`)
+	for _, s := range size(t, SizeParameters{Rate: 1, TTL: hour}).Stores {
+		if s.Bytes <= 0 || s.OneCaller <= 0 || s.SixteenCallers <= 0 || !cited.MatchString(s.Source) || !cited.MatchString(s.RateSource) {
+			t.Errorf("%+v", s)
 		}
 	}
 }

@@ -1,9 +1,6 @@
 package dedupcmd
 
-import (
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-)
+import "github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 
 func init() { words.Register(wordings) }
 
@@ -11,13 +8,6 @@ var wordings = words.Table{
 	ShortTTL: {
 		Risk:   "The TTL is too short, so a late redelivery can be applied twice.",
 		Advice: "Use a TTL of {{duration .Duration}}.",
-	},
-	SlowStore: {
-		Risk: "{{.Subject}}: {{rate .Value}} needs at least {{number .Count}} concurrent callers, because " +
-			"{{number .Total}} made {{rate .Limit}}.",
-		Remedies: []remedy.Remedy{
-			{Text: "measure whether your store serves that many, and give the result to --benchmark", Flag: "benchmark"},
-		},
 	},
 	SharedKey: {
 		Risk: "{{with .Subject}}The key is unsafe, because a second effect for the same {{.}} would be " +
