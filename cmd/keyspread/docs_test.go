@@ -26,7 +26,7 @@ import (
 var (
 	consoleBlock   = regexp.MustCompile("(?ms)^```console\n.*?^```\n")
 	measuredBlock  = regexp.MustCompile("(?ms)^```console measured\n\\$ (.*?)\n(.*?)^```\n")
-	benchmarkName  = regexp.MustCompile(`store=memory/claims=[a-z-]*[a-z]`)
+	benchmarkName  = regexp.MustCompile(`store=memory/(claims=[a-z-]*[a-z]|callers=\d+)`)
 	guideMention   = regexp.MustCompile(`keyspread guide ([a-z-]+)`)
 	namedYAMLBlock = regexp.MustCompile("(?ms)^```yaml\n(# (\\S+)\n.*?)^```\n")
 	generatedBlock = regexp.MustCompile(`(?s)(<!-- generated: (\w+) -->\n).*?(<!-- end -->)`)
