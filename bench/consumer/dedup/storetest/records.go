@@ -20,7 +20,7 @@ const (
 	// One in so many records is a redelivery. A redelivery writes nothing, so a higher share would flatter the stores
 	// that sync to disk.
 	recordsPerRedelivery = 100
-	// With fewer entries, a round would be so short that starting its goroutines would show in the results.
+	// With fewer entries, a chunk would be so short that starting its goroutines would show in the results.
 	minEntries = 200
 )
 
@@ -31,15 +31,16 @@ func (f *fixture) timeRecords(b *testing.B, concurrency int) {
 		callers[i] = newCaller(b, f)
 	}
 	// Each new key advances the time. While one caller waits for a core, the others could outrun its lease, and a correct
-	// store would give a wrong verdict. So the callers wait for each other after each round of half a lifetime.
-	round := f.entries / 2
+	// store would give a wrong verdict. So the callers wait for each other after each chunk of records,
+	// which spans half a lifetime.
+	chunk := f.entries / 2
 	end := f.delivered + uint64(b.N)
 
 	before := allocations()
 	b.ReportAllocs()
 	b.ResetTimer()
 	for f.delivered < end {
-		if err := f.deliverRound(callers, min(round, end-f.delivered)); err != nil {
+		if err := f.deliverChunk(callers, min(chunk, end-f.delivered)); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -50,9 +51,9 @@ func (f *fixture) timeRecords(b *testing.B, concurrency int) {
 	f.report(b, "records/s")
 }
 
-// deliverRound gives each caller an equal part of the next records. If the callers took them from a shared counter, that
+// deliverChunk gives each caller an equal part of the next records. If the callers took them from a shared counter, that
 // counter would slow down a store in memory.
-func (f *fixture) deliverRound(callers []*caller, records uint64) error {
+func (f *fixture) deliverChunk(callers []*caller, records uint64) error {
 	start := func(part int) uint64 { return f.delivered + records*uint64(part)/uint64(len(callers)) }
 	var group errgroup.Group
 	for i, c := range callers {
@@ -91,7 +92,7 @@ func newCaller(b *testing.B, f *fixture) *caller {
 // deliverAll delivers the records at the positions from start to end-1. A redelivery repeats the caller's last record,
 // as a producer's retry does. That also checks a sample of the timed completions.
 func (c *caller) deliverAll(start, end uint64) error {
-	last := c.fixture.keysBefore(c.fixture.delivered) - 1 // completed before this round
+	last := c.fixture.keysBefore(c.fixture.delivered) - 1 // completed before this chunk
 	for position := start; position < end; position++ {
 		c.next = c.fixture.keysBefore(position)
 		want := dedup.Skipped
