@@ -89,17 +89,19 @@ func (all stores) names(conjunction string) string {
 
 // conclusions returns what the stores show, with the main finding first.
 func (all stores) conclusions() []string {
-	var plain stores // Two tiers get a finding of their own.
 	var tiers, syncs []string
-	for _, s := range all {
+	// The order of the names is the same in every run, whereas noise can change that of the rates.
+	byName := slices.SortedFunc(slices.Values(all), func(a, b store) int { return cmp.Compare(a.name, b.name) })
+	for _, s := range byName {
 		if front, alone, isTiered := all.tiersOf(s); isTiered {
 			tiers = append(tiers, tierFinding(front, s, alone))
-		} else {
-			plain = append(plain, s)
-			syncs = append(syncs, all.syncFinding(s))
 		}
+		syncs = append(syncs, all.syncFinding(s))
 	}
-	slices.Sort(tiers) // The same front tiers then stand together.
+	plain := stores(where(all, func(s store) bool {
+		_, _, isTiered := all.tiersOf(s)
+		return !isTiered
+	}))
 	findings := slices.Concat([]string{plain.rateFinding(), plain.callersFinding()}, tiers, syncs)
 	findings = append(findings, all.batchFinding())
 	return slices.DeleteFunc(findings, func(s string) bool { return s == "" })
@@ -152,10 +154,10 @@ func tierFinding(front string, s, alone store) string {
 		return finding
 	}
 	if share, known := breakEven(s, alone); known {
-		return fmt.Sprintf("%s For one caller, that tier pays once about %s of the records are redeliveries.",
+		return fmt.Sprintf("%s Calculated for one caller, that tier pays once about %s of the records are redeliveries.",
 			finding, units.FormatPercent(units.Round(share, 1)))
 	}
-	return finding + " That tier pays only where many records are redeliveries, as in a replay."
+	return finding + " That tier pays only where many records are recent redeliveries."
 }
 
 // visibleLookup is the least share of a record's time that a lookup in a tier must take. The cost of a faster tier, such
@@ -203,7 +205,7 @@ func (all stores) chart(function, measured string) *reports.Chart {
 	slowest, fastest := all[0], all[len(all)-1]
 	c := &reports.Chart{
 		Name: "rates-" + strings.ToLower(function), Wide: true, X: layout.LogAxis("records", units.KindRate),
-		Title: fmt.Sprintf("A store handles %s: choose one to the right of your peak rate",
+		Title: fmt.Sprintf("The stores handle %s: those left of your peak rate are too slow",
 			rangeText(units.KindRate, rough(slowest.best()), rough(fastest.best()))),
 		Subtitle: "Whole records, claimed and completed. The median and the range of the runs, " + measured,
 	}

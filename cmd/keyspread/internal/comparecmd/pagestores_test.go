@@ -42,14 +42,14 @@ func TestWhenATierPays(t *testing.T) {
 		return storeRuns(fmt.Sprint("sql 1 1000  sql 16 500  sql redelivered 300 ",
 			" two-tier-kv-sql 1 ", record, " two-tier-kv-sql 16 ", record/2, " two-tier-kv-sql redelivered ", redelivery))
 	}
-	const inAReplay = "as fast. That tier pays only where many records are redeliveries, as in a replay."
+	const withoutShare = "as fast. That tier pays only where many records are recent redeliveries."
 	for _, c := range []struct{ output, ending string }{
 		// With 60% of redeliveries, the mean record takes 580 µs either way.
 		{runs(1300, 100), "pays once about 60% of the records are redeliveries."},
 		// On four cores, the time of a claim is not its latency.
-		{strings.ReplaceAll(runs(1300, 100), " 99999 ", "-4 99999 "), inAReplay},
-		{runs(1300, 1), inAReplay},
-		{runs(950, 100), inAReplay},
+		{strings.ReplaceAll(runs(1300, 100), " 99999 ", "-4 99999 "), withoutShare},
+		{runs(1300, 1), withoutShare},
+		{runs(950, 100), withoutShare},
 		{runs(400, 100), "2.5 times as many records, and answers a redelivery 3 times as fast."},
 		{runs(1300, 200), "With kv in front, sql handles 0.77 times as many records."},
 	} {
