@@ -358,6 +358,13 @@ func TestAStoreIsTooSlowOnlyAboveBothRates(t *testing.T) {
 	}
 }
 
+func TestSummaryDoesNotRuleOutUnmeasuredStores(t *testing.T) {
+	p := SizeParameters{Rate: 500_000, TTL: hour}
+	assert.Equal(t, describeSpeed(size(t, p)), "Only these reached 500,000/s on two shared cores: memory")
+	p.Benchmarked = builtInSpeeds[:3]
+	assert.Equal(t, describeSpeed(size(t, p)), "Too slow for 500,000/s in your benchmark: bbolt, redis")
+}
+
 // A filter names a constructor exactly when package filter can build it.
 func TestBuildableFilters(t *testing.T) {
 	kinds := map[string]int{}

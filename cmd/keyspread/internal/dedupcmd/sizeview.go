@@ -76,7 +76,7 @@ func describeSpeed(r *SizeResult) string {
 		return fmt.Sprintf("Every store that was measured %s reached %s", where, rate)
 	case fast == nil:
 		return fmt.Sprintf("No store that was measured %s reached %s", where, rate)
-	case len(fast) < len(slow):
+	case len(fast) < len(slow) && r.storesWith(notMeasured) == nil: // "Only" would also rule out the unmeasured stores.
 		return fmt.Sprintf("Only these reached %s %s: %s", rate, where, strings.Join(fast, ", "))
 	}
 	return fmt.Sprintf("Too slow for %s %s: %s", rate, where, strings.Join(slow, ", "))
@@ -103,10 +103,8 @@ func storeTable(d *reports.Document, r *SizeResult) {
 
 // storeNotes says what the table cannot show, for the stores that the table has.
 func storeNotes(d *reports.Document, r *SizeResult) {
-	d.Note("Callers are threads that claim and complete records in one store. Compare the rates with your peak.")
-	if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.sizedAs == "memory" }) {
-		d.Note("Only one process can use memory or bbolt. A crash loses keys in memory, or in Redis without fsync.")
-	}
+	d.Note("Callers are consumer threads with an empty handler, on one store. Compare the rates with your peak.")
+	d.Note("Only one process can use memory or bbolt. A crash loses keys in memory, or in Redis without fsync.")
 	if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.Bytes > 0 && strings.HasPrefix(s.Store, "two-tier-") }) {
 		d.Note("The size of two tiers is that of the durable tier. The tier in front adds its recent keys.")
 	}
@@ -114,7 +112,7 @@ func storeNotes(d *reports.Document, r *SizeResult) {
 		d.Note("A benchmark gives a size only for a store on the Go heap, and for keys of %d bytes.", uuidBytes)
 	}
 	if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.sizedAs == "postgres" && s.OneCaller > 0 }) {
-		d.Note("In Postgres, 16 callers need pool_max_conns=16. For effects there, ExactlyOnceBatch is much faster.")
+		d.Note("Postgres needs pool_max_conns=16. If the handler only writes there, ExactlyOnceBatch is much faster.")
 	}
 
 	for _, alike := range layout.GroupBy(r.Stores, func(s StoreSize) string { return s.Source }) {
@@ -127,7 +125,7 @@ func storeNotes(d *reports.Document, r *SizeResult) {
 			d.Explain("The rates of %s: %s.", strings.Join(storeNames(alike), ", "), source)
 		}
 	}
-	d.Explain("The rates include 1%% of redeliveries. Beyond them, a store needs a larger server or shards.")
+	d.Explain("The rates are for records that are claimed and completed, with 1%% of redeliveries.")
 	if r.Parameters.KeyBytes > 0 {
 		d.Explain("Store sizes are for completed keys without a stored result.")
 	}
