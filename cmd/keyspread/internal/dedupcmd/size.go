@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // sizeSchema identifies the JSON format of a [SizeResult].
@@ -309,7 +310,14 @@ func countIn(rate float64, durations ...Duration) *big.Int {
 		sum.Add(sum, big.NewInt(int64(d)))
 	}
 	r := decimal(rate)
-	return ceilRat(r.Mul(r, new(big.Rat).SetFrac(sum, big.NewInt(1e9))))
+	r.Mul(r, new(big.Rat).SetFrac(sum, big.NewInt(1e9)))
+	// A rate such as 1.16M/day has no exact decimal form per second, and its last bits must not add a key. Nobody types so
+	// many digits. A smaller slack would let those bits through, and a larger one would drop more real fractions.
+	const typedDigits, slackOneIn = 12, 2e15
+	if units.Round(rate, typedDigits) != rate {
+		r.Mul(r, big.NewRat(slackOneIn-1, slackOneIn))
+	}
+	return ceilRat(r)
 }
 
 // Sizes use exact rational arithmetic, because rounding up a float product could add a key.

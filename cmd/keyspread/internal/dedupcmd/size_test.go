@@ -291,6 +291,11 @@ func TestSizeExact(t *testing.T) {
 	if r := size(t, SizeParameters{Rate: 0.1, TTL: 24 * hour, EntryBytes: 1}); r.Keys != 8640 {
 		t.Errorf("rate 0.1/s: %d keys, want 8640", r.Keys)
 	}
+	for perDay := int64(10_000); perDay <= 3_000_000; perDay += 10_000 {
+		if r := size(t, SizeParameters{Rate: float64(perDay) / 86400, TTL: 30 * 24 * hour, EntryBytes: 1}); r.Keys != 30*perDay {
+			t.Errorf("%d a day for 30 days: %d keys", perDay, r.Keys)
+		}
+	}
 }
 
 // A result has either each store's own size or the plain product, so that no two totals compete.
