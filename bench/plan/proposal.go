@@ -220,7 +220,8 @@ func (p *planner) decidedBy(r *remedy) Limit {
 		return LatencyLimit
 	case d.fullness(0, r.written) > d.fullness(r.utilisation, 0):
 		return PartitionLimit
-	case 1/d.recovery() < d.Utilisation:
+	// A remedy may exceed Demand.Utilisation, but never what recovery allows, even where that is the higher limit.
+	case 1/d.recovery() < d.Utilisation, 1/d.recovery() < r.utilisation && r.utilisation <= 1:
 		return RecoveryLimit
 	}
 	return ConsumerLimit
