@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // Backlog gives the lag in records, and in time if that is known.
@@ -141,24 +142,24 @@ func (g *Group) slowestRecovery() float64 {
 
 // CauseNames complete "because of …" and "it could be …".
 var CauseNames = map[Kind]string{
-	RecordsLost:     "lost records",
-	NoCommits:       "a consumer that has not committed there",
-	DeadMember:      "a consumer that has died",
-	Schedule:        "a job that runs on a schedule",
-	SharedLimit:     "a limit that the consumers share",
-	NoMembers:       "a lack of members",
-	RebalanceLoop:   "a rebalance loop",
-	GroupStopped:    "a stop of the whole group",
-	OpenTransaction: "an open transaction",
-	StuckPartition:  "a stuck partition",
-	SlowMember:      "a slow member",
-	IdleMembers:     "idle members",
-	HotKey:          "a hot key",
-	HotPartition:    "a hot partition",
-	TooFewConsumers: "too few consumers",
-	Delay:           "a deliberate delay",
-	LongPoll:        "a very long poll",
-	RareCommits:     "the wait for the next commit",
+	RecordsLost:      "lost records",
+	NoCommits:        "a consumer that has not committed there",
+	DeadMember:       "a consumer that has died",
+	Schedule:         "a job that runs on a schedule",
+	SharedLimit:      "a limit that the consumers share",
+	NoMembers:        "a lack of members",
+	RebalanceLoop:    "a rebalance loop",
+	GroupStopped:     "a stop of the whole group",
+	OpenTransaction:  "an open transaction",
+	StuckPartition:   "a stuck partition",
+	SlowMember:       "a slow member",
+	UnevenAssignment: "an uneven assignment",
+	HotKey:           "a hot key",
+	HotPartition:     "a hot partition",
+	TooFewConsumers:  "too few consumers",
+	Delay:            "a deliberate delay",
+	LongPoll:         "a very long poll",
+	RareCommits:      "the wait for the next commit",
 }
 
 // evidence names a cause, and says what shows it.
@@ -207,8 +208,11 @@ func (g *Group) evidence(c Cause) string {
 			text += fmt.Sprintf(" In all, %d members are like that.", c.Members)
 		}
 		return words.Join(" ", text, topKey(c))
-	case IdleMembers:
-		return fmt.Sprintf("The assignor leaves %s idle, while %s.", units.Plural(c.Members, "member"), g.overload(c))
+	case UnevenAssignment:
+		return fmt.Sprintf("The assignment is uneven: members have %d to %s, and %s. Divided evenly, the partitions "+
+			"would take the busiest member to %s.", c.Fewest,
+			words.Join(" of ", units.Plural(c.Most, "partition"), c.Topic), g.overload(c),
+			units.FormatPercent(c.EvenUtilisation))
 	case HotKey:
 		return fmt.Sprintf("Key %s on %s is hot: %s, and the key has %s of those records.",
 			words.Name(c.Key), partitionName(c.Partitions[0]), g.overload(c), units.FormatPercent(c.KeyShare))
@@ -295,6 +299,7 @@ func (g *Group) doubt(c Cause) string {
 // Remedy says what to do now about a cause.
 func (g *Group) Remedy(c Cause) string {
 	const plan = "keyspread plan compares the remedies."
+	leaveRange := "Unless the group joins its topics by partition, " + rangeSettings[c.Assignor]
 	if c.Reported {
 		return "The consumer's log says why. Fix that cause, or have the handler dead-letter the record. Otherwise " +
 			"keyspread redrive archive --settled releases the record, which cannot be undone; see keyspread guide repair. " +
@@ -323,9 +328,12 @@ func (g *Group) Remedy(c Cause) string {
 	case SlowMember:
 		return "Restart that member. If the lag follows its partitions, make those records cheaper. More partitions " +
 			"will not help."
-	case IdleMembers:
-		return "Unless the group joins its topics by partition, use an assignor that balances across topics, such as " +
-			"cooperative-sticky or round-robin."
+	case UnevenAssignment:
+		if c.Assignor != "" {
+			return "The range assignor gives the first members more of every topic. " + leaveRange +
+				". Then check again, because assignors do not know the loads."
+		}
+		return "Give the members equal shares of the partitions. The offsets do not show why the shares differ."
 	case HotKey:
 		return "If the key's traffic is a mistake, stop it at its producer. Otherwise " + plan
 	case HotPartition:
@@ -339,6 +347,11 @@ func (g *Group) Remedy(c Cause) string {
 		return "No single key explains that, so " + plan
 	case TooFewConsumers:
 		switch {
+		case c.Assignor != "":
+			return "The range assignor can leave further members idle, as --describe --members would show. " + leaveRange +
+				". Then add consumers, as long as the total rate rises."
+		case len(c.Member.Partitions) > 1 && slices.ContainsFunc(g.Members, func(m *Member) bool { return len(m.Partitions) == 0 }):
+			return "Some members are idle, so give those partitions first. Then add consumers, as long as the total rate rises."
 		case len(c.Member.Partitions) > 1:
 			return "Add one consumer. If the group's total rate rises, add more, up to one per partition. " +
 				"If not, look for the limit."
@@ -350,6 +363,12 @@ func (g *Group) Remedy(c Cause) string {
 			"threads or batches. Adding partitions cannot be undone."
 	}
 	return g.check(c)
+}
+
+// rangeSettings says how to replace each range assignor.
+var rangeSettings = map[assignor.Assignor]string{
+	assignor.Range:       "put RoundRobinAssignor first in partition.assignment.strategy", // A rolling restart needs the old one too.
+	assignor.ServerRange: "set group.remote.assignor=uniform",
 }
 
 // check says how to separate the candidates of an open question.

@@ -162,18 +162,18 @@ type Kind string
 
 // The kinds of causes, in the order in which they are reported.
 const (
-	RecordsLost     Kind = "records-lost" // they were deleted before the group had read them
-	NoMembers       Kind = "no-members"   // the group has none, or some partitions have none
-	RebalanceLoop   Kind = "rebalance-loop"
-	GroupStopped    Kind = "group-stopped"
-	OpenTransaction Kind = "open-transaction"
-	StuckPartition  Kind = "stuck-partition"
-	SlowMember      Kind = "slow-member"  // or a member whose records are costly, which offsets cannot tell apart
-	IdleMembers     Kind = "idle-members" // the assignor gives them nothing, while others have too much
-	HotKey          Kind = "hot-key"
-	HotPartition    Kind = "hot-partition" // no single key explains its load, or the keys were not read
-	TooFewConsumers Kind = "too-few-consumers"
-	CannotTell      Kind = "cannot-tell"
+	RecordsLost      Kind = "records-lost" // they were deleted before the group had read them
+	NoMembers        Kind = "no-members"   // the group has none, or some partitions have none
+	RebalanceLoop    Kind = "rebalance-loop"
+	GroupStopped     Kind = "group-stopped"
+	OpenTransaction  Kind = "open-transaction"
+	StuckPartition   Kind = "stuck-partition"
+	SlowMember       Kind = "slow-member"       // or a member whose records are costly, which offsets cannot tell apart
+	UnevenAssignment Kind = "uneven-assignment" // the same members would keep up if the partitions were divided evenly
+	HotKey           Kind = "hot-key"
+	HotPartition     Kind = "hot-partition" // no single key explains its load, or the keys were not read
+	TooFewConsumers  Kind = "too-few-consumers"
+	CannotTell       Kind = "cannot-tell"
 
 	// These are only ever candidates.
 	Delay       Kind = "deliberate-delay"
@@ -186,7 +186,7 @@ const (
 )
 
 var kinds = []Kind{
-	RecordsLost, NoMembers, RebalanceLoop, GroupStopped, OpenTransaction, StuckPartition, SlowMember, IdleMembers,
+	RecordsLost, NoMembers, RebalanceLoop, GroupStopped, OpenTransaction, StuckPartition, SlowMember, UnevenAssignment,
 	HotKey, HotPartition, TooFewConsumers, CannotTell,
 }
 
@@ -214,7 +214,7 @@ const (
 type Cause struct {
 	Kind       Kind         `json:"cause"`
 	Member     *Member      `json:"member,omitempty"`     // the one that is affected most
-	Members    int          `json:"members,omitempty"`    // that are affected in all; for IdleMembers, the idle ones
+	Members    int          `json:"members,omitempty"`    // that are affected in all
 	Partitions []*Partition `json:"partitions,omitempty"` // that stand still or are hot; the worst first
 	Seconds    float64      `json:"seconds,omitempty"`    // for which those have been seen to stand still
 	Reported   bool         `json:"reported,omitempty"`   // Each of Partitions has a Wait, and Seconds is that of the first.
@@ -233,6 +233,15 @@ type Cause struct {
 	// Times compares the member with its peers. For SlowMember, they process so many times as much. For other kinds,
 	// the member or its hot partition receives so many times the usual load.
 	Times float64 `json:"times,omitempty"`
+
+	// In an uneven assignment, members have from Fewest to Most partitions, of Topic if that is set. EvenUtilisation is
+	// that of the busiest member if the assignment were even.
+	Fewest          int     `json:"fewestPartitions,omitempty"`
+	Most            int     `json:"mostPartitions,omitempty"`
+	Topic           string  `json:"topic,omitempty"`
+	EvenUtilisation float64 `json:"evenUtilisation,omitempty"`
+	// Assignor is set if the assignment is that of a range assignor, and leaves some present or further members too little.
+	Assignor assignor.Assignor `json:"assignor,omitempty"`
 
 	Key      partition.Name `json:"key,omitzero"`       // the member's most frequent
 	KeyShare float64        `json:"keyShare,omitempty"` // of the records that reach the member

@@ -318,7 +318,7 @@ func TestDiagnose(t *testing.T) {
 		},
 		"idle members": {
 			world:  world{arrivals: each(6, 70), backlog: each(6, 300), topics: 2, speeds: healthy, idle: 3},
-			causes: only(lag.IdleMembers),
+			causes: only(lag.UnevenAssignment),
 		},
 		"more members than partitions": {
 			world:  world{arrivals: each(3, 150), backlog: each(3, 2000), speeds: healthy, idle: 3},

@@ -39,12 +39,12 @@ func (d *diagnosis) askOverload() {
 			d.open = d.open || !t.reliable // A plan may rest on its rate.
 		}
 	}
+	if d.askUneven(overloaded) {
+		d.witnesses = overloaded
+		return
+	}
 	var crowded []*track // with more than a member can process, even if the partitions were equal
 	for _, t := range overloaded {
-		if d.askIdle(t) {
-			d.witnesses = append(d.witnesses, t)
-			continue
-		}
 		excess, hot := d.askHot(t)
 		switch {
 		case hot && t.flow.arrivalRate()-excess <= t.flow.rate():
@@ -193,26 +193,6 @@ func (d *diagnosis) peersAgree(t *track) bool {
 	return loads != nil && float64(len(t.working)) > median(counts) && own > distinct*median(loads)
 }
 
-// askIdle reports whether members without partitions could relieve an overloaded one. The range assignor leaves the
-// same members idle on every topic.
-func (d *diagnosis) askIdle(t *track) bool {
-	// Kafka Streams must keep the partitions of a task together. No assignor helps if one partition is too much.
-	if d.Streams || len(t.working) < 2 || d.arrivalRate(d.busiest(t)) > maxOwnShare*d.arrivalRate(t.working...) {
-		return false
-	}
-	c := d.overloadOf(t, IdleMembers)
-	for _, other := range d.tracks {
-		subscribes := func(p int) bool { return other.Topics == nil || slices.Contains(other.Topics, d.Partitions[p].Topic) }
-		if len(other.Partitions) == 0 && slices.ContainsFunc(t.working, subscribes) {
-			c.Members++
-		}
-	}
-	if c.Members > 0 && !slices.ContainsFunc(d.group.Causes, func(c Cause) bool { return c.Kind == IdleMembers }) {
-		d.add(c)
-	}
-	return c.Members > 0
-}
-
 // askHot reports whether a member is overloaded by one partition or key, and the offsets per second that this adds.
 func (d *diagnosis) askHot(t *track) (excess float64, hot bool) {
 	p := d.busiest(t)
@@ -248,12 +228,17 @@ func (d *diagnosis) askHot(t *track) (excess float64, hot bool) {
 	return excess, true
 }
 
+// worstOf returns the member that receives most for what it processes.
+func (d *diagnosis) worstOf(members []*track) *track {
+	return slices.MaxFunc(members, func(a, b *track) int { return cmp.Compare(d.ratio(a.flow), d.ratio(b.flow)) })
+}
+
 // addTooFew adds one cause for all the members that simply receive too much.
 func (d *diagnosis) addTooFew(crowded []*track) {
 	if crowded == nil {
 		return
 	}
-	worst := slices.MaxFunc(crowded, func(a, b *track) int { return cmp.Compare(d.ratio(a.flow), d.ratio(b.flow)) })
+	worst := d.worstOf(crowded)
 	var arrivals, rate float64
 	for _, t := range crowded {
 		arrivals += t.flow.arrivalRate()
@@ -262,6 +247,7 @@ func (d *diagnosis) addTooFew(crowded []*track) {
 	c := Cause{Kind: TooFewConsumers, Member: d.members[worst], Members: len(crowded), Ratio: arrivals / rate}
 	// Members that wait for the same database are equally slow too, and more of them would only wait longer.
 	c.Candidates = []Kind{SharedLimit}
+	c.Assignor = d.rangeAssignor()
 	var loads []float64
 	for _, peer := range d.peers(worst) {
 		loads = append(loads, d.arrivalRate(peer.working...))

@@ -80,8 +80,6 @@ const (
 	// hotFactor is the multiple of the usual load at which a partition is hot. A few dozen equal keys per partition
 	// stay below it by chance.
 	hotFactor = 1.5
-	// maxOwnShare is the most of a member's load that one partition can have, if moving the others away is to help.
-	maxOwnShare = 0.9
 	// maxReads bounds the partitions whose records are read, however large the group is.
 	maxReads = 8
 )

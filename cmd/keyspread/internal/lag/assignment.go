@@ -1,0 +1,120 @@
+package lag
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// askUneven reports whether the members would keep up if the partitions were divided evenly among them.
+func (d *diagnosis) askUneven(overloaded []*track) bool {
+	if d.Streams || overloaded == nil { // Kafka Streams must keep the partitions of a task together.
+		return false
+	}
+	c := d.overloadOf(d.worstOf(overloaded), UnevenAssignment)
+	c.Members, c.Assignor = len(overloaded), d.rangeAssignor()
+	readers := d.readers(overloaded, c.Assignor != "")
+	all := slices.Concat(slices.Collect(maps.Values(readers))...)
+	// No assignor does better than a difference of one. A sticky one evens out the totals, but not each topic.
+	c.Fewest, c.Most = extremes(all, func(t *track) int { return len(t.Partitions) })
+	for _, topic := range slices.Sorted(maps.Keys(readers)) {
+		if c.Most-c.Fewest < 2 {
+			c.Topic = topic
+			c.Fewest, c.Most = extremes(readers[topic], func(t *track) int { return len(d.byTopic(t.Partitions)[topic]) })
+		}
+	}
+	// A member without a backlog has shown only a part of its capacity, and is taken to be as fast as the slowest with one.
+	usual, _ := extremes(overloaded, func(t *track) float64 { return t.flow.rate() })
+	for t, arrivals := range d.dealEvenly(readers, all) {
+		capacity := usual
+		if t.busy {
+			capacity = t.flow.rate()
+		}
+		c.EvenUtilisation = max(c.EvenUtilisation, arrivals/capacity)
+	}
+	// Nearer to 100%, the error of a capacity would decide, and the lag would hardly shrink.
+	uneven := c.Most-c.Fewest >= 2 && c.EvenUtilisation <= 1-maxError/2
+	if uneven {
+		d.add(c)
+	}
+	return uneven
+}
+
+// extremes returns the lowest and the highest value of at least one member.
+func extremes[T cmp.Ordered](members []*track, value func(*track) T) (lowest, highest T) {
+	byValue := func(a, b *track) int { return cmp.Compare(value(a), value(b)) }
+	return value(slices.MinFunc(members, byValue)), value(slices.MaxFunc(members, byValue))
+}
+
+// readers returns, by topic, the members that could read the topics of the overloaded ones. A slow or stalled member would be no help.
+//
+// A saved table does not show subscriptions. A member is then known to subscribe to a topic if it has a partition of that topic.
+// It is assumed to if it is idle, or if the assignment is the one that the range assignor gives equal subscriptions.
+func (d *diagnosis) readers(overloaded []*track, equalSubscriptions bool) map[string][]*track {
+	topics := map[string][]int{}
+	for _, t := range overloaded {
+		maps.Copy(topics, d.byTopic(t.Partitions))
+	}
+	readers := map[string][]*track{}
+	for _, t := range d.tracks {
+		has := d.byTopic(t.Partitions)
+		healthy := slices.Contains(overloaded, t) || !t.unowned && !t.slow && t.stalls == nil
+		assumed := t.Topics == nil && (len(has) == 0 || equalSubscriptions)
+		for topic := range topics {
+			if healthy && (assumed || has[topic] != nil || slices.Contains(t.Topics, topic)) {
+				readers[topic] = append(readers[topic], t)
+			}
+		}
+	}
+	return readers
+}
+
+// dealEvenly returns the offsets per second that each of the members would receive if the partitions of each topic were dealt to
+// its readers in turn, the busiest first. The partitions of other topics stay where they are.
+func (d *diagnosis) dealEvenly(readers map[string][]*track, members []*track) map[*track]float64 {
+	owners := map[int]*track{}
+	for _, t := range members {
+		for _, p := range t.Partitions {
+			owners[p] = t
+		}
+	}
+	arrivals := map[*track]float64{}
+	busiestFirst := func(p, q int) int { return cmp.Or(cmp.Compare(d.arrivalRate(q), d.arrivalRate(p)), p-q) }
+	for turn, p := range slices.SortedFunc(maps.Keys(owners), busiestFirst) {
+		owner := owners[p]
+		if candidates := readers[d.Partitions[p].Topic]; candidates != nil {
+			owner = candidates[turn%len(candidates)]
+		}
+		arrivals[owner] += d.arrivalRate(p)
+	}
+	return arrivals
+}
+
+// rangeAssignor returns the range assignor that fits the assignment and leaves some members too little, or "". That assignor
+// divides each topic by itself, and gives the first members what is left over. So with several small topics, the last members get
+// little or nothing.
+func (d *diagnosis) rangeAssignor() assignor.Assignor {
+	members := slices.DeleteFunc(slices.Clone(d.tracks), func(t *track) bool { return t.unowned })
+	// The order of the members follows from their instance IDs, which a table may lack. But a member that comes earlier has
+	// at least as many partitions, and lower ones.
+	slices.SortFunc(members, func(a, b *track) int {
+		return cmp.Or(len(b.Partitions)-len(a.Partitions), slices.Compare(a.Partitions, b.Partitions))
+	})
+	stated := cmp.Or(d.Assignor, assignor.Range)
+	topics := d.byTopic(d.everyPartition())
+	first, last := len(members[0].Partitions), len(members[len(members)-1].Partitions)
+	// If even the first member has only one partition of each topic, a further member gets nothing. A table leaves out such members.
+	fits := !d.Streams && rangeSettings[stated] != "" && (first-last >= 2 || first > 1 && first == len(topics))
+	for topic, partitions := range topics {
+		fits = fits && !slices.ContainsFunc(members, func(t *track) bool { return t.Topics != nil && !slices.Contains(t.Topics, topic) })
+		for i, owner := range assignor.Range.Owners(len(partitions), len(members)) {
+			fits = fits && slices.Contains(members[owner].Partitions, partitions[i])
+		}
+	}
+	if !fits {
+		return ""
+	}
+	return stated
+}
