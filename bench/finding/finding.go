@@ -82,6 +82,7 @@ type Finding struct {
 	// Subject and Other identify a topic, client, key encoding or Kafka property. They never hold data from records.
 	Subject string `json:"subject,omitzero"`
 	Other   string `json:"other,omitzero"`
+	Column  string `json:"column,omitzero"` // the name of a column in a table
 }
 
 // Error returns the severity, the code and the details that are not zero, with their units, as in

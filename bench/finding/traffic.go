@@ -30,6 +30,14 @@ const (
 	// blocker if that column gives other shares, or if the rate is taken from the times. Other selects the column, and
 	// Subject rules it out.
 	UnusedCount Code = "unused-count"
+	// UnusedMeasure is a blocker, and means that a table has a Column of sizes or durations, by which the load is Value times
+	// as high, and the verdict is another. Value is 0 if the two loads could not be compared. Other selects the column,
+	// and Subject rules it out. Other is empty if the column has means, which must first be multiplied by the count.
+	UnusedMeasure Code = "unused-measure"
+	// CountedDurations means that the records stand for processing time: a record that takes twice the mean counts as two.
+	// Remedies that count the real records, as overflow and quotas do, cannot be judged on such traffic. Count is the
+	// number of rows, if each row is one real record. Subject is the input.
+	CountedDurations Code = "counted-durations"
 	// RelativeWeights means that the counts are rates or shares on an arbitrary scale, and no numbers of records.
 	// Subject is the input.
 	RelativeWeights Code = "relative-weights"

@@ -7,16 +7,18 @@ import (
 
 // detailUnits has the units of each code's numbers, by the name of the field. A unit that starts with % is that of a share.
 var detailUnits = map[Code]map[string]string{
-	Unexplained:    unexplainedUnits,
-	WrongClient:    unexplainedUnits,
-	WrongEncoding:  unexplainedUnits,
-	UnevenNullKeys: unexplainedUnits,
-	SampledKeys:    {"Count": "records", "Total": "keys"},
-	SharedKeys:     {"Count": "keys", "Total": "tenants"},
-	SampledRecords: {"Count": "records for each that was read", "Total": "records for each independent one", "Limit": "records"},
-	SparseRecords:  {"Count": "records", "Total": "offsets"},
-	Coverage:       {"Count": "keys", "Total": "records", "Value": "% of the traffic", "Limit": "% of the traffic"},
-	PartialScan:    {"Count": "partitions read or offsets missed"},
+	Unexplained:      unexplainedUnits,
+	WrongClient:      unexplainedUnits,
+	WrongEncoding:    unexplainedUnits,
+	UnevenNullKeys:   unexplainedUnits,
+	SampledKeys:      {"Count": "records", "Total": "keys"},
+	SharedKeys:       {"Count": "keys", "Total": "tenants"},
+	SampledRecords:   {"Count": "records for each that was read", "Total": "records for each independent one", "Limit": "records"},
+	SparseRecords:    {"Count": "records", "Total": "offsets"},
+	UnusedMeasure:    {"Value": "times the load"},
+	CountedDurations: {"Count": "records"},
+	Coverage:         {"Count": "keys", "Total": "records", "Value": "% of the traffic", "Limit": "% of the traffic"},
+	PartialScan:      {"Count": "partitions read or offsets missed"},
 
 	KeysIgnored:     {"Count": "keys"},
 	UnhashedRecords: {"Count": "records", "Total": "records"},

@@ -70,7 +70,7 @@ func (s *Scenario) Premise() words.Premise { return PremiseOf(s.traffic, s.keyed
 // PremiseOf returns what traffic is taken to be by a command that uses its times. For recorded traffic, keyedBy is
 // [formats.Input.KeyedBy].
 func PremiseOf(t *traffic.Traffic, keyedBy string) words.Premise {
-	p := words.Premise{Key: keyedBy, Load: words.Averaged}
+	p := words.Premise{Key: keyedBy, Load: words.Averaged, Durations: finding.Has(t.Findings, finding.CountedDurations)}
 	hasOtherFields := t.Keys == nil && (t.HasTenants() || t.Groups.Count > 0)
 	if hasOtherFields || t.KeyedBy() != traffic.ByUser {
 		p.Key = t.KeyedBy()

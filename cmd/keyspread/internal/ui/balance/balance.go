@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -48,6 +49,7 @@ func worstBytes(results []*placement.Balance) (worst finding.Finding, found bool
 func Findings(flags remedy.Flags, results []*placement.Balance) []reports.Finding {
 	var perCount []finding.Finding
 	if f, found := worstBytes(results); found {
+		f.Name = partition.Name{} // The first lines have that key.
 		perCount = append(perCount, f)
 	}
 	for _, r := range results {

@@ -8,6 +8,7 @@ const AssumesEvenKeys = "This assumes a million equally busy keys. For skew, giv
 // A Premise is what an answer has taken its input to be. The zero value is for an answer without an input.
 type Premise struct {
 	Key           string // a field or a template; empty if the input leaves no choice, or if the answer compares keys
+	Durations     bool   // the counts are durations
 	Load          Load
 	WindowSeconds float64 // the length of a BusiestWindow, or 0 if the answer has no single length
 }
@@ -27,6 +28,9 @@ func (p Premise) String() string {
 	var key string
 	if p.Key != "" {
 		key = "keyed by " + p.Key
+	}
+	if p.Durations {
+		key = Join(", ", key, "records weighted by their durations")
 	}
 	load := string(p.Load)
 	if p.WindowSeconds > 0 {

@@ -102,6 +102,24 @@ var wordings = Table{
 			{Text: "if each row is one record, use {{.Subject}}", Flag: "columns"},
 		},
 	},
+	finding.UnusedMeasure: {
+		Risk: `The unused column {{printf "%q" .Column}} {{if .Value}}gives another verdict: by that column, a consumer has ` +
+			`{{ratio .Value}} the load that its records suggest.{{else}}may give another verdict, but could not be compared with the ` +
+			`records.{{end}}`,
+		Remedies: []remedy.Remedy{
+			{
+				Text: "{{with .Other}}if the column shows the consumers' total work for each row, use {{.}}{{else}}if the column " +
+					"shows the consumers' work, multiply its means by the count, and select the product with --columns " +
+					"bytes=NAME for sizes, or count=NAME for durations{{end}}",
+				Flag: "columns",
+			},
+			{Text: "if all records are about the same work, use {{.Subject}}", Flag: "columns"},
+		},
+	},
+	finding.CountedDurations: {
+		Risk:   "A record that takes twice the mean counts as two here, so the real p99 can be far higher than is shown.",
+		Advice: "Read shares and rates of keys as those of the work.",
+	},
 	finding.RelativeWeights: {
 		Risk: "{{.Subject}} has rates or shares, and not counts. They are scaled to whole numbers of records, of which " +
 			"only the proportions matter.",
@@ -175,12 +193,18 @@ var wordings = Table{
 		Advice: "Avoid multiples of 30, 31 and 32.",
 	},
 	finding.UnevenBytes: {
-		Risk: "The busiest of {{.Partitions}} partitions has {{ratio .Value}} the mean load in bytes, so its consumer and " +
-			"broker can be overloaded although the records fit.",
+		Risk: `{{with .Column}}By the unused column {{printf "%q" .}}, the{{else}}The{{end}} busiest of {{.Partitions}} ` +
+			"partitions has {{ratio .Value}} the mean load in bytes, so its consumer and broker can be overloaded although " +
+			"the records fit.{{if not .Name.IsZero}} Key {{name .Name}} has {{share .Count .Total}} of the bytes.{{end}}",
 		Remedies: []remedy.Remedy{
 			{
-				Text: "use keyspread spread --by bytes to see the keys, and plan with rates in MB/s",
+				Text: "{{if not .Column}}use keyspread spread --by bytes to see the keys, and plan with rates in MB/s{{end}}",
 				Flag: "by", Command: "keyspread spread",
+			},
+			{
+				Text: "{{if .Other}}plan with {{.Other}} and rates in MB/s{{else if .Column}}multiply the column's means by " +
+					"the count, and plan with --columns bytes=NAME for the product, and rates in MB/s{{end}}",
+				Flag: "columns",
 			},
 		},
 	},
