@@ -138,6 +138,10 @@ func (e *Experiment) Validate() error {
 	if err := e.Traffic.Validate(); err != nil {
 		return finding.Within("Traffic", err)
 	}
+	if i := slices.IndexFunc(e.Strategies, strategy.CountsRecords); i >= 0 && finding.Has(e.Traffic.Findings, finding.CountedDurations) {
+		return finding.Invalid(fmt.Sprintf("Strategies[%d]", i), "count the records, or use another strategy",
+			"%s counts records, but the counts of the traffic are durations", strategy.Name(e.Strategies[i]))
+	}
 	e = e.withDefaults()
 	for _, check := range []func() error{e.checkTopic, e.checkChanges, e.checkGroup} {
 		if err := check(); err != nil {

@@ -120,6 +120,22 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 	return result, nil
 }
 
+// Utilisations returns the utilisation of each consumer on today's topic, and the limit for those, without a search or a
+// simulation. They are those of [Today] in [Advise], except that a deployed remedy that counts records is left out. So the results
+// for records and for durations can be compared. The traffic and Demand.Partitions are required, and the errors are those of Advise.
+func Utilisations(t *traffic.Traffic, topic partition.Topic, d Demand) (byConsumer []float64, limit float64, err error) {
+	defer partition.Recover(&err)
+	d.Choice, d.LatencyP99Seconds = "", 0
+	if d.deployedRemedy().countsRecords() {
+		d.Base = nil
+	}
+	p, err := newPlanner(t, topic, d)
+	if err != nil {
+		return nil, 0, err
+	}
+	return p.consumerLoads(p.today()), p.demand.consumerLimit() / p.demand.ConsumerRate, nil
+}
+
 // ConsumersFor sizes another group for the topic and routing of the first plan. Its consumers have the given throughput,
 // in the unit of the demand. It returns the fewest, but no fewer than today, that are within the limit or no busier than
 // those of the plan. It returns 0 if one for each partition is too few. The errors are those of [Advice.Apply].
@@ -245,11 +261,11 @@ func (a *Advice) allocation(p *planner) (allocation, error) {
 		return allocation{}, finding.Invalid("Topic.Client", "pass the client that was planned for",
 			"the plan is for %s", a.Routing.Client)
 	}
+	best := a.Plans[0]
 	alloc, err := deployed(a.Routing, a.Routing.Partitions, p.Table)
-	if err != nil {
+	if err := cmp.Or(err, checkDurations(p.Counted, best.Choice, best.Keeps)); err != nil {
 		return alloc, err
 	}
-	best := a.Plans[0]
 	alloc.consumers = min(alloc.partitions, best.Consumers)
 	alloc.threads = max(1, best.Threads)
 	alloc.fitting = best.Fit.fitting(best.Remedy(), p.demand, alloc.partitions)

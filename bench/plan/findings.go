@@ -95,7 +95,7 @@ func (p *planner) keyMistakes() []finding.Finding {
 
 // withWayOut names a remedy in a list of at most one finding, unless more than a permission is missing for that remedy.
 func (p *planner) withWayOut(c Choice, list []finding.Finding) []finding.Finding {
-	if obstacle := p.forbids(c); list != nil && (obstacle == "" || obstacle == BreaksOrder) {
+	if obstacle := p.forbids(c); list != nil && checkDurations(p.Counted, c) == nil && (obstacle == "" || obstacle == BreaksOrder) {
 		list[0].Subject = string(c)
 	}
 	return list

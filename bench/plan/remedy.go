@@ -48,6 +48,19 @@ func (c Choice) Routes() bool { return c.treatsHotKeys() || c == PerTenant }
 // LimitsTenants reports whether c needs a rate limiter for each tenant in every producer.
 func (c Choice) LimitsTenants() bool { return c == PerTenant || c == Quota }
 
+// countsRecords reports whether the producers act on the number of records under c.
+func (c Choice) countsRecords() bool { return c == Overflow || c.LimitsTenants() }
+
+// checkDurations returns an error if one of the remedies counts records, while the traffic counts durations. A producer cannot
+// know that some records take longer than others.
+func checkDurations(t *traffic.Traffic, remedies ...Choice) error {
+	if i := slices.IndexFunc(remedies, Choice.countsRecords); i >= 0 && finding.Has(t.Findings, finding.CountedDurations) {
+		return finding.Invalid("Traffic.Keys", "count the records, or use another remedy",
+			"the remedy %s counts records, but the counts of the input are durations", remedies[i])
+	}
+	return nil
+}
+
 func (c Choice) treatsHotKeys() bool { return c.listsKeys() || c == Overflow }
 
 func (c Choice) listsKeys() bool { return c == Pinned || c == Isolated || c == Salted }
@@ -100,7 +113,7 @@ func (p *planner) choices() []Choice {
 	// and not about capacity, so it competes only if the user asks for it.
 	d := p.demand
 	return slices.DeleteFunc(Choices(), func(c Choice) bool {
-		if !d.canFollow(c) || p.onlyToday && c != Today {
+		if !d.canFollow(c) || p.onlyToday && c != Today || checkDurations(p.Counted, c) != nil {
 			return true
 		}
 		switch c {

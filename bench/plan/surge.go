@@ -34,7 +34,7 @@ type TenantReview struct {
 	// ByUser and ByTenant are the plans for the two keys. One of them is the advice itself. The other is nil if the
 	// tenant is the key, and the traffic does not show its users.
 	ByUser, ByTenant *Keying
-	Surge            *Surge // nil if the tenant would have to exceed [traffic.MaxRate]
+	Surge            *Surge // nil if the tenant would have to exceed [traffic.MaxRate], or the counts are durations
 }
 
 // A Keying is the cheapest plan for one choice of the key. If there is a recommendation, both keys have its count.
@@ -86,6 +86,9 @@ func (p *planner) reviewTenants(ctx context.Context, a *Advice, hashed allocatio
 	r.NoTenantShare = max(0, 1-floats.Sum(slices.Sorted(maps.Values(peak.Rates)))/peak.Window.Total())
 	if err := p.compareKeys(ctx, r, a.Plans[0], peak.Window); err != nil {
 		return nil, err
+	}
+	if checkDurations(p.Counted, Quota) != nil { // A surge is there to compare quotas with the other protections.
+		return r, nil
 	}
 	r.Surge, err = p.surge(ctx, hashed, cmp.Or(p.overloadingTenant(hashed), peak))
 	return r, err

@@ -28,6 +28,14 @@ type Diverter interface {
 	Diverts() bool
 }
 
+// CountsRecords reports whether a strategy diverts or limits records by their number, as overflow and quotas do. Such a
+// strategy cannot be simulated on traffic whose counts are durations.
+func CountsRecords(s Strategy) bool {
+	diverter, canDivert := s.(Diverter)
+	policy, hasPolicy := s.(TenantPolicy)
+	return canDivert && diverter.Diverts() || hasPolicy && policy.Policy().Quota != nil
+}
+
 // A PartitionerKeeper is a Strategy that routes with [StreamInfo.ClientBuilder] on purpose, as [KeyHash] and [Threads] do.
 // Any other strategy gets a finding if it changes nothing.
 type PartitionerKeeper interface {

@@ -161,6 +161,8 @@ func newSample(t *traffic.Traffic, o Options) Sample {
 	} else if o.RecordBytes > 0 && !t.HasSizes() { // The size decides how many records share a batch.
 		s.sizes = traffic.FixedSize(math.Round(o.RecordBytes))
 	}
+	durations, _ := finding.Find(t.Findings, finding.CountedDurations)
+	s.singles = durations.Count > 0 && s.Timed()
 	s.Rows.Sort()
 	if !s.Timed() {
 		// Without times, the whole input is one window. Its width does not matter, because it is scaled to the stated

@@ -48,6 +48,7 @@ type Sample struct {
 	// Whole is true if the rows are a trace at or near its own rate, so that a plain count gives the loads.
 	Whole   bool
 	Sampled *partition.Sampling // set for a sampled table without times
+	singles bool                // each row is one real record, although its duration makes it count as more or less
 
 	// A sample from a timeline has rows only for the hot keys of each bucket, and a row of OtherKeys for the rest.
 	Bucket    int64                     // width in ns; 0 without a timeline
@@ -380,6 +381,9 @@ func (s *Sample) load(r traffic.Row) Load {
 	// A count of n independent records has the variance n (Poisson). If each has the size x/n, their sum has the
 	// variance n × (x/n)² = x²/n.
 	l := Load{Rate: x, Variance: x * x / float64(max(1, r.Records))}
+	if s.singles { // One slow record that counts as 200 is no more evidence of a hot key than one large record is.
+		l.Variance = x * x
+	}
 	if s.Sampled != nil {
 		// A sampled key carries the load of omitted keys, which really goes to other partitions. The added variance
 		// also makes the key rare, which keeps it out of routing tables.

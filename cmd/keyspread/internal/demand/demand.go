@@ -114,6 +114,7 @@ var demandFlags = map[string]struct{ flag, example string }{
 	"Demand.Base":              {"base", ""},
 	"Topic.Client":             {"client", "--client java"},
 	"Traffic.Trace":            {"columns", "--columns time=-"},
+	"Traffic.Keys":             {"columns", ""},
 }
 
 // flagFixes replaces the planner's advice where that names Go fields.

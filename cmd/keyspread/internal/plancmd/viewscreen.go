@@ -213,7 +213,11 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 		if s.Verbose {
 			v.addDetails(d)
 		} else {
-			findings = words.Findings(remedy.All, without(v.Findings, summarisedCodes))
+			omitted := slices.Clone(summarisedCodes)
+			if !v.best.Feasible { // The basis says that the counts are durations, and the ways out need the room.
+				omitted = append(omitted, finding.CountedDurations)
+			}
+			findings = words.Findings(remedy.All, without(v.Findings, omitted))
 		}
 	}
 	warnings := 0

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -50,7 +51,11 @@ func Standard(e *bench.Experiment, counts []int, all bool) (list []Spec, err err
 	}
 	if all {
 		strategies = append(placingKeys(), strategies...)
-	} else {
+	}
+	if finding.Has(t.Findings, finding.CountedDurations) {
+		strategies = slices.DeleteFunc(strategies, strategy.CountsRecords)
+	}
+	if !all {
 		strategies = strategies[:min(len(strategies), standardRows)]
 	}
 	for _, s := range strategies {
