@@ -17,6 +17,7 @@ type row struct {
 	records int64
 	bytes   int64
 	weight  float64 // the value of a doubted count column
+	amount  float64 // the value of a measure
 
 	offset   int64     // 1 + the offset of the record, 0 if unknown
 	observed int       // 1 + the partition that the record was read from, 0 if unknown
@@ -137,6 +138,15 @@ func (b *batch) setField(r *row, column role, text []byte, null bool) (readErr *
 		readErr = b.weighting.add(r, text, null)
 	case column == countRole:
 		readErr = b.weighting.set(r, text)
+	case column == measureRole && (null || isMissingAmount(string(text))): // Like a missing size, it counts as 0.
+		if b.weighting.amounts.role == bytesRole {
+			b.noBytes++
+		}
+	case column == measureRole:
+		var ok bool
+		if r.amount, ok = b.weighting.amounts.parse(string(text)); !ok {
+			return &ReadError{Field: roleNames[column], Text: quote(text), Problem: "not a number", Fix: "write it like 1500 or 0.25"}
+		}
 	// A missing size is not an error, because a tombstone has none. The sizes are then too low, so there is a warning.
 	case column == bytesRole && (null || len(text) == 0):
 		b.noBytes++

@@ -52,6 +52,10 @@ type collector struct {
 	unlisted int64     // records in the rows of otherKeys
 	timeStep int64     // greatest common divisor of the times, in seconds
 
+	weigher   *weigher  // nil unless a measure is read
+	durations bool      // the count is a duration
+	measures  []measure // those that are not read
+
 	timeColumns []timeCandidate // nil unless the time is inferred
 	timeColumn  int             // the one that is read
 	keyTimes    keyTimes
@@ -179,10 +183,14 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 		in.addSum(r)
 		return nil
 	}
+	weighed := r
+	if in.weigher != nil {
+		weighed = in.weigher.weigh(*r)
+	}
 	if r.values != nil {
-		readErr = in.countDerived(r, key, hint, at)
+		readErr = in.countDerived(weighed, key, hint, at)
 	} else {
-		readErr = in.count(r, key, hint, at)
+		readErr = in.count(weighed, key, hint, at)
 	}
 	if readErr != nil {
 		return readErr
@@ -392,7 +400,9 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	if err := in.finishTimes(keys); err != nil {
 		return nil, err
 	}
-	if in.reading.doubted && (!in.reading.onlyIfRegular || isRegular(in.listedKeys(keys))) {
+	if in.durations {
+		in.noteDurations()
+	} else if in.reading.doubted && (!in.reading.onlyIfRegular || isRegular(in.listedKeys(keys))) {
 		in.compareReadings(keys)
 	}
 	for _, f := range in.offsets.findings() {

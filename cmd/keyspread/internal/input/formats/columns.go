@@ -27,12 +27,13 @@ type Columns struct {
 	Key, Count, Bytes, Tenant, Time, Partition string
 
 	template *keytemplate.Template // the parsed Key, if its fields are columns; see columnsFor
+	measure  string                // the column of a weigher, in place of Count or Bytes; see selectMeasure
 }
 
 // roleNames holds the standard column name of each role.
 var roleNames = [...]string{
 	keyRole: keyColumn, countRole: countColumn, bytesRole: bytesColumn, tenantRole: tenantColumn,
-	partitionRole: partitionColumn, timeRole: timeColumn,
+	partitionRole: partitionColumn, timeRole: timeColumn, measureRole: "size or duration",
 }
 
 // partitionNames are other names that exports give the partition column, such as _partition in ClickHouse's Kafka
@@ -86,13 +87,13 @@ func (in *collector) ignoreStalePartitions(header []string) {
 func (c *Columns) field(r role) *string {
 	return [...]*string{
 		keyRole: &c.Key, countRole: &c.Count, bytesRole: &c.Bytes, tenantRole: &c.Tenant,
-		partitionRole: &c.Partition, timeRole: &c.Time,
+		partitionRole: &c.Partition, timeRole: &c.Time, measureRole: &c.measure,
 	}[r]
 }
 
 // roles returns the roles for which the user has selected a column.
 func (c Columns) roles() (list []role) {
-	for r := keyRole; r <= timeRole; r++ {
+	for r := keyRole; r <= measureRole; r++ {
 		if name := *c.field(r); name != "" && name != noColumn {
 			list = append(list, r)
 		}
@@ -172,7 +173,7 @@ func cutName(text string) (name, rest string, err error) {
 }
 
 func (c *Columns) set(word, name string) error {
-	r := role(max(0, slices.Index(roleNames[:], columnName(word))))
+	r := role(max(0, slices.Index(roleNames[:measureRole], columnName(word))))
 	switch {
 	case r == unused:
 		return fmt.Errorf("%s is not a column role: want count, bytes, time or partition before the =", quote(word))
@@ -207,7 +208,7 @@ func (c Columns) flags() string {
 	var flags, others []string
 	for _, r := range roleOrder {
 		switch name := *c.field(r); {
-		case name == "":
+		case name == "", r == measureRole:
 		case r == keyRole || r == tenantRole:
 			flags = append(flags, "--"+roleNames[r], words.ShellQuote(name))
 		case strings.Contains(name, ",") || strings.HasPrefix(name, `"`):
@@ -258,6 +259,7 @@ const (
 	tenantRole
 	partitionRole
 	timeRole
+	measureRole // The user selects a measure as the count or the bytes.
 )
 
 // Standard column names.
@@ -276,10 +278,10 @@ const headerlessWidth = 4
 func columnName(name string) string { return strings.ToLower(strings.TrimSpace(name)) }
 
 // roleOrder is the order in which fields are parsed and described.
-var roleOrder = []role{keyRole, countRole, bytesRole, tenantRole, timeRole, partitionRole}
+var roleOrder = []role{keyRole, countRole, bytesRole, tenantRole, timeRole, partitionRole, measureRole}
 
 // A columnIndex holds the position of the column for each role, or -1.
-type columnIndex [timeRole + 1]int
+type columnIndex [measureRole + 1]int
 
 // newColumnIndex returns the index of a table whose columns have the given roles.
 func newColumnIndex(roles ...role) (c columnIndex) {

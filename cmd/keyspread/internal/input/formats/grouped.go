@@ -157,7 +157,8 @@ func (t table) read(c Columns) reading {
 		return r
 	}
 	name := header[count]
-	isProportion := meaningOf(name) == proportion || hasWord(name, proportionWords) // The user can select any name.
+	// The user can select any name. Durations without a weigher are no number of records either.
+	isProportion := meaningOf(name) == proportion || hasWord(name, proportionWords) || measureNamed(name).role == countRole
 	hasUnit := t.mostCells(count, isRate)
 	if countParts == nil {
 		r.scale = scaleFor(t.column(count)[1:], isProportion)
@@ -316,9 +317,22 @@ func (in *collector) infer(t table) {
 		return
 	}
 	t.compared = in.Compared
+	in.durations = in.selectMeasure(t)
 	in.reading = t.read(in.Columns)
 	in.Columns = in.reading.Columns
 	in.fieldNames = t.first()
+	if in.weigher != nil {
+		in.reading.amounts = in.weigher.measure
+	}
+	if in.given.Columns.Count != "" { // The user has selected durations, and need not hear which column they are weighed against.
+		in.reading.inferred = slices.DeleteFunc(in.reading.inferred, func(r role) bool { return r == countRole })
+	}
+	// Rates and shares give the proportions of the keys, but the number of records is made up; see scaleFor.
+	if in.reading.scale > 0 {
+		in.Columns.Bytes = noColumn // Without a number of records, their size is unknown.
+		in.warn(finding.Finding{Code: finding.RelativeWeights, Severity: finding.Note})
+	}
+	in.measures = in.unusedMeasures(t)
 	in.inferTime(t)
 	in.findTimeField(t.first())
 	in.reading.summed = in.Columns.countParts(t.first()) != nil
@@ -326,11 +340,6 @@ func (in *collector) infer(t table) {
 		in.reading.countSelector = in.selectorOf(t.first(), count)
 	}
 	in.reading.hasTimes = in.Columns.has(t.first(), timeRole) || in.Columns.Time != ""
-	// Rates and shares give the proportions of the keys, but the number of records is made up; see scaleFor.
-	if in.reading.scale > 0 {
-		in.Columns.Bytes = noColumn // Without a number of records, their size is unknown.
-		in.warn(finding.Finding{Code: finding.RelativeWeights, Severity: finding.Note})
-	}
 }
 
 // selectorOf is like selector, except that a single member of JSON is always selected by its name.

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/big"
 	"os"
 	"strconv"
 	"sync"
@@ -211,6 +212,8 @@ func (p *parquetReader) firstCells(c *parquet.Column) (cells []string) {
 	n, _ := page.Values().ReadValues(values) // The error is io.EOF for a short page.
 	asTime, _ := newParquetColumn(c, timeRole)
 	_, notCount := newParquetColumn(c, countRole)
+	asMeasure, _ := newParquetColumn(c, measureRole)
+	isDecimalMeasure := asMeasure != nil && asMeasure.exponent != "" && measureNamed(c.Name()).role != unused
 	for _, v := range values[:n] {
 		switch {
 		case v.IsNull():
@@ -225,6 +228,10 @@ func (p *parquetReader) firstCells(c *parquet.Column) (cells []string) {
 			cells = append(cells, string(int96Text(v.Int96())))
 		case v.Kind() == parquet.Double: // String would round a Unix time to 1.7723592e+09.
 			cells = append(cells, strconv.FormatFloat(v.Double(), 'f', -1, 64))
+		case isDecimalMeasure && asMeasure.integer():
+			cells = append(cells, v.String()+asMeasure.exponent)
+		case isDecimalMeasure:
+			cells = append(cells, new(big.Int).SetBytes(v.ByteArray()).String()+asMeasure.exponent)
 		case notCount != nil && meaningOf(c.Name()) >= proportion:
 			cells = append(cells, "0") // A DECIMAL that is named like a count must be refused, and not ignored.
 		case notCount != nil && !looksLikeTime(v.String()): // Likewise, a DECIMAL that may be the time must be refused.
@@ -382,7 +389,8 @@ type parquetColumn struct {
 	kind     parquet.Kind
 	unsigned bool
 	uuid     bool
-	unit     int64 // timestamp units per second, or perDay; 0 for other types
+	unit     int64  // timestamp units per second, or perDay; 0 for other types
+	exponent string // follows the digits of a measure that is a DECIMAL, as in 12345e-2
 
 	pages chan parquet.Page
 	err   error        // why pages is closed
@@ -408,7 +416,7 @@ func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 	switch r {
 	case keyRole, tenantRole:
 		fix = "cast it to a string or an integer when exporting"
-	case countRole:
+	case countRole, measureRole:
 		fix = "cast it to a BIGINT or a DOUBLE when exporting"
 	case timeRole:
 		fix = "cast it to a TIMESTAMP when exporting, or ignore it with --columns time=-"
@@ -427,13 +435,17 @@ func (c *parquetColumn) setType(t parquet.Type) bool {
 		c.unsigned = !l.IsSigned
 	case *parquetformat.DecimalType:
 		whole, decimal = l.Scale == 0, true
+		if c.role == measureRole { // Warehouses give the result of SUM this type.
+			c.exponent = fmt.Sprint("e-", l.Scale)
+			return true
+		}
 	case *parquetformat.DateType, *parquetformat.TimeType, *parquetformat.TimestampType, *parquetformat.Float16Type:
 		whole = false
 	}
 	isText := c.role == keyRole || c.role == tenantRole
 	switch c.kind {
 	case parquet.ByteArray, parquet.FixedLenByteArray:
-		return (isText || c.role == countRole) && whole && !decimal // A count can be text such as 12.5%.
+		return (isText || c.role == countRole || c.role == measureRole) && whole && !decimal // A count can be text such as 12.5%.
 	case parquet.Double, parquet.Float:
 		return !isText // DuckDB writes sum() as a double.
 	}
@@ -550,7 +562,9 @@ func int96Text(v deprecated.Int96) []byte {
 }
 
 func (c *parquetColumn) setBytes(b *batch, r *row, text []byte) *ReadError {
-	if c.uuid {
+	if c.exponent != "" {
+		text = fmt.Append(nil, new(big.Int).SetBytes(text), c.exponent)
+	} else if c.uuid {
 		text = []byte(uuid.UUID(text).String())
 	} else if len(text) > maxLine {
 		return &ReadError{Field: c.name, Text: quote(text), Problem: fmt.Sprintf("longer than %d MiB", maxLine>>20)}
@@ -567,6 +581,8 @@ func (c *parquetColumn) setInteger(b *batch, r *row, n int64) *ReadError {
 	switch {
 	case c.role == bytesRole && n >= 0: // This avoids a conversion to text and back.
 		r.bytes = n
+	case c.exponent != "":
+		return b.setField(r, c.role, fmt.Append(nil, n, c.exponent), false)
 	case c.unit == 0:
 		return b.setField(r, c.role, c.digits(b, n), false)
 	case c.unit == perDay:

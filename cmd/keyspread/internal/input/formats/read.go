@@ -95,6 +95,11 @@ type Options struct {
 	// Note, if set, receives one-line messages during reading, such as the detected format. Calls
 	// never overlap, but may come from another goroutine.
 	Note func(string)
+
+	// These are set for a further pass over a table with a measure.
+	tried         measure // the unused one that Columns selects for this pass
+	perAmount     float64 // see weigher
+	asProportions bool    // the durations are an ordinary count, because the number of records is unknown
 }
 
 // IgnoresPartitions reports whether the caller or the user has ruled out the partitions in the input.
@@ -144,6 +149,8 @@ type Input struct {
 	// uneven at the usual or a stated partition count.
 	Assumption *finding.Finding
 	otherTimes otherTimes
+	unused     []measure // see CheckMeasures
+	given      Options   // with which the input was read
 
 	// Newest has all records from some time on, in time order. It needs Options.Newest, times and partitions.
 	Newest []Placed
@@ -190,6 +197,7 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		}
 	}()
 	statedKey := in.Columns.Key
+	in.keepPipe(src, f)
 	if err := in.run(src, f); err != nil {
 		return nil, err
 	}
@@ -210,6 +218,10 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		if input.Traffic, err = in.finish(); err != nil {
 			return nil, err
 		}
+		if in.findsMean() {
+			return in.loadWeighted(in.listedKeys(input.Traffic.Keys))
+		}
+		input.unused, input.given = in.measures, in.given
 		in, input.Traffic = in.settleTime(input.Traffic)
 		input.Rows, input.otherTimes = in.rows, in.otherTimes
 		if err = in.resolve(input); err != nil {

@@ -18,6 +18,7 @@ type weighting struct {
 	scale   float64 // records per unit, if the column holds rates or shares
 	doubted bool    // the column may not be a count, so each row is one record; see compareReadings
 	summed  bool    // the count is a range of columns
+	amounts measure // parses the column with the role of a measure
 }
 
 // add is like set for one column of a range.
