@@ -246,7 +246,7 @@ func TestDetection(t *testing.T) {
 		"ragged padding":          {"   812 user-7\n  1 user-8\n", Keys},
 		"words and numbers":       {"user 7\nuser_a 8\n", Keys},
 		"mails and URLs":          {"a@b.c\nhttp://x/?topic=orders&partition=3\n", Keys},
-		"unknown metrics":         {"a{b=\"c\"} 1\n", Keys},
+		"series without values":   {"a{b=\"c\"}\n", Keys},
 		"prose":                   {"Topic: a dog\nPartition: a wall\n", Keys},
 		"empty lines":             {"\n\n", Keys},
 		"nothing":                 {"", Keys},

@@ -28,6 +28,7 @@ type Columns struct {
 
 	template *keytemplate.Template // the parsed Key, if its fields are columns; see columnsFor
 	measure  string                // the column of a weigher, in place of Count or Bytes; see selectMeasure
+	sample   *table                // the first rows, once they are known; they rule out columns in a suggestion
 }
 
 // roleNames holds the standard column name of each role.
@@ -41,7 +42,10 @@ var roleNames = [...]string{
 var partitionNames = []string{"partition_id", "partitionid", "kafka_partition", "_partition", "rowpartition"}
 
 // isSet reports whether any column is selected. Every format can ignore its partitions.
-func (c Columns) isSet() bool { return c != Columns{} && c != Columns{Partition: noColumn} }
+func (c Columns) isSet() bool {
+	c.sample = nil
+	return c != Columns{} && c != Columns{Partition: noColumn}
+}
 
 // noColumn is the column name that means "no column has this role", as in --columns count=-.
 const noColumn = "-"
@@ -415,6 +419,9 @@ func (c Columns) missingColumnError(r role, header []string) *ReadError {
 	if r == keyRole {
 		name = c.missingPart(header)
 	}
+	if readErr := c.sample.noKeyColumn(); r == keyRole && readErr != nil && slices.Equal(c.sample.first(), header) {
+		return readErr
+	}
 	*c.field(r) = ""
 	var likely string
 	if r == keyRole {
@@ -429,6 +436,9 @@ func (c Columns) missingColumnError(r role, header []string) *ReadError {
 }
 
 func (c Columns) noKeyError(header []string) *ReadError {
+	if readErr := c.sample.noKeyColumn(); readErr != nil {
+		return readErr
+	}
 	c.Key = c.guess(header, keyRole)
 	fix := "choose the key column, as in " + c.flags()
 	// With the key alone, the next attempt would only ask about the other column.
@@ -492,15 +502,13 @@ func (c Columns) hasRole(header []string, column int) bool {
 
 // likely guesses the column for a role from its name. It returns "" if no name fits.
 func (c Columns) likely(header []string, r role) string {
-	// The guess only goes into the suggested fix of an error, so a wrong guess cannot change an answer. The tests are
-	// in order of confidence.
-	isMeasure := func(name string) bool { return looksLikeCount(name) || hasWord(name, proportionWords) }
+	// The tests are in order of confidence.
 	fits := map[role][]func(name string) bool{
 		keyRole: {
 			func(name string) bool { return strings.HasSuffix(name, "key") },
 			func(name string) bool { return strings.HasSuffix(name, "id") },
-			func(name string) bool { return meaningOf(name) == unknown && !isMeasure(name) },
-			func(name string) bool { return !isMeasure(name) && !strings.Contains(name, "offset") },
+			func(name string) bool { return meaningOf(name) == unknown },
+			func(name string) bool { return !strings.Contains(name, "offset") },
 		},
 		countRole:     {looksLikeCount},
 		partitionRole: {func(name string) bool { return strings.Contains(name, "part") }},
@@ -510,7 +518,7 @@ func (c Columns) likely(header []string, r role) string {
 			plain := columnName(name)
 			role, _ := c.role(plain)
 			// A name that quote would escape or shorten could not be pasted into a command.
-			if role == unused && plain != "" && quote(name) == `"`+name+`"` && fit(plain) {
+			if role == unused && plain != "" && quote(name) == `"`+name+`"` && fit(plain) && (r != keyRole || c.sample.mayBeKey(name)) {
 				return strings.TrimSpace(name)
 			}
 		}

@@ -300,6 +300,7 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 func (d *tableReader) defaultColumns(first []string) *ReadError {
 	names := d.in.Columns
 	switch {
+	case !names.isSet() && isTraceRow(first) && fraction.MatchString(first[1]): // The default key would be a measurement.
 	// The row 2026-03-01 00:00:00,m1,200000 from Spark or Hive fits the default time,key,tenant. Its 200,000 records
 	// would count as one record of the tenant "200000".
 	case !names.isSet() && isTraceRow(first) && d.in.onSample == nil && d.sample.isGroupedWithoutHeader():
@@ -328,7 +329,7 @@ func (d *tableReader) defaultColumns(first []string) *ReadError {
 func (d *tableReader) noHeaderError() *ReadError {
 	return &ReadError{
 		Problem: "no header names the key column, the first row is " + quoteList(d.sample.first(), shownColumns),
-		Fix:     "choose it by position, as in " + d.sample.suggestColumns(),
+		Fix:     d.sample.suggestColumns("choose it by position"),
 	}
 }
 

@@ -21,7 +21,8 @@
 // (records.go). The loads of partitions come from loads.go, loadtable.go, admintools.go, describe.go and grouptable.go,
 // and histories.go turns those loads into the history of a consumer group.
 //
-// Second, the columns of a table get their roles, such as key and count (columns.go, table.go, grouped.go, times.go).
+// Second, the columns of a table get their roles, such as key and count (columns.go, table.go, grouped.go, times.go,
+// keycolumn.go). A column of sizes or durations can weigh the rows (measures.go, measurereadings.go).
 //
 // Third, the rows are counted in batches (batch.go, parallel.go, collector.go). All cores parse the batches, encode
 // their keys and look the keys up in one shared table of counts. One goroutine then adds the batches in input order,

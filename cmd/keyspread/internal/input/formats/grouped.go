@@ -179,7 +179,7 @@ func (t table) read(c Columns) reading {
 	// The table has counts, so its other columns are what it was grouped by. If exactly one is left, that is the key.
 	// A few rows could be any report, such as one of topics and their sizes, unless they have rates or shares.
 	isTraffic := len(t.rows) > minRows || hasUnit || r.shares.perRecord > 0
-	if !keyed && c.Key == "" && len(others) == 1 && isTraffic {
+	if !keyed && c.Key == "" && len(others) == 1 && isTraffic && t.mayBeKey(header[others[0]]) {
 		r.Key = header[others[0]]
 		r.inferred = append(r.inferred, keyRole)
 	}

@@ -147,6 +147,10 @@ func readJSON(src *source, in *collector, columns *Columns) error {
 		if readErr := in.Columns.checkRange(t.first()); readErr != nil {
 			return src.sampleError(readErr)
 		}
+		if readErr := t.noKeyColumn(); readErr != nil && !in.Columns.has(t.first(), keyRole) {
+			readErr.Line = 1
+			return src.sampleError(readErr)
+		}
 		j.inRange = in.Columns.membersInRange(t.first())
 	}
 	// rpk indents its objects over several lines. Only a brace in the first column is likely to start a new object.

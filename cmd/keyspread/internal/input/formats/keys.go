@@ -139,7 +139,7 @@ func (s sample) errorAt(line []byte, problem, fix string) *ReadError {
 	return &ReadError{Line: 1 + number, Text: quote(line), Problem: problem, Fix: fix}
 }
 
-// checkText refuses binary data and tables that are drawn for a terminal.
+// checkText refuses binary data, metrics that are not about partitions, and tables that are drawn for a terminal.
 func (s sample) checkText() *ReadError {
 	for _, c := range compressions {
 		if c.matches(s.text) {
@@ -153,6 +153,9 @@ func (s sample) checkText() *ReadError {
 		if line := s.find(someLines, hasControl); line != nil {
 			return s.errorAt(line, "this is binary data", "export the keys as text, for example with kcat -C -e -J")
 		}
+	}
+	if line := s.find(mostLines, seriesLine.Match); line != nil && s.names.Key == "" && !s.names.has(t.first(), keyRole) {
+		return s.errorAt(line, seriesProblem, seriesFix)
 	}
 	// The padding and the borders of such a table would become part of the keys. Its first rule is on line 1 or 2, or a
 	// little later if the query was copied too. Further down, a line of dashes is more likely to be a key.
@@ -200,7 +203,7 @@ func (s sample) checkKeys() *ReadError {
 	}
 	fix := "export the keys as CSV with a header, or with kcat -C -e -J"
 	if t, ok := s.table(); ok && len(t.rows) > 1 {
-		fix = "choose the key column, as in " + t.suggestColumns()
+		fix = t.suggestColumns("choose the key column")
 	}
 	if s.find(allLines, func(line []byte) bool { return bytes.Count(line, tabByte) == 1 }) != nil &&
 		!s.split('\t').hasHeader() {
@@ -218,8 +221,12 @@ func (s sample) checkJSONKeys(line []byte) *ReadError {
 		return nil
 	}
 	fix := bareKeysFix
-	if (Columns{}).likely(names, keyRole) != "" {
-		fix = "if one member is the key, name it, as in " + Columns{}.suggest(names, keyRole) + "; " + fix
+	c := Columns{sample: new(s.objects())}
+	if readErr := c.sample.noKeyColumn(); readErr != nil {
+		return s.errorAt(line, readErr.Problem, readErr.Fix)
+	}
+	if c.likely(names, keyRole) != "" {
+		fix = "if one member is the key, name it, as in " + c.suggest(names, keyRole) + "; " + fix
 	}
 	return s.errorAt(line, "the lines look like JSON records without a member named key", fix)
 }

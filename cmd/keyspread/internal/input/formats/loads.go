@@ -111,6 +111,9 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 		in.warn(finding.Finding{Code: EndOffsets})
 	}
 	in.addWarnings()
+	if len(all) == 0 && in.format == Prometheus {
+		return nil, &ReadError{Name: in.name, Problem: "no known metric of partitions", Fix: seriesProblem + "; " + seriesFix}
+	}
 	if len(all) == 0 {
 		return nil, in.emptyError("no partitions")
 	}

@@ -169,7 +169,7 @@ func TestReadLoadsErrors(t *testing.T) {
 		{"log-dirs, nothing", Options{Format: LogDirs}, "Querying\n", `no partitions in x; the input is empty`},
 		{"prometheus", Options{Format: Prometheus}, "kafka_log_log_size{b=\"c} 1\n", `x:1: "kafka_log_log_size{b=\"c} 1": label value "c} 1" contains unescaped new-line`},
 		{"prometheus, value", Options{Format: Prometheus}, "kafka_log_log_size{} x\n", `x:1: "kafka_log_log_size{} x": expected float as value, got "x"`},
-		{"prometheus, others", Options{Format: Prometheus}, "a 1\n", `no partitions in x; the input is empty`},
+		{"prometheus, others", Options{Format: Prometheus}, "a 1\n", "no known metric of partitions in x; " + seriesProblem + "; " + seriesFix},
 	} {
 		t.Run(test.label, func(t *testing.T) {
 			_, _, _, err := keysOrLoads(strings.NewReader(test.input), "x", test.options)

@@ -153,14 +153,24 @@ func columnNumbers(n int) (names []string) {
 	return names
 }
 
-// suggestColumns returns flags that select the most likely key column.
-func (t table) suggestColumns() string {
-	if t.hasHeader() || len(t.rows) == 0 {
-		return Columns{}.suggest(t.first(), keyRole)
+// suggestColumns continues the request to choose with the flags for the most likely key column. If no column may be the key, it
+// says instead which tables are read.
+func (t table) suggestColumns(choose string) string {
+	header := t.first()
+	named := t
+	if !t.hasHeader() {
+		header = columnNumbers(len(header))
+		named.rows = slices.Concat([][]string{header}, t.rows)
 	}
-	key := max(0, slices.IndexFunc(t.first(), func(cell string) bool { return !isNumberOrTime(cell) }))
+	if readErr := named.noKeyColumn(); readErr != nil {
+		return readErr.Problem + "; " + readErr.Fix
+	}
+	if t.hasHeader() || len(t.rows) == 0 {
+		return choose + ", as in " + Columns{sample: &t}.suggest(header, keyRole)
+	}
+	key := slices.IndexFunc(header, named.mayBeKey)
 	for i, cell := range t.first() {
-		if !isNumberOrTime(cell) && distinct(t.column(i)) > 1 { // A constant column may be the topic.
+		if named.mayBeKey(header[i]) && !isNumberOrTime(cell) && !named.mostCells(i, amountCell.MatchString) && distinct(t.column(i)) > 1 { // A constant column may be the topic.
 			key = i
 			break
 		}
@@ -171,7 +181,7 @@ func (t table) suggestColumns() string {
 	if len(t.first()) == 2 && key == 0 && every(t.column(1), isWeight) && distinct(t.column(0)) == len(t.rows) {
 		c.Count = "2"
 	}
-	return fmt.Sprintf("%s if the first key is %s", c.flags(), quote(t.first()[key]))
+	return fmt.Sprintf("%s, as in %s if the first key is %s", choose, c.flags(), quote(t.first()[key]))
 }
 
 // minRows is the fewest rows from which a heuristic concludes that keys do or do not repeat. With a lower value, a

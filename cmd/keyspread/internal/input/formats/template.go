@@ -119,6 +119,7 @@ func (in *collector) keepTimes() {
 // settleKey decides what the key means for a table with a header.
 func (in *collector) settleKey(t table) {
 	c, header := &in.Columns, t.first()
+	c.sample = &t
 	column := findColumn(header, c.Key)
 	switch {
 	case c.template != nil && column >= 0: // A column is named a+b.
