@@ -180,6 +180,11 @@ func (o *Request) readSample(ctx context.Context) (*partition.KeyTable, error) {
 			return nil, err
 		}
 	}
+	if alone && isPlan(first) { // The rules of other contracts state their own unit.
+		if err := o.Source.CheckMeasures(ctx, in, first.Advice()); err != nil {
+			return nil, err
+		}
+	}
 	o.Input = in
 	o.Premise = o.Source.Premise
 	o.Source.Findings = nil // The verdicts have those that apply to their contracts.

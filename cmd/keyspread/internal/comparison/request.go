@@ -16,7 +16,9 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -36,6 +38,8 @@ type Request struct {
 
 	Standard bool                 // set by loading if nobody has named the strategies, so that they are those of [scenario.Standard]
 	Assumed  *scenario.Assumption // set by loading if Demand has no ConsumerRate for an INPUT
+
+	input *formats.Input // set by loading an INPUT
 }
 
 // Load returns one scenario for each combination of swept values.
@@ -155,7 +159,23 @@ func (o *Request) loadComparison(ctx context.Context) ([]*scenario.Scenario, err
 	}
 	options := o.Options
 	options.Partitions = nil // The scenario has them already, and --set may change them.
-	return o.Expand(s, t, options, o.Sweeps)
+	if o.SelectsAll() && finding.Has(t.Findings, finding.CountedDurations) {
+		options.Strategies = nil // The scenario has all strategies that apply, and the option would add overflow again.
+	}
+	scenarios, err := o.Expand(s, t, options, o.Sweeps)
+	if err != nil || input.IsGenerated(o.Path) || finding.Blocked(o.Source.Findings) {
+		return scenarios, err
+	}
+	var setups []plan.Demand // The verdict that a column of sizes or durations can reverse is that on key hashing.
+	sameCount := func(a, b scenario.Case) bool { return a.Topic.Partitions == b.Topic.Partitions }
+	for _, c := range slices.CompactFunc(scenarios[0].Cases(), sameCount) {
+		d := o.Demand
+		d.Partitions, d.Consumers, d.Threads, d.PerThread = c.Topic.Partitions, c.Group.Consumers, c.Group.Threads, true
+		setups = append(setups, d)
+	}
+	found, err := o.input.CheckMeasures(ctx, setups...)
+	o.Source.Findings = finding.Merge(o.Source.Findings, found)
+	return scenarios, err
 }
 
 // Build builds the scenario for an INPUT from the flags, and from the traffic at its peak, which it also returns.
@@ -207,6 +227,7 @@ func (o *Request) read(ctx context.Context) (*formats.Input, error) {
 	if err != nil {
 		return nil, err
 	}
+	o.input = in
 	o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
 	if o.Demand.ConsumerRate == 0 {
 		err = o.assumeRates(in)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -127,7 +128,18 @@ func (r *Reader) ReadPlanned(
 	if err != nil {
 		return "", nil, err
 	}
-	return path, in.Traffic, saved.StripSalts(in)
+	return path, in.Traffic, cmp.Or(saved.StripSalts(in), r.CheckMeasures(ctx, in, saved.Advice()))
+}
+
+// CheckMeasures adds a blocker to an input if an unused column of sizes or durations reverses the verdict on a saved plan.
+func (r *Reader) CheckMeasures(ctx context.Context, in *formats.Input, saved *plan.Advice) error {
+	if !in.HasUnusedMeasures() {
+		return nil
+	}
+	found, err := in.CheckMeasures(ctx, formats.SetupOf(saved, saved.LaterRate(in.Traffic, in.Topic)))
+	in.Traffic.Findings = append(in.Traffic.Findings, found...)
+	r.Findings = append(r.Findings, found...)
+	return err
 }
 
 // findSource returns the path of a plan's input, or "" if it is gone. A plan that went to standard output did not know

@@ -123,6 +123,9 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 	spinner := o.Source.Console.Progress("planning for "+key.String(), 0)
 	defer spinner.Close()
 	advice, err := plan.Advise(ctx, o.traffic, o.topic, o.Demand)
+	if err == nil {
+		err = o.checkMeasures(ctx, advice)
+	}
 	if err != nil {
 		return o.Explain(err)
 	}

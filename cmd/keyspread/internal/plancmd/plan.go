@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
@@ -139,7 +140,7 @@ func (o *Request) advise(ctx context.Context) (*Answer, error) {
 	if err != nil {
 		return nil, o.Explain(err)
 	}
-	if err := o.checkBytes(ctx, advice); err != nil {
+	if err := o.checkMeasures(ctx, advice); err != nil {
 		return nil, err
 	}
 	file, err := o.publish(advice)
@@ -219,23 +220,14 @@ func sameAdvice(a, b *plan.Proposal) bool {
 		slices.EqualFunc(a.Quotas.HeldBack(), b.Quotas.HeldBack(), sameTenant)
 }
 
-// checkBytes warns if a plan in records overlooks that hashing spreads the bytes much less evenly.
-func (o *Request) checkBytes(ctx context.Context, advice *plan.Advice) error {
-	partitions := cmp.Or(advice.Plans[0].Partitions, advice.Demand.Partitions)
-	if o.input == nil || advice.Demand.By != placement.Records || partitions == 0 {
+// checkMeasures blocks advice that a column of sizes or durations would reverse, or warns of uneven bytes.
+func (o *Request) checkMeasures(ctx context.Context, advice *plan.Advice) error {
+	if o.input == nil || finding.Blocked(advice.Findings) {
 		return nil
 	}
-	if _, bytes := o.traffic.Keys.Total(); bytes == 0 {
-		return nil
-	}
-	balance, err := placement.Spread(ctx, o.traffic, o.topic.Resized(partitions), placement.Options{})
-	if err != nil {
-		return err
-	}
-	if f, found := finding.Find(balance.Findings, finding.UnevenBytes); found {
-		advice.AddFindings(f)
-	}
-	return nil
+	found, err := o.input.CheckMeasures(ctx, o.Demand, formats.SetupOf(advice, o.Demand.PeakRate))
+	advice.AddFindings(found...)
+	return err
 }
 
 // publish adds what deploys and checks a feasible plan.
@@ -369,11 +361,17 @@ func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
 	for _, t := range typicalTimes {
 		o.Demand.ConsumerRate = 1 / t.Seconds()
 		advice, err := plan.Advise(ctx, o.traffic, o.topic, o.Demand)
+		if err == nil {
+			err = o.checkMeasures(ctx, advice)
+		}
 		if err != nil {
 			return nil, o.Explain(err)
 		}
 		advice.AddFindings(o.Source.Findings...)
 		result.Times = append(result.Times, TimedAdvice{ProcessingSeconds: t.Seconds(), Advice: advice})
+		if f, found := finding.Find(advice.Findings, finding.UnusedMeasure); found && !finding.Blocked(result.Times[0].Advice.Findings) {
+			result.Times[0].Advice.AddFindings(f) // The first row has the findings about the input.
+		}
 		bar.Step()
 	}
 	result.Premise = o.premise(result.Times[0].Advice)

@@ -48,7 +48,8 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 	if !standard && !o.ComparesKeys() {
 		return d
 	}
-	if !o.ComparesKeys() && !slices.ContainsFunc(o.Results, func(r *scenario.Row) bool { return r.HotKeys != nil }) {
+	hotInBytes := slices.ContainsFunc(ofInput, func(f reports.Finding) bool { return f.Code == finding.UnevenBytes })
+	if !o.ComparesKeys() && !hotInBytes && !slices.ContainsFunc(o.Results, func(r *scenario.Row) bool { return r.HotKeys != nil }) {
 		d.Note("No key stays hot, so there is nothing to salt or isolate.")
 	}
 	// Each further count or swept value lengthens the table, and takes no room from the rest.

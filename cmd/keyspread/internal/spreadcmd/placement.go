@@ -34,7 +34,8 @@ func (o *Placement) balances(ctx context.Context, in *formats.Input, onlyInput b
 		return results, err
 	}
 	if _, bytes := in.Traffic.Keys.Total(); o.By == placement.Bytes && bytes == 0 {
-		return nil, exit.Usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes", in.Name)
+		return nil, exit.Usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes, or select one with "+
+			"--columns bytes=NAME", in.Name)
 	}
 	partitions = o.Source.PartitionsOrDefault(partitions, in.Topic)
 	clients, err := o.Source.SupportedClients(input.ClientsOrDefault(o.Settings.Clients, in.Topic),

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -62,6 +64,9 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	if o.Settings.Partitions == nil && in.Traffic != nil && assignment != nil && len(assignment.Partitions) > 0 {
 		o.Settings.Partitions = []int{len(assignment.Partitions)}
 	}
+	if err := o.checkMeasures(ctx, in); err != nil {
+		return nil, err
+	}
 	results, err := o.balances(ctx, in, true)
 	if err != nil {
 		return nil, err
@@ -79,6 +84,22 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 		s.Input = cmp.Or(s.Input, input.Name(path))
 	}
 	return results, nil
+}
+
+// checkMeasures adds to an input what its unused columns of sizes and durations show on the first count. This command knows no
+// rates, so the consumers are taken to be half busy on average, as in simulate.
+func (o *SpreadRequest) checkMeasures(ctx context.Context, in *formats.Input) error {
+	if !in.HasUnusedMeasures() || o.By == placement.Bytes || finding.Blocked(in.Traffic.Findings) {
+		return nil
+	}
+	n := append(slices.Clone(o.Settings.Partitions), cmp.Or(in.Topic.Partitions, input.DefaultPartitions))[0]
+	const throughput = 1000 // Only its ratio to the topic's rate matters.
+	found, err := in.CheckMeasures(ctx, plan.Demand{Partitions: n, PeakRate: throughput * float64(n) / 2, ConsumerRate: throughput})
+	if len(found) > 0 && found[0].Value == 0 { // The balance of the records holds, even if a pipe is too long to be read again.
+		found[0].Severity = finding.Warning
+	}
+	in.Traffic.Findings = append(in.Traffic.Findings, found...)
+	return err
 }
 
 func (o *SpreadRequest) namesTimes() bool {
