@@ -322,7 +322,7 @@ func (in *collector) infer(t table) {
 	in.Columns = in.reading.Columns
 	in.fieldNames = t.first()
 	if in.weigher != nil {
-		in.reading.amounts = in.weigher.measure
+		in.reading.amounts = &in.weigher.measure
 	}
 	if in.given.Columns.Count != "" { // The user has selected durations, and need not hear which column they are weighed against.
 		in.reading.inferred = slices.DeleteFunc(in.reading.inferred, func(r role) bool { return r == countRole })

@@ -15,10 +15,10 @@ import (
 
 // A weighting says what the count column holds. The zero value means numbers of records.
 type weighting struct {
-	scale   float64 // records per unit, if the column holds rates or shares
-	doubted bool    // the column may not be a count, so each row is one record; see compareReadings
-	summed  bool    // the count is a range of columns
-	amounts measure // parses the column with the role of a measure
+	scale   float64  // records per unit, if the column holds rates or shares
+	doubted bool     // the column may not be a count, so each row is one record; see compareReadings
+	summed  bool     // the count is a range of columns
+	amounts *measure // parses the column with the role of a measure
 }
 
 // add is like set for one column of a range.
