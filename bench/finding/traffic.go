@@ -30,8 +30,8 @@ const (
 	// blocker if that column gives other shares, or if the rate is taken from the times. Other selects the column, and
 	// Subject rules it out.
 	UnusedCount Code = "unused-count"
-	// UnusedMeasure is a blocker, and means that a table has a Column of sizes or durations, by which the load is Value times
-	// as high, and the verdict is another. Value is 0 if the two loads could not be compared. Other selects the column,
+	// UnusedMeasure means that a table has an unused Column of sizes or durations, which reverses the verdict. By that column, a
+	// consumer has Value times the load. Value is 0 if the two loads could not be compared. Other selects the column,
 	// and Subject rules it out. Other is empty if the column has means, which must first be multiplied by the count.
 	UnusedMeasure Code = "unused-measure"
 	// CountedDurations means that the records stand for processing time: a record that takes twice the mean counts as two.

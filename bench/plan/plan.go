@@ -217,7 +217,7 @@ func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner
 	if err := checkDurations(in.Counted, d.Choice, d.deployedRemedy()); err != nil {
 		return nil, err
 	}
-	// In a queue, one record of 3 s delays far more than 200 separate records of 15 ms do. Only a replay has such records whole.
+	// In a queue, one record of 3 s delays far more than 200 separate records of 15 ms do. Only a whole trace shows the former.
 	if f, found := finding.Find(in.Counted.Findings, finding.CountedDurations); found && d.LatencyP99Seconds > 0 && (f.Count == 0 || !in.Whole) {
 		return nil, finding.Invalid("Traffic.Keys", "use a trace at its own rate, or remove the latency target",
 			"the durations of this input do not show how long records wait behind a slow one")

@@ -128,7 +128,10 @@ func (r *Reader) ReadPlanned(
 	if err != nil {
 		return "", nil, err
 	}
-	return path, in.Traffic, cmp.Or(saved.StripSalts(in), r.CheckMeasures(ctx, in, saved.Advice()))
+	if err := saved.StripSalts(in); err != nil {
+		return "", nil, err
+	}
+	return path, in.Traffic, r.CheckMeasures(ctx, in, saved.Advice())
 }
 
 // CheckMeasures adds a blocker to an input if an unused column of sizes or durations reverses the verdict on a saved plan.

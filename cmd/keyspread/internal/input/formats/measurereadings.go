@@ -25,35 +25,47 @@ import (
 //
 // The finding is a [finding.UnusedMeasure] if a column reverses one of the verdicts, or cannot be compared. Sizes can do so only
 // for rates in bytes. For rates in records, the finding is any [finding.UnevenBytes] on the last setup, from a column that is
-// used or not. Each unused column takes one or two passes over the input. The only errors are those of [placement.Spread].
-func (in *Input) CheckMeasures(ctx context.Context, setups ...plan.Demand) (found []finding.Finding, err error) {
+// used or not. Each unused column takes one or two passes over the input. The errors are those of ctx and of [placement.Spread].
+func (in *Input) CheckMeasures(ctx context.Context, setups ...plan.Demand) ([]finding.Finding, error) {
 	setups = slices.DeleteFunc(setups, func(d plan.Demand) bool { return d.Partitions == 0 })
 	if len(setups) == 0 {
 		return nil, nil
 	}
 	inBytes, topic := setups[0].By == placement.Bytes, in.Topic.Resized(setups[len(setups)-1].Partitions)
-	if !inBytes {
-		found, err = in.unevenBytes(ctx, topic)
+	if inBytes && in.Traffic.HasSizes() { // The sizes decide the load, whatever the count is.
+		return nil, nil
 	}
+	sizesDecide := inBytes || finding.Has(in.Findings, NoRepeats) // See roleOf.
+	var sizes []measure                                           // those that can only cause a warning
 	for _, m := range in.unused {
-		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return nil, err
+		if m.role == bytesRole && !sizesDecide {
+			sizes = append(sizes, m)
+			continue
 		}
-		if inBytes && in.Traffic.HasSizes() { // The sizes decide the load, whatever the count is.
-			break
-		}
-		f := in.question(m)
-		if m.role == countRole || inBytes || finding.Has(in.Findings, NoRepeats) {
-			if f.Value, err = in.reversal(m, setups); f.Value > 0 || err != nil {
-				return []finding.Finding{f}, ctx.Err()
-			}
-		} else if other, unreadable := in.readBy(m, bytesRole); unreadable == nil && len(found) == 0 {
-			if found, err = other.unevenBytes(ctx, topic); len(found) > 0 {
-				found[0].Column, found[0].Other = f.Column, f.Other
-			}
+		factor, err := in.reversal(m, setups)
+		if factor > 0 || err != nil {
+			f := in.question(m)
+			f.Value = factor
+			return []finding.Finding{f}, ctx.Err()
 		}
 	}
-	return found, err
+	if in.Traffic.HasSizes() {
+		return in.unevenBytes(ctx, topic)
+	}
+	for _, m := range sizes {
+		other, err := in.readBy(m, bytesRole)
+		if err != nil { // No verdict depends on these sizes.
+			continue
+		}
+		found, err := other.unevenBytes(ctx, topic)
+		if len(found) > 0 {
+			found[0].Column, found[0].Other = m.name, in.question(m).Other
+		}
+		if len(found) > 0 || err != nil {
+			return found, err
+		}
+	}
+	return nil, ctx.Err()
 }
 
 // HasUnusedMeasures reports whether the input is a table with a column of sizes or durations that no flag has settled.
@@ -69,9 +81,6 @@ func SetupOf(a *plan.Advice, peakRate float64) plan.Demand {
 }
 
 func (in *Input) unevenBytes(ctx context.Context, topic partition.Topic) ([]finding.Finding, error) {
-	if !in.Traffic.HasSizes() {
-		return nil, nil
-	}
 	balance, err := placement.Spread(ctx, in.Traffic, topic, placement.Options{})
 	if err != nil {
 		return nil, err
@@ -123,7 +132,8 @@ func (in *Input) reversal(m measure, setups []plan.Demand) (float64, error) {
 }
 
 // roleOf returns the role in which the user selects a measure. Beside rates or shares, the size of a record is unknown, so
-// sizes too can only replace the count. So they do if each key has one row and no count, as after groupby().size() in pandas.
+// sizes too can only replace the count. If each key has one row and no count, a size is likely to be that count, as after
+// groupby().size() in pandas.
 func (in *Input) roleOf(m measure) role {
 	if finding.Has(in.Findings, finding.RelativeWeights) || finding.Has(in.Findings, NoRepeats) {
 		return countRole

@@ -257,6 +257,15 @@ func TestDurationsKeepTheTotals(t *testing.T) {
 	assert.Check(t, finding.Has(in.Traffic.Findings, finding.CountedDurations))
 }
 
+// The readings must be compared by the figure that a plan shows.
+func TestUtilisationsAreThoseOfAPlan(t *testing.T) {
+	in := loadPiped(t, costly("total_ms", func(records, costEach int) any { return records * costEach }), "count=total_ms")
+	d := plan.Demand{Partitions: 12, Consumers: 5, PeakRate: 3000, ConsumerRate: 1000, PerThread: true, Threads: 2, MaxSimulatedRecords: 1000}
+	advice, err := plan.Advise(t.Context(), in.Traffic, in.Topic, d)
+	assert.NilError(t, err)
+	assert.Check(t, scalar.EqualWithinRel(busiestConsumer(t, in, d), advice.Find(plan.Today).Utilisation, 1e-9))
+}
+
 func TestFilesWithoutMeasuresAreReadOnce(t *testing.T) {
 	reopen := func() (io.ReadCloser, error) {
 		t.Error("the file was read again")
