@@ -212,6 +212,9 @@ func (in *collector) selectMeasure(t table) (durations bool) {
 			*others.field(selected), others.measure = "", name
 			r := t.read(others)
 			m.means = r.has(header, countRole) && !r.doubted && t.looksLikeMeans(m, column, r.find(header, countRole))
+			if m.means && in.perAmount == 0 { // The second pass does not repeat the remark.
+				in.note(in.name + ": the column " + quote(name) + " has means, and is multiplied by the count")
+			}
 		}
 		var weighs bool
 		if selected == countRole {
