@@ -19,8 +19,8 @@ import (
 // Balance, split traffic and churn depend only on the ratio of the topic's rate to the consumers' speed. So a comparison
 // needs neither rate, if it assumes that ratio and says so.
 
-// halfBusy is the assumed mean utilisation. Even keys are then well within the limit, so any excess comes from the skew.
-const halfBusy = 0.5
+// HalfBusy is the assumed mean utilisation. Even keys are then well within the limit, so any excess comes from the skew.
+const HalfBusy = 0.5
 
 // assumedThroughput is that of one consumer, in records per second, if the topic's rate is unknown too. Mainly the reordered
 // share depends on it: for a key with 25% of the traffic, chosen salts reorder 14% at 10/s, 20% here, and 29% at 100,000/s.
@@ -35,7 +35,7 @@ func (o *Request) assumeRates(in *formats.Input) error {
 	d := &o.Demand
 	d.By = cmp.Or(d.By, placement.Records)
 	consumers := float64(min(cmp.Or(d.Consumers, math.MaxInt), o.Partitions[0])) // Any others have no partition.
-	o.Assumed = &scenario.Assumption{Utilisation: halfBusy}
+	o.Assumed = &scenario.Assumption{Utilisation: HalfBusy}
 	o.Assumed.Varies = in.Traffic.Timeline != nil || d.PeakFactor > 1
 	peak := d.PeakRate
 	if peak == 0 {
@@ -44,12 +44,12 @@ func (o *Request) assumeRates(in *formats.Input) error {
 			return o.Explain(err)
 		}
 		if peak < denseTrace*consumers {
-			peak = halfBusy * consumers * assumedThroughput
+			peak = HalfBusy * consumers * assumedThroughput
 			d.PeakRate = peak
 			o.Assumed.PeakRate = peak
 		}
 	}
-	d.ConsumerRate = peak / (halfBusy * consumers)
+	d.ConsumerRate = peak / (HalfBusy * consumers)
 	return o.checkOverrides()
 }
 

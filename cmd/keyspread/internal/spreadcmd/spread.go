@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -92,9 +92,13 @@ func (o *SpreadRequest) checkMeasures(ctx context.Context, in *formats.Input) er
 	if !in.HasUnusedMeasures() || o.By == placement.Bytes || finding.Blocked(in.Traffic.Findings) {
 		return nil
 	}
-	n := append(slices.Clone(o.Settings.Partitions), cmp.Or(in.Topic.Partitions, input.DefaultPartitions))[0]
+	n := cmp.Or(in.Topic.Partitions, input.DefaultPartitions)
+	if len(o.Settings.Partitions) > 0 {
+		n = o.Settings.Partitions[0]
+	}
 	const throughput = 1000 // Only its ratio to the topic's rate matters.
-	found, err := in.CheckMeasures(ctx, plan.Demand{Partitions: n, PeakRate: throughput * float64(n) / 2, ConsumerRate: throughput})
+	rate := comparison.HalfBusy * throughput * float64(n)
+	found, err := in.CheckMeasures(ctx, plan.Demand{Partitions: n, PeakRate: rate, ConsumerRate: throughput})
 	if len(found) > 0 && found[0].Value == 0 { // The balance of the records holds, even if a pipe is too long to be read again.
 		found[0].Severity = finding.Warning
 	}
