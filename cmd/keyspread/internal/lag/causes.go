@@ -348,8 +348,8 @@ func (g *Group) Remedy(c Cause) string {
 	case TooFewConsumers:
 		switch {
 		case c.Assignor != "":
-			return "The range assignor can leave further members idle, as --describe --members would show. " + leaveRange +
-				". Then add consumers, as long as the total rate rises."
+			return "If the group uses the range assignor, further members can stay idle, as --describe --members would show. " +
+				leaveRange + ". Then add consumers, as long as the total rate rises."
 		case len(c.Member.Partitions) > 1 && slices.ContainsFunc(g.Members, func(m *Member) bool { return len(m.Partitions) == 0 }):
 			return "Some members are idle, so give those partitions first. Then add consumers, as long as the total rate rises."
 		case len(c.Member.Partitions) > 1:
