@@ -41,8 +41,12 @@ type Client struct {
 	reduction reduction
 
 	function *function // replaces both; nil in a preset
-	preset   string    // the name in the registry, or empty; unlike Name, it may select behaviour
+	preset   string    // see Client.Preset
 }
+
+// Preset returns the name under which [Lookup] finds the client's partitioner, or "" for a client from [FromFunc].
+// A caller can choose any Name, so only the preset may select behaviour.
+func (c *Client) Preset() string { return c.preset }
 
 // Hash returns the name of the client's hash function, such as "murmur2".
 func (c *Client) Hash() string { return c.hash.Name }

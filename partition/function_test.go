@@ -13,6 +13,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 func secretKeys(t *testing.T) *partition.KeyTable {
@@ -71,7 +72,7 @@ func TestFuncNameSelectsNothing(t *testing.T) {
 		client := partition.FromFunc(name, func([]byte, int) int { return 5 })
 		assert.Equal(t, client.ForEncoding(int64s), client)
 		assert.Equal(t, client.KnownImbalance(31), 0.0)
-		assert.Equal(t, client.Library(), partition.Java)
+		assert.Equal(t, clientlib.Of(client), clientlib.Java)
 		assert.Equal(t, partition.DefaultUnkeyed(client), partition.DefaultUnkeyed(lookup(t, "java")))
 		topic := partition.Topic{Client: client, Partitions: 12}
 		for _, other := range []*partition.Client{nil, client, partition.FromFunc(name, func([]byte, int) int { return 0 })} {

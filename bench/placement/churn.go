@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
@@ -120,7 +121,7 @@ type ChurnOptions struct {
 	Progress func()           // if set, called after each partition count
 
 	// Consumer is the library of the consumers. The default is that of today's client.
-	Consumer *partition.Library
+	Consumer *clientlib.Library
 }
 
 // Churn reports which keys of t move in a change. Recorded keys must be serialised in the encoding of change.From.
@@ -216,7 +217,7 @@ func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*c
 			return nil, fmt.Errorf("convert the keys from %v to %v: %w", from.Encoding, to.Encoding, err)
 		}
 	}
-	o.Consumer = cmp.Or(o.Consumer, from.Client.Library())
+	o.Consumer = cmp.Or(o.Consumer, clientlib.Of(from.Client))
 	if o.Progress == nil {
 		o.Progress = func() {}
 	}
@@ -428,11 +429,11 @@ func (c *churner) findingsOf(change partition.Change) []finding.Finding {
 //
 // The risk depends on the consumers: with auto.offset.reset=latest, a group skips the records that reach a new
 // partition before the group has discovered it.
-func GrowthFindings(client *partition.Client, consumer *partition.Library, from, to int) []finding.Finding {
+func GrowthFindings(client *partition.Client, consumer *clientlib.Library, from, to int) []finding.Finding {
 	if client.System != "Kafka" || to <= from {
 		return nil
 	}
-	return []finding.Finding{{Code: finding.AddsPartitions, Subject: cmp.Or(consumer, client.Library()).Name}}
+	return []finding.Finding{{Code: finding.AddsPartitions, Subject: cmp.Or(consumer, clientlib.Of(client)).Name}}
 }
 
 // hasTopics reports whether the client's system leaves existing records in place after a resize.

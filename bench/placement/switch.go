@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // switchCost returns what a change to m partitions costs; see package keyload. The keys must have been placed on those.
@@ -90,7 +91,7 @@ func (c *churner) addSwitch(r *Movement, moved keyload.Moved) {
 	}
 	// Another mapping takes a deployment, whose length is unknown.
 	if r.KeysMoved > 0 && r.SameMapping && c.from.Client.System == "Kafka" && r.Effects != nil && r.To.Partitions > r.From.Partitions {
-		r.Effects.AtRisk = cost.AtRisk(keyload.Refresh(c.from.Client.Library(), c.Consumer), p.Rate)
+		r.Effects.AtRisk = cost.AtRisk(keyload.Refresh(clientlib.Of(c.from.Client), c.Consumer), p.Rate)
 	}
 }
 

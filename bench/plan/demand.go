@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // This file has the question that the planner answers, and the limits that follow from it. A name that ends in "Rate"
@@ -84,7 +85,7 @@ type Demand struct {
 	OldKey *OldKey `json:"-"`
 	// Lag changes only the cost of the switch, which otherwise starts from a calculated backlog.
 	Lag *Lag `json:"-"`
-	// ConsumerClient names the library of the consumers, as for [partition.LookupLibrary]. The default is the library of
+	// ConsumerClient names the library of the consumers, as for [clientlib.Lookup]. The default is the library of
 	// the producers. With Kafka Streams, a consumer is a stream thread, and PerThread does not apply.
 	ConsumerClient string `json:"consumerClient"`
 	// Assignor is that of the group. The default is that of ConsumerClient.
@@ -134,16 +135,16 @@ func (d *Demand) setDefaults() {
 
 // useLibrary applies what follows from the library of the consumers.
 func (d *Demand) useLibrary(producer *partition.Client) (err error) {
-	consumer := producer.Library()
+	consumer := clientlib.Of(producer)
 	if d.ConsumerClient != "" {
-		if consumer, err = partition.LookupLibrary(d.ConsumerClient); err != nil {
+		if consumer, err = clientlib.Lookup(d.ConsumerClient); err != nil {
 			return finding.Invalid("Demand.ConsumerClient", "name a Kafka library", "%v", err)
 		}
 	}
 	d.ConsumerClient = consumer.Name
 	// Libraries differ in their default assignor, which decides which partitions add up on one consumer.
 	d.Assignor = cmp.Or(d.Assignor, assignor.Assignor(consumer.Assignor))
-	if consumer.Threads != partition.StreamThreads {
+	if consumer.Threads != clientlib.StreamThreads {
 		return nil
 	}
 	if d.Choice == Threads {
@@ -155,8 +156,8 @@ func (d *Demand) useLibrary(producer *partition.Client) (err error) {
 }
 
 // Consumer returns the library that ConsumerClient names, or nil. It is never nil for the demand of an [Advice].
-func (d *Demand) Consumer() *partition.Library {
-	library, _ := partition.LookupLibrary(d.ConsumerClient)
+func (d *Demand) Consumer() *clientlib.Library {
+	library, _ := clientlib.Lookup(d.ConsumerClient)
 	return library
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // This file finds the consumer settings that a plan depends on. A group can have ample capacity and still fail: at one
@@ -18,7 +18,7 @@ import (
 
 // Poll holds the changes to a consumer that keep a full poll within the deadline of its library. A consumer that misses
 // the deadline is evicted before it can commit, so its successor gets the same records, and the group may never
-// recover. A field is 0 if the library's default can stay. [partition.Polling] has the names of the settings.
+// recover. A field is 0 if the library's default can stay. [clientlib.Polling] has the names of the settings.
 type Poll struct {
 	Records    int64 `json:"records,omitempty"`    // the most records in one poll
 	IntervalMS int64 `json:"intervalMs,omitempty"` // the longest time between polls
@@ -28,14 +28,14 @@ type Poll struct {
 var defaults = sim.DefaultKafka(sim.Eager)
 
 // polling returns how the consumers of an allocation poll, and the seconds that a poll may take, or 0 without a limit.
-func (p *planner) polling(a allocation) (polling partition.Polling, deadline float64) {
+func (p *planner) polling(a allocation) (polling clientlib.Polling, deadline float64) {
 	consumer := p.demand.Consumer()
 	switch {
 	case a.shared: // The records of a poll go to another consumer when their locks expire.
-		share := cmp.Or(consumer.Share, partition.Java.Share) // A remedy that is ruled out still gets its figures.
+		share := cmp.Or(consumer.Share, clientlib.Java.Share) // A remedy that is ruled out still gets its figures.
 		return share.Poll, time.Duration(defaults.LockDuration).Seconds()
 	case !consumer.Known(): // Many libraries copy Java, kafka-python for one, and a smaller poll harms none.
-		consumer = partition.Java
+		consumer = clientlib.Java
 	}
 	return consumer.Poll, consumer.Poll.Deadline.Seconds()
 }
@@ -56,10 +56,10 @@ func (p *planner) kafka(a allocation) *sim.Kafka {
 	} else if polling.Records == 1 {
 		// The model sends the next fetch only with the last poll of the previous one, so polls of one record would wait
 		// for the network, which these libraries hide by fetching ahead. No record comes near the deadline here.
-		polling = partition.Polling{}
+		polling = clientlib.Polling{}
 	}
 	k.MaxPollRecords = cmp.Or(polling.Records, k.MaxPollRecords)
-	k.MaxPollInterval = int64(cmp.Or(polling.Deadline, partition.Java.Poll.MaxDeadline)) // The model needs some deadline.
+	k.MaxPollInterval = int64(cmp.Or(polling.Deadline, clientlib.Java.Poll.MaxDeadline)) // The model needs some deadline.
 	return k
 }
 

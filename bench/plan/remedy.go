@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // This file takes each remedy from a ranked candidate to a verdict. Arithmetic ranks thousands of candidates, but knows
@@ -170,10 +171,10 @@ func (p *planner) forbids(c Choice) Obstacle {
 
 // RunsOn reports whether producers with this partitioner, and consumers with this library, can carry out c. Any client
 // can name the partition for a listed key or a tenant, but overflow needs our partitioner.
-func (c Choice) RunsOn(producer *partition.Client, consumer *partition.Library) bool {
+func (c Choice) RunsOn(producer *partition.Client, consumer *clientlib.Library) bool {
 	switch c {
 	case Overflow:
-		return producer.Library().Overflow && !producer.Explicit
+		return clientlib.Of(producer).Overflow && !producer.Explicit
 	case NoKey:
 		// Some clients send all null keys to one partition, which would be the hottest key of all.
 		return !producer.Null.Decides() && producer.Null != partition.Refused
@@ -181,7 +182,7 @@ func (c Choice) RunsOn(producer *partition.Client, consumer *partition.Library) 
 		return consumer.Share != nil
 	case Threads:
 		// A stream thread processes each of its partitions in order, so it is a consumer of its own.
-		return consumer.Threads != partition.StreamThreads
+		return consumer.Threads != clientlib.StreamThreads
 	}
 	return true
 }

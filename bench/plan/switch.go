@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // This file says what a plan gives up, and what the switch to it costs. Package keyload has the arithmetic, which a
@@ -200,5 +201,5 @@ func (p *planner) atRisk(partitions int, lag []float64) *metrics.AtRisk {
 	if d.By == placement.Bytes && d.RecordBytes == 0 { // An assumed size gives no limit.
 		rate = 0
 	}
-	return cost.AtRisk(keyload.Refresh(p.Digests.Client().Library(), d.Consumer()), rate)
+	return cost.AtRisk(keyload.Refresh(clientlib.Of(p.Digests.Client()), d.Consumer()), rate)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 const defaultClient = "java"
@@ -167,7 +168,7 @@ func (r *runner) clientFlag(s *formats.Settings) {
 func (r *runner) consumerClientFlag() {
 	r.flag("consumer-client NAME", "library of the consumers, such as kafka-streams (default: --client)",
 		func(name string) error {
-			_, err := partition.LookupLibrary(name)
+			_, err := clientlib.Lookup(name)
 			return err
 		})
 }

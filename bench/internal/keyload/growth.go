@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // This file has the two ways to add partitions: while the producers run, and in a pause.
 
 // Refresh returns how long clients with default settings can take to see added partitions. The producers and the group
 // look for those side by side, so the slower decides. A library that is not in the table is taken to be like Java's.
-func Refresh(producer, consumer *partition.Library) time.Duration {
-	return max(cmp.Or(producer.MetadataAge, partition.Java.MetadataAge), consumer.Discovery)
+func Refresh(producer, consumer *clientlib.Library) time.Duration {
+	return max(cmp.Or(producer.MetadataAge, clientlib.Java.MetadataAge), consumer.Discovery)
 }
 
 // AtRisk returns what a growth with this cost risks, if the clients see the new partitions within refresh. The rate is
@@ -33,7 +33,7 @@ func (c Cost) AtRisk(refresh time.Duration, rate float64) *metrics.AtRisk {
 }
 
 // DrainSeconds returns [metrics.Drain.Seconds] for the busiest consumer, whose thread processes so many records/s.
-func DrainSeconds(consumer *partition.Library, utilisation, rate float64) float64 {
+func DrainSeconds(consumer *clientlib.Library, utilisation, rate float64) float64 {
 	// This is the default of auto.commit.interval.ms in Java and librdkafka. The lag shows a finished record only after
 	// the next commit.
 	const usualCommitInterval = 5 * time.Second

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // watchGroups diagnoses the groups of a live topic, and completes the demand with the slowest. It leaves the throughput
@@ -66,7 +67,7 @@ func (o *Draft) watchGroups(ctx context.Context) error {
 		d.Joined = true
 	}
 	if o.planned.Streams && !o.Stated.ConsumerClient {
-		d.ConsumerClient = partition.KafkaStreams.Name
+		d.ConsumerClient = clientlib.KafkaStreams.Name
 	}
 	return nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // The plan is for the group billing, but the stopped Streams application counts reads the topic too.
@@ -108,7 +109,7 @@ func TestTopicThatGivesNoPlan(t *testing.T) {
 	assert.NilError(t, kadm.NewClient(client).CommitAllOffsets(t.Context(), "counts", end))
 	o := request(5)
 	assert.Check(t, run(t, o).Unplanned.Unkeyed == &o.Demand)
-	assert.Check(t, o.Demand.Joined && o.Demand.ConsumerClient == partition.KafkaStreams.Name)
+	assert.Check(t, o.Demand.Joined && o.Demand.ConsumerClient == clientlib.KafkaStreams.Name)
 	o = request(0)
 	o.Stated = Stated{Joined: true, ConsumerClient: true}
 	assert.Check(t, run(t, o).Unplanned.Unkeyed == nil)

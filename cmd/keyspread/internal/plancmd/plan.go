@@ -23,7 +23,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
@@ -73,11 +73,11 @@ func (o *Request) Prepare(ctx context.Context) error {
 		return exit.Usagef("--choice quota adds no threads, so remove --max-threads; if the consumers have threads today, " +
 			"give their plan with --base, or the speed of a whole consumer with --consumer-rate")
 	}
-	if consumer, _ := partition.LookupLibrary(o.ConsumerAlias); consumer != nil {
+	if consumer, _ := clientlib.Lookup(o.ConsumerAlias); consumer != nil {
 		d.ConsumerClient = consumer.Name
 		// Most Streams applications have state, and those do not start again after partitions have been added.
 		if !o.Stated.Joined {
-			d.Joined = consumer == partition.KafkaStreams
+			d.Joined = consumer == clientlib.KafkaStreams
 		}
 	}
 	switch {

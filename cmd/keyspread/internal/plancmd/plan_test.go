@@ -23,6 +23,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -73,7 +74,7 @@ func TestPrepare(t *testing.T) {
 	o = prepared(func(o *Request) { o.ConsumerAlias = "spring-kafka" })
 	assert.Check(t, o.Demand.ConsumerClient == "java" && !o.Demand.Joined)
 	for _, stated := range []bool{false, true} {
-		o = prepared(func(o *Request) { o.ConsumerAlias, o.Stated.Joined = partition.KafkaStreams.Name, stated })
+		o = prepared(func(o *Request) { o.ConsumerAlias, o.Stated.Joined = clientlib.KafkaStreams.Name, stated })
 		assert.Check(t, o.Demand.Joined != stated)
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
@@ -241,7 +242,7 @@ func TestDecisionVariants(t *testing.T) {
 			v.Demand.PerThread = true
 			v.Faster.KeyUtilisation = 1.2
 		}},
-		{"grow", "Streams", func(v planView) { v.Demand.ConsumerClient = partition.KafkaStreams.Name }},
+		{"grow", "Streams", func(v planView) { v.Demand.ConsumerClient = clientlib.KafkaStreams.Name }},
 		{"grow", "a large key", func(v planView) { v.Faster.KeyUtilisation = 0.81 }},
 		{"grow", "the thread limit binds", func(v planView) {
 			v.Binding = &plan.Binding{Limit: plan.MaxThreadsLimit, Plan: &plan.Proposal{Consumers: 2, Threads: 50}}
@@ -298,7 +299,7 @@ func TestRefusalVariants(t *testing.T) {
 		{"compacted", "no new topic", func(v planView) { v.Binding = nil }},
 		{"compacted", "Streams", func(v planView) {
 			v.Demand.Compacted = false
-			v.Demand.ConsumerClient = partition.KafkaStreams.Name
+			v.Demand.ConsumerClient = clientlib.KafkaStreams.Name
 		}},
 		{"compacted", "joined", func(v planView) { v.Demand.Compacted = false }},
 		{"hot-key", "chosen remedy", func(v planView) { v.Demand.Choice = plan.Pinned }},

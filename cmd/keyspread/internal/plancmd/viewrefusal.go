@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // This file has the sentences that say why there is no plan, and what would give one.
@@ -204,7 +205,7 @@ func (v planView) oversizedWait() string {
 
 func (v planView) whyKeysMustStay() string {
 	streams := slices.ContainsFunc(v.All, func(g *steps.Group) bool { return g.Streams })
-	if d := v.Demand; !d.Compacted && (streams || d.Consumer() == partition.KafkaStreams) {
+	if d := v.Demand; !d.Compacted && (streams || d.Consumer() == clientlib.KafkaStreams) {
 		return "Kafka Streams keeps its state by partition. If the application has no state or join, add --joined=false."
 	}
 	return steps.WhyKeysMustStay(v.Demand.Compacted)
@@ -221,7 +222,7 @@ func (v planView) cannotRun(choice plan.Choice) string {
 		side, name, flag = "consumers", v.Demand.ConsumerClient, "--consumer-client"
 	}
 	var able []string
-	for _, l := range partition.Libraries() {
+	for _, l := range clientlib.All() {
 		// The name of Streams is an alias here, and would only repeat Java.
 		if client, _ := partition.Lookup(l.Name); client.Name == l.Name && choice.RunsOn(client, l) {
 			able = append(able, flag+" "+l.Name)

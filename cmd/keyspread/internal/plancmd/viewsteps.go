@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -104,7 +105,7 @@ func (v planView) changeTo(p *plan.Proposal) steps.Change {
 	c := steps.Change{Site: v.Site, Client: v.Hashing.Client, Today: v.Demand, To: startingPlan(p), LiveGroups: v.Groups}
 	c.Drain = v.Drain
 	c.Later = v.laterGroup(p)
-	c.Consumer = cmp.Or(v.Demand.Consumer(), c.Client.Library())
+	c.Consumer = cmp.Or(v.Demand.Consumer(), clientlib.Of(c.Client))
 	c.Findings = v.Findings
 	c.OverflowLimits = words.Join(" ", v.fleetLimit(), v.floodLimit(c.To))
 	if v.LostOrder != "" {

@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // An Outcome holds a scenario, its results and any failed assertions.
@@ -100,7 +101,7 @@ func (c Case) Row(result *bench.Result) *Row {
 	r.Producers = max(1, c.Traffic.Producers)
 	r.Kafka = c.Kafka
 	client := c.Topic.WithDefaults().Client
-	r.UsualRefresh = client.Library().MetadataAge
+	r.UsualRefresh = clientlib.Of(client).MetadataAge
 	if !runsOn(client, c.Value) {
 		r.UnableClient = client.Name
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -52,7 +53,7 @@ type ChurnResults struct {
 	Compacted, Joined bool          `json:"-"`
 	Brief             bool          `json:"-"` // the steps do not fit the screen
 
-	Consumer *partition.Library `json:"-"` // nil if the consumers use the library of the producers
+	Consumer *clientlib.Library `json:"-"` // nil if the consumers use the library of the producers
 }
 
 // validate refuses the combinations that no input can make right.
@@ -108,7 +109,7 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 	if !assumed {
 		results.Premise = words.Premise{Key: o.Source.Premise.Key, Load: words.Averaged} // The shares are those of the whole input.
 	}
-	results.Consumer, _ = partition.LookupLibrary(o.ConsumerClient) // It is nil if the name is not a library.
+	results.Consumer, _ = clientlib.Lookup(o.ConsumerClient) // It is nil if the name is not a library.
 	if !finding.Blocked(o.Source.Findings) {
 		results.Site = new(steps.NewSite(o.Source.Connection, input.TopicName(path, in), in, o.ConsumerClient))
 	}

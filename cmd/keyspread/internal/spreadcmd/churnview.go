@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -81,7 +82,7 @@ func (s *ChurnResults) change(m *placement.Movement) steps.Change {
 	e := cmp.Or(m.Effects, new(placement.Effects))
 	return steps.Change{
 		Site:   steps.Site{Switches: e.AtRisk == nil}, // Any change other than a growth is a deployment.
-		Client: m.From.Client, Consumer: cmp.Or(s.Consumer, m.From.Client.Library()), Drain: e.Drain,
+		Client: m.From.Client, Consumer: cmp.Or(s.Consumer, clientlib.Of(m.From.Client)), Drain: e.Drain,
 		Today: plan.Demand{Partitions: m.From.Partitions},
 		To:    &plan.Proposal{Partitions: m.To.Partitions, Switch: e.Switch, AtRisk: e.AtRisk},
 	}

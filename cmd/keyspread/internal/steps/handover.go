@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -102,7 +103,7 @@ func (c Change) Risk() string {
 	}
 	records := func(n int64) string { return units.Plural(int64(units.Round(float64(n), 2)), "record") }
 	text := "moved keys can be reordered for up to " + words.InWords(time.Duration(r.RefreshSeconds)*time.Second)
-	if c.Client.Library().Known() {
+	if clientlib.Of(c.Client).Known() {
 		text += " (the default metadata refresh)"
 	} else {
 		text += " (if the producers refresh their metadata as Java's do)"

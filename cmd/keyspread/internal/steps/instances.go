@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -35,9 +35,9 @@ func (c Change) withInstances(s reports.Step) reports.Step {
 	}
 	var rule, property string
 	switch c.Consumer {
-	case partition.Java:
+	case clientlib.Java:
 		rule, property = "In Spring Boot, the group is instances times concurrency", "spring.kafka.listener.concurrency"
-	case partition.KafkaStreams:
+	case clientlib.KafkaStreams:
 		rule, property = "The group is instances times stream threads", "num.stream.threads"
 	default:
 		s.Text += " If a process has several, start a new process before you stop an old one."

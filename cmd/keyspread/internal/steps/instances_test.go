@@ -8,7 +8,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 func TestInstancesAddUpToTheGroup(t *testing.T) {
@@ -28,14 +28,14 @@ func TestPlainConsumersFollowTheLibrary(t *testing.T) {
 		"kafkajs": "kafka.consumer()", "aiokafka": "a member of the group",
 	} {
 		var err error
-		c.Consumer, err = partition.LookupLibrary(name)
+		c.Consumer, err = clientlib.Lookup(name)
 		assert.NilError(t, err)
 		text := c.runConsumers().Text
 		assert.Check(t, is.Contains(text, want))
 		assert.Check(t, is.Contains(text, "before you stop an old one"))
 		assert.Equal(t, strings.Contains(text, "Spring"), name == "java")
 	}
-	c.Consumer = partition.Java
+	c.Consumer = clientlib.Java
 	c.Spring = true
 	c.To.Consumers = 17
 	s := c.runConsumers()

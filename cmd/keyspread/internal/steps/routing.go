@@ -5,22 +5,22 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // prepareProducers says what the team must build. It comes before every step that cannot be undone.
 func (c Change) prepareProducers() reports.Step {
 	var how string
-	switch library := c.Client.Library(); {
+	switch library := clientlib.Of(c.Client); {
 	case len(c.To.Pools) == 1: // The plan has only quotas.
-	case library == partition.FranzGo && c.To.Pools != nil:
+	case library == clientlib.FranzGo && c.To.Pools != nil:
 		how = "Use deploy.Load, and deploy.NewClient with Options.Tenant."
-	case library == partition.FranzGo:
+	case library == clientlib.FranzGo:
 		how = "Use deploy.Load and deploy.NewClient."
 	case c.usesJar():
 		how = "Add the keyspread-partitioner jar."
-	case library == partition.Librdkafka:
+	case library == clientlib.Librdkafka:
 		how = words.Join(" ", c.routingRule(), "For Python, the guide has this rule as a module, keyspread.py.")
 	default:
 		how = c.routingRule()
@@ -32,13 +32,13 @@ func (c Change) prepareProducers() reports.Step {
 // usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka
 // does not call it for a record that already has a partition.
 func (c Change) usesJar() bool {
-	return c.Client.Library() == partition.Java && !c.Client.Explicit && c.To.Pools == nil
+	return clientlib.Of(c.Client) == clientlib.Java && !c.Client.Explicit && c.To.Pools == nil
 }
 
 // routingRule says what a producer without our code must do. The guide has the details.
 func (c Change) routingRule() string {
 	where := "Name each record's partition."
-	if library := c.Client.Library(); library.Known() {
+	if library := clientlib.Of(c.Client); library.Known() {
 		where = fmt.Sprintf("Name each record's partition in %s.", library.NamesPartition)
 	}
 	hash := fmt.Sprintf("as the client does (%s)", c.Client.Hash())

@@ -5,12 +5,12 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // settings returns the library whose settings the steps give to the consumers.
-func (c Change) settings() *partition.Library { return words.Library(c.Consumer.Name) }
+func (c Change) settings() *clientlib.Library { return words.Library(c.Consumer.Name) }
 
 // withSettings adds settings to a step. Descriptions go into its text, because nobody can paste them.
 func (c Change) withSettings(s reports.Step, settings ...string) reports.Step {
@@ -29,7 +29,7 @@ func (c Change) withSettings(s reports.Step, settings ...string) reports.Step {
 
 // untilRefresh says how long the producers can go on using the old partition count.
 func (c Change) untilRefresh() string {
-	if l := c.Client.Library(); l.Known() {
+	if l := clientlib.Of(c.Client); l.Known() {
 		return "for up to " + words.InWords(l.MetadataAge)
 	}
 	return "until they refresh their metadata"

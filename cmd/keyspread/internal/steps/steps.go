@@ -22,6 +22,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -78,7 +79,7 @@ type Change struct {
 	Site
 	Client *partition.Client // of the producers
 	// Consumer is the library of the consumers. It is never nil, but may be outside the table.
-	Consumer *partition.Library
+	Consumer *clientlib.Library
 	// Today has the partitions and consumers before the change, which are 0 for a new topic. It also has the settings
 	// of such a topic.
 	Today plan.Demand
@@ -290,7 +291,7 @@ func (c Change) confirm() reports.Step {
 	onlyQuotas := len(c.To.Pools) == 1
 	movesKeys := c.Grows() || c.Routes() && !onlyQuotas || c.SwitchesHashing() || c.DropsKey()
 	list.Add(movesKeys, "Stop here if the topic is compacted or joined, because its keys must then stay on their partitions.")
-	list.Add(c.Grows() && c.Consumer == partition.KafkaStreams, "If the application has state, stop here: after the topic "+
+	list.Add(c.Grows() && c.Consumer == clientlib.KafkaStreams, "If the application has state, stop here: after the topic "+
 		"has grown, it would not start again, because its changelog topics keep today's partition count.")
 	list.Add(c.SkipsDrain() && c.needsOrder(), "%s", c.drainInstead())
 	list.Add(c.SkipsDrain() && c.deployed() == plan.Isolated, "If the plan no longer isolates a partition, that partition must "+
@@ -452,7 +453,7 @@ const removeInterceptor = "Remove PlanInterceptor together with the partitioner,
 
 func (c Change) removePartitioner() string {
 	text := "Remove any routing or custom partitioner from the producers."
-	if c.deployed() == plan.Overflow && c.Client.Library() == partition.Java {
+	if c.deployed() == plan.Overflow && clientlib.Of(c.Client) == clientlib.Java {
 		text += " " + removeInterceptor
 	}
 	return text

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -42,14 +43,14 @@ func testChange(t *testing.T, client string, from int, to plan.Proposal) Change 
 	assert.NilError(t, err)
 	site := Site{Topic: "t", Bootstrap: "b:1", CommandConfig: "c.properties", PlanFile: "plan.json", Save: "save"}
 	today := plan.Demand{Partitions: from, Consumers: min(from, 3)}
-	return Change{Site: site, Client: c, Consumer: c.Library(), Today: today, To: &to}
+	return Change{Site: site, Client: c, Consumer: clientlib.Of(c), Today: today, To: &to}
 }
 
 // A share group would start an added partition at its end, whichever group the plan is for.
 func TestEveryShareGroupIsConfigured(t *testing.T) {
 	var c Change
 	c.Client, _ = partition.Lookup("java")
-	c.Consumer, _ = partition.LookupLibrary("java")
+	c.Consumer, _ = clientlib.Lookup("java")
 	c.ShareGroups = []string{"jobs", "mail"}
 	c.Today.Partitions = 2
 	c.To = &plan.Proposal{Choice: plan.Partitions, Partitions: 4}
@@ -70,7 +71,7 @@ func TestStepsAreInASafeOrder(t *testing.T) {
 				to.Threads = []int{1, 8}[variant>>1&1]
 				to.Poll = []*plan.Poll{nil, {Records: 20}}[variant>>2&1]
 				c := testChange(t, []string{"java", "librdkafka"}[variant>>3&1], from, to)
-				c.Consumer = partition.Java
+				c.Consumer = clientlib.Java
 				c.Switches = variant>>4 == 1
 				t.Run(fmt.Sprint(to.Choice, "/", from, "/", variant), func(t *testing.T) {
 					checkOrder(t, c, remedy.movesOrderedKey || c.Switches && from > 0)
@@ -185,12 +186,12 @@ func TestStepsNameEveryGroup(t *testing.T) {
 func TestThreadsFollowTheLibrary(t *testing.T) {
 	const orderedByKey = "mp.messaging.incoming.records.ordered=key"
 	c := testChange(t, "java", 12, plan.Proposal{Choice: plan.Threads, Partitions: 12, Consumers: 3, Threads: 10})
-	for _, c.Consumer = range []*partition.Library{partition.Java, partition.FranzGo, partition.Librdkafka} {
+	for _, c.Consumer = range []*clientlib.Library{clientlib.Java, clientlib.FranzGo, clientlib.Librdkafka} {
 		for _, c.Today.Unordered = range []bool{false, true} {
-			s, java := c.runConsumers(), c.Consumer == partition.Java
+			s, java := c.runConsumers(), c.Consumer == clientlib.Java
 			assert.Equal(t, slices.Contains(s.Properties, "smallrye.messaging.worker.handlers.max-concurrency=10"), java)
 			assert.Equal(t, slices.Contains(s.Properties, orderedByKey), java && !c.Today.Unordered)
-			assert.Equal(t, strings.Contains(s.Text, "Config.Concurrency = 10"), c.Consumer == partition.FranzGo)
+			assert.Equal(t, strings.Contains(s.Text, "Config.Concurrency = 10"), c.Consumer == clientlib.FranzGo)
 		}
 	}
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -18,9 +18,9 @@ func (c Change) withThreads(s reports.Step) reports.Step {
 	ordered := !c.Today.Unordered && !c.DropsKey()
 	var how string
 	switch {
-	case c.Consumer == partition.FranzGo:
+	case c.Consumer == clientlib.FranzGo:
 		how = fmt.Sprintf("Set Config.Concurrency = %d in bench/consumer.", c.To.Threads)
-	case c.Consumer == partition.Java:
+	case c.Consumer == clientlib.Java:
 		how = SpringThreads + " To stay with Spring's listeners, plan without threads" + c.hint(" (--max-threads 1)") + ". " +
 			`Otherwise use SmallRye Reactive Messaging 4.36 or later, which is part of Quarkus, with these properties. ` +
 			`Give the handler @Incoming("records") and @Blocking(value = "handlers", ordered = false).`
@@ -46,7 +46,7 @@ func (c Change) withThreads(s reports.Step) reports.Step {
 func (c Change) smallRyeProperties(consumer []string, ordered bool) (properties []string) {
 	const channel = "mp.messaging.incoming.records."
 	if c.Grows() { // An earlier step has given these to the consumers that SmallRye replaces.
-		consumer = append(consumer, partition.Java.Earliest, partition.Java.FastDiscovery)
+		consumer = append(consumer, clientlib.Java.Earliest, clientlib.Java.FastDiscovery)
 	}
 	source := []string{"connector=smallrye-kafka", "topic=" + c.Topic, "group.id=" + c.groupID()}
 	for _, setting := range append(source, consumer...) {

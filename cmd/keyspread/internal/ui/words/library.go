@@ -9,32 +9,32 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
-// This file words what depends on the client library. The facts are in the table of partition.Libraries.
+// This file words what depends on the client library. The facts are in the table of clientlib.All.
 
 // Library returns the named library. One that is not in the table gets descriptions in place of settings.
-func Library(name string) *partition.Library {
-	l, err := partition.LookupLibrary(name)
+func Library(name string) *clientlib.Library {
+	l, err := clientlib.Lookup(name)
 	if err != nil { // A file from a later version can name more libraries.
-		l = &partition.Library{Title: name}
+		l = &clientlib.Library{Title: name}
 	}
 	if l.Known() {
 		return l
 	}
-	return &partition.Library{
+	return &clientlib.Library{
 		Title:         cmp.Or(l.Title, "your library"),
 		Member:        "a member of the group with a thread or process of its own",
 		Earliest:      "a start at the earliest offset",
 		Latest:        "a start at the latest offset",
 		FastDiscovery: "a metadata refresh every 5 seconds",
-		Poll:          partition.Polling{SetRecords: "a poll size of %d", SetDeadline: "a limit of %d ms between polls"},
+		Poll:          clientlib.Polling{SetRecords: "a poll size of %d", SetDeadline: "a limit of %d ms between polls"},
 	}
 }
 
 // PollSettings returns the settings that give a library's consumer, or its share consumer, the limits of a plan.
-func PollSettings(l *partition.Library, shared bool, p *plan.Poll) (settings []string) {
+func PollSettings(l *clientlib.Library, shared bool, p *plan.Poll) (settings []string) {
 	polling := l.Poll
 	if shared && l.Share != nil {
 		polling = l.Share.Poll

@@ -1,4 +1,4 @@
-package partition_test
+package clientlib_test
 
 import (
 	"math"
@@ -8,13 +8,14 @@ import (
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // A new preset of a known library must be added to the table, or its users would get the steps for unknown libraries.
 func TestPresetsOfALibrary(t *testing.T) {
-	bySource := map[string]*partition.Library{}
+	bySource := map[string]*clientlib.Library{}
 	for _, c := range partition.Clients() {
-		l := c.Library()
+		l := clientlib.Of(c)
 		if first, seen := bySource[c.Source]; seen {
 			assert.Check(t, l == first, "%s is not in the library %s", c.Name, first.Name)
 		}
@@ -24,20 +25,20 @@ func TestPresetsOfALibrary(t *testing.T) {
 	}
 }
 
-func TestLookupLibrary(t *testing.T) {
-	for name, want := range map[string]*partition.Library{
-		"spring-kafka": partition.Java, "spring-hashcode": partition.Java, "ksqldb": partition.KafkaStreams,
-		"kafka-streams": partition.KafkaStreams, "confluent-dotnet": partition.Librdkafka,
-		"sarama-crc32": partition.Sarama, "franz-go-sarama-hasher": partition.FranzGo, "kafkajs-legacy": partition.KafkaJS,
+func TestLookup(t *testing.T) {
+	for name, want := range map[string]*clientlib.Library{
+		"spring-kafka": clientlib.Java, "spring-hashcode": clientlib.Java, "ksqldb": clientlib.KafkaStreams,
+		"kafka-streams": clientlib.KafkaStreams, "confluent-dotnet": clientlib.Librdkafka,
+		"sarama-crc32": clientlib.Sarama, "franz-go-sarama-hasher": clientlib.FranzGo, "kafkajs-legacy": clientlib.KafkaJS,
 	} {
-		got, err := partition.LookupLibrary(name)
+		got, err := clientlib.Lookup(name)
 		assert.Check(t, err == nil && got == want, name)
 	}
-	other, err := partition.LookupLibrary("aiokafka")
+	other, err := clientlib.Lookup("aiokafka")
 	assert.NilError(t, err)
 	assert.Check(t, !other.Known() && other.Assignor == "round-robin")
 	for _, name := range []string{"", "flink", "sarrama"} {
-		_, err := partition.LookupLibrary(name)
+		_, err := clientlib.Lookup(name)
 		assert.Check(t, err != nil, name)
 	}
 }
@@ -58,24 +59,26 @@ func TestLibraryDefaults(t *testing.T) {
 		"kafka-go":      {0, 0, 0, 0, 0, 15_000, false},
 		"kafkajs":       {1, 30_000, 1_800_000, 60_000, 300_000, 300_000, true},
 	}
-	for _, l := range partition.Libraries() {
+	for _, l := range clientlib.All() {
 		got := defaults{
 			l.Poll.Records, l.Poll.Deadline.Milliseconds(), l.Poll.MaxDeadline.Milliseconds(),
 			l.RebalanceWait.Milliseconds(), l.Discovery.Milliseconds(), l.MetadataAge.Milliseconds(), l.StartsAtLatest,
 		}
 		assert.Equal(t, got, want[l.Name], l.Name)
 		// Package deploy has the overflow router for the producers of Java and franz-go.
-		assert.Equal(t, l.Overflow, l == partition.Java || l == partition.KafkaStreams || l == partition.FranzGo, l.Name)
+		assert.Equal(t, l.Overflow, l == clientlib.Java || l == clientlib.KafkaStreams || l == clientlib.FranzGo, l.Name)
 	}
-	assert.Equal(t, partition.KafkaStreams.CommitInterval.Milliseconds(), int64(30_000))
-	assert.Equal(t, partition.FranzGo.Share.Poll.Records, int64(500))
+	assert.Equal(t, clientlib.KafkaStreams.CommitInterval.Milliseconds(), int64(30_000))
+	assert.Equal(t, clientlib.FranzGo.Share.Poll.Records, int64(500))
 }
 
 func TestLibrariesOutsideTheTable(t *testing.T) {
 	for name, want := range map[string][2]string{
 		"ruby-kafka": {"ruby-kafka", "round-robin"}, "kafka-python": {"kafka-python", "range"}, "jump": {"", "range"},
 	} {
-		l := lookup(t, name).Library()
+		client, err := partition.Lookup(name)
+		assert.NilError(t, err)
+		l := clientlib.Of(client)
 		assert.Equal(t, [2]string{l.Title, l.Assignor}, want)
 	}
 }

@@ -1,25 +1,31 @@
-package partition
+// Package clientlib describes the Kafka client libraries: the defaults of their consumers, the names of their settings,
+// and what their producers can run. Package partition has their partitioners.
+//
+// [Lookup] finds a [Library] by its name, and [Of] finds the library of a partitioner.
+package clientlib
 
 import (
 	"fmt"
 	"math"
 	"slices"
 	"time"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // A Library describes a Kafka client library: how its consumer behaves by default, what its settings are called, and
-// which routings its producer can run. A [Client] is one of its partitioners.
+// which routings its producer can run. A [partition.Client] is one of its partitioners.
 //
 // A setting is one line as the library's users write it: a property, a field of an object, or Go code.
 //
 // Any library can pin, isolate and salt keys, and give tenants their own partitions, because any can name the partition
-// of a record. Whether a null key spreads records depends on the partitioner; see Client.Null.
+// of a record. Whether a null key spreads records depends on the partitioner; see partition.Client.Null.
 type Library struct {
-	Name    string // for [LookupLibrary]
+	Name    string // for [Lookup]
 	Title   string // as its authors write it; empty if a partitioner does not reveal its library
 	Version string // from which the facts were taken; empty unless the library is [Library.Known]
 
-	Overflow bool // whether the overflow router exists for its producer; but see Client.Explicit
+	Overflow bool // whether the overflow router exists for its producer; but see partition.Client.Explicit
 	// NamesPartition is where a producer's own code gives a record its partition.
 	NamesPartition string
 	// MetadataAge is how long a producer can go on using the old partition count.
@@ -192,52 +198,54 @@ var (
 	}
 )
 
-// Libraries returns a new slice of the libraries in the table.
-func Libraries() []*Library {
+// All returns a new slice of the libraries in the table.
+func All() []*Library {
 	return []*Library{Java, KafkaStreams, Librdkafka, Sarama, FranzGo, KafkaGo, KafkaJS}
 }
 
 // Known reports whether l is in the table. Any other library has only Name, Title and Assignor.
 func (l *Library) Known() bool { return l.Version != "" }
 
-// Library returns the library that has the partitioner. It is never nil, but may not be [Library.Known].
-// A partitioner from [FromFunc] is taken to run in [Java], the default client.
-func (c *Client) Library() *Library {
-	if c.preset == "" {
+// Of returns the library that has the partitioner c. The library is never nil, but may not be [Library.Known].
+// A partitioner from [partition.FromFunc] is taken to run in [Java], the default client.
+func Of(c *partition.Client) *Library {
+	preset := c.Preset()
+	if preset == "" {
 		return Java
 	}
-	if l := libraryNamed(c.preset); l != nil {
+	if l := libraryNamed(preset); l != nil {
 		return l
 	}
 	// The sources are partition_assignment_strategy in aiokafka and kafka-python, and assignment_strategy in ruby-kafka.
-	other := &Library{Name: c.preset, Assignor: "range"}
+	other := &Library{Name: preset, Assignor: "range"}
 	if c.Default { // Any other preset here is a custom partitioner, which can be in any library.
-		other.Title = c.preset
+		other.Title = preset
 	}
-	if c.preset == "aiokafka" || c.preset == "ruby-kafka" {
+	if preset == "aiokafka" || preset == "ruby-kafka" {
 		other.Assignor = "round-robin"
 	}
 	return other
 }
 
-// LookupLibrary returns the library for its name, or for any name of a Kafka client that [Lookup] accepts. To Lookup,
-// "kafka-streams" is an alias of "java", because both place keys alike. Here it is [KafkaStreams].
-func LookupLibrary(name string) (*Library, error) {
+// Lookup returns the library for its name, or for any name of a Kafka client that [partition.Lookup] accepts, and an
+// error for other names. In package partition, "kafka-streams" is an alias of "java", because both place keys alike.
+// Here it is [KafkaStreams].
+func Lookup(name string) (*Library, error) {
 	if l := libraryNamed(name); l != nil {
 		return l, nil
 	}
-	c, err := Lookup(name)
+	c, err := partition.Lookup(name)
 	if err != nil {
 		return nil, err
 	}
 	if c.System != "Kafka" {
 		return nil, fmt.Errorf("%s is for %s: want a Kafka client, such as java", name, c.System)
 	}
-	return c.Library(), nil
+	return Of(c), nil
 }
 
 func libraryNamed(name string) *Library {
-	for _, l := range Libraries() {
+	for _, l := range All() {
 		if l.Name == name || slices.Contains(l.names, name) {
 			return l
 		}

@@ -1,6 +1,6 @@
 //go:build kafka
 
-package partition_test
+package clientlib_test
 
 import (
 	"bufio"
@@ -18,7 +18,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // TestKafkaLibraries gives the settings in the table to the real libraries, and asks those for their defaults.
@@ -27,16 +27,16 @@ func TestKafkaLibraries(t *testing.T) {
 	program := buildGoConsumers(t)
 	// The consumers mostly wait, so they all run at once, however few processors there are.
 	var finish []func()
-	for _, l := range []*partition.Library{partition.Librdkafka, partition.Sarama, partition.FranzGo, partition.KafkaGo} {
+	for _, l := range []*clientlib.Library{clientlib.Librdkafka, clientlib.Sarama, clientlib.FranzGo, clientlib.KafkaGo} {
 		topic := "library-" + l.Name
 		consumer := exec.CommandContext(t.Context(), program, l.Name, cluster.Addr, topic)
 		defaults := []any{l.Assignor, l.StartsAtLatest, l.Discovery.Milliseconds(), l.MetadataAge.Milliseconds()}
 		switch l {
-		case partition.Sarama:
+		case clientlib.Sarama:
 			defaults = append(defaults, l.RebalanceWait.Milliseconds())
-		case partition.Librdkafka:
+		case clientlib.Librdkafka:
 			defaults = append(defaults, l.Poll.Deadline.Milliseconds())
-			consumer = servertest.Python(t, "testdata/libraries/consumer.py", cluster.Addr, topic, l.Latest, l.Earliest,
+			consumer = servertest.Python(t, "testdata/consumer.py", cluster.Addr, topic, l.Latest, l.Earliest,
 				l.FastDiscovery, fmt.Sprintf(l.Poll.SetDeadline, l.Poll.MaxDeadline.Milliseconds()))
 		}
 		finish = append(finish, growUnder(t, cluster, topic, consumer, strings.TrimSpace(fmt.Sprintln(defaults...))))
@@ -51,11 +51,11 @@ func TestKafkaLibraries(t *testing.T) {
 // vectors, so that the main module needs neither sarama nor kafka-go.
 func buildGoConsumers(t *testing.T) (program string) {
 	var source bytes.Buffer
-	libraries := map[string]any{"Sarama": partition.Sarama, "FranzGo": partition.FranzGo, "KafkaGo": partition.KafkaGo}
-	assert.NilError(t, template.Must(template.ParseFiles("testdata/libraries/main.go.tmpl")).Execute(&source, libraries))
+	libraries := map[string]any{"Sarama": clientlib.Sarama, "FranzGo": clientlib.FranzGo, "KafkaGo": clientlib.KafkaGo}
+	assert.NilError(t, template.Must(template.ParseFiles("testdata/main.go.tmpl")).Execute(&source, libraries))
 	program = filepath.Join(t.TempDir(), "consumers")
 	assert.NilError(t, os.WriteFile(program+".go", source.Bytes(), 0o644))
-	build := exec.CommandContext(t.Context(), "go", "build", "-C", "testdata/clients/go", "-o", program, program+".go")
+	build := exec.CommandContext(t.Context(), "go", "build", "-C", "../testdata/clients/go", "-o", program, program+".go")
 	servertest.Run(t, build)
 	return program
 }
@@ -104,9 +104,9 @@ func growUnder(t *testing.T, cluster *servertest.Cluster, topic string, consumer
 
 // checkJavaSettings reads the settings back, because Java accepts any name. TestKafkaGrowth shows their effect.
 func checkJavaSettings(t *testing.T) {
-	args := []string{"testdata/libraries/Settings.java"}
+	args := []string{"testdata/Settings.java"}
 	var want string
-	for _, l := range []*partition.Library{partition.Java, partition.KafkaStreams} {
+	for _, l := range []*clientlib.Library{clientlib.Java, clientlib.KafkaStreams} {
 		age, records, deadline := l.MetadataAge.Milliseconds(), l.Poll.Records, l.Poll.Deadline.Milliseconds()
 		args = append(args, l.Name, l.Name+" "+l.Latest, strings.Join([]string{
 			l.Name, l.Earliest, l.FastDiscovery, fmt.Sprintf(l.Poll.SetRecords, 20), fmt.Sprintf(l.Poll.SetDeadline, 900_000),
