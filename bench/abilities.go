@@ -5,6 +5,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file asks a strategy what it declares through the optional interfaces of package strategy. Nothing may depend on
@@ -69,7 +70,7 @@ func (t *trial) checkDeclarations() error {
 func (p *phase) placesAs(client *partition.Digests) bool {
 	for key := range p.keys.Len() {
 		home, hashed := client.PlaceKey(key, p.partitions).Partition()
-		slot, fixed := partition.FixedSlot(p.router, key)
+		slot, fixed := routers.FixedSlot(p.router, key)
 		if hashed && (!fixed || int(slot) != home) {
 			return false
 		}
@@ -79,7 +80,7 @@ func (p *phase) placesAs(client *partition.Digests) bool {
 
 func (p *phase) splitsEveryKey() bool {
 	for key := range p.keys.Len() {
-		if !partition.SplitsKey(p.router, key) {
+		if !routers.SplitsKey(p.router, key) {
 			return false
 		}
 	}

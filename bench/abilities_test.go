@@ -16,12 +16,13 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // routes is a caller's strategy that has the routers of another one, and declares nothing.
 type routes struct{ as strategy.Strategy }
 
-func (r routes) Builder(info strategy.StreamInfo) (partition.Builder, error) {
+func (r routes) Builder(info strategy.StreamInfo) (routers.Builder, error) {
 	return r.as.Builder(info)
 }
 
@@ -105,7 +106,7 @@ func TestOwnStrategyCombinesARouterWithThreads(t *testing.T) {
 // embedsThreads inherits the promise to keep the client's partitioner, and then breaks it.
 type embedsThreads struct{ strategy.Threads }
 
-func (*embedsThreads) Builder(info strategy.StreamInfo) (partition.Builder, error) {
+func (*embedsThreads) Builder(info strategy.StreamInfo) (routers.Builder, error) {
 	return new(strategy.TwoChoices).Builder(info)
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file takes the rates of a quota, and the loads that they admit, from package keyload. The token buckets of quota.go
@@ -101,7 +102,7 @@ func (t *trial) tenantSlots(p *phase, load *keyload.Traffic, tenants *keyload.Te
 		indexes[name] = int32(i)
 	}
 	probe := func(key, tenant int) []int {
-		var b partition.Batch
+		var b routers.Batch
 		if load.Hashed(key) {
 			b = t.stream.probes([]int32{int32(streamKey(load, key))}, 0)
 		} else {

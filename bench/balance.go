@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -38,7 +39,7 @@ func newBalanceCollector(t *trial, createdAt []int64) *balanceCollector {
 
 // fill sets the load of each partition and the imbalance, which is the highest ratio of a partition's load to its even
 // load. The busiest partition limits a topic, so the maximum says more than a variance would.
-func (c *balanceCollector) fill(r *Result, layout partition.Layout) {
+func (c *balanceCollector) fill(r *Result, layout routers.Layout) {
 	var imbalance, bytesImbalance float64
 	var heaviest int
 	bytes, existing := c.loads.Bytes(), c.slotsPerPhase()

@@ -11,13 +11,14 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file describes a trial to package keyload, for the figures that follow from the rates of the keys: the balance of
 // a router without state, the bounds, and the cost of the switch from today's routing.
 
 // groupOn returns the experiment's consumers for a layout, of which the main group has so many.
-func (e *Experiment) groupOn(l partition.Layout, consumers int) keyload.Group {
+func (e *Experiment) groupOn(l routers.Layout, consumers int) keyload.Group {
 	g := keyload.Group{Threads: max(1, e.Group.Threads), Rate: e.threadRate()}
 	switch {
 	case e.Group.ParallelPartitions:
@@ -60,7 +61,7 @@ func (e *Experiment) consumersOn(partitions int) int {
 }
 
 // separateConsumers counts the consumers of the topics that have a group of their own.
-func separateConsumers(l partition.Layout) (consumers int) {
+func separateConsumers(l routers.Layout) (consumers int) {
 	for _, topic := range l[1:] {
 		consumers += topic.Consumers
 	}
@@ -69,7 +70,7 @@ func separateConsumers(l partition.Layout) (consumers int) {
 
 // groupToday returns the consumers that have built the backlog at the switch.
 func (e *Experiment) groupToday() keyload.Group {
-	return e.groupOn(partition.Layout{{Partitions: e.PartitionsToday}}, e.consumersToday)
+	return e.groupOn(routers.Layout{{Partitions: e.PartitionsToday}}, e.consumersToday)
 }
 
 // group returns the consumers of one of the trial's phases, with what the strategy changes for them.
@@ -131,10 +132,10 @@ func (t *trial) unkeyed(p *phase, load *keyload.Traffic) []float64 {
 }
 
 // unkeyedProbes returns enough records without a key to reach every slot that such records can have. Each call gives later times.
-func (t *trial) unkeyedProbes(p *phase) partition.Batch {
+func (t *trial) unkeyedProbes(p *phase) routers.Batch {
 	// Each record fills a batch, so that a sticky client moves on. It then misses a partition once in 160,000 cases.
 	const recordsPerSlot, fullBatch = 12, 1 << 30
-	b := t.stream.probes(slices.Repeat([]int32{partition.NullKey}, recordsPerSlot*p.slots), p.probes)
+	b := t.stream.probes(slices.Repeat([]int32{routers.NullKey}, recordsPerSlot*p.slots), p.probes)
 	b.Bytes = slices.Repeat([]int32{int32(min(t.spec.Unkeyed.BatchBytes, fullBatch))}, b.Len())
 	for i := range b.Time { // Other sticky clients move on after some time.
 		b.Time[i] += int64(p.probes+i) * int64(time.Minute)
@@ -144,7 +145,7 @@ func (t *trial) unkeyedProbes(p *phase) partition.Batch {
 }
 
 // reached routes a batch, and returns its distinct slots.
-func (p *phase) reached(b partition.Batch) (reached []int) {
+func (p *phase) reached(b routers.Batch) (reached []int) {
 	slots := make([]int32, b.Len())
 	p.route(&b, slots)
 	slices.Sort(slots)
@@ -325,7 +326,7 @@ func (t *trial) keyPeak(load *keyload.Traffic, key int, peak float64) KeyPeak {
 // bound returns what no strategy can beat with the experiment's own group.
 func (t *trial) bound(load *keyload.Traffic) metrics.Bound {
 	e, keys := t.spec.Experiment, t.producers.keys
-	g := e.groupOn(partition.Layout{{Partitions: e.Topic.Partitions}}, e.Group.Consumers)
+	g := e.groupOn(routers.Layout{{Partitions: e.Topic.Partitions}}, e.Group.Consumers)
 	fastest := 1.0
 	for _, s := range e.Group.Speeds { // The bound must hold whichever consumer gets the largest key.
 		fastest = max(fastest, s.Factor)

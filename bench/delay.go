@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -35,7 +36,7 @@ func (s *sharedStream) tenantsOf(e *Experiment) *keyload.Tenants {
 		shared := sync.OnceValue(s.countSharedKeys)
 		return load.TenantsBy(s.tenants.Names, func(dst []keyload.TenantShare, key int) []keyload.TenantShare {
 			if key == load.Null {
-				return append(dst, shared()[partition.NullKey]...)
+				return append(dst, shared()[routers.NullKey]...)
 			}
 			key = streamKey(load, key)
 			if tenant, owned := s.TenantOf(key); owned {
@@ -49,10 +50,10 @@ func (s *sharedStream) tenantsOf(e *Experiment) *keyload.Tenants {
 // countSharedKeys returns the tenants of the keys that can have several, such as a country. Only the records show those.
 func (s *sharedStream) countSharedKeys() map[int32][]keyload.TenantShare {
 	pairs, totals := map[[2]int32]float64{}, map[int32]float64{}
-	for again, b := s.Again(), new(partition.Batch); again.Next(b); {
+	for again, b := s.Again(), new(routers.Batch); again.Next(b); {
 		for i, key := range b.Key {
 			owned := false
-			if key != partition.NullKey {
+			if key != routers.NullKey {
 				_, owned = s.TenantOf(int(key))
 			}
 			if !owned {
@@ -84,7 +85,7 @@ func (s *sharedStream) noisyTenants(spec trialSpec) (names []string) {
 		return names
 	}
 	load, n := s.load(e, nil), e.Topic.Partitions
-	g := e.groupOn(partition.Layout{{Partitions: n}}, e.Group.Consumers)
+	g := e.groupOn(routers.Layout{{Partitions: n}}, e.Group.Consumers)
 	return once(s, [3]any{"noisy", load, fmt.Sprint(g)}, func() []string {
 		hashing := keyload.Setup{Group: g}
 		if s.renames(spec) && len(load.Large) > 0 {
@@ -245,7 +246,7 @@ func (t *trial) appendHomes(dst []int, p *phase, key int, hashed partition.Place
 	if slots := p.slotsOf(key); slots != nil {
 		return append(dst, slots...)
 	}
-	if partition.SplitsKey(p.router, key) && !partition.Adapts(p.router) {
+	if routers.SplitsKey(p.router, key) && !routers.Adapts(p.router) {
 		// Two choices avoid the busier candidate, so a key that counted on both would seem to be delayed twice as often.
 		if candidates, _ := salting.Parts(p.router, key); len(candidates) > 0 {
 			dst = append(dst, int(candidates[0]))

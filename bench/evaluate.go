@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A Measurement holds what real clients did with the records of [Generate]. The slices have one element per record,
@@ -52,7 +53,7 @@ func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, er
 	replay := newReplay(m, c)
 	// A measurement has only times and slots. Generating the traffic again supplies each record's key and tenant.
 	works := engine.ServiceTimes(t.config.Service, e.Seed)
-	err = t.drain(ctx, t.stream.Stream, func(b *partition.Batch, _ []int32) error {
+	err = t.drain(ctx, t.stream.Stream, func(b *routers.Batch, _ []int32) error {
 		for i, work := range works(b) {
 			replay.next(b.Part(i, i+1), work)
 		}
@@ -100,7 +101,7 @@ func newReplay(m *Measurement, c *collectors) *replay {
 }
 
 // next observes a batch of one record, whose processing time is work.
-func (r *replay) next(record partition.Batch, work int64) {
+func (r *replay) next(record routers.Batch, work int64) {
 	m, i := r.measurement, r.records
 	r.records++
 	if i >= len(m.Slot) {

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A bot sends as many records as all other users together. Salting helps, but reorders the bot's records.
@@ -39,12 +40,12 @@ func Example() {
 
 // lastForHot sends one key to the last partition and leaves other keys to the wrapped router.
 type lastForHot struct {
-	partition.Router
+	routers.Router
 	hot  int32
 	last int32
 }
 
-func (r lastForHot) Route(b *partition.Batch, slots []int32) {
+func (r lastForHot) Route(b *routers.Batch, slots []int32) {
 	r.Router.Route(b, slots)
 	for i, key := range b.Key {
 		if key == r.hot {
@@ -58,7 +59,7 @@ type LastForHot struct {
 	Key string
 }
 
-func (s LastForHot) Builder(of strategy.StreamInfo) (partition.Builder, error) {
+func (s LastForHot) Builder(of strategy.StreamInfo) (routers.Builder, error) {
 	hot := int32(-1)
 	for i := range of.Keys.Len() {
 		if string(of.Keys.Key(i)) == s.Key {
@@ -69,7 +70,7 @@ func (s LastForHot) Builder(of strategy.StreamInfo) (partition.Builder, error) {
 		return nil, fmt.Errorf("no record has the key %q", s.Key)
 	}
 	plain := of.ClientBuilder()
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		r, err := plain(keys, partitions)
 		return lastForHot{r, hot, int32(partitions - 1)}, err
 	}, nil

@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // An Experiment is traffic that producers send to a topic, a consumer group that reads it, and the strategies to
@@ -40,8 +41,8 @@ type Experiment struct {
 
 	// Kafka holds the properties of the clients. The default is [sim.DefaultKafka]. Group.Assignor sets the protocol.
 	Kafka *sim.Kafka
-	// Unkeyed places records without a key. The default is [partition.DefaultUnkeyed].
-	Unkeyed *partition.Unkeyed
+	// Unkeyed places records without a key. The default is [routers.DefaultUnkeyed].
+	Unkeyed *routers.Unkeyed
 
 	// NoisyTenants are those from which the others need protection, and which never count as delayed. The default is the
 	// tenant with the most load on the busiest consumer under key hashing. If only skew takes that consumer above the
@@ -106,7 +107,7 @@ func (e Experiment) withDefaults() *Experiment {
 		e.Kafka = sim.DefaultKafka(protocolOf(e.Group.Assignor))
 	}
 	if e.Unkeyed == nil {
-		e.Unkeyed = new(partition.DefaultUnkeyed(e.Topic.Client))
+		e.Unkeyed = new(routers.DefaultUnkeyed(e.Topic.Client))
 	}
 	if e.recording == nil {
 		e.recording = sync.OnceValue(e.readRecording)
@@ -254,7 +255,7 @@ func (e *Experiment) checkGroup() error {
 	}
 	// The simulator has the rules for service times, speeds and stops. Building one applies them without a second copy.
 	config := e.simConfig(0, 0, int64(e.Traffic.Length()))
-	config.Layout = partition.Layout{{Partitions: e.Topic.Partitions}}
+	config.Layout = routers.Layout{{Partitions: e.Topic.Partitions}}
 	_, err := engine.New(config)
 	return e.fromEngine(err)
 }

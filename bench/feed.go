@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // feed sends the whole stream to the trials. It generates the next block
@@ -76,7 +76,7 @@ type block struct {
 
 // fill reads the next batches. It leaves b empty at the end of the stream.
 func (b *block) fill(s *traffic.Stream) {
-	var next partition.Batch
+	var next routers.Batch
 	for b.n = 0; b.n < blockBatches && s.Next(&next); b.n++ {
 		b.batches[b.n].set(&next)
 		b.until = next.Time[next.Len()-1]
@@ -85,14 +85,14 @@ func (b *block) fill(s *traffic.Stream) {
 
 // A copiedBatch is a batch that owns its memory.
 type copiedBatch struct {
-	partition.Batch
+	routers.Batch
 	columns [5][]int32
 	time    []int64
 }
 
-func (c *copiedBatch) set(b *partition.Batch) {
+func (c *copiedBatch) set(b *routers.Batch) {
 	c.time = append(c.time[:0], b.Time...)
-	c.Batch = partition.Batch{
+	c.Batch = routers.Batch{
 		Slice: b.Slice, First: b.First, Time: c.time,
 		Key: c.copy(0, b.Key), Entity: c.copy(1, b.Entity), Tenant: c.copy(2, b.Tenant), Bytes: c.copy(3, b.Bytes),
 		Source: c.copy(4, b.Source),

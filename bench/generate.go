@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A Record is one record of an experiment, as a producer would send it.
@@ -26,12 +27,12 @@ type Record struct {
 
 // A Setup holds what real clients need to repeat a simulation. Times are in ns since the start of the run.
 type Setup struct {
-	Duration int64              // length of the traffic
-	Layouts  []partition.Layout // the topics at the start, and after each of the Resizes
-	Resizes  []sim.Resize       // in time order
-	Members  int                // consumers in the main group, including those that join later
-	Stops    []sim.Stop         // the periods in which members are paused or absent
-	Kafka    *sim.Kafka         // the properties of the clients; nil with ideal queues
+	Duration int64            // length of the traffic
+	Layouts  []routers.Layout // the topics at the start, and after each of the Resizes
+	Resizes  []sim.Resize     // in time order
+	Members  int              // consumers in the main group, including those that join later
+	Stops    []sim.Stop       // the periods in which members are paused or absent
+	Kafka    *sim.Kafka       // the properties of the clients; nil with ideal queues
 
 	// ProducersSee returns when each producer starts to use the layout of Resizes[i], in the typical timing.
 	ProducersSee func(i int) []int64
@@ -75,11 +76,11 @@ func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err
 	}
 	works := engine.ServiceTimes(t.config.Service, e.Seed)
 	r := Record{Slots: make([]int32, len(t.producers.phases))}
-	return t.drain(ctx, t.stream.Stream, func(b *partition.Batch, current []int32) error {
+	return t.drain(ctx, t.stream.Stream, func(b *routers.Batch, current []int32) error {
 		slots := routing.route(b, t.producers.phase, current)
 		for i, work := range works(b) {
 			r = Record{Time: b.Time[i], Work: work, Slots: r.Slots}
-			if b.Key[i] != partition.NullKey {
+			if b.Key[i] != routers.NullKey {
 				r.Key = t.stream.keys.Key(int(b.Key[i]))
 			}
 			if b.Tenant != nil {
@@ -129,7 +130,7 @@ func newAllLayouts(t *trial) (*allLayouts, error) {
 }
 
 // route returns the slots of a batch in each phase, given those in the current phase.
-func (a *allLayouts) route(b *partition.Batch, phase int, current []int32) [][]int32 {
+func (a *allLayouts) route(b *routers.Batch, phase int, current []int32) [][]int32 {
 	for i, other := range a.others {
 		a.slots[i] = resized(a.slots[i], len(current))
 		other.route(b, a.slots[i])
@@ -168,14 +169,14 @@ func openTrial(e *Experiment) (*trial, error) {
 func (s *sharedStream) asGenerated(spec trialSpec) (*trial, error) { return s.newTrial(spec, nil) }
 
 // drain passes a whole stream through the trial's producers to sink, instead of the simulator.
-func (t *trial) drain(ctx context.Context, stream *traffic.Stream, sink func(b *partition.Batch, slots []int32) error) error {
+func (t *trial) drain(ctx context.Context, stream *traffic.Stream, sink func(b *routers.Batch, slots []int32) error) error {
 	var failure error
-	t.producers.sink = func(b *partition.Batch, slots []int32) {
+	t.producers.sink = func(b *routers.Batch, slots []int32) {
 		if failure == nil {
 			failure = sink(b, slots)
 		}
 	}
-	var b partition.Batch
+	var b routers.Batch
 	for failure == nil && stream.Next(&b) {
 		if err := ctx.Err(); err != nil {
 			return err

@@ -12,8 +12,8 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // simConfig returns the settings of the simulator for a duration in nanoseconds, without the layout and the resizes.
@@ -103,7 +103,7 @@ func (g Group) membership(changes []Change) (largest int, absences []sim.Stop) {
 //
 // g remembers the previous assignment, which the sticky assignors need, so each trial must have its own.
 func ownersFunc(a assignor.Assignor, g *assignor.Group) engine.Assignor {
-	return func(l partition.Layout, group int, present []bool) []int32 {
+	return func(l routers.Layout, group int, present []bool) []int32 {
 		var members []int32
 		for m := range group {
 			if present[m] {
@@ -121,7 +121,7 @@ func ownersFunc(a assignor.Assignor, g *assignor.Group) engine.Assignor {
 
 // sharedTopics returns the topics that the main consumer group reads, and the index in l of each
 // one's first partition.
-func sharedTopics(l partition.Layout) (topics []assignor.Topic, slots []int) {
+func sharedTopics(l routers.Layout) (topics []assignor.Topic, slots []int) {
 	slot := 0
 	for i, t := range l {
 		if i == 0 || t.Consumers == 0 {

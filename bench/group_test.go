@@ -14,8 +14,8 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // followOwners returns the owner of each partition after each rebalance. Each step starts with the
@@ -30,7 +30,7 @@ func followOwners(assignors string, partitions, members int, steps []string) (li
 			present[m] = !strings.Contains(absent, strconv.Itoa(m))
 		}
 		text := ""
-		for _, m := range owners(partition.Layout{{Partitions: partitions}}, members, present) {
+		for _, m := range owners(routers.Layout{{Partitions: partitions}}, members, present) {
 			text += strconv.Itoa(int(m))
 		}
 		list = append(list, text)
@@ -106,7 +106,7 @@ func TestMembersJoinAndLeave(t *testing.T) {
 }
 
 func TestGroupReadsTheTopicsWithoutOwnConsumers(t *testing.T) {
-	topics, slots := sharedTopics(partition.Layout{{Partitions: 3, Consumers: 9}, {Partitions: 2, Consumers: 1}, {Partitions: 4}})
+	topics, slots := sharedTopics(routers.Layout{{Partitions: 3, Consumers: 9}, {Partitions: 2, Consumers: 1}, {Partitions: 4}})
 	assert.DeepEqual(t, []any{topics, slots}, []any{[]assignor.Topic{{Partitions: 3}, {Partitions: 4}}, []int{0, 5}}, rounding)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -68,7 +69,7 @@ func (k *keyTracker) enterPhase() {
 }
 
 // add observes records that were routed during a phase.
-func (k *keyTracker) add(p *phase, b *partition.Batch, slots []int32) {
+func (k *keyTracker) add(p *phase, b *routers.Batch, slots []int32) {
 	if period := k.trial.spec.SplitPeriod; period > 0 {
 		n, _ := slices.BinarySearch(b.Time, int64(period))
 		b, slots = new(b.Part(0, n)), slots[:n]
@@ -79,7 +80,7 @@ func (k *keyTracker) add(p *phase, b *partition.Batch, slots []int32) {
 		return
 	}
 	for i, entity := range b.Entity {
-		if key := b.Key[i]; key != partition.NullKey && entity >= 0 {
+		if key := b.Key[i]; key != routers.NullKey && entity >= 0 {
 			s := &k.entities[entity]
 			s.split = s.split || s.slot != 0 && s.slot != 1+slots[i] || k.splits(int(key))
 			s.slot = 1 + slots[i]
@@ -100,7 +101,7 @@ func (k *keyTracker) addKeys(p *phase, keys, slots []int32) {
 		return
 	}
 	for i, key := range keys {
-		if key == partition.NullKey {
+		if key == routers.NullKey {
 			continue
 		}
 		s, slot := &k.keys[key], slots[i]
@@ -113,7 +114,7 @@ func (k *keyTracker) addKeys(p *phase, keys, slots []int32) {
 			s.slot = 1 + slot
 			continue
 		}
-		if _, fixed := partition.FixedSlot(p.router, int(key)); fixed || !partition.SplitsKey(p.router, int(key)) {
+		if _, fixed := routers.FixedSlot(p.router, int(key)); fixed || !routers.SplitsKey(p.router, int(key)) {
 			const problem = "the key goes to partitions %d and %d, although the router has promised not to split it: " +
 				"let Splits return true for such a key, and Fixed false"
 			panic(p.fault(key, fmt.Sprintf(problem, s.slot-1, slot)))
@@ -165,9 +166,9 @@ func (k *keyTracker) probe() {
 }
 
 // probes returns a batch with a record for each of some keys, at the end of the run.
-func (s *sharedStream) probes(keys []int32, first int) partition.Batch {
+func (s *sharedStream) probes(keys []int32, first int) routers.Batch {
 	n := len(keys)
-	b := partition.Batch{
+	b := routers.Batch{
 		First: first, Key: keys, Time: slices.Repeat([]int64{s.Duration()}, n),
 		Bytes: slices.Repeat([]int32{1}, n), Source: make([]int32, n),
 	}
@@ -177,7 +178,7 @@ func (s *sharedStream) probes(keys []int32, first int) partition.Batch {
 	b.Tenant = make([]int32, n)
 	for i, key := range keys {
 		b.Tenant[i] = int32(i % len(s.tenants.Names)) // A record without a key can have any tenant.
-		if key != partition.NullKey {
+		if key != routers.NullKey {
 			b.Tenant[i], _ = s.tenants.Owner(int(key))
 		}
 	}
@@ -211,10 +212,10 @@ func (k *keyTracker) splits(key int) bool {
 	if k.adapts() {
 		return k.keys[key].split
 	}
-	return slices.ContainsFunc(t.producers.phases, func(p phase) bool { return partition.SplitsKey(p.router, key) })
+	return slices.ContainsFunc(t.producers.phases, func(p phase) bool { return routers.SplitsKey(p.router, key) })
 }
 
-func (k *keyTracker) adapts() bool { return partition.Adapts(k.trial.producers.phases[0].router) }
+func (k *keyTracker) adapts() bool { return routers.Adapts(k.trial.producers.phases[0].router) }
 
 // splitShare returns the share of all records whose key, user or tenant has no order any more.
 func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
@@ -270,14 +271,14 @@ func (k *keyTracker) addPairs(hasRoom bool) (share float64) {
 	_, byTenant := t.strategy.(strategy.TenantPolicy)
 	apart := k.firstKey != nil || hasRoom && t.stream.invented != nil && !byTenant
 	slotOf := func(key int32) int32 {
-		slot, _ := partition.FixedSlot(p.router, int(key))
+		slot, _ := routers.FixedSlot(p.router, int(key))
 		return slot
 	}
 	first := slices.Repeat([]int32{-1}, len(k.entities)) // by entity, one of its keys
 	split := make([]bool, len(k.entities))
 	for pair := range t.stream.Pairs() {
 		entity := pair.Value
-		if pair.Key == partition.NullKey { // The record has an order to keep, but no key that keeps it.
+		if pair.Key == routers.NullKey { // The record has an order to keep, but no key that keeps it.
 			split[entity] = hasRoom
 			continue
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file takes a strategy through the namings of invented keys; see package naming. A router without state is built
@@ -323,7 +324,7 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	if large, small := st.Matter(e.maxPartitions()); !large && !small && !st.hashesNames {
 		most = 1
 	}
-	sample := hashed.Sample(e.groupOn(partition.Layout{{Partitions: n}}, e.Group.Consumers), most)
+	sample := hashed.Sample(e.groupOn(routers.Layout{{Partitions: n}}, e.Group.Consumers), most)
 	var balances []keyload.Balance
 	var costs []keyload.Cost
 	var splits []float64
@@ -381,7 +382,7 @@ func (t *trial) meter(ctx context.Context) (keyload.Balance, error) {
 		return keyload.Balance{}, t.spec.fromEngine(err)
 	}
 	loads := collect.NewLoads(t.config.Layout.Slots())
-	err = t.drain(ctx, t.stream.Again(), func(b *partition.Batch, slots []int32) error {
+	err = t.drain(ctx, t.stream.Again(), func(b *routers.Batch, slots []int32) error {
 		if t.producers.phase > 0 { // The names are to be typical of the setup at the start.
 			return nil
 		}

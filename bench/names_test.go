@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A description is Zipf traffic with its consumers. Each thread processes 100/s, and even load would be 50%.
@@ -179,17 +180,17 @@ func TestMoreSaltsNeverLookWorse(t *testing.T) {
 }
 
 // onlyRoute hides all other methods of a strategy's router, which a user's own router need not have.
-func onlyRoute(s strategy.Strategy, wrap func(partition.Router) partition.Router) strategy.Strategy {
-	return strategyFunc(func(info strategy.StreamInfo) (partition.Builder, error) {
+func onlyRoute(s strategy.Strategy, wrap func(routers.Router) routers.Router) strategy.Strategy {
+	return strategyFunc(func(info strategy.StreamInfo) (routers.Builder, error) {
 		build, err := s.Builder(info)
-		return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+		return func(keys *partition.KeyTable, n int) (routers.Router, error) {
 			router, err := build(keys, n)
 			return wrap(router), err
 		}, err
 	})
 }
 
-func opaque(r partition.Router) partition.Router { return struct{ partition.Router }{r} }
+func opaque(r routers.Router) routers.Router { return struct{ routers.Router }{r} }
 
 func TestAnyRouterGetsTheSameFigures(t *testing.T) {
 	d := description{keys: 3000, exponent: 1, partitions: 12, consumers: 12, threads: 1}
@@ -208,14 +209,14 @@ func TestAnyRouterGetsTheSameFigures(t *testing.T) {
 }
 
 // A liar says that it splits no key.
-type liar struct{ partition.Router }
+type liar struct{ routers.Router }
 
 func (liar) Splits(int) bool { return false }
 
 func TestBrokenPromiseIsAnError(t *testing.T) {
 	for _, keepNames := range []bool{false, true} {
 		e := smallExperiment()
-		e.Strategies = []strategy.Strategy{onlyRoute(&strategy.TwoChoices{}, func(r partition.Router) partition.Router { return liar{r} })}
+		e.Strategies = []strategy.Strategy{onlyRoute(&strategy.TwoChoices{}, func(r routers.Router) routers.Router { return liar{r} })}
 		_, err := bench.Runner{KeepNames: keepNames}.Run(t.Context(), e)
 		assert.ErrorContains(t, err, "promised not to split")
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // An orderCollector measures reordering within each key, user or tenant.
@@ -43,7 +44,7 @@ func (t *trial) mayReorder() func(key int) bool {
 				return true // Its records are in several fair queues.
 			}
 		}
-		return partition.SplitsKey(t.producers.phases[0].router, key)
+		return routers.SplitsKey(t.producers.phases[0].router, key)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Key a1 has 10 records on the only partition, which are done after 1 s. At 0.25 s it moves to a new partition, and
@@ -106,7 +107,7 @@ func TestGrowthMatchesMeasuredRuns(t *testing.T) {
 		}
 		grown.from = grown.seenBy[0]
 		trial.producers.enterPhase(0)
-		for b := new(partition.Batch); trial.stream.Next(b); {
+		for b := new(routers.Batch); trial.stream.Next(b); {
 			trial.producers.push(b)
 		}
 		r, err := trial.result()

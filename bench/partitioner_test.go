@@ -25,6 +25,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 func lastByte(key []byte, n int) int { return int(key[len(key)-1]) % n }
@@ -221,12 +222,12 @@ func TestNilArgumentsAreErrors(t *testing.T) {
 
 type routerFunc func(slots []int32)
 
-func (f routerFunc) Route(_ *partition.Batch, slots []int32) { f(slots) }
+func (f routerFunc) Route(_ *routers.Batch, slots []int32) { f(slots) }
 
 func TestBadStrategiesAreErrors(t *testing.T) {
-	routed := func(r partition.Router) strategyFunc {
-		return func(strategy.StreamInfo) (partition.Builder, error) {
-			return func(*partition.KeyTable, int) (partition.Router, error) { return r, nil }, nil
+	routed := func(r routers.Router) strategyFunc {
+		return func(strategy.StreamInfo) (routers.Builder, error) {
+			return func(*partition.KeyTable, int) (routers.Router, error) { return r, nil }, nil
 		}
 	}
 	routerOf := func(f routerFunc) strategyFunc { return routed(f) }
@@ -240,7 +241,7 @@ func TestBadStrategiesAreErrors(t *testing.T) {
 	})
 	for want, list := range map[string][]strategy.Strategy{
 		"is nil":      {nil, (*strategy.Salted)(nil), strategyFunc(nil)},
-		"nil Builder": {strategyFunc(func(strategy.StreamInfo) (partition.Builder, error) { return nil, nil })},
+		"nil Builder": {strategyFunc(func(strategy.StreamInfo) (routers.Builder, error) { return nil, nil })},
 		"nil Router":  {routed(nil), routerOf(nil)},
 		"and then":    {strategy.Partitioner{Client: drifting}},
 
@@ -248,7 +249,7 @@ func TestBadStrategiesAreErrors(t *testing.T) {
 		"partition -1 is out of range":                     {routerOf(func([]int32) {})},
 		"partitioner_test.go:": {
 			routerOf(func([]int32) { panic("no") }),
-			strategyFunc(func(strategy.StreamInfo) (partition.Builder, error) { panic("no") }),
+			strategyFunc(func(strategy.StreamInfo) (routers.Builder, error) { panic("no") }),
 		},
 	} {
 		for _, s := range list {
@@ -273,6 +274,6 @@ func TestResultNamesItsStrategy(t *testing.T) {
 }
 
 // A strategyFunc is a strategy without parameters.
-type strategyFunc func(strategy.StreamInfo) (partition.Builder, error)
+type strategyFunc func(strategy.StreamInfo) (routers.Builder, error)
 
-func (f strategyFunc) Builder(info strategy.StreamInfo) (partition.Builder, error) { return f(info) }
+func (f strategyFunc) Builder(info strategy.StreamInfo) (routers.Builder, error) { return f(info) }

@@ -9,12 +9,13 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // The producers of a trial throttle and route records, and pass them to a sink.
 type producers struct {
 	quota *producerQuota // nil without a quota at the producers
-	sink  func(b *partition.Batch, slots []int32)
+	sink  func(b *routers.Batch, slots []int32)
 
 	phases   []phase
 	phase    int   // index into phases
@@ -29,7 +30,7 @@ type producers struct {
 
 	// scratch space
 	slots, clientSlots []int32
-	run                partition.Batch
+	run                routers.Batch
 }
 
 // diversions counts the records that are placed differently than the client would, and their keys.
@@ -53,9 +54,9 @@ type phase struct {
 	from         int64
 	seenBy       []int64 // when each producer learns of the count; nil if all do at the start of the phase
 	partitions   int
-	router       partition.Router
-	fixed        partition.FixedRouter // the same router, or nil; a type assertion for each of a million keys would be slow
-	clientRouter partition.Router      // nil if the router is not compared with the client's
+	router       routers.Router
+	fixed        routers.FixedRouter // the same router, or nil; a type assertion for each of a million keys would be slow
+	clientRouter routers.Router      // nil if the router is not compared with the client's
 	records      int64
 	bytes        int64
 
@@ -71,7 +72,7 @@ type phase struct {
 }
 
 // route calls the router, which may be the caller's own, and checks its slots.
-func (p *phase) route(b *partition.Batch, slots []int32) {
+func (p *phase) route(b *routers.Batch, slots []int32) {
 	for i := range slots {
 		slots[i] = -1 // A record that the router skips must not keep the slot of an earlier record.
 	}
@@ -95,7 +96,7 @@ func (p *phase) outOfRange(key, slot int32) *partition.Fault {
 
 func (p *phase) fault(key int32, problem string) *partition.Fault {
 	f := &partition.Fault{Partitioner: p.label, Partitions: p.partitions, Problem: problem}
-	if key != partition.NullKey {
+	if key != routers.NullKey {
 		f.Key = p.keys.Name(int(key), partition.Raw)
 	}
 	return f
@@ -124,7 +125,7 @@ func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, 
 		if isNil(phase.router) {
 			return fmt.Errorf("strategy %q returned a nil Router and no error for %d partitions", label, phase.partitions)
 		}
-		phase.fixed, _ = phase.router.(partition.FixedRouter)
+		phase.fixed, _ = phase.router.(routers.FixedRouter)
 		phase.slots = p.layout(i).Slots()
 		phase.label = label
 		phase.keys = info.Keys
@@ -143,8 +144,8 @@ func (p *producers) hotKeyCount() int { return *cmp.Or(p.hotKeys, new(0)) }
 
 func (p *producers) last() *phase { return &p.phases[len(p.phases)-1] }
 
-func (p *producers) layout(phase int) partition.Layout {
-	return partition.LayoutOf(p.phases[phase].router, p.phases[phase].partitions)
+func (p *producers) layout(phase int) routers.Layout {
+	return routers.LayoutOf(p.phases[phase].router, p.phases[phase].partitions)
 }
 
 // enterPhase switches to the routers of the given phase, which inherit the state of the previous ones.
@@ -153,9 +154,9 @@ func (p *producers) layout(phase int) partition.Layout {
 func (p *producers) enterPhase(next int) {
 	if next > 0 {
 		from, to := p.phases[p.phase], p.phases[next]
-		partition.TransferState(from.router, to.router)
+		routers.TransferState(from.router, to.router)
 		if to.clientRouter != nil {
-			partition.TransferState(from.clientRouter, to.clientRouter)
+			routers.TransferState(from.clientRouter, to.clientRouter)
 		}
 	}
 	if next > 0 && p.keys != nil {
@@ -176,7 +177,7 @@ func (p *producers) enterPhase(next int) {
 }
 
 // push passes records through the quota, if any, and routes them.
-func (p *producers) push(b *partition.Batch) {
+func (p *producers) push(b *routers.Batch) {
 	if p.quota != nil {
 		p.quota.pass(b, p.route)
 		return
@@ -192,7 +193,7 @@ func (p *producers) close() {
 }
 
 // route splits a batch at the ends of phases, and routes each part.
-func (p *producers) route(b *partition.Batch) {
+func (p *producers) route(b *routers.Batch) {
 	for from, n := 0, b.Len(); from < n; {
 		for b.Time[from] >= p.phaseEnd {
 			p.enterPhase(p.phase + 1)
@@ -208,7 +209,7 @@ func (p *producers) route(b *partition.Batch) {
 //
 // A producer that has not refreshed its metadata yet still has the router of an earlier phase. A moved key then
 // alternates between its old and its new partition, which is how adding partitions reorders a healthy topic.
-func (p *producers) routeInPhase(b *partition.Batch) {
+func (p *producers) routeInPhase(b *routers.Batch) {
 	p.slots = resized(p.slots, b.Len())
 	for from := 0; from < b.Len(); {
 		known, to := p.nextRun(b, from)
@@ -220,7 +221,7 @@ func (p *producers) routeInPhase(b *partition.Batch) {
 }
 
 // nextRun returns the phase that the producer of a record knows, and the end of the run of such records.
-func (p *producers) nextRun(b *partition.Batch, from int) (known, to int) {
+func (p *producers) nextRun(b *routers.Batch, from int) (known, to int) {
 	if b.Time[from] >= p.staleEnd {
 		return p.phase, b.Len()
 	}
@@ -233,7 +234,7 @@ func (p *producers) nextRun(b *partition.Batch, from int) (known, to int) {
 }
 
 // knownPhase returns the newest phase of which the producer of record i has learned.
-func (p *producers) knownPhase(b *partition.Batch, i int) int {
+func (p *producers) knownPhase(b *routers.Batch, i int) int {
 	known := p.phase
 	for known > 0 && b.Time[i] < p.phases[known].seenBy[b.Source[i]] {
 		known--
@@ -242,7 +243,7 @@ func (p *producers) knownPhase(b *partition.Batch, i int) int {
 }
 
 // routeAs routes records with the router of the given phase, and numbers their slots as in the current phase.
-func (p *producers) routeAs(known int, b *partition.Batch, slots []int32) {
+func (p *producers) routeAs(known int, b *routers.Batch, slots []int32) {
 	phase := &p.phases[known]
 	phase.route(b, slots)
 	// Routing twice is expensive, so the comparison ends at the first difference, unless differences are counted.

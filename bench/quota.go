@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
@@ -85,7 +85,7 @@ type producerQuota struct {
 	waiting  minheap.Heap[delayedRecord]
 	next     int64 // earliest admission time in waiting
 	sequence int64 // number of records delayed so far
-	part     partition.Batch
+	part     routers.Batch
 	single   copiedBatch // scratch batch for releasing one record
 }
 
@@ -101,7 +101,7 @@ func newProducerQuota(limiter tenancy.Admission, bytes bool, stats *quotaStats) 
 
 // pass applies the quota to a batch. It calls enter for admitted records in time order, including
 // earlier records whose delay has ended.
-func (g *producerQuota) pass(b *partition.Batch, enter func(*partition.Batch)) {
+func (g *producerQuota) pass(b *routers.Batch, enter func(*routers.Batch)) {
 	// Records that pass at once are forwarded in runs, without a copy. A run ends where a record is delayed, or where
 	// an earlier one becomes due, because the simulator needs ascending times.
 	from := 0 // first record not yet forwarded or delayed
@@ -128,7 +128,7 @@ func (g *producerQuota) pass(b *partition.Batch, enter func(*partition.Batch)) {
 }
 
 // admit returns the admission time of record i, or false if it is rejected.
-func (g *producerQuota) admit(b *partition.Batch, i int) (at int64, ok bool) {
+func (g *producerQuota) admit(b *routers.Batch, i int) (at int64, ok bool) {
 	tenant, units := b.Tenant[i], int64(1)
 	if tenant == g.stats.exempt {
 		return b.Time[i], true
@@ -140,7 +140,7 @@ func (g *producerQuota) admit(b *partition.Batch, i int) (at int64, ok bool) {
 }
 
 // delay queues record i until time at. A record that is rejected, or not due before the run ends, is only counted.
-func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
+func (g *producerQuota) delay(b *routers.Batch, i int, at int64, ok bool) {
 	switch {
 	case g.stats.count(b.Tenant[i], at, ok):
 		g.sequence++
@@ -162,7 +162,7 @@ func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 // release forwards the delayed records that are due.
 //
 // Each goes in a batch of its own, because a batch stands for consecutive positions in the stream.
-func (g *producerQuota) release(now int64, enter func(*partition.Batch)) {
+func (g *producerQuota) release(now int64, enter func(*routers.Batch)) {
 	for g.next <= now {
 		r := g.waiting.Pop()
 		g.next = math.MaxInt64
@@ -175,7 +175,7 @@ func (g *producerQuota) release(now int64, enter func(*partition.Batch)) {
 }
 
 // close forwards the remaining delayed records after the last batch.
-func (g *producerQuota) close(enter func(*partition.Batch)) { g.release(g.stats.end, enter) }
+func (g *producerQuota) close(enter func(*routers.Batch)) { g.release(g.stats.end, enter) }
 
 // A delayedRecord is waiting for quota.
 type delayedRecord struct {
@@ -187,7 +187,7 @@ type delayedRecord struct {
 	key, entity, tenant, bytes, source int32
 }
 
-func newDelayedRecord(b *partition.Batch, i int, at, number int64) delayedRecord {
+func newDelayedRecord(b *routers.Batch, i int, at, number int64) delayedRecord {
 	value := func(column []int32) int32 {
 		if column == nil {
 			return 0
@@ -201,7 +201,7 @@ func newDelayedRecord(b *partition.Batch, i int, at, number int64) delayedRecord
 }
 
 // fill copies the record into a batch of length one.
-func (r *delayedRecord) fill(b *partition.Batch) {
+func (r *delayedRecord) fill(b *routers.Batch) {
 	set := func(column []int32, x int32) {
 		if column != nil {
 			column[0] = x

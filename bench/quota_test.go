@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Tenant x sends 20 records at once. At 1/s, record i enters the topic after i seconds. Records without a tenant pass.
@@ -87,7 +88,7 @@ func TestQuotaIsEnforced(t *testing.T) {
 		e.Traffic.Order, e.Traffic.Duration = traffic.ByTenant, time.Minute
 		trial, err := openTrial(e)
 		assert.NilError(t, err)
-		assert.NilError(t, trial.drain(t.Context(), trial.stream.Stream, func(b *partition.Batch, _ []int32) error {
+		assert.NilError(t, trial.drain(t.Context(), trial.stream.Stream, func(b *routers.Batch, _ []int32) error {
 			for i, at := range b.Time {
 				each(at, record{b.SendTimes()[i], b.Slice, b.First + i, b.Key[i], b.Entity[i], b.Tenant[i], b.Bytes[i], b.Source[i]})
 			}

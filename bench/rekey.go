@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A KeyChange is a switch from one key to another, such as from {customer} to {customer}:{order%8}. As with any other
@@ -47,7 +48,7 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 	if err := today.prepare(today.streamInfo()); err != nil {
 		return err
 	}
-	group := c.Later.groupOn(partition.Layout{{Partitions: c.Later.Topic.Partitions}}, c.Later.Group.Consumers)
+	group := c.Later.groupOn(routers.Layout{{Partitions: c.Later.Topic.Partitions}}, c.Later.Group.Consumers)
 	moves, err := c.moves(stream)
 	if err != nil {
 		return err
@@ -81,7 +82,7 @@ func (c KeyChange) moves(today *sharedStream) (func(key int) bool, error) {
 	from := today.placements(c.Today.Topic.Client, c.Today.Topic.Partitions)
 	to := later.placements(c.Later.Topic.Client, c.Later.Topic.Partitions)
 	moved := make([]bool, len(from))
-	var a, b partition.Batch
+	var a, b routers.Batch
 	for again := today.Again(); again.Next(&a) && later.Next(&b); {
 		for i, key := range a.Key[:min(a.Len(), b.Len())] {
 			if key >= 0 && (b.Key[i] < 0 || from[key] != to[b.Key[i]]) {

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Run simulates each strategy of an experiment, and returns the results in the same order. They depend only on the
@@ -245,7 +246,7 @@ func (b batch) trialsPerPass() int {
 
 // seedStream identifies the random sequence that supplies seeds for additional runs.
 //
-// Any number will do that no other use of [partition.Draw] has.
+// Any number will do that no other use of [routers.Draw] has.
 const seedStream = 300
 
 // runBatch runs a batch with every seed, and returns one result per strategy.
@@ -288,7 +289,7 @@ func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Resul
 	seed := b.specs[0].Seed
 	// The first run keeps the experiment's seed, so more runs add to a single run and do not replace it.
 	if run > 0 {
-		seed = partition.Draw(seed, seedStream, 0, run)
+		seed = routers.Draw(seed, seedStream, 0, run)
 	}
 	specs := slices.Clone(b.specs)
 	for i := range specs { // Each seed also has timings of its own.

@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Results depend neither on the workers, nor on the size of a batch, nor on the other strategies of a run.
@@ -48,7 +49,7 @@ func TestFurtherRunsHaveTheirOwnSeedsAndTimings(t *testing.T) {
 	e.Changes = []Change{{At: time.Second, Partitions: 8}}
 	o := Runner{Workers: 1, MaxTimings: 3}
 	b := o.batches([]*Experiment{e})[0]
-	for run, seed := range []uint64{1, partition.Draw(1, 300, 0, 1)} {
+	for run, seed := range []uint64{1, routers.Draw(1, 300, 0, 1)} {
 		list, err := o.runSeed(t.Context(), b, run)
 		assert.NilError(t, err)
 		alone := *e

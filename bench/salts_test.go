@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -159,13 +160,13 @@ type watched struct {
 	routes map[string][]int
 }
 
-func (w watched) Builder(info strategy.StreamInfo) (partition.Builder, error) {
+func (w watched) Builder(info strategy.StreamInfo) (routers.Builder, error) {
 	build, err := w.Strategy.Builder(info)
-	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
 		router, err := build(keys, n)
 		for key := 0; err == nil && key < keys.Len(); key++ {
 			slots := salting.EqualParts(router, key)
-			if slot, fixed := partition.FixedSlot(router, key); fixed {
+			if slot, fixed := routers.FixedSlot(router, key); fixed {
 				slots = []int32{slot}
 			}
 			w.routes[string(keys.Key(key))] = nil

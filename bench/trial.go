@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A trialSpec selects one simulation of an experiment.
@@ -80,7 +80,7 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 		info.Tenants.Noisy = indexesOf[int32](info.Tenants.Names, t.noisyTenants())
 	}
 	info.ThreadsEach = e.Group.Threads
-	info.Owners = func(n int) []int { return e.groupOn(partition.Layout{{Partitions: n}}, e.consumersOn(n)).Owners }
+	info.Owners = func(n int) []int { return e.groupOn(routers.Layout{{Partitions: n}}, e.consumersOn(n)).Owners }
 	info.Peaks = func() *traffic.Peaks { return t.stream.peaks(e) }
 	if !e.Group.ParallelPartitions {
 		info.Threads = e.Group.Consumers * max(1, e.Group.Threads)

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 func TestStrategiesWithoutEffect(t *testing.T) {
@@ -119,7 +120,7 @@ func TestOnlySyntheticKeysAreEncoded(t *testing.T) {
 
 func TestFaultNamesTheKey(t *testing.T) {
 	p := phase{slots: 3, keys: scripted(t, 1, burst{0, "a0", "", 1, 0}).Traffic.Keys}
-	assert.Check(t, p.fault(0, "").Key.Reveal() == "a0" && p.fault(partition.NullKey, "").Key.IsZero())
+	assert.Check(t, p.fault(0, "").Key.Reveal() == "a0" && p.fault(routers.NullKey, "").Key.IsZero())
 	check := func() (err error) {
 		defer partition.Recover(&err)
 		p.check(0, 3)
@@ -131,7 +132,7 @@ func TestFaultNamesTheKey(t *testing.T) {
 // byTenant sends the records of one tenant to partition 1, and all others to partition 0.
 type byTenant int32
 
-func (r byTenant) Route(b *partition.Batch, slots []int32) {
+func (r byTenant) Route(b *routers.Batch, slots []int32) {
 	for i, tenant := range b.Tenant {
 		slots[i] = 0
 		if tenant == int32(r) {
@@ -144,14 +145,14 @@ func TestKeysWithoutRecordsAreRoutedWithTheirTenant(t *testing.T) {
 	// Only a0 and b0 have a record in the run. The keys b0, c0 and d1 move.
 	e := scripted(t, 2, burst{0, "a0", "x", 1, 0}, burst{1, "b0", "y", 1, 0}, burst{2, "b0", "x", 5, 0},
 		burst{20, "c0", "y", 1, 0}, burst{20, "d1", "x", 1, 0}, burst{20, "e0", "x", 1, 0})
-	e.Strategies = []strategy.Strategy{strategyFunc(func(info strategy.StreamInfo) (partition.Builder, error) {
+	e.Strategies = []strategy.Strategy{strategyFunc(func(info strategy.StreamInfo) (routers.Builder, error) {
 		router := byTenant(slices.Index(info.Tenants.Names, "y"))
-		return func(*partition.KeyTable, int) (partition.Router, error) { return router, nil }, nil
+		return func(*partition.KeyTable, int) (routers.Router, error) { return router, nil }, nil
 	})}
 	assert.DeepEqual(t, *result(t, e).KeysMovedShare, 0.6, rounding)
 }
 
 // A strategyFunc is a strategy without parameters.
-type strategyFunc func(strategy.StreamInfo) (partition.Builder, error)
+type strategyFunc func(strategy.StreamInfo) (routers.Builder, error)
 
-func (f strategyFunc) Builder(info strategy.StreamInfo) (partition.Builder, error) { return f(info) }
+func (f strategyFunc) Builder(info strategy.StreamInfo) (routers.Builder, error) { return f(info) }

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file simulates recorded traffic that has times, but is not replayed. The records of a sample are too sparse to queue
@@ -129,7 +130,7 @@ func (t *trial) setupForWindows() (_ keyload.Setup, calculated bool, _ error) {
 			return keyload.Setup{Routing: routing, Group: t.group(0)}, true, nil
 		}
 	}
-	return keyload.Setup{Routing: load.Hashing(n), Group: spec.groupOn(partition.Layout{{Partitions: n}}, spec.Group.Consumers)}, false, nil
+	return keyload.Setup{Routing: load.Hashing(n), Group: spec.groupOn(routers.Layout{{Partitions: n}}, spec.Group.Consumers)}, false, nil
 }
 
 // runWindows is like runBatch for such traffic. Each window has a table of keys, so the strategies run in turn.

@@ -82,7 +82,7 @@ func (c *Client) Place(key []byte, n int) Placement {
 	rule := c.RuleOf(key)
 	switch {
 	case rule != Hashed:
-		return c.placeDigest(Digest{}, rule, n)
+		return rule.Placement()
 	case c.function != nil:
 		return c.function.place(key, n)
 	}
@@ -106,14 +106,10 @@ func (c *Client) Reduce(d Digest, n int) int {
 
 // placeDigest is like [Client.Place], but takes the results of [Client.Digest].
 func (c *Client) placeDigest(d Digest, rule Rule, n int) Placement {
-	switch rule {
-	case Hashed:
-		return Placement(c.Reduce(d, n))
-	case PartitionZero:
-		return 0
-	default:
-		return rulePlacement(rule)
+	if rule != Hashed {
+		return rule.Placement()
 	}
+	return Placement(c.Reduce(d, n))
 }
 
 // RuleOf returns the rule that the client applies to key.
@@ -246,7 +242,13 @@ func (r Rule) Decides() bool { return r == Hashed || r == PartitionZero }
 // applies. Rules are encoded as negative values to save memory.
 type Placement int32
 
-func rulePlacement(r Rule) Placement { return -Placement(r) - 1 }
+// Placement returns what the rule alone says about a key's partition. Only for [PartitionZero] is the result decided.
+func (r Rule) Placement() Placement {
+	if r == PartitionZero {
+		return 0
+	}
+	return -Placement(r) - 1
+}
 
 // Decided reports whether the key alone determines the partition.
 func (p Placement) Decided() bool { return p >= 0 }

@@ -102,7 +102,7 @@ func (d *Digests) Place(placements []Placement, n int) {
 	}
 	for i, rule := range d.rules {
 		if rule != Hashed {
-			placements[i] = d.client.placeDigest(Digest{}, rule, n)
+			placements[i] = rule.Placement()
 		}
 	}
 }

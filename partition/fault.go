@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// A Fault is the error for a partitioner that has broken its rules, such as the function of [FromFunc] or a [Router].
+// A Fault is the error for a partitioner that has broken its rules, such as the function of [FromFunc] or a router.
 // Its message holds no key.
 type Fault struct {
 	Partitioner string // the name of the client or the strategy; if it is empty, the next two fields are unknown
@@ -48,7 +48,7 @@ func (e *PanicError) Error() string {
 //
 //	defer partition.Recover(&err)
 //
-// [Client.Place] and [Router.Route] run for every key or record, and return no error. So a fault travels as a panic to
+// [Client.Place] and a router's Route run for every key or record, and return no error. So a fault travels as a panic to
 // the exported function or the goroutine that started the work, each of which defers Recover.
 func Recover(err *error) {
 	switch value := recover().(type) {

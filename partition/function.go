@@ -17,8 +17,8 @@ import (
 // to the function as nil, set the client's field Null to [Hashed].
 //
 // Each question is asked at least twice, and more often for a busy key. Answers that differ, a partition out of range
-// and a panic are each a [*Fault]. A partitioner that needs state or chance is a [Router] instead. A nil function is an
-// error in the call that gets the client.
+// and a panic are each a [*Fault]. A partitioner that needs state or chance is a routers.Router instead. A nil function
+// is an error in the call that gets the client.
 func FromFunc(name string, partition func(key []byte, partitions int) int) *Client {
 	name = cmp.Or(name, "custom")
 	return &Client{
@@ -48,7 +48,7 @@ type answer struct {
 	n, at int
 }
 
-// recheckEvery is the number of keys or records after which an earlier answer is checked again. A lower value would cost
+// recheckEvery is the number of keys after which an earlier answer is checked again. A lower value would cost
 // more calls, and a higher one would miss a change in a small input. A prime does not keep step with a batch size.
 const recheckEvery = 127
 
@@ -70,7 +70,7 @@ func (f *function) place(key []byte, n int) Placement {
 
 func (f *function) compare(earlier answer, at int) {
 	if at != earlier.at {
-		problem := fmt.Sprintf("the same key got partition %d and then %d: let only the key decide, or write a partition.Router",
+		problem := fmt.Sprintf("the same key got partition %d and then %d: let only the key decide, or write a routers.Router",
 			earlier.at, at)
 		panic(f.locate(Fault{Problem: problem}, earlier.key, earlier.n))
 	}
@@ -118,8 +118,12 @@ func (f *function) locate(fault Fault, key []byte, n int) *Fault {
 	return &fault
 }
 
-// confirm panics with a *Fault unless the client's function still gives a key the same placement.
-func (c *Client) confirm(key []byte, n int, earlier Placement) {
+// Confirm panics with a [*Fault] unless the function of [FromFunc] still gives key the placement that it had earlier
+// among n partitions. It is for a caller that caches placements, and does nothing for a preset.
+func (c *Client) Confirm(key []byte, n int, earlier Placement) {
+	if c.function == nil {
+		return
+	}
 	c.function.compare(answer{key, n, int(earlier)}, int(c.Place(key, n)))
 }
 
@@ -132,7 +136,7 @@ func (c *Client) placeTable(t *KeyTable, placements []Placement, n int) {
 	for i := range placements {
 		placements[i] = c.Place(t.Key(i), n)
 		for range int(checks * float64(t.Records(i)) / float64(max(1, total))) {
-			c.confirm(t.Key(i), n, placements[i])
+			c.Confirm(t.Key(i), n, placements[i])
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 func secretKeys(t *testing.T) *partition.KeyTable {
@@ -58,10 +59,10 @@ func TestFuncWithNullAndEmptyKeys(t *testing.T) {
 	assert.Equal(t, client.Place([]byte{}, 3).String(), "2")
 	assert.Equal(t, client.Place(nil, 3).Rule(), partition.Sticky)
 	client.Null = partition.Hashed
-	router, err := partition.NewMapping(client, partition.DefaultUnkeyed(client))(secretKeys(t), 3)
+	router, err := routers.NewMapping(client, routers.DefaultUnkeyed(client))(secretKeys(t), 3)
 	assert.NilError(t, err)
 	slots := make([]int32, 2)
-	router.Route(&partition.Batch{Time: []int64{0, 0}, Key: []int32{partition.NullKey, 0}}, slots)
+	router.Route(&routers.Batch{Time: []int64{0, 0}, Key: []int32{routers.NullKey, 0}}, slots)
 	assert.DeepEqual(t, slots, []int32{1, 2})
 }
 
@@ -73,7 +74,7 @@ func TestFuncNameSelectsNothing(t *testing.T) {
 		assert.Equal(t, client.ForEncoding(int64s), client)
 		assert.Equal(t, client.KnownImbalance(31), 0.0)
 		assert.Equal(t, clientlib.Of(client), clientlib.Java)
-		assert.Equal(t, partition.DefaultUnkeyed(client), partition.DefaultUnkeyed(lookup(t, "java")))
+		assert.Equal(t, routers.DefaultUnkeyed(client), routers.DefaultUnkeyed(lookup(t, "java")))
 		topic := partition.Topic{Client: client, Partitions: 12}
 		for _, other := range []*partition.Client{nil, client, partition.FromFunc(name, func([]byte, int) int { return 0 })} {
 			change := partition.Change{From: partition.Topic{Client: other, Partitions: 6}, To: topic}
@@ -144,11 +145,11 @@ func TestOnlyThePartitionersPanicIsAFault(t *testing.T) {
 
 func TestFuncThatChangesItsAnswerLater(t *testing.T) {
 	keys := tableOf(t, nil, []keyRow{{key: "a"}, {key: "b"}})
-	for name, use := range map[string]func(*partition.Client, partition.Router){
-		"a router checks its first record": func(_ *partition.Client, r partition.Router) {
-			r.Route(&partition.Batch{Time: []int64{0}, Key: []int32{0}}, []int32{0})
+	for name, use := range map[string]func(*partition.Client, routers.Router){
+		"a router checks its first record": func(_ *partition.Client, r routers.Router) {
+			r.Route(&routers.Batch{Time: []int64{0}, Key: []int32{0}}, []int32{0})
 		},
-		"a client asks for its first key again": func(c *partition.Client, _ partition.Router) {
+		"a client asks for its first key again": func(c *partition.Client, _ routers.Router) {
 			for range 127 {
 				c.Place([]byte("other"), 2)
 			}
@@ -158,7 +159,7 @@ func TestFuncThatChangesItsAnswerLater(t *testing.T) {
 		client := partition.FromFunc("mine", func(key []byte, n int) int { return (int(key[0]) + shift) % n })
 		client.Null = partition.Hashed // No record has the null key, so the function must not get it.
 		assert.Equal(t, partition.NewDigests(keys, client).PlaceKey(1, 1), partition.Placement(0))
-		router, err := partition.NewMapping(client, partition.DefaultUnkeyed(client))(keys, 2)
+		router, err := routers.NewMapping(client, routers.DefaultUnkeyed(client))(keys, 2)
 		assert.NilError(t, err)
 		try := func() (err error) {
 			defer partition.Recover(&err)

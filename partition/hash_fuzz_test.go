@@ -422,3 +422,12 @@ func FuzzPlace(f *testing.F) {
 		}
 	})
 }
+
+func client(t testing.TB, name string) *Client {
+	t.Helper()
+	c, err := Lookup(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}

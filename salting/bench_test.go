@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -29,12 +29,12 @@ func BenchmarkRoute(b *testing.B) {
 		sum += rates.Base[i]
 		cdf[i] = sum
 	}
-	var stream [batches]partition.Batch
+	var stream [batches]routers.Batch
 	for k := range stream {
 		s := &stream[k]
 		s.First = k * length
 		for i := range length {
-			u := float64(partition.Draw(1, 2, 3, s.First+i)>>11) / (1 << 53) * sum
+			u := float64(routers.Draw(1, 2, 3, s.First+i)>>11) / (1 << 53) * sum
 			s.Key = append(s.Key, int32(min(sort.SearchFloat64s(cdf, u), all-1)))
 			s.Time = append(s.Time, int64(s.First+i)*1000)
 			s.Source = append(s.Source, int32(i%5))
@@ -46,14 +46,14 @@ func BenchmarkRoute(b *testing.B) {
 	}
 	java := plain(b, "java")
 	detect := hotkeys.Threshold{Share: .001, Window: 1e8}
-	heads := func(policy salting.HeadPolicy, rates []float64) partition.Builder {
+	heads := func(policy salting.HeadPolicy, rates []float64) routers.Builder {
 		return salting.Heads{Client: client(b, "java"), Unkeyed: javaUnkeyed, Policy: policy,
 			Rates: rates}.Builder()
 	}
 	slots := make([]int32, length)
 	for _, row := range []struct {
 		name    string
-		builder partition.Builder
+		builder routers.Builder
 	}{
 		{"plain", java},
 		{"salted/random", salting.Salted{Hot: hot, Salts: 8}.Builder(java)},
@@ -69,8 +69,8 @@ func BenchmarkRoute(b *testing.B) {
 		{"w-choices/detected", heads(salting.WChoices, nil)},
 		{"d-choices/known", heads(salting.DChoices, rates.Base)},
 		{"d-choices/detected", heads(salting.DChoices, nil)},
-		{"round-robin", partition.NewRoundRobin()},
-		{"sticky", partition.NewSticky(javaUnkeyed)},
+		{"round-robin", routers.NewRoundRobin()},
+		{"sticky", routers.NewSticky(javaUnkeyed)},
 	} {
 		b.Run(row.name, func(b *testing.B) {
 			before := heap()

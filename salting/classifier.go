@@ -7,7 +7,7 @@ import (
 	"math/bits"
 	"sort"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
@@ -15,10 +15,10 @@ import (
 type hotKeyClassifier interface {
 	// hotRecords returns the ascending indexes of the hot records in b. The next call reuses the
 	// slice.
-	hotRecords(b *partition.Batch) []int32
+	hotRecords(b *routers.Batch) []int32
 
 	// isHot classifies a single-record batch whose non-nil key is outside the key table.
-	isHot(key []byte, b *partition.Batch) bool
+	isHot(key []byte, b *routers.Batch) bool
 }
 
 // hotKeyConfig selects how hot keys are identified. Set exactly one field.
@@ -61,17 +61,17 @@ type onlineClassifier struct {
 	list     []int32 // reused between calls
 }
 
-func (d *onlineClassifier) hotRecords(b *partition.Batch) []int32 {
+func (d *onlineClassifier) hotRecords(b *routers.Batch) []int32 {
 	d.list = d.list[:0]
 	for i, k := range b.Key {
-		if k != partition.NullKey && d.detector.Hot(uint64(k), sourceOf(b, i), b.Time[i]) {
+		if k != routers.NullKey && d.detector.Hot(uint64(k), sourceOf(b, i), b.Time[i]) {
 			d.list = append(d.list, int32(i))
 		}
 	}
 	return d.list
 }
 
-func (d *onlineClassifier) isHot(key []byte, b *partition.Batch) bool {
+func (d *onlineClassifier) isHot(key []byte, b *routers.Batch) bool {
 	return d.detector.Hot(idOf(key), sourceOf(b, 0), b.Time[0])
 }
 
@@ -85,9 +85,9 @@ func transferDetector(from, to hotKeyClassifier) {
 }
 
 // allFixed reports whether a router has a fixed slot for every key of its table.
-func allFixed(r partition.Router, keys int) bool {
+func allFixed(r routers.Router, keys int) bool {
 	for k := range keys {
-		if _, ok := partition.FixedSlot(r, k); !ok {
+		if _, ok := routers.FixedSlot(r, k); !ok {
 			return false
 		}
 	}
@@ -95,10 +95,10 @@ func allFixed(r partition.Router, keys int) bool {
 }
 
 // A runSplitter splits a batch into runs of consecutive hot or cold records.
-type runSplitter struct{ part partition.Batch }
+type runSplitter struct{ part routers.Batch }
 
 // each calls do for each run in order. list holds the indexes of the hot records.
-func (r *runSplitter) each(b *partition.Batch, list []int32, do func(part *partition.Batch, from, to int, hot bool)) {
+func (r *runSplitter) each(b *routers.Batch, list []int32, do func(part *routers.Batch, from, to int, hot bool)) {
 	run := func(from, to int, hot bool) {
 		if from < to {
 			r.part = b.Part(from, to)
@@ -186,7 +186,7 @@ func newScheduledClassifier(source hotkeys.Source, keys int) *scheduledClassifie
 	return &scheduledClassifier{source: source, set: newKeySet(keys)}
 }
 
-func (h *scheduledClassifier) hotRecords(b *partition.Batch) []int32 {
+func (h *scheduledClassifier) hotRecords(b *routers.Batch) []int32 {
 	if cap(h.list) < b.Len() {
 		h.list = make([]int32, 0, b.Len())
 	}
@@ -201,11 +201,11 @@ func (h *scheduledClassifier) hotRecords(b *partition.Batch) []int32 {
 	return h.list
 }
 
-func (h *scheduledClassifier) isHot([]byte, *partition.Batch) bool { return false }
+func (h *scheduledClassifier) isHot([]byte, *routers.Batch) bool { return false }
 
 // advance loads the keys that are hot when record from is sent. It returns the index of the first
 // record at which the hot keys change, or b.Len().
-func (h *scheduledClassifier) advance(b *partition.Batch, from int) (to int) {
+func (h *scheduledClassifier) advance(b *routers.Batch, from int) (to int) {
 	if now := b.Time[from]; !h.loaded || now >= h.until {
 		h.load(now)
 	}

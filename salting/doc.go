@@ -7,12 +7,12 @@
 //   - [TwoChoices] sends each record to the less loaded of two partitions.
 //   - [Heads] extends TwoChoices with more partitions for frequent keys.
 //
-// Each strategy is a struct of parameters with a method that returns a [partition.Builder]. Salted
+// Each strategy is a struct of parameters with a method that returns a [routers.Builder]. Salted
 // and SeparateTopic wrap another Builder and can be nested. They take known hot keys from a
 // [hotkeys.Source] or detect them with a [hotkeys.Online].
 //
 //	hot, err := hotkeys.AboveRate(rates, 500)
-//	build := salting.Salted{Hot: hot, Salts: 8}.Builder(partition.NewMapping(java, unkeyed))
+//	build := salting.Salted{Hot: hot, Salts: 8}.Builder(routers.NewMapping(java, unkeyed))
 //	router, err := build(keys, 12)
 //
 // Applications that salt keys themselves can use a [Codec]. Salting a key gives up its ordering

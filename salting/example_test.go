@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -26,12 +27,12 @@ func Example() {
 	hot := int32(index)
 
 	salted := salting.Salted{Hot: hotkeys.List(hot), Salts: 3, Choose: salting.ByRoundRobin, Place: salting.Chosen}
-	build := salted.Builder(partition.NewMapping(java, partition.DefaultUnkeyed(java)))
+	build := salted.Builder(routers.NewMapping(java, routers.DefaultUnkeyed(java)))
 	router, err := build(&keys, 12)
 	if err != nil {
 		panic(err)
 	}
-	records := partition.Batch{Time: []int64{0, 1, 2, 3}, Key: []int32{hot, hot, hot, hot}}
+	records := routers.Batch{Time: []int64{0, 1, 2, 3}, Key: []int32{hot, hot, hot, hot}}
 	partitions := make([]int32, records.Len())
 	router.Route(&records, partitions)
 	fmt.Println(partitions)

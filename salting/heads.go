@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
@@ -21,7 +22,7 @@ type Heads struct {
 	// Client determines each key's first candidate partition.
 	Client *partition.Client
 	// Unkeyed places the records that the client does not place by key.
-	Unkeyed partition.Unkeyed
+	Unkeyed routers.Unkeyed
 	// Policy selects how head keys are routed.
 	Policy HeadPolicy
 	// Share is the fraction of keyed records above which a key is a head key. It must be in [0,
@@ -62,9 +63,9 @@ func (w HeadPolicy) String() string {
 }
 
 // Builder returns the strategy's Builder, which fails on invalid parameters and with the errors of
-// [partition.NewMapping].
-func (h Heads) Builder() partition.Builder {
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+// [routers.NewMapping].
+func (h Heads) Builder() routers.Builder {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		if err := h.check(keys.Len()); err != nil {
 			return nil, fmt.Errorf("%s: %w", h.Policy, err)
 		}

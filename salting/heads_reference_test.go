@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
@@ -168,7 +168,7 @@ func TestAddedErrorCausesFalseHeadKeys(t *testing.T) {
 	testmode.SkipUnlessLong(t)
 	const n, sources = 50, 5
 	stream, keys := reference(1), referenceKeys(t, 10_000)
-	_, shuffled := routeReference(t, partition.NewRoundRobin(), keys, stream, n)
+	_, shuffled := routeReference(t, routers.NewRoundRobin(), keys, stream, n)
 	if shuffled != 216127 {
 		t.Errorf("round robin uses %d key-partition pairs, want 216127", shuffled)
 	}

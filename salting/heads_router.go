@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/murmur3"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
@@ -40,7 +41,7 @@ type producer struct {
 	next    int64               // record count at which d is recomputed
 }
 
-func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.Router, error) {
+func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (routers.Router, error) {
 	tail := TwoChoices{Client: h.Client, Unkeyed: h.Unkeyed, Seed: h.Seed, replaced: h.replaced}
 	base, err := newTwoChoicesRouter[P](tail, keys, n)
 	if err != nil {
@@ -102,7 +103,7 @@ func (r *headRouter[P]) candidates(list []int32, key []byte, d int) []int32 {
 }
 
 // place routes record i, whose key is either a head key or not hashed by the client.
-func (r *headRouter[P]) place(b *partition.Batch, i int) choices[P] {
+func (r *headRouter[P]) place(b *routers.Batch, i int) choices[P] {
 	k := b.Key[i]
 	if r.choices[k+1].first != headMarker {
 		return r.routeByClient(b, i)
@@ -135,7 +136,7 @@ func (r *headRouter[P]) producerState(source int) *producer {
 	return &r.producer[source]
 }
 
-func (r *headRouter[P]) Route(b *partition.Batch, slots []int32) {
+func (r *headRouter[P]) Route(b *routers.Batch, slots []int32) {
 	if r.Rates != nil {
 		r.twoChoicesRouter.Route(b, slots)
 		return
@@ -204,9 +205,9 @@ const unknownKey = 1 << 63
 // idOf returns an ID for a key outside the key table. Two keys collide with probability 2^-63.
 func idOf(key []byte) uint64 { return murmur3.Sum64(key) | unknownKey }
 
-// RouteKey implements [partition.KeyRouter]. If Rates is set, keys outside the table are never
+// RouteKey implements [routers.KeyRouter]. If Rates is set, keys outside the table are never
 // head keys.
-func (r *headRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
+func (r *headRouter[P]) RouteKey(key []byte, b *routers.Batch) int32 {
 	if r.Rates != nil || !r.hashesKey(key) {
 		return r.twoChoicesRouter.RouteKey(key, b)
 	}
@@ -219,12 +220,12 @@ func (r *headRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 	return c.choose(r.sent, source*r.n)
 }
 
-// Splits implements [partition.Splitter]. With detection, any key may become a head key.
+// Splits implements [routers.Splitter]. With detection, any key may become a head key.
 func (r *headRouter[P]) Splits(key int) bool {
 	c := r.choices[key+1]
 	switch {
 	case c.first == clientMarker:
-		return partition.SplitsKey(r.clientRouter, key)
+		return routers.SplitsKey(r.clientRouter, key)
 	case c.first != headMarker:
 		return c.first != c.second || r.Rates == nil && r.n > 1
 	}

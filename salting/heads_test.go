@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -112,7 +112,7 @@ func TestDetectedHeadsByHand(t *testing.T) {
 	h := salting.Heads{Client: client(t, "java"), Unkeyed: javaUnkeyed, Share: .2}.WithCandidates(digit)
 	r := build(t, h.Builder(), table(t, "00", "31"), 4)
 	assert.Equal(t, fmt.Sprint(salting.Parts(r, 0)), "[0 0] 4")
-	assert.Check(t, partition.SplitsKey(r, 0), "any key may become a head key")
+	assert.Check(t, routers.SplitsKey(r, 0), "any key may become a head key")
 	b := batch(0, 0, 0, 0, 0, 1, 0, 0)
 	b.Source = repeat(1, b.Len())
 	assert.DeepEqual(t, route(r, b), []int32{0, 0, 0, 0, 1, 3, 2, 1})
@@ -125,7 +125,7 @@ func TestDetectedHeadsByHand(t *testing.T) {
 func TestDChoicesByHand(t *testing.T) {
 	java, keys := client(t, "java"), table(t, "a", "b", "c", "d", "e", "f", "user-1042")
 	want := []int32{4} // Java puts user-1042 on partition 24 of 50.
-	for _, seed := range []uint64{7, partition.Draw(7, 112, 0, 2), partition.Draw(7, 112, 0, 3)} {
+	for _, seed := range []uint64{7, routers.Draw(7, 112, 0, 2), routers.Draw(7, 112, 0, 3)} {
 		want = append(want, int32(murmur3.SeedSum64(seed, []byte("user-1042"))%10))
 	}
 	for _, rates := range [][]float64{{.1, .1, .1, .1, .1, .1, .2}, nil} {
@@ -144,7 +144,7 @@ func TestHeadKeyWithOnePartitionIsNotSplit(t *testing.T) {
 	h := salting.Heads{Client: client(t, "java"), Unkeyed: javaUnkeyed}.WithCandidates(digit)
 	for _, h.Rates = range [][]float64{nil, {1}} {
 		for _, n := range []int{1, 2} {
-			assert.Equal(t, partition.SplitsKey(build(t, h.Builder(), table(t, "00"), n), 0), n > 1)
+			assert.Equal(t, routers.SplitsKey(build(t, h.Builder(), table(t, "00"), n), 0), n > 1)
 		}
 	}
 	// As in TestDChoicesByHand, a single head key has four candidates.
@@ -153,8 +153,8 @@ func TestHeadKeyWithOnePartitionIsNotSplit(t *testing.T) {
 		h.Rates = []float64{100, 100, 100, 100}
 		h.Rates[head]++
 		r := build(t, h.Builder(), keys, 10)
-		assert.Equal(t, partition.SplitsKey(r, head), want)
-		assert.Check(t, !partition.SplitsKey(r, 3))
+		assert.Equal(t, routers.SplitsKey(r, head), want)
+		assert.Check(t, !routers.SplitsKey(r, 3))
 	}
 }
 
@@ -162,7 +162,7 @@ func TestHeadKeyWithOnePartitionIsNotSplit(t *testing.T) {
 func TestChoicesReachTheLastPartition(t *testing.T) {
 	fromEnd := func(_ []byte, j, n int) int { return n - 1 - j }
 	java := client(t, "java")
-	for _, builder := range []partition.Builder{
+	for _, builder := range []routers.Builder{
 		salting.TwoChoices{Client: java, Unkeyed: javaUnkeyed}.WithCandidates(fromEnd).Builder(),
 		salting.Heads{Client: java, Unkeyed: javaUnkeyed, Share: .1}.WithCandidates(fromEnd).Builder(),
 	} {

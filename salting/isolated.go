@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Isolated gives each hot key a partition of the topic to itself, so that the key delays no other. Only the keys that
@@ -89,8 +90,8 @@ func (s Isolated) partitions(n int) ([]bool, error) {
 
 // Builder returns the Builder for the "isolated" strategy. wrapped routes the keys that are not listed.
 // Building fails if Keys breaks one of its rules, and with the errors of [Table.Find].
-func (s Isolated) Builder(wrapped partition.Builder) partition.Builder {
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+func (s Isolated) Builder(wrapped routers.Builder) routers.Builder {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		isolated, err := s.partitions(partitions)
 		if err != nil {
 			return nil, err
@@ -102,7 +103,7 @@ func (s Isolated) Builder(wrapped partition.Builder) partition.Builder {
 		if r.spreader, err = wrapped(keys, partitions-len(s.Keys)); err != nil {
 			return nil, err
 		}
-		r.layout = partition.LayoutOf(r.wrapped, partitions)
+		r.layout = routers.LayoutOf(r.wrapped, partitions)
 		for slot := range int32(r.layout.Slots()) {
 			if !r.isIsolated(slot) {
 				r.free = append(r.free, slot)
@@ -117,15 +118,15 @@ func (s Isolated) Builder(wrapped partition.Builder) partition.Builder {
 
 type isolatedRouter struct {
 	keys     *partition.KeyTable
-	wrapped  partition.Router
-	spreader partition.Router // places the records that are not hashed; its slots are indexes into free
-	layout   partition.Layout
+	wrapped  routers.Router
+	spreader routers.Router // places the records that are not hashed; its slots are indexes into free
+	layout   routers.Layout
 	isolated []bool  // by partition
 	free     []int32 // the slots that are not isolated
 	slots    []int32 // by key index plus one, so that the null key comes first; -1 if the slot varies
 
-	buffer []byte          // reused between records
-	record partition.Batch // likewise
+	buffer []byte        // reused between records
+	record routers.Batch // likewise
 }
 
 // cacheSlots precomputes the slot of every key that has only one.
@@ -138,7 +139,7 @@ func (r *isolatedRouter) cacheSlots(listed Table) error {
 	r.slots[0] = -1
 	for key := range r.keys.Len() {
 		r.slots[key+1] = -1
-		if slot, ok := partition.FixedSlot(r.wrapped, key); ok {
+		if slot, ok := routers.FixedSlot(r.wrapped, key); ok {
 			r.slots[key+1] = r.avoid(r.keys.Key(key), slot)
 		}
 	}
@@ -163,7 +164,7 @@ func (r *isolatedRouter) avoid(key []byte, slot int32) int32 {
 	return int32(p)
 }
 
-func (r *isolatedRouter) Route(b *partition.Batch, slots []int32) {
+func (r *isolatedRouter) Route(b *routers.Batch, slots []int32) {
 	for i, k := range b.Key {
 		slots[i] = r.slots[k+1]
 		if slots[i] < 0 {
@@ -174,12 +175,12 @@ func (r *isolatedRouter) Route(b *partition.Batch, slots []int32) {
 }
 
 // routeVarying routes a single record whose key has no cached slot.
-func (r *isolatedRouter) routeVarying(b *partition.Batch, slot []int32) {
+func (r *isolatedRouter) routeVarying(b *routers.Batch, slot []int32) {
 	var key []byte
-	if b.Key[0] != partition.NullKey {
+	if b.Key[0] != routers.NullKey {
 		key = r.keys.Key(int(b.Key[0]))
 	}
-	if partition.IgnoresKey(r.wrapped, key) {
+	if routers.IgnoresKey(r.wrapped, key) {
 		r.spreader.Route(b, slot)
 		slot[0] = r.free[slot[0]]
 		return
@@ -188,31 +189,31 @@ func (r *isolatedRouter) routeVarying(b *partition.Batch, slot []int32) {
 	slot[0] = r.avoid(key, slot[0])
 }
 
-// RouteKey implements [partition.KeyRouter]. As with a [Table], keys outside the key table are never listed.
-func (r *isolatedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
-	if !partition.IgnoresKey(r.wrapped, key) {
-		return r.avoid(key, r.wrapped.(partition.KeyRouter).RouteKey(key, b))
+// RouteKey implements [routers.KeyRouter]. As with a [Table], keys outside the key table are never listed.
+func (r *isolatedRouter) RouteKey(key []byte, b *routers.Batch) int32 {
+	if !routers.IgnoresKey(r.wrapped, key) {
+		return r.avoid(key, r.wrapped.(routers.KeyRouter).RouteKey(key, b))
 	}
-	at := r.spreader.(partition.KeyRouter).RouteKey(key, b)
+	at := r.spreader.(routers.KeyRouter).RouteKey(key, b)
 	if at < 0 {
 		return at
 	}
 	return r.free[at]
 }
 
-// Inherit implements [partition.StatefulRouter].
-func (r *isolatedRouter) Inherit(from partition.Router) {
+// Inherit implements [routers.StatefulRouter].
+func (r *isolatedRouter) Inherit(from routers.Router) {
 	if before, ok := from.(*isolatedRouter); ok {
-		partition.TransferState(before.wrapped, r.wrapped)
+		routers.TransferState(before.wrapped, r.wrapped)
 	}
 }
 
 func (r *isolatedRouter) Splits(key int) bool {
-	return r.slots[key+1] < 0 && partition.SplitsKey(r.wrapped, key)
+	return r.slots[key+1] < 0 && routers.SplitsKey(r.wrapped, key)
 }
 
 func (r *isolatedRouter) Fixed(key int) (slot int32, ok bool) {
 	return r.slots[key+1], r.slots[key+1] >= 0
 }
 
-func (r *isolatedRouter) Layout() partition.Layout { return r.layout }
+func (r *isolatedRouter) Layout() routers.Layout { return r.layout }

@@ -10,6 +10,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -45,7 +46,7 @@ func TestIsolationMovesOnlyNeighbours(t *testing.T) {
 				} else if slices.Contains(isolated, want) {
 					want = neighbourOf(keys.Key(key), n, isolated...)
 				}
-				if int(slot) != want || partition.SplitsKey(r, key) {
+				if int(slot) != want || routers.SplitsKey(r, key) {
 					t.Fatalf("%s, isolating %v: user-%d is on %d, want only %d", name, isolated, key, slot, want)
 				}
 			}
@@ -56,16 +57,16 @@ func TestIsolationMovesOnlyNeighbours(t *testing.T) {
 func TestIsolationOfNullAndEmptyKeys(t *testing.T) {
 	const n, records = 5, 6000
 	for _, name := range []string{"java", "librdkafka", "librdkafka-murmur2", "librdkafka-consistent", "kafkajs"} {
-		for index, key := range map[int32][]byte{partition.NullKey: nil, 0: {}} {
+		for index, key := range map[int32][]byte{routers.NullKey: nil, 0: {}} {
 			home, hashed := client(t, name).Place(key, n).Partition()
 			builder := salting.Isolated{Keys: salting.Table{on("hot", home)}}.Builder(plain(t, name))
 			known, unknown := build(t, builder, table(t, ""), n), build(t, builder, table(t), n)
 			var shares [n]float64
 			for i := range records {
 				// Each record is large and late enough to make a sticky producer choose again.
-				b := &partition.Batch{First: i, Key: []int32{index}, Time: []int64{int64(i) * 1e9}, Bytes: []int32{1e6}}
+				b := &routers.Batch{First: i, Key: []int32{index}, Time: []int64{int64(i) * 1e9}, Bytes: []int32{1e6}}
 				slot := route(known, b)[0]
-				if got := unknown.(partition.KeyRouter).RouteKey(key, b); got != slot {
+				if got := unknown.(routers.KeyRouter).RouteKey(key, b); got != slot {
 					t.Fatalf("%s, key %#v: RouteKey gives %d, and Route %d", name, key, got, slot)
 				}
 				shares[slot] += 1.0 / records

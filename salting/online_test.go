@@ -8,6 +8,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -16,8 +17,8 @@ const second = 1_000_000_000
 
 // bursting returns 60 s of traffic from ten users at 10 records/s each. user-0 adds 500/s from 20
 // s to 40 s.
-func bursting() *partition.Batch {
-	b := new(partition.Batch)
+func bursting() *routers.Batch {
+	b := new(routers.Batch)
 	for i := range int64(60 * 500) {
 		at := i * second / 500
 		if at >= 20*second && at < 40*second {
@@ -108,13 +109,13 @@ func TestDetectionSurvivesResize(t *testing.T) {
 	isolated := salting.SeparateTopic{Partitions: 3, Detect: detect}
 	within := isolated
 	within.Within = salting.Salted{Salts: 4, Place: salting.Chosen, Detect: hotkeys.Always()}.Builder(java)
-	for name, builder := range map[string]partition.Builder{
+	for name, builder := range map[string]routers.Builder{
 		"salted": salted.Builder(java), "isolated": isolated.Builder(java), "salted within": within.Builder(java),
 	} {
 		before := build(t, builder, keys, 12)
 		route(before, &first)
 		resized, fresh := build(t, builder, keys, 24), build(t, builder, keys, 24)
-		partition.TransferState(before, resized)
+		routers.TransferState(before, resized)
 		if slices.Equal(route(resized, &second), route(fresh, &second)) {
 			t.Errorf("%s: TransferState had no effect", name)
 		}
@@ -137,7 +138,7 @@ func TestDetectionErrors(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for want, builder := range map[string]partition.Builder{
+	for want, builder := range map[string]routers.Builder{
 		"salted: set either Hot or Detect": salting.Salted{Hot: hotkeys.List(1), Detect: detect,
 			Salts: 2}.Builder(java),
 		"salted: no hot keys": salting.Salted{Salts: 2}.Builder(java),
@@ -154,18 +155,18 @@ func TestDetectionErrors(t *testing.T) {
 // A keySpy also remembers the batches of RouteKey.
 type keySpy struct{ spy }
 
-func (s *keySpy) RouteKey(_ []byte, b *partition.Batch) int32 {
+func (s *keySpy) RouteKey(_ []byte, b *routers.Batch) int32 {
 	s.Route(b, nil)
 	return 0
 }
 
 func TestDetectedKeysKeepTheirRecord(t *testing.T) {
 	s := new(keySpy)
-	wrapped := func(*partition.KeyTable, int) (partition.Router, error) { return s, nil }
+	wrapped := func(*partition.KeyTable, int) (routers.Router, error) { return s, nil }
 	r := build(t, salting.Salted{Detect: hotkeys.Always(), Salts: 2}.Builder(wrapped), users(t, 3), 5)
 	route(r, batch(1, 2))
-	assert.DeepEqual(t, s.last, partition.Batch{First: 1, Time: []int64{1}, Key: []int32{2}, Entity: []int32{2}})
-	r.(partition.KeyRouter).RouteKey([]byte("other"), batch(7))
+	assert.DeepEqual(t, s.last, routers.Batch{First: 1, Time: []int64{1}, Key: []int32{2}, Entity: []int32{2}})
+	r.(routers.KeyRouter).RouteKey([]byte("other"), batch(7))
 	assert.DeepEqual(t, s.last.Entity, []int32{7})
 }
 
@@ -174,10 +175,10 @@ func TestRouteKeyDrawsTheSaltFromFirst(t *testing.T) {
 	const records, salts = 10_000, 4
 	busiest := func(step int) int {
 		s := salting.Salted{Salts: salts, Place: salting.Chosen, Detect: hotkeys.Threshold{Share: 0.2, Window: second}}
-		r := build(t, s.Builder(plain(t, "java")), users(t, 1), 12).(partition.KeyRouter)
+		r := build(t, s.Builder(plain(t, "java")), users(t, 1), 12).(routers.KeyRouter)
 		var counts [12]int
 		for i := range records {
-			b := &partition.Batch{First: step * i, Time: []int64{int64(i)}, Key: []int32{0}}
+			b := &routers.Batch{First: step * i, Time: []int64{int64(i)}, Key: []int32{0}}
 			counts[r.RouteKey([]byte("hot"), b)]++
 		}
 		return slices.Max(counts[:])

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // DefaultAckDelay is Java's default linger.ms of 5, and as long again for the round trip and the replicas.
@@ -15,7 +16,7 @@ const (
 	// maxInFlight bounds the memory. Above 400,000 records per second, acknowledgements therefore arrive sooner.
 	maxInFlight = 1 << 12
 
-	fleetStream = 113 // for [partition.Draw]
+	fleetStream = 113 // for [routers.Draw]
 )
 
 // Builder returns the Builder for the "overflow" strategy, which fails if a parameter is out of range. wrapped gives
@@ -23,14 +24,14 @@ const (
 //
 // The router simulates the producers of a batch's Source column, or else those of Fleet, and the logs that they write to.
 // Each producer is an [OverflowProducer], and learns the offsets of its own records AckDelay after sending them.
-func (o Overflow) Builder(wrapped partition.Builder) partition.Builder {
+func (o Overflow) Builder(wrapped routers.Builder) routers.Builder {
 	o.AckDelay = cmp.Or(o.AckDelay, DefaultAckDelay)
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		usual, err := wrapped(keys, partitions)
 		if err != nil {
 			return nil, err
 		}
-		layout := partition.LayoutOf(usual, partitions)
+		layout := routers.LayoutOf(usual, partitions)
 		first, err := o.NewProducer(layout.Slots())
 		if err != nil {
 			return nil, err
@@ -42,7 +43,7 @@ func (o Overflow) Builder(wrapped partition.Builder) partition.Builder {
 			hashes:    make([]int64, 1+keys.Len()),
 			producers: []*OverflowProducer{first},
 			ends:      make([]int64, len(first.slots)),
-			senders:   partition.DrawBase(o.Seed, fleetStream, 0),
+			senders:   routers.DrawBase(o.Seed, fleetStream, 0),
 		}
 		if o.Topic.Partitions > 0 {
 			f.layout = append(layout[:len(layout):len(layout)], o.Topic)
@@ -57,8 +58,8 @@ func (o Overflow) Builder(wrapped partition.Builder) partition.Builder {
 
 type overflowFleet struct {
 	Overflow
-	usual     partition.Router
-	layout    partition.Layout
+	usual     routers.Router
+	layout    routers.Layout
 	hashes    []int64             // by key + 1; entry 0 is the null key
 	producers []*OverflowProducer // by source; nil until its first record
 	ends      []int64             // by slot: the next offset
@@ -73,16 +74,16 @@ type pendingAck struct {
 	offset, due  int64
 }
 
-func (f *overflowFleet) Route(b *partition.Batch, slots []int32) {
+func (f *overflowFleet) Route(b *routers.Batch, slots []int32) {
 	f.usual.Route(b, slots)
 	for i, key := range b.Key {
 		slots[i] = f.send(b, i, f.hashes[key+1], slots[i])
 	}
 }
 
-// RouteKey implements [partition.KeyRouter].
-func (f *overflowFleet) RouteKey(key []byte, b *partition.Batch) int32 {
-	slot := f.usual.(partition.KeyRouter).RouteKey(key, b)
+// RouteKey implements [routers.KeyRouter].
+func (f *overflowFleet) RouteKey(key []byte, b *routers.Batch) int32 {
+	slot := f.usual.(routers.KeyRouter).RouteKey(key, b)
 	if slot < 0 {
 		return slot
 	}
@@ -90,10 +91,10 @@ func (f *overflowFleet) RouteKey(key []byte, b *partition.Batch) int32 {
 }
 
 // send returns the slot of record i, given its usual slot.
-func (f *overflowFleet) send(b *partition.Batch, i int, hash int64, usual int32) int32 {
+func (f *overflowFleet) send(b *routers.Batch, i int, hash int64, usual int32) int32 {
 	source, now := sourceOf(b, i), b.Time[i]
 	if b.Source == nil && f.Fleet > 1 {
-		drawn, _ := bits.Mul64(partition.DrawAt(f.senders, int(f.sent)), uint64(f.Fleet))
+		drawn, _ := bits.Mul64(routers.DrawAt(f.senders, int(f.sent)), uint64(f.Fleet))
 		source = int(drawn)
 	}
 	f.acknowledge(now)
@@ -133,7 +134,7 @@ func (f *overflowFleet) producer(source int) *OverflowProducer {
 	return f.producers[source]
 }
 
-func (f *overflowFleet) Layout() partition.Layout { return f.layout }
+func (f *overflowFleet) Layout() routers.Layout { return f.layout }
 
-// Adapts implements [partition.AdaptiveRouter].
+// Adapts implements [routers.AdaptiveRouter].
 func (f *overflowFleet) Adapts() bool { return true }

@@ -12,16 +12,17 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
 // poisson returns random arrivals from random producers. Key 0 has the rate hot, and the other keys have the rate
 // small each.
-func poisson(keys int, hot, small float64, producers, seconds int) *partition.Batch {
+func poisson(keys int, hot, small float64, producers, seconds int) *routers.Batch {
 	random := rand.New(rand.NewPCG(1, 2))
 	total := hot + small*float64(keys-1)
 	room := int(1.1*total) * seconds
-	b := &partition.Batch{Time: make([]int64, 0, room), Key: make([]int32, 0, room), Source: make([]int32, 0, room)}
+	b := &routers.Batch{Time: make([]int64, 0, room), Key: make([]int32, 0, room), Source: make([]int32, 0, room)}
 	for now := 0.0; now < float64(seconds); now += random.ExpFloat64() / total {
 		key := int32(0)
 		if random.Float64()*total >= hot {
@@ -125,14 +126,14 @@ func TestOverflowHoldsTheBudget(t *testing.T) {
 	for _, producers := range []int{1, 5, 200} {
 		b := poisson(keys.Len(), 3*budget, 10, producers, seconds)
 		for i := 0; i < b.Len(); i += 50 {
-			b.Key[i] = partition.NullKey
+			b.Key[i] = routers.NullKey
 		}
 		o := salting.Overflow{KeyRate: 30, PartitionRate: budget, Decay: 2 * time.Second}
 		hashed := route(build(t, java, keys, n), b)
 		var late [n]float64 // rates in the second half
 		small := 0
 		for i, slot := range route(build(t, o.Builder(java), keys, n), b) {
-			if slot != hashed[i] && b.Key[i] == partition.NullKey {
+			if slot != hashed[i] && b.Key[i] == routers.NullKey {
 				t.Fatalf("%d producers: record %d of the null key moved", producers, i)
 			}
 			if slot != hashed[i] && b.Key[i] != 0 {
@@ -159,10 +160,10 @@ func TestOverflowFindsNewKeyAmongManyFrequentOnes(t *testing.T) {
 	b := poisson(keys.Len(), 300, 10, 1, 6)
 	for i, key := range b.Key {
 		if key == 0 && b.Time[i] < 5e9 {
-			b.Key[i] = partition.NullKey
+			b.Key[i] = routers.NullKey
 		}
 	}
-	o := salting.Overflow{KeyRate: 5, Decay: time.Second, Topic: partition.Destination{Partitions: 1}}
+	o := salting.Overflow{KeyRate: 5, Decay: time.Second, Topic: routers.Destination{Partitions: 1}}
 	diverted := 0
 	for i, slot := range route(build(t, o.Builder(plain(t, "java")), keys, n), b) {
 		if b.Key[i] == 0 && slot == n {
@@ -188,9 +189,9 @@ func TestOverflowLeavesCalmTraffic(t *testing.T) {
 func TestOverflowAsLimiter(t *testing.T) {
 	keys := users(t, 10_000)
 	b := poisson(keys.Len(), 100, 0.1, 1, 30)
-	topic := partition.Destination{Name: "overflow", Partitions: 2, Consumers: 1}
+	topic := routers.Destination{Name: "overflow", Partitions: 2, Consumers: 1}
 	r := build(t, salting.Overflow{KeyRate: 20, Decay: time.Second, Topic: topic}.Builder(plain(t, "java")), keys, 4)
-	if got := partition.LayoutOf(r, 4); !slices.Equal(got, partition.Layout{{Partitions: 4}, topic}) {
+	if got := routers.LayoutOf(r, 4); !slices.Equal(got, routers.Layout{{Partitions: 4}, topic}) {
 		t.Fatalf("layout %v", got)
 	}
 	var hot [6]int
@@ -244,9 +245,9 @@ func TestOverflowErrors(t *testing.T) {
 		"decay 0s":          {KeyRate: 1},
 		"decay 8761h":       {KeyRate: 1, Decay: 8761 * time.Hour},
 		"key rate 1.5e+15":  {KeyRate: 1.5e15, Decay: time.Second},
-		"not be negative":   {KeyRate: 1, Decay: time.Second, Topic: partition.Destination{Partitions: 1, Consumers: -1}},
+		"not be negative":   {KeyRate: 1, Decay: time.Second, Topic: routers.Destination{Partitions: 1, Consumers: -1}},
 		"fleet of -1":       {KeyRate: 1, Decay: time.Second, Fleet: -1},
-		"one partition":     {KeyRate: 1, Decay: time.Second, Topic: partition.Destination{Name: "overflow"}},
+		"one partition":     {KeyRate: 1, Decay: time.Second, Topic: routers.Destination{Name: "overflow"}},
 	} {
 		if _, err := o.Builder(plain(t, "java"))(users(t, 1), 4); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -255,7 +256,7 @@ func TestOverflowErrors(t *testing.T) {
 }
 
 // movedKeys returns the keys that have a record on another partition than hashing gives them.
-func movedKeys(t *testing.T, o salting.Overflow, keys *partition.KeyTable, n int, b *partition.Batch) map[int32]bool {
+func movedKeys(t *testing.T, o salting.Overflow, keys *partition.KeyTable, n int, b *routers.Batch) map[int32]bool {
 	java := plain(t, "java")
 	hashed := route(build(t, java, keys, n), b)
 	moved := map[int32]bool{}
@@ -287,7 +288,7 @@ func TestOverflowMovesKeysAboveTheMovableRate(t *testing.T) {
 	}
 	above, below := neighbours[0], neighbours[1]
 
-	b := new(partition.Batch)
+	b := new(routers.Batch)
 	for i := range int64(20 * topicRate) {
 		key := int32(bot)
 		switch {
@@ -312,9 +313,9 @@ func TestMovableRateIsAtLeastTheKeyRate(t *testing.T) {
 func TestOverflowMovesOrdinaryKeys(t *testing.T) {
 	const ordinary, owners, hot = 400, 8, 0
 	keys := users(t, 1+ordinary)
-	withHotKey := func(keyRate float64) *partition.Batch { return poisson(keys.Len(), 2500, keyRate, owners, 30) }
+	withHotKey := func(keyRate float64) *routers.Batch { return poisson(keys.Len(), 2500, keyRate, owners, 30) }
 	// After a stall of 20 s, ten times the rate takes every key above the key rate, and every partition above its budget.
-	catchingUp := func(keyRate float64) *partition.Batch {
+	catchingUp := func(keyRate float64) *routers.Batch {
 		const stalled, resumed = 5 * second, 25 * second
 		b := poisson(keys.Len(), 0, keyRate, 1, 30)
 		for i, due := range b.Time {
@@ -326,7 +327,7 @@ func TestOverflowMovesOrdinaryKeys(t *testing.T) {
 	}
 	const none = 1 + ordinary
 	for name, c := range map[string]struct {
-		records    func(keyRate float64) *partition.Batch
+		records    func(keyRate float64) *routers.Batch
 		firstOwned int32  // This key and all later ones each come from one of 8 producers.
 		want       [3]int // on 12, 24 and 48 partitions
 	}{
@@ -377,7 +378,7 @@ func TestOverflowRouterIsAFleetOfProducers(t *testing.T) {
 	for i := range b.Key {
 		b.Bytes = append(b.Bytes, int32(1+i%3))
 		if i%3 == 0 {
-			b.Key[i] = partition.NullKey
+			b.Key[i] = routers.NullKey
 		}
 	}
 	usual := route(build(t, java, keys, n), b)

@@ -3,7 +3,7 @@ package salting
 import (
 	"slices"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A partsRouter is a router that supports [Parts].
@@ -14,7 +14,7 @@ type partsRouter interface {
 // Parts returns the slots over which r splits a key, one per salt or candidate partition, so
 // duplicates are possible. available is the number of slots that r could have chosen from. The
 // list is empty if r does not split the key or its slots vary.
-func Parts(r partition.Router, key int) (slots []int32, available int) {
+func Parts(r routers.Router, key int) (slots []int32, available int) {
 	if p, ok := r.(partsRouter); ok {
 		return p.parts(key)
 	}
@@ -29,7 +29,7 @@ type equalRouter interface {
 
 // EqualParts is like [Parts] for a key whose slots each get the same share of its records, whatever the time and the
 // load. The load of such a key can be calculated without routing its records. The list is empty for any other key.
-func EqualParts(r partition.Router, key int) (slots []int32) {
+func EqualParts(r routers.Router, key int) (slots []int32) {
 	if e, ok := r.(equalRouter); ok && e.dividesEqually(key) {
 		slots, _ = Parts(r, key)
 	}
@@ -54,7 +54,7 @@ func (r *saltedRouter) parts(key int) (slots []int32, available int) {
 		if r.Place == Chosen {
 			index = int32(key)
 		}
-		slot, ok := partition.FixedSlot(r.wrapped, int(index))
+		slot, ok := routers.FixedSlot(r.wrapped, int(index))
 		if !ok {
 			return nil, 0
 		}
@@ -71,8 +71,8 @@ func (r *onlineRouter) parts(key int) (slots []int32, available int) {
 	if !r.fixed || r.everHot.has(int32(key)) == 0 {
 		return nil, 0
 	}
-	home, _ := partition.FixedSlot(r.wrapped, key)
-	one := partition.Batch{Time: make([]int64, 1), Key: []int32{int32(key)}}
+	home, _ := routers.FixedSlot(r.wrapped, key)
+	one := routers.Batch{Time: make([]int64, 1), Key: []int32{int32(key)}}
 	for salt := range int32(r.Salts) {
 		slot := r.chosenSlot(r.layout, home, salt)
 		if r.Place == Hashed {

@@ -8,7 +8,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -18,7 +18,7 @@ func TestParts(t *testing.T) {
 	const n = 12
 	keys := table(t, "user-8831", "user-1", "user-2")
 	java := client(t, "java")
-	plain := partition.NewMapping(java, javaUnkeyed)
+	plain := routers.NewMapping(java, javaUnkeyed)
 	hot := hotkeys.List(0)
 	salted := salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin}
 	placed := salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin, Place: salting.Chosen}
@@ -28,7 +28,7 @@ func TestParts(t *testing.T) {
 	onlinePlaced.Place = salting.Chosen
 	always := salting.Salted{Detect: hotkeys.Always(), Salts: 8, Choose: salting.ByRoundRobin}
 	for name, row := range map[string]struct {
-		builder   partition.Builder
+		builder   routers.Builder
 		parts     int // expected for user-8831
 		available int
 	}{
@@ -73,8 +73,8 @@ func TestParts(t *testing.T) {
 
 func TestNoPartsWithoutKnownSlots(t *testing.T) {
 	c, hot := client(t, "librdkafka"), hotkeys.List(0)
-	hashed, turns := plain(t, "librdkafka"), partition.NewRoundRobin()
-	for name, builder := range map[string]partition.Builder{
+	hashed, turns := plain(t, "librdkafka"), routers.NewRoundRobin()
+	for name, builder := range map[string]routers.Builder{
 		"not hot":                salting.Salted{Hot: hotkeys.List(), Salts: 2}.Builder(hashed),
 		"salts in turn":          salting.Salted{Hot: hot, Salts: 2}.Builder(turns),
 		"detected salts in turn": salting.Salted{Detect: hotkeys.Always(), Salts: 2}.Builder(turns),
@@ -85,7 +85,7 @@ func TestNoPartsWithoutKnownSlots(t *testing.T) {
 		r := build(t, builder, table(t, ""), 4) // librdkafka does not hash the empty key.
 		route(r, batch(0, 0))
 		assert.Equal(t, fmt.Sprint(salting.Parts(r, 0)), "[] 0", name)
-		assert.Equal(t, partition.SplitsKey(r, 0), name != "pinned", name)
+		assert.Equal(t, routers.SplitsKey(r, 0), name != "pinned", name)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestPartsOfASecondHotKey(t *testing.T) {
 	salted := salting.Salted{Hot: hot, Salts: 3}.Builder(java)
 	chosen := salting.Salted{Hot: hot, Salts: 3, Place: salting.Chosen}
 	for _, row := range []struct {
-		builder partition.Builder
+		builder routers.Builder
 		want    string
 	}{
 		{salted, "[3 4 1] 6"},

@@ -11,22 +11,23 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 // compositions returns single and nested strategies. They need at least 4 partitions.
-func compositions(c *partition.Client, hot hotkeys.Source) map[string]partition.Builder {
-	key := partition.NewMapping(c, partition.DefaultUnkeyed(c))
-	two := salting.TwoChoices{Client: c, Unkeyed: partition.DefaultUnkeyed(c), Seed: 3}.Builder()
+func compositions(c *partition.Client, hot hotkeys.Source) map[string]routers.Builder {
+	key := routers.NewMapping(c, routers.DefaultUnkeyed(c))
+	two := salting.TwoChoices{Client: c, Unkeyed: routers.DefaultUnkeyed(c), Seed: 3}.Builder()
 	random := salting.Salted{Hot: hot, Salts: 3, Seed: 9}
 	nextSalt := salting.Salted{Hot: hot, Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Chosen}
 	record := salting.Salted{Hot: hot, Salts: 5, Choose: salting.ByRecord}
 	isolated := salting.SeparateTopic{Hot: hot, Partitions: 2}
 	own := salting.SeparateTopic{Hot: hot, Partitions: 3, Name: "hot"}
-	head := func(policy salting.HeadPolicy) partition.Builder {
+	head := func(policy salting.HeadPolicy) routers.Builder {
 		return salting.Heads{
-			Client: c, Unkeyed: partition.DefaultUnkeyed(c), Policy: policy, Share: .1, Seed: 3,
+			Client: c, Unkeyed: routers.DefaultUnkeyed(c), Policy: policy, Share: .1, Seed: 3,
 		}.Builder()
 	}
 	// One record or two in the window make a key hot.
@@ -41,9 +42,9 @@ func compositions(c *partition.Client, hot hotkeys.Source) map[string]partition.
 	within.Within = nextSalt.Builder(key)
 	overflow := salting.Overflow{KeyRate: 1e-3, PartitionRate: 1e-2, Decay: time.Second}
 	limiter := overflow
-	limiter.Topic = partition.Destination{Partitions: 2}
+	limiter.Topic = routers.Destination{Partitions: 2}
 	inPlace := salting.Isolated{Keys: salting.Table{on("user-1", 2), on("quiet", 0)}}
-	return map[string]partition.Builder{
+	return map[string]routers.Builder{
 		"in place":                inPlace.Builder(key),
 		"two choices in place":    inPlace.Builder(two),
 		"in place over own topic": inPlace.Builder(own.Builder(key)),
@@ -94,7 +95,7 @@ func TestBatchesAndSplits(t *testing.T) {
 		builders := compositions(c, source)
 		for _, name := range slices.Sorted(maps.Keys(builders)) {
 			t.Log(name)
-			newRouter := func() partition.Router {
+			newRouter := func() routers.Router {
 				r, err := builders[name](keys, n)
 				if err != nil {
 					t.Fatal(err)
@@ -117,8 +118,8 @@ func TestBatchesAndSplits(t *testing.T) {
 			// records go.
 			alone := newRouter()
 			for i, k := range b.Key {
-				if k != partition.NullKey {
-					if slot, ok := partition.FixedSlot(alone, int(k)); ok {
+				if k != routers.NullKey {
+					if slot, ok := routers.FixedSlot(alone, int(k)); ok {
 						if slot != want[i] {
 							t.Fatalf("user-%d is fixed on %d, but record %d is on %d", k, slot, i, want[i])
 						}
@@ -130,14 +131,14 @@ func TestBatchesAndSplits(t *testing.T) {
 					t.Fatalf("without the records of fixed keys record %d is on %d, want %d", i, got, want[i])
 				}
 			}
-			slots := partition.LayoutOf(r, n).Slots()
+			slots := routers.LayoutOf(r, n).Slots()
 			first := map[int32]int32{}
 			for i, slot := range want {
 				if slot < 0 || int(slot) >= slots {
 					t.Fatalf("record %d is on slot %d of %d", i, slot, slots)
 				}
 				key := b.Key[i]
-				if key == partition.NullKey || partition.SplitsKey(r, int(key)) {
+				if key == routers.NullKey || routers.SplitsKey(r, int(key)) {
 					continue
 				}
 				if was, ok := first[key]; ok && was != slot {
@@ -151,7 +152,7 @@ func TestBatchesAndSplits(t *testing.T) {
 
 // keyOf returns the bytes of a key in a batch.
 func keyOf(keys *partition.KeyTable, key int32) []byte {
-	if key == partition.NullKey {
+	if key == routers.NullKey {
 		return nil
 	}
 	return keys.Key(int(key))
@@ -161,9 +162,9 @@ func keyOf(keys *partition.KeyTable, key int32) []byte {
 func TestRouteKeyMatchesRoute(t *testing.T) {
 	known, all := users(t, 10), users(t, 16)
 	add(t, all, "") // librdkafka does not hash this key.
-	pattern := []int32{10, 11, 10, 12, partition.NullKey, 13, 10, 14, 15, 16, 10}
+	pattern := []int32{10, 11, 10, 12, routers.NullKey, 13, 10, 14, 15, 16, 10}
 	for name, builder := range compositions(client(t, "librdkafka"), hotkeys.List(2, 5)) {
-		r, want := build(t, builder, known, 9).(partition.KeyRouter), build(t, builder, all, 9)
+		r, want := build(t, builder, known, 9).(routers.KeyRouter), build(t, builder, all, 9)
 		for i, key := range slices.Repeat(pattern, 20) {
 			b := batch(key)
 			b.First, b.Source = i, []int32{int32(i % 2)}
@@ -178,10 +179,10 @@ func TestRejectedKeys(t *testing.T) {
 		_, err := builder(table(t, "a", "\xff"), 9)
 		assert.ErrorContains(t, err, "not valid UTF-8", name)
 
-		r := build(t, builder, users(t, 2), 9).(partition.KeyRouter)
+		r := build(t, builder, users(t, 2), 9).(routers.KeyRouter)
 		for range 3 { // The key becomes hot.
 			assert.Equal(t, r.RouteKey([]byte{0xff}, batch(0)), int32(-1), name)
-			assert.Equal(t, r.RouteKey(nil, batch(partition.NullKey)), int32(-1), name)
+			assert.Equal(t, r.RouteKey(nil, batch(routers.NullKey)), int32(-1), name)
 		}
 	}
 }
@@ -207,9 +208,9 @@ func TestWhichKeysAreFixed(t *testing.T) {
 		for n := 4; n < 10; n++ {
 			r := build(t, builders[name], users(t, 3), n)
 			for key := range want {
-				_, fixed := partition.FixedSlot(r, key)
+				_, fixed := routers.FixedSlot(r, key)
 				assert.Equal(t, fixed, want[key], "%s, key %d", name, key)
-				assert.Equal(t, partition.SplitsKey(r, key), !want[key], "%s, key %d", name, key)
+				assert.Equal(t, routers.SplitsKey(r, key), !want[key], "%s, key %d", name, key)
 			}
 		}
 	}
@@ -219,7 +220,7 @@ func TestWhichKeysAreFixed(t *testing.T) {
 func TestStatePassesThroughWrappers(t *testing.T) {
 	detect := hotkeys.Threshold{Rate: 2, Window: 10 * second, Counters: 8}
 	salted := salting.Salted{Detect: detect, Salts: 7, Choose: salting.ByRoundRobin}.Builder(plain(t, "java"))
-	for name, builder := range map[string]partition.Builder{
+	for name, builder := range map[string]routers.Builder{
 		"salted":         salted,
 		"in place":       salting.Isolated{Keys: salting.Table{on("quiet", 0)}}.Builder(salted),
 		"main topic":     salting.SeparateTopic{Hot: hotkeys.List(), Partitions: 9}.Builder(salted),
@@ -229,7 +230,7 @@ func TestStatePassesThroughWrappers(t *testing.T) {
 		whole, before, after := build(t, builder, keys, 12), build(t, builder, keys, 12), build(t, builder, keys, 12)
 		route(whole, b)
 		route(before, b)
-		partition.TransferState(before, after)
+		routers.TransferState(before, after)
 		b.Time = slices.Repeat([]int64{second}, b.Len())
 		assert.Check(t, slices.Equal(route(after, b), route(whole, b)), name)
 	}
@@ -245,10 +246,10 @@ func TestRoutingDoesNotAllocate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := new(partition.Batch)
+	b := new(routers.Batch)
 	for i := range 1024 {
 		b.Time = append(b.Time, int64(i))
-		b.Key = append(b.Key, int32(partition.Draw(1, 2, 3, i)%11)-1)
+		b.Key = append(b.Key, int32(routers.Draw(1, 2, 3, i)%11)-1)
 		b.Source = append(b.Source, int32(i%5))
 	}
 	slots := make([]int32, b.Len())

@@ -16,6 +16,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -97,7 +98,7 @@ func pair(key []byte, n int) (first, second int) {
 // routeReference routes a stream of five producers in batches and returns the
 // largest load and the number of distinct pairs of key and partition.
 func routeReference(
-	t testing.TB, build partition.Builder, keys *partition.KeyTable, stream []int32, n int,
+	t testing.TB, build routers.Builder, keys *partition.KeyTable, stream []int32, n int,
 ) (maximum, state int) {
 	t.Helper()
 	seen := make([]bool, keys.Len()*n)
@@ -108,7 +109,7 @@ func routeReference(
 	}
 	for key := range keys.Len() {
 		count := countTrue(seen[key*n : (key+1)*n])
-		if state += count; count > 1 && !partition.SplitsKey(r, key) {
+		if state += count; count > 1 && !routers.SplitsKey(r, key) {
 			t.Fatalf("key %d is on %d partitions, but Splits is false", key, count)
 		}
 	}
@@ -118,7 +119,7 @@ func routeReference(
 // routeCounting routes a stream from five producers and returns the largest load. It calls visit,
 // if not nil, for each record.
 func routeCounting(
-	t testing.TB, build partition.Builder, keys *partition.KeyTable, stream []int32, n int, visit func(key, slot int32),
+	t testing.TB, build routers.Builder, keys *partition.KeyTable, stream []int32, n int, visit func(key, slot int32),
 ) (maximum int) {
 	t.Helper()
 	r, err := build(keys, n)
@@ -128,7 +129,7 @@ func routeCounting(
 	const length = 4096
 	loads := make([]int, n)
 	slots := make([]int32, length)
-	b := partition.Batch{Time: make([]int64, length), Source: make([]int32, length)}
+	b := routers.Batch{Time: make([]int64, length), Source: make([]int32, length)}
 	for from := 0; from < len(stream); from += length {
 		b.First = from
 		b.Key = stream[from:min(from+length, len(stream))]
@@ -214,7 +215,7 @@ func TestReferenceRuns(t *testing.T) {
 		}
 		for i, n := range counts {
 			unkeyed := javaUnkeyed
-			maximum, state := routeReference(t, partition.NewMapping(grouping, unkeyed), keys, stream, n)
+			maximum, state := routeReference(t, routers.NewMapping(grouping, unkeyed), keys, stream, n)
 			if got := (maxState{maximum, state}); got != run.kg[i] {
 				t.Errorf("z=%v, W=%d: key grouping %v, want %v", run.z, n, got, run.kg[i])
 			}
@@ -250,7 +251,7 @@ func TestReferenceHash(t *testing.T) {
 		}
 		coincide := 0
 		for key := range 10_000 {
-			if !partition.SplitsKey(r, key) {
+			if !routers.SplitsKey(r, key) {
 				coincide++
 			}
 		}
@@ -307,7 +308,7 @@ func TestLognormalReferenceRuns(t *testing.T) {
 		keys := referenceKeys(t, n)
 		for i, w := range []int{5, 10, 50, 100} {
 			mean := float64(len(stream)) / float64(w)
-			maximum := routeCounting(t, partition.NewMapping(grouping, javaUnkeyed), keys, stream, w, nil)
+			maximum := routeCounting(t, routers.NewMapping(grouping, javaUnkeyed), keys, stream, w, nil)
 			if got := (float64(maximum) - mean) / float64(len(stream)); !scalar.EqualWithinAbs(got, run.kg[i], 5.1e-5) {
 				t.Errorf("%s, W=%d: key grouping I/m = %.5f, want %.4f", run.name, w, got, run.kg[i])
 			}

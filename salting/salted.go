@@ -6,6 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
@@ -13,7 +14,7 @@ import (
 // preserved only among records with the same salt.
 //
 // Its router is made for a simulation, and draws a random salt from the index of a record. So whoever calls its RouteKey
-// must advance [partition.Batch.First], or a hot key always gets the same salt. A producer should call deploy.NewClient with
+// must advance [routers.Batch.First], or a hot key always gets the same salt. A producer should call deploy.NewClient with
 // a saved plan instead. To find hot keys by itself, it can call [hotkeys.Detector.Hot] and [Codec.Append], as in the
 // example of [Codec.Append].
 type Salted struct {
@@ -67,7 +68,7 @@ const (
 	Chosen
 )
 
-// Stream numbers for [partition.Draw].
+// Stream numbers for [routers.Draw].
 const (
 	saltStream   = 110
 	recordStream = 111
@@ -76,8 +77,8 @@ const (
 // Builder returns the Builder for the "salted" strategy. wrapped routes all keys, including salted
 // ones. Building fails on invalid parameters and, with Hashed, on keys that cannot take a suffix,
 // such as int64 keys.
-func (s Salted) Builder(wrapped partition.Builder) partition.Builder {
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+func (s Salted) Builder(wrapped routers.Builder) routers.Builder {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		if err := s.check(); err != nil {
 			return nil, err
 		}
@@ -108,7 +109,7 @@ func (s Salted) Builder(wrapped partition.Builder) partition.Builder {
 		if r.wrapped, err = wrapped(table, partitions); err != nil {
 			return nil, err
 		}
-		r.layout = partition.LayoutOf(r.wrapped, partitions)
+		r.layout = routers.LayoutOf(r.wrapped, partitions)
 		return r, nil
 	}
 }
@@ -181,8 +182,8 @@ type saltChoice struct{ rank, salt int32 }
 // A saltedRouter implements [Salted] for known hot keys.
 type saltedRouter struct {
 	Salted
-	wrapped    partition.Router
-	layout     partition.Layout
+	wrapped    routers.Router
+	layout     routers.Layout
 	classifier hotKeyClassifier
 	everHot    rankedSet // keys that are hot at some time
 	hot        int       // size of everHot
@@ -191,12 +192,12 @@ type saltedRouter struct {
 
 	nextSalt []uint16 // round-robin position by producer and hot key
 
-	salted  partition.Batch // reused between batches
-	keys    []int32         // reused between batches
-	choices []saltChoice    // reused between batches
+	salted  routers.Batch // reused between batches
+	keys    []int32       // reused between batches
+	choices []saltChoice  // reused between batches
 }
 
-func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
+func (r *saltedRouter) Route(b *routers.Batch, slots []int32) {
 	list := r.classifier.hotRecords(b)
 	if len(list) == 0 {
 		r.wrapped.Route(b, slots)
@@ -222,7 +223,7 @@ func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
 }
 
 // choose selects a salt for each record index in list.
-func (r *saltedRouter) choose(b *partition.Batch, list []int32) []saltChoice {
+func (r *saltedRouter) choose(b *routers.Batch, list []int32) []saltChoice {
 	if len(r.choices) < len(list) {
 		r.choices = make([]saltChoice, b.Len())
 	}
@@ -241,19 +242,19 @@ func (r *saltedRouter) choose(b *partition.Batch, list []int32) []saltChoice {
 // saltDraws generates the ByRandom or ByRecord salts for one time slice of the stream.
 type saltDraws struct{ base, salts uint64 }
 
-func (s *Salted) draws(b *partition.Batch) saltDraws {
+func (s *Salted) draws(b *routers.Batch) saltDraws {
 	if s.Choose == ByRecord {
-		return saltDraws{partition.DrawBase(0, recordStream, b.Slice), uint64(s.Salts)}
+		return saltDraws{routers.DrawBase(0, recordStream, b.Slice), uint64(s.Salts)}
 	}
-	return saltDraws{partition.DrawBase(s.Seed, saltStream, b.Slice), uint64(s.Salts)}
+	return saltDraws{routers.DrawBase(s.Seed, saltStream, b.Slice), uint64(s.Salts)}
 }
 
 func (d saltDraws) salt(index int) int32 {
-	hi, _ := bits.Mul64(partition.DrawAt(d.base, index), d.salts)
+	hi, _ := bits.Mul64(routers.DrawAt(d.base, index), d.salts)
 	return int32(hi)
 }
 
-func (r *saltedRouter) chooseRoundRobin(b *partition.Batch, list []int32, choices []saltChoice) {
+func (r *saltedRouter) chooseRoundRobin(b *routers.Batch, list []int32, choices []saltChoice) {
 	last := lastSource(b)
 	for len(r.nextSalt) < (last+1)*r.hot {
 		r.nextSalt = append(r.nextSalt, make([]uint16, r.hot)...)
@@ -275,23 +276,23 @@ func (r *saltedRouter) chooseRoundRobin(b *partition.Batch, list []int32, choice
 	}
 }
 
-// RouteKey implements [partition.KeyRouter]. Keys outside the table are never hot.
-func (r *saltedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
-	return r.wrapped.(partition.KeyRouter).RouteKey(key, b)
+// RouteKey implements [routers.KeyRouter]. Keys outside the table are never hot.
+func (r *saltedRouter) RouteKey(key []byte, b *routers.Batch) int32 {
+	return r.wrapped.(routers.KeyRouter).RouteKey(key, b)
 }
 
 func (r *saltedRouter) Splits(key int) bool {
-	return r.everHot.set.has(int32(key)) != 0 || partition.SplitsKey(r.wrapped, key)
+	return r.everHot.set.has(int32(key)) != 0 || routers.SplitsKey(r.wrapped, key)
 }
 
 func (r *saltedRouter) Fixed(key int) (slot int32, ok bool) {
 	if r.everHot.set.has(int32(key)) != 0 {
 		return 0, false
 	}
-	return partition.FixedSlot(r.wrapped, key)
+	return routers.FixedSlot(r.wrapped, key)
 }
 
-func (r *saltedRouter) Layout() partition.Layout { return r.layout }
+func (r *saltedRouter) Layout() routers.Layout { return r.layout }
 
 // spaced returns the partition of a salt among n. The range assignor gives a consumer neighbouring partitions, so
 // consecutive ones would often leave a whole salted key with one consumer.
@@ -300,7 +301,7 @@ func spaced(first, salt, salts, n int) int {
 }
 
 // chosenSlot returns the slot of a chosen salt, within the topic of the key's own slot.
-func (s *Salted) chosenSlot(l partition.Layout, slot, salt int32) int32 {
+func (s *Salted) chosenSlot(l routers.Layout, slot, salt int32) int32 {
 	topic := 0
 	start := int32(0)
 	for slot-start >= int32(l[topic].Partitions) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // An onlineRouter implements [Salted] for hot keys that are detected at run time. Their salted
@@ -11,8 +12,8 @@ import (
 type onlineRouter struct {
 	Salted
 	keys       *partition.KeyTable
-	wrapped    partition.KeyRouter
-	layout     partition.Layout
+	wrapped    routers.KeyRouter
+	layout     routers.Layout
 	classifier hotKeyClassifier
 	nextSalt   map[producerKey]int32 // round-robin positions
 	everHot    keySet                // keys detected as hot so far
@@ -22,8 +23,8 @@ type onlineRouter struct {
 	fixed bool
 
 	runSplitter
-	key []byte          // reused between records
-	one partition.Batch // reused between records
+	key []byte        // reused between records
+	one routers.Batch // reused between records
 }
 
 type producerKey struct {
@@ -31,7 +32,7 @@ type producerKey struct {
 	source int
 }
 
-func (s Salted) online(wrapped partition.Builder, keys *partition.KeyTable, partitions int) (partition.Router, error) {
+func (s Salted) online(wrapped routers.Builder, keys *partition.KeyTable, partitions int) (routers.Router, error) {
 	if s.Place == Hashed {
 		for i := range keys.Len() { // Use the first non-null key to check that the encoding allows salts.
 			if key := keys.Key(i); key != nil {
@@ -46,18 +47,18 @@ func (s Salted) online(wrapped partition.Builder, keys *partition.KeyTable, part
 	if err != nil {
 		return nil, err
 	}
-	keyRouter, ok := router.(partition.KeyRouter)
+	keyRouter, ok := router.(routers.KeyRouter)
 	if !ok {
-		return nil, errors.New("salted: hot key detection requires the wrapped router to be a partition.KeyRouter")
+		return nil, errors.New("salted: hot key detection requires the wrapped router to be a routers.KeyRouter")
 	}
 	return &onlineRouter{
-		Salted: s, keys: keys, wrapped: keyRouter, layout: partition.LayoutOf(router, partitions),
+		Salted: s, keys: keys, wrapped: keyRouter, layout: routers.LayoutOf(router, partitions),
 		classifier: s.hotKeyConfig().classifier(keys.Len()),
 		nextSalt:   make(map[producerKey]int32), everHot: newKeySet(keys.Len()), fixed: allFixed(router, keys.Len()),
 	}, nil
 }
 
-func (r *onlineRouter) Route(b *partition.Batch, slots []int32) {
+func (r *onlineRouter) Route(b *routers.Batch, slots []int32) {
 	list, d := r.classifier.hotRecords(b), r.draws(b)
 	if len(list) == 0 || r.fixed || r.Place == Chosen {
 		r.wrapped.Route(b, slots)
@@ -74,7 +75,7 @@ func (r *onlineRouter) Route(b *partition.Batch, slots []int32) {
 		}
 		return
 	}
-	r.each(b, list, func(part *partition.Batch, from, to int, hot bool) {
+	r.each(b, list, func(part *routers.Batch, from, to int, hot bool) {
 		switch {
 		case hot:
 			for i := from; i < to; i++ {
@@ -88,7 +89,7 @@ func (r *onlineRouter) Route(b *partition.Batch, slots []int32) {
 	})
 }
 
-func (r *onlineRouter) salt(key uint64, b *partition.Batch, i int, d saltDraws) int32 {
+func (r *onlineRouter) salt(key uint64, b *routers.Batch, i int, d saltDraws) int32 {
 	if r.Choose != ByRoundRobin {
 		return d.salt(b.First + i)
 	}
@@ -99,7 +100,7 @@ func (r *onlineRouter) salt(key uint64, b *partition.Batch, i int, d saltDraws) 
 }
 
 // place routes the salted key. It falls back to the original key if salting or routing fails.
-func (r *onlineRouter) place(key []byte, salt int32, one *partition.Batch) int32 {
+func (r *onlineRouter) place(key []byte, salt int32, one *routers.Batch) int32 {
 	one.Entity = one.Entities()
 	if salted, err := r.encode(key, salt); err == nil && key != nil {
 		if slot := r.wrapped.RouteKey(salted, one); slot >= 0 {
@@ -118,8 +119,8 @@ func (r *onlineRouter) encode(key []byte, salt int32) ([]byte, error) {
 	return r.salted(key, int(salt))
 }
 
-// RouteKey implements [partition.KeyRouter].
-func (r *onlineRouter) RouteKey(key []byte, b *partition.Batch) int32 {
+// RouteKey implements [routers.KeyRouter].
+func (r *onlineRouter) RouteKey(key []byte, b *routers.Batch) int32 {
 	if key == nil || !r.classifier.isHot(key, b) {
 		return r.wrapped.RouteKey(key, b)
 	}
@@ -135,20 +136,20 @@ func (r *onlineRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	return r.chosenSlot(r.layout, slot, salt)
 }
 
-// Splits implements [partition.Splitter]. Any key may become hot.
+// Splits implements [routers.Splitter]. Any key may become hot.
 func (r *onlineRouter) Splits(int) bool { return true }
 
-// Adapts implements [partition.AdaptiveRouter].
+// Adapts implements [routers.AdaptiveRouter].
 func (r *onlineRouter) Adapts() bool { return true }
 
-// Layout implements [partition.LayoutRouter].
-func (r *onlineRouter) Layout() partition.Layout { return r.layout }
+// Layout implements [routers.LayoutRouter].
+func (r *onlineRouter) Layout() routers.Layout { return r.layout }
 
-// Inherit implements [partition.StatefulRouter].
-func (r *onlineRouter) Inherit(from partition.Router) {
+// Inherit implements [routers.StatefulRouter].
+func (r *onlineRouter) Inherit(from routers.Router) {
 	if before, ok := from.(*onlineRouter); ok {
 		transferDetector(before.classifier, r.classifier)
 		r.nextSalt, r.everHot = before.nextSalt, before.everHot
-		partition.TransferState(before.wrapped, r.wrapped)
+		routers.TransferState(before.wrapped, r.wrapped)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -26,13 +27,13 @@ func client(t testing.TB, name string) *partition.Client {
 	return c
 }
 
-var javaUnkeyed = partition.DefaultUnkeyed(partition.Topic{}.WithDefaults().Client)
+var javaUnkeyed = routers.DefaultUnkeyed(partition.Topic{}.WithDefaults().Client)
 
 // plain returns the Builder for a client's default partitioner.
-func plain(t testing.TB, name string) partition.Builder {
+func plain(t testing.TB, name string) routers.Builder {
 	t.Helper()
 	c := client(t, name)
-	return partition.NewMapping(c, partition.DefaultUnkeyed(c))
+	return routers.NewMapping(c, routers.DefaultUnkeyed(c))
 }
 
 func table(t testing.TB, keys ...string) *partition.KeyTable {
@@ -53,7 +54,7 @@ func users(t testing.TB, n int) *partition.KeyTable {
 	return table
 }
 
-func build(t testing.TB, b partition.Builder, keys *partition.KeyTable, n int) partition.Router {
+func build(t testing.TB, b routers.Builder, keys *partition.KeyTable, n int) routers.Router {
 	t.Helper()
 	r, err := b(keys, n)
 	if err != nil {
@@ -63,15 +64,15 @@ func build(t testing.TB, b partition.Builder, keys *partition.KeyTable, n int) p
 }
 
 // batch returns one record per key, 1 ns apart, from a single producer.
-func batch(keys ...int32) *partition.Batch {
-	b := &partition.Batch{Key: keys}
+func batch(keys ...int32) *routers.Batch {
+	b := &routers.Batch{Key: keys}
 	for i := range keys {
 		b.Time = append(b.Time, int64(i))
 	}
 	return b
 }
 
-func route(r partition.Router, b *partition.Batch) []int32 {
+func route(r routers.Router, b *routers.Batch) []int32 {
 	slots := make([]int32, b.Len())
 	r.Route(b, slots)
 	return slots
@@ -322,10 +323,10 @@ func TestChosenSaltsAreSpacedFromTheKeysOwnPartition(t *testing.T) {
 
 func TestOneSaltHasNoEffect(t *testing.T) {
 	keys := users(t, 50)
-	b := new(partition.Batch)
+	b := new(routers.Batch)
 	for i := range 2000 {
 		b.Time = append(b.Time, int64(i)*1e6)
-		b.Key = append(b.Key, int32(partition.Draw(1, 2, 3, i)%51)-1)
+		b.Key = append(b.Key, int32(routers.Draw(1, 2, 3, i)%51)-1)
 	}
 	for _, name := range []string{"java", "librdkafka", "sarama", "kafka-go"} {
 		for _, place := range []salting.Place{salting.Hashed, salting.Chosen} {
@@ -336,7 +337,7 @@ func TestOneSaltHasNoEffect(t *testing.T) {
 				t.Errorf("%s: a single salt changed the routing", name)
 			}
 			for key := range 50 {
-				if partition.SplitsKey(got, key) != partition.SplitsKey(want, key) {
+				if routers.SplitsKey(got, key) != routers.SplitsKey(want, key) {
 					t.Errorf("%s: a single salt changed Splits", name)
 				}
 			}
@@ -348,7 +349,7 @@ func TestSaltChoice(t *testing.T) {
 	const salts, records = 8, 80_000
 	keys := users(t, 3)
 	b := batch(repeat(1, records)...)
-	router := func(choice salting.Choice, seed uint64) partition.Router {
+	router := func(choice salting.Choice, seed uint64) routers.Router {
 		s := salting.Salted{Hot: hotkeys.List(1), Salts: salts, Choose: choice, Place: salting.Chosen, Seed: seed}
 		return build(t, s.Builder(plain(t, "java")), keys, salts)
 	}
@@ -410,9 +411,9 @@ func TestSaltedErrors(t *testing.T) {
 }
 
 // A spy is a router that remembers the last batch.
-type spy struct{ last partition.Batch }
+type spy struct{ last routers.Batch }
 
-func (s *spy) Route(b *partition.Batch, _ []int32) {
+func (s *spy) Route(b *routers.Batch, _ []int32) {
 	s.last = *b
 	s.last.Key, s.last.Entity = slices.Clone(b.Key), slices.Clone(b.Entity)
 }
@@ -421,7 +422,7 @@ func (s *spy) Route(b *partition.Batch, _ []int32) {
 func TestSaltedKeysKeepTheirEntity(t *testing.T) {
 	s := new(spy)
 	salted := salting.Salted{Hot: hotkeys.List(1), Salts: 2, Choose: salting.ByRoundRobin}
-	r := build(t, salted.Builder(func(*partition.KeyTable, int) (partition.Router, error) { return s, nil }),
+	r := build(t, salted.Builder(func(*partition.KeyTable, int) (routers.Router, error) { return s, nil }),
 		users(t, 3), 5)
 	route(r, batch(0, 1, 2, 1))
 	if !slices.Equal(s.last.Key, []int32{0, 3, 2, 4}) || !slices.Equal(s.last.Entity, []int32{0, 1, 2, 1}) {
@@ -433,7 +434,7 @@ func TestSaltedKeysKeepTheirEntity(t *testing.T) {
 	if !slices.Equal(s.last.Entity, b.Entity) {
 		t.Errorf("entities %v, want %v", s.last.Entity, b.Entity)
 	}
-	if !partition.SplitsKey(r, 0) {
+	if !routers.SplitsKey(r, 0) {
 		t.Error("a wrapped router without Splits must be assumed to split every key")
 	}
 }
@@ -471,8 +472,8 @@ func rates(t *rapid.T) hotkeys.Rates {
 }
 
 // stream draws 200 records with 40 keys or a null key, from up to four producers.
-func stream(t *rapid.T) *partition.Batch {
-	b := &partition.Batch{Slice: rapid.Int64Range(0, 3).Draw(t, "slice"), First: rapid.IntRange(0, 9).Draw(t, "first")}
+func stream(t *rapid.T) *routers.Batch {
+	b := &routers.Batch{Slice: rapid.Int64Range(0, 3).Draw(t, "slice"), First: rapid.IntRange(0, 9).Draw(t, "first")}
 	for now := int64(0); len(b.Time) < 200; {
 		now += rapid.Int64Range(0, 3).Draw(t, "gap")
 		b.Time = append(b.Time, now)
@@ -494,12 +495,12 @@ func TestHotKeysChangeWithinBatch(t *testing.T) {
 		b := stream(t)
 		n, k := rapid.IntRange(1, 9).Draw(t, "partitions"), rapid.IntRange(2, 5).Draw(t, "salts")
 		s := salting.Salted{Hot: source, Salts: k, Choose: salting.ByRoundRobin}
-		router, err := s.Builder(partition.NewMapping(java, javaUnkeyed))(keys, n)
+		router, err := s.Builder(routers.NewMapping(java, javaUnkeyed))(keys, n)
 		if err != nil {
 			t.Fatal(err)
 		}
 		isolated, err := salting.SeparateTopic{Hot: source,
-			Partitions: 2}.Builder(partition.NewMapping(java, javaUnkeyed))(keys, n)
+			Partitions: 2}.Builder(routers.NewMapping(java, javaUnkeyed))(keys, n)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -507,7 +508,7 @@ func TestHotKeysChangeWithinBatch(t *testing.T) {
 		type user struct{ source, key int32 }
 		turn := map[user]int{}
 		for i, key := range b.Key {
-			if key == partition.NullKey {
+			if key == routers.NullKey {
 				continue
 			}
 			text := fmt.Sprintf("user-%d", key)
@@ -535,16 +536,16 @@ func TestTableTakesTheSaltsThatSaltedWould(t *testing.T) {
 	keys := new(partition.KeyTable)
 	_, err := keys.Add([]byte{}, 1, 0, 0)
 	assert.NilError(t, err)
-	zero := partition.NewMapping(partition.FromFunc("zero", func([]byte, int) int { return 0 }), partition.Unkeyed{BatchBytes: 1, RecordBytes: 1})
+	zero := routers.NewMapping(partition.FromFunc("zero", func([]byte, int) int { return 0 }), routers.Unkeyed{BatchBytes: 1, RecordBytes: 1})
 	table := salting.Table{{KeyText: partition.TextOf(""), Partitions: []int{0, 1, 2, 3}}}
 	for _, choice := range []salting.Choice{salting.ByRandom, salting.ByRecord} {
 		salted := salting.Salted{Hot: hotkeys.List(0), Salts: 4, Choose: choice, Place: salting.Chosen, Seed: 7}
 		var slots [2][]int32
-		for i, build := range []partition.Builder{table.BuilderBy(choice, 7, zero), salted.Builder(zero)} {
+		for i, build := range []routers.Builder{table.BuilderBy(choice, 7, zero), salted.Builder(zero)} {
 			router, err := build(keys, 4)
 			assert.NilError(t, err)
 			slots[i] = make([]int32, 50)
-			router.Route(&partition.Batch{Time: make([]int64, 50), Key: make([]int32, 50)}, slots[i])
+			router.Route(&routers.Batch{Time: make([]int64, 50), Key: make([]int32, 50)}, slots[i])
 		}
 		assert.DeepEqual(t, slots[0], slots[1])
 		assert.Equal(t, len(slices.Compact(slices.Sorted(slices.Values(slots[0])))), 4)
@@ -561,14 +562,14 @@ func TestSeedDeterminesSalts(t *testing.T) {
 	} {
 		s := salting.Salted{Hot: hotkeys.List(0), Salts: 256, Choose: choice, Place: salting.Chosen, Seed: 7}
 		for i, slot := range route(build(t, s.Builder(plain(t, "ruby-kafka")), table(t, ""), 256), b) {
-			assert.Equal(t, slot, int32(partition.Draw(draw.seed, draw.stream, 3, 20+i)>>56))
+			assert.Equal(t, slot, int32(routers.Draw(draw.seed, draw.stream, 3, 20+i)>>56))
 		}
 	}
 }
 
 func TestDetectedKeysGetTheSaltsOfKnownKeys(t *testing.T) {
 	keys, java := table(t, `"a"`, `"b"`), plain(t, "java")
-	b := batch(slices.Repeat([]int32{0, 1, 1, partition.NullKey, 0}, 10)...)
+	b := batch(slices.Repeat([]int32{0, 1, 1, routers.NullKey, 0}, 10)...)
 	b.First, b.Source = 20, slices.Repeat([]int32{0, 1}, 25)
 	for _, choice := range []salting.Choice{salting.ByRandom, salting.ByRoundRobin, salting.ByRecord} {
 		for _, place := range []salting.Place{salting.Hashed, salting.Chosen} {

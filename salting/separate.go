@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
@@ -23,13 +24,13 @@ type SeparateTopic struct {
 	// Within routes hot keys within the separate topic. The default is the wrapped Builder.
 	// To split the keys too, use a [Salted] with the same Hot, or with Detect set to
 	// [hotkeys.Always]. A [Table] is more even than hashing a few keys.
-	Within partition.Builder
+	Within routers.Builder
 }
 
 // Builder returns the Builder for the "isolated" strategy with a separate topic. wrapped routes
 // the keys that are not hot.
-func (s SeparateTopic) Builder(wrapped partition.Builder) partition.Builder {
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+func (s SeparateTopic) Builder(wrapped routers.Builder) routers.Builder {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		if err := s.check(); err != nil {
 			return nil, err
 		}
@@ -85,7 +86,7 @@ type separateRouter struct {
 	alwaysHot  keySet    // keys that are always hot
 	cold       subRouter
 	hot        subRouter
-	layout     partition.Layout
+	layout     routers.Layout
 
 	// coldFixed means that hot records do not affect the cold router's state. It can then route a
 	// whole batch, and the slots of hot records are overwritten afterwards.
@@ -98,7 +99,7 @@ type separateRouter struct {
 
 // A subRouter is the hot or cold router, with the mapping from its slots to the combined layout.
 type subRouter struct {
-	router                   partition.Router
+	router                   routers.Router
 	slots, firstTopicSlots   int32 // number of slots in total and in the first topic
 	firstOffset, otherOffset int32 // slot offsets for the first topic and for the others
 }
@@ -106,9 +107,9 @@ type subRouter struct {
 // combineLayouts merges the topics of the cold and hot routers into r.layout. Their main topics
 // come first. Any other topics follow.
 func (r *separateRouter) combineLayouts(s SeparateTopic, partitions int) {
-	a := partition.LayoutOf(r.cold.router, partitions)
-	b := partition.LayoutOf(r.hot.router, s.Partitions)
-	r.layout = partition.Layout{a[0], {Name: s.Name, Partitions: b[0].Partitions, Consumers: s.Consumers}}
+	a := routers.LayoutOf(r.cold.router, partitions)
+	b := routers.LayoutOf(r.hot.router, s.Partitions)
+	r.layout = routers.Layout{a[0], {Name: s.Name, Partitions: b[0].Partitions, Consumers: s.Consumers}}
 	r.layout = append(append(r.layout, a[1:]...), b[1:]...)
 	r.cold.slots = int32(a.Slots())
 	r.hot.slots = int32(b.Slots())
@@ -136,10 +137,10 @@ func (r *separateRouter) cacheFixedSlots(hot []int32, keys int) {
 	r.coldFixed = true
 	r.hotSlots = make([]int32, 0, len(hot))
 	for _, k := range hot {
-		if _, ok := partition.FixedSlot(r.cold.router, int(k)); !ok {
+		if _, ok := routers.FixedSlot(r.cold.router, int(k)); !ok {
 			r.coldFixed = false
 		}
-		if slot, ok := partition.FixedSlot(r.hot.router, int(k)); ok {
+		if slot, ok := routers.FixedSlot(r.hot.router, int(k)); ok {
 			r.hotSlots = append(r.hotSlots, r.hot.slot(slot))
 		}
 	}
@@ -148,7 +149,7 @@ func (r *separateRouter) cacheFixedSlots(hot []int32, keys int) {
 	}
 }
 
-func (r *separateRouter) Route(b *partition.Batch, slots []int32) {
+func (r *separateRouter) Route(b *routers.Batch, slots []int32) {
 	list := r.classifier.hotRecords(b)
 	if len(list) == 0 {
 		r.cold.route(b, slots)
@@ -163,14 +164,14 @@ func (r *separateRouter) Route(b *partition.Batch, slots []int32) {
 	case r.coldFixed && r.hotFixed:
 		r.cold.route(b, slots)
 		for _, i := range list {
-			slot, _ := partition.FixedSlot(r.hot.router, int(b.Key[i]))
+			slot, _ := routers.FixedSlot(r.hot.router, int(b.Key[i]))
 			slots[i] = r.hot.slot(slot)
 		}
 	default:
 		if r.coldFixed {
 			r.cold.route(b, slots)
 		}
-		r.each(b, list, func(part *partition.Batch, from, to int, hot bool) {
+		r.each(b, list, func(part *routers.Batch, from, to int, hot bool) {
 			switch {
 			case hot:
 				r.hot.route(part, slots[from:to])
@@ -181,7 +182,7 @@ func (r *separateRouter) Route(b *partition.Batch, slots []int32) {
 	}
 }
 
-func (s *subRouter) route(b *partition.Batch, slots []int32) {
+func (s *subRouter) route(b *routers.Batch, slots []int32) {
 	s.router.Route(b, slots)
 	if !s.isIdentity() {
 		for i, slot := range slots {
@@ -193,42 +194,42 @@ func (s *subRouter) route(b *partition.Batch, slots []int32) {
 // isIdentity reports whether the router's slots need no conversion.
 func (s *subRouter) isIdentity() bool { return s.firstOffset == 0 && s.slots == s.firstTopicSlots }
 
-// RouteKey implements [partition.KeyRouter]. Only detection can make a key outside the table hot.
-func (r *separateRouter) RouteKey(key []byte, b *partition.Batch) int32 {
+// RouteKey implements [routers.KeyRouter]. Only detection can make a key outside the table hot.
+func (r *separateRouter) RouteKey(key []byte, b *routers.Batch) int32 {
 	s := &r.cold
 	if key != nil && r.classifier.isHot(key, b) {
 		s = &r.hot
 	}
-	slot := s.router.(partition.KeyRouter).RouteKey(key, b)
+	slot := s.router.(routers.KeyRouter).RouteKey(key, b)
 	if slot < 0 {
 		return slot
 	}
 	return s.slot(slot)
 }
 
-// Inherit implements [partition.StatefulRouter].
-func (r *separateRouter) Inherit(from partition.Router) {
+// Inherit implements [routers.StatefulRouter].
+func (r *separateRouter) Inherit(from routers.Router) {
 	if before, ok := from.(*separateRouter); ok {
 		transferDetector(before.classifier, r.classifier)
-		partition.TransferState(before.cold.router, r.cold.router)
-		partition.TransferState(before.hot.router, r.hot.router)
+		routers.TransferState(before.cold.router, r.cold.router)
+		routers.TransferState(before.hot.router, r.hot.router)
 	}
 }
 
-// Splits implements [partition.Splitter]. A temporarily hot key counts as split because it moves.
+// Splits implements [routers.Splitter]. A temporarily hot key counts as split because it moves.
 func (r *separateRouter) Splits(key int) bool {
 	switch k := int32(key); {
 	case r.online:
 		return true
 	case r.alwaysHot.has(k) != 0:
-		return partition.SplitsKey(r.hot.router, key)
+		return routers.SplitsKey(r.hot.router, key)
 	case r.everHot.set.has(k) != 0:
 		return true
 	}
-	return partition.SplitsKey(r.cold.router, key)
+	return routers.SplitsKey(r.cold.router, key)
 }
 
-// Adapts implements [partition.AdaptiveRouter].
+// Adapts implements [routers.AdaptiveRouter].
 func (r *separateRouter) Adapts() bool { return r.online }
 
 func (r *separateRouter) Fixed(key int) (slot int32, ok bool) {
@@ -243,8 +244,8 @@ func (r *separateRouter) Fixed(key int) (slot int32, ok bool) {
 	case isHot || r.everHot.set.has(k) != 0:
 		return 0, false
 	}
-	slot, ok = partition.FixedSlot(r.cold.router, key)
+	slot, ok = routers.FixedSlot(r.cold.router, key)
 	return r.cold.slot(slot), ok
 }
 
-func (r *separateRouter) Layout() partition.Layout { return r.layout }
+func (r *separateRouter) Layout() routers.Layout { return r.layout }

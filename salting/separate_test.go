@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -20,8 +20,8 @@ import (
 func TestSeparateTopic(t *testing.T) {
 	isolated := salting.SeparateTopic{Hot: hotkeys.List(1), Partitions: 3, Name: "hot", Consumers: 2}
 	r := build(t, isolated.Builder(plain(t, "java")), table(t, "user-1042", "user-8831"), 12)
-	if got, want := partition.LayoutOf(r, 12),
-		(partition.Layout{{Partitions: 12}, {Name: "hot", Partitions: 3, Consumers: 2}}); !reflect.DeepEqual(got, want) {
+	if got, want := routers.LayoutOf(r, 12),
+		(routers.Layout{{Partitions: 12}, {Name: "hot", Partitions: 3, Consumers: 2}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("layout %v, want %v", got, want)
 	}
 	hot, _ := client(t, "java").Place([]byte("user-8831"), 3).Partition()
@@ -36,8 +36,8 @@ func TestSeparateTopicNests(t *testing.T) {
 	inner := salting.SeparateTopic{Hot: hotkeys.List(1, 2), Partitions: 1, Name: "inner"}
 	outer := salting.SeparateTopic{Hot: hotkeys.List(2, 3), Partitions: 1}
 	r := build(t, outer.Builder(inner.Builder(plain(t, "java"))), keys, 6)
-	if got, want := partition.LayoutOf(r, 6),
-		(partition.Layout{{Partitions: 6}, {Partitions: 1}, {Name: "inner", Partitions: 1},
+	if got, want := routers.LayoutOf(r, 6),
+		(routers.Layout{{Partitions: 6}, {Partitions: 1}, {Name: "inner", Partitions: 1},
 			{Name: "inner", Partitions: 1}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("layout %v, want %v", got, want)
 	}
@@ -59,7 +59,7 @@ func TestSaltedWithinSeparateTopic(t *testing.T) {
 		if place == salting.Chosen && distinct != 4 || slices.Min(slots[1:5]) < 6 || slots[0] != 4 || slots[5] != 1 {
 			t.Errorf("place %d: %v: want user-1042 on 4, user-2207 on 1, and user-8831 on the last four", place, slots)
 		}
-		if partition.SplitsKey(r, 0) || !partition.SplitsKey(r, 1) || partition.SplitsKey(r, 2) {
+		if routers.SplitsKey(r, 0) || !routers.SplitsKey(r, 1) || routers.SplitsKey(r, 2) {
 			t.Error("want only user-8831 to be split")
 		}
 	}
@@ -75,10 +75,10 @@ func TestSeparateTopicSubRoutersAreIndependent(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		others := rapid.SampledFrom([]partition.Builder{two, key}).Draw(t, "others")
-		within := rapid.SampledFrom([]partition.Builder{two, key,
+		others := rapid.SampledFrom([]routers.Builder{two, key}).Draw(t, "others")
+		within := rapid.SampledFrom([]routers.Builder{two, key,
 			salting.Salted{Hot: source, Salts: 3}.Builder(key)}).Draw(t, "within")
-		var sides [2]partition.Router
+		var sides [2]routers.Router
 		isolated, err := salting.SeparateTopic{Hot: source, Partitions: 4, Within: within}.Builder(others)(keys, 6)
 		if err == nil {
 			if sides[0], err = others(keys, 6); err == nil {
@@ -123,11 +123,11 @@ func TestSeparateTopicErrors(t *testing.T) {
 
 // Both routers add a topic of their own. The main topics come first, and then the added ones.
 func TestSeparateTopicsOnBothSides(t *testing.T) {
-	turns := partition.NewRoundRobin()
+	turns := routers.NewRoundRobin()
 	cold := salting.SeparateTopic{Hot: hotkeys.List(2), Partitions: 3, Name: "c"}.Builder(turns)
 	hot := salting.SeparateTopic{Hot: hotkeys.List(3), Partitions: 1, Name: "d"}.Builder(turns)
 	s := salting.SeparateTopic{Hot: hotkeys.List(1, 3), Partitions: 2, Name: "b", Consumers: 5, Within: hot}
 	r := build(t, s.Builder(cold), users(t, 4), 4)
-	assert.Equal(t, fmt.Sprint(partition.LayoutOf(r, 4)), "[{ 4 0} {b 2 5} {c 3 0} {d 1 0}]")
+	assert.Equal(t, fmt.Sprint(routers.LayoutOf(r, 4)), "[{ 4 0} {b 2 5} {c 3 0} {d 1 0}]")
 	assert.DeepEqual(t, route(r, batch(0, 1, 2, 3, 0, 1, 2, 3)), []int32{0, 4, 6, 9, 1, 5, 7, 9})
 }

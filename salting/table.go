@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A Table is a routing table. Plan files, scenarios and the router all use this type.
@@ -66,14 +67,14 @@ func nameOf(key []byte) partition.Name {
 
 // Builder returns the Builder that follows the table. wrapped routes the keys that are not listed.
 // Building fails with the errors of [Table.Find] and [Route.Check].
-func (t Table) Builder(wrapped partition.Builder) partition.Builder {
+func (t Table) Builder(wrapped routers.Builder) routers.Builder {
 	return t.BuilderBy(ByRoundRobin, 0, wrapped)
 }
 
 // BuilderBy is like [Table.Builder] for producers that select each record's salt in another way than in turn. The seed is
 // for [ByRandom].
-func (t Table) BuilderBy(choose Choice, seed uint64, wrapped partition.Builder) partition.Builder {
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+func (t Table) BuilderBy(choose Choice, seed uint64, wrapped routers.Builder) routers.Builder {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		found, err := t.Find(keys)
 		if err != nil {
 			return nil, err
@@ -93,7 +94,7 @@ func (t Table) BuilderBy(choose Choice, seed uint64, wrapped partition.Builder) 
 		if r.wrapped, err = wrapped(keys, partitions); err != nil {
 			return nil, err
 		}
-		r.layout = partition.LayoutOf(r.wrapped, partitions)
+		r.layout = routers.LayoutOf(r.wrapped, partitions)
 		r.listed = newRankedSet(newKeySet(keys.Len(), listed...))
 		r.next = make([][]int32, len(listed))
 		return r, nil
@@ -101,8 +102,8 @@ func (t Table) BuilderBy(choose Choice, seed uint64, wrapped partition.Builder) 
 }
 
 type tableRouter struct {
-	wrapped partition.Router
-	layout  partition.Layout
+	wrapped routers.Router
+	layout  routers.Layout
 	choose  Choice
 	seed    uint64
 	listed  rankedSet
@@ -111,7 +112,7 @@ type tableRouter struct {
 	matches []int32   // reused between batches
 }
 
-func (r *tableRouter) Route(b *partition.Batch, slots []int32) {
+func (r *tableRouter) Route(b *routers.Batch, slots []int32) {
 	r.wrapped.Route(b, slots)
 	r.matches = r.listed.set.appendMatches(b.Key, 0, slices.Grow(r.matches[:0], b.Len()))
 	if r.choose != ByRoundRobin {
@@ -124,7 +125,7 @@ func (r *tableRouter) Route(b *partition.Batch, slots []int32) {
 }
 
 // draw gives each record of a listed key the partition of a random salt.
-func (r *tableRouter) draw(b *partition.Batch, slots []int32) {
+func (r *tableRouter) draw(b *routers.Batch, slots []int32) {
 	d := (&Salted{Choose: r.choose, Seed: r.seed}).draws(b)
 	for _, i := range r.matches {
 		route := r.routes[r.listed.rank(b.Key[i])]
@@ -155,25 +156,25 @@ func (r *tableRouter) routeOf(key int) []int32 {
 	return r.routes[r.listed.rank(int32(key))]
 }
 
-// RouteKey implements [partition.KeyRouter]. Keys outside the key table are never listed.
-func (r *tableRouter) RouteKey(key []byte, b *partition.Batch) int32 {
-	return r.wrapped.(partition.KeyRouter).RouteKey(key, b)
+// RouteKey implements [routers.KeyRouter]. Keys outside the key table are never listed.
+func (r *tableRouter) RouteKey(key []byte, b *routers.Batch) int32 {
+	return r.wrapped.(routers.KeyRouter).RouteKey(key, b)
 }
 
 func (r *tableRouter) Splits(key int) bool {
 	if route := r.routeOf(key); route != nil {
 		return len(route) > 1
 	}
-	return partition.SplitsKey(r.wrapped, key)
+	return routers.SplitsKey(r.wrapped, key)
 }
 
 // Fixed also asks the wrapped router about pinned keys, because their records can change its state.
 func (r *tableRouter) Fixed(key int) (slot int32, ok bool) {
-	slot, ok = partition.FixedSlot(r.wrapped, key)
+	slot, ok = routers.FixedSlot(r.wrapped, key)
 	if route := r.routeOf(key); route != nil {
 		return route[0], ok && len(route) == 1
 	}
 	return slot, ok
 }
 
-func (r *tableRouter) Layout() partition.Layout { return r.layout }
+func (r *tableRouter) Layout() routers.Layout { return r.layout }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -14,8 +15,8 @@ func entry(key string, partitions ...int) salting.Route {
 }
 
 // firstKeyOn returns a Builder that lists the first key of any key table.
-func firstKeyOn(wrapped partition.Builder, partitions ...int) partition.Builder {
-	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+func firstKeyOn(wrapped routers.Builder, partitions ...int) routers.Builder {
+	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
 		return salting.Table{{KeyText: keys.Text(0, partition.Raw), Partitions: partitions}}.Builder(wrapped)(keys, n)
 	}
 }
@@ -42,10 +43,10 @@ func TestTable(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	hash := partition.NewMapping(java, partition.DefaultUnkeyed(java))
+	hash := routers.NewMapping(java, routers.DefaultUnkeyed(java))
 	r := build(t, salting.Table{entry("pinned", 11), entry("quiet", 1), entry("split", 3, 5, 7)}.Builder(hash), keys, 12)
 	got := make([]int32, 9)
-	r.Route(&partition.Batch{
+	r.Route(&routers.Batch{
 		Time:   make([]int64, 9),
 		Key:    []int32{0, 0, 0, 2, 0, 0, 0, 2, 1},
 		Source: []int32{0, 1, 5, 0, 0, 5, 0, 1, 0},
@@ -53,7 +54,7 @@ func TestTable(t *testing.T) {
 	if want := []int32{3, 5, 7, 11, 5, 3, 7, 11, int32(java.Place(keys.Key(1), 12))}; !slices.Equal(got, want) {
 		t.Errorf("partitions %v, want %v", got, want)
 	}
-	if slot, ok := partition.FixedSlot(r, 2); slot != 11 || !ok || partition.SplitsKey(r, 2) {
+	if slot, ok := routers.FixedSlot(r, 2); slot != 11 || !ok || routers.SplitsKey(r, 2) {
 		t.Error("the pinned key is not fixed on partition 11")
 	}
 	if parts, _ := salting.Parts(r, 0); !slices.Equal(parts, []int32{3, 5, 7}) {

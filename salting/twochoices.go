@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/murmur3"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // TwoChoices gives each key two candidate partitions. A producer sends each record to the
@@ -25,7 +26,7 @@ type TwoChoices struct {
 	// Client determines the first candidate.
 	Client *partition.Client
 	// Unkeyed places the records that the client does not place by key.
-	Unkeyed partition.Unkeyed
+	Unkeyed routers.Unkeyed
 	// Seed seeds the hash for the second candidate.
 	Seed uint64
 
@@ -33,7 +34,7 @@ type TwoChoices struct {
 	replaced func(key []byte, j, n int) int
 }
 
-// candidateStream is the [partition.Draw] stream for the third and later candidates, which only [Heads] uses.
+// candidateStream is the [routers.Draw] stream for the third and later candidates, which only [Heads] uses.
 const candidateStream = 112
 
 // candidate returns candidate j among n partitions, for a key that the client hashes.
@@ -45,15 +46,15 @@ func (t *TwoChoices) candidate(key []byte, j, n int) int {
 	case j == 0:
 		return int(t.Client.Place(key, n))
 	case j > 1:
-		seed = partition.Draw(t.Seed, candidateStream, 0, j)
+		seed = routers.Draw(t.Seed, candidateStream, 0, j)
 	}
 	return int(murmur3.SeedSum64(seed, key) % uint64(n))
 }
 
 // Builder returns the Builder for the "two-choices" strategy, which fails with the errors of
-// [partition.NewMapping].
-func (t TwoChoices) Builder() partition.Builder {
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+// [routers.NewMapping].
+func (t TwoChoices) Builder() routers.Builder {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		switch {
 		case partitions <= 1<<7:
 			return newTwoChoicesRouter[int8](t, keys, partitions)
@@ -79,21 +80,21 @@ const (
 // A twoChoicesRouter implements [TwoChoices]. [Heads] builds on it.
 type twoChoicesRouter[P narrowInt] struct {
 	TwoChoices
-	clientRouter partition.Router
+	clientRouter routers.Router
 	n            int
 	choices      []choices[P] // indexed by key + 1; entry 0 is the null key
 	sent         []int64      // records by producer and partition
 
 	// special returns the candidate partitions of record i if its entry in choices is negative.
-	special func(b *partition.Batch, i int) choices[P]
+	special func(b *routers.Batch, i int) choices[P]
 
-	batch []choices[P]    // reused by Route
-	part  partition.Batch // reused by routeByClient
-	slot  [1]int32        // reused by routeByClient
+	batch []choices[P]  // reused by Route
+	part  routers.Batch // reused by routeByClient
+	slot  [1]int32      // reused by routeByClient
 }
 
 func newTwoChoicesRouter[P narrowInt](t TwoChoices, keys *partition.KeyTable, n int) (*twoChoicesRouter[P], error) {
-	plain, err := partition.NewMapping(t.Client, t.Unkeyed)(keys, n)
+	plain, err := routers.NewMapping(t.Client, t.Unkeyed)(keys, n)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +103,7 @@ func newTwoChoicesRouter[P narrowInt](t TwoChoices, keys *partition.KeyTable, n 
 	r.choices[0] = choices[P]{clientMarker, clientMarker}
 	for i := range keys.Len() {
 		key := keys.Key(i)
-		first, ok := partition.FixedSlot(plain, i)
+		first, ok := routers.FixedSlot(plain, i)
 		if !ok || key == nil {
 			r.choices[1+i] = choices[P]{clientMarker, clientMarker}
 			continue
@@ -115,7 +116,7 @@ func newTwoChoicesRouter[P narrowInt](t TwoChoices, keys *partition.KeyTable, n 
 	return r, nil
 }
 
-func (r *twoChoicesRouter[P]) Route(b *partition.Batch, slots []int32) {
+func (r *twoChoicesRouter[P]) Route(b *routers.Batch, slots []int32) {
 	r.growProducers(lastSource(b))
 	r.batch = slices.Grow(r.batch[:0], len(b.Key))
 	all, batch := r.choices, r.batch[:len(b.Key)]
@@ -146,7 +147,7 @@ func (c choices[P]) choose(sent []int64, from int) int32 {
 func singleChoice[P narrowInt](slot int32) choices[P] { return choices[P]{P(slot), P(slot)} }
 
 // lastSource returns the highest producer number in the batch.
-func lastSource(b *partition.Batch) int {
+func lastSource(b *routers.Batch) int {
 	last := int32(0)
 	for _, source := range b.Source {
 		last = max(last, source)
@@ -155,7 +156,7 @@ func lastSource(b *partition.Batch) int {
 }
 
 // sourceOf returns the producer of record i.
-func sourceOf(b *partition.Batch, i int) int {
+func sourceOf(b *routers.Batch, i int) int {
 	if b.Source == nil {
 		return 0
 	}
@@ -170,13 +171,13 @@ func (r *twoChoicesRouter[P]) growProducers(last int) {
 }
 
 // routeByClient returns the client's own placement of record i as the only candidate.
-func (r *twoChoicesRouter[P]) routeByClient(b *partition.Batch, i int) choices[P] {
+func (r *twoChoicesRouter[P]) routeByClient(b *routers.Batch, i int) choices[P] {
 	r.part = b.Part(i, i+1)
 	r.clientRouter.Route(&r.part, r.slot[:])
 	return singleChoice[P](r.slot[0])
 }
 
-func (r *twoChoicesRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
+func (r *twoChoicesRouter[P]) RouteKey(key []byte, b *routers.Batch) int32 {
 	source := sourceOf(b, 0)
 	r.growProducers(source)
 	c, ok := r.choicesOf(key, b)
@@ -188,11 +189,11 @@ func (r *twoChoicesRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 
 // choicesOf returns the candidates for a key outside the key table. ok is false if the client
 // rejects the key.
-func (r *twoChoicesRouter[P]) choicesOf(key []byte, b *partition.Batch) (c choices[P], ok bool) {
+func (r *twoChoicesRouter[P]) choicesOf(key []byte, b *routers.Batch) (c choices[P], ok bool) {
 	if r.hashesKey(key) {
 		return choices[P]{P(r.candidate(key, 0, r.n)), P(r.candidate(key, 1, r.n))}, true
 	}
-	slot := r.clientRouter.(partition.KeyRouter).RouteKey(key, b)
+	slot := r.clientRouter.(routers.KeyRouter).RouteKey(key, b)
 	return singleChoice[P](slot), slot >= 0
 }
 
@@ -204,7 +205,7 @@ func (r *twoChoicesRouter[P]) hashesKey(key []byte) bool {
 func (r *twoChoicesRouter[P]) Splits(key int) bool {
 	c := r.choices[key+1]
 	if c.first < 0 {
-		return partition.SplitsKey(r.clientRouter, key)
+		return routers.SplitsKey(r.clientRouter, key)
 	}
 	return c.first != c.second
 }

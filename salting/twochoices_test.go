@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/murmur3"
 	"gonum.org/v1/gonum/floats/scalar"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -24,7 +24,7 @@ func TestTwoChoicesByHand(t *testing.T) {
 		t.Errorf("%v, want %v", got, want)
 	}
 	for key, want := range []bool{true, true, true, false} {
-		if partition.SplitsKey(r, key) != want {
+		if routers.SplitsKey(r, key) != want {
 			t.Errorf("splits key %d: %v", key, !want)
 		}
 	}
@@ -52,7 +52,7 @@ func TestTwoChoicesDefaultCandidates(t *testing.T) {
 				t.Fatalf("user-%d is on %d, its choices are %d and %d", key, slot, first, second)
 			}
 		}
-		if !partition.SplitsKey(r, int(key)) {
+		if !routers.SplitsKey(r, int(key)) {
 			whole++
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
@@ -15,7 +16,7 @@ func Example() {
 		panic(err)
 	}
 	var keys partition.KeyTable
-	var records partition.Batch
+	var records routers.Batch
 	for i := range 100 {
 		key, err := keys.Add(fmt.Append(nil, "order-", i), 1, 0, 0)
 		if err != nil {
@@ -26,7 +27,7 @@ func Example() {
 	}
 
 	shuffle := tenancy.Shuffle{Names: []string{"acme", "globex"}, Partitions: 3}
-	build := shuffle.Builder(partition.NewMapping(java, partition.DefaultUnkeyed(java)))
+	build := shuffle.Builder(routers.NewMapping(java, routers.DefaultUnkeyed(java)))
 	router, err := build(&keys, 24)
 	if err != nil {
 		panic(err)

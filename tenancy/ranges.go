@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Ranges dedicates partitions to individual tenants or to tiers. All other tenants share the
@@ -30,8 +31,8 @@ type Range struct {
 
 // Builder returns a Builder for the "dedicated" and "per-tenant" strategies. It calls wrapped once per
 // range and once for the shared partitions.
-func (s Ranges) Builder(wrapped partition.Builder) partition.Builder {
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+func (s Ranges) Builder(wrapped routers.Builder) routers.Builder {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		rest, err := s.check(partitions)
 		if err != nil {
 			return nil, err
@@ -83,10 +84,10 @@ func (s Ranges) check(partitions int) (rest int, err error) {
 // followed by any separate topics.
 type layoutBuilder struct {
 	keys  *partition.KeyTable
-	build partition.Builder
+	build routers.Builder
 
 	pools   []pool
-	layouts []partition.Layout
+	layouts []routers.Layout
 	ranges  []Range
 }
 
@@ -95,7 +96,7 @@ func (j *layoutBuilder) add(r Range) error {
 	if err != nil {
 		return err
 	}
-	layout := partition.LayoutOf(router, r.Partitions)
+	layout := routers.LayoutOf(router, r.Partitions)
 	if r.Topic != "" && len(layout) > 1 {
 		return errors.New("a tenant's separate topic cannot use a strategy that adds topics")
 	}
@@ -106,8 +107,8 @@ func (j *layoutBuilder) add(r Range) error {
 }
 
 // finish assigns slots to every pool and returns the combined layout.
-func (j *layoutBuilder) finish() (partition.Layout, []pool) {
-	whole := partition.Layout{j.layouts[0][0]}
+func (j *layoutBuilder) finish() (routers.Layout, []pool) {
+	whole := routers.Layout{j.layouts[0][0]}
 	whole[0].Partitions = 0
 	for i, l := range j.layouts {
 		if j.ranges[i].Topic == "" {
@@ -119,7 +120,7 @@ func (j *layoutBuilder) finish() (partition.Layout, []pool) {
 	for i, l := range j.layouts {
 		extra := l[1:]
 		if r := j.ranges[i]; r.Topic != "" {
-			extra = partition.Layout{{Name: r.Topic, Partitions: l[0].Partitions, Consumers: r.Consumers}}
+			extra = routers.Layout{{Name: r.Topic, Partitions: l[0].Partitions, Consumers: r.Consumers}}
 		}
 		whole = append(whole, extra...)
 		j.appendSlots(i, next, extra.Slots())

@@ -8,6 +8,8 @@ import (
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/twmb/murmur3"
+
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Shuffle gives each tenant a small subset of the partitions, called its shard, so a noisy tenant
@@ -30,8 +32,8 @@ type Shuffle struct {
 //
 // All shards share one inner router, so a load-aware router tracks load by position within the
 // shard rather than by partition.
-func (s Shuffle) Builder(wrapped partition.Builder) partition.Builder {
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+func (s Shuffle) Builder(wrapped routers.Builder) routers.Builder {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		if s.Partitions < 1 || s.Partitions > partitions {
 			return nil, fmt.Errorf("shard size of %d partitions is out of range: want 1 to %d", s.Partitions, partitions)
 		}
@@ -49,17 +51,17 @@ func (s Shuffle) Builder(wrapped partition.Builder) partition.Builder {
 			tenantPools[tenant] = int32(1 + tenant)
 			pools = append(pools, pool{within, shard(name, s.Partitions, partitions)})
 		}
-		return newPooled(partition.LayoutOf(all, partitions), pools, tenantPools, s.Owner, keys.Len())
+		return newPooled(routers.LayoutOf(all, partitions), pools, tenantPools, s.Owner, keys.Len())
 	}
 }
 
 // buildSingleTopic builds a router and rejects it if it adds topics or partitions.
-func buildSingleTopic(build partition.Builder, keys *partition.KeyTable, partitions int) (partition.Router, error) {
+func buildSingleTopic(build routers.Builder, keys *partition.KeyTable, partitions int) (routers.Router, error) {
 	r, err := build(keys, partitions)
 	if err != nil {
 		return nil, err
 	}
-	if l := partition.LayoutOf(r, partitions); len(l) != 1 || l.Slots() != partitions {
+	if l := routers.LayoutOf(r, partitions); len(l) != 1 || l.Slots() != partitions {
 		return nil, errors.New("shuffle sharding cannot wrap a strategy that adds topics or partitions")
 	}
 	return r, nil
@@ -76,7 +78,7 @@ func sequence(n int) []int32 {
 // shard returns a tenant's k partitions out of n, sorted.
 func shard(name string, k, n int) []int32 {
 	hash := murmur3.StringSum64(name)
-	weight := func(p int32) uint64 { return partition.DrawAt(hash, int(p)) }
+	weight := func(p int32) uint64 { return routers.DrawAt(hash, int(p)) }
 	all := sequence(n)
 	slices.SortFunc(all, func(a, b int32) int { return cmp.Compare(weight(b), weight(a)) })
 	return slices.Sorted(slices.Values(all[:k]))

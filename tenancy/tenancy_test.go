@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 	"github.com/keyspread/keyspread/tenancy"
@@ -43,29 +44,29 @@ func (w fixture) names() (names []string) {
 }
 
 // batch returns keyed records with interleaved tenants, then one null-key record per tenant.
-func (w fixture) batch() *partition.Batch {
-	b := new(partition.Batch)
+func (w fixture) batch() *routers.Batch {
+	b := new(routers.Batch)
 	for i := range w.keys.Len() {
 		k := i * 7 % w.keys.Len()
 		b.Key, b.Tenant = append(b.Key, int32(k)), append(b.Tenant, int32(k%w.tenants))
 	}
 	for tenant := range w.tenants {
-		b.Key, b.Tenant = append(b.Key, partition.NullKey), append(b.Tenant, int32(tenant))
+		b.Key, b.Tenant = append(b.Key, routers.NullKey), append(b.Tenant, int32(tenant))
 	}
 	b.Time = make([]int64, len(b.Key))
 	return b
 }
 
-func plain(t testing.TB) partition.Builder {
+func plain(t testing.TB) routers.Builder {
 	t.Helper()
 	java, err := partition.Lookup("java")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return partition.NewMapping(java, partition.DefaultUnkeyed(java))
+	return routers.NewMapping(java, routers.DefaultUnkeyed(java))
 }
 
-func build(t testing.TB, b partition.Builder, keys *partition.KeyTable, partitions int) partition.Router {
+func build(t testing.TB, b routers.Builder, keys *partition.KeyTable, partitions int) routers.Router {
 	t.Helper()
 	r, err := b(keys, partitions)
 	if err != nil {
@@ -75,7 +76,7 @@ func build(t testing.TB, b partition.Builder, keys *partition.KeyTable, partitio
 }
 
 // used returns the set of slots that each tenant uses.
-func (w fixture) used(r partition.Router) []map[int32]bool {
+func (w fixture) used(r routers.Router) []map[int32]bool {
 	b := w.batch()
 	slots := make([]int32, b.Len())
 	r.Route(b, slots)
@@ -98,8 +99,8 @@ func TestRanges(t *testing.T) {
 		Owner:  w.owner,
 	}
 	r := build(t, s.Builder(plain(t)), w.keys, 12)
-	want := partition.Layout{{Partitions: 12}, {Name: "vip", Partitions: 4, Consumers: 2}}
-	if got := partition.LayoutOf(r, 12); !slices.Equal(got, want) {
+	want := routers.Layout{{Partitions: 12}, {Name: "vip", Partitions: 4, Consumers: 2}}
+	if got := routers.LayoutOf(r, 12); !slices.Equal(got, want) {
 		t.Errorf("layout %v, want %v", got, want)
 	}
 	from := []int32{0, 7, 9, 0, 12, 0}
@@ -135,7 +136,7 @@ func TestSaltedWithinRange(t *testing.T) {
 	salted := salting.Salted{Hot: hotkeys.List(4), Salts: 16, Choose: salting.ByRoundRobin, Place: salting.Chosen}
 	s := tenancy.Ranges{Of: []int32{tenancy.Shared, 0}, Ranges: []tenancy.Range{{Partitions: 4}}, Owner: w.owner}
 	r := build(t, s.Builder(salted.Builder(plain(t))), w.keys, 12)
-	b := &partition.Batch{Time: make([]int64, 16), Key: slices.Repeat([]int32{4}, 16), Tenant: slices.Repeat([]int32{1}, 16)}
+	b := &routers.Batch{Time: make([]int64, 16), Key: slices.Repeat([]int32{4}, 16), Tenant: slices.Repeat([]int32{1}, 16)}
 	slots := make([]int32, 16)
 	r.Route(b, slots)
 	counts := map[int32]int{}
@@ -148,7 +149,7 @@ func TestSaltedWithinRange(t *testing.T) {
 			break
 		}
 	}
-	if !partition.SplitsKey(r, 4) || partition.SplitsKey(r, 5) {
+	if !routers.SplitsKey(r, 4) || routers.SplitsKey(r, 5) {
 		t.Error("want only the hot key to be split")
 	}
 }
@@ -160,15 +161,15 @@ func TestRoutersAgree(t *testing.T) {
 		tenants := rapid.IntRange(1, 12).Draw(rt, "tenants")
 		w := newFixture(t, rapid.IntRange(tenants, 200).Draw(rt, "keys"), tenants)
 		partitions := rapid.IntRange(4, 40).Draw(rt, "partitions")
-		var with func(tenancy.TenantOf) partition.Builder
+		var with func(tenancy.TenantOf) routers.Builder
 		if rapid.Bool().Draw(rt, "shuffle") {
 			k := rapid.IntRange(1, partitions).Draw(rt, "shard")
-			with = func(owner tenancy.TenantOf) partition.Builder {
+			with = func(owner tenancy.TenantOf) routers.Builder {
 				return tenancy.Shuffle{Names: w.names(), Partitions: k, Owner: owner}.Builder(plain(t))
 			}
 		} else {
 			of := rapid.SliceOfN(rapid.Int32Range(tenancy.Shared, 1), 0, tenants).Draw(rt, "of")
-			with = func(owner tenancy.TenantOf) partition.Builder {
+			with = func(owner tenancy.TenantOf) routers.Builder {
 				return tenancy.Ranges{Of: of, Ranges: []tenancy.Range{{Partitions: 1}, {Partitions: 2}}, Owner: owner}.Builder(plain(t))
 			}
 		}
@@ -181,26 +182,26 @@ func TestRoutersAgree(t *testing.T) {
 			rt.Fatalf("got %v with Owner and %v without", got, want)
 		}
 		for i, k := range b.Key {
-			if k == partition.NullKey {
+			if k == routers.NullKey {
 				continue
 			}
 			one := b.Part(i, i+1)
-			if slot := fast.(partition.KeyRouter).RouteKey(w.keys.Key(int(k)), &one); slot != got[i] {
+			if slot := fast.(routers.KeyRouter).RouteKey(w.keys.Key(int(k)), &one); slot != got[i] {
 				rt.Fatalf("key %d: RouteKey = %d, want %d", k, slot, got[i])
 			}
-			if slot, ok := partition.FixedSlot(fast, int(k)); !ok || slot != got[i] || partition.SplitsKey(fast, int(k)) {
+			if slot, ok := routers.FixedSlot(fast, int(k)); !ok || slot != got[i] || routers.SplitsKey(fast, int(k)) {
 				rt.Fatalf("key %d: FixedSlot = %d, %v; want slot %d and no splitting", k, slot, ok, got[i])
 			}
-			if !partition.SplitsKey(slow, int(k)) {
+			if !routers.SplitsKey(slow, int(k)) {
 				rt.Fatalf("key %d: SplitsKey is false without Owner", k)
 			}
 		}
 	})
 }
 
-func route(r partition.Router, keys, tenants []int32) []int32 {
+func route(r routers.Router, keys, tenants []int32) []int32 {
 	slots := make([]int32, len(keys))
-	r.Route(&partition.Batch{Time: make([]int64, len(keys)), Key: keys, Tenant: tenants}, slots)
+	r.Route(&routers.Batch{Time: make([]int64, len(keys)), Key: keys, Tenant: tenants}, slots)
 	return slots
 }
 
@@ -211,16 +212,16 @@ func TestUnknownTenantsShareTheRest(t *testing.T) {
 	r := build(t, s.Builder(plain(t)), w.keys, 2)
 	assert.DeepEqual(t, route(r, []int32{0, 0, 0, 0}, []int32{0, -1, 1, 0}), []int32{1, 0, 0, 1})
 	assert.DeepEqual(t, route(r, []int32{0}, nil), []int32{0})
-	assert.Check(t, partition.SplitsKey(r, 0))
+	assert.Check(t, routers.SplitsKey(r, 0))
 }
 
 // Each range adds a topic of two partitions for key 1. Those topics follow the main one.
 func TestRangesWithAddedTopics(t *testing.T) {
 	w := newFixture(t, 2, 2)
-	separate := salting.SeparateTopic{Hot: hotkeys.List(1), Partitions: 2, Name: "hot"}.Builder(partition.NewRoundRobin())
+	separate := salting.SeparateTopic{Hot: hotkeys.List(1), Partitions: 2, Name: "hot"}.Builder(routers.NewRoundRobin())
 	s := tenancy.Ranges{Of: []int32{tenancy.Shared, 0}, Ranges: []tenancy.Range{{Partitions: 1}}}
 	r := build(t, s.Builder(separate), w.keys, 4)
-	assert.Equal(t, fmt.Sprint(partition.LayoutOf(r, 4)), "[{ 4 0} {hot 2 0} {hot 2 0}]")
+	assert.Equal(t, fmt.Sprint(routers.LayoutOf(r, 4)), "[{ 4 0} {hot 2 0} {hot 2 0}]")
 	assert.DeepEqual(t, route(r, []int32{0, 0, 1, 1, 1}, []int32{0, 1, 0, 1, 1}), []int32{0, 3, 4, 6, 7})
 
 	s.Ranges[0].Topic = "vip"
@@ -250,28 +251,28 @@ func TestShardSizes(t *testing.T) {
 
 // An heir rejects every key, and logs the partition counts of the routers that it replaces.
 type heir struct {
-	partition.Router
+	routers.Router
 	partitions int
 	log        *[]string
 }
 
-func (heir) RouteKey([]byte, *partition.Batch) int32 { return -1 }
+func (heir) RouteKey([]byte, *routers.Batch) int32 { return -1 }
 
-func (h heir) Inherit(from partition.Router) {
+func (h heir) Inherit(from routers.Router) {
 	*h.log = append(*h.log, fmt.Sprint(from.(heir).partitions, " to ", h.partitions))
 }
 
 func TestWrappedRoutersInheritOnce(t *testing.T) {
 	var log []string
-	wrapped := func(_ *partition.KeyTable, n int) (partition.Router, error) {
+	wrapped := func(_ *partition.KeyTable, n int) (routers.Router, error) {
 		return heir{partitions: n, log: &log}, nil
 	}
 	w := newFixture(t, 3, 3)
 	shuffle := tenancy.Shuffle{Names: w.names(), Partitions: 2}.Builder(wrapped)
 	grown := build(t, shuffle, w.keys, 12)
-	partition.TransferState(heir{}, grown)
-	partition.TransferState(build(t, tenancy.Ranges{}.Builder(wrapped), w.keys, 5), grown)
-	partition.TransferState(build(t, shuffle, w.keys, 6), grown)
+	routers.TransferState(heir{}, grown)
+	routers.TransferState(build(t, tenancy.Ranges{}.Builder(wrapped), w.keys, 5), grown)
+	routers.TransferState(build(t, shuffle, w.keys, 6), grown)
 	assert.DeepEqual(t, log, []string{"6 to 12", "2 to 2"})
-	assert.Equal(t, grown.(partition.KeyRouter).RouteKey(nil, w.batch()), int32(-1))
+	assert.Equal(t, grown.(routers.KeyRouter).RouteKey(nil, w.batch()), int32(-1))
 }

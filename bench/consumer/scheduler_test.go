@@ -14,7 +14,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A fakeSource records what the scheduler tells the client about one partition.
@@ -43,11 +43,11 @@ func (s *scheduler) position() int64 { return s.checkpoints(nil)[topicPartition{
 // completions collects when the simulator completes each record. Its Kafka model defers none.
 type completions []int64
 
-func (c *completions) Arrive(_ *partition.Batch, _ []int32, _, done []int64) {
+func (c *completions) Arrive(_ *routers.Batch, _ []int32, _, done []int64) {
 	*c = append(*c, done...)
 }
 
-func (c *completions) Resolve(*partition.Batch, []int32, []int64, []int64) {}
+func (c *completions) Resolve(*routers.Batch, []int32, []int64, []int64) {}
 
 func (c *completions) Finish() {}
 
@@ -66,7 +66,7 @@ func TestThreadsMatchTheSimulator(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(1, 2))
-			var batch partition.Batch
+			var batch routers.Batch
 			var slots []int32
 			var now time.Duration
 			for range records {
@@ -77,14 +77,14 @@ func TestThreadsMatchTheSimulator(t *testing.T) {
 				case draw < row.hotShare:
 					key, slots[len(slots)-1] = 0, 0
 				case draw < row.nullShare:
-					key = partition.NullKey
+					key = routers.NullKey
 				}
 				batch.Time, batch.Key = append(batch.Time, int64(now)), append(batch.Key, key)
 			}
 
 			const hour = int64(time.Hour)
 			config := engine.Config{
-				Layout: partition.Layout{{Partitions: partitions}}, Members: 1, Seed: 1, Duration: int64(now) + 1,
+				Layout: routers.Layout{{Partitions: partitions}}, Members: 1, Seed: 1, Duration: int64(now) + 1,
 				Service: sim.Service{Rate: perThread, Distribution: sim.Exponential},
 				Kafka: &sim.Kafka{
 					Concurrency: threads, Buffer: maxUnfinished, Delay: 1, BatchBytes: 16384,
@@ -109,7 +109,7 @@ func TestThreadsMatchTheSimulator(t *testing.T) {
 				})
 				for i, key := range batch.Key {
 					r := &kgo.Record{Partition: slots[i], Offset: int64(i)}
-					if key != partition.NullKey {
+					if key != routers.NullKey {
 						r.Key = fmt.Append(nil, key)
 					}
 					time.Sleep(time.Duration(batch.Time[i]) - time.Since(began))

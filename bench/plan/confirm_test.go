@@ -21,6 +21,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -51,7 +52,7 @@ func deployed(routing *deploy.Plan) strategy.Strategy {
 			ByBytes: o.ByBytes,
 		}
 	}
-	return strategyFunc(func(stream strategy.StreamInfo) (partition.Builder, error) {
+	return strategyFunc(func(stream strategy.StreamInfo) (routers.Builder, error) {
 		routes, err := routing.PartitionsOf(stream.Keys)
 		table := salting.Table{}
 		for key, partitions := range routes {
@@ -254,6 +255,6 @@ func TestFeasiblePlansHold(t *testing.T) {
 }
 
 // A strategyFunc is a strategy without parameters.
-type strategyFunc func(strategy.StreamInfo) (partition.Builder, error)
+type strategyFunc func(strategy.StreamInfo) (routers.Builder, error)
 
-func (f strategyFunc) Builder(info strategy.StreamInfo) (partition.Builder, error) { return f(info) }
+func (f strategyFunc) Builder(info strategy.StreamInfo) (routers.Builder, error) { return f(info) }

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -196,7 +197,7 @@ func (t *estimate) diverted(a allocation) keyload.Sample {
 
 // route replaces the keys of the rows. The records come speed times faster than they were recorded.
 func (r *overflowReplay) route(keys *partition.KeyTable, client *partition.Client, speed float64) {
-	hash := partition.NewMapping(client, partition.DefaultUnkeyed(client))
+	hash := routers.NewMapping(client, routers.DefaultUnkeyed(client))
 	fleet := r.router
 	fleet.Fleet = strategy.TypicalFleet
 	router, err := fleet.Builder(hash)(keys, r.partitions)
@@ -204,13 +205,13 @@ func (r *overflowReplay) route(keys *partition.KeyTable, client *partition.Clien
 		panic(err) // The planner and deploy.Plan.Check accept only valid parameters.
 	}
 	start := r.rows[0].Time
-	var b partition.Batch
+	var b routers.Batch
 	slots := make([]int32, traffic.DefaultBatchSize)
 	for rows := range slices.Chunk(r.rows, len(slots)) {
-		b = partition.Batch{Slice: b.Slice + 1, Time: b.Time[:0], Key: b.Key[:0], Bytes: b.Bytes[:0]}
+		b = routers.Batch{Slice: b.Slice + 1, Time: b.Time[:0], Key: b.Key[:0], Bytes: b.Bytes[:0]}
 		for _, row := range rows {
 			if int(row.Key) == keys.NullIndex() {
-				row.Key = partition.NullKey
+				row.Key = routers.NullKey
 			}
 			b.Time = append(b.Time, int64(float64(row.Time-start)/speed))
 			b.Key = append(b.Key, row.Key)

@@ -23,6 +23,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -84,7 +85,7 @@ func (p *planner) contradicts(r *bench.Result, c *candidate) bool {
 	variance := 2.0
 	if c.keyless {
 		size := cmp.Or(float64(r.Bytes)/float64(max(1, r.Records)), keyload.AssumedRecordBytes)
-		variance += float64(partition.DefaultUnkeyed(p.client).BatchBytes) / size
+		variance += float64(routers.DefaultUnkeyed(p.client).BatchBytes) / size
 	}
 	// The highest of n normal values is about √(2 ln n) standard deviations above the mean, and rarely one more.
 	members := float64(c.members())

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -24,16 +25,16 @@ type watchedStrategy struct {
 	routes map[string][]int
 }
 
-func (w watchedStrategy) Builder(info strategy.StreamInfo) (partition.Builder, error) {
+func (w watchedStrategy) Builder(info strategy.StreamInfo) (routers.Builder, error) {
 	build, err := w.Strategy.Builder(info)
-	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
 		router, err := build(keys, n)
 		for key := 0; err == nil && key < keys.Len(); key++ {
 			var slots []int
 			for _, slot := range salting.EqualParts(router, key) {
 				slots = append(slots, int(slot))
 			}
-			if slot, fixed := partition.FixedSlot(router, key); fixed {
+			if slot, fixed := routers.FixedSlot(router, key); fixed {
 				slots = []int{int(slot)}
 			}
 			w.routes[string(keys.Key(key))] = slots

@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // The trials give a new name any partition with the same chance, as the hash of a preset does. A function from
@@ -99,7 +99,7 @@ func (t *estimate) bias(a allocation) *bias {
 	const sampled = 1024
 	lists := t.lists(a)
 	for i := range sampled {
-		key := int(partition.Draw(searchSeed, 0, 0, i) % uint64(t.Keys))
+		key := int(routers.Draw(searchSeed, 0, 0, i) % uint64(t.Keys))
 		if t.Routable(key) && !lists(key) {
 			b.homes = append(b.homes, a.home(t.Digests, key)...)
 		}

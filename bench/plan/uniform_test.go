@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 func TestFunctionsThatAreNotUniform(t *testing.T) {
@@ -38,7 +39,7 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 		{"zero with few keys", 5, 0, false, func([]byte, int) int { return 0 }},
 		{"last byte", 2000, 128, true, func(key []byte, n int) int { return int(key[len(key)-1]) % n }},
 		{"in turn", 60, 60, true, func(key []byte, n int) int { return id(key) % n }},
-		{"hash of the number", 500, 500, true, func(key []byte, n int) int { return int(partition.Draw(1, 1, 1, id(key)) % uint64(n)) }},
+		{"hash of the number", 500, 500, true, func(key []byte, n int) int { return int(routers.Draw(1, 1, 1, id(key)) % uint64(n)) }},
 	} {
 		described := &traffic.Traffic{Users: traffic.Population{Count: c.users}}
 		recorded := &traffic.Traffic{Keys: new(partition.KeyTable)}

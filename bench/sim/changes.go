@@ -3,7 +3,7 @@ package sim
 import (
 	"fmt"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A SpeedChange sets a member's processing speed until its next SpeedChange.
@@ -33,9 +33,9 @@ type Stop struct {
 // A Resize adds partitions. Layout must have the same topics as before, none with fewer
 // partitions. Existing records stay in their partitions.
 type Resize struct {
-	At        int64            // must be positive
-	Layout    partition.Layout // all topics, with their new partition counts
-	Migration Migration        // how clients switch to the new layout
+	At        int64          // must be positive
+	Layout    routers.Layout // all topics, with their new partition counts
+	Migration Migration      // how clients switch to the new layout
 }
 
 // A Migration determines whether records sent after a [Resize] wait for older records. It does not

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -14,7 +15,7 @@ type WChoices struct {
 }
 
 // Builder implements Strategy.
-func (s *WChoices) Builder(info StreamInfo) (partition.Builder, error) {
+func (s *WChoices) Builder(info StreamInfo) (routers.Builder, error) {
 	return headBuilder(s.Head, salting.WChoices, info), nil
 }
 
@@ -22,18 +23,18 @@ func (s *WChoices) Builder(info StreamInfo) (partition.Builder, error) {
 type DChoices WChoices
 
 // Builder implements Strategy.
-func (s *DChoices) Builder(info StreamInfo) (partition.Builder, error) {
+func (s *DChoices) Builder(info StreamInfo) (routers.Builder, error) {
 	return headBuilder(s.Head, salting.DChoices, info), nil
 }
 
 // headBuilder returns the routers of W-Choices or D-Choices. The head is the set of frequent keys.
-func headBuilder(head string, policy salting.HeadPolicy, info StreamInfo) partition.Builder {
+func headBuilder(head string, policy salting.HeadPolicy, info StreamInfo) routers.Builder {
 	heads := salting.Heads{Client: info.Topic.Client, Unkeyed: info.Unkeyed, Policy: policy, Seed: info.Seed}
 	if head == "known" {
 		heads.Rates = info.Rates.Mean()
 		return heads.Builder()
 	}
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		counted := heads
 		// The threshold of 1/(5N) is the paper's; see [salting.Heads]. Two choices are proven to balance keys below it.
 		const headDivisor = 5
@@ -71,6 +72,6 @@ func checkCounters(each, producers int) error {
 type TwoChoices struct{}
 
 // Builder implements Strategy.
-func (*TwoChoices) Builder(info StreamInfo) (partition.Builder, error) {
+func (*TwoChoices) Builder(info StreamInfo) (routers.Builder, error) {
 	return salting.TwoChoices{Client: info.Topic.Client, Unkeyed: info.Unkeyed, Seed: info.Seed}.Builder(), nil
 }

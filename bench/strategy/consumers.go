@@ -1,6 +1,6 @@
 package strategy
 
-import "github.com/keyspread/keyspread/partition"
+import "github.com/keyspread/keyspread/partition/routers"
 
 // Threads keeps the client's partitioner, and processes different keys in parallel inside
 // each consumer. Records with the same key stay in order.
@@ -18,7 +18,7 @@ const (
 )
 
 // Builder implements Strategy.
-func (*Threads) Builder(s StreamInfo) (partition.Builder, error) {
+func (*Threads) Builder(s StreamInfo) (routers.Builder, error) {
 	return s.ClientBuilder(), nil
 }
 
@@ -35,7 +35,7 @@ type ShareGroup struct {
 }
 
 // Builder implements Strategy.
-func (*ShareGroup) Builder(s StreamInfo) (partition.Builder, error) { return s.ClientBuilder(), nil }
+func (*ShareGroup) Builder(s StreamInfo) (routers.Builder, error) { return s.ClientBuilder(), nil }
 
 // KeepsPartitioner implements PartitionerKeeper.
 func (*ShareGroup) KeepsPartitioner() bool { return true }

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -47,7 +48,7 @@ func streamWith(t *testing.T, n int, rates ...float64) StreamInfo {
 		Rates: &traffic.Rates{Base: rates, Duration: 100e9}, Throughput: units.Rate{PerSecond: 100},
 		Owners: func(n int) []int { return assignor.Range.Owners(n, n) },
 	}
-	info.Unkeyed = partition.DefaultUnkeyed(info.Topic.Client)
+	info.Unkeyed = routers.DefaultUnkeyed(info.Topic.Client)
 	peaks := &traffic.Peaks{Total: floats.Sum(rates), Hashed: func(n int) [][]float64 {
 		loads := make([]float64, n)
 		for i, rate := range rates {
@@ -65,7 +66,7 @@ func streamWith(t *testing.T, n int, rates ...float64) StreamInfo {
 	return info
 }
 
-func builderOf(t *testing.T, s Strategy, info StreamInfo) partition.Builder {
+func builderOf(t *testing.T, s Strategy, info StreamInfo) routers.Builder {
 	t.Helper()
 	build, err := s.Builder(info)
 	assert.NilError(t, err)
@@ -74,16 +75,16 @@ func builderOf(t *testing.T, s Strategy, info StreamInfo) partition.Builder {
 
 // A routing is what a router does with ten seconds of a stream.
 type routing struct {
-	layout partition.Layout
+	layout routers.Layout
 	slots  [][]int32 // by key and record
 }
 
 // route sends records of 100 bytes at the rates of the stream. Key i belongs to tenant i.
-func route(t *testing.T, build partition.Builder, info StreamInfo) routing {
+func route(t *testing.T, build routers.Builder, info StreamInfo) routing {
 	t.Helper()
 	router, err := build(info.Keys, info.Topic.Partitions)
 	assert.NilError(t, err)
-	var b partition.Batch
+	var b routers.Batch
 	for ms := range int64(10_000) {
 		for key, rate := range info.Rates.Base {
 			if ms*int64(rate)%1000 < int64(rate) {
@@ -96,7 +97,7 @@ func route(t *testing.T, build partition.Builder, info StreamInfo) routing {
 	b.Tenant = b.Key
 	slots := make([]int32, b.Len())
 	router.Route(&b, slots)
-	r := routing{partition.LayoutOf(router, info.Topic.Partitions), make([][]int32, info.Keys.Len())}
+	r := routing{routers.LayoutOf(router, info.Topic.Partitions), make([][]int32, info.Keys.Len())}
 	for i, key := range b.Key {
 		r.slots[key] = append(r.slots[key], slots[i])
 	}
@@ -114,7 +115,7 @@ func reached(t *testing.T, s Strategy, info StreamInfo) (list [][]int32) {
 }
 
 // assertRoutesAs checks that a strategy gives every record the slot that a router with known parameters does.
-func assertRoutesAs(t *testing.T, s Strategy, info StreamInfo, want partition.Builder) {
+func assertRoutesAs(t *testing.T, s Strategy, info StreamInfo, want routers.Builder) {
 	t.Helper()
 	assert.Check(t, reflect.DeepEqual(route(t, builderOf(t, s, info), info), route(t, want, info)), "%T%+[1]v", s)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -111,7 +112,7 @@ func (s *Isolated) detail() string {
 }
 
 // Builder implements Strategy.
-func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
+func (s *Isolated) Builder(info StreamInfo) (routers.Builder, error) {
 	sized, err := s.Sized(info)
 	if err != nil {
 		return nil, err
@@ -128,7 +129,7 @@ func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
 		return sized.(*Isolated).separate(info, hot)
 	}
 	info.reportHotKeys(len(hot))
-	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
 		hot := hot
 		if n < info.Topic.Partitions && s.Top == 0 && s.Keys == nil { // The list is for the count to which the topic grows.
 			hot = hot[:min(len(hot), sizing.MostIsolated(n))]
@@ -146,7 +147,7 @@ func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
 }
 
 // separate returns the routers for a separate topic, which must have its sizes.
-func (s *Isolated) separate(info StreamInfo, listed [][]byte) (partition.Builder, error) {
+func (s *Isolated) separate(info StreamInfo, listed [][]byte) (routers.Builder, error) {
 	hot, online, err := s.source(info)
 	if err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -116,7 +117,7 @@ func (s *Overflow) Check() error {
 }
 
 // Builder implements Strategy.
-func (s *Overflow) Builder(info StreamInfo) (partition.Builder, error) {
+func (s *Overflow) Builder(info StreamInfo) (routers.Builder, error) {
 	if err := s.Check(); err != nil {
 		return nil, err
 	}
@@ -139,7 +140,7 @@ func (s *Overflow) Builder(info StreamInfo) (partition.Builder, error) {
 	}
 	length := time.Duration(info.Rates.Duration)
 	longestDecay := OverflowDecayInRun(length)
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		// A producer does not know the assignment, so each partition gets an equal part of its consumer's throughput.
 		capacity := consumer.PerSecond / float64(info.partitionsPerThread(partitions))
 		o := DefaultOverflow(capacity, recordBytes)
@@ -162,7 +163,7 @@ func (s *Overflow) Builder(info StreamInfo) (partition.Builder, error) {
 			o.PartitionRate = *s.PartitionRate
 		}
 		if s.Topic != "" {
-			o.Topic = partition.Destination{
+			o.Topic = routers.Destination{
 				Name: s.Topic, Partitions: cmp.Or(s.Partitions, s.Consumers, 1), Consumers: s.Consumers,
 			}
 		}

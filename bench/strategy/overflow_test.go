@@ -9,7 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -52,7 +52,7 @@ func TestParametersOfOverflow(t *testing.T) {
 	check(Overflow{}, salting.Overflow{KeyRate: 3.2, PartitionRate: 72})
 	check(Overflow{KeyRate: 50, PartitionRate: new(10.0), Decay: time.Second}, salting.Overflow{KeyRate: 50, PartitionRate: 10, Decay: time.Second})
 	for consumers, partitions := range map[int]int{0: 1, 3: 3} {
-		topic := partition.Destination{Name: "x", Partitions: partitions, Consumers: consumers}
+		topic := routers.Destination{Name: "x", Partitions: partitions, Consumers: consumers}
 		check(Overflow{Topic: "x", Consumers: consumers}, salting.Overflow{KeyRate: 3.2, PartitionRate: 72, Topic: topic})
 	}
 	assert.ErrorContains(t, failure(&Overflow{ByBytes: true}, info), "needs record sizes")

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -51,7 +52,7 @@ func (s *Pinned) detail() string {
 }
 
 // Builder implements Strategy.
-func (s *Pinned) Builder(info StreamInfo) (partition.Builder, error) {
+func (s *Pinned) Builder(info StreamInfo) (routers.Builder, error) {
 	if err := s.Check(); err != nil {
 		return nil, err
 	}
@@ -63,7 +64,7 @@ func (s *Pinned) Builder(info StreamInfo) (partition.Builder, error) {
 	if s.Top > 0 {
 		tableFor = spread(info, largest(info.Peaks(), s.Top), 1)
 	}
-	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
 		return tableFor(n).Builder(info.ClientBuilder())(keys, n)
 	}, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Protections returns the strategies that keep a lasting surge of one tenant from delaying the others, as far as they apply
@@ -62,7 +63,7 @@ func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duratio
 		length = min(int64(window), length/fewestPeriods+1)
 	}
 	period, rates := int64(0), map[int32]float64{}
-	for b := new(partition.Batch); stream.Next(b); {
+	for b := new(routers.Batch); stream.Next(b); {
 		for i, tenant := range b.Tenant {
 			if index := b.Time[i] / length; index != period {
 				p.add(rates)
@@ -86,7 +87,7 @@ func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duratio
 
 // owns reports whether only one tenant has a key.
 func (f *TenantInfo) owns(tenant, key int32) bool {
-	if key == partition.NullKey || f.Owner == nil {
+	if key == routers.NullKey || f.Owner == nil {
 		return false
 	}
 	owner, ok := f.Owner(int(key))

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
@@ -67,7 +68,7 @@ func (q *Quota) Sized(info StreamInfo) (Strategy, error) {
 }
 
 // Builder implements Strategy.
-func (*Quota) Builder(info StreamInfo) (partition.Builder, error) { return info.ClientBuilder(), nil }
+func (*Quota) Builder(info StreamInfo) (routers.Builder, error) { return info.ClientBuilder(), nil }
 
 // Policy implements TenantPolicy.
 func (q *Quota) Policy() Sharing { return Sharing{Quota: q} }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -16,14 +17,14 @@ import (
 func TestRoutersWithoutSizes(t *testing.T) {
 	info := streamWith(t, 8, 600, 200, 100, 40, 30, 20, 10)
 	client, hash := info.Topic.Client, info.ClientBuilder()
-	heads := func(policy salting.HeadPolicy, share float64, counters int, rates []float64) partition.Builder {
+	heads := func(policy salting.HeadPolicy, share float64, counters int, rates []float64) routers.Builder {
 		return salting.Heads{Client: client, Unkeyed: info.Unkeyed, Policy: policy, Seed: 7, Share: share, Counters: counters, Rates: rates}.Builder()
 	}
-	for s, want := range map[Strategy]partition.Builder{
+	for s, want := range map[Strategy]routers.Builder{
 		&KeyHash{}: hash, &Threads{}: hash, &ShareGroup{}: hash, &Quota{}: hash, &FairQueue{}: hash, Partitioner{}: hash,
-		&NoKey{}:                 partition.NewSticky(info.Unkeyed),
-		&Sticky{}:                partition.NewSticky(info.Unkeyed),
-		&RoundRobin{}:            partition.NewRoundRobin(),
+		&NoKey{}:                 routers.NewSticky(info.Unkeyed),
+		&Sticky{}:                routers.NewSticky(info.Unkeyed),
+		&RoundRobin{}:            routers.NewRoundRobin(),
 		&TwoChoices{}:            salting.TwoChoices{Client: client, Unkeyed: info.Unkeyed, Seed: 7}.Builder(),
 		&WChoices{}:              heads(salting.WChoices, 1.0/40, 7, nil),
 		&DChoices{Head: "known"}: heads(salting.DChoices, 0, 0, info.Rates.Base),
@@ -33,7 +34,7 @@ func TestRoutersWithoutSizes(t *testing.T) {
 	var err error
 	info.Topic.Client, err = partition.Lookup("kafka-go")
 	assert.NilError(t, err)
-	assertRoutesAs(t, &NoKey{}, info, partition.NewRoundRobin())
+	assertRoutesAs(t, &NoKey{}, info, routers.NewRoundRobin())
 	info.Topic.Client, err = partition.Lookup("librdkafka-murmur2")
 	assert.NilError(t, err)
 	assert.ErrorContains(t, failure(&NoKey{}, info), "does not spread")

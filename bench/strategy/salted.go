@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -88,7 +89,7 @@ func (s *Salted) additions() []string {
 }
 
 // Builder implements Strategy.
-func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
+func (s *Salted) Builder(info StreamInfo) (routers.Builder, error) {
 	if !s.Chosen || s.Table != nil || s.Above != nil || s.online() {
 		return s.blindBuilder(info)
 	}
@@ -101,7 +102,7 @@ func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
 	}
 	last := tableFor(info.Topic.Partitions)
 	info.reportHotKeys(hotKeysOf(last))
-	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
 		table := last
 		if n != info.Topic.Partitions {
 			table = tableFor(n)
@@ -160,7 +161,7 @@ func (s *Salted) choice() salting.Choice {
 }
 
 // blindBuilder is like Builder, but takes no account of the load of the partitions.
-func (s *Salted) blindBuilder(info StreamInfo) (partition.Builder, error) {
+func (s *Salted) blindBuilder(info StreamInfo) (routers.Builder, error) {
 	if err := s.Check(); err != nil {
 		return nil, err
 	}
@@ -172,7 +173,7 @@ func (s *Salted) blindBuilder(info StreamInfo) (partition.Builder, error) {
 	if err != nil {
 		return nil, err
 	}
-	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
 		salted := salting.Salted{
 			Hot: hot, Detect: online, Salts: cmp.Or(s.Salts, defaultSalts), Choose: s.choice(),
 			Encoding: info.Topic.Encoding, Seed: info.Seed,

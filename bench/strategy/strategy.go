@@ -21,19 +21,20 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A Strategy assigns records to partitions. The tags of the built-in ones give the range and purpose of each field.
 //
 // To count the keys that move, a run ends by routing further records of each key that had fewer than two, unless the
-// router is a [partition.FixedRouter] that knows the key.
+// router is a [routers.FixedRouter] that knows the key.
 //
 // For invented keys, a strategy is built many times, for keys with other numbers in their names. If its router gives every
 // key a fixed slot, most of those tables have only the largest keys and a sample of the others.
 type Strategy interface {
 	// Builder returns a router builder for the stream, or an error if the strategy does not apply
 	// to it.
-	Builder(StreamInfo) (partition.Builder, error)
+	Builder(StreamInfo) (routers.Builder, error)
 }
 
 // A Sizer is a Strategy whose default sizes follow from the traffic, such as the number of keys that it isolates.
@@ -45,7 +46,7 @@ type Sizer interface {
 // StreamInfo describes the stream that a strategy routes.
 type StreamInfo struct {
 	Topic   partition.Topic       // with the largest partition count of the run
-	Unkeyed partition.Unkeyed     // placement of records without a key
+	Unkeyed routers.Unkeyed       // placement of records without a key
 	Keys    *partition.KeyTable   // the table that the builder will receive
 	Rates   *traffic.Rates        // true rate of each key
 	Peaks   func() *traffic.Peaks // the largest keys, by which strategies size themselves
@@ -108,15 +109,15 @@ func (s StreamInfo) reportNamed(keys []int32) {
 }
 
 // ClientBuilder returns a builder for the client's own partitioner, which other strategies wrap.
-func (s StreamInfo) ClientBuilder() partition.Builder {
-	return partition.NewMapping(s.Topic.Client, s.Unkeyed)
+func (s StreamInfo) ClientBuilder() routers.Builder {
+	return routers.NewMapping(s.Topic.Client, s.Unkeyed)
 }
 
 // KeyHash uses the client's own partitioner.
 type KeyHash struct{}
 
 // Builder implements Strategy.
-func (*KeyHash) Builder(s StreamInfo) (partition.Builder, error) { return s.ClientBuilder(), nil }
+func (*KeyHash) Builder(s StreamInfo) (routers.Builder, error) { return s.ClientBuilder(), nil }
 
 // KeepsPartitioner implements PartitionerKeeper.
 func (*KeyHash) KeepsPartitioner() bool { return true }
@@ -129,8 +130,8 @@ type Partitioner struct {
 }
 
 // Builder implements Strategy.
-func (p Partitioner) Builder(s StreamInfo) (partition.Builder, error) {
-	return partition.NewMapping(p.client().ForEncoding(s.Topic.Encoding), s.Unkeyed), nil
+func (p Partitioner) Builder(s StreamInfo) (routers.Builder, error) {
+	return routers.NewMapping(p.client().ForEncoding(s.Topic.Encoding), s.Unkeyed), nil
 }
 
 // String returns the name of the client.
@@ -145,14 +146,14 @@ func (p Partitioner) client() *partition.Client {
 type NoKey struct{}
 
 // Builder implements Strategy. It fails for a client that does not spread null keys.
-func (*NoKey) Builder(s StreamInfo) (partition.Builder, error) {
+func (*NoKey) Builder(s StreamInfo) (routers.Builder, error) {
 	switch client := s.Topic.Client; {
 	case client.Null.Decides() || client.Null == partition.Refused:
 		return nil, fmt.Errorf("client %s does not spread records without a key; use the round-robin strategy", client.Name)
 	case client.Null == partition.Sticky:
-		return partition.NewSticky(s.Unkeyed), nil
+		return routers.NewSticky(s.Unkeyed), nil
 	}
-	return partition.NewRoundRobin(), nil
+	return routers.NewRoundRobin(), nil
 }
 
 // DropsKeys implements KeyDropper.
@@ -162,8 +163,8 @@ func (*NoKey) DropsKeys() bool { return true }
 type RoundRobin struct{}
 
 // Builder implements Strategy.
-func (*RoundRobin) Builder(StreamInfo) (partition.Builder, error) {
-	return partition.NewRoundRobin(), nil
+func (*RoundRobin) Builder(StreamInfo) (routers.Builder, error) {
+	return routers.NewRoundRobin(), nil
 }
 
 // DropsKeys implements KeyDropper.
@@ -173,8 +174,8 @@ func (*RoundRobin) DropsKeys() bool { return true }
 type Sticky struct{}
 
 // Builder implements Strategy.
-func (*Sticky) Builder(s StreamInfo) (partition.Builder, error) {
-	return partition.NewSticky(s.Unkeyed), nil
+func (*Sticky) Builder(s StreamInfo) (routers.Builder, error) {
+	return routers.NewSticky(s.Unkeyed), nil
 }
 
 // DropsKeys implements KeyDropper.

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
@@ -135,7 +136,7 @@ func (d *Dedicated) Sized(info StreamInfo) (_ Strategy, err error) {
 }
 
 // Builder implements Strategy.
-func (d *Dedicated) Builder(info StreamInfo) (partition.Builder, error) {
+func (d *Dedicated) Builder(info StreamInfo) (routers.Builder, error) {
 	sized, err := d.Sized(info)
 	if err != nil {
 		return nil, err
@@ -190,7 +191,7 @@ func (t *PerTenant) Sized(info StreamInfo) (_ Strategy, err error) {
 }
 
 // Builder implements Strategy.
-func (t *PerTenant) Builder(info StreamInfo) (partition.Builder, error) {
+func (t *PerTenant) Builder(info StreamInfo) (routers.Builder, error) {
 	sized, err := t.Sized(info)
 	if err != nil {
 		return nil, err
@@ -237,7 +238,7 @@ type ShuffleShard struct {
 }
 
 // Builder implements Strategy.
-func (s *ShuffleShard) Builder(info StreamInfo) (partition.Builder, error) {
+func (s *ShuffleShard) Builder(info StreamInfo) (routers.Builder, error) {
 	if info.Tenants == nil {
 		return nil, ErrNoTenants
 	}
@@ -277,7 +278,7 @@ func (f *FairQueue) Sized(info StreamInfo) (Strategy, error) {
 }
 
 // Builder implements Strategy.
-func (*FairQueue) Builder(info StreamInfo) (partition.Builder, error) {
+func (*FairQueue) Builder(info StreamInfo) (routers.Builder, error) {
 	return info.ClientBuilder(), nil
 }
 
@@ -348,7 +349,7 @@ func (s Sharing) WithDefaults(info StreamInfo, routing Strategy) (Sharing, error
 }
 
 // wrap builds a tenant router around the client's partitioner, which it first salts if s.Salted is set.
-func (s Sharing) wrap(info StreamInfo, wrap func(partition.Builder) partition.Builder) (partition.Builder, error) {
+func (s Sharing) wrap(info StreamInfo, wrap func(routers.Builder) routers.Builder) (routers.Builder, error) {
 	within := info.ClientBuilder()
 	if s.Salted != nil {
 		var err error

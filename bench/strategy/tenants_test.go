@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // tenantsWith is like streamWith, and gives key i to tenant "i". Tenant 1 is noisy. For the sizes of the protections,
@@ -28,7 +29,7 @@ func tenantsWith(t *testing.T, n int, rates ...float64) (StreamInfo, *TenantPeak
 	for i, rate := range rates {
 		info.Tenants.Names = append(info.Tenants.Names, strconv.Itoa(i))
 		p.atTotal[int32(i)] = rate
-		p.shared = append(p.shared, map[int32]float64{partition.NullKey: rate})
+		p.shared = append(p.shared, map[int32]float64{routers.NullKey: rate})
 	}
 	info.TenantPeaks = func() *TenantPeaks { return p }
 	return info, p
@@ -109,9 +110,9 @@ func TestConsumersOfATenant(t *testing.T) {
 		{180, map[int32]float64{0: 1, 2: 1}, 1, 3}, // The keys meet on two partitions.
 		{180, map[int32]float64{0: 1, 2: 1}, 2, 2},
 		{180, map[int32]float64{0: 1, 12: 1}, 1, 4}, // The search stops at twice the number for even load.
-		{180, map[int32]float64{0: 5, partition.NullKey: 13}, 1, 3},
+		{180, map[int32]float64{0: 5, routers.NullKey: 13}, 1, 3},
 		{550, map[int32]float64{0: 10, 1: 1}, 1, 1}, // No number of consumers helps the large key.
-		{1e9, map[int32]float64{partition.NullKey: 1}, 2, 5000},
+		{1e9, map[int32]float64{routers.NullKey: 1}, 2, 5000},
 	} {
 		p.rates[0], p.shared[0] = c.peak, c.amounts
 		assert.Check(t, p.consumersFor(info, 0, c.each) == c.want, c)

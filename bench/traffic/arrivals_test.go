@@ -11,7 +11,7 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // arrivalsOf collects the arrival times of a run with the given slice length and batch size.
@@ -19,7 +19,7 @@ func arrivalsOf(p process, seed uint64, run, slice int64, batch int) []int64 {
 	var all []int64
 	at := make([]int64, batch)
 	for i, start := int64(0), int64(0); start < run; i, start = i+1, start+slice {
-		p.open(partition.DrawBase(seed, gapStream, i), start, min(start+slice, run))
+		p.open(routers.DrawBase(seed, gapStream, i), start, min(start+slice, run))
 		for {
 			n := p.times(at)
 			all = append(all, at[:n]...)
@@ -299,7 +299,7 @@ func TestExtraArrivals(t *testing.T) {
 			if start+1e9 <= from || start >= to {
 				continue
 			}
-			p.open(partition.DrawBase(8, gapStream, i), start, start+1e9)
+			p.open(routers.DrawBase(8, gapStream, i), start, start+1e9)
 			for n := len(at); n == len(at); {
 				n = p.times(at)
 				times = append(times, at[:n]...)

@@ -3,7 +3,7 @@ package traffic
 import (
 	"math/bits"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file makes it faster to pick one of very many users. The alias table of a million keys has 8 MB, and its cache
@@ -96,7 +96,7 @@ func (f bucketFiller) fill(column, _ []int32, base uint64, first int) {
 	// The choice within a bucket needs random bits that are independent of those that chose the bucket.
 	base = mix(base)
 	for i, picked := range column {
-		word := partition.DrawAt(base, first+i)
+		word := routers.DrawAt(base, first+i)
 		if int(picked) < len(f.buckets) {
 			b := &f.buckets[picked]
 			offset, _ := bits.Mul64(word, uint64(b.size))

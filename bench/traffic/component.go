@@ -4,14 +4,14 @@ import (
 	"math"
 	"math/bits"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file generates the records of a [Stream]. The base traffic and each step of a hot key are separate components
 // with their own seeds, and a merger interleaves them. Adding a hot key therefore leaves all other records as they
 // were, so a difference between two runs comes from the hot key and not from other random numbers.
 
-// Each use of [partition.Draw] has its own random stream, so that giving the records sizes, for example, does not
+// Each use of [routers.Draw] has its own random stream, so that giving the records sizes, for example, does not
 // change their times or users. The numbers only have to differ, but changing them changes all results.
 const (
 	gapStream  = 10 + iota // arrival times
@@ -32,7 +32,7 @@ const (
 // recordColumns holds consecutive records before users are mapped to keys. Unused columns are nil.
 type recordColumns struct {
 	time   []int64 // ns since the start of the run
-	user   []int32 // partition.NullKey if the record has no user
+	user   []int32 // routers.NullKey if the record has no user
 	mask   []int32 // ORed into the key index: −1 makes the key null, and 0 keeps it
 	tenant []int32
 	bytes  []int32
@@ -122,10 +122,10 @@ var fillerStreams = [...]uint64{nullStream, fallbackTenantStream, sizeStream, so
 // open starts the time slice [start, end), in ns. All seeds follow from the number of the slice, so its records do not
 // depend on how many random values the earlier slices used.
 func (c *component) open(slice, start, end int64) {
-	c.process.open(partition.DrawBase(c.seed, gapStream, slice), start, end)
-	c.bases[0] = partition.DrawBase(c.seed, userStream, slice)
+	c.process.open(routers.DrawBase(c.seed, gapStream, slice), start, end)
+	c.bases[0] = routers.DrawBase(c.seed, userStream, slice)
 	for i, stream := range fillerStreams {
-		c.bases[i+1] = partition.DrawBase(c.seed, stream, slice)
+		c.bases[i+1] = routers.DrawBase(c.seed, stream, slice)
 	}
 	c.first = 0
 	c.at = 0
@@ -251,7 +251,7 @@ func (a aliasFiller) fill(column, _ []int32, base uint64, first int) {
 	for len(column) > 0 {
 		n := min(len(column), len(words))
 		for i := range words[:n] {
-			words[i] = partition.DrawAt(base, first+i)
+			words[i] = routers.DrawAt(base, first+i)
 		}
 		for i, word := range words[:n] {
 			column[i] = int32(a.At(word))
@@ -270,7 +270,7 @@ type uniformFiller uint64
 
 func (n uniformFiller) fill(column, _ []int32, base uint64, first int) {
 	for i := range column {
-		at, _ := bits.Mul64(partition.DrawAt(base, first+i), uint64(n))
+		at, _ := bits.Mul64(routers.DrawAt(base, first+i), uint64(n))
 		column[i] = int32(at)
 	}
 }
@@ -311,7 +311,7 @@ func nullShare(share float64) nullFiller {
 func (n nullFiller) fill(column, _ []int32, base uint64, first int) {
 	for i := range column {
 		// Negating the borrow gives a mask of 0 or −1 without a branch.
-		_, below := bits.Sub64(partition.DrawAt(base, first+i), uint64(n), 0)
+		_, below := bits.Sub64(routers.DrawAt(base, first+i), uint64(n), 0)
 		column[i] = -int32(below)
 	}
 }
@@ -324,7 +324,7 @@ type membership []int32
 func (g membership) fill(column, users []int32, base uint64, first int) {
 	for i, u := range users {
 		if u < 0 {
-			at, _ := bits.Mul64(partition.DrawAt(base, first+i), uint64(len(g)))
+			at, _ := bits.Mul64(routers.DrawAt(base, first+i), uint64(len(g)))
 			u = int32(at)
 		}
 		column[i] = g[u]

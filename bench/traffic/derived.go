@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file applies a template such as {tenant}:{user%8} to generated records. A key that is one field needs none of
@@ -128,11 +129,11 @@ func (b *keyBuilder) keys(s *Stream, r recordColumns) iter.Seq2[int, []byte] {
 	if b.sessions != nil {
 		b.sessions.fill(b.numbers, r.user)
 	}
-	base := partition.DrawBase(s.seed, suffixStream, s.slice)
+	base := routers.DrawBase(s.seed, suffixStream, s.slice)
 	draws := uint64(b.template.Draws())
 	return func(yield func(int, []byte) bool) {
 		for i, user := range r.user {
-			draw, _ := bits.Mul64(partition.DrawAt(base, s.first+i), draws) // as in uniformFiller
+			draw, _ := bits.Mul64(routers.DrawAt(base, s.first+i), draws) // as in uniformFiller
 			if !yield(i, b.key(sender{user, r.tenantAt(i), b.numbers[i]}, r.time[i], int(draw))) {
 				return
 			}
@@ -147,14 +148,14 @@ func (b *keyBuilder) fill(column []int32, s *Stream, r recordColumns) {
 		return
 	}
 	for i, key := range b.keys(s, r) {
-		column[i] = int32(b.index.Index(key)) // The null key is not listed, and so gets partition.NullKey.
+		column[i] = int32(b.index.Index(key)) // The null key is not listed, and so gets routers.NullKey.
 	}
 }
 
 // add lists a key that a tenant has, unless that is the null key, and returns its index.
 func (b *keyBuilder) add(key []byte, tenant int32) (int32, error) {
 	if key == nil {
-		return partition.NullKey, nil
+		return routers.NullKey, nil
 	}
 	if i := b.index.Index(key); i >= 0 {
 		if b.owners[i] != tenant {

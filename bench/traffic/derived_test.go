@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // surging has a hot tenant and a hot user.
@@ -35,7 +36,7 @@ func sent(t *testing.T, tr traffic.Traffic) (keys, entities []string, times []in
 	t.Helper()
 	stream, err := tr.Open(1)
 	assert.NilError(t, err)
-	for b := new(partition.Batch); stream.Next(b); {
+	for b := new(routers.Batch); stream.Next(b); {
 		for _, key := range b.Key {
 			keys = append(keys, string(stream.Keys().Key(int(key))))
 		}

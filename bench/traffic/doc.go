@@ -14,7 +14,7 @@
 //		Users: traffic.Population{Count: 1_000_000, Distribution: traffic.Zipf{S: 1.05}},
 //	}.Open(42)
 //	...
-//	var batch partition.Batch
+//	var batch routers.Batch
 //	for stream.Next(&batch) { ... }
 //
 // Base traffic means all records except the extra ones that a [HotKey] or [Trends] add.

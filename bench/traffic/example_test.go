@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Record your own keys and times, and replay them twice as fast.
@@ -26,7 +26,7 @@ func ExampleFromRecords() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	var batch partition.Batch
+	var batch routers.Batch
 	for stream.Next(&batch) {
 		for i, key := range batch.Key {
 			fmt.Printf("%v %s\n", time.Duration(batch.Time[i]), stream.Keys().Key(int(key)))

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
@@ -198,10 +199,10 @@ func (s *Stream) record() (*Traffic, error) {
 // records yields the remaining records of a run that starts at the given time.
 func (s *Stream) records(start time.Time) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
-		for b := new(partition.Batch); s.Next(b); {
+		for b := new(routers.Batch); s.Next(b); {
 			for i, key := range b.Key {
 				r := Record{Time: start.Add(time.Duration(b.Time[i]))}
-				if key != partition.NullKey {
+				if key != routers.NullKey {
 					r.Key = s.keys.Key(int(key))
 				}
 				if b.Tenant != nil {

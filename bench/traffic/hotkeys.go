@@ -10,7 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
@@ -44,7 +44,7 @@ func (h *hotSource) setUser(user int32) {
 // hotKeys returns t.Hot, followed by the keys of t.Trends. The last of those may outlast the run.
 func (t Traffic) hotKeys(seed uint64) []HotKey {
 	keys := slices.Clone(t.Hot)
-	random := splitmix.Source(partition.DrawBase(seed, trendStream, 0))
+	random := splitmix.Source(routers.DrawBase(seed, trendStream, 0))
 	trends, run := t.Trends, t.Length()
 	// One trend per period, at a random time within it, keeps the number of trends the same for every seed. A fixed
 	// time could coincide with something else that is periodic, such as the bursts.

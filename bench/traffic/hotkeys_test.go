@@ -13,7 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 func calmMinute() traffic.Traffic {
@@ -26,7 +26,7 @@ func timesByKey(t *testing.T, tr traffic.Traffic, seed uint64) map[string][]floa
 	stream, err := tr.Open(seed)
 	assert.NilError(t, err)
 	times := map[string][]float64{}
-	var b partition.Batch
+	var b routers.Batch
 	for stream.Next(&b) {
 		for i, key := range b.Key {
 			name := string(stream.Keys().Key(int(key)))

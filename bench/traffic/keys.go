@@ -3,6 +3,7 @@ package traffic
 import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file builds the keys of a [Stream]. A partitioner hashes the bytes of a key, so each key needs its real name,
@@ -104,7 +105,7 @@ func newSessionTracker(sessions Sessions, starts []int32) *sessionTracker {
 func (c *sessionTracker) fill(key, user []int32) {
 	for i, u := range user {
 		if u < 0 {
-			key[i] = partition.NullKey
+			key[i] = routers.NullKey
 			continue
 		}
 		s := &c.users[u]

@@ -11,7 +11,7 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A variant is one implementation in a comparative benchmark.
@@ -217,7 +217,7 @@ func BenchmarkReplay(b *testing.B) {
 	s := openTraffic(b, *trace, 1)
 	records := 0
 	compareVariants(b, 100_000, "record", variant{pass: func() {
-		var batch partition.Batch
+		var batch routers.Batch
 		for n := 0; n < 100_000; n += batch.Len() {
 			if !s.Next(&batch) {
 				s.slice = 0

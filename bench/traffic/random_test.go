@@ -11,7 +11,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat/distuv"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 var oracleExponents = []float64{0.5, 0.99, 1, 1.2, 2}
@@ -169,7 +169,7 @@ func TestZigguratAreas(t *testing.T) {
 func equalCells(n, draws int, cdf func(float64) float64, draw func(word uint64) float64) []int64 {
 	counts := make([]int64, n)
 	for i := range draws {
-		counts[min(int(cdf(draw(partition.Draw(5, 1, 0, i)))*float64(n)), n-1)]++
+		counts[min(int(cdf(draw(routers.Draw(5, 1, 0, i)))*float64(n)), n-1)]++
 	}
 	return counts
 }
@@ -205,7 +205,7 @@ func TestZigguratFits(t *testing.T) {
 	// The cells above are too coarse for the tail, so test it separately: below 7, up to 8, 9 and 10, and above.
 	counts := make([]int64, 5)
 	for i := range 3 * draws {
-		x := exponential(partition.Draw(6, 2, 0, i))
+		x := exponential(routers.Draw(6, 2, 0, i))
 		counts[max(0, min(int(x-6), 4))]++
 	}
 	weights := []float64{exp.CDF(7), exp.CDF(8) - exp.CDF(7), exp.CDF(9) - exp.CDF(8), exp.CDF(10) - exp.CDF(9), exp.Survival(10)}

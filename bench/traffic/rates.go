@@ -7,7 +7,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
@@ -324,7 +324,7 @@ func (s *streamPlan) count(span int64) *counts {
 		span: span, end: uint32(max(1, span/minWindow)), before: []float64{0},
 		keys: make([][]bin, s.keys.Len()),
 	}
-	var b partition.Batch
+	var b routers.Batch
 	for stream := s.stream(); stream.Next(&b) && b.Time[0] < span; {
 		for i, now := range b.Time {
 			if now >= span {

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file tells a simulation whose order each record belongs to, if that is not its key's. An entity is one such user,
@@ -81,7 +82,7 @@ func (f valueFiller) fill(column, users []int32, base uint64, first int) {
 			continue
 		}
 		// The search is that of a tenantFiller.
-		x := f.before[from] + float64(partition.DrawAt(base, first+i)>>11)*0x1p-53*(f.before[to]-f.before[from])
+		x := f.before[from] + float64(routers.DrawAt(base, first+i)>>11)*0x1p-53*(f.before[to]-f.before[from])
 		column[i] = f.pairs[from+sort.Search(to-from-1, func(j int) bool { return f.before[from+j+1] > x })].Value
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file replays a [Trace]. Drawing keys from their counts assumes that each record is independent of the previous
@@ -60,13 +61,13 @@ func (r *replay) recorded(t int64) int64 {
 
 func (r *replay) user(row *Row) int32 { return userOf(r.keys, row.Key) }
 
-// userOf returns the user of a recorded key, or [partition.NullKey]. The users are the keys other than the null key.
+// userOf returns the user of a recorded key, or [routers.NullKey]. The users are the keys other than the null key.
 func userOf(keys *partition.KeyTable, key int32) int32 {
 	switch null := int32(keys.NullIndex()); {
 	case null < 0 || key < null:
 		return key
 	case key == null:
-		return partition.NullKey
+		return routers.NullKey
 	}
 	return key - 1
 }
@@ -244,7 +245,7 @@ func (m meanSizes) fill(column, users []int32, base uint64, first int) {
 		}
 		// Adding a uniform fraction (see [unit]) before rounding down turns a mean of 10.3 into 11 for 30% of the
 		// records, and into 10 for the others.
-		fraction := float64(partition.DrawAt(base, first+i)>>11) * 0x1p-53
+		fraction := float64(routers.DrawAt(base, first+i)>>11) * 0x1p-53
 		column[i] = int32(min(float64(mean)+fraction, MaxSize))
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // largestShares returns the shares of the largest key and the largest tenant, and the number of tenants with records.
@@ -143,7 +144,7 @@ func TestExpectedAgreesWithStream(t *testing.T) {
 			stream := openTraffic(t, shaped, 3)
 			bySecond, byKey, total := make([]float64, 16), map[string]float64{}, 0.0
 			counts := make([]float64, 1+stream.Keys().Len()) // The null key comes first.
-			for b := new(partition.Batch); stream.Next(b); {
+			for b := new(routers.Batch); stream.Next(b); {
 				for i, key := range b.Key {
 					bySecond[b.Time[i]/1e9]++
 					counts[1+key]++

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Sizes is a distribution of record sizes: [FixedSize] or [UniformSizes]. Each record's size is drawn independently.
@@ -63,7 +63,7 @@ func (b UniformSizes) filler() filler { return b }
 func (b UniformSizes) fill(column, _ []int32, base uint64, first int) {
 	for i := range column {
 		// The high word of the product is uniform over the Max − Min + 1 sizes; see [uniformFiller].
-		above, _ := bits.Mul64(partition.DrawAt(base, first+i), uint64(b.Max-b.Min+1))
+		above, _ := bits.Mul64(routers.DrawAt(base, first+i), uint64(b.Max-b.Min+1))
 		column[i] = int32(b.Min + int(above))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file turns a [Traffic] into records. Open does the work that is needed once, and keeps the result in a
@@ -162,7 +163,7 @@ func (s *streamPlan) initGroups() (err error) {
 
 // generator returns a random source for values that are drawn once per run.
 func (s *streamPlan) generator(stream uint64) splitmix.Source {
-	return splitmix.Source(partition.DrawBase(s.seed, stream, 0))
+	return splitmix.Source(routers.DrawBase(s.seed, stream, 0))
 }
 
 // chooseColumns marks the optional columns that this traffic needs. The others stay nil and cost no time.
@@ -258,7 +259,7 @@ const mergeSize = 512
 // hotComponent returns the component for step i of the hot keys. Its share of null keys is 0, because the stated rate
 // is that of the key itself. At equal times, its records follow those of the base traffic, whose order is 0.
 func (s *streamPlan) hotComponent(i int, h resolvedHotKey) *component {
-	c := s.component(partition.Draw(s.seed, extraStream, 0, i), 0)
+	c := s.component(routers.Draw(s.seed, extraStream, 0, i), 0)
 	c.process = s.traffic.arrivals().extra(h.Rate, h.From, h.To)
 	c.userFiller = h.userFiller
 	c.from = h.From
@@ -314,20 +315,20 @@ func (s *Stream) Tenants() []string { return s.users.tenants }
 
 // Next stores the next records in b and returns false at the end. The columns are valid until the
 // next call.
-func (s *Stream) Next(b *partition.Batch) bool {
+func (s *Stream) Next(b *routers.Batch) bool {
 	r, ok := s.next()
 	if !ok {
-		*b = partition.Batch{}
+		*b = routers.Batch{}
 		return false
 	}
-	*b = partition.Batch{Slice: s.slice, First: s.first, Time: r.time, Tenant: r.tenant, Bytes: r.bytes, Source: r.source}
+	*b = routers.Batch{Slice: s.slice, First: s.first, Time: r.time, Tenant: r.tenant, Bytes: r.bytes, Source: r.source}
 	b.Key = s.keysOf(r)
 	b.Entity = s.entitiesOf(r)
 	return true
 }
 
 // next returns the next records, and skips time slices that have none. A batch never spans two slices, because
-// [partition.Draw] identifies a record by its slice and its position in that slice.
+// [routers.Draw] identifies a record by its slice and its position in that slice.
 func (s *Stream) next() (recordColumns, bool) {
 	for s.slice < s.slices {
 		if !s.open {
@@ -404,7 +405,7 @@ func (s *Stream) keysOf(r recordColumns) []int32 {
 func (g membership) fillKnown(column, users []int32) {
 	for i, u := range users {
 		if u < 0 {
-			column[i] = partition.NullKey
+			column[i] = routers.NullKey
 			continue
 		}
 		column[i] = g[u]

@@ -17,12 +17,13 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A recording holds all records of a stream.
 type recording struct {
 	*Stream
-	partition.Batch
+	routers.Batch
 	slice []int64
 	index []int
 }
@@ -47,7 +48,7 @@ func drain(t testing.TB, s *Stream) *recording {
 	// Growing the columns step by step would take longer than generating the records.
 	room := int(min(1.05*s.traffic.Records(), 1e6))
 	f.Time, f.slice, f.index = slices.Grow(f.Time, room), slices.Grow(f.slice, room), slices.Grow(f.index, room)
-	var b partition.Batch
+	var b routers.Batch
 	for s.Next(&b) {
 		if b.Len() == 0 {
 			t.Fatal("an empty batch")
@@ -224,7 +225,7 @@ func TestFrom(t *testing.T) {
 			got := drain(t, later)
 			at, _ := slices.BinarySearch(all.slice, slice)
 			want := &recording{
-				Batch: partition.Batch{Time: all.Time[at:], Key: all.Key[at:], Source: all.Source[at:]}, slice: all.slice[at:],
+				Batch: routers.Batch{Time: all.Time[at:], Key: all.Key[at:], Source: all.Source[at:]}, slice: all.slice[at:],
 				index: all.index[at:],
 			}
 			if len(got.Time) != len(want.Time) || len(got.Time) > 0 && got.sum() != want.sum() {
@@ -745,7 +746,7 @@ func TestNextDoesNotAllocate(t *testing.T) {
 		for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.5, time.Second}, Diurnal{1, time.Minute, 0}} {
 			traffic.Arrivals = a
 			s := openTraffic(t, traffic, 1)
-			var b partition.Batch
+			var b routers.Batch
 			s.Next(&b)
 			if n := testing.AllocsPerRun(100, func() { s.Next(&b) }); n > 0 {
 				t.Errorf("key %s, %v: %g allocations per batch", key, a, n)

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file says who the users are, and to which tenants and groups they belong. Users are kept apart from keys, so
@@ -54,7 +55,7 @@ func (p tenantFiller) fill(column, users []int32, base uint64, first int) {
 		if shares := p.shared[u]; shares != nil {
 			// x is uniform in [0, 1), as in [unit], and selects the first tenant whose cumulative share exceeds it. The
 			// search leaves out the last tenant, which thus also gets any x above a sum that rounding has left below 1.
-			x := float64(partition.DrawAt(base, first+i)>>11) * 0x1p-53
+			x := float64(routers.DrawAt(base, first+i)>>11) * 0x1p-53
 			column[i] = shares[sort.Search(len(shares)-1, func(j int) bool { return shares[j].upTo > x })].tenant
 		}
 	}
@@ -187,7 +188,7 @@ func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null f
 
 // assignTenants gives a tenant to each of the users. It calls weights only if the tenants have shares of the records.
 func assignTenants(users int, weights func() ([]float64, error), tenants Population, seed uint64) (membership, error) {
-	random := splitmix.Source(partition.DrawBase(seed, tenantStream, 0))
+	random := splitmix.Source(routers.DrawBase(seed, tenantStream, 0))
 	if tenants.Top == 0 {
 		return assign(users, tenants, random)
 	}

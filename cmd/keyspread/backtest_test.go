@@ -30,6 +30,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -129,7 +130,7 @@ func (c backtestCase) checkNamedRows() {
 // A spy keeps what a strategy is told about the traffic.
 type spy struct{ info strategy.StreamInfo }
 
-func (s *spy) Builder(info strategy.StreamInfo) (partition.Builder, error) {
+func (s *spy) Builder(info strategy.StreamInfo) (routers.Builder, error) {
 	s.info = info
 	return info.ClientBuilder(), nil
 }
@@ -156,7 +157,7 @@ func (c backtestCase) listOf(s strategy.Strategy) *planFile {
 	p := &planFile{Partitions: c.even}
 	for key := range seen.info.Keys.Len() {
 		slots := salting.EqualParts(router, key)
-		if slot, fixed := partition.FixedSlot(router, key); fixed {
+		if slot, fixed := routers.FixedSlot(router, key); fixed {
 			slots = []int32{slot}
 		}
 		route := listedKey{Key: string(seen.info.Keys.Key(key))}

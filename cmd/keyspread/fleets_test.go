@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // TestOverflowInAnyFleet sends the worst four minutes of each trace of [TestBacktest] through the real router, at 3,000
@@ -25,7 +26,7 @@ func TestOverflowInAnyFleet(t *testing.T) {
 	const consumerRate = rate / 0.8 / 24
 	java, err := partition.Lookup("java")
 	assert.NilError(t, err)
-	hash := partition.NewMapping(java, partition.DefaultUnkeyed(java))
+	hash := routers.NewMapping(java, routers.DefaultUnkeyed(java))
 	random := rand.New(rand.NewPCG(1, 2))
 	fleets := []struct {
 		name     string
@@ -101,9 +102,9 @@ func scaled(records []record, rate float64) (copies []record) {
 	return copies
 }
 
-func batchOf(t *testing.T, records []record) (*partition.KeyTable, *partition.Batch) {
+func batchOf(t *testing.T, records []record) (*partition.KeyTable, *routers.Batch) {
 	keys := new(partition.KeyTable)
-	b := &partition.Batch{Source: make([]int32, len(records))}
+	b := &routers.Batch{Source: make([]int32, len(records))}
 	for _, r := range records {
 		key, err := keys.Add([]byte(r.key), 1, 0, 0)
 		if err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -44,20 +45,20 @@ func table(t testing.TB, keys ...string) *partition.KeyTable {
 }
 
 // traffic returns one record per millisecond, with a mix of hot, cold, empty and null keys.
-func traffic(t testing.TB, records int) (keys *partition.KeyTable, b *partition.Batch) {
+func traffic(t testing.TB, records int) (keys *partition.KeyTable, b *routers.Batch) {
 	names := []string{"", "user-8831", "bot-1", "bot-2", "vip"}
 	for i := range 2000 {
 		names = append(names, fmt.Sprintf("user-%d", 10_000+i))
 	}
 	keys = table(t, names...)
-	b = new(partition.Batch)
+	b = new(routers.Batch)
 	for i := range records {
-		k := int32(partition.Draw(7, 1, 0, i) % 2005)
-		switch partition.Draw(7, 2, 0, i) % 10 {
+		k := int32(routers.Draw(7, 1, 0, i) % 2005)
+		switch routers.Draw(7, 2, 0, i) % 10 {
 		case 0:
-			k = partition.NullKey
+			k = routers.NullKey
 		case 1, 2, 3, 4:
-			k = int32(partition.Draw(7, 3, 0, i) % 5)
+			k = int32(routers.Draw(7, 3, 0, i) % 5)
 		}
 		b.Time = append(b.Time, int64(i)*1e6)
 		b.Key = append(b.Key, k)
@@ -67,11 +68,11 @@ func traffic(t testing.TB, records int) (keys *partition.KeyTable, b *partition.
 }
 
 // records converts a batch to kgo records. Each value is the record's index.
-func records(keys *partition.KeyTable, b *partition.Batch, topic string) []*kgo.Record {
+func records(keys *partition.KeyTable, b *routers.Batch, topic string) []*kgo.Record {
 	all := make([]*kgo.Record, b.Len())
 	for i, k := range b.Key {
 		all[i] = &kgo.Record{Topic: topic, Value: []byte(strconv.Itoa(i))}
-		if k != partition.NullKey {
+		if k != routers.NullKey {
 			all[i].Key = keys.Key(int(k))
 		}
 		b.Bytes[i] = int32(len(all[i].Key) + len(all[i].Value))
@@ -174,13 +175,13 @@ func TestProducerMatchesSimulation(t *testing.T) {
 		keys, b := traffic(t, 10_000)
 		all := records(keys, b, "orders")
 		c := client(t, name)
-		unkeyed := partition.DefaultUnkeyed(c)
+		unkeyed := routers.DefaultUnkeyed(c)
 		unkeyed.Seed = 99
 		isolated := salting.Isolated{}
 		for _, key := range []int{2, 3, 4} {
 			isolated.Keys = append(isolated.Keys, salting.Route{KeyText: keys.Text(key, partition.Raw), Partitions: []int{2 * key}})
 		}
-		router, err := isolated.Builder(partition.NewMapping(c, unkeyed))(keys, 12)
+		router, err := isolated.Builder(routers.NewMapping(c, unkeyed))(keys, 12)
 		assert.NilError(t, err)
 		want := make([]int32, b.Len())
 		router.Route(b, want)

@@ -22,6 +22,7 @@ import (
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A jvm runs the classes of testdata/java with the partitioner's jar, in a directory of its own.
@@ -148,7 +149,7 @@ func changingHotKeys(n, partitions int) []sent {
 	records := make([]sent, n)
 	var now int64
 	for i := range records {
-		draw := func(stream uint64, n int) int { return int(partition.Draw(1, stream, 0, i) % uint64(n)) }
+		draw := func(stream uint64, n int) int { return int(routers.Draw(1, stream, 0, i) % uint64(n)) }
 		now += int64(draw(1, 400_000))
 		if i%300_000 == 299_999 {
 			now += 100e9

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // FromKgo is like [partition.FromFunc] for the way in which a franz-go partitioner places the records of a topic.
@@ -17,7 +18,7 @@ import (
 // [*partition.Fault] in the call that gets the client. The records have no headers and no timestamp.
 //
 // Null and empty keys go to the partitioner if it requires consistency for them. Otherwise they are spread as the Java
-// client spreads null keys; see [partition.Unkeyed] for other batch sizes.
+// client spreads null keys; see [routers.Unkeyed] for other batch sizes.
 func FromKgo(name string, p kgo.Partitioner, topic string) (_ *partition.Client, err error) {
 	defer partition.Recover(&err)
 	if p == nil {
@@ -38,7 +39,7 @@ func FromKgo(name string, p kgo.Partitioner, topic string) (_ *partition.Client,
 }
 
 const ignoresKey = "RequiresConsistency is false for a key, so the key has no fixed partition: " +
-	"simulate strategy.RoundRobin or strategy.Sticky, or write a partition.Router"
+	"simulate strategy.RoundRobin or strategy.Sticky, or write a routers.Router"
 
 // A kgoFunction calls a partitioner as a kgo.Client does. The value, the batch and the backlog differ in every call, so
 // that the checks of [partition.FromFunc] find a partitioner that depends on them.
@@ -88,5 +89,5 @@ func (b *backlog) Rem() int { return b.left }
 func (b *backlog) Next() (int, int64) {
 	const most = 10_000 // the default of kgo.MaxBufferedRecords
 	b.left--
-	return b.left, int64(partition.Draw(0, 0, b.call, b.left) % most)
+	return b.left, int64(routers.Draw(0, 0, b.call, b.left) % most)
 }

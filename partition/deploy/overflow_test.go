@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -49,9 +49,9 @@ func (a ackedTopic) send(r *kgo.Record, ends []int64) {
 // acknowledgement arrives ten records later.
 func TestOverflowMatchesSimulation(t *testing.T) {
 	java := client(t, "java")
-	unkeyed := partition.DefaultUnkeyed(java)
+	unkeyed := routers.DefaultUnkeyed(java)
 	unkeyed.Seed = 5
-	hash := partition.NewMapping(java, unkeyed)
+	hash := routers.NewMapping(java, unkeyed)
 	keys, b := traffic(t, 10_000)
 	all := records(keys, b, "orders")
 	for field, o := range map[string]salting.Overflow{

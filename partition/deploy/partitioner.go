@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -206,22 +207,22 @@ func recordSize(r *kgo.Record) int32 {
 // A placer passes single records to a router.
 type placer struct {
 	routing *routing
-	router  partition.KeyRouter
-	batch   partition.Batch
+	router  routers.KeyRouter
+	batch   routers.Batch
 	slot    []int32
 }
 
 // newPlacer takes r.planned with the planned count, or r.stock with any count. [Plan.compile] has tried the first, and
 // with it the listed keys.
-func (r *routing) newPlacer(build partition.Builder, partitions int) *placer {
+func (r *routing) newPlacer(build routers.Builder, partitions int) *placer {
 	router, err := build(r.keys, partitions)
 	if err != nil {
 		panic(err)
 	}
 	return &placer{
 		routing: r,
-		router:  router.(partition.KeyRouter),
-		batch:   partition.Batch{Time: make([]int64, 1), Key: make([]int32, 1), Bytes: make([]int32, 1)},
+		router:  router.(routers.KeyRouter),
+		batch:   routers.Batch{Time: make([]int64, 1), Key: make([]int32, 1), Bytes: make([]int32, 1)},
 		slot:    make([]int32, 1),
 	}
 }

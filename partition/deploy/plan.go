@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -248,8 +249,8 @@ type routing struct {
 	keys       *partition.KeyTable // the listed keys, in the plan's order
 	index      map[string]int32    // position of each key in keys
 	tenants    map[string]int32    // index of each tenant with dedicated partitions
-	stock      partition.Builder   // places records as the client does
-	planned    partition.Builder
+	stock      routers.Builder     // places records as the client does
+	planned    routers.Builder
 	overflow   *salting.Overflow // applies after planned; may be nil
 }
 
@@ -304,9 +305,9 @@ func (p *Plan) hashing(seed uint64) (*routing, error) {
 		return nil, err
 	}
 	client = client.ForEncoding(encoding)
-	unkeyed := partition.DefaultUnkeyed(client)
+	unkeyed := routers.DefaultUnkeyed(client)
 	unkeyed.Seed = seed
-	stock := partition.NewMapping(client, unkeyed)
+	stock := routers.NewMapping(client, unkeyed)
 	return &routing{
 		partitions: p.Partitions, client: client, encoding: encoding,
 		keys: new(partition.KeyTable), index: map[string]int32{}, stock: stock, planned: stock,

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/minheap"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Lag samples the number of waiting and in-progress records per partition.
@@ -122,7 +122,7 @@ func (l *Lag) raisePeak(slot int32, now int64) {
 }
 
 // Arrive implements engine.Observer.
-func (l *Lag) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
+func (l *Lag) Arrive(b *routers.Batch, slots []int32, _, done []int64) {
 	times := b.Time
 	if times[len(times)-1] <= l.next {
 		l.arrive(times, slots, done)
@@ -194,7 +194,7 @@ func (l *Lag) addHead(s *slotLag, done int64) {
 }
 
 // Resolve implements engine.Observer.
-func (l *Lag) Resolve(b *partition.Batch, slots []int32, _, done []int64) {
+func (l *Lag) Resolve(b *routers.Batch, slots []int32, _, done []int64) {
 	for i, slot := range slots {
 		s := &l.slots[slot]
 		if done[i] == unknown {

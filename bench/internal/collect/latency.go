@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Latency collects end-to-end record latencies. It leaves out lost records.
@@ -19,7 +19,7 @@ type Latency struct {
 func NewLatency(warmup int64) *Latency { return &Latency{warmup: warmup} }
 
 // Arrive implements engine.Observer.
-func (l *Latency) Arrive(b *partition.Batch, _ []int32, begun, done []int64) {
+func (l *Latency) Arrive(b *routers.Batch, _ []int32, begun, done []int64) {
 	times := b.SendTimes()
 	for i := slices.Index(begun, lost); i >= 0; i = slices.Index(begun, lost) {
 		l.add(times[:i], done[:i])
@@ -31,7 +31,7 @@ func (l *Latency) Arrive(b *partition.Batch, _ []int32, begun, done []int64) {
 }
 
 // Resolve implements engine.Observer.
-func (l *Latency) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
+func (l *Latency) Resolve(b *routers.Batch, slots []int32, begun, done []int64) {
 	l.Arrive(b, slots, begun, done)
 }
 

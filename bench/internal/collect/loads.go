@@ -3,7 +3,7 @@ package collect
 import (
 	"slices"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Loads counts the records and bytes per slot.
@@ -13,7 +13,7 @@ type Loads struct{ records, bytes []int64 }
 func NewLoads(slots int) *Loads { return &Loads{make([]int64, slots), make([]int64, slots)} }
 
 // Arrive implements engine.Observer.
-func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
+func (l *Loads) Arrive(b *routers.Batch, slots []int32, _, _ []int64) {
 	records := l.records
 	for _, slot := range slots {
 		records[slot]++
@@ -24,7 +24,7 @@ func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 }
 
 // Resolve implements engine.Observer.
-func (l *Loads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
+func (l *Loads) Resolve(*routers.Batch, []int32, []int64, []int64) {}
 
 // Finish implements engine.Observer.
 func (l *Loads) Finish() {}
@@ -72,7 +72,7 @@ func NewKeyLoads(w *KeyWatch, slots int) *KeyLoads {
 }
 
 // Arrive implements engine.Observer.
-func (l *KeyLoads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
+func (l *KeyLoads) Arrive(b *routers.Batch, slots []int32, _, _ []int64) {
 	keys, row, counts, width := b.Key, l.row, l.counts, l.slots
 	slots = slots[:len(keys)]
 	last := int64(len(row) - 1)
@@ -84,7 +84,7 @@ func (l *KeyLoads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 }
 
 // Resolve implements engine.Observer.
-func (l *KeyLoads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
+func (l *KeyLoads) Resolve(*routers.Batch, []int32, []int64, []int64) {}
 
 // Finish implements engine.Observer.
 func (l *KeyLoads) Finish() {}

@@ -5,15 +5,15 @@ import (
 
 	"math/rand/v2"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 func TestKeyLoads(t *testing.T) {
 	list := []int32{4, 0, 2}
 	l := NewKeyLoads(NewKeyWatch(list), 3)
-	l.Arrive(&partition.Batch{Key: []int32{0, 0, 1, 1, 1, 2, partition.NullKey, 4, 4}},
+	l.Arrive(&routers.Batch{Key: []int32{0, 0, 1, 1, 1, 2, routers.NullKey, 4, 4}},
 		[]int32{0, 2, 0, 0, 0, 0, 1, 2, 2}, nil, nil)
-	l.Arrive(&partition.Batch{Key: []int32{0}}, []int32{0}, nil, nil)
+	l.Arrive(&routers.Batch{Key: []int32{0}}, []int32{0}, nil, nil)
 	for slot, want := range []struct {
 		key     int32
 		records int64
@@ -34,7 +34,7 @@ func TestKeyLoads(t *testing.T) {
 		many[i] = int32(i)
 	}
 	l = NewKeyLoads(NewKeyWatch(many), 1)
-	l.Arrive(&partition.Batch{Key: []int32{254, 255, 255}}, []int32{0, 0, 0}, nil, nil)
+	l.Arrive(&routers.Batch{Key: []int32{254, 255, 255}}, []int32{0, 0, 0}, nil, nil)
 	if key, records, ok := l.Top(0); key != 254 || records != 1 || !ok {
 		t.Errorf("Top(0): %d records, key %d, ok %v", records, key, ok)
 	}
@@ -43,7 +43,7 @@ func TestKeyLoads(t *testing.T) {
 func BenchmarkKeyLoads(b *testing.B) {
 	const keys, slots, records = 1_000_000, 64, 1 << 16
 	zipf := rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.05, 1, keys-1)
-	batch := partition.Batch{Key: make([]int32, records)}
+	batch := routers.Batch{Key: make([]int32, records)}
 	list, assigned := make([]int32, 64), make([]int32, records)
 	for i := range batch.Key {
 		batch.Key[i] = int32(zipf.Uint64())

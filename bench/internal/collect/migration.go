@@ -1,6 +1,6 @@
 package collect
 
-import "github.com/keyspread/keyspread/partition"
+import "github.com/keyspread/keyspread/partition/routers"
 
 // MigrationStats measures the backlog at a change during the run, such as adding partitions, and the records that would
 // wait for that backlog. The backlog consists of the records that were sent but not completed before the change.
@@ -28,7 +28,7 @@ func NewMigrationStats(at int64) *MigrationStats {
 }
 
 // Arrive implements engine.Observer.
-func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
+func (c *MigrationStats) Arrive(b *routers.Batch, _ []int32, _, done []int64) {
 	// Once the backlog has drained, no new record can wait for it.
 	if b.Time[0] >= c.at && b.Time[0] >= c.drained && c.unresolved == 0 {
 		return
@@ -77,7 +77,7 @@ func (c *MigrationStats) addToBacklog(entity int32, done int64) {
 }
 
 // Resolve implements engine.Observer.
-func (c *MigrationStats) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
+func (c *MigrationStats) Resolve(b *routers.Batch, _ []int32, _, done []int64) {
 	entities := b.Entities()
 	for i, end := range done {
 		if end != unknown && b.Time[i] < c.at {

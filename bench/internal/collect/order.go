@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Order measures reordering within each entity by comparing completion order with arrival order,
@@ -64,7 +64,7 @@ func NewOrder(entities, slots int, split func(entity int) bool) *Order {
 }
 
 // Arrive implements engine.Observer.
-func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
+func (o *Order) Arrive(b *routers.Batch, slots []int32, _, done []int64) {
 	entities := b.Entities()
 	if o.watched.n == 0 {
 		o.markSeen(entities)
@@ -160,7 +160,7 @@ func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 }
 
 // Resolve implements engine.Observer.
-func (o *Order) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
+func (o *Order) Resolve(b *routers.Batch, _ []int32, _, done []int64) {
 	// The simulator reports deferred records in arrival order, so they match o.deferred by position.
 	from, kept := 0, 0
 	for i, e := range b.Entities() {

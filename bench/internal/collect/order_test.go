@@ -10,14 +10,15 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/orderref"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 func TestOrderKnownSequences(t *testing.T) {
 	for _, row := range sequences {
 		o := NewOrder(1, 1, nil)
-		b := partition.Batch{}
+		b := routers.Batch{}
 		done := make([]int64, len(row.sequence))
 		for i, s := range row.sequence {
 			b.Time, b.Key = append(b.Time, int64(i)), append(b.Key, 0)
@@ -34,7 +35,7 @@ func TestOrderKnownSequences(t *testing.T) {
 
 // A randomStream sends records to random servers. Server 0 is periodically slow.
 type randomStream struct {
-	batch partition.Batch
+	batch routers.Batch
 	slots []int32
 	done  []int64
 }
@@ -44,7 +45,7 @@ func newRandomStream(seed uint64, n, entities, servers int, work, slow int64) *r
 	free := make([]int64, servers)
 	now := int64(0)
 	for i := range n {
-		draw := partition.Draw(seed, 1, 0, i)
+		draw := routers.Draw(seed, 1, 0, i)
 		now += int64(draw >> 60)
 		server := int(draw>>8) & 0xffff % servers
 		serviceTime := int64(draw>>32) % (2 * work)
@@ -132,7 +133,7 @@ func TestOrderReclaimsMemory(t *testing.T) {
 	o := NewOrder(entities, 2, nil)
 	for e := range int32(entities) {
 		now := int64(e) * 10
-		b := partition.Batch{Time: []int64{now, now, now}, Key: []int32{e, e, e}}
+		b := routers.Batch{Time: []int64{now, now, now}, Key: []int32{e, e, e}}
 		o.Arrive(&b, []int32{0, 1, 0}, nil, []int64{now + 5, now + 3 + int64(e%4), now + 9})
 	}
 	if records := len(o.pending.records); records > entities/2 {
@@ -189,7 +190,7 @@ func TestFanout(t *testing.T) {
 	o := NewOrder(10, 200, func(e int) bool { return e < 5 })
 	for e := range int32(5) {
 		for slot := range e * 40 {
-			b := partition.Batch{Time: []int64{1, 1}, Key: []int32{e, 9}}
+			b := routers.Batch{Time: []int64{1, 1}, Key: []int32{e, 9}}
 			o.Arrive(&b, []int32{slot, 7}, nil, []int64{2, 2})
 		}
 	}
@@ -264,20 +265,20 @@ func TestReorderingProperties(t *testing.T) {
 // Ten entities use eight slots each, at about 50% utilisation.
 func BenchmarkOrderHot(b *testing.B) {
 	const n, entities, fan = 4096, 10, 8
-	var batches []partition.Batch
+	var batches []routers.Batch
 	var slots [][]int32
 	var done [][]int64
 	free := make([]int64, 64)
 	now := int64(0)
 	for k := range 100 {
-		batch := partition.Batch{}
+		batch := routers.Batch{}
 		s, d := make([]int32, n), make([]int64, n)
 		for i := range n {
-			draw := partition.Draw(1, 1, int64(k), i)
+			draw := routers.Draw(1, 1, int64(k), i)
 			e := int32(draw % entities)
 			now += int64(draw >> 16 % 2000)
 			s[i] = (e*5 + int32(draw>>32%fan)) % 64
-			free[s[i]] = max(free[s[i]], now) + int64(partition.Draw(1, 2, int64(k), i)%64000)
+			free[s[i]] = max(free[s[i]], now) + int64(routers.Draw(1, 2, int64(k), i)%64000)
 			d[i] = free[s[i]]
 			batch.Time, batch.Key = append(batch.Time, now), append(batch.Key, e)
 		}

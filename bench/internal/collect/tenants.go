@@ -6,7 +6,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Tenants collects load and latency per tenant. Each active tenant takes up to about 1.5 kB, plus
@@ -37,7 +37,7 @@ func NewTenants(tenants, slots int, warmup, duration int64) *Tenants {
 }
 
 // Arrive implements engine.Observer.
-func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
+func (t *Tenants) Arrive(b *routers.Batch, slots []int32, begun, done []int64) {
 	for i, tenant := range b.Tenant {
 		l := &t.all[tenant]
 		l.Records++
@@ -63,7 +63,7 @@ func (t *Tenants) add(l *TenantLoad, sent, begun, done int64) {
 }
 
 // Resolve implements engine.Observer.
-func (t *Tenants) Resolve(b *partition.Batch, _ []int32, begun, done []int64) {
+func (t *Tenants) Resolve(b *routers.Batch, _ []int32, begun, done []int64) {
 	for i, tenant := range b.Tenant {
 		l := &t.all[tenant]
 		if done[i] <= t.end {

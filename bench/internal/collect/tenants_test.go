@@ -11,16 +11,16 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // The fourth record is deferred twice before it completes.
 func TestTenants(t *testing.T) {
 	c := NewTenants(3, 70, 5, 100)
-	b := &partition.Batch{Time: []int64{0, 10, 20, 30, 40}, Tenant: []int32{0, 1, 0, 1, 0}, Bytes: []int32{1, 2, 3, 4, 5}}
+	b := &routers.Batch{Time: []int64{0, 10, 20, 30, 40}, Tenant: []int32{0, 1, 0, 1, 0}, Bytes: []int32{1, 2, 3, 4, 5}}
 	c.Arrive(b, []int32{0, 69, 69, 69, 3}, []int64{0, 10, 25, unknown, 90}, []int64{5, 15, 30, unknown, 110})
-	c.Resolve(&partition.Batch{Time: []int64{30}, Tenant: []int32{1}}, []int32{69}, []int64{unknown}, []int64{unknown})
-	c.Resolve(&partition.Batch{Time: []int64{30}, Tenant: []int32{1}}, []int32{69}, []int64{60}, []int64{70})
+	c.Resolve(&routers.Batch{Time: []int64{30}, Tenant: []int32{1}}, []int32{69}, []int64{unknown}, []int64{unknown})
+	c.Resolve(&routers.Batch{Time: []int64{30}, Tenant: []int32{1}}, []int32{69}, []int64{60}, []int64{70})
 	c.Finish()
 	for tenant, want := range []struct {
 		TenantLoad
@@ -43,7 +43,7 @@ func TestTenantsMemory(t *testing.T) {
 	testmode.SkipUnlessLong(t)
 	const tenants, batch = 10_000, 10_000
 	random := rand.New(rand.NewPCG(1, 2))
-	b := &partition.Batch{Time: make([]int64, batch), Tenant: make([]int32, batch)}
+	b := &routers.Batch{Time: make([]int64, batch), Tenant: make([]int32, batch)}
 	slots, begun, done := make([]int32, batch), make([]int64, batch), make([]int64, batch)
 	for i := range batch {
 		b.Tenant[i], slots[i] = int32(i%tenants), int32(i%24)

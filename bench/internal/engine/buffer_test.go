@@ -12,13 +12,13 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/tenancy"
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
 // runBatch returns the completion times of a batch, and the load of the first server.
-func runBatch(t assert.TestingT, c engine.Config, b *partition.Batch, slots []int32) ([]int64, engine.ServerLoad) {
+func runBatch(t assert.TestingT, c engine.Config, b *routers.Batch, slots []int32) ([]int64, engine.ServerLoad) {
 	got := &recorder{}
 	s, err := engine.New(c, got)
 	assert.NilError(t, err)
@@ -29,7 +29,7 @@ func runBatch(t assert.TestingT, c engine.Config, b *partition.Batch, slots []in
 }
 
 // stepFairQueue follows one consumer through every nanosecond. It shares only the order of turns with the simulator.
-func stepFairQueue(b *partition.Batch, work int64, buffer int, quota tenancy.Admission) (done []int64, fullAt int64) {
+func stepFairQueue(b *routers.Batch, work int64, buffer int, quota tenancy.Admission) (done []int64, fullAt int64) {
 	turns := fairqueue.New[int](fairqueue.Options{Quantum: work})
 	admitted := map[int64][]int{}
 	done = make([]int64, b.Len())
@@ -64,13 +64,13 @@ func TestFairBufferMatchesReference(t *testing.T) {
 	testmode.Check(t, func(t *rapid.T) {
 		const work, records = 10, 30
 		c := engine.Config{
-			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Duration: 300,
+			Layout: routers.Layout{{Partitions: 1}}, Members: 1, Duration: 300,
 			Service: sim.Service{
 				Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 0, Time: work}, {Share: 1, Time: work}},
 			},
 			Fair: &engine.FairQueue{Quantum: work, Buffer: rapid.IntRange(1, records).Draw(t, "buffer")},
 		}
-		b := &partition.Batch{
+		b := &routers.Batch{
 			Time:   rapid.SliceOfN(rapid.Int64Range(0, c.Duration-1), records, records).Draw(t, "times"),
 			Tenant: rapid.SliceOfN(rapid.Int32Range(0, 3), records, records).Draw(t, "tenants"),
 		}
@@ -88,8 +88,8 @@ func TestFairBufferMatchesReference(t *testing.T) {
 }
 
 // surge returns 60 s in which tenant 1 sends 25 records/s. Tenant 0 sends 100/s during the first seconds.
-func surge(seconds int64) *partition.Batch {
-	b := new(partition.Batch)
+func surge(seconds int64) *routers.Batch {
+	b := new(routers.Batch)
 	for ms := int64(0); ms < 60_000; ms += 10 {
 		if ms < seconds*1000 {
 			b.Time, b.Tenant = append(b.Time, ms*milli), append(b.Tenant, 0)
@@ -104,7 +104,7 @@ func surge(seconds int64) *partition.Batch {
 // surgeConfig returns a consumer that processes 100 records/s, and has a buffer of 500.
 func surgeConfig(partitions int, k *sim.Kafka, parallel bool) engine.Config {
 	return engine.Config{
-		Layout: partition.Layout{{Partitions: partitions}}, Members: 1, Duration: 60_000 * milli,
+		Layout: routers.Layout{{Partitions: partitions}}, Members: 1, Duration: 60_000 * milli,
 		Service: sim.Service{Rate: 100, Distribution: sim.Constant}, Kafka: k, ParallelPartitions: parallel,
 		Fair: &engine.FairQueue{Quantum: 10 * milli, Buffer: 500},
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/orderref"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Each collector must match a direct computation on the reference simulator's records.
@@ -261,12 +261,12 @@ func newLatencies(warmup int64) latencies {
 	return latencies{collect.NewLatency(warmup), collect.NewLatency(warmup)}
 }
 
-func (l latencies) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
+func (l latencies) Arrive(b *routers.Batch, slots []int32, begun, done []int64) {
 	l.Latency.Arrive(b, slots, begun, done)
 	l.wait.Arrive(b, slots, begun, begun)
 }
 
-func (l latencies) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
+func (l latencies) Resolve(b *routers.Batch, slots []int32, begun, done []int64) {
 	l.Latency.Resolve(b, slots, begun, done)
 	l.wait.Resolve(b, slots, begun, begun)
 }

@@ -7,13 +7,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A Config describes the topics and their consumers. Times are in nanoseconds since the start of
 // the run.
 type Config struct {
-	Layout   partition.Layout  // initial topics; Layout[0].Consumers is ignored
+	Layout   routers.Layout    // initial topics; Layout[0].Consumers is ignored
 	Members  int               // consumers in the main group, which reads every topic without a dedicated group
 	Assignor Assignor          // nil means [RoundRobin]
 	Service  sim.Service       // processing time of a record on one thread
@@ -59,7 +59,7 @@ type FairQueue struct {
 // An Assignor returns the owner of each slot, or -1 for none. members is the size of the main
 // group. Members are numbered from 0: the main group first, then each topic's own group. An owner
 // must be present and belong to the group that reads the topic.
-type Assignor func(layout partition.Layout, members int, present []bool) []int32
+type Assignor func(layout routers.Layout, members int, present []bool) []int32
 
 func configErrorf(field, problem string, values ...any) error {
 	return finding.Invalid(field, "", problem, values...)

@@ -8,12 +8,12 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 func TestConfigErrors(t *testing.T) {
 	valid := func() Config {
-		return Config{Layout: partition.Layout{{Partitions: 4}}, Members: 2, Service: sim.Service{Rate: 1000}, Duration: 1000}
+		return Config{Layout: routers.Layout{{Partitions: 4}}, Members: 2, Service: sim.Service{Rate: 1000}, Duration: 1000}
 	}
 	if c := valid(); c.check() != nil {
 		t.Fatal(c.check())
@@ -25,17 +25,17 @@ func TestConfigErrors(t *testing.T) {
 		{"Duration: 0 ns", func(c *Config) { c.Duration = 0 }},
 		{"Members: 0", func(c *Config) { c.Members = 0 }},
 		{"Layout: the layout has no partitions", func(c *Config) { c.Layout = nil }},
-		{"Layout[1]: invalid topic with 0 partitions", func(c *Config) { c.Layout = append(c.Layout, partition.Destination{}) }},
+		{"Layout[1]: invalid topic with 0 partitions", func(c *Config) { c.Layout = append(c.Layout, routers.Destination{}) }},
 		{"1048577 consumers in total", func(c *Config) {
 			c.Members = 1
-			c.Layout = append(c.Layout, partition.Destination{Partitions: 1, Consumers: maxMembers / 2},
-				partition.Destination{Partitions: 1, Consumers: maxMembers / 2})
+			c.Layout = append(c.Layout, routers.Destination{Partitions: 1, Consumers: maxMembers / 2},
+				routers.Destination{Partitions: 1, Consumers: maxMembers / 2})
 		}},
 		{"Resizes[0].At", func(c *Config) { c.Resizes = []sim.Resize{{At: 0, Layout: c.Layout}} }},
-		{"shrinks from 4 to 3", func(c *Config) { c.Resizes = []sim.Resize{{At: 5, Layout: partition.Layout{{Partitions: 3}}}} }},
+		{"shrinks from 4 to 3", func(c *Config) { c.Resizes = []sim.Resize{{At: 5, Layout: routers.Layout{{Partitions: 3}}}} }},
 		{"topics cannot change (0, was 1)", func(c *Config) { c.Resizes = []sim.Resize{{At: 5}} }},
 		{"consumer count of topic 0 cannot change (1, was 0)", func(c *Config) {
-			c.Resizes = []sim.Resize{{At: 5, Layout: partition.Layout{{Partitions: 4, Consumers: 1}}}}
+			c.Resizes = []sim.Resize{{At: 5, Layout: routers.Layout{{Partitions: 4, Consumers: 1}}}}
 		}},
 		{"Speeds[0].Member: 2", func(c *Config) { c.Speeds = []sim.SpeedChange{{Member: 2, Factor: 1}} }},
 		{"Speeds[0].Factor: 0", func(c *Config) { c.Speeds = []sim.SpeedChange{{}} }},
@@ -82,10 +82,10 @@ func TestConfigErrors(t *testing.T) {
 			c.Stops = []sim.Stop{{Member: 0, From: 1, Rebalance: true}, {Member: 1, From: 1, Rebalance: true}}
 		}},
 		{"returned 1 owners", func(c *Config) {
-			c.Assignor = func(partition.Layout, int, []bool) []int32 { return []int32{0} }
+			c.Assignor = func(routers.Layout, int, []bool) []int32 { return []int32{0} }
 		}},
 		{"not in its group", func(c *Config) {
-			c.Assignor = func(partition.Layout, int, []bool) []int32 { return []int32{0, 1, 2, 0} }
+			c.Assignor = func(routers.Layout, int, []bool) []int32 { return []int32{0, 1, 2, 0} }
 		}},
 	} {
 		c := valid()
@@ -99,13 +99,13 @@ func TestConfigErrors(t *testing.T) {
 }
 
 func TestTimeOverflow(t *testing.T) {
-	s, err := New(Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e-4, Distribution: sim.Constant},
+	s, err := New(Config{Layout: routers.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e-4, Distribution: sim.Constant},
 		Duration: 1000,
 		Speeds:   []sim.SpeedChange{{Factor: 1e-6}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := partition.Batch{Time: make([]int64, 1000), Key: make([]int32, 1000)}
+	b := routers.Batch{Time: make([]int64, 1000), Key: make([]int32, 1000)}
 	s.Push(&b, make([]int32, 1000))
 	if err := s.Finish(); !errors.Is(err, errTimeOverflow) {
 		t.Errorf("got %v, want errTimeOverflow", err)
@@ -114,7 +114,7 @@ func TestTimeOverflow(t *testing.T) {
 
 // The second topic has its own group; the other two share the main group.
 func TestRoundRobin(t *testing.T) {
-	l := partition.Layout{{Partitions: 3}, {Partitions: 2, Consumers: 2}, {Partitions: 2}}
+	l := routers.Layout{{Partitions: 3}, {Partitions: 2, Consumers: 2}, {Partitions: 2}}
 	for _, row := range []struct {
 		present []bool
 		want    []int32

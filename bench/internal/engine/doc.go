@@ -15,7 +15,7 @@
 // theory, is a consumer thread that processes one record at a time.
 //
 // Times are integer nanoseconds. Service times depend on a record's position in the stream (see
-// [partition.Draw]), so they are the same for every strategy and batch size.
+// [routers.Draw]), so they are the same for every strategy and batch size.
 //
 // # The FIFO model
 //

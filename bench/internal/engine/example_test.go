@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // slowest is a [engine.Observer] that finds the record with the highest latency.
@@ -16,7 +17,7 @@ type slowest struct {
 	sent, latency time.Duration
 }
 
-func (s *slowest) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
+func (s *slowest) Arrive(b *routers.Batch, slots []int32, _, done []int64) {
 	for i, sent := range b.Time {
 		latency := time.Duration(done[i] - sent)
 		if done[i] != engine.Unknown && latency > s.latency {
@@ -25,7 +26,7 @@ func (s *slowest) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	}
 }
 
-func (s *slowest) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
+func (s *slowest) Resolve(b *routers.Batch, slots []int32, begun, done []int64) {
 	s.Arrive(b, slots, begun, done)
 }
 
@@ -47,13 +48,13 @@ func Example() {
 	if err != nil {
 		panic(err)
 	}
-	router, err := partition.NewMapping(java, partition.DefaultUnkeyed(java))(stream.Keys(), 12)
+	router, err := routers.NewMapping(java, routers.DefaultUnkeyed(java))(stream.Keys(), 12)
 	if err != nil {
 		panic(err)
 	}
 
 	config := engine.Config{
-		Layout: partition.LayoutOf(router, 12), Members: 12,
+		Layout: routers.LayoutOf(router, 12), Members: 12,
 		Service: sim.Service{Rate: 1_000, Distribution: sim.Constant}, Seed: 42, Duration: stream.Duration(),
 	}
 	var worst slowest
@@ -62,7 +63,7 @@ func Example() {
 		panic(err)
 	}
 	slots := make([]int32, traffic.DefaultBatchSize)
-	for batch := new(partition.Batch); stream.Next(batch); {
+	for batch := new(routers.Batch); stream.Next(batch); {
 		router.Route(batch, slots[:batch.Len()])
 		s.Push(batch, slots[:batch.Len()])
 	}

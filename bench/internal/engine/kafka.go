@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file drives the Kafka model. Records pass through it in three steps: write appends them to the logs as a
@@ -151,7 +151,7 @@ func newKafkaModel(s *Sim) (*kafkaModel, error) {
 }
 
 // push appends records to the logs. The consumers catch up when enough records have accumulated.
-func (k *kafkaModel) push(b *partition.Batch, slots []int32) {
+func (k *kafkaModel) push(b *routers.Batch, slots []int32) {
 	works := k.sim.sampler.times(b)
 	n := b.Len()
 	for from := 0; from < n; {
@@ -209,7 +209,7 @@ type produceRequest struct {
 // This follows the Java producer's RecordAccumulator. One batch that is full or has lingered makes its broker ready,
 // and the sender then drains a batch of every partition on that broker. The model has one broker, so a busy partition
 // shortens the wait of all others.
-func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
+func (k *kafkaModel) write(b *routers.Batch, slots []int32, works []int64) {
 	slots, offsets := k.fresh.add(b, slots)
 	r := &k.request
 	for i, time := range b.Time {
@@ -471,14 +471,14 @@ func (k *kafkaModel) giveUp() {
 // loggedRecords holds records in arrival order, with their places in the logs. The logs are by partition, but observers
 // need the order of the whole stream, and columns that the logs do not keep.
 type loggedRecords struct {
-	batch   partition.Batch
+	batch   routers.Batch
 	slots   []int32
 	offsets []int64
 	indexes []int32 // scratch space for addUnknown
 }
 
 // add appends records, and returns their slots and offsets for the caller to set.
-func (r *loggedRecords) add(b *partition.Batch, slots []int32) ([]int32, []int64) {
+func (r *loggedRecords) add(b *routers.Batch, slots []int32) ([]int32, []int64) {
 	n := len(r.slots)
 	to := &r.batch
 	to.Time = append(to.Time, b.Time...)
@@ -622,7 +622,7 @@ func (k *kafkaModel) lookUp(r *loggedRecords, n int) (lost bool) {
 //
 // Utilisation measures demand. Counting the work that a member has done would never give more than 100%, however
 // overloaded the member is. The phases here are the assignments that [kafkaModel.assign] has recorded.
-func (k *kafkaModel) meter(b *partition.Batch, slots []int32) {
+func (k *kafkaModel) meter(b *routers.Batch, slots []int32) {
 	s := k.sim
 	if k.Share {
 		k.meterShareGroup(b, slots)

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
@@ -35,7 +35,7 @@ func instant() *sim.Kafka {
 // kafkaConfig returns a group whose members need 10 ms per record.
 func kafkaConfig(partitions, members int) engine.Config {
 	return engine.Config{
-		Layout: partition.Layout{{Partitions: partitions}}, Members: members, Kafka: instant(),
+		Layout: routers.Layout{{Partitions: partitions}}, Members: members, Kafka: instant(),
 		Service: sim.Service{Rate: 100, Distribution: sim.Constant}, Duration: 100_000 * milli,
 	}
 }
@@ -60,7 +60,7 @@ func runKafka(t *testing.T, c engine.Config, records []sent) (done []int64, stat
 	s, err := engine.New(c, got)
 	assert.NilError(t, err)
 	for _, r := range records {
-		s.Push(&partition.Batch{Time: []int64{r.ms * milli}, Key: []int32{r.key}}, []int32{r.slot})
+		s.Push(&routers.Batch{Time: []int64{r.ms * milli}, Key: []int32{r.key}}, []int32{r.slot})
 	}
 	assert.NilError(t, s.Finish())
 	for i, ns := range got.done {
@@ -164,7 +164,7 @@ func TestCrash(t *testing.T) {
 
 func TestLossOnNewPartitions(t *testing.T) {
 	c := kafkaConfig(1, 1)
-	c.Resizes = []sim.Resize{{At: 1000 * milli, Layout: partition.Layout{{Partitions: 2}}}}
+	c.Resizes = []sim.Resize{{At: 1000 * milli, Layout: routers.Layout{{Partitions: 2}}}}
 	c.Kafka.ConsumerMetadataAge, c.Kafka.Timing = 10_000*milli, 1
 	records := every(100, 1050, 20_000, 1)
 	done, stats := runKafka(t, c, records)
@@ -325,7 +325,7 @@ func TestFirstWindowKnowsLaterOwners(t *testing.T) {
 	s, err := engine.New(c)
 	assert.NilError(t, err)
 	for _, ms := range []int64{0, 1000, 1500} {
-		s.Push(&partition.Batch{Time: []int64{ms * milli}, Key: []int32{0}}, []int32{0})
+		s.Push(&routers.Batch{Time: []int64{ms * milli}, Key: []int32{0}}, []int32{0})
 		s.Advance(ms * milli)
 	}
 	assert.NilError(t, s.Finish())
@@ -388,7 +388,7 @@ func TestKafkaModelMemory(t *testing.T) {
 	c.Service.Rate, c.Duration = 5000, 1_000_000*milli
 	s, err := engine.New(c, collect.NewLatency(0), collect.NewOrder(1000, 8, nil))
 	assert.NilError(t, err)
-	b, slots := partition.Batch{Time: make([]int64, 1000), Key: make([]int32, 1000)}, make([]int32, 1000)
+	b, slots := routers.Batch{Time: make([]int64, 1000), Key: make([]int32, 1000)}, make([]int32, 1000)
 	var heap []uint64
 	for n := 0; n < 2_000_000; n += len(slots) {
 		for i := range slots {
@@ -432,7 +432,7 @@ func TestWorkFollowsRecords(t *testing.T) {
 				s, err := engine.New(c)
 				assert.NilError(t, err)
 				for i := range int32(records) {
-					record := partition.Batch{Time: []int64{c.Duration / records * int64(i)}, Key: []int32{0}}
+					record := routers.Batch{Time: []int64{c.Duration / records * int64(i)}, Key: []int32{0}}
 					s.Push(&record, []int32{i % members})
 				}
 				assert.NilError(t, s.Finish())

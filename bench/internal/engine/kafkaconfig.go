@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // The typical timing and the extremes come first, so that three timings already span the range. With
@@ -50,8 +50,8 @@ func producerPhase(k *sim.Kafka, p, n int) float64 {
 	case p == 0:
 		return timerPhase(t, midInterval, math.Phi)
 	}
-	const stream = 301 // Any number will do that no other use of partition.Draw has.
-	return float64(partition.Draw(uint64(t), stream, 0, p)) / (1 << 64)
+	const stream = 301 // Any number will do that no other use of routers.Draw has.
+	return float64(routers.Draw(uint64(t), stream, 0, p)) / (1 << 64)
 }
 
 // groupPhase is like producerPhase for the leader of a group.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Adding partitions moves keys. A key's new records can then be processed on an idle new partition, while its older
@@ -130,7 +130,7 @@ func (s *Sim) earliestStart(entity int32, sent int64) (at int64) {
 }
 
 // serveBehindBarrier is like serve, but makes records wait for the barriers.
-func (s *Sim) serveBehindBarrier(b *partition.Batch, slots []int32, works []int64) {
+func (s *Sim) serveBehindBarrier(b *routers.Batch, slots []int32, works []int64) {
 	entities := b.Entities()
 	for i, time := range b.Time {
 		slot := slots[i]
@@ -151,7 +151,7 @@ func (s *Sim) serveBehindBarrier(b *partition.Batch, slots []int32, works []int6
 
 // addToBarriers adds records to the backlog of each future resize that happens before they
 // complete.
-func (s *Sim) addToBarriers(b *partition.Batch) {
+func (s *Sim) addToBarriers(b *routers.Batch) {
 	for _, w := range s.barriers {
 		// Batches are split at resizes, so the first record speaks for all.
 		if b.Time[0] < w.at {

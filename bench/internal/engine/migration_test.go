@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // The topic grows from one partition to two at time 150, and each record takes 100 ns. Key 0 has a
@@ -29,14 +29,14 @@ func TestMigrations(t *testing.T) {
 			got, change := &recorder{}, collect.NewMigrationStats(150)
 			order := collect.NewOrder(3, 2, nil)
 			s, err := engine.New(engine.Config{
-				Layout: partition.Layout{{Partitions: 1}}, Members: 2, ParallelPartitions: true,
+				Layout: routers.Layout{{Partitions: 1}}, Members: 2, ParallelPartitions: true,
 				Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
-				Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}, Migration: c.migration}},
+				Resizes: []sim.Resize{{At: 150, Layout: routers.Layout{{Partitions: 2}}, Migration: c.migration}},
 			}, got, change, order)
 			if err != nil {
 				t.Fatal(err)
 			}
-			b := partition.Batch{Time: []int64{0, 0, 0, 1, 150, 151, 152}, Key: []int32{0, 0, 0, 1, 2, 1, 0}}
+			b := routers.Batch{Time: []int64{0, 0, 0, 1, 150, 151, 152}, Key: []int32{0, 0, 0, 1, 2, 1, 0}}
 			s.Push(&b, []int32{0, 0, 0, 0, 1, 1, 0})
 			if err := s.Finish(); err != nil {
 				t.Fatal(err)

@@ -3,7 +3,7 @@ package engine
 import (
 	"math"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // An Observer receives the start and completion time of every record. Slots always refer to the
@@ -13,10 +13,10 @@ type Observer interface {
 	// Arrive reports records in arrival order. Both times are [Unknown] for deferred records, whose
 	// schedule depends on later events. A deferred record is resolved before any record arrives that
 	// was sent after its completion.
-	Arrive(b *partition.Batch, slots []int32, begun, done []int64)
+	Arrive(b *routers.Batch, slots []int32, begun, done []int64)
 
 	// Resolve reports all deferred records again, in arrival order. Some may still have Unknown times.
-	Resolve(b *partition.Batch, slots []int32, begun, done []int64)
+	Resolve(b *routers.Batch, slots []int32, begun, done []int64)
 
 	// Finish is called once, when all records are done.
 	Finish()

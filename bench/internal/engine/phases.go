@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // The FIFO model knows all resizes and stops in advance, so it computes every assignment before the first record. A
@@ -110,8 +110,8 @@ func (c *Config) nextKill(member int, t int64) int64 {
 }
 
 // Layouts returns the initial layout, followed by the one after each resize.
-func (c *Config) Layouts() []partition.Layout {
-	layouts := []partition.Layout{c.Layout}
+func (c *Config) Layouts() []routers.Layout {
+	layouts := []routers.Layout{c.Layout}
 	for _, r := range c.Resizes {
 		layouts = append(layouts, r.Layout)
 	}
@@ -119,7 +119,7 @@ func (c *Config) Layouts() []partition.Layout {
 }
 
 // layoutAt returns the partitions that exist at time t, whether or not the clients know of them yet.
-func (c *Config) layoutAt(t int64) partition.Layout {
+func (c *Config) layoutAt(t int64) routers.Layout {
 	l := c.Layout
 	for _, g := range c.Resizes {
 		if g.At <= t {
@@ -131,7 +131,7 @@ func (c *Config) layoutAt(t int64) partition.Layout {
 
 // assign records which consumer reads each partition during p. It also maps the slot numbers of
 // the phase's layout l to those of the final layout.
-func (c *Config) assign(p *phase, l, last partition.Layout) error {
+func (c *Config) assign(p *phase, l, last routers.Layout) error {
 	owners := c.Assignor
 	if owners == nil {
 		owners = RoundRobin
@@ -170,7 +170,7 @@ func (c *Config) assign(p *phase, l, last partition.Layout) error {
 //
 // For example, if the first of two topics grows from 4 to 6 partitions, the second topic's first slot changes from 4 to
 // 6.
-func renumbering(l, last partition.Layout) []int32 {
+func renumbering(l, last routers.Layout) []int32 {
 	slots := l.SlotsIn(last)
 	// Slots only move up, and a shift moves all later ones too. If the last slot keeps its number, all do.
 	if int(slots[len(slots)-1]) == len(slots)-1 {
@@ -196,7 +196,7 @@ func (c *Config) SlotStartTimes() []int64 {
 }
 
 // totalMembers returns the size of all groups together, given the size of the main group.
-func totalMembers(l partition.Layout, first int) int {
+func totalMembers(l routers.Layout, first int) int {
 	// The main group always reads the first topic, so that topic's Consumers is ignored.
 	for i, t := range l {
 		if i > 0 {
@@ -211,7 +211,7 @@ func totalMembers(l partition.Layout, first int) int {
 //
 // Like RoundRobinAssignor, it deals the partitions of all topics to the members in one sequence. Starting again for
 // each topic would give the first members an extra partition of every topic that does not divide evenly.
-func RoundRobin(l partition.Layout, group int, present []bool) []int32 {
+func RoundRobin(l routers.Layout, group int, present []bool) []int32 {
 	owners := make([]int32, 0, l.Slots())
 	var main []int32
 	for m := range group {
@@ -251,7 +251,7 @@ const noMember = -1
 
 // deferredRecords holds the records that must wait for a later phase, in arrival order.
 type deferredRecords struct {
-	batch partition.Batch
+	batch routers.Batch
 	slots []int32
 	works []int64
 	from  []int64 // earliest start times; an interrupted record waits until its consumer leaves the group
@@ -261,7 +261,7 @@ func (a *deferredRecords) len() int { return len(a.slots) }
 
 // add copies record i of b, because the caller reuses the batch. The record keeps its processing time, which is drawn
 // from its position in the stream and could not be drawn again later.
-func (a *deferredRecords) add(b *partition.Batch, i int, slot int32, work, from int64) {
+func (a *deferredRecords) add(b *routers.Batch, i int, slot int32, work, from int64) {
 	to := &a.batch
 	to.Time = append(to.Time, b.Time[i])
 	to.Sent = appendOptional(to.Sent, b.Sent, i)

@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Results must not depend on batch size, other observers or GOMAXPROCS.
@@ -156,16 +156,16 @@ func TestFasterIsNeverLater(t *testing.T) {
 func TestResize(t *testing.T) {
 	got := &recorder{}
 	s, err := engine.New(engine.Config{
-		Layout: partition.Layout{{Partitions: 1}, {Name: "hot", Partitions: 1}}, Members: 3,
+		Layout: routers.Layout{{Partitions: 1}, {Name: "hot", Partitions: 1}}, Members: 3,
 		Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
-		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Name: "hot", Partitions: 1}}}},
+		Resizes: []sim.Resize{{At: 150, Layout: routers.Layout{{Partitions: 2}, {Name: "hot", Partitions: 1}}}},
 	}, got)
 	if err != nil {
 		t.Fatal(err)
 	}
 	// At time 150, the hot topic's slot changes from 1 to 2 and its owner from member 1 to member
 	// 2. Member 0 keeps the first partition.
-	b := partition.Batch{Time: []int64{0, 0, 0, 149, 150, 150, 150}, Key: make([]int32, 7)}
+	b := routers.Batch{Time: []int64{0, 0, 0, 149, 150, 150, 150}, Key: make([]int32, 7)}
 	s.Push(&b, []int32{0, 0, 1, 1, 0, 1, 2})
 	if err := s.Finish(); err != nil {
 		t.Fatal(err)
@@ -179,8 +179,8 @@ func TestResize(t *testing.T) {
 		t.Errorf("done %v, want %v", got.done, want)
 	}
 	if want := []int64{0, 150, 0}; !slices.Equal((&engine.Config{
-		Layout:  partition.Layout{{Partitions: 1}, {Partitions: 1}},
-		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Partitions: 1}}}},
+		Layout:  routers.Layout{{Partitions: 1}, {Partitions: 1}},
+		Resizes: []sim.Resize{{At: 150, Layout: routers.Layout{{Partitions: 2}, {Partitions: 1}}}},
 	}).SlotStartTimes(), want) {
 		t.Errorf("SlotStartTimes differs from %v", want)
 	}

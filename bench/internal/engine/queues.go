@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/keyspread/keyspread/bench/internal/minheap"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/tenancy"
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
@@ -118,7 +118,7 @@ func (l *serverQueue[T]) enqueue(now int64, r waitingRecord[T]) {
 
 // A bufferedBatch is a copy of a batch, with the results for the observers.
 type bufferedBatch struct {
-	partition.Batch
+	routers.Batch
 	slots       []int32
 	begun, done []int64
 	first       int64 // index in the stream of the batch's first record
@@ -152,7 +152,7 @@ func (s *Sim) bufferFullAt(server int) int64 {
 }
 
 // enqueue puts a batch in the servers' queues. It takes the place of serve when records can overtake each other.
-func (s *Sim) enqueue(b *partition.Batch, slots []int32, works []int64) {
+func (s *Sim) enqueue(b *routers.Batch, slots []int32, works []int64) {
 	queues := s.queues
 	batch := queues.buffer(b, slots)
 	for i, now := range b.Time {
@@ -251,7 +251,7 @@ func (s *Sim) resumeTime(v *server, at int64) int64 {
 
 // buffer copies a batch, because the caller reuses its memory before the records are scheduled. It recycles the copies
 // that the observers are done with, so a long run without a backlog stops allocating.
-func (queues *serverQueues) buffer(b *partition.Batch, slots []int32) *bufferedBatch {
+func (queues *serverQueues) buffer(b *routers.Batch, slots []int32) *bufferedBatch {
 	batch := new(bufferedBatch)
 	if n := len(queues.free); n > 0 {
 		batch, queues.free = queues.free[n-1], queues.free[:n-1]

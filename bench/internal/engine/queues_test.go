@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
@@ -148,13 +148,13 @@ func TestCollectorsWithFairQueuing(t *testing.T) {
 func TestFairInterleavesTenants(t *testing.T) {
 	got := &recorder{}
 	s, err := engine.New(engine.Config{
-		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
+		Layout: routers.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
 		Fair: &engine.FairQueue{Quantum: 100, Buffer: 5},
 	}, got)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Push(&partition.Batch{Time: []int64{0, 1, 2, 3, 50}, Key: make([]int32, 5), Tenant: []int32{0, 0, 0, 0, 1}},
+	s.Push(&routers.Batch{Time: []int64{0, 1, 2, 3, 50}, Key: make([]int32, 5), Tenant: []int32{0, 0, 0, 0, 1}},
 		make([]int32, 5))
 	if err := s.Finish(); err != nil {
 		t.Fatal(err)
@@ -166,9 +166,9 @@ func TestFairInterleavesTenants(t *testing.T) {
 
 func TestFairRejectsResize(t *testing.T) {
 	_, err := engine.New(engine.Config{
-		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
+		Layout: routers.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
 		Fair:    &engine.FairQueue{Quantum: 100, Buffer: 5},
-		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}}},
+		Resizes: []sim.Resize{{At: 150, Layout: routers.Layout{{Partitions: 2}}}},
 	})
 	if wrong := (*finding.FieldError)(nil); !errors.As(err, &wrong) || wrong.Field != "Fair" {
 		t.Errorf("error %v", err)
@@ -199,7 +199,7 @@ func TestQuota(t *testing.T) {
 	} {
 		got := &recorder{}
 		s, err := engine.New(engine.Config{
-			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Duration: 1000, Fair: row.fair,
+			Layout: routers.Layout{{Partitions: 1}}, Members: 1, Duration: 1000, Fair: row.fair,
 			Quota: quotas(tenancy.Quota{Rate: 1e7, Burst: 1}),
 			Service: sim.Service{
 				Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 0, Time: 10}, {Share: 1, Time: 10}},
@@ -208,7 +208,7 @@ func TestQuota(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.Push(&partition.Batch{Time: make([]int64, 5), Key: make([]int32, 5), Tenant: []int32{0, 0, 0, 0, 1}},
+		s.Push(&routers.Batch{Time: make([]int64, 5), Key: make([]int32, 5), Tenant: []int32{0, 0, 0, 0, 1}},
 			make([]int32, 5))
 		if err := s.Finish(); err != nil {
 			t.Fatal(err)

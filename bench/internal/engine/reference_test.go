@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A record of the reference simulator.
@@ -25,7 +25,7 @@ type record struct {
 // queue per partition.
 type reference struct {
 	config  engine.Config
-	last    partition.Layout
+	last    routers.Layout
 	records []*record
 	events  events
 	sent    []*record   // buffered by paused producers
@@ -77,7 +77,7 @@ func (e *events) Pop() any {
 }
 
 // runReference fills in the start and completion times of records.
-func runReference(c engine.Config, last partition.Layout, records []*record) {
+func runReference(c engine.Config, last routers.Layout, records []*record) {
 	r := &reference{config: c, last: last, records: records, queues: make([][]*record, last.Slots())}
 	r.members = c.Members
 	for _, t := range c.Layout[1:] {
@@ -204,7 +204,7 @@ func (r *reference) leave(member int, now int64) {
 	}
 }
 
-func (r *reference) assign(layout partition.Layout, owners engine.Assignor) {
+func (r *reference) assign(layout routers.Layout, owners engine.Assignor) {
 	owned := engine.RoundRobin(layout, r.config.Members, r.present)
 	if owners != nil {
 		owned = owners(layout, r.config.Members, r.present)
@@ -216,7 +216,7 @@ func (r *reference) assign(layout partition.Layout, owners engine.Assignor) {
 	}
 }
 
-func slotOf(l partition.Layout, topic, p int) int {
+func slotOf(l routers.Layout, topic, p int) int {
 	for _, t := range l[:topic] {
 		p += t.Partitions
 	}

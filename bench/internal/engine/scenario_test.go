@@ -8,15 +8,15 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A scenario is a small random configuration with its records.
 type scenario struct {
 	config  engine.Config
-	last    partition.Layout
-	batch   partition.Batch // all records, seven per time slice
-	slots   []int32         // each record's slot, numbered as in the layout when it arrives
+	last    routers.Layout
+	batch   routers.Batch // all records, seven per time slice
+	slots   []int32       // each record's slot, numbered as in the layout when it arrives
 	records []*record
 }
 
@@ -29,9 +29,9 @@ func drawScenario(t *rapid.T) *scenario {
 	c.Duration = longest
 	c.Members = rapid.IntRange(1, 3).Draw(t, "members")
 	c.ParallelPartitions = rapid.Bool().Draw(t, "parallel partitions")
-	c.Layout = partition.Layout{{Partitions: rapid.IntRange(1, 4).Draw(t, "partitions")}}
+	c.Layout = routers.Layout{{Partitions: rapid.IntRange(1, 4).Draw(t, "partitions")}}
 	if rapid.Bool().Draw(t, "second topic") {
-		c.Layout = append(c.Layout, partition.Destination{
+		c.Layout = append(c.Layout, routers.Destination{
 			Name: "hot", Partitions: rapid.IntRange(1, 2).Draw(t, "more"), Consumers: rapid.IntRange(0, 2).Draw(t, "own members"),
 		})
 	}
@@ -91,7 +91,7 @@ func drawChanges(t *rapid.T, c *engine.Config, members int) {
 	layout, at := c.Layout, int64(0)
 	migration := rapid.SampledFrom([]sim.Migration{sim.AtOnce, sim.DrainFirst, sim.NewTopic})
 	for range rapid.IntRange(0, 2).Draw(t, "resizes") {
-		grown := append(partition.Layout{}, layout...)
+		grown := append(routers.Layout{}, layout...)
 		for i := range grown {
 			grown[i].Partitions += rapid.IntRange(0, 2).Draw(t, "grown")
 		}
@@ -110,7 +110,7 @@ func drawChanges(t *rapid.T, c *engine.Config, members int) {
 
 // reversed reverses the first topic's round-robin assignment if the slot count is even, so that
 // resizes change owners.
-func reversed(l partition.Layout, n int, present []bool) []int32 {
+func reversed(l routers.Layout, n int, present []bool) []int32 {
 	owners := engine.RoundRobin(l, n, present)
 	if l.Slots()%2 == 0 {
 		for i, j := 0, l[0].Partitions-1; i < j; i, j = i+1, j-1 {
@@ -125,7 +125,7 @@ func (s *scenario) serviceTimes() []int64 {
 	works := make([]int64, s.batch.Len())
 	for i := range works {
 		probe := &recorder{}
-		alone, err := engine.New(engine.Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: s.config.Service,
+		alone, err := engine.New(engine.Config{Layout: routers.Layout{{Partitions: 1}}, Members: 1, Service: s.config.Service,
 			Seed: s.config.Seed, Duration: 1 << 40}, probe)
 		if err != nil {
 			panic(err)
@@ -207,7 +207,7 @@ type recorder struct {
 	finished    int
 }
 
-func (e *recorder) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
+func (e *recorder) Arrive(b *routers.Batch, slots []int32, begun, done []int64) {
 	for i := range b.Time {
 		if done[i] == engine.Unknown {
 			e.open = append(e.open, len(e.done))
@@ -216,7 +216,7 @@ func (e *recorder) Arrive(b *partition.Batch, slots []int32, begun, done []int64
 	}
 }
 
-func (e *recorder) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
+func (e *recorder) Resolve(b *routers.Batch, slots []int32, begun, done []int64) {
 	var open []int
 	for i, at := range e.open {
 		if e.slots[at] != slots[i] {

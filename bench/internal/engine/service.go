@@ -5,11 +5,11 @@ import (
 	"math"
 
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // serviceStream separates the random numbers for service times from other uses of
-// [partition.Draw].
+// [routers.Draw].
 //
 // Any number will do that no other use has. Changing it changes all random processing times.
 const serviceStream = 200
@@ -100,7 +100,7 @@ func checkQuantiles(s sim.Service) error {
 
 // ServiceTimes returns a function that gives each record of a batch the service time, in ns, that a simulation with this
 // seed would use. Each call of the function reuses the slice.
-func ServiceTimes(s sim.Service, seed uint64) func(*partition.Batch) []int64 {
+func ServiceTimes(s sim.Service, seed uint64) func(*routers.Batch) []int64 {
 	sampler := newServiceSampler(s, seed)
 	return sampler.times
 }
@@ -158,7 +158,7 @@ func (c *serviceSampler) constantTime() int64 {
 }
 
 // times returns a positive service time for each record. The next call reuses the slice.
-func (c *serviceSampler) times(b *partition.Batch) []int64 {
+func (c *serviceSampler) times(b *routers.Batch) []int64 {
 	n := b.Len()
 	if cap(c.buffer) < n {
 		c.buffer = make([]int64, n)
@@ -166,17 +166,17 @@ func (c *serviceSampler) times(b *partition.Batch) []int64 {
 	times := c.buffer[:n]
 	// A draw depends on the record's position in the stream, and not on earlier draws. Every strategy thus gets the
 	// same slow records, and a difference between two results is not the luck of the draw.
-	base := partition.DrawBase(c.seed, serviceStream, b.Slice)
+	base := routers.DrawBase(c.seed, serviceStream, b.Slice)
 	switch {
 	case c.PerByte:
 		c.byBytes(times, b, base)
 	case c.Distribution == sim.Exponential:
 		for i := range times {
-			times[i] = toTime(c.mean * exponential(partition.DrawAt(base, b.First+i)))
+			times[i] = toTime(c.mean * exponential(routers.DrawAt(base, b.First+i)))
 		}
 	case c.Distribution == sim.FromQuantiles:
 		for i := range times {
-			times[i] = c.fromQuantiles(partition.DrawAt(base, b.First+i))
+			times[i] = c.fromQuantiles(routers.DrawAt(base, b.First+i))
 		}
 	default:
 		constant := c.constantTime()
@@ -189,14 +189,14 @@ func (c *serviceSampler) times(b *partition.Batch) []int64 {
 
 // byBytes sets times in proportion to the record sizes. With Exponential, one factor applies to the whole record,
 // because a draw for each byte would average out to a constant.
-func (c *serviceSampler) byBytes(times []int64, b *partition.Batch, base uint64) {
+func (c *serviceSampler) byBytes(times []int64, b *routers.Batch, base uint64) {
 	if b.Bytes == nil {
 		panic("sim: the service rate is in bytes, but the stream has no record sizes")
 	}
 	for i, size := range b.Bytes {
 		time := c.mean * float64(size)
 		if c.Distribution == sim.Exponential {
-			time *= exponential(partition.DrawAt(base, b.First+i))
+			time *= exponential(routers.DrawAt(base, b.First+i))
 		}
 		times[i] = toTime(time)
 	}

@@ -9,7 +9,7 @@ import (
 	"gonum.org/v1/gonum/stat"
 
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // The table lookup must match math.Log at the extremes, at table boundaries and at random points.
@@ -22,7 +22,7 @@ func TestExponential(t *testing.T) {
 		}
 	}
 	for i := range 100_000 {
-		draws = append(draws, partition.Draw(1, 2, 3, i))
+		draws = append(draws, routers.Draw(1, 2, 3, i))
 	}
 	slices.Sort(draws)
 	before := math.Inf(1)
@@ -85,7 +85,7 @@ func TestServiceTimes(t *testing.T) {
 			}},
 	} {
 		c := newServiceSampler(row.service, 42)
-		b := partition.Batch{Time: make([]int64, n)}
+		b := routers.Batch{Time: make([]int64, n)}
 		if row.bytes > 0 {
 			b.Bytes = slices.Repeat([]int32{row.bytes}, n)
 		}
@@ -132,12 +132,12 @@ func TestServiceTimes(t *testing.T) {
 
 func newTestTimes(s sim.Service, bytes []int32) []int64 {
 	c := newServiceSampler(s, 1)
-	return c.times(&partition.Batch{Time: make([]int64, len(bytes)), Bytes: bytes})
+	return c.times(&routers.Batch{Time: make([]int64, len(bytes)), Bytes: bytes})
 }
 
 func TestServiceTimesIgnoreBatching(t *testing.T) {
 	c := newServiceSampler(sim.Service{Rate: 1000, Distribution: sim.Exponential}, 7)
-	whole := partition.Batch{Slice: 3, Time: make([]int64, 100), Key: make([]int32, 100)}
+	whole := routers.Batch{Slice: 3, Time: make([]int64, 100), Key: make([]int32, 100)}
 	want := slices.Clone(c.times(&whole))
 	for from := 0; from < 100; from += 9 {
 		part := whole.Part(from, min(from+9, 100))

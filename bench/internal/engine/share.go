@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/minheap"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A sharePartition is the state of a partition in a share group (KIP-932).
@@ -170,7 +170,7 @@ func (k *kafkaModel) acquire(m *member, t int64) {
 //
 // Utilisation is measured on arrival, when it is not known which member will acquire a record. Equal turns assume that
 // the members of a partition share its load evenly.
-func (k *kafkaModel) meterShareGroup(b *partition.Batch, slots []int32) {
+func (k *kafkaModel) meterShareGroup(b *routers.Batch, slots []int32) {
 	for i, slot := range slots {
 		share := k.logs[slot].share
 		share.turn = (share.turn + 1) % len(share.members)

@@ -4,7 +4,7 @@ import (
 	"math"
 	"sort"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // This file has the entry points of both models, and the core of the FIFO model. That core is Lindley's recursion for a
@@ -18,7 +18,7 @@ import (
 // A Sim is one simulation run. It is not safe for concurrent use.
 type Sim struct {
 	config    Config
-	layout    partition.Layout // final layout
+	layout    routers.Layout // final layout
 	sampler   serviceSampler
 	phases    []phase
 	speeds    [][]speedInterval // each member's speed over time
@@ -40,7 +40,7 @@ type Sim struct {
 
 	begun, done []int64 // buffers passed to the observers
 	slots       []int32
-	part        partition.Batch
+	part        routers.Batch
 }
 
 // A server is a consumer thread. It processes one record at a time.
@@ -127,11 +127,11 @@ func (s *Sim) checkEnd() error {
 }
 
 // Layout returns the final layout, which defines the slot numbers passed to observers.
-func (s *Sim) Layout() partition.Layout { return s.layout }
+func (s *Sim) Layout() routers.Layout { return s.layout }
 
 // Push adds records. Times must not decrease within or between batches. slots[i] refers to the
 // newest layout that any producer uses when record i arrives.
-func (s *Sim) Push(b *partition.Batch, slots []int32) {
+func (s *Sim) Push(b *routers.Batch, slots []int32) {
 	n := b.Len()
 	if s.err != nil || n == 0 {
 		return
@@ -186,7 +186,7 @@ func (s *Sim) Finish() error {
 }
 
 // arrive schedules records that all arrive in the current phase.
-func (s *Sim) arrive(b *partition.Batch, slots []int32) {
+func (s *Sim) arrive(b *routers.Batch, slots []int32) {
 	if s.queues != nil {
 		// With fair queuing or a quota, later arrivals can go first, so the times cannot be computed yet.
 		s.enqueue(b, slots, s.sampler.times(b))
@@ -221,7 +221,7 @@ func (s *Sim) arrive(b *partition.Batch, slots []int32) {
 }
 
 // serve computes start and completion times from the service times in works.
-func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
+func (s *Sim) serve(b *routers.Batch, slots []int32, works []int64) {
 	n := len(b.Time)
 	// Local slices of one length let the compiler drop bounds checks and loads from the loop.
 	slots, works = slots[:n], works[:n]
@@ -255,7 +255,7 @@ func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 // serveConstant is a faster serve for a constant service time and slots that never change servers.
 //
 // It saves filling and reading a slice of equal times. Its results must be the same as those of serve.
-func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
+func (s *Sim) serveConstant(b *routers.Batch, slots []int32, work int64) {
 	n := len(b.Time)
 	slots = slots[:n]
 	begun, done := s.begun[:n], s.done[:n]
@@ -329,7 +329,7 @@ func (s *Sim) nextDeparture(member int32) int64 {
 }
 
 // deferRecord postpones record i to a later phase. The server's subsequent records wait behind it.
-func (s *Sim) deferRecord(v *server, b *partition.Batch, i int, slot int32, work, from int64) {
+func (s *Sim) deferRecord(v *server, b *routers.Batch, i int, slot int32, work, from int64) {
 	s.deferred.add(b, i, slot, work, from)
 	s.block(v, slot, from)
 }

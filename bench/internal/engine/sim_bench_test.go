@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -20,12 +21,12 @@ const (
 	benchRate       = 100_000 // records/s
 )
 
-func benchRouter(b *testing.B, keys *partition.KeyTable, strategy string) partition.Router {
+func benchRouter(b *testing.B, keys *partition.KeyTable, strategy string) routers.Router {
 	java, err := partition.Lookup("java")
 	if err != nil {
 		b.Fatal(err)
 	}
-	builder := partition.NewMapping(java, partition.DefaultUnkeyed(java))
+	builder := routers.NewMapping(java, routers.DefaultUnkeyed(java))
 	switch strategy {
 	case "salted":
 		rates := hotkeys.Rates{Base: make([]float64, keys.Len())}
@@ -38,7 +39,7 @@ func benchRouter(b *testing.B, keys *partition.KeyTable, strategy string) partit
 		}
 		builder = salting.Salted{Hot: top, Salts: 8}.Builder(builder)
 	case "two-choices":
-		builder = salting.TwoChoices{Client: java, Unkeyed: partition.DefaultUnkeyed(java)}.Builder()
+		builder = salting.TwoChoices{Client: java, Unkeyed: routers.DefaultUnkeyed(java)}.Builder()
 	}
 	r, err := builder(keys, benchPartitions)
 	if err != nil {
@@ -126,14 +127,14 @@ func liveHeap() float64 {
 
 // startEvents sets up a run. push simulates the next batch and returns its length.
 func startEvents(
-	b *testing.B, stream *traffic.Stream, router partition.Router, kafka *sim.Kafka,
+	b *testing.B, stream *traffic.Stream, router routers.Router, kafka *sim.Kafka,
 ) (push func() int, order *collect.Order) {
 	config := engine.Config{
-		Layout: partition.Layout{{Partitions: benchPartitions}}, Members: benchPartitions,
+		Layout: routers.Layout{{Partitions: benchPartitions}}, Members: benchPartitions,
 		Service: sim.Service{Distribution: sim.Exponential, Rate: 15_000}, // No consumer is overloaded.
 		Kafka:   kafka, Seed: 1, Duration: stream.Duration(),
 	}
-	split := func(k int) bool { return partition.SplitsKey(router, k) }
+	split := func(k int) bool { return routers.SplitsKey(router, k) }
 	order = collect.NewOrder(stream.Keys().Len(), benchPartitions, split)
 	latency := collect.NewLatency(0)
 	loads := collect.NewLoads(config.Layout.Slots())
@@ -142,7 +143,7 @@ func startEvents(
 	if err != nil {
 		b.Fatal(err)
 	}
-	var batch partition.Batch
+	var batch routers.Batch
 	slots := make([]int32, traffic.DefaultBatchSize)
 	return func() int {
 		stream.Next(&batch)

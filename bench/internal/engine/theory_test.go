@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // These tests compare the simulator with closed-form results from queueing theory. Waiting times
@@ -34,18 +34,18 @@ func recordsEach(short int) int {
 
 // poissonBatches calls f with Poisson arrivals on random slots. rate is in records per mean
 // service time.
-func poissonBatches(seed uint64, records, slots int, rate float64, f func(*partition.Batch, []int32)) {
+func poissonBatches(seed uint64, records, slots int, rate float64, f func(*routers.Batch, []int32)) {
 	const size = 4096
 	now := 0.0
 	for slice := int64(0); records > 0; slice++ {
 		n := min(size, records)
-		b := partition.Batch{Slice: slice, Time: make([]int64, n), Key: make([]int32, n)}
+		b := routers.Batch{Slice: slice, Time: make([]int64, n), Key: make([]int32, n)}
 		to := make([]int32, n)
 		for i := range n {
-			u := (float64(partition.Draw(seed, 300, slice, i)>>11) + 0.5) * 0x1p-53
+			u := (float64(routers.Draw(seed, 300, slice, i)>>11) + 0.5) * 0x1p-53
 			now += -math.Log(u) * unit / rate
 			b.Time[i] = int64(now)
-			to[i] = int32(partition.Draw(seed, 301, slice, i) >> 32 * uint64(slots) >> 32)
+			to[i] = int32(routers.Draw(seed, 301, slice, i) >> 32 * uint64(slots) >> 32)
 		}
 		f(&b, to)
 		records -= n
@@ -61,7 +61,7 @@ func runQueue(t *testing.T, service sim.Service, rho float64, records int) laten
 	all := newLatencies(warmup)
 	for seed := range uint64(replications) {
 		config := engine.Config{
-			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: service,
+			Layout: routers.Layout{{Partitions: 1}}, Members: 1, Service: service,
 			Seed: seed, Duration: 1 << 50,
 		}
 		s, err := engine.New(config, all)
@@ -143,7 +143,7 @@ type releaseLatency struct {
 	from, to []int64
 }
 
-func (r *releaseLatency) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
+func (r *releaseLatency) Arrive(b *routers.Batch, _ []int32, _, done []int64) {
 	r.from, r.to = r.from[:0], r.to[:0]
 	for i, time := range b.Time {
 		r.last = max(r.last, done[i])
@@ -153,8 +153,8 @@ func (r *releaseLatency) Arrive(b *partition.Batch, _ []int32, _, done []int64) 
 	}
 	r.times.AddDifferences(r.from, r.to)
 }
-func (r *releaseLatency) Resolve(*partition.Batch, []int32, []int64, []int64) {}
-func (r *releaseLatency) Finish()                                             { r.last = 0 }
+func (r *releaseLatency) Resolve(*routers.Batch, []int32, []int64, []int64) {}
+func (r *releaseLatency) Finish()                                           { r.last = 0 }
 
 // runParallel spreads one entity randomly over servers. It returns the shares of held and
 // reordered records, and the latency including resequencing.
@@ -169,7 +169,7 @@ func runParallel(
 		order := collect.NewOrder(1, servers, nil)
 		total := collect.NewLatency(0)
 		config := engine.Config{
-			Layout: partition.Layout{{Partitions: servers}}, Members: 1, ParallelPartitions: true,
+			Layout: routers.Layout{{Partitions: servers}}, Members: 1, ParallelPartitions: true,
 			Service: sim.Service{Rate: 1e9 / unit, Distribution: sim.Exponential}, Seed: seed, Duration: 1 << 50,
 		}
 		s, err := engine.New(config, order, total, r)
@@ -247,12 +247,12 @@ func TestLagArithmetic(t *testing.T) {
 	const second = 1_000_000_000
 	lag, latency := collect.NewLag(1, second, 1100*second), collect.NewLatency(0)
 	s, err := engine.New(engine.Config{
-		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1000, Distribution: sim.Constant}, Duration: 1100 * second,
+		Layout: routers.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1000, Distribution: sim.Constant}, Duration: 1100 * second,
 	}, lag, latency)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var b partition.Batch
+	var b routers.Batch
 	for i := range int64(600 * 1200) {
 		b.Time = append(b.Time, i*second/1200)
 	}

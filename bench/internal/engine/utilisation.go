@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Utilisation is the work that arrives for a server, divided by the work that the server can do. Unlike busy time, it
@@ -76,7 +76,7 @@ func NewMeter(c Config, g keyload.Group) (Meter, error) {
 	k := sim.DefaultKafka(sim.Eager)
 	k.Concurrency, k.Buffer, k.NullKeys = g.Threads, g.Threads, g.Unordered
 	s, err := New(Config{
-		Layout: partition.Layout{{Partitions: len(g.Owners)}}, Members: slices.Max(g.Owners) + 1, Kafka: k,
+		Layout: routers.Layout{{Partitions: len(g.Owners)}}, Members: slices.Max(g.Owners) + 1, Kafka: k,
 		Service: c.Service, Window: c.Window, Warmup: c.Warmup, Duration: c.Duration,
 	})
 	if err != nil {
@@ -89,7 +89,7 @@ func NewMeter(c Config, g keyload.Group) (Meter, error) {
 }
 
 // Add counts records, which it takes as [Sim.Push] does.
-func (m Meter) Add(b *partition.Batch, slots []int32) { m.sim.meter(b, slots) }
+func (m Meter) Add(b *routers.Batch, slots []int32) { m.sim.meter(b, slots) }
 
 // Finish returns the highest utilisation of any consumer, or of the thread of any key.
 func (m Meter) Finish() (highest float64) {
@@ -259,7 +259,7 @@ type peakLevel struct {
 //
 // It counts records or bytes, not their random processing times, so the only noise is that of the arrivals. For most
 // records it only adds to the current second, and the windows are updated once per second.
-func (s *Sim) meter(b *partition.Batch, slots []int32) {
+func (s *Sim) meter(b *routers.Batch, slots []int32) {
 	meters, serverOf, perByte := s.meters, s.server, s.config.Service.PerByte
 	for i, now := range b.Time {
 		m := &meters[serverOf[slots[i]]]

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // burstyTrace returns 30 s of 12 keys, of which one has a burst of 10 s. Each key repeats itself every second, so windows that
@@ -55,7 +56,7 @@ func TestMeterAgreesWithTheModel(t *testing.T) {
 		routing := model.Hashing(partitions)
 		want := model.Utilisation(keyload.Setup{Routing: routing, Group: g})
 
-		var b partition.Batch
+		var b routers.Batch
 		var slots []int32
 		for _, r := range trace.Trace {
 			b.Time, b.Key = append(b.Time, r.Time), append(b.Key, r.Key)
@@ -86,7 +87,7 @@ func TestFewRecordsCountForTheirThread(t *testing.T) {
 		meter, err := engine.NewMeter(c, keyload.Group{Owners: []int{0}, Threads: 4})
 		assert.NilError(t, err)
 		for second := range records {
-			meter.Add(&partition.Batch{Time: []int64{(30 + second) * 1000 * milli}, Key: []int32{0}}, []int32{0})
+			meter.Add(&routers.Batch{Time: []int64{(30 + second) * 1000 * milli}, Key: []int32{0}}, []int32{0})
 		}
 		assert.Check(t, scalar.EqualWithinRel(meter.Finish(), float64(records)*0.010/20, 1e-9), records)
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
@@ -42,7 +42,7 @@ func (t *Traffic) count(stream *traffic.Stream) {
 	t.Bucket = (stream.Duration()-1)/max(1, stream.Duration()/int64(time.Second)) + 1
 	t.Rows = traffic.Trace{{Key: OtherKeys}}
 	others := make([]traffic.Row, t.Keys)
-	for b := new(partition.Batch); stream.Next(b); {
+	for b := new(routers.Batch); stream.Next(b); {
 		for i, key := range b.Key {
 			add := func(r *traffic.Row) {
 				r.Records++
@@ -50,7 +50,7 @@ func (t *Traffic) count(stream *traffic.Stream) {
 					r.Bytes += int64(b.Bytes[i])
 				}
 			}
-			if key == partition.NullKey {
+			if key == routers.NullKey {
 				key = int32(t.Null)
 			}
 			if _, hasRows := latest[key]; !hasRows {

@@ -22,6 +22,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Most is the usual number of namings. With 100, the median is off by 3 points in a fifth of the cases with a hot key.
@@ -86,9 +87,9 @@ func number(naming, index int) int64 {
 	const (
 		mask   = 1<<29 - 1
 		lowest = 100_000_000
-		stream = 400 // Any number will do that no other use of partition.Draw has.
+		stream = 400 // Any number will do that no other use of routers.Draw has.
 	)
-	x := (partition.Draw(0, stream, 0, naming) + uint64(index)) & mask
+	x := (routers.Draw(0, stream, 0, naming) + uint64(index)) & mask
 	x = x * 0x1ce4e5b9 & mask
 	x ^= x >> 15
 	x = x * 0x133111eb & mask

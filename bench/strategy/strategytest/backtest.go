@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // shownProblem returns the stated problem, or MovingKeys in place of HotKeys if a recording shows that its hot keys change.
@@ -77,6 +77,6 @@ type madeFor struct {
 }
 
 // Builder implements [strategy.Strategy].
-func (m madeFor) Builder(strategy.StreamInfo) (partition.Builder, error) {
+func (m madeFor) Builder(strategy.StreamInfo) (routers.Builder, error) {
 	return m.strategy.Builder(m.earlier)
 }

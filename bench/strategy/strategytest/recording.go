@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A recording holds what a strategy receives during a simulation. A replay can thus time the strategy alone, which in a
@@ -15,7 +16,7 @@ import (
 type recording struct {
 	info    strategy.StreamInfo
 	result  *bench.Result // of the simulation, for the figures that do not depend on the strategy
-	batches []partition.Batch
+	batches []routers.Batch
 	slots   []int32 // has room for the longest batch
 }
 
@@ -32,12 +33,12 @@ func (w Workload) record(ctx context.Context) (*recording, error) {
 }
 
 // Builder implements [strategy.Strategy].
-func (r *recording) Builder(info strategy.StreamInfo) (partition.Builder, error) {
+func (r *recording) Builder(info strategy.StreamInfo) (routers.Builder, error) {
 	r.info = info
 	// These would report to a simulation that has ended.
 	r.info.OnHotKeys = func(int) {}
 	r.info.OnFinding = func(finding.Finding) {}
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
 		client, err := info.ClientBuilder()(keys, partitions)
 		return recorder{client, r}, err
 	}, nil
@@ -45,11 +46,11 @@ func (r *recording) Builder(info strategy.StreamInfo) (partition.Builder, error)
 
 // A recorder routes as the client does, and keeps a copy of each batch.
 type recorder struct {
-	partition.Router
+	routers.Router
 	*recording
 }
 
-func (r recorder) Route(b *partition.Batch, slots []int32) {
+func (r recorder) Route(b *routers.Batch, slots []int32) {
 	r.Router.Route(b, slots)
 	kept := *b
 	kept.Time = slices.Clone(b.Time)
@@ -60,8 +61,8 @@ func (r recorder) Route(b *partition.Batch, slots []int32) {
 	r.slots = slices.Grow(r.slots, b.Len())
 }
 
-// Fixed implements [partition.FixedRouter]. Without it, the simulation would end with a probe for each unused key.
-func (r recorder) Fixed(key int) (slot int32, ok bool) { return partition.FixedSlot(r.Router, key) }
+// Fixed implements [routers.FixedRouter]. Without it, the simulation would end with a probe for each unused key.
+func (r recorder) Fixed(key int) (slot int32, ok bool) { return routers.FixedSlot(r.Router, key) }
 
 // replay routes all records with a new router, because a used one remembers loads and times.
 func (r *recording) replay(s strategy.Strategy) error {

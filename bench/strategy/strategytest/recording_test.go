@@ -10,15 +10,16 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A tally counts the records that a router sends to each partition.
 type tally struct {
-	partition.Router
+	routers.Router
 	records []int64
 }
 
-func (t tally) Route(b *partition.Batch, slots []int32) {
+func (t tally) Route(b *routers.Batch, slots []int32) {
 	t.Router.Route(b, slots)
 	for _, slot := range slots {
 		t.records[slot]++
@@ -39,9 +40,9 @@ func TestReplayRoutesAsTheSimulationDoes(t *testing.T) {
 		}
 
 		got := make([]int64, w.Topic.Partitions)
-		counted := strategyFunc(func(info strategy.StreamInfo) (partition.Builder, error) {
+		counted := strategyFunc(func(info strategy.StreamInfo) (routers.Builder, error) {
 			build, err := results[0].Strategy.Builder(info)
-			return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+			return func(keys *partition.KeyTable, n int) (routers.Router, error) {
 				router, err := build(keys, n)
 				return tally{router, got}, err
 			}, err
@@ -56,6 +57,6 @@ func TestReplayRoutesAsTheSimulationDoes(t *testing.T) {
 }
 
 // A strategyFunc is a strategy without parameters.
-type strategyFunc func(strategy.StreamInfo) (partition.Builder, error)
+type strategyFunc func(strategy.StreamInfo) (routers.Builder, error)
 
-func (f strategyFunc) Builder(info strategy.StreamInfo) (partition.Builder, error) { return f(info) }
+func (f strategyFunc) Builder(info strategy.StreamInfo) (routers.Builder, error) { return f(info) }

@@ -17,8 +17,8 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // Kafka configures the Kafka client model.
@@ -256,8 +256,8 @@ func (s *Scenario) groupProperty(name string) string {
 func (s *Scenario) serverSide() bool { return assignor.Assignor(s.Consumers.Assignor).ServerSide() }
 
 // unkeyed returns the client's placement of records without a key, with the batching of kafka.producer.
-func (s *Scenario) unkeyed() *partition.Unkeyed {
-	u, k := new(partition.DefaultUnkeyed(s.topic.Client)), &s.Kafka
+func (s *Scenario) unkeyed() *routers.Unkeyed {
+	u, k := new(routers.DefaultUnkeyed(s.topic.Client)), &s.Kafka
 	if s.Consumers.Model == FIFO {
 		return u
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // A Workload is the traffic of a scenario through one strategy.
@@ -32,7 +32,7 @@ type Workload struct {
 
 	experiment *bench.Experiment
 	config     bench.Setup
-	layouts    []partition.Layout
+	layouts    []routers.Layout
 	largest    int // record size in bytes
 }
 

@@ -93,7 +93,7 @@ final strictfp class Overflow {
   private double offered; // to the whole topic
   private long agedAt;
 
-  private long random; // the state of SplitMix64, as in Go's partition.DrawAt
+  private long random; // the state of SplitMix64, as in Go's routers.DrawAt
 
   Overflow(Settings settings, int partitions, long seed, LongSupplier clock) {
     this.clock = clock;

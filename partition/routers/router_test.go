@@ -1,4 +1,4 @@
-package partition
+package routers
 
 import (
 	"fmt"
@@ -13,11 +13,12 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/partition"
 )
 
-func table(t testing.TB, keys ...string) *KeyTable {
+func table(t testing.TB, keys ...string) *partition.KeyTable {
 	t.Helper()
-	table := new(KeyTable)
+	table := new(partition.KeyTable)
 	for _, key := range keys {
 		if _, err := table.Add([]byte(key), 0, 0, 0); err != nil {
 			t.Fatal(err)
@@ -26,7 +27,7 @@ func table(t testing.TB, keys ...string) *KeyTable {
 	return table
 }
 
-func build(t testing.TB, b Builder, keys *KeyTable, n int) Router {
+func build(t testing.TB, b Builder, keys *partition.KeyTable, n int) Router {
 	t.Helper()
 	r, err := b(keys, n)
 	if err != nil {
@@ -53,9 +54,9 @@ func route(r Router, b *Batch) []int32 {
 	return slots
 }
 
-func client(t testing.TB, name string) *Client {
+func client(t testing.TB, name string) *partition.Client {
 	t.Helper()
-	c, err := Lookup(name)
+	c, err := partition.Lookup(name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,9 +94,9 @@ func TestMappingMatchesPlace(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, c := range Clients() {
+	for _, c := range partition.Clients() {
 		keys := keys
-		if c.Empty == Refused {
+		if c.Empty == partition.Refused {
 			keys = table(t, "a", "b", "c")
 		}
 		for _, n := range []int{1, 2, 7, 12, 100, 128, 129, 1 << 15, 1<<15 + 1, 1 << 16} {
@@ -107,7 +108,7 @@ func TestMappingMatchesPlace(t *testing.T) {
 			for i := range keys.Len() {
 				b.Key = append(b.Key, int32(i))
 			}
-			if c.Null != Refused {
+			if c.Null != partition.Refused {
 				b.Time, b.Key = append(b.Time, 0), append(b.Key, NullKey)
 			}
 			for i, slot := range route(r, b) {
@@ -162,18 +163,18 @@ func TestRoutersRefuseParametersOutOfRange(t *testing.T) {
 		u := good
 		change(&u)
 		for name, b := range map[string]Builder{"key-hash": NewMapping(java, u), "sticky": NewSticky(u)} {
-			if _, err := b(new(KeyTable), 3); err == nil || !strings.HasPrefix(err.Error(), want) {
+			if _, err := b(new(partition.KeyTable), 3); err == nil || !strings.HasPrefix(err.Error(), want) {
 				t.Errorf("%s: error %v, want %q", name, err, want)
 			}
 		}
 	}
 	flink := client(t, "flink")
 	for name, b := range map[string]Builder{"key-hash": NewMapping(java, good), "sticky": NewSticky(good), "round-robin": NewRoundRobin()} {
-		if _, err := b(new(KeyTable), 0); err == nil {
+		if _, err := b(new(partition.KeyTable), 0); err == nil {
 			t.Errorf("%s accepted 0 partitions", name)
 		}
 	}
-	if _, err := NewMapping(flink, good)(new(KeyTable), flink.MaxCount+1); err == nil {
+	if _, err := NewMapping(flink, good)(new(partition.KeyTable), flink.MaxCount+1); err == nil {
 		t.Error("flink accepted more subtasks than key groups")
 	}
 }
@@ -330,7 +331,7 @@ func TestRandomPartitionsAreUniform(t *testing.T) {
 	}
 }
 
-var noKeys = new(KeyTable)
+var noKeys = new(partition.KeyTable)
 
 func TestProducersAreIndependent(t *testing.T) {
 	for name, builder := range routers(t) {

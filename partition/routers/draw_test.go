@@ -1,4 +1,4 @@
-package partition
+package routers
 
 import (
 	"math/bits"

@@ -1,26 +1,28 @@
-package partition
+package routers
 
 import (
 	"fmt"
 	"math"
 	"math/bits"
 	"time"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // Unkeyed configures how producers place records that are not hashed, usually those with null
-// keys. Start from [DefaultUnkeyed]. The client's [Rule] determines which fields apply. All
+// keys. Start from [DefaultUnkeyed]. The client's [partition.Rule] determines which fields apply. All
 // partitions are assumed to be available.
 type Unkeyed struct {
 	// Seed is the random seed.
 	Seed uint64
-	// Until selects when a [Sticky] producer switches partition.
+	// Until selects when a [partition.Sticky] producer switches partition.
 	Until StickyUntil
 	// BatchBytes is the producer's batch.size, from 1 to 2147483647.
 	BatchBytes int
 	// Linger is how long a batch stays open: linger.ms plus any wait for the sender. With 0, every
 	// record starts a new batch.
 	Linger time.Duration
-	// RandomLinger is how long a [StickyRandom] producer stays on a partition (librdkafka's
+	// RandomLinger is how long a [partition.StickyRandom] producer stays on a partition (librdkafka's
 	// sticky.partitioning.linger.ms). With 0, every record goes to a random partition.
 	RandomLinger time.Duration
 	// RecordBytes is the record size to assume if [Batch.Bytes] is nil. It must be positive.
@@ -57,9 +59,9 @@ const (
 )
 
 // DefaultUnkeyed returns the client's default settings, with a seed of 0.
-func DefaultUnkeyed(c *Client) Unkeyed {
+func DefaultUnkeyed(c *partition.Client) Unkeyed {
 	u := javaUnkeyed
-	switch c.preset {
+	switch c.Preset() {
 	case "franz-go":
 		u.BatchBytes, u.Linger = franzBytes, franzLinger
 	case "franz-go-sarama-hasher": // StickyKeyPartitioner
@@ -124,7 +126,7 @@ type heldPartition struct {
 func newUnkeyed(u Unkeyed, n int) *unkeyedPlacer { return &unkeyedPlacer{Unkeyed: u, n: n} }
 
 // place returns the partition of record i. The rule must not be Hashed, PartitionZero or Refused.
-func (u *unkeyedPlacer) place(rule Rule, b *Batch, i int) int32 {
+func (u *unkeyedPlacer) place(rule partition.Rule, b *Batch, i int) int32 {
 	source := 0
 	if b.Source != nil {
 		source = int(b.Source[i])
@@ -134,24 +136,24 @@ func (u *unkeyedPlacer) place(rule Rule, b *Batch, i int) int32 {
 	}
 	s := &u.sources[source]
 	switch rule {
-	case RoundRobin:
+	case partition.RoundRobin:
 		p := s.turn
 		s.turn++
 		if int(s.turn) == u.n {
 			s.turn = 0
 		}
 		return p
-	case Sticky:
+	case partition.Sticky:
 		if u.Until == UntilBatch {
 			return u.untilBatch(&s.sticky, b, i)
 		}
 		return u.untilBytes(&s.sticky, b, i)
-	case StickyRandom:
+	case partition.StickyRandom:
 		return u.untilLinger(&s.random, b, i)
-	case Random, RandomAvailable:
+	case partition.Random, partition.RandomAvailable:
 		return u.draw(randomStream, b, i, u.n)
 	}
-	panic("partition: no partition for the rule " + rule.String())
+	panic("routers: no partition for the rule " + rule.String())
 }
 
 // draw returns a reproducible random number in [0, n) for record i.
@@ -201,24 +203,24 @@ func (u *unkeyedPlacer) untilLinger(h *heldPartition, b *Batch, i int) int32 {
 
 // A keylessRouter ignores record keys.
 type keylessRouter struct {
-	rule    Rule
+	rule    partition.Rule
 	unkeyed *unkeyedPlacer
 }
 
 // NewRoundRobin returns a Builder for the "round-robin" strategy. Each producer cycles through the
 // partitions from 0 and ignores keys, like Java's RoundRobinPartitioner and kafka-go's default.
-func NewRoundRobin() Builder { return newKeyless(RoundRobin, javaUnkeyed) }
+func NewRoundRobin() Builder { return newKeyless(partition.RoundRobin, javaUnkeyed) }
 
 // NewSticky returns a Builder for the "sticky" strategy. Each producer stays on a partition for
 // one batch or a number of bytes and ignores keys, like Java with partitioner.ignore.keys=true.
-func NewSticky(u Unkeyed) Builder { return newKeyless(Sticky, u) }
+func NewSticky(u Unkeyed) Builder { return newKeyless(partition.Sticky, u) }
 
-func newKeyless(rule Rule, u Unkeyed) Builder {
-	return func(_ *KeyTable, partitions int) (Router, error) {
+func newKeyless(rule partition.Rule, u Unkeyed) Builder {
+	return func(_ *partition.KeyTable, partitions int) (Router, error) {
 		if err := u.check(); err != nil {
 			return nil, err
 		}
-		if err := CheckCount(partitions); err != nil {
+		if err := partition.CheckCount(partitions); err != nil {
 			return nil, err
 		}
 		return &keylessRouter{rule, newUnkeyed(u, partitions)}, nil
