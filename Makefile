@@ -97,7 +97,7 @@ test-random: ## run the quick tests with random seeds; repeat a failure with RAP
 test-long: ## run the tests that make test skips or makes smaller; needs git, Python and the servers of .ci/services
 	$(GO) test -C .ci/tools -vet=off ./...
 	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 45m $$long
-	$(GO_TEST) -short -tags purego ./partition
+	$(GO_TEST) -short -tags purego ./partition/internal/bulkhash ./partition/keytable
 	$(GO) test -C bench/peers -vet=off ./partitioners ./claims
 
 test-nightly: ## run all tests at their largest size, and those of Spark and of Java's dead-letter libraries; needs what test-kafka needs

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -67,7 +67,7 @@ func (t *trial) checkDeclarations() error {
 }
 
 // placesAs reports whether the router fixes every key that a client hashes to the partition that the client gives it.
-func (p *phase) placesAs(client *partition.Digests) bool {
+func (p *phase) placesAs(client *keytable.Digests) bool {
 	for key := range p.keys.Len() {
 		home, hashed := client.PlaceKey(key, p.partitions).Partition()
 		slot, fixed := routers.FixedSlot(p.router, key)

@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A plainTopic is counted with maps and with franz-go's partitioner, and so shares no code with the model.
@@ -117,7 +118,7 @@ func (p plainTopic) experiment(t *testing.T, strategies ...strategy.Strategy) *E
 	const threadRate = 10
 	counter, total := traffic.NewCounter(), 0.0
 	for _, key := range slices.Sorted(maps.Keys(p.windows[0])) {
-		_, err := counter.Put([]byte(key), int64(p.windows[0][key]), 0, []byte(p.tenants[key]), partition.Extra{})
+		_, err := counter.Put([]byte(key), int64(p.windows[0][key]), 0, []byte(p.tenants[key]), keytable.Extra{})
 		assert.NilError(t, err)
 		total += float64(p.windows[0][key])
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -70,7 +71,7 @@ func (s LastForHot) Builder(of strategy.StreamInfo) (routers.Builder, error) {
 		return nil, fmt.Errorf("no record has the key %q", s.Key)
 	}
 	plain := of.ClientBuilder()
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		r, err := plain(keys, partitions)
 		return lastForHot{r, hot, int32(partitions - 1)}, err
 	}, nil

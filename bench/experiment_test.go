@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func smallExperiment() *bench.Experiment {
@@ -62,7 +63,7 @@ func TestInvalidExperiments(t *testing.T) {
 
 // One key has 1,500 records/s, and the default budget of its partition is 720/s.
 func TestOverflowCountsDivertedRecords(t *testing.T) {
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	_, err := keys.Add([]byte("hot"), 1, 0, 0)
 	assert.NilError(t, err)
 	for name, row := range map[string]struct {

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file gives an experiment its model of the load; see package keyload.
@@ -127,7 +128,7 @@ func (s *sharedStream) shares() func(key int) float64 {
 
 // recorded returns the index that a key of the stream has in the traffic's own table. It returns false if the key is derived
 // from the recorded ones, or was added to them.
-func (s *sharedStream) recorded(table *partition.KeyTable, key int) (int, bool) {
+func (s *sharedStream) recorded(table *keytable.Table, key int) (int, bool) {
 	i := key
 	if null := table.NullIndex(); null >= 0 && key >= null {
 		i++

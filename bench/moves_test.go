@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // The run has records of only 1% of the keys. Kafka's murmur2 moves 50,086 of user-0 to user-99999 from 6 to 12
@@ -45,7 +45,7 @@ func TestKeysMovedCountsEveryKey(t *testing.T) {
 // user-1042 has partition 4 of 6. That is also the first slot after a topic of 4 partitions.
 func TestKeyInAnotherTopicHasMoved(t *testing.T) {
 	e := smallExperiment()
-	e.Traffic = &traffic.Traffic{Keys: new(partition.KeyTable), Rate: 100, Duration: time.Second}
+	e.Traffic = &traffic.Traffic{Keys: new(keytable.Table), Rate: 100, Duration: time.Second}
 	_, err := e.Traffic.Keys.Add([]byte("user-1042"), 1, 0, 0)
 	assert.NilError(t, err)
 	e.PartitionsToday, e.Topic.Partitions = 6, 4

@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -212,7 +213,7 @@ func (st *study) setup(ctx context.Context) (naming.Setup, error) {
 	if dropsKeys(t.strategy) {
 		return naming.Keyless(first.slots), nil
 	}
-	build := func(m naming.Naming, keys *partition.KeyTable, keyOf func(int) int) (naming.Placer, error) {
+	build := func(m naming.Naming, keys *keytable.Table, keyOf func(int) int) (naming.Placer, error) {
 		p, hotKeys, err := st.build(st.reducedInfo(m, keys, keyOf))
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return naming.Placer{}, err
@@ -293,7 +294,7 @@ func (st *study) build(info strategy.StreamInfo) (_ *phase, hotKeys int, err err
 }
 
 // reducedInfo describes a stream that has only the large keys of a naming, and some probes without records.
-func (st *study) reducedInfo(m naming.Naming, keys *partition.KeyTable, keyOf func(i int) int) strategy.StreamInfo {
+func (st *study) reducedInfo(m naming.Naming, keys *keytable.Table, keyOf func(i int) int) strategy.StreamInfo {
 	stream := st.generated.stream
 	info := st.generated.streamInfo()
 	info.Keys = keys

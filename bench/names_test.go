@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -183,7 +184,7 @@ func TestMoreSaltsNeverLookWorse(t *testing.T) {
 func onlyRoute(s strategy.Strategy, wrap func(routers.Router) routers.Router) strategy.Strategy {
 	return strategyFunc(func(info strategy.StreamInfo) (routers.Builder, error) {
 		build, err := s.Builder(info)
-		return func(keys *partition.KeyTable, n int) (routers.Router, error) {
+		return func(keys *keytable.Table, n int) (routers.Router, error) {
 			router, err := build(keys, n)
 			return wrap(router), err
 		}, err
@@ -223,7 +224,7 @@ func TestBrokenPromiseIsAnError(t *testing.T) {
 }
 
 func TestRealKeysKeepTheirNames(t *testing.T) {
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	for i := range 20 {
 		_, err := keys.Add(fmt.Append(nil, "user-", i), 100, 0, 0)
 		assert.NilError(t, err)

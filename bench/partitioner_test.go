@@ -25,6 +25,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -138,7 +139,7 @@ func TestFuncAgainstPlainLoop(t *testing.T) {
 		assert.Equal(t, salted[0].Records+salted[1].Records+salted[8].Records, records[0]+records[1]+records[8])
 		assert.Check(t, salted[8].Records < records[8]/2)
 
-		recorded := &traffic.Traffic{Keys: new(partition.KeyTable)} // These keys are real, and so keep their names.
+		recorded := &traffic.Traffic{Keys: new(keytable.Table)} // These keys are real, and so keep their names.
 		for _, key := range slices.Sorted(maps.Keys(rates)) {
 			_, err := recorded.Keys.Add([]byte(key), int64(math.Round(10*rates[key])), 0, 0)
 			assert.NilError(t, err)
@@ -227,7 +228,7 @@ func (f routerFunc) Route(_ *routers.Batch, slots []int32) { f(slots) }
 func TestBadStrategiesAreErrors(t *testing.T) {
 	routed := func(r routers.Router) strategyFunc {
 		return func(strategy.StreamInfo) (routers.Builder, error) {
-			return func(*partition.KeyTable, int) (routers.Router, error) { return r, nil }, nil
+			return func(*keytable.Table, int) (routers.Router, error) { return r, nil }, nil
 		}
 	}
 	routerOf := func(f routerFunc) strategyFunc { return routed(f) }

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -62,7 +63,7 @@ type phase struct {
 
 	slots int    // in the router's layout
 	label string // of the strategy
-	keys  *partition.KeyTable
+	keys  *keytable.Table
 
 	renumbered []int32   // once the phase is over, the number that each of its slots has in the current phase
 	scratch    []int     // for slotsOf

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -237,7 +238,7 @@ func (b batch) trialsPerPass() int {
 		fewest, most = 4, 16     // With fewer, generating would take most of the time. More would save little of it.
 	)
 	t := b.specs[0].Traffic
-	keys := max(1, t.Users.Count, cmp.Or(t.Keys, new(partition.KeyTable)).Len())
+	keys := max(1, t.Users.Count, cmp.Or(t.Keys, new(keytable.Table)).Len())
 	// A trial also holds each record until its commit, by default for 5 s. Such a record takes as much memory as two keys.
 	uncommitted := t.Records() * min(1, 5/t.Length().Seconds())
 	keys = max(keys, int(min(2*uncommitted, keysPerPass)))

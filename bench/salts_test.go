@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -162,7 +163,7 @@ type watched struct {
 
 func (w watched) Builder(info strategy.StreamInfo) (routers.Builder, error) {
 	build, err := w.Strategy.Builder(info)
-	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
+	return func(keys *keytable.Table, n int) (routers.Router, error) {
 		router, err := build(keys, n)
 		for key := 0; err == nil && key < keys.Len(); key++ {
 			slots := salting.EqualParts(router, key)
@@ -180,7 +181,7 @@ func (w watched) Builder(info strategy.StreamInfo) (routers.Builder, error) {
 
 // routedBy runs a strategy, and returns the partitions that it gives each key.
 func (s *skewed) routedBy(t *testing.T, tried strategy.Strategy) (routes [][]int) {
-	load := &traffic.Traffic{Keys: new(partition.KeyTable), Rate: floats.Sum(s.steady), Duration: time.Duration(len(s.rates)) * period}
+	load := &traffic.Traffic{Keys: new(keytable.Table), Rate: floats.Sum(s.steady), Duration: time.Duration(len(s.rates)) * period}
 	for key, rate := range s.steady {
 		_, err := load.Keys.Add([]byte(s.keys[key]), int64(1e9*rate), 0, 0)
 		assert.NilError(t, err)

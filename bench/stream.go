@@ -12,13 +12,14 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A sharedStream is the traffic of one seed, which all trials of a pass share.
 type sharedStream struct {
 	*traffic.Stream
 	seed     uint64
-	keys     *partition.KeyTable // in encoding
+	keys     *keytable.Table // in encoding
 	encoding partition.KeyEncoding
 	rates    *traffic.Rates
 	watch    *collect.KeyWatch
@@ -36,7 +37,7 @@ type sharedStream struct {
 }
 
 // named returns the same stream, with its keys and tenants under a naming.
-func (s *sharedStream) named(name int, keys *partition.KeyTable) *sharedStream {
+func (s *sharedStream) named(name int, keys *keytable.Table) *sharedStream {
 	named := *s
 	if keys != s.keys {
 		named.keys = keys
@@ -80,8 +81,8 @@ func onceOrError[T any](s *sharedStream, key any, calculate func() (T, error)) (
 }
 
 // digests returns a client's hashes of the keys.
-func (s *sharedStream) digests(client *partition.Client) *partition.Digests {
-	return once(s, client, func() *partition.Digests { return partition.NewDigests(s.keys, client) })
+func (s *sharedStream) digests(client *partition.Client) *keytable.Digests {
+	return once(s, client, func() *keytable.Digests { return keytable.NewDigests(s.keys, client) })
 }
 
 // placements returns where a client puts each key on n partitions.

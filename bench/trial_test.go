@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -147,7 +148,7 @@ func TestKeysWithoutRecordsAreRoutedWithTheirTenant(t *testing.T) {
 		burst{20, "c0", "y", 1, 0}, burst{20, "d1", "x", 1, 0}, burst{20, "e0", "x", 1, 0})
 	e.Strategies = []strategy.Strategy{strategyFunc(func(info strategy.StreamInfo) (routers.Builder, error) {
 		router := byTenant(slices.Index(info.Tenants.Names, "y"))
-		return func(*partition.KeyTable, int) (routers.Router, error) { return router, nil }, nil
+		return func(*keytable.Table, int) (routers.Router, error) { return router, nil }, nil
 	})}
 	assert.DeepEqual(t, *result(t, e).KeysMovedShare, 0.6, rounding)
 }

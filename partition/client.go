@@ -90,7 +90,7 @@ func (c *Client) Place(key []byte, n int) Placement {
 }
 
 // Digest hashes key for use with [Client.Reduce] at several partition counts. The digest is
-// zero unless rule is [Hashed]. Both methods panic for a client from [FromFunc], which has no hash; use [Digests].
+// zero unless rule is [Hashed]. Both methods panic for a client from [FromFunc], which has no hash.
 func (c *Client) Digest(key []byte) (d Digest, rule Rule) {
 	if rule = c.RuleOf(key); rule != Hashed {
 		return Digest{}, rule
@@ -104,13 +104,9 @@ func (c *Client) Reduce(d Digest, n int) int {
 	return c.reduction.Reduce(d, n)
 }
 
-// placeDigest is like [Client.Place], but takes the results of [Client.Digest].
-func (c *Client) placeDigest(d Digest, rule Rule, n int) Placement {
-	if rule != Hashed {
-		return rule.Placement()
-	}
-	return Placement(c.Reduce(d, n))
-}
+// Dividend returns the function that turns a 32-bit hash into the number whose remainder by n is the partition. For
+// Java, the function clears the sign bit. Dividend returns nil if the client takes no remainder, as [Jump] does not.
+func (c *Client) Dividend() func(hash uint32) uint32 { return c.reduction.Dividend }
 
 // RuleOf returns the rule that the client applies to key.
 func (c *Client) RuleOf(key []byte) Rule {
@@ -129,11 +125,6 @@ func (c *Client) RuleOf(key []byte) Rule {
 		return Refused
 	}
 	return Hashed
-}
-
-// hashesAnyBytes reports whether [Client.RuleOf] is Hashed for every key that is neither null nor empty.
-func (c *Client) hashesAnyBytes() bool {
-	return c.Size == 0 && c.Keyed == Hashed && !c.Text && c.MaxRunes == 0
 }
 
 // UnplacedReason explains why key has no fixed partition, for example "round robin" or "not valid

@@ -19,5 +19,5 @@
 // A nil key is Kafka's null key, which clients treat differently from an empty key. A
 // [KeyEncoding] serializes keys that are not strings.
 //
-// To place many keys, store them in a [KeyTable] and use [Digests]. [Jump] provides consistent hashing.
+// To place many keys, use package keytable. [Jump] provides consistent hashing.
 package partition

@@ -126,17 +126,3 @@ func (c *Client) Confirm(key []byte, n int, earlier Placement) {
 	}
 	c.function.compare(answer{key, n, int(earlier)}, int(c.Place(key, n)))
 }
-
-// placeTable is [Digests.Place] for a function.
-func (c *Client) placeTable(t *KeyTable, placements []Placement, n int) {
-	// A function may choose at random only for a hot key, so the keys divide these checks by their records. A key with 1%
-	// then hides a choice between two partitions once in a million tables. More checks would cover smaller keys.
-	const checks = 1000
-	total, _ := t.Total()
-	for i := range placements {
-		placements[i] = c.Place(t.Key(i), n)
-		for range int(checks * float64(t.Records(i)) / float64(max(1, total))) {
-			c.Confirm(t.Key(i), n, placements[i])
-		}
-	}
-}

@@ -14,11 +14,12 @@ import (
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-func secretKeys(t *testing.T) *partition.KeyTable {
-	keys := new(partition.KeyTable)
+func secretKeys(t *testing.T) *keytable.Table {
+	keys := new(keytable.Table)
 	for i := range 1000 {
 		_, err := keys.Add(fmt.Append(nil, "secret-", i), int64(1000/(i+1)), 0, 0)
 		assert.NilError(t, err)
@@ -37,7 +38,7 @@ func TestFuncMayShareAHashAndKeepOrChangeKeys(t *testing.T) {
 		return int(shared.Sum32() % uint32(n))
 	})
 	keys, preset := secretKeys(t), lookup(t, "franz-go-sarama-hasher")
-	err := partition.NewDigests(keys, client).Sweep(t.Context(), keys, []int{2, 3, 4, 6, 12, 13}, func(h partition.Histogram) {
+	err := keytable.NewDigests(keys, client).Sweep(t.Context(), keys, []int{2, 3, 4, 6, 12, 13}, func(h keytable.Histogram) {
 		want := make([]int64, h.Partitions)
 		for i := range keys.Len() {
 			want[preset.Place(fmt.Append(nil, "secret-", i), h.Partitions)]++
@@ -105,8 +106,8 @@ func TestFuncFaults(t *testing.T) {
 	} {
 		calls = 0
 		keys := secretKeys(t)
-		digests := partition.NewDigests(keys, partition.FromFunc(c.name, c.f))
-		err := digests.Sweep(t.Context(), keys, []int{12}, func(partition.Histogram) {})
+		digests := keytable.NewDigests(keys, partition.FromFunc(c.name, c.f))
+		err := digests.Sweep(t.Context(), keys, []int{12}, func(keytable.Histogram) {})
 		assert.ErrorContains(t, err, fmt.Sprintf("partitioner %q with 12 partitions", c.name))
 		assert.ErrorContains(t, err, c.want)
 		assert.Check(t, !strings.Contains(err.Error(), "secret"), err)
@@ -131,7 +132,7 @@ func TestRecoverNamesTheLineOfThePanic(t *testing.T) {
 func TestOnlyThePartitionersPanicIsAFault(t *testing.T) {
 	placeKey := func(f func([]byte, int) int, key int) (err error) {
 		defer partition.Recover(&err)
-		partition.NewDigests(secretKeys(t), partition.FromFunc("mine", f)).PlaceKey(key, 12)
+		keytable.NewDigests(secretKeys(t), partition.FromFunc("mine", f)).PlaceKey(key, 12)
 		return nil
 	}
 	fault, blamed := errors.AsType[*partition.Fault](placeKey(func([]byte, int) int { panic("no") }, 0))
@@ -144,7 +145,11 @@ func TestOnlyThePartitionersPanicIsAFault(t *testing.T) {
 }
 
 func TestFuncThatChangesItsAnswerLater(t *testing.T) {
-	keys := tableOf(t, nil, []keyRow{{key: "a"}, {key: "b"}})
+	keys := new(keytable.Table)
+	for _, key := range []string{"a", "b"} {
+		_, err := keys.Add([]byte(key), 0, 0, 0)
+		assert.NilError(t, err)
+	}
 	for name, use := range map[string]func(*partition.Client, routers.Router){
 		"a router checks its first record": func(_ *partition.Client, r routers.Router) {
 			r.Route(&routers.Batch{Time: []int64{0}, Key: []int32{0}}, []int32{0})
@@ -158,7 +163,7 @@ func TestFuncThatChangesItsAnswerLater(t *testing.T) {
 		shift := 0
 		client := partition.FromFunc("mine", func(key []byte, n int) int { return (int(key[0]) + shift) % n })
 		client.Null = partition.Hashed // No record has the null key, so the function must not get it.
-		assert.Equal(t, partition.NewDigests(keys, client).PlaceKey(1, 1), partition.Placement(0))
+		assert.Equal(t, keytable.NewDigests(keys, client).PlaceKey(1, 1), partition.Placement(0))
 		router, err := routers.NewMapping(client, routers.DefaultUnkeyed(client))(keys, 2)
 		assert.NilError(t, err)
 		try := func() (err error) {

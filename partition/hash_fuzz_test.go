@@ -396,8 +396,12 @@ func FuzzPlace(f *testing.F) {
 					t.Fatalf("%s, key %x, n=%d: partition %d is out of range", c.Name, key, n, p)
 				}
 				d, rule := c.Digest(key)
-				if later := c.placeDigest(d, rule, n); got != later {
-					t.Fatalf("%s, key %x, n=%d: Place = %v, placeDigest = %v", c.Name, key, n, got, later)
+				later := rule.Placement()
+				if rule == Hashed {
+					later = Placement(c.Reduce(d, n))
+				}
+				if got != later {
+					t.Fatalf("%s, key %x, n=%d: Place = %v, but the digest and the rule give %v", c.Name, key, n, got, later)
 				}
 				if rule != Hashed {
 					if d != (Digest{}) || got.Decided() != (rule == PartitionZero) {

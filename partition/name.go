@@ -104,11 +104,3 @@ func (n *Name) UnmarshalText(text []byte) error {
 	*n = n.Replace(string(text))
 	return nil
 }
-
-// Name decodes key i for a result.
-func (t *KeyTable) Name(i int, e KeyEncoding) Name {
-	if t.Key(i) == nil {
-		return Name{}
-	}
-	return KeyName(e.Text(t.Key(i)))
-}

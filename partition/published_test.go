@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-func lookup(t *testing.T, name string) *partition.Client {
+func lookup(t testing.TB, name string) *partition.Client {
 	t.Helper()
 	c, err := partition.Lookup(name)
 	if err != nil {

@@ -320,27 +320,22 @@ func TestFlinkKeyGroups(t *testing.T) {
 // TestKnownImbalance measures the imbalances that the warning quotes, and checks that nearby counts
 // are balanced.
 func TestKnownImbalance(t *testing.T) {
-	var keys KeyTable
+	var keys [][]byte
 	for i := range int64(100_000) {
-		if _, err := keys.Add(strconv.AppendInt([]byte("user-"), i, 10), 1, 0, 0); err != nil {
-			t.Fatal(err)
-		}
+		keys = append(keys, strconv.AppendInt([]byte("user-"), i, 10))
 	}
-	placements := make([]Placement, keys.Len())
-	imbalance := func(d *Digests, n int) float64 {
-		d.Place(placements, n)
+	imbalance := func(c *Client, n int) float64 {
 		load := make([]int, n)
-		for _, p := range placements {
-			load[p]++
+		for _, key := range keys {
+			load[c.Place(key, n)]++
 		}
-		return float64(slices.Max(load)*n) / float64(keys.Len())
+		return float64(slices.Max(load)*n) / float64(len(keys))
 	}
 	warned := 0
 	for _, name := range []string{"java", "librdkafka", "sarama", "kafkajs-legacy", "spring-hashcode", "pulsar-java", "pulsar-go"} {
 		c := client(t, name)
-		d := NewDigests(&keys, c)
 		if c.KnownImbalance(31) == 0 {
-			if got := imbalance(d, 31); got > 1.1 {
+			if got := imbalance(c, 31); got > 1.1 {
 				t.Errorf("%s: imbalance %.2f at 31, and no warning", c.Name, got)
 			}
 			continue
@@ -348,17 +343,41 @@ func TestKnownImbalance(t *testing.T) {
 		warned++
 		for _, n := range []int{30, 31, 32, 60, 62, 64, 93, 124} {
 			want := c.KnownImbalance(n)
-			if got := imbalance(d, n); !scalar.EqualWithinAbs(got, want, 0.1) {
+			if got := imbalance(c, n); !scalar.EqualWithinAbs(got, want, 0.1) {
 				t.Errorf("%s at %d: imbalance %.2f, but the warning quotes %v", c.Name, n, got, want)
 			}
 		}
 		for _, n := range []int{12, 24, 29, 33, 36, 48, 61, 63} {
-			if got := imbalance(d, n); c.KnownImbalance(n) != 0 || got > 1.1 {
+			if got := imbalance(c, n); c.KnownImbalance(n) != 0 || got > 1.1 {
 				t.Errorf("%s at %d: imbalance %.2f, known imbalance %v", c.Name, n, got, c.KnownImbalance(n))
 			}
 		}
 	}
 	if warned < 3 {
 		t.Errorf("%d clients have a warning, want spring-hashcode, pulsar-java and pulsar-go", warned)
+	}
+}
+
+func TestDividend(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 2))
+	remainders := map[string]bool{}
+	for _, c := range Clients() {
+		r := c.reduction
+		if c.Dividend() == nil {
+			continue
+		}
+		remainders[r.Name] = true
+		for _, h := range append([]uint32{0, 1, 1<<31 - 1, 1 << 31, 1<<31 + 1, 1<<32 - 1}, random.Uint32(), random.Uint32(), random.Uint32()) {
+			for _, n := range []int{1, 2, 3, 12, 1000, 1 << 20, 1<<31 - 1} {
+				if got, want := int(c.Dividend()(h)%uint32(n)), r.Reduce32(h, int32(n)); got != want {
+					t.Errorf("%s of %#x at %d: the dividend gives %d, the reduction %d", r.Name, h, n, got, want)
+				}
+			}
+		}
+	}
+	for _, name := range []string{"mask", "unsigned", "abs-after", "abs-before", "zero-min-abs"} {
+		if !remainders[name] {
+			t.Errorf("%s has no dividend", name)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func side(t testing.TB, client string, n int, encoding string) partition.Topic {
@@ -145,9 +146,9 @@ func TestExpectedOfReductions(t *testing.T) {
 	}
 }
 
-func encodedKeys(t *testing.T, keys int, key func(i int) string, e partition.KeyEncoding) *partition.KeyTable {
+func encodedKeys(t *testing.T, keys int, key func(i int) string, e partition.KeyEncoding) *keytable.Table {
 	t.Helper()
-	var table partition.KeyTable
+	var table keytable.Table
 	var buf []byte
 	for i := range keys {
 		var err error
@@ -170,7 +171,7 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 		"ids":   func(i int) string { return fmt.Sprint(1000000 + i) },
 		"hex":   func(i int) string { return fmt.Sprintf("%016x", uint64(i)*0x9e3779b97f4a7c15) },
 	}
-	tables := map[string]*partition.KeyTable{}
+	tables := map[string]*keytable.Table{}
 	for _, row := range []struct {
 		from, to, fromEncoding, toEncoding string
 		reason                             string // why Expected should return NaN
@@ -185,15 +186,15 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 	} {
 		wrong := false
 		// Keys are encoded once for all pairs, and hashed once for all counts.
-		type hashed struct{ from, to *partition.Digests }
+		type hashed struct{ from, to *keytable.Digests }
 		digests := map[string]hashed{}
 		for kind, key := range kinds {
-			hash := func(client, encoding string) *partition.Digests {
+			hash := func(client, encoding string) *keytable.Digests {
 				s := side(t, client, 2, encoding)
 				if tables[kind+encoding] == nil {
 					tables[kind+encoding] = encodedKeys(t, keys, key, s.Encoding)
 				}
-				return partition.NewDigests(tables[kind+encoding], s.Client)
+				return keytable.NewDigests(tables[kind+encoding], s.Client)
 			}
 			digests[kind] = hashed{hash(row.from, row.fromEncoding), hash(row.to, row.toEncoding)}
 		}

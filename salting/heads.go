@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
@@ -65,7 +66,7 @@ func (w HeadPolicy) String() string {
 // Builder returns the strategy's Builder, which fails on invalid parameters and with the errors of
 // [routers.NewMapping].
 func (h Heads) Builder() routers.Builder {
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		if err := h.check(keys.Len()); err != nil {
 			return nil, fmt.Errorf("%s: %w", h.Policy, err)
 		}

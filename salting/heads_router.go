@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/murmur3"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
@@ -17,7 +17,7 @@ import (
 type headRouter[P narrowInt] struct {
 	twoChoicesRouter[P]
 	Heads
-	keys  *partition.KeyTable
+	keys  *keytable.Table
 	share float64
 
 	// These fields are used if Rates gives the head keys in advance.
@@ -41,7 +41,7 @@ type producer struct {
 	next    int64               // record count at which d is recomputed
 }
 
-func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (routers.Router, error) {
+func newHeads[P narrowInt](h Heads, keys *keytable.Table, n int) (routers.Router, error) {
 	tail := TwoChoices{Client: h.Client, Unkeyed: h.Unkeyed, Seed: h.Seed, replaced: h.replaced}
 	base, err := newTwoChoicesRouter[P](tail, keys, n)
 	if err != nil {

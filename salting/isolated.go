@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -91,7 +92,7 @@ func (s Isolated) partitions(n int) ([]bool, error) {
 // Builder returns the Builder for the "isolated" strategy. wrapped routes the keys that are not listed.
 // Building fails if Keys breaks one of its rules, and with the errors of [Table.Find].
 func (s Isolated) Builder(wrapped routers.Builder) routers.Builder {
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		isolated, err := s.partitions(partitions)
 		if err != nil {
 			return nil, err
@@ -117,7 +118,7 @@ func (s Isolated) Builder(wrapped routers.Builder) routers.Builder {
 }
 
 type isolatedRouter struct {
-	keys     *partition.KeyTable
+	keys     *keytable.Table
 	wrapped  routers.Router
 	spreader routers.Router // places the records that are not hashed; its slots are indexes into free
 	layout   routers.Layout

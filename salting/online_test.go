@@ -8,6 +8,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -162,7 +163,7 @@ func (s *keySpy) RouteKey(_ []byte, b *routers.Batch) int32 {
 
 func TestDetectedKeysKeepTheirRecord(t *testing.T) {
 	s := new(keySpy)
-	wrapped := func(*partition.KeyTable, int) (routers.Router, error) { return s, nil }
+	wrapped := func(*keytable.Table, int) (routers.Router, error) { return s, nil }
 	r := build(t, salting.Salted{Detect: hotkeys.Always(), Salts: 2}.Builder(wrapped), users(t, 3), 5)
 	route(r, batch(1, 2))
 	assert.DeepEqual(t, s.last, routers.Batch{First: 1, Time: []int64{1}, Key: []int32{2}, Entity: []int32{2}})

@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"time"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -26,7 +26,7 @@ const (
 // Each producer is an [OverflowProducer], and learns the offsets of its own records AckDelay after sending them.
 func (o Overflow) Builder(wrapped routers.Builder) routers.Builder {
 	o.AckDelay = cmp.Or(o.AckDelay, DefaultAckDelay)
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		usual, err := wrapped(keys, partitions)
 		if err != nil {
 			return nil, err

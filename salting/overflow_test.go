@@ -12,6 +12,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -256,7 +257,7 @@ func TestOverflowErrors(t *testing.T) {
 }
 
 // movedKeys returns the keys that have a record on another partition than hashing gives them.
-func movedKeys(t *testing.T, o salting.Overflow, keys *partition.KeyTable, n int, b *routers.Batch) map[int32]bool {
+func movedKeys(t *testing.T, o salting.Overflow, keys *keytable.Table, n int, b *routers.Batch) map[int32]bool {
 	java := plain(t, "java")
 	hashed := route(build(t, java, keys, n), b)
 	moved := map[int32]bool{}

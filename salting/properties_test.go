@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -151,7 +152,7 @@ func TestBatchesAndSplits(t *testing.T) {
 }
 
 // keyOf returns the bytes of a key in a batch.
-func keyOf(keys *partition.KeyTable, key int32) []byte {
+func keyOf(keys *keytable.Table, key int32) []byte {
 	if key == routers.NullKey {
 		return nil
 	}

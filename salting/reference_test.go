@@ -16,6 +16,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -65,15 +66,15 @@ func digest(stream []int32) string {
 }
 
 // referenceKeys are k1, k2, ….
-func referenceKeys(t testing.TB, n int) *partition.KeyTable {
-	keys := new(partition.KeyTable)
+func referenceKeys(t testing.TB, n int) *keytable.Table {
+	keys := new(keytable.Table)
 	for i := range n {
 		add(t, keys, fmt.Sprintf("k%d", i+1))
 	}
 	return keys
 }
 
-func add(t testing.TB, keys *partition.KeyTable, key string) {
+func add(t testing.TB, keys *keytable.Table, key string) {
 	t.Helper()
 	if _, err := keys.Add([]byte(key), 0, 0, 0); err != nil {
 		t.Fatal(err)
@@ -98,7 +99,7 @@ func pair(key []byte, n int) (first, second int) {
 // routeReference routes a stream of five producers in batches and returns the
 // largest load and the number of distinct pairs of key and partition.
 func routeReference(
-	t testing.TB, build routers.Builder, keys *partition.KeyTable, stream []int32, n int,
+	t testing.TB, build routers.Builder, keys *keytable.Table, stream []int32, n int,
 ) (maximum, state int) {
 	t.Helper()
 	seen := make([]bool, keys.Len()*n)
@@ -119,7 +120,7 @@ func routeReference(
 // routeCounting routes a stream from five producers and returns the largest load. It calls visit,
 // if not nil, for each record.
 func routeCounting(
-	t testing.TB, build routers.Builder, keys *partition.KeyTable, stream []int32, n int, visit func(key, slot int32),
+	t testing.TB, build routers.Builder, keys *keytable.Table, stream []int32, n int, visit func(key, slot int32),
 ) (maximum int) {
 	t.Helper()
 	r, err := build(keys, n)

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -78,7 +79,7 @@ const (
 // ones. Building fails on invalid parameters and, with Hashed, on keys that cannot take a suffix,
 // such as int64 keys.
 func (s Salted) Builder(wrapped routers.Builder) routers.Builder {
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		if err := s.check(); err != nil {
 			return nil, err
 		}
@@ -132,8 +133,8 @@ func (s Salted) check() error {
 }
 
 // extend returns a copy of the key table with every salted variant of each hot key appended.
-func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTable, error) {
-	if len(hot)*s.Salts > partition.MaxKeys-keys.Len() {
+func (s Salted) extend(keys *keytable.Table, hot []int32) (*keytable.Table, error) {
+	if len(hot)*s.Salts > keytable.MaxKeys-keys.Len() {
 		return nil, fmt.Errorf("%d salts for each of %d hot keys exceed the key table limit", s.Salts, len(hot))
 	}
 	// A simulation builds this table a thousand times for invented keys, so its columns get their size at once.
@@ -141,7 +142,7 @@ func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTab
 	for i := range keys.Len() {
 		length += len(keys.Key(i))
 	}
-	table := partition.KeyColumns{
+	table := keytable.Columns{
 		Arena: make([]byte, 0, length+length/4), Ends: make([]int, 0, size), Records: make([]int64, size), Null: keys.NullIndex(),
 	}
 	add := func(key []byte) {
@@ -160,7 +161,7 @@ func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTab
 			add(salted)
 		}
 	}
-	return partition.NewKeyTable(table)
+	return keytable.New(table)
 }
 
 func (s Salted) salted(key []byte, salt int) ([]byte, error) {

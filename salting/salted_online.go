@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -11,7 +12,7 @@ import (
 // forms are not in the key table, so it routes them with RouteKey.
 type onlineRouter struct {
 	Salted
-	keys       *partition.KeyTable
+	keys       *keytable.Table
 	wrapped    routers.KeyRouter
 	layout     routers.Layout
 	classifier hotKeyClassifier
@@ -32,7 +33,7 @@ type producerKey struct {
 	source int
 }
 
-func (s Salted) online(wrapped routers.Builder, keys *partition.KeyTable, partitions int) (routers.Router, error) {
+func (s Salted) online(wrapped routers.Builder, keys *keytable.Table, partitions int) (routers.Router, error) {
 	if s.Place == Hashed {
 		for i := range keys.Len() { // Use the first non-null key to check that the encoding allows salts.
 			if key := keys.Key(i); key != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -36,25 +37,25 @@ func plain(t testing.TB, name string) routers.Builder {
 	return routers.NewMapping(c, routers.DefaultUnkeyed(c))
 }
 
-func table(t testing.TB, keys ...string) *partition.KeyTable {
+func table(t testing.TB, keys ...string) *keytable.Table {
 	t.Helper()
-	table := new(partition.KeyTable)
+	table := new(keytable.Table)
 	for _, key := range keys {
 		add(t, table, key)
 	}
 	return table
 }
 
-func users(t testing.TB, n int) *partition.KeyTable {
+func users(t testing.TB, n int) *keytable.Table {
 	t.Helper()
-	table := new(partition.KeyTable)
+	table := new(keytable.Table)
 	for i := range n {
 		add(t, table, fmt.Sprintf("user-%d", i))
 	}
 	return table
 }
 
-func build(t testing.TB, b routers.Builder, keys *partition.KeyTable, n int) routers.Router {
+func build(t testing.TB, b routers.Builder, keys *keytable.Table, n int) routers.Router {
 	t.Helper()
 	r, err := b(keys, n)
 	if err != nil {
@@ -422,7 +423,7 @@ func (s *spy) Route(b *routers.Batch, _ []int32) {
 func TestSaltedKeysKeepTheirEntity(t *testing.T) {
 	s := new(spy)
 	salted := salting.Salted{Hot: hotkeys.List(1), Salts: 2, Choose: salting.ByRoundRobin}
-	r := build(t, salted.Builder(func(*partition.KeyTable, int) (routers.Router, error) { return s, nil }),
+	r := build(t, salted.Builder(func(*keytable.Table, int) (routers.Router, error) { return s, nil }),
 		users(t, 3), 5)
 	route(r, batch(0, 1, 2, 1))
 	if !slices.Equal(s.last.Key, []int32{0, 3, 2, 4}) || !slices.Equal(s.last.Entity, []int32{0, 1, 2, 1}) {
@@ -533,7 +534,7 @@ func TestHotKeysChangeWithinBatch(t *testing.T) {
 
 func TestTableTakesTheSaltsThatSaltedWould(t *testing.T) {
 	// This client's empty key is on partition 0, so chosen salt i is on partition i.
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	_, err := keys.Add([]byte{}, 1, 0, 0)
 	assert.NilError(t, err)
 	zero := routers.NewMapping(partition.FromFunc("zero", func([]byte, int) int { return 0 }), routers.Unkeyed{BatchBytes: 1, RecordBytes: 1})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -30,7 +31,7 @@ type SeparateTopic struct {
 // Builder returns the Builder for the "isolated" strategy with a separate topic. wrapped routes
 // the keys that are not hot.
 func (s SeparateTopic) Builder(wrapped routers.Builder) routers.Builder {
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		if err := s.check(); err != nil {
 			return nil, err
 		}

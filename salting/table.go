@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -38,7 +39,7 @@ func (r Route) Check(partitions int) error {
 
 // Find returns the routes by the index of their keys. It leaves out the routes of keys that do not occur, because a key
 // can have gone quiet since the table was made. It fails if a key that occurs is listed twice.
-func (t Table) Find(keys *partition.KeyTable) (map[int32]Route, error) {
+func (t Table) Find(keys *keytable.Table) (map[int32]Route, error) {
 	wanted := map[partition.Name][]int{} // positions in t; a Name tells the null key from the empty key
 	for i, route := range t {
 		key, err := route.Bytes()
@@ -74,7 +75,7 @@ func (t Table) Builder(wrapped routers.Builder) routers.Builder {
 // BuilderBy is like [Table.Builder] for producers that select each record's salt in another way than in turn. The seed is
 // for [ByRandom].
 func (t Table) BuilderBy(choose Choice, seed uint64, wrapped routers.Builder) routers.Builder {
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		found, err := t.Find(keys)
 		if err != nil {
 			return nil, err

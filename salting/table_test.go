@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -16,13 +17,13 @@ func entry(key string, partitions ...int) salting.Route {
 
 // firstKeyOn returns a Builder that lists the first key of any key table.
 func firstKeyOn(wrapped routers.Builder, partitions ...int) routers.Builder {
-	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
+	return func(keys *keytable.Table, n int) (routers.Router, error) {
 		return salting.Table{{KeyText: keys.Text(0, partition.Raw), Partitions: partitions}}.Builder(wrapped)(keys, n)
 	}
 }
 
 func TestTableTellsNullEmptyAndBinaryKeysApart(t *testing.T) {
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	for _, key := range [][]byte{nil, {}, {0xff}, {0xfe}} {
 		if _, err := keys.Add(key, 1, 0, 0); err != nil {
 			t.Fatal(err)
@@ -37,7 +38,7 @@ func TestTableTellsNullEmptyAndBinaryKeysApart(t *testing.T) {
 }
 
 func TestTable(t *testing.T) {
-	java, keys := client(t, "java"), new(partition.KeyTable)
+	java, keys := client(t, "java"), new(keytable.Table)
 	for _, key := range []string{"split", "hashed", "pinned"} {
 		if _, err := keys.Add([]byte(key), 1, 0, 0); err != nil {
 			t.Fatal(err)

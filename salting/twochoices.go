@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/murmur3"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -54,7 +55,7 @@ func (t *TwoChoices) candidate(key []byte, j, n int) int {
 // Builder returns the Builder for the "two-choices" strategy, which fails with the errors of
 // [routers.NewMapping].
 func (t TwoChoices) Builder() routers.Builder {
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		switch {
 		case partitions <= 1<<7:
 			return newTwoChoicesRouter[int8](t, keys, partitions)
@@ -93,7 +94,7 @@ type twoChoicesRouter[P narrowInt] struct {
 	slot  [1]int32      // reused by routeByClient
 }
 
-func newTwoChoicesRouter[P narrowInt](t TwoChoices, keys *partition.KeyTable, n int) (*twoChoicesRouter[P], error) {
+func newTwoChoicesRouter[P narrowInt](t TwoChoices, keys *keytable.Table, n int) (*twoChoicesRouter[P], error) {
 	plain, err := routers.NewMapping(t.Client, t.Unkeyed)(keys, n)
 	if err != nil {
 		return nil, err

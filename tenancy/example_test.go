@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/tenancy"
 )
@@ -15,7 +16,7 @@ func Example() {
 	if err != nil {
 		panic(err)
 	}
-	var keys partition.KeyTable
+	var keys keytable.Table
 	var records routers.Batch
 	for i := range 100 {
 		key, err := keys.Add(fmt.Append(nil, "order-", i), 1, 0, 0)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -32,7 +33,7 @@ type Range struct {
 // Builder returns a Builder for the "dedicated" and "per-tenant" strategies. It calls wrapped once per
 // range and once for the shared partitions.
 func (s Ranges) Builder(wrapped routers.Builder) routers.Builder {
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		rest, err := s.check(partitions)
 		if err != nil {
 			return nil, err
@@ -83,7 +84,7 @@ func (s Ranges) check(partitions int) (rest int, err error) {
 // A layoutBuilder combines the routers of all ranges into one layout. The main topic comes first,
 // followed by any separate topics.
 type layoutBuilder struct {
-	keys  *partition.KeyTable
+	keys  *keytable.Table
 	build routers.Builder
 
 	pools   []pool

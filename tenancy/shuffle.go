@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/partition"
 	"github.com/twmb/murmur3"
 
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -33,7 +33,7 @@ type Shuffle struct {
 // All shards share one inner router, so a load-aware router tracks load by position within the
 // shard rather than by partition.
 func (s Shuffle) Builder(wrapped routers.Builder) routers.Builder {
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		if s.Partitions < 1 || s.Partitions > partitions {
 			return nil, fmt.Errorf("shard size of %d partitions is out of range: want 1 to %d", s.Partitions, partitions)
 		}
@@ -56,7 +56,7 @@ func (s Shuffle) Builder(wrapped routers.Builder) routers.Builder {
 }
 
 // buildSingleTopic builds a router and rejects it if it adds topics or partitions.
-func buildSingleTopic(build routers.Builder, keys *partition.KeyTable, partitions int) (routers.Router, error) {
+func buildSingleTopic(build routers.Builder, keys *keytable.Table, partitions int) (routers.Router, error) {
 	r, err := build(keys, partitions)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -19,13 +20,13 @@ import (
 
 // A fixture is a key table in which key i belongs to tenant i mod tenants.
 type fixture struct {
-	keys    *partition.KeyTable
+	keys    *keytable.Table
 	tenants int
 }
 
 func newFixture(t testing.TB, keys, tenants int) fixture {
 	t.Helper()
-	table := new(partition.KeyTable)
+	table := new(keytable.Table)
 	for i := range keys {
 		if _, err := table.Add(fmt.Appendf(nil, "user-%d", i), 0, 0, 0); err != nil {
 			t.Fatal(err)
@@ -66,7 +67,7 @@ func plain(t testing.TB) routers.Builder {
 	return routers.NewMapping(java, routers.DefaultUnkeyed(java))
 }
 
-func build(t testing.TB, b routers.Builder, keys *partition.KeyTable, partitions int) routers.Router {
+func build(t testing.TB, b routers.Builder, keys *keytable.Table, partitions int) routers.Router {
 	t.Helper()
 	r, err := b(keys, partitions)
 	if err != nil {
@@ -264,7 +265,7 @@ func (h heir) Inherit(from routers.Router) {
 
 func TestWrappedRoutersInheritOnce(t *testing.T) {
 	var log []string
-	wrapped := func(_ *partition.KeyTable, n int) (routers.Router, error) {
+	wrapped := func(_ *keytable.Table, n int) (routers.Router, error) {
 		return heir{partitions: n, log: &log}, nil
 	}
 	w := newFixture(t, 3, 3)

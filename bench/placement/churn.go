@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A Movement describes which keys move when the partition count, client or key encoding changes. Keys that have no
@@ -164,7 +165,7 @@ func Churns(
 
 // Rerouted counts the serialised keys that move if producers switch from one plan's routing to another's. It fails as
 // [deploy.Plan.PartitionsOf] does.
-func Rerouted(keys *partition.KeyTable, from, to *deploy.Plan) (Moved, error) {
+func Rerouted(keys *keytable.Table, from, to *deploy.Plan) (Moved, error) {
 	before, errBefore := from.PartitionsOf(keys)
 	after, errAfter := to.PartitionsOf(keys)
 	if err := cmp.Or(errBefore, errAfter); err != nil {
@@ -185,11 +186,11 @@ func Rerouted(keys *partition.KeyTable, from, to *deploy.Plan) (Moved, error) {
 type churner struct {
 	ChurnOptions
 	from, to partition.Topic
-	keys     *partition.KeyTable
+	keys     *keytable.Table
 	origin   *traffic.Origin       // nil for recorded keys
 	findings []finding.Finding     // of the traffic
-	today    *partition.Digests    // hashes under the old mapping
-	digests  *partition.Digests    // hashes under the new mapping
+	today    *keytable.Digests     // hashes under the old mapping
+	digests  *keytable.Digests     // hashes under the new mapping
 	before   []partition.Placement // old partition of each key
 	after    []partition.Placement // new partition of each key, for the latest count
 
@@ -223,11 +224,11 @@ func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*c
 	}
 	c := &churner{
 		ChurnOptions: o, from: from, to: to, keys: t.Keys, origin: t.Origin, findings: t.FindingsOn(from),
-		digests: partition.NewDigests(converted, to.Client.ForEncoding(to.Encoding)),
+		digests: keytable.NewDigests(converted, to.Client.ForEncoding(to.Encoding)),
 		before:  make([]partition.Placement, t.Keys.Len()),
 		after:   make([]partition.Placement, t.Keys.Len()),
 	}
-	c.today = partition.NewDigests(t.Keys, from.Client.ForEncoding(from.Encoding))
+	c.today = keytable.NewDigests(t.Keys, from.Client.ForEncoding(from.Encoding))
 	c.today.Place(c.before, from.Partitions)
 	c.load = sync.OnceValue(func() *keyload.Traffic { return keyload.OfCounts(t.Keys, c.today, false, cmp.Or(o.Effects.Rate, 1)) })
 	c.namings = namingsOf(t, from.Encoding, c.load)

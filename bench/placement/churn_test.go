@@ -21,6 +21,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -47,7 +48,7 @@ type churnFixture struct {
 }
 
 // churner takes keys as text.
-func churner(t testing.TB, keys *partition.KeyTable, from string, n int, to string) *churnFixture {
+func churner(t testing.TB, keys *keytable.Table, from string, n int, to string) *churnFixture {
 	t.Helper()
 	change := partition.Change{From: mapping(t, from).Resized(n), To: mapping(t, to)}
 	keys, err := keys.Encode(change.From.Encoding)
@@ -68,11 +69,11 @@ func (f *churnFixture) Sweep(ctx context.Context, largest int) (*placement.Churn
 }
 
 // users returns the keys user-0, user-1, … with one record each.
-func users(t testing.TB, n int) *partition.KeyTable {
+func users(t testing.TB, n int) *keytable.Table {
 	return texts(t, n, func(i int) string { return fmt.Sprintf("user-%d", i) })
 }
 
-func texts(t testing.TB, n int, key func(i int) string) *partition.KeyTable {
+func texts(t testing.TB, n int, key func(i int) string) *keytable.Table {
 	t.Helper()
 	var keys [][]byte
 	var records []int64
@@ -241,7 +242,7 @@ func TestChurnUnhashedKeys(t *testing.T) {
 }
 
 func TestTenantsTouched(t *testing.T) {
-	var keys partition.KeyTable
+	var keys keytable.Table
 	java := client(t, "java")
 	for i := range 40 {
 		key := fmt.Appendf(nil, "user-%d", i)
@@ -458,7 +459,7 @@ func TestKeyOfSeveralTenants(t *testing.T) {
 }
 
 func TestNullKeysCountOnlyAmongAllRecords(t *testing.T) {
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	for i, key := range [][]byte{[]byte("bot"), []byte("user"), nil} {
 		_, err := keys.Add(key, []int64{10, 40, 50}[i], 0, 0)
 		assert.NilError(t, err)

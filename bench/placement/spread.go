@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // Options configures [Spread] and [Spreads]. The zero value is valid.
@@ -106,9 +107,9 @@ func Spreads(
 type spreader struct {
 	Options
 	traffic *traffic.Traffic
-	keys    *partition.KeyTable
+	keys    *keytable.Table
 	topic   partition.Topic
-	digests *partition.Digests
+	digests *keytable.Digests
 	namings *naming.Namings // nil for real keys
 
 	findings  []finding.Finding // of a simulated result
@@ -121,7 +122,7 @@ type spreader struct {
 
 	// Compact results do not need these fields, so only the others set them.
 	placements []partition.Placement // at the latest partition count
-	largeNames *partition.KeyTable   // the names of the large invented keys for those placements; may be nil
+	largeNames *keytable.Table       // the names of the large invented keys for those placements; may be nil
 	tenants    *tenantIndex
 }
 
@@ -132,7 +133,7 @@ func newSpreader(t *traffic.Traffic, topic partition.Topic, o Options) *spreader
 	}
 	s := &spreader{
 		Options: o, traffic: t, keys: t.Keys, topic: topic,
-		digests: partition.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding)),
+		digests: keytable.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding)),
 	}
 	s.namings = namingsOf(t, topic.Encoding, func() *keyload.Traffic { return keyload.OfCounts(t.Keys, s.digests, o.By == Bytes, 1) })
 	s.top = traffic.Largest(cmp.Or(o.Top, topKeys), s.keys.Len(), s.weightOf)

@@ -19,12 +19,13 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // table returns a key table with the given records; a nil key is the null key.
-func table(t testing.TB, keys [][]byte, records []int64) *partition.KeyTable {
+func table(t testing.TB, keys [][]byte, records []int64) *keytable.Table {
 	t.Helper()
-	var table partition.KeyTable
+	var table keytable.Table
 	for i, key := range keys {
 		if _, err := table.Add(key, records[i], 10*records[i], 0); err != nil {
 			t.Fatal(err)
@@ -50,7 +51,7 @@ type fixture struct {
 	topic   partition.Topic
 }
 
-func spreader(t testing.TB, keys *partition.KeyTable, c *partition.Client, e partition.KeyEncoding) *fixture {
+func spreader(t testing.TB, keys *keytable.Table, c *partition.Client, e partition.KeyEncoding) *fixture {
 	return &fixture{t: t, traffic: &traffic.Traffic{Keys: keys}, topic: partition.Topic{Client: c, Encoding: e}}
 }
 
@@ -201,9 +202,9 @@ func TestSpreadShowsKeys(t *testing.T) {
 
 // weigh returns two tables of the same keys. Byte counts in the first equal record counts in the
 // second.
-func weigh(t *testing.T, random *rand.Rand, keys int) (bytes, records *partition.KeyTable) {
+func weigh(t *testing.T, random *rand.Rand, keys int) (bytes, records *keytable.Table) {
 	t.Helper()
-	bytes, records = &partition.KeyTable{}, &partition.KeyTable{}
+	bytes, records = &keytable.Table{}, &keytable.Table{}
 	for i := range keys {
 		key := fmt.Appendf(nil, "user-%d", i)
 		if i == 0 {
@@ -301,7 +302,7 @@ func TestTenants(t *testing.T) {
 			tenants = append(tenants, fmt.Sprintf("tenant-%d", i))
 		}
 		tenants = append(tenants, "\xff")
-		keys := &partition.KeyTable{}
+		keys := &keytable.Table{}
 		keys.SetTenants(tenants)
 		of := map[string]string{}
 		for i := range 200 {

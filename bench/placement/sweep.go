@@ -6,7 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // sweepHeaviest is the number of top keys that heaviestKey tries before it scans all keys. It affects only the speed.
@@ -26,7 +26,7 @@ func (s *spreader) sweep(ctx context.Context, counts []int) ([]*Balance, error) 
 	// The histograms arrive from several goroutines in any order, so they are collected by partition count.
 	swept := make(map[int]*Balance, len(counts))
 	var mu sync.Mutex
-	err := s.digests.Sweep(ctx, s.keys, counts, func(h partition.Histogram) {
+	err := s.digests.Sweep(ctx, s.keys, counts, func(h keytable.Histogram) {
 		b := s.compact(h, largest, s.overNames(h.Partitions, namings))
 		mu.Lock()
 		defer mu.Unlock()
@@ -44,7 +44,7 @@ func (s *spreader) sweep(ctx context.Context, counts []int) ([]*Balance, error) 
 }
 
 // compact builds a balance from a histogram. It is safe for concurrent use.
-func (s *spreader) compact(h partition.Histogram, largest []int, median *overNames) *Balance {
+func (s *spreader) compact(h keytable.Histogram, largest []int, median *overNames) *Balance {
 	b := s.newBalance(h.Partitions)
 	t := s.addEven(totals{load: h.Records, keys: h.Keys, bytes: h.Bytes})
 	if s.By == Bytes {

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func counts(first, last int) []int {
@@ -57,7 +58,7 @@ func TestSpreaderSweep(t *testing.T) {
 // The hot key must be found even if it is not among the largest keys overall.
 func TestSpreaderSweepManyKeys(t *testing.T) {
 	testmode.SkipUnlessLong(t)
-	var keys partition.KeyTable
+	var keys keytable.Table
 	for i := range 300_000 {
 		if _, err := keys.Add(fmt.Appendf(nil, "user-%d", i), 1, 0, 0); err != nil {
 			t.Fatal(err)
@@ -119,7 +120,7 @@ func BenchmarkSpreaderSweep(b *testing.B) {
 	for _, size := range []int{5000, 1_000_000} {
 		b.Run(fmt.Sprintf("keys=%d", size), func(b *testing.B) {
 			random := rand.New(rand.NewPCG(42, 1))
-			var keys partition.KeyTable
+			var keys keytable.Table
 			for i := range size {
 				if _, err := keys.Add(fmt.Appendf(nil, "user-%d", i), int64(random.ExpFloat64()*100), 0, 0); err != nil {
 					b.Fatal(err)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // topTenants is the number of largest tenants that a [Balance] lists. It must not exceed 32, because tenantIndex.ranks
@@ -29,7 +30,7 @@ type tenantIndex struct {
 }
 
 // newTenantIndex totals the load per tenant. It ignores keys without a tenant.
-func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
+func newTenantIndex(keys *keytable.Table, by Weight) *tenantIndex {
 	index := map[string]int{}
 	var list []Tenant
 	if !keys.HasTenants() {

@@ -8,12 +8,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // The top keys must be ranked correctly wherever they occur in the input.
 func TestHeaviestKeys(outer *testing.T) {
 	testmode.Check(outer, func(t *rapid.T) {
-		keys := new(partition.KeyTable)
+		keys := new(keytable.Table)
 		counts := rapid.SliceOfN(rapid.Int64Range(0, 50), 1, 100).Draw(t, "counts")
 		for i, n := range counts {
 			if _, err := keys.Add(fmt.Appendf(nil, "k%d", i), n, 0, 0); err != nil {

@@ -20,10 +20,11 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // numbered returns the keys prefix+first to prefix+last, with one record each.
-func numbered(t testing.TB, prefix string, first, last int) *partition.KeyTable {
+func numbered(t testing.TB, prefix string, first, last int) *keytable.Table {
 	t.Helper()
 	var keys [][]byte
 	for i := first; i <= last; i++ {
@@ -32,7 +33,7 @@ func numbered(t testing.TB, prefix string, first, last int) *partition.KeyTable 
 	return table(t, keys, slices.Repeat([]int64{1}, len(keys)))
 }
 
-func spread(t testing.TB, keys *partition.KeyTable, name string, n int) *placement.Balance {
+func spread(t testing.TB, keys *keytable.Table, name string, n int) *placement.Balance {
 	t.Helper()
 	s := spreader(t, keys, client(t, name), partition.Raw)
 	s.Test = true
@@ -278,7 +279,7 @@ func TestMetricsInJSON(t *testing.T) {
 			[]string{"chiSquared", "pValue", "imbalancePValue"}},
 		"keys without records": {spread(t, table(t, [][]byte{[]byte("a")}, []int64{0}), "java", 3),
 			[]string{"imbalance", "ceilingShare", "pValue", "imbalancePValue", "verdict"}},
-		"no keys": {spread(t, &partition.KeyTable{}, "java", 3), numbers},
+		"no keys": {spread(t, &keytable.Table{}, "java", 3), numbers},
 		"counted loads": {placement.Measure(counted(9, 11), placement.Records),
 			[]string{"imbalancePValue"}},
 		"counted bytes": {placement.Measure([]traffic.Load{{Bytes: 9}, {Bytes: 11}},

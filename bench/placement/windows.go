@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file reports the loads in the busiest windows, for callers that have no consumers.
@@ -34,7 +35,7 @@ func (o WindowOptions) read(t *traffic.Traffic, topic partition.Topic) (*keyload
 
 // Loads returns the records or bytes of each partition under a routing, over the whole period. It includes the records
 // without a key. It fails for an invalid routing, and for overflow, whose loads depend on the rates.
-func Loads(keys *partition.KeyTable, topic partition.Topic, routing *deploy.Plan, by Weight) (_ []float64, err error) {
+func Loads(keys *keytable.Table, topic partition.Topic, routing *deploy.Plan, by Weight) (_ []float64, err error) {
 	defer partition.Recover(&err)
 	if err := check(topic.WithDefaults()); err != nil {
 		return nil, err
@@ -42,7 +43,7 @@ func Loads(keys *partition.KeyTable, topic partition.Topic, routing *deploy.Plan
 	if routing != nil && routing.Overflow != nil {
 		return nil, finding.Invalid("routing", "use Advice.Apply", "with overflow, a key has no fixed partitions")
 	}
-	digests := partition.NewDigests(keys, topic.WithDefaults().Client.ForEncoding(topic.Encoding))
+	digests := keytable.NewDigests(keys, topic.WithDefaults().Client.ForEncoding(topic.Encoding))
 	t := keyload.OfCounts(keys, digests, by == Bytes, float64(by.Of(keys.Total())))
 	r, err := deployed(t, routing, topic.Partitions)
 	if err != nil {

@@ -10,10 +10,11 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func TestPlanWithoutASizeIsWithinNoLimit(t *testing.T) {
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	_, err := keys.Add([]byte("too large"), 1e6, 0, 0)
 	assert.NilError(t, err)
 	demand := plan.Demand{PeakRate: 200, ConsumerRate: 100, MaxPartitions: 6, MaxSimulatedRecords: 1000}

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -109,13 +109,13 @@ func (a *allocation) hasPools() bool {
 
 // An isolation keeps the keys that are not listed off some partitions. See [salting.Isolated].
 type isolation struct {
-	keys     *partition.KeyTable
+	keys     *keytable.Table
 	isolated []bool // by partition
 	id       string // the same for equal isolations
 }
 
 // reserve isolates some partitions of an allocation that hashes its keys.
-func (a *allocation) reserve(keys *partition.KeyTable, partitions []int) {
+func (a *allocation) reserve(keys *keytable.Table, partitions []int) {
 	isolated := make([]bool, a.partitions)
 	for _, p := range partitions {
 		isolated[p] = true
@@ -156,7 +156,7 @@ func (a *allocation) salts() bool {
 var partitionNumbers = keyload.EachAlone(2 * MaxPartitions).Owners // A topic can have more than a plan would give it.
 
 // home returns the partition of a key if the table does not list it. Records that the client does not hash use several.
-func (a *allocation) home(digests *partition.Digests, key int) []int {
+func (a *allocation) home(digests *keytable.Digests, key int) []int {
 	// The result is a slice of partitionNumbers, because this runs for every key of every candidate and must not
 	// allocate memory. The caller must not change the result.
 	if a.named != nil {
@@ -185,7 +185,7 @@ func (a *allocation) home(digests *partition.Digests, key int) []int {
 
 // router returns a function that gives the partitions of any key. It indexes the routing table once, because its
 // callers ask about every key of the input.
-func (a *allocation) router(digests *partition.Digests) func(key int) []int {
+func (a *allocation) router(digests *keytable.Digests) func(key int) []int {
 	table := make(map[int][]int, len(a.table))
 	for _, r := range a.table {
 		table[r.key] = r.partitions

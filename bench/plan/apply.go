@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -303,7 +304,7 @@ func (a *Advice) laterRate(t *traffic.Traffic, topic partition.Topic) (recorded 
 }
 
 // deployed returns the allocation that a routing gives the keys on n partitions. A nil routing hashes all keys.
-func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (a allocation, err error) {
+func deployed(routing *deploy.Plan, n int, keys *keytable.Table) (a allocation, err error) {
 	if n > len(partitionNumbers) {
 		return a, finding.Invalid("", "", "%d partitions are too many for a plan", n)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -61,7 +62,7 @@ func TestNullKeysCountInEveryWindow(t *testing.T) {
 }
 
 // routedLoads returns the keyed records of each partition, as the producers' own code places them.
-func routedLoads(p *deploy.Plan, keys *partition.KeyTable) ([]float64, error) {
+func routedLoads(p *deploy.Plan, keys *keytable.Table) ([]float64, error) {
 	routes, err := p.PartitionsOf(keys)
 	loads := make([]float64, p.Partitions)
 	for i, partitions := range routes {

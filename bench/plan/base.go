@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file lets a plan start from an earlier one. Otherwise "today" would always be plain hashing, and a topic whose
@@ -151,7 +152,7 @@ func (r ranker) foreseenGroup(choice Choice) *candidate {
 }
 
 // layoutToday returns where today's producers send the keys. It has one consumer for each partition.
-func layoutToday(d *Demand, client *partition.Client, keys *partition.KeyTable) (allocation, error) {
+func layoutToday(d *Demand, client *partition.Client, keys *keytable.Table) (allocation, error) {
 	if d.Base == nil {
 		return keyHash(d.Partitions), nil
 	}

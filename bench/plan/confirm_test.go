@@ -21,6 +21,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -118,7 +119,7 @@ func rerun(t *testing.T, a *plan.Advice, input *traffic.Traffic) *bench.Result {
 }
 
 // steady returns Poisson arrivals of a number of records.
-func steady(keys *partition.KeyTable, rate, records float64) *traffic.Traffic {
+func steady(keys *keytable.Table, rate, records float64) *traffic.Traffic {
 	return &traffic.Traffic{Keys: keys, Rate: rate, Duration: time.Duration(math.Ceil(records/rate)) * time.Second}
 }
 
@@ -186,7 +187,7 @@ func busiestConsumer(
 }
 
 // randomDemand returns keys and a demand that some plan can usually meet.
-func randomDemand(t *testing.T, random *rand.Rand) (*partition.KeyTable, plan.Demand) {
+func randomDemand(t *testing.T, random *rand.Rand) (*keytable.Table, plan.Demand) {
 	between := func(low, high float64) float64 { return low * math.Pow(high/low, random.Float64()) }
 	oneIn := func(n int) bool { return random.IntN(n) == 0 }
 	keys := synthetic(t, fmt.Sprintf("zipf:%.2f,keys=%.0f", between(0.2, 1.4), between(3, 5000)))

@@ -9,10 +9,10 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-func review(t *testing.T, keys *partition.KeyTable, d plan.Demand) *plan.Advice {
+func review(t *testing.T, keys *keytable.Table, d plan.Demand) *plan.Advice {
 	t.Helper()
 	a, err := reviewBriefly(t.Context(), &traffic.Traffic{Keys: keys}, java(t), d)
 	assert.NilError(t, err)

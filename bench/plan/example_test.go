@@ -8,11 +8,12 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // One of 1,000 customers sends a third of the records, which is more than a consumer can process.
 func Example() {
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	for i := range 1000 {
 		records := int64(1000)
 		if i == 7 {

@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file lists what the reader must know in order to trust a plan. Risks are about the plan, and doubts are about
@@ -176,7 +176,7 @@ func (p *planner) tenantFindings() []finding.Finding {
 
 // ofOtherTenants counts the records of a key that do not belong to its first tenant. Routing by tenant would send them
 // to other partitions than the rest of the key.
-func ofOtherTenants(keys *partition.KeyTable, key int) (records int64) {
+func ofOtherTenants(keys *keytable.Table, key int) (records int64) {
 	for load := range keys.Tenants(key) {
 		if load.Tenant != keys.Tenant(key) {
 			records += load.Records

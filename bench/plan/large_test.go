@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // BenchmarkAdvise plans for one million keys. It reports the time as a multiple of the time to hash the keys once,
@@ -22,7 +22,7 @@ func BenchmarkAdvise(b *testing.B) {
 			keys, client := synthetic(b, c.keys+",keys=1e6"), java(b).Client
 			start := time.Now()
 			for range 10 {
-				partition.NewDigests(keys, client)
+				keytable.NewDigests(keys, client)
 			}
 			hashing := time.Since(start) / 10
 			for b.Loop() {

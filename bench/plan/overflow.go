@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -196,7 +197,7 @@ func (t *estimate) diverted(a allocation) keyload.Sample {
 }
 
 // route replaces the keys of the rows. The records come speed times faster than they were recorded.
-func (r *overflowReplay) route(keys *partition.KeyTable, client *partition.Client, speed float64) {
+func (r *overflowReplay) route(keys *keytable.Table, client *partition.Client, speed float64) {
 	hash := routers.NewMapping(client, routers.DefaultUnkeyed(client))
 	fleet := r.router
 	fleet.Fleet = strategy.TypicalFleet

@@ -26,6 +26,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func java(t testing.TB) partition.Topic {
@@ -38,9 +39,9 @@ func java(t testing.TB) partition.Topic {
 }
 
 // weighted returns a key table with the given record counts.
-func weighted(t testing.TB, records map[string]int64) *partition.KeyTable {
+func weighted(t testing.TB, records map[string]int64) *keytable.Table {
 	t.Helper()
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	for _, name := range slices.Sorted(maps.Keys(records)) {
 		if _, err := keys.Add([]byte(name), records[name], 0, 0); err != nil {
 			t.Fatal(err)
@@ -59,7 +60,7 @@ func users(n int) map[string]int64 {
 }
 
 // withWhale returns n keys of equal weight, and the key "whale" with a share of all records.
-func withWhale(t testing.TB, n int, share float64) *partition.KeyTable {
+func withWhale(t testing.TB, n int, share float64) *keytable.Table {
 	t.Helper()
 	records := users(n)
 	records["whale"] = int64(math.Round(10 * float64(n) * share / (1 - share)))
@@ -87,7 +88,7 @@ func reviewBriefly(ctx context.Context, t *traffic.Traffic, topic partition.Topi
 	return plan.Review(ctx, t, topic, d)
 }
 
-func advise(t testing.TB, keys *partition.KeyTable, d plan.Demand) *plan.Advice {
+func advise(t testing.TB, keys *keytable.Table, d plan.Demand) *plan.Advice {
 	t.Helper()
 	d.MaxPartitions = cmp.Or(d.MaxPartitions, 100)
 	a, err := adviseBriefly(context.Background(), &traffic.Traffic{Keys: keys}, java(t), d)
@@ -295,7 +296,7 @@ func TestPlanIsDeployed(t *testing.T) {
 	}
 }
 
-func synthetic(t testing.TB, distribution string) *partition.KeyTable {
+func synthetic(t testing.TB, distribution string) *keytable.Table {
 	t.Helper()
 	space, err := traffic.ParseKeySpace(distribution)
 	assert.NilError(t, err)
@@ -412,7 +413,7 @@ func TestPollSettings(t *testing.T) {
 func TestAnotherClientThanTheObservedOneBlocksThePlan(t *testing.T) {
 	librdkafka, err := partition.Lookup("librdkafka")
 	assert.NilError(t, err)
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	_, err = keys.Add([]byte("user-8831"), 1000, 0, 0)
 	assert.NilError(t, err)
 	producer := partition.Topic{Client: librdkafka, Partitions: 6}

@@ -14,13 +14,13 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // randomTenants returns 20 tenants, some with a few large keys and some with many small ones.
-func randomTenants(t *testing.T, random *rand.Rand) *partition.KeyTable {
-	keys, names := new(partition.KeyTable), []string{}
+func randomTenants(t *testing.T, random *rand.Rand) *keytable.Table {
+	keys, names := new(keytable.Table), []string{}
 	for tenant := range 20 {
 		names = append(names, fmt.Sprint("org", tenant))
 	}
@@ -36,7 +36,7 @@ func randomTenants(t *testing.T, random *rand.Rand) *partition.KeyTable {
 }
 
 // countedUtilisation adds up what the saved quotas admit, while one tenant sends ten times as much.
-func countedUtilisation(t *testing.T, a *plan.Advice, file *deploy.Plan, keys *partition.KeyTable, surging string) float64 {
+func countedUtilisation(t *testing.T, a *plan.Advice, file *deploy.Plan, keys *keytable.Table, surging string) float64 {
 	total, _ := keys.Total()
 	rates, sent := make([]float64, keys.Len()), map[string]float64{}
 	for key := range rates {

@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // colliding returns 25,000 records. Two keys on the first of 4 partitions have a fifth each.
@@ -31,7 +31,7 @@ func TestRecommendation(t *testing.T) {
 	even, whale := weighted(t, users(5000)), withWhale(t, 1000, 0.5)
 	for _, c := range []struct {
 		want   plan.Choice
-		keys   *partition.KeyTable
+		keys   *keytable.Table
 		demand plan.Demand
 	}{
 		{plan.Today, even, plan.Demand{PeakRate: 5000, Partitions: 12, PerThread: true}},
@@ -275,7 +275,7 @@ func TestOversizedKeyWaits(t *testing.T) {
 
 // One key has 1% of the records and half of the 30 MB/s.
 func TestPartitionLimitCountsRealBytes(t *testing.T) {
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	for i := range 990 {
 		_, err := keys.Add(fmt.Append(nil, "user-", i), 1000, 1e6, 0)
 		assert.NilError(t, err)
@@ -306,7 +306,7 @@ func TestProposedCount(t *testing.T) {
 	for _, c := range []struct {
 		want     plan.Choice
 		obstacle plan.Obstacle
-		keys     *partition.KeyTable
+		keys     *keytable.Table
 		demand   plan.Demand
 	}{
 		{plan.Partitions, "", even, plan.Demand{PeakRate: 1000, To: 7}},

@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file reviews the tenants. At the planned rate, a good plan delays nobody, so a simulation at that rate would
@@ -166,7 +167,7 @@ func (p *planner) keyedByTenant(w *keyload.Window) (_ *traffic.Traffic, err erro
 			if load.Tenant != "" {
 				name = []byte(load.Tenant)
 			}
-			i, err := counter.Put(name, load.Records, load.Bytes, nil, partition.Extra{})
+			i, err := counter.Put(name, load.Records, load.Bytes, nil, keytable.Extra{})
 			if err != nil {
 				return nil, err
 			}

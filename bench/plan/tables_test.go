@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -27,7 +28,7 @@ type watchedStrategy struct {
 
 func (w watchedStrategy) Builder(info strategy.StreamInfo) (routers.Builder, error) {
 	build, err := w.Strategy.Builder(info)
-	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
+	return func(keys *keytable.Table, n int) (routers.Router, error) {
 		router, err := build(keys, n)
 		for key := 0; err == nil && key < keys.Len(); key++ {
 			var slots []int

@@ -14,13 +14,13 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // tenantKeys splits each tenant's record count into keys with 1 to 7 records.
-func tenantKeys(t testing.TB, records ...int64) *partition.KeyTable {
-	keys, names := new(partition.KeyTable), []string{""}
+func tenantKeys(t testing.TB, records ...int64) *keytable.Table {
+	keys, names := new(keytable.Table), []string{""}
 	for tenant := range records {
 		names = append(names, fmt.Sprint("tenant-", tenant))
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A stream sends a row every interval during [from, to), in seconds. It cycles through its keys.
@@ -106,7 +106,7 @@ func TestTimelineAgreesWithTrace(t *testing.T) {
 		var rows []traffic.Row
 		for i := range 200 * seconds {
 			tenant := fmt.Append(nil, max(19, i%40)) // One tenant has half of the records.
-			key, err := counter.Put(fmt.Append(nil, i%200), 1, 0, tenant, partition.Extra{})
+			key, err := counter.Put(fmt.Append(nil, i%200), 1, 0, tenant, keytable.Extra{})
 			assert.NilError(t, err)
 			assert.NilError(t, timeline.AddKey(int64(i/200), key, 1, 0))
 			rows = append(rows, traffic.Row{Time: int64(i) * 5e6, Key: int32(key), Records: 1})
@@ -126,7 +126,7 @@ func TestTimelineAgreesWithTrace(t *testing.T) {
 func adviseTimeline(t *testing.T, records [][2]int) (*plan.Advice, error) {
 	counter, timeline := traffic.NewCounter(), new(traffic.Timeline)
 	for _, r := range records {
-		key, err := counter.Put(fmt.Append(nil, r[1]), 1, 0, nil, partition.Extra{})
+		key, err := counter.Put(fmt.Append(nil, r[1]), 1, 0, nil, keytable.Extra{})
 		if err := cmp.Or(err, timeline.AddKey(int64(r[0]), key, 1, 0)); err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func TestDrawsOfTheHighestNormal(t *testing.T) {
@@ -60,7 +60,7 @@ func TestTrialPlacesOnlyTheLargestKeys(t *testing.T) {
 	// The one key of this table stands for four keys of 2/s.
 	sampled := keysWith(t, 4)
 	sampled.Origin = new(traffic.Origin)
-	sampled.Keys.MarkSampled(&partition.Sampling{Keys: 4, Extra: []partition.Extra{{Records: 3e9}}})
+	sampled.Keys.MarkSampled(&keytable.Sampling{Keys: 4, Extra: []keytable.Extra{{Records: 3e9}}})
 	w = plannerOf(t, Demand{PeakRate: 8}, sampled).trials().windows[0]
 	assert.DeepEqual(t, []float64{w.squares, w.cubes}, []float64{4 * 4, 4 * 8}, rounding)
 

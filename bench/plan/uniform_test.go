@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -42,7 +43,7 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 		{"hash of the number", 500, 500, true, func(key []byte, n int) int { return int(routers.Draw(1, 1, 1, id(key)) % uint64(n)) }},
 	} {
 		described := &traffic.Traffic{Users: traffic.Population{Count: c.users}}
-		recorded := &traffic.Traffic{Keys: new(partition.KeyTable)}
+		recorded := &traffic.Traffic{Keys: new(keytable.Table)}
 		for i := range c.users {
 			_, err := recorded.Keys.Add(fmt.Append(nil, "user-", i), 1e5, 0, 0)
 			assert.NilError(t, err)

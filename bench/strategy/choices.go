@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -34,7 +34,7 @@ func headBuilder(head string, policy salting.HeadPolicy, info StreamInfo) router
 		heads.Rates = info.Rates.Mean()
 		return heads.Builder()
 	}
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		counted := heads
 		// The threshold of 1/(5N) is the paper's; see [salting.Heads]. Two choices are proven to balance keys below it.
 		const headDivisor = 5
@@ -53,7 +53,7 @@ func headBuilder(head string, policy salting.HeadPolicy, info StreamInfo) router
 const countersPerHotKey = 10
 
 // counters caps the size of a frequency sketch at the number of keys.
-func counters(upper float64, keys *partition.KeyTable) int {
+func counters(upper float64, keys *keytable.Table) int {
 	return int(max(1, min(math.Ceil(upper), float64(keys.Len()))))
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -44,7 +45,7 @@ func tableOf(key int, partitions ...int) salting.Table {
 // streamWith describes 100 s in which keyAt(i) has the given rate. Each of n partitions has a consumer of 100/s.
 func streamWith(t *testing.T, n int, rates ...float64) StreamInfo {
 	info := StreamInfo{
-		Topic: partition.Topic{Partitions: n}.WithDefaults(), Keys: new(partition.KeyTable), Seed: 7,
+		Topic: partition.Topic{Partitions: n}.WithDefaults(), Keys: new(keytable.Table), Seed: 7,
 		Rates: &traffic.Rates{Base: rates, Duration: 100e9}, Throughput: units.Rate{PerSecond: 100},
 		Owners: func(n int) []int { return assignor.Range.Owners(n, n) },
 	}

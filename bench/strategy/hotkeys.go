@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
@@ -264,7 +265,7 @@ func findKeys(s StreamInfo, names []partition.Name) (_ []int32, err error) {
 }
 
 // indexesOf is like findKeys for serialised keys.
-func indexesOf(table *partition.KeyTable, keys [][]byte) (list []int32) {
+func indexesOf(table *keytable.Table, keys [][]byte) (list []int32) {
 	// Indexing the few keys, and not the table, takes one pass and little memory for millions of keys.
 	indexes := make(map[string]int32, len(keys))
 	for _, key := range keys {

@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -129,7 +129,7 @@ func (s *Isolated) Builder(info StreamInfo) (routers.Builder, error) {
 		return sized.(*Isolated).separate(info, hot)
 	}
 	info.reportHotKeys(len(hot))
-	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
+	return func(keys *keytable.Table, n int) (routers.Router, error) {
 		hot := hot
 		if n < info.Topic.Partitions && s.Top == 0 && s.Keys == nil { // The list is for the count to which the topic grows.
 			hot = hot[:min(len(hot), sizing.MostIsolated(n))]

@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -140,7 +140,7 @@ func (s *Overflow) Builder(info StreamInfo) (routers.Builder, error) {
 	}
 	length := time.Duration(info.Rates.Duration)
 	longestDecay := OverflowDecayInRun(length)
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		// A producer does not know the assignment, so each partition gets an equal part of its consumer's throughput.
 		capacity := consumer.PerSecond / float64(info.partitionsPerThread(partitions))
 		o := DefaultOverflow(capacity, recordBytes)

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -64,7 +65,7 @@ func (s *Pinned) Builder(info StreamInfo) (routers.Builder, error) {
 	if s.Top > 0 {
 		tableFor = spread(info, largest(info.Peaks(), s.Top), 1)
 	}
-	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
+	return func(keys *keytable.Table, n int) (routers.Router, error) {
 		return tableFor(n).Builder(info.ClientBuilder())(keys, n)
 	}, nil
 }

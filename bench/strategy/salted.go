@@ -8,7 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -102,7 +102,7 @@ func (s *Salted) Builder(info StreamInfo) (routers.Builder, error) {
 	}
 	last := tableFor(info.Topic.Partitions)
 	info.reportHotKeys(hotKeysOf(last))
-	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
+	return func(keys *keytable.Table, n int) (routers.Router, error) {
 		table := last
 		if n != info.Topic.Partitions {
 			table = tableFor(n)
@@ -173,7 +173,7 @@ func (s *Salted) blindBuilder(info StreamInfo) (routers.Builder, error) {
 	if err != nil {
 		return nil, err
 	}
-	return func(keys *partition.KeyTable, n int) (routers.Router, error) {
+	return func(keys *keytable.Table, n int) (routers.Router, error) {
 		salted := salting.Salted{
 			Hot: hot, Detect: online, Salts: cmp.Or(s.Salts, defaultSalts), Choose: s.choice(),
 			Encoding: info.Topic.Encoding, Seed: info.Seed,

@@ -21,6 +21,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -47,7 +48,7 @@ type Sizer interface {
 type StreamInfo struct {
 	Topic   partition.Topic       // with the largest partition count of the run
 	Unkeyed routers.Unkeyed       // placement of records without a key
-	Keys    *partition.KeyTable   // the table that the builder will receive
+	Keys    *keytable.Table       // the table that the builder will receive
 	Rates   *traffic.Rates        // true rate of each key
 	Peaks   func() *traffic.Peaks // the largest keys, by which strategies size themselves
 	Window  time.Duration         // over which utilisation is judged; 0 if that is unknown

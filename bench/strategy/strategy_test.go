@@ -17,15 +17,16 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // keysWith returns hot keys with their counts, beside user-1 to user-400 with 100 records each.
-func keysWith(t testing.TB, hot map[string]int64) *partition.KeyTable {
+func keysWith(t testing.TB, hot map[string]int64) *keytable.Table {
 	counts := maps.Clone(hot)
 	for i := range 400 {
 		counts[fmt.Sprint("user-", i+1)] = 100
 	}
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	for _, key := range slices.Sorted(maps.Keys(counts)) {
 		_, err := keys.Add([]byte(key), counts[key], 0, 0)
 		assert.NilError(t, err)
@@ -34,7 +35,7 @@ func keysWith(t testing.TB, hot map[string]int64) *partition.KeyTable {
 }
 
 // experiment sends 6,000/s to a topic that has 12 partitions today, with a consumer of 1,000/s for each partition.
-func experiment(keys *partition.KeyTable, partitions int, strategies ...strategy.Strategy) *bench.Experiment {
+func experiment(keys *keytable.Table, partitions int, strategies ...strategy.Strategy) *bench.Experiment {
 	return &bench.Experiment{
 		Traffic: &traffic.Traffic{Keys: keys, Rate: 6000, Duration: time.Minute},
 		Topic:   partition.Topic{Partitions: partitions}, PartitionsToday: 12,
@@ -113,7 +114,7 @@ func TestEveryDefaultRunsAsItsZeroValue(t *testing.T) {
 
 // The hot key is the one with the most work in a window, and not the one with the most records in the run.
 func TestHotKeyFollowsBytesAndBursts(t *testing.T) {
-	sized := new(partition.KeyTable)
+	sized := new(keytable.Table)
 	for i, key := range [][]byte{nil, []byte("chatty"), []byte("bulky")} {
 		_, err := sized.Add(key, []int64{100, 890, 10}[i], []int64{1000, 890, 98_000}[i], 0)
 		assert.NilError(t, err)

@@ -5,7 +5,7 @@ import (
 	"math"
 	"math/bits"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // An aliasTable draws weighted keys in constant time with the alias method (Walker, ACM TOMS 3, 1977;
@@ -21,12 +21,12 @@ type aliasTable struct {
 }
 
 // newAliasTable builds a sampler in linear time. It fails unless the weights are finite, non-negative
-// and not all zero, and their number is at most [partition.MaxKeys].
+// and not all zero, and their number is at most [keytable.MaxKeys].
 func newAliasTable(weights []float64) (*aliasTable, error) {
 	n := len(weights)
 	// A cell stores its alias in 32 bits, so the number of keys is limited.
-	if n > partition.MaxKeys {
-		return nil, fmt.Errorf("%d weights: an alias table holds at most %d", n, partition.MaxKeys)
+	if n > keytable.MaxKeys {
+		return nil, fmt.Errorf("%d weights: an alias table holds at most %d", n, keytable.MaxKeys)
 	}
 	if err := checkWeights(weights, 0); err != nil {
 		return nil, err

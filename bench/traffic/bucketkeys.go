@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file remembers the heaviest keys of each bucket of a [Timeline]. The totals of a key table hide a key that is
@@ -137,7 +137,7 @@ func (t *Timeline) AddHotKey(k BucketKey) { t.addHot(int64(k.Bucket), k.Key, k.R
 // HotKeys lists up to 16 keys per bucket, in time order and then heaviest first: the three heaviest, and those that
 // are well above their average share. It can miss a key with less than about 1% of a bucket. The keys are those that
 // the timeline has counted.
-func (t *Timeline) HotKeys(keys *partition.KeyTable) (list []BucketKey) {
+func (t *Timeline) HotKeys(keys *keytable.Table) (list []BucketKey) {
 	total, _ := keys.Total()
 	for i := 0; i < len(t.hot) && len(t.Records) <= maxHotBuckets; i++ {
 		first := len(list)

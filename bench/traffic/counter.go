@@ -7,7 +7,7 @@ import (
 
 	"github.com/axiomhq/hyperloglog"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file has the exact part of a [Counter]: a key table with a hash index. find.go shares the lookups among cores,
@@ -17,18 +17,18 @@ import (
 //
 // It is not safe for concurrent use. To count on several cores, see [Finder].
 type Counter struct {
-	table   *partition.KeyTable
-	null    int               // index of the null key, or -1
-	names   []string          // tenant names in order of first use
-	tenants map[string]int    // index into names
-	extra   []partition.Extra // overcounts; may be shorter than the table
-	size    int64             // accounted memory in bytes
+	table   *keytable.Table
+	null    int              // index of the null key, or -1
+	names   []string         // tenant names in order of first use
+	tenants map[string]int   // index into names
+	extra   []keytable.Extra // overcounts; may be shorter than the table
+	size    int64            // accounted memory in bytes
 
 	sketch     *hyperloglog.Sketch // nil until a key is omitted
 	unsketched bool                // the sketch lacks some omitted keys
 	distinct   int                 // most distinct keys of any included table
-	atLeast    bool                // see partition.Sampling
-	undercount int64               // see partition.Sampling
+	atLeast    bool                // see keytable.Sampling
+	undercount int64               // see keytable.Sampling
 
 	// slots is a hash index with linear probing. A Go map would need a second copy of every key.
 	slots []slot
@@ -45,7 +45,7 @@ func NewCounter() *Counter {
 	const firstSlots = 1024
 	// The random hash seed affects no result, because keys are numbered in the order in which they arrive.
 	return &Counter{
-		table: new(partition.KeyTable), null: -1, tenants: map[string]int{},
+		table: new(keytable.Table), null: -1, tenants: map[string]int{},
 		slots: make([]slot, firstSlots), seed: maphash.MakeSeed(), epoch: 1,
 	}
 }
@@ -53,16 +53,16 @@ func NewCounter() *Counter {
 // Add adds records and their total bytes to a key, which it copies. A nil key is the null key. A key may
 // have several tenants.
 //
-// Add fails without counting if a number is negative, a total overflows or the keys exceed [partition.MaxKeys].
+// Add fails without counting if a number is negative, a total overflows or the keys exceed [keytable.MaxKeys].
 func (c *Counter) Add(key []byte, records, bytes int64, tenant string) error {
-	_, err := c.Put(key, records, bytes, []byte(tenant), partition.Extra{})
+	_, err := c.Put(key, records, bytes, []byte(tenant), keytable.Extra{})
 	return err
 }
 
 // Put is like Add, but returns the index of the key. Extra is the part of the load that may belong to other keys.
-func (c *Counter) Put(key []byte, records, bytes int64, tenant []byte, extra partition.Extra) (int, error) {
+func (c *Counter) Put(key []byte, records, bytes int64, tenant []byte, extra keytable.Extra) (int, error) {
 	i, err := c.add(key, hashKey(c.seed, key), records, bytes, tenant)
-	if err == nil && extra != (partition.Extra{}) {
+	if err == nil && extra != (keytable.Extra{}) {
 		c.padExtra()
 		c.extra[i].Records += extra.Records
 		c.extra[i].Bytes += extra.Bytes
@@ -71,14 +71,14 @@ func (c *Counter) Put(key []byte, records, bytes int64, tenant []byte, extra par
 }
 
 // PutFrom adds the load of key i of another table to a key, tenant by tenant. It is otherwise like Put.
-func (c *Counter) PutFrom(key []byte, from *partition.KeyTable, i int) (index int, err error) {
+func (c *Counter) PutFrom(key []byte, from *keytable.Table, i int) (index int, err error) {
 	extra := from.Extra(i)
 	for load := range from.Tenants(i) {
 		if index, err = c.Put(key, load.Records, load.Bytes, []byte(load.Tenant), extra); err != nil {
 			break
 		}
 		// Extra belongs to the key as a whole, so it is added only with the first tenant.
-		extra = partition.Extra{}
+		extra = keytable.Extra{}
 	}
 	return index, err
 }
@@ -160,7 +160,7 @@ func (c *Counter) Index(key []byte) int {
 	return i
 }
 
-// TenantIndex returns the index of a tenant in [partition.KeyTable.TenantNames]. It adds the tenant if it is new.
+// TenantIndex returns the index of a tenant in [keytable.Table.TenantNames]. It adds the tenant if it is new.
 func (c *Counter) TenantIndex(tenant []byte) int32 {
 	number, known := c.tenants[string(tenant)]
 	if !known {
@@ -179,7 +179,7 @@ func (c *Counter) Len() int { return c.table.Len() }
 
 // Table returns the keys in the order in which they were first added. Later calls to Add modify the table.
 // If the table is sampled, call Table again after them.
-func (c *Counter) Table() *partition.KeyTable {
+func (c *Counter) Table() *keytable.Table {
 	c.table.MarkSampled(c.sampling())
 	return c.table
 }
@@ -187,5 +187,5 @@ func (c *Counter) Table() *partition.KeyTable {
 // padExtra gives every key an entry in c.extra. That is put off until one is needed, so exact counting does not pay for
 // the entries.
 func (c *Counter) padExtra() {
-	c.extra = append(c.extra, make([]partition.Extra, c.Len()-len(c.extra))...)
+	c.extra = append(c.extra, make([]keytable.Extra, c.Len()-len(c.extra))...)
 }

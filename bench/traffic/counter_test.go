@@ -14,7 +14,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func TestCounter(t *testing.T) {
@@ -39,7 +39,7 @@ func TestCounter(t *testing.T) {
 	if diff := cmp.Diff(want, content(c.Table())); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	tenants := []partition.TenantLoad{{Tenant: "x", Records: 1, Bytes: 10}, {Tenant: "y"}, {Tenant: "z", Records: 4, Bytes: 5}}
+	tenants := []keytable.TenantLoad{{Tenant: "x", Records: 1, Bytes: 10}, {Tenant: "y"}, {Tenant: "z", Records: 4, Bytes: 5}}
 	if diff := cmp.Diff(tenants, slices.Collect(c.Table().Tenants(0))); diff != "" || c.Table().SharedKeys() != 1 {
 		t.Errorf("%d shared keys; tenants of the first (-want +got):\n%s", c.Table().SharedKeys(), diff)
 	}

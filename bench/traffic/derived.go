@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/keytemplate"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -168,7 +168,7 @@ func (b *keyBuilder) add(key []byte, tenant int32) (int32, error) {
 		name = []byte(names[tenant])
 	}
 	b.owners = append(b.owners, tenant)
-	i, err := b.index.Put(key, 0, 0, name, partition.Extra{})
+	i, err := b.index.Put(key, 0, 0, name, keytable.Extra{})
 	return int32(i), err
 }
 

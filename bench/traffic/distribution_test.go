@@ -13,7 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func TestParseDistribution(t *testing.T) {
@@ -27,7 +27,7 @@ func TestParseDistribution(t *testing.T) {
 		{"zipf:1.05,keys=1e6,records=1e9", KeySpace{Distribution: Zipf{1.05}, KeyCount: 1e6, Records: 1e9}},
 		{"zipf:0.99,records=0,keys=10_000", KeySpace{Distribution: Zipf{0.99}, KeyCount: 10_000, Records: 0}},
 		{" zipf : 1 , keys = 2.5e3 ", KeySpace{Distribution: Zipf{1}, KeyCount: 2500, Records: DefaultRecords}},
-		{"zipf:1E-3,keys=2147483647,records=9_007_199_254_740_991", KeySpace{Distribution: Zipf{0.001}, KeyCount: partition.MaxKeys, Records: maxRecords}},
+		{"zipf:1E-3,keys=2147483647,records=9_007_199_254_740_991", KeySpace{Distribution: Zipf{0.001}, KeyCount: keytable.MaxKeys, Records: maxRecords}},
 		{"lognormal:0,1.5", KeySpace{Distribution: LogNormal{0, 1.5}, KeyCount: defaultKeyCount, Records: DefaultRecords}},
 		{"lognormal:-2.5,0,keys=7", KeySpace{Distribution: LogNormal{-2.5, 0}, KeyCount: 7, Records: DefaultRecords}},
 		{"pareto:1.16,records=12", KeySpace{Distribution: Pareto{1.16}, KeyCount: defaultKeyCount, Records: 12}},
@@ -144,7 +144,7 @@ func TestDistributionRoundTrip(t *testing.T) {
 	testmode.Check(t, func(t *rapid.T) {
 		want := KeySpace{
 			Distribution: drawDistribution(t),
-			KeyCount:     rapid.IntRange(1, partition.MaxKeys).Draw(t, "n"),
+			KeyCount:     rapid.IntRange(1, keytable.MaxKeys).Draw(t, "n"),
 			Records:      rapid.Int64Range(0, maxRecords).Draw(t, "m"),
 		}
 		got, err := ParseKeySpace(want.String())
@@ -360,7 +360,7 @@ func TestWeights(t *testing.T) {
 // TestWeightsMany checks that, with the maximum key count, weights still descend and do not depend
 // on block boundaries.
 func TestWeightsMany(t *testing.T) {
-	const n = partition.MaxKeys
+	const n = keytable.MaxKeys
 	for _, dist := range []Distribution{Zipf{0.99}, LogNormal{0, 1.5}, LogNormal{0, 0.3}, Pareto{1.16}, Pareto{3}} {
 		for _, first := range []int{1, 1 << 20, n / 3, n/2 - 1000, n - 20_000} {
 			w := make([]float64, 20_000)

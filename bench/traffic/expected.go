@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
@@ -55,7 +56,7 @@ const (
 	// EveryKey lists each key that has records. It takes about 50 bytes per key.
 	EveryKey Detail = iota
 	// HeavyKeys is the same up to a million keys. Beyond that, one light key stands for several of its tenant, as in
-	// [partition.Sampling], so that simulations need no more time or memory for 100 million keys than for one million.
+	// [keytable.Sampling], so that simulations need no more time or memory for 100 million keys than for one million.
 	// The standard deviation of a partition's load grows by at most 5%, or by that of a million equal keys.
 	HeavyKeys
 )
@@ -230,7 +231,7 @@ func (s *Stream) tally(origin *Origin, peak time.Duration) (*Traffic, error) {
 	}
 	counter, timeline := NewCounter(), new(Timeline)
 	for r := range s.records(time.Unix(0, 0)) {
-		key, err := counter.Put(r.Key, 1, r.Bytes, []byte(r.Tenant), partition.Extra{})
+		key, err := counter.Put(r.Key, 1, r.Bytes, []byte(r.Tenant), keytable.Extra{})
 		if err == nil {
 			err = timeline.AddKey(r.Time.Unix(), key, 1, r.Bytes)
 		}
@@ -309,7 +310,7 @@ func (s rateSteps) peak(period time.Duration) (highest float64) {
 }
 
 // timeline scales the rates to the totals of a table. The index gives the position of each key in that table.
-func (s rateSteps) timeline(keys *partition.KeyTable, index map[int32]int) (*Timeline, error) {
+func (s rateSteps) timeline(keys *keytable.Table, index map[int32]int) (*Timeline, error) {
 	records, bytes := keys.Total()
 	// The counts are rounded down, because the buckets must not hold more than the table; see [Timeline.Validate].
 	scale := 1 / pairwiseSum(s.total)
@@ -407,10 +408,10 @@ func (k weightedKeys) tenantOf(key int) int {
 }
 
 // table draws the counts of so many records. It omits the keys that get none.
-func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*partition.KeyTable, error) {
+func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*keytable.Table, error) {
 	weights := k.weights
 	keyOf := func(i int) int { return i }
-	var sampling *partition.Sampling
+	var sampling *keytable.Sampling
 	if detail == HeavyKeys && len(weights) > exactKeys {
 		list := k.standIns()
 		weights = make([]float64, len(list))
@@ -418,12 +419,12 @@ func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*partiti
 			weights[i] = s.weight
 		}
 		keyOf = func(i int) int { return int(list[i].key) }
-		sampling = &partition.Sampling{Keys: len(k.weights), Extra: make([]partition.Extra, 0, len(list)+1)}
+		sampling = &keytable.Sampling{Keys: len(k.weights), Extra: make([]keytable.Extra, 0, len(list)+1)}
 	}
 	own := func(key int) float64 { return k.weights[key] }
 	if k.represents != nil {
 		own = func(key int) float64 { return k.weights[key] / max(1, k.represents[key]) }
-		sampling = &partition.Sampling{Keys: int(math.Round(pairwiseSum(k.represents)))}
+		sampling = &keytable.Sampling{Keys: int(math.Round(pairwiseSum(k.represents)))}
 	}
 	keyed := len(weights)
 	// The null key is drawn as one more key. Clip makes append copy, so that the caller's array stays as it is.
@@ -435,7 +436,7 @@ func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*partiti
 		return nil, err
 	}
 
-	table := new(partition.KeyTable)
+	table := new(keytable.Table)
 	table.SetTenants(k.tenants)
 	size := func(records int64) int64 { return int64(math.Round(float64(records) * k.recordBytes)) }
 	name := []byte{}
@@ -461,7 +462,7 @@ func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*partiti
 			return nil, err
 		}
 		if sampling != nil {
-			sampling.Extra = append(sampling.Extra, partition.Extra{Records: extra, Bytes: size(extra)})
+			sampling.Extra = append(sampling.Extra, keytable.Extra{Records: extra, Bytes: size(extra)})
 		}
 	}
 	table.MarkSampled(sampling)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A Finder looks up keys while their [Counter] goes on counting. The lookup is most of the cost of counting, so many
@@ -18,8 +18,8 @@ type Finder struct {
 	counter *Counter
 	epoch   uint32
 	seed    maphash.Seed
-	slots   []slot             // shared with the counter, which only fills free slots during an epoch
-	table   partition.KeyTable // a shallow copy; only its keys and tenants are read, which are append-only
+	slots   []slot         // shared with the counter, which only fills free slots during an epoch
+	table   keytable.Table // a shallow copy; only its keys and tenants are read, which are append-only
 }
 
 // A Hint is what a [Finder] has learnt about the key and tenant of a record. The zero value knows nothing.

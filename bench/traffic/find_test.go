@@ -9,7 +9,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func hintFor(f *Finder, key, tenant []byte) Hint {
@@ -52,7 +52,7 @@ func TestFindersChangeNoResult(t *testing.T) {
 				useful++
 			}
 			index, err := got.PutFound(hint, b.keys[i], 1, int64(i), b.tenants[i])
-			wantIndex, _ := want.Put(b.keys[i], 1, int64(i), b.tenants[i], partition.Extra{})
+			wantIndex, _ := want.Put(b.keys[i], 1, int64(i), b.tenants[i], keytable.Extra{})
 			if err != nil || index != wantIndex {
 				t.Fatalf("batch %d: index %d, %v; want %d", n, index, err, wantIndex)
 			}

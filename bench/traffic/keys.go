@@ -2,7 +2,7 @@ package traffic
 
 import (
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -35,7 +35,7 @@ func (s *streamPlan) buildKeys() (err error) {
 func (s *streamPlan) buildUserKeys() (err error) {
 	p := s.users
 	n := p.len()
-	columns := partition.KeyColumns{Ends: make([]int, n), Records: make([]int64, n), Tenant: p.tenant,
+	columns := keytable.Columns{Ends: make([]int, n), Records: make([]int64, n), Tenant: p.tenant,
 		Tenants: p.tenants, Null: -1}
 	size := 0           // Growing the buffer step by step would allocate five times as much.
 	if p.table == nil { // The highest-numbered user has the longest name.
@@ -51,14 +51,14 @@ func (s *streamPlan) buildUserKeys() (err error) {
 		columns.Ends[i] = len(arena)
 	}
 	columns.Arena = arena
-	s.keys, err = partition.NewKeyTable(columns)
+	s.keys, err = keytable.New(columns)
 	return err
 }
 
 // buildGroupKeys builds one key per tenant or group. A group has users of many tenants, so group keys get no tenant
 // names.
 func (s *streamPlan) buildGroupKeys(names []string, tenantOf func(int) int) error {
-	s.keys = new(partition.KeyTable)
+	s.keys = new(keytable.Table)
 	for i, name := range names {
 		if _, err := s.keys.Add([]byte(name), 0, 0, tenantOf(i)); err != nil {
 			return err
@@ -133,7 +133,7 @@ func (s *streamPlan) buildSessionKeys() error {
 		}
 		tracker.fill(key, r.user)
 	}
-	s.keys = new(partition.KeyTable)
+	s.keys = new(keytable.Table)
 	s.starts = make([]int32, p.len())
 	var name []byte
 	for u := range s.starts {

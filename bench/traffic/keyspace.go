@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A KeySpace describes a synthetic set of keys and their record counts. [ParseKeySpace] reads one
 // from text, and [KeySpace.Traffic] draws a key table from it.
 type KeySpace struct {
 	Distribution Distribution // nil if TopKey is set
-	KeyCount     int          // number of possible keys, 1 to [partition.MaxKeys]
+	KeyCount     int          // number of possible keys, 1 to [keytable.MaxKeys]
 	Records      int64        // total records, 0 to 2^53 − 1
 
 	TopKey  float64    // share of the largest key; see [Population]
@@ -28,7 +28,7 @@ type KeySpace struct {
 // because the users are assumed, and their even load would hide a large tenant.
 func OnlyTenants(tenants Population) KeySpace {
 	const usersEach = 2 // With one user each, no tenant could be larger than another. More would cost memory.
-	users := max(defaultKeyCount, usersEach*min(tenants.Count, partition.MaxKeys/usersEach))
+	users := max(defaultKeyCount, usersEach*min(tenants.Count, keytable.MaxKeys/usersEach))
 	return KeySpace{Distribution: Uniform{}, KeyCount: users, Records: DefaultRecords, Tenants: tenants, Key: ByTenant}
 }
 
@@ -119,8 +119,8 @@ type numberRange struct {
 }
 
 var (
-	keysRange    = numberRange{"keys", 1, partition.MaxKeys}
-	tenantsRange = numberRange{"tenants", 1, partition.MaxKeys}
+	keysRange    = numberRange{"keys", 1, keytable.MaxKeys}
+	tenantsRange = numberRange{"tenants", 1, keytable.MaxKeys}
 	recordsRange = numberRange{"records", 0, maxRecords}
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func syntheticKeys(t testing.TB, text string, seed uint64) []string {
@@ -89,7 +89,7 @@ func TestKeysOmitsEmpty(t *testing.T) {
 	}
 }
 
-func content(t *partition.KeyTable) []string {
+func content(t *keytable.Table) []string {
 	var lines []string
 	for i := range t.Len() {
 		key := "null"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/keytemplate"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -18,9 +18,9 @@ import (
 // A Relation says how the records of recorded keys divide among the values of another field. For example, it says which
 // customer each order belongs to.
 type Relation struct {
-	Values *partition.KeyTable // as text; their counts are not used
-	Pairs  []Pair              // sorted by key; the records without a value are left out
-	Rows   []int32             // the value of each row of Traffic.Trace, or -1; needed only for a replay
+	Values *keytable.Table // as text; their counts are not used
+	Pairs  []Pair          // sorted by key; the records without a value are left out
+	Rows   []int32         // the value of each row of Traffic.Trace, or -1; needed only for a replay
 
 	// Verdict says whether a value has one key, also beyond these records.
 	Verdict keytemplate.Verdict

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -17,7 +17,7 @@ import (
 // A replay sends the records of a trace, starting at the beginning of the run.
 type replay struct {
 	trace Trace
-	keys  *partition.KeyTable
+	keys  *keytable.Table
 	speed float64 // 10 replays ten times as fast as recorded
 }
 
@@ -62,7 +62,7 @@ func (r *replay) recorded(t int64) int64 {
 func (r *replay) user(row *Row) int32 { return userOf(r.keys, row.Key) }
 
 // userOf returns the user of a recorded key, or [routers.NullKey]. The users are the keys other than the null key.
-func userOf(keys *partition.KeyTable, key int32) int32 {
+func userOf(keys *keytable.Table, key int32) int32 {
 	switch null := int32(keys.NullIndex()); {
 	case null < 0 || key < null:
 		return key
@@ -215,7 +215,7 @@ func (r *replay) records(n int, run int64) []int64 {
 
 // sizesOfTable sizes each record by its key's mean in table. It returns nil if sizes are unknown. One mean for all keys
 // would hide a key whose few records are large enough to overload a partition.
-func sizesOfTable(table *partition.KeyTable) filler {
+func sizesOfTable(table *keytable.Table) filler {
 	records, bytes := table.Total()
 	if bytes == 0 {
 		return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file keeps a [Counter] within a memory limit. Dropping the light keys would not do: together they can have most
@@ -191,7 +192,7 @@ func (c *Counter) startSampling() {
 
 // Include declares that the counter receives the keys of a sampled table. It does nothing if s is nil. The sketch of
 // s is used only if sameKeys is set, which means that the keys are not encoded on the way.
-func (c *Counter) Include(s *partition.Sampling, sameKeys bool) {
+func (c *Counter) Include(s *keytable.Sampling, sameKeys bool) {
 	if s == nil {
 		return
 	}
@@ -211,7 +212,7 @@ func (c *Counter) Include(s *partition.Sampling, sameKeys bool) {
 func (c *Counter) MarkMerged() { c.atLeast = c.unsketched }
 
 // sampling returns nil if no key was omitted.
-func (c *Counter) sampling() *partition.Sampling {
+func (c *Counter) sampling() *keytable.Sampling {
 	if c.sketch == nil {
 		return nil
 	}
@@ -219,7 +220,7 @@ func (c *Counter) sampling() *partition.Sampling {
 		c.sketch.Insert(c.table.Key(i))
 	}
 	c.padExtra()
-	s := &partition.Sampling{AtLeast: c.atLeast, Undercount: c.undercount, Extra: c.extra}
+	s := &keytable.Sampling{AtLeast: c.atLeast, Undercount: c.undercount, Extra: c.extra}
 	records, _ := c.table.Total()
 	// The estimate can err in either direction, so it is held to what is certain: there are no fewer keys than this
 	// table or an included one has, and the estimate cannot exceed the records.
@@ -232,7 +233,7 @@ func (c *Counter) sampling() *partition.Sampling {
 
 // KeyFindings returns the findings that belong in Traffic.Findings for a table that is sampled, or whose keys have
 // several tenants.
-func KeyFindings(keys *partition.KeyTable) (list []finding.Finding) {
+func KeyFindings(keys *keytable.Table) (list []finding.Finding) {
 	if s := keys.Sampling(); s != nil && (s.Undercount > 0 || !keys.HasRemainder()) {
 		list = append(list, finding.Finding{Code: finding.SampledKeys, Count: s.Undercount, Total: int64(s.Keys)})
 	}

@@ -15,12 +15,12 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // largestShares returns the shares of the largest key and the largest tenant, and the number of tenants with records.
-func largestShares(keys *partition.KeyTable) (key, tenant float64, tenants int) {
+func largestShares(keys *keytable.Table) (key, tenant float64, tenants int) {
 	total, _ := keys.Total()
 	byTenant := map[string]float64{}
 	for i := range keys.Len() {
@@ -100,7 +100,7 @@ func TestImpossibleDescriptions(t *testing.T) {
 }
 
 func TestHeavyKeysKeepTheSkew(t *testing.T) {
-	squares := func(keys *partition.KeyTable) (sum float64) {
+	squares := func(keys *keytable.Table) (sum float64) {
 		total, _ := keys.Total()
 		for i := range keys.Len() {
 			sum += math.Pow(float64(keys.Records(i))/float64(total), 2)

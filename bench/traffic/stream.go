@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -49,7 +49,7 @@ type streamPlan struct {
 
 	users      *userSet
 	userRates  func() []float64 // see userSet.rates; read-only
-	keys       *partition.KeyTable
+	keys       *keytable.Table
 	hot        []resolvedHotKey
 	nullShare  float64       // share of the base records that have no key
 	userFiller filler        // picks the user of each base record; nil in a replay
@@ -57,10 +57,10 @@ type streamPlan struct {
 	layout     recordColumns // empty template whose non-nil columns are the optional ones to generate
 	starts     []int32       // first session key of each user; nil unless keys are sessions
 
-	keyedBy, order           string              // see Traffic.KeyedBy and Traffic.OrderedBy
-	derivedKey, derivedOrder *derivedKeys        // nil for a field that the records have as a column
-	entityNames              *partition.KeyTable // nil if order is per key, user or tenant
-	values                   filler              // for Traffic.Ordering
+	keyedBy, order           string          // see Traffic.KeyedBy and Traffic.OrderedBy
+	derivedKey, derivedOrder *derivedKeys    // nil for a field that the records have as a column
+	entityNames              *keytable.Table // nil if order is per key, user or tenant
+	values                   filler          // for Traffic.Ordering
 }
 
 // Open returns the stream for a seed. Time and memory are linear in the number of users. With
@@ -277,7 +277,7 @@ func (s *Stream) Duration() int64 { return s.duration }
 
 // Keys returns all keys that may occur, without counts. See [Stream.Rates] for their expected
 // rates.
-func (s *Stream) Keys() *partition.KeyTable { return s.keys }
+func (s *Stream) Keys() *keytable.Table { return s.keys }
 
 // Invented returns a function that reports whether the generator has named a key, as user-7 or trend-2. It returns nil
 // if the keys are recorded ones. The keys of Traffic.Hot are real.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -659,7 +659,7 @@ func TestOrder(t *testing.T) {
 // TestProfileTraffic takes users, tenants, sizes and the share of null keys from a
 // table.
 func TestProfileTraffic(t *testing.T) {
-	table := new(partition.KeyTable)
+	table := new(keytable.Table)
 	for i, k := range []struct {
 		key     []byte
 		records int64
@@ -701,11 +701,11 @@ func TestProfileTraffic(t *testing.T) {
 	if !slices.EqualFunc(got, want, func(a, b float64) bool { return scalar.EqualWithinRel(a, b, 1e-12) }) {
 		t.Errorf("rates %v, want %v", got, want)
 	}
-	for _, bad := range []func(*partition.KeyTable) error{
-		func(t *partition.KeyTable) error { _, err := t.Add([]byte("a"), 0, 0, 0); return err },
-		func(t *partition.KeyTable) error { _, err := t.Add(nil, 5, 0, 0); return err },
+	for _, bad := range []func(*keytable.Table) error{
+		func(t *keytable.Table) error { _, err := t.Add([]byte("a"), 0, 0, 0); return err },
+		func(t *keytable.Table) error { _, err := t.Add(nil, 5, 0, 0); return err },
 	} {
-		table := new(partition.KeyTable)
+		table := new(keytable.Table)
 		if err := bad(table); err != nil {
 			t.Fatal(err)
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A Trace lists recorded traffic in time order. It needs 32 bytes per row.
@@ -17,7 +17,7 @@ type Trace []Row
 type Row struct {
 	Time    int64 // Unix time in nanoseconds
 	Key     int32 // index in Traffic.Keys, which also lists the null key
-	Tenant  int32 // index in [partition.KeyTable.TenantNames]
+	Tenant  int32 // index in [keytable.Table.TenantNames]
 	Records int64 // must be 1 for a replay
 	Bytes   int64 // total size; 0 if unknown
 }
@@ -52,7 +52,7 @@ func FromRecords(records iter.Seq[Record]) (*Traffic, error) {
 	counter := NewCounter()
 	var trace Trace
 	for r := range records {
-		key, err := counter.Put(r.Key, 1, r.Bytes, []byte(r.Tenant), partition.Extra{})
+		key, err := counter.Put(r.Key, 1, r.Bytes, []byte(r.Tenant), keytable.Extra{})
 		if err != nil {
 			return nil, &finding.FieldError{Field: "records", Problem: err.Error(), Err: err}
 		}

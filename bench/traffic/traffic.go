@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // Traffic describes the users, arrival times, keys and sizes of a stream of records.
@@ -24,11 +24,11 @@ type Traffic struct {
 
 	Users Population // synthetic users, named user-0, user-1, … by rank
 
-	Keys     *partition.KeyTable // serialised keys, each of which is one user; null keys add to NullShare
-	Trace    Trace               // the records of Keys with their times
-	Speed    float64             // speed-up factor of a replay; 0 means 1
-	Timeline *Timeline           // the records of Keys by time bucket, for planning without a Trace
-	Observed *Observed           // the partitions that the records of Keys were read from
+	Keys     *keytable.Table // serialised keys, each of which is one user; null keys add to NullShare
+	Trace    Trace           // the records of Keys with their times
+	Speed    float64         // speed-up factor of a replay; 0 means 1
+	Timeline *Timeline       // the records of Keys by time bucket, for planning without a Trace
+	Observed *Observed       // the partitions that the records of Keys were read from
 
 	// KeyBucket is the length of a time bucket that Keys contain, such as an hour for {site}-{time/1h}, or 0. The keys of
 	// different buckets never have load at the same time, so their totals say nothing about the balance.
@@ -80,7 +80,7 @@ const (
 
 // A Population is a number of users, tenants or groups with a distribution of their weights.
 type Population struct {
-	Count        int          // number of members, from 1 to [partition.MaxKeys]
+	Count        int          // number of members, from 1 to [keytable.MaxKeys]
 	Distribution Distribution // default [Uniform]; for tenants and groups, it divides the users
 
 	// Top is the share of the base records that the largest user or tenant has, from 1/Count to 1. It replaces
@@ -177,9 +177,9 @@ func (t Traffic) checkUsers() *finding.FieldError {
 }
 
 func (p Population) check(field, example string) *finding.FieldError {
-	if p.Count < 1 || p.Count > partition.MaxKeys {
+	if p.Count < 1 || p.Count > keytable.MaxKeys {
 		return finding.Invalid(field+".Count", "use a value such as "+example, "%d must be from 1 to %d", p.Count,
-			partition.MaxKeys)
+			keytable.MaxKeys)
 	}
 	return checkDistribution(field+".Distribution", p.Shape())
 }

@@ -11,7 +11,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // beyondInt32 is one more than the largest int32. It is a variable, so that this builds
@@ -22,7 +22,7 @@ var beyondInt32 int64 = 1 << 31
 func TestTrafficErrors(t *testing.T) {
 	trace := traceOf(t, "a", "b", "a", "c", "a")
 	nullTrace := traceOf(t, "")
-	table := new(partition.KeyTable)
+	table := new(keytable.Table)
 	if _, err := table.Add([]byte("a"), 1, 0, 0); err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -25,7 +25,7 @@ const (
 // A userSet holds the users of the base traffic, followed by users that were added for hot keys.
 type userSet struct {
 	base    int                       // excludes the users added for hot keys
-	table   *partition.KeyTable       // user names, apart from its null key; nil for synthetic users
+	table   *keytable.Table           // user names, apart from its null key; nil for synthetic users
 	weights func() ([]float64, error) // excludes the users added for hot keys
 
 	added []string // names of the added users
@@ -95,9 +95,9 @@ func (p *userSet) appendName(b []byte, i int) []byte {
 // add adds a user and assigns it the tenant and the group of randomly chosen existing users. A tenant with many users
 // is thus more likely to get the new user than a small tenant.
 func (p *userSet) add(name string, random *splitmix.Source) (int32, *finding.FieldError) {
-	if p.len() == partition.MaxKeys {
+	if p.len() == keytable.MaxKeys {
 		return 0, finding.Invalid("Users.Count", "use fewer users, because hot keys add more", "more than %d users",
-			partition.MaxKeys)
+			keytable.MaxKeys)
 	}
 	for _, g := range []*membership{&p.tenant, &p.group} {
 		if *g != nil {
@@ -129,7 +129,7 @@ func syntheticUsers(users Population) *userSet {
 
 // tableUsers returns one user per non-null key, and the share of records with a null key. The list of tenants starts
 // with the given names.
-func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null float64, err error) {
+func tableUsers(table *keytable.Table, tenants []string) (p *userSet, null float64, err error) {
 	total, _ := table.Total()
 	if total == 0 {
 		return nil, 0, finding.Invalid("Keys", "give counts above 0", "all counts are 0")

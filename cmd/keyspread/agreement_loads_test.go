@@ -30,6 +30,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // The library and all commands must give one routing the same figures, and have the same doubts about its input. The
@@ -174,7 +175,7 @@ func (s *situation) tabulate(t *testing.T, random *rand.Rand) {
 	for _, key := range s.draw(random, 20_000, s.hotShare(random)) {
 		counts[key] += 1 + random.Int64N(1000)
 	}
-	s.traffic = &traffic.Traffic{Keys: new(partition.KeyTable)}
+	s.traffic = &traffic.Traffic{Keys: new(keytable.Table)}
 	var file strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		key, text := serialise(name)

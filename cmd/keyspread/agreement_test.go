@@ -21,12 +21,13 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/salting"
 )
 
 // randomKeys returns up to three hot keys, some hundred ordinary ones and often null keys, also as a file.
-func randomKeys(t *testing.T, random *rand.Rand) (_ *partition.KeyTable, ndjson string) {
-	keys := new(partition.KeyTable)
+func randomKeys(t *testing.T, random *rand.Rand) (_ *keytable.Table, ndjson string) {
+	keys := new(keytable.Table)
 	add := func(key []byte, text string, count int64) {
 		_, err := keys.Add(key, count, 0, 0)
 		assert.NilError(t, err)

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -102,8 +103,8 @@ func scaled(records []record, rate float64) (copies []record) {
 	return copies
 }
 
-func batchOf(t *testing.T, records []record) (*partition.KeyTable, *routers.Batch) {
-	keys := new(partition.KeyTable)
+func batchOf(t *testing.T, records []record) (*keytable.Table, *routers.Batch) {
+	keys := new(keytable.Table)
 	b := &routers.Batch{Source: make([]int32, len(records))}
 	for _, r := range records {
 		key, err := keys.Add([]byte(r.key), 1, 0, 0)

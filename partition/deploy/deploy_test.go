@@ -20,6 +20,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -33,9 +34,9 @@ func client(t testing.TB, name string) *partition.Client {
 	return c
 }
 
-func table(t testing.TB, keys ...string) *partition.KeyTable {
+func table(t testing.TB, keys ...string) *keytable.Table {
 	t.Helper()
-	table := new(partition.KeyTable)
+	table := new(keytable.Table)
 	for _, key := range keys {
 		if _, err := table.Add([]byte(key), 0, 0, 0); err != nil {
 			t.Fatal(err)
@@ -45,7 +46,7 @@ func table(t testing.TB, keys ...string) *partition.KeyTable {
 }
 
 // traffic returns one record per millisecond, with a mix of hot, cold, empty and null keys.
-func traffic(t testing.TB, records int) (keys *partition.KeyTable, b *routers.Batch) {
+func traffic(t testing.TB, records int) (keys *keytable.Table, b *routers.Batch) {
 	names := []string{"", "user-8831", "bot-1", "bot-2", "vip"}
 	for i := range 2000 {
 		names = append(names, fmt.Sprintf("user-%d", 10_000+i))
@@ -68,7 +69,7 @@ func traffic(t testing.TB, records int) (keys *partition.KeyTable, b *routers.Ba
 }
 
 // records converts a batch to kgo records. Each value is the record's index.
-func records(keys *partition.KeyTable, b *routers.Batch, topic string) []*kgo.Record {
+func records(keys *keytable.Table, b *routers.Batch, topic string) []*kgo.Record {
 	all := make([]*kgo.Record, b.Len())
 	for i, k := range b.Key {
 		all[i] = &kgo.Record{Topic: topic, Value: []byte(strconv.Itoa(i))}

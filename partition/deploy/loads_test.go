@@ -7,13 +7,13 @@ import (
 
 	"gonum.org/v1/gonum/floats/scalar"
 
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // TestLoads compares Loads with hand-computed values.
 func TestLoads(t *testing.T) {
-	var keys partition.KeyTable
+	var keys keytable.Table
 	add := func(key []byte, records int64) {
 		t.Helper()
 		if _, err := keys.Add(key, records, 0, 0); err != nil {
@@ -78,7 +78,7 @@ func TestLoads(t *testing.T) {
 }
 
 // routedLoads returns the keyed records of each partition, as the producers' own code places them.
-func routedLoads(p *deploy.Plan, keys *partition.KeyTable) ([]float64, error) {
+func routedLoads(p *deploy.Plan, keys *keytable.Table) ([]float64, error) {
 	routes, err := p.PartitionsOf(keys)
 	loads := make([]float64, p.Partitions)
 	for i, partitions := range routes {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -246,10 +247,10 @@ type routing struct {
 	partitions int
 	client     *partition.Client // adapted to the encoding
 	encoding   partition.KeyEncoding
-	keys       *partition.KeyTable // the listed keys, in the plan's order
-	index      map[string]int32    // position of each key in keys
-	tenants    map[string]int32    // index of each tenant with dedicated partitions
-	stock      routers.Builder     // places records as the client does
+	keys       *keytable.Table  // the listed keys, in the plan's order
+	index      map[string]int32 // position of each key in keys
+	tenants    map[string]int32 // index of each tenant with dedicated partitions
+	stock      routers.Builder  // places records as the client does
 	planned    routers.Builder
 	overflow   *salting.Overflow // applies after planned; may be nil
 }
@@ -310,7 +311,7 @@ func (p *Plan) hashing(seed uint64) (*routing, error) {
 	stock := routers.NewMapping(client, unkeyed)
 	return &routing{
 		partitions: p.Partitions, client: client, encoding: encoding,
-		keys: new(partition.KeyTable), index: map[string]int32{}, stock: stock, planned: stock,
+		keys: new(keytable.Table), index: map[string]int32{}, stock: stock, planned: stock,
 	}, nil
 }
 

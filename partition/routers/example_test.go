@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -13,7 +14,7 @@ func Example() {
 	if err != nil {
 		panic(err)
 	}
-	var keys partition.KeyTable
+	var keys keytable.Table
 	index, err := keys.Add([]byte("user-1042"), 0, 0, 0)
 	if err != nil {
 		panic(err)

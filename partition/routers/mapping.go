@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A mappingRouter applies a client's partitioner using a precomputed placement per key. P is the
@@ -13,7 +14,7 @@ type mappingRouter[P narrowInt] struct {
 	// placements[k+1] is the [partition.Placement] of key k. Index 0 is for the null key.
 	placements []P
 	unkeyed    *unkeyedPlacer
-	keys       *partition.KeyTable // only for a client from partition.FromFunc
+	keys       *keytable.Table // only for a client from partition.FromFunc
 }
 
 // A narrowInt stores a [partition.Placement].
@@ -25,7 +26,7 @@ type narrowInt interface{ int8 | int16 | int32 }
 // The Builder fails if a parameter is out of range or the client rejects a key in the table.
 // [Router.Route] panics on a null key if c.Null is [partition.Refused].
 func NewMapping(c *partition.Client, u Unkeyed) Builder {
-	return func(keys *partition.KeyTable, partitions int) (_ Router, err error) {
+	return func(keys *keytable.Table, partitions int) (_ Router, err error) {
 		defer partition.Recover(&err)
 		if err := u.check(); err != nil {
 			return nil, err
@@ -38,7 +39,7 @@ func NewMapping(c *partition.Client, u Unkeyed) Builder {
 		if !c.IsFunc() || c.Null != partition.Hashed {
 			placements[0] = c.Place(nil, partitions)
 		}
-		partition.NewDigests(keys, c).Place(placements[1:], partitions)
+		keytable.NewDigests(keys, c).Place(placements[1:], partitions)
 		for i, p := range placements[1:] {
 			if p.Rule() == partition.Refused {
 				return nil, refusedKeyError(keys, i, c)
@@ -54,7 +55,7 @@ func NewMapping(c *partition.Client, u Unkeyed) Builder {
 	}
 }
 
-func newMapping[P narrowInt](c *partition.Client, keys *partition.KeyTable, placements []partition.Placement, u *unkeyedPlacer) *mappingRouter[P] {
+func newMapping[P narrowInt](c *partition.Client, keys *keytable.Table, placements []partition.Placement, u *unkeyedPlacer) *mappingRouter[P] {
 	m := &mappingRouter[P]{client: c, placements: make([]P, len(placements)), unkeyed: u}
 	if c.IsFunc() {
 		m.keys = keys
@@ -65,7 +66,7 @@ func newMapping[P narrowInt](c *partition.Client, keys *partition.KeyTable, plac
 	return m
 }
 
-func refusedKeyError(keys *partition.KeyTable, i int, c *partition.Client) error {
+func refusedKeyError(keys *keytable.Table, i int, c *partition.Client) error {
 	key := keys.Key(i)
 	if key == nil {
 		return fmt.Errorf("client %s rejects the null key (key %d)", c.Name, i)

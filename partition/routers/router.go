@@ -1,6 +1,6 @@
 package routers
 
-import "github.com/keyspread/keyspread/partition"
+import "github.com/keyspread/keyspread/partition/keytable"
 
 // A Router assigns the records of one stream to slots. A slot is a partition number, extended to
 // several topics by [Layout]. [NewMapping] creates the basic router, which packages salting and
@@ -82,7 +82,7 @@ func SplitsKey(r Router, key int) bool {
 //
 // Wrappers take a Builder rather than a Router so that they can change the partition count or add
 // keys such as "user-8831#7".
-type Builder func(keys *partition.KeyTable, partitions int) (Router, error)
+type Builder func(keys *keytable.Table, partitions int) (Router, error)
 
 // A StatefulRouter keeps its state, such as detected hot keys, when partitions are added.
 type StatefulRouter interface {

@@ -14,11 +14,12 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-func table(t testing.TB, keys ...string) *partition.KeyTable {
+func table(t testing.TB, keys ...string) *keytable.Table {
 	t.Helper()
-	table := new(partition.KeyTable)
+	table := new(keytable.Table)
 	for _, key := range keys {
 		if _, err := table.Add([]byte(key), 0, 0, 0); err != nil {
 			t.Fatal(err)
@@ -27,7 +28,7 @@ func table(t testing.TB, keys ...string) *partition.KeyTable {
 	return table
 }
 
-func build(t testing.TB, b Builder, keys *partition.KeyTable, n int) Router {
+func build(t testing.TB, b Builder, keys *keytable.Table, n int) Router {
 	t.Helper()
 	r, err := b(keys, n)
 	if err != nil {
@@ -163,18 +164,18 @@ func TestRoutersRefuseParametersOutOfRange(t *testing.T) {
 		u := good
 		change(&u)
 		for name, b := range map[string]Builder{"key-hash": NewMapping(java, u), "sticky": NewSticky(u)} {
-			if _, err := b(new(partition.KeyTable), 3); err == nil || !strings.HasPrefix(err.Error(), want) {
+			if _, err := b(new(keytable.Table), 3); err == nil || !strings.HasPrefix(err.Error(), want) {
 				t.Errorf("%s: error %v, want %q", name, err, want)
 			}
 		}
 	}
 	flink := client(t, "flink")
 	for name, b := range map[string]Builder{"key-hash": NewMapping(java, good), "sticky": NewSticky(good), "round-robin": NewRoundRobin()} {
-		if _, err := b(new(partition.KeyTable), 0); err == nil {
+		if _, err := b(new(keytable.Table), 0); err == nil {
 			t.Errorf("%s accepted 0 partitions", name)
 		}
 	}
-	if _, err := NewMapping(flink, good)(new(partition.KeyTable), flink.MaxCount+1); err == nil {
+	if _, err := NewMapping(flink, good)(new(keytable.Table), flink.MaxCount+1); err == nil {
 		t.Error("flink accepted more subtasks than key groups")
 	}
 }
@@ -331,7 +332,7 @@ func TestRandomPartitionsAreUniform(t *testing.T) {
 	}
 }
 
-var noKeys = new(partition.KeyTable)
+var noKeys = new(keytable.Table)
 
 func TestProducersAreIndependent(t *testing.T) {
 	for name, builder := range routers(t) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // Unkeyed configures how producers place records that are not hashed, usually those with null
@@ -216,7 +217,7 @@ func NewRoundRobin() Builder { return newKeyless(partition.RoundRobin, javaUnkey
 func NewSticky(u Unkeyed) Builder { return newKeyless(partition.Sticky, u) }
 
 func newKeyless(rule partition.Rule, u Unkeyed) Builder {
-	return func(_ *partition.KeyTable, partitions int) (Router, error) {
+	return func(_ *keytable.Table, partitions int) (Router, error) {
 		if err := u.check(); err != nil {
 			return nil, err
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -21,7 +22,7 @@ const (
 	benchRate       = 100_000 // records/s
 )
 
-func benchRouter(b *testing.B, keys *partition.KeyTable, strategy string) routers.Router {
+func benchRouter(b *testing.B, keys *keytable.Table, strategy string) routers.Router {
 	java, err := partition.Lookup("java")
 	if err != nil {
 		b.Fatal(err)

@@ -14,13 +14,14 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // burstyTrace returns 30 s of 12 keys, of which one has a burst of 10 s. Each key repeats itself every second, so windows that
 // slide by whole seconds find the same peak as windows that slide by records.
 func burstyTrace(t *testing.T, random *rand.Rand) *traffic.Traffic {
-	trace := &traffic.Traffic{Keys: new(partition.KeyTable)}
+	trace := &traffic.Traffic{Keys: new(keytable.Table)}
 	for key := range 12 {
 		usual, before := 1+random.Int64N(6), len(trace.Trace)
 		for second := range int64(30) {

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 var rounding = cmpopts.EquateApprox(1e-9, 1e-9)
@@ -22,7 +23,7 @@ var allFields = cmp.AllowUnexported(Span{}, Placed{}, Waiting{})
 
 // recorded returns traffic for the given client from rows as in sampleOf, of which only the first key is large. Key 3 is null.
 func recorded(client string, rows ...[3]float64) *Traffic {
-	trace, table := sampleOf(0, rows...).Rows, new(partition.KeyTable)
+	trace, table := sampleOf(0, rows...).Rows, new(keytable.Table)
 	for _, r := range trace {
 		for int(r.Key) >= table.Len() {
 			_, _ = table.Add([][]byte{{'a'}, {'b'}, {'c'}, nil}[table.Len()], 0, 0, 0)

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // DefaultWindow is the period over which rates are averaged. A shorter overload only builds a brief backlog, and a longer
@@ -60,7 +61,7 @@ func Read(t *traffic.Traffic, topic partition.Topic, o Options) (_ *Input, err e
 	}
 	in.dropPartialTimes(t, o.Window)
 	in.Sample = newSample(t, o)
-	in.Digests = partition.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding))
+	in.Digests = keytable.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding))
 	in.Encoding = topic.Encoding
 	in.findRate(o)
 	in.Whole = in.others == nil && (in.Measured || in.nearOwnRate(o))
@@ -79,7 +80,7 @@ func (in *Input) nearOwnRate(o Options) bool {
 }
 
 // OfCounts returns the traffic of a table without times, at the given rate of all records.
-func OfCounts(keys *partition.KeyTable, digests *partition.Digests, inBytes bool, rate float64) *Traffic {
+func OfCounts(keys *keytable.Table, digests *keytable.Digests, inBytes bool, rate float64) *Traffic {
 	s := newSample(&traffic.Traffic{Keys: keys}, Options{InBytes: inBytes})
 	s.Digests = digests
 	return New(s, rate/max(1, s.of(keys.Total())), 0)
@@ -91,7 +92,7 @@ func OfCounts(keys *partition.KeyTable, digests *partition.Digests, inBytes bool
 const NegligibleOneIn = 100
 
 // withRecordCounts derives the counts of a list that has only the total bytes of each key.
-func withRecordCounts(s *traffic.Traffic, recordBytes float64) (*partition.KeyTable, error) {
+func withRecordCounts(s *traffic.Traffic, recordBytes float64) (*keytable.Table, error) {
 	// A list such as "key,bytes" is read as one record for each key. A key of 5 GB would then be one huge record, and
 	// the estimate would take its load for pure chance. Without a mean size, a row is still accepted if Kafka could
 	// hold it as one record.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file turns rates back into records, for a simulation.
@@ -137,8 +137,8 @@ func (t *Traffic) ComparedTime(n int, threadRate float64, maxRecords int) time.D
 }
 
 // Scaled returns a copy of a table in which the load that each key has for each tenant is multiplied by a factor.
-func Scaled(source *partition.KeyTable, factor func(key int, tenant string) float64) (*partition.KeyTable, error) {
-	table, index := new(partition.KeyTable), map[string]int{}
+func Scaled(source *keytable.Table, factor func(key int, tenant string) float64) (*keytable.Table, error) {
+	table, index := new(keytable.Table), map[string]int{}
 	table.SetTenants(source.TenantNames())
 	for i, name := range source.TenantNames() {
 		index[name] = i

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file gives three kinds of input one form: a trace, a timeline of buckets, and counts without times. It also
@@ -23,8 +24,8 @@ import (
 
 // A Sample is counted traffic in time order. Input without timestamps has a single row of [OtherKeys].
 type Sample struct {
-	Table    *partition.KeyTable
-	Digests  *partition.Digests    // of Table, under the topic's client
+	Table    *keytable.Table
+	Digests  *keytable.Digests     // of Table, under the topic's client
 	Encoding partition.KeyEncoding // of Table
 	Origin   *traffic.Origin       // nil for recorded traffic
 	Keys     int                   // upper bound of the key indexes
@@ -47,8 +48,8 @@ type Sample struct {
 	Measured bool
 	// Whole is true if the rows are a trace at or near its own rate, so that a plain count gives the loads.
 	Whole   bool
-	Sampled *partition.Sampling // set for a sampled table without times
-	singles bool                // each row is one real record, although its duration makes it count as more or less
+	Sampled *keytable.Sampling // set for a sampled table without times
+	singles bool               // each row is one real record, although its duration makes it count as more or less
 
 	// A sample from a timeline has rows only for the hot keys of each bucket, and a row of OtherKeys for the rest.
 	Bucket    int64                     // width in ns; 0 without a timeline

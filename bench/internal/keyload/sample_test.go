@@ -9,7 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // sampleOf returns a sample of two keys. Each row has a time in seconds, a key and its records.
@@ -68,7 +68,7 @@ func TestVarianceOfARow(t *testing.T) {
 	s, row := Sample{InBytes: true}, traffic.Row{Records: 4, Bytes: 40}
 	assert.DeepEqual(t, s.load(row), Load{Rate: 40, Variance: 4 * 10 * 10}, rounding)
 	assert.DeepEqual(t, s.load(traffic.Row{Records: 1, Bytes: 7}), Load{Rate: 7, Variance: 49}, rounding)
-	s.Sampled = &partition.Sampling{Extra: []partition.Extra{{Records: 3, Bytes: 30}}}
+	s.Sampled = &keytable.Sampling{Extra: []keytable.Extra{{Records: 3, Bytes: 30}}}
 	assert.DeepEqual(t, s.load(row).Variance, float64(400+40*30), rounding)
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A TenantPeak is the time at which a tenant is busiest.
@@ -163,7 +163,7 @@ func (t *Traffic) Surge(peak *TenantPeak, factor float64) (*traffic.Traffic, err
 }
 
 // recordShare returns a tenant's share of the records. The rate of a run is in records, even if the load is in bytes.
-func recordShare(keys *partition.KeyTable, tenant string) float64 {
+func recordShare(keys *keytable.Table, tenant string) float64 {
 	var own int64
 	for key := range keys.Len() {
 		for load := range keys.Tenants(key) {

@@ -22,6 +22,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -41,22 +42,22 @@ type Namings struct {
 	// Positions has the index of each large key in Large.
 	Positions map[int]int
 
-	table     *partition.KeyTable
+	table     *keytable.Table
 	encoding  partition.KeyEncoding
 	invented  func(key int) bool
 	namesakes []int // see firstWithName
 
-	large  [Most]func() *partition.KeyTable // see Table
-	hashes sync.Map                         // by client, a *[Most]func() *partition.Digests
-	sizes  func() *sizes                    // of the small keys
-	probes func() *partition.KeyTable       // the first manyProbes
-	small  sync.Map                         // by client and partition count, a *smallKeys
-	luck   sync.Map                         // by number of slots, a *luck
+	large  [Most]func() *keytable.Table // see Table
+	hashes sync.Map                     // by client, a *[Most]func() *keytable.Digests
+	sizes  func() *sizes                // of the small keys
+	probes func() *keytable.Table       // the first manyProbes
+	small  sync.Map                     // by client and partition count, a *smallKeys
+	luck   sync.Map                     // by number of slots, a *luck
 }
 
 // New returns the namings for the keys of a table, which are serialised in an encoding. Keys for which invented returns
 // false keep their names.
-func New(t *keyload.Traffic, table *partition.KeyTable, encoding partition.KeyEncoding, invented func(key int) bool) *Namings {
+func New(t *keyload.Traffic, table *keytable.Table, encoding partition.KeyEncoding, invented func(key int) bool) *Namings {
 	n := &Namings{Traffic: t, table: table, encoding: encoding, invented: invented, Positions: map[int]int{}}
 	for position, key := range n.Large {
 		n.Positions[key] = position
@@ -70,9 +71,9 @@ func New(t *keyload.Traffic, table *partition.KeyTable, encoding partition.KeyEn
 	}
 	n.namesakes = n.firstWithName()
 	n.sizes = sync.OnceValue(n.newSizes)
-	n.probes = sync.OnceValue(func() *partition.KeyTable { return tableOf(manyProbes, n.appendProbe) })
+	n.probes = sync.OnceValue(func() *keytable.Table { return tableOf(manyProbes, n.appendProbe) })
 	for i := range n.large {
-		n.large[i] = sync.OnceValue(func() *partition.KeyTable {
+		n.large[i] = sync.OnceValue(func() *keytable.Table {
 			return tableOf(len(n.Large), func(dst []byte, position int) []byte { return n.appendLarge(dst, position, i) })
 		})
 	}
@@ -156,19 +157,19 @@ func (n *Namings) appendLarge(dst []byte, position, naming int) []byte {
 }
 
 // Table returns the large keys under a naming, by position.
-func (n *Namings) Table(naming int) *partition.KeyTable { return n.large[naming]() }
+func (n *Namings) Table(naming int) *keytable.Table { return n.large[naming]() }
 
 // tableOf returns a table of so many keys without records.
-func tableOf(size int, appendKey func(dst []byte, i int) []byte) *partition.KeyTable {
+func tableOf(size int, appendKey func(dst []byte, i int) []byte) *keytable.Table {
 	const usualLength = len("user-123456789")
-	columns := partition.KeyColumns{
+	columns := keytable.Columns{
 		Arena: make([]byte, 0, usualLength*size), Ends: make([]int, size), Records: make([]int64, size), Null: -1,
 	}
 	for i := range size {
 		columns.Arena = appendKey(columns.Arena, i)
 		columns.Ends[i] = len(columns.Arena)
 	}
-	table, _ := partition.NewKeyTable(columns) // The columns are consistent.
+	table, _ := keytable.New(columns) // The columns are consistent.
 	return table
 }
 
@@ -196,7 +197,7 @@ func (n *Namings) deviations(slots int) (large, small float64) {
 
 // Renamed returns a table of all keys under a naming, or the same table if that naming cannot sway so many slots. The large
 // keys for which keeps returns true keep their names. That function may be nil.
-func (n *Namings) Renamed(table *partition.KeyTable, m Naming, slots int, keeps func(key int) bool) *partition.KeyTable {
+func (n *Namings) Renamed(table *keytable.Table, m Naming, slots int, keeps func(key int) bool) *keytable.Table {
 	if large, _ := n.Matter(slots); !large && m.AsGenerated {
 		return table
 	}
@@ -219,13 +220,13 @@ func (n *Namings) Renamed(table *partition.KeyTable, m Naming, slots int, keeps 
 func (n *Namings) Homes(naming int, client *partition.Client, partitions int) []partition.Placement {
 	known, found := n.hashes.Load(client)
 	if !found {
-		digests := new([Most]func() *partition.Digests)
+		digests := new([Most]func() *keytable.Digests)
 		for i := range digests {
-			digests[i] = sync.OnceValue(func() *partition.Digests { return partition.NewDigests(n.Table(i), client) })
+			digests[i] = sync.OnceValue(func() *keytable.Digests { return keytable.NewDigests(n.Table(i), client) })
 		}
 		known, _ = n.hashes.LoadOrStore(client, digests)
 	}
 	homes := make([]partition.Placement, len(n.Large))
-	known.(*[Most]func() *partition.Digests)[naming]().Place(homes, partitions)
+	known.(*[Most]func() *keytable.Digests)[naming]().Place(homes, partitions)
 	return homes
 }

@@ -12,12 +12,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // zipf returns the namings of so many keys, of which the given number are large. Key 1 is real.
 func zipf(t *testing.T, keys, large int, exponent float64, encoding partition.KeyEncoding) *Namings {
 	t.Helper()
-	table := new(partition.KeyTable)
+	table := new(keytable.Table)
 	var largest []int
 	for key := range keys {
 		name, err := encoding.AppendKey(nil, fmt.Sprint("user-", key))
@@ -29,7 +30,7 @@ func zipf(t *testing.T, keys, large int, exponent float64, encoding partition.Ke
 		}
 	}
 	records, _ := table.Total()
-	load := keyload.OfCounts(table, partition.NewDigests(table, partition.Topic{}.WithDefaults().Client), false, float64(records)/1e12)
+	load := keyload.OfCounts(table, keytable.NewDigests(table, partition.Topic{}.WithDefaults().Client), false, float64(records)/1e12)
 	load.Top = nil
 	return New(load.WithLarge(largest), table, encoding, func(key int) bool { return key != 1 })
 }
@@ -81,7 +82,7 @@ func TestDrawnSmallKeysLandAsHashedOnesDo(t *testing.T) {
 func TestBiasedFunctionKeepsItsBias(t *testing.T) {
 	n := zipf(t, 5000, 2, 0, partition.Raw)
 	lastDigit := partition.FromFunc("last digit", func(key []byte, n int) int { return int(key[len(key)-1]-'0') % n })
-	small := n.Small(Naming{Index: 3}, partition.NewDigests(n.table, lastDigit), 12, keyload.EachAlone(12).Owners)
+	small := n.Small(Naming{Index: 3}, keytable.NewDigests(n.table, lastDigit), 12, keyload.EachAlone(12).Owners)
 	assert.Check(t, floats.EqualApprox(small, append(slices.Repeat([]float64{0.1}, 10), 0, 0), 1e-3))
 }
 
@@ -111,7 +112,7 @@ func TestSummary(t *testing.T) {
 func TestProbesFollowAnIsolatedKey(t *testing.T) {
 	n, g := zipf(t, 5000, 1, 0, partition.Raw), keyload.EachAlone(12)
 	n.Limit = 101
-	slotOf := func(keys *partition.KeyTable, i int) int {
+	slotOf := func(keys *keytable.Table, i int) int {
 		own, home := int(n.Digests.Client().Place(keys.Key(0), 12)), int(n.Digests.Client().Place(keys.Key(i), 12))
 		if i > 0 && home == own {
 			return (own + 1 + int(n.Digests.Client().Place(keys.Key(i), 11))) % 12
@@ -119,7 +120,7 @@ func TestProbesFollowAnIsolatedKey(t *testing.T) {
 		return home
 	}
 	setup, err := n.Probed(Setup{Partitions: 12, Generated: func(key int) int { return slotOf(n.table, key) }}, 12,
-		func(_ Naming, keys *partition.KeyTable, _ func(int) int) (Placer, error) {
+		func(_ Naming, keys *keytable.Table, _ func(int) int) (Placer, error) {
 			return Placer{Slots: func(i int) []int { return []int{slotOf(keys, i)} }, Unkeyed: make([]float64, 12)}, nil
 		})
 	assert.NilError(t, err)

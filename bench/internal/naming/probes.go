@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // The probes are small keys with new names, which show what a routing does with all small keys.
@@ -48,7 +48,7 @@ func fewProbes(naming, slots int) (first, count int) {
 
 // A Builder makes a router for a table of the large keys under a naming, which probes may follow. keyOf gives the key for
 // which an index of that table stands.
-type Builder func(m Naming, keys *partition.KeyTable, keyOf func(i int) int) (Placer, error)
+type Builder func(m Naming, keys *keytable.Table, keyOf func(i int) int) (Placer, error)
 
 // A Placer places the keys of one table.
 type Placer struct {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/stats"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // smallKeys says how a routing places the small keys.
@@ -38,7 +38,7 @@ func (n *Namings) newSmallKeys(slots int, slotOf func(key int) int) *smallKeys {
 }
 
 // smallKeysOn returns what a client's own partitioner does with the small keys.
-func (n *Namings) smallKeysOn(generated *partition.Digests, partitions int) *smallKeys {
+func (n *Namings) smallKeysOn(generated *keytable.Digests, partitions int) *smallKeys {
 	client := generated.Client()
 	id := [2]any{client, partitions}
 	if known, found := n.small.Load(id); found {
@@ -54,7 +54,7 @@ func (n *Namings) smallKeysOn(generated *partition.Digests, partitions int) *sma
 
 // Small returns keyload.Routing.Small under a naming, if a client hashes the small keys and they avoid the partitions that
 // are not open. It panics as [partition.Client.Place] does.
-func (n *Namings) Small(m Naming, generated *partition.Digests, partitions int, open []int) []float64 {
+func (n *Namings) Small(m Naming, generated *keytable.Digests, partitions int, open []int) []float64 {
 	return n.smallKeysOn(generated, partitions).under(m, open)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A Naming is one set of names.
@@ -47,7 +48,7 @@ func Keyless(slots int) Setup {
 
 // Hashed returns the setup of a client's own partitioner, given the digests of the generated names. Hashed and the functions
 // of the setup panic as [partition.Client.Place] does.
-func (n *Namings) Hashed(generated *partition.Digests, partitions int) Setup {
+func (n *Namings) Hashed(generated *keytable.Digests, partitions int) Setup {
 	client, small := generated.Client(), n.smallKeysOn(generated, partitions)
 	unkeyed, all := n.Unhashed(client, partitions), keyload.EachAlone(partitions).Owners
 	probe := func(i int) int { return int(client.Place(n.Probe(i), partitions)) }
@@ -98,7 +99,7 @@ func (n *Namings) Study(setup Setup, most int) (*Study, error) {
 }
 
 // StudyHashed returns the study of [Namings.Hashed], and panics as that does.
-func (n *Namings) StudyHashed(generated *partition.Digests, partitions, most int) *Study {
+func (n *Namings) StudyHashed(generated *keytable.Digests, partitions, most int) *Study {
 	s, _ := n.Study(n.Hashed(generated, partitions), most) // Plain hashing returns no error.
 	return s
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -38,7 +38,7 @@ func (r *recording) Builder(info strategy.StreamInfo) (routers.Builder, error) {
 	// These would report to a simulation that has ended.
 	r.info.OnHotKeys = func(int) {}
 	r.info.OnFinding = func(finding.Finding) {}
-	return func(keys *partition.KeyTable, partitions int) (routers.Router, error) {
+	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		client, err := info.ClientBuilder()(keys, partitions)
 		return recorder{client, r}, err
 	}, nil

@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -42,7 +42,7 @@ func TestReplayRoutesAsTheSimulationDoes(t *testing.T) {
 		got := make([]int64, w.Topic.Partitions)
 		counted := strategyFunc(func(info strategy.StreamInfo) (routers.Builder, error) {
 			build, err := results[0].Strategy.Builder(info)
-			return func(keys *partition.KeyTable, n int) (routers.Router, error) {
+			return func(keys *keytable.Table, n int) (routers.Router, error) {
 				router, err := build(keys, n)
 				return tally{router, got}, err
 			}, err

@@ -20,6 +20,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -154,7 +155,7 @@ func (o *Request) annotated(err error) error {
 }
 
 // readSample returns the keys of the sample, or nil if it applies to no contract.
-func (o *Request) readSample(ctx context.Context) (*partition.KeyTable, error) {
+func (o *Request) readSample(ctx context.Context) (*keytable.Table, error) {
 	if len(o.sampled) == 0 {
 		return nil, nil
 	}
@@ -197,7 +198,7 @@ func (o *Request) readSample(ctx context.Context) (*partition.KeyTable, error) {
 func isPlan(c *contract.Contract) bool { return c.Advice() != nil }
 
 func checkChange(
-	ctx context.Context, r *input.Reader, t *contract.TopicChange, keys *partition.KeyTable, o contract.Options,
+	ctx context.Context, r *input.Reader, t *contract.TopicChange, keys *keytable.Table, o contract.Options,
 ) (*contract.Verdict, error) {
 	if !t.UsesSample {
 		keys, o.Input = nil, nil

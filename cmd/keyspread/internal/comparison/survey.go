@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file relates the keys of --key to the field of --ordered-by. An input is read once for each of them, exactly as
@@ -34,7 +35,7 @@ type Survey struct {
 	source    *input.Reader
 	generated bool
 	order     *keytemplate.Template // nil without OrderedBy
-	values    *partition.KeyTable   // of that template in a recorded input
+	values    *keytable.Table       // of that template in a recorded input
 	valueOf   []int32               // by row number, the index of its value, or -1
 }
 
@@ -223,7 +224,7 @@ func (s *Survey) value(r formats.KeyedRow) int32 {
 }
 
 // orderUnder compares the rows of a key with their values.
-func (s *Survey) orderUnder(k *Key, keys *partition.KeyTable, rows []formats.KeyedRow) Order {
+func (s *Survey) orderUnder(k *Key, keys *keytable.Table, rows []formats.KeyedRow) Order {
 	if s.order == nil {
 		return Order{Implied: true}
 	}

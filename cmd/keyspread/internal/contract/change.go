@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A Baseline is an earlier version of a contract.
@@ -365,7 +366,7 @@ func (k *checker) moves(from, to partition.Topic) Moves {
 }
 
 // encodedAs returns the sampled keys in a key encoding.
-func (k *checker) encodedAs(encoding partition.KeyEncoding) (*partition.KeyTable, error) {
+func (k *checker) encodedAs(encoding partition.KeyEncoding) (*keytable.Table, error) {
 	if encoding == k.KeyEncoding {
 		return k.keys, nil
 	}

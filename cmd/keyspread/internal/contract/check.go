@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // Rule names, in the order in which a [Verdict] lists them. They match the YAML fields.
@@ -68,7 +69,7 @@ type Options struct {
 // a sample exists but a metric cannot be measured, its rule fails.
 //
 // A proposed count or client must be listed in allowedGrowth or allowedClients.
-func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
+func (c *Contract) Check(keys *keytable.Table, o Options) *Verdict {
 	k := newChecker(c, keys, o)
 	v := k.check(keys != nil)
 	if o.Input != nil {
@@ -89,7 +90,7 @@ func (r RuleResult) usesWindows() bool {
 
 type checker struct {
 	*Contract
-	keys    *partition.KeyTable
+	keys    *keytable.Table
 	checked partition.Topic // the contract's topic, with any proposed client and count
 	sample  sample
 	spread  *placement.Balance // partition loads for the client and partition count being checked
@@ -107,8 +108,8 @@ type checker struct {
 	simulation     *Simulation
 }
 
-func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
-	k := &checker{Contract: c, keys: cmp.Or(keys, new(partition.KeyTable)), baseline: o.Baseline, simulation: o.Simulation}
+func newChecker(c *Contract, keys *keytable.Table, o Options) *checker {
+	k := &checker{Contract: c, keys: cmp.Or(keys, new(keytable.Table)), baseline: o.Baseline, simulation: o.Simulation}
 	k.traffic = &traffic.Traffic{Keys: k.keys}
 	if o.Input != nil {
 		k.traffic = o.Input.Traffic
@@ -257,7 +258,7 @@ type sample struct {
 	top     int // index of the largest key, or -1
 }
 
-func newSample(keys *partition.KeyTable, client *partition.Client, by placement.Weight) sample {
+func newSample(keys *keytable.Table, client *partition.Client, by placement.Weight) sample {
 	s := sample{top: -1}
 	for i := range keys.Len() {
 		rule := client.RuleOf(keys.Key(i))

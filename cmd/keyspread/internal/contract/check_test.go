@@ -15,12 +15,13 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // table returns a key table with the given records of each key.
-func table(t testing.TB, keys []string, records ...int64) *partition.KeyTable {
+func table(t testing.TB, keys []string, records ...int64) *keytable.Table {
 	t.Helper()
-	var table partition.KeyTable
+	var table keytable.Table
 	for i, key := range keys {
 		if _, err := table.Add([]byte(key), records[i], 0, 0); err != nil {
 			t.Fatal(err)
@@ -30,9 +31,9 @@ func table(t testing.TB, keys []string, records ...int64) *partition.KeyTable {
 }
 
 // numbered returns a key table of n keys with one record each.
-func numbered(t testing.TB, n int) *partition.KeyTable {
+func numbered(t testing.TB, n int) *keytable.Table {
 	t.Helper()
-	var table partition.KeyTable
+	var table keytable.Table
 	for i := range n {
 		if _, err := table.Add(fmt.Appendf(nil, "user-%d", i), 1, 0, 0); err != nil {
 			t.Fatal(err)
@@ -72,7 +73,7 @@ func withMarks(r contract.RuleResult) contract.RuleResult {
 }
 
 // countries returns twelve country codes, one of which has 80% of the records.
-func countries(t testing.TB) *partition.KeyTable {
+func countries(t testing.TB) *keytable.Table {
 	return table(t, []string{"US", "DE", "GB", "FR", "CZ", "PL", "AT", "HU", "IT", "ES", "NL", "SE"},
 		880, 20, 20, 20, 20, 20, 20, 20, 20, 20, 20, 20)
 }
@@ -114,7 +115,7 @@ func TestLimits(t *testing.T) {
 	countries := countries(t)
 	users := numbered(t, 1000)
 	for _, row := range []struct {
-		keys       *partition.KeyTable
+		keys       *keytable.Table
 		partitions int
 		limit      string
 		rule       string
@@ -351,7 +352,7 @@ func TestUncountedKeys(t *testing.T) {
 func TestKeyEncoding(t *testing.T) {
 	c := parse(t,
 		"{topic: t, client: java, partitions: 12, keyEncoding: int64, maxKeyShare: 1, allowedGrowth: [24], allowedClients: [sarama]}")[0]
-	var keys partition.KeyTable
+	var keys keytable.Table
 	for i := range 100 {
 		key, err := c.KeyEncoding.AppendKey(nil, fmt.Sprint(i))
 		if err == nil {
@@ -394,7 +395,7 @@ func TestMessagesHaveNoKeys(t *testing.T) {
 // Tightening a limit must never turn a failure into a pass.
 func TestTightening(t *testing.T) {
 	testmode.Check(t, func(rt *rapid.T) {
-		var keys partition.KeyTable
+		var keys keytable.Table
 		for i := range rapid.IntRange(1, 40).Draw(rt, "keys") {
 			if _, err := keys.Add(fmt.Appendf(nil, "k%d", i), rapid.Int64Range(0, 50).Draw(rt, "records"), 0, 0); err != nil {
 				rt.Fatal(err)
@@ -434,7 +435,7 @@ func TestTightening(t *testing.T) {
 
 // A contract in bytes weighs keys by their size, and fails if the sample has no sizes.
 func TestByBytes(t *testing.T) {
-	keys := new(partition.KeyTable)
+	keys := new(keytable.Table)
 	for i := range 21 {
 		bytes := int64(500)
 		if i == 0 {

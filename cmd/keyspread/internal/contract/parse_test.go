@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // everyField sets all limits that need a key sample.
@@ -320,7 +321,7 @@ func TestPlanFile(t *testing.T) {
 		}
 	}
 
-	few, text := new(partition.KeyTable), strings.Replace(strings.ReplaceAll(planFile, `"partitions": 4`,
+	few, text := new(keytable.Table), strings.Replace(strings.ReplaceAll(planFile, `"partitions": 4`,
 		`"partitions": 3`), "1.2000000000000002", "1.2", 1)
 	for key, records := range map[string]int64{"a": 40, "b": 30, "c": 30} {
 		if _, err := few.Add([]byte(key), records, 0, 0); err != nil {

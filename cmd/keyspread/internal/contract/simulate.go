@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // DefaultStrategy is simulated if a contract names no strategy.
@@ -32,7 +33,7 @@ type Simulation struct {
 //
 // The group skips no records, because lost records would hide reordering. A single producer reorders only the backlog, so
 // its clients see new partitions at once, and a short scenario is enough. With several, the refresh interval is the cause.
-func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *partition.KeyTable, o Options,
+func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *keytable.Table, o Options,
 	read scenario.Options, runner bench.Runner) (*Simulation, error) {
 	read.Topic = &partition.Topic{Client: cmp.Or(o.Client, c.Client), Encoding: c.KeyEncoding}
 	read.Partitions = []int{cmp.Or(o.Partitions, c.Partitions)}

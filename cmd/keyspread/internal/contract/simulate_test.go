@@ -8,7 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // growing adds partitions under load, which reorders records.
@@ -21,7 +21,7 @@ strategies: [key-hash, two-choices]
 `
 
 // simulated runs the scenario of a contract.
-func simulated(t testing.TB, c *contract.Contract, sc string, keys *partition.KeyTable,
+func simulated(t testing.TB, c *contract.Contract, sc string, keys *keytable.Table,
 	o contract.Options) *contract.Simulation {
 	t.Helper()
 	file, err := scenario.ReadFile(strings.NewReader(sc), "growing.yaml")

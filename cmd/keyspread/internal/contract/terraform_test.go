@@ -12,7 +12,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func readPlan(t *testing.T, name string) string {
@@ -125,7 +125,7 @@ type planCheck struct {
 	plan            string
 	contracts, base string // YAML
 	topic           string
-	keys            *partition.KeyTable
+	keys            *keytable.Table
 }
 
 // run returns each topic with its failed rules, and all notes, messages and warnings.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A TopicChange is what happens to one topic, whichever kind of file defines it. A rename is a removal and an addition.
@@ -47,7 +47,7 @@ func (t *TopicChange) warn(f finding.Finding) { t.findings = append(t.findings, 
 
 // Check is like [Contract.Check] with the change's baseline. It also judges a removal.
 // What it cannot check is a finding.
-func (t *TopicChange) Check(keys *partition.KeyTable, o Options) *Verdict {
+func (t *TopicChange) Check(keys *keytable.Table, o Options) *Verdict {
 	c := t.Contract()
 	v := &Verdict{
 		Topic: c.Topic, Contract: c.Name, Line: c.Line, Client: c.Client.Name, Partitions: c.Partitions,

@@ -9,13 +9,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // withBusyHour has so many records in each step, and 7 times as many in the second hour. A day's factor is 7 × 24 / 30.
 func withBusyHour(t *testing.T, length, step time.Duration, records int64) *traffic.Traffic {
 	t.Helper()
-	result := &traffic.Traffic{Keys: new(partition.KeyTable)}
+	result := &traffic.Traffic{Keys: new(keytable.Table)}
 	var total int64
 	for at := time.Duration(0); at < length; at += step {
 		row := traffic.Row{Time: int64(at), Records: records}

@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // scanned returns a request that has read two hours of a live topic, whose last whole minute had 5 records per second.
@@ -58,7 +59,7 @@ func TestSite(t *testing.T) {
 		{"saved", func(o *Request) { o.SavesPlan, o.Output, o.Demand.By = true, "mine.json", placement.Bytes }},
 		{"keyed by a field", func(o *Request) {
 			o.input.Scan.KeyField = "id"
-			o.traffic.Keys = new(partition.KeyTable)
+			o.traffic.Keys = new(keytable.Table)
 		}},
 		{"two periods", func(o *Request) {
 			o.input.Scan.Periods = append(o.input.Scan.Periods, profile.Period{Since: noon.Add(time.Hour)})
@@ -92,7 +93,7 @@ func TestOriginHasAbsoluteTimes(t *testing.T) {
 
 func TestReviewRepeatsThePeriod(t *testing.T) {
 	o := scanned(t)
-	o.traffic.Keys = new(partition.KeyTable)
+	o.traffic.Keys = new(keytable.Table)
 	assert.Equal(t, o.ReviewPage(&File{Site: steps.Site{Live: true}}, "v1").Command, "keyspread plan kafka://host/orders "+
 		"--key id --output a.html --max-partitions 99 --since 2026-01-05T12:00:00Z --until 2026-01-05T14:00:00Z")
 }

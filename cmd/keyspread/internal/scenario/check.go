@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // check validates constraints that span sections of the file. It reports the first error in each
@@ -186,7 +187,7 @@ func (s *Scenario) checkNames() *finding.FieldError {
 
 // checkListedKeys verifies that records have the keys that strategies list.
 func (s *Scenario) checkListedKeys() *finding.FieldError {
-	var keys *partition.KeyTable
+	var keys *keytable.Table
 	for path, name := range s.listedKeys {
 		if s.traffic.KeyedBy() == traffic.ByUser && isSynthetic(name.Reveal(), map[string]int{"user-": s.traffic.Users.Count}) {
 			continue // There is no need to generate the keys.
@@ -211,7 +212,7 @@ func (s *Scenario) checkListedKeys() *finding.FieldError {
 }
 
 // hasKey reports whether the keys of a stream include the one with the given text.
-func (s *Scenario) hasKey(keys *partition.KeyTable, text string) bool {
+func (s *Scenario) hasKey(keys *keytable.Table, text string) bool {
 	key := []byte(text)
 	if s.traffic.Keys != nil { // Recorded keys are already encoded.
 		key, _ = s.topic.Encoding.AppendKey(nil, text) // An invalid key matches none.

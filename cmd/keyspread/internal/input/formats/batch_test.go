@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 type testRow struct {
@@ -73,7 +74,7 @@ func (f rowFormat) draw(random *rand.Rand, n int) []testRow {
 }
 
 // countInOrder is the reference. It counts one row at a time, and returns the lines of the rows that it skips.
-func (f rowFormat) countInOrder(t *rapid.T, rows []testRow, o Options) (_ *partition.KeyTable, skipped []int) {
+func (f rowFormat) countInOrder(t *rapid.T, rows []testRow, o Options) (_ *keytable.Table, skipped []int) {
 	counter := traffic.NewCounter()
 	for i, r := range rows {
 		key, err := o.Stated.Encoding.AppendKey(nil, r.Key)

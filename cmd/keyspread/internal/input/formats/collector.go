@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file counts the rows of all formats. A reader only parses, so a check that is added here holds for every format.
@@ -42,9 +43,9 @@ type collector struct {
 	onSample func(Sample) error             // if set, receives the rows instead of the counter
 	fatal    error                          // an error that SkipBad cannot skip
 
-	derived    *derivedKey         // nil unless a template builds the key
-	labels     *partition.KeyTable // what derived has counted, after the last row; see listedKeys
-	fieldNames []string            // the header, if there is one
+	derived    *derivedKey     // nil unless a template builds the key
+	labels     *keytable.Table // what derived has counted, after the last row; see listedKeys
+	fieldNames []string        // the header, if there is one
 	keyed      keyedRows
 
 	reading  reading   // of a table
@@ -469,7 +470,7 @@ func (in *collector) addWarnings() {
 }
 
 // warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.
-func (in *collector) warnOfPartitionNumbers(keys *partition.KeyTable) {
+func (in *collector) warnOfPartitionNumbers(keys *keytable.Table) {
 	// Partition numbers that are read as keys would be hashed again, and their collisions would show a skew that the
 	// topic does not have. Few topics have more than maxPartitions, so a longer sequence is more likely to be IDs from
 	// a counter.

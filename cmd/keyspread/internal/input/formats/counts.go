@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file guards tables of counts, in which a single row can decide the verdict. A skipped row can be the hot key,
@@ -132,7 +133,7 @@ func (c *rowCounts) mayBeTotal(rows int64) bool {
 }
 
 // warnOfTotal adds a blocker if the largest row may be a total, unless the user has said that none is.
-func (in *collector) warnOfTotal(keys *partition.KeyTable) {
+func (in *collector) warnOfTotal(keys *keytable.Table) {
 	key, records := in.counts.largestKey, in.counts.largest
 	mayBeTotal := in.counts.mayBeTotal(in.rows)
 	if !mayBeTotal && in.counts.present && in.rows > int64(keys.Len()) {
@@ -213,7 +214,7 @@ func (in *collector) addSum(r *row) {
 }
 
 // finishTimes completes the timeline of a table of counts.
-func (in *collector) finishTimes(keys *partition.KeyTable) error {
+func (in *collector) finishTimes(keys *keytable.Table) error {
 	t := in.timeline
 	if t == nil || !in.counts.present {
 		return nil
@@ -251,7 +252,7 @@ func (in *collector) period() int64 {
 }
 
 // hasRowPerKey reports whether a table lists each key once.
-func (in *collector) hasRowPerKey(keys *partition.KeyTable) bool {
+func (in *collector) hasRowPerKey(keys *keytable.Table) bool {
 	return in.rows == int64(in.listedKeys(keys).Len())
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file finds the coverage of a table of counts: the share of the traffic that its keys have. A list of the top 20
@@ -167,7 +168,7 @@ type listing struct {
 	ids           int64 // keys with a digit
 }
 
-func (in *collector) newListing(keys *partition.KeyTable, restRow int) listing {
+func (in *collector) newListing(keys *keytable.Table, restRow int) listing {
 	keys = in.listedKeys(keys)
 	if in.labels != nil && restRow >= 0 {
 		restRow = indexOfKey(keys, []byte(in.restName))
@@ -312,7 +313,7 @@ func (in *collector) cover(input *Input) (err error) {
 
 // doubtEvenness adds to a finding that the list ends too early for the remainder to be nearly even. The top 10 of 60
 // stores end at 2%, and a few more such stores on one of 24 partitions would double its load.
-func (in *collector) doubtEvenness(f *finding.Finding, keys *partition.KeyTable, restRow int) {
+func (in *collector) doubtEvenness(f *finding.Finding, keys *keytable.Table, restRow int) {
 	// Keys with a fifth of a partition's mean load give that load a standard deviation of up to 45%, and typical tails,
 	// which fall off, about half of that. That is the reserve of a plan.
 	const ofPartition = 0.2
@@ -329,7 +330,7 @@ func (in *collector) strictestCount() int {
 }
 
 // readingsAgree reports whether a coverage leaves the largest key and the busiest partition about as they are listed.
-func (in *collector) readingsAgree(keys *partition.KeyTable, coverage float64, restRow int) bool {
+func (in *collector) readingsAgree(keys *keytable.Table, coverage float64, restRow int) bool {
 	n := in.strictestCount()
 	top, busiest := largestShares(keys, n, func(i int) float64 { return float64(keys.Records(i)) })
 	otherTop, otherBusiest := largestShares(keys, n, func(i int) float64 {
@@ -342,7 +343,7 @@ func (in *collector) readingsAgree(keys *partition.KeyTable, coverage float64, r
 }
 
 // isUneven reports whether the busiest partition stands out.
-func (in *collector) isUneven(keys *partition.KeyTable) bool {
+func (in *collector) isUneven(keys *keytable.Table) bool {
 	n := in.strictestCount()
 	_, busiest := largestShares(keys, n, func(i int) float64 { return float64(keys.Records(i)) })
 	return busiest*float64(n) > benchmetrics.UnevenImbalance
@@ -437,7 +438,7 @@ func (in *collector) addRemainder(t *traffic.Traffic, coverage float64, restRow 
 }
 
 // restRowOf returns the index of the row that a [finding.Coverage] names, or -1.
-func restRowOf(keys *partition.KeyTable, f finding.Finding, e partition.KeyEncoding) int {
+func restRowOf(keys *keytable.Table, f finding.Finding, e partition.KeyEncoding) int {
 	for i := 0; i < keys.Len() && !f.Name.IsZero(); i++ {
 		if keys.Name(i, e) == f.Name {
 			return i

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A table such as hour,key,events has two readings: each row is one record, or a column says how many records the row
@@ -217,7 +218,7 @@ func (t table) isGroupedWithoutHeader() bool {
 
 // isRegular reports whether the most frequent keys have equally many rows, and more than one. In a grouped table they
 // have one in every period, whereas five keys of a trace hardly ever tie for the most records.
-func isRegular(keys *partition.KeyTable) bool {
+func isRegular(keys *keytable.Table) bool {
 	// Fewer keys would tie by chance in a small trace. More would miss a grouped table in which only a few keys are
 	// active in every period.
 	const tied = 5
@@ -368,7 +369,7 @@ const tolerance = 0.05
 // compareReadings reports a doubted count. It is a blocker if the two readings differ in what verdicts depend on: the
 // share of the largest key, and that of the busiest partition. They always differ in the rate, which matters only to
 // those who take it from the times.
-func (in *collector) compareReadings(keys *partition.KeyTable) {
+func (in *collector) compareReadings(keys *keytable.Table) {
 	// A replay takes its rate from the times, and sampling may have omitted the other reading's hot key.
 	differ := in.Times == Replay || keys.Sampling() != nil
 	for _, n := range append([]int{usualPartitions}, in.Stated.Partitions...) {
@@ -403,7 +404,7 @@ func sharesAgree(n int, top, busiest, otherTop, otherBusiest float64) bool {
 
 // largestShares returns the shares of the largest key and of the busiest of n partitions. The client is not known yet,
 // but one hash shows as well as another whether two readings differ.
-func largestShares(keys *partition.KeyTable, n int, weight func(key int) float64) (top, busiest float64) {
+func largestShares(keys *keytable.Table, n int, weight func(key int) float64) (top, busiest float64) {
 	loads, total := make([]float64, max(1, n)), 0.0
 	for i := range keys.Len() {
 		// This is the Java client's formula, which clears the sign bit of the hash.

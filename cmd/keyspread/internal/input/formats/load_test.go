@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A summary shows the tests how an input was read.
@@ -48,7 +49,7 @@ func summarize(src *source, name string, o Options) (_ *Input, sum summary, _ er
 	return input, sum, err
 }
 
-func keysOrLoadsFrom(src *source, name string, o Options) (*partition.KeyTable, []PartitionLoads, summary, error) {
+func keysOrLoadsFrom(src *source, name string, o Options) (*keytable.Table, []PartitionLoads, summary, error) {
 	in, sum, err := summarize(src, name, o)
 	switch {
 	case err != nil:
@@ -59,7 +60,7 @@ func keysOrLoadsFrom(src *source, name string, o Options) (*partition.KeyTable, 
 	return in.Profile.Keys, nil, sum, nil
 }
 
-func keysOrLoads(r io.Reader, name string, o Options) (*partition.KeyTable, []PartitionLoads, summary, error) {
+func keysOrLoads(r io.Reader, name string, o Options) (*keytable.Table, []PartitionLoads, summary, error) {
 	return keysOrLoadsFrom(newSource(r, name, bufferSize), name, o)
 }
 
@@ -74,7 +75,7 @@ func withKeys(src *source, name string, o Options) (*Input, summary, error) {
 	return in, sum, nil
 }
 
-func keysFrom(src *source, name string, o Options) (*partition.KeyTable, summary, error) {
+func keysFrom(src *source, name string, o Options) (*keytable.Table, summary, error) {
 	in, sum, err := withKeys(src, name, o)
 	if err != nil {
 		return nil, sum, err
@@ -82,7 +83,7 @@ func keysFrom(src *source, name string, o Options) (*partition.KeyTable, summary
 	return in.Profile.Keys, sum, nil
 }
 
-func loadKeys(r io.Reader, name string, o Options) (*partition.KeyTable, summary, error) {
+func loadKeys(r io.Reader, name string, o Options) (*keytable.Table, summary, error) {
 	return keysFrom(newSource(r, name, bufferSize), name, o)
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file recognises and reads a measure: a column of sizes or durations, such as total_bytes or avg_ms. A key with few
@@ -244,7 +244,7 @@ func (in *collector) findsMean() bool {
 }
 
 // loadWeighted reads the input again, after a pass that has found the mean.
-func (in *collector) loadWeighted(keys *partition.KeyTable) (*Input, error) {
+func (in *collector) loadWeighted(keys *keytable.Table) (*Input, error) {
 	o := in.given
 	// The rows of a table such as hour,key,total_ms do not say how many records there are, and so give only proportions.
 	isTrace := !in.reading.doubted && !in.hasRowPerKey(keys) && !isRegular(keys) && !totalName.MatchString(spaced(in.weigher.name))

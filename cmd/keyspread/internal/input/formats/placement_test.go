@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // keyList generates a random CSV of keys with counts, bytes and tenants.
@@ -54,7 +55,7 @@ func saved(t *rapid.T, p *profile.Profile) string {
 	return string(text)
 }
 
-func readKeys(t *rapid.T, text string, e partition.KeyEncoding) *partition.KeyTable {
+func readKeys(t *rapid.T, text string, e partition.KeyEncoding) *keytable.Table {
 	in, err := formats.Load(strings.NewReader(text), "-", formats.Options{Stated: formats.Settings{Encoding: &e}})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
@@ -63,7 +64,7 @@ func readKeys(t *rapid.T, text string, e partition.KeyEncoding) *partition.KeyTa
 }
 
 // results returns the spreads for each client as JSON.
-func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, e partition.KeyEncoding, n int) []byte {
+func results(t *rapid.T, keys *keytable.Table, clients []*partition.Client, e partition.KeyEncoding, n int) []byte {
 	var all []any
 	var sweep []int
 	for i := range 65 {
@@ -86,7 +87,7 @@ func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, 
 	return text
 }
 
-func churns(t *rapid.T, keys *partition.KeyTable, c *partition.Client, e partition.KeyEncoding, n int) []byte {
+func churns(t *rapid.T, keys *keytable.Table, c *partition.Client, e partition.KeyEncoding, n int) []byte {
 	m := partition.Topic{Client: c, Encoding: e}
 	change := partition.Change{From: m.Resized(n), To: m.Resized(2*n + 1)}
 	r, err := placement.Churn(t.Context(), &traffic.Traffic{Keys: keys}, change)

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/detect"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file works out how the records of an input were partitioned. Clients hash differently: by default, the Java
@@ -110,7 +111,7 @@ func (in *collector) emptyKeyIsElsewhere(t *traffic.Traffic, f fit, counts []int
 }
 
 // indexOfKey returns the index of a key that is not null, or -1.
-func indexOfKey(keys *partition.KeyTable, key []byte) int {
+func indexOfKey(keys *keytable.Table, key []byte) int {
 	for i := 0; i < keys.Len() && key != nil; i++ {
 		if other := keys.Key(i); other != nil && bytes.Equal(other, key) {
 			return i
@@ -146,7 +147,7 @@ const detectionKeys = 500
 
 // sampleKeys returns the indexes of keys from all parts of a table. It leaves out the null key, which Kafka's default
 // Java partitioner does not hash, and the empty key, which clients treat differently and which may stand for null.
-func sampleKeys(keys *partition.KeyTable) (sample []int) {
+func sampleKeys(keys *keytable.Table) (sample []int) {
 	n := int64(keys.Len())
 	size := min(n, detectionKeys)
 	for j := range size {

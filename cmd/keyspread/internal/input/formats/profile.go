@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file reads the profiles that keyspread has saved. Package profile decodes them. The code here recognises them
@@ -197,7 +198,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 }
 
 // addFrom adds key i of a table.
-func (in *collector) addFrom(keys *partition.KeyTable, i int) *ReadError {
+func (in *collector) addFrom(keys *keytable.Table, i int) *ReadError {
 	key, readErr := in.encodeKey(nil, keys.Key(i))
 	if keys.IsUnlisted(i) {
 		key = keys.Key(i)

@@ -176,7 +176,7 @@ type Input struct {
 // row without a count is one record. Bytes are the row's total and are not multiplied by the
 // count. Keys are in order of first occurrence.
 //
-// If the keys exceed Options.Memory, the table is sampled; see [partition.Sampling]. Piped or compressed Parquet
+// If the keys exceed Options.Memory, the table is sampled; see [keytable.Sampling]. Piped or compressed Parquet
 // also needs a temporary file.
 //
 // Invalid or empty input causes a [*ReadError]. If the keys only do not fit the topic's encoding, Load returns the

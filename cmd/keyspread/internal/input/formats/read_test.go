@@ -16,10 +16,11 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // content returns one line per key with its text, records, bytes and tenant.
-func content(t *partition.KeyTable) []string {
+func content(t *keytable.Table) []string {
 	var lines []string
 	for i := range t.Len() {
 		key := "null"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // remainderKeys is the most stand-ins that a remainder gets. Their invented names change the load of one of 24
@@ -17,7 +17,7 @@ const remainderKeys = 100_000
 
 // withRemainder returns recorded traffic whose keys have only the share coverage of all records, which is above 0 and
 // at most 1. For example, the 20 largest customers may send 12% of a topic. Small keys with invented names send the
-// rest; see [partition.KeyTable.IsUnlisted]. They have no tenant, and their records have the mean size.
+// rest; see [keytable.Table.IsUnlisted]. They have no tenant, and their records have the mean size.
 //
 // If sumRow is not -1, it is the index of a key that only sums up the rest, as a row named Other does. That key is
 // removed, and the remainder takes its record size, and its tenants if it has several.
@@ -28,7 +28,7 @@ func withRemainder(t traffic.Traffic, coverage float64, sumRow int) (*traffic.Tr
 	keys := t.Keys
 	before, bytesBefore := keys.Total()
 	listed := before
-	parts := []partition.TenantLoad{{Records: before, Bytes: bytesBefore}}
+	parts := []keytable.TenantLoad{{Records: before, Bytes: bytesBefore}}
 	if sumRow >= 0 && keys.Records(sumRow) > 0 {
 		listed -= keys.Records(sumRow)
 		if parts = slices.Collect(keys.Tenants(sumRow)); len(parts) == 1 {
@@ -70,8 +70,8 @@ func withRemainder(t traffic.Traffic, coverage float64, sumRow int) (*traffic.Tr
 }
 
 // addStandIns adds stand-ins with so many records in all, which it divides among tenants in the proportions of parts.
-func addStandIns(c *traffic.Counter, records float64, parts []partition.TenantLoad) error {
-	c.Include(&partition.Sampling{AtLeast: true}, false)
+func addStandIns(c *traffic.Counter, records float64, parts []keytable.TenantLoad) error {
+	c.Include(&keytable.Sampling{AtLeast: true}, false)
 	var name []byte
 	var whole int64
 	for _, part := range parts {
@@ -82,7 +82,7 @@ func addStandIns(c *traffic.Counter, records float64, parts []partition.TenantLo
 		left := int64(math.Round(records * share))
 		size := float64(part.Bytes) / float64(part.Records)
 		for keys := min(left, int64(math.Ceil(remainderKeys*share))); keys > 0; keys-- {
-			load := partition.Extra{Records: left / keys}
+			load := keytable.Extra{Records: left / keys}
 			load.Bytes = int64(math.Round(size * float64(load.Records)))
 			name = fmt.Appendf(name[:0], "(unlisted %d)", c.Len())
 			if _, err := c.Put(name, load.Records, load.Bytes, []byte(part.Tenant), load); err != nil {

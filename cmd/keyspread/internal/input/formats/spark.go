@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file reads the summary that the Spark job writes for data that is too large for one machine. The job only
@@ -101,13 +101,13 @@ func readSpark(src *source, in *collector) error {
 var errSparkCounts = errors.New("the counts of the summary do not add up")
 
 func (s *sparkSummary) profile(name string) (*profile.Profile, error) {
-	keys, sampling := traffic.NewCounter(), &partition.Sampling{Keys: s.DistinctKeys, Undercount: s.Undercount}
+	keys, sampling := traffic.NewCounter(), &keytable.Sampling{Keys: s.DistinctKeys, Undercount: s.Undercount}
 	for _, k := range s.Keys {
 		err := keys.Add(k.Key, k.Records+k.ExtraRecords, k.Bytes+k.ExtraBytes, "")
 		if err != nil || min(k.Records, k.Bytes, k.ExtraRecords, k.ExtraBytes) < 0 {
 			return nil, errSparkCounts
 		}
-		sampling.Extra = append(sampling.Extra, partition.Extra{Records: k.ExtraRecords, Bytes: k.ExtraBytes})
+		sampling.Extra = append(sampling.Extra, keytable.Extra{Records: k.ExtraRecords, Bytes: k.ExtraBytes})
 	}
 	p := &profile.Profile{
 		Keys: keys.Table(), Partitions: s.Partitions,

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file derives keys from a template, so that a user can try {merchant}:{order%8} without exporting the data again.
@@ -226,7 +227,7 @@ func (in *collector) label(b *batch, fields [][]byte) []byte {
 }
 
 // listedKeys returns the keys as the rows of a table list them, given the counted keys.
-func (in *collector) listedKeys(counted *partition.KeyTable) *partition.KeyTable {
+func (in *collector) listedKeys(counted *keytable.Table) *keytable.Table {
 	return cmp.Or(in.labels, counted)
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file reads a table with each candidate as its time. Unless one of those readings can be trusted, the table without
@@ -76,7 +76,7 @@ func (in *collector) judgeTime(t *traffic.Traffic) (_ *timeReading, possible boo
 }
 
 // hasOnlyTotals reports whether a table has one count for each key, so that any time in it describes the key.
-func (in *collector) hasOnlyTotals(keys *partition.KeyTable) bool {
+func (in *collector) hasOnlyTotals(keys *keytable.Table) bool {
 	return in.counts.present && in.hasRowPerKey(keys)
 }
 
@@ -216,7 +216,7 @@ func (r *timeReading) conclude(rivals []timeCandidate, agree bool) {
 
 // otherTimes holds the readings whose loads agree with the one that gives the answer.
 type otherTimes struct {
-	keys     *partition.KeyTable // of the answer, as they were counted
+	keys     *keytable.Table // of the answer, as they were counted
 	readings []*traffic.Traffic
 	question finding.Finding
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file recognises the windowed keys of Kafka Streams. Such a key ends in the time of its window, but all windows
@@ -63,7 +64,7 @@ func (w window) innerPairs(pairs []pair) (inner []pair) {
 }
 
 // endsInTimes reports whether the suffix of nearly every key starts with a recent time in Unix milliseconds.
-func (w window) endsInTimes(keys *partition.KeyTable) bool {
+func (w window) endsInTimes(keys *keytable.Table) bool {
 	// The years are a generous guess at the times of real windows. These 90 years are about 1 in 6 million of all
 	// 8-byte values, so text and random bytes do not end in such a time by chance.
 	from := time.Date(2010, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
@@ -85,7 +86,7 @@ func (w window) endsInTimes(keys *partition.KeyTable) bool {
 }
 
 // hidesHotKey reports whether the hottest inner key would load one of n partitions much more than any whole key.
-func (w window) hidesHotKey(keys *partition.KeyTable, n int) bool {
+func (w window) hidesHotKey(keys *keytable.Table, n int) bool {
 	const (
 		// Below the tolerance, the hidden load is about the spare capacity that a plan leaves by default. The minimum
 		// keeps a few records of a tiny input from causing a blocker.
@@ -154,7 +155,7 @@ func (in *collector) removeWindows(t *traffic.Traffic, w window) error {
 		// The load that a sampled key carries for others becomes part of the estimate for its inner key.
 		for load := range t.Keys.Tenants(i) {
 			if err == nil {
-				index, err = counter.Put(key, load.Records, load.Bytes, []byte(load.Tenant), partition.Extra{})
+				index, err = counter.Put(key, load.Records, load.Bytes, []byte(load.Tenant), keytable.Extra{})
 			}
 		}
 		return index, err

@@ -13,7 +13,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // The block of a profile file holds all keys in order of first occurrence, so a profile gives the
@@ -27,7 +27,7 @@ import (
 //	n keys               text
 //	n record counts
 //	n byte counts        omitted if File.Bytes is 0
-//	n extra records      omitted unless File.Sampling is set; see partition.Extra
+//	n extra records      omitted unless File.Sampling is set; see keytable.Extra
 //	n extra bytes        likewise
 //	n tenant indexes     omitted if File.Tenants is 0
 
@@ -53,13 +53,13 @@ func encodeBlock(p *Profile, shape blockShape) (block []byte, size int64, err er
 		_, _ = z.Write(page) // Close reports the error.
 		rows = rows[:0]
 	}
-	var loads []partition.TenantLoad
+	var loads []keytable.TenantLoad
 	for i := range p.Keys.Len() {
 		extra := p.Keys.Extra(i)
 		loads = tenantLoads(p.Keys, i, loads)
 		for _, load := range loads {
 			row := blockRow{key: p.Keys.Key(i), records: load.Records, bytes: load.Bytes, tenant: load.Tenant}
-			row.extra = partition.Extra{Records: min(extra.Records, load.Records), Bytes: min(extra.Bytes, load.Bytes)}
+			row.extra = keytable.Extra{Records: min(extra.Records, load.Records), Bytes: min(extra.Bytes, load.Bytes)}
 			extra.Records -= row.extra.Records
 			extra.Bytes -= row.extra.Bytes
 			rows = append(rows, row)
@@ -158,7 +158,7 @@ func readBlock(block []byte, size int64, shape blockShape, use func(row *blockRo
 type blockRow struct {
 	key            []byte // nil for the null key
 	records, bytes int64
-	extra          partition.Extra
+	extra          keytable.Extra
 	tenant         string
 }
 
@@ -237,8 +237,8 @@ func (b *blockReader) page() []blockRow {
 
 // tenantLoads returns the loads of key i in the order of a file, reusing the buffer. After the first load, the table's
 // own order depends on how the table numbers its tenants, which a file does not keep.
-func tenantLoads(keys *partition.KeyTable, i int, buffer []partition.TenantLoad) []partition.TenantLoad {
+func tenantLoads(keys *keytable.Table, i int, buffer []keytable.TenantLoad) []keytable.TenantLoad {
 	loads := slices.AppendSeq(buffer[:0], keys.Tenants(i))
-	slices.SortFunc(loads[1:], func(a, b partition.TenantLoad) int { return cmp.Compare(a.Tenant, b.Tenant) })
+	slices.SortFunc(loads[1:], func(a, b keytable.TenantLoad) int { return cmp.Compare(a.Tenant, b.Tenant) })
 	return loads
 }

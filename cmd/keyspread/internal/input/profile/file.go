@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // Schema identifies the file format and its version.
@@ -44,7 +45,7 @@ type File struct {
 
 	Producer *Producer `json:"producer,omitempty"` // detected from the partitions
 
-	Sampling *partition.Sampling `json:"sampling,omitempty"` // set if the block omits keys
+	Sampling *keytable.Sampling `json:"sampling,omitempty"` // set if the block omits keys
 
 	Checksum   string `json:"checksum"`   // SHA-256 of all other fields
 	BlockBytes int64  `json:"blockBytes"` // uncompressed size of Block
@@ -225,10 +226,10 @@ func (f *File) summarise(p *Profile, topKeys int) {
 	f.summariseTenants(keys)
 }
 
-func (f *File) summariseTenants(keys *partition.KeyTable) {
+func (f *File) summariseTenants(keys *keytable.Table) {
 	var tenants []*Tenant
 	byName := map[string]*Tenant{}
-	var loads []partition.TenantLoad
+	var loads []keytable.TenantLoad
 	for i := range keys.Len() {
 		loads = tenantLoads(keys, i, loads) // The order decides ties, and a reader must come to the same summary.
 		for _, load := range loads {

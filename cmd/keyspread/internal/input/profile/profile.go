@@ -12,11 +12,12 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // A Profile summarises recorded traffic: records and bytes per key, per partition and over time.
 type Profile struct {
-	Keys     *partition.KeyTable
+	Keys     *keytable.Table
 	Encoding partition.KeyEncoding // the encoding that was applied to Keys
 
 	// Partitions is sorted by partition. It and Timeline cover only records whose partition or

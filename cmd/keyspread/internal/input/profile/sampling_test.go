@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 const smallMemory = 2560 << 10 // about 9,000 keys
@@ -160,7 +161,7 @@ func TestShrinkWithOneTenantPerKey(t *testing.T) {
 	}
 }
 
-func spread(t *testing.T, keys *partition.KeyTable, client *partition.Client, n int) *placement.Balance {
+func spread(t *testing.T, keys *keytable.Table, client *partition.Client, n int) *placement.Balance {
 	t.Helper()
 	topic := partition.Topic{Client: client, Partitions: n}
 	balance, err := placement.Spread(t.Context(), &traffic.Traffic{Keys: keys}, topic, placement.Options{})

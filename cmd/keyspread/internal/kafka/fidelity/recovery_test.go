@@ -20,6 +20,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 const (
@@ -124,7 +125,7 @@ func adviseSalts(t *testing.T, keys []string, lag *plan.Lag) *plan.Advice {
 	for _, key := range keys {
 		counts[key] += repeats
 	}
-	table := new(partition.KeyTable)
+	table := new(keytable.Table)
 	for _, key := range slices.Sorted(maps.Keys(counts)) {
 		_, err := table.Add([]byte(key), counts[key], 0, 0)
 		assert.NilError(t, err)

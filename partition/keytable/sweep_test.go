@@ -1,4 +1,4 @@
-package partition
+package keytable
 
 import (
 	"context"
@@ -19,6 +19,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/partition"
 )
 
 func TestDivisor(t *testing.T) {
@@ -41,35 +42,11 @@ func TestDivisor(t *testing.T) {
 		}
 	}
 	for range 100_000 {
-		n := 1 + random.IntN(MaxPartitions)>>random.IntN(31)
+		n := 1 + random.IntN(partition.MaxPartitions)>>random.IntN(31)
 		x := random.Uint32()
 		check(x, n)
 		check(x-x%uint32(n), n)
 		check(x-x%uint32(n)-1, n)
-	}
-}
-
-func TestDividend(t *testing.T) {
-	random := rand.New(rand.NewPCG(3, 2))
-	remainders := map[string]bool{}
-	for _, c := range Clients() {
-		r := c.reduction
-		if r.Dividend == nil {
-			continue
-		}
-		remainders[r.Name] = true
-		for _, h := range append([]uint32{0, 1, 1<<31 - 1, 1 << 31, 1<<31 + 1, 1<<32 - 1}, random.Uint32(), random.Uint32(), random.Uint32()) {
-			for _, n := range []int{1, 2, 3, 12, 1000, 1 << 20, 1<<31 - 1} {
-				if got, want := int(r.Dividend(h)%uint32(n)), r.Reduce32(h, int32(n)); got != want {
-					t.Errorf("%s of %#x at %d: the dividend gives %d, the reduction %d", r.Name, h, n, got, want)
-				}
-			}
-		}
-	}
-	for _, name := range []string{"mask", "unsigned", "abs-after", "abs-before", "zero-min-abs"} {
-		if !remainders[name] {
-			t.Errorf("%s has no dividend", name)
-		}
 	}
 }
 
@@ -109,9 +86,9 @@ func upTo(n int) []int {
 }
 
 // weighted returns a table that includes a null key, an empty key and invalid UTF-8.
-func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *KeyTable {
+func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *Table {
 	t.Helper()
-	var table KeyTable
+	var table Table
 	for i := range keys {
 		key := fmt.Appendf(nil, "user-%d", i)
 		switch i {
@@ -137,7 +114,7 @@ func TestSweep(t *testing.T) {
 		largest = 30
 	}
 	random := rand.New(rand.NewPCG(3, 3))
-	for name, table := range map[string]*KeyTable{
+	for name, table := range map[string]*Table{
 		"light": weighted(t, random, 500, func() int64 { return random.Int64N(1000) }),
 		"heavy": weighted(t, random, 60, func() int64 { return random.Int64N(math.MaxInt64 / 60) }),
 		"many":  weighted(t, random, sweepBlock+1000, func() int64 { return random.Int64N(3) }),
@@ -150,14 +127,14 @@ func TestSweep(t *testing.T) {
 			}
 		}
 		swept := map[string]bool{} // test each distinct mapping once
-		for _, c := range Clients() {
-			mapping := fmt.Sprint(c.hash.Name, c.reduction.Name, c.Null, c.Empty, c.Keyed)
+		for _, c := range partition.Clients() {
+			mapping := fmt.Sprint(c.Hash(), c.Reduction(), c.Null, c.Empty, c.Keyed)
 			if swept[mapping] || name == "many" && c.Name != "java" && c.Name != "ruby-kafka" {
 				continue
 			}
 			swept[mapping] = true
 			counts := counts
-			if c.reduction.Dividend == nil { // these reductions are slower
+			if c.Dividend() == nil { // these reductions are slower
 				counts = upTo(min(largest, 300))
 			}
 			t.Run(name+"/"+c.Name, func(t *testing.T) { checkSweep(t, table, c, counts) })
@@ -165,9 +142,9 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-func checkSweep(t *testing.T, table *KeyTable, c *Client, counts []int) {
+func checkSweep(t *testing.T, table *Table, c *partition.Client, counts []int) {
 	d := NewDigests(table, c)
-	placements := make([]Placement, d.Len())
+	placements := make([]partition.Placement, d.Len())
 	records, keys := make([]int64, slices.Max(counts)), make([]int64, slices.Max(counts))
 	var seen []int
 	var wrong string
@@ -217,7 +194,7 @@ func TestSweepCounts(t *testing.T) {
 	for _, keys := range []int{0, 1, 2, 3, 5000} {
 		table := weighted(t, random, keys, func() int64 { return random.Int64N(10) })
 		checkSweep(t, table, java, []int{1})
-		checkSweep(t, table, Jump(), []int{3})
+		checkSweep(t, table, partition.Jump(), []int{3})
 		checkSweep(t, table, java, []int{7, 13, 40_000, 80_000, huge})
 		var calls atomic.Int64
 		if err := NewDigests(table, java).Sweep(context.Background(), table, []int{6, 12, 6}, func(Histogram) { calls.Add(1) }); err != nil || calls.Load() != 2 {
@@ -230,7 +207,7 @@ func TestSweepCounts(t *testing.T) {
 func TestSweepStops(t *testing.T) {
 	table := weighted(t, rand.New(rand.NewPCG(3, 5)), 100, func() int64 { return 1 })
 	for _, name := range []string{"java", "kinesis"} {
-		c, err := Lookup(name)
+		c, err := partition.Lookup(name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -259,7 +236,7 @@ var sweepKeys = flag.Int("sweep-keys", 1_000_000, "number of keys in BenchmarkSw
 func BenchmarkSweep(b *testing.B) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	random := rand.New(rand.NewPCG(42, 2))
-	var table KeyTable
+	var table Table
 	for i := range *sweepKeys {
 		if _, err := table.Add(fmt.Appendf(nil, "user-%d", i), 1+int64(random.ExpFloat64()*100), 0, 0); err != nil {
 			b.Fatal(err)

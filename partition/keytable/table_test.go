@@ -1,4 +1,4 @@
-package partition_test
+package keytable_test
 
 import (
 	"fmt"
@@ -11,10 +11,11 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-func TestKeyTable(t *testing.T) {
-	var table partition.KeyTable
+func TestTable(t *testing.T) {
+	var table keytable.Table
 	for i, row := range []struct {
 		key            []byte
 		records, bytes int64
@@ -52,9 +53,9 @@ func TestKeyTable(t *testing.T) {
 	}
 }
 
-// TestKeyTableOptionalColumns checks that sizes and tenants can be omitted or added later.
-func TestKeyTableOptionalColumns(t *testing.T) {
-	var table partition.KeyTable
+// TestTableOptionalColumns checks that sizes and tenants can be omitted or added later.
+func TestTableOptionalColumns(t *testing.T) {
+	var table keytable.Table
 	for _, key := range []string{"a", "b"} {
 		if _, err := table.Add([]byte(key), 1, 0, 0); err != nil {
 			t.Fatal(err)
@@ -75,9 +76,9 @@ func TestKeyTableOptionalColumns(t *testing.T) {
 	}
 }
 
-// TestKeyTableLimits checks that a failed update leaves the table unchanged.
-func TestKeyTableLimits(t *testing.T) {
-	var table partition.KeyTable
+// TestTableLimits checks that a failed update leaves the table unchanged.
+func TestTableLimits(t *testing.T) {
+	var table keytable.Table
 	if _, err := table.Add(nil, math.MaxInt64, 1, 0); err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +104,7 @@ func errorOf(_ int, err error) error { return err }
 
 // TestKeyCapacity checks that appending to a key does not overwrite the next key.
 func TestKeyCapacity(t *testing.T) {
-	var table partition.KeyTable
+	var table keytable.Table
 	for _, key := range []string{"a", "b"} {
 		if _, err := table.Add([]byte(key), 1, 0, 0); err != nil {
 			t.Fatal(err)
@@ -115,16 +116,16 @@ func TestKeyCapacity(t *testing.T) {
 	}
 }
 
-func TestNewKeyTable(t *testing.T) {
-	good := partition.KeyColumns{
+func TestNew(t *testing.T) {
+	good := keytable.Columns{
 		Arena: []byte("abcde"), Ends: []int{2, 2, 2, 5}, Records: []int64{1, 2, 3, 4}, Bytes: []int64{0, 9, 0, 0},
 		Tenant: []int32{0, 1, 0, 1}, Tenants: []string{"acme", "umbrella"}, Null: 2,
 	}
-	table, err := partition.NewKeyTable(good)
+	table, err := keytable.New(good)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var added partition.KeyTable
+	var added keytable.Table
 	for _, key := range []struct {
 		key            []byte
 		records, bytes int64
@@ -135,7 +136,7 @@ func TestNewKeyTable(t *testing.T) {
 		}
 	}
 	added.SetTenants(good.Tenants)
-	describe := func(t *partition.KeyTable) string {
+	describe := func(t *keytable.Table) string {
 		records, bytes := t.Total()
 		text := fmt.Sprint(t.Len(), " ", records, " ", bytes)
 		for i := range t.Len() {
@@ -146,32 +147,32 @@ func TestNewKeyTable(t *testing.T) {
 	if got, want := describe(table), describe(&added); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	empty, err := partition.NewKeyTable(partition.KeyColumns{Ends: []int{0}, Records: []int64{1}, Null: -1})
+	empty, err := keytable.New(keytable.Columns{Ends: []int{0}, Records: []int64{1}, Null: -1})
 	if err != nil || empty.Key(0) == nil {
 		t.Errorf("the empty key became the null key, %v", err)
 	}
-	for what, change := range map[string]func(c *partition.KeyColumns){
-		"too few records":     func(c *partition.KeyColumns) { c.Records = c.Records[:3] },
-		"too many bytes":      func(c *partition.KeyColumns) { c.Bytes = make([]int64, 5) },
-		"too few tenants":     func(c *partition.KeyColumns) { c.Tenant = c.Tenant[:1] },
-		"an unnamed tenant":   func(c *partition.KeyColumns) { c.Tenant = []int32{0, 1, 2, 0} },
-		"decreasing offset":   func(c *partition.KeyColumns) { c.Ends = []int{2, 1, 2, 5} },
-		"offset past the end": func(c *partition.KeyColumns) { c.Ends = []int{2, 2, 2, 6} },
-		"null with bytes":     func(c *partition.KeyColumns) { c.Null = 3 },
-		"negative records":    func(c *partition.KeyColumns) { c.Records = []int64{1, 2, 3, -4} },
-		"total overflows":     func(c *partition.KeyColumns) { c.Records = []int64{1, 2, 3, math.MaxInt64} },
-		"negative byte count": func(c *partition.KeyColumns) { c.Bytes = []int64{1, 2, 3, -4} },
+	for what, change := range map[string]func(c *keytable.Columns){
+		"too few records":     func(c *keytable.Columns) { c.Records = c.Records[:3] },
+		"too many bytes":      func(c *keytable.Columns) { c.Bytes = make([]int64, 5) },
+		"too few tenants":     func(c *keytable.Columns) { c.Tenant = c.Tenant[:1] },
+		"an unnamed tenant":   func(c *keytable.Columns) { c.Tenant = []int32{0, 1, 2, 0} },
+		"decreasing offset":   func(c *keytable.Columns) { c.Ends = []int{2, 1, 2, 5} },
+		"offset past the end": func(c *keytable.Columns) { c.Ends = []int{2, 2, 2, 6} },
+		"null with bytes":     func(c *keytable.Columns) { c.Null = 3 },
+		"negative records":    func(c *keytable.Columns) { c.Records = []int64{1, 2, 3, -4} },
+		"total overflows":     func(c *keytable.Columns) { c.Records = []int64{1, 2, 3, math.MaxInt64} },
+		"negative byte count": func(c *keytable.Columns) { c.Bytes = []int64{1, 2, 3, -4} },
 	} {
 		c := good
 		change(&c)
-		if _, err := partition.NewKeyTable(c); err == nil {
+		if _, err := keytable.New(c); err == nil {
 			t.Errorf("%s: no error", what)
 		}
 	}
 }
 
 func TestWithRecords(t *testing.T) {
-	var table partition.KeyTable
+	var table keytable.Table
 	for i, key := range [][]byte{[]byte("a"), nil, {}} {
 		if _, err := table.Add(key, int64(i), 10, 0); err != nil {
 			t.Fatal(err)
@@ -199,7 +200,7 @@ func TestWithRecords(t *testing.T) {
 func TestDigests(t *testing.T) {
 	testmode.Check(t, func(t *rapid.T) {
 		texts := rapid.SliceOfDistinct(rapid.String(), func(s string) string { return s }).Draw(t, "texts")
-		var table partition.KeyTable
+		var table keytable.Table
 		for _, text := range texts {
 			if _, err := table.Add([]byte(text), 1, 0, 0); err != nil {
 				t.Fatal(err)
@@ -217,7 +218,7 @@ func TestDigests(t *testing.T) {
 		}
 		n := rapid.IntRange(1, partition.MaxPartitions).Draw(t, "partitions")
 		for _, client := range partition.Clients() {
-			digests := partition.NewDigests(&table, client)
+			digests := keytable.NewDigests(&table, client)
 			placements := make([]partition.Placement, digests.Len())
 			digests.Place(placements, n)
 			if digests.Len() != table.Len() {
@@ -236,7 +237,7 @@ func TestDigests(t *testing.T) {
 	})
 }
 
-func keysIn(table *partition.KeyTable) string {
+func keysIn(table *keytable.Table) string {
 	var names []string
 	for i := range table.Len() {
 		names = append(names, table.Text(i, partition.Raw).Name())

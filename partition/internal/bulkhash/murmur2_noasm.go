@@ -1,6 +1,6 @@
 //go:build !amd64 || purego
 
-package partition
+package bulkhash
 
 // murmur2SIMD leaves all keys to the scalar code in builds without assembly.
-func (t *KeyTable) murmur2SIMD([]uint32) (done int) { return 0 }
+func (k *packedKeys) murmur2SIMD([]uint32) (done int) { return 0 }

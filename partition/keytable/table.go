@@ -1,21 +1,23 @@
-package partition
+package keytable
 
 import (
 	"errors"
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
-// MaxKeys is the largest number of distinct keys that a [KeyTable] holds.
+// MaxKeys is the largest number of distinct keys that a [Table] holds.
 const MaxKeys = math.MaxInt32
 
-// A KeyTable stores distinct keys with their record counts, sizes and tenants. Keys are indexed
+// A Table stores distinct keys with their record counts, sizes and tenants. Keys are indexed
 // from 0 in insertion order, and their bytes share one buffer (the arena). The zero value is an
 // empty table.
 //
 // The caller is responsible for avoiding duplicate keys.
-type KeyTable struct {
+type Table struct {
 	arena    []byte
 	ends     []int   // end of key i in the arena
 	null     int     // 1 + index of the null key, 0 if there is none
@@ -31,8 +33,8 @@ type KeyTable struct {
 	totalRecords, totalBytes int64
 }
 
-// KeyColumns are the columns of a [KeyTable].
-type KeyColumns struct {
+// Columns are the columns of a [Table].
+type Columns struct {
 	Arena   []byte   // all keys, concatenated
 	Ends    []int    // end of key i in the arena
 	Records []int64  // number of records with key i
@@ -42,9 +44,9 @@ type KeyColumns struct {
 	Null    int      // index of the null key, or -1
 }
 
-// NewKeyTable returns a table that takes ownership of the columns. It fails if the columns are
+// New returns a table that takes ownership of the columns. It fails if the columns are
 // inconsistent, a count is negative or a total overflows.
-func NewKeyTable(c KeyColumns) (*KeyTable, error) {
+func New(c Columns) (*Table, error) {
 	n := len(c.Ends)
 	if n > MaxKeys {
 		return nil, errTooManyKeys
@@ -53,7 +55,7 @@ func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 		return nil, fmt.Errorf("column lengths differ: %d keys, %d record counts, %d byte counts, %d tenants",
 			n, len(c.Records), len(c.Bytes), len(c.Tenant))
 	}
-	t := &KeyTable{
+	t := &Table{
 		arena: c.Arena, ends: c.Ends, records: c.Records, bytes: c.Bytes, tenant: c.Tenant, tenants: c.Tenants,
 		null: c.Null + 1,
 	}
@@ -82,9 +84,9 @@ func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 var errTooManyKeys = fmt.Errorf("more than %d distinct keys", MaxKeys)
 
 // Add appends a key and returns its index. The record and byte counts must not be negative. The
-// tenant is an index into the names given to [KeyTable.SetTenants]. The null key (nil) can be
+// tenant is an index into the names given to [Table.SetTenants]. The null key (nil) can be
 // added only once.
-func (t *KeyTable) Add(key []byte, records, bytes int64, tenant int) (int, error) {
+func (t *Table) Add(key []byte, records, bytes int64, tenant int) (int, error) {
 	i := len(t.ends)
 	if i == MaxKeys {
 		return 0, errTooManyKeys
@@ -132,7 +134,7 @@ func grown[T any](column []T, n int) []T {
 
 // Count adds records and bytes to key i. It fails, and changes nothing, if a
 // total would exceed the range of int64.
-func (t *KeyTable) Count(i int, records, bytes int64) error {
+func (t *Table) Count(i int, records, bytes int64) error {
 	if err := t.addToTotals(records, bytes); err != nil {
 		return err
 	}
@@ -147,9 +149,9 @@ func (t *KeyTable) Count(i int, records, bytes int64) error {
 	return nil
 }
 
-// Prefetch loads the memory that [KeyTable.Count] and [KeyTable.Attribute] need for these keys. It changes no result.
+// Prefetch loads the memory that [Table.Count] and [Table.Attribute] need for these keys. It changes no result.
 // Each column has a short loop of its own, so that many cache misses overlap.
-func (t *KeyTable) Prefetch(keys []int32) {
+func (t *Table) Prefetch(keys []int32) {
 	touch(t.records, keys)
 	touch(t.bytes, keys)
 	if t.shared.lists != nil {
@@ -159,8 +161,8 @@ func (t *KeyTable) Prefetch(keys []int32) {
 	}
 }
 
-// PrefetchKeys is like [KeyTable.Prefetch], for [KeyTable.Key] and [KeyTable.Tenant].
-func (t *KeyTable) PrefetchKeys(keys []int32) {
+// PrefetchKeys is like [Table.Prefetch], for [Table.Key] and [Table.Tenant].
+func (t *Table) PrefetchKeys(keys []int32) {
 	touch(t.ends, keys)
 	touch(t.tenant, keys)
 	touchEnds(t.arena, t.ends, keys)
@@ -190,7 +192,7 @@ func touch[T int | int32 | int64](column []T, keys []int32) (sum T) {
 	return sum
 }
 
-func (t *KeyTable) addToTotals(records, bytes int64) error {
+func (t *Table) addToTotals(records, bytes int64) error {
 	if records < 0 || bytes < 0 {
 		return errors.New("records and bytes must not be negative")
 	}
@@ -207,7 +209,7 @@ func (t *KeyTable) addToTotals(records, bytes int64) error {
 
 // WithRecords returns a read-only view of the table with different record counts, one per key. It
 // fails if a count is negative or the total overflows. Each key of the view has only its first tenant.
-func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
+func (t *Table) WithRecords(records []int64) (*Table, error) {
 	if len(records) != t.Len() {
 		return nil, fmt.Errorf("got %d record counts for %d keys", len(records), t.Len())
 	}
@@ -228,7 +230,7 @@ func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 
 // Renamed returns a read-only view of the table in which the keys have other bytes. appendName appends those of key i
 // to dst. The null key stays as it is. The caller is responsible for avoiding duplicate keys.
-func (t *KeyTable) Renamed(appendName func(dst []byte, i int) []byte) *KeyTable {
+func (t *Table) Renamed(appendName func(dst []byte, i int) []byte) *Table {
 	view := *t
 	const spare = 1 << 12 // If only a few names get longer, the arena then need not double.
 	view.arena = make([]byte, 0, len(t.arena)+spare)
@@ -244,10 +246,10 @@ func (t *KeyTable) Renamed(appendName func(dst []byte, i int) []byte) *KeyTable 
 
 // Encode returns a read-only view of the table in which the text of every key is replaced
 // by its bytes in encoding e. Indexes do not change. It fails if a key is not valid in e.
-func (t *KeyTable) Encode(e KeyEncoding) (*KeyTable, error) { return t.convert(e.AppendKey) }
+func (t *Table) Encode(e partition.KeyEncoding) (*Table, error) { return t.convert(e.AppendKey) }
 
-// Decode is the inverse of [KeyTable.Encode]. It fails if a key is not what e would have written.
-func (t *KeyTable) Decode(e KeyEncoding) (*KeyTable, error) {
+// Decode is the inverse of [Table.Encode]. It fails if a key is not what e would have written.
+func (t *Table) Decode(e partition.KeyEncoding) (*Table, error) {
 	return t.convert(func(dst []byte, key string) ([]byte, error) {
 		text := e.Text([]byte(key))
 		if again, err := e.AppendKey(nil, text); err != nil || string(again) != key {
@@ -257,7 +259,7 @@ func (t *KeyTable) Decode(e KeyEncoding) (*KeyTable, error) {
 	})
 }
 
-func (t *KeyTable) convert(appendKey func([]byte, string) ([]byte, error)) (*KeyTable, error) {
+func (t *Table) convert(appendKey func([]byte, string) ([]byte, error)) (*Table, error) {
 	view := *t
 	view.arena = []byte{}
 	view.ends = make([]int, t.Len())
@@ -275,8 +277,8 @@ func (t *KeyTable) convert(appendKey func([]byte, string) ([]byte, error)) (*Key
 	return &view, nil
 }
 
-// SetTenants sets the names for the tenant indexes passed to [KeyTable.Add]. Nil removes the tenants of all keys.
-func (t *KeyTable) SetTenants(names []string) {
+// SetTenants sets the names for the tenant indexes passed to [Table.Add]. Nil removes the tenants of all keys.
+func (t *Table) SetTenants(names []string) {
 	t.tenants = names
 	if names == nil {
 		t.tenant = nil
@@ -284,11 +286,11 @@ func (t *KeyTable) SetTenants(names []string) {
 	}
 }
 
-// Len returns the number of keys in the table. See also [KeyTable.Distinct].
-func (t *KeyTable) Len() int { return len(t.ends) }
+// Len returns the number of keys in the table. See also [Table.Distinct].
+func (t *Table) Len() int { return len(t.ends) }
 
 // Key returns the bytes of key i, or nil for the null key. The caller must not modify the result.
-func (t *KeyTable) Key(i int) []byte {
+func (t *Table) Key(i int) []byte {
 	if i == t.null-1 {
 		return nil
 	}
@@ -299,30 +301,38 @@ func (t *KeyTable) Key(i int) []byte {
 	return t.arena[start:t.ends[i]:t.ends[i]]
 }
 
-// Text decodes key i for output.
-func (t *KeyTable) Text(i int, e KeyEncoding) KeyText {
+// Name decodes key i for a result.
+func (t *Table) Name(i int, e partition.KeyEncoding) partition.Name {
 	if t.Key(i) == nil {
-		return KeyText{}
+		return partition.Name{}
 	}
-	return TextOf(e.Text(t.Key(i)))
+	return partition.KeyName(e.Text(t.Key(i)))
+}
+
+// Text decodes key i for output.
+func (t *Table) Text(i int, e partition.KeyEncoding) partition.KeyText {
+	if t.Key(i) == nil {
+		return partition.KeyText{}
+	}
+	return partition.TextOf(e.Text(t.Key(i)))
 }
 
 // HasNull reports whether the null key is in the table.
-func (t *KeyTable) HasNull() bool { return t.null != 0 }
+func (t *Table) HasNull() bool { return t.null != 0 }
 
 // Records returns the number of records with key i.
-func (t *KeyTable) Records(i int) int64 { return t.records[i] }
+func (t *Table) Records(i int) int64 { return t.records[i] }
 
 // Bytes returns the total bytes of the records with key i, 0 if unknown.
-func (t *KeyTable) Bytes(i int) int64 {
+func (t *Table) Bytes(i int) int64 {
 	if t.bytes == nil {
 		return 0
 	}
 	return t.bytes[i]
 }
 
-// Tenant returns the first tenant of key i, or "" if the table has no tenants. See also [KeyTable.Tenants].
-func (t *KeyTable) Tenant(i int) string {
+// Tenant returns the first tenant of key i, or "" if the table has no tenants. See also [Table.Tenants].
+func (t *Table) Tenant(i int) string {
 	switch {
 	case len(t.tenants) == 0:
 		return ""
@@ -332,16 +342,16 @@ func (t *KeyTable) Tenant(i int) string {
 	return t.tenants[t.tenant[i]]
 }
 
-// TenantNames returns the names that were passed to [KeyTable.SetTenants]. The caller must not modify them.
-func (t *KeyTable) TenantNames() []string { return t.tenants }
+// TenantNames returns the names that were passed to [Table.SetTenants]. The caller must not modify them.
+func (t *Table) TenantNames() []string { return t.tenants }
 
 // HasTenants reports whether any tenant has a name.
-func (t *KeyTable) HasTenants() bool {
+func (t *Table) HasTenants() bool {
 	return slices.ContainsFunc(t.tenants, func(name string) bool { return name != "" })
 }
 
 // NullIndex returns the index of the null key, or -1.
-func (t *KeyTable) NullIndex() int { return t.null - 1 }
+func (t *Table) NullIndex() int { return t.null - 1 }
 
 // Total returns the record and byte counts summed over all keys.
-func (t *KeyTable) Total() (records, bytes int64) { return t.totalRecords, t.totalBytes }
+func (t *Table) Total() (records, bytes int64) { return t.totalRecords, t.totalBytes }

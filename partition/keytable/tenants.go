@@ -1,4 +1,4 @@
-package partition
+package keytable
 
 import (
 	"iter"
@@ -58,8 +58,8 @@ func (s *sharedLoads) touch(keys []int32) (sum int) {
 }
 
 // Attribute declares that some of the records and bytes that key i already has belong to another tenant than its
-// first. The tenant is an index, as in [KeyTable.Add]. Attribute reports whether the key is new to that tenant.
-func (t *KeyTable) Attribute(i, tenant int, records, bytes int64) (added bool) {
+// first. The tenant is an index, as in [Table.Add]. Attribute reports whether the key is new to that tenant.
+func (t *Table) Attribute(i, tenant int, records, bytes int64) (added bool) {
 	if t.tenants[tenant] == t.Tenant(i) {
 		return false
 	}
@@ -74,8 +74,8 @@ func (t *KeyTable) Attribute(i, tenant int, records, bytes int64) (added bool) {
 	return !found
 }
 
-// Tenants yields the load of key i by tenant, starting with [KeyTable.Tenant]. Most keys have one tenant.
-func (t *KeyTable) Tenants(i int) iter.Seq[TenantLoad] {
+// Tenants yields the load of key i by tenant, starting with [Table.Tenant]. Most keys have one tenant.
+func (t *Table) Tenants(i int) iter.Seq[TenantLoad] {
 	return func(yield func(TenantLoad) bool) {
 		first := TenantLoad{Tenant: t.Tenant(i), Records: t.Records(i), Bytes: t.Bytes(i)}
 		for _, p := range t.shared.of(i) {
@@ -94,7 +94,7 @@ func (t *KeyTable) Tenants(i int) iter.Seq[TenantLoad] {
 }
 
 // SharedKeys returns the number of keys, other than the null key, that belong to several named tenants.
-func (t *KeyTable) SharedKeys() (n int) {
+func (t *Table) SharedKeys() (n int) {
 	for i := range t.shared.list {
 		named := 0
 		for load := range t.Tenants(i) {

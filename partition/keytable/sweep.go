@@ -1,4 +1,4 @@
-package partition
+package keytable
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // A Histogram holds the load of each partition at one partition count.
@@ -46,18 +48,18 @@ const (
 // For modulo reductions, Sweep is much faster than calling [Digests.Place] per count. If n divides
 // L, then h mod n = (h mod L) mod n, so one histogram modulo L serves all divisors of L.
 //
-// Sweep returns a [*Fault], or the error of ctx. It panics if a count is invalid or d was built
+// Sweep returns a [*partition.Fault], or the error of ctx. It panics if a count is invalid or d was built
 // from another table.
-func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
+func (d *Digests) Sweep(ctx context.Context, t *Table, counts []int, yield func(Histogram)) error {
 	for _, n := range counts {
 		mustBeValidCount(n)
 	}
 	if d.Len() != t.Len() {
-		panic("partition: the digests belong to a different key table")
+		panic("keytable: the digests belong to a different key table")
 	}
 	// A bin holds its keys and its records in one word. For a million keys, that leaves room for 17 trillion records.
 	keyBits := bits.Len(uint(t.Len()))
-	if d.client.reduction.Dividend == nil || keyBits+bits.Len64(uint64(t.totalRecords)) > 64 {
+	if d.client.Dividend() == nil || keyBits+bits.Len64(uint64(t.totalRecords)) > 64 {
 		return d.sweepEachCount(ctx, t, counts, yield)
 	}
 	multiples := commonMultiples(counts, max(1, min(sweepBins, d.Len())))
@@ -98,7 +100,7 @@ func runWorkers(ctx context.Context, jobs int, newWorker func() func(job int) er
 	var group errgroup.Group
 	for range min(runtime.GOMAXPROCS(0), jobs) {
 		group.Go(func() (err error) {
-			defer Recover(&err)
+			defer partition.Recover(&err)
 			work := newWorker()
 			for ctx.Err() == nil {
 				job := int(next.Add(1)) - 1
@@ -116,11 +118,11 @@ func runWorkers(ctx context.Context, jobs int, newWorker func() func(job int) er
 }
 
 // sweepEachCount places every key at every count. It works for any reduction.
-func (d *Digests) sweepEachCount(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
+func (d *Digests) sweepEachCount(ctx context.Context, t *Table, counts []int, yield func(Histogram)) error {
 	counts = slices.Compact(slices.Sorted(slices.Values(counts)))
 	hasBytes := t.totalBytes > 0
 	return runWorkers(ctx, len(counts), func() func(i int) error {
-		placements := make([]Placement, d.Len())
+		placements := make([]partition.Placement, d.Len())
 		var kept Histogram
 		return func(i int) error {
 			n := counts[i]
@@ -144,7 +146,7 @@ func (d *Digests) sweepEachCount(ctx context.Context, t *KeyTable, counts []int,
 // A sweep holds one worker's buffers for counting keys by remainder.
 type sweep struct {
 	digests *Digests
-	table   *KeyTable
+	table   *Table
 
 	// keyBits is the number of low bits in a bin that count keys; the higher bits count records.
 	keyBits int
@@ -159,10 +161,10 @@ type sweep struct {
 	sums    []uint64 // scratch space for foldBins
 }
 
-func newSweep(d *Digests, t *KeyTable, keyBits int) *sweep {
+func newSweep(d *Digests, t *Table, keyBits int) *sweep {
 	s := &sweep{digests: d, table: t, keyBits: keyBits}
 	for i, rule := range d.rules {
-		if rule == PartitionZero {
+		if rule == partition.PartitionZero {
 			s.zero.records += t.records[i]
 			s.zero.keys++
 			s.zero.bytes += t.Bytes(i)
@@ -226,7 +228,7 @@ func (s *sweep) load(from, to int) {
 	s.dividends = s.dividends[:0]
 	s.weights = s.weights[:0]
 	s.bytes = s.bytes[:0]
-	dividend := s.digests.client.reduction.Dividend
+	dividend := s.digests.client.Dividend()
 	for i := from; i < to; i++ {
 		if !s.digests.hashes(i) {
 			continue

@@ -1,4 +1,4 @@
-package partition_test
+package keytable_test
 
 import (
 	"testing"
@@ -6,12 +6,13 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 func TestSampledKeysStandForOmittedOnes(t *testing.T) {
 	table := tableOf(t, nil, []keyRow{{"a", 2, 20, 0}, {"heavy", 100, 900, 0}, {"b", 8, 70, 0}})
 	// The key a carries once its own load and b three times, so they divide the 12 omitted keys into 3 and 9.
-	sampling := &partition.Sampling{Keys: 15, Extra: []partition.Extra{{Records: 1, Bytes: 5}, {}, {Records: 6, Bytes: 40}}}
+	sampling := &keytable.Sampling{Keys: 15, Extra: []keytable.Extra{{Records: 1, Bytes: 5}, {}, {Records: 6, Bytes: 40}}}
 	type key struct {
 		records, bytes int64
 		represents     int
@@ -39,17 +40,17 @@ func TestSampledKeysStandForOmittedOnes(t *testing.T) {
 
 func TestKeysOfATenantInASample(t *testing.T) {
 	table := tableOf(t, nil, []keyRow{{"a", 32, 0, 0}, {"heavy", 100, 0, 0}})
-	table.MarkSampled(&partition.Sampling{Keys: 17, Extra: []partition.Extra{{Records: 16}, {}}})
+	table.MarkSampled(&keytable.Sampling{Keys: 17, Extra: []keytable.Extra{{Records: 16}, {}}})
 	// Each of 16 keys has two records. A tenant with a quarter of the records misses a key with the probability 9/16.
 	for records, want := range map[int64]int{0: 1, 8: 7, 16: 12, 32: 16} {
-		assert.Equal(t, table.RepresentsFor(0, partition.TenantLoad{Records: records}), want)
-		assert.Equal(t, table.RepresentsFor(1, partition.TenantLoad{Records: records}), 1)
+		assert.Equal(t, table.RepresentsFor(0, keytable.TenantLoad{Records: records}), want)
+		assert.Equal(t, table.RepresentsFor(1, keytable.TenantLoad{Records: records}), 1)
 	}
 }
 
 func TestRemainderIsNeitherCountedNorEncoded(t *testing.T) {
 	table := tableOf(t, nil, []keyRow{{"61", 5, 0, 0}, {"rest", 1, 0, 0}, {"62", 0, 0, 0}})
-	table.MarkSampled(&partition.Sampling{Keys: 50, Extra: []partition.Extra{{}, {Records: 1}, {}}})
+	table.MarkSampled(&keytable.Sampling{Keys: 50, Extra: []keytable.Extra{{}, {Records: 1}, {}}})
 	assert.Check(t, table.HasRemainder() && table.IsUnlisted(1))
 	assert.Equal(t, table.Distinct(), 2)
 	assert.Equal(t, table.Represents(1), 1)

@@ -1,4 +1,4 @@
-package partition
+package bulkhash
 
 import (
 	"math/rand/v2"
@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 	"unsafe"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // A guardedMemory block lies between two inaccessible pages.
@@ -53,20 +55,20 @@ func TestMurmur2GuardPages(t *testing.T) {
 				t.Fatalf("lengths %d, arena at end %t: %v", lengths, atEnd, fault)
 			}
 		}()
-		table := KeyTable{ends: lastOf[int](ends, len(lengths))}
+		packed := packedKeys{ends: lastOf[int](ends, len(lengths))}
 		size := 0
 		for i, length := range lengths {
 			size += length
-			table.ends[i] = size
+			packed.ends[i] = size
 		}
-		table.arena = arena[:size:size]
+		packed.arena = arena[:size:size]
 		if atEnd {
-			table.arena = arena[len(arena)-size:]
+			packed.arena = arena[len(arena)-size:]
 		}
 		got := lastOf[uint32](hashes, len(lengths))
-		table.murmur2All(got)
-		for i := range lengths {
-			if want := textbookMurmur2(table.Key(i)); got[i] != want {
+		Murmur2(got, packed.arena, packed.ends)
+		for i, end := range packed.ends {
+			if want := partition.Murmur2(packed.arena[end-lengths[i] : end]); got[i] != want {
 				t.Fatalf("lengths %d, key %d: got %08x, want %08x", lengths, i, got[i], want)
 			}
 		}

@@ -1,4 +1,4 @@
-package partition_test
+package keytable_test
 
 import (
 	"fmt"
@@ -8,18 +8,19 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// A keyRow is the input of KeyTable.Add. The key "null" stands for the null key.
+// A keyRow is the input of Table.Add. The key "null" stands for the null key.
 type keyRow struct {
 	key            string
 	records, bytes int64
 	tenant         int
 }
 
-func tableOf(t *testing.T, tenants []string, rows []keyRow) *partition.KeyTable {
+func tableOf(t *testing.T, tenants []string, rows []keyRow) *keytable.Table {
 	t.Helper()
-	table := new(partition.KeyTable)
+	table := new(keytable.Table)
 	table.SetTenants(tenants)
 	for _, row := range rows {
 		key := []byte(row.key)
@@ -33,7 +34,7 @@ func tableOf(t *testing.T, tenants []string, rows []keyRow) *partition.KeyTable 
 }
 
 // loadsOf lists each key with the records and bytes of its tenants.
-func loadsOf(table *partition.KeyTable) (lines []string) {
+func loadsOf(table *keytable.Table) (lines []string) {
 	for i := range table.Len() {
 		lines = append(lines, fmt.Sprint(table.Text(i, partition.Raw).Name(), " ", slices.Collect(table.Tenants(i))))
 	}
@@ -41,7 +42,7 @@ func loadsOf(table *partition.KeyTable) (lines []string) {
 }
 
 // sharedTable has three keys with several tenants.
-func sharedTable(t *testing.T) *partition.KeyTable {
+func sharedTable(t *testing.T) *keytable.Table {
 	table := tableOf(t, []string{"x", "y", "z", ""}, []keyRow{
 		{"a", 10, 100, 1}, {"bb", 20, 200, 0}, {"null", 30, 300, 0}, {"c", 40, 400, 3}, {"d", 50, 500, 2},
 	})

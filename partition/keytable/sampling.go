@@ -1,17 +1,17 @@
-package partition
+package keytable
 
 import (
 	"math"
 	"slices"
 )
 
-// A Sampling describes a [KeyTable] that holds only the heavy keys and a weighted sample of the others. The sampled
+// A Sampling describes a [Table] that holds only the heavy keys and a weighted sample of the others. The sampled
 // keys carry the load of the omitted keys, so the totals are exact and the load of a partition is an estimate.
 type Sampling struct {
 	Keys    int  `json:"keys"`              // estimated number of distinct keys in the input
 	AtLeast bool `json:"atLeast,omitempty"` // Keys estimates only a lower bound
 
-	// Undercount is the most records that any key can have beyond [KeyTable.Counted]. It also bounds the
+	// Undercount is the most records that any key can have beyond [Table.Counted]. It also bounds the
 	// records of an omitted key.
 	Undercount int64 `json:"undercount"`
 
@@ -24,11 +24,11 @@ type Sampling struct {
 
 // An Extra is the load that a sampled key carries for omitted keys. It is zero for a key that was always heavy.
 type Extra struct {
-	Records, Bytes int64 // included in [KeyTable.Records] and [KeyTable.Bytes]
+	Records, Bytes int64 // included in [Table.Records] and [Table.Bytes]
 }
 
 // MarkSampled declares that the table is a sample, or that it is exact if s is nil. Call it after adding all keys.
-func (t *KeyTable) MarkSampled(s *Sampling) {
+func (t *Table) MarkSampled(s *Sampling) {
 	t.sampling, t.unlisted = s, 0
 	if s == nil {
 		return
@@ -58,10 +58,10 @@ func (t *KeyTable) MarkSampled(s *Sampling) {
 }
 
 // Sampling returns nil if the table has every key of its input.
-func (t *KeyTable) Sampling() *Sampling { return t.sampling }
+func (t *Table) Sampling() *Sampling { return t.sampling }
 
 // Extra returns the load that key i carries for omitted keys. It is zero unless the table is sampled.
-func (t *KeyTable) Extra(i int) Extra {
+func (t *Table) Extra(i int) Extra {
 	if t.sampling == nil {
 		return Extra{}
 	}
@@ -69,33 +69,33 @@ func (t *KeyTable) Extra(i int) Extra {
 }
 
 // Counted returns the records and bytes that are known to belong to key i itself. Use it to rank or show keys.
-func (t *KeyTable) Counted(i int) (records, bytes int64) {
+func (t *Table) Counted(i int) (records, bytes int64) {
 	extra := t.Extra(i)
 	return t.records[i] - extra.Records, t.Bytes(i) - extra.Bytes
 }
 
 // IsUnlisted reports whether key i has an invented name and no load of its own, and only stands in for keys that the
 // input does not list. No result should name such a key, and no key encoding applies to it.
-func (t *KeyTable) IsUnlisted(i int) bool {
+func (t *Table) IsUnlisted(i int) bool {
 	extra := t.Extra(i).Records
 	return extra > 0 && extra == t.records[i]
 }
 
 // HasRemainder reports whether any key is unlisted. The number of keys behind that remainder is unknown.
-func (t *KeyTable) HasRemainder() bool { return t.unlisted > 0 }
+func (t *Table) HasRemainder() bool { return t.unlisted > 0 }
 
 // Distinct returns the number of distinct keys in the input, without a remainder. It is an estimate if the table is
 // sampled.
-func (t *KeyTable) Distinct() int {
+func (t *Table) Distinct() int {
 	if t.sampling == nil || t.HasRemainder() {
 		return t.Len() - t.unlisted
 	}
 	return max(t.Len(), t.sampling.Keys)
 }
 
-// Represents returns the part of [KeyTable.Distinct] that key i accounts for. It is 1 unless the table is sampled.
+// Represents returns the part of [Table.Distinct] that key i accounts for. It is 1 unless the table is sampled.
 // An unlisted key counts as 1 too, so that shares of keys include the remainder.
-func (t *KeyTable) Represents(i int) int {
+func (t *Table) Represents(i int) int {
 	if t.sampling == nil {
 		return 1
 	}
@@ -105,7 +105,7 @@ func (t *KeyTable) Represents(i int) int {
 // RepresentsFor estimates how many of the keys that key i represents belong to one of its tenants. It assumes that
 // those keys have equally many records, and that each record has that tenant with the same probability.
 // The estimate tends to be low, because neither is quite true.
-func (t *KeyTable) RepresentsFor(i int, tenant TenantLoad) int {
+func (t *Table) RepresentsFor(i int, tenant TenantLoad) int {
 	keys := t.Represents(i)
 	if keys == 1 {
 		return 1
@@ -120,7 +120,7 @@ func (t *KeyTable) RepresentsFor(i int, tenant TenantLoad) int {
 //
 // Combine overwrites into[i] with the new index of key i, or -1, and returns the remaining tenants. It works in
 // place, so earlier views and results of Key become invalid.
-func (t *KeyTable) Combine(into []int32) (tenants []string) {
+func (t *Table) Combine(into []int32) (tenants []string) {
 	for i, to := range into {
 		if int(to) != i {
 			t.records[to] += t.records[i]

@@ -1,11 +1,13 @@
 //go:build !purego
 
-package partition
+package bulkhash
 
 import (
 	"math/rand/v2"
 	"syscall"
 	"testing"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // TestMurmur2GroupsDone checks that the assembly accepts keys of equal length. The scalar fallback
@@ -16,9 +18,9 @@ func TestMurmur2GroupsDone(t *testing.T) {
 	}
 	const groups = 3
 	for length := 4; length <= 300; length++ {
-		set := randomKeys(rand.New(rand.NewPCG(7, 6)), 1+8*groups+8, func() int { return length })
+		packed := pack(randomKeys(rand.New(rand.NewPCG(7, 6)), 1+8*groups+8, func() int { return length }))
 		hashes := make([]uint32, 8*groups)
-		if n := murmur2Groups(&hashes[0], set.table.arena, &set.table.ends[0], groups); n != groups {
+		if n := murmur2Groups(&hashes[0], packed.arena, &packed.ends[0], groups); n != groups {
 			t.Errorf("keys of %d bytes: %d of %d groups done", length, n, groups)
 		}
 	}
@@ -57,7 +59,7 @@ func TestMurmur2GroupsBeyond4GiB(t *testing.T) {
 			t.Fatalf("around %d: refused", middle)
 		}
 		for i, got := range hashes {
-			if want := textbookMurmur2(arena[ends[i]:ends[i+1]]); got != want {
+			if want := partition.Murmur2(arena[ends[i]:ends[i+1]]); got != want {
 				t.Errorf("around %d: key %d: got %08x, want %08x", middle, i, got, want)
 			}
 		}

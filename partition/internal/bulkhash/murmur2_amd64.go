@@ -1,6 +1,6 @@
 //go:build !purego
 
-package partition
+package bulkhash
 
 import "golang.org/x/sys/cpu"
 
@@ -25,9 +25,9 @@ var murmur2AVX2 = cpu.X86.HasAVX2
 //go:noescape
 func murmur2Groups(hashes *uint32, arena []byte, ends *int, groups int) (done int)
 
-// murmur2SIMD hashes keys from the start of the table and returns how many. With AVX2 it leaves
+// murmur2SIMD hashes keys from the start of the arena and returns how many. With AVX2 it leaves
 // fewer than eight for the caller, and without AVX2 it hashes none.
-func (t *KeyTable) murmur2SIMD(hashes []uint32) (done int) {
+func (k *packedKeys) murmur2SIMD(hashes []uint32) (done int) {
 	if !murmur2AVX2 {
 		return 0
 	}
@@ -38,8 +38,8 @@ func (t *KeyTable) murmur2SIMD(hashes []uint32) (done int) {
 			return done
 		}
 		n := 0
-		if done > 0 && t.ends[done-1] >= 4 {
-			n = murmur2Groups(&hashes[done], t.arena, &t.ends[done-1], groups)
+		if done > 0 && k.ends[done-1] >= 4 {
+			n = murmur2Groups(&hashes[done], k.arena, &k.ends[done-1], groups)
 			done += n * murmur2Lanes
 		}
 		// The assembly refuses groups with very unequal key lengths, and each attempt costs about
@@ -49,7 +49,7 @@ func (t *KeyTable) murmur2SIMD(hashes []uint32) (done int) {
 		}
 		if n < groups {
 			stop := min(done+single, len(hashes))
-			t.murmur2Scalar(hashes, done, stop)
+			k.murmur2Scalar(hashes, done, stop)
 			done = stop
 			single = min(2*single, murmur2SingleMax)
 		}
