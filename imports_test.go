@@ -57,8 +57,8 @@ var (
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
-		`reports(/.*)?`:          `reports.*|partition|bench/(units|finding)`,
-		`bench/finding`:          `partition`,
+		`reports(/.*)?`:          `reports.*|partition(/internal/stack)?|bench/(units|finding)`,
+		`bench/finding`:          `partition(/internal/stack)?`,
 		`bench/traffic`:          `partition.*|salting.*|bench/(units|finding|keytemplate|internal/.*)`,
 		`bench/consumer.*`:       `bench/(consumer.*|units|internal/.*)`,
 		`bench/consumer/dedup.*`: `bench/(consumer/dedup.*|units|internal/.*)`,

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/engine"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -31,7 +31,7 @@ type Measurement struct {
 //
 // It fails if the measurement does not fit the traffic, or if ctx ends.
 func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if m == nil {
 		return nil, errors.New("the measurement is missing")
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -63,7 +64,7 @@ func SetupOf(e *Experiment) (Setup, error) {
 // record is valid only during the call. Invented keys have their generated names, as with [Runner.KeepNames].
 // Its errors are those of [Run] and of emit.
 func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	t, err := openTrial(e)
 	if err != nil {
 		return err

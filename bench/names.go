@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
@@ -175,7 +176,7 @@ func (st *study) fixSize() error {
 }
 
 func (st *study) run(ctx context.Context) (m *medians, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	t := st.generated
 	if st.fitsLoads && len(t.config.Layout) > 1 {
 		if err := st.fixSize(); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -28,7 +29,7 @@ type KeyChange struct {
 // SetCost replaces the cost of the switch in a result of c.Later, which [Run] has counted from that same key. The
 // recovery assumes that every consumer is as busy as the busiest one. The errors are those of Run.
 func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if err := cmp.Or(c.Today.Validate(), c.Later.Validate()); err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
@@ -36,7 +36,7 @@ func Run(ctx context.Context, e *Experiment) ([]*Result, error) { return Runner{
 // Sized returns the strategies of an experiment with the sizes that [Run] would give them, without simulating them. A
 // caller can thus size strategies for an ordinary day, and run them on other traffic. The errors are those of Run.
 func Sized(e *Experiment) (_ []strategy.Strategy, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if err := e.Validate(); err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func Sized(e *Experiment) (_ []strategy.Strategy, err error) {
 // reaches half the mean load of a partition, that exceeds the limit of its thread, or that chosen salts would move, on today's
 // count or on the largest. The errors are those of [Run].
 func HasHotKey(e *Experiment) (_ bool, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if err := e.Validate(); err != nil {
 		return false, err
 	}
@@ -124,7 +124,7 @@ func (e *StrategyError) Unwrap() error { return e.Err }
 // Run is like the function [Run] for several experiments, whose results it concatenates. Neighbours with the same
 // Traffic pointer and seed share the generated records, which saves time.
 func (o Runner) Run(ctx context.Context, experiments ...*Experiment) (results []*Result, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if ctx == nil {
 		return nil, finding.Invalid("ctx", "", "is missing")
 	}
@@ -265,7 +265,7 @@ func (o Runner) runBatch(ctx context.Context, b batch) ([]*Result, error) {
 	group.SetLimit(seeds)
 	for i := range bySeed {
 		group.Go(func() (err error) {
-			defer partition.Recover(&err)
+			defer fault.Recover(&err)
 			bySeed[i], err = o.runSeed(ctx, b, i)
 			return err
 		})
@@ -342,7 +342,7 @@ func guarded[In failer, Out any](item In, f func(In) (Out, error)) (_ Out, err e
 			err = item.fail(err)
 		}
 	}()
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	return f(item)
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
@@ -123,7 +124,7 @@ func TestFaultNamesTheKey(t *testing.T) {
 	p := phase{slots: 3, keys: scripted(t, 1, burst{0, "a0", "", 1, 0}).Traffic.Keys}
 	assert.Check(t, p.fault(0, "").Key.Reveal() == "a0" && p.fault(routers.NullKey, "").Key.IsZero())
 	check := func() (err error) {
-		defer partition.Recover(&err)
+		defer fault.Recover(&err)
 		p.check(0, 3)
 		return nil
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -241,7 +242,7 @@ type PeakOptions struct {
 //
 // It returns a [*finding.FieldError] for invalid traffic, and if neither the options nor the traffic give a rate.
 func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	in, err := keyload.Read(e.Traffic, e.Topic.Resized(0), keyload.Options{
 		InBytes: e.Group.Service.PerByte, RecordBytes: o.RecordBytes, PeakRate: o.PeakRate, Window: e.Peak,
 	})
@@ -280,7 +281,7 @@ func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, err error) {
 // RecordedPeak returns the records per second that the times of a recording show in its busiest window, which by default is a
 // minute. The result is 0 if there are no times, or if those would give a false peak. Invalid traffic is a [*finding.FieldError].
 func RecordedPeak(t *traffic.Traffic, topic partition.Topic, window time.Duration) (_ float64, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if t.Trace == nil && t.Timeline == nil {
 		return 0, nil
 	}

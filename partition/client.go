@@ -75,8 +75,9 @@ type Digest struct {
 
 // Place returns the placement of key among n partitions. A nil key is Kafka's null key.
 //
-// Place accepts any key, but may panic if [Client.Allows] rejects n. If the function of [FromFunc] fails, Place
-// panics with a [*Fault]; see [Recover].
+// Place accepts any key, but may panic if [Client.Allows] rejects n. It also panics, with a [*Fault], if your own
+// function from [FromFunc] panics, returns a partition out of range, or gives one key two partitions. The packages that
+// call Place for you return that Fault as an error, and package fault lets you do the same.
 func (c *Client) Place(key []byte, n int) Placement {
 	mustBeValidCount(n)
 	rule := c.RuleOf(key)

@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"runtime/debug"
 	"sync"
+
+	"github.com/keyspread/keyspread/partition/internal/stack"
 )
 
 // FromFunc returns a client that places keys with a function of your own. It works wherever a [Topic] does. The name
@@ -83,7 +86,10 @@ func (f *function) call(key []byte, n int) int {
 		case *Fault:
 			panic(f.locate(*value, key, n))
 		default:
-			cause := panicOf(value)
+			cause, passedOn := value.(*PanicError)
+			if !passedOn {
+				cause = &PanicError{Value: value, Stack: debug.Stack(), Site: stack.PanicSite()}
+			}
 			panic(f.locate(Fault{Problem: cause.Error(), Panic: cause}, key, n))
 		}
 	}()

@@ -6,7 +6,6 @@ import (
 	"hash/fnv"
 	"math"
 	"math/rand/v2"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -14,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
@@ -111,37 +111,9 @@ func TestFuncFaults(t *testing.T) {
 		assert.ErrorContains(t, err, fmt.Sprintf("partitioner %q with 12 partitions", c.name))
 		assert.ErrorContains(t, err, c.want)
 		assert.Check(t, !strings.Contains(err.Error(), "secret"), err)
-		fault, _ := errors.AsType[*partition.Fault](err)
-		assert.Check(t, strings.HasPrefix(fault.Key.Reveal(), "secret-"))
+		failure, _ := errors.AsType[*partition.Fault](err)
+		assert.Check(t, strings.HasPrefix(failure.Key.Reveal(), "secret-"))
 	}
-}
-
-func TestRecoverNamesTheLineOfThePanic(t *testing.T) {
-	var site string
-	err := func() (err error) {
-		defer partition.Recover(&err)
-		_, file, line, _ := runtime.Caller(0)
-		site = fmt.Sprintf("%s:%d", file, line+2)
-		site += []string{}[line]
-		return nil
-	}()
-	assert.Check(t, strings.HasPrefix(err.Error(), "panic at "+site+": runtime error: index out of range"), err)
-}
-
-// Callers take a Fault for a function's refusal of a key, and carry on. That must not hide a bug of ours.
-func TestOnlyThePartitionersPanicIsAFault(t *testing.T) {
-	placeKey := func(f func([]byte, int) int, key int) (err error) {
-		defer partition.Recover(&err)
-		keytable.NewDigests(secretKeys(t), partition.FromFunc("mine", f)).PlaceKey(key, 12)
-		return nil
-	}
-	fault, blamed := errors.AsType[*partition.Fault](placeKey(func([]byte, int) int { panic("no") }, 0))
-	assert.Assert(t, blamed)
-	assert.Equal(t, fault.Panic.Value, "no")
-
-	err := placeKey(func([]byte, int) int { return 0 }, math.MaxInt32)
-	assert.ErrorType(t, err, new(partition.PanicError))
-	assert.Check(t, !strings.Contains(err.Error(), "mine"), err)
 }
 
 func TestFuncThatChangesItsAnswerLater(t *testing.T) {
@@ -167,7 +139,7 @@ func TestFuncThatChangesItsAnswerLater(t *testing.T) {
 		router, err := routers.NewMapping(client, routers.DefaultUnkeyed(client))(keys, 2)
 		assert.NilError(t, err)
 		try := func() (err error) {
-			defer partition.Recover(&err)
+			defer fault.Recover(&err)
 			use(client, router)
 			return nil
 		}

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 )
 
 // TakesSuffix reports whether a producer can append a salt such as #7 to the text of a serialised key. That holds for
@@ -45,7 +46,7 @@ const (
 // ChooseSalts fails if the key takes no suffix (see [TakesSuffix]), if the client does not hash the salted key, or if a
 // partition is out of range or is not reached within 100 tries per partition of the topic.
 func ChooseSalts(topic partition.Topic, key []byte, partitions []int) (_ []int, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	topic = topic.WithDefaults()
 	if !TakesSuffix(key, topic.Encoding) {
 		return nil, errors.New("choose salts: the key is not text, so it takes no suffix")

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
@@ -141,7 +142,7 @@ func Churn(ctx context.Context, t *traffic.Traffic, change partition.Change) (*M
 func Churns(
 	ctx context.Context, t *traffic.Traffic, change partition.Change, counts []int, o ChurnOptions,
 ) (movements []*Movement, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if ctx == nil {
 		return nil, finding.Invalid("ctx", "", "is missing")
 	}
@@ -352,7 +353,7 @@ func (c *churner) topMoved(total int64) []MovedKey {
 func SweepChurn(
 	ctx context.Context, t *traffic.Traffic, largest partition.Change, o ChurnOptions,
 ) (_ *ChurnSweep, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	c, err := newChurner(t, largest, o)
 	if err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
@@ -61,7 +62,7 @@ func Spread(ctx context.Context, t *traffic.Traffic, topic partition.Topic, o Op
 func Spreads(
 	ctx context.Context, t *traffic.Traffic, topic partition.Topic, counts []int, o Options,
 ) (_ []*Balance, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if ctx == nil {
 		return nil, finding.Invalid("ctx", "", "is missing")
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
@@ -36,7 +37,7 @@ func (o WindowOptions) read(t *traffic.Traffic, topic partition.Topic) (*keyload
 // Loads returns the records or bytes of each partition under a routing, over the whole period. It includes the records
 // without a key. It fails for an invalid routing, and for overflow, whose loads depend on the rates.
 func Loads(keys *keytable.Table, topic partition.Topic, routing *deploy.Plan, by Weight) (_ []float64, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if err := check(topic.WithDefaults()); err != nil {
 		return nil, err
 	}
@@ -107,7 +108,7 @@ type Peak struct {
 // PeakOf returns the peak in the windows that a plan uses. The imbalances are for the topic's partition count, and then
 // for any others. It fails for invalid traffic, and with a [finding.HiddenBursts] if missing times hide the peak.
 func PeakOf(recorded *traffic.Traffic, topic partition.Topic, o WindowOptions, others ...int) (peak Peak, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	in, err := o.read(recorded, topic)
 	if err != nil {
 		return Peak{}, err
@@ -132,7 +133,7 @@ func PeakOf(recorded *traffic.Traffic, topic partition.Topic, o WindowOptions, o
 func BusiestWindow(
 	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, by Weight,
 ) (_ *Window, doubts []finding.Finding, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	in, err := WindowOptions{By: by}.read(recorded, topic)
 	if err != nil {
 		return nil, nil, err

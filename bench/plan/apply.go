@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -62,7 +63,7 @@ type Load struct {
 // the rate of the plan. A trace that is busier than both that rate and the planned trace raises the rate in proportion.
 // If the plan lets bursts wait, a trace with smaller bursts gets the plan's mean rate instead.
 func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	p, alloc, err := a.deploy(t, topic)
 	if err != nil {
 		return nil, err
@@ -125,7 +126,7 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 // simulation. They are those of [Today] in [Advise], except that a deployed remedy that counts records is left out. So the results
 // for records and for durations can be compared. The traffic and Demand.Partitions are required, and the errors are those of Advise.
 func Utilisations(t *traffic.Traffic, topic partition.Topic, d Demand) (byConsumer []float64, limit float64, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	d.Choice, d.LatencyP99Seconds = "", 0
 	if d.deployedRemedy().countsRecords() {
 		d.Base = nil
@@ -141,7 +142,7 @@ func Utilisations(t *traffic.Traffic, topic partition.Topic, d Demand) (byConsum
 // in the unit of the demand. It returns the fewest, but no fewer than today, that are within the limit or no busier than
 // those of the plan. It returns 0 if one for each partition is too few. The errors are those of [Advice.Apply].
 func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consumerRate float64, today int) (_ int, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	p, alloc, err := a.deploy(t, topic)
 	if err != nil {
 		return 0, err
@@ -183,7 +184,7 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 // under [Runner] is Proposal.Simulation. The traffic may be nil only if a.AssumedKeys is set.
 // Experiment otherwise uses the same fields as [Advice.Apply], and has the same errors.
 func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *bench.Experiment, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if err := a.checkDeployable(); err != nil {
 		return nil, err
 	}

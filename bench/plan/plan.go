@@ -46,6 +46,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 )
 
 // ErrNoKeys means that all records of the traffic have a null key. Demand.AssumeEvenLoad plans without any traffic.
@@ -74,7 +75,7 @@ func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 // advise is the common part of [Advise] and [Review]. It marks an advice that assumes even load, because real keys can
 // only be less even.
 func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand, review bool) (_ *Advice, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if ctx == nil {
 		return nil, finding.Invalid("ctx", "", "is missing")
 	}
@@ -203,7 +204,7 @@ type planner struct {
 // newPlanner returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
 // possible. Invalid parameters yield a [*finding.FieldError].
 func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	// The demand is completed in two stages. What does not depend on the traffic is checked first, so that a typing
 	// error is reported before the passes over a large input.
 	if err := d.Complete(topic); err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -20,7 +21,7 @@ import (
 // Null and empty keys go to the partitioner if it requires consistency for them. Otherwise they are spread as the Java
 // client spreads null keys; see [routers.Unkeyed] for other batch sizes.
 func FromKgo(name string, p kgo.Partitioner, topic string) (_ *partition.Client, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if p == nil {
 		return nil, fmt.Errorf("partitioner %q is nil: pass one such as kgo.StickyKeyPartitioner(nil)", name)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/partition/fault"
 )
 
 func consistent(f func(*kgo.Record, int) int) kgo.Partitioner {
@@ -45,7 +46,7 @@ func (c *claimsKeys) OnNewBatch()                          { c.batches++ }
 func TestFromKgoRefusesWhatKeysDoNotDecide(t *testing.T) {
 	place := func(p kgo.Partitioner) (err error) {
 		client, err := deploy.FromKgo("mine", p, "orders")
-		defer partition.Recover(&err)
+		defer fault.Recover(&err)
 		if err == nil {
 			client.Place([]byte("a"), 12)
 		}

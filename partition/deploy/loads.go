@@ -4,14 +4,14 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // PartitionsOf lists, for each of the encoded keys, the partitions that get equal parts of its records. The list is
 // nil if the client spreads or rejects the key. It fails for an overflow plan.
 func (p *Plan) PartitionsOf(keys *keytable.Table) (_ [][]int, err error) {
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	if p.Overflow != nil {
 		return nil, errors.New("with overflow, a key has no fixed partitions: they depend on record order")
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -173,7 +174,7 @@ func (g guardedPartitioner) Partition(r *kgo.Record, n int) (at int) {
 			at = -1
 		}
 	}()
-	defer partition.Recover(&err)
+	defer fault.Recover(&err)
 	return g.topicPartitioner.Partition(r, n)
 }
 

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 )
 
 // A Histogram holds the load of each partition at one partition count.
@@ -100,7 +101,7 @@ func runWorkers(ctx context.Context, jobs int, newWorker func() func(job int) er
 	var group errgroup.Group
 	for range min(runtime.GOMAXPROCS(0), jobs) {
 		group.Go(func() (err error) {
-			defer partition.Recover(&err)
+			defer fault.Recover(&err)
 			work := newWorker()
 			for ctx.Err() == nil {
 				job := int(next.Add(1)) - 1

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
@@ -27,7 +28,7 @@ type narrowInt interface{ int8 | int16 | int32 }
 // [Router.Route] panics on a null key if c.Null is [partition.Refused].
 func NewMapping(c *partition.Client, u Unkeyed) Builder {
 	return func(keys *keytable.Table, partitions int) (_ Router, err error) {
-		defer partition.Recover(&err)
+		defer fault.Recover(&err)
 		if err := u.check(); err != nil {
 			return nil, err
 		}

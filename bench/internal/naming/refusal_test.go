@@ -7,11 +7,12 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 )
 
 func TestOnlyARefusalIsIgnored(t *testing.T) {
 	try := func(f func()) (err error) {
-		defer partition.Recover(&err)
+		defer fault.Recover(&err)
 		defer naming.IgnoreRefusal()
 		f()
 		return nil
