@@ -2,7 +2,7 @@
 //
 // Start with [KeyHash], which is what producers do by default. For hot keys, compare it with [Salted], [Isolated],
 // [Pinned], [Overflow] and [Threads]. For tenants, compare it with the [Protections]. Pass
-// pointers, and leave a field at zero for its default. The routers are in packages partition, salting and tenancy.
+// pointers, and leave a field at zero for its default. The routers are in packages routers, salting and tenancy.
 //
 // A strategy of your own implements [Strategy]; the examples of package bench have one. If the key alone decides the
 // partition, [Partitioner] is enough. A strategy declares what it does beyond routing through optional interfaces: [Sizer],

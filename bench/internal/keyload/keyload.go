@@ -52,7 +52,7 @@ func share(part, whole float64) float64 {
 	return 1
 }
 
-// A Routing says where the records go. A slot is a partition of any topic, as in package partition.
+// A Routing says where the records go. A slot is a partition of any topic, as in package routers.
 type Routing struct {
 	Parts   []Part    // of the large keys, by ascending position
 	Small   []float64 // by slot, its share of the small keys' steady load
