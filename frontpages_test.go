@@ -15,7 +15,7 @@ import (
 
 // A link to a name that was removed or unexported silently becomes plain text.
 func TestFrontPagesListTheFirstCalls(t *testing.T) {
-	for _, dir := range []string{"bench", "bench/plan", "bench/traffic", "partition", "partition/keytable", "partition/routers"} {
+	for _, dir := range []string{"bench", "bench/plan", "bench/traffic", "partition", "partition/keytable", "partition/routers", "salting", "tenancy"} {
 		paths, err := filepath.Glob(dir + "/*.go")
 		assert.NilError(t, err)
 		positions := token.NewFileSet()

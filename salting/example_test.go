@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/keyspread/keyspread/partition"
@@ -14,8 +15,42 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// A hot key takes turns on three partitions, beginning with its own.
+// A producer lets one hot key take turns on three partitions. It changes only the keys, and keeps its usual partitioner.
 func Example() {
+	const hotKey = "user-1042"
+	java, err := partition.Lookup("java") // franz-go places keys alike
+	if err != nil {
+		panic(err)
+	}
+	topic := partition.Topic{Client: java, Partitions: 12}
+	salts, err := salting.ChooseSalts(topic, []byte(hotKey), []int{0, 4, 8})
+	if err != nil {
+		panic(err)
+	}
+
+	var codec salting.Codec
+	var turn atomic.Uint32 // Several goroutines may produce at once.
+	keyToSend := func(key string) []byte {
+		if key != hotKey {
+			return codec.AppendPlain(nil, []byte(key))
+		}
+		next := turn.Add(1) % uint32(len(salts))
+		return codec.Append(nil, []byte(key), salts[next])
+	}
+
+	for _, key := range []string{hotKey, hotKey, hotKey, "user-8831"} {
+		sent := keyToSend(key)
+		fmt.Printf("%s lands on partition %v\n", sent, java.Place(sent, topic.Partitions))
+	}
+	// Output:
+	// user-1042#37 lands on partition 4
+	// user-1042#1 lands on partition 8
+	// user-1042#0 lands on partition 0
+	// user-8831 lands on partition 3
+}
+
+// In a simulation, a router lets a hot key take turns on three partitions, beginning with its own.
+func ExampleSalted() {
 	java, err := partition.Lookup("java")
 	if err != nil {
 		panic(err)

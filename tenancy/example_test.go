@@ -1,6 +1,7 @@
 package tenancy_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -10,8 +11,39 @@ import (
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// Shuffle sharding confines each tenant to 3 of 24 partitions, however many keys it has.
+// A producer limits each tenant to 10 records per second. The records of acme go out a tenth of a second apart, and
+// the record of globex does not wait behind them.
 func Example() {
+	quota := tenancy.NewQuota(10, tenancy.DefaultBurst, 1)
+	throttle, err := tenancy.NewThrottle(tenancy.ThrottleConfig{Default: quota})
+	if err != nil {
+		panic(err)
+	}
+	for i, tenant := range []string{"acme", "acme", "acme", "globex"} {
+		value := fmt.Sprint("order-", i)
+		err := throttle.Submit(tenant, len(value), func(err error) {
+			if err != nil {
+				fmt.Println(value, "was not sent:", err)
+				return
+			}
+			fmt.Println(tenant, "sends", value) // A real producer calls its client here.
+		})
+		if err != nil {
+			fmt.Println(value, "was refused:", err)
+		}
+	}
+	if err := throttle.Close(context.Background()); err != nil { // This waits for the queued records.
+		panic(err)
+	}
+	// Unordered output:
+	// acme sends order-0
+	// globex sends order-3
+	// acme sends order-1
+	// acme sends order-2
+}
+
+// Shuffle sharding confines each tenant to 3 of 24 partitions, however many keys it has.
+func ExampleShuffle() {
 	java, err := partition.Lookup("java")
 	if err != nil {
 		panic(err)
