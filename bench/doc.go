@@ -1,5 +1,23 @@
 // Package bench simulates partitioning strategies, and reports balance, lag, latency, ordering and fairness.
 //
+// This compares hashing with salting and isolation, for a bot that sends as much as all other users together:
+//
+//	results, err := bench.Run(ctx, &bench.Experiment{
+//		Traffic: &traffic.Traffic{
+//			Duration: time.Minute,
+//			Rate:     1000, // records per second, without the hot keys
+//			Users:    traffic.Population{Count: 10_000},
+//			Hot:      []traffic.HotKey{{Key: "bot", Rate: 1000}},
+//		},
+//		Topic:      partition.Topic{Partitions: 6},
+//		Group:      bench.Group{Service: sim.Service{Rate: 800}}, // records per second of one consumer
+//		Strategies: []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{Salts: 6, Chosen: true}, &strategy.Isolated{}},
+//	})
+//
+// Salting lowers the Utilisation of the busiest consumer, and costs the order of the records in SplitShare. Isolation
+// leaves that consumer overloaded, but no other key waits there, so judge isolation by DelayedKeyShare. These figures
+// are in the [metrics.Summary] of each result.
+//
 // Start with these:
 //
 //   - [Experiment] describes the traffic, the topic, the consumers and the strategies to compare.

@@ -15,7 +15,8 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// A bot sends as many records as all other users together. Salting helps, but reorders the bot's records.
+// A bot sends as many records as all other users together. Salting ends the overload, but reorders the bot's
+// records. Isolation keeps their order, and lets only the bot wait.
 func Example() {
 	results, err := bench.Run(context.Background(), &bench.Experiment{
 		Traffic: &traffic.Traffic{
@@ -26,17 +27,19 @@ func Example() {
 		},
 		Topic:      partition.Topic{Partitions: 6},
 		Group:      bench.Group{Service: sim.Service{Rate: 800}},
-		Strategies: []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{Salts: 6, Chosen: true}},
+		Strategies: []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{Salts: 6, Chosen: true}, &strategy.Isolated{}},
 	})
 	if err != nil {
 		log.Fatal(err)
 	}
 	for _, r := range results {
-		fmt.Println(r, r.Findings)
+		delayed := *r.DelayedKeyShare
+		fmt.Printf("%v, other keys delayed %.0f%% %v\n", r, 100*delayed, r.Findings)
 	}
 	// Output:
-	// key-hash: imbalance 3.50, utilisation 146%, split 0% [warning: falls-behind (value=100% of normal capacity)]
-	// salted, 6 chosen salts: imbalance 1.01, utilisation 42%, split 50% []
+	// key-hash: imbalance 3.50, utilisation 146%, split 0%, other keys delayed 17% [warning: falls-behind (value=100% of normal capacity)]
+	// salted, 6 chosen salts: imbalance 1.01, utilisation 42%, split 50%, other keys delayed 0% []
+	// isolated, 1 key: imbalance 3.00, utilisation 125%, split 0%, other keys delayed 0% [warning: falls-behind (value=100% of normal capacity)]
 }
 
 // lastForHot sends one key to the last partition and leaves other keys to the wrapped router.
