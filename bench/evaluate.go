@@ -29,7 +29,7 @@ type Measurement struct {
 // not in latency, lag or order. Utilisation, who is delayed, and the costs of changes are not
 // measured and stay empty.
 //
-// It fails if the measurement does not fit the traffic, or if ctx ends.
+// Its errors are those of [Run], and a plain error if the measurement is nil or does not fit the traffic.
 func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, err error) {
 	defer fault.Recover(&err)
 	if m == nil {

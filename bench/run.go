@@ -122,7 +122,7 @@ func (e *StrategyError) Error() string { return fmt.Sprintf("Strategies[%d]: %v"
 func (e *StrategyError) Unwrap() error { return e.Err }
 
 // Run is like the function [Run] for several experiments, whose results it concatenates. Neighbours with the same
-// Traffic pointer and seed share the generated records, which saves time.
+// Traffic pointer and seed share the generated records, which saves time. The errors are those of Run, and that of Check.
 func (o Runner) Run(ctx context.Context, experiments ...*Experiment) (results []*Result, err error) {
 	defer fault.Recover(&err)
 	if ctx == nil {

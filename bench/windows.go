@@ -240,7 +240,9 @@ type PeakOptions struct {
 // a trace that has all records of the topic. Other traffic gets a duration that is long enough for Topic.Partitions, and a
 // warm-up.
 //
-// It returns a [*finding.FieldError] for invalid traffic, and if neither the options nor the traffic give a rate.
+// It returns a [*finding.FieldError] for invalid traffic, if neither the options nor the traffic give a rate, and if that rate
+// is too high or too low to simulate. If no record has a key, the error is plan.ErrNoKeys, and without any records it is a
+// plain error. A faulty partitioner gives a [*partition.Fault], and any other panic a [*partition.PanicError].
 func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, err error) {
 	defer fault.Recover(&err)
 	in, err := keyload.Read(e.Traffic, e.Topic.Resized(0), keyload.Options{
@@ -280,6 +282,7 @@ func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, err error) {
 
 // RecordedPeak returns the records per second that the times of a recording show in its busiest window, which by default is a
 // minute. The result is 0 if there are no times, or if those would give a false peak. Invalid traffic is a [*finding.FieldError].
+// A faulty partitioner gives a [*partition.Fault], and any other panic a [*partition.PanicError].
 func RecordedPeak(t *traffic.Traffic, topic partition.Topic, window time.Duration) (_ float64, err error) {
 	defer fault.Recover(&err)
 	if t.Trace == nil && t.Timeline == nil {

@@ -128,8 +128,7 @@ type ChurnOptions struct {
 
 // Churn reports which keys of t move in a change. Recorded keys must be serialised in the encoding of change.From.
 //
-// It fails if t is nil or invalid, a client does not allow its partition count or has a [*partition.Fault], a key does
-// not fit the new encoding, or ctx ends.
+// Its errors are those of [Spread] for either topic, and another error if a key does not fit the new encoding.
 func Churn(ctx context.Context, t *traffic.Traffic, change partition.Change) (*Movement, error) {
 	movements, err := Churns(ctx, t, change, []int{change.To.Partitions}, ChurnOptions{})
 	if err != nil {
@@ -139,6 +138,7 @@ func Churn(ctx context.Context, t *traffic.Traffic, change partition.Change) (*M
 }
 
 // Churns is like [Churn] for each of the counts in place of change.To.Partitions, and hashes the keys only once.
+// The errors are those of Churn.
 func Churns(
 	ctx context.Context, t *traffic.Traffic, change partition.Change, counts []int, o ChurnOptions,
 ) (movements []*Movement, err error) {

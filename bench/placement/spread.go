@@ -47,7 +47,9 @@ const (
 // the median over key names, and the other figures are for names near that median. Keys with a time bucket are
 // judged in their [Balance.WorstBucket]. That needs a trace; without one, and in a compact result, they get no verdict.
 //
-// It fails if t is nil or invalid, the client does not allow the partition count or has a [*partition.Fault], or ctx ends.
+// It returns a [*finding.FieldError] if t is nil or invalid, a plain error if the client does not allow the partition count,
+// and the error of ctx if that ends. A faulty partitioner gives a [*partition.Fault], and any other panic a
+// [*partition.PanicError].
 func Spread(ctx context.Context, t *traffic.Traffic, topic partition.Topic, o Options) (*Balance, error) {
 	balances, err := Spreads(ctx, t, topic, []int{topic.Partitions}, o)
 	if err != nil {
@@ -58,7 +60,7 @@ func Spread(ctx context.Context, t *traffic.Traffic, topic partition.Topic, o Op
 
 // Spreads is like [Spread] for each of the counts in place of topic.Partitions, and hashes the keys only once.
 // Beyond 64 counts or 4 million partitions in all, the results are simulated and [Balance.Compact]. Each then takes
-// about 1 kB.
+// about 1 kB. The errors are those of Spread.
 func Spreads(
 	ctx context.Context, t *traffic.Traffic, topic partition.Topic, counts []int, o Options,
 ) (_ []*Balance, err error) {

@@ -36,6 +36,7 @@ func (o WindowOptions) read(t *traffic.Traffic, topic partition.Topic) (*keyload
 
 // Loads returns the records or bytes of each partition under a routing, over the whole period. It includes the records
 // without a key. It fails for an invalid routing, and for overflow, whose loads depend on the rates.
+// A faulty partitioner gives a [*partition.Fault].
 func Loads(keys *keytable.Table, topic partition.Topic, routing *deploy.Plan, by Weight) (_ []float64, err error) {
 	defer fault.Recover(&err)
 	if err := check(topic.WithDefaults()); err != nil {
@@ -107,6 +108,7 @@ type Peak struct {
 
 // PeakOf returns the peak in the windows that a plan uses. The imbalances are for the topic's partition count, and then
 // for any others. It fails for invalid traffic, and with a [finding.HiddenBursts] if missing times hide the peak.
+// A faulty partitioner gives a [*partition.Fault].
 func PeakOf(recorded *traffic.Traffic, topic partition.Topic, o WindowOptions, others ...int) (peak Peak, err error) {
 	defer fault.Recover(&err)
 	in, err := o.read(recorded, topic)
@@ -130,6 +132,7 @@ func PeakOf(recorded *traffic.Traffic, topic partition.Topic, o WindowOptions, o
 // BusiestWindow returns the window in which a partition has its highest load, as a plan for a sample finds it. A nil routing
 // hashes all keys. Windows last a minute, or longer if the traffic is sparse, and the doubts then say so. The result is nil
 // without usable times, and if one window covers all of the traffic. It fails for invalid traffic or an invalid routing.
+// A faulty partitioner gives a [*partition.Fault].
 func BusiestWindow(
 	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, by Weight,
 ) (_ *Window, doubts []finding.Finding, err error) {

@@ -56,7 +56,7 @@ type Load struct {
 // Apply calculates the load of the first plan under other traffic, in the way in which it was planned. It uses only
 // a.Demand, a.Window, a.Routing and the first plan's choice, consumers, threads, fit, containment, wait, quotas and limit. It returns a
 // [*finding.FieldError] without a routing, as for an infeasible plan. The JSON of an Advice has none either; save it
-// separately for [deploy.Load].
+// separately for [deploy.Load]. The other errors are those of [Advise].
 //
 // If the plan took its rate from the times of a trace, so does Apply, and times that are too coarse for that are a
 // blocker. If the plan has a stated rate, or the traffic has no times, the traffic counts as a sample and is scaled to

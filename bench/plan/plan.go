@@ -59,15 +59,17 @@ var ErrNoKeys = keyload.ErrNoKeys
 // topic. A nil client means the Java client.
 //
 // Hot keys, tenants and the other fields of a simulation apply as in [traffic.Traffic.Counted], and the peak of the
-// result is the default rate in records. Invalid parameters yield a [*finding.FieldError].
+// result is the default rate in records. Synthetic keys load the partitions as in the median of many sets of names, as in
+// [bench.Run].
 //
-// The client can come from [partition.FromFunc], and its failure on any count that the planner tries is a
-// [*partition.Fault]. Synthetic keys load the partitions as in the median of many sets of names, as in [bench.Run].
+// Advise returns a [*finding.FieldError] for invalid parameters, [ErrNoKeys] if no record has a key, and the error of ctx if
+// that ends. A client from [partition.FromFunc] that fails on any count that the planner tries gives a [*partition.Fault], and
+// any other panic a [*partition.PanicError]. A demand that no plan meets is no error.
 func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
 	return advise(ctx, t, topic, d, false)
 }
 
-// Review is like [Advise], and also sets Advice.Evidence. That takes about eight more simulations.
+// Review is like [Advise], has the same errors, and also sets Advice.Evidence. That takes about eight more simulations.
 func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
 	return advise(ctx, t, topic, d, true)
 }
