@@ -9,10 +9,9 @@ import (
 
 // A hasher turns key bytes into a [Digest].
 type hasher struct {
-	Name  string                  // murmur2, crc32, fnv1a, …
-	Bits  int                     // width of the digest: 31 (Flink), 32 or 128 (Kinesis)
-	Sum   func(key []byte) Digest // must be called only with keys that the client accepts
-	Sum32 func(key []byte) uint32 // like Sum; nil for hashes wider than 32 bits
+	Name string                  // murmur2, crc32, fnv1a, …
+	Bits int                     // width of the digest: 31 (Flink), 32 or 128 (Kinesis)
+	Sum  func(key []byte) Digest // must be called only with keys that the client accepts
 
 	family hashFamily
 }
@@ -39,10 +38,9 @@ func newHashCode(name string, hashCode func(key []byte) uint32) hasher {
 
 func newHash32(name string, bits int, sum32 func(key []byte) uint32) hasher {
 	return hasher{
-		Name:  name,
-		Bits:  bits,
-		Sum32: sum32,
-		Sum:   func(key []byte) Digest { return Digest{Lo: uint64(sum32(key))} },
+		Name: name,
+		Bits: bits,
+		Sum:  func(key []byte) Digest { return Digest{Lo: uint64(sum32(key))} },
 	}
 }
 

@@ -412,11 +412,6 @@ func FuzzPlace(f *testing.F) {
 				if bits.Len64(d.Hi) > max(0, c.hash.Bits-64) || c.hash.Bits < 64 && bits.Len64(d.Lo) > c.hash.Bits {
 					t.Fatalf("%s, key %x: digest %v is wider than %d bits", c.Name, key, d, c.hash.Bits)
 				}
-				if c.hash.Sum32 != nil {
-					if d != (Digest{Lo: uint64(c.hash.Sum32(key))}) {
-						t.Fatalf("%s, key %x: Sum and Sum32 differ", c.Name, key)
-					}
-				}
 				if c.reduction.Reduce32 != nil {
 					if narrow := c.reduction.Reduce32(uint32(d.Lo), int32(n)); narrow != c.Reduce(d, n) {
 						t.Fatalf("%s, key %x, n=%d: Reduce32 = %d, Reduce = %d", c.Name, key, n, narrow, c.Reduce(d, n))

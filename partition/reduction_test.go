@@ -74,7 +74,7 @@ func negative(i uint32) uint32 { return -i }
 func TestEdgeKeys(t *testing.T) {
 	for _, edge := range edgeKeys {
 		key := edge.bytes(t)
-		if got := edge.hash.Sum32(key); got != edge.sum {
+		if got := uint32(edge.hash.Sum(key).Lo); got != edge.sum {
 			t.Errorf("%s of %q: got %08x, want %08x", edge.hash.Name, key, got, edge.sum)
 		}
 		for client, want := range edge.want {
@@ -118,7 +118,7 @@ func TestEdgeKeysCatchWrongReductions(t *testing.T) {
 			for _, edge := range edgeKeys {
 				if want, ok := edge.want[c.Name]; ok {
 					rows++
-					noticed = noticed || wrong.Reduce32(c.hash.Sum32(edge.bytes(t)), 12) != want
+					noticed = noticed || wrong.Reduce32(uint32(c.hash.Sum(edge.bytes(t)).Lo), 12) != want
 				}
 			}
 			if rows > 1 {
