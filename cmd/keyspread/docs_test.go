@@ -150,7 +150,7 @@ func TestGuideIndex(t *testing.T) {
 		}
 		names = append(names, section.names...)
 	}
-	assert.Check(t, total <= 33_600, "the pages have %d words in all, want at most 33,600", total)
+	assert.Check(t, total <= 32_700, "the pages have %d words in all, want at most 32,700", total)
 	assert.NilError(t, filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
 		if extension := filepath.Ext(path); extension == ".go" || extension == ".md" {
 			for _, mention := range guideMention.FindAllStringSubmatch(readText(t, path), -1) {
@@ -260,7 +260,7 @@ func generate(t *testing.T, section string) (text string) {
 		if err := json.Unmarshal(scenario.Schema(), &schema); err != nil {
 			t.Fatal(err)
 		}
-		return fieldList(&schema, "", map[string]bool{})
+		return fieldList(&schema, "", "", map[string]string{})
 	}
 	t.Fatalf("unknown generated section %q", section)
 	return ""
@@ -274,27 +274,44 @@ func excerpt(t *testing.T, file, after, before string) string {
 	return "```go" + strings.ReplaceAll(code, "\n\t", "\n") + "```\n"
 }
 
-// fieldList returns the described fields of a schema as a nested list. A repeated group of fields
-// is expanded only once.
-func fieldList(s *jsonschema.Schema, indent string, seen map[string]bool) (text string) {
+// fieldList returns the described fields of a schema as a nested list. Neighbouring fields that an earlier parent has
+// described in the same words share one line, which gives that parent's path. firstParent maps each entry to its first parent.
+func fieldList(s *jsonschema.Schema, parent, indent string, firstParent map[string]string) (text string) {
 	if s == nil {
 		return ""
 	}
 	for _, alternative := range slices.Concat(s.OneOf, s.AnyOf, []*jsonschema.Schema{s.Items, s.Then, s.Else}) {
-		text += fieldList(alternative, indent, seen)
+		text += fieldList(alternative, parent, indent, firstParent)
+	}
+	var repeated []string
+	var describedUnder string
+	endRepeated := func() {
+		if repeated != nil {
+			text += fmt.Sprintf("%s- `%s`: As under `%s`.\n", indent, strings.Join(repeated, "`, `"), describedUnder)
+		}
+		repeated = nil
 	}
 	for field := s.Properties.Oldest(); field != nil; field = field.Next() {
 		entry := strings.TrimSuffix(fmt.Sprintf("- `%s`: %s", field.Key, field.Value.Description), ": ")
 		if len(field.Value.Enum) > 0 {
 			entry += " Values: " + strings.Join(strings.Fields(fmt.Sprintln(field.Value.Enum...)), ", ") + "."
 		}
-		children := fieldList(field.Value, indent+"  ", seen)
-		if seen[entry] && children != "" {
-			entry, children = entry+" See above.", ""
+		earlier := firstParent[entry]
+		if earlier != describedUnder {
+			endRepeated()
 		}
-		seen[entry] = true
-		text += indent + entry + "\n" + children
+		describedUnder = earlier
+		if earlier != "" {
+			repeated = append(repeated, field.Key)
+			continue
+		}
+		if field.Value.Description != "" { // A bare name, such as count, has another meaning under each parent.
+			firstParent[entry] = parent
+		}
+		path := strings.TrimPrefix(parent+"."+field.Key, ".")
+		text += indent + entry + "\n" + fieldList(field.Value, path, indent+"  ", firstParent)
 	}
+	endRepeated()
 	return text
 }
 
