@@ -51,10 +51,12 @@ type copiedRecord struct {
 
 // Copy makes standard input, a pipe or the given fields of a topic readable more than once.
 func (r *Reader) Copy(ctx context.Context, path string, fields []*Field) error {
+	if IsTopic(path) && fields != nil {
+		return r.copyTopic(ctx, path, fields)
+	}
 	info, err := os.Stat(path)
 	isPipe := err == nil && !info.Mode().IsRegular()
-	isLive := IsTopic(path) && fields != nil
-	if !isPipe && !isLive && path != "-" {
+	if !isPipe && path != "-" {
 		return nil
 	}
 	source, name, err := r.Open(ctx, path)
@@ -62,20 +64,26 @@ func (r *Reader) Copy(ctx context.Context, path string, fields []*Field) error {
 		return err
 	}
 	defer source.Close()
-	file, err := os.CreateTemp("", "keyspread-*")
+	c, err := r.newCopy(path, name)
 	if err != nil {
 		return err
+	}
+	_, err = io.Copy(c.file, source)
+	return err
+}
+
+// newCopy returns an empty copy, which stands in for the path from now on.
+func (r *Reader) newCopy(path, name string) (*inputCopy, error) {
+	file, err := os.CreateTemp("", "keyspread-*")
+	if err != nil {
+		return nil, err
 	}
 	c := &inputCopy{file: file, name: name}
 	if r.copies == nil {
 		r.copies = map[string]*inputCopy{}
 	}
 	r.copies[path] = c
-	if records, ok := source.(formats.Records); ok {
-		return c.copyTopic(r, records, fields)
-	}
-	_, err = io.Copy(file, source)
-	return err
+	return c, nil
 }
 
 // RemoveCopies deletes the temporary files of Copy.
@@ -86,25 +94,34 @@ func (r *Reader) RemoveCopies() {
 	}
 }
 
-// copyTopic scans a topic that has been opened for the selected key.
-func (c *inputCopy) copyTopic(r *Reader, records formats.Records, fields []*Field) (err error) {
+// copyTopic scans a topic for the selected key, and also copies the other fields.
+func (r *Reader) copyTopic(ctx context.Context, url string, fields []*Field) error {
+	o, err := r.scanOptions(url)
+	if err != nil {
+		return err
+	}
+	c, err := r.newCopy(url, url)
+	if err != nil {
+		return err
+	}
 	c.scanned = r.Files.Columns.Key
-	selected, _ := formats.ParseKey(c.scanned) // Opening the topic has parsed it.
-	c.keys = map[string]copiedKey{c.scanned: {selected, 0, len(r.Scan.Fields)}}
+	selected, _ := formats.ParseKey(c.scanned) // scanOptions has parsed it.
+	c.keys = map[string]copiedKey{c.scanned: {selected, 0, len(o.Fields)}}
 	for _, f := range fields {
 		f.Today = true
 		if _, known := c.keys[f.Name]; known {
 			continue
 		}
-		from := len(r.Scan.Fields)
-		template, err := r.selectFields(f.Flag, f.Name)
+		from := len(o.Fields)
+		template, err := r.selectFields(&o, f.Flag, f.Name)
 		if err != nil {
 			return err
 		}
-		c.keys[f.Name] = copiedKey{template, from, len(r.Scan.Fields)}
+		c.keys[f.Name] = copiedKey{template, from, len(o.Fields)}
 	}
 	w := bufio.NewWriter(c.file)
 	encoder := gob.NewEncoder(w)
+	records := r.records(ctx, url, o)
 	c.scan, err = records(func(record *formats.Record) error {
 		for _, f := range fields {
 			f.Today = f.Today && c.keys[f.Name].explains(record)

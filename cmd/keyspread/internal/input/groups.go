@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
@@ -20,9 +19,9 @@ type Groups struct {
 
 // Collect watches the offsets of the groups. It completes the options, and shows a progress bar.
 func (o Groups) Collect(
-	ctx context.Context, r *Reader, c *kafka.Client, options scan.WatchOptions,
+	ctx context.Context, r *Reader, c Cluster, options scan.WatchOptions,
 ) ([]*lag.History, error) {
-	options.Group, options.Period, options.Clock = o.Group, o.Observe, r.Clock
+	options.Group, options.Period, options.Clock = o.Group, o.Observe, c.Clock
 	const label = "watching consumers"
 	bar := r.Console.Timer(label)
 	defer func() { bar.Close() }()
@@ -40,5 +39,5 @@ func (o Groups) Collect(
 		}
 		bar.Reach(min(1, elapsed.Seconds()/cmp.Or(extended, o.Observe).Seconds()))
 	}
-	return scan.Watch(ctx, c, options)
+	return scan.Watch(ctx, c.Client, options)
 }

@@ -68,7 +68,6 @@ type Reader struct {
 	LostOrder string            // whose order the key of the last input gives up for every value, such as ad for {ad}:{random%16}
 	Premise   words.Premise     // of the last input, with the times that were read
 	Stopped   error             // why a partial scan ended
-	Clock     scan.Clock        // of the open cluster; nil means real time
 
 	connected bool
 	schemas   func() (keys, values *serde.Schemas, err error) // set by EnableTopics

@@ -65,34 +65,42 @@ func (r *Reader) KafkaConfig(overrides ...string) (*kafka.Config, error) {
 	return config, nil
 }
 
+// A Cluster is an open connection.
+type Cluster struct {
+	Client *kafka.Client
+	Clock  scan.Clock // nil means real time
+
+	uncommitted bool // the client properties ask for aborted and open transactions too
+}
+
 // WithCluster connects to a cluster for the duration of use.
-func (r *Reader) WithCluster(ctx context.Context, address string, use func(*kafka.Client) error) error {
-	o := &r.Scan
+func (r *Reader) WithCluster(ctx context.Context, address string, use func(Cluster) error) error {
 	r.connected = true
-	if !o.Until.IsZero() && !o.Since.Before(o.Until) {
+	if o := r.Scan; !o.Until.IsZero() && !o.Since.Before(o.Until) {
 		return exit.Usagef("--since must be earlier than --until, as in --since 2h --until 1h")
 	}
 	config, err := r.KafkaConfig()
-	if address == DemoAddress && err == nil {
+	if err != nil {
+		return err
+	}
+	var c Cluster
+	if address == DemoAddress {
 		demo, err := scan.StartDemo(ctx)
 		if err != nil {
 			return err
 		}
 		defer demo.Close()
-		r.Clock = demo
+		c.Clock = demo
 		address = demo.ListenAddrs()[0]
 		config = new(kafka.Config)
 	}
+	c.uncommitted = config.Get("isolation.level") == "read_uncommitted"
+	c.Client, err = kafka.Connect(ctx, config, address, r.Connection.Timeout)
 	if err != nil {
 		return err
 	}
-	o.Uncommitted = config.Get("isolation.level") == "read_uncommitted"
-	client, err := kafka.Connect(ctx, config, address, r.Connection.Timeout)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	return use(client)
+	defer c.Client.Close()
+	return use(c)
 }
 
 // IsTopic reports whether an INPUT names a cluster or one of its topics.
@@ -125,43 +133,57 @@ func ParseTopicURL(url string) (address, topic string, err error) {
 
 // openTopic returns the records of kafka://ADDRESS/TOPIC. It connects when they are read.
 func (r *Reader) openTopic(ctx context.Context, url string) (io.ReadCloser, string, error) {
-	address, topic, err := ParseTopicURL(url)
-	switch {
-	case r.schemas == nil:
-		return nil, "", exit.Usagef("this command reads files, not topics; give a file")
-	case err != nil:
+	o, err := r.scanOptions(url)
+	if err != nil {
 		return nil, "", err
+	}
+	return r.records(ctx, url, o), url, nil
+}
+
+// scanOptions checks that a topic can be read, and returns the options for a scan of its key and its tenant.
+func (r *Reader) scanOptions(url string) (scan.Options, error) {
+	o := r.Scan
+	switch _, _, err := ParseTopicURL(url); {
+	case r.schemas == nil:
+		return o, exit.Usagef("this command reads files, not topics; give a file")
+	case err != nil:
+		return o, err
 	case r.NeedsFile:
-		return nil, "", exit.Usagef("--columns, --input-format, --null-marker and --skip-bad apply only to files; remove them")
+		return o, exit.Usagef("--columns, --input-format, --null-marker and --skip-bad apply only to files; remove them")
 	}
 	keys, values, err := r.schemas()
 	if err != nil {
-		return nil, "", err
+		return o, err
 	}
-	o := &r.Scan
-	o.Fields = nil
-	key, err := r.selectFields("key", r.Files.Columns.Key)
+	key, err := r.selectFields(&o, "key", r.Files.Columns.Key)
 	if err != nil {
-		return nil, "", err
+		return o, err
 	}
 	o.KeyName = keyName(key)
 	o.KeyFields = len(o.Fields)
 	if field := r.Files.Columns.Tenant; field != "" {
 		selector, err := serde.ParseSelector(field)
 		if err != nil {
-			return nil, "", exit.Usagef("--tenant: %w", err)
+			return o, exit.Usagef("--tenant: %w", err)
 		}
 		o.Tenant = selector.Bind(keys, values, r.Flags)
 	}
-	return formats.Records(func(add func(*formats.Record) error) (result *profile.Scan, err error) {
+	return o, nil
+}
+
+// records returns the records of a URL that scanOptions has checked.
+func (r *Reader) records(ctx context.Context, url string, o scan.Options) formats.Records {
+	address, topic := SplitTopicURL(url)
+	return func(add func(*formats.Record) error) (result *profile.Scan, err error) {
 		bar := r.Console.Progress(topic, ui.ShareSteps)
 		defer bar.Close()
 		o.Progress = bar.Reach
-		err = r.WithCluster(ctx, address, func(c *kafka.Client) error {
-			if r.Clock != nil {
-				o.Now = r.Clock.Now()
+		err = r.WithCluster(ctx, address, func(c Cluster) error {
+			o.Uncommitted = c.uncommitted
+			if c.Clock != nil {
+				o.Now = c.Clock.Now()
 			}
-			result, err = scan.Read(ctx, c, topic, *o, add)
+			result, err = scan.Read(ctx, c.Client, topic, o, add)
 			return err
 		})
 		if result != nil && address == DemoAddress {
@@ -173,7 +195,7 @@ func (r *Reader) openTopic(ctx context.Context, url string) (io.ReadCloser, stri
 			err = nil
 		}
 		return result, err
-	}), url, nil
+	}
 }
 
 // keyName returns the [profile.Scan.KeyField] for a result of [formats.ParseKey].
@@ -185,7 +207,7 @@ func keyName(key *keytemplate.Template) string {
 }
 
 // selectFields appends the fields of a key to those that a scan reads. The result is that of [formats.ParseKey].
-func (r *Reader) selectFields(flag, key string) (*keytemplate.Template, error) {
+func (r *Reader) selectFields(o *scan.Options, flag, key string) (*keytemplate.Template, error) {
 	template, err := formats.ParseKey(key)
 	if err != nil {
 		return nil, exit.Usagef("--%s: %w", flag, err)
@@ -203,7 +225,7 @@ func (r *Reader) selectFields(flag, key string) (*keytemplate.Template, error) {
 		if name == formats.OwnKey {
 			field = keys.KeyText
 		}
-		r.Scan.Fields = append(r.Scan.Fields, field)
+		o.Fields = append(o.Fields, field)
 	}
 	return template, nil
 }

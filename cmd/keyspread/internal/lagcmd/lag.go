@@ -11,7 +11,6 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -70,7 +69,7 @@ func (o *Request) onCluster(ctx context.Context, url string) (groups []*lag.Grou
 	if o.Observe > 0 && address != input.DemoAddress { // The demo needs no real time.
 		options.First = func(histories []*lag.History) { o.Preview(lag.Diagnose(histories)) }
 	}
-	err = o.Source.WithCluster(ctx, address, func(c *kafka.Client) error {
+	err = o.Source.WithCluster(ctx, address, func(c input.Cluster) error {
 		histories, err := o.Collect(ctx, o.Source, c, options)
 		groups = lag.Diagnose(histories)
 		return err

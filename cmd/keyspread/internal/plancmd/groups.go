@@ -10,7 +10,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -83,14 +82,14 @@ func (o *Draft) plansShareGroup() bool {
 func (o *Draft) diagnoseGroups(
 	ctx context.Context, address, topic string, lagOnly bool,
 ) (groups []*lag.Group, streams bool, err error) {
-	err = o.Source.WithCluster(ctx, address, func(c *kafka.Client) error {
+	err = o.Source.WithCluster(ctx, address, func(c input.Cluster) error {
 		options := scan.WatchOptions{Topic: topic, LagOnly: lagOnly, ShareGroups: o.Watch.Group == "" || o.plansShareGroup()}
 		histories, err := o.Watch.Collect(ctx, o.Source, c, options)
 		groups = lag.Diagnose(histories)
 		isStreams := func(h *lag.History) bool { return h.Streams }
 		streams = slices.ContainsFunc(histories, isStreams)
 		if err == nil && o.Watch.Group != "" { // Added partitions also affect the groups that are not selected.
-			histories, err = scan.AllGroups(ctx, c, topic)
+			histories, err = scan.AllGroups(ctx, c.Client, topic)
 			streams = streams || slices.ContainsFunc(histories, isStreams)
 		}
 		for _, h := range histories {

@@ -136,7 +136,7 @@ func (o *DeadLetters) openStore(ctx context.Context, store StoreOptions, purpose
 // withCluster is like [input.Reader.WithCluster], but its demo has the dead-letter topic instead of the traffic.
 func withCluster(ctx context.Context, r *input.Reader, address string, use func(*kafka.Client) error) error {
 	if address != input.DemoAddress {
-		return r.WithCluster(ctx, address, use)
+		return r.WithCluster(ctx, address, func(c input.Cluster) error { return use(c.Client) })
 	}
 	demo, err := StartDemo(ctx)
 	if err != nil {

@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -60,8 +59,8 @@ func (o *Request) Rank(ctx context.Context) (ranking *scan.Ranking, err error) {
 	if len(o.Args) > 0 {
 		address, _ = input.SplitTopicURL(o.Args[0])
 	}
-	err = o.Source.WithCluster(ctx, address, func(c *kafka.Client) error {
-		ranking, err = scan.Rank(ctx, c, o.Source.Scan.Since, o.Source.Scan.Until)
+	err = o.Source.WithCluster(ctx, address, func(c input.Cluster) error {
+		ranking, err = scan.Rank(ctx, c.Client, o.Source.Scan.Since, o.Source.Scan.Until)
 		return err
 	})
 	return ranking, err
