@@ -63,8 +63,8 @@ func defineScan(r *runner) action {
 			return nil, err
 		}
 		d := show(r, withFlags(r, scancmd.View), result)
-		if r.source.Stopped != nil {
-			return nil, cmp.Or(r.emit(d), r.source.Stopped)
+		if result.Stopped() != nil {
+			return nil, cmp.Or(r.emit(d), result.Stopped())
 		}
 		return d, nil
 	}

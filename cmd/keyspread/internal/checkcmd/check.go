@@ -177,20 +177,20 @@ func (o *Request) readSample(ctx context.Context) (*keytable.Table, error) {
 		return nil, err
 	}
 	if alone && o.Partitions == 0 && o.Client == nil { // After a change, the salts hash elsewhere.
-		if err := first.StripSalts(in); err != nil {
+		if err := first.StripSalts(in.Input); err != nil {
 			return nil, err
 		}
 	}
 	if alone && isPlan(first) { // The rules of other contracts state their own unit.
-		if err := o.Source.CheckMeasures(ctx, in, first.Advice()); err != nil {
+		if err := o.Source.CheckMeasures(ctx, in.Input, first.Advice()); err != nil {
 			return nil, err
 		}
 	}
-	o.Input = in
-	o.Premise = o.Source.Premise
+	o.Input = in.Input
+	o.Premise = in.Premise
 	o.Source.Findings = nil // The verdicts have those that apply to their contracts.
 	for _, c := range o.sampled {
-		c.UseDetected(in)
+		c.UseDetected(in.Input)
 	}
 	return in.Traffic.Keys, nil
 }

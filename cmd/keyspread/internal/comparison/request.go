@@ -38,8 +38,7 @@ type Request struct {
 
 	Standard bool                 // set by loading if nobody has named the strategies, so that they are those of [scenario.Standard]
 	Assumed  *scenario.Assumption // set by loading if Demand has no ConsumerRate for an INPUT
-
-	input *formats.Input // set by loading an INPUT
+	Input    *input.Result        // set by loading an INPUT
 }
 
 // Load returns one scenario for each combination of swept values.
@@ -52,8 +51,8 @@ func (o *Request) Load(ctx context.Context) ([]*scenario.Scenario, error) {
 
 // Describe completes an outcome with what its scenarios no longer show: the key of the INPUT, any growth and any assumption.
 func (o *Request) Describe(outcome *scenario.Outcome) {
-	if outcome.Scenario.Workload.Users == nil {
-		outcome.Premise.Key = cmp.Or(outcome.Premise.Key, o.Source.Premise.Key)
+	if outcome.Scenario.Workload.Users == nil && o.Input != nil {
+		outcome.Premise.Key = cmp.Or(outcome.Premise.Key, o.Input.Premise.Key)
 	}
 	outcome.Grown = o.Demand.HorizonYears > 0
 	if o.Assumed != nil {
@@ -173,7 +172,7 @@ func (o *Request) loadComparison(ctx context.Context) ([]*scenario.Scenario, err
 		d.Partitions, d.Consumers, d.Threads, d.PerThread = c.Topic.Partitions, c.Group.Consumers, c.Group.Threads, true
 		setups = append(setups, d)
 	}
-	found, err := o.input.CheckMeasures(ctx, setups...)
+	found, err := o.Input.CheckMeasures(ctx, setups...)
 	o.Source.Findings = finding.Merge(o.Source.Findings, found)
 	return scenarios, err
 }
@@ -227,12 +226,12 @@ func (o *Request) read(ctx context.Context) (*formats.Input, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.input = in
+	o.Input = in
 	o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
 	if o.Demand.ConsumerRate == 0 {
-		err = o.assumeRates(in)
+		err = o.assumeRates(in.Input)
 	}
-	return in, err
+	return in.Input, err
 }
 
 // atPeak is like [bench.AtPeak] for the flags.

@@ -174,7 +174,7 @@ func orderError(e *formats.ReadError) error {
 func (k *Key) hasFieldsOf(other *Key) bool { return slices.Equal(k.Fields(), other.Fields()) }
 
 // readField sets the order and the findings of a key. It also keeps the values of the field whose order matters.
-func (s *Survey) readField(ctx context.Context, path string, k *Key) (*formats.Input, error) {
+func (s *Survey) readField(ctx context.Context, path string, k *Key) (*input.Result, error) {
 	defer s.source.SelectKey(k.Name)()
 	s.source.Files.OnRows = func(in *formats.Input, rows []formats.KeyedRow) error {
 		keys := in.Traffic.Keys

@@ -53,7 +53,7 @@ func (q *Question) ConvertRate(unit placement.Weight) error {
 }
 
 // ReadKeys reads the INPUT in the detail that the planner needs. Demand.PeakRate is a peak afterwards.
-func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
+func (q *Question) ReadKeys(ctx context.Context) (*input.Result, error) {
 	q.Source.Detail = traffic.HeavyKeys
 	q.Source.Seed = 1 // Synthetic keys must not change with --seed, or the plan could.
 	q.Source.Files.Windows = windowsOf(q.Demand)
@@ -72,7 +72,7 @@ func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 	}
 	q.Mean = ""
 	in.Traffic.Findings = finding.Merge(in.Traffic.Findings, in.Traffic.BucketFindings(q.Source.Files.Windows.Window))
-	q.Demand.LiveBytes = q.liveBytes(in)
+	q.Demand.LiveBytes = q.liveBytes(in.Input)
 	return in, nil
 }
 

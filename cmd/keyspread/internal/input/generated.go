@@ -141,7 +141,7 @@ func (r *Reader) ScenarioDefaults(
 }
 
 // scenarioKeys returns the traffic and the topic of a scenario. What the user has stated overrides them.
-func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.Settings) (*formats.Input, error) {
+func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.Settings) (*Result, error) {
 	var o scenario.Options
 	file, defaults, err := r.ScenarioDefaults(ctx, path, &o)
 	if err != nil {
@@ -176,12 +176,11 @@ func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.S
 			r.Console.Notef("using the first partition count of %s, %d; select another with -p", path, counts[0])
 		}
 	}
-	r.Premise = s.Premise()
-	return generatedInput(path, t, topic), nil
+	return newResult(generatedInput(path, t, topic), s.Premise()), nil
 }
 
 // describedKeys generates the keys of a description.
-func (r *Reader) describedKeys(spec string, topic partition.Topic) (*formats.Input, error) {
+func (r *Reader) describedKeys(spec string, topic partition.Topic) (*Result, error) {
 	// Generating takes a few seconds for this many keys. Each has a name and a count, or only a weight and a tenant.
 	const maxKeys = 100_000_000
 	bytesPerKey := map[traffic.Detail]int64{traffic.EveryKey: 50, traffic.HeavyKeys: 16}[r.Detail]
@@ -225,8 +224,7 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*formats.Inp
 	t.PeakRate = 0
 	t.Timeline = nil // The input is that one window, and says nothing about the rate.
 	t.Origin.Traffic.Order = r.Order
-	r.Premise = scenario.PremiseOf(&keyed, "")
-	return generatedInput(spec, t, topic), nil
+	return newResult(generatedInput(spec, t, topic), scenario.PremiseOf(&keyed, "")), nil
 }
 
 // checkDescribed returns an error unless a description has the fields of the template that a flag gives, which may be empty.

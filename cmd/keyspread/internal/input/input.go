@@ -64,15 +64,24 @@ type Reader struct {
 	ScenarioFix   func(path string) string // says what to do with keys that are given in place of a scenario
 
 	// Reading sets these.
-	Findings  []finding.Finding // they reach the output even if a result leaves them out
-	LostOrder string            // whose order the key of the last input gives up for every value, such as ad for {ad}:{random%16}
-	Premise   words.Premise     // of the last input, with the times that were read
-	Stopped   error             // why a partial scan ended
+	Findings []finding.Finding // they reach the output even if a result leaves them out
 
 	connected bool
 	schemas   func() (keys, values *serde.Schemas, err error) // set by EnableTopics
 	copies    map[string]*inputCopy                           // by path
 	peeked    map[string]io.ReadCloser                        // by path, the pipes that peek has opened
+}
+
+// A Result is what one read has learnt about an input.
+type Result struct {
+	*formats.Input
+	Premise   words.Premise // with the times that were read
+	LostOrder string        // whose order the key gives up for every value, such as ad for {ad}:{random%16}
+	Stopped   error         // why a scan ended early, if KeepPartial has kept its records
+}
+
+func newResult(in *formats.Input, premise words.Premise) *Result {
+	return &Result{Input: in, Premise: premise, LostOrder: lostOrder(in)}
 }
 
 // An Output is a file that the command will write, with the flag that names it.
@@ -194,9 +203,9 @@ func (r *Reader) Distinct(given []string) (paths []string) {
 	return paths
 }
 
-// Load reads a source, and detects the settings that are not stated from its partitions. It can return an input with
+// Load reads a source, and detects the settings that are not stated from its partitions. It can return a result with
 // an error; see [formats.Load].
-func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*formats.Input, error) {
+func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*Result, error) {
 	if traffic.IsKeySpace(path) && r.Files.Coverage > 0 {
 		return nil, exit.Usagef("%s: %w", path, formats.ErrNoCounts)
 	}
@@ -206,7 +215,7 @@ func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings,
 	if IsScenario(path) {
 		return r.scenarioKeys(ctx, path, stated)
 	}
-	return ReadFile(ctx, r, path, func(file io.Reader, name string) (*formats.Input, error) {
+	return ReadFile(ctx, r, path, func(file io.Reader, name string) (*Result, error) {
 		options := r.Files
 		options.Stated = stated
 		options.Times = times
@@ -223,16 +232,25 @@ func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings,
 		bar := r.Console.Progress(name, 100)
 		defer bar.Close()
 		options.Progress = bar.Step
-		in, err := formats.Load(file, name, options)
-		if err == nil {
-			r.Premise = scenario.PremiseOf(cmp.Or(in.Traffic, new(traffic.Traffic)), in.KeyedBy)
+		var stopped error
+		if records, ok := file.(formats.Records); ok && r.KeepPartial {
+			file = keepPartial(records, &stopped)
 		}
-		return in, err
+		in, err := formats.Load(file, name, options)
+		if in == nil {
+			return nil, err
+		}
+		result := &Result{Input: in}
+		if err == nil {
+			result = newResult(in, scenario.PremiseOf(cmp.Or(in.Traffic, new(traffic.Traffic)), in.KeyedBy))
+		}
+		result.Stopped = stopped
+		return result, err
 	})
 }
 
 // Read reads keys or partition loads, and keeps their findings for the output.
-func (r *Reader) Read(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*formats.Input, error) {
+func (r *Reader) Read(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*Result, error) {
 	if r.ComparesClients {
 		stated.WhatIf = true // At most one of several clients has written the input.
 	}
@@ -240,8 +258,7 @@ func (r *Reader) Read(ctx context.Context, path string, stated formats.Settings,
 	if err != nil {
 		return nil, err
 	}
-	r.AddFindings(in, stated)
-	r.LostOrder = lostOrder(in)
+	r.AddFindings(in.Input, stated)
 	if in.Format == formats.LoadTable && len(stated.Partitions) == 1 {
 		r.addEmptyPartitions(in.Loads, stated.Partitions[0])
 	}
@@ -284,7 +301,7 @@ func (r *Reader) AddFindings(in *formats.Input, stated formats.Settings) {
 // ReadKeys is like Read, but fails if the source has no keys.
 func (r *Reader) ReadKeys(
 	ctx context.Context, path string, stated formats.Settings, times formats.Times,
-) (*formats.Input, error) {
+) (*Result, error) {
 	in, err := r.Read(ctx, path, stated, times)
 	if err != nil {
 		return nil, err

@@ -17,7 +17,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition"
 )
 
 // A planHeader holds the fields of a plan file that say what it is, and what it was made from.
@@ -102,36 +101,20 @@ func PlannedFields(planPath, later string) map[string]string {
 	return flags
 }
 
-// ReadPlanned reads the first of the given inputs or, without one, the input from which a plan was made. The traffic is
-// nil for a plan that had no input.
-func (r *Reader) ReadPlanned(
-	ctx context.Context, planPath string, saved *contract.Contract, given []string,
-) (path string, _ *traffic.Traffic, _ error) {
+// PlannedPath returns the path of the input from which a plan was made, or "" for a plan that had no input. If that
+// input cannot be read again, the result is a usage error.
+func PlannedPath(planPath string) (string, error) {
 	source := readPlanHeader(planPath).Source
-	switch {
-	case len(given) > 0:
-		path = given[0]
-	case source == nil:
-		return "keys", nil, nil
-	default:
-		if path = findSource(planPath, source.Path); path == "" {
-			return "", nil, exit.Usagef("%s was made from %s, which cannot be read again; give the input after the plan, "+
-				"as in %s keys.csv", planPath, cmp.Or(Name(source.Path), "standard input"),
-				words.ShellQuote(planPath))
-		}
+	if source == nil {
+		return "", nil
 	}
-	r.Detail = traffic.HeavyKeys
-	r.Seed = 1                     // The plan has drawn synthetic keys with this seed.
-	r.Files.StalePartitions = true // The plan says where records go, whatever partitions they are on now.
-	stated := formats.Settings{Clients: []*partition.Client{saved.Client}, Encoding: &saved.KeyEncoding}
-	in, err := r.ReadKeys(ctx, path, stated, formats.Rows)
-	if err != nil {
-		return "", nil, err
+	path := findSource(planPath, source.Path)
+	if path == "" {
+		return "", exit.Usagef("%s was made from %s, which cannot be read again; give the input after the plan, "+
+			"as in %s keys.csv", planPath, cmp.Or(Name(source.Path), "standard input"),
+			words.ShellQuote(planPath))
 	}
-	if err := saved.StripSalts(in); err != nil {
-		return "", nil, err
-	}
-	return path, in.Traffic, r.CheckMeasures(ctx, in, saved.Advice())
+	return path, nil
 }
 
 // CheckMeasures adds a blocker to an input if an unused column of sizes or durations reverses the verdict on a saved plan.

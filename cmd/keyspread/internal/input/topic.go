@@ -190,11 +190,19 @@ func (r *Reader) records(ctx context.Context, url string, o scan.Options) format
 			result.TopicID = ""
 			result.Until = o.Until.UTC() // Each run has a new ID and time, but the same records.
 		}
-		if result != nil && r.KeepPartial {
-			r.Stopped = err
-			err = nil
-		}
 		return result, err
+	}
+}
+
+// keepPartial lets a scan that ends early succeed with the records so far, and stores its error in stopped.
+func keepPartial(records formats.Records, stopped *error) formats.Records {
+	return func(add func(*formats.Record) error) (*profile.Scan, error) {
+		result, err := records(add)
+		if result == nil {
+			return nil, err
+		}
+		*stopped = err
+		return result, nil
 	}
 }
 

@@ -94,7 +94,7 @@ func (o *Request) inTables(ctx context.Context) ([]*lag.Group, error) {
 		if err != nil {
 			return nil, formats.WantLag(err)
 		}
-		tables = append(tables, in)
+		tables = append(tables, in.Input)
 	}
 	histories, err := formats.Histories(tables, o.Group, o.Interval)
 	if err != nil {

@@ -69,7 +69,7 @@ func TestBaseReplacesTheFindingsAboutHashing(t *testing.T) {
 	o.input.Traffic.Findings = slices.Clone(findings)
 	o.input.Missalted = partition.KeyName("whale")
 	o.Source.Findings = slices.Clone(findings)
-	o.applyBase(o.input)
+	o.applyBase(o.input.Input)
 	assert.Check(t, len(o.traffic.Findings) == 1 && o.traffic.Findings[0].Code == finding.Coverage)
 	assert.Assert(t, len(o.Source.Findings) == 2)
 	added := o.Source.Findings[1]

@@ -35,7 +35,7 @@ type Draft struct {
 
 	Base *Base // set by [Request.Prepare]; nil without a BasePath
 
-	input     *formats.Input   // nil without an INPUT
+	input     *input.Result    // nil without an INPUT
 	traffic   *traffic.Traffic // likewise
 	topic     partition.Topic  // today, without its partition count
 	liveTopic string           // the topic whose groups were watched
@@ -127,7 +127,7 @@ func (o *Draft) readKeys(ctx context.Context) error {
 	o.Settings.WhatIf = o.Stated.Partitions && o.Settings.Partitions == nil
 	in, err := o.ReadKeys(ctx)
 	if err == nil && o.Base != nil {
-		err = o.Base.StripSalts(in)
+		err = o.Base.StripSalts(in.Input)
 	}
 	if err != nil {
 		return err
@@ -140,15 +140,15 @@ func (o *Draft) readKeys(ctx context.Context) error {
 	o.traffic = in.Traffic
 	d.Joined = d.Joined || finding.Has(in.Traffic.Findings, formats.WindowedKeys) // Kafka Streams has state by partition.
 	o.topic = in.Topic.Resized(0)                                                 // The demand has the count.
-	if !o.Stated.Partitions && input.HasOwnCount(path, in) {
+	if !o.Stated.Partitions && input.HasOwnCount(path, in.Input) {
 		d.Partitions = cmp.Or(d.Partitions, in.Topic.Partitions)
 	}
-	o.Name = cmp.Or(o.Name, input.TopicName(path, in))
+	o.Name = cmp.Or(o.Name, input.TopicName(path, in.Input))
 	if o.Base != nil {
-		o.applyBase(in)
+		o.applyBase(in.Input)
 	}
 	if in.Scan != nil {
-		return o.useScan(ctx, in)
+		return o.useScan(ctx, in.Input)
 	}
 	return nil
 }

@@ -151,8 +151,8 @@ func TestBrokersOfAScan(t *testing.T) {
 		o := ask(t, liveTopic, plan.Demand{Partitions: c.partitions})
 		o.Stated.Replication = c.replication > 0
 		o.Demand.Replication = c.replication
-		o.input = &formats.Input{Scan: &profile.Scan{Partitions: 1, Assignment: scanned}}
-		assert.NilError(t, o.useScan(t.Context(), o.input))
+		o.input = &input.Result{Input: &formats.Input{Scan: &profile.Scan{Partitions: 1, Assignment: scanned}}}
+		assert.NilError(t, o.useScan(t.Context(), o.input.Input))
 		assert.Check(t, (o.Demand.Cluster == scanned) == c.same && o.Demand.Replication == cmp.Or(c.replication, 2), c)
 		assert.DeepEqual(t, o.Demand.Cluster.Brokers, scanned.Brokers)
 		assert.Check(t, !o.compacted())

@@ -81,9 +81,9 @@ func TestHotKeysAreDecoded(t *testing.T) {
 	const raw = "\x00\x00\x00\x07"
 	for field, want := range map[string]string{"": "7", "id": raw} {
 		g := &lag.Group{Causes: []lag.Cause{{Key: partition.KeyName(raw)}, {}}}
-		d := Draft{groups: []*lag.Group{g}, input: &formats.Input{Scan: &profile.Scan{KeyField: field}}}
+		d := Draft{groups: []*lag.Group{g}, input: &input.Result{Input: &formats.Input{Scan: &profile.Scan{KeyField: field}}}}
 		d.topic.Encoding, _ = partition.ParseKeyEncoding("int32")
-		assert.NilError(t, d.useScan(t.Context(), d.input))
+		assert.NilError(t, d.useScan(t.Context(), d.input.Input))
 		assert.Check(t, g.Causes[0].Key.Reveal() == want && g.Causes[1].Key.IsZero())
 	}
 }

@@ -100,8 +100,8 @@ func (o *Request) addOrderOfKey(f *File) {
 		if best.Order.Lost {
 			f.LostOrder = o.choice.OrderedBy
 		}
-	case o.Source.LostOrder != "":
-		f.LostOrder, split = o.Source.LostOrder, 1-f.UnkeyedShare
+	case o.input.LostOrder != "":
+		f.LostOrder, split = o.input.LostOrder, 1-f.UnkeyedShare
 	case o.traffic.Origin != nil && o.traffic.Origin.Traffic.KeepsOrder() != keytemplate.Always:
 		f.LostOrder = o.traffic.Origin.Traffic.OrderedBy()
 	}

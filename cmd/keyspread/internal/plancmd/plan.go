@@ -277,7 +277,10 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 
 // premise returns what the planner has taken the input to be.
 func (o *Request) premise(a *plan.Advice) words.Premise {
-	p := o.Source.Premise
+	var p words.Premise
+	if o.input != nil {
+		p = o.input.Premise
+	}
 	switch {
 	case a.Window != nil:
 		p.Load, p.WindowSeconds = words.BusiestWindow, a.Window.Seconds

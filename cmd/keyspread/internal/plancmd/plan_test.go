@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
@@ -35,7 +36,7 @@ func TestRepeatedCommandStatesWhatWasMeasured(t *testing.T) {
 		Words: []string{"plan", o.Path},
 		Flags: []words.Flag{{Name: "to", Value: "24"}, {Name: "since", Value: "1h"}, {Name: "output", Value: "a.html"}},
 	}
-	o.input = &formats.Input{Scan: &profile.Scan{Since: time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)}}
+	o.input = &input.Result{Input: &formats.Input{Scan: &profile.Scan{Since: time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)}}}
 	o.Demand = plan.Demand{MeasuredRate: true, ConsumerRate: 70, To: 24}
 	o.planned = &lag.Group{Name: "billing", Assignor: "range"}
 	o.groups = []*lag.Group{o.planned, {Name: "audit"}}

@@ -1,6 +1,7 @@
 package plancmd
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -19,7 +20,8 @@ import (
 
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
 func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
-	s := steps.NewSite(o.Source.Connection, o.Name, o.input, o.ConsumerAlias)
+	read := cmp.Or(o.input, new(input.Result))
+	s := steps.NewSite(o.Source.Connection, o.Name, read.Input, o.ConsumerAlias)
 	s.PlanFile = o.Output
 	if a.Demand.MeasuredRate {
 		s.Stated = o.Command.Without("output", "format", "figures", "chart") + o.measuredFlags()

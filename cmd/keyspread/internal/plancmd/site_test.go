@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
@@ -32,10 +33,10 @@ func scanned(t *testing.T) *Request {
 	}
 	o.topic.Client, _ = partition.Lookup("java")
 	o.traffic = &traffic.Traffic{Timeline: &traffic.Timeline{Width: 30, Records: []int64{9000, 100, 200, 1}}}
-	o.input = &formats.Input{Profile: new(profile.Profile), Scan: &profile.Scan{
+	o.input = &input.Result{Input: &formats.Input{Profile: new(profile.Profile), Scan: &profile.Scan{
 		Since: noon, Until: noon.Add(2 * time.Hour), Periods: []profile.Period{{Since: noon}}, Idle: 150 * time.Second,
 		Assignment: &cluster.Assignment{Compacted: true},
-	}}
+	}}}
 	o.input.Profile.Sources = []profile.Source{{Name: o.Path}}
 	o.planned = group("billing", lag.Behind)
 	o.groups = []*lag.Group{o.planned, {Name: "console"}, group("audit", lag.KeepsUp)}

@@ -39,7 +39,12 @@ type Result struct {
 	*ProfileSummary
 	Balance *placement.Balance `json:"balance"`
 	File    *profile.File      `json:"-"` // set only if the output is the profile itself
+
+	stopped error // unexported, because --redact copies all that is exported
 }
+
+// Stopped returns why the scan ended early, or nil.
+func (r *Result) Stopped() error { return r.stopped }
 
 // NamesNoTopic reports whether the request is one for [Request.Rank]. An invalid URL is left to [Request.Scan].
 func (o *Request) NamesNoTopic() bool {
@@ -86,7 +91,7 @@ func (o *Request) flagForOneTopic() string {
 }
 
 // Scan reads the topic, and saves its profile if the output is a JSON file. If the reading ends early, Scan uses the
-// records so far, and the field Stopped of the source says why.
+// records so far, and [Result.Stopped] says why.
 func (o *Request) Scan(ctx context.Context) (*Result, error) {
 	url := o.Args[0]
 	if !input.IsTopic(url) {
@@ -114,7 +119,7 @@ func (o *Request) Scan(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	if o.Out.Format == reports.JSON && o.Out.ToFile() {
-		if err := o.save(file); err != nil {
+		if err := o.save(file, in.Stopped != nil); err != nil {
 			return nil, err
 		}
 	}
@@ -145,8 +150,8 @@ func checkRedaction(out *ui.Writer) error {
 }
 
 // save writes the profile to the output file, and leaves standard output for the summary.
-func (o *Request) save(file *profile.File) error {
-	if old, err := os.Stat(o.Out.Path); err == nil && old.Size() > 0 && o.Source.Stopped != nil {
+func (o *Request) save(file *profile.File, partial bool) error {
+	if old, err := os.Stat(o.Out.Path); err == nil && old.Size() > 0 && partial {
 		o.Out.Path += ".partial" // The existing file may be a complete scan.
 	}
 	err := o.Out.Write(func(w io.Writer) error { return reports.Encode(w, reports.JSON, &reports.Document{Result: file}) })
@@ -159,8 +164,8 @@ func (o *Request) save(file *profile.File) error {
 	return nil
 }
 
-func (o *Request) analyse(ctx context.Context, in *formats.Input, file *profile.File) (*Result, error) {
-	o.Source.AddFindings(in, o.Stated)
+func (o *Request) analyse(ctx context.Context, in *input.Result, file *profile.File) (*Result, error) {
+	o.Source.AddFindings(in.Input, o.Stated)
 	options := placement.Options{Top: o.Top, Test: true, Seed: o.Source.Seed}
 	balance, err := placement.Spread(ctx, in.Traffic, in.Topic, options)
 	if err != nil {
@@ -171,7 +176,7 @@ func (o *Request) analyse(ctx context.Context, in *formats.Input, file *profile.
 	if err != nil {
 		return nil, err
 	}
-	result := &Result{ProfileSummary: summary, Balance: balance}
+	result := &Result{ProfileSummary: summary, Balance: balance, stopped: in.Stopped}
 	if o.Out.Format == reports.JSON {
 		result.File = file
 	}

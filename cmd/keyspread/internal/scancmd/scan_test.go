@@ -138,9 +138,9 @@ func TestPartialScanKeepsAnEarlierProfile(t *testing.T) {
 			interrupt()
 			return []byte("acme"), nil
 		}
-		_, err := o.Scan(ctx)
+		result, err := o.Scan(ctx)
 		assert.NilError(t, err)
-		assert.Assert(t, o.Source.Stopped != nil)
+		assert.Assert(t, result.Stopped() != nil)
 		saved, err := os.ReadFile(path + suffix)
 		assert.NilError(t, err)
 		assert.Assert(t, bytes.Contains(saved, []byte(`"partial": true`)))

@@ -20,7 +20,9 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -82,7 +84,7 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 	o.isPlan = true
 	advice := saved.Advice()
 	topic := partition.Topic{Client: saved.Client, Encoding: saved.KeyEncoding}
-	path, t, err := o.Source.ReadPlanned(ctx, o.Path, saved, o.Inputs)
+	path, t, err := o.readPlanned(ctx, saved)
 	if err != nil {
 		return nil, err
 	}
@@ -106,6 +108,29 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 		}
 	}
 	return scenarios, err
+}
+
+// readPlanned reads the first of Inputs or, without one, the input from which a plan was made. The traffic is nil for a
+// plan that had no input.
+func (o *Request) readPlanned(ctx context.Context, saved *contract.Contract) (path string, _ *traffic.Traffic, err error) {
+	if len(o.Inputs) > 0 {
+		path = o.Inputs[0]
+	} else if path, err = input.PlannedPath(o.Path); path == "" {
+		return "keys", nil, err
+	}
+	o.Source.Detail = traffic.HeavyKeys
+	o.Source.Seed = 1                     // The plan has drawn synthetic keys with this seed.
+	o.Source.Files.StalePartitions = true // The plan says where records go, whatever partitions they are on now.
+	stated := formats.Settings{Clients: []*partition.Client{saved.Client}, Encoding: &saved.KeyEncoding}
+	in, err := o.Source.ReadKeys(ctx, path, stated, formats.Rows)
+	if err != nil {
+		return "", nil, err
+	}
+	if err := saved.StripSalts(in.Input); err != nil {
+		return "", nil, err
+	}
+	o.Input = in
+	return path, in.Traffic, o.Source.CheckMeasures(ctx, in.Input, saved.Advice())
 }
 
 // Run loads the scenarios and simulates them. The redactor applies to the swept values in the labels.
@@ -184,8 +209,9 @@ func (o *Request) markPlan(outcome *scenario.Outcome) {
 func (o *Request) markOrder(outcome *scenario.Outcome, survey *comparison.Survey, t *traffic.Traffic) {
 	if survey != nil {
 		outcome.OrderedBy = survey.OrderedBy
-	} else if outcome.OrderedBy == "" && o.Source.LostOrder != "" { // A plan or a profile has only the finished keys.
-		outcome.LostOrder = o.Source.LostOrder
+	} else if outcome.OrderedBy == "" && o.Input != nil && o.Input.LostOrder != "" {
+		// A plan or a profile has only the finished keys.
+		outcome.LostOrder = o.Input.LostOrder
 		for _, r := range outcome.Results {
 			r.SplitShare = 1
 		}

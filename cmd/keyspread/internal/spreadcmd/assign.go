@@ -109,18 +109,18 @@ func (o Placement) addTopics(ctx context.Context, g *group, paths []string) erro
 		if in.Traffic != nil {
 			withKeys++
 		}
-		spreads, err := o.balances(ctx, in, len(paths) == 1)
+		spreads, err := o.balances(ctx, in.Input, len(paths) == 1)
 		if err != nil {
 			return err
 		}
-		measured := measurable(in, o.By)
+		measured := measurable(in.Input, o.By)
 		for i, s := range spreads.Results {
 			name := cmp.Or(input.Name(path), "stdin")
 			if in.Traffic == nil {
 				name = cmp.Or(measured[i].Topic, name)
 			}
 			o.Source.Findings = finding.Merge(o.Source.Findings, s.Findings)
-			if err := g.add(s, name, words.Premise{Key: o.Source.Premise.Key, Load: balance.Load(spreads.Results)}); err != nil {
+			if err := g.add(s, name, words.Premise{Key: in.Premise.Key, Load: balance.Load(spreads.Results)}); err != nil {
 				return exit.UsageError(err)
 			}
 		}

@@ -85,10 +85,11 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 	if o.From > 0 {
 		stated.Partitions = []int{o.From}
 	}
-	in, err := o.read(ctx, path, stated)
+	read, err := o.read(ctx, path, stated)
 	if err != nil {
 		return nil, err
 	}
+	in := read.Input
 	if input.Undecoded(in, stated) && o.ToEncoding != nil {
 		return nil, exit.Usagef("--to-key-encoding needs the values of the keys; %s", o.Source.DecodeHint(in))
 	}
@@ -107,7 +108,7 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 		Joined:      finding.Has(in.Traffic.Findings, formats.WindowedKeys),
 	}
 	if !assumed {
-		results.Premise = words.Premise{Key: o.Source.Premise.Key, Load: words.Averaged} // The shares are those of the whole input.
+		results.Premise = words.Premise{Key: read.Premise.Key, Load: words.Averaged} // The shares are those of the whole input.
 	}
 	results.Consumer, _ = clientlib.Lookup(o.ConsumerClient) // It is nil if the name is not a library.
 	if !finding.Blocked(o.Source.Findings) {
@@ -133,7 +134,7 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 }
 
 // read reads the input. Only a mean rate needs the times, which raise that rate to its peak.
-func (o *ChurnRequest) read(ctx context.Context, path string, stated formats.Settings) (*formats.Input, error) {
+func (o *ChurnRequest) read(ctx context.Context, path string, stated formats.Settings) (*input.Result, error) {
 	if o.Mean == "" {
 		return o.Source.ReadKeys(ctx, path, stated, formats.NoTimes)
 	}

@@ -50,10 +50,11 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	case input.IsTopic(path): // The times of a topic need no parsing, and buckets take bounded memory.
 		times = formats.Buckets
 	}
-	in, err := o.Source.Read(ctx, path, o.Settings, times)
+	read, err := o.Source.Read(ctx, path, o.Settings, times)
 	if err != nil {
 		return nil, err
 	}
+	in := read.Input
 	if in.Loads != nil && in.Loads[0].Assignment != nil {
 		return o.leaders(in)
 	}
@@ -71,7 +72,7 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	if err != nil {
 		return nil, err
 	}
-	results.KeyedBy = o.Source.Premise.Key
+	results.KeyedBy = read.Premise.Key
 	if in.Traffic != nil && o.Source.Files.Columns.Time != "-" {
 		if err := o.addBusiestWindows(ctx, path, in, results.Results); err != nil {
 			return nil, err
