@@ -45,10 +45,11 @@ func defineAssign(r *runner) action {
 	r.redactFlags()
 	return func() (*reports.Document, error) {
 		o.StatedAssignors = r.isSet("assignor")
-		result, err := o.Run(r.ctx, r.args)
+		result, findings, err := o.Run(r.ctx, r.args)
 		if err != nil {
 			return nil, err
 		}
+		r.findings = findings
 		return show(r, spreadcmd.AssignView, result), nil
 	}
 }

@@ -81,6 +81,7 @@ func defineChurn(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
+		r.findings = results.InputFindings
 		results.Brief = r.out.Format == reports.Text && !r.out.Verbose
 		return show(r, withFlags(r, spreadcmd.ChurnView), results), nil
 	}

@@ -48,7 +48,8 @@ type runner struct {
 	console   *ui.Console
 	out       ui.Writer
 	hasCharts bool
-	names     *redact.Redactor // nil without --redact
+	names     *redact.Redactor  // nil without --redact
+	findings  []finding.Finding // about the inputs; an action sets them, so that they are shown even if its view leaves them out
 
 	keys         []string // the list in --key
 	comparesKeys bool     // that list may have several

@@ -46,7 +46,9 @@ func defineGenerate(r *runner) action {
 		}
 		o.Path = r.args[0]
 		r.describePlanInput(&o.Request)
-		return nil, o.Run(r.ctx, &r.out)
+		err := o.Run(r.ctx, &r.out)
+		r.findings = o.InputFindings
+		return nil, err
 	}
 }
 

@@ -46,10 +46,11 @@ func defineMap(r *runner) action {
 			}
 			return spreadcmd.ClientsView(presets), nil
 		case detect:
-			detection, err := o.Detect(r.ctx)
+			detection, findings, err := o.Detect(r.ctx)
 			if err != nil {
 				return nil, err
 			}
+			r.findings = findings
 			return show(r, spreadcmd.DetectView, detection), nil
 		}
 		return o.Map(r.ctx)

@@ -31,6 +31,7 @@ func defineMerge(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
+		r.findings = merged.InputFindings
 		return show(r, scancmd.MergeView, merged), nil
 	}
 }

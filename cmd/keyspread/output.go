@@ -26,7 +26,7 @@ func withFlags[T any](r *runner, view func(remedy.Flags, T) *reports.Document) f
 }
 
 func (r *runner) inputFindings() []reports.Finding {
-	return words.Findings(r.flags(), redact.Copy(r.names, r.source.Findings))
+	return words.Findings(r.flags(), redact.Copy(r.names, r.findings))
 }
 
 // emit writes a document with the findings of the inputs.

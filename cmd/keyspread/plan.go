@@ -199,6 +199,7 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 		return nil, err
 	}
 	answer, err := o.Run(r.ctx)
+	r.findings = o.InputFindings
 	switch {
 	case err != nil:
 		return nil, err

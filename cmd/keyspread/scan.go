@@ -62,6 +62,7 @@ func defineScan(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
+		r.findings = result.InputFindings
 		d := show(r, withFlags(r, scancmd.View), result)
 		if result.Stopped() != nil {
 			return nil, cmp.Or(r.emit(d), result.Stopped())

@@ -71,12 +71,15 @@ func defineSimulate(r *runner) action {
 			return nil, err
 		}
 		if showFile {
-			return nil, o.Show(r.ctx, &r.out, r.readingFlags("coverage"))
+			err := o.Show(r.ctx, &r.out, r.readingFlags("coverage"))
+			r.findings = o.InputFindings
+			return nil, err
 		}
 		outcome, err := o.Run(r.ctx, r.names)
 		if err != nil {
 			return nil, err
 		}
+		r.findings = o.InputFindings
 		if outcome.Assumed != nil && (r.out.Format == reports.CSV || r.out.Format == reports.Bench) { // These have no first line.
 			r.out.Console.Notef("assuming that %s; give their speed with --consumer-rate", outcome.Condition())
 		}

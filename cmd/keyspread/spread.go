@@ -60,6 +60,7 @@ func defineSpread(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
+		r.findings = results.InputFindings
 		return show(r, withFlags(r, spreadcmd.SpreadView), results), nil
 	}
 }

@@ -43,6 +43,7 @@ func defineVerify(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
+		r.findings = o.InputFindings
 		if o.DryRun {
 			return show(r, simulatecmd.DryRunView, report), nil
 		}

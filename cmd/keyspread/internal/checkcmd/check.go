@@ -182,13 +182,12 @@ func (o *Request) readSample(ctx context.Context) (*keytable.Table, error) {
 		}
 	}
 	if alone && isPlan(first) { // The rules of other contracts state their own unit.
-		if err := o.Source.CheckMeasures(ctx, in.Input, first.Advice()); err != nil {
+		if err := in.CheckPlanMeasures(ctx, first.Advice()); err != nil {
 			return nil, err
 		}
 	}
-	o.Input = in.Input
+	o.Input = in.Input // The verdicts take the findings that apply to their contracts, and no others are shown.
 	o.Premise = in.Premise
-	o.Source.Findings = nil // The verdicts have those that apply to their contracts.
 	for _, c := range o.sampled {
 		c.UseDetected(in.Input)
 	}

@@ -32,7 +32,7 @@ func (o *Request) loadKey(ctx context.Context, s *Survey, k *Key) (_ []*scenario
 		o.Partitions = []int{s.Partitions}
 	}
 	scenarios, err := o.Load(ctx)
-	o.Source.Findings = finding.Merge(o.Source.Findings, k.Findings)
+	o.InputFindings = finding.Merge(o.InputFindings, k.Findings)
 	return scenarios, rows, err
 }
 
@@ -74,8 +74,6 @@ type keyRun struct {
 
 // runKey has a copy of the request, because loading changes it.
 func (o Request) runKey(ctx context.Context, s *Survey, k *Key, simulator bench.Runner) (*keyRun, error) {
-	before := o.Source.Findings
-	defer func() { o.Source.Findings = before }()
 	loaded, rows, err := o.loadKey(ctx, s, k)
 	if err != nil {
 		return nil, err
@@ -90,7 +88,7 @@ func (o Request) runKey(ctx context.Context, s *Survey, k *Key, simulator bench.
 		r.Today = r.Today && k == s.Keys[0]
 		r.Title = words.Join(", ", r.Key, string(r.Migration))
 		r.Label, r.Kind, r.Curve = r.Title, r.Key, r.Key
-		r.Findings = finding.Merge(o.Source.Findings, r.Findings)
+		r.Findings = finding.Merge(o.InputFindings, r.Findings)
 		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == scenario.AssertionSkipped })
 	}
 	return &keyRun{outcome, rows}, nil

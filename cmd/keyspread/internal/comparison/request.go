@@ -75,7 +75,7 @@ func (o *Request) loadFile(ctx context.Context) (scenarios []*scenario.Scenario,
 	if err != nil {
 		return nil, input.ConfigError(err)
 	}
-	o.Source.Findings = append(o.Source.Findings, scenarios[0].Findings()...)
+	o.InputFindings = append(o.InputFindings, scenarios[0].Findings()...)
 	return scenarios, nil
 }
 
@@ -162,7 +162,7 @@ func (o *Request) loadComparison(ctx context.Context) ([]*scenario.Scenario, err
 		options.Strategies = nil // The scenario has all strategies that apply, and the option would add overflow again.
 	}
 	scenarios, err := o.Expand(s, t, options, o.Sweeps)
-	if err != nil || input.IsGenerated(o.Path) || finding.Blocked(o.Source.Findings) {
+	if err != nil || input.IsGenerated(o.Path) || finding.Blocked(o.InputFindings) {
 		return scenarios, err
 	}
 	var setups []plan.Demand // The verdict that a column of sizes or durations can reverse is that on key hashing.
@@ -173,7 +173,7 @@ func (o *Request) loadComparison(ctx context.Context) ([]*scenario.Scenario, err
 		setups = append(setups, d)
 	}
 	found, err := o.Input.CheckMeasures(ctx, setups...)
-	o.Source.Findings = finding.Merge(o.Source.Findings, found)
+	o.InputFindings = finding.Merge(o.InputFindings, found)
 	return scenarios, err
 }
 
@@ -251,7 +251,7 @@ func (o *Request) atPeak(in *formats.Input) (*bench.Experiment, error) {
 	if err != nil {
 		return nil, o.Explain(err)
 	}
-	o.Source.Findings = e.Traffic.Findings
+	o.InputFindings = e.Traffic.Findings
 	return e, nil
 }
 

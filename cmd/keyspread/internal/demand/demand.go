@@ -26,6 +26,10 @@ type Question struct {
 	Mean     Mean // set while Demand.PeakRate is still a mean
 	Settings formats.Settings
 	Flags    Flags
+
+	// InputFindings are for the output, beside the result of the command. Reading adds to them, and a result that takes
+	// one over removes it here. A copy of the question, as for one of several keys, collects its own.
+	InputFindings []finding.Finding
 }
 
 // Flags holds values as the user wrote them. A value is empty if its flag is absent.
@@ -64,6 +68,7 @@ func (q *Question) ReadKeys(ctx context.Context) (*input.Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	q.InputFindings = finding.Merge(q.InputFindings, in.AllFindings)
 	if in.Traffic.Timeline == nil && q.Demand.PeakRate > 0 && q.Flags.Peak != "" && !input.IsScenario(q.Path) {
 		return nil, exit.Usagef("%s has no timestamps for its keys; remove --peak-window", in.Name)
 	}

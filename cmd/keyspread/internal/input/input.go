@@ -34,7 +34,7 @@ import (
 // DefaultPartitions is assumed for a topic whose count is neither stated nor detected.
 const DefaultPartitions = 12
 
-// A Reader reads inputs, and collects their findings. It needs a Console.
+// A Reader reads inputs. It needs a Console.
 type Reader struct {
 	Stdin   io.Reader
 	Console *ui.Console
@@ -63,9 +63,6 @@ type Reader struct {
 	RecordSize    string                   // likewise, such as "1kB"
 	ScenarioFix   func(path string) string // says what to do with keys that are given in place of a scenario
 
-	// Reading sets these.
-	Findings []finding.Finding // they reach the output even if a result leaves them out
-
 	connected bool
 	schemas   func() (keys, values *serde.Schemas, err error) // set by EnableTopics
 	copies    map[string]*inputCopy                           // by path
@@ -78,10 +75,14 @@ type Result struct {
 	Premise   words.Premise // with the times that were read
 	LostOrder string        // whose order the key gives up for every value, such as ad for {ad}:{random%16}
 	Stopped   error         // why a scan ended early, if KeepPartial has kept its records
+
+	// AllFindings has those of the input and of its traffic. A command shows them even if its own result leaves them out.
+	AllFindings []finding.Finding
 }
 
 func newResult(in *formats.Input, premise words.Premise) *Result {
-	return &Result{Input: in, Premise: premise, LostOrder: lostOrder(in)}
+	t := cmp.Or(in.Traffic, new(traffic.Traffic))
+	return &Result{Input: in, Premise: premise, LostOrder: lostOrder(in), AllFindings: finding.Merge(in.Findings, t.Findings)}
 }
 
 // An Output is a file that the command will write, with the flag that names it.
@@ -249,7 +250,7 @@ func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings,
 	})
 }
 
-// Read reads keys or partition loads, and keeps their findings for the output.
+// Read reads keys or partition loads for a command that shows them. Unlike Load, it returns no result with an error.
 func (r *Reader) Read(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*Result, error) {
 	if r.ComparesClients {
 		stated.WhatIf = true // At most one of several clients has written the input.
@@ -258,7 +259,7 @@ func (r *Reader) Read(ctx context.Context, path string, stated formats.Settings,
 	if err != nil {
 		return nil, err
 	}
-	r.AddFindings(in.Input, stated)
+	r.NoteUndecoded(in.Input, stated)
 	if in.Format == formats.LoadTable && len(stated.Partitions) == 1 {
 		r.addEmptyPartitions(in.Loads, stated.Partitions[0])
 	}
@@ -287,12 +288,8 @@ func lostOrder(in *formats.Input) (order string) {
 	return order
 }
 
-// AddFindings keeps the findings of an input from Load.
-func (r *Reader) AddFindings(in *formats.Input, stated formats.Settings) {
-	r.Findings = finding.Merge(r.Findings, in.Findings)
-	if in.Traffic != nil {
-		r.Findings = finding.Merge(r.Findings, in.Traffic.Findings)
-	}
+// NoteUndecoded tells the user how to decode the keys of an input from Load, if they are [Undecoded].
+func (r *Reader) NoteUndecoded(in *formats.Input, stated formats.Settings) {
 	if Undecoded(in, stated) {
 		r.Console.Notef("%s: showing the binary keys in hex; %s", in.Name, r.DecodeHint(in))
 	}

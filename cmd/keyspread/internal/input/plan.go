@@ -117,14 +117,14 @@ func PlannedPath(planPath string) (string, error) {
 	return path, nil
 }
 
-// CheckMeasures adds a blocker to an input if an unused column of sizes or durations reverses the verdict on a saved plan.
-func (r *Reader) CheckMeasures(ctx context.Context, in *formats.Input, saved *plan.Advice) error {
+// CheckPlanMeasures adds a blocker if an unused column of sizes or durations reverses the verdict on a saved plan.
+func (in *Result) CheckPlanMeasures(ctx context.Context, saved *plan.Advice) error {
 	if !in.HasUnusedMeasures() {
 		return nil
 	}
 	found, err := in.CheckMeasures(ctx, formats.SetupOf(saved, saved.LaterRate(in.Traffic, in.Topic)))
 	in.Traffic.Findings = append(in.Traffic.Findings, found...)
-	r.Findings = append(r.Findings, found...)
+	in.AllFindings = append(in.AllFindings, found...)
 	return err
 }
 

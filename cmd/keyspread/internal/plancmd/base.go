@@ -74,7 +74,7 @@ func (o *Draft) applyBase(in *formats.Input) {
 	t.Observed = nil
 	t.Findings = contract.WithoutHashingFindings(t.Findings)
 	o.traffic = &t
-	o.Source.Findings = contract.WithoutHashingFindings(o.Source.Findings)
+	o.InputFindings = contract.WithoutHashingFindings(o.InputFindings)
 	if !followed || !in.Missalted.IsZero() {
 		f := finding.Finding{Code: contract.NotDeployed, Subject: words.ShellQuote(o.BasePath)}
 		if followed {
@@ -82,7 +82,7 @@ func (o *Draft) applyBase(in *formats.Input) {
 		} else if input.IsTopic(o.Path) { // A file may be older than the plan, but a topic shows what runs today.
 			f.Severity = finding.Blocker
 		}
-		o.Source.Findings = append(o.Source.Findings, f)
+		o.InputFindings = append(o.InputFindings, f)
 	}
 
 	if d.PeakRate == 0 && (t.Trace != nil || t.Timeline != nil) { // The times have a mean of their own.

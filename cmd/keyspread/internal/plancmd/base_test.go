@@ -42,7 +42,7 @@ func TestBaseSuppliesToday(t *testing.T) {
 	assert.Check(t, o.Name == "even" && o.Source.Files.Newest && o.Settings.Encoding != nil && d.Base != nil)
 	assert.Check(t, d.Consumers == best.Consumers && d.Threads == best.Threads && d.Assignor != "")
 	assert.Check(t, is.Equal(d.PeakRate, 300.0))
-	assert.Check(t, !finding.Has(o.Source.Findings, contract.NotDeployed))
+	assert.Check(t, !finding.Has(o.InputFindings, contract.NotDeployed))
 	site := o.site(pageOf(t, "threads").Advice, true)
 	assert.Check(t, site.SavedRate && site.PlanFile == "new-old.json")
 
@@ -57,7 +57,7 @@ func TestBaseThatIsNotDeployed(t *testing.T) {
 		want finding.Severity
 	}{{partitionedOrders(t), finding.Warning}, {liveTopic, finding.Blocker}} {
 		o := readWithBase(t, "salted", c.path, plan.Demand{Partitions: 6})
-		f, found := finding.Find(o.Source.Findings, contract.NotDeployed)
+		f, found := finding.Find(o.InputFindings, contract.NotDeployed)
 		assert.Check(t, found && f.Severity == c.want && f.Subject == words.ShellQuote(o.BasePath), c.path)
 		assert.Check(t, o.traffic.Observed == nil && o.input.Traffic.Observed != nil)
 	}
@@ -68,10 +68,10 @@ func TestBaseReplacesTheFindingsAboutHashing(t *testing.T) {
 	findings := []finding.Finding{{Code: formats.SplitKeys}, {Code: finding.Coverage}}
 	o.input.Traffic.Findings = slices.Clone(findings)
 	o.input.Missalted = partition.KeyName("whale")
-	o.Source.Findings = slices.Clone(findings)
+	o.InputFindings = slices.Clone(findings)
 	o.applyBase(o.input.Input)
 	assert.Check(t, len(o.traffic.Findings) == 1 && o.traffic.Findings[0].Code == finding.Coverage)
-	assert.Assert(t, len(o.Source.Findings) == 2)
-	added := o.Source.Findings[1]
+	assert.Assert(t, len(o.InputFindings) == 2)
+	added := o.InputFindings[1]
 	assert.Check(t, added.Code == contract.NotDeployed && added.Name == o.input.Missalted && added.Severity == finding.Warning)
 }

@@ -37,7 +37,7 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 	}
 	if first := survey.Keys[0]; len(survey.Keys) == 1 && !first.Order.Lost {
 		defer survey.Select(first)()
-		o.Source.Findings = finding.Merge(o.Source.Findings, first.Findings)
+		o.InputFindings = finding.Merge(o.InputFindings, first.Findings)
 		return o.advise(ctx)
 	}
 
@@ -83,7 +83,7 @@ func (o *Request) adviseChosen(ctx context.Context, survey *comparison.Survey, k
 	}
 	key := survey.Keys[slices.Index(k.Candidates, best)]
 	defer survey.Select(key)()
-	o.Source.Findings = finding.Merge(o.Source.Findings, key.Findings)
+	o.InputFindings = finding.Merge(o.InputFindings, key.Findings)
 	return o.advise(ctx)
 }
 
@@ -129,8 +129,7 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 	if err != nil {
 		return o.Explain(err)
 	}
-	advice.AddFindings(slices.Concat(o.Source.Findings, key.Findings)...)
-	o.Source.Findings = nil // They belong to this candidate alone.
+	advice.AddFindings(slices.Concat(o.InputFindings, key.Findings)...)
 	(&File{Advice: advice}).markInvented(o.traffic)
 
 	result.Source = o.origin()

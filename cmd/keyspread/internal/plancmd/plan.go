@@ -166,7 +166,7 @@ func (o *Request) adviseBothReadings(
 	if err != nil || finding.Blocked(advice.Findings) {
 		return advice, err
 	}
-	o.Source.Findings = slices.DeleteFunc(o.Source.Findings, isDoubt)
+	o.InputFindings = slices.DeleteFunc(o.InputFindings, isDoubt)
 	// At a stated rate, a remainder only evens out the load. Without one, it adds to the rate, and so to every figure.
 	best := advice.Plans[0]
 	stated := o.Demand.PeakRate > 0
@@ -232,8 +232,8 @@ func (o *Request) checkMeasures(ctx context.Context, advice *plan.Advice) error 
 
 // publish adds what deploys and checks a feasible plan.
 func (o *Request) publish(a *plan.Advice) (*File, error) {
-	a.AddFindings(o.Source.Findings...) // A doubt from reading the input can block the plan too.
-	o.Source.Findings = nil             // The advice has them, in the order of their importance for the plan.
+	a.AddFindings(o.InputFindings...) // A doubt from reading the input can block the plan too.
+	o.InputFindings = nil             // The advice has them, in the order of their importance for the plan.
 	planned, err := o.plannedGroups(a)
 	if err != nil {
 		return nil, err
@@ -370,7 +370,7 @@ func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
 		if err != nil {
 			return nil, o.Explain(err)
 		}
-		advice.AddFindings(o.Source.Findings...)
+		advice.AddFindings(o.InputFindings...)
 		result.Times = append(result.Times, TimedAdvice{ProcessingSeconds: t.Seconds(), Advice: advice})
 		if f, found := finding.Find(advice.Findings, finding.UnusedMeasure); found && !finding.Blocked(result.Times[0].Advice.Findings) {
 			result.Times[0].Advice.AddFindings(f) // The first row has the findings about the input.

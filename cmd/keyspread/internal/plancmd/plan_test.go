@@ -147,7 +147,7 @@ func TestTimes(t *testing.T) {
 	cmdtest.Golden(t, "times", fourDecimals(text))
 
 	o := ask(t, evenKeys, plan.Demand{PeakRate: 1, MaxPartitions: 1, MaxThreads: 1})
-	o.Source.Findings = []finding.Finding{{Code: finding.Coverage, Severity: finding.Blocker, Value: 0.5}}
+	o.InputFindings = []finding.Finding{{Code: finding.Coverage, Severity: finding.Blocker, Value: 0.5}}
 	d := TimesView(run(t, o).Times)
 	assert.Check(t, d.Tables == nil && d.Findings[0].Code == finding.Coverage)
 }
@@ -173,7 +173,7 @@ func TestDoubtAboutCoverage(t *testing.T) {
 		doubt := finding.Finding{Code: finding.Coverage, Value: c.coverage, Limit: 1}
 		o.input.Assumption = &doubt
 		o.traffic.Findings = []finding.Finding{doubt}
-		o.Source.Findings = []finding.Finding{doubt}
+		o.InputFindings = []finding.Finding{doubt}
 		advice, err := o.adviseBothReadings(t.Context(), func(listed *traffic.Traffic) (*plan.Advice, error) {
 			d := o.Demand
 			d.PeakRate = max(d.PeakRate, 10)
@@ -188,7 +188,7 @@ func TestDoubtAboutCoverage(t *testing.T) {
 		if !found {
 			got.Severity = dropped
 		}
-		assert.Check(t, got.Severity == c.want && len(o.Source.Findings) == 0, "%s: %v", name, got.Severity)
+		assert.Check(t, got.Severity == c.want && len(o.InputFindings) == 0, "%s: %v", name, got.Severity)
 	}
 }
 
@@ -222,7 +222,7 @@ func published(t *testing.T, name string, change func(*Request, *plan.Advice)) *
 	change(o, advice)
 	f, err := o.publish(advice)
 	assert.NilError(t, err)
-	assert.Check(t, o.Source.Findings == nil)
+	assert.Check(t, o.InputFindings == nil)
 	return f
 }
 
@@ -250,7 +250,7 @@ func TestPublish(t *testing.T) {
 		{"overflow", false, finding.Warning, finding.Warning},
 	} {
 		f := published(t, c.name, func(o *Request, _ *plan.Advice) {
-			o.Source.Findings = []finding.Finding{{Code: scan.UnknownPolicy, Severity: finding.Note}, {Code: scan.Aborted}}
+			o.InputFindings = []finding.Finding{{Code: scan.UnknownPolicy, Severity: finding.Note}, {Code: scan.Aborted}}
 			if c.measured {
 				o.Flags = demand.Flags{}
 			}

@@ -21,6 +21,8 @@ import (
 type MergeResult struct {
 	File    *profile.File
 	Summary *ProfileSummary
+
+	InputFindings []finding.Finding // for the output, beside the view
 }
 
 // Merge combines inputs into one profile. The format of out decides which field of the result is set.
@@ -31,7 +33,7 @@ func Merge(ctx context.Context, r *input.Reader, out *ui.Writer, paths []string)
 	if err := checkRedaction(out); err != nil {
 		return nil, err
 	}
-	merged, err := addUp(ctx, r, paths)
+	merged, findings, err := addUp(ctx, r, paths)
 	if err != nil {
 		return nil, err
 	}
@@ -40,19 +42,19 @@ func Merge(ctx context.Context, r *input.Reader, out *ui.Writer, paths []string)
 		return nil, err
 	}
 	if out.Format == reports.JSON {
-		return &MergeResult{File: file}, nil
+		return &MergeResult{File: file, InputFindings: findings}, nil
 	}
 	summary, err := summarizeProfile(file, partition.Raw)
 	if err != nil {
 		return nil, err
 	}
-	return &MergeResult{Summary: summary}, nil
+	return &MergeResult{Summary: summary, InputFindings: findings}, nil
 }
 
-// addUp reads the inputs, and keeps the findings about their sum.
-func addUp(ctx context.Context, r *input.Reader, paths []string) (*profile.Profile, error) {
+// addUp reads the inputs, and returns their sum with the findings about it.
+func addUp(ctx context.Context, r *input.Reader, paths []string) (*profile.Profile, []finding.Finding, error) {
 	if i := slices.Index(paths, "-"); i >= 0 && slices.Contains(paths[i+1:], "-") {
-		return nil, exit.Usagef("- is given twice, but standard input can be read only once")
+		return nil, nil, exit.Usagef("- is given twice, but standard input can be read only once")
 	}
 	merger := &profile.Merger{Limit: r.Files.Memory.ForKeys()}
 	var piles []finding.Finding // of records without a key
@@ -62,25 +64,25 @@ func addUp(ctx context.Context, r *input.Reader, paths []string) (*profile.Profi
 			err = in.RequireKeys()
 		}
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		// A profile has no columns, so the question about its time could never be answered.
 		if question, found := finding.Find(in.Findings, finding.HiddenBursts); found {
-			return nil, exit.Usagef("%s: %s", in.Name, words.Sentence(r.Flags, question))
+			return nil, nil, exit.Usagef("%s: %s", in.Name, words.Sentence(r.Flags, question))
 		}
 		if len(paths) > 1 && finding.Has(in.Traffic.Findings, finding.RelativeWeights) {
-			return nil, exit.Usagef("%s has rates or shares, which cannot be added to another input; export counts", in.Name)
+			return nil, nil, exit.Usagef("%s has rates or shares, which cannot be added to another input; export counts", in.Name)
 		}
 		if f, found := finding.Find(in.Traffic.FindingsOn(in.Topic), finding.UnevenNullKeys); found {
 			piles = append(piles, f)
 		}
 		if err := merger.Add(in.Profile); err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
+			return nil, nil, fmt.Errorf("%s: %w", path, err)
 		}
 	}
 	merged, findings, err := merger.Profile()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	unplaced, _ := merged.Keys.Total()
 	for _, l := range merged.Partitions {
@@ -89,6 +91,5 @@ func addUp(ctx context.Context, r *input.Reader, paths []string) (*profile.Profi
 	if unplaced > 0 { // The loads of the partitions no longer reveal a pile.
 		merged.Sources[0].Findings = finding.Merge(merged.Sources[0].Findings, piles)
 	}
-	r.Findings = finding.Merge(r.Findings, findings, traffic.KeyFindings(merged.Keys), profile.Findings(merged.Sources))
-	return merged, nil
+	return merged, finding.Merge(findings, traffic.KeyFindings(merged.Keys), profile.Findings(merged.Sources)), nil
 }

@@ -23,16 +23,15 @@ func TestMergeReadsARepeatedFileOnce(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.csv")
 	assert.NilError(t, os.WriteFile(path, []byte("key,shop,count\na,x,3\nb,x,2\nc,y,1\n"), 0o644))
 	r := &input.Reader{Stdin: strings.NewReader("key,count\nd,10\n"), Console: ui.NewConsole(io.Discard, "")}
-	merged, err := addUp(t.Context(), r, []string{path, "-", path})
+	merged, _, err := addUp(t.Context(), r, []string{path, "-", path})
 	assert.NilError(t, err)
 	records, _ := merged.Keys.Total()
 	assert.Equal(t, records, int64(6+10))
 }
 
-func merge(t *testing.T, out ui.Writer, stdin string, paths ...string) (*MergeResult, *input.Reader, error) {
+func merge(t *testing.T, out ui.Writer, stdin string, paths ...string) (*MergeResult, error) {
 	source, _ := cmdtest.Reader(t, stdin)
-	result, err := Merge(t.Context(), source, &out, paths)
-	return result, source, err
+	return Merge(t.Context(), source, &out, paths)
 }
 
 func TestMergeView(t *testing.T) {
@@ -44,16 +43,16 @@ func TestMergeView(t *testing.T) {
 	const trace = "time,key,partition\n2026-12-01T13:00:00Z,a,0\n2026-12-01T13:00:09Z,b,1\n2026-12-01T13:00:09Z,b,1\n" +
 		"2026-12-01T13:00:09Z,d,1\n2026-12-01T13:20:00Z,a,0\n2026-12-01T13:40:00Z,c,1\n"
 	for name, stdin := range map[string]string{"tenants": keys.String(), "trace": trace} {
-		result, _, err := merge(t, ui.Writer{Format: reports.Text, Redacted: true}, stdin, "-")
+		result, err := merge(t, ui.Writer{Format: reports.Text, Redacted: true}, stdin, "-")
 		assert.NilError(t, err)
 		cmdtest.Golden(t, "merge-"+name, cmdtest.Transcript(t, MergeView(result)))
 	}
 }
 
 func TestJSONIsTheProfile(t *testing.T) {
-	result, _, err := merge(t, ui.Writer{Format: reports.JSON}, "key,count\na,3\n", "-")
+	result, err := merge(t, ui.Writer{Format: reports.JSON}, "key,count\na,3\n", "-")
 	assert.NilError(t, err)
-	again, _, err := merge(t, ui.Writer{Format: reports.Text}, cmdtest.Encode(t, reports.JSON, MergeView(result)), "-")
+	again, err := merge(t, ui.Writer{Format: reports.Text}, cmdtest.Encode(t, reports.JSON, MergeView(result)), "-")
 	assert.NilError(t, err)
 	assert.Equal(t, again.Summary.Records, int64(3))
 }
@@ -75,10 +74,10 @@ func TestMergeErrors(t *testing.T) {
 		{text, "orders:0:100\n", []string{"-"}, exit.Failure, "keys"},
 		{text, "", []string{"missing.csv"}, exit.Failure, "missing.csv"},
 	} {
-		_, _, err := merge(t, c.out, c.stdin, c.paths...)
+		_, err := merge(t, c.out, c.stdin, c.paths...)
 		cmdtest.Fails(t, err, c.code, c.want)
 	}
-	_, _, err := merge(t, text, shares, "-")
+	_, err := merge(t, text, shares, "-")
 	assert.NilError(t, err)
 }
 
@@ -91,8 +90,8 @@ func TestMergeKeepsAPileThatTheLoadsNoLongerShow(t *testing.T) {
 	}
 	unplaced := cmdtest.File(t, "counts.csv", "key,count\na,1\n")
 	for _, paths := range [][]string{{"-"}, {"-", unplaced}} {
-		_, source, err := merge(t, ui.Writer{Format: reports.JSON}, rows.String(), paths...)
+		result, err := merge(t, ui.Writer{Format: reports.JSON}, rows.String(), paths...)
 		assert.NilError(t, err)
-		assert.Equal(t, finding.Has(source.Findings, finding.UnevenNullKeys), len(paths) == 2)
+		assert.Equal(t, finding.Has(result.InputFindings, finding.UnevenNullKeys), len(paths) == 2)
 	}
 }

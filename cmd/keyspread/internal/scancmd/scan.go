@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -39,6 +40,8 @@ type Result struct {
 	*ProfileSummary
 	Balance *placement.Balance `json:"balance"`
 	File    *profile.File      `json:"-"` // set only if the output is the profile itself
+
+	InputFindings []finding.Finding `json:"-"` // for the output, beside the findings of the view
 
 	stopped error // unexported, because --redact copies all that is exported
 }
@@ -165,7 +168,7 @@ func (o *Request) save(file *profile.File, partial bool) error {
 }
 
 func (o *Request) analyse(ctx context.Context, in *input.Result, file *profile.File) (*Result, error) {
-	o.Source.AddFindings(in.Input, o.Stated)
+	o.Source.NoteUndecoded(in.Input, o.Stated)
 	options := placement.Options{Top: o.Top, Test: true, Seed: o.Source.Seed}
 	balance, err := placement.Spread(ctx, in.Traffic, in.Topic, options)
 	if err != nil {
@@ -176,7 +179,7 @@ func (o *Request) analyse(ctx context.Context, in *input.Result, file *profile.F
 	if err != nil {
 		return nil, err
 	}
-	result := &Result{ProfileSummary: summary, Balance: balance, stopped: in.Stopped}
+	result := &Result{ProfileSummary: summary, Balance: balance, InputFindings: in.AllFindings, stopped: in.Stopped}
 	if o.Out.Format == reports.JSON {
 		result.File = file
 	}

@@ -119,7 +119,7 @@ func TestKeyEncodingIsSavedOnlyIfItFits(t *testing.T) {
 		_, err := o.Scan(t.Context())
 		assert.Equal(t, err != nil, c.stated != "" && c.saved == "", "%v: %v", c, err)
 		assert.Equal(t, strings.Contains(stderr.String(), "in hex"), c.saved == "hex", c)
-		merged, _, err := merge(t, ui.Writer{Format: reports.Text}, "", path)
+		merged, err := merge(t, ui.Writer{Format: reports.Text}, "", path)
 		assert.NilError(t, err)
 		assert.Equal(t, merged.Summary.Scan.KeyEncoding, c.saved)
 		assert.Equal(t, merged.Summary.TopKeys[0].Key.Reveal(), c.topKey)

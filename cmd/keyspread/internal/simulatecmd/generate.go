@@ -131,6 +131,6 @@ func (o *Generation) produce(ctx context.Context, w *verify.Workload) error {
 	written, findings, err := w.Produce(ctx, *cluster, topic, bar.Reach)
 	bar.Close()
 	o.Source.Console.Notef("the broker acknowledged %s", units.Plural(written, "record"))
-	o.Source.Findings = append(o.Source.Findings, findings...)
+	o.InputFindings = append(o.InputFindings, findings...)
 	return err
 }

@@ -129,8 +129,10 @@ func (o *Request) readPlanned(ctx context.Context, saved *contract.Contract) (pa
 	if err := saved.StripSalts(in.Input); err != nil {
 		return "", nil, err
 	}
+	err = in.CheckPlanMeasures(ctx, saved.Advice())
 	o.Input = in
-	return path, in.Traffic, o.Source.CheckMeasures(ctx, in.Input, saved.Advice())
+	o.InputFindings = in.AllFindings
+	return path, in.Traffic, err
 }
 
 // Run loads the scenarios and simulates them. The redactor applies to the swept values in the labels.
@@ -249,7 +251,7 @@ func (o *Request) dropGeneralWarning(rows []*scenario.Row) {
 		return
 	}
 	general := func(f finding.Finding) bool { return f.Code == finding.SharedKeys }
-	o.Source.Findings = slices.DeleteFunc(slices.Clone(o.Source.Findings), general)
+	o.InputFindings = slices.DeleteFunc(slices.Clone(o.InputFindings), general)
 	for _, row := range rows {
 		row.Findings = slices.DeleteFunc(row.Findings, general)
 	}

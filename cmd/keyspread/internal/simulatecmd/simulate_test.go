@@ -192,10 +192,10 @@ func TestSweptNamesAreRedacted(t *testing.T) {
 func TestASpecificWarningReplacesTheGeneralOne(t *testing.T) {
 	for specific, want := range map[finding.Code]int{finding.ReordersSharedKeys: 1, finding.NoEffect: 2} {
 		o := newRequest("", "")
-		o.Source.Findings = []finding.Finding{{Code: finding.SharedKeys}, {Code: finding.Coverage}}
+		o.InputFindings = []finding.Finding{{Code: finding.SharedKeys}, {Code: finding.Coverage}}
 		row := &scenario.Row{Result: &bench.Result{Findings: []finding.Finding{{Code: finding.SharedKeys}, {Code: specific}}}}
 		o.dropGeneralWarning([]*scenario.Row{row})
-		assert.Check(t, len(o.Source.Findings) == want && len(row.Findings) == want && finding.Has(row.Findings, specific),
+		assert.Check(t, len(o.InputFindings) == want && len(row.Findings) == want && finding.Has(row.Findings, specific),
 			specific)
 	}
 }

@@ -34,33 +34,33 @@ type AssignRequest struct {
 	StatedAssignors bool // Assignors is not the default, so a scenario does not replace it
 }
 
-// Run compares the assignors. Each path is an input with one or more topics.
-func (o AssignRequest) Run(ctx context.Context, paths []string) (*assignment.Comparison, error) {
+// Run compares the assignors. Each path is an input with one or more topics. The findings are about those inputs.
+func (o AssignRequest) Run(ctx context.Context, paths []string) (*assignment.Comparison, []finding.Finding, error) {
 	if len(paths) > 0 && input.IsScenario(paths[0]) {
 		if err := o.takeDefaults(ctx, paths[0]); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	if err := o.validate(paths); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	g := &group{topics: o.Topics, by: placement.Partitions}
 	if err := o.addTopics(ctx, g, paths); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	partitions := 0
 	for _, t := range g.topics {
 		partitions += len(t.Load)
 	}
 	if assignments := len(o.Consumers) * len(o.Assignors); partitions > MaxGroupPartitions || assignments > maxAssignments {
-		return nil, exit.Usagef("%d partitions and %d assignments are too many; the limits are %d and %d",
+		return nil, nil, exit.Usagef("%d partitions and %d assignments are too many; the limits are %d and %d",
 			partitions, assignments, MaxGroupPartitions, maxAssignments)
 	}
 	result, err := assignment.Compare(ctx, g.topics, g.by, o.Assignors, o.Consumers)
 	if err != nil {
-		return nil, exit.UsageError(err)
+		return nil, nil, exit.UsageError(err)
 	}
-	return result, nil
+	return result, g.findings, nil
 }
 
 // takeDefaults completes the request with the consumer group of a scenario.
@@ -106,6 +106,7 @@ func (o Placement) addTopics(ctx context.Context, g *group, paths []string) erro
 		if err != nil {
 			return err
 		}
+		g.findings = finding.Merge(g.findings, in.AllFindings)
 		if in.Traffic != nil {
 			withKeys++
 		}
@@ -119,7 +120,7 @@ func (o Placement) addTopics(ctx context.Context, g *group, paths []string) erro
 			if in.Traffic == nil {
 				name = cmp.Or(measured[i].Topic, name)
 			}
-			o.Source.Findings = finding.Merge(o.Source.Findings, s.Findings)
+			g.findings = finding.Merge(g.findings, s.Findings)
 			if err := g.add(s, name, words.Premise{Key: in.Premise.Key, Load: balance.Load(spreads.Results)}); err != nil {
 				return exit.UsageError(err)
 			}
@@ -134,8 +135,9 @@ func (o Placement) addTopics(ctx context.Context, g *group, paths []string) erro
 
 // A group collects the topics that a consumer group reads.
 type group struct {
-	topics []assignment.Topic
-	by     placement.Weight
+	topics   []assignment.Topic
+	by       placement.Weight
+	findings []finding.Finding
 }
 
 // add adds the loads of a balance as a topic.

@@ -30,7 +30,8 @@ func assign(t *testing.T, o AssignRequest, paths ...string) (*assignment.Compari
 	if o.Assignors == nil {
 		o.Assignors = []assignor.Assignor{assignor.Range}
 	}
-	return o.Run(t.Context(), paths)
+	result, _, err := o.Run(t.Context(), paths)
+	return result, err
 }
 
 func evenTopic(partitions int) []assignment.Topic {

@@ -54,6 +54,8 @@ type ChurnResults struct {
 	Brief             bool          `json:"-"` // the steps do not fit the screen
 
 	Consumer *clientlib.Library `json:"-"` // nil if the consumers use the library of the producers
+
+	InputFindings []finding.Finding `json:"-"` // for the output, beside the findings of the view
 }
 
 // validate refuses the combinations that no input can make right.
@@ -103,15 +105,16 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 		return nil, exit.Usagef("--sweep %d must be greater than -p %d", o.Sweep, o.From)
 	}
 	results := &ChurnResults{
-		AssumedKeys: assumed,
-		Compacted:   in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
-		Joined:      finding.Has(in.Traffic.Findings, formats.WindowedKeys),
+		AssumedKeys:   assumed,
+		InputFindings: read.AllFindings,
+		Compacted:     in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
+		Joined:        finding.Has(in.Traffic.Findings, formats.WindowedKeys),
 	}
 	if !assumed {
 		results.Premise = words.Premise{Key: read.Premise.Key, Load: words.Averaged} // The shares are those of the whole input.
 	}
 	results.Consumer, _ = clientlib.Lookup(o.ConsumerClient) // It is nil if the name is not a library.
-	if !finding.Blocked(o.Source.Findings) {
+	if !finding.Blocked(read.AllFindings) {
 		results.Site = new(steps.NewSite(o.Source.Connection, input.TopicName(path, in), in, o.ConsumerClient))
 	}
 	clients := input.ClientsOrDefault(stated.Clients, in.Topic)

@@ -135,7 +135,7 @@ func TestChurnDetectsTodaysCount(t *testing.T) {
 func TestTodaysCountReachesTheReader(t *testing.T) {
 	o := ChurnRequest{From: 5, To: []int{10}}
 	o.Source, _ = cmdtest.Reader(t, written(t, "java", 3, 0, 60))
-	_, err := o.Run(t.Context(), "-")
+	got, err := o.Run(t.Context(), "-")
 	assert.NilError(t, err)
-	assert.Assert(t, finding.Has(o.Source.Findings, formats.OtherCount), o.Source.Findings)
+	assert.Assert(t, finding.Has(got.InputFindings, formats.OtherCount), got.InputFindings)
 }

@@ -43,10 +43,11 @@ func (o *MapRequest) Presets() ([]*partition.Client, error) {
 	return o.Clients, nil
 }
 
-// Detect reads keys with their observed partitions, and finds the clients that explain them.
-func (o *MapRequest) Detect(ctx context.Context) (none detect.Detection, _ error) {
+// Detect reads keys with their observed partitions, and finds the clients that explain them. The findings are
+// about the input.
+func (o *MapRequest) Detect(ctx context.Context) (none detect.Detection, _ []finding.Finding, _ error) {
 	if len(o.Args) > 1 {
-		return none, exit.Usagef("--detect takes one file, not %d", len(o.Args))
+		return none, nil, exit.Usagef("--detect takes one file, not %d", len(o.Args))
 	}
 	clients := o.Clients
 	if o.Source.AllClients {
@@ -54,7 +55,7 @@ func (o *MapRequest) Detect(ctx context.Context) (none detect.Detection, _ error
 	}
 	for _, c := range clients {
 		if c.Custom || c.IgnoresKey() {
-			return none, exit.Usagef("--detect recognises only presets that hash the key; remove %s from --client", c.Name)
+			return none, nil, exit.Usagef("--detect recognises only presets that hash the key; remove %s from --client", c.Name)
 		}
 	}
 	detector := detect.New(clients, o.Encodings, o.Partitions)
@@ -64,11 +65,10 @@ func (o *MapRequest) Detect(ctx context.Context) (none detect.Detection, _ error
 	}
 	path := cmp.Or(cmp.Or(o.Args...), "-")
 	findings, err := input.ReadFile(ctx, o.Source, path, read)
-	o.Source.Findings = findings
 	if err != nil {
-		return none, err
+		return none, nil, err
 	}
-	return detector.Verdict(), nil
+	return detector.Verdict(), findings, nil
 }
 
 // Map returns a document with the partition of each key. The keys are read and redacted while the document is encoded,

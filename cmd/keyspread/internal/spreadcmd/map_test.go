@@ -125,7 +125,7 @@ func TestDetect(t *testing.T) {
 	o := MapRequest{Clients: presets(t, "java", "sarama"), Partitions: []int{6}}
 	o.Encodings = []partition.KeyEncoding{partition.Raw}
 	o.Source, _ = cmdtest.Reader(t, written(t, "sarama", 6, 0, 30))
-	found, err := o.Detect(t.Context())
+	found, _, err := o.Detect(t.Context())
 	assert.NilError(t, err)
 	d := DetectView(found)
 	cmdtest.Golden(t, "detect", cmdtest.Transcript(t, d))
@@ -133,16 +133,16 @@ func TestDetect(t *testing.T) {
 
 	for _, client := range []string{"jump", "kafka-go"} {
 		o.Clients = presets(t, client)
-		_, err = o.Detect(t.Context())
+		_, _, err = o.Detect(t.Context())
 		cmdtest.Fails(t, err, exit.Usage, "remove "+client)
 	}
 	o.Source.AllClients = true
 	o.Args = []string{"missing.csv"}
-	_, err = o.Detect(t.Context())
+	_, _, err = o.Detect(t.Context())
 	cmdtest.Fails(t, err, exit.Failure, "missing.csv")
 
 	o.Args = []string{"a", "b"}
-	_, err = o.Detect(t.Context())
+	_, _, err = o.Detect(t.Context())
 	cmdtest.Fails(t, err, exit.Usage, "one file, not 2")
 }
 

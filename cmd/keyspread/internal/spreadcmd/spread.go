@@ -32,6 +32,8 @@ type SpreadResults struct {
 	Results      []*placement.Balance `json:"results"`
 	Brokers      *cluster.Report      `json:"brokers,omitempty"`
 	KeyedBy      string               `json:"-"` // see words.Premise
+
+	InputFindings []finding.Finding `json:"-"` // for the output, beside the findings of the view
 }
 
 // maxResults bounds the combinations of clients and partition counts, which are all kept in memory.
@@ -56,7 +58,7 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	}
 	in := read.Input
 	if in.Loads != nil && in.Loads[0].Assignment != nil {
-		return o.leaders(in)
+		return o.leaders(read)
 	}
 	assignment, err := o.assignment(ctx, in)
 	if err != nil {
@@ -73,8 +75,9 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 		return nil, err
 	}
 	results.KeyedBy = read.Premise.Key
+	results.InputFindings = read.AllFindings
 	if in.Traffic != nil && o.Source.Files.Columns.Time != "-" {
-		if err := o.addBusiestWindows(ctx, path, in, results.Results); err != nil {
+		if err := o.addBusiestWindows(ctx, path, in, results); err != nil {
 			return nil, err
 		}
 	}
@@ -120,8 +123,8 @@ const windowResults = 16
 
 // addBusiestWindows sets the busiest window of each result. A small file is read again for its times, so that neither
 // their cost nor their faults can affect the result for the whole period.
-func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *formats.Input,
-	results []*placement.Balance) error {
+func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *formats.Input, all *SpreadResults) error {
+	results := all.Results
 	t := in.Traffic
 	unread := !o.namesTimes() && !input.IsTopic(path) && !input.IsGenerated(path) && t.Timeline == nil
 	untimed := in.Format == formats.Keys || in.Format == formats.Uniq || !unread && t.Timeline == nil
@@ -142,7 +145,7 @@ func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *
 		t = timed.Traffic
 		if doubt, found := finding.Find(timed.Findings, finding.HiddenBursts); found {
 			doubt.Severity = finding.Warning // The verdict is about the whole period, and only the window is left out.
-			o.Source.Findings = append(o.Source.Findings, doubt)
+			all.InputFindings = append(all.InputFindings, doubt)
 		}
 		t.Observed = in.Traffic.Observed // It knows whether the clients are a what-if.
 	}
@@ -160,14 +163,14 @@ func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *
 			return err
 		}
 		if b.BusiestWindow != nil {
-			o.Source.Findings = finding.Merge(o.Source.Findings, doubts)
+			all.InputFindings = finding.Merge(all.InputFindings, doubts)
 		}
 	}
 	return nil
 }
 
 // leaders reports on an input from kafka-topics --describe. Without --topic, it adds up all topics.
-func (o *SpreadRequest) leaders(in *formats.Input) (_ *SpreadResults, err error) {
+func (o *SpreadRequest) leaders(in *input.Result) (_ *SpreadResults, err error) {
 	const unused = "%s has leaders and replicas, but no keys or loads; remove %s"
 	switch {
 	case o.Settings.Partitions != nil:
@@ -189,7 +192,7 @@ func (o *SpreadRequest) leaders(in *formats.Input) (_ *SpreadResults, err error)
 		all.Topic = ""
 		all.Partitions = append(all.Partitions, l.Assignment.Partitions...)
 	}
-	return &SpreadResults{Results: []*placement.Balance{}, Brokers: all.Load(cluster.Traffic{})}, nil
+	return &SpreadResults{Results: []*placement.Balance{}, Brokers: all.Load(cluster.Traffic{}), InputFindings: in.AllFindings}, nil
 }
 
 // assignment narrows the input to the selected topic and returns its assignment, or nil without --brokers.
