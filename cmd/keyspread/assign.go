@@ -28,7 +28,6 @@ Examples:
 
 func defineAssign(r *runner) action {
 	var o spreadcmd.AssignRequest
-	o.Source = &r.source
 	bind(r, &o.Consumers, countList(maxConsumers), "consumers N,...",
 		"number of consumers; required unless a scenario has it")
 	bind(r, &o.Assignors, distinct(listOf(assignor.Parse)), "assignor NAME,...",
@@ -44,6 +43,7 @@ func defineAssign(r *runner) action {
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
+		o.Source = r.source
 		o.StatedAssignors = r.isSet("assignor")
 		result, findings, err := o.Run(r.ctx, r.args)
 		if err != nil {

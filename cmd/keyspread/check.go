@@ -25,7 +25,7 @@ renamed fails, unless that is acknowledged. See "keyspread guide contracts".
 }
 
 func defineCheck(r *runner) action {
-	o := checkcmd.Request{Source: &r.source, Annotate: r.out.ReportToGitHub, ReadAsPlanned: r.readAsPlanned}
+	o := checkcmd.Request{Annotate: r.out.ReportToGitHub, ReadAsPlanned: r.readAsPlanned}
 	r.out.Decides = true
 	bind(r, &o.Base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
 	bind(r, &o.Partitions, intRange(1, contract.MaxPartitions), "to N", "check a proposed partition count")
@@ -39,6 +39,7 @@ func defineCheck(r *runner) action {
 	r.githubFlag()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
+		o.Source = r.source
 		if err := r.conflict("base", "to", "to-client"); err != nil {
 			return nil, err
 		}

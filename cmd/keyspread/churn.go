@@ -55,7 +55,7 @@ func defineChurn(r *runner) action {
 	bind(r, &o.To, partitionCounts, "to N,...", "new partition counts")
 	bind(r, &o.Sweep, intRange(2, maxSweep), "sweep MAX", "rank all larger counts up to MAX")
 	bind(r, &o.ToClient, parseClient, "to-client NAME", "new client")
-	bind(r, &o.ToEncoding, optional(r.source.ParseEncoding), "to-key-encoding NAME", "new key encoding")
+	bind(r, &o.ToEncoding, optional(r.parseEncoding), "to-key-encoding NAME", "new key encoding")
 	r.group = "Effects"
 	bind(r, &e.Lag, units.ParseCount, "lag N", "largest partition lag at the time of the change").requires("consumer-rate")
 	bind(r, &e.Rate, positiveRate, "rate RATE", "peak rate of the topic, which gives the records that can be reordered")
@@ -72,7 +72,7 @@ func defineChurn(r *runner) action {
 		o.StatedLag = r.isSet("lag")
 		o.Mean = r.meanRate()
 		o.Format = r.out.Format
-		o.Source = &r.source
+		o.Source = r.source
 		o.ConsumerClient = r.consumerClient()
 		if slices.Contains(r.args, "") { // An unset shell variable must not select even keys.
 			return nil, exit.Usagef("the INPUT is empty; name a file, or leave it out")

@@ -51,10 +51,10 @@ type runner struct {
 	names     *redact.Redactor  // nil without --redact
 	findings  []finding.Finding // about the inputs; an action sets them, so that they are shown even if its view leaves them out
 
-	keys         []string // the list in --key
-	comparesKeys bool     // that list may have several
-	readsTopics  bool
-	source       input.Reader
+	keys         []string      // the list in --key
+	comparesKeys bool          // that list may have several
+	reading      input.Options // the flags fill these in
+	source       *input.Reader // made from those options before the action runs
 
 	// Only tests set these, to shorten the simulations. See plan.Demand.MaxSimulatedRecords and bench.Runner.
 	maxRecords, maxTimings, maxNamings int
@@ -103,13 +103,8 @@ func (r *runner) attach(c *cli.Context) {
 	r.console = ui.NewConsole(c.App.ErrWriter, r.path)
 	r.out.Stdout = c.App.Writer
 	r.out.Console = r.console
-	r.source.Stdin = c.App.Reader
-	r.source.Console = r.console
-	r.source.Flags = r.flags()
-	r.source.Outputs = []input.Output{{Flag: "output", Path: c.String("output")}, {Flag: "scenario", Path: c.String("scenario")}}
-	if r.readsTopics {
-		r.source.EnableTopics(r.ctx)
-	}
+	r.reading.Flags = r.flags()
+	r.reading.Outputs = []input.Output{{Flag: "output", Path: c.String("output")}, {Flag: "scenario", Path: c.String("scenario")}}
 }
 
 // flags returns the flags that the command has declared, which decide what remedies it can offer.
@@ -133,25 +128,35 @@ func (r *runner) checkArguments(spec string) error {
 	return nil
 }
 
-func (r *runner) run(act action) error {
-	for _, encodings := range []bool{false, true} { // Key encodings need the flags that supply schemas.
-		for _, o := range r.options {
-			if strings.HasSuffix(o.names[0], "key-encoding") != encodings {
-				continue
-			}
-			if err := o.apply(r); err != nil {
-				return err
-			}
+// applyFlags parses either the flags for key encodings, or all others.
+func (r *runner) applyFlags(encodings bool) error {
+	for _, o := range r.options {
+		if strings.HasSuffix(o.names[0], "key-encoding") != encodings {
+			continue
+		}
+		if err := o.apply(r); err != nil {
+			return err
 		}
 	}
-	r.describeInput()
-	if err := r.source.Files.Check(); err != nil {
-		return exit.UsageError(err)
+	return nil
+}
+
+func (r *runner) run(act action) error {
+	if err := r.applyFlags(false); err != nil {
+		return err
 	}
+	r.describeInput()
 	if r.out.Redacted {
 		r.names = redact.New(os.Getenv(secretVariable))
-		r.source.Files.Redacted = true
-		r.source.Files.Note = func(string) {} // A reader's remarks quote the header, which may be a record.
+		r.reading.Files.Redacted = true
+		r.reading.Files.Note = func(string) {} // A reader's remarks quote the header, which may be a record.
+	}
+	r.source = input.NewReader(r.ctx, r.cli.App.Reader, r.console, r.reading)
+	if err := r.applyFlags(true); err != nil { // Key encodings need the schemas of the source.
+		return err
+	}
+	if err := r.reading.Files.Check(); err != nil {
+		return exit.UsageError(err)
 	}
 	d, err := act()
 	if err = cmp.Or(err, r.source.CheckUnused()); err == nil && d != nil {

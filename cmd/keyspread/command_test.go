@@ -27,8 +27,8 @@ func TestKeyFlagSurvivesTheColumnsOfAPlan(t *testing.T) {
 	read := command{name: "read", define: func(r *runner) action {
 		r.inputFlags()
 		return func() (*reports.Document, error) {
-			err := r.readAsPlanned(path, "b.csv")
-			got = r.source.Files.Columns
+			source, err := r.readAsPlanned(r.source, path, "b.csv")
+			got = source.Options().Files.Columns
 			return nil, err
 		}
 	}}

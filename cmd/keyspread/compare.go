@@ -30,7 +30,7 @@ For example:
 }
 
 func defineCompare(r *runner) action {
-	o := comparecmd.Request{Source: &r.source, HandlesInterrupt: &handlesInterrupt}
+	o := comparecmd.Request{HandlesInterrupt: &handlesInterrupt}
 	o.Bench = "."
 	o.Count = comparecmd.DefaultRuns
 	o.Threshold = 0.1
@@ -45,6 +45,7 @@ func defineCompare(r *runner) action {
 	r.githubFlag()
 	r.chartFlags()
 	return func() (*reports.Document, error) {
+		o.Source = r.source
 		if err := r.conflict("threshold", "allocs-only"); err != nil {
 			return nil, err
 		}

@@ -41,7 +41,7 @@ func dedupDuration(text string) (d dedupcmd.Duration, err error) {
 }
 
 func defineDedupSize(r *runner) action {
-	o := dedupcmd.SizeRequest{Source: &r.source}
+	var o dedupcmd.SizeRequest
 	p := &o.Parameters
 	duration := positive(dedupDuration)
 	bind(r, &p.Rate, positiveRate, "rate RATE", "rate of new messages").required("500/s")
@@ -54,6 +54,7 @@ func defineDedupSize(r *runner) action {
 	r.outputFlags()
 	r.chartFlags()
 	return func() (*reports.Document, error) {
+		o.Source = r.source
 		result, err := o.Run(r.ctx)
 		if err != nil {
 			return nil, err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -85,22 +86,25 @@ func (r *runner) isSet(names ...string) bool {
 // the same answer, but runs a regular expression on the name of every other flag.
 func (r *runner) isGiven(name string) bool { return slices.Contains(r.cli.LocalFlagNames(), name) }
 
-// setFlags applies values as if the user had given them.
-func (r *runner) setFlags(values map[string]string) error {
+// setFlags applies values as if the user had given them, and derives a Reader that has them too. That Reader becomes
+// the source of the command, so that the values are also checked for being unused.
+func (r *runner) setFlags(source *input.Reader, values map[string]string) (*input.Reader, error) {
+	r.reading = source.Options()
 	for _, o := range r.options {
 		value, given := values[o.names[0]]
 		if !given {
 			continue
 		}
 		if err := r.cli.Set(o.names[0], value); err != nil {
-			return err
+			return nil, err
 		}
 		if err := o.apply(r); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	r.describeInput()
-	return nil
+	r.source = source.With(func(options *input.Options) { *options = r.reading })
+	return r.source, nil
 }
 
 // commandLine returns the command for the user to repeat. It leaves out the flags that can hold secrets, and an output

@@ -27,7 +27,6 @@ Examples:
 
 func defineGenerate(r *runner) action {
 	var o simulatecmd.Generation
-	o.Source = &r.source
 	o.HandlesInterrupt = &handlesInterrupt
 	bind(r, &o.Strategies, single(nonEmpty), "strategy,s NAME", "strategy that selects the partitions (default: the first)")
 	bind(r, &o.Partitions, single(intRange(1, 10000)), "partitions,p N", "override the partition count")
@@ -41,6 +40,7 @@ func defineGenerate(r *runner) action {
 	r.boolFlag(&o.DryRun, "dry-run", "show what would be written, and check the topic")
 	r.inputFlags()
 	return func() (*reports.Document, error) {
+		o.Source = r.source
 		if err := cmp.Or(r.conflict("topic", "output"), r.meanRate().Refuse()); err != nil {
 			return nil, err
 		}

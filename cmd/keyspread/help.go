@@ -46,7 +46,7 @@ func helpText(c command, r *runner) string {
 	writeFlags(&b, own)
 	if slices.ContainsFunc(r.options, func(o *option) bool { return o.group == brokersGroup }) {
 		b.WriteString("\nFor --key, --since, --brokers, --replication and the other flags, run \"keyspread help input\".\n")
-	} else if r.readsTopics {
+	} else if r.reading.Topics.Enabled {
 		b.WriteString("\nFor --key, --tenant, --since and the other input and connection flags, run \"keyspread help input\".\n")
 	} else if len(own) < len(r.options) {
 		b.WriteString("\nFor --command-config and the other connection flags, run \"keyspread help input\".\n")

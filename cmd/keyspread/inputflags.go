@@ -33,7 +33,7 @@ const scenarioHelp = "SCENARIO is a YAML file, - for standard input, or the name
 // inputFlags declares the flags that control how key files are read.
 func (r *runner) inputFlags() {
 	r.group = inputGroup
-	o := &r.source.Files
+	o := &r.reading.Files
 	o.Note = func(line string) { r.console.Note(line) } // The console does not exist yet.
 	bind(r, &o.Format, formats.ParseFormat, "input-format FORMAT",
 		strings.Join(formats.FormatNames(), ", ")).def(formats.Auto)
@@ -66,7 +66,7 @@ func (r *runner) inputFlags() {
 }
 
 func (r *runner) fieldFlags() {
-	c := &r.source.Files.Columns
+	c := &r.reading.Files.Columns
 	r.flag("key FIELD", "the field that is the key: a column of a file, by name or position; "+
 		"or in a topic value:PATH, header:NAME, key:PATH or key:/REGEX/. "+
 		"A template builds a key, as in {customer}:{order%8}, {site}-{time/1h} or {key}:{random%16}",
@@ -86,12 +86,12 @@ func (r *runner) setKeys(text string) error {
 	if len(r.keys) > 1 && !r.comparesKeys {
 		return fmt.Errorf("only simulate and plan compare several keys; give one, as in --key %s", words.ShellQuote(r.keys[0]))
 	}
-	r.source.Files.Columns.Key = r.keys[0]
+	r.reading.Files.Columns.Key = r.keys[0]
 	return nil
 }
 
 func (r *runner) memoryFlag() {
-	o := &r.source.Files
+	o := &r.reading.Files
 	r.flag("memory SIZE", "memory limit, beyond which rare keys are sampled", func(text string) error {
 		size, err := positiveSize(text)
 		o.Memory = formats.NewMemoryLimit(size)
@@ -101,15 +101,15 @@ func (r *runner) memoryFlag() {
 }
 
 func (r *runner) schemaFlags() {
-	s := &r.source
-	r.readsTopics = true
+	s := &r.reading.Topics
+	s.Enabled = true
 	bind(r, &s.RegistryURL, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide inputs")
 	bind(r, &s.KeySchemas, serde.Open, "key-schema FILE", "schema of the keys, as .avsc or .proto")
 	bind(r, &s.ValueSchemas, serde.Open, "value-schema FILE", "schema of the values, as .avsc or .proto")
 }
 
 func (r *runner) kafkaFlags() {
-	o, now := &r.source.Scan, time.Now()
+	o, now := &r.reading.Topics.Scan, time.Now()
 	parseTime := func(text string) (time.Time, error) { return parseTime(text, now) }
 	r.group = recordsGroup
 	bind(r, &o.Since, parseTime, "since TIME", "start at this time, such as 1h (ago) or 2026-01-05T12:00:00Z")
@@ -133,7 +133,7 @@ func (r *runner) kafkaFlags() {
 }
 
 func (r *runner) connectionFlags() {
-	o := &r.source.Connection
+	o := &r.reading.Topics.Connection
 	r.group = connectionGroup
 	bind(r, &o.ConfigFile, nonEmpty, "command-config FILE", "client properties; see keyspread guide connect")
 	bindRepeated(r, &o.Properties, nonEmpty, "X KEY=VALUE", "set a client property")
@@ -141,7 +141,7 @@ func (r *runner) connectionFlags() {
 }
 
 func (r *runner) seedFlag() {
-	bind(r, &r.source.Seed, parseSeed, "seed SEED", "seed for synthetic keys and random sampling").def(1)
+	bind(r, &r.reading.Seed, parseSeed, "seed SEED", "seed for synthetic keys and random sampling").def(1)
 }
 
 const (
@@ -150,8 +150,13 @@ const (
 	encodingUsage   = "key serialisation, such as int64 or uuid (default: detected, or raw)"
 )
 
+// parseEncoding finds the source when the flag is applied, because no source exists when the flag is declared.
+func (r *runner) parseEncoding(name string) (partition.KeyEncoding, error) {
+	return r.source.ParseEncoding(name)
+}
+
 func (r *runner) encodingFlag(s *formats.Settings) {
-	bind(r, &s.Encoding, optional(r.source.ParseEncoding), "key-encoding NAME", encodingUsage)
+	bind(r, &s.Encoding, optional(r.parseEncoding), "key-encoding NAME", encodingUsage)
 }
 
 func (r *runner) clientFlag(s *formats.Settings) {
@@ -194,16 +199,17 @@ func (r *runner) readingFlags(except ...string) (flags []string) {
 
 // describeInput sets those options of the source that follow from several flags, or from the flags of other groups.
 func (r *runner) describeInput() {
-	s := &r.source
+	s := &r.reading
 	s.NeedsColumns = r.isSet("tenant", "columns")
 	s.NeedsFile = r.isSet("input-format", "null-marker", "skip-bad") ||
 		r.isSet("columns") && r.cli.String("columns") != "partition=-"
 	s.AllClients = r.cli.String("client") == "all"
 	s.ComparesClients = s.AllClients || strings.Contains(r.cli.String("client"), ",")
-	s.OverridesSeed = r.isSet("seed")
-	s.RecordSize = r.cli.String("record-size")
-	s.Peak, _ = units.ParseDuration(r.cli.String("peak-window")) // The flag has been checked, unless the command has none.
-	s.ScenarioFix = func(path string) string {
+	s.Generated.OverridesSeed = r.isSet("seed")
+	s.Generated.RecordSize = r.cli.String("record-size")
+	// The flag has been checked, unless the command has none.
+	s.Generated.Peak, _ = units.ParseDuration(r.cli.String("peak-window"))
+	s.Generated.ScenarioFix = func(path string) string {
 		reading := append([]string{words.ShellQuote(path)}, r.readingFlags()...)
 		if r.isSet("peak-factor") {
 			reading = append(reading, "--peak-factor", r.cli.String("peak-factor"))
@@ -214,7 +220,7 @@ func (r *runner) describeInput() {
 }
 
 // readAsPlanned selects the fields of a later input that a plan has selected in its own, unless flags say otherwise.
-func (r *runner) readAsPlanned(planPath, later string) error {
+func (r *runner) readAsPlanned(source *input.Reader, planPath, later string) (*input.Reader, error) {
 	flags := input.PlannedFields(planPath, later)
 	for _, name := range slices.Sorted(maps.Keys(flags)) {
 		if flags[name] == "" || r.isSet(name) {
@@ -223,7 +229,7 @@ func (r *runner) readAsPlanned(planPath, later string) error {
 		}
 		r.console.Notef("reading with --%s %s, as for %s", name, words.ShellQuote(flags[name]), planPath)
 	}
-	return r.setFlags(flags)
+	return r.setFlags(source, flags)
 }
 
 // trafficFlags defines the rates. The demand has the unit of --rate, until describeQuestion gives it that of the consumers.
@@ -284,7 +290,7 @@ func (r *runner) meanRate() demand.Mean {
 
 // describeQuestion gives a question its input, and the text of its flags.
 func (r *runner) describeQuestion(q *demand.Question) error {
-	q.Source = &r.source
+	q.Source = r.source
 	q.Path = r.cli.Args().First()
 	q.Demand.AssumeEvenLoad = len(r.args) == 0
 	q.Mean = r.meanRate()

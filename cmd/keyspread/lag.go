@@ -31,13 +31,14 @@ func (r *runner) groupFlags(o *input.Groups, groupUsage string) {
 }
 
 func defineLag(r *runner) action {
-	o := lagcmd.Request{Source: &r.source}
+	var o lagcmd.Request
 	r.groupFlags(&o.Groups, "consumer group (default: all)")
 	bind(r, &o.Interval, positiveDuration, "interval TIME", "time between two saved tables, which gives rates and times")
 	r.connectionFlags()
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
+		o.Source = r.source
 		o.Sources = r.args
 		o.StatedObserve = r.isSet("observe")
 		o.Flags = r.commandLine().Only("group", "command-config")

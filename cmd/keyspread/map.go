@@ -22,17 +22,18 @@ Examples:
 }
 
 func defineMap(r *runner) action {
-	o := spreadcmd.MapRequest{Source: &r.source, Out: &r.out}
+	o := spreadcmd.MapRequest{Out: &r.out}
 	var list, detect bool
 	bind(r, &o.Partitions, distinct(countList(partition.MaxPartitions)), "partitions,p N,...", partitionsUsage)
 	bind(r, &o.Clients, parseClients, "client,c NAME,...|all", clientUsage)
-	bind(r, &o.Encodings, listOf(r.source.ParseEncoding), "key-encoding NAME", encodingUsage)
+	bind(r, &o.Encodings, listOf(r.parseEncoding), "key-encoding NAME", encodingUsage)
 	r.boolFlag(&list, "clients", "list the client presets")
 	r.boolFlag(&detect, "detect", "detect the client, key encoding and partition count")
 	r.inputFlags()
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
+		o.Source = r.source
 		o.Args = r.args
 		o.Names = r.names
 		o.StatedColumns = r.isSet("key", "tenant", "columns")

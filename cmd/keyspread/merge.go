@@ -27,7 +27,7 @@ func defineMerge(r *runner) action {
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		merged, err := scancmd.Merge(r.ctx, &r.source, &r.out, r.args)
+		merged, err := scancmd.Merge(r.ctx, r.source, &r.out, r.args)
 		if err != nil {
 			return nil, err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -117,7 +118,7 @@ func (o *planOptions) prepare(r *runner) error {
 		return err
 	}
 	if !r.isSet("since", "until", "sample") {
-		r.source.Scan.Recent = scan.RecentRecords
+		o.Source = o.Source.With(func(options *input.Options) { options.Topics.Scan.Recent = scan.RecentRecords })
 	}
 	o.Keys = r.keys
 	o.ConsumerAlias = r.consumerClient()
@@ -143,9 +144,11 @@ func (o *planOptions) prepare(r *runner) error {
 // inheritBase takes from --base whatever no flag states. The group and the rate come later, because the input can show
 // them.
 func (o *planOptions) inheritBase(r *runner) error {
-	if err := r.readAsPlanned(o.BasePath, r.args[0]); err != nil {
+	source, err := r.readAsPlanned(o.Source, o.BasePath, r.args[0])
+	if err != nil {
 		return err
 	}
+	o.Source = source
 	o.Keys = r.keys // The plan may have selected the key.
 	d, base := &o.Demand, o.Base.Demand
 	inherit(r, &o.Settings.Clients, []*partition.Client{o.Base.Client}, "client")

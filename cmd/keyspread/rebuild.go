@@ -15,13 +15,14 @@ var rebuildCommand = command{
 }
 
 func defineRebuild(r *runner) action {
-	o := rebuildcmd.Request{Source: &r.source}
+	var o rebuildcmd.Request
 	var showFile bool
 	r.boolFlag(&showFile, "show", "print the scenario file")
 	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as cdc.retention=7y")
 	r.outputFlags()
 	r.chartFlags()
 	return func() (*reports.Document, error) {
+		o.Source = r.source
 		if err := r.conflict("show", "set"); err != nil {
 			return nil, err
 		}

@@ -90,7 +90,7 @@ func redriveAction[T any](
 	r *runner, o *redrivecmd.DeadLetters, run func(context.Context) (T, error), view func(remedy.Flags, T) *reports.Document,
 ) action {
 	return func() (*reports.Document, error) {
-		o.Source = &r.source
+		o.Source = r.source
 		o.URL = r.args[0]
 		o.Output = r.out.Path
 		o.Filter.IDs = r.args[1:]

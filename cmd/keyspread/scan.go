@@ -29,10 +29,10 @@ Examples:
 }
 
 func defineScan(r *runner) action {
-	o := scancmd.Request{Source: &r.source, Out: &r.out, HandlesInterrupt: &handlesInterrupt}
+	o := scancmd.Request{Out: &r.out, HandlesInterrupt: &handlesInterrupt}
 	bind(r, &o.Address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: bootstrap.servers)")
-	bind(r, &r.source.Scan.Group, nonEmpty, "group NAME", "also show this consumer group's assignment and lag")
-	bind(r, &r.source.Scan.Partitions, distinct(intList(0, profile.MaxPartitions)), "only-partitions N,...",
+	bind(r, &r.reading.Topics.Scan.Group, nonEmpty, "group NAME", "also show this consumer group's assignment and lag")
+	bind(r, &r.reading.Topics.Scan.Partitions, distinct(intList(0, profile.MaxPartitions)), "only-partitions N,...",
 		"scan only these partitions, such as 0..5; combine the profiles with merge")
 	bind(r, &o.Top, intRange(1, profile.DefaultTopKeys), "top N", "number of hot keys to show").def(5)
 	r.encodingFlag(&o.Stated)
@@ -45,6 +45,7 @@ func defineScan(r *runner) action {
 	r.chartFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
+		o.Source = r.source
 		if path := r.cli.Args().First(); input.IsFile(path) && !r.isSet("bootstrap-server", "command-config", "X") {
 			return nil, exit.Usagef("scan reads a live topic; for the hot keys of a file, use keyspread spread %s --verbose", words.ShellQuote(path))
 		}

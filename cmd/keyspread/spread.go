@@ -37,7 +37,6 @@ func (r *runner) byFlag(by *placement.Weight) {
 
 func defineSpread(r *runner) action {
 	var o spreadcmd.SpreadRequest
-	o.Source = &r.source
 	bind(r, &o.Settings.Partitions, partitionCounts, "partitions,p N,...", partitionsUsage)
 	bind(r, &o.Settings.Clients, parseClients, "client,c NAME,...|all", clientUsage)
 	r.encodingFlag(&o.Settings)
@@ -55,6 +54,7 @@ func defineSpread(r *runner) action {
 	r.chartFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
+		o.Source = r.source
 		o.StatedReplication = r.isSet("replication")
 		results, err := o.Run(r.ctx, r.args[0])
 		if err != nil {

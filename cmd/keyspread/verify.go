@@ -22,7 +22,6 @@ Examples:
 
 func defineVerify(r *runner) action {
 	var o simulatecmd.Verification
-	o.Source = &r.source
 	o.HandlesInterrupt = &handlesInterrupt
 	bind(r, &o.Address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: in-process kfake)")
 	r.boolFlag(&o.DryRun, "dry-run", "show what would be written, without connecting")
@@ -34,6 +33,7 @@ func defineVerify(r *runner) action {
 	r.outputFlags()
 	r.chartFlags()
 	return func() (*reports.Document, error) {
+		o.Source = r.source
 		if err := r.out.CheckPath(); err != nil {
 			return nil, err
 		}

@@ -35,8 +35,8 @@ type Request struct {
 
 	// Annotate receives the mistake in an invalid contract as a failed check, so that CI can show it at its line.
 	Annotate func(*reports.Document) error
-	// ReadAsPlanned prepares Source to read the sample with the flags with which a saved plan has read its input.
-	ReadAsPlanned func(plan, sample string) error
+	// ReadAsPlanned derives a Reader for the sample, with the flags with which a saved plan has read its input.
+	ReadAsPlanned func(source *input.Reader, plan, sample string) (*input.Reader, error)
 
 	// Run sets these.
 	sources contract.Sources
@@ -161,14 +161,18 @@ func (o *Request) readSample(ctx context.Context) (*keytable.Table, error) {
 	}
 	first, alone := o.sampled[0], len(o.sampled) == 1
 	if alone && isPlan(first) {
-		if err := o.ReadAsPlanned(first.Name, o.sample); err != nil {
+		source, err := o.ReadAsPlanned(o.Source, first.Name, o.sample)
+		if err != nil {
 			return nil, err
 		}
+		o.Source = source
 	}
-	o.Source.Files.Newest = true
-	if slices.ContainsFunc(o.sampled, isPlan) {
-		o.Source.Detail = traffic.HeavyKeys // The plan was made for these keys.
-	}
+	o.Source = o.Source.With(func(options *input.Options) {
+		options.Files.Newest = true
+		if slices.ContainsFunc(o.sampled, isPlan) {
+			options.Generated.Detail = traffic.HeavyKeys // The plan was made for these keys.
+		}
+	})
 	in, err := o.Source.ReadKeys(ctx, o.sample, contract.Settings(o.sampled), formats.Rows)
 	if _, ok := errors.AsType[*formats.ReadError](err); ok && first.KeyEncoding != partition.Raw {
 		err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
@@ -219,7 +223,7 @@ func checkChange(
 		var read scenario.Options
 		file, err := r.ReadScenario(ctx, c.ScenarioPath(), &read)
 		if err == nil {
-			run := scenario.Runner(r.Files.Memory)
+			run := scenario.Runner(r.Options().Files.Memory)
 			run.Progress = bar.Step
 			o.Simulation, err = c.Simulate(ctx, file, keys, o, read, run)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -182,19 +183,19 @@ func TestSampleOfASavedPlan(t *testing.T) {
 		var asked []string
 		o := newRequest(t, salted, "plan.json", "-")
 		o.Partitions = to
-		o.ReadAsPlanned = func(plan, sample string) error {
+		o.ReadAsPlanned = func(source *input.Reader, plan, sample string) (*input.Reader, error) {
 			asked = []string{plan, sample}
-			return nil
+			return source, nil
 		}
 		result, err := runAmongFiles(t, o)
 		assert.NilError(t, err)
 		assert.DeepEqual(t, asked, o.Args)
-		assert.Check(t, o.Source.Detail == traffic.HeavyKeys && o.Source.Files.Newest)
+		assert.Check(t, o.Source.Options().Generated.Detail == traffic.HeavyKeys && o.Source.Options().Files.Newest)
 		assert.Equal(t, result.Verdicts[0].Keys, keys)
 	}
 	unknownFlag := errors.New("unknown flag")
 	o := newRequest(t, salted, "plan.json", "-")
-	o.ReadAsPlanned = func(_, _ string) error { return unknownFlag }
+	o.ReadAsPlanned = func(*input.Reader, string, string) (*input.Reader, error) { return nil, unknownFlag }
 	_, err := runAmongFiles(t, o)
 	assert.ErrorIs(t, err, unknownFlag)
 }

@@ -24,10 +24,10 @@ import (
 // Reader returns a reader as a command without flags has it. The builder receives the remarks for standard error.
 func Reader(t testing.TB, stdin string) (*input.Reader, *strings.Builder) {
 	stderr := new(strings.Builder)
-	r := &input.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(stderr, "keyspread"), Seed: 1}
-	r.Connection.Timeout = 30 * time.Second
-	r.EnableTopics(t.Context())
-	return r, stderr
+	o := input.Options{Seed: 1}
+	o.Topics.Enabled = true
+	o.Topics.Connection.Timeout = 30 * time.Second
+	return input.NewReader(t.Context(), strings.NewReader(stdin), ui.NewConsole(stderr, "keyspread"), o), stderr
 }
 
 // File writes a file into a temporary directory, and returns its path.

@@ -40,7 +40,7 @@ func (o *Request) assumeRates(in *formats.Input) error {
 	peak := d.PeakRate
 	if peak == 0 {
 		var err error
-		if peak, err = bench.RecordedPeak(in.Traffic, in.Topic, o.Source.Files.Windows.Window); err != nil {
+		if peak, err = bench.RecordedPeak(in.Traffic, in.Topic, o.Source.Options().Files.Windows.Window); err != nil {
 			return o.Explain(err)
 		}
 		if peak < denseTrace*consumers {

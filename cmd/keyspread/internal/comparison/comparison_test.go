@@ -19,7 +19,7 @@ func TestTrafficFlagsOverrideAScenario(t *testing.T) {
 	assert.Check(t, o.trafficOverrides() == nil)
 	o.Demand = plan.Demand{ConsumerRate: 1, By: placement.Bytes, Consumers: 1}
 	o.Flags.Peak = "5s"
-	o.Source.RecordSize = "1kB"
+	o.Source = o.Source.With(func(options *input.Options) { options.Generated.RecordSize = "1kB" })
 	client, err := partition.Lookup("sarama")
 	assert.NilError(t, err)
 	encoding, err := partition.ParseKeyEncoding("int64")

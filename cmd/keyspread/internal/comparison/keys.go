@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -22,12 +23,12 @@ func (o *Request) LoadKey(ctx context.Context, s *Survey, k *Key) ([]*scenario.S
 
 // loadKey also returns the rows of a recorded input.
 func (o *Request) loadKey(ctx context.Context, s *Survey, k *Key) (_ []*scenario.Scenario, rows []formats.KeyedRow, _ error) {
-	defer s.Select(k)()
-	o.Source.Files.OnRows = func(in *formats.Input, read []formats.KeyedRow) error {
+	onRows := func(in *formats.Input, read []formats.KeyedRow) error {
 		rows = read
 		in.Traffic.Ordering = s.ordering(k, in.Traffic, rows)
 		return nil
 	}
+	o.Source = s.Reader(k).With(func(options *input.Options) { options.Files.OnRows = onRows })
 	if o.Partitions == nil && s.Partitions > 0 {
 		o.Partitions = []int{s.Partitions}
 	}

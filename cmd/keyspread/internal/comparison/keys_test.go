@@ -27,7 +27,7 @@ const partitions = 4
 func compareKeys(t *testing.T, path string, rate float64, orderedBy string, keys ...string) []*scenario.Row {
 	t.Helper()
 	o := Request{HasKeys: true, Question: demand.Question{
-		Source: &input.Reader{Console: ui.NewConsole(io.Discard, "")}, Path: path,
+		Source: input.NewReader(t.Context(), nil, ui.NewConsole(io.Discard, ""), input.Options{}), Path: path,
 		Demand: plan.Demand{PeakRate: rate, ConsumerRate: 10, MaxSimulatedRecords: 1000, MaxNamings: 11},
 	}}
 	o.Partitions = []int{partitions}

@@ -89,7 +89,8 @@ func (o *Request) trafficOverrides() (set []string) {
 	add(o.Demand.ConsumerRate > 0, "consumers.service.rate", o.consumerRate())
 	add(o.Demand.Consumers > 0, "consumers.count", o.Demand.Consumers)
 	add(o.Flags.Peak != "", "workload.peak", o.Flags.Peak)
-	add(o.Source.RecordSize != "", "workload.sizes", "{fixed: "+o.Source.RecordSize+"}")
+	size := o.Source.Options().Generated.RecordSize
+	add(size != "", "workload.sizes", "{fixed: "+size+"}")
 	topic := o.Settings.Topic()
 	add(o.Settings.Clients != nil, "topic.client", strconv.Quote(topic.Client.Name))
 	add(o.Settings.Encoding != nil, "topic.keyEncoding", strconv.Quote(topic.Encoding.String()))
@@ -243,7 +244,7 @@ func (o *Request) atPeak(in *formats.Input) (*bench.Experiment, error) {
 	spinner := o.Source.Console.Progress("finding the peak", 0)
 	defer spinner.Close()
 	e, err := bench.AtPeak(bench.Experiment{
-		Traffic: in.Traffic, Topic: in.Topic.Resized(slices.Max(o.Partitions)), Peak: o.Source.Files.Windows.Window,
+		Traffic: in.Traffic, Topic: in.Topic.Resized(slices.Max(o.Partitions)), Peak: o.Source.Options().Files.Windows.Window,
 		Group: bench.Group{Assignor: d.Assignor, Service: sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes}},
 	}, bench.PeakOptions{
 		PeakRate: d.PeakRate, Growth: math.Pow(1+d.GrowthPerYear, d.HorizonYears), RecordBytes: d.RecordBytes, MaxRecords: d.MaxSimulatedRecords,
@@ -259,8 +260,8 @@ func (o *Request) atPeak(in *formats.Input) (*bench.Experiment, error) {
 func (o *Request) Expand(
 	s *scenario.Scenario, t *traffic.Traffic, options scenario.Options, sweeps []scenario.Sweep,
 ) ([]*scenario.Scenario, error) {
-	options.Files = o.Source.Files
-	options.Note = o.Source.Files.Note
+	options.Files = o.Source.Options().Files
+	options.Note = options.Files.Note
 	if t.Replays() {
 		options.Trace = t
 	} else if t.Keys != nil {

@@ -130,10 +130,12 @@ func (s *Survey) read(ctx context.Context, q *demand.Question) error {
 		fields = append(fields, &Key{Field: input.Field{Name: s.order.String(), Flag: "ordered-by"}, Template: s.order})
 	}
 	var copied []*input.Field
+	var compared []string
 	for _, f := range fields {
 		copied = append(copied, &f.Field)
-		s.source.Files.Compared = append(s.source.Files.Compared, f.Fields()...)
+		compared = append(compared, f.Fields()...)
 	}
+	s.source = s.source.With(func(options *input.Options) { options.Files.Compared = compared })
 	if err := s.source.Copy(ctx, q.Path, copied); err != nil {
 		return err
 	}
@@ -175,8 +177,7 @@ func (k *Key) hasFieldsOf(other *Key) bool { return slices.Equal(k.Fields(), oth
 
 // readField sets the order and the findings of a key. It also keeps the values of the field whose order matters.
 func (s *Survey) readField(ctx context.Context, path string, k *Key) (*input.Result, error) {
-	defer s.source.SelectKey(k.Name)()
-	s.source.Files.OnRows = func(in *formats.Input, rows []formats.KeyedRow) error {
+	onRows := func(in *formats.Input, rows []formats.KeyedRow) error {
 		keys := in.Traffic.Keys
 		switch {
 		case rows == nil:
@@ -189,7 +190,8 @@ func (s *Survey) readField(ctx context.Context, path string, k *Key) (*input.Res
 		k.Order = s.orderUnder(k, keys, rows)
 		return nil
 	}
-	in, err := s.source.Load(ctx, path, formats.Settings{}, formats.NoTimes)
+	source := s.source.WithKey(k.Name).With(func(options *input.Options) { options.Files.OnRows = onRows })
+	in, err := source.Load(ctx, path, formats.Settings{}, formats.NoTimes)
 	if err != nil {
 		return nil, err
 	}
@@ -250,16 +252,16 @@ func (s *Survey) orderUnder(k *Key, keys *keytable.Table, rows []formats.KeyedRo
 	return order
 }
 
-// Select makes one of the keys that of the input, until restore is called.
-func (s *Survey) Select(k *Key) (restore func()) {
-	restore = s.source.SelectKey(k.Name)
-	switch {
-	case s.generated:
-		s.source.Order = cmp.Or(s.OrderedBy, traffic.ByKey)
-	case !k.Today && (len(s.Keys) > 1 || s.Partitions > 0): // Another key has put the records on their partitions.
-		s.source.Files.StalePartitions = true
-	}
-	return restore
+// Reader returns a Reader for the input under one of the keys.
+func (s *Survey) Reader(k *Key) *input.Reader {
+	return s.source.WithKey(k.Name).With(func(options *input.Options) {
+		switch {
+		case s.generated:
+			options.Generated.Order = cmp.Or(s.OrderedBy, traffic.ByKey)
+		case !k.Today && (len(s.Keys) > 1 || s.Partitions > 0): // Another key has put the records on their partitions.
+			options.Files.StalePartitions = true
+		}
+	})
 }
 
 // ordering returns the relation of a key's rows to the field whose order matters, or nil if that field is the key.

@@ -56,14 +56,17 @@ func (q *Question) ConvertRate(unit placement.Weight) error {
 	return nil
 }
 
-// ReadKeys reads the INPUT in the detail that the planner needs. Demand.PeakRate is a peak afterwards.
+// ReadKeys reads the INPUT in the detail that the planner needs. Demand.PeakRate is a peak afterwards, and Source is
+// the Reader that was derived for this read.
 func (q *Question) ReadKeys(ctx context.Context) (*input.Result, error) {
-	q.Source.Detail = traffic.HeavyKeys
-	q.Source.Seed = 1 // Synthetic keys must not change with --seed, or the plan could.
-	q.Source.Files.Windows = windowsOf(q.Demand)
-	if q.Demand.By != placement.Bytes && q.Mean == "" {
-		q.Source.Files.Rate = q.Demand.PeakRate
-	}
+	q.Source = q.Source.With(func(options *input.Options) {
+		options.Generated.Detail = traffic.HeavyKeys
+		options.Seed = 1 // Synthetic keys must not change with --seed, or the plan could.
+		options.Files.Windows = windowsOf(q.Demand)
+		if q.Demand.By != placement.Bytes && q.Mean == "" {
+			options.Files.Rate = q.Demand.PeakRate
+		}
+	})
 	in, err := q.Source.ReadKeys(ctx, q.Path, q.Settings, formats.Rows)
 	if err != nil {
 		return nil, err
@@ -76,7 +79,8 @@ func (q *Question) ReadKeys(ctx context.Context) (*input.Result, error) {
 		return nil, err
 	}
 	q.Mean = ""
-	in.Traffic.Findings = finding.Merge(in.Traffic.Findings, in.Traffic.BucketFindings(q.Source.Files.Windows.Window))
+	window := q.Source.Options().Files.Windows.Window
+	in.Traffic.Findings = finding.Merge(in.Traffic.Findings, in.Traffic.BucketFindings(window))
 	q.Demand.LiveBytes = q.liveBytes(in.Input)
 	return in, nil
 }

@@ -32,7 +32,7 @@ func (q *Question) keyCount(in *formats.Input) int {
 	if t.Origin.InventsKeys() {
 		return q.describedKeys(t.Origin.Traffic)
 	}
-	listsAll := q.Source.Files.Coverage == 1 && t.Timeline == nil && t.Trace == nil
+	listsAll := q.Source.Options().Files.Coverage == 1 && t.Timeline == nil && t.Trace == nil
 	if t.Keys.Sampling() == nil && (listsAll || isWholeLog(in)) {
 		return t.Keys.Len()
 	}

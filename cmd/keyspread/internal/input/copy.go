@@ -79,16 +79,13 @@ func (r *Reader) newCopy(path, name string) (*inputCopy, error) {
 		return nil, err
 	}
 	c := &inputCopy{file: file, name: name}
-	if r.copies == nil {
-		r.copies = map[string]*inputCopy{}
-	}
-	r.copies[path] = c
+	r.shared.copies[path] = c
 	return c, nil
 }
 
 // RemoveCopies deletes the temporary files of Copy.
 func (r *Reader) RemoveCopies() {
-	for _, c := range r.copies {
+	for _, c := range r.shared.copies {
 		c.file.Close()
 		os.Remove(c.file.Name())
 	}
@@ -104,7 +101,7 @@ func (r *Reader) copyTopic(ctx context.Context, url string, fields []*Field) err
 	if err != nil {
 		return err
 	}
-	c.scanned = r.Files.Columns.Key
+	c.scanned = r.options.Files.Columns.Key
 	selected, _ := formats.ParseKey(c.scanned) // scanOptions has parsed it.
 	c.keys = map[string]copiedKey{c.scanned: {selected, 0, len(o.Fields)}}
 	for _, f := range fields {

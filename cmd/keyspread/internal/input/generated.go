@@ -66,8 +66,8 @@ func (r *Reader) OpenScenario(ctx context.Context, builtins Library, path string
 // ReadScenario parses a scenario file, and sets the options for reading the files that it names.
 func (r *Reader) ReadScenario(ctx context.Context, path string, o *scenario.Options) (*scenario.File, error) {
 	dir := filepath.Dir(path)
-	o.Files, o.Note = r.Files, r.Files.Note
-	o.Order = r.Order
+	o.Files, o.Note = r.options.Files, r.options.Files.Note
+	o.Order = r.options.Generated.Order
 	o.Open = func(name string) (io.ReadCloser, string, error) {
 		if IsTopic(name) {
 			return r.openTopic(ctx, name)
@@ -88,7 +88,7 @@ func (r *Reader) ReadScenario(ctx context.Context, path string, o *scenario.Opti
 		if strings.Contains(path, "@") && IsTopic(path) { // The address may hold a password.
 			path = "the topic"
 		}
-		return nil, exit.Usagef("%s holds keys, not a scenario; %s", path, r.ScenarioFix(path))
+		return nil, exit.Usagef("%s holds keys, not a scenario; %s", path, r.options.Generated.ScenarioFix(path))
 	}
 	file, name, err := r.OpenScenario(ctx, BuiltIn, path)
 	if err != nil {
@@ -142,28 +142,29 @@ func (r *Reader) ScenarioDefaults(
 
 // scenarioKeys returns the traffic and the topic of a scenario. What the user has stated overrides them.
 func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.Settings) (*Result, error) {
+	generated := r.options.Generated
 	var o scenario.Options
 	file, defaults, err := r.ScenarioDefaults(ctx, path, &o)
 	if err != nil {
 		return nil, err
 	}
-	if defaults.Synthetic && r.NeedsColumns {
+	if defaults.Synthetic && r.options.NeedsColumns {
 		return nil, exit.Usagef("the users of %s have no columns; remove --tenant and --columns", path)
 	}
-	if r.RecordSize != "" {
-		o.Set = append(o.Set, "workload.sizes={fixed: "+r.RecordSize+"}")
+	if generated.RecordSize != "" {
+		o.Set = append(o.Set, "workload.sizes={fixed: "+generated.RecordSize+"}")
 	}
 	if stated.Encoding != nil {
 		o.Set = append(o.Set, "topic.keyEncoding="+strconv.Quote(stated.Encoding.String()))
 	}
-	if r.OverridesSeed && r.Detail == traffic.EveryKey { // A plan must not change with --seed.
-		o.Seed = &r.Seed
+	if generated.OverridesSeed && generated.Detail == traffic.EveryKey { // A plan must not change with --seed.
+		o.Seed = new(r.options.Seed)
 	}
 	s, err := file.Scenario(o)
 	if err != nil {
 		return nil, ConfigError(err)
 	}
-	t, topic, err := s.Expected(cmp.Or(r.Peak, defaults.Peak), r.Detail)
+	t, topic, err := s.Expected(cmp.Or(generated.Peak, defaults.Peak), generated.Detail)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
@@ -172,7 +173,7 @@ func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.S
 	}
 	if counts := defaults.Partitions; counts != nil {
 		topic.Partitions = counts[0]
-		if len(counts) > 1 && stated.Partitions == nil && r.Files.Compared == nil {
+		if len(counts) > 1 && stated.Partitions == nil && r.options.Files.Compared == nil {
 			r.Console.Notef("using the first partition count of %s, %d; select another with -p", path, counts[0])
 		}
 	}
@@ -181,26 +182,28 @@ func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.S
 
 // describedKeys generates the keys of a description.
 func (r *Reader) describedKeys(spec string, topic partition.Topic) (*Result, error) {
+	generated := r.options.Generated
+	key := r.options.Files.Columns.Key
 	// Generating takes a few seconds for this many keys. Each has a name and a count, or only a weight and a tenant.
 	const maxKeys = 100_000_000
-	bytesPerKey := map[traffic.Detail]int64{traffic.EveryKey: 50, traffic.HeavyKeys: 16}[r.Detail]
+	bytesPerKey := map[traffic.Detail]int64{traffic.EveryKey: 50, traffic.HeavyKeys: 16}[generated.Detail]
 	space, err := traffic.ParseKeySpace(spec)
 	if err == nil {
-		err = cmp.Or(checkDescribed("key", r.Files.Columns.Key, spec, space), checkDescribed("ordered-by", r.Order, spec, space))
+		err = cmp.Or(checkDescribed("key", key, spec, space), checkDescribed("ordered-by", generated.Order, spec, space))
 	}
 	switch {
 	case err != nil && IsFile(spec):
 		return nil, exit.Usagef("%w; for the file, write ./%s", err, spec)
 	case err != nil:
 		return nil, exit.UsageError(err)
-	case r.NeedsColumns:
+	case r.options.NeedsColumns:
 		return nil, exit.Usagef("synthetic keys have no columns; remove --tenant and --columns, and use --key user or --key tenant")
 	case topic.Encoding != partition.Raw:
 		return nil, exit.Usagef("synthetic keys are strings such as user-0; remove the key encoding %v", topic.Encoding)
 	case space.KeyCount > maxKeys:
 		return nil, exit.Usagef("%s has too many keys; use at most keys=%d", spec, maxKeys)
 	}
-	if err := r.Files.Memory.Fits(int64(space.KeyCount) * bytesPerKey); err != nil {
+	if err := r.options.Files.Memory.Fits(int64(space.KeyCount) * bytesPerKey); err != nil {
 		return nil, fmt.Errorf("%s: %w", spec, err)
 	}
 	var t *traffic.Traffic
@@ -208,13 +211,13 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*Result, err
 	// rate, the load on each of 100 partitions has an error of 1%.
 	const countedRate = 16_000
 	keyed := traffic.Traffic{
-		Users: space.Users(), Tenants: space.Tenants, Key: cmp.Or(r.Files.Columns.Key, space.Key),
+		Users: space.Users(), Tenants: space.Tenants, Key: cmp.Or(key, space.Key),
 		Rate: countedRate, Duration: time.Minute,
 	}
 	if keyed.KeyedBy() == traffic.ByUser {
-		t, err = space.Traffic(r.Seed, r.Detail)
+		t, err = space.Traffic(r.options.Seed, generated.Detail)
 	} else {
-		t, err = keyed.Expected(r.Seed, 0, r.Detail)
+		t, err = keyed.Expected(r.options.Seed, 0, generated.Detail)
 	}
 	if invalid, ok := errors.AsType[*finding.FieldError](err); ok { // Its field is not what the user has written.
 		return nil, exit.Usagef("%s: %s; %s", spec, invalid.Problem, invalid.Fix)
@@ -223,7 +226,7 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*Result, err
 	}
 	t.PeakRate = 0
 	t.Timeline = nil // The input is that one window, and says nothing about the rate.
-	t.Origin.Traffic.Order = r.Order
+	t.Origin.Traffic.Order = generated.Order
 	return newResult(generatedInput(spec, t, topic), scenario.PremiseOf(&keyed, "")), nil
 }
 

@@ -15,59 +15,19 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // DefaultPartitions is assumed for a topic whose count is neither stated nor detected.
 const DefaultPartitions = 12
-
-// A Reader reads inputs. It needs a Console.
-type Reader struct {
-	Stdin   io.Reader
-	Console *ui.Console
-	Flags   remedy.Flags // of the command, for the remedies in errors and notes
-	Outputs []Output     // none of them may be an input
-
-	Files           formats.Options
-	NeedsColumns    bool // the user has named a tenant or other columns, which generated keys do not have
-	NeedsFile       bool // the user has set options that do not apply to a topic
-	ComparesClients bool // the stated clients are alternatives
-	AllClients      bool // the user has asked for every client, without naming them
-
-	// These apply to a topic.
-	Connection               Connection
-	Scan                     scan.Options
-	KeepPartial              bool // continue with the records of a scan that ended early
-	RegistryURL              string
-	KeySchemas, ValueSchemas *serde.Schemas // they take precedence over the registry
-
-	// These apply to generated keys.
-	Seed          uint64
-	Order         string                   // as in traffic.Traffic; Files.Columns has the key
-	Detail        traffic.Detail           // commands that simulate need only the heavy keys
-	OverridesSeed bool                     // Seed also replaces that of a scenario
-	Peak          time.Duration            // if not 0, it replaces that of a scenario
-	RecordSize    string                   // likewise, such as "1kB"
-	ScenarioFix   func(path string) string // says what to do with keys that are given in place of a scenario
-
-	connected bool
-	schemas   func() (keys, values *serde.Schemas, err error) // set by EnableTopics
-	copies    map[string]*inputCopy                           // by path
-	peeked    map[string]io.ReadCloser                        // by path, the pipes that peek has opened
-}
 
 // A Result is what one read has learnt about an input.
 type Result struct {
@@ -85,13 +45,10 @@ func newResult(in *formats.Input, premise words.Premise) *Result {
 	return &Result{Input: in, Premise: premise, LostOrder: lostOrder(in), AllFindings: finding.Merge(in.Findings, t.Findings)}
 }
 
-// An Output is a file that the command will write, with the flag that names it.
-type Output struct{ Flag, Path string }
-
 // Open opens a topic, a file, "-" or a built-in example, and decompresses it. The name is for messages.
 func (r *Reader) Open(ctx context.Context, path string) (file io.ReadCloser, name string, err error) {
-	if c := r.copies[path]; c != nil {
-		file, err = c.reopen(r.Files.Columns.Key)
+	if c := r.shared.copies[path]; c != nil {
+		file, err = c.reopen(r.options.Files.Columns.Key)
 		return file, c.name, err
 	}
 	if IsTopic(path) {
@@ -108,10 +65,10 @@ func (r *Reader) Open(ctx context.Context, path string) (file io.ReadCloser, nam
 	if err := r.Protect(path); err != nil {
 		return nil, "", err
 	}
-	if file = r.peeked[path]; file != nil {
-		delete(r.peeked, path)
+	if file = r.shared.peeked[path]; file != nil {
+		delete(r.shared.peeked, path)
 	} else {
-		file, err = formats.Open(path, r.Stdin)
+		file, err = formats.Open(path, r.shared.stdin)
 	}
 	if mistake := traffic.MistakenKeySpace(path); mistake != nil && errors.Is(err, fs.ErrNotExist) {
 		err = exit.Usagef("%s is neither a file nor a description; %w", path, mistake)
@@ -130,10 +87,10 @@ func (r *Reader) peek(ctx context.Context, path string) ([]byte, error) {
 	if r.IsRepeatable(path) {
 		return start, errors.Join(err, file.Close())
 	}
-	r.peeked = map[string]io.ReadCloser{path: struct {
+	r.shared.peeked[path] = struct {
 		io.Reader
 		io.Closer
-	}{io.MultiReader(bytes.NewReader(start), file), file}}
+	}{io.MultiReader(bytes.NewReader(start), file), file}
 	return start, err
 }
 
@@ -152,13 +109,13 @@ func ReadFile[T any](
 // Protect returns an error if an output file would overwrite the input.
 func (r *Reader) Protect(path string) error {
 	in, err := os.Stat(path)
-	if stdin, ok := r.Stdin.(*os.File); ok && path == "-" {
+	if stdin, ok := r.shared.stdin.(*os.File); ok && path == "-" {
 		in, err = stdin.Stat()
 	}
 	if err != nil || !in.Mode().IsRegular() {
 		return nil
 	}
-	for _, o := range r.Outputs {
+	for _, o := range r.options.Outputs {
 		if out, err := os.Stat(o.Path); err == nil && os.SameFile(in, out) {
 			return exit.Usagef("--%s %s would overwrite the input; choose another file", o.Flag, o.Path)
 		}
@@ -189,7 +146,8 @@ func IsFile(path string) bool {
 // IsRepeatable reports whether opening a path again gives the same content, unlike a pipe or a live topic.
 func (r *Reader) IsRepeatable(path string) bool {
 	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular() || strings.HasPrefix(path, scenario.ExamplePrefix) || r.copies[path] != nil
+	isRegular := err == nil && info.Mode().IsRegular()
+	return isRegular || strings.HasPrefix(path, scenario.ExamplePrefix) || r.shared.copies[path] != nil
 }
 
 // Distinct drops repeated paths, which overlapping shell patterns can produce.
@@ -207,7 +165,7 @@ func (r *Reader) Distinct(given []string) (paths []string) {
 // Load reads a source, and detects the settings that are not stated from its partitions. It can return a result with
 // an error; see [formats.Load].
 func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*Result, error) {
-	if traffic.IsKeySpace(path) && r.Files.Coverage > 0 {
+	if traffic.IsKeySpace(path) && r.options.Files.Coverage > 0 {
 		return nil, exit.Usagef("%s: %w", path, formats.ErrNoCounts)
 	}
 	if traffic.IsKeySpace(path) {
@@ -217,7 +175,7 @@ func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings,
 		return r.scenarioKeys(ctx, path, stated)
 	}
 	return ReadFile(ctx, r, path, func(file io.Reader, name string) (*Result, error) {
-		options := r.Files
+		options := r.options.Files
 		options.Stated = stated
 		options.Times = times
 		if strings.HasPrefix(path, scenario.ExamplePrefix) {
@@ -234,7 +192,7 @@ func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings,
 		defer bar.Close()
 		options.Progress = bar.Step
 		var stopped error
-		if records, ok := file.(formats.Records); ok && r.KeepPartial {
+		if records, ok := file.(formats.Records); ok && r.options.Topics.KeepPartial {
 			file = keepPartial(records, &stopped)
 		}
 		in, err := formats.Load(file, name, options)
@@ -252,7 +210,7 @@ func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings,
 
 // Read reads keys or partition loads for a command that shows them. Unlike Load, it returns no result with an error.
 func (r *Reader) Read(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*Result, error) {
-	if r.ComparesClients {
+	if r.options.ComparesClients {
 		stated.WhatIf = true // At most one of several clients has written the input.
 	}
 	in, err := r.Load(ctx, path, stated, times)
@@ -344,7 +302,7 @@ func (r *Reader) SupportedClients(
 		switch err := check(client); {
 		case err == nil:
 			supported = append(supported, client)
-		case !r.AllClients || supported == nil && i == len(clients)-1:
+		case !r.options.AllClients || supported == nil && i == len(clients)-1:
 			return nil, exit.UsageError(err)
 		default:
 			r.Console.Notef("skipping %s: %v", client.Name, err)
@@ -367,14 +325,4 @@ func TopicName(path string, in *formats.Input) string {
 // HasOwnCount reports whether the partition count of an input is known, and not only a guess from its highest partition.
 func HasOwnCount(path string, in *formats.Input) bool {
 	return in.Detected || in.Scan != nil || IsScenario(path)
-}
-
-// SelectKey makes a field or a template the key of the inputs that are read until restore is called.
-func (r *Reader) SelectKey(name string) (restore func()) {
-	before := r.Files
-	r.Files.Columns.Key = name
-	if key, _ := formats.ParseKey(name); key != nil && strings.EqualFold(r.Files.Columns.Tenant, key.Field()) {
-		r.Files.Columns.Tenant = "" // A column has only one role.
-	}
-	return func() { r.Files = before }
 }

@@ -22,8 +22,8 @@ import (
 
 const orders = "key,shop,count\na,x,3\nb,x,2\nc,y,1\n"
 
-func newReader(stdin string) *Reader {
-	return &Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
+func testReader(t *testing.T, stdin string, o Options) *Reader {
+	return NewReader(t.Context(), strings.NewReader(stdin), ui.NewConsole(io.Discard, ""), o)
 }
 
 func tempFile(t *testing.T, name, text string) string {
@@ -35,7 +35,7 @@ func tempFile(t *testing.T, name, text string) string {
 func TestKindsOfInput(t *testing.T) {
 	const described = "{name: s, workload: {duration: 1s, rate: 900/s, users: {count: 3}}, consumers: {service: {rate: 9/s}}}"
 	for _, path := range []string{"-", tempFile(t, "a.csv", orders), "uniform,keys=3", tempFile(t, "s.yaml", described)} {
-		in, err := newReader(orders).ReadKeys(t.Context(), path, formats.Settings{}, formats.NoTimes)
+		in, err := testReader(t, orders, Options{}).ReadKeys(t.Context(), path, formats.Settings{}, formats.NoTimes)
 		assert.NilError(t, err)
 		assert.Equal(t, in.Traffic.Keys.Len(), 3, path)
 	}
@@ -44,18 +44,18 @@ func TestKindsOfInput(t *testing.T) {
 func TestOptionsThatDoNotFitTheInput(t *testing.T) {
 	file := tempFile(t, "a.csv", orders)
 	for _, c := range []struct {
-		path   string
-		reader Reader
-		flag   string
+		path    string
+		options Options
+		flag    string
 	}{
-		{"uniform,keys=3", Reader{NeedsColumns: true}, "--columns"},
-		{"uniform,keys=3", Reader{Files: formats.Options{Columns: formats.Columns{Key: "tenant"}}}, "--key tenant"},
-		{"kafka://host/orders", Reader{NeedsFile: true}, "--skip-bad"},
-		{"kafka://me:sEcret@host/orders", Reader{}, "--command-config"},
-		{file, Reader{Outputs: []Output{{"output", file}}}, "--output"},
+		{"uniform,keys=3", Options{NeedsColumns: true}, "--columns"},
+		{"uniform,keys=3", Options{Files: formats.Options{Columns: formats.Columns{Key: "tenant"}}}, "--key tenant"},
+		{"kafka://host/orders", Options{NeedsFile: true}, "--skip-bad"},
+		{"kafka://me:sEcret@host/orders", Options{}, "--command-config"},
+		{file, Options{Outputs: []Output{{"output", file}}}, "--output"},
 	} {
-		c.reader.EnableTopics(t.Context())
-		_, err := c.reader.Read(t.Context(), c.path, formats.Settings{}, formats.NoTimes)
+		c.options.Topics.Enabled = true
+		_, err := testReader(t, "", c.options).Read(t.Context(), c.path, formats.Settings{}, formats.NoTimes)
 		assert.ErrorContains(t, err, c.flag)
 		assert.Equal(t, exit.Code(err), exit.Usage)
 		assert.Assert(t, !strings.Contains(err.Error(), "sEcret"))
@@ -63,32 +63,30 @@ func TestOptionsThatDoNotFitTheInput(t *testing.T) {
 }
 
 func TestCheckUnused(t *testing.T) {
-	assert.NilError(t, new(Reader).CheckUnused())
+	assert.NilError(t, testReader(t, "", Options{}).CheckUnused())
 	for flag, o := range map[string]scan.Options{
 		"--since":    {Since: time.Unix(1, 0)},
 		"--until":    {Until: time.Unix(1, 0)},
 		"--sample":   {SampleRecords: 1},
 		"--max-rate": {MaxRate: units.Rate{PerSecond: 1}},
 	} {
-		r := Reader{Scan: o}
+		r := testReader(t, "", Options{Topics: TopicOptions{Scan: o}})
 		assert.ErrorContains(t, r.CheckUnused(), flag)
-		r.connected = true
+		r.shared.connected = true
 		assert.NilError(t, r.CheckUnused())
 	}
 }
 
 func TestCopyOfStandardInputServesEachKey(t *testing.T) {
-	r := newReader(orders)
+	r := testReader(t, orders, Options{})
 	assert.NilError(t, r.Copy(t.Context(), "-", nil))
 	for field, want := range map[string]int{"key": 3, "shop": 2} {
-		restore := r.SelectKey(field)
-		in, err := r.ReadKeys(t.Context(), "-", formats.Settings{}, formats.NoTimes)
-		restore()
+		in, err := r.WithKey(field).ReadKeys(t.Context(), "-", formats.Settings{}, formats.NoTimes)
 		assert.NilError(t, err)
 		assert.Equal(t, in.Traffic.Keys.Len(), want)
 	}
 	r.RemoveCopies()
-	assert.Assert(t, !IsFile(r.copies["-"].file.Name()))
+	assert.Assert(t, !IsFile(r.shared.copies["-"].file.Name()))
 }
 
 func TestFlagsOfASavedPlan(t *testing.T) {
@@ -104,12 +102,9 @@ func TestFlagsOfASavedPlan(t *testing.T) {
 func TestCopyOfATopicServesTemplates(t *testing.T) {
 	testmode.SkipUnlessLong(t) // The test starts the demo cluster three times.
 	const topic = "kafka://demo/orders"
-	r := newReader("")
-	r.Connection.Timeout = time.Minute
-	r.EnableTopics(t.Context())
+	r := testReader(t, "", Options{Topics: TopicOptions{Enabled: true, Connection: Connection{Timeout: time.Minute}}})
 	counts := func(key string) map[string]int64 {
-		defer r.SelectKey(key)()
-		in, err := r.ReadKeys(t.Context(), topic, formats.Settings{}, formats.NoTimes)
+		in, err := r.WithKey(key).ReadKeys(t.Context(), topic, formats.Settings{}, formats.NoTimes)
 		assert.NilError(t, err)
 		byKey := map[string]int64{}
 		for i := range in.Traffic.Keys.Len() {
@@ -119,8 +114,7 @@ func TestCopyOfATopicServesTemplates(t *testing.T) {
 	}
 	fields := []*Field{{Name: "{order%8}"}, {Name: "key"}, {Name: "{key}-{time/5m}-{random%4}"}, {Name: "customer-{key:/-(.*)/}"}}
 	own, wild := counts(""), counts(fields[2].Name)
-	r.SelectKey(fields[0].Name)
-	assert.NilError(t, r.Copy(t.Context(), topic, fields))
+	assert.NilError(t, r.WithKey(fields[0].Name).Copy(t.Context(), topic, fields))
 	defer r.RemoveCopies()
 	assert.Equal(t, len(counts(fields[0].Name)), 8)
 	assert.Check(t, maps.Equal(counts("key"), own))

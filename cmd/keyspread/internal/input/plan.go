@@ -52,8 +52,8 @@ func (r *Reader) ReadPlan(ctx context.Context, path string) (*contract.Contract,
 	if saved.Advice() == nil {
 		return nil, exit.Usagef("%s is not a whole plan; make one with keyspread plan -o plan.json", path)
 	}
-	if r.Files.Resolve != nil { // The encoding may need a schema.
-		if saved.KeyEncoding, err = r.Files.Resolve(saved.KeyEncoding); err != nil {
+	if r.options.Files.Resolve != nil { // The encoding may need a schema.
+		if saved.KeyEncoding, err = r.options.Files.Resolve(saved.KeyEncoding); err != nil {
 			return nil, exit.Usagef("%s: %w", path, err)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -39,8 +38,8 @@ type Connection struct {
 // CheckUnused returns an error if an option that selects records has had no topic to apply to.
 func (r *Reader) CheckUnused() error {
 	const unused = "%s applies only to a topic, such as kafka://localhost:9092/orders; remove it"
-	switch o := r.Scan; {
-	case r.connected:
+	switch o := r.options.Topics.Scan; {
+	case r.shared.connected:
 	case !o.Since.IsZero():
 		return exit.Usagef(unused, "--since")
 	case !o.Until.IsZero():
@@ -55,10 +54,11 @@ func (r *Reader) CheckUnused() error {
 
 // KafkaConfig returns the client properties. Overrides have the form KEY=VALUE.
 func (r *Reader) KafkaConfig(overrides ...string) (*kafka.Config, error) {
-	if err := r.Protect(r.Connection.ConfigFile); err != nil {
+	c := r.options.Topics.Connection
+	if err := r.Protect(c.ConfigFile); err != nil {
 		return nil, err
 	}
-	config, err := kafka.LoadConfig(r.Connection.ConfigFile, slices.Concat(r.Connection.Properties, overrides), os.Environ())
+	config, err := kafka.LoadConfig(c.ConfigFile, slices.Concat(c.Properties, overrides), os.Environ())
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
@@ -75,8 +75,8 @@ type Cluster struct {
 
 // WithCluster connects to a cluster for the duration of use.
 func (r *Reader) WithCluster(ctx context.Context, address string, use func(Cluster) error) error {
-	r.connected = true
-	if o := r.Scan; !o.Until.IsZero() && !o.Since.Before(o.Until) {
+	r.shared.connected = true
+	if o := r.options.Topics.Scan; !o.Until.IsZero() && !o.Since.Before(o.Until) {
 		return exit.Usagef("--since must be earlier than --until, as in --since 2h --until 1h")
 	}
 	config, err := r.KafkaConfig()
@@ -95,7 +95,7 @@ func (r *Reader) WithCluster(ctx context.Context, address string, use func(Clust
 		config = new(kafka.Config)
 	}
 	c.uncommitted = config.Get("isolation.level") == "read_uncommitted"
-	c.Client, err = kafka.Connect(ctx, config, address, r.Connection.Timeout)
+	c.Client, err = kafka.Connect(ctx, config, address, r.options.Topics.Connection.Timeout)
 	if err != nil {
 		return err
 	}
@@ -142,31 +142,31 @@ func (r *Reader) openTopic(ctx context.Context, url string) (io.ReadCloser, stri
 
 // scanOptions checks that a topic can be read, and returns the options for a scan of its key and its tenant.
 func (r *Reader) scanOptions(url string) (scan.Options, error) {
-	o := r.Scan
+	o := r.options.Topics.Scan
 	switch _, _, err := ParseTopicURL(url); {
-	case r.schemas == nil:
+	case !r.options.Topics.Enabled:
 		return o, exit.Usagef("this command reads files, not topics; give a file")
 	case err != nil:
 		return o, err
-	case r.NeedsFile:
+	case r.options.NeedsFile:
 		return o, exit.Usagef("--columns, --input-format, --null-marker and --skip-bad apply only to files; remove them")
 	}
 	keys, values, err := r.schemas()
 	if err != nil {
 		return o, err
 	}
-	key, err := r.selectFields(&o, "key", r.Files.Columns.Key)
+	key, err := r.selectFields(&o, "key", r.options.Files.Columns.Key)
 	if err != nil {
 		return o, err
 	}
 	o.KeyName = keyName(key)
 	o.KeyFields = len(o.Fields)
-	if field := r.Files.Columns.Tenant; field != "" {
+	if field := r.options.Files.Columns.Tenant; field != "" {
 		selector, err := serde.ParseSelector(field)
 		if err != nil {
 			return o, exit.Usagef("--tenant: %w", err)
 		}
-		o.Tenant = selector.Bind(keys, values, r.Flags)
+		o.Tenant = selector.Bind(keys, values, r.options.Flags)
 	}
 	return o, nil
 }
@@ -229,7 +229,7 @@ func (r *Reader) selectFields(o *scan.Options, flag, key string) (*keytemplate.T
 		if err != nil {
 			return nil, exit.Usagef("--%s: %w", flag, err)
 		}
-		field := selector.Bind(keys, values, r.Flags)
+		field := selector.Bind(keys, values, r.options.Flags)
 		if name == formats.OwnKey {
 			field = keys.KeyText
 		}
@@ -243,7 +243,7 @@ func (r *Reader) DecodeHint(in *formats.Input) string {
 	if finding.Has(in.Traffic.Findings, formats.SeveralSchemas) {
 		return "to decode them, select a period with one schema ID with --since and --until"
 	}
-	return r.Flags.Text(
+	return r.options.Flags.Text(
 		remedy.Remedy{Text: "decode them with --schema-registry, --key-schema", Flag: "key-schema"},
 		remedy.Remedy{Text: "an encoding such as --key-encoding int64", Flag: "key-encoding", Or: true})
 }
@@ -253,21 +253,19 @@ func Undecoded(in *formats.Input, stated formats.Settings) bool {
 	return in.Scan != nil && in.Scan.KeyField == "" && stated.Encoding == nil && in.Topic.Encoding == partition.Hex
 }
 
-// EnableTopics lets the reader open topics, and decode keys with their schemas. The context is for the registry.
-func (r *Reader) EnableTopics(ctx context.Context) {
-	remoteSchemas := sync.OnceValues(func() (*serde.Schemas, error) { return r.Registry(ctx, r.RegistryURL) })
-	r.schemas = func() (_, _ *serde.Schemas, _ error) {
-		remote, err := remoteSchemas()
-		return cmp.Or(r.KeySchemas, remote), cmp.Or(r.ValueSchemas, remote), err
+// schemas returns those of the keys and of the values. Either is nil without a schema file and without a registry.
+func (r *Reader) schemas() (keys, values *serde.Schemas, err error) {
+	remote, err := r.shared.registry()
+	return cmp.Or(r.options.Topics.KeySchemas, remote), cmp.Or(r.options.Topics.ValueSchemas, remote), err
+}
+
+// keySchema is the [formats.Options.KeySchema] of the Reader.
+func (r *Reader) keySchema(key []byte) (partition.KeyEncoding, error) {
+	schemas, _, err := r.schemas()
+	if err != nil || schemas == nil {
+		return partition.Hex, err
 	}
-	r.Files.Resolve = r.ResolveEncoding
-	r.Files.KeySchema = func(key []byte) (partition.KeyEncoding, error) {
-		schemas, _, err := r.schemas()
-		if err != nil || schemas == nil {
-			return partition.Hex, err
-		}
-		return schemas.Encoding(key)
-	}
+	return schemas.Encoding(key)
 }
 
 // Registry returns nil unless url or the client properties name a Schema Registry.

@@ -21,7 +21,7 @@ func TestSavedTable(t *testing.T) {
 		"audit orders 0 90000 90000 0 a /192.0.2.1 a\n" +
 		"billing orders 0 10000 90000 80000 b /192.0.2.2 b\n"
 	for selected, want := range map[string][]string{"": {"billing", "audit"}, "audit": {"audit"}} {
-		r := &input.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
+		r := input.NewReader(t.Context(), strings.NewReader(stdin), ui.NewConsole(io.Discard, ""), input.Options{})
 		o := Request{Source: r, Sources: []string{"-"}, Groups: input.Groups{Group: selected}}
 		found, err := o.Run(t.Context())
 		assert.NilError(t, err)

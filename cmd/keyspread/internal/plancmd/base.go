@@ -50,7 +50,8 @@ func (o *Draft) readBase(ctx context.Context) error {
 	if name := cmp.Or(o.Name, saved.Topic); name != saved.Topic {
 		return exit.Usagef("--topic with --base: producers apply the deployed plan only to %s; remove one of them", saved.Topic)
 	}
-	o.Source.Files.Newest = true // The topic still has the records from before the plan, so only the latest must follow it.
+	// The topic still has the records from before the plan, so only the latest must follow it.
+	o.Source = o.Source.With(func(options *input.Options) { options.Files.Newest = true })
 	o.Name = saved.Topic
 	o.Settings.Encoding = &saved.KeyEncoding
 	d.Base = base.Base

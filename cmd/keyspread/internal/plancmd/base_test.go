@@ -39,7 +39,7 @@ func readWithBase(t *testing.T, name, path string, d plan.Demand) *Request {
 func TestBaseSuppliesToday(t *testing.T) {
 	o := readWithBase(t, "threads", hotKey, plan.Demand{Partitions: 2})
 	best, d := pageOf(t, "threads").Plans[0], o.Demand
-	assert.Check(t, o.Name == "even" && o.Source.Files.Newest && o.Settings.Encoding != nil && d.Base != nil)
+	assert.Check(t, o.Name == "even" && o.Source.Options().Files.Newest && o.Settings.Encoding != nil && d.Base != nil)
 	assert.Check(t, d.Consumers == best.Consumers && d.Threads == best.Threads && d.Assignor != "")
 	assert.Check(t, is.Equal(d.PeakRate, 300.0))
 	assert.Check(t, !finding.Has(o.InputFindings, contract.NotDeployed))

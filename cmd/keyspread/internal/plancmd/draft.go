@@ -118,7 +118,7 @@ func (o *Draft) readKeys(ctx context.Context) error {
 		if o.Demand.Choice.LimitsTenants() {
 			return exit.Usagef("--choice %s needs keys with tenants; give an INPUT, and name its field with --tenant", o.Demand.Choice)
 		}
-		if o.Settings.Encoding != nil || o.Source.Files.Coverage > 0 || o.Flags.Peak != "" {
+		if o.Settings.Encoding != nil || o.Source.Options().Files.Coverage > 0 || o.Flags.Peak != "" {
 			return exit.Usagef("--key-encoding, --coverage and --peak-window need keys; give an INPUT")
 		}
 		return nil

@@ -2,6 +2,7 @@ package plancmd
 
 import (
 	"cmp"
+	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -25,7 +26,7 @@ import (
 
 func newDraft(stdin string) *Draft {
 	d := new(Draft)
-	d.Source = &input.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
+	d.Source = input.NewReader(context.Background(), strings.NewReader(stdin), ui.NewConsole(io.Discard, ""), input.Options{})
 	return d
 }
 

@@ -42,8 +42,9 @@ func TestStreamsInAnotherGroup(t *testing.T) {
 				return &kmsg.ListGroupsResponse{Version: request.GetVersion(), ErrorCode: listing.Code}, nil, true
 			})
 		}
-		r := &input.Reader{Console: ui.NewConsole(io.Discard, "")}
-		r.Connection.Timeout = 5 * time.Second
+		var options input.Options
+		options.Topics.Connection.Timeout = 5 * time.Second
+		r := input.NewReader(t.Context(), nil, ui.NewConsole(io.Discard, ""), options)
 		d := Draft{Question: demand.Question{Source: r}, Watch: input.Groups{Group: "billing"}}
 		_, streams, err := d.diagnoseGroups(t.Context(), cluster.ListenAddrs()[0], "orders", true)
 		return streams, err

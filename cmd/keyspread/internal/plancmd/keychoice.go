@@ -36,7 +36,7 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 		o.Demand.Partitions = cmp.Or(survey.Partitions, o.Demand.Partitions)
 	}
 	if first := survey.Keys[0]; len(survey.Keys) == 1 && !first.Order.Lost {
-		defer survey.Select(first)()
+		o.Source = survey.Reader(first)
 		o.InputFindings = finding.Merge(o.InputFindings, first.Findings)
 		return o.advise(ctx)
 	}
@@ -82,7 +82,7 @@ func (o *Request) adviseChosen(ctx context.Context, survey *comparison.Survey, k
 		k.oldKey.RecordsMovedShare = *cmp.Or(r.RecordsMovedShare, new(0.0))
 	}
 	key := survey.Keys[slices.Index(k.Candidates, best)]
-	defer survey.Select(key)()
+	o.Source = survey.Reader(key)
 	o.InputFindings = finding.Merge(o.InputFindings, key.Findings)
 	return o.advise(ctx)
 }
@@ -116,7 +116,7 @@ func (o *Request) addOrderOfKey(f *File) {
 
 // evaluate adds the plan for one key to the result. It has a copy of the request, because reading changes that.
 func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *comparison.Key, result *KeyChoice) error {
-	defer survey.Select(key)()
+	o.Source = survey.Reader(key)
 	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
 		return err
 	}
@@ -198,7 +198,7 @@ func (o *Request) compareKeys(ctx context.Context, survey *comparison.Survey, re
 	if setup.Threads > 1 {
 		r.Set = []string{fmt.Sprint("consumers.threads=", setup.Threads)}
 	}
-	simulator := scenario.Runner(o.Source.Files.Memory)
+	simulator := scenario.Runner(o.Source.Options().Files.Memory)
 	simulator.MaxTimings, simulator.MaxNamings = plan.Runner().MaxTimings, o.Demand.MaxNamings
 	return r.CompareKeys(ctx, survey, simulator)
 }

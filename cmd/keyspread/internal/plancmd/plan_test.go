@@ -114,7 +114,9 @@ func TestUsageErrors(t *testing.T) {
 			o.Demand = plan.Demand{By: placement.Bytes}
 		}},
 		{"", "need keys", func(o *Request) { o.Settings.Encoding = &int64Keys }},
-		{"", "need keys", func(o *Request) { o.Source.Files.Coverage = 0.5 }},
+		{"", "need keys", func(o *Request) {
+			o.Source = o.Source.With(func(options *input.Options) { options.Files.Coverage = 0.5 })
+		}},
 		{"", "need keys", func(o *Request) { o.Flags.Peak = "1m" }},
 		{"", "needs keys with tenants", func(o *Request) { o.Demand.Choice = plan.PerTenant }},
 		{"", "choosing a key needs an INPUT", func(o *Request) { o.OrderedBy = "id" }},

@@ -21,7 +21,7 @@ import (
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
 func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 	read := cmp.Or(o.input, new(input.Result))
-	s := steps.NewSite(o.Source.Connection, o.Name, read.Input, o.ConsumerAlias)
+	s := steps.NewSite(o.Source.Options().Topics.Connection, o.Name, read.Input, o.ConsumerAlias)
 	s.PlanFile = o.Output
 	if a.Demand.MeasuredRate {
 		s.Stated = o.Command.Without("output", "format", "figures", "chart") + o.measuredFlags()
@@ -42,7 +42,7 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 			s.KeyField = key.String()
 		}
 		s.Switches = s.KeyField != "" && (in.Scan != nil || a.Demand.Partitions > 0) ||
-			o.Source.Files.IgnoresPartitions() && !hashed && o.Base == nil
+			o.Source.Options().Files.IgnoresPartitions() && !hashed && o.Base == nil
 	}
 	if o.choice != nil {
 		s.KeyField = ""

@@ -65,10 +65,13 @@ func TestSite(t *testing.T) {
 		{"two periods", func(o *Request) {
 			o.input.Scan.Periods = append(o.input.Scan.Periods, profile.Period{Since: noon.Add(time.Hour)})
 		}},
-		{"file whose partitions are ignored", func(o *Request) { o.Path, o.Source.Files.Columns.Partition = "a.csv", "-" }},
+		{"file whose partitions are ignored", func(o *Request) {
+			o.Path = "a.csv"
+			o.Source = o.Source.With(func(options *input.Options) { options.Files.Columns.Partition = "-" })
+		}},
 		{"file that the client has hashed", func(o *Request) {
 			o.Path = "a.csv"
-			o.Source.Files.Columns.Partition = "-"
+			o.Source = o.Source.With(func(options *input.Options) { options.Files.Columns.Partition = "-" })
 			o.input.Profile.Producer = &profile.Producer{Client: "java", Exact: true}
 		}},
 	} {

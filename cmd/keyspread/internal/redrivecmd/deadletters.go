@@ -77,7 +77,7 @@ func (o *DeadLetters) with(ctx context.Context, write bool, use func(*Topic) err
 		if err != nil {
 			return err
 		}
-		topic.flags = o.Source.Flags
+		topic.flags = o.Source.Options().Flags
 		return use(topic)
 	})
 }
@@ -117,16 +117,16 @@ func (o *DeadLetters) storeURL(store StoreOptions) string {
 // openStore opens the consumer's store, or else that of the demo. The purpose names what needs it, for an error.
 func (o *DeadLetters) openStore(ctx context.Context, store StoreOptions, purpose string) (*Store, error) {
 	store.URL = o.storeURL(store)
-	store.Timeout = o.Source.Connection.Timeout
+	store.Timeout = o.Source.Options().Topics.Connection.Timeout
 	switch {
 	case store.URL != "":
-		return OpenStore(ctx, store, o.Source.Flags)
+		return OpenStore(ctx, store, o.Source.Options().Flags)
 	case isDemo(o.URL) && store.Lookup == "":
 		demo, err := DemoStore(ctx)
 		if err != nil {
 			return nil, err
 		}
-		demo.flags = o.Source.Flags
+		demo.flags = o.Source.Options().Flags
 		return demo, nil
 	}
 	return nil, exit.Usagef("%s needs the consumer's dedup store; "+
@@ -143,7 +143,7 @@ func withCluster(ctx context.Context, r *input.Reader, address string, use func(
 		return err
 	}
 	defer demo.Close()
-	client, err := kafka.Connect(ctx, new(kafka.Config), demo.ListenAddrs()[0], r.Connection.Timeout)
+	client, err := kafka.Connect(ctx, new(kafka.Config), demo.ListenAddrs()[0], r.Options().Topics.Connection.Timeout)
 	if err != nil {
 		return err
 	}

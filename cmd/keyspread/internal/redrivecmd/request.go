@@ -74,7 +74,7 @@ func (o *StatusRequest) Run(ctx context.Context) (status *Status, _ error) {
 
 func (o *StatusRequest) inspect(ctx context.Context, t *Topic, registry *serde.Schemas) (*Status, error) {
 	status := t.Status(t.Now(), time.Hour)
-	if err := t.FindKeys(ctx, status, o.Values.dedupKey(registry, o.Source.Flags)); err != nil {
+	if err := t.FindKeys(ctx, status, o.Values.dedupKey(registry, o.Source.Options().Flags)); err != nil {
 		return nil, err
 	}
 	if o.storeURL(o.Store) != "" || o.Store != (StoreOptions{}) || o.TTL != 0 {
@@ -83,7 +83,8 @@ func (o *StatusRequest) inspect(ctx context.Context, t *Topic, registry *serde.S
 			return nil, err
 		}
 		defer store.Close()
-		if status.Replays, err = t.CheckReplays(ctx, store, o.Values.dedupKey(registry, o.Source.Flags), o.TTL); err != nil {
+		key := o.Values.dedupKey(registry, o.Source.Options().Flags)
+		if status.Replays, err = t.CheckReplays(ctx, store, key, o.TTL); err != nil {
 			return nil, err
 		}
 	}
@@ -181,7 +182,7 @@ func (o *ArchiveRequest) settle(ctx context.Context) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	key := o.Values.dedupKey(registry, o.Source.Flags)
+	key := o.Values.dedupKey(registry, o.Source.Options().Flags)
 	store, err := o.openStore(ctx, o.Store, "--settled")
 	if err != nil {
 		return nil, err
@@ -234,7 +235,7 @@ func (o *RunRequest) Run(ctx context.Context) (*Result, error) {
 		options.NotApplied = &journal.Decision{By: operator(), Reason: o.NotApplied}
 		o.load.Errors = !o.Execute
 	}
-	options.Key = o.Values.dedupKey(registry, o.Source.Flags)
+	options.Key = o.Values.dedupKey(registry, o.Source.Options().Flags)
 	if options.Store, err = o.openStore(ctx, o.Store, "the idempotency check"); err != nil {
 		return nil, err
 	}

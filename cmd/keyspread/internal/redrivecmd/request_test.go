@@ -12,6 +12,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -141,7 +142,7 @@ func TestOrderOfTheChecksOfARun(t *testing.T) {
 		Store: redrivecmd.StoreOptions{Lookup: "{key}", Name: "claims", Lost: "old"},
 	}
 	o.DeadLetters, _ = deadLetters(t, "payments.dlt", "missing")
-	o.Source.Connection.Properties = []string{"nonsense"}
+	o.Source = o.Source.With(func(options *input.Options) { options.Topics.Connection.Properties = []string{"nonsense"} })
 	o.Filter.Since, o.Filter.Until = time.Unix(1, 0), time.Unix(1, 0)
 	path := cmdtest.File(t, "journal", "")
 	for _, step := range []struct {
@@ -149,7 +150,9 @@ func TestOrderOfTheChecksOfARun(t *testing.T) {
 		want    string
 		correct func()
 	}{
-		{exit.Usage, "not key=value", func() { o.Source.Connection.Properties = nil }},
+		{exit.Usage, "not key=value", func() {
+			o.Source = o.Source.With(func(options *input.Options) { options.Topics.Connection.Properties = nil })
+		}},
 		{exit.Usage, "--value-schema cannot be combined with --subject", func() { o.Values.Schema = nil }},
 		{exit.Usage, "--lookup cannot be combined with --store-name", func() { o.Store.Name = "" }},
 		{exit.Usage, "--lookup cannot be combined with --lost-store", func() { o.Store.Lost = "" }},

@@ -56,7 +56,7 @@ func addUp(ctx context.Context, r *input.Reader, paths []string) (*profile.Profi
 	if i := slices.Index(paths, "-"); i >= 0 && slices.Contains(paths[i+1:], "-") {
 		return nil, nil, exit.Usagef("- is given twice, but standard input can be read only once")
 	}
-	merger := &profile.Merger{Limit: r.Files.Memory.ForKeys()}
+	merger := &profile.Merger{Limit: r.Options().Files.Memory.ForKeys()}
 	var piles []finding.Finding // of records without a key
 	for _, path := range r.Distinct(paths) {
 		in, err := r.Load(ctx, path, formats.Settings{}, formats.Buckets)
@@ -68,7 +68,7 @@ func addUp(ctx context.Context, r *input.Reader, paths []string) (*profile.Profi
 		}
 		// A profile has no columns, so the question about its time could never be answered.
 		if question, found := finding.Find(in.Findings, finding.HiddenBursts); found {
-			return nil, nil, exit.Usagef("%s: %s", in.Name, words.Sentence(r.Flags, question))
+			return nil, nil, exit.Usagef("%s: %s", in.Name, words.Sentence(r.Options().Flags, question))
 		}
 		if len(paths) > 1 && finding.Has(in.Traffic.Findings, finding.RelativeWeights) {
 			return nil, nil, exit.Usagef("%s has rates or shares, which cannot be added to another input; export counts", in.Name)

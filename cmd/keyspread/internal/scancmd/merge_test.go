@@ -22,7 +22,7 @@ import (
 func TestMergeReadsARepeatedFileOnce(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.csv")
 	assert.NilError(t, os.WriteFile(path, []byte("key,shop,count\na,x,3\nb,x,2\nc,y,1\n"), 0o644))
-	r := &input.Reader{Stdin: strings.NewReader("key,count\nd,10\n"), Console: ui.NewConsole(io.Discard, "")}
+	r := input.NewReader(t.Context(), strings.NewReader("key,count\nd,10\n"), ui.NewConsole(io.Discard, ""), input.Options{})
 	merged, _, err := addUp(t.Context(), r, []string{path, "-", path})
 	assert.NilError(t, err)
 	records, _ := merged.Keys.Total()

@@ -67,8 +67,9 @@ func (o *Request) Rank(ctx context.Context) (ranking *scan.Ranking, err error) {
 	if len(o.Args) > 0 {
 		address, _ = input.SplitTopicURL(o.Args[0])
 	}
+	period := o.Source.Options().Topics.Scan
 	err = o.Source.WithCluster(ctx, address, func(c input.Cluster) error {
-		ranking, err = scan.Rank(ctx, c.Client, o.Source.Scan.Since, o.Source.Scan.Until)
+		ranking, err = scan.Rank(ctx, c.Client, period.Since, period.Until)
 		return err
 	})
 	return ranking, err
@@ -76,7 +77,7 @@ func (o *Request) Rank(ctx context.Context) (ranking *scan.Ranking, err error) {
 
 // flagForOneTopic returns the name of a given flag that a ranking would ignore, or "".
 func (o *Request) flagForOneTopic() string {
-	switch records, columns := o.Source.Scan, o.Source.Files.Columns; {
+	switch records, columns := o.Source.Options().Topics.Scan, o.Source.Options().Files.Columns; {
 	case records.Group != "":
 		return "group"
 	case records.Partitions != nil:
@@ -106,9 +107,11 @@ func (o *Request) Scan(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	o.HandlesInterrupt.Store(true)
-	slices.Sort(o.Source.Scan.Partitions)
-	o.Source.KeepPartial = true
-	o.Source.Seed = 1
+	o.Source = o.Source.With(func(options *input.Options) {
+		options.Topics.Scan.Partitions = slices.Sorted(slices.Values(options.Topics.Scan.Partitions))
+		options.Topics.KeepPartial = true
+		options.Seed = 1
+	})
 	in, encodingErr := o.Source.Load(ctx, url, o.Stated, formats.Buckets)
 	if in == nil {
 		return nil, encodingErr
@@ -169,7 +172,7 @@ func (o *Request) save(file *profile.File, partial bool) error {
 
 func (o *Request) analyse(ctx context.Context, in *input.Result, file *profile.File) (*Result, error) {
 	o.Source.NoteUndecoded(in.Input, o.Stated)
-	options := placement.Options{Top: o.Top, Test: true, Seed: o.Source.Seed}
+	options := placement.Options{Top: o.Top, Test: true, Seed: o.Source.Options().Seed}
 	balance, err := placement.Spread(ctx, in.Traffic, in.Topic, options)
 	if err != nil {
 		return nil, err

@@ -18,6 +18,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
@@ -49,7 +50,7 @@ func startCluster(t *testing.T) string {
 
 func newRequest(t *testing.T, address string, args ...string) (*Request, *strings.Builder) {
 	source, stderr := cmdtest.Reader(t, "")
-	source.Seed = 0
+	source = source.With(func(options *input.Options) { options.Seed = 0 })
 	out := &ui.Writer{Format: reports.Text, Console: source.Console}
 	return &Request{Source: source, Out: out, Address: address, Args: args, Top: 2, HandlesInterrupt: new(atomic.Bool)}, stderr
 }
@@ -58,11 +59,13 @@ func TestScanView(t *testing.T) {
 	address := startCluster(t)
 	for name, columns := range map[string]formats.Columns{"tenants": {Tenant: "value:shop"}, "field": {Key: "value:shop"}} {
 		o, _ := newRequest(t, address, "orders")
-		o.Source.Files.Columns = columns
-		o.Source.Scan.Partitions = []int{2, 0, 1}
+		o.Source = o.Source.With(func(options *input.Options) {
+			options.Files.Columns = columns
+			options.Topics.Scan.Partitions = []int{2, 0, 1}
+		})
 		result, err := o.Scan(t.Context())
 		assert.NilError(t, err)
-		assert.Assert(t, o.HandlesInterrupt.Load() && o.Source.Seed == 1 && result.File == nil)
+		assert.Assert(t, o.HandlesInterrupt.Load() && o.Source.Options().Seed == 1 && result.File == nil)
 		assert.Equal(t, result.Balance.Input, "kafka://"+address+"/orders")
 		result.Balance.Input = "" // The port varies.
 		cmdtest.Golden(t, "scan-"+name, cmdtest.Transcript(t, View(remedy.All, result)))
@@ -133,11 +136,13 @@ func TestPartialScanKeepsAnEarlierProfile(t *testing.T) {
 		o, _ := newRequest(t, address, "orders")
 		path := cmdtest.File(t, "p.json", old)
 		o.Out.Path, o.Out.Format = path, reports.JSON
-		o.Source.Scan.MaxRate = units.Rate{PerSecond: 1} // The scan cannot finish before the interrupt.
-		o.Source.Scan.Tenant = func(*kgo.Record) ([]byte, error) {
-			interrupt()
-			return []byte("acme"), nil
-		}
+		o.Source = o.Source.With(func(options *input.Options) {
+			options.Topics.Scan.MaxRate = units.Rate{PerSecond: 1} // The scan cannot finish before the interrupt.
+			options.Topics.Scan.Tenant = func(*kgo.Record) ([]byte, error) {
+				interrupt()
+				return []byte("acme"), nil
+			}
+		})
 		result, err := o.Scan(ctx)
 		assert.NilError(t, err)
 		assert.Assert(t, result.Stopped() != nil)
@@ -167,7 +172,8 @@ func TestRank(t *testing.T) {
 	address := startCluster(t)
 	byFlag, _ := newRequest(t, address)
 	byURL, _ := newRequest(t, "", "kafka://"+address)
-	byURL.Source.Scan.Since = time.Date(2026, 1, 5, 12, 1, 0, 0, time.UTC)
+	since := time.Date(2026, 1, 5, 12, 1, 0, 0, time.UTC)
+	byURL.Source = byURL.Source.With(func(options *input.Options) { options.Topics.Scan.Since = since })
 	for o, offsets := range map[*Request]int64{byFlag: 120, byURL: 60} {
 		assert.Assert(t, o.NamesNoTopic())
 		ranking, err := o.Rank(t.Context())
@@ -193,7 +199,11 @@ func TestFlagsThatNeedATopic(t *testing.T) {
 		{flag: "top"},
 	} {
 		o, _ := newRequest(t, "")
-		o.Source.Scan, o.Source.Files.Columns, o.StatedTop = c.records, c.columns, true
+		o.Source = o.Source.With(func(options *input.Options) {
+			options.Topics.Scan = c.records
+			options.Files.Columns = c.columns
+		})
+		o.StatedTop = true
 		_, err := o.Rank(t.Context())
 		cmdtest.Fails(t, err, exit.Usage, "--"+c.flag+" needs a topic")
 	}

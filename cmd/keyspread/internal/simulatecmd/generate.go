@@ -85,13 +85,13 @@ func (o *Generation) loadWorkload(ctx context.Context) ([]*scenario.Scenario, er
 	switch {
 	case err != nil:
 		return nil, exit.UsageError(err)
-	case o.Source.Files.Coverage > 0:
+	case o.Source.Options().Files.Coverage > 0:
 		return nil, exit.Usagef("%s: %w", path, formats.ErrNoCounts)
 	case rate == 0:
 		return nil, exit.Usagef("%s has no rate; add one, as in --rate 1k/s", path)
 	}
 	t := &traffic.Traffic{
-		Users: space.Users(), Tenants: space.Tenants, Key: cmp.Or(o.Source.Files.Columns.Key, space.Key),
+		Users: space.Users(), Tenants: space.Tenants, Key: cmp.Or(o.Source.Options().Files.Columns.Key, space.Key),
 		Rate: rate, Duration: time.Minute, // the window in which a plan looks for the peak
 	}
 	if space.Records != traffic.DefaultRecords {

@@ -20,6 +20,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
@@ -86,7 +87,10 @@ func TestUsageErrorsOfGenerate(t *testing.T) {
 		"names no topic":     func(o *Generation, _ *ui.Writer) { o.TopicName = "kafka://b" },
 		"keys=3 has no rate": func(o *Generation, _ *ui.Writer) { o.Path = "keys=3" },
 		"many":               func(o *Generation, _ *ui.Writer) { o.Path = "keys=many" },
-		"keys=3: ":           func(o *Generation, _ *ui.Writer) { o.Path, o.Source.Files.Coverage = "keys=3", 0.5 },
+		"keys=3: ": func(o *Generation, _ *ui.Writer) {
+			o.Path = "keys=3"
+			o.Source = o.Source.With(func(options *input.Options) { options.Files.Coverage = 0.5 })
+		},
 		"not valid int64 keys": func(o *Generation, _ *ui.Writer) {
 			o.Set = []string{
 				fmt.Sprintf("workload={duration: 1s, rate: 9/s, profile: %q, coverage: 50%%}", profile),

@@ -57,7 +57,7 @@ func (o *Request) equivalent(ctx context.Context, output string, flags []string)
 	} else if s.Workload.Profile != "" {
 		s.Workload.Profile = path
 	}
-	s.Workload.Coverage = config.Share(o.Source.Files.Coverage)
+	s.Workload.Coverage = config.Share(o.Source.Options().Files.Coverage)
 	file, err := config.Marshal(s)
 	if err != nil {
 		return "", err

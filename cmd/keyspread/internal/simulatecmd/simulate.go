@@ -42,7 +42,8 @@ type Request struct {
 	MaxTimings, MaxNamings int      // as in [bench.Runner]
 
 	// SetFlags, if not nil, receives the flags with which a saved plan has read its input, before that is read again.
-	SetFlags func(map[string]string) error
+	// It returns a Reader that also has those flags.
+	SetFlags func(*input.Reader, map[string]string) (*input.Reader, error)
 
 	// Loading sets these.
 	isPlan    bool
@@ -75,11 +76,13 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 			"as in --set workload.rate=8000/s --set consumers.count=6", o.Path)
 	}
 	saved, err := o.Source.ReadPlan(ctx, o.Path)
-	if err == nil && o.SetFlags != nil {
-		err = o.SetFlags(input.PlannedFlags(o.Path))
-	}
 	if err != nil {
 		return nil, err
+	}
+	if o.SetFlags != nil {
+		if o.Source, err = o.SetFlags(o.Source, input.PlannedFlags(o.Path)); err != nil {
+			return nil, err
+		}
 	}
 	o.isPlan = true
 	advice := saved.Advice()
@@ -118,9 +121,11 @@ func (o *Request) readPlanned(ctx context.Context, saved *contract.Contract) (pa
 	} else if path, err = input.PlannedPath(o.Path); path == "" {
 		return "keys", nil, err
 	}
-	o.Source.Detail = traffic.HeavyKeys
-	o.Source.Seed = 1                     // The plan has drawn synthetic keys with this seed.
-	o.Source.Files.StalePartitions = true // The plan says where records go, whatever partitions they are on now.
+	o.Source = o.Source.With(func(options *input.Options) {
+		options.Generated.Detail = traffic.HeavyKeys
+		options.Seed = 1                     // The plan has drawn synthetic keys with this seed.
+		options.Files.StalePartitions = true // The plan says where records go, whatever partitions they are on now.
+	})
 	stated := formats.Settings{Clients: []*partition.Client{saved.Client}, Encoding: &saved.KeyEncoding}
 	in, err := o.Source.ReadKeys(ctx, path, stated, formats.Rows)
 	if err != nil {
@@ -137,7 +142,7 @@ func (o *Request) readPlanned(ctx context.Context, saved *contract.Contract) (pa
 
 // Run loads the scenarios and simulates them. The redactor applies to the swept values in the labels.
 func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Outcome, error) {
-	simulator := scenario.Runner(o.Source.Files.Memory)
+	simulator := scenario.Runner(o.Source.Options().Files.Memory)
 	simulator.Runs = o.Runs
 	simulator.MaxTimings, simulator.MaxNamings = o.MaxTimings, o.MaxNamings
 	defer o.Source.RemoveCopies()
@@ -235,7 +240,7 @@ func (o *Request) survey(ctx context.Context) (*comparison.Survey, error) {
 			"as in --key %s", words.ShellQuote(o.Keys[0]))
 	case asked && !hasFields:
 		return nil, exit.Usagef("several keys and --ordered-by need one scenario file, or one INPUT such as orders.csv")
-	case hasFields && (asked || input.Spreads(o.Source.Files.Columns.Key) != ""):
+	case hasFields && (asked || input.Spreads(o.Source.Options().Files.Columns.Key) != ""):
 		return comparison.NewSurvey(ctx, &o.Question, o.Keys, o.OrderedBy)
 	}
 	return nil, nil

@@ -1,6 +1,7 @@
 package simulatecmd
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -31,7 +32,7 @@ import (
 )
 
 func newRequest(path, stdin string) *Request {
-	r := &input.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
+	r := input.NewReader(context.Background(), strings.NewReader(stdin), ui.NewConsole(io.Discard, ""), input.Options{})
 	return &Request{Request: comparison.Request{Question: demand.Question{Source: r, Path: path}}, MaxTimings: 1, MaxNamings: 3}
 }
 
@@ -146,9 +147,9 @@ func TestSimulateASavedPlan(t *testing.T) {
 	o.Inputs = []string{"-"}
 	o.Demand.MaxSimulatedRecords = 300
 	var flags map[string]string
-	o.SetFlags = func(saved map[string]string) error {
+	o.SetFlags = func(source *input.Reader, saved map[string]string) (*input.Reader, error) {
 		flags = saved
-		return nil
+		return source, nil
 	}
 	outcome := simulate(t, o)
 	assert.DeepEqual(t, flags, map[string]string{"key": "key"})
@@ -166,7 +167,7 @@ func TestUsageErrors(t *testing.T) {
 		"has its own rates":        func(o *Request) { o.Path, o.SetsTraffic = saved, true },
 		"cannot be read again":     func(o *Request) { o.Path = saved },
 		"needed in records":        func(o *Request) { o.Demand = plan.Demand{PeakRate: 1, By: placement.Bytes} },
-		"a replay has no rate":     func(o *Request) { o.Source.Stdin, o.Demand.PeakRate = strings.NewReader(replay), 1 },
+		"a replay has no rate":     func(o *Request) { o.Source, o.Demand.PeakRate = newRequest("-", replay).Source, 1 },
 		`"salty"`:                  func(o *Request) { o.Strategies = []string{"salty"} },
 	} {
 		o := newRequest("-", tenPerSecond)

@@ -33,7 +33,7 @@ func (o *Verification) Run(ctx context.Context) (*verify.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	simulator := scenario.Runner(o.Source.Files.Memory)
+	simulator := scenario.Runner(o.Source.Options().Files.Memory)
 	announce(o.Source.Console, simulator.Estimate(scenario.Experiments(loaded[0].Cases())...))
 	report, err := verify.Prepare(ctx, loaded[0], simulator)
 	if err != nil {
@@ -81,7 +81,7 @@ func (o *Verification) measure(ctx context.Context, report *verify.Report) (err 
 
 func (o *Live) cluster() (*verify.Cluster, error) {
 	config, err := o.Source.KafkaConfig()
-	return &verify.Cluster{Config: config, Address: o.Address, Timeout: o.Source.Connection.Timeout}, err
+	return &verify.Cluster{Config: config, Address: o.Address, Timeout: o.Source.Options().Topics.Connection.Timeout}, err
 }
 
 func describeWorkload(w *verify.Workload) string {

@@ -115,7 +115,7 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 	}
 	results.Consumer, _ = clientlib.Lookup(o.ConsumerClient) // It is nil if the name is not a library.
 	if !finding.Blocked(read.AllFindings) {
-		results.Site = new(steps.NewSite(o.Source.Connection, input.TopicName(path, in), in, o.ConsumerClient))
+		results.Site = new(steps.NewSite(o.Source.Options().Topics.Connection, input.TopicName(path, in), in, o.ConsumerClient))
 	}
 	clients := input.ClientsOrDefault(stated.Clients, in.Topic)
 	bar := o.Source.Console.Progress("partition counts", len(clients)*len(o.To)+max(0, o.Sweep-o.From))

@@ -21,7 +21,7 @@ import (
 )
 
 func runChurn(t *testing.T, o ChurnRequest) (*ChurnResults, error) {
-	o.Source = &input.Reader{Console: ui.NewConsole(io.Discard, "")}
+	o.Source = input.NewReader(t.Context(), nil, ui.NewConsole(io.Discard, ""), input.Options{})
 	return o.Run(t.Context(), "uniform,keys=20")
 }
 

@@ -19,8 +19,9 @@ func eachKey(
 	ctx context.Context, r *input.Reader, args []string, encoding partition.KeyEncoding, names *redact.Redactor,
 	yield func(text string, key []byte) bool,
 ) error {
+	files := r.Options().Files
 	encode := func(text string) ([]byte, *formats.ReadError) {
-		if r.Files.HasNullMarker && text == r.Files.NullMarker {
+		if files.HasNullMarker && text == files.NullMarker {
 			return nil, nil
 		}
 		key, err := encoding.AppendKey(nil, text)
@@ -62,7 +63,8 @@ func eachLine(
 		return err
 	}
 	defer file.Close()
-	lines := formats.NewLines(r.Files.Memory.Reader(file), name, r.Console.Note)
+	files := r.Options().Files
+	lines := formats.NewLines(files.Memory.Reader(file), name, r.Console.Note)
 	empty, skipped := true, 0
 	var head []byte // Lines are printed as they arrive, so their format is checked at the end.
 	for number, line := range lines.All() {
@@ -74,7 +76,7 @@ func eachLine(
 			err.Name, err.Line = name, number
 		}
 		switch {
-		case err != nil && skipped == r.Files.SkipBad:
+		case err != nil && skipped == files.SkipBad:
 			return err
 		case err != nil:
 			skipped++
@@ -85,7 +87,7 @@ func eachLine(
 			empty = false
 		}
 	}
-	if err := formats.CheckKeys(head, name); err != nil && r.Files.Format != formats.Keys {
+	if err := formats.CheckKeys(head, name); err != nil && files.Format != formats.Keys {
 		r.Console.Notef("%v; map has read each whole line as one key", names.Conceal(err))
 	}
 	if empty && lines.Err() == nil {

@@ -50,7 +50,7 @@ func (o *MapRequest) Detect(ctx context.Context) (none detect.Detection, _ []fin
 		return none, nil, exit.Usagef("--detect takes one file, not %d", len(o.Args))
 	}
 	clients := o.Clients
-	if o.Source.AllClients {
+	if o.Source.Options().AllClients {
 		clients = nil
 	}
 	for _, c := range clients {
@@ -61,7 +61,7 @@ func (o *MapRequest) Detect(ctx context.Context) (none detect.Detection, _ []fin
 	detector := detect.New(clients, o.Encodings, o.Partitions)
 	add := func(s formats.Sample) error { return detector.Add(s.Key, s.Null, s.Partition) }
 	read := func(file io.Reader, name string) ([]finding.Finding, error) {
-		return formats.Samples(file, name, o.Source.Files, add)
+		return formats.Samples(file, name, o.Source.Options().Files, add)
 	}
 	path := cmp.Or(cmp.Or(o.Args...), "-")
 	findings, err := input.ReadFile(ctx, o.Source, path, read)
@@ -74,7 +74,7 @@ func (o *MapRequest) Detect(ctx context.Context) (none detect.Detection, _ []fin
 // Map returns a document with the partition of each key. The keys are read and redacted while the document is encoded,
 // so there is no result to pass to a view, and the document can be encoded only once.
 func (o *MapRequest) Map(ctx context.Context) (*reports.Document, error) {
-	switch files := o.Source.Files; {
+	switch files := o.Source.Options().Files; {
 	case len(o.Encodings) > 1:
 		return nil, exit.Usagef("a list of key encodings needs --detect; give one encoding")
 	case files.Coverage > 0:
@@ -118,7 +118,7 @@ func (o *MapRequest) placeKeys(ctx context.Context, m *mapper, yield func([]keyP
 		}
 		return yield(m.place(name, key))
 	})
-	o.Out.PrintFindings(words.Findings(o.Source.Flags, m.findings()))
+	o.Out.PrintFindings(words.Findings(o.Source.Options().Flags, m.findings()))
 	if o.Out.Format == reports.CSV && err == nil { // The other formats include these notes.
 		for _, line := range m.agreement() {
 			o.Source.Console.Note(line)

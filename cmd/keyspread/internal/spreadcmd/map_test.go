@@ -9,6 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/detect"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
@@ -21,8 +22,7 @@ import (
 // mapped returns the standard output and the standard error of a request.
 func mapped(t *testing.T, o MapRequest, format reports.Format, stdin string, files formats.Options) (string, error) {
 	source, stderr := cmdtest.Reader(t, stdin)
-	source.Files = files
-	o.Source = source
+	o.Source = source.With(func(options *input.Options) { options.Files = files })
 	var stdout strings.Builder
 	o.Out = &ui.Writer{Stdout: &stdout, Console: source.Console, Format: format}
 	d, err := o.Map(t.Context())
@@ -136,7 +136,7 @@ func TestDetect(t *testing.T) {
 		_, _, err = o.Detect(t.Context())
 		cmdtest.Fails(t, err, exit.Usage, "remove "+client)
 	}
-	o.Source.AllClients = true
+	o.Source = o.Source.With(func(options *input.Options) { options.AllClients = true })
 	o.Args = []string{"missing.csv"}
 	_, _, err = o.Detect(t.Context())
 	cmdtest.Fails(t, err, exit.Failure, "missing.csv")

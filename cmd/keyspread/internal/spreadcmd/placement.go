@@ -46,7 +46,7 @@ func (o *Placement) balances(ctx context.Context, in *formats.Input, onlyInput b
 	bar := o.Source.Console.Progress("partition counts", len(clients)*len(partitions))
 	defer bar.Close()
 	results := new(SpreadResults)
-	options := placement.Options{By: o.By, Test: true, Seed: o.Source.Seed, Progress: bar.Step}
+	options := placement.Options{By: o.By, Test: true, Seed: o.Source.Options().Seed, Progress: bar.Step}
 	for _, client := range clients {
 		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
 		balances, err := placement.Spreads(ctx, in.Traffic, topic, partitions, options)

@@ -44,7 +44,7 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	if len(o.Settings.Clients)*len(o.Settings.Partitions) > maxResults {
 		return nil, exit.Usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
 	}
-	o.Source.Files.Topic = o.Topic
+	o.Source = o.Source.With(func(options *input.Options) { options.Files.Topic = o.Topic })
 	times := formats.NoTimes
 	switch {
 	case o.namesTimes():
@@ -76,7 +76,7 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	}
 	results.KeyedBy = read.Premise.Key
 	results.InputFindings = read.AllFindings
-	if in.Traffic != nil && o.Source.Files.Columns.Time != "-" {
+	if in.Traffic != nil && o.Source.Options().Files.Columns.Time != "-" {
 		if err := o.addBusiestWindows(ctx, path, in, results); err != nil {
 			return nil, err
 		}
@@ -111,7 +111,8 @@ func (o *SpreadRequest) checkMeasures(ctx context.Context, in *formats.Input) er
 }
 
 func (o *SpreadRequest) namesTimes() bool {
-	return o.Source.Files.Columns.Time != "" && o.Source.Files.Columns.Time != "-"
+	column := o.Source.Options().Files.Columns.Time
+	return column != "" && column != "-"
 }
 
 // windowRows bounds the work on windows that the user has not asked for. Times make reading several times slower, and
@@ -192,7 +193,8 @@ func (o *SpreadRequest) leaders(in *input.Result) (_ *SpreadResults, err error) 
 		all.Topic = ""
 		all.Partitions = append(all.Partitions, l.Assignment.Partitions...)
 	}
-	return &SpreadResults{Results: []*placement.Balance{}, Brokers: all.Load(cluster.Traffic{}), InputFindings: in.AllFindings}, nil
+	brokers := all.Load(cluster.Traffic{})
+	return &SpreadResults{Results: []*placement.Balance{}, Brokers: brokers, InputFindings: in.AllFindings}, nil
 }
 
 // assignment narrows the input to the selected topic and returns its assignment, or nil without --brokers.

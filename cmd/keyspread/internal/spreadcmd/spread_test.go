@@ -1,6 +1,7 @@
 package spreadcmd
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"math"
@@ -21,7 +22,7 @@ import (
 )
 
 func newRequest(stdin string, partitions ...int) SpreadRequest {
-	r := &input.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
+	r := input.NewReader(context.Background(), strings.NewReader(stdin), ui.NewConsole(io.Discard, ""), input.Options{})
 	return SpreadRequest{Placement: Placement{Source: r, Settings: formats.Settings{Partitions: partitions}}}
 }
 
@@ -215,8 +216,7 @@ func TestWhichResultsGetAWindow(t *testing.T) {
 	} {
 		o := SpreadRequest{Placement: on(counts(2, c.counts+1)...)}
 		source, stderr := cmdtest.Reader(t, burst)
-		source.Files.Columns.Time = c.timeColumn
-		o.Source = source
+		o.Source = source.With(func(options *input.Options) { options.Files.Columns.Time = c.timeColumn })
 		got, err := o.Run(t.Context(), c.path)
 		assert.NilError(t, err)
 		assert.Check(t, (got.Results[0].BusiestWindow != nil) == c.window, "%+v", c)
