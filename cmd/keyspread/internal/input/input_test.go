@@ -12,6 +12,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -87,6 +88,42 @@ func TestCopyOfStandardInputServesEachKey(t *testing.T) {
 	}
 	r.RemoveCopies()
 	assert.Assert(t, !IsFile(r.shared.copies["-"].file.Name()))
+}
+
+func TestAnotherKeyLeavesTheFirstReaderAlone(t *testing.T) {
+	path := tempFile(t, "a.csv", orders)
+	read := func(r *Reader) *Result {
+		in, err := r.ReadKeys(t.Context(), path, formats.Settings{}, formats.NoTimes)
+		assert.NilError(t, err)
+		return in
+	}
+	columns := formats.Columns{Key: "key", Tenant: "shop"}
+	r := testReader(t, "", Options{Files: formats.Options{Columns: columns}})
+	before := read(r)
+	byShop := read(r.WithKey("shop"))
+	salted := read(r.WithKey("{key}:{random%4}"))
+	after := read(r)
+
+	assert.Equal(t, byShop.Traffic.Keys.Len(), 2)
+	assert.Equal(t, salted.LostOrder, "key")
+	assert.Equal(t, r.Options().Files.Columns, columns)
+	for _, in := range []*Result{before, after} {
+		assert.Equal(t, in.Traffic.Keys.Len(), 3)
+		assert.Equal(t, in.LostOrder, "")
+		assert.Assert(t, in.Premise != byShop.Premise)
+	}
+}
+
+func TestFindingsBelongToTheirOwnRead(t *testing.T) {
+	r := testReader(t, "", Options{Files: formats.Options{SkipBad: 1}})
+	findings := func(text string) []finding.Finding {
+		in, err := r.ReadKeys(t.Context(), tempFile(t, "a.csv", text), formats.Settings{}, formats.NoTimes)
+		assert.NilError(t, err)
+		return in.AllFindings
+	}
+	clean := findings(orders)
+	assert.Assert(t, len(findings(orders+"d,y,many\n")) > len(clean))
+	assert.Assert(t, slices.Equal(findings(orders), clean))
 }
 
 func TestFlagsOfASavedPlan(t *testing.T) {
