@@ -96,7 +96,7 @@ func crashOutcome(t *testing.T, policy crashPolicy, c crashCase) string {
 	return "stuck"
 }
 
-// The crash matrix must match the worked example and the table in the guide (P9, W-E3).
+// The crash matrix must match the table in the guide dedup-sizing.md.
 func TestCrashMatrix(t *testing.T) {
 	guide, err := os.ReadFile("../../../cmd/keyspread/guides/reference/dedup-sizing.md")
 	if err != nil {

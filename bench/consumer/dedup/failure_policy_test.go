@@ -77,7 +77,7 @@ func (f *flaky) Forget(ctx context.Context, key dedup.Key) error {
 	return f.Cache.Forget(ctx, key)
 }
 
-// An unset failure policy is an error that lists the choices (P22).
+// An unset failure policy is an error that lists the choices.
 func TestFailurePolicyIsRequired(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
 	var unset dedup.FailurePolicy

@@ -111,7 +111,7 @@ func TestGuardCancelledDuringClaim(t *testing.T) {
 	guard.want("p1", dedup.Applied, successfulEffect(func() {}))
 }
 
-// The guard's policy applies to whatever the tiers cannot answer (P22).
+// The guard's policy applies to whatever the tiers cannot answer.
 func TestGuardOverTwoTiers(t *testing.T) {
 	for policy, unanswered := range map[dedup.FailurePolicy]dedup.Verdict{
 		dedup.FailClosed: dedup.Wait, dedup.FailOpen: dedup.Unprotected,

@@ -76,7 +76,7 @@ func forbiddenEffect(t testing.TB) dedup.Effect {
 	})
 }
 
-// Each message is applied once, whatever causes its redeliveries (E1, E2).
+// Each message is applied once, whatever causes its redeliveries.
 func TestRedeliveries(t *testing.T) {
 	seed := testmode.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -124,7 +124,7 @@ func TestRedeliveries(t *testing.T) {
 	}
 }
 
-// Of many concurrent consumers, one applies the message and the others wait or skip (E12, P4).
+// Of many concurrent consumers, one applies the message and the others wait or skip.
 func TestConcurrentConsumersApplyOnce(t *testing.T) {
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), dedup.FailClosed)
 	for round := range 100 {
@@ -149,7 +149,7 @@ func TestConcurrentConsumersApplyOnce(t *testing.T) {
 	}
 }
 
-// A duplicate gets the first result, and the TTL counts from the completion (P6).
+// A duplicate gets the first result, and the TTL counts from the completion.
 func TestPriorResult(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 2, TTL: 5})
 	guard := newGuard(t, store, dedup.FailClosed)
@@ -183,7 +183,7 @@ func TestPriorResult(t *testing.T) {
 	}
 }
 
-// A redelivery is no error (P7).
+// A redelivery is no error.
 func TestRedeliveryIsNormal(t *testing.T) {
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 2, TTL: 100}), dedup.FailClosed)
 	effects := map[string]int{}

@@ -75,7 +75,7 @@ func race(t *testing.T, store dedup.Store, handle protocol, order []int) (effect
 	return effects
 }
 
-// In every interleaving the guard applies a message once, and check-then-set mostly does not (E21, P4, P5, W-E2).
+// In every interleaving the guard applies a message once, and check-then-set mostly does not.
 func TestInterleavings(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 5}
 	for _, row := range []struct {
@@ -105,7 +105,7 @@ func TestInterleavings(t *testing.T) {
 	}
 }
 
-// Check-then-set passes any test in which one consumer finishes before the next starts (P21).
+// Check-then-set passes any test in which one consumer finishes before the next starts.
 func TestCheckThenSetPassesSequentially(t *testing.T) {
 	store := newTable(t, dedup.Lifetimes{Lease: 5, TTL: 5})
 	if effects := race(t, store, checkThenSet, []int{0, 0, 1, 1, 2, 2}); effects != 1 {

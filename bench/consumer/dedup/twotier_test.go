@@ -100,7 +100,7 @@ func (p *pair) consume(key string, now dedup.Time, sent *[]string) string {
 
 var bothClaims = []dedup.Claims{dedup.ClaimsDurable, dedup.ClaimsHot}
 
-// This runs the steps of the e-mail example in both claim modes (E14, E15, E18, E19, W-E1).
+// In both claim modes, an e-mail is sent once, even if its duplicate comes after the hot tier has forgotten the key.
 func TestEmailSteps(t *testing.T) {
 	for _, claims := range bothClaims {
 		var sent []string
@@ -128,7 +128,7 @@ func TestEmailSteps(t *testing.T) {
 	}
 }
 
-// Every send requires a successful claim, whatever the hot tier contains (E3).
+// Every send requires a successful claim, whatever the hot tier contains.
 func TestLookupBeforeEverySend(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
@@ -145,7 +145,7 @@ func TestLookupBeforeEverySend(t *testing.T) {
 	}
 }
 
-// A record holds its status and write time (E5).
+// A record holds its status and write time.
 func TestRecordContents(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
@@ -166,7 +166,7 @@ func TestRecordContents(t *testing.T) {
 	}
 }
 
-// A hot miss consults the durable tier, and a hot hit does not (E8).
+// A hot miss consults the durable tier, and a hot hit does not.
 func TestDurableBeforeNew(t *testing.T) {
 	for claims, want := range map[dedup.Claims][]string{
 		dedup.ClaimsDurable: {"hot peek", "durable claim", "hot remember"},
@@ -182,7 +182,7 @@ func TestDurableBeforeNew(t *testing.T) {
 	}
 }
 
-// The hot and durable TTLs are independent (E10).
+// The hot and durable TTLs are independent.
 func TestTwoLifetimes(t *testing.T) {
 	for _, claims := range bothClaims {
 		for retention, until := range map[dedup.Time]dedup.Time{0: 1 << 40, 20: 20, 5: 5} {
@@ -213,7 +213,7 @@ func TestTwoLifetimes(t *testing.T) {
 	}
 }
 
-// Duplicates are still detected after the hot tier is flushed or has expired (E13).
+// Duplicates are still detected after the hot tier is flushed or has expired.
 func TestLongOutage(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
@@ -236,7 +236,7 @@ func TestLongOutage(t *testing.T) {
 	}
 }
 
-// This checks the sequence of tier calls for a new key, a hot hit and a durable hit (E15, E16).
+// This checks the sequence of tier calls for a new key, a hot hit and a durable hit.
 func TestClaimOrder(t *testing.T) {
 	for claims, want := range map[dedup.Claims]struct{ hit, promoted []string }{
 		dedup.ClaimsDurable: {[]string{"hot peek"}, []string{"hot peek", "durable claim", "hot remember"}},
@@ -263,7 +263,7 @@ func TestClaimOrder(t *testing.T) {
 	}
 }
 
-// Complete writes the durable tier first. Peek reads the hot tier first (E17).
+// Complete writes the durable tier first. Peek reads the hot tier first.
 func TestCompleteWritesBothTiers(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
@@ -327,7 +327,7 @@ func durableReads(calls []string) (n int) {
 	return n
 }
 
-// A filter changes the number of reads but never the outcomes, even if wiped or untrusted (P12).
+// A filter changes the number of reads but never the outcomes, even if wiped or untrusted.
 func TestFilterDoesNotChangeOutcomes(t *testing.T) {
 	const messages = 400
 	run := func(filter *stub, wipe bool) (sent []string, reads int) {

@@ -95,7 +95,7 @@ func TestCuckooAltBucket(t *testing.T) {
 	}
 }
 
-// A filter that deletes old keys must track a rolling window without false negatives or leaks (P11).
+// A filter that deletes old keys must track a rolling window without false negatives or leaks.
 func TestRollingWindow(t *testing.T) {
 	const window, total = 2000, 40_000
 	c := newCuckoo(t, window, 12, 1)

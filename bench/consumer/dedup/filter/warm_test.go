@@ -100,7 +100,7 @@ func warmed(t testing.TB, set Set) *Warm {
 }
 
 // A rebuilt filter must catch every duplicate. Treating matches as duplicates must drop messages
-// at the false-positive rate (P10).
+// at the false-positive rate.
 func TestNoFalseNegativesWhileWarm(t *testing.T) {
 	const keys = 20_000
 	d := newTier(t, warmed(t, newBloom(t, keys, 0.01, 1)))
@@ -135,7 +135,7 @@ func TestNoFalseNegativesWhileWarm(t *testing.T) {
 	}
 }
 
-// Wiping a Warm only adds reads. As a control, wiping an always-trusted filter causes duplicates (P12).
+// Wiping a Warm only adds reads. As a control, wiping an always-trusted filter causes duplicates.
 func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 	const keys, wipes = 6000, 5
 	seed := testmode.Seed(t)
@@ -194,8 +194,7 @@ func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 	}
 }
 
-// With 1% duplicates and 1% false positives, 0.01 + 0.99 × 0.01 = 1.99% of deliveries reach the
-// store (P10, W-E8).
+// With 1% duplicates and 1% false positives, 0.01 + 0.99 × 0.01 = 1.99% of deliveries reach the store.
 func TestPrefilterReads(t *testing.T) {
 	testmode.RaceNightly(t)
 	const keys, fresh = 40_000, 99_000

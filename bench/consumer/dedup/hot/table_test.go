@@ -81,7 +81,7 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// A claim is atomic, so each key has one winner (E6, E12).
+// A claim is atomic, so each key has one winner.
 func TestOneWinner(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1})
 	const goroutines, rounds = 64, 1000
@@ -233,7 +233,7 @@ func TestExpiryIsNeverEarly(t *testing.T) {
 	})
 }
 
-// Half a million distinct IDs must cause no false match (E19).
+// Half a million distinct IDs must cause no false match.
 func TestNoFalseMatches(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 5, TTL: 5}, Resolution: 1})
 	old := mustClaim(t, table, dedup.Key("welcome-e100"), 0, dedup.Claimed)

@@ -140,7 +140,7 @@ func TestSweepBatches(t *testing.T) {
 	}
 }
 
-// Expired rows count as absent but use space until they are swept (P15).
+// Expired rows count as absent but use space until they are swept.
 func TestTableGrowsUntilSwept(t *testing.T) {
 	ctx := context.Background()
 	store, pool := open(t, dedup.Lifetimes{Lease: 1000, TTL: 10})

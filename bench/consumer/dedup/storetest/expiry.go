@@ -162,7 +162,7 @@ func fixed(t *testing.T, subject Subject) {
 	s.acquire("k")
 }
 
-// expiredThenClaimedOnce checks that only the first delivery after expiry counts as new (D08).
+// expiredThenClaimedOnce checks that only the first delivery after expiry counts as new.
 func expiredThenClaimedOnce(t *testing.T, subject Subject) {
 	const ttl = 6
 	s := start(t, subject, long, ttl)

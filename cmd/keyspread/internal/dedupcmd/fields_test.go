@@ -207,7 +207,7 @@ func FuzzFieldsKey(f *testing.F) {
 	})
 }
 
-// Any combination of business fields can be the key (E24).
+// Any combination of business fields can be the key.
 func TestAnyNaturalKey(t *testing.T) {
 	testmode.Check(t, func(r *rapid.T) {
 		names := rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,8}_id`), 1, 4, rapid.ID[string]).Draw(r, "fields")
@@ -276,7 +276,7 @@ func charge(t testing.TB, key string, deliveries []payment) charged {
 	return counts
 }
 
-// One user makes two payments, and the first is delivered twice (P3, W-P5).
+// One user makes two payments, and the first is delivered twice.
 func TestKeys(t *testing.T) {
 	deliveries := payments()
 	for _, p := range deliveries { // the payload as it was serialised
@@ -295,7 +295,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-// The key of a payment is its own ID, never one from the broker (P1).
+// The key of a payment is its own ID, never one from the broker.
 func TestPaymentID(t *testing.T) {
 	if got := charge(t, "payment_id", payments()); got != (charged{Charges: 2}) {
 		t.Errorf("%+v, want two charges", got)
@@ -311,7 +311,7 @@ func TestPaymentID(t *testing.T) {
 	}
 }
 
-// Keying by user_id merges different payments, and Risks reports it (P2).
+// Keying by user_id merges different payments, and Risks reports it.
 func TestUserIDMergesPayments(t *testing.T) {
 	if got := charge(t, "user_id", payments()[1:]); got != (charged{Charges: 1, FalseMerges: 1}) {
 		t.Errorf("%+v, want one charge for two payments", got)
@@ -326,7 +326,7 @@ func TestUserIDMergesPayments(t *testing.T) {
 	}
 }
 
-// Redeliveries with the same payment_id have the same key, even if other fields change (P8).
+// Redeliveries with the same payment_id have the same key, even if other fields change.
 func TestSamePaymentID(t *testing.T) {
 	f := fields(t, "payment_id")
 	testmode.Check(t, func(r *rapid.T) {
@@ -341,7 +341,7 @@ func TestSamePaymentID(t *testing.T) {
 	})
 }
 
-// An e-mail with three recipients needs the recipient in its key (E4, W-E5).
+// An e-mail with three recipients needs the recipient in its key.
 func TestCompositeKey(t *testing.T) {
 	for key, want := range map[string]int{"email_id": 1, "email_id+recipient": 3} {
 		f := fields(t, key)

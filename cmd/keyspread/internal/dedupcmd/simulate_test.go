@@ -43,7 +43,7 @@ func binomial(got, n int64, p float64) bool {
 	return scalar.EqualWithinAbs(float64(got), float64(n)*p, 5*math.Sqrt(float64(n)*p*(1-p)))
 }
 
-// Deliveries come in order, and the three causes of redelivery change different fields (E2, P8).
+// Deliveries come in order, and the three causes of redelivery change different fields.
 func TestDeliveries(t *testing.T) {
 	s := Scenario{Messages: 9000, Rate: 3, Redelivered: 0.3, Delay: Delay{"uniform", []Duration{second, hour}}, Seed: 1}
 	first, causes := map[int64]delivery{}, map[cause]int64{}
@@ -75,7 +75,7 @@ func TestDeliveries(t *testing.T) {
 }
 
 // With delays of 1 to 24 hours, the hot tier alone lets 24 − TTL through, and a TTL beyond the longest
-// delay gains nothing (E9, E20, P14, W-E7).
+// delay gains nothing.
 func TestTTLCurve(t *testing.T) {
 	var delays []Duration
 	for h := range Duration(24) {
@@ -94,7 +94,7 @@ func TestTTLCurve(t *testing.T) {
 	}
 }
 
-// The share of duplicates is the probability that the delay exceeds the TTL (W-E7).
+// The share of duplicates is the probability that the delay exceeds the TTL.
 func TestDelayShapes(t *testing.T) {
 	for text, want := range map[string]float64{"exponential:6h": math.Exp(-1), "uniform:1h..24h": 18.0 / 23} {
 		delay, err := ParseDelay(text)
@@ -109,7 +109,7 @@ func TestDelayShapes(t *testing.T) {
 	}
 }
 
-// A job that a backlog delays beyond the TTL is published twice: github.com/gocasters/rankr/pull/191 (D05).
+// A job that a backlog delays beyond the TTL is published twice: github.com/gocasters/rankr/pull/191.
 func TestDelayedBacklog(t *testing.T) {
 	for delay, want := range map[Duration]int64{3000 * second: 0, 4000 * second: 1} {
 		if run := simulate(t, repeating(1, delay), byID(HotTier, 3600*second)); run.Duplicated != want {
@@ -118,7 +118,7 @@ func TestDelayedBacklog(t *testing.T) {
 	}
 }
 
-// A flush at 100 s forgets the 60 messages whose redelivery is still to come, unless there is a durable tier (E13, E20).
+// A flush at 100 s forgets the 60 messages whose redelivery is still to come, unless there is a durable tier.
 func TestFlush(t *testing.T) {
 	s := repeating(300, minute)
 	s.Flushes = []Duration{100 * second}
@@ -130,7 +130,7 @@ func TestFlush(t *testing.T) {
 	}
 }
 
-// The durable tier gives correctness, and the hot tier lowers the latency of duplicates (E7, E11, E23).
+// The durable tier gives correctness, and the hot tier lowers the latency of duplicates.
 func TestLatency(t *testing.T) {
 	// A new message takes a claim and a completion, and a duplicate takes one lookup.
 	for tiers, want := range map[Tiers]float64{HotTier: 1.5 * 200e-9, DurableTier: 1.5e-3, BothTiers: 1e-3 + 2.5*200e-9} {
@@ -141,7 +141,7 @@ func TestLatency(t *testing.T) {
 	}
 }
 
-// One user makes two equal payments in the same second, and the first is retried (E22, P2, P3, P20, W-P5).
+// One user makes two equal payments in the same second, and the first is retried.
 func TestKeyChoice(t *testing.T) {
 	p1 := delivery{due: 100 * second, timestamp: 100 * second, payment: 1, user: 1, amount: 10, repeated: true}
 	retry := p1.again(producerRetry, second)
@@ -167,7 +167,7 @@ func TestKeyChoice(t *testing.T) {
 	}
 }
 
-// A key per delivery misses every duplicate, and other unstable keys miss some of the causes (E22, P20).
+// A key per delivery misses every duplicate, and other unstable keys miss some of the causes.
 func TestUnstableKeys(t *testing.T) {
 	s := repeating(3000, minute)
 	for key, missed := range map[string]float64{"payment_id": 0, "payload_hash": 1.0 / 3, "offset": 2.0 / 3, "delivery_id": 1} {
@@ -199,7 +199,7 @@ func TestRedeliveryRepairsFalseMerge(t *testing.T) {
 }
 
 // 500 deliveries per second, of which 1% are repeats, meet an outage of 600 s and a consumer that handles
-// 750 per second (P22, W-P2). The short test runs a twenty-fifth of that traffic.
+// 750 per second. The short test runs a twenty-fifth of that traffic.
 func TestOutage(t *testing.T) {
 	scale := 1.0
 	if testmode.Quick() {
@@ -217,7 +217,7 @@ func TestOutage(t *testing.T) {
 	if !binomial(open.Causes.DuringOutage, inOutage, s.Redelivered) || open.Backlog != 0 || open.Drain != nil {
 		t.Errorf("fail-open: %+v, want about %g duplicates during the outage", open, 3000*scale)
 	}
-	// The messages of the outage's last minute left no record, and come again after it (T21).
+	// The messages of the outage's last minute left no record, and come again after it.
 	if later := open.Causes.AfterOutage; later == 0 || !binomial(later, inOutage/10, s.Redelivered) {
 		t.Errorf("fail-open: %d duplicates after the outage, want about %g", later, 300*scale)
 	}
@@ -233,7 +233,7 @@ func TestOutage(t *testing.T) {
 }
 
 // Without redeliveries the backlog and its drain time are exact. The drain time is unknown if the
-// messages run out first, or if the consumer has no limit (W-P2).
+// messages run out first, or if the consumer has no limit.
 func TestDrain(t *testing.T) {
 	setup := Setup{Key: "payment_id", Tiers: BothTiers, TTL: hour, FailurePolicy: dedup.FailClosed}
 	for _, row := range []struct {
@@ -278,7 +278,7 @@ func TestSimulateErrors(t *testing.T) {
 		"flush at 1h":            func(s *Scenario, _ *Setup) { s.Flushes = []Duration{hour} },
 		"start must come first":  func(s *Scenario, _ *Setup) { s.Outage = &Outage{minute, second} },
 		"messages end at 10m":    func(s *Scenario, _ *Setup) { s.Outage = &Outage{minute, hour} },
-		"policy has no default":  func(s *Scenario, _ *Setup) { s.Outage = &Outage{second, minute} }, // P22
+		"policy has no default":  func(s *Scenario, _ *Setup) { s.Outage = &Outage{second, minute} },
 		`unknown field "colour"`: func(_ *Scenario, s *Setup) { s.Key = "user_id+colour" },
 		"amount is listed twice": func(_ *Scenario, s *Setup) { s.Key = "amount+amount" },
 		`tiers "warm"`:           func(_ *Scenario, s *Setup) { s.Tiers = "warm" },

@@ -32,7 +32,7 @@ func payments() SizeParameters {
 	return SizeParameters{Rate: 500, TTL: 24 * hour, EntryBytes: 150}
 }
 
-// The store holds rate × TTL keys (P16, P17, P18, W-P1).
+// The store holds rate × TTL keys.
 func TestSize(t *testing.T) {
 	for _, row := range []struct {
 		ttl         Duration
@@ -79,7 +79,7 @@ func TestSizeJSON(t *testing.T) {
 	}
 }
 
-// The filter sizes must match the textbook formulas (P10, W-P3).
+// The filter sizes must match the textbook formulas.
 func TestFilters(t *testing.T) {
 	r := size(t, payments())
 	find := func(kind string, target float64) FilterSize {
@@ -134,7 +134,7 @@ func TestSplitBlockRate(t *testing.T) {
 	}
 }
 
-// A table that keeps a year of history has 365 times the rows that it needs (P15, P23, W-P4).
+// A table that keeps a year of history has 365 times the rows that it needs.
 func TestSweep(t *testing.T) {
 	want := SweepSize{Rows: 43_200_000, PeakRows: 45_000_000, RowsPerSweep: 1_800_000, Batches: 180}
 	if got := size(t, payments()).Sweep; got != want {
@@ -201,7 +201,7 @@ func TestRelationalNeedsSweep(t *testing.T) {
 	}
 }
 
-// A TTL below the longest redelivery plus a margin gets a warning (P13, P14).
+// A TTL below the longest redelivery plus a margin gets a warning.
 func TestTTLCoversRedelivery(t *testing.T) {
 	for _, row := range []struct {
 		ttl, longest Duration
@@ -229,7 +229,7 @@ func TestTTLCoversRedelivery(t *testing.T) {
 	}
 }
 
-// The result shows each way to use less memory (P19).
+// The result shows each way to use less memory.
 func TestMitigations(t *testing.T) {
 	p := payments()
 	p.LongestRedelivery = 10 * hour
@@ -254,7 +254,7 @@ func TestMitigations(t *testing.T) {
 	}
 }
 
-// A published example has 100,000 events per second, 24 hours and 100 bytes per key (D01).
+// This sizes a store for 100,000 events per second, a TTL of 24 hours and 100 bytes per key.
 func TestLargeWindow(t *testing.T) {
 	r := size(t, SizeParameters{Rate: 100_000, TTL: 24 * hour, EntryBytes: 100, Partitions: 10})
 	if r.Keys != 8_640_000_000 || r.GB != 864 || r.Partitions.MeanGB != 86.4 {
