@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// S12, S14: event sourcing is advised only if CDC leaves a gap and the team can run an event store.
+// Event sourcing is advised only if CDC leaves a gap and the team can run an event store.
 func TestAdvice(t *testing.T) {
 	const gaps = "[short-retention no-reason-column invisible-events]"
 	for set, want := range map[string]string{
@@ -19,7 +19,7 @@ func TestAdvice(t *testing.T) {
 		"readModels.audit=what cdc.retention=5y": "{event-sourcing [needs-history many-read-models] [short-retention]}",
 		"cdc.retention=7y cdc.reasonColumn=true": "{event-sourcing [needs-intent many-read-models] [invisible-events]}",
 
-		// S15: an audit trail alone is no reason for event sourcing.
+		// An audit trail alone is no reason for event sourcing.
 		"readModels.audit=what cdc.retention=7y":       "{cdc [retention-suffices audit-met] []}",
 		"readModels.audit=none readModels.changes=0/y": "{cdc [never-rebuilt no-audit] []}",
 	} {

@@ -24,7 +24,7 @@ func (s schema) reads(written map[string]any) bool {
 	return true
 }
 
-// S9, W-S7.
+// A replay reads events of every version, so compatibility with only the previous version is not enough without upcasters.
 func TestUpcasting(t *testing.T) {
 	versions := []schema{{"id": nil}, {"id": nil, "amount": 0}, {"id": nil, "amount": nil}}
 	latest := versions[2]
@@ -58,7 +58,7 @@ func TestUpcasting(t *testing.T) {
 	assert.Equal(t, unreadable, 500)
 }
 
-// S10: consumers of CDC map columns by name and type, so only a nullable addition is safe.
+// Consumers of CDC map columns by name and type, so only a nullable addition is safe.
 func TestSchemaChangesBreakCDC(t *testing.T) {
 	mapsRow := func(row record) bool {
 		_, hasBalance := row["balance"].(int)

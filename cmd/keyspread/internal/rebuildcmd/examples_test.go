@@ -43,7 +43,7 @@ func rebuildTime(t *testing.T, partitions int, rate, live float64, events ...int
 	return newEventLog(events).rebuildTime(partitions, rate, live)
 }
 
-// S13, W-S1, T25.
+// 40 million events in seven years are about 15,600 a day, with or without leap days.
 func TestEventsPerDay(t *testing.T) {
 	for length, want := range map[string]float64{"7y": 15_655.6, "2556.75d": 15_644.9} {
 		got := ledger(t, "history.length="+length).History.eventsPerDay()
@@ -52,7 +52,7 @@ func TestEventsPerDay(t *testing.T) {
 	}
 }
 
-// S13, W-S2, T14: a read model that is added in year 5 replays five years of events, not seven.
+// A read model that is added in year 5 replays five years of events, not seven.
 func TestLedger(t *testing.T) {
 	r := estimate(t)
 	assert.Equal(t, r.Backlog, int64(28_571_429))
@@ -63,7 +63,7 @@ func TestLedger(t *testing.T) {
 	assert.Equal(t, ledger(t, "readModels.at=7y").backlog(), int64(40_000_000))
 }
 
-// W-S3.
+// With one worker, a rebuild takes the number of events divided by the rate of the replay.
 func TestRebuildTime(t *testing.T) {
 	for _, row := range []struct{ rate, seconds, tolerance float64 }{
 		{33_000, 1212.1, 0.05}, {40_000, 1000, 0}, {2e6 / 382, 7640, 1e-6}, {750, 53_333, 0.5},
@@ -74,7 +74,6 @@ func TestRebuildTime(t *testing.T) {
 	}
 }
 
-// W-S4.
 func TestHotEntityLimitsSpeedUp(t *testing.T) {
 	// One entity has 200,000 events, and others fill each of 8 partitions with 100,000.
 	events, filled := []int64{200_000}, [8]int64{}
@@ -93,7 +92,7 @@ func TestHotEntityLimitsSpeedUp(t *testing.T) {
 	checkWithinAbs(t, "seconds with 30% of the live traffic", *got.CatchUpSeconds, 750, 1e-9)
 }
 
-// S7, S14, W-S5.
+// CDC can replay only the share of the history that is within the retention.
 func TestRetentionWindow(t *testing.T) {
 	for _, row := range []struct {
 		retention, at string
@@ -110,7 +109,8 @@ func TestRetentionWindow(t *testing.T) {
 	}
 }
 
-// S6, S8, W-S6.
+// CDC misses an intent that changes no row. Of several intents with the same change, CDC recovers only one, unless a
+// column has the reason.
 func TestIntentLoss(t *testing.T) {
 	var intents []Intent
 	for _, change := range []string{"plan", "plan", "plan", "address", "address", ""} {
@@ -137,7 +137,7 @@ func TestIntentLoss(t *testing.T) {
 	assert.Equal(t, weighIntents(intents, false).recovered, 500.0, "the guess is the commonest intent")
 }
 
-// W-S8.
+// A rebuild catches up at the rate of the replay minus the live rate, and never if the live rate is as high.
 func TestCatchUp(t *testing.T) {
 	assert.Equal(t, *rebuildTime(t, 1, 5000, 1000, 1_000_000).CatchUpSeconds, 250.0)
 	for _, live := range []float64{5000, 6000} {
@@ -145,7 +145,7 @@ func TestCatchUp(t *testing.T) {
 	}
 }
 
-// T16: a snapshot gives all current state, but neither history nor intent.
+// A snapshot gives all current state, but neither history nor intent.
 func TestThreeCoverages(t *testing.T) {
 	with, without := estimate(t).CDC, estimate(t, "cdc.snapshot=false").CDC
 	assert.Equal(t, with.CurrentState, 1.0)
@@ -180,7 +180,7 @@ func TestCurrentStateWithoutSnapshot(t *testing.T) {
 	}
 }
 
-// T16: the rows that CDC knows do not depend on how much history the read models want.
+// The rows that CDC knows do not depend on how much history the read models want.
 func TestCurrentStateIgnoresLookback(t *testing.T) {
 	const few = "history.entities.count=100000"
 	short := estimate(t, few, "cdc.snapshot=false", "readModels.back=7d", "readModels.audit=none")

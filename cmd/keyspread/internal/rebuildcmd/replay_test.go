@@ -122,7 +122,8 @@ func (r replay) must(t *testing.T, events []event) readModel {
 	return m
 }
 
-// S5, S13, W-S10, T15.
+// A replay gives the same state with any number of partitions and workers, and from a snapshot, as long as each event
+// counts once and the events of each entity stay in order.
 func TestDigests(t *testing.T) {
 	events := history(1000)
 	reference := replay{}.must(t, events).digest()
@@ -144,7 +145,7 @@ func TestDigests(t *testing.T) {
 	assert.ErrorIs(t, err, errOtherProjection)
 }
 
-// S2, W-S9.
+// A read model counts redelivered events twice, unless it has a checkpoint.
 func TestDuplicates(t *testing.T) {
 	for checkpoint, want := range map[bool]int{false: 1010, true: 1000} {
 		m := replay{partitions: 8, redeliver: true, checkpoint: checkpoint}.must(t, history(1000))
@@ -156,7 +157,7 @@ func TestDuplicates(t *testing.T) {
 	}
 }
 
-// S11: an event log gives the state at any time. CDC gives it only within the retention, and that
+// An event log gives the state at any time. CDC gives it only within the retention, and that
 // share of the questions is the history coverage.
 func TestStateAsOf(t *testing.T) {
 	s := ledger(t, "cdc.retention=1y")

@@ -16,7 +16,7 @@ func TestInvalidScenarios(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, row := range []struct{ old, new, want string }{
-		// S15: how far back, how many read models and how often they change must be stated.
+		// How far back, how many read models and how often they change must be stated.
 		{"back: 7y", "", "readModels.back: is missing"},
 		{"count: 3", "", "readModels.count: is missing"},
 		{"changes: 1/y", "", "readModels.changes: is missing"},
