@@ -127,7 +127,7 @@ func (f *fixture) replay(topic *redrivecmd.Topic, filter redrivecmd.Filter) {
 	f.states(topic.Run(f.Context(), f.options))
 }
 
-// D4, D8, D9, W-D2: without the schema check, an old payload bounces or is misread. Without the idempotency check, a
+// Without the schema check, an old payload bounces or is misread. Without the idempotency check, a
 // payment is charged twice. The commands cannot skip a check, so the test makes one blind: it uses a schema that
 // accepts everything, or a store that has forgotten everything.
 func TestAblation(t *testing.T) {
@@ -190,8 +190,8 @@ func TestAblation(t *testing.T) {
 	}
 }
 
-// D19, W-D3: the demo is the incident. D15: both checks apply to what a policy approves. D20: it is not measured.
-// Each step has a new cluster, as each command has.
+// The demo has the records of the incident that this file tests. Both checks apply to what a policy approves, and the
+// result does not claim to be measured. Each step has a new cluster, as each command has.
 func TestDemo(t *testing.T) {
 	t.Parallel()
 	queue := newQueue(t, journal.IdempotencyFirst)
@@ -253,7 +253,7 @@ func TestJournalOfTheDemo(t *testing.T) {
 	}
 }
 
-// W-D4: a record that fails both checks gets its state from whichever runs first.
+// A record that fails both checks gets its state from whichever runs first.
 func TestOverlap(t *testing.T) {
 	f := newFixture(t)
 	f.incident(0, 12, 13)
@@ -267,7 +267,7 @@ func TestOverlap(t *testing.T) {
 	}
 }
 
-// D5: the charge succeeds and the e-mail fails. A replay repeats the charge unless that step has its own dedup key.
+// The charge succeeds and the e-mail fails. A replay repeats the charge unless that step has its own dedup key.
 func TestLaterStep(t *testing.T) {
 	for name, wantCharges := range map[string]int{"one key": 2, "a key for each step": 1} {
 		t.Run(name, func(t *testing.T) {
@@ -344,8 +344,8 @@ func TestBounceOfOneVersionDoesNotBlockAnother(t *testing.T) {
 	assert.DeepEqual(t, consume(""), []string{`{"id":"p","cents":9900}`})
 }
 
-// D21: a policy that selects by age replays a record whose cause is not fixed, so it fails again.
-// D11, D12: the consumer classifies it on each arrival.
+// A policy that selects by age replays a record whose cause is not fixed, so it fails again.
+// The consumer classifies that record on each arrival.
 func TestBroadPolicy(t *testing.T) {
 	f := newFixture(t)
 	bankDown := func(string, []byte) error { return errBank }
@@ -365,7 +365,7 @@ func TestBroadPolicy(t *testing.T) {
 	assert.Equal(t, status.Records[0].Class, deadletter.DependencyDown)
 }
 
-// D17, D18, W-D6: ten records arrive in each tick, and ten are replayed. If those are the newest, the first five stay.
+// Ten records arrive in each tick, and ten are replayed. If those are the newest, the first five stay.
 // An alert on the depth never fires, but one on the age does.
 func TestSlowLeak(t *testing.T) {
 	testmode.RaceNightly(t)

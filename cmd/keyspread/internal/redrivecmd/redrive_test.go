@@ -374,7 +374,7 @@ func TestRateLimit(t *testing.T) {
 	assert.Assert(t, time.Since(start) >= 250*time.Millisecond) // A slow machine cannot make this fail.
 }
 
-// D17: the status has the depth, the first failure, the arrivals and the bounces.
+// The status has the depth, the first failure, the arrivals and the bounces.
 func TestBounceAndStatus(t *testing.T) {
 	f := newFixture(t)
 	f.fail("a")
@@ -625,7 +625,7 @@ func TestSelection(t *testing.T) {
 	assert.Equal(t, f.states(f.run()), "replayed")
 }
 
-// D13: records past the retention of the topic are archived without a command, and listed with that reason.
+// Records past the retention of the topic are archived without a command, and listed with that reason.
 func TestDeletedRecords(t *testing.T) {
 	f := newFixture(t)
 	f.fail("unsafe", func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome })

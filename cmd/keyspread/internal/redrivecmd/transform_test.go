@@ -19,7 +19,7 @@ func (f *fixture) transform(program string) {
 	assert.NilError(f, err)
 }
 
-// D10: the three old records of the incident are converted.
+// A transform converts the three records that have an old schema.
 func TestIncidentWithTransform(t *testing.T) {
 	f := newFixture(t)
 	f.incident(0, 12, 13, 14)

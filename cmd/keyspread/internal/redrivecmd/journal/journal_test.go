@@ -54,7 +54,7 @@ func written(t testing.TB) (text []byte, after map[int][]journal.Record) {
 	return text, after
 }
 
-// D22: a journal truncated at any byte must keep its complete batches and accept new entries.
+// A journal truncated at any byte must keep its complete batches and accept new entries.
 func TestTornJournal(t *testing.T) {
 	text, after := written(t)
 	whole := 0

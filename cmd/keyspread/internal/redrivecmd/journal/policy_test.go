@@ -22,7 +22,7 @@ func outage() journal.Policy {
 	}
 }
 
-// Every limit is required (D14), and selecting by age alone requires Unsafe (D21).
+// Every limit is required, and selecting by age alone requires Unsafe.
 func TestNarrowPolicy(t *testing.T) {
 	narrow := outage()
 	if err := narrow.Validate(); err != nil {
@@ -58,7 +58,7 @@ func TestNarrowPolicy(t *testing.T) {
 	}
 }
 
-// A policy approves only matching records, up to its maximum (D14). The others wait for a person (D16).
+// A policy approves only matching records, up to its maximum. The others wait for a person.
 func TestSelection(t *testing.T) {
 	queue := newQueue(t, journal.SchemaFirst)
 	arrive := func(id string, at journal.Time, service string, class deadletter.Class) {

@@ -59,7 +59,7 @@ func advanceTo(t *testing.T, queue *journal.Queue, id string, state journal.Stat
 	}
 }
 
-// D2: a queue must allow exactly the transitions in Order.Edges and Order.Extensions.
+// A queue must allow exactly the transitions in Order.Edges and Order.Extensions.
 func TestTransitions(t *testing.T) {
 	for _, order := range journal.Orders() {
 		edges := append(order.Edges(), order.Extensions()...)
@@ -92,7 +92,7 @@ func TestTransitions(t *testing.T) {
 	}
 }
 
-// Each case invalidates one field of a valid entry. Among them are a missing note (D10), class (D11) and reason (D22).
+// Each case invalidates one field of a valid entry. Among them are a missing note, class and reason.
 func TestEvidence(t *testing.T) {
 	const (
 		start, quarantined, review, schema = journal.Start, journal.Quarantined, journal.UnderReview,
@@ -221,8 +221,7 @@ func anyEntry(t *rapid.T, queue *journal.Queue) journal.Entry {
 	return e
 }
 
-// Under random entries, no record is replayed unchecked (D3) or leaves a final state, and the journal
-// matches memory (D22).
+// Under random entries, no record is replayed unchecked or leaves a final state, and the journal matches memory.
 func TestRandomHistories(t *testing.T) {
 	dir := t.TempDir()
 	replayed, histories := 0, 0

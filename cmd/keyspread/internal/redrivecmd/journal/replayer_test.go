@@ -75,7 +75,7 @@ func (f *fixture) complete(id string, token dedup.Token) {
 	assert.NilError(f, f.claims.Complete(f.Context(), dedup.Key(id), token, nil, f.now))
 }
 
-// D16: a record waits for a person.
+// A record is not replayed until a person approves it.
 func TestWithoutApproval(t *testing.T) {
 	f := newFixture(t, journal.SchemaFirst)
 	advanceTo(t, f.queue, "a", journal.UnderReview)
@@ -87,7 +87,7 @@ func TestWithoutApproval(t *testing.T) {
 	assert.Equal(t, len(f.topic), 0)
 }
 
-// D6, D7: the replayer sees the consumer's claims and completions, and leaves the key of a replay to the consumer.
+// The replayer sees the consumer's claims and completions, and leaves the key of a replay to the consumer.
 func TestSameStore(t *testing.T) {
 	for _, order := range journal.Orders() {
 		f := newFixture(t, order)
@@ -106,7 +106,7 @@ func TestSameStore(t *testing.T) {
 	}
 }
 
-// D2: a failed replay is a new record that names its parent. It keeps its age and needs manual approval.
+// A failed replay is a new record that names its parent. It keeps its age and needs manual approval.
 func TestBounce(t *testing.T) {
 	f := newFixture(t, journal.IdempotencyFirst)
 	f.arrive("a")
@@ -123,7 +123,7 @@ func TestBounce(t *testing.T) {
 	assert.Equal(t, len(ids), 0)
 }
 
-// D10: a compatible payload is replayed, one with a safe mapping is transformed, and others are archived with a note.
+// A compatible payload is replayed, one with a safe mapping is transformed, and others are archived with a note.
 func TestTransform(t *testing.T) {
 	for _, order := range journal.Orders() {
 		f := newFixture(t, order)

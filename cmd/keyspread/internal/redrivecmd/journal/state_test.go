@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 )
 
-// D1, D2, W-D1: every pair of states is checked against the transitions in Order.Edges.
+// Every pair of states is checked against the transitions in Order.Edges.
 func TestStates(t *testing.T) {
 	legal := map[[2]journal.State]bool{
 		{journal.Quarantined, journal.UnderReview}:      true,
