@@ -57,7 +57,7 @@ func TestLoadOfAddedPartitions(t *testing.T) {
 	assert.DeepEqual(t, r.Findings, []finding.Finding{{Code: finding.LossNotSimulated}}, rounding)
 }
 
-// K4, K5, K7: with murmur2, twelve salts of user-8831 reach five of six partitions, and one partition gets four.
+// With murmur2, twelve salts of user-8831 reach five of six partitions, and one partition gets four.
 func TestSaltsOfOneKey(t *testing.T) {
 	e := scripted(t, 6, burst{0, "user-8831", "", 24, 0})
 	e.Topic.Client = nil

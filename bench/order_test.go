@@ -47,7 +47,7 @@ func TestCostOfAddingAPartition(t *testing.T) {
 	}
 }
 
-// K12: only the migration at once may reorder records. The others hold records back, and give the same loads.
+// Only the migration at once may reorder records. The others hold records back, and give the same loads.
 func TestMigrationsOfKafkaClients(t *testing.T) {
 	for seed := range uint64(5) {
 		e := crowded(&strategy.KeyHash{}, &strategy.Salted{})
@@ -153,8 +153,8 @@ func TestLongMigration(t *testing.T) {
 	assert.Check(t, r.ReorderedRecords == 0 && r.DrainSeconds < 3*24*3600, r.DrainSeconds)
 }
 
-// K1, K3: hashing many similar users balances the load, and keeps each user in order. K4, K5, K6: a hot user breaks the
-// balance. Salting restores it, but reorders that user's records, and restoring their order takes a buffer and time.
+// Hashing many similar users balances the load, and keeps each user in order. A hot user breaks the balance.
+// Salting restores the balance, but reorders that user's records, and restoring their order takes a buffer and time.
 func TestHotUser(t *testing.T) {
 	e := healthy(&strategy.KeyHash{}, &strategy.Salted{Chosen: true})
 	e.Traffic.Users.Count = 5000
@@ -167,7 +167,7 @@ func TestHotUser(t *testing.T) {
 	assert.Check(t, *r.Imbalance < 1.1 && r.FanOutMax == 4 && r.KeysReordered == 1 && r.ResequencerMax > 0 && r.ResequencerMaxSeconds > 0, r)
 }
 
-// K14: keys per session balance better than keys per user, but break the order of each user.
+// Keys per session balance better than keys per user, but break the order of each user.
 func TestWrongGranularity(t *testing.T) {
 	e := healthy()
 	e.Traffic.Users.Distribution = traffic.Zipf{S: 1.2}

@@ -75,7 +75,7 @@ func TestDelayedRecordsKeepTheirOrder(t *testing.T) {
 	assert.Check(t, first.before(second) && second.before(third) && !second.before(first) && !third.before(first))
 }
 
-// K8: admitted records are unchanged and in time order, and conform to an independent token bucket. Every other record is
+// Admitted records are unchanged and in time order, and conform to an independent token bucket. Every other record is
 // rejected or held.
 func TestQuotaIsEnforced(t *testing.T) {
 	type record struct {

@@ -61,7 +61,7 @@ func TestLargestAndSlowestTenantsAreListed(t *testing.T) {
 	assert.DeepEqual(t, []int{len(list), list[0].tenant, list[19].tenant, list[20].tenant}, []int{30, 49, 30, 0})
 }
 
-// K13: a large tenant with users on every partition leaves the load balanced, but delays all others. On consumers of its
+// A large tenant with users on every partition leaves the load balanced, but delays all others. On consumers of its
 // own, it delays nobody.
 func TestBalancedIsNotFair(t *testing.T) {
 	e := crowded(&strategy.KeyHash{}, &strategy.Dedicated{}, &strategy.FairQueue{})

@@ -338,7 +338,7 @@ func TestEmptyKey(t *testing.T) {
 	}
 }
 
-// TestKafkaVectors (K2, W-K1) uses the expected values from
+// TestKafkaVectors uses the expected values from
 // https://github.com/apache/kafka/blob/trunk/clients/src/test/java/org/apache/kafka/common/utils/UtilsTest.java.
 func TestKafkaVectors(t *testing.T) {
 	checkMurmur2(t, map[string]int32{
@@ -383,7 +383,7 @@ func TestMurmur2UserKeys(t *testing.T) {
 	}
 }
 
-// K9, K10, W-K2: CRC-32 places keys differently from murmur2.
+// CRC-32 places keys differently from murmur2.
 func TestCRC32AndSaltedKeys(t *testing.T) {
 	if got, want := placeAll(t, "librdkafka", 6, "user-1042", "user-8831", "user-2207", "user-77519"), "3 4 4 0"; got != want {
 		t.Errorf("crc32: got %s, want %s", got, want)

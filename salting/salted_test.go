@@ -118,8 +118,7 @@ func TestSaltedKnownPartitions(t *testing.T) {
 	}
 }
 
-// K11, W-K3: the busiest partition's share of a salted key is independent of volume, and more salts
-// do not always reduce it.
+// The busiest partition's share of a salted key is independent of volume, and more salts do not always reduce it.
 func TestLargestShareBySaltCount(t *testing.T) {
 	for name, shares := range map[string]map[int]string{
 		"java": {

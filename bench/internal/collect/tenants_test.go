@@ -68,7 +68,7 @@ func TestTenantsMemory(t *testing.T) {
 	runtime.KeepAlive(c)
 }
 
-// K8, W-K5
+// Jain's fairness index is 1 for equal values, and 1/n if one of n values has everything.
 func TestJain(t *testing.T) {
 	for _, row := range []struct {
 		x    []float64

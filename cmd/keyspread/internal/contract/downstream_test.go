@@ -49,7 +49,7 @@ func TestParseRules(t *testing.T) {
 	)
 }
 
-// J01: a stream with 6 partitions is joined with tables of 6, 1 and 6:
+// A stream with 6 partitions is joined with tables of 6, 1 and 6:
 // https://github.com/confluentinc/ksql/issues/7275
 func TestCoPartitioning(t *testing.T) {
 	const table = "---\ntopic: %s\nclient: java\npartitions: %d\n"
