@@ -15,7 +15,7 @@ import (
 // give only the latencies.
 
 // defaultQuotas implements strategy.StreamInfo.Quotas. The timings of a strategy share the result.
-func (t *trial) defaultQuotas(s strategy.Strategy) (*metrics.Quotas, error) {
+func (t *tryout) defaultQuotas(s strategy.Strategy) (*metrics.Quotas, error) {
 	return onceOrError(t.stream, [3]any{"quotas", t.spec.Experiment, t.spec.strategy}, func() (*metrics.Quotas, error) {
 		loads, err := t.loadsUnder(s)
 		if err != nil {
@@ -25,8 +25,8 @@ func (t *trial) defaultQuotas(s strategy.Strategy) (*metrics.Quotas, error) {
 	})
 }
 
-// admit calculates what passes the trial's quotas.
-func (t *trial) admit() (err error) {
+// admit calculates what passes the tryout's quotas.
+func (t *tryout) admit() (err error) {
 	t.admitted, err = onceOrError(t.stream, [3]any{"admitted", t.spec.Experiment, t.spec.strategy}, func() (*keyload.Admitted, error) {
 		loads, err := t.loadsUnder(t.strategy)
 		if err != nil {
@@ -54,12 +54,12 @@ func (s *sharedStream) rankInvented(tenants []metrics.TenantQuota) {
 }
 
 // holdsBack reports whether a quota at the producers is below the peak of some tenant.
-func (t *trial) holdsBack() bool {
+func (t *tryout) holdsBack() bool {
 	return t.admitted != nil && slices.Contains(t.admitted.HeldBack, true)
 }
 
 // calculateAdmitted sets the balance of the admitted rates, unless only the run can show the loads.
-func (t *trial) calculateAdmitted(r *Result, load *keyload.Traffic) (done bool) {
+func (t *tryout) calculateAdmitted(r *Result, load *keyload.Traffic) (done bool) {
 	if !t.hasStableGroup() || t.routing(t.producers.last(), load) == nil || dropsKeys(t.strategy) {
 		return false
 	}
@@ -73,14 +73,14 @@ func (t *trial) calculateAdmitted(r *Result, load *keyload.Traffic) (done bool) 
 	return true
 }
 
-// loadsUnder returns the loads of the tenants under the trial's strategy, for the topic and the group at the start. The
-// strategy is an argument, because the trial does not have it until its quota is sized.
-func (t *trial) loadsUnder(s strategy.Strategy) (*keyload.TenantLoads, error) {
+// loadsUnder returns the loads of the tenants under the tryout's strategy, for the topic and the group at the start. The
+// strategy is an argument, because the tryout does not have it until its quota is sized.
+func (t *tryout) loadsUnder(s strategy.Strategy) (*keyload.TenantLoads, error) {
 	if t.tenantLoads != nil {
 		return t.tenantLoads, nil
 	}
 	// Probes can change the state of a router, so they go to a second one.
-	probed := &trial{spec: t.spec, stream: t.stream, medians: &medians{strategy: s}}
+	probed := &tryout{spec: t.spec, stream: t.stream, medians: &medians{strategy: s}}
 	probed.spec.onlyRoutes = true
 	if err := probed.prepare(probed.streamInfo()); err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (t *trial) loadsUnder(s strategy.Strategy) (*keyload.TenantLoads, error) {
 
 // tenantSlots returns a function that gives the slots to which a tenant sends a key of the model. Unless the router knows
 // those, the function routes records, and remembers the answer. Its result is valid until its next call.
-func (t *trial) tenantSlots(p *phase, load *keyload.Traffic, tenants *keyload.Tenants) func(key, tenant int) []int {
+func (t *tryout) tenantSlots(p *phase, load *keyload.Traffic, tenants *keyload.Tenants) func(key, tenant int) []int {
 	indexes := map[string]int32{}
 	for i, name := range t.stream.tenants.Names {
 		indexes[name] = int32(i)

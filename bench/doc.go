@@ -36,10 +36,10 @@
 // Brokers are never a bottleneck in a simulation. [Generate] and [Evaluate] let real clients take the place of
 // the simulator.
 //
-// Inside the package, a trial (trial.go) is one simulation: one strategy with one seed and one [sim.Timing]. A pass
-// generates the traffic once (stream.go) and feeds it to several trials (feed.go), so strategies are compared on the
-// same records. In each trial, producers (producers.go, quota.go) route the records to the simulator, and collectors
-// (collectors.go) turn its output into a Result. median.go combines the trials of a strategy.
+// Inside the package, a tryout (tryout.go) is one simulation: one strategy with one seed and one [sim.Timing]. A pass
+// generates the traffic once (stream.go) and feeds it to several tryouts (feed.go), so strategies are compared on the
+// same records. In each tryout, producers (producers.go, quota.go) route the records to the simulator, and collectors
+// (collectors.go) turn its output into a Result. median.go combines the tryouts of a strategy.
 //
 // Some figures follow from the rates of the keys, and need no simulation: the bounds, the cost of a switch, the balance
 // of a router without state, and who is delayed (calculate.go, moves.go, delay.go).

@@ -35,7 +35,7 @@ func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) e
 		Warmup:             int64(e.Warmup),
 	}
 	if !g.IdealQueues {
-		// Trials run concurrently and change these settings, so each needs a copy.
+		// Tryouts run concurrently and change these settings, so each needs a copy.
 		config.Kafka = new(*e.Kafka)
 		config.Kafka.Protocol = protocolOf(g.Assignor)
 		config.Kafka.Timing = timing
@@ -101,7 +101,7 @@ func (g Group) membership(changes []Change) (largest int, absences []sim.Stop) {
 // ownersFunc adapts an assignor for the simulator. Topics with their own consumer group use
 // round-robin assignment.
 //
-// g remembers the previous assignment, which the sticky assignors need, so each trial must have its own.
+// g remembers the previous assignment, which the sticky assignors need, so each tryout must have its own.
 func ownersFunc(a assignor.Assignor, g *assignor.Group) engine.Assignor {
 	return func(l routers.Layout, group int, present []bool) []int32 {
 		var members []int32

@@ -99,18 +99,18 @@ func TestGrowthMatchesMeasuredRuns(t *testing.T) {
 		e.Changes = []Change{{At: 30 * time.Second, Partitions: 24}}
 		e.Kafka.ResetLatest = false
 		e.Kafka.ConsumerMetadataAge = 2 * run.group * 1e9 // In the typical timing, the group waits for half of that.
-		trial, err := openTrial(e)
+		tryout, err := openTryout(e)
 		assert.NilError(t, err)
-		grown := &trial.producers.phases[1]
+		grown := &tryout.producers.phases[1]
 		for _, after := range run.producers {
 			grown.seenBy = append(grown.seenBy, (30+after)*1e9)
 		}
 		grown.from = grown.seenBy[0]
-		trial.producers.enterPhase(0)
-		for b := new(routers.Batch); trial.stream.Next(b); {
-			trial.producers.push(b)
+		tryout.producers.enterPhase(0)
+		for b := new(routers.Batch); tryout.stream.Next(b); {
+			tryout.producers.push(b)
 		}
-		r, err := trial.result()
+		r, err := tryout.result()
 		assert.NilError(t, err)
 		t.Logf("%d records are reordered, and %d were measured", r.ReorderedRecords, run.reordered)
 		assert.Check(t, math.Abs(float64(r.ReorderedRecords-run.reordered)) <= 0.15*float64(run.reordered))

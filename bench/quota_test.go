@@ -83,18 +83,18 @@ func TestQuotaIsEnforced(t *testing.T) {
 		position                           int
 		key, entity, tenant, bytes, source int32
 	}
-	admit := func(s strategy.Strategy, each func(at int64, r record)) *trial {
+	admit := func(s strategy.Strategy, each func(at int64, r record)) *tryout {
 		e := crowded(s)
 		e.Traffic.Order, e.Traffic.Duration = traffic.ByTenant, time.Minute
-		trial, err := openTrial(e)
+		tryout, err := openTryout(e)
 		assert.NilError(t, err)
-		assert.NilError(t, trial.drain(t.Context(), trial.stream.Stream, func(b *routers.Batch, _ []int32) error {
+		assert.NilError(t, tryout.drain(t.Context(), tryout.stream.Stream, func(b *routers.Batch, _ []int32) error {
 			for i, at := range b.Time {
 				each(at, record{b.SendTimes()[i], b.Slice, b.First + i, b.Key[i], b.Entity[i], b.Tenant[i], b.Bytes[i], b.Source[i]})
 			}
 			return nil
 		}))
-		return trial
+		return tryout
 	}
 	sent := map[record]bool{}
 	admit(&strategy.KeyHash{}, func(_ int64, r record) { sent[r] = true })

@@ -16,24 +16,24 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// A trialSpec selects one simulation of an experiment.
-type trialSpec struct {
+// A tryoutSpec selects one simulation of an experiment.
+type tryoutSpec struct {
 	*Experiment
 	index    int // of the experiment in the arguments of Run
 	strategy int // index in Strategies
 	timing   sim.Timing
 
 	keepNames  bool // see Runner.KeepNames
-	onlyRoutes bool // the trial only says where keys go, and has no quota and no result
+	onlyRoutes bool // the tryout only says where keys go, and has no quota and no result
 }
 
-func (s trialSpec) fail(err error) error {
+func (s tryoutSpec) fail(err error) error {
 	return &StrategyError{Experiment: s.index, Strategy: s.strategy, Err: err}
 }
 
-// A trial connects the producers of one strategy to simulated consumers, and those to collectors.
-type trial struct {
-	spec      trialSpec
+// A tryout connects the producers of one strategy to simulated consumers, and those to collectors.
+type tryout struct {
+	spec      tryoutSpec
 	stream    *sharedStream
 	strategy  strategy.Strategy // with its sizes
 	config    engine.Config
@@ -49,19 +49,19 @@ type trial struct {
 	tenantLoads *keyload.TenantLoads // caches loadsUnder
 }
 
-func (t *trial) fail(err error) error { return t.spec.fail(err) }
+func (t *tryout) fail(err error) error { return t.spec.fail(err) }
 
-// newTrial returns a trial under the names of the medians. Those may be nil.
-func (s *sharedStream) newTrial(spec trialSpec, m *medians) (*trial, error) {
-	t := &trial{spec: spec, stream: s, medians: m}
+// newTryout returns a tryout under the names of the medians. Those may be nil.
+func (s *sharedStream) newTryout(spec tryoutSpec, m *medians) (*tryout, error) {
+	t := &tryout{spec: spec, stream: s, medians: m}
 	if m != nil {
 		t.stream = m.stream
 	}
 	return t, t.connect()
 }
 
-// streamInfo returns what a strategy may know about the trial.
-func (t *trial) streamInfo() strategy.StreamInfo {
+// streamInfo returns what a strategy may know about the tryout.
+func (t *tryout) streamInfo() strategy.StreamInfo {
 	e := t.spec.Experiment
 	info := strategy.StreamInfo{
 		Topic:       e.Topic.Resized(e.maxPartitions()),
@@ -93,11 +93,11 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 	return info
 }
 
-// connect builds the parts of the trial, from the producers to the collectors.
+// connect builds the parts of the tryout, from the producers to the collectors.
 //
 // The order matters. The routers decide the layout, the collectors are sized by the layout, and the simulator needs
 // both.
-func (t *trial) connect() (err error) {
+func (t *tryout) connect() (err error) {
 	if err := t.prepare(t.streamInfo()); err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (t *trial) connect() (err error) {
 }
 
 // prepare sizes the strategy, and builds the producers and the settings of the consumers.
-func (t *trial) prepare(info strategy.StreamInfo) (err error) {
+func (t *tryout) prepare(info strategy.StreamInfo) (err error) {
 	t.strategy = t.spec.Strategies[t.spec.strategy]
 	if t.medians != nil && t.medians.strategy != nil {
 		t.strategy = t.medians.strategy
@@ -142,7 +142,7 @@ func sized(s strategy.Strategy, info strategy.StreamInfo) (strategy.Strategy, er
 }
 
 // startProducers builds a router for each partition count of the run, and tells the simulator their layouts.
-func (t *trial) startProducers(info strategy.StreamInfo) error {
+func (t *tryout) startProducers(info strategy.StreamInfo) error {
 	e := t.spec.Experiment
 	t.producers = &producers{phases: []phase{{partitions: e.Topic.Partitions}}}
 	for _, c := range e.Changes {
@@ -170,13 +170,13 @@ func (t *trial) startProducers(info strategy.StreamInfo) error {
 }
 
 // shouldDiffer reports whether the strategy is meant to place or schedule records differently than key hashing does.
-func (t *trial) shouldDiffer() bool {
+func (t *tryout) shouldDiffer() bool {
 	_, byTenant := t.strategy.(strategy.TenantPolicy)
 	return byTenant || !keepsPartitioner(t.strategy)
 }
 
 // result processes the remaining backlog and gathers the metrics.
-func (t *trial) result() (*Result, error) {
+func (t *tryout) result() (*Result, error) {
 	t.producers.close()
 	if err := t.sim.Finish(); err != nil {
 		return nil, err
@@ -193,7 +193,7 @@ func (t *trial) result() (*Result, error) {
 	return r, nil
 }
 
-func (t *trial) newResult(basis string) *Result {
+func (t *tryout) newResult(basis string) *Result {
 	r := &Result{Strategy: t.strategy, Basis: basis, Partitions: t.spec.Topic.Partitions, Runs: 1, HotKeys: t.producers.hotKeys}
 	r.Label = strategy.Label(t.strategy)
 	r.DurationSeconds = seconds(t.stream.Duration())
@@ -215,7 +215,7 @@ func (t *trial) newResult(basis string) *Result {
 // checkEffect reports a strategy, or a part of it, that changed nothing.
 //
 // Its result would otherwise look like evidence that the strategy does not help, when it was never put to work.
-func (t *trial) checkEffect(r *Result) {
+func (t *tryout) checkEffect(r *Result) {
 	addIf := func(applies bool, part string) {
 		if applies {
 			r.add(finding.Finding{Code: finding.NoEffect, Subject: part})
@@ -242,7 +242,7 @@ func (t *trial) checkEffect(r *Result) {
 
 // checkSharedKeys reports the keys whose tenants the strategy routes, delays or schedules separately. The ordering
 // metrics can miss that: a short run may have no overtaking, and they start after a quota at the producers.
-func (t *trial) checkSharedKeys(r *Result) {
+func (t *tryout) checkSharedKeys(r *Result) {
 	_, byTenant := t.strategy.(strategy.TenantPolicy)
 	if !byTenant || t.stream.Entities() > 0 { // With entities, order matters only within a user or a tenant.
 		return

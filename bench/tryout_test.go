@@ -62,9 +62,9 @@ func TestStrategiesWithoutEffect(t *testing.T) {
 
 func infoOf(t *testing.T, e *Experiment) strategy.StreamInfo {
 	t.Helper()
-	trial, err := openTrial(e)
+	tryout, err := openTryout(e)
 	assert.NilError(t, err)
-	return trial.streamInfo()
+	return tryout.streamInfo()
 }
 
 func TestWhatAStrategyKnows(t *testing.T) {
