@@ -35,7 +35,7 @@ func strictExpiry(t *testing.T, subject Subject) {
 // waitWhileLive advances to the last instant at which a record with this lifetime is valid, or by
 // only one unit if the store uses a real clock. It returns the number of further units after which
 // the record has expired.
-func (t *trial) waitWhileLive(lifetime int) (rest int) {
+func (t *tester) waitWhileLive(lifetime int) (rest int) {
 	if t.subject.OwnClock {
 		t.wait(1)
 		return lifetime
@@ -44,7 +44,7 @@ func (t *trial) waitWhileLive(lifetime int) (rest int) {
 	return 1
 }
 
-func leaseExpires(t *trial, epoch dedup.Time, lifetime int) {
+func leaseExpires(t *tester, epoch dedup.Time, lifetime int) {
 	if !t.subject.OwnClock {
 		t.now = epoch
 	}
@@ -54,7 +54,7 @@ func leaseExpires(t *trial, epoch dedup.Time, lifetime int) {
 	t.wantUntilExpiry("lease", lifetime, dedup.InProgress, first.Token)
 }
 
-func ttlExpires(t *trial, epoch dedup.Time, lifetime int) {
+func ttlExpires(t *tester, epoch dedup.Time, lifetime int) {
 	if !t.subject.OwnClock {
 		t.now = epoch
 	}
@@ -66,7 +66,7 @@ func ttlExpires(t *trial, epoch dedup.Time, lifetime int) {
 }
 
 // wantUntilExpiry checks that the key "k", which was just written, keeps its state for exactly its lifetime.
-func (t *trial) wantUntilExpiry(period string, lifetime int, want dedup.Outcome, token dedup.Token) {
+func (t *tester) wantUntilExpiry(period string, lifetime int, want dedup.Outcome, token dedup.Token) {
 	written := t.now
 	rest := t.waitWhileLive(lifetime)
 	second := t.claim("k")

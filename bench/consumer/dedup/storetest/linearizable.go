@@ -101,7 +101,7 @@ func resultOf(token dedup.Token) string { return fmt.Sprint("result-", token) }
 
 // record runs the clients on new keys and returns the calls by key. The time advances between
 // phases, while no call is running.
-func (t *trial) record(prefix string, phases int, random *rand.Rand) map[string][]*call {
+func (t *tester) record(prefix string, phases int, random *rand.Rand) map[string][]*call {
 	var keys []string
 	for k := range contendedKeys {
 		keys = append(keys, fmt.Sprintf("%s/%d", prefix, k))
@@ -109,7 +109,7 @@ func (t *trial) record(prefix string, phases int, random *rand.Rand) map[string]
 	var order, arrivals atomic.Int64
 	var all [clients]client
 	for i := range all {
-		all[i] = client{trial: t, order: &order, arrivals: &arrivals, tokens: map[string]dedup.Token{}}
+		all[i] = client{tester: t, order: &order, arrivals: &arrivals, tokens: map[string]dedup.Token{}}
 	}
 	for phase := range phases {
 		var group sync.WaitGroup
@@ -147,7 +147,7 @@ var methods = []string{"Claim", "Claim", "ClaimBatch", "Release", "Release", "Pe
 
 // A client calls the store from one goroutine.
 type client struct {
-	trial           *trial
+	tester          *tester
 	order, arrivals *atomic.Int64          // shared by all clients
 	tokens          map[string]dedup.Token // of the last claim of each key, even if it has ended
 	calls           []*call
@@ -166,7 +166,7 @@ func (c *client) pairUp() {
 // do calls a method on keys[0], or ClaimBatch on all keys. It calls Claim instead if the client
 // has no token or the store has no batches.
 func (c *client) do(method string, keys []string) {
-	ctx, store, now := c.trial.Context(), c.trial.store, c.trial.now
+	ctx, store, now := c.tester.Context(), c.tester.store, c.tester.now
 	key, token := dedup.Key(keys[0]), c.tokens[keys[0]]
 	result := []byte(resultOf(token))
 	batches, hasBatches := store.(dedup.BatchStore)

@@ -12,7 +12,7 @@ func restart(t *testing.T, subject Subject) {
 		t.Skip("the store is not persistent")
 	}
 	lifetimes := dedup.Lifetimes{Lease: subject.units(8), TTL: subject.units(long)}
-	s := &trial{T: t, subject: subject, store: subject.Open(t, lifetimes), now: subject.epoch()}
+	s := &tester{T: t, subject: subject, store: subject.Open(t, lifetimes), now: subject.epoch()}
 	done := s.acquire("done")
 	s.complete("done", done, []byte("result"))
 	s.startTimer()

@@ -8,7 +8,7 @@ import (
 func TestSlowAttemptIsRetried(t *testing.T) {
 	var finished time.Duration
 	runTimed(t, Subject{OwnClock: true}, func(t *testing.T, subject Subject) {
-		s := &trial{T: t, subject: subject, began: time.Now().Add(-time.Minute)}
+		s := &tester{T: t, subject: subject, began: time.Now().Add(-time.Minute)}
 		s.skipIfSlow(1000) // 50 s in the first attempt, 200 s in the second
 		finished = subject.step
 	})

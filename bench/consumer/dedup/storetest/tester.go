@@ -8,8 +8,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A trial wraps a store and its clock. Its methods fail the test on errors.
-type trial struct {
+// A tester wraps a store and its clock. Its methods fail the test on errors.
+type tester struct {
 	*testing.T
 	subject Subject
 	store   dedup.Store
@@ -18,10 +18,10 @@ type trial struct {
 }
 
 // start opens a store. lease and ttl are in the time units of Subject.units.
-func start(t *testing.T, subject Subject, lease, ttl int) *trial {
+func start(t *testing.T, subject Subject, lease, ttl int) *tester {
 	t.Helper()
 	lifetimes := dedup.Lifetimes{Lease: subject.units(lease), TTL: subject.units(ttl)}
-	return &trial{
+	return &tester{
 		T: t, subject: subject, store: subject.Open(t, lifetimes), now: subject.epoch(), began: time.Now(),
 	}
 }
@@ -46,7 +46,7 @@ func (s Subject) epoch() dedup.Time {
 	return dedup.Time(time.Date(2025, 10, 9, 8, 53, 20, 0, time.UTC).UnixNano()).Truncate(s.Tick)
 }
 
-func (t *trial) wait(n int) {
+func (t *tester) wait(n int) {
 	if t.subject.OwnClock {
 		time.Sleep(t.subject.units(n))
 		return
@@ -55,11 +55,11 @@ func (t *trial) wait(n int) {
 }
 
 // startTimer starts the wall-clock measurement that skipIfSlow checks.
-func (t *trial) startTimer() { t.began = time.Now() }
+func (t *tester) startTimer() { t.began = time.Now() }
 
 // skipIfSlow skips the test if lifetime units of real time have passed since startTimer, because a
 // record may then have expired legitimately. runTimed retries the test with longer units.
-func (t *trial) skipIfSlow(lifetime int) {
+func (t *tester) skipIfSlow(lifetime int) {
 	t.Helper()
 	if t.subject.OwnClock && time.Since(t.began) >= t.subject.units(lifetime) {
 		*t.subject.tooSlow = true
@@ -67,7 +67,7 @@ func (t *trial) skipIfSlow(lifetime int) {
 	}
 }
 
-func (t *trial) claim(key string) dedup.Claim {
+func (t *tester) claim(key string) dedup.Claim {
 	t.Helper()
 	claim, err := t.store.Claim(t.Context(), dedup.Key(key), t.now)
 	if err != nil {
@@ -83,7 +83,7 @@ func (t *trial) claim(key string) dedup.Claim {
 	return claim
 }
 
-func (t *trial) wantOutcome(key string, want dedup.Outcome) dedup.Claim {
+func (t *tester) wantOutcome(key string, want dedup.Outcome) dedup.Claim {
 	t.Helper()
 	claim := t.claim(key)
 	if claim.Outcome != want {
@@ -93,40 +93,40 @@ func (t *trial) wantOutcome(key string, want dedup.Outcome) dedup.Claim {
 }
 
 // acquire claims a free key and returns its token.
-func (t *trial) acquire(key string) dedup.Token {
+func (t *tester) acquire(key string) dedup.Token {
 	t.Helper()
 	return t.wantOutcome(key, dedup.Claimed).Token
 }
 
-func (t *trial) complete(key string, token dedup.Token, result []byte) {
+func (t *tester) complete(key string, token dedup.Token, result []byte) {
 	t.Helper()
 	if err := t.store.Complete(t.Context(), dedup.Key(key), token, result, t.now); err != nil {
 		t.Fatalf("complete %q with token %d: %v", abbreviate(key), token, err)
 	}
 }
 
-func (t *trial) release(key string, token dedup.Token) {
+func (t *tester) release(key string, token dedup.Token) {
 	t.Helper()
 	if err := t.store.Release(t.Context(), dedup.Key(key), token, t.now); err != nil {
 		t.Fatalf("release %q with token %d: %v", abbreviate(key), token, err)
 	}
 }
 
-func (t *trial) wantCompleteLost(key string, token dedup.Token) {
+func (t *tester) wantCompleteLost(key string, token dedup.Token) {
 	t.Helper()
 	if err := t.store.Complete(t.Context(), dedup.Key(key), token, []byte("late"), t.now); !errors.Is(err, dedup.ErrLost) {
 		t.Fatalf("complete %q with lost token %d: %v, want ErrLost", abbreviate(key), token, err)
 	}
 }
 
-func (t *trial) wantReleaseLost(key string, token dedup.Token) {
+func (t *tester) wantReleaseLost(key string, token dedup.Token) {
 	t.Helper()
 	if err := t.store.Release(t.Context(), dedup.Key(key), token, t.now); !errors.Is(err, dedup.ErrLost) {
 		t.Fatalf("release %q with lost token %d: %v, want ErrLost", abbreviate(key), token, err)
 	}
 }
 
-func (t *trial) peek(key string) (dedup.Record, bool) {
+func (t *tester) peek(key string) (dedup.Record, bool) {
 	t.Helper()
 	record, ok, err := t.store.Peek(t.Context(), dedup.Key(key), t.now)
 	if err != nil {
@@ -135,7 +135,7 @@ func (t *trial) peek(key string) (dedup.Record, bool) {
 	return record, ok
 }
 
-func (t *trial) wantRecord(key string, outcome dedup.Outcome, token dedup.Token) dedup.Record {
+func (t *tester) wantRecord(key string, outcome dedup.Outcome, token dedup.Token) dedup.Record {
 	t.Helper()
 	record, ok := t.peek(key)
 	if !ok || record.Outcome != outcome || record.Token != token {
@@ -145,7 +145,7 @@ func (t *trial) wantRecord(key string, outcome dedup.Outcome, token dedup.Token)
 	return record
 }
 
-func (t *trial) wantAbsent(key string) {
+func (t *tester) wantAbsent(key string) {
 	t.Helper()
 	if record, ok := t.peek(key); ok {
 		t.Fatalf("peek %q: %s with token %d, want nothing", abbreviate(key), record.Outcome, record.Token)
@@ -153,7 +153,7 @@ func (t *trial) wantAbsent(key string) {
 }
 
 // expires checks an expiry time, unless the store has its own clock.
-func (t *trial) expires(got, want dedup.Time) {
+func (t *tester) expires(got, want dedup.Time) {
 	t.Helper()
 	early := t.subject.EarlyExpires && got >= t.now && got < want
 	if !t.subject.OwnClock && got != want && !early {
@@ -161,7 +161,7 @@ func (t *trial) expires(got, want dedup.Time) {
 	}
 }
 
-func (t *trial) after(n int) dedup.Time { return t.now.Add(t.subject.units(n)) }
+func (t *tester) after(n int) dedup.Time { return t.now.Add(t.subject.units(n)) }
 
 func abbreviate(key string) string {
 	if len(key) > 40 {
