@@ -9,16 +9,16 @@ import (
 
 // A record that waits has no thread. Without a limit, an outage would therefore make the whole buffer call the broken
 // service, again and again, and use up its attempts. So the calls that are likely to fail share a budget. Those are
-// retries, and probes: the new records of a partition whose last keys have all failed.
+// retries, and canaries: the new records of a partition whose last keys have all failed.
 //
 //   - Such a call needs a slot, and only half of the threads are slots, because a failure can take until its timeout.
-//     One probe may run on top of that, so that a healthy key does not wait for the retries of others.
+//     One canary may run on top of that, so that a healthy key does not wait for the retries of others.
 //   - Successes earn a partition credit for retries, as in the retry budgets of gRPC and Finagle.
-//   - A retry without credit waits for a turn, and so does a probe in an outage. Turns come at a fixed rate.
+//   - A retry without credit waits for a turn, and so does a canary in an outage. Turns come at a fixed rate.
 //   - A call that succeeds in its turn earns spare turns, which any partition can take at once. When a service returns,
 //     one success thus starts 2 partitions, those start 4, and so on. Calls that fail earn nothing.
 //
-// The partitions are served in rotation, and each alternates between probes and retries.
+// The partitions are served in rotation, and each alternates between canaries and retries.
 const (
 	// outageKeys is how many keys of a partition must fail in a row before that counts as an outage. If even half of
 	// all keys fail, such a run has a chance of 1 in 4 billion.
@@ -35,13 +35,13 @@ const (
 	threadsPerTurn = 4
 )
 
-// A budget is what the retries and probes of all partitions share. The scheduler's mutex guards it.
+// A budget is what the retries and canaries of all partitions share. The scheduler's mutex guards it.
 type budget struct {
-	freeSlots  int   // -1 during the extra probe
-	probes     int   // that are running
-	extraProbe bool  // It leaves a thread for other partitions.
-	served     int64 // number of retries and probes so far
-	// suspectKeys is how many keys of a partition must fail in a row before its new records are probes. From then on,
+	freeSlots   int   // -1 during the extra canary
+	canaries    int   // that are running
+	extraCanary bool  // It leaves a thread for other partitions.
+	served      int64 // number of retries and canaries so far
+	// suspectKeys is how many keys of a partition must fail in a row before its new records are canaries. From then on,
 	// slow failures cannot take the threads of other partitions.
 	suspectKeys int
 
@@ -51,7 +51,7 @@ type budget struct {
 }
 
 func newBudget(config Config, usableThreads int) budget {
-	b := budget{freeSlots: max(1, usableThreads/2), extraProbe: usableThreads > 2}
+	b := budget{freeSlots: max(1, usableThreads/2), extraCanary: usableThreads > 2}
 	b.suspectKeys = max(2, b.freeSlots) // One failing key says nothing about the others.
 	if config.Concurrency > 0 {         // Otherwise each partition has one record at a time, whose backoff is the limit.
 		b.turn = config.MinBackoff / time.Duration(usableThreads) * threadsPerTurn
@@ -66,14 +66,14 @@ type health struct {
 	failedIn                               map[string]int // the last streak of each key that has not succeeded since
 
 	outage bool
-	holds  int // In an outage, a probe starts only if no delay or other probe of the partition holds it back.
-	// The last probe was a duplicate or was filtered, and so made no call. The next one inherits its turn.
+	holds  int // In an outage, a canary starts only if no delay or other canary of the partition holds it back.
+	// The last canary was a duplicate or was filtered, and so made no call. The next one inherits its turn.
 	turnUnused bool
 
-	retries    minheap.Heap[*job] // whose backoff is over
-	credit     int
-	servedAt   int64
-	probedLast bool
+	retries       minheap.Heap[*job] // whose backoff is over
+	credit        int
+	servedAt      int64
+	lastWasCanary bool
 }
 
 func newHealth() health {
@@ -117,7 +117,7 @@ func (s *scheduler) countFailure(j *job, t *task) {
 	j.outage = j.outage || j.keysInStreak >= outageKeys
 }
 
-// holdBack begins an outage of a job's partition after an unknown outcome, and starts no probe for a while. It returns
+// holdBack begins an outage of a job's partition after an unknown outcome, and starts no canary for a while. It returns
 // that time, which delayAfter gives for the number of unknown outcomes in a row.
 func (s *scheduler) holdBack(j *job, delayAfter func(inARow int) time.Duration) time.Duration {
 	s.mu.Lock()
@@ -141,7 +141,7 @@ func (s *scheduler) after(delay time.Duration, change func()) {
 	})
 }
 
-// isSuspect reports whether the new records of a partition are probes.
+// isSuspect reports whether the new records of a partition are canaries.
 func (b *budget) isSuspect(a *assignment) bool { return a.outage || a.keysInStreak >= b.suspectKeys }
 
 func (b *budget) hasTurn() bool { return !b.turnTaken || b.spareTurns > 0 }
@@ -150,18 +150,18 @@ func (b *budget) mayRetry(a *assignment) bool {
 	return a.retries.Len() > 0 && b.freeSlots > 0 && (a.credit > 0 || b.hasTurn())
 }
 
-func (b *budget) mayProbe(q *queue) bool {
+func (b *budget) mayStartCanary(q *queue) bool {
 	a := q.assignment
-	hasThread := b.freeSlots > 0 || b.extraProbe && b.probes == 0
+	hasThread := b.freeSlots > 0 || b.extraCanary && b.canaries == 0
 	hasTurn := !a.outage || a.holds == 0 && (a.turnUnused || b.hasTurn())
 	return q.ready.Len() > 0 && b.isSuspect(a) && hasThread && hasTurn
 }
 
-// nextBudgeted charges a retry or a probe to the budget, and returns its partition. It returns nil if none may start.
+// nextBudgeted charges a retry or a canary to the budget, and returns its partition. It returns nil if none may start.
 // InTurn means that the call has a turn, and not credit.
-func (s *scheduler) nextBudgeted() (next *queue, isProbe, inTurn bool) {
+func (s *scheduler) nextBudgeted() (next *queue, isCanary, inTurn bool) {
 	for _, q := range s.assigned {
-		eligible := s.mayRetry(q.assignment) || s.mayProbe(q)
+		eligible := s.mayRetry(q.assignment) || s.mayStartCanary(q)
 		if eligible && (next == nil || q.assignment.servedAt < next.assignment.servedAt) {
 			next = q
 		}
@@ -170,22 +170,22 @@ func (s *scheduler) nextBudgeted() (next *queue, isProbe, inTurn bool) {
 		return nil, false, false
 	}
 	a := next.assignment
-	isProbe = !s.mayRetry(a) || s.mayProbe(next) && !a.probedLast
-	a.probedLast = isProbe
+	isCanary = !s.mayRetry(a) || s.mayStartCanary(next) && !a.lastWasCanary
+	a.lastWasCanary = isCanary
 	s.freeSlots--
 	s.served++
 	a.servedAt = s.served
 	switch {
-	case isProbe && (!a.outage || a.turnUnused):
-		inTurn = a.outage // In an outage, this probe has inherited its turn.
+	case isCanary && (!a.outage || a.turnUnused):
+		inTurn = a.outage // In an outage, this canary has inherited its turn.
 		a.turnUnused = false
-	case !isProbe && a.credit > 0:
+	case !isCanary && a.credit > 0:
 		a.credit--
 	case s.turn > 0:
 		inTurn = true
 		s.takeTurn()
 	}
-	return next, isProbe, inTurn
+	return next, isCanary, inTurn
 }
 
 // takeTurn takes the regular turn, or else a spare one.

@@ -115,7 +115,7 @@ func TestOutageGetsASteadyLoad(t *testing.T) {
 // With 4 threads and this backoff, a turn comes every 2 s. One turn for each of the 24 partitions would take 48 s.
 func TestPartitionsResumeTogether(t *testing.T) {
 	const partitions, backoff = 24, 2 * time.Second
-	for name, accounts := range map[string]int{"only retries": 2, "retries and probes": 100} {
+	for name, accounts := range map[string]int{"only retries": 2, "retries and canaries": 100} {
 		t.Run(name, func(t *testing.T) {
 			var up time.Time
 			answer := func(string) error { return map[bool]error{true: errDown}[time.Now().Before(up)] }
@@ -144,7 +144,7 @@ func TestHealthyKeysDoNotQueueBehindFailingOnes(t *testing.T) {
 		wait      time.Duration
 	}{
 		"on another partition": {1, "good", 0},
-		"on that partition":    {0, "good", 2 * time.Second}, // for the probe that is running
+		"on that partition":    {0, "good", 2 * time.Second}, // for the canary that is running
 		"after one failure":    {1, "flaky", 2*time.Second + 150*time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {

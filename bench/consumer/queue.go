@@ -155,9 +155,9 @@ func (q *queue) take(tasks []*task, n int) []*task {
 	return tasks
 }
 
-// takeProbe returns the ready task that is most likely to succeed while others fail. That is the newest one whose key
+// takeCanary returns the ready task that is most likely to succeed while others fail. That is the newest one whose key
 // has not failed, because the oldest ones may all have the same fault. Its key is in progress until release.
-func (q *queue) takeProbe() *task {
+func (q *queue) takeCanary() *task {
 	slices.SortFunc(q.ready.Items, byArrival) // A sorted slice is a heap too.
 	last := q.ready.Len() - 1
 	for ; last > 0; last-- {

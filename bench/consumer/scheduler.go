@@ -130,14 +130,14 @@ func (s *scheduler) run(j *job) {
 }
 
 // next begins a job, and resumes the retries that come before it. It returns nil if no record is ready or no thread is
-// free. Retries and probes come first, because a backlog of new records would otherwise starve them.
+// free. Retries and canaries come first, because a backlog of new records would otherwise starve them.
 func (s *scheduler) next() *job {
 	for s.freeThreads > 0 && s.shutdown.Err() == nil {
-		q, isProbe, inTurn := s.nextBudgeted()
+		q, isCanary, inTurn := s.nextBudgeted()
 		if q == nil {
 			return s.begin(s.oldestReady(), false)
 		}
-		if isProbe {
+		if isCanary {
 			j := s.begin(q, true)
 			j.inTurn = inTurn
 			return j
@@ -151,16 +151,16 @@ func (s *scheduler) next() *job {
 }
 
 // begin returns a job with ready records of a partition, or nil if q is nil.
-func (s *scheduler) begin(q *queue, isProbe bool) *job {
+func (s *scheduler) begin(q *queue, isCanary bool) *job {
 	if q == nil {
 		return nil
 	}
 	j := &job{assignment: q.assignment, queue: q, began: time.Now()}
-	s.occupy(j, isProbe)
-	if isProbe {
-		j.tasks = append(j.single[:0], q.takeProbe())
-		j.isProbe = true
-		s.probes++
+	s.occupy(j, isCanary)
+	if isCanary {
+		j.tasks = append(j.single[:0], q.takeCanary())
+		j.isCanary = true
+		s.canaries++
 		j.holds++
 	} else {
 		j.tasks = q.take(j.single[:0], s.batchSize)
@@ -177,7 +177,7 @@ func (s *scheduler) occupy(j *job, hasSlot bool) {
 	j.hasSlot = hasSlot
 }
 
-// oldestReady returns the partition with the oldest ready record that is no probe, or nil.
+// oldestReady returns the partition with the oldest ready record that is no canary, or nil.
 func (s *scheduler) oldestReady() *queue {
 	var oldest *queue
 	for _, q := range s.assigned {
@@ -202,7 +202,7 @@ func (s *scheduler) finish(j *job, tasks []*task, recovered bool) {
 			j.countSuccess(t)
 		}
 	}
-	if j.isProbe && !recovered {
+	if j.isCanary && !recovered {
 		j.turnUnused = true
 	}
 	if j.assignment != j.queue.assignment {
@@ -238,9 +238,9 @@ func (s *scheduler) vacate(j *job) {
 		j.hasSlot = false
 		s.freeSlots++
 	}
-	if j.isProbe {
-		j.isProbe = false
-		s.probes--
+	if j.isCanary {
+		j.isCanary = false
+		s.canaries--
 		j.holds--
 	}
 }
@@ -419,7 +419,7 @@ type job struct {
 	began     time.Time
 	hasThread bool
 	hasSlot   bool
-	isProbe   bool
+	isCanary  bool
 	inTurn    bool          // Its last call has taken a turn of the budget.
 	resumed   chan struct{} // closed when a parked job has a thread again
 	step      step

@@ -34,23 +34,23 @@ func (c *consumer) takeOverStart(options []kgo.Opt) ([]kgo.Opt, error) {
 			inert = append(inert, option)
 		}
 	}
-	probe, err := kgo.NewClient(inert...)
+	idleClient, err := kgo.NewClient(inert...)
 	if err != nil {
 		return nil, err
 	}
-	defer probe.Close()
-	c.start = probe.OptValue(kgo.ConsumeStartOffset).(kgo.Offset)
+	defer idleClient.Close()
+	c.start = idleClient.OptValue(kgo.ConsumeStartOffset).(kgo.Offset)
 
 	// The reset offset applies when a position is out of range, usually because retention has deleted the record.
 	// The client's default then continues with the oldest record, whereas a reset to the end would skip all of them.
-	reset := probe.OptValue(kgo.ConsumeResetOffset).(kgo.Offset)
+	reset := idleClient.OptValue(kgo.ConsumeResetOffset).(kgo.Offset)
 	rewind := kgo.RewindOffset(time.Minute)
 	isRewind := reset.EpochOffset() == rewind.EpochOffset()
 	stops := reset.AtEnd() == kgo.NoResetOffset()
 	if reset != atStart && !isRewind && !stops {
 		reset = rewind
 	}
-	onFetched := probe.OptValue(kgo.OnOffsetsFetched).(fetchedFunc)
+	onFetched := idleClient.OptValue(kgo.OnOffsetsFetched).(fetchedFunc)
 	safe := []kgo.Opt{
 		kgo.ConsumeStartOffset(atStart),
 		kgo.ConsumeResetOffset(reset),
@@ -65,7 +65,7 @@ func (c *consumer) takeOverStart(options []kgo.Opt) ([]kgo.Opt, error) {
 	if c.start == atStart {
 		return safe, nil
 	}
-	user := probe.OptValue(kgo.AdjustFetchOffsetsFn).(adjustFunc)
+	user := idleClient.OptValue(kgo.AdjustFetchOffsetsFn).(adjustFunc)
 	return append(safe, kgo.AdjustFetchOffsetsFn(
 		func(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
 			if err := c.placePartitions(ctx, offsets); err != nil || user == nil {
