@@ -11,7 +11,7 @@ import (
 // service, again and again, and use up its attempts. So the calls that are likely to fail share a budget. Those are
 // retries, and canaries: the new records of a partition whose last keys have all failed.
 //
-//   - Such a call needs a slot, and only half of the threads are slots, because a failure can take until its timeout.
+//   - Such a call needs a permit. Only half of the threads get one, because a failure can take until its timeout.
 //     One canary may run on top of that, so that a healthy key does not wait for the retries of others.
 //   - Successes earn a partition credit for retries, as in the retry budgets of gRPC and Finagle.
 //   - A retry without credit waits for a turn, and so does a canary in an outage. Turns come at a fixed rate.
@@ -37,7 +37,7 @@ const (
 
 // A budget is what the retries and canaries of all partitions share. The scheduler's mutex guards it.
 type budget struct {
-	freeSlots   int   // -1 during the extra canary
+	freePermits int   // -1 during the extra canary
 	canaries    int   // that are running
 	extraCanary bool  // It leaves a thread for other partitions.
 	served      int64 // number of retries and canaries so far
@@ -51,9 +51,9 @@ type budget struct {
 }
 
 func newBudget(config Config, usableThreads int) budget {
-	b := budget{freeSlots: max(1, usableThreads/2), extraCanary: usableThreads > 2}
-	b.suspectKeys = max(2, b.freeSlots) // One failing key says nothing about the others.
-	if config.Concurrency > 0 {         // Otherwise each partition has one record at a time, whose backoff is the limit.
+	b := budget{freePermits: max(1, usableThreads/2), extraCanary: usableThreads > 2}
+	b.suspectKeys = max(2, b.freePermits) // One failing key says nothing about the others.
+	if config.Concurrency > 0 {           // Otherwise each partition has one record at a time, whose backoff is the limit.
 		b.turn = config.MinBackoff / time.Duration(usableThreads) * threadsPerTurn
 	}
 	return b
@@ -147,12 +147,12 @@ func (b *budget) isSuspect(a *assignment) bool { return a.outage || a.keysInStre
 func (b *budget) hasTurn() bool { return !b.turnTaken || b.spareTurns > 0 }
 
 func (b *budget) mayRetry(a *assignment) bool {
-	return a.retries.Len() > 0 && b.freeSlots > 0 && (a.credit > 0 || b.hasTurn())
+	return a.retries.Len() > 0 && b.freePermits > 0 && (a.credit > 0 || b.hasTurn())
 }
 
 func (b *budget) mayStartCanary(q *queue) bool {
 	a := q.assignment
-	hasThread := b.freeSlots > 0 || b.extraCanary && b.canaries == 0
+	hasThread := b.freePermits > 0 || b.extraCanary && b.canaries == 0
 	hasTurn := !a.outage || a.holds == 0 && (a.turnUnused || b.hasTurn())
 	return q.ready.Len() > 0 && b.isSuspect(a) && hasThread && hasTurn
 }
@@ -172,7 +172,7 @@ func (s *scheduler) nextBudgeted() (next *queue, isCanary, inTurn bool) {
 	a := next.assignment
 	isCanary = !s.mayRetry(a) || s.mayStartCanary(next) && !a.lastWasCanary
 	a.lastWasCanary = isCanary
-	s.freeSlots--
+	s.freePermits--
 	s.served++
 	a.servedAt = s.served
 	switch {

@@ -171,10 +171,10 @@ func (s *scheduler) begin(q *queue, isCanary bool) *job {
 }
 
 // occupy gives a job a free thread.
-func (s *scheduler) occupy(j *job, hasSlot bool) {
+func (s *scheduler) occupy(j *job, hasPermit bool) {
 	s.freeThreads--
 	j.hasThread = true
-	j.hasSlot = hasSlot
+	j.hasPermit = hasPermit
 }
 
 // oldestReady returns the partition with the oldest ready record that is no canary, or nil.
@@ -233,10 +233,10 @@ func (s *scheduler) vacate(j *job) {
 		j.hasThread = false
 		s.freeThreads++
 	}
-	if j.hasSlot {
+	if j.hasPermit {
 		s.dispatch() // New records go first, or the next retry could take the only thread again.
-		j.hasSlot = false
-		s.freeSlots++
+		j.hasPermit = false
+		s.freePermits++
 	}
 	if j.isCanary {
 		j.isCanary = false
@@ -418,7 +418,7 @@ type job struct {
 	tasks     []*task
 	began     time.Time
 	hasThread bool
-	hasSlot   bool
+	hasPermit bool
 	isCanary  bool
 	inTurn    bool          // Its last call has taken a turn of the budget.
 	resumed   chan struct{} // closed when a parked job has a thread again
