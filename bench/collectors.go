@@ -84,10 +84,10 @@ func (c collectors) markIncompleteLatencies(r *Result) {
 	}
 	rejected := c.quota.total().Rejected
 	if rejected > 0 {
-		r.add(finding.Finding{Code: finding.OverQuota, Subject: "reject", Count: rejected})
+		r.add(finding.Finding{Code: finding.OverQuota, Variant: finding.Rejected, Count: rejected})
 	}
 	if unfinished > 0 {
-		r.add(finding.Finding{Code: finding.OverQuota, Subject: "delay", Count: unfinished})
+		r.add(finding.Finding{Code: finding.OverQuota, Variant: finding.Delayed, Count: unfinished})
 	}
 
 	// The q-quantile ignores the slowest 1-q of the records. If more than that are still held, it depends on waits that

@@ -222,7 +222,7 @@ func (c groupCollector) fillDelivery(r *Result, stats *engine.KafkaStats) {
 		r.CommittedLagMax = new(int(stats.CommittedLagMax))
 		r.Evictions = new(int(stats.Evictions))
 	} else if c.config.Members <= c.partitions {
-		r.add(finding.Finding{Code: finding.NoEffect, Subject: "share group"})
+		r.add(finding.Finding{Code: finding.NoEffect, Variant: finding.OfShareGroup})
 	}
 
 	// A member can fall behind although its threads have room: one key can use only one thread, and small fetches leave

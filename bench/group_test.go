@@ -211,7 +211,7 @@ func TestFindingsOfTheKafkaModel(t *testing.T) {
 		assert.Check(t, r.Evictions == nil && (r.DuplicateRecords == nil) == (stats.ExpiredLocks > 0))
 	}
 	assert.DeepEqual(t, fill(true, 4, engine.KafkaStats{}).Findings,
-		[]finding.Finding{{Code: finding.NoEffect, Subject: "share group"}}, rounding)
+		[]finding.Finding{{Code: finding.NoEffect, Variant: finding.OfShareGroup}}, rounding)
 	r = fill(false, 4, engine.KafkaStats{Livelock: true})
 	assert.Check(t, !r.KeepsUp())
 	assert.DeepEqual(t, r.IncompleteLatencies,

@@ -32,7 +32,7 @@ func median(runs []*Result, timings int) *Result {
 
 	// These findings apply if any run has their cause.
 	if m.Livelock {
-		m.add(finding.Finding{Code: finding.Evictions, Subject: "livelock"})
+		m.add(finding.Finding{Code: finding.Evictions, Variant: finding.Livelock})
 	} else if m.Highest("evictions") > 0 {
 		m.add(finding.Finding{Code: finding.Evictions})
 	}

@@ -46,5 +46,5 @@ func TestTroubleOfAnyRunIsReported(t *testing.T) {
 	assert.DeepEqual(t, r.Findings, []finding.Finding{{Code: finding.Evictions}, {Code: finding.RecordsLost}}, rounding)
 	assert.DeepEqual(t, r.IncompleteLatencies, []string{"latencyMaxSeconds"})
 	runs[0].Livelock = true
-	assert.Equal(t, median(runs, 3).Findings[0].Subject, "livelock")
+	assert.Equal(t, median(runs, 3).Findings[0].Variant, finding.Livelock)
 }

@@ -216,28 +216,28 @@ func (t *tryout) newResult(basis string) *Result {
 //
 // Its result would otherwise look like evidence that the strategy does not help, when it was never put to work.
 func (t *tryout) checkEffect(r *Result) {
-	addIf := func(applies bool, part string) {
+	addIf := func(applies bool, part finding.Variant) {
 		if applies {
-			r.add(finding.Finding{Code: finding.NoEffect, Subject: part})
+			r.add(finding.Finding{Code: finding.NoEffect, Variant: part})
 		}
 	}
 	resizesGroup := slices.ContainsFunc(t.spec.Changes, func(c Change) bool { return c.Consumers > 0 })
-	addIf(resizesGroup && t.config.ParallelPartitions, "group size")
+	addIf(resizesGroup && t.config.ParallelPartitions, finding.OfGroupSize)
 	if r.Records == 0 || !t.shouldDiffer() {
 		return
 	}
 	noHotKey := r.HotKeys != nil && *r.HotKeys == 0
 	throttled := t.throttled != nil && t.throttled.total() != collect.ThrottleStats{}
-	addIf(noHotKey && !finding.Has(r.Findings, finding.HotKeysUndetected), "hot-key handling")
+	addIf(noHotKey && !finding.Has(r.Findings, finding.HotKeysUndetected), finding.OfHotKeyHandling)
 	if !t.producers.rerouted && !throttled && !t.sim.Reordered() {
 		// Quotas that nobody exceeds are what a healthy topic should have, and no mistake in their parameters.
-		addIf(t.throttled != nil, "quota")
-		addIf(t.throttled == nil && !noHotKey && !changesConsumers(t.strategy), "strategy")
+		addIf(t.throttled != nil, finding.OfQuota)
+		addIf(t.throttled == nil && !noHotKey && !changesConsumers(t.strategy), finding.OfStrategy)
 		return
 	}
-	addIf(t.throttled != nil && !throttled, "quota")
-	addIf(t.config.Fair != nil && !t.sim.Reordered(), "fair queue")
-	addIf(t.producers.rerouted && len(t.sim.Servers()) == 1 && t.spec.Group.Threads <= 1, "routing")
+	addIf(t.throttled != nil && !throttled, finding.OfQuota)
+	addIf(t.config.Fair != nil && !t.sim.Reordered(), finding.OfFairQueue)
+	addIf(t.producers.rerouted && len(t.sim.Servers()) == 1 && t.spec.Group.Threads <= 1, finding.OfRouting)
 }
 
 // checkSharedKeys reports the keys whose tenants the strategy routes, delays or schedules separately. The ordering

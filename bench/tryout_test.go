@@ -49,7 +49,7 @@ func TestStrategiesWithoutEffect(t *testing.T) {
 		r := list[0]
 		for _, f := range r.Findings {
 			if f.Code == finding.NoEffect {
-				got += f.Subject
+				got += string(f.Variant)
 			}
 		}
 		assert.Check(t, got == c.want, "%s: got %q, want %q", r.Label, got, c.want)

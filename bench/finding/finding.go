@@ -25,6 +25,10 @@ import (
 // A Code identifies a kind of finding. Codes are stable, and appear in JSON output.
 type Code string
 
+// A Variant tells apart the cases of one [Code], such as the two ways in which a quota can treat a record. The variants of
+// a code are declared next to that code. They are stable, and appear in the JSON of a Finding.
+type Variant string
+
 // A Severity says what a finding means for the answer. The zero value is [Warning].
 type Severity int
 
@@ -83,6 +87,8 @@ type Finding struct {
 	Subject string `json:"subject,omitzero"`
 	Other   string `json:"other,omitzero"`
 	Column  string `json:"column,omitzero"` // the name of a column in a table
+
+	Variant Variant `json:"variant,omitzero"` // which case of the code applies, if the other details do not show that
 }
 
 // Error returns the severity, the code and the details that are not zero, with their units, as in

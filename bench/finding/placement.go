@@ -5,8 +5,8 @@ const (
 	// KeysIgnored means that client Subject does not place records by key, but by the rule Other. Count is the number
 	// of keys, if that applies only to some.
 	KeysIgnored Code = "keys-ignored"
-	// UnhashedRecords means that Count of Total records have no fixed partition. If Other is "even", they count
-	// as even load, and otherwise they are left out. Subject is the client, if it rejects their keys.
+	// UnhashedRecords means that Count of Total records have no fixed partition. With the Variant [CountedEvenly], they
+	// count as even load, and otherwise they are left out. Subject is the client, if it rejects their keys.
 	UnhashedRecords Code = "unhashed-records"
 	// WeakHash: the client's hash gives short numbered keys the imbalance Value on Partitions partitions. For a
 	// caller's function, Value is that of the traffic's own keys.
@@ -24,3 +24,6 @@ const (
 	// ClientCaveat: the preset Subject has caveats; see partition.Client.
 	ClientCaveat Code = "client-caveat"
 )
+
+// CountedEvenly is the variant of [UnhashedRecords] in which the result spreads the records evenly.
+const CountedEvenly Variant = "counted-evenly"

@@ -4,7 +4,7 @@ package finding
 const (
 	// PollTooSlow means that a full poll can take too long with the defaults of the library Subject. Count is the poll
 	// size that prevents evictions, and Duration the time between polls. Each is 0 if its default can stay. Value is the
-	// mean time of a default poll, and Limit its deadline, in seconds. Other is "share-group" for a share consumer.
+	// mean time of a default poll, and Limit its deadline, in seconds. The Variant may be [ShareConsumer].
 	PollTooSlow Code = "poll-too-slow"
 	// PlanContradicted means that the plan fails in a simulation of Kafka clients. Count is the number of evictions.
 	// Value is the simulated utilisation of the busiest consumer, and Limit the calculated one. Subject, if set, is
@@ -30,7 +30,7 @@ const (
 
 	// NoisyPlan means that a sample of Count records is too small. Total records would be enough, or all if Total is 0.
 	// As a warning, it has the relative error of the partition loads in Value. It is a blocker if the noise of a
-	// sampled scan may decide the answer. Subject is then "bytes" if the loads are bytes, which no sample can show.
+	// sampled scan may decide the answer. The Variant is then [InBytes] if the loads are bytes.
 	NoisyPlan Code = "noisy-plan"
 	// ShortTrace means that the trace covers only Duration, which is at most one window. If Value is set, the
 	// trace is instead too short for the daily peak, and has supplied that peak factor.
@@ -52,3 +52,9 @@ const (
 	// permission to reorder would allow.
 	HotKeysChange Code = "hot-keys-change"
 )
+
+// ShareConsumer is the variant of [PollTooSlow] for the members of a share group, whose deadline is that of their locks.
+const ShareConsumer Variant = "share-consumer"
+
+// InBytes is the variant of [NoisyPlan] for loads in bytes. A sample of any size can miss a few large records.
+const InBytes Variant = "in-bytes"

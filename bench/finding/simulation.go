@@ -18,8 +18,7 @@ const (
 	FewLocks Code = "few-locks"
 	// LocksExpire means that the locks of Count records expire during processing. Their redelivery is not simulated.
 	LocksExpire Code = "locks-expire"
-	// Evictions means that a poll exceeds max.poll.interval.ms in at least one run. Subject is "livelock" if every poll
-	// of a run does so. Latencies are then lower bounds.
+	// Evictions means that a poll exceeds max.poll.interval.ms in at least one run. The Variant may be [Livelock].
 	Evictions Code = "evictions"
 	// RecordsLost means that in at least one run, consumers skip the first records of added partitions.
 	RecordsLost Code = "records-lost"
@@ -28,11 +27,10 @@ const (
 	// a record.
 	LossNotSimulated Code = "loss-not-simulated"
 	// OverQuota means that a quota rejects Count records, or delays them past the end of the run, so that their latency
-	// is unknown. Subject is "reject" or "delay".
+	// is unknown. The Variant is [Rejected] or [Delayed].
 	OverQuota Code = "over-quota"
-	// NoEffect means that Subject changes nothing in the run. Subject is "strategy" if the strategy behaves exactly
-	// like key hashing. Otherwise it is a part of the strategy: "hot-key handling", "quota", "fair queue" or "share
-	// group". It is "routing" if one thread reads all partitions, and "group size" if every partition has its own thread.
+	// NoEffect means that the strategy, a part of it or the size of the group changes nothing in the run. The Variant,
+	// such as [OfStrategy], says which.
 	NoEffect Code = "no-effect"
 	// HotKeysUndetected means that each producer sees too few records of Count hot keys to detect them reliably.
 	// Value is the rate that a key needs, in records/s, and Duration the window that would be long enough.
@@ -42,4 +40,24 @@ const (
 	ReordersSharedKeys Code = "reorders-shared-keys"
 	// UnknownName means that a strategy or an experiment lists the key or tenant Name, which no record has.
 	UnknownName Code = "unknown-name"
+)
+
+// Livelock is the variant of [Evictions] in which every poll of a run takes too long. Latencies are then lower bounds.
+const Livelock Variant = "livelock"
+
+// The variants of [OverQuota].
+const (
+	Rejected Variant = "rejected" // the quota rejects the records
+	Delayed  Variant = "delayed"  // the quota delays the records past the end of the run
+)
+
+// The variants of [NoEffect] say what has no effect.
+const (
+	OfStrategy       Variant = "strategy"         // the whole strategy behaves exactly like key hashing
+	OfHotKeyHandling Variant = "hot-key handling" // no key is hot
+	OfQuota          Variant = "quota"            // no tenant exceeds its quota
+	OfFairQueue      Variant = "fair queue"       // the queue changes the order of no record
+	OfShareGroup     Variant = "share group"      // the group has no more members than partitions
+	OfRouting        Variant = "routing"          // one thread reads all partitions
+	OfGroupSize      Variant = "group size"       // every partition has its own thread
 )

@@ -42,7 +42,7 @@ const (
 	// Subject is the input.
 	RelativeWeights Code = "relative-weights"
 	// Coverage means that the Count keys of the table Subject have the share Value of the traffic, and that unlisted
-	// keys have the rest. Other is the evidence: percentages, total, row, rates or stated. Name is a row that sums up
+	// keys have the rest. The Variant is the evidence, such as [ByTotal], if there is any. Name is a row that sums up
 	// the rest. Limit, if set, is the share in a second reading, and the finding is a blocker if the answer depends on
 	// that. Without a Value, the table shows nothing, and is assumed to be complete. Total is set if the list ends
 	// with a large key: an unlisted key can then have one in Total records.
@@ -54,4 +54,13 @@ const (
 	// PartialScan means that only a part of a topic was read: Count of its Partitions, or all but Count offsets between
 	// merged scans. Without any details, the scan ended early.
 	PartialScan Code = "partial-scan"
+)
+
+// The variants of [Coverage] are the evidence for the share of the listed keys.
+const (
+	ByUser        Variant = "stated"      // the user has stated the share
+	ByPercentages Variant = "percentages" // the table has the share of each key
+	ByTotal       Variant = "total"       // the table has the total of all keys
+	ByRestRow     Variant = "row"         // a row sums up the unlisted keys
+	ByRates       Variant = "rates"       // the table has rates, and the rate of the topic is known
 )

@@ -189,7 +189,8 @@ func (s *spreader) undecidedFindings() (found []finding.Finding) {
 		}
 	}
 	if s.even.Records > 0 {
-		found = append(found, finding.Finding{Code: finding.UnhashedRecords, Other: "even", Count: s.even.Records, Total: total})
+		f := finding.Finding{Code: finding.UnhashedRecords, Variant: finding.CountedEvenly, Count: s.even.Records, Total: total}
+		found = append(found, f)
 	}
 	return found
 }
@@ -340,7 +341,7 @@ func (s *spreader) test(b *Balance, t totals) {
 func (s *spreader) conclude(b *Balance, t totals) {
 	// The error of a sample is known only in records. A few large records that it missed could change the bytes.
 	if b.Sampled() && b.By == Bytes {
-		sampled := finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker, Subject: "bytes"}
+		sampled := finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker, Variant: finding.InBytes}
 		b.Findings = append(b.Findings, sampled)
 	}
 	if f, uneven := b.unevenBytes(t); uneven {

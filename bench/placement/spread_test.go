@@ -197,7 +197,8 @@ func TestSpreadShowsKeys(t *testing.T) {
 	if got.TopKeys[0].Key.Reveal() != "\xc3(" || !got.TopKeys[1].Key.IsZero() {
 		t.Errorf("got %+v", got.TopKeys)
 	}
-	assert.DeepEqual(t, got.Findings, []finding.Finding{{Code: finding.UnhashedRecords, Other: "even", Count: 1, Total: 3}}, names)
+	assert.DeepEqual(t, got.Findings,
+		[]finding.Finding{{Code: finding.UnhashedRecords, Variant: finding.CountedEvenly, Count: 1, Total: 3}}, names)
 }
 
 // weigh returns two tables of the same keys. Byte counts in the first equal record counts in the

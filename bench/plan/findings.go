@@ -155,7 +155,7 @@ func (p *planner) inputFindings(plan *Proposal) []finding.Finding {
 	}
 	// A sample can miss a few large records that hold most of the bytes, and nothing in the sample would show that.
 	if isSample && p.InBytes {
-		list = append(list, finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker, Subject: "bytes"})
+		list = append(list, finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker, Variant: finding.InBytes})
 	}
 	return list
 }

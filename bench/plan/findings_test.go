@@ -111,7 +111,7 @@ func TestSampledScanMustBeLargeEnough(t *testing.T) {
 	assert.DeepEqual(t, blockers(Demand{}, 12),
 		[]finding.Finding{{Code: finding.NoisyPlan, Severity: finding.Blocker, Count: 10_000, Total: 48_000}}, rounding)
 	assert.Equal(t, blockers(Demand{}, 13)[0].Total, int64(0))
-	assert.Equal(t, blockers(Demand{By: placement.Bytes}, 5)[0].Subject, "bytes")
+	assert.Equal(t, blockers(Demand{By: placement.Bytes}, 5)[0].Variant, finding.InBytes)
 }
 
 func TestSharedKeysBlockPools(t *testing.T) {

@@ -123,7 +123,7 @@ func (p *planner) pollFinding(a allocation, poll *Poll) finding.Finding {
 		Count: poll.Records, Duration: time.Duration(poll.IntervalMS) * time.Millisecond,
 	}
 	if a.shared {
-		f.Other = string(ShareGroup)
+		f.Variant = finding.ShareConsumer
 	}
 	return f
 }

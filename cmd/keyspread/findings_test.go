@@ -93,7 +93,7 @@ func TestRemediesDeclareTheirFlags(t *testing.T) {
 	}
 	for code, w := range words.All() {
 		assert.Check(t, !flagInText.MatchString(w.Advice), "the advice of %s names a flag", code)
-		for _, r := range words.Remedies(finding.Finding{Code: code, Subject: "key"}) {
+		for _, r := range words.Remedies(finding.Finding{Code: code}) {
 			owner := builtRoot()
 			if path, ours := strings.CutPrefix(r.Command, "keyspread "); ours {
 				owner = subcommandOf(owner, strings.Fields(path))

@@ -155,7 +155,7 @@ func (c *inputCopy) reopen(name string) (io.ReadCloser, error) {
 	if name != c.scanned {
 		described.KeyField = keyName(key.template)
 		described.Findings = slices.DeleteFunc(slices.Clone(described.Findings), func(f finding.Finding) bool {
-			return f.Code == scan.MissingField && f.Subject == "key"
+			return f.Code == scan.MissingField && f.Variant == scan.KeyMissing
 		})
 	}
 	_, err := c.file.Seek(0, io.SeekStart)

@@ -22,11 +22,14 @@ const (
 	// SlowerThanStated means that a consumer reached the rate Value, but the plan assumes Limit.
 	SlowerThanStated finding.Code = "slower-than-stated"
 	// BusierThanPlanned means that the topic received the rate Value, but the plan assumes a peak of Limit.
-	// Other is "mean" if that peak comes from a mean rate.
+	// The Variant is [peakFromMean] if that peak comes from a mean rate.
 	BusierThanPlanned finding.Code = "busier-than-planned"
 	// Unserved means that no number of consumers with the rate Value is enough for a plan that is for another group.
 	Unserved finding.Code = "unserved-group"
 )
+
+// peakFromMean is the variant of [BusierThanPlanned] in which the plan's peak is a mean rate times a peak factor.
+const peakFromMean finding.Variant = "peak-from-mean"
 
 // Capacity returns the records per second that one member can process on a topic, or 0 if the group has not shown that.
 func (g *Group) Capacity(topic string) float64 {
@@ -61,7 +64,7 @@ func (g *Group) Doubts(a *plan.Advice, topic string, measured bool) (list []find
 	if rate := g.TopicRate(topic); rate > distinct*d.PeakRate && rate*g.WatchedSeconds > minArrivals {
 		f := finding.Finding{Code: BusierThanPlanned, Subject: g.Name, Value: rate, Limit: d.PeakRate}
 		if d.PeakFactor > 0 { // The factor would multiply the rate that the remedy suggests.
-			f.Other = "mean"
+			f.Variant = peakFromMean
 		}
 		list = append(list, f)
 	}

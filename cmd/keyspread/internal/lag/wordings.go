@@ -42,7 +42,10 @@ var wordings = words.Table{
 		Risk: "The topic received {{rate .Value}} while group {{.Subject}} was watched, but the plan is for a peak " +
 			"of {{rate .Limit}}.",
 		Remedies: []remedy.Remedy{
-			{Text: `if that can last, add --rate {{printf "%.0f" .Value}}/s{{if .Other}} without --peak-factor{{end}}`, Flag: "rate"},
+			{
+				Text: `if that can last, add --rate {{printf "%.0f" .Value}}/s` + words.If(peakFromMean) + " without --peak-factor{{end}}",
+				Flag: "rate",
+			},
 		},
 	},
 	Unserved: {

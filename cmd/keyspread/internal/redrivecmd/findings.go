@@ -1,10 +1,8 @@
 package redrivecmd
 
 import (
-	"cmp"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -36,9 +34,15 @@ const (
 	UnverifiedStore finding.Code = "unverified-store"
 	// BroadPolicy means that a policy approves records for their age alone, or has a long window of Duration.
 	BroadPolicy finding.Code = "broad-policy"
-	// UnmatchedPolicy means that no record has the field and value in Subject, as in `service "payment"`. Other lists
-	// the values in the journal.
+	// UnmatchedPolicy means that no record has the service or class Subject. The Variant says which of the two Subject
+	// is, and Other lists those in the journal.
 	UnmatchedPolicy finding.Code = "unmatched-policy"
+)
+
+// The variants of [UnmatchedPolicy] are the fields of a policy.
+const (
+	unmatchedService finding.Variant = "service"
+	unmatchedClass   finding.Variant = "class"
 )
 
 // longWindow is longer than most incidents.
@@ -58,16 +62,15 @@ func policyFindings(q *journal.Queue, p *journal.Policy) (list []finding.Finding
 		services[r.Failure.Service] = true
 		classes[string(r.Failure.Class)] = true
 	}
-	checkName := func(field, name string, known map[string]bool) {
+	checkName := func(field finding.Variant, name string, known map[string]bool) {
 		if len(known) == 0 || known[name] {
 			return
 		}
 		delete(known, "")
-		names := cmp.Or(strings.Join(slices.Sorted(maps.Keys(known)), ", "), "none")
-		wanted := field + " " + strconv.Quote(name)
-		list = append(list, finding.Finding{Code: UnmatchedPolicy, Subject: wanted, Other: names})
+		names := strings.Join(slices.Sorted(maps.Keys(known)), ", ")
+		list = append(list, finding.Finding{Code: UnmatchedPolicy, Variant: field, Subject: name, Other: names})
 	}
-	checkName("service", p.Service, services)
-	checkName("class", string(p.Class), classes)
+	checkName(unmatchedService, p.Service, services)
+	checkName(unmatchedClass, string(p.Class), classes)
 	return list
 }

@@ -19,7 +19,7 @@ func TestMisspelledNames(t *testing.T) {
 	assert.Equal(t, len(policyFindings(queue, &journal.Policy{Service: "payments", Class: failure.Class})), 0)
 	assert.DeepEqual(t, policyFindings(queue, &journal.Policy{Service: "payment", Class: "dependancy-down"}),
 		[]finding.Finding{
-			{Code: UnmatchedPolicy, Subject: `service "payment"`, Other: "payments"},
-			{Code: UnmatchedPolicy, Subject: `class "dependancy-down"`, Other: "dependency-down"},
+			{Code: UnmatchedPolicy, Variant: unmatchedService, Subject: "payment", Other: "payments"},
+			{Code: UnmatchedPolicy, Variant: unmatchedClass, Subject: "dependancy-down", Other: "dependency-down"},
 		})
 }

@@ -58,7 +58,7 @@ var wordings = words.Table{
 		Advice: "Narrow it to one outage, with service, class, from and to.",
 	},
 	UnmatchedPolicy: {
-		Risk:   "No record has {{.Subject}}.",
-		Advice: "The journal contains: {{.Other}}.",
+		Risk:   `No record has {{.Variant}} {{printf "%q" .Subject}}.`,
+		Advice: `The journal contains: {{or .Other "none"}}.`,
 	},
 }

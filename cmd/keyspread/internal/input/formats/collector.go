@@ -128,9 +128,16 @@ func (in *collector) warn(f finding.Finding) {
 }
 
 // warnOfRows adds a finding about n rows, unless n is 0.
-func (in *collector) warnOfRows(code finding.Code, n int, other string) {
+func (in *collector) warnOfRows(code finding.Code, n int, variant finding.Variant) {
 	if n > 0 {
-		in.warn(finding.Finding{Code: code, Count: int64(n), Other: other})
+		in.warn(finding.Finding{Code: code, Count: int64(n), Variant: variant})
+	}
+}
+
+// warnOfMarker adds a finding about n rows whose key is a common null marker, unless n is 0.
+func (in *collector) warnOfMarker(marker string, n int) {
+	if n > 0 {
+		in.warn(finding.Finding{Code: MaybeNull, Count: int64(n), Other: marker})
 	}
 }
 
@@ -463,10 +470,10 @@ func (in *collector) addWarnings() {
 		}
 		in.warn(f)
 	}
-	in.warnOfRows(UncountedLines, in.blank, "blank")
+	in.warnOfRows(UncountedLines, in.blank, blankLines)
 	in.warnOfRows(QuotedNull, in.quotedNull, "")
-	in.warnOfRows(MissingValues, in.noBytes, "size")
-	in.warnOfRows(MissingValues, in.noPartition, "partition")
+	in.warnOfRows(MissingValues, in.noBytes, missingSize)
+	in.warnOfRows(MissingValues, in.noPartition, missingPartition)
 }
 
 // warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.

@@ -167,7 +167,7 @@ func readConsole(src *source, in *collector) error {
 		}
 		return true, r.setPartition(line, l.partition)
 	})
-	in.warnOfRows(UncountedLines, continued, "unlabelled")
+	in.warnOfRows(UncountedLines, continued, unlabelledLines)
 	return err
 }
 

@@ -21,15 +21,6 @@ import (
 // This file finds the coverage of a table of counts: the share of the traffic that its keys have. A list of the top 20
 // customers can cover 12%. Scaled up to the whole topic, each of its keys would look eight times as hot as it is.
 
-// The evidence for a coverage, as the Other of a [finding.Coverage]. Without any evidence, Other is empty.
-const (
-	byUser        = "stated"
-	byPercentages = "percentages"
-	byTotal       = "total"
-	byRestRow     = "row"
-	byRates       = "rates"
-)
-
 // restLabel matches the row in which a dashboard sums up the keys that it does not list.
 var restLabel = regexp.MustCompile(`(?i)^[ (\[<_*-]*(all[ _-]?)?(the[ _-]?)?` +
 	`(others?|rest|remaining|remainder|every(thing|one|body)[ _-]?else|long[ _-]?tail)` +
@@ -223,14 +214,14 @@ func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restR
 	switch {
 	// Percentages per period or per tenant add up to a multiple of 100.
 	case in.reading.shares.perRecord > 0 && in.hasRowPerKey(t.Keys):
-		f.Other = byPercentages
+		f.Variant = finding.ByPercentages
 		low, high = in.reading.shares.coverage(all, in.rows)
 	case in.statedTotal(all) > 0:
-		f.Other = byTotal
+		f.Variant = finding.ByTotal
 		low = float64(all) / float64(in.statedTotal(all))
 		high = low
 	case t.Rate > 0 && in.Rate > 0 && restRow < 0:
-		f.Other = byRates
+		f.Variant = finding.ByRates
 		low = t.Rate / in.Rate
 		high = max(1, low) // The list may be complete, and the peak a what-if.
 	case restRow < 0 && l.mayBeCut() && !in.counts.hasSingle && in.unlisted == 0:
@@ -241,7 +232,7 @@ func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restR
 	}
 	f.Value = low * listed
 	if restRow >= 0 && low == 1 {
-		f.Other = byRestRow
+		f.Variant = finding.ByRestRow
 	}
 	switch {
 	case low > 1:
@@ -356,14 +347,15 @@ func (in *collector) coverAsStated(t *traffic.Traffic, f finding.Finding, restRo
 	}
 	isNear := func(shown, within float64) bool { return math.Abs(in.Coverage-shown) <= within*shown }
 	stated := finding.Finding{
-		Code: finding.Coverage, Severity: finding.Note, Count: f.Count, Name: f.Name, Value: in.Coverage, Other: byUser,
+		Code: finding.Coverage, Severity: finding.Note, Count: f.Count, Name: f.Name, Value: in.Coverage,
+		Variant: finding.ByUser,
 	}
 	// A suggested coverage has four digits. The exact one keeps the total of a table that has a row of the rest.
 	const lastDigit = 0.001
 	if isNear(f.Value, lastDigit) && f.Value < 1 {
 		stated.Value = f.Value
 	}
-	if f.Other != "" && f.Other != byRates && !isNear(f.Value, tolerance) && !isNear(f.Limit, tolerance) {
+	if f.Variant != "" && f.Variant != finding.ByRates && !isNear(f.Value, tolerance) && !isNear(f.Limit, tolerance) {
 		stated.Severity, stated.Limit = finding.Warning, f.Value
 	}
 	in.doubtEvenness(&stated, t.Keys, restRow)
@@ -403,11 +395,11 @@ func (in *collector) refuseCoverage() error {
 // excessError reports a coverage above 100%.
 func (in *collector) excessError(f finding.Finding) error {
 	const asWeights = "add --coverage 100% if it lists every key and only the proportions matter"
-	switch sum := units.FormatPercent(f.Value); f.Other {
-	case byRates:
+	switch sum := units.FormatPercent(f.Value); f.Variant {
+	case finding.ByRates:
 		return fmt.Errorf("its rates add up to %s, which is %s of the topic's rate of %s; correct that rate, or %s",
 			units.FormatRate(f.Value*in.Rate), sum, units.FormatRate(in.Rate), asWeights)
-	case byTotal:
+	case finding.ByTotal:
 		return fmt.Errorf("its keys add up to %s of its total; remove any subtotals, or %s", sum, asWeights)
 	default:
 		return fmt.Errorf("its percentages add up to %s, but keys cannot have more than 100%% of the traffic; correct it, or %s",
@@ -453,7 +445,7 @@ func (in *Input) OpenCoverage() (f finding.Finding, isOpen bool) {
 	if in.Assumption != nil {
 		f, found = *in.Assumption, true
 	}
-	isOpen = f.Value == 0 || f.Limit == 1 && f.Other != byUser
+	isOpen = f.Value == 0 || f.Limit == 1 && f.Variant != finding.ByUser
 	return f, found && isOpen && len(in.Profile.Sources) <= 1
 }
 

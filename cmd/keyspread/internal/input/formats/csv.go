@@ -291,7 +291,7 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	// would be wrong if the producer really sends it. So the keys stay as they are, with a warning.
 	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
 	if cells := t.column(d.columns[keyRole]); len(cells) > 1 && every(cells[1:], padded) {
-		in.warn(finding.Finding{Code: DecoratedKeys, Other: "spaces"})
+		in.warn(finding.Finding{Code: DecoratedKeys, Variant: spacesAround})
 	}
 	return nil
 }

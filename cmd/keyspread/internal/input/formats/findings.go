@@ -6,16 +6,16 @@ import "github.com/keyspread/keyspread/bench/finding"
 const (
 	// SkippedLines means that Count bad lines were skipped. It is a blocker if one can have a large count.
 	SkippedLines finding.Code = "skipped-lines"
-	// UncountedLines means that Count lines were not taken for records. Other is "blank" for lines that could be empty
-	// keys, and "unlabelled" for lines that seem to continue a value.
+	// UncountedLines means that Count lines were not taken for records. The Variant says which lines.
 	UncountedLines finding.Code = "uncounted-lines"
-	// MissingValues means that Count rows lack the value Other: key, count, size, partition, end offset or lag.
+	// MissingValues means that Count rows lack a value. The Variant says which value.
 	MissingValues finding.Code = "missing-values"
-	// MaybeNull means that Count rows have a key that may stand for the null key. Other is that marker, quoted.
+	// MaybeNull means that Count rows have a key that may stand for the null key. Other is that null marker, which
+	// can be empty.
 	MaybeNull finding.Code = "maybe-null"
 	// QuotedNull means that Count rows have a quoted null marker, which is an ordinary key.
 	QuotedNull finding.Code = "quoted-null"
-	// DecoratedKeys means that every key includes Other, which is "double quotes" or "spaces".
+	// DecoratedKeys means that every key has characters around it. The Variant says which characters.
 	DecoratedKeys finding.Code = "decorated-keys"
 	// WholeLines means that each line is one key, but seems to have parts. Other holds the flags that select one.
 	WholeLines finding.Code = "whole-lines"
@@ -37,6 +37,29 @@ const (
 	// is a blocker if those partitions cannot be empty. Count is 0 if every record is on partition 0, so that the input
 	// does not show how many are missing.
 	MissingPartitions finding.Code = "missing-partitions"
+)
+
+// The variants of [UncountedLines].
+const (
+	blankLines      finding.Variant = "blank"      // the lines could be empty keys
+	unlabelledLines finding.Variant = "unlabelled" // the lines seem to continue a value
+)
+
+// The variants of [MissingValues] are the values that a row can lack.
+const (
+	missingKey       finding.Variant = "key"
+	missingTime      finding.Variant = "time"
+	missingCount     finding.Variant = "count"
+	missingSize      finding.Variant = "size"
+	missingPartition finding.Variant = "partition"
+	missingEndOffset finding.Variant = "end offset"
+	missingLag       finding.Variant = "lag"
+)
+
+// The variants of [DecoratedKeys] are the characters around each key.
+const (
+	quotesAround finding.Variant = "double quotes"
+	spacesAround finding.Variant = "spaces"
 )
 
 // Findings about the topic that the records come from.

@@ -190,7 +190,7 @@ func TestFormatWarnings(t *testing.T) {
 		}},
 		{"rpk", Options{}, rpkOutput, 2, []string{"missing-values 1 key"}},
 		{"topics", Options{}, `{"topic":"t","partition":3,"offset":1,"ts":1,"key":"a"}{"topic":"u","partition":3,"offset":1,"ts":1,"key":"a"}`, 2, []string{"mixed-exports 0"}},
-		{"kcat", Options{Format: KcatPK}, "3 \n3 a\n", 2, []string{"maybe-null 1 ''"}},
+		{"kcat", Options{Format: KcatPK}, "3 \n3 a\n", 2, []string{"maybe-null 1"}},
 		{"kcat, marker", Options{Format: KcatPK, HasNullMarker: true}, "3 \n3 a\n", 2, nil},
 		{"console", Options{}, "Partition:3\ta\tb\nc\n", 1, []string{"uncounted-lines 1 unlabelled"}},
 	} {

@@ -165,9 +165,9 @@ func readJSON(src *source, in *collector, columns *Columns) error {
 	}
 	// If only some objects have a count, the others have counted as one record each, which may be far too low.
 	if in.counts.rows > 0 {
-		in.warnOfRows(MissingValues, int(in.rows-in.counts.rows), "count")
+		in.warnOfRows(MissingValues, int(in.rows-in.counts.rows), missingCount)
 	}
-	in.warnOfRows(MissingValues, in.noKey, "key")
+	in.warnOfRows(MissingValues, in.noKey, missingKey)
 	return nil
 }
 

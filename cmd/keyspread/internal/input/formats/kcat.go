@@ -160,7 +160,7 @@ func readKcat(src *source, in *collector, parse lineParser) error {
 	if err := readRows(src, in, parse); err != nil {
 		return err
 	}
-	in.warnOfRows(MaybeNull, in.emptyKeys, words.ShellQuote(""))
+	in.warnOfMarker("", in.emptyKeys)
 	return nil
 }
 

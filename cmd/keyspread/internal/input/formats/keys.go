@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // This file reads one key per line, which is the last resort of detection. Any text fits that format, so most of the
@@ -80,7 +79,7 @@ func readKeys(src *source, in *collector) error {
 		in.warn(finding.Finding{Code: NoRepeats})
 	}
 	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {
-		in.warnOfRows(MaybeNull, nullTexts[text], words.ShellQuote(text))
+		in.warnOfMarker(text, nullTexts[text])
 	}
 	return nil
 }
@@ -249,7 +248,7 @@ func (s sample) keysWarning() finding.Finding {
 	if s.find(nearlyAll, func(line []byte) bool {
 		return len(line) > 1 && line[0] == '"' && line[len(line)-1] == '"'
 	}) != nil {
-		return finding.Finding{Code: DecoratedKeys, Other: "double quotes"}
+		return finding.Finding{Code: DecoratedKeys, Variant: quotesAround}
 	}
 	if line := s.find(nearlyAll, isJSON); line != nil && (Columns{}).likely(memberNames(line), keyRole) != "" {
 		return finding.Finding{Code: WholeLines, Other: Columns{}.suggest(memberNames(line), keyRole)}

@@ -37,7 +37,7 @@ func TestAmbiguousKeysGetAWarning(t *testing.T) {
 		`{"user_id":7}`:          "--key user_id",
 		"a:x\nb:y\nc:z\n":        "--input-format kcat-key:",
 		"a\nNULL\n":              "maybe-null 1 NULL",
-		"a\n\n":                  "maybe-null 1 ''",
+		"a\n\n":                  "maybe-null 1",
 		"topic,key\nt,a\nu,a\n":  "mixed-exports",
 		"a\nnull\n":              "maybe-null 1 null",
 		"     90 0\n     10 1\n": "keys-like-partitions",

@@ -126,14 +126,14 @@ func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
 		in.warn(finding.Finding{Code: MissingPartitions, Count: int64(missing), Partitions: last + 1, Other: escaped(p.Topic)})
 	}
 	loads := slices.Collect(maps.Values(t.topics[loadKey{p.Topic, p.Group}]))
-	warnOfUnknown := func(q quantity, label string) {
+	warnOfUnknown := func(q quantity, missing finding.Variant) {
 		if n := countFunc(loads, func(l *load) bool { return *l.at(q) == unknownLoad }); n < len(loads) {
-			in.warnOfRows(MissingValues, n, label)
+			in.warnOfRows(MissingValues, n, missing)
 		}
 	}
-	warnOfUnknown(endOffset, "end offset")
-	warnOfUnknown(sizeBytes, "size")
-	warnOfUnknown(consumerLag, "lag")
+	warnOfUnknown(endOffset, missingEndOffset)
+	warnOfUnknown(sizeBytes, missingSize)
+	warnOfUnknown(consumerLag, missingLag)
 }
 
 // forEachLine calls parse for each line, skipping blank lines and status messages. It adds

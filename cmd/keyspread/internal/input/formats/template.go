@@ -351,7 +351,7 @@ func (in *collector) checkBucket() error {
 			Fix: fmt.Sprintf("use {time/%s} or a multiple, or export shorter periods", length),
 		}
 	}
-	in.warnOfRows(MissingValues, d.untimed, timeColumn)
+	in.warnOfRows(MissingValues, d.untimed, missingTime)
 	return nil
 }
 

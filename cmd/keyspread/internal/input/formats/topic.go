@@ -14,7 +14,6 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -97,7 +96,7 @@ func (in *collector) resolve(input *Input) error {
 // emptyToNull counts the records with the empty key as records without a key.
 func (in *collector) emptyToNull(t *traffic.Traffic) error {
 	in.findings = slices.DeleteFunc(in.findings, func(f finding.Finding) bool {
-		return f.Code == MaybeNull && f.Other == words.ShellQuote("")
+		return f.Code == MaybeNull && f.Other == ""
 	})
 	counter := traffic.NewCounter()
 	counter.Include(t.Keys.Sampling(), true)
@@ -307,7 +306,7 @@ func (in *collector) explain(input *Input, f fit) {
 		total -= l.Records
 	}
 	if total > 0 {
-		add(finding.Finding{Code: MissingValues, Subject: in.name, Count: total, Other: "partition"})
+		add(finding.Finding{Code: MissingValues, Subject: in.name, Count: total, Variant: missingPartition})
 	}
 	// kcat -p 0 exports one partition, which looks like a topic with only one partition.
 	if o.Partitions == 1 {

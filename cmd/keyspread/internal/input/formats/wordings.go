@@ -36,23 +36,23 @@ var wordings = words.Table{
 		},
 	},
 	UncountedLines: {
-		Risk: `{{.Subject}}: {{plural .Count (print .Other " line")}} not counted.`,
-		Advice: `If they are records, {{if eq .Other "blank"}}write an empty key as two double quotes{{else}}and not ` +
+		Risk: `{{.Subject}}: {{plural .Count (printf "%s line" .Variant)}} not counted.`,
+		Advice: "If they are records, " + words.If(blankLines) + "write an empty key as two double quotes{{else}}and not " +
 			"parts of multi-line values, export the topic without its values{{end}}.",
 	},
 	MissingValues: {
-		Risk: `{{.Subject}} has {{plural .Count "row"}} with no {{.Other}}, ` +
-			`{{if eq .Other "key"}}read as the null key. rpk also omits empty keys` +
-			`{{else if eq .Other "time"}}which gives the null key` +
-			`{{else if eq .Other "count"}}counted as 1 record each` +
-			`{{else if eq .Other "partition"}}so it cannot show the real load of each partition` +
-			`{{else}}counted as 0{{end}}.`,
-		Advice: "If that is wrong, export the input again with every {{.Other}}.",
+		Risk: `{{.Subject}} has {{plural .Count "row"}} with no {{.Variant}}, ` +
+			words.If(missingKey) + "read as the null key. rpk also omits empty keys" +
+			words.ElseIf(missingTime) + "which gives the null key" +
+			words.ElseIf(missingCount) + "counted as 1 record each" +
+			words.ElseIf(missingPartition) + "so it cannot show the real load of each partition" +
+			"{{else}}counted as 0{{end}}.",
+		Advice: "If that is wrong, export the input again with every {{.Variant}}.",
 	},
 	MaybeNull: {
-		Risk: `{{.Subject}}: {{.Other}} is read as a key on {{plural .Count "line"}}, so those records share a partition.`,
+		Risk: `{{.Subject}}: {{shell .Other}} is read as a key on {{plural .Count "line"}}, so those records share a partition.`,
 		Remedies: []remedy.Remedy{
-			{Text: "if it means no key, use --null-marker {{.Other}}", Flag: "null-marker"},
+			{Text: "if it means no key, use --null-marker {{shell .Other}}", Flag: "null-marker"},
 		},
 	},
 	QuotedNull: {
@@ -66,8 +66,8 @@ var wordings = words.Table{
 		},
 	},
 	DecoratedKeys: {
-		Risk:   "{{.Subject}}: the {{.Other}} around each key are read as part of it, and change its partition.",
-		Advice: `If the producers do not send them, remove them{{if ne .Other "spaces"}}, as jq -r does{{end}}.`,
+		Risk:   "{{.Subject}}: the {{.Variant}} around each key are read as part of it, and change its partition.",
+		Advice: "If the producers do not send them, remove them" + words.If(quotesAround) + ", as jq -r does{{end}}.",
 	},
 	WholeLines: {
 		Risk: "{{.Subject}}: each whole line is read as one key, which can hide a hot key.",

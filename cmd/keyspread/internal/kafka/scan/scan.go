@@ -333,12 +333,23 @@ func (s *scanner) passed() (n int64) {
 
 // Findings about the records of a scan. All set Count to a number of records.
 const (
-	// StrayTimes are left out of the rates, because their timestamps are missing or implausible. If Subject is "since",
-	// they are included although they are from before Options.Since. If it is "until", they are missed although they
-	// are from before Options.Until, and Count is a lower bound.
+	// StrayTimes are left out of the rates, because their timestamps are missing or implausible. The Variant may
+	// instead say that the records are on the wrong side of Options.Since or Options.Until.
 	StrayTimes finding.Code = "stray-timestamps"
-	// MissingField records have no value for the selected Subject, which is "key" or "tenant".
+	// MissingField records have no value for a selected field. The Variant says whether that is the key or the tenant.
 	MissingField finding.Code = "missing-field"
+)
+
+// The variants of [StrayTimes].
+const (
+	beforeSince finding.Variant = "before-since" // the records are included, although they are from before Options.Since
+	beforeUntil finding.Variant = "before-until" // at least Count records from before Options.Until are missed
+)
+
+// The variants of [MissingField].
+const (
+	KeyMissing    finding.Variant = "key"    // the field is that of the key
+	tenantMissing finding.Variant = "tenant" // the field is that of the tenant
 )
 
 // UnknownPolicy means that cleanup.policy could not be read. It is a note, unless a plan would move keys.
@@ -364,11 +375,11 @@ func (s *scanner) finish() error {
 	}
 	r.Findings = append(s.offsetFindings(), r.Findings...)
 	for _, f := range []finding.Finding{
-		{Code: StrayTimes, Count: s.tooEarly, Subject: "since"},
-		{Code: StrayTimes, Count: s.tooLate, Subject: "until"},
+		{Code: StrayTimes, Count: s.tooEarly, Variant: beforeSince},
+		{Code: StrayTimes, Count: s.tooLate, Variant: beforeUntil},
 		{Code: StrayTimes, Count: s.noTime},
-		{Code: MissingField, Count: noKey, Subject: "key"},
-		{Code: MissingField, Count: s.noTenant, Subject: "tenant"},
+		{Code: MissingField, Count: noKey, Variant: KeyMissing},
+		{Code: MissingField, Count: s.noTenant, Variant: tenantMissing},
 	} {
 		if f.Count > 0 {
 			r.Findings = append(r.Findings, f)

@@ -317,9 +317,9 @@ func (c testCluster) times(t *testing.T) {
 
 	write(2, 9, 0) // The first producer's clock is wrong.
 	_, s = topic.read(Options{Until: hour(3)})
-	assert.Equal(t, wantFinding(t, s, StrayTimes), finding.Finding{Code: StrayTimes, Count: 10, Subject: "until"})
+	assert.Equal(t, wantFinding(t, s, StrayTimes), finding.Finding{Code: StrayTimes, Count: 10, Variant: beforeUntil})
 	_, s = topic.read(Options{Since: hour(1)})
-	assert.Equal(t, wantFinding(t, s, StrayTimes), finding.Finding{Code: StrayTimes, Count: 10, Subject: "since"})
+	assert.Equal(t, wantFinding(t, s, StrayTimes), finding.Finding{Code: StrayTimes, Count: 10, Variant: beforeSince})
 }
 
 type byteCounter struct{ atomic.Int64 }

@@ -24,15 +24,17 @@ var wordings = words.Table{
 		},
 	},
 	StrayTimes: {
-		Risk: `Timestamps are {{if not .Subject}}missing or {{end}}out of order, so {{if eq .Subject "since"}}the ` +
-			"scan includes{{else if .Subject}}the scan misses at least{{else}}rates and replays leave out{{end}} " +
-			`{{plural .Count "record"}}{{with .Subject}} from before --{{.}}{{end}}.`,
-		Advice: "Check the clocks of the producers{{if .Subject}}, or choose a later time{{end}}.",
+		Risk: "Timestamps are {{if not .Variant}}missing or {{end}}out of order, so " +
+			words.If(beforeSince) + `the scan includes {{plural .Count "record"}} from before --since.` +
+			words.ElseIf(beforeUntil) + `the scan misses at least {{plural .Count "record"}} from before --until.` +
+			`{{else}}rates and replays leave out {{plural .Count "record"}}.{{end}}`,
+		Advice: "Check the clocks of the producers{{if .Variant}}, or choose a later time{{end}}.",
 	},
 	MissingField: {
-		Risk: `The selected {{.Subject}} is missing in {{plural .Count "record"}}, counted as having none.`,
+		Risk: `The selected {{.Variant}} is missing in {{plural .Count "record"}}, counted as having none.`,
 		Remedies: []remedy.Remedy{
-			{Text: "check the field in --{{.Subject}}", Flag: "{{.Subject}}"},
+			{Text: words.If(KeyMissing) + "check the field in --key{{end}}", Flag: "key"},
+			{Text: words.If(tenantMissing) + "check the field in --tenant{{end}}", Flag: "tenant"},
 		},
 	},
 	UnrankedTopic: {

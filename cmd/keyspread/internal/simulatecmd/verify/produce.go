@@ -109,7 +109,7 @@ func (w *Workload) Produce(ctx context.Context, cluster Cluster, topic string,
 	}
 	err = explain(client, p.run(ctx, client), fmt.Sprintf("Write on topic %q", topic))
 	client.Close()
-	return acknowledged.Load(), p.late.findings("producer"), err
+	return acknowledged.Load(), p.late.findings(lateProducer), err
 }
 
 // A producer sends a workload on schedule.
@@ -242,12 +242,12 @@ func (l *lateness) add(delay time.Duration) {
 }
 
 // findings returns nil unless enough records were late to affect the p99 latency.
-func (l *lateness) findings(who string) []finding.Finding {
+func (l *lateness) findings(who finding.Variant) []finding.Finding {
 	if l.late*100 <= l.records {
 		return nil
 	}
 	share := float64(l.late) / float64(l.records)
-	return []finding.Finding{{Code: MissedSchedule, Subject: who, Value: share, Duration: l.worst}}
+	return []finding.Finding{{Code: MissedSchedule, Variant: who, Value: share, Duration: l.worst}}
 }
 
 // explain is like [kafka.Client.Explain], whose advice on ACLs is for readers.

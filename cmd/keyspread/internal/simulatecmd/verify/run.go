@@ -367,7 +367,7 @@ func (r *run) findings() []finding.Finding {
 	if assignmentMatters && !predictable {
 		r.caveats = append(r.caveats, finding.Finding{Code: OtherAssignment, Subject: string(g.Assignor)})
 	}
-	return slices.Concat(r.caveats, r.producer.late.findings("producer"), r.slow.findings("consumers"))
+	return slices.Concat(r.caveats, r.producer.late.findings(lateProducer), r.slow.findings(lateConsumers))
 }
 
 // cleanUp deletes the run's topics and groups. It returns those that remain with the reason, or "".

@@ -30,8 +30,8 @@ const Prefix = "keyspread-verify-"
 
 // Findings about a measurement.
 const (
-	// MissedSchedule means that Subject, "producer" or "consumers", handled the share Value of the records late, by up
-	// to Duration.
+	// MissedSchedule means that the share Value of the records was handled late, by up to Duration. The Variant says
+	// by whom.
 	MissedSchedule finding.Code = "missed-schedule"
 	// UnknownGroupSettings means that the broker did not show its settings for consumer groups.
 	UnknownGroupSettings finding.Code = "unknown-group-settings"
@@ -39,6 +39,12 @@ const (
 	OtherAssignment finding.Code = "other-assignment"
 	// NotDeleted means that the temporary topics and groups in Subject remain.
 	NotDeleted finding.Code = "not-deleted"
+)
+
+// The variants of [MissedSchedule].
+const (
+	lateProducer  finding.Variant = "producer"  // the producer sent the records late
+	lateConsumers finding.Variant = "consumers" // the consumers processed the records late
 )
 
 // A Cluster says how to reach Kafka. See [kafka.Connect].

@@ -258,7 +258,7 @@ func TestWarnsOfSlowBroker(t *testing.T) {
 	_, findings, err := w.Produce(t.Context(), *f.cluster, "orders", nil)
 	assert.NilError(t, err)
 	late, _ := finding.Find(findings, verify.MissedSchedule)
-	assert.Equal(t, late.Subject, "producer")
+	assert.Equal(t, late.Variant, finding.Variant("producer"))
 }
 
 func TestProducePlacesKeysLikeTheClient(t *testing.T) {

@@ -9,7 +9,7 @@ func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	MissedSchedule: {
-		Risk: "The {{.Subject}} handled {{percent .Value}} of the records late, by up to {{seconds .Duration}}, so " +
+		Risk: "The {{.Variant}} handled {{percent .Value}} of the records late, by up to {{seconds .Duration}}, so " +
 			"the machine or the broker could not keep the schedule.",
 		Advice: "Lower the rates, or use an idle machine.",
 	},

@@ -13,8 +13,14 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// degradedCluster: Count partitions are in the state Subject, which is "offline" or "under-replicated".
+// degradedCluster: Count partitions are in the state that the Variant gives.
 const degradedCluster finding.Code = "degraded-cluster"
+
+// The variants of [degradedCluster].
+const (
+	offline         finding.Variant = "offline"          // the partitions have no leader
+	underReplicated finding.Variant = "under-replicated" // some of their replicas are not in sync
+)
 
 // AddBrokers adds the load on each broker and the worst case with one broker down. A nil report adds nothing.
 // If the whole placement is assumed, the brokers differ only by chance, so one line stands for all unless d is verbose.
@@ -42,8 +48,8 @@ func AddBrokers(d *reports.Document, r *cluster.Report) {
 			units.Plural(r.Assumed, "partition"))
 	}
 	for _, f := range []finding.Finding{
-		{Code: degradedCluster, Subject: "offline", Count: int64(r.Offline)},
-		{Code: degradedCluster, Subject: "under-replicated", Count: int64(r.UnderReplicated)},
+		{Code: degradedCluster, Variant: offline, Count: int64(r.Offline)},
+		{Code: degradedCluster, Variant: underReplicated, Count: int64(r.UnderReplicated)},
 	} {
 		if f.Count > 0 {
 			d.Findings = append(d.Findings, words.Findings(remedy.All, []finding.Finding{f})...)

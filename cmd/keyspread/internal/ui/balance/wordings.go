@@ -6,7 +6,7 @@ func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	degradedCluster: {
-		Risk:   `The input has {{plural .Count (print .Subject " partition")}}, so the loads of the brokers will change.`,
+		Risk:   `The input has {{plural .Count (printf "%s partition" .Variant)}}, so the loads of the brokers will change.`,
 		Advice: "Describe the topics again when all replicas are in sync.",
 	},
 }

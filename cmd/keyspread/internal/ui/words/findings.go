@@ -31,10 +31,16 @@ func clientCaveats(name string) string {
 type Wording struct {
 	Risk   string // what is the case, and what could go wrong
 	Advice string // what to do, in sentences that name no flag
-	// Remedies follow the advice, and are for what needs a flag. Their Text and Flag are templates too, and a remedy whose
+	// Remedies follow the advice, and are for what needs a flag. Their Text is a template too, and a remedy whose
 	// text comes out empty does not apply.
 	Remedies []remedy.Remedy
 }
+
+// If opens the part of a template that is only for one variant. The template closes that part with {{else}} or {{end}}.
+func If(v finding.Variant) string { return fmt.Sprintf("{{if eq .Variant %q}}", v) }
+
+// ElseIf continues an [If] with the part for another variant.
+func ElseIf(v finding.Variant) string { return fmt.Sprintf("{{else if eq .Variant %q}}", v) }
 
 // A Table has the wording of each code that a package declares.
 type Table map[finding.Code]Wording
@@ -73,6 +79,7 @@ var templateFuncs = template.FuncMap{
 	"library":  Library,
 	"inWords":  InWords,
 	"timespan": units.FormatSeconds,
+	"shell":    ShellQuote,
 	"totals":   totalsValue,
 	"coverage": coverageValue,
 }
@@ -85,7 +92,7 @@ func coverageValue(share float64) string {
 // HasRemainder reports whether the traffic has unlisted keys, whose number is unknown.
 func HasRemainder(findings []finding.Finding) bool {
 	return slices.ContainsFunc(findings, func(f finding.Finding) bool {
-		return f.Code == finding.Coverage && f.Value > 0 && (f.Limit < 1 || f.Other == "stated")
+		return f.Code == finding.Coverage && f.Value > 0 && (f.Limit < 1 || f.Variant == finding.ByUser)
 	})
 }
 
@@ -128,7 +135,6 @@ func Remedies(f finding.Finding) []remedy.Remedy {
 	remedies := slices.Clone(wordings[f.Code].Remedies)
 	for i, r := range remedies {
 		remedies[i].Text = execute(r.Text, f)
-		remedies[i].Flag = execute(r.Flag, f)
 	}
 	return remedies
 }

@@ -51,7 +51,7 @@ func PollSettings(l *clientlib.Library, shared bool, p *plan.Poll) (settings []s
 // PollRemedy lists the settings of a [finding.PollTooSlow].
 func PollRemedy(f finding.Finding) string {
 	poll := &plan.Poll{Records: f.Count, IntervalMS: f.Duration.Milliseconds()}
-	return strings.Join(PollSettings(Library(f.Subject), f.Other == string(plan.ShareGroup), poll), " and ")
+	return strings.Join(PollSettings(Library(f.Subject), f.Variant == finding.ShareConsumer, poll), " and ")
 }
 
 // InWords spells out a whole number of minutes or seconds.

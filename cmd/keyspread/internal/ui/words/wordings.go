@@ -15,8 +15,9 @@ func ignorePartitions(purpose string) remedy.Remedy {
 
 // These conditions say what is in doubt about a [finding.Coverage]: the unit of its shares, or whether the list is complete.
 const (
-	ifUnitInDoubt = `{{if and .Value (ne .Other "stated") .Limit (lt .Limit 1.0)}}`
-	ifListInDoubt = `{{if and .Value (ne .Other "stated") (ge .Limit 1.0)}}`
+	notStated     = `(ne .Variant "` + string(finding.ByUser) + `")`
+	ifUnitInDoubt = `{{if and .Value ` + notStated + ` .Limit (lt .Limit 1.0)}}`
+	ifListInDoubt = `{{if and .Value ` + notStated + ` (ge .Limit 1.0)}}`
 )
 
 // wordings has the findings of the library. [Register] adds those of the command.
@@ -126,15 +127,15 @@ var wordings = Table{
 	},
 	finding.Coverage: {
 		Risk: `{{if not .Value}}This assumes that the input lists every key.` +
-			`{{else if and .Limit (ne .Other "stated")}}` +
+			`{{else if and .Limit ` + notStated + `}}` +
 			`{{if not .Name.IsZero}}Row {{name .Name}} of {{.Subject}} is either the sum of unlisted keys, or a key.` +
-			`{{else if eq .Other "rates"}}The rates in {{.Subject}} add up to {{percent .Value}} of the topic's rate.` +
+			ElseIf(finding.ByRates) + `The rates in {{.Subject}} add up to {{percent .Value}} of the topic's rate.` +
 			`{{else}}The shares in {{.Subject}} are either percentages or fractions.{{end}}` +
 			`{{if ne .Severity 1}} The figures are for a complete list.{{end}}` +
 			`{{else}}The {{plural .Count "listed key"}} {{if eq .Count 1}}has{{else}}have{{end}} ` +
-			`{{if eq .Other "stated"}}{{limit .Value}}{{else}}{{percent .Value}}{{end}} of the traffic, ` +
-			`{{if eq .Other "stated"}}as stated{{if .Limit}}, although {{.Subject}} shows {{against .Limit .Value}}{{end}}` +
-			`{{else if eq .Other "row"}}by the row {{name .Name}}{{else}}by the {{.Other}} in the file{{end}}. ` +
+			If(finding.ByUser) + `{{limit .Value}}{{else}}{{percent .Value}}{{end}} of the traffic, ` +
+			If(finding.ByUser) + `as stated{{if .Limit}}, although {{.Subject}} shows {{against .Limit .Value}}{{end}}` +
+			ElseIf(finding.ByRestRow) + `by the row {{name .Name}}{{else}}by the {{.Variant}} in the file{{end}}. ` +
 			`The rest counts as many small keys{{if .Total}}, but any of them could have {{share 1 .Total}}, so the load may be ` +
 			`far less even. List more keys before you act{{end}}.{{end}}`,
 		Remedies: []remedy.Remedy{
@@ -144,7 +145,7 @@ var wordings = Table{
 			{Text: ifListInDoubt + "if it lists only the largest keys, use --coverage {{coverage .Value}}{{end}}", Flag: "coverage"},
 			{Text: ifListInDoubt + "if it lists every key, use --coverage 100%{{end}}", Flag: "coverage"},
 			{
-				Text: `{{if and .Value (ne .Other "stated") (not .Limit) (not .Name.IsZero)}}if {{name .Name}} is a key, ` +
+				Text: `{{if and .Value ` + notStated + ` (not .Limit) (not .Name.IsZero)}}if {{name .Name}} is a key, ` +
 					"use --coverage 100%{{end}}",
 				Flag: "coverage",
 			},
@@ -181,7 +182,7 @@ var wordings = Table{
 		},
 	},
 	finding.UnhashedRecords: {
-		Risk: `The result {{if .Other}}assumes an even spread of{{else}}leaves out{{end}} ` +
+		Risk: "The result " + If(finding.CountedEvenly) + `assumes an even spread of{{else}}leaves out{{end}} ` +
 			`{{plural .Count "record"}} ({{share .Count .Total}}) {{with .Subject}}whose keys ` +
 			"client {{.}} rejects.{{else}}without a fixed partition, such as those with a null key. They " +
 			"have no order.{{end}}",
@@ -264,8 +265,8 @@ var wordings = Table{
 		Advice: "Lower kafka.consumer.max.poll.records.",
 	},
 	finding.Evictions: {
-		Risk: "Consumers are evicted because a poll takes longer than max.poll.interval.ms.{{if .Subject}} The group " +
-			"never recovers, so latencies and duplicates are lower bounds.{{end}}",
+		Risk: "Consumers are evicted because a poll takes longer than max.poll.interval.ms." + If(finding.Livelock) +
+			" The group never recovers, so latencies and duplicates are lower bounds.{{end}}",
 		Advice: "Raise that interval, or lower kafka.consumer.max.poll.records.",
 	},
 	finding.RecordsLost: {
@@ -280,17 +281,18 @@ var wordings = Table{
 			"consumers.model=kafka{{end}}.",
 	},
 	finding.OverQuota: {
-		Risk: `The quota {{.Subject}}s {{plural .Count "record"}}{{if eq .Subject "delay"}} past the end of the ` +
-			"run{{end}}, so latencies that depend on those records are incomplete.",
-		Advice: `{{if eq .Subject "reject"}}To keep them, set over: delay{{else}}A higher quota can need more capacity{{end}}.`,
+		Risk: "The quota " + If(finding.Rejected) + `rejects {{plural .Count "record"}}{{else}}delays ` +
+			`{{plural .Count "record"}} past the end of the run{{end}}, ` +
+			"so latencies that depend on those records are incomplete.",
+		Advice: If(finding.Rejected) + "To keep them, set over: delay{{else}}A higher quota can need more capacity{{end}}.",
 	},
 	finding.NoEffect: {
-		Risk: "The {{.Subject}} has no effect in this run.",
-		Advice: `{{if eq .Subject "hot-key handling"}}No key is hot. Lower the threshold with above, or select keys ` +
-			`with top.{{else if eq .Subject "share group"}}Give it more consumers than partitions.` +
-			`{{else if eq .Subject "quota"}}No tenant exceeds its quota. A review from keyspread plan simulates a surge.` +
-			`{{else if eq .Subject "routing"}}One consumer reads all partitions, so add consumers.` +
-			`{{else if eq .Subject "group size"}}Set consumers.parallelPartitions=false.` +
+		Risk: "The {{.Variant}} has no effect in this run.",
+		Advice: If(finding.OfHotKeyHandling) + "No key is hot. Lower the threshold with above, or select keys with top." +
+			ElseIf(finding.OfShareGroup) + "Give it more consumers than partitions." +
+			ElseIf(finding.OfQuota) + "No tenant exceeds its quota. A review from keyspread plan simulates a surge." +
+			ElseIf(finding.OfRouting) + "One consumer reads all partitions, so add consumers." +
+			ElseIf(finding.OfGroupSize) + "Set consumers.parallelPartitions=false." +
 			"{{else}}Check its parameters against the load and the partition count.{{end}}",
 	},
 	finding.HotKeysUndetected: {
@@ -369,14 +371,14 @@ var wordings = Table{
 		},
 	},
 	finding.NoisyPlan: {
-		Risk: "{{if .Subject}}A sample can miss a few large records that hold most of the bytes{{else}}The sample of " +
+		Risk: If(finding.InBytes) + "A sample can miss a few large records that hold most of the bytes{{else}}The sample of " +
 			`{{plural .Count "record"}} is too small{{end}}{{with .Value}}: partition loads are uncertain by up to ` +
 			"{{percent .}}{{end}}. Another sample may give another answer.",
 		Advice: "{{if ne .Severity 1}}Use about {{number .Total}} records.{{end}}",
 		Remedies: []remedy.Remedy{
 			{
 				Text: "{{if eq .Severity 1}}scan {{with .Total}}with --sample {{.}}{{else}}without " +
-					"--sample{{if .Subject}}, and shorten the period with --since{{end}}{{end}}{{end}}",
+					"--sample" + If(finding.InBytes) + ", and shorten the period with --since{{end}}{{end}}{{end}}",
 				Flag: "sample",
 			},
 		},
