@@ -89,6 +89,9 @@ type Finding struct {
 	Column  string `json:"column,omitzero"` // the name of a column in a table
 
 	Variant Variant `json:"variant,omitzero"` // which case of the code applies, if the other details do not show that
+	// Description is free text for what has neither a name nor a number, such as the error of a broker. It is only for
+	// people to read, and never holds a key, a tenant or the value of a record.
+	Description string `json:"description,omitzero"`
 }
 
 // Error returns the severity, the code and the details that are not zero, with their units, as in

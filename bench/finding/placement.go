@@ -2,8 +2,8 @@ package finding
 
 // The findings of package placement.
 const (
-	// KeysIgnored means that client Subject does not place records by key, but by the rule Other. Count is the number
-	// of keys, if that applies only to some.
+	// KeysIgnored means that client Subject does not place records by key, and the Description says what the client
+	// does instead. Count is the number of keys, if that applies only to some.
 	KeysIgnored Code = "keys-ignored"
 	// UnhashedRecords means that Count of Total records have no fixed partition. With the Variant [CountedEvenly], they
 	// count as even load, and otherwise they are left out. Subject is the client, if it rejects their keys.

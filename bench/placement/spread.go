@@ -196,7 +196,7 @@ func (s *spreader) undecidedFindings() (found []finding.Finding) {
 }
 
 func keysIgnored(client *partition.Client) finding.Finding {
-	return finding.Finding{Code: finding.KeysIgnored, Subject: client.Name, Other: client.Keyed.String()}
+	return finding.Finding{Code: finding.KeysIgnored, Subject: client.Name, Description: client.Keyed.String()}
 }
 
 // spread returns the complete balance on n partitions.

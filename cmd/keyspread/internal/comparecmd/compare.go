@@ -154,7 +154,7 @@ func compareResults(base, head *resultSet, o Options) (*Comparison, error) {
 		}
 	}
 	for _, remark := range head.leftOut {
-		c.warn(finding.Finding{Code: MissingBenchmark, Subject: remark})
+		c.warn(finding.Finding{Code: MissingBenchmark, Description: remark})
 	}
 	if !base.overlaps(head) {
 		return c, nil

@@ -4,8 +4,8 @@ import "github.com/keyspread/keyspread/bench/finding"
 
 // Findings about a comparison.
 const (
-	// MissingBenchmark means that the file Other has no results for the benchmark Subject. Without Other, Subject is
-	// the run's own remark on what it left out, such as a store whose server is not installed.
+	// MissingBenchmark means that the file Other has no results for the benchmark Subject. Without those, the
+	// Description is the run's own remark on what it left out, such as a store whose server is not installed.
 	MissingBenchmark finding.Code = "missing-benchmark"
 	// MissingUnit means that the benchmark Subject, or every one if that is empty, does not report the unit Other,
 	// which is "ns/op" or "allocs/op".

@@ -9,7 +9,7 @@ func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	MissingBenchmark: {
-		Risk: "{{if .Other}}{{.Other}} has no results for {{.Subject}}, so it was not compared.{{else}}{{.Subject}}{{end}}",
+		Risk: "{{if .Other}}{{.Other}} has no results for {{.Subject}}, so it was not compared.{{else}}{{.Description}}{{end}}",
 		Advice: "{{if .Other}}Check that it was added or removed on purpose, and does not need a file that git ignores." +
 			"{{else}}A regression there would go unnoticed.{{end}}",
 	},

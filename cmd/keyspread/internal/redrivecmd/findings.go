@@ -12,15 +12,15 @@ import (
 
 // Findings about a dead-letter topic.
 const (
-	// UnsafeTopic means that the topic's configuration can lose records. Subject is the error of
+	// UnsafeTopic means that the topic's configuration can lose records. The Description is the error of
 	// [consumer.CheckDeadLetterTopic].
 	UnsafeTopic finding.Code = "unsafe-dead-letter-topic"
 	// DeletedLetters means that the topic deleted up to Count unresolved records; see the field Expired of [Status].
 	DeletedLetters finding.Code = "deleted-dead-letters"
 	// UnknownFailureTime means that Count records do not say when they failed.
 	UnknownFailureTime finding.Code = "unknown-failure-time"
-	// UnsafeStore means that a setting of Redis can lose dedup records. Subject is the setting with its value, and
-	// Other the advice of [dedup.Risks].
+	// UnsafeStore means that the Redis setting Subject has the value Other, which can lose dedup records. The
+	// Description is the advice of [dedup.Risks].
 	UnsafeStore finding.Code = "unsafe-store"
 	// UnreadableHeaders means that Count unresolved records have headers of an unknown format, or invalid ones.
 	UnreadableHeaders finding.Code = "unreadable-headers"

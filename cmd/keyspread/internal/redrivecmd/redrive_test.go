@@ -664,7 +664,7 @@ func TestHiddenRecordsCauseWarnings(t *testing.T) {
 	assert.NilError(t, err)
 	findings := f.status(time.Now()).Findings
 	assert.Equal(t, findings[0], finding.Finding{Code: scan.OpenTransaction, Count: 2})
-	assert.Assert(t, findings[1].Code == redrivecmd.UnsafeTopic && strings.Contains(findings[1].Subject, "is compacted"))
+	assert.Assert(t, findings[1].Code == redrivecmd.UnsafeTopic && strings.Contains(findings[1].Description, "is compacted"))
 }
 
 func TestJournalOfAnotherTopic(t *testing.T) {

@@ -161,8 +161,8 @@ func (s *Store) openRedis(ctx context.Context) error {
 		return err
 	}
 	for _, r := range risks {
-		setting := r.Setting + " " + r.Value
-		s.findings = append(s.findings, finding.Finding{Code: UnsafeStore, Subject: setting, Other: r.Advice})
+		unsafe := finding.Finding{Code: UnsafeStore, Subject: r.Setting, Other: r.Value, Description: r.Advice}
+		s.findings = append(s.findings, unsafe)
 	}
 	s.history = store.History
 	if s.Lookup != "" {

@@ -129,7 +129,7 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *journal.Queu
 		t.warn(finding.Finding{Code: scan.OpenTransaction, Count: hidden})
 	}
 	if err := consumer.CheckDeadLetterTopic(ctx, c.Client, name); err != nil {
-		t.warn(finding.Finding{Code: UnsafeTopic, Subject: err.Error()})
+		t.warn(finding.Finding{Code: UnsafeTopic, Description: err.Error()})
 	}
 	deleted, unseen, err := t.findDeleted(ranges)
 	if err != nil {

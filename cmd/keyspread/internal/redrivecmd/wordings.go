@@ -9,7 +9,7 @@ func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	UnsafeTopic: {
-		Risk:   "Records may be missing: {{.Subject}}.",
+		Risk:   "Records may be missing: {{.Description}}.",
 		Advice: "Correct the configuration before more records arrive.",
 	},
 	DeletedLetters: {
@@ -22,8 +22,8 @@ var wordings = words.Table{
 		Advice: "Allow for that in the window of a policy.",
 	},
 	UnsafeStore: {
-		Risk:   "Redis has {{.Subject}}:",
-		Advice: "{{.Other}}.",
+		Risk:   "Redis has {{.Subject}} {{.Other}}:",
+		Advice: "{{.Description}}.",
 	},
 	UnreadableHeaders: {
 		Risk: `The headers of {{plural .Count "record"}} do not say where to replay to.`,

@@ -108,7 +108,7 @@ func (s *Scenario) checkAsserts(o Options, swept bool) *finding.FieldError {
 		case swept && listed:
 			l.label = l.Strategy
 		case !listed && o.Strategies != nil && slices.Contains(registry.Names(), name):
-			s.add(finding.Finding{Code: AssertionSkipped, Subject: string(text)})
+			s.add(finding.Finding{Code: AssertionSkipped, Description: string(text)})
 			continue
 		default:
 			fix := config.Suggest(l.Strategy, slices.Sorted(maps.Keys(labels)))

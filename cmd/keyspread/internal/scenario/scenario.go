@@ -51,7 +51,7 @@ const (
 	// PropertyIgnored means that the Kafka properties in Subject are not simulated. Other is the consumer model, if
 	// that is the reason.
 	PropertyIgnored finding.Code = "property-ignored"
-	// AssertionSkipped means that no result matches the assertion in Subject.
+	// AssertionSkipped means that no result matches the assertion in Description.
 	AssertionSkipped finding.Code = "assertion-skipped"
 )
 

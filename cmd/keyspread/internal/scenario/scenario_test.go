@@ -323,7 +323,7 @@ func TestOnlySomeStrategies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f := s.Findings(); len(f) != 1 || f[0].Code != scenario.AssertionSkipped || !strings.HasPrefix(f[0].Subject, "salted:") {
+	if f := s.Findings(); len(f) != 1 || f[0].Code != scenario.AssertionSkipped || !strings.HasPrefix(f[0].Description, "salted:") {
 		t.Errorf("findings %v", f)
 	}
 	if _, err := scenario.Read(strings.NewReader(strings.Replace(blackFriday, "salted: imb", "salty: imb", 1)),

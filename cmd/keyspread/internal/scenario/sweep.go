@@ -199,7 +199,7 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 			continue
 		}
 		for _, s := range scenarios {
-			s.add(finding.Finding{Code: AssertionSkipped, Subject: plain.limits[i].Text})
+			s.add(finding.Finding{Code: AssertionSkipped, Description: plain.limits[i].Text})
 		}
 	}
 	return scenarios, nil

@@ -117,7 +117,7 @@ func TestRowLabels(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	skipped, _ := finding.Find(swept[0].Findings(), scenario.AssertionSkipped)
-	if !strings.HasPrefix(skipped.Subject, "salted(above=500/s, salts=8): imbalance") {
+	if !strings.HasPrefix(skipped.Description, "salted(above=500/s, salts=8): imbalance") {
 		t.Errorf("findings %v", swept[0].Findings())
 	}
 }

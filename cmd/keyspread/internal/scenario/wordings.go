@@ -14,7 +14,7 @@ var wordings = words.Table{
 			"verify{{end}}.",
 	},
 	AssertionSkipped: {
-		Risk: `The assertion "{{.Subject}}" is not checked, because it matches no result.`,
+		Risk: `The assertion "{{.Description}}" is not checked, because it matches no result.`,
 		Remedies: []remedy.Remedy{
 			{Text: "check its strategy, and the values of --strategy and --sweep", Flag: "sweep"},
 		},

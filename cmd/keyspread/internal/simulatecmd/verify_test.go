@@ -48,6 +48,6 @@ func TestViewsOfAVerification(t *testing.T) {
 	first.Measured.LostRecords = new(1)
 	first.Measured.DuplicateRecords = new(1)
 	first.Measured.Series = []bench.SeriesPoint{{LagMax: 100}}
-	first.Measured.Findings = []finding.Finding{{Code: verify.NotDeleted, Subject: "topic t"}}
+	first.Measured.Findings = []finding.Finding{{Code: verify.NotDeleted, Description: "topic t"}}
 	cmdtest.Golden(t, "verify", cmdtest.Transcript(t, VerifyView(remedy.All, report)))
 }

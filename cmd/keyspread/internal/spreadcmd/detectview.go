@@ -166,8 +166,8 @@ func detectionFindings(r detect.Detection) (found []finding.Finding) {
 				finding.Finding{Code: formats.TiedClients, Subject: client, Other: w.Examples[1], Partitions: w.DifferAt})
 		}
 		if len(r.Writers) > 1 && w.Rivals != nil { // With one writer, the conclusion names the rivals.
-			found = append(found,
-				finding.Finding{Code: formats.TiedClients, Subject: hypothesis(w.Score), Other: hypothesis(w.Rivals[0])})
+			both := hypothesis(w.Score) + " and " + hypothesis(w.Rivals[0])
+			found = append(found, finding.Finding{Code: formats.TiedClients, Description: both})
 		}
 		if w.OtherSignRule {
 			found = append(found, finding.Finding{Code: unexplainedPairs, Subject: client})

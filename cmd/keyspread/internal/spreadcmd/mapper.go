@@ -110,10 +110,10 @@ func (m *mapper) agreement() (notes []string) {
 // findings returns the clients' caveats, and the keys so far that have no fixed partition.
 func (m *mapper) findings() (found []finding.Finding) {
 	for cause, n := range m.unplaced {
-		found = append(found, finding.Finding{Code: finding.KeysIgnored, Subject: cause[0], Other: cause[1], Count: n})
+		found = append(found, finding.Finding{Code: finding.KeysIgnored, Subject: cause[0], Description: cause[1], Count: n})
 	}
 	slices.SortFunc(found, func(a, b finding.Finding) int {
-		return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Other, b.Other))
+		return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Description, b.Description))
 	})
 	for _, client := range m.clients {
 		if client.Caveats != nil {

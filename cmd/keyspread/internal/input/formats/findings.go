@@ -71,7 +71,8 @@ const (
 	// AssumedClient means that the input does not identify the client, which is assumed to be Subject.
 	AssumedClient finding.Code = "assumed-client"
 	// TiedClients means that the clients Subject and Other place the sampled keys alike, but with different algorithms.
-	// Partitions, if set, is a count at which they differ.
+	// Partitions, if set, is a count at which they differ. If the two have their own partition counts or key encodings,
+	// a Description of both takes the place of Subject and Other.
 	TiedClients finding.Code = "tied-clients"
 	// TopicGrew means that some records were written for Count partitions, before the topic had its Partitions.
 	TopicGrew finding.Code = "topic-grew"

@@ -162,7 +162,8 @@ var wordings = words.Table{
 		},
 	},
 	TiedClients: {
-		Risk: "{{.Subject}} and {{.Other}} agree on these keys, but {{with .Partitions}}would differ with {{.}} " +
+		Risk: "{{with .Description}}{{.}}{{else}}{{.Subject}} and {{.Other}}{{end}} agree on these keys, but " +
+			"{{with .Partitions}}would differ with {{.}} " +
 			"partitions{{else}}may differ on other keys or counts{{end}}.",
 		Advice: "Before you add partitions, make sure that all producers use the same " +
 			"partitioner{{if not .Partitions}}. A larger sample may tell them apart{{end}}.",

@@ -134,6 +134,7 @@ func (p *Profile) File(topKeys int) (*File, error) {
 		for j, found := range s.Findings {
 			s.Findings[j].Subject = validText(found.Subject)
 			s.Findings[j].Other = validText(found.Other)
+			s.Findings[j].Description = validText(found.Description)
 		}
 		f.Sources[i] = s
 	}

@@ -23,8 +23,8 @@ type Ranking struct {
 	TimeRange bool `json:"timeRange,omitempty"` // the offsets are those of a period, and sizes are left out
 }
 
-// UnrankedTopic means that topic Subject is left out of a ranking because of the error Other. Without a Subject, some
-// brokers did not report the sizes of their logs.
+// UnrankedTopic means that topic Subject is left out of a ranking because of the error in Description. Without a
+// Subject, some brokers did not report the sizes of their logs.
 const UnrankedTopic finding.Code = "unranked-topic"
 
 // A TopicLoad is the balance of a topic. An imbalance is the largest partition divided by the mean, or 0 without data.
@@ -65,7 +65,7 @@ func Rank(parent context.Context, c *kafka.Client, since, until time.Time) (*Ran
 	for _, topic := range topics.Sorted() {
 		if t, err := topicLoad(topic, b, dirs); err != nil {
 			listErr = cmp.Or(listErr, err)
-			r.Findings = append(r.Findings, finding.Finding{Code: UnrankedTopic, Subject: topic.Topic, Other: err.Error()})
+			r.Findings = append(r.Findings, finding.Finding{Code: UnrankedTopic, Subject: topic.Topic, Description: err.Error()})
 		} else {
 			r.Topics = append(r.Topics, t)
 		}

@@ -38,7 +38,7 @@ var wordings = words.Table{
 		},
 	},
 	UnrankedTopic: {
-		Risk: "{{if .Subject}}Topic {{.Subject}} is left out: {{.Other}}{{else}}Some sizes are unknown, so a topic " +
+		Risk: "{{if .Subject}}Topic {{.Subject}} is left out: {{.Description}}{{else}}Some sizes are unknown, so a topic " +
 			"with uneven bytes can rank too low{{end}}.",
 		Advice: "Try again when all brokers are reachable{{if not .Subject}}, and the user has the Describe ACL on the " +
 			"cluster{{end}}.",

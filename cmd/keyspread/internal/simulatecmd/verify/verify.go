@@ -37,7 +37,7 @@ const (
 	UnknownGroupSettings finding.Code = "unknown-group-settings"
 	// OtherAssignment means that the assignor in Subject may assign partitions differently than simulated.
 	OtherAssignment finding.Code = "other-assignment"
-	// NotDeleted means that the temporary topics and groups in Subject remain.
+	// NotDeleted means that temporary topics or groups remain. The Description lists them, with one of the errors.
 	NotDeleted finding.Code = "not-deleted"
 )
 
@@ -190,7 +190,7 @@ func (c *Comparison) Measure(ctx context.Context, cluster *Cluster, progress fun
 	}
 	measured.Findings = append(measured.Findings, r.findings()...)
 	if left != "" {
-		measured.Findings = append(measured.Findings, finding.Finding{Code: NotDeleted, Subject: left})
+		measured.Findings = append(measured.Findings, finding.Finding{Code: NotDeleted, Description: left})
 	}
 	c.Measured = new(*c.Simulated)
 	c.Measured.Result = measured

@@ -204,7 +204,7 @@ func TestRemainingTopicIsNamed(t *testing.T) {
 	})
 	assert.NilError(t, c.Measure(t.Context(), f.cluster, nil))
 	left, _ := finding.Find(c.Measured.Findings, verify.NotDeleted)
-	assert.Assert(t, strings.HasPrefix(left.Subject, "topic "+c.Topic+" ("), left.Subject)
+	assert.Assert(t, strings.HasPrefix(left.Description, "topic "+c.Topic+" ("), left.Description)
 
 	ctx, cancel := context.WithCancel(t.Context())
 	c.Topic += "-again"

@@ -22,7 +22,7 @@ var wordings = words.Table{
 		Advice: "For the same assignment, set consumers.assignor=range.",
 	},
 	NotDeleted: {
-		Risk: "Could not delete {{.Subject}}.",
+		Risk: "Could not delete {{.Description}}.",
 		Remedies: []remedy.Remedy{
 			{
 				Text: "use kafka-topics.sh --delete and kafka-consumer-groups.sh --delete",

@@ -170,7 +170,7 @@ var wordings = Table{
 	// Placement.
 	finding.KeysIgnored: {
 		Risk: `Client {{.Subject}} {{with .Count}}has no fixed partition for {{plural . "key"}}{{else}}ignores ` +
-			"keys{{end}} ({{.Other}}), so {{if .Count}}such records are unordered or rejected{{else}}the records " +
+			"keys{{end}} ({{.Description}}), so {{if .Count}}such records are unordered or rejected{{else}}the records " +
 			"of a key do not stay in order{{end}}.",
 		Advice: "{{if .Count}}If order matters, choose another key or client.{{end}}",
 		Remedies: []remedy.Remedy{
