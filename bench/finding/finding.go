@@ -92,6 +92,10 @@ type Finding struct {
 	// Description is free text for what has neither a name nor a number, such as the error of a broker. It is only for
 	// people to read, and never holds a key, a tenant or the value of a record.
 	Description string `json:"description,omitzero"`
+	// With and Without settle a doubt about how to read an input: With selects a part of the input, such as a column, and
+	// Without rules a part out. The program that has read the input writes them, in the syntax of its own options.
+	With    string `json:"with,omitzero"`
+	Without string `json:"without,omitzero"`
 }
 
 // Error returns the severity, the code and the details that are not zero, with their units, as in

@@ -13,7 +13,7 @@ const (
 	WeakHash Code = "weak-hash"
 	// UnevenBytes: the imbalance is Value in bytes, but only Limit in records. Partition has the most bytes, out
 	// of Partitions. If keys are known, the key Name has the most bytes, Count of Total. If the sizes are those of
-	// an unused Column, Other is as for [UnusedMeasure].
+	// an unused Column, With is as for [UnusedMeasure].
 	UnevenBytes Code = "uneven-bytes"
 
 	// AddsPartitions: a Kafka topic grows, so a consumer group can skip the first records of the new partitions.

@@ -42,8 +42,8 @@ const (
 	//
 	// With both Duration and Count, the traffic has only Count records, so that its windows were widened to Duration.
 	//
-	// If Other is set, the finding is a blocker, and means that the time column of a table is in doubt. Other selects each
-	// column that may be the time, and Subject rules them out.
+	// If With is set, the finding is a blocker, and means that the time column of a table is in doubt. With selects each
+	// column that may be the time, and Without, if set, rules them out.
 	HiddenBursts Code = "hidden-bursts"
 	// BacktestFailed means that the plan for the first half of a trace has a utilisation of Value in the second.
 	BacktestFailed Code = "backtest-failed"

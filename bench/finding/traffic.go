@@ -27,12 +27,12 @@ const (
 	// rate. It is a blocker if the rate is taken from them. Subject is the input.
 	SparseRecords Code = "sparse-records"
 	// UnusedCount means that each row of a table counts as one record, although a column may be its count. It is a
-	// blocker if that column gives other shares, or if the rate is taken from the times. Other selects the column, and
-	// Subject rules it out.
+	// blocker if that column gives other shares, or if the rate is taken from the times. With selects the column, and
+	// Without rules it out.
 	UnusedCount Code = "unused-count"
 	// UnusedMeasure means that a table has an unused Column of sizes or durations, which reverses the verdict. By that column, a
-	// consumer has Value times the load. Value is 0 if the two loads could not be compared. Other selects the column,
-	// and Subject rules it out. Other is empty if the column has means, which must first be multiplied by the count.
+	// consumer has Value times the load. Value is 0 if the two loads could not be compared. With selects the column,
+	// and Without rules it out. With is empty if the column has means, which must first be multiplied by the count.
 	UnusedMeasure Code = "unused-measure"
 	// CountedDurations means that the records stand for processing time: a record that takes twice the mean counts as two.
 	// Remedies that count the real records, as overflow and quotas do, cannot be judged on such traffic. Count is the

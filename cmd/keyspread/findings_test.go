@@ -73,7 +73,7 @@ func TestEveryCodeHasASentence(t *testing.T) {
 		full := finding.Finding{
 			Code: code, Count: 2, Total: 3, Value: 0.5, Limit: 0.8, Partition: 1, Partitions: 12, Duration: time.Minute,
 			Time: time.Unix(1e9, 0), Name: partition.KeyName("a"), Subject: "b", Other: "c",
-			Variant: "d", Description: "e",
+			Variant: "d", Description: "e", With: "f", Without: "g",
 		}
 		for _, f := range []finding.Finding{full, {Code: code}} {
 			text := words.Sentence(remedy.All, f)

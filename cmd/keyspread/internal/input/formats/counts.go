@@ -16,8 +16,8 @@ import (
 // This file guards tables of counts, in which a single row can decide the verdict. A skipped row can be the hot key,
 // and a row of totals looks like a hot key.
 
-// TotalRow means that the row of key Name has Count records, which may be a sum of other rows. Other lists the
-// totals that were left out, each followed by a comma.
+// TotalRow means that the row of key Name in the input Subject has Count records, which may be a sum of other rows.
+// Without lists the totals that were already left out, each followed by a comma.
 const TotalRow finding.Code = "total-row"
 
 // rowCounts watches the counts of rows. If each row is one record, no single row can change a result. In a table of
@@ -150,7 +150,7 @@ func (in *collector) warnOfTotal(keys *keytable.Table) {
 		f.Name = partition.KeyName(string(key))
 	}
 	for _, label := range in.Totals {
-		f.Other += label + ","
+		f.Without += label + ","
 	}
 	in.warn(f)
 }

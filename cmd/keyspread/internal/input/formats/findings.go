@@ -17,7 +17,7 @@ const (
 	QuotedNull finding.Code = "quoted-null"
 	// DecoratedKeys means that every key has characters around it. The Variant says which characters.
 	DecoratedKeys finding.Code = "decorated-keys"
-	// WholeLines means that each line is one key, but seems to have parts. Other holds the flags that select one.
+	// WholeLines means that each line is one key, but seems to have parts. With holds the flags that select one.
 	WholeLines finding.Code = "whole-lines"
 	// RoundedKeys means that Count of Total records have a key such as 4.00002E+15. It is a blocker unless they are few.
 	RoundedKeys finding.Code = "rounded-keys"

@@ -389,7 +389,7 @@ func (in *collector) compareReadings(keys *keytable.Table) {
 	counted.Count = cmp.Or(in.reading.countSelector, counted.Count)
 	single := counted
 	single.Count = noColumn
-	f := finding.Finding{Code: finding.UnusedCount, Severity: finding.Note, Subject: single.flags(), Other: counted.flags()}
+	f := finding.Finding{Code: finding.UnusedCount, Severity: finding.Note, With: counted.flags(), Without: single.flags()}
 	if differ {
 		f.Severity = finding.Blocker
 	}

@@ -251,7 +251,7 @@ func (s sample) keysWarning() finding.Finding {
 		return finding.Finding{Code: DecoratedKeys, Variant: quotesAround}
 	}
 	if line := s.find(nearlyAll, isJSON); line != nil && (Columns{}).likely(memberNames(line), keyRole) != "" {
-		return finding.Finding{Code: WholeLines, Other: Columns{}.suggest(memberNames(line), keyRole)}
+		return finding.Finding{Code: WholeLines, With: Columns{}.suggest(memberNames(line), keyRole)}
 	}
 	prefixes := map[string]bool{}
 	line := s.find(allLines, func(line []byte) bool {
@@ -261,7 +261,7 @@ func (s sample) keysWarning() finding.Finding {
 	})
 	// One or two prefixes are namespaces, as in user:7 and order:9. More prefixes may be the keys of kcat -K:.
 	if line != nil && len(prefixes) > 2 {
-		return finding.Finding{Code: WholeLines, Other: "--input-format kcat-key:"}
+		return finding.Finding{Code: WholeLines, With: "--input-format kcat-key:"}
 	}
 	return finding.Finding{}
 }

@@ -43,7 +43,7 @@ func summarize(src *source, name string, o Options) (_ *Input, sum summary, _ er
 	sum.IntegerKeys, sum.Observed = in.integerKeys(), len(in.totals) > 0
 	for _, f := range in.findings {
 		if f.Code != SkippedLines {
-			warning := fmt.Sprintf("%s %d %s%s", f.Code, f.Count, f.Variant, f.Other)
+			warning := fmt.Sprintf("%s %d %s%s%s%s", f.Code, f.Count, f.Variant, f.Other, f.With, f.Without)
 			sum.Warnings = append(sum.Warnings, strings.TrimSpace(warning))
 		}
 	}

@@ -59,7 +59,7 @@ func (in *Input) CheckMeasures(ctx context.Context, setups ...plan.Demand) ([]fi
 		}
 		found, err := other.unevenBytes(ctx, topic)
 		if len(found) > 0 {
-			found[0].Column, found[0].Other = m.name, in.question(m).Other
+			found[0].Column, found[0].With = m.name, in.question(m).With
 		}
 		if len(found) > 0 || err != nil {
 			return found, err
@@ -148,9 +148,9 @@ func (in *Input) question(m measure) finding.Finding {
 	without := with
 	*with.field(in.roleOf(m)) = m.selector
 	*without.field(m.role) = m.instead
-	f := finding.Finding{Code: finding.UnusedMeasure, Severity: finding.Blocker, Column: m.name, Subject: without.flags()}
+	f := finding.Finding{Code: finding.UnusedMeasure, Severity: finding.Blocker, Column: m.name, Without: without.flags()}
 	if !m.means {
-		f.Other = with.flags()
+		f.With = with.flags()
 	}
 	return f
 }

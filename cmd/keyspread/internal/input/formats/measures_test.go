@@ -158,8 +158,8 @@ func TestUnusedMeasures(t *testing.T) {
 			assert.Equal(t, len(found), 1)
 			f := found[0]
 			assert.Check(t, f.Code == finding.UnusedMeasure && f.Severity == finding.Blocker && f.Value > 2, "%v", f)
-			assert.Equal(t, f.Subject, "--columns "+c.without)
-			assert.Equal(t, strings.TrimPrefix(f.Other, "--columns "), c.with)
+			assert.Equal(t, f.Without, "--columns "+c.without)
+			assert.Equal(t, strings.TrimPrefix(f.With, "--columns "), c.with)
 			assert.Equal(t, len(checked(t, loadPiped(t, c.text, c.without), c.setup)), 0)
 			if c.with == "" {
 				return

@@ -203,9 +203,9 @@ func (r *timeReading) conclude(rivals []timeCandidate, agree bool) {
 	for _, c := range rivals {
 		flags = append(flags, r.timeFlag(c.selector))
 	}
-	f := finding.Finding{Code: finding.HiddenBursts, Severity: finding.Blocker, Other: strings.Join(flags, " or ")}
+	f := finding.Finding{Code: finding.HiddenBursts, Severity: finding.Blocker, With: strings.Join(flags, " or ")}
 	if !r.needsTimes() {
-		f.Subject = r.timeFlag(noColumn)
+		f.Without = r.timeFlag(noColumn)
 	}
 	r.otherTimes.question = f
 	if !agree {

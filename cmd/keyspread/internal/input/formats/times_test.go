@@ -49,7 +49,7 @@ func timeOf(text string, o Options) (result, remarks string) {
 		return err.Error(), remarks
 	}
 	if f, found := finding.Find(in.Traffic.Findings, finding.HiddenBursts); found && f.Severity == finding.Blocker {
-		return strings.ReplaceAll(f.Other+" or "+f.Subject+"?", "--columns ", ""), remarks
+		return strings.ReplaceAll(f.With+" or "+f.Without+"?", "--columns ", ""), remarks
 	}
 	if in.Traffic.Timeline == nil {
 		return "none", remarks

@@ -16,7 +16,7 @@ func checkWide(t *testing.T, name, text, key, count string) {
 	in, err := Load(strings.NewReader(text), name, Options{Columns: Columns{Key: key}})
 	assert.NilError(t, err)
 	assert.Assert(t, finding.Blocked(in.Findings), "%.60q", text)
-	assert.Equal(t, in.Findings[0].Other, Columns{Count: count}.flags())
+	assert.Equal(t, in.Findings[0].With, Columns{Count: count}.flags())
 	assert.Equal(t, readingOf(t, name, text, Options{Columns: Columns{Key: key, Count: count}}), "25%")
 	assert.Equal(t, readingOf(t, name, text, Options{Columns: Columns{Key: key, Count: noColumn}}), "1%")
 }

@@ -18,7 +18,7 @@ var wordings = words.Table{
 	TotalRow: {
 		Risk: "Row {{name .Name}} of {{.Subject}} is either a total of other rows, or the hottest key.",
 		Remedies: []remedy.Remedy{
-			{Text: "if it is a total, use --totals {{totals .Other .Name}}", Flag: "totals"},
+			{Text: "if it is a total, use --totals {{totals .Without .Name}}", Flag: "totals"},
 			{Text: "if it is a key, use --totals none", Flag: "totals"},
 		},
 	},
@@ -72,7 +72,7 @@ var wordings = words.Table{
 	WholeLines: {
 		Risk: "{{.Subject}}: each whole line is read as one key, which can hide a hot key.",
 		Remedies: []remedy.Remedy{
-			{Text: "if the key is only a part of the line, use {{.Other}}", Flag: "input-format"},
+			{Text: "if the key is only a part of the line, use {{.With}}", Flag: "input-format"},
 		},
 	},
 	NoRepeats: {

@@ -135,6 +135,8 @@ func (p *Profile) File(topKeys int) (*File, error) {
 			s.Findings[j].Subject = validText(found.Subject)
 			s.Findings[j].Other = validText(found.Other)
 			s.Findings[j].Description = validText(found.Description)
+			s.Findings[j].With = validText(found.With)
+			s.Findings[j].Without = validText(found.Without)
 		}
 		f.Sources[i] = s
 	}

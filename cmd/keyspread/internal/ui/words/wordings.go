@@ -99,8 +99,8 @@ var wordings = Table{
 		Risk: "Each row counts as 1 record, but a column may say how many records it stands for. That would give " +
 			"{{if eq .Severity 1}}another answer{{else}}the same shares at another rate{{end}}.",
 		Remedies: []remedy.Remedy{
-			{Text: "if the column is a count, a rate or a share, use {{.Other}}", Flag: "columns"},
-			{Text: "if each row is one record, use {{.Subject}}", Flag: "columns"},
+			{Text: "if the column is a count, a rate or a share, use {{.With}}", Flag: "columns"},
+			{Text: "if each row is one record, use {{.Without}}", Flag: "columns"},
 		},
 	},
 	finding.UnusedMeasure: {
@@ -109,12 +109,12 @@ var wordings = Table{
 			`records.{{end}}`,
 		Remedies: []remedy.Remedy{
 			{
-				Text: "{{with .Other}}if the column shows the consumers' total work for each row, use {{.}}{{else}}if the column " +
+				Text: "{{with .With}}if the column shows the consumers' total work for each row, use {{.}}{{else}}if the column " +
 					"shows the consumers' work, multiply its means by the count, and select the product with --columns " +
 					"bytes=NAME for sizes, or count=NAME for durations{{end}}",
 				Flag: "columns",
 			},
-			{Text: "if all records are about the same work, use {{.Subject}}", Flag: "columns"},
+			{Text: "if all records are about the same work, use {{.Without}}", Flag: "columns"},
 		},
 	},
 	finding.CountedDurations: {
@@ -203,7 +203,7 @@ var wordings = Table{
 				Flag: "by", Command: "keyspread spread",
 			},
 			{
-				Text: "{{if .Other}}plan with {{.Other}} and rates in MB/s{{else if .Column}}multiply the column's means by " +
+				Text: "{{if .With}}plan with {{.With}} and rates in MB/s{{else if .Column}}multiply the column's means by " +
 					"the count, and plan with --columns bytes=NAME for the product, and rates in MB/s{{end}}",
 				Flag: "columns",
 			},
@@ -392,19 +392,19 @@ var wordings = Table{
 		},
 	},
 	finding.HiddenBursts: {
-		Risk: "{{if .Other}}It is unclear which column is the time, if any, and the answer may depend on that." +
+		Risk: "{{if .With}}It is unclear which column is the time, if any, and the answer may depend on that." +
 			"{{else if and .Duration .Count}}The input is so sparse that it is judged in windows of " +
 			"{{seconds .Duration}}, and cannot show shorter bursts.{{else}}" +
 			"The input {{if .Duration}}has times only in steps of {{seconds .Duration}}{{else if .Total}}has no " +
 			"usable time for {{share .Count .Total}} of its records{{else}}lists {{with .Count}}at most " +
 			"{{.}}{{else}}only the{{end}} hot keys per time window{{end}}, so it can {{if .Duration}}hide or " +
 			"exaggerate{{else}}hide{{end}} bursts. The real peak and latency may differ.{{end}}",
-		Advice: "{{if and .Duration .Count}}If it is a sample, use a denser one.{{else if not .Other}}" +
+		Advice: "{{if and .Duration .Count}}If it is a sample, use a denser one.{{else if not .With}}" +
 			"Use the topic itself, or a file with the exact time of each record{{if .Duration}}. If a few " +
 			"timestamps are far off, read a shorter period{{else if lt .Count .Total}}, or leave out the others{{end}}.{{end}}",
 		Remedies: []remedy.Remedy{
-			{Text: "{{with .Other}}choose the column that says when the records were sent, with {{.}}{{end}}", Flag: "columns"},
-			{Text: "{{with .Subject}}if there is none, use {{.}}{{end}}", Flag: "columns"},
+			{Text: "{{with .With}}choose the column that says when the records were sent, with {{.}}{{end}}", Flag: "columns"},
+			{Text: "{{with .Without}}if there is none, use {{.}}{{end}}", Flag: "columns"},
 		},
 	},
 	finding.BacktestFailed: {
