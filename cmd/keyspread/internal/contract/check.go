@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"gonum.org/v1/gonum/floats"
@@ -245,7 +246,7 @@ func (k *checker) warnUnchecked() {
 		}
 	}
 	if len(stated) > 0 {
-		k.warn(finding.Finding{Code: RulesSkipped, Subject: join(stated, "and")})
+		k.warn(finding.Finding{Code: RulesSkipped, Subject: strings.Join(stated, ", ")})
 	}
 }
 

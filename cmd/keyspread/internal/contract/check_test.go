@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
@@ -480,7 +481,10 @@ func TestWarningsOfChange(t *testing.T) {
 		}
 	}
 	skipped, _ := finding.Find(limited.Check(nil, contract.Options{}).Findings, contract.RulesSkipped)
-	if skipped.Subject != "maxImbalance and maxKeyShare" {
+	if skipped.Subject != "maxImbalance, maxKeyShare" {
 		t.Errorf("skipped %q", skipped.Subject)
+	}
+	if got, want := words.Risk(skipped), "Not checked without keys: maxImbalance and maxKeyShare."; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

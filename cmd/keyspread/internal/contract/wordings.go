@@ -17,16 +17,16 @@ var wordings = words.Table{
 		Advice: "Update the contract when you apply the plan.",
 	},
 	RulesSkipped: {
-		Risk: `Not checked without {{if eq .Subject "placement"}}the partition, time and any tenant of each record, ` +
-			"which a saved scan lacks{{else}}keys{{end}}: {{.Subject}}.",
+		Risk: `Not checked without {{if eq .Subject "` + RulePlacement + `"}}the partition, time and any tenant of each ` +
+			"record, which a saved scan lacks{{else}}keys{{end}}: {{series .Subject}}.",
 		Advice: "Pass a file that has them, or the topic itself, as in kafka://HOST:PORT/TOPIC.",
 	},
 	NotDeployed: {
-		Risk: "{{if .Name.IsZero}}The records of the input are not where {{.Subject}} puts them, so that plan may not be what " +
-			"runs today.{{else}}Key {{name .Name}} does not have the salts of {{.Subject}} in turn, so its suffixes " +
+		Risk: "{{if .Name.IsZero}}The records of the input are not where {{shell .Subject}} puts them, so that plan may not be " +
+			"what runs today.{{else}}Key {{name .Name}} does not have the salts of {{shell .Subject}} in turn, so its suffixes " +
 			"count as keys of their own.{{end}}",
-		Advice: "{{if .Name.IsZero}}To see what differs, run keyspread check {{.Subject}} on this input.{{else}}Append the " +
-			"salts under chosenSalts in that file.{{end}}",
+		Advice: "{{if .Name.IsZero}}To see what differs, run keyspread check {{shell .Subject}} on this input.{{else}}" +
+			"Append the salts under chosenSalts in that file.{{end}}",
 		Remedies: []remedy.Remedy{
 			{Text: "{{if .Name.IsZero}}if the producers hash their keys, remove --base{{end}}", Flag: "base"},
 		},

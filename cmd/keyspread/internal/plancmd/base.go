@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // A Base is a saved plan that is deployed, and so stands for today.
@@ -77,7 +76,7 @@ func (o *Draft) applyBase(in *formats.Input) {
 	o.traffic = &t
 	o.InputFindings = contract.WithoutHashingFindings(o.InputFindings)
 	if !followed || !in.Missalted.IsZero() {
-		f := finding.Finding{Code: contract.NotDeployed, Subject: words.ShellQuote(o.BasePath)}
+		f := finding.Finding{Code: contract.NotDeployed, Subject: o.BasePath}
 		if followed {
 			f.Name = in.Missalted
 		} else if input.IsTopic(o.Path) { // A file may be older than the plan, but a topic shows what runs today.

@@ -13,7 +13,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -58,7 +57,7 @@ func TestBaseThatIsNotDeployed(t *testing.T) {
 	}{{partitionedOrders(t), finding.Warning}, {liveTopic, finding.Blocker}} {
 		o := readWithBase(t, "salted", c.path, plan.Demand{Partitions: 6})
 		f, found := finding.Find(o.InputFindings, contract.NotDeployed)
-		assert.Check(t, found && f.Severity == c.want && f.Subject == words.ShellQuote(o.BasePath), c.path)
+		assert.Check(t, found && f.Severity == c.want && f.Subject == o.BasePath, c.path)
 		assert.Check(t, o.traffic.Observed == nil && o.input.Traffic.Observed != nil)
 	}
 }

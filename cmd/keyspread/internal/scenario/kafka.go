@@ -137,7 +137,7 @@ func (k *Kafka) duration(path string) int64 { return k.number(path) * int64(time
 func (s *Scenario) resolveKafka() *finding.FieldError {
 	k := &s.Kafka
 	if s.Consumers.Model == FIFO && len(k.Producer)+len(k.Consumer)+len(k.Broker)+int(k.TransportDelay) > 0 {
-		s.add(finding.Finding{Code: PropertyIgnored, Subject: "kafka.*", Other: string(FIFO)})
+		s.add(finding.Finding{Code: PropertyIgnored})
 	}
 	var ignored []string
 	for _, section := range []string{"producer", "consumer", "broker"} {

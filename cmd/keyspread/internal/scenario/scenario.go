@@ -48,8 +48,8 @@ type Scenario struct {
 
 // Findings about a scenario file.
 const (
-	// PropertyIgnored means that the Kafka properties in Subject are not simulated. Other is the consumer model, if
-	// that is the reason.
+	// PropertyIgnored means that the Kafka properties that Subject lists are not simulated. Without a Subject, no property
+	// is simulated, because the consumer model is [FIFO].
 	PropertyIgnored finding.Code = "property-ignored"
 	// AssertionSkipped means that no result matches the assertion in Description.
 	AssertionSkipped finding.Code = "assertion-skipped"

@@ -9,9 +9,10 @@ func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	PropertyIgnored: {
-		Risk: "Not simulated{{with .Other}} with consumers.model: {{.}}{{end}}, and therefore ignored: {{.Subject}}.",
-		Advice: "If they affect timing, {{if .Other}}set consumers.model: kafka{{else}}check the result with keyspread " +
-			"verify{{end}}.",
+		Risk: "Not simulated{{if not .Subject}} with consumers.model: " + string(FIFO) + "{{end}}, and therefore ignored: " +
+			`{{or .Subject "kafka.*"}}.`,
+		Advice: "If they affect timing, {{if not .Subject}}set consumers.model: kafka{{else}}check the result with " +
+			"keyspread verify{{end}}.",
 	},
 	AssertionSkipped: {
 		Risk: `The assertion "{{.Description}}" is not checked, because it matches no result.`,

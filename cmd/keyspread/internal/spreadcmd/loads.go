@@ -74,7 +74,7 @@ type topicLoads struct {
 // perTopic merges what several consumer groups report for one topic.
 func perTopic(in *formats.Input) (list []topicLoads) {
 	for _, l := range in.Loads {
-		t := topicLoads{PartitionLoads: l, lags: lagFindings(l, in.LagCommand())}
+		t := topicLoads{PartitionLoads: l, lags: lagFindings(l, in.Argument())}
 		if l.Group != "" {
 			t.groups = []string{l.Group}
 		}
@@ -88,11 +88,11 @@ func perTopic(in *formats.Input) (list []topicLoads) {
 }
 
 // UnusedLag means that the input also has a lag of Total records, with Count on Partition. Subject is the group,
-// if known. Other is the command that analyses the lag.
+// if known. Other is the file of the input, or "-" for standard input.
 const UnusedLag finding.Code = "unused-lag"
 
-func lagFindings(l formats.PartitionLoads, command string) []finding.Finding {
-	f := finding.Finding{Code: UnusedLag, Subject: l.Group, Other: command}
+func lagFindings(l formats.PartitionLoads, file string) []finding.Finding {
+	f := finding.Finding{Code: UnusedLag, Subject: l.Group, Other: file}
 	for _, p := range l.Partitions {
 		f.Total += min(p.Lag, math.MaxInt64-f.Total)
 		if p.Lag > f.Count {

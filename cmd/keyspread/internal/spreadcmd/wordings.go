@@ -11,7 +11,7 @@ var wordings = words.Table{
 	UnusedLag: {
 		Risk: `{{with .Subject}}Group {{.}} has{{else}}The consumers have{{end}} a lag of {{plural .Total "record"}}, with ` +
 			"{{number .Count}} on partition {{.Partition}}. This result does not show it.",
-		Advice: "To analyse it, run {{.Other}}",
+		Advice: "To analyse it, run keyspread lag {{shell .Other}}",
 	},
 	unexplainedPairs: {
 		Risk: "{{with .Subject}}Only keys with non-negative hashes match {{.}}{{else}}{{number .Count}} of " +

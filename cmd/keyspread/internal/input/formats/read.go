@@ -249,11 +249,14 @@ func (in *Input) RequireKeys() error {
 }
 
 // LagCommand returns the command that analyses the lag in the input.
-func (in *Input) LagCommand() string {
+func (in *Input) LagCommand() string { return "keyspread lag " + words.ShellQuote(in.Argument()) }
+
+// Argument returns the name by which a command takes the input, which is "-" for standard input.
+func (in *Input) Argument() string {
 	if in.Name == displayName("-") {
-		return "keyspread lag -"
+		return "-"
 	}
-	return "keyspread lag " + words.ShellQuote(in.Name)
+	return in.Name
 }
 
 // begin selects the format and returns a collector for it. If use is not nil, the collector passes

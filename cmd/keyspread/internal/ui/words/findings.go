@@ -80,8 +80,18 @@ var templateFuncs = template.FuncMap{
 	"inWords":  InWords,
 	"timespan": units.FormatSeconds,
 	"shell":    ShellQuote,
+	"series":   series,
 	"totals":   totalsValue,
 	"coverage": coverageValue,
+}
+
+// series words a list such as "a, b, c" as "a, b and c".
+func series(names string) string {
+	last := strings.LastIndex(names, ", ")
+	if last < 0 {
+		return names
+	}
+	return names[:last] + " and " + names[last+len(", "):]
 }
 
 // coverageValue returns a value for --coverage. Four digits are more exact than any figure that follows from it.
