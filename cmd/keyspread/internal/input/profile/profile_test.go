@@ -559,6 +559,7 @@ func checkMessage(t *testing.T, err error) {
 func TestSavedFindingsKeepTheirForm(t *testing.T) {
 	const saved = `[{"code":"a","severity":1,"count":2,"total":3,"value":0.5,"limit":4,"partition":5,"partitions":6,` +
 		`"duration":7,"time":"2024-01-02T03:04:05Z","name":"k","subject":"s","other":"o"},` +
+		`{"code":"a","other":"o","column":"c","variant":"v","description":"d","with":"w","without":"x"},` +
 		`{"code":"b"},{"code":"c","severity":-1}]`
 	var list profile.SavedFindings
 	if err := json.Unmarshal([]byte(saved), &list); err != nil {
