@@ -83,7 +83,9 @@ type Finding struct {
 	Duration   time.Duration  `json:"duration,omitzero"`   // a length of time, such as a wait
 	Time       time.Time      `json:"time,omitzero"`       // a moment in recorded traffic
 	Name       partition.Name `json:"name,omitzero"`       // a key or a tenant
-	// Subject and Other identify a topic, client, key encoding or Kafka property. They never hold data from records.
+	// Subject and Other each name a thing: a topic, group, client, system, key encoding, assignor or remedy; a file, field
+	// or null marker of an input; a server's setting or its value; a rule, revision, benchmark, unit or service. A few codes
+	// list several names, separated by commas. Neither field ever holds a key, a tenant or the value of a record.
 	Subject string `json:"subject,omitzero"`
 	Other   string `json:"other,omitzero"`
 	Column  string `json:"column,omitzero"` // the name of a column in a table

@@ -23,24 +23,36 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// parseModule returns the syntax of each Go file of the module, apart from tests, by its path.
+func parseModule(t *testing.T) map[string]*ast.File {
+	t.Helper()
+	const template = `{{range .GoFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}`
+	paths, err := exec.Command("go", "list", "-f", template, "github.com/keyspread/keyspread/...").Output()
+	assert.NilError(t, err)
+	files := map[string]*ast.File{}
+	for line := range strings.Lines(string(paths)) {
+		path := strings.TrimSpace(line)
+		if path == "" {
+			continue
+		}
+		files[path], err = parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+		assert.NilError(t, err)
+	}
+	return files
+}
+
+// lastWord returns the name in an expression without its qualifier, such as Code for finding.Code.
+func lastWord(e ast.Expr) string {
+	text := types.ExprString(e)
+	return text[strings.LastIndex(text, ".")+1:]
+}
+
 // declaredCodes finds every constant of type finding.Code in the module. It also returns the names of those that some
 // literal gives a severity above a note.
 func declaredCodes(t *testing.T) (names map[finding.Code]string, warns map[string]bool) {
 	t.Helper()
-	const template = `{{range .GoFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}`
-	files, err := exec.Command("go", "list", "-f", template, "github.com/keyspread/keyspread/...").Output()
-	assert.NilError(t, err)
 	names, warns = map[finding.Code]string{}, map[string]bool{}
-	lastWord := func(e ast.Expr) string {
-		text := types.ExprString(e)
-		return text[strings.LastIndex(text, ".")+1:]
-	}
-	for path := range strings.Lines(string(files)) {
-		if strings.TrimSpace(path) == "" {
-			continue
-		}
-		file, err := parser.ParseFile(token.NewFileSet(), strings.TrimSpace(path), nil, parser.SkipObjectResolution)
-		assert.NilError(t, err)
+	for path, file := range parseModule(t) {
 		for node := range ast.Preorder(file) {
 			switch n := node.(type) {
 			case *ast.ValueSpec:
@@ -81,6 +93,33 @@ func TestEveryCodeHasASentence(t *testing.T) {
 		}
 		if warned, inLiteral := warns[name]; warned || !inLiteral {
 			assert.Check(t, wordings[code].Advice != "" || wordings[code].Remedies != nil, "%s does not say what to do", code)
+		}
+	}
+}
+
+// Subject and Other hold names, which nearly always come from the input. A string literal there is usually a case of the
+// code, which belongs in Variant.
+func TestSubjectAndOtherHoldNames(t *testing.T) {
+	units := []string{`"ns/op"`, `"allocs/op"`}
+	for path, file := range parseModule(t) {
+		for node := range ast.Preorder(file) {
+			composite, ok := node.(*ast.CompositeLit)
+			if !ok {
+				continue
+			}
+			fields := map[string]ast.Expr{}
+			for _, element := range composite.Elts {
+				if field, ok := element.(*ast.KeyValueExpr); ok {
+					fields[lastWord(field.Key)] = field.Value
+				}
+			}
+			isFinding := fields["Code"] != nil
+			for _, name := range []string{"Subject", "Other"} {
+				text, isLiteral := fields[name].(*ast.BasicLit)
+				if isFinding && isLiteral && !slices.Contains(units, text.Value) {
+					t.Errorf("%s: %s is %s; declare a finding.Variant instead", path, name, text.Value)
+				}
+			}
 		}
 	}
 }
