@@ -29,9 +29,13 @@ func TestLatencyIncludesThrottling(t *testing.T) {
 	}{
 		"delayed": {strategy.Quota{Rate: perSecond(2)}, []int{19, 0, 0}, new(9.6), nil, nil},
 		"bytes":   {strategy.Quota{Rate: units.Rate{PerSecond: 200, Bytes: true}, Burst: 5e8}, []int{19, 0, 0}, new(9.6), nil, nil},
-		"held":    {strategy.Quota{Rate: perSecond(1)}, []int{9, 0, 10}, new(19.0), tail, []finding.Finding{{Code: finding.OverQuota, Variant: finding.Delayed, Count: 10}}},
+		"held": {
+			strategy.Quota{Rate: perSecond(1)}, []int{9, 0, 10}, new(19.0), tail,
+			[]finding.Finding{{Code: finding.OverQuota, Variant: finding.Delayed, Count: 10}},
+		},
 		"one held": {
-			strategy.Quota{Rate: perSecond(1), Burst: 10e9}, []int{9, 0, 1}, new(10.0), tail, []finding.Finding{{Code: finding.OverQuota, Variant: finding.Delayed, Count: 1}},
+			strategy.Quota{Rate: perSecond(1), Burst: 10e9}, []int{9, 0, 1}, new(10.0), tail,
+			[]finding.Finding{{Code: finding.OverQuota, Variant: finding.Delayed, Count: 1}},
 		},
 		"rejected": {
 			strategy.Quota{Rate: perSecond(1), Over: "reject"}, []int{0, 19, 0}, nil, append([]string{"latencyP50Seconds"}, tail...),

@@ -43,7 +43,8 @@ var wordings = words.Table{
 			"of {{rate .Limit}}.",
 		Remedies: []remedy.Remedy{
 			{
-				Text: `if that can last, add --rate {{printf "%.0f" .Value}}/s` + words.If(peakFromMean) + " without --peak-factor{{end}}",
+				Text: `if that can last, add --rate {{printf "%.0f" .Value}}/s` +
+					words.If(peakFromMean) + " without --peak-factor{{end}}",
 				Flag: "rate",
 			},
 		},

@@ -50,7 +50,8 @@ var wordings = words.Table{
 		Advice: "If that is wrong, export the input again with every {{.Variant}}.",
 	},
 	MaybeNull: {
-		Risk: `{{.Subject}}: {{shell .Other}} is read as a key on {{plural .Count "line"}}, so those records share a partition.`,
+		Risk: `{{.Subject}}: {{shell .Other}} is read as a key on {{plural .Count "line"}}, so those records share a ` +
+			"partition.",
 		Remedies: []remedy.Remedy{
 			{Text: "if it means no key, use --null-marker {{shell .Other}}", Flag: "null-marker"},
 		},

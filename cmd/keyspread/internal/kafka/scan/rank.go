@@ -65,7 +65,8 @@ func Rank(parent context.Context, c *kafka.Client, since, until time.Time) (*Ran
 	for _, topic := range topics.Sorted() {
 		if t, err := topicLoad(topic, b, dirs); err != nil {
 			listErr = cmp.Or(listErr, err)
-			r.Findings = append(r.Findings, finding.Finding{Code: UnrankedTopic, Subject: topic.Topic, Description: err.Error()})
+			unranked := finding.Finding{Code: UnrankedTopic, Subject: topic.Topic, Description: err.Error()}
+			r.Findings = append(r.Findings, unranked)
 		} else {
 			r.Topics = append(r.Topics, t)
 		}
