@@ -14,7 +14,8 @@ import (
 // one record of the hot key, and the remaining records look balanced. Transaction markers, aborted records and sampling
 // leave gaps too, but those gaps hide no skew.
 
-// CappedPartitions means that Partitions of an export have exactly Count records each, although their traffic differs.
+// CappedPartitions means that Partitions of the export Subject have exactly Count records each, although their traffic
+// differs.
 const CappedPartitions finding.Code = "capped-partitions"
 
 const offsetColumn = "offset"
