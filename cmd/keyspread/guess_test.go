@@ -84,6 +84,7 @@ func TestSuggestionsAreSafe(t *testing.T) {
 		"simulate keys=9 --p99":                       "",
 		"simulate keys=9 --from 2026-01-01":           "",
 		"churn --from 3,6":                            "churn --partitions 3,6",
+		"map a --key-encodng avro:1":                  "map a --key-encoding avro:1",
 		"redrive archive":                             "",
 		"spread keys=9 --html new.html":               "spread keys=9 --format html --output new.html",
 		"spread keys=9 -p 0":                          "",

@@ -152,6 +152,9 @@ const (
 
 // parseEncoding finds the source when the flag is applied, because no source exists when the flag is declared.
 func (r *runner) parseEncoding(name string) (partition.KeyEncoding, error) {
+	if r.source == nil { // The correction of a refused line only asks whether the name is an encoding.
+		return partition.ParseKeyEncoding(name)
+	}
 	return r.source.ParseEncoding(name)
 }
 
