@@ -39,8 +39,11 @@ func (c Codec) Append(dst, key []byte, salt int) []byte {
 	return strconv.AppendInt(dst, int64(salt), 10)
 }
 
-// AppendPlain appends an unsalted key to dst, escaping it if it looks salted.
+// AppendPlain appends an unsalted key to dst, escaping it if it looks salted. With a nil dst, only the null key gives nil.
 func (c Codec) AppendPlain(dst, key []byte) []byte {
+	if dst == nil && key != nil {
+		dst = []byte{} // An empty key is hashed, and must not become the null key.
+	}
 	dst = append(dst, key...)
 	if c.looksSalted(key) {
 		dst = append(dst, c.separator())

@@ -131,3 +131,14 @@ func TestCodecPanics(t *testing.T) {
 		}()
 	}
 }
+
+func TestCodecKeepsTheEmptyKeyApartFromTheNullKey(t *testing.T) {
+	var c salting.Codec
+	for _, key := range [][]byte{nil, {}} {
+		sent := c.AppendPlain(nil, key)
+		read, _, _ := c.Split(sent)
+		if (sent == nil) != (key == nil) || (read == nil) != (key == nil) {
+			t.Errorf("%#v is sent as %#v, and read as %#v", key, sent, read)
+		}
+	}
+}
