@@ -41,7 +41,8 @@ const (
 
 // ChooseSalts returns, for each of the partitions in turn, the smallest salt with which the topic's client sends the
 // serialised key to that partition. A producer that appends those salts with the default [Codec] needs no custom
-// partitioner. The salts hold only for the topic's client, key encoding and partition count.
+// partitioner. The salt belongs to the key's text, so the JSON key "bot" becomes "bot#7", and not "bot"#7.
+// The salts hold only for the topic's client, key encoding and partition count.
 //
 // ChooseSalts fails if the key takes no suffix (see [TakesSuffix]), if the client does not hash the salted key, or if a
 // partition is out of range or is not reached within 100 tries per partition of the topic.

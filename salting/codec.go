@@ -10,9 +10,13 @@ import (
 // A Codec appends a salt to a key and removes it again: "user-8831" with salt 7 is "user-8831#7".
 // Producers that use partition/deploy keep their keys unchanged and do not need it.
 //
+// A Codec works on the text of a key. With a JSON serialiser, salt the text before serialising it, and split the text after
+// deserialising it. Keys that are numbers or binary data take no salt (see [TakesSuffix]), so use partition/deploy for those.
+//
 // Any key can be decoded, provided that producers use [Codec.Append] for salted keys and
 // [Codec.AppendPlain] for all others. AppendPlain changes only keys that look salted, by appending
-// a separator: "user#7" becomes "user#7#". The encoding is one-to-one:
+// a separator: "user#7" becomes "user#7#". Such a key then moves to another partition, so choose a Separator that no key
+// contains. Deploy the consumers first, so that they can split the first salted key. The encoding is one-to-one:
 //
 //	suffix          meaning
 //	#NUMBER         the key before the last #, with salt NUMBER

@@ -1,6 +1,6 @@
 // Package salting spreads a hot key over several partitions, or gives that key a partition of its own.
 //
-// A producer salts a key by appending a number, and its usual partitioner does the rest. With franz-go:
+// A producer salts a string key by appending a number, and its usual partitioner does the rest. With franz-go:
 //
 //	var codec salting.Codec
 //	record := &kgo.Record{Topic: "orders", Key: codec.AppendPlain(nil, []byte(user))}

@@ -1,6 +1,7 @@
 package salting_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -104,4 +105,25 @@ func ExampleCodec() {
 	key, salt, _ := codec.Split(salted)
 	fmt.Printf("%s is %s with salt %d\n", salted, key, salt)
 	// Output: user-1042#2 is user-1042 with salt 2
+}
+
+// With a JSON serialiser, the salt goes inside the quotes.
+func ExampleChooseSalts() {
+	topic := partition.Topic{Encoding: partition.JSON, Partitions: 12}.WithDefaults()
+	salts, err := salting.ChooseSalts(topic, []byte(`"bot"`), []int{0, 1, 2})
+	if err != nil {
+		panic(err)
+	}
+	for _, salt := range salts {
+		text := salting.Codec{}.Append(nil, []byte("bot"), salt)
+		serialised, err := json.Marshal(string(text))
+		if err != nil {
+			panic(err)
+		}
+		fmt.Println(topic.Client.Place(serialised, topic.Partitions))
+	}
+	// Output:
+	// 0
+	// 1
+	// 2
 }
