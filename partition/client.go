@@ -57,7 +57,7 @@ func (c *Client) HashBits() int { return c.hash.Bits }
 // Reduction returns the name of the rule that converts the hash to a partition number, such as "mask".
 func (c *Client) Reduction() string { return c.reduction.Name }
 
-// Formula returns that rule for display. In the formula, i is the signed hash and u the unsigned hash.
+// Formula returns the client's [Client.Reduction] for display. In the formula, i is the signed hash and u the unsigned hash.
 func (c *Client) Formula() string { return c.reduction.Formula }
 
 // A Verification records how a preset was checked against the real client.
@@ -73,7 +73,8 @@ type Digest struct {
 	Hi, Lo uint64 // the high and the low 64 bits
 }
 
-// Place returns the placement of key among n partitions. A nil key is Kafka's null key.
+// Place returns the placement of key among n partitions. A nil key is Kafka's null key. If the keys are not strings,
+// call Place on the result of [Client.ForEncoding], because some clients hash the Java object instead of its bytes.
 //
 // Place accepts any key, but may panic if [Client.Allows] rejects n. It also panics, with a [*Fault], if your own
 // function from [FromFunc] panics, returns a partition out of range, or gives one key two partitions. The packages that

@@ -15,8 +15,13 @@
 //   - [Change.Expected] predicts the share of the keys that move when one of those three changes.
 //
 // A nil key is Kafka's null key, which clients treat differently from an empty key. Most clients give the null key no
-// fixed partition, and [Placement.Rule] then says how they spread its records. A [KeyEncoding] serialises keys that are
-// not strings. [Jump] provides consistent hashing.
+// fixed partition, and [Placement.Rule] then says how they spread its records. [Jump] provides consistent hashing.
+//
+// The string 8831 and the long 8831 land on different partitions. A [KeyEncoding] serialises a key as the producer does:
+//
+//	key, err := partition.Int64.AppendKey(nil, "8831")
+//	…
+//	placement := java.ForEncoding(partition.Int64).Place(key, 12)
 //
 // To place millions of keys at once, use package keytable. To place a stream of records over time, use package routers.
 package partition

@@ -35,3 +35,21 @@ func ExampleChange() {
 	// 13 partitions: 92% of the keys move
 	// 24 partitions: 50% of the keys move
 }
+
+// The string 8831 and the long 8831 are different keys.
+func ExampleKeyEncoding() {
+	java, err := partition.Lookup("java")
+	if err != nil {
+		panic(err)
+	}
+	for _, encoding := range []partition.KeyEncoding{partition.Raw, partition.Int64} {
+		key, err := encoding.AppendKey(nil, "8831")
+		if err != nil {
+			panic(err)
+		}
+		fmt.Println(encoding, java.ForEncoding(encoding).Place(key, 12))
+	}
+	// Output:
+	// raw 2
+	// int64 0
+}

@@ -239,7 +239,7 @@ func Clients() []*Client {
 	return all
 }
 
-// Lookup returns the client for a preset name, an alias or "jump".
+// Lookup returns the client for a preset name, an alias or "jump". [Clients] lists the presets with their aliases.
 // The error for an unknown name suggests similar names.
 func Lookup(name string) (*Client, error) {
 	if c, ok := byName[name]; ok {
