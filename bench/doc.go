@@ -15,8 +15,8 @@
 //	})
 //
 // Salting lowers the Utilisation of the busiest consumer, and costs the order of the records in SplitShare. Isolation
-// leaves that consumer overloaded, but no other key waits there, so judge isolation by DelayedKeyShare. These figures
-// are in the [metrics.Summary] of each result.
+// leaves that consumer overloaded, but no other key waits there, so judge isolation by DelayedKeyShare. A [Result] has
+// these fields from [metrics.Summary] and [metrics.Delay].
 //
 // Start with these:
 //
@@ -26,7 +26,7 @@
 //
 // To get a recommendation instead, start at package plan. For balance and churn without time, use package placement.
 //
-// A run passes through these packages, as runPass in run.go shows:
+// A run passes through these packages:
 //
 //	traffic    keys and their rates over time, synthetic or recorded
 //	strategy   routers that assign records to partitions
@@ -36,7 +36,10 @@
 // Brokers are never a bottleneck in a simulation. [Generate] and [Evaluate] let real clients take the place of
 // the simulator.
 //
-// Inside the package, a tryout (tryout.go) is one simulation: one strategy with one seed and one [sim.Timing]. A pass
+// # How it works
+//
+// Start reading at runPass in run.go.
+// A tryout (tryout.go) is one simulation: one strategy with one seed and one [sim.Timing]. A pass
 // generates the traffic once (stream.go) and feeds it to several tryouts (feed.go), so strategies are compared on the
 // same records. In each tryout, producers (producers.go, quota.go) route the records to the simulator, and collectors
 // (collectors.go) turn its output into a Result. median.go combines the tryouts of a strategy.
