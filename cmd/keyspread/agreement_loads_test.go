@@ -475,7 +475,7 @@ func (s *situation) compare(t *testing.T) {
 				answers = append(answers, fmt.Sprintf("%s %.6g", way, value))
 			}
 		}
-		if values != nil && !scalar.EqualWithinRel(slices.Min(values), slices.Max(values), s.tolerance()) {
+		if values != nil && !scalar.EqualWithinRel(slices.Min(values), slices.Max(values), s.tolerance(name)) {
 			t.Errorf("%s: %s", name, strings.Join(answers, ", "))
 		}
 	}
@@ -484,9 +484,13 @@ func (s *situation) compare(t *testing.T) {
 	}
 }
 
-// tolerance returns the relative difference that two ways may have.
-func (s *situation) tolerance() float64 {
+// tolerance returns the relative difference that two ways may have in a figure.
+func (s *situation) tolerance(figure string) float64 {
 	if s.invented() && s.choice.Routes() { // The error below can give one of the 101 namings another table.
+		if figure == keysMoved || figure == trafficMoved {
+			// These are means, and one table can move about twice the mean more than another: 39% instead of 7%, where the mean is 22%.
+			return 2.0 / 101
+		}
 		return 0.5 / 101
 	}
 	if s.invented() { // Some ways draw a billion records, which gives a partition a standard error of about 0.0002.
