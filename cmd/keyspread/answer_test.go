@@ -102,8 +102,13 @@ func screenRows(table string) map[string][]screenRow {
 	columns, rows := gap.Split(lines[1], -1), map[string][]screenRow{}
 	var value string
 	var partitions int
-	for _, line := range slices.Delete(lines, 1, 2) {
-		value = cmp.Or(regexp.MustCompile(`workload\S+%`).FindString(line), value)
+	lines = slices.Delete(lines, 1, 2)
+	for i, line := range lines {
+		whole := line
+		if i+1 < len(lines) && strings.HasPrefix(lines[i+1], " ") { // A long name goes on in the next line.
+			whole += lines[i+1]
+		}
+		value = cmp.Or(regexp.MustCompile(`workload\S+%`).FindString(whole), value)
 		cells := gap.Split(line, -1)
 		if heading := regexp.MustCompile(`(\d+) partitions, `).FindStringSubmatch(line); heading != nil {
 			partitions, _ = strconv.Atoi(heading[1])
