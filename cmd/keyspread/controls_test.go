@@ -17,7 +17,7 @@ func TestNoControlCharacters(t *testing.T) {
 	t.Setenv("GITHUB_STEP_SUMMARY", "")
 	keys := "time,key,tenant\n"
 	for i := range int64(100) {
-		keys += fmt.Sprintf("%d,k%s%d,t%[2]s%[4]d\n", 1_700_000_000_000+i, controls, max(i, 50), i/51)
+		keys += fmt.Sprintf("%d,k%s%d,t%[2]s%[4]d\n", 1_700_000_000_000+int64(i), controls, max(i, 50), i/51)
 	}
 	for name, text := range map[string]string{
 		"keys.csv": keys,

@@ -110,7 +110,7 @@ func TestPlacementFindsNeighboursThatStay(t *testing.T) {
 		} else if i < rate { // The router takes a second to notice the bot.
 			at = home
 		}
-		text = fmt.Appendf(text, "%d,%s,%d\n", 1_700_000_000_000+i, key, at)
+		text = fmt.Appendf(text, "%d,%s,%d\n", 1_700_000_000_000+int64(i), key, at)
 	}
 	writeFile(t, "orders.csv", string(text))
 

@@ -57,7 +57,7 @@ func TestRedactedOutput(t *testing.T) {
 	trace.WriteString("time,key,tenant\n")
 	for i := range int64(200) {
 		key := max(0, i%10-5)
-		fmt.Fprintf(&trace, "%d,%s,%s%d\n", 1_700_000_000_000+20*i, quote(secrets[key]), secretTenant, key%3)
+		fmt.Fprintf(&trace, "%d,%s,%s%d\n", 1_700_000_000_000+int64(20*i), quote(secrets[key]), secretTenant, key%3)
 	}
 	for name, text := range map[string]string{
 		"trace.csv":     trace.String(),

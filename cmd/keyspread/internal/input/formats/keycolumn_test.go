@@ -30,7 +30,7 @@ func TestSuggestedKeys(t *testing.T) {
 		"a panel with a gap":     {periods("Time,Turkey,acme", "undefined,%d") + "2026-09-21 14:30:00,1,2\n", asColumns},
 		"a version":              {"app_version,took\n1.2,350\n1.3,20\n", "--key app_version"},
 		"a busy trace": {
-			tableOf("time,user,shop", 30, func(i int) string { return fmt.Sprintf("%d,%d,5", 1_790_000_000_000+i*i, i) }), "--key user",
+			tableOf("time,user,shop", 30, func(i int) string { return fmt.Sprintf("%d,%d,5", 1_790_000_000_000+int64(i*i), i) }), "--key user",
 		},
 		"numeric keys": {tableOf("time,user,amount", 30, func(i int) string { return fmt.Sprintf("%d,%d,5", 1_790_000_000+i*i, i) }), "--key user"},
 	} {

@@ -141,7 +141,7 @@ func TestUnusedMeasures(t *testing.T) {
 		"trace at its own rate": {
 			tableOf("time,key,duration_ms", 24_000, func(i int) string {
 				key, ms := slowEvery(i)
-				return fmt.Sprintf("%d,%s,%d", 1_790_000_000_000+10*i, key, ms)
+				return fmt.Sprintf("%d,%s,%d", 1_790_000_000_000+int64(10*i), key, ms)
 			}),
 			plan.Demand{Partitions: 12, ConsumerRate: 100.0 / 6}, "count=duration_ms", "count=-",
 		},
@@ -210,7 +210,7 @@ func TestHarmlessColumns(t *testing.T) {
 	}
 	trace := func(columns string, cells func() string) string {
 		return tableOf("time,key,"+columns, 20_000, func(i int) string {
-			return fmt.Sprintf("%d,k%d,%s", 1_790_000_000_000+30*i, random.IntN(3000), cells())
+			return fmt.Sprintf("%d,k%d,%s", 1_790_000_000_000+int64(30*i), random.IntN(3000), cells())
 		})
 	}
 	wild := func(float64) string { return fmt.Sprintf("%.2f,%.0f", around(20, 3), around(1000, 3)) }
