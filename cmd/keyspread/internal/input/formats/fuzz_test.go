@@ -28,7 +28,7 @@ func FuzzRead(f *testing.F) {
 		"\"a\n\"\"b\",\"1\"\n\\N,2\n", "time,key,tenant,bytes\nt,a,x,5\n", "key,count\na,9223372036854775807\nb,1\n",
 		"key\n\na\n\"\"\n",
 		"a,\"1\nb,2", "\"a\"b,1", "a,00000000000000000001 \n", "id,total\na,1\n", "3 user-7\n", "key,key\n", ",,,\n",
-		"a,1\r", "\"a\",1\r",
+		"a,1\r", "\"a\",1\r", "id,\x00", "id,\"Total\nlogins\"\na,1\n",
 		"longer than eight bytes,123456789,12345678,tenant\nlonger than eight bytes,1234567,123456,tenant\nand another line,0,0,\n",
 	} {
 		for mode := range uint8(8) {
