@@ -28,9 +28,11 @@ type ReadError struct {
 
 // Error returns one line in the form name:line:column: field "text": problem; fix.
 func (e *ReadError) Error() string {
+	// The problem may be the message of a parser library, which repeats bytes of the input as they are.
+	problem := printable(e.Problem)
 	var b strings.Builder
 	if e.Line == 0 {
-		fmt.Fprintf(&b, "%s in %s", e.Problem, e.Name)
+		fmt.Fprintf(&b, "%s in %s", problem, e.Name)
 	} else {
 		fmt.Fprintf(&b, "%s:%d:", e.Name, e.Line)
 		if e.Column > 0 {
@@ -39,7 +41,7 @@ func (e *ReadError) Error() string {
 		if label := strings.TrimSpace(e.Field + " " + e.Text); label != "" {
 			fmt.Fprintf(&b, " %s:", label)
 		}
-		fmt.Fprintf(&b, " %s", e.Problem)
+		fmt.Fprintf(&b, " %s", problem)
 	}
 	var fixes []string
 	if e.Fix != "" {
@@ -107,4 +109,18 @@ func (e *ReadError) onLine(name string, line int) *ReadError {
 func escaped(text string) string {
 	q := quote(text)
 	return q[1 : len(q)-1]
+}
+
+// printable escapes the characters of a message that are not printable. Unlike escaped, it neither shortens the
+// message nor changes what the message has quoted already.
+func printable(message string) string {
+	var b strings.Builder
+	for _, r := range message {
+		if strconv.IsPrint(r) {
+			b.WriteRune(r)
+		} else {
+			b.WriteString(escaped(string(r)))
+		}
+	}
+	return b.String()
 }
