@@ -29,6 +29,7 @@ func FuzzRead(f *testing.F) {
 		"key\n\na\n\"\"\n",
 		"a,\"1\nb,2", "\"a\"b,1", "a,00000000000000000001 \n", "id,total\na,1\n", "3 user-7\n", "key,key\n", ",,,\n",
 		"a,1\r", "\"a\",1\r", "id,\x00", "id,\"Total\nlogins\"\na,1\n",
+		"key,count\na,1\r\t", "key,count\na,1\r\r\n", "a,1\t", "a,1'000,2 000\n", "key,bytes\na,1\t",
 		"longer than eight bytes,123456789,12345678,tenant\nlonger than eight bytes,1234567,123456,tenant\nand another line,0,0,\n",
 	} {
 		for mode := range uint8(8) {
@@ -197,10 +198,13 @@ func (c cell) null(o Options) bool {
 	return !c.quoted && (c.text == `\N` || o.HasNullMarker && c.text == o.NullMarker)
 }
 
-func (c cell) number() (*big.Int, bool) {
+// number parses a cell of the named column. The reference knows only plain digits. Other spellings, such as 1'000 or a
+// count with a tab after it, are left to parseCount, which has its own tests.
+func (c cell) number(column string) (*big.Int, bool) {
 	text := strings.Trim(c.text, " ")
 	if text == "" || strings.Trim(text, "0123456789") != "" {
-		return nil, false
+		n, err := parseCount([]byte(c.text), column, "records")
+		return big.NewInt(n), err == nil
 	}
 	n, ok := new(big.Int).SetString(text, 10)
 	return n, ok && n.IsInt64()
@@ -300,8 +304,8 @@ func referenceRead(data []byte, separator byte, o Options) ([]string, bool) {
 				column[name] = i
 			}
 		}
-		if len(first) > 1 && (len(first) > 4 || !strings.ContainsAny(first[1].text, "0123456789")) {
-			return nil, false // A rough check is enough, because the count is validated below.
+		if len(first) > 1 && (len(first) > 4 || !isCount(first[1].text)) {
+			return nil, false // Without a header, only a whole number shows that the second column is a count.
 		}
 	}
 	var y tally
@@ -314,12 +318,12 @@ func referenceRead(data []byte, separator byte, o Options) ([]string, bool) {
 		}
 		records, size, tenant := big.NewInt(1), new(big.Int), ""
 		if i, ok := column["count"]; ok {
-			if records, ok = record[i].number(); !ok {
+			if records, ok = record[i].number(countColumn); !ok {
 				return nil, false
 			}
 		}
 		if i, ok := column["bytes"]; ok && record[i].text != "" && !record[i].null(o) {
-			if size, ok = record[i].number(); !ok {
+			if size, ok = record[i].number(bytesColumn); !ok {
 				return nil, false
 			}
 		}
