@@ -18,11 +18,14 @@ func ShellQuote(word string) string {
 	if isPrintable(word) {
 		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 	}
-	// A word can come from a file, and a terminal would obey its escape sequences. Between $' and ', a shell knows the
-	// same escapes as Go.
-	quoted := strconv.Quote(word)
-	escaped := quoted[1 : len(quoted)-1]
-	return "$'" + strings.ReplaceAll(escaped, "'", `\'`) + "'"
+	// A word can come from a file, and a terminal would obey its escape sequences. Each byte is escaped by itself, as
+	// in \xc2\xa0, because bash understands \u00a0 only in a UTF-8 locale.
+	var escaped strings.Builder
+	for i := range len(word) {
+		quoted := strconv.Quote(word[i : i+1])
+		escaped.WriteString(quoted[1 : len(quoted)-1])
+	}
+	return "$'" + strings.ReplaceAll(escaped.String(), "'", `\'`) + "'"
 }
 
 func isPrintable(text string) bool {
