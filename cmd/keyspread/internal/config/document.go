@@ -13,6 +13,8 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // MaxFileSize is the size limit for a YAML file, in bytes.
@@ -130,10 +132,10 @@ func (d *Document) syntaxError(err error) *Error {
 			at.Column = column
 			return d.errorAtNode(at, "", "invalid YAML: the line is indented with a tab", "indent with spaces")
 		}
-		return d.errorAtNode(at, "", "invalid YAML: "+printable(syntax.GetMessage()), syntaxFix(syntax.GetMessage()))
+		return d.errorAtNode(at, "", "invalid YAML: "+words.Printable(syntax.GetMessage()), syntaxFix(syntax.GetMessage()))
 	}
 	problem, _, _ := strings.Cut(err.Error(), "\n")
-	return &Error{Name: d.Name, Problem: "invalid YAML: " + printable(problem)}
+	return &Error{Name: d.Name, Problem: "invalid YAML: " + words.Printable(problem)}
 }
 
 // syntaxFix suggests a fix for common parser errors.

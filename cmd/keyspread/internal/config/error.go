@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/xrash/smetrics"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // An Error describes invalid input, its position and a fix.
@@ -36,7 +38,7 @@ func (e *Error) Error() string {
 		}
 	}
 	if e.Field != "" {
-		b.WriteString(" " + printable(truncate(e.Field, excerptRunes)) + ":")
+		b.WriteString(" " + words.Printable(truncate(e.Field, excerptRunes)) + ":")
 	}
 	b.WriteString(" " + e.Problem)
 	if e.Fix != "" {
@@ -99,7 +101,7 @@ func excerpt(file []byte, line, column int) string {
 	}
 	var b strings.Builder
 	for n := max(1, line-2); n <= min(len(lines), line+1); n++ {
-		text := printable(strings.TrimRight(string(lines[n-1]), " \r"))
+		text := words.Printable(strings.TrimRight(string(lines[n-1]), " \r"))
 		if n > line && text == "" {
 			break
 		}
@@ -117,17 +119,6 @@ func excerpt(file []byte, line, column int) string {
 
 // Quote quotes a value for an error message and truncates it to 60 characters.
 func Quote(text string) string { return strconv.Quote(truncate(text, quotedRunes)) }
-
-// printable replaces control and invisible characters, so that input cannot manipulate the
-// terminal.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if strconv.IsPrint(r) {
-			return r
-		}
-		return '·'
-	}, text)
-}
 
 func truncate(text string, runes int) string {
 	if start := fmt.Sprintf("%.*s", runes, text); start != text {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // A Kind is the YAML type of a [Node].
@@ -64,7 +66,7 @@ func (n *Node) describe() string {
 	case Map:
 		return "a mapping"
 	}
-	return truncate(printable(n.Text), quotedRunes)
+	return truncate(words.Printable(n.Text), quotedRunes)
 }
 
 func (d *Document) convert(v ast.Node, origin string) (*Node, error) {

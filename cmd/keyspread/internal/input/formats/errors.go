@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // A ReadError describes invalid input, with its position and a suggested fix.
@@ -29,7 +31,7 @@ type ReadError struct {
 // Error returns one line in the form name:line:column: field "text": problem; fix.
 func (e *ReadError) Error() string {
 	// The problem may be the message of a parser library, which repeats bytes of the input as they are.
-	problem := printable(e.Problem)
+	problem := words.Printable(e.Problem)
 	var b strings.Builder
 	if e.Line == 0 {
 		fmt.Fprintf(&b, "%s in %s", problem, e.Name)
@@ -109,18 +111,4 @@ func (e *ReadError) onLine(name string, line int) *ReadError {
 func escaped(text string) string {
 	q := quote(text)
 	return q[1 : len(q)-1]
-}
-
-// printable escapes the characters of a message that are not printable. Unlike escaped, it neither shortens the
-// message nor changes what the message has quoted already.
-func printable(message string) string {
-	var b strings.Builder
-	for _, r := range message {
-		if strconv.IsPrint(r) {
-			b.WriteRune(r)
-		} else {
-			b.WriteString(escaped(string(r)))
-		}
-	}
-	return b.String()
 }

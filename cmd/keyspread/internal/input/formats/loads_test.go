@@ -168,7 +168,7 @@ func TestReadLoadsErrors(t *testing.T) {
 		{"log-dirs, nested", Options{Format: LogDirs}, deep, `x:1: invalid character '[' exceeded max depth; pass the unmodified output of kafka-log-dirs --describe`},
 		{"log-dirs, nothing", Options{Format: LogDirs}, "Querying\n", `no partitions in x; the input is empty`},
 		{"prometheus", Options{Format: Prometheus}, "kafka_log_log_size{b=\"c} 1\n", `x:1: "kafka_log_log_size{b=\"c} 1": label value "c} 1" contains unescaped new-line`},
-		{"prometheus", Options{Format: Prometheus}, `kafka_log_log_size{b="c\`, `x:1: "kafka_log_log_size{b=\"c\\": invalid escape sequence '\\n'`},
+		{"prometheus", Options{Format: Prometheus}, `kafka_log_log_size{b="c\`, `x:1: "kafka_log_log_size{b=\"c\\": invalid escape sequence '\·'`},
 		{"prometheus, value", Options{Format: Prometheus}, "kafka_log_log_size{} x\n", `x:1: "kafka_log_log_size{} x": expected float as value, got "x"`},
 		{"prometheus, others", Options{Format: Prometheus}, "a 1\n", "no known metric of partitions in x; " + seriesProblem + "; " + seriesFix},
 	} {

@@ -4,7 +4,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 )
 
 var plainWord = regexp.MustCompile(`^[\w=,.:/+@%-]+$`)
@@ -15,7 +14,7 @@ func ShellQuote(word string) string {
 	if plainWord.MatchString(word) {
 		return word
 	}
-	if isPrintable(word) {
+	if Printable(word) == word {
 		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 	}
 	// A word can come from a file, and a terminal would obey its escape sequences. Each byte is escaped by itself, as
@@ -26,8 +25,4 @@ func ShellQuote(word string) string {
 		escaped.WriteString(quoted[1 : len(quoted)-1])
 	}
 	return "$'" + strings.ReplaceAll(escaped.String(), "'", `\'`) + "'"
-}
-
-func isPrintable(text string) bool {
-	return utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) })
 }
