@@ -25,7 +25,7 @@ func TestStepsForAddingPartitionsAgree(t *testing.T) {
 	const rates = " --rate 1000/s --consumer-rate 1000/s"
 	plan := procedureOf(t, quickShell(t, "", "keyspread plan"+change+rates))
 	plan.Steps = slices.DeleteFunc(plan.Steps, func(s reports.Step) bool { return s.Action == "run-consumers" })
-	assert.Check(t, len(plan.Steps) == 8 && strings.Contains(plan.Steps[3].Text, " 6 s "), plan.Steps)
+	assert.Check(t, len(plan.Steps) == 9 && strings.Contains(plan.Steps[3].Text, " 6 s "), plan.Steps)
 	assert.DeepEqual(t, plan, procedureOf(t, quickShell(t, "", "keyspread churn"+change+rates)))
 
 	churn := procedureOf(t, quickShell(t, "", "keyspread churn"+change))

@@ -211,6 +211,7 @@ func (c Change) Procedure() reports.Procedure {
 	add(c.Pauses(), "pause-producers", c.pauseProducers)
 	add(c.Pauses(), "drain", c.drain)
 	add(c.Grows(), "add-partitions", c.addPartitions)
+	add(c.Grows(), "await-partitions", c.awaitPartitions)
 	add(c.SwitchesHashing(), "switch-producers", c.switchProducers)
 	add(c.Routes() && c.Salts == nil, "deploy-partitioner", c.deployPartitioner)
 	add(c.To.Choice == plan.Quota, "deploy-quotas", c.deployQuotas)
@@ -446,6 +447,20 @@ func (c Change) drain() reports.Step {
 
 func (c Change) addPartitions() reports.Step {
 	return reports.Step{Text: "Add the partitions. This cannot be undone.", Command: c.topicCommand("alter")}
+}
+
+// awaitPartitions is needed because kafka-topics.sh returns when the controller has stored the change, and each broker
+// applies the change later. A producer that starts in between caches the old count until its next metadata refresh. That
+// producer overloads the old partitions, and reorders the moved keys when it switches.
+//
+// kafka-get-offsets.sh asks the leader of every partition, whereas kafka-topics.sh --describe asks only one broker.
+func (c Change) awaitPartitions() reports.Step {
+	const text = "Repeat this command until it lists all %d partitions. The brokers learn of them after a delay, and a " +
+		"client that starts sooner still uses %d."
+	return reports.Step{
+		Text:    fmt.Sprintf(text, c.To.Partitions, c.Today.Partitions),
+		Command: c.tool("kafka-get-offsets.sh", "--topic "+words.ShellQuote(c.Topic)),
+	}
 }
 
 // removeInterceptor belongs wherever Java producers give up overflow.

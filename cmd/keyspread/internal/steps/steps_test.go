@@ -115,6 +115,8 @@ func checkOrder(t *testing.T, c Change, movesOrderedKey bool) {
 	assert.Equal(t, slices.Contains(actions, "deploy-partitioner"), c.To.Choice.Routes())
 	if grows {
 		inOrder("confirm", "check-offsets", setAt["auto.offset.reset=earliest"], "add-partitions")
+		// No client may start before the brokers know the new partitions.
+		assert.Equal(t, actions[slices.Index(actions, "add-partitions")+1], "await-partitions")
 		assert.Check(t, strings.Contains(procedure.Undo, "cannot be removed"))
 	}
 	if grows && drains {

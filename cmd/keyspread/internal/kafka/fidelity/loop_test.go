@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -157,6 +158,7 @@ func newLab(t *testing.T, broker *servertest.Cluster) *lab {
 	for name, class := range map[string]string{
 		"kafka-topics.sh":          "org.apache.kafka.tools.TopicCommand",
 		"kafka-configs.sh":         "org.apache.kafka.tools.ConfigCommand",
+		"kafka-get-offsets.sh":     "org.apache.kafka.tools.GetOffsetShell",
 		"kafka-consumer-groups.sh": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
 		"kafka-share-groups.sh":    "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
 	} {
@@ -185,7 +187,7 @@ type planFile struct {
 	}
 	Plans []struct {
 		Choice                         string
-		Consumers, Threads             int
+		Partitions, Consumers, Threads int
 		KeepsOrder                     bool
 		Utilisation, LatencyP99Seconds float64
 	}
@@ -258,6 +260,9 @@ func (s *system) follow(p planFile) {
 			step.Properties)
 		switch step.Action {
 		case "check-offsets", "add-partitions": // They have only a command.
+		case "await-partitions":
+			s.awaitPartitions(step.Command, best.Partitions)
+			continue
 		case "raise-retention":
 			step.Command = strings.Replace(step.Command, "MILLISECONDS", "1209600000", 1) // twice the default
 		case "configure-consumers":
@@ -304,6 +309,15 @@ func (s *system) follow(p planFile) {
 			assert.Assert(t, !strings.Contains(out, "Error")) // kafka-consumer-groups.sh exits with 0 even then.
 		}
 	}
+}
+
+// awaitPartitions repeats the command of a step until that command lists n partitions of the topic.
+func (s *system) awaitPartitions(command string, n int) {
+	partitionLine := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(s.topic) + `:\d+:\d+$`)
+	s.await("the new partitions", func() bool {
+		out, err := s.shell(command)
+		return err == nil && len(partitionLine.FindAllString(out, -1)) == n
+	})
 }
 
 // awaitRecovery waits for a small backlog, after enough traffic to give the old group a large one.

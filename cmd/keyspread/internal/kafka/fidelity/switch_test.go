@@ -101,6 +101,16 @@ func (r *rehearsal) take(p planFile, action string) bool {
 	return false
 }
 
+// grow adds the partitions of a plan, if it has new ones, and waits until the broker knows them.
+func (r *rehearsal) grow(p planFile) {
+	r.take(p, "add-partitions")
+	for _, step := range p.Steps {
+		if step.Action == "await-partitions" {
+			r.awaitPartitions(step.Command, p.Plans[0].Partitions)
+		}
+	}
+}
+
 // poll passes records to handle until it has had n.
 func (r *rehearsal) poll(consumer *kgo.Client, n int, handle func(*kgo.Record)) {
 	ctx, cancel := context.WithTimeout(r.t.Context(), 3*time.Minute)
@@ -143,7 +153,7 @@ func planTwice(r *rehearsal) {
 	r.send(r.client(), r.topic, "bot")
 	r.keyspread(0, "plan", "--consumer-rate 45/s --choice isolated --observe 0s -o plan.json")
 	assert.Check(r.t, strings.Contains(r.keyspread(3, "plan", "--base plan.json --observe 0s --format json"), `"not-deployed"`))
-	r.take(r.read("plan.json"), "add-partitions")
+	r.grow(r.read("plan.json"))
 	producer := r.routedBy("plan.json")
 	r.send(producer, r.topic, "bot")
 	r.keyspread(0, "check plan.json", "")
@@ -156,7 +166,7 @@ func planTwice(r *rehearsal) {
 	second := r.read("second.json")
 	assert.Assert(r.t, second.Plans[0].Choice != "today")
 	r.keyspread(3, "check second.json", "") // It is not deployed yet.
-	r.take(second, "add-partitions")
+	r.grow(second)
 	r.send(r.routedBy("second.json"), r.topic, "bot", "whale")
 	r.keyspread(0, "check second.json", "")
 }
