@@ -42,7 +42,7 @@ func (c collectors) observers() (list []engine.Observer) {
 	if c.tenants != nil {
 		list = append(list, c.tenants.loads)
 	}
-	list = append(list, c.latency.latency, c.balance.loads, c.latency.lag, c.order.order, c.balance.keyLoads)
+	list = append(list, c.latency.latency, c.latency.throughput, c.balance.loads, c.latency.lag, c.order.order, c.balance.keyLoads)
 	for _, stats := range c.changes.stats {
 		list = append(list, stats)
 	}

@@ -10,11 +10,12 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 )
 
-// A latencyCollector measures latency and consumer lag.
+// A latencyCollector measures latency, throughput and consumer lag.
 type latencyCollector struct {
-	config  *engine.Config
-	latency *collect.Latency
-	lag     *collect.Lag
+	config     *engine.Config
+	latency    *collect.Latency
+	lag        *collect.Lag
+	throughput *collect.Throughput
 }
 
 func newLatencyCollector(config *engine.Config, slots int, warmup time.Duration) *latencyCollector {
@@ -25,7 +26,9 @@ func newLatencyCollector(config *engine.Config, slots int, warmup time.Duration)
 	if parallel || config.Fair != nil {
 		lag.Unordered()
 	}
-	return &latencyCollector{config: config, latency: collect.NewLatency(int64(warmup)), lag: lag}
+	return &latencyCollector{
+		config: config, latency: collect.NewLatency(int64(warmup)), lag: lag, throughput: collect.NewThroughput(duration),
+	}
 }
 
 // fill needs r.Records and r.Bytes.
@@ -35,6 +38,7 @@ func (c *latencyCollector) fill(r *Result) {
 		r.LatencyP99Seconds = finite(seconds(h.Quantile(0.99)))
 		r.LatencyMaxSeconds = maxLatency(h)
 	}
+	r.Throughput = c.throughput.PerSecond()
 	r.LagMax = c.lag.Max().Value
 	r.DrainSeconds = seconds(max(0, c.lag.Drained()-c.config.Duration))
 

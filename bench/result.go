@@ -93,6 +93,9 @@ type Result struct {
 
 	// Livelock is true if, in at least one run, the group never recovered from evictions.
 	Livelock bool `json:"livelock,omitempty"`
+	// BacklogGrows is true if the backlog grew throughout the second half of the run, although the utilisation is at most 1.
+	// The consumers then wait for something, and Throughput is what they really process.
+	BacklogGrows bool `json:"backlogGrows,omitempty"`
 }
 
 // String returns the label with the main metrics, such as "key-hash: imbalance 3.52, utilisation 147%, split 0%".
@@ -114,8 +117,12 @@ func (r *Result) Value(metric string) *float64 {
 	return r.Summary.Value(metric)
 }
 
-// KeepsUp reports whether no consumer is overloaded over the whole run, and the group recovers from evictions.
-func (r *Result) KeepsUp() bool { return r.MeanUtilisation <= 1 && !r.Livelock }
+// KeepsUp reports whether the group keeps up in the run: no consumer is overloaded over the whole run, the backlog does not
+// keep growing for another reason, and the group recovers from evictions.
+func (r *Result) KeepsUp() bool { return r.MeanUtilisation <= 1 && !r.BacklogGrows && !r.Livelock }
+
+// ClearsBacklog is like [Result.KeepsUp], but is also false for a share group that keeps up only until it has a backlog.
+func (r *Result) ClearsBacklog() bool { return r.KeepsUp() && !r.lacksLocks() }
 
 // RangesOverNames reports whether the interval of a metric is from the 10th to the 90th percentile over key names.
 func (r *Result) RangesOverNames(metric string) bool {

@@ -189,6 +189,7 @@ func (t *tryout) result() (*Result, error) {
 	t.checkEffect(r)
 	t.checkSharedKeys(r)
 	t.fillCalculated(r)
+	t.checkBacklog(r)
 	t.fillDoubts(r)
 	return r, nil
 }

@@ -3,7 +3,7 @@ package finding
 // Findings about a simulation.
 const (
 	// FallsBehind means that the busiest consumer ends the run with a backlog. Value is its capacity relative to
-	// normal.
+	// normal, unless the Variant is [BelowCapacity].
 	FallsBehind Code = "falls-behind"
 	// TemporaryOverload means that a consumer is overloaded for a part of the run. Value is its peak utilisation. In a
 	// plan, Duration is the time window that is too long to show the overload.
@@ -14,7 +14,8 @@ const (
 	// SmallFetches means that a consumer falls behind because it waits for fetches. Value is its utilisation with that
 	// wait.
 	SmallFetches Code = "small-fetches"
-	// FewLocks means that members of a share group are idle because a partition has too few record locks.
+	// FewLocks means that members of a share group are idle because a partition has too few record locks. The Variant may be
+	// [NeverRecovers].
 	FewLocks Code = "few-locks"
 	// LocksExpire means that the locks of Count records expire during processing. Their redelivery is not simulated.
 	LocksExpire Code = "locks-expire"
@@ -44,6 +45,13 @@ const (
 
 // Livelock is the variant of [Evictions] in which every poll of a run takes too long. Latencies are then lower bounds.
 const Livelock Variant = "livelock"
+
+// BelowCapacity is the variant of [FallsBehind] in which the backlog keeps growing although the utilisation is at most 100%.
+const BelowCapacity Variant = "below-capacity"
+
+// NeverRecovers is the variant of [FewLocks] in which any backlog keeps growing. The busiest partition receives Value
+// records/s at the peak. With a backlog, its members process only Limit records/s.
+const NeverRecovers Variant = "never-recovers"
 
 // The variants of [OverQuota].
 const (

@@ -29,6 +29,7 @@ var detailUnits = map[Code]map[string]string{
 	TemporaryOverload:  {"Value": "% utilisation"},
 	KeyExceedsThread:   {"Value": "% of a thread"},
 	SmallFetches:       {"Value": "% utilisation"},
+	FewLocks:           {"Value": "records/s", "Limit": "records/s"},
 	LocksExpire:        {"Count": "records"},
 	OverQuota:          {"Count": "records"},
 	HotKeysUndetected:  {"Count": "keys", "Value": "records/s"},

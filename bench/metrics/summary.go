@@ -24,6 +24,8 @@ type Summary struct {
 
 	Delay
 
+	Throughput float64 `json:"throughput"` // records that the group processes per second while the traffic lasts
+
 	LagMax            int64   `json:"lagMax"`            // most unprocessed records on one partition
 	DrainSeconds      float64 `json:"drainSeconds"`      // from the end of the traffic until no lag is left
 	LagEpisodes       int     `json:"lagEpisodes"`       // periods with over a second of throughput as lag
@@ -131,6 +133,8 @@ var Table = []Metric{
 		"Tenants with a delayed key, apart from the noisy ones."},
 	{"otherUtilisation", "utilisation for other keys", units.KindShare, LowerIsBetter,
 		"Utilisation of the busiest consumer that has any of the other keys."},
+	{"throughput", "throughput", units.KindRate, HigherIsBetter,
+		"Records that the group processes per second while the traffic lasts. If more arrive, the backlog grows."},
 	{"lagMax", "max lag", units.KindCount, LowerIsBetter,
 		"Most unprocessed records on one partition at any time."},
 	{"drainSeconds", "drain time", units.KindSeconds, LowerIsBetter,

@@ -272,6 +272,7 @@ type Proposal struct {
 	// and costs more than the recommendation.
 	LatencyP99Seconds *float64      `json:"latencyP99Seconds"`
 	ReorderedShare    *float64      `json:"reorderedShare"`          // of the records, from 0 to 1
+	Throughput        *float64      `json:"throughput"`              // records that the group processes per second
 	DivertedShare     *float64      `json:"divertedShare,omitempty"` // of the records; only for Overflow
 	Simulation        *bench.Result `json:"-"`                       // the run that has given these figures
 

@@ -129,6 +129,7 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	if r.simulated != nil {
 		out.LatencyP99Seconds = r.simulated.LatencyP99Seconds
 		out.ReorderedShare = r.simulated.Value("reorderedShare")
+		out.Throughput = &r.simulated.Throughput
 		out.DivertedShare = r.simulated.DivertedShare
 	}
 	if out.SplitsAnyKey = a.overflow != nil; !out.SplitsAnyKey {

@@ -101,7 +101,8 @@ func (p *planner) contradicts(r *bench.Result, c *candidate) bool {
 	if c.wait != nil && !p.keepsBursts() { // The run has only the peak, whose overload the candidate accepts.
 		overloaded = false
 	}
-	return overloaded || r.Highest("evictions") > 0 || finding.Has(r.Findings, finding.LocksExpire)
+	stalls := r.BacklogGrows || r.KeepsUp() && !r.ClearsBacklog()
+	return overloaded || stalls || r.Highest("evictions") > 0 || finding.Has(r.Findings, finding.LocksExpire)
 }
 
 // p99 returns the p99 latency of a result in seconds, or 0 if the result has none.

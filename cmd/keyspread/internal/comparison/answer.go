@@ -87,6 +87,12 @@ func (v *View) addVerdict(rows []*scenario.Row) (main string) {
 // holds reports whether a row is within the limit with today's client, and can be expected to stay there.
 func holds(r *scenario.Row) bool { return r.WithinLimit() && !r.Hindsight && !needsOtherClient(r) }
 
+// neverCatchesUp reports whether the group of a row cannot clear a backlog, for a reason that neither its utilisation nor its
+// evictions show.
+func neverCatchesUp(r *scenario.Row) bool {
+	return !r.ClearsBacklog() && r.Utilisation <= 1 && !r.Livelock
+}
+
 func all(rows []*scenario.Row, meets func(*scenario.Row) bool) bool {
 	return len(where(rows, meets)) == len(rows)
 }
@@ -121,6 +127,8 @@ func (v View) load(rows []*scenario.Row) string {
 		state += ", with a list that has hindsight"
 	case all(rows, func(r *scenario.Row) bool { return r.HoldsBack() > 0 }):
 		state += ", while records are held back"
+	case all(rows, neverCatchesUp):
+		state += ", but the group cannot clear a backlog"
 	}
 	if v.Assumed != nil {
 		return fmt.Sprintf("If %s, the busiest %s is %s.", v.condition, start, state)
@@ -182,6 +190,7 @@ func (v View) verdict(rows, named []*scenario.Row) string {
 	without.Add(slices.ContainsFunc(low, func(r *scenario.Row) bool { return r.Hindsight }), "hindsight")
 	without.Add(slices.ContainsFunc(low, func(r *scenario.Row) bool { return r.HoldsBack() > 0 }), "holding back records")
 	without.Add(slices.ContainsFunc(low, func(r *scenario.Row) bool { return r.Livelock }), "evictions")
+	without.Add(slices.ContainsFunc(low, neverCatchesUp), "a backlog that keeps growing")
 	without.Add(len(named) == 0 && slices.ContainsFunc(low, needsOtherClient), "another client") // A later line explains.
 	scope := words.Join(" without ", theLimit, strings.Join(without, " or "))
 	if len(named) > 0 {

@@ -111,6 +111,9 @@ func (v *View) figures(r *scenario.Row) reports.Row {
 	}
 	utilisation := v.cell(r, "utilisation")
 	utilisation.Tone = reports.ToneOf(r.Utilisation, metrics.UtilisationLimit)
+	if neverCatchesUp(r) {
+		utilisation.Tone = reports.Overloaded
+	}
 	imbalance := cell.Ratio(v.imbalanceHeading(), r.Imbalance)
 	if v.InBytes { // The utilisation beside it is in bytes too.
 		imbalance = cell.Ratio(v.imbalanceHeading(), r.BytesImbalance)

@@ -297,7 +297,8 @@ func (v planView) addDetails(d *reports.Document) {
 	more := d.Table("")
 	for _, p := range v.sized() {
 		more.Add(
-			cell.Text("remedy", p.Choice), cell.Ratio("imbalance", p.Imbalance), cell.Share("reordered", p.ReorderedShare),
+			cell.Text("remedy", p.Choice), cell.Ratio("imbalance", p.Imbalance), cell.Rate("throughput", p.Throughput),
+			cell.Share("reordered", p.ReorderedShare),
 			cell.Share("keys moved", p.KeysMovedShare), layout.OvertakenCell(p.OvertakenRecords), layout.AtRiskCell(p.AtRisk),
 			layout.RecoveryCell(p.Switch), v.backtestCell(p),
 		)

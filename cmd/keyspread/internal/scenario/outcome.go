@@ -291,7 +291,7 @@ func (r *Row) HoldsBack() float64 {
 // WithinLimit reports whether the consumers process all of the traffic within the usual limit on utilisation.
 func (r *Row) WithinLimit() bool {
 	const rounding = 1e-9 // A load of exactly the limit is within it.
-	return r.Utilisation <= metrics.UtilisationLimit+rounding && r.KeepsUp() && r.HoldsBack() == 0
+	return r.Utilisation <= metrics.UtilisationLimit+rounding && r.ClearsBacklog() && r.HoldsBack() == 0
 }
 
 // BenchmarkNames names results as Go names sub-benchmarks, so that benchstat can compare them.

@@ -236,9 +236,12 @@ var wordings = Table{
 
 	// Simulations.
 	finding.FallsBehind: {
-		Risk: "The busiest consumer cannot keep up{{if lt .Value 1.0}} at {{percent .Value}} of its normal " +
-			"capacity{{end}}, so its lag grows.",
-		Advice: "Spread or isolate its load, or process records faster.",
+		Risk: If(finding.BelowCapacity) + "The backlog grows throughout the second half of the run, although the " +
+			"utilisation is below 100%.{{else}}The busiest consumer cannot keep up{{if lt .Value 1.0}} at {{percent .Value}} " +
+			"of its normal capacity{{end}}, so its lag grows.{{end}}",
+		Advice: If(finding.BelowCapacity) + "Consumers may wait for fetches, or behind a full buffer. Check those settings, " +
+			"or add consumers.{{else}}" +
+			"Spread or isolate its load, or process records faster.{{end}}",
 	},
 	finding.TemporaryOverload: {
 		Risk: "{{if .Duration}}Bursts shorter than {{seconds .Duration}} load a consumer to{{else}}A consumer is " +
@@ -257,7 +260,9 @@ var wordings = Table{
 		Advice: "Raise kafka.consumer.max.partition.fetch.bytes.",
 	},
 	finding.FewLocks: {
-		Risk:   "Consumers are idle because a partition has too few record locks.",
+		Risk: If(finding.NeverRecovers) + "The share group cannot clear a backlog, because a few full polls then take all record " +
+			"locks of a partition. Its consumers then process {{rate .Limit}}, while the busiest partition receives " +
+			"{{rate .Value}}.{{else}}Consumers are idle because a partition has too few record locks.{{end}}",
 		Advice: "Lower kafka.consumer.max.poll.records.",
 	},
 	finding.LocksExpire: {

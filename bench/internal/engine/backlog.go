@@ -1,0 +1,30 @@
+package engine
+
+import "github.com/keyspread/keyspread/bench/sim"
+
+// This file calculates what the Kafka model does while a partition has a backlog, so that every fetch and every poll is full.
+
+// A MeanRecord describes the records of a topic.
+type MeanRecord struct {
+	Seconds float64 // of processing on one thread
+	Bytes   float64 // of the key and the value
+}
+
+// within returns the number of records that fill a limit in bytes. The broker always returns at least one.
+func (r MeanRecord) within(limit int64) float64 {
+	return max(1, float64(limit)/(r.Bytes+recordHeaderBytes))
+}
+
+// roundTrip returns the mean time in seconds from sending a fetch to receiving its records.
+func roundTrip(k *sim.Kafka) float64 { return 2 * float64(k.Delay) / float64(second) }
+
+// ShareThroughput returns the records per second that so many members of a share group process from one partition with a
+// backlog, and the number of those members that get records.
+//
+// For example, 2,000 record locks are enough for four polls of 500 records, so only four members work. A member sends its
+// next fetch only after it has processed its records, so each poll also takes a round trip.
+func ShareThroughput(k *sim.Kafka, members int, r MeanRecord) (throughput, working float64) {
+	poll := min(float64(k.MaxPollRecords), float64(k.RecordLocks), r.within(k.FetchBytes))
+	working = min(float64(members), float64(k.RecordLocks)/poll)
+	return working * poll / (poll*r.Seconds + roundTrip(k)), working
+}
