@@ -53,7 +53,8 @@ const (
 	HotKeysChange Code = "hot-keys-change"
 )
 
-// ShareConsumer is the variant of [PollTooSlow] for the members of a share group, whose deadline is that of their locks.
+// ShareConsumer is the variant of [PollTooSlow] for the members of a share group. Large polls can outlast their record
+// locks, or take all locks of a partition. It has no Value and no Limit, and applies to every share group.
 const ShareConsumer Variant = "share-consumer"
 
 // InBytes is the variant of [NoisyPlan] for loads in bytes. A sample of any size can miss a few large records.

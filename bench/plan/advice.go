@@ -224,7 +224,7 @@ type Proposal struct {
 	// if it differs from the group above, which is for the horizon. Without threads, it can have more consumers.
 	ConsumersToday int `json:"consumersToday,omitempty"`
 	ThreadsToday   int `json:"threadsToday,omitempty"` // in each of those consumers
-	// Poll holds settings that the consumers need. It is nil if Kafka's defaults cause no evictions.
+	// Poll holds settings that the consumers need. It is nil if Kafka's defaults cause no evictions, except for a share group.
 	Poll *Poll `json:"poll,omitempty"`
 
 	// Utilisation is that of the busiest consumer in its worst window. With threads, it is that of the largest key on
@@ -388,8 +388,8 @@ type Headroom struct {
 	// recommendation is to change nothing, although today is above the limit.
 	ActRate    float64 `json:"actRate,omitempty"`
 	NewKeyRate float64 `json:"newKeyRate"` // of one more key that fills a consumer, wherever it lands
-	// CatchUpSeconds is the time to clear the backlog of a one-hour outage while the peak lasts. It is nil if the
-	// plan has no spare capacity.
+	// CatchUpSeconds is the time to clear the backlog of a one-hour outage while the peak lasts. It counts the time in which
+	// consumers wait for fetches, for record locks or for a hot key, and errs on the long side. It is nil if the plan never catches up.
 	CatchUpSeconds *float64 `json:"catchUpSeconds"`
 	// FewestConsumers is the cheapest group for today's topic, if it were allowed to shrink. It is set only if the
 	// recommendation is to change nothing, and only if it is smaller than today's.

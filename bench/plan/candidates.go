@@ -133,9 +133,9 @@ func isPoolSize(threads int) bool {
 // The limits of a share group.
 const (
 	maxShareGroup = 1000 // the highest value of group.share.max.size
-	// locksPerPartition is the number of full polls for which a partition has record locks by default: 2,000 locks for
-	// polls of 500 records. Further members of that partition would wait for locks whenever it has a backlog.
-	locksPerPartition = 4
+	// sharersPerPartition is the most members for each partition of a new or grown topic. Its record locks are then enough for
+	// polls of 200 records. More members would need smaller polls, and so more round trips, from the first day on.
+	sharersPerPartition = 4
 )
 
 // threadRange returns the fewest and the most threads that each consumer of an allocation can have. For a share group,
@@ -153,8 +153,9 @@ func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 		// group.
 		fewest = max(2, ceil(float64(d.fewestConsumers())/float64(a.partitions)))
 		most = min(cmp.Or(d.MaxConsumers, maxShareGroup), maxShareGroup) / a.partitions
+		most = min(most, slices.Max(sharersByPoll()))
 		if !d.isGiven(a.partitions) {
-			most = min(most, locksPerPartition)
+			most = min(most, sharersPerPartition)
 		}
 		return fewest, most
 	case choice == Threads:

@@ -68,7 +68,8 @@ func TestRangeOfThreads(t *testing.T) {
 		{today, Threads, keyHash(4), []int{4, 32}},
 		{today, Partitions, keyHash(8), []int{3, 32}},
 		{today, Overflow, allocation{threads: 5, overflow: new(salting.Overflow)}, []int{5, 5}},
-		{today, ShareGroup, keyHash(4), []int{2, 250}},
+		{today, ShareGroup, keyHash(4), []int{2, 201}}, // More members would wait for record locks.
+		{Demand{Partitions: 5}, ShareGroup, keyHash(5), []int{2, 200}},
 		{today, ShareGroup, keyHash(8), []int{2, 4}},
 		{today, Today, shareGroup(4, 1), []int{1, 1}},
 		{Demand{Partitions: 4, Consumers: 9, MaxConsumers: 21}, ShareGroup, keyHash(4), []int{3, 5}},

@@ -244,7 +244,7 @@ func (r ranker) groupOn(choice Choice, n int) *candidate {
 func (r ranker) carries(choice Choice, n int) bool {
 	threads := r.demand.mostThreads()
 	if choice == ShareGroup {
-		threads = locksPerPartition
+		threads = sharersPerPartition
 	}
 	required := r.requiredRate(choice) * (1 - roundingSlack)
 	if float64(n)*r.partitionLimit(allocation{threads: threads}) < required { // Not even equal partitions would do.
@@ -286,7 +286,7 @@ func (r ranker) keyCeiling(choice Choice) float64 {
 	case Overflow:
 		split = keyload.TopKeys
 	case ShareGroup:
-		limit *= locksPerPartition
+		limit *= sharersPerPartition
 	}
 	_, key := r.largestKeyAfter(split)
 	if !choice.Routes() { // A router can separate keys that the client does not.

@@ -439,6 +439,15 @@ func ceil(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53, 
 // recordBytes returns the mean record size. A simulation processes records, so a rate in bytes needs some size.
 func (d *Demand) recordBytes() float64 { return cmp.Or(d.RecordBytes, keyload.AssumedRecordBytes) }
 
+// meanRecord returns the processing time and the size that a record has in a simulation.
+func (d *Demand) meanRecord() engine.MeanRecord {
+	record := engine.MeanRecord{Seconds: 1 / d.serviceRate(), Bytes: cmp.Or(d.RecordBytes, sim.DefaultRecordBytes)}
+	if d.By == placement.Bytes {
+		record.Bytes = d.recordBytes()
+	}
+	return record
+}
+
 // recordRate returns designRate in records per second.
 func (d *Demand) recordRate() float64 {
 	if d.By == placement.Bytes {

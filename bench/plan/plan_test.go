@@ -140,6 +140,7 @@ func TestHotKey(t *testing.T) {
 	a := advise(t, weighted(t, records), plan.Demand{
 		By: placement.Bytes, PeakRate: 100e6, ConsumerRate: 25.1e6, PartitionRate: bytesPerSecond(100e6), Utilisation: 1,
 		Partitions: 4, Choice: plan.Salted,
+		RecordBytes: 10_000, // One poll takes a whole fetch, so that a consumer at 99.6% never waits for the next.
 	})
 	if a.Need.Partitions != 4 {
 		t.Errorf("the formula gives %d, want 4", a.Need.Partitions)

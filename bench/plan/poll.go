@@ -3,6 +3,8 @@ package plan
 import (
 	"cmp"
 	"math"
+	"sort"
+	"sync"
 	"time"
 
 	"gonum.org/v1/gonum/stat/distuv"
@@ -14,11 +16,14 @@ import (
 )
 
 // This file finds the consumer settings that a plan depends on. A group can have ample capacity and still fail: at one
-// second per record, Java's poll of 500 records takes longer than its max.poll.interval.ms of five minutes.
+// second per record, Java's poll of 500 records takes longer than its max.poll.interval.ms of five minutes. And in a
+// share group, four polls of 500 records take all 2,000 record locks of a partition, so that any further members have no work.
 
 // Poll holds the changes to a consumer that keep a full poll within the deadline of its library. A consumer that misses
 // the deadline is evicted before it can commit, so its successor gets the same records, and the group may never
 // recover. A field is 0 if the library's default can stay. [clientlib.Polling] has the names of the settings.
+//
+// A share group always has Records, which also leaves record locks for every member, and which its client must not exceed.
 type Poll struct {
 	Records    int64 `json:"records,omitempty"`    // the most records in one poll
 	IntervalMS int64 `json:"intervalMs,omitempty"` // the longest time between polls
@@ -28,8 +33,8 @@ type Poll struct {
 var defaults = sim.DefaultKafka(sim.Eager)
 
 // polling returns how the consumers of an allocation poll, and the seconds that a poll may take, or 0 without a limit.
-func (p *planner) polling(a allocation) (polling clientlib.Polling, deadline float64) {
-	consumer := p.demand.Consumer()
+func (r ranker) polling(a allocation) (polling clientlib.Polling, deadline float64) {
+	consumer := r.demand.Consumer()
 	switch {
 	case a.shared: // The records of a poll go to another consumer when their locks expire.
 		share := cmp.Or(consumer.Share, clientlib.Java.Share) // A remedy that is ruled out still gets its figures.
@@ -41,15 +46,15 @@ func (p *planner) polling(a allocation) (polling clientlib.Polling, deadline flo
 }
 
 // kafka returns the settings with which an allocation is simulated.
-func (p *planner) kafka(a allocation) *sim.Kafka {
+func (r ranker) kafka(a allocation) *sim.Kafka {
 	k := sim.DefaultKafka(sim.Eager)
-	if p.demand.Assignor.ServerSide() {
+	if r.demand.Assignor.ServerSide() {
 		k = sim.DefaultKafka(sim.ServerSide)
 	}
 	// The simulation has the settings that the plan prescribes. With the defaults, it would show the evictions that
 	// those settings prevent, and contradict the plan.
-	polling, _ := p.polling(a)
-	poll := p.safePoll(a)
+	polling, _ := r.polling(a)
+	poll := r.safePoll(a)
 	if poll != nil {
 		polling.Records = cmp.Or(poll.Records, polling.Records)
 		polling.Deadline = cmp.Or(time.Duration(poll.IntervalMS)*time.Millisecond, polling.Deadline)
@@ -63,29 +68,45 @@ func (p *planner) kafka(a allocation) *sim.Kafka {
 	return k
 }
 
-// safePoll returns the changes that prevent evictions, or nil if the defaults do. It assumes full polls, because
-// any outage builds the backlog for them. A consumer with threads polls while they work, and needs none.
-func (p *planner) safePoll(a allocation) *Poll {
-	polling, deadline := p.polling(a)
-	if a.hasThreads() || deadline == 0 || p.longestPoll(polling.Records) <= deadline {
+// pollSizes are round numbers, since the processing time is itself only an estimate.
+var pollSizes = []int64{500, 200, 100, 50, 20, 10, 5, 2, 1}
+
+// sharersByPoll has, for each of pollSizes, the most members for which a partition has enough record locks.
+var sharersByPoll = sync.OnceValue(func() (most []int) {
+	for _, records := range pollSizes {
+		n, locks := float64(records), float64(defaults.RecordLocks)
+		tooMany := func(members int) bool {
+			// The other members go on during the slowest poll, and keep their locks until it ends.
+			slowest := distuv.Gamma{Alpha: n, Beta: 1}.Quantile(1 - weights.lockStalls/float64(members))
+			return float64(members)*max(weights.lockMargin*n, slowest) > locks
+		}
+		most = append(most, sort.Search(maxShareGroup, func(fewer int) bool { return tooMany(fewer + 1) }))
+	}
+	return most
+})
+
+// safePoll returns the changes that prevent evictions and idle members, or nil if the defaults do. It assumes full polls,
+// because any outage builds the backlog for them. A consumer with threads polls while they work, and needs none.
+func (r ranker) safePoll(a allocation) *Poll {
+	polling, deadline := r.polling(a)
+	if !a.shared && (a.hasThreads() || deadline == 0 || r.longestPoll(polling.Records) <= deadline) {
 		return nil
 	}
 	poll := new(Poll)
-	// The largest safe size is best, because each poll has its overhead. The sizes are round numbers, since the
-	// processing time is itself only an estimate.
-	for _, records := range []int64{500, 200, 100, 50, 20, 10, 5, 2, 1} {
-		if records >= polling.Records {
+	for i, records := range pollSizes { // The largest safe size is best, because each poll has its overhead.
+		if !a.shared && records >= polling.Records {
 			continue
 		}
 		poll.Records = records
-		if p.longestPoll(records) <= deadline {
+		hasLocks := !a.shared || a.threads <= sharersByPoll()[i]
+		if hasLocks && r.longestPoll(records) <= deadline {
 			return poll
 		}
 	}
 	// A longer interval is the last resort, because it also delays the detection of a consumer that hangs.
-	if interval := polling.Deadline; interval > 0 && p.longestPoll(1) > interval.Seconds() {
+	if interval := polling.Deadline; interval > 0 && r.longestPoll(1) > interval.Seconds() {
 		// A whole multiple of the default is a round number too, such as 10 or 15 minutes.
-		intervals := math.Ceil(p.longestPoll(1) / interval.Seconds())
+		intervals := math.Ceil(r.longestPoll(1) / interval.Seconds())
 		poll.IntervalMS = min(int64(intervals)*interval.Milliseconds(), polling.MaxDeadline.Milliseconds())
 	}
 	return poll
@@ -93,20 +114,20 @@ func (p *planner) safePoll(a allocation) *Poll {
 
 // longestPoll returns the seconds that a poll of so many records exceeds with the probability weights.evictionRisk.
 // A sum of exponential processing times has a gamma distribution.
-func (p *planner) longestPoll(records int64) float64 {
+func (r ranker) longestPoll(records int64) float64 {
 	// The mean would not do: a poll whose mean time just meets the deadline misses it about half the time.
-	n, each := p.fullPoll(records)
+	n, each := r.fullPoll(records)
 	return each * distuv.Gamma{Alpha: n, Beta: 1}.Quantile(1-weights.evictionRisk)
 }
 
 // fullPoll returns the number of records in the slowest kind of poll, and their mean processing time in seconds.
-func (p *planner) fullPoll(limit int64) (records, seconds float64) {
-	d, keys := p.demand, p.Table
+func (r ranker) fullPoll(limit int64) (records, seconds float64) {
+	d, keys := r.demand, r.Table
 	if d.By != placement.Bytes {
 		return float64(limit), 1 / d.ConsumerRate
 	}
 	size := d.recordBytes()
-	for _, hot := range p.HotKeys() { // A hot key can fill a poll by itself.
+	for _, hot := range r.HotKeys() { // A hot key can fill a poll by itself.
 		size = max(size, float64(keys.Bytes(hot.Key))/float64(max(1, keys.Records(hot.Key))))
 	}
 	// Large records fill a fetch before they fill a poll, so fetch.max.bytes limits their number too.
@@ -116,14 +137,16 @@ func (p *planner) fullPoll(limit int64) (records, seconds float64) {
 // pollFinding reports that a plan depends on its settings. Its details describe the library's default poll, which is
 // what happens if nobody applies those settings.
 func (p *planner) pollFinding(a allocation, poll *Poll) finding.Finding {
+	if a.shared {
+		return finding.Finding{
+			Code: finding.PollTooSlow, Variant: finding.ShareConsumer, Subject: p.demand.ConsumerClient,
+			Count: poll.Records, Duration: time.Duration(poll.IntervalMS) * time.Millisecond,
+		}
+	}
 	polling, deadline := p.polling(a)
 	records, seconds := p.fullPoll(polling.Records)
-	f := finding.Finding{
+	return finding.Finding{
 		Code: finding.PollTooSlow, Subject: p.demand.ConsumerClient, Value: records * seconds, Limit: deadline,
 		Count: poll.Records, Duration: time.Duration(poll.IntervalMS) * time.Millisecond,
 	}
-	if a.shared {
-		f.Variant = finding.ShareConsumer
-	}
-	return f
 }

@@ -31,7 +31,7 @@ func TestLargestSafePoll(t *testing.T) {
 	assert.DeepEqual(t, p.pollFinding(keyHash(1), p.safePoll(keyHash(1))), want, rounding)
 
 	p = withRates(t, Demand{ConsumerRate: 1}, 1)
-	want = finding.Finding{Code: finding.PollTooSlow, Subject: "java", Variant: finding.ShareConsumer, Value: 500, Limit: 30, Count: 2}
+	want = finding.Finding{Code: finding.PollTooSlow, Subject: "java", Variant: finding.ShareConsumer, Count: 2}
 	assert.DeepEqual(t, p.pollFinding(shareGroup(1, 2), p.safePoll(shareGroup(1, 2))), want, rounding)
 	assert.Equal(t, withRates(t, Demand{ConsumerClient: "librdkafka"}, 1).kafka(keyHash(1)).MaxPollRecords, int64(500))
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"time"
 
 	"gonum.org/v1/gonum/floats"
 
@@ -222,7 +221,7 @@ func (p *planner) decidedBy(r *remedy) Limit {
 	case d.fullness(0, r.written) > d.fullness(r.utilisation, 0):
 		return PartitionLimit
 	// A remedy may exceed Demand.Utilisation, but never what recovery allows, even where that is the higher limit.
-	case 1/d.recovery() < d.Utilisation, 1/d.recovery() < r.utilisation && r.utilisation <= 1:
+	case 1/d.recovery() < d.Utilisation, 1/d.recovery() < r.utilisation && r.utilisation <= 1, r.utilisation <= 1 && !p.catchesUp(r.candidate):
 		return RecoveryLimit
 	}
 	return ConsumerLimit
@@ -230,12 +229,9 @@ func (p *planner) decidedBy(r *remedy) Limit {
 
 // headroom returns what a candidate survives: more traffic, a new key and an outage.
 func (p *planner) headroom(c *candidate) *Headroom {
-	const outage = time.Hour // The time to catch up is proportional to the outage, so an hour is easy to scale.
 	h := &Headroom{Rate: p.limitRate(c), NewKeyRate: p.roomForNewKey(c.allocation)}
-	if u := c.utilisation; u < 1 {
-		// The outage leaves u hours of work, and only the spare capacity 1 − u is free to clear it. At 80%, that takes
-		// four hours.
-		h.CatchUpSeconds = new(outage.Seconds() * u / (1 - u))
+	if seconds := p.promisedCatchUp(c); !math.IsInf(seconds, 1) {
+		h.CatchUpSeconds = &seconds
 	}
 	return h
 }

@@ -29,6 +29,7 @@ func (p *planner) quota(ctx context.Context) (*remedy, error) {
 	}
 	t := p.throttle(a)
 	c := &candidate{choice: Quota, allocation: a, utilisation: t.Utilisation, written: slices.Max(t.written) / p.demand.writeRate()}
+	c.slowdown = p.slowdown(a)
 	r := &remedy{choice: Quota, candidate: c, ceiling: p.ceiling, throttled: t}
 	if !p.fits(c) {
 		r.obstacle = Overloaded

@@ -182,7 +182,7 @@ func (p *planner) addSwitch(out *Proposal, a allocation) {
 		cost.RecordsMoved = max(cost.RecordsMoved, s.SplitShare)
 	}
 	out.KeysMovedShare, out.RecordsMovedShare = &cost.KeysMoved, &cost.RecordsMoved
-	out.Switch = cost.Switch()
+	out.Switch = cost.Slowed(p.beforeGrowth().slowdown(a)).Switch()
 	if a.partitions <= p.demand.Partitions {
 		out.OvertakenRecords = new(int(math.Round(cost.Overtaken)))
 	} else {

@@ -114,6 +114,7 @@ func (r ranker) perTenant(ctx context.Context) *candidate {
 	a.quotas = ratesOf(slowest.quotasOn(a).Quotas)
 	return &candidate{
 		choice: PerTenant, allocation: a, utilisation: r.utilisation(a), written: r.writeUtilisation(a), risk: 1 - safe,
+		slowdown: r.slowdown(a),
 	}
 }
 

@@ -68,6 +68,8 @@ type ShareConsumer struct {
 	API      string  // its name in the library
 	SetGroup string  // the setting that names the group, with %s for the name
 	Poll     Polling // the default limits of one poll
+	// Strict is the setting that keeps a poll within its size. By default, the broker hands out whole batches (KIP-1206).
+	Strict string
 }
 
 // Threading says how a library runs the handlers of one consumer.
@@ -99,7 +101,10 @@ var (
 		Overflow: true, NamesPartition: "ProducerRecord", MetadataAge: 5 * time.Minute,
 		Member:   "a KafkaConsumer on a thread of its own",
 		Assignor: "range", Poll: javaPoll, RebalanceWait: 5 * time.Minute,
-		Share:          &ShareConsumer{API: "KafkaShareConsumer", SetGroup: "group.id=%s", Poll: javaPoll},
+		Share: &ShareConsumer{
+			API: "KafkaShareConsumer", SetGroup: "group.id=%s", Poll: javaPoll,
+			Strict: "share.acquire.mode=record_limit",
+		},
 		StartsAtLatest: true, Earliest: "auto.offset.reset=earliest", Latest: "auto.offset.reset=latest",
 		Discovery: 5 * time.Minute, FastDiscovery: "metadata.max.age.ms=5000",
 	}
@@ -153,7 +158,7 @@ var (
 	}
 
 	// FranzGo is from pkg/kgo/config.go. The group is managed apart from polling, so there is no deadline, and only with
-	// BlockRebalanceOnPoll does a rebalance wait. Without the strict option, a share fetch can exceed its limit.
+	// BlockRebalanceOnPoll does a rebalance wait.
 	FranzGo = &Library{
 		Name: "franz-go", Title: "franz-go", Version: "1.22.3", names: []string{"franz-go-sarama-hasher"},
 		Overflow: true, NamesPartition: "a kgo.RecordPartitioner", MetadataAge: 5 * time.Minute,
@@ -161,7 +166,7 @@ var (
 		Assignor: "cooperative-sticky",
 		Share: &ShareConsumer{
 			API: "franz-go", SetGroup: `kgo.ShareGroup("%s")`,
-			Poll: Polling{Records: 500, SetRecords: "kgo.ShareMaxRecords(%d), kgo.ShareMaxRecordsStrict()"},
+			Poll: Polling{Records: 500, SetRecords: "kgo.ShareMaxRecords(%d)"}, Strict: "kgo.ShareMaxRecordsStrict()",
 		},
 		Earliest:  "kgo.ConsumeStartOffset(kgo.NewOffset().AtStart())",
 		Latest:    "kgo.ConsumeStartOffset(kgo.NewOffset().AtEnd())",

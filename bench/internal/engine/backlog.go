@@ -1,6 +1,10 @@
 package engine
 
-import "github.com/keyspread/keyspread/bench/sim"
+import (
+	"math"
+
+	"github.com/keyspread/keyspread/bench/sim"
+)
 
 // This file calculates what the Kafka model does while a partition has a backlog, so that every fetch and every poll is full.
 
@@ -15,8 +19,8 @@ func (r MeanRecord) within(limit int64) float64 {
 	return max(1, float64(limit)/(r.Bytes+recordHeaderBytes))
 }
 
-// roundTrip returns the mean time in seconds from sending a fetch to receiving its records.
-func roundTrip(k *sim.Kafka) float64 { return 2 * float64(k.Delay) / float64(second) }
+// RoundTrip returns the mean time in seconds from sending a fetch to receiving its records.
+func RoundTrip(k *sim.Kafka) float64 { return 2 * float64(k.Delay) / float64(second) }
 
 // ShareThroughput returns the records per second that so many members of a share group process from one partition with a
 // backlog, and the number of those members that get records.
@@ -26,5 +30,19 @@ func roundTrip(k *sim.Kafka) float64 { return 2 * float64(k.Delay) / float64(sec
 func ShareThroughput(k *sim.Kafka, members int, r MeanRecord) (throughput, working float64) {
 	poll := min(float64(k.MaxPollRecords), float64(k.RecordLocks), r.within(k.FetchBytes))
 	working = min(float64(members), float64(k.RecordLocks)/poll)
-	return working * poll / (poll*r.Seconds + roundTrip(k)), working
+	return working * poll / (poll*r.Seconds + RoundTrip(k)), working
+}
+
+// FullFetch returns the records that one fetch of an ordinary consumer takes from a partition with a backlog. It also returns
+// how many seconds a consumer without threads waits for that fetch, which errs on the long side.
+//
+// The consumer sends a fetch when its last poll of the previous one begins. If a fetch takes several polls, the last can have
+// a single record, and the consumer then waits for the whole round trip.
+func FullFetch(k *sim.Kafka, r MeanRecord) (records, wait float64) {
+	records = r.within(k.PartitionFetchBytes)
+	if records > float64(k.MaxPollRecords) {
+		return records, RoundTrip(k)
+	}
+	// The poll hides the round trip. Both times vary, so some wait remains even if the poll is longer on average.
+	return records, RoundTrip(k) * math.Exp(-records*r.Seconds/RoundTrip(k))
 }

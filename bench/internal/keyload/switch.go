@@ -142,6 +142,16 @@ func (c Cost) DrainingAt(utilisation float64) Cost {
 	return c
 }
 
+// Slowed returns the cost with a recovery that takes so many times as long, because the consumers wait for part of the time.
+func (c Cost) Slowed(factor float64) Cost {
+	for _, times := range []*Times{&c.Times, &c.PerHour} {
+		if times.Recovery > 0 { // The factor can be infinite.
+			times.Recovery *= factor
+		}
+	}
+	return c
+}
+
 // overloadTime is how long an overload has lasted at the switch. It is the window in which utilisation is judged. Real
 // overloads last longer, so the times are also given per hour.
 const overloadTime = time.Minute

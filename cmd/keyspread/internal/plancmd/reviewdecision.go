@@ -75,9 +75,11 @@ func (v planView) status() (reports.Tone, string) {
 		return overload(p.Utilisation), words.Join(" ", v.backlogs(), load+", so records pile up.", v.whyBusy(p))
 	case v.toneOf(p) == reports.AtRisk:
 		return reports.AtRisk, words.Join(" ", v.backlogs(), load+", which is above the limit of "+limit+".", v.whyBusy(p))
+	case recoversTooSlowly(v.Find(p.Choice)):
+		return reports.AtRisk, words.Join(" ", v.backlogs(), load+". But the consumers would not clear a backlog in time.")
 	case v.backlogs() != "":
 		return reports.AtRisk, words.Join(" ", v.backlogs(), load+".")
-	case v.Today != nil && p.Poll != nil:
+	case v.Today != nil && p.Poll != nil && p.Remedy() != plan.ShareGroup:
 		return reports.AtRisk, load + ". But records take so long that, with its default settings, Kafka can evict consumers."
 	case v.Find(p.Choice).Obstacle == plan.TooSlow:
 		return reports.AtRisk, fmt.Sprintf("%s. But the p99 latency is not safely below %s.",

@@ -115,7 +115,9 @@ func (v planView) instruction() string {
 	list.Add(c.Grows() || v.best.Choice.Routes(), "%s", v.waitInstead())
 	list = append(list, v.waysTo(c.To), v.moreConsumers(), v.acceptedWait())
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
-		list.Add(true, "Set %s, or consumers can be evicted.", words.PollRemedy(f))
+		shares := f.Variant == finding.ShareConsumer
+		list.Add(shares, "Set %s, or the group may never clear a backlog.", words.PollRemedy(f))
+		list.Add(!shares, "Set %s, or consumers can be evicted.", words.PollRemedy(f))
 		list.Add(!words.Library(f.Subject).Known(), "That assumes that %s polls as Java does.", words.Library(f.Subject).Title)
 	}
 	if f, above := finding.Find(v.Findings, finding.AboveLimit); above {

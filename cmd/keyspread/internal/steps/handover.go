@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
@@ -218,7 +219,7 @@ func (c Change) NewTopicProcedure() reports.Procedure {
 		// Unlike the group of any other new topic, this one must not start at the beginning if it has no offsets.
 		next.Today.Partitions = c.To.Partitions
 		run = next.runConsumers()
-		if poll := words.PollSettings(c.settings(), false, c.To.Poll); poll != nil {
+		if poll := words.PollSettings(c.settings(), false, c.To.Poll); poll != nil && c.To.Remedy() != plan.ShareGroup {
 			run = c.withSettings(run, poll...)
 		}
 	}

@@ -182,7 +182,7 @@ func (c Change) Procedure() reports.Procedure {
 		return reports.Procedure{Steps: []reports.Step{{Action: "verify", Text: words.Join(" ", text, c.Later)}}}
 	}
 	// The assignor matters wherever the load of partitions changes and consumers share them.
-	runs := c.changesGroup() || (c.Grows() || c.Routes()) && c.sharesPartitions()
+	runs := c.changesGroup() || (c.Grows() || c.Routes()) && c.sharesPartitions() || c.To.Remedy() == plan.ShareGroup
 	// The group of a new topic, and a share group, get their poll settings in the step that starts them.
 	limitsPolls := c.To.Poll != nil && !c.IsNew() && c.To.Remedy() != plan.ShareGroup
 

@@ -42,6 +42,9 @@ func PollSettings(l *clientlib.Library, shared bool, p *plan.Poll) (settings []s
 	if p != nil && p.Records > 0 {
 		settings = append(settings, fmt.Sprintf(polling.SetRecords, p.Records))
 	}
+	if p != nil && shared && l.Share != nil {
+		settings = append(settings, l.Share.Strict)
+	}
 	if p != nil && p.IntervalMS > 0 {
 		settings = append(settings, fmt.Sprintf(polling.SetDeadline, p.IntervalMS))
 	}

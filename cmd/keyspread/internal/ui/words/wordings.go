@@ -317,10 +317,12 @@ var wordings = Table{
 
 	// Plans.
 	finding.PollTooSlow: {
-		Risk: "Consumers can be evicted unless you set {{poll .}}. " +
+		Risk: If(finding.ShareConsumer) + "The share group may never clear a backlog unless you set {{poll .}}. Larger polls can " +
+			"take all record locks of a partition, which leaves the other consumers idle, or can outlast their locks.{{else}}" +
+			"Consumers can be evicted unless you set {{poll .}}. " +
 			"{{with library .Subject}}With the {{if not .Known}}assumed {{end}}defaults of {{.Title}}{{end}}, a full poll " +
 			"takes about {{timespan .Value}} and must end within {{timespan .Limit}}. After any backlog, the group may then " +
-			"never recover.",
+			"never recover.{{end}}",
 		Advice: "The steps set it, and the plan's figures assume it.",
 	},
 	finding.PlanContradicted: {

@@ -1,0 +1,242 @@
+package plan
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/internal/engine"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/partition/routers"
+)
+
+// This file calculates how long a group needs to clear the backlog of an outage. A consumer at 80% has 20% to spare, so it
+// would clear one hour of backlog in four hours. That holds only if it works all the time. With a backlog, it can have to wait:
+//
+//   - A member of a share group fetches only after it has processed its records, and needs a record lock for each.
+//   - A very fast consumer empties a fetch before the next one arrives.
+//   - A pool of threads gets the same number of records from each partition. The partition of a hot key is therefore the last
+//     to catch up, on that key's one thread. And if partitions have few keys, those of one fetch can fill the whole buffer.
+
+// promisedOutage is that of Headroom.CatchUpSeconds. The time to catch up is about proportional to it, so an hour is easy to scale.
+const promisedOutage = time.Hour
+
+// idealCatchUp returns the seconds that a consumer which never waits needs to clear each second of an outage.
+func idealCatchUp(utilisation float64) float64 {
+	if utilisation >= 1 {
+		return math.Inf(1)
+	}
+	return utilisation / (1 - utilisation)
+}
+
+// catchUp is like idealCatchUp for the slowest consumer of a candidate, with its waits.
+func (c *candidate) catchUp() float64 { return max(1, c.slowdown) * idealCatchUp(c.utilisation) }
+
+// catchesUp reports whether a candidate clears a backlog. Its waits must leave it enough of its spare capacity, and must not
+// take it beyond the demand's time to recover.
+func (r ranker) catchesUp(c *candidate) bool {
+	d := r.demand
+	if c.slowdown <= 1 { // A consumer at exactly 100% never catches up, which only a limit of 100% accepts.
+		return c.utilisation < 1-roundingSlack || d.Utilisation >= 1
+	}
+	longest := weights.mostSlowdown * idealCatchUp(max(c.utilisation, d.Utilisation))
+	if d.OutageSeconds > 0 {
+		longest = min(longest, d.DrainSeconds/d.OutageSeconds)
+	}
+	return !math.IsInf(c.slowdown, 1) && c.catchUp() <= longest
+}
+
+// slowdown returns the factor by which waits lengthen the time to catch up. It is 1 for a group that is overloaded anyway,
+// and infinite for one that would never catch up.
+func (r ranker) slowdown(a allocation) float64 {
+	var utilisation, longest float64
+	consumer := r.reader(a)
+	for _, partitions := range r.backlogsByConsumer(a) {
+		var rate, largestKey float64
+		for _, p := range partitions {
+			rate += p.rate
+			largestKey = max(largestKey, p.largestKey)
+		}
+		utilisation = max(utilisation, r.utilisationOf(a, rate, largestKey))
+		if rate*promisedOutage.Seconds() > consumer.buffer { // Otherwise a pool holds the whole backlog, and never waits.
+			longest = max(longest, consumer.catchUp(partitions))
+		}
+	}
+	if utilisation == 0 || utilisation >= 1-roundingSlack {
+		return 1
+	}
+	factor := longest / idealCatchUp(utilisation)
+	if factor < weights.leastSlowdown {
+		return 1
+	}
+	return factor
+}
+
+// A backlog describes the records that one partition receives, and that wait there after an outage.
+type backlog struct {
+	rate float64
+	// These are 0 unless threads must keep the records of a key in order.
+	largestKey  float64 // the rate of that key on this partition
+	squaredKeys float64 // the sum of the squares of all keys' rates
+}
+
+// backlogsByConsumer returns the partitions of each consumer, in the window that has the busiest consumer.
+func (r ranker) backlogsByConsumer(a allocation) [][]backlog {
+	owners, byWindow := r.owners(a), r.partitionRates(a)
+	var window int
+	var highest float64
+	for i, rates := range byWindow {
+		if busiest := floats.Max(keyload.ByOwner(rates, owners)); busiest > highest {
+			window, highest = i, busiest
+		}
+	}
+	partitions := make([]backlog, a.partitions)
+	for p, rate := range byWindow[window] {
+		partitions[p].rate = rate
+	}
+	if a.hasThreads() && !a.keyless {
+		r.addKeys(partitions, a, window)
+	}
+	byConsumer := make([][]backlog, slices.Max(owners)+1)
+	for p, b := range partitions {
+		if b.rate > 0 {
+			byConsumer[owners[p]] = append(byConsumer[owners[p]], b)
+		}
+	}
+	return byConsumer
+}
+
+// addKeys adds the rates that the top keys have in a window to their partitions. Any other key is too small to fill a buffer.
+func (r ranker) addKeys(partitions []backlog, a allocation, window int) {
+	add := func(to []int, rate float64) {
+		for _, p := range to {
+			b := &partitions[p]
+			part := min(b.rate, rate/float64(len(to)))
+			b.largestKey = max(b.largestKey, part)
+			b.squaredKeys += part * part
+		}
+	}
+	partitionsOf := a.router(r.Digests)
+	for _, k := range r.Top {
+		rate := k.Rates[window]
+		if o := a.overflow; o != nil && rate > o.PartitionRate { // The router spreads what the key's own partition cannot take.
+			add(a.hashed, rate-o.PartitionRate)
+			rate = o.PartitionRate
+		}
+		add(partitionsOf(k.Key), rate)
+	}
+}
+
+// A reader describes one consumer with a backlog. Its times are seconds for each record, or for each byte if the demand is
+// in bytes. The members that share a partition count as one reader.
+type reader struct {
+	oneThread  float64 // to process a record
+	allThreads float64 // the same, divided among the threads
+	behind     float64 // the same while the partition has a backlog, for which a share group needs locks and round trips
+	fetchWait  float64 // of a consumer without threads, for each record that a fetch takes from one partition
+
+	fetched float64 // the records, or bytes, that a fetch takes from one partition
+	// These are 0 without a pool of threads, which goes on working while the consumer fetches.
+	buffer    float64 // the records, or bytes, that the pool holds
+	roundTrip float64 // in seconds for each fetch
+}
+
+// reader returns how the consumers of an allocation read, with the settings that the plan gives them.
+func (r ranker) reader(a allocation) reader {
+	d, k, record := r.demand, r.kafka(a), r.demand.meanRecord()
+	size := d.designRate() / d.recordRate() // of a record, in the unit of the demand
+	records, wait := engine.FullFetch(k, record)
+	c := reader{oneThread: 1 / d.ConsumerRate, fetched: records * size}
+	c.allThreads = c.oneThread / float64(a.threads)
+	c.behind = c.allThreads
+	switch {
+	case a.shared:
+		throughput, _ := engine.ShareThroughput(k, a.threads, record)
+		c.behind = 1 / (throughput * size)
+	case a.hasThreads():
+		c.buffer = strategy.DefaultBuffer * size
+		c.roundTrip = engine.RoundTrip(k)
+	default:
+		c.fetchWait = wait / c.fetched
+	}
+	return c
+}
+
+// inBuffer returns the time for which each record of a partition with a backlog takes up the whole buffer of a pool.
+//
+// The n records that a key has in one fetch run in order, so they stay in the buffer for n²/2 processing times in all. By
+// Little's law, a full buffer then limits the throughput. For example, it holds one fetch of 10,000 small records. If each
+// partition has a single key, only two threads have work on average.
+func (c reader) inBuffer(p backlog) float64 {
+	if c.buffer == 0 {
+		return 0
+	}
+	fetched := min(c.fetched, p.rate*promisedOutage.Seconds())
+	threads := 2 * c.buffer / fetched * p.rate * p.rate / p.squaredKeys
+	return c.oneThread * min(1/threads, p.largestKey/p.rate) // The largest key keeps its thread in any case.
+}
+
+// A round takes one record from each partition that has a backlog. Its times are in seconds.
+type round struct {
+	work     float64 // with all of the reader's time
+	shortest float64 // however much time the reader has, because a key has one thread, and a fetch takes a round trip
+}
+
+// rounds returns a round for each of partitions[0:], partitions[1:] and so on.
+func (c reader) rounds(partitions []backlog) []round {
+	rounds := make([]round, len(partitions))
+	work, shortest := c.fetchWait, c.roundTrip/c.fetched
+	var inBuffer, longestStall float64
+	for i, p := range slices.Backward(partitions) {
+		stall := max(0, c.inBuffer(p)-c.behind)
+		work += c.behind + stall
+		inBuffer += c.inBuffer(p)
+		longestStall = max(longestStall, stall) // The records of other partitions can pass one slow fetch in the buffer.
+		shortest = max(shortest, c.oneThread*p.largestKey/p.rate)
+		rounds[i] = round{work: max(work-longestStall, inBuffer), shortest: shortest}
+	}
+	return rounds
+}
+
+// catchUp returns the seconds that the reader needs to clear each second of an outage on its partitions. It sorts them.
+//
+// Each fetch takes the same amount from every partition that still has a backlog. So all of them advance at one pace, and
+// the quietest is the first to catch up. The others then share the time that it no longer needs.
+func (c reader) catchUp(partitions []backlog) (seconds float64) {
+	slices.SortFunc(partitions, func(a, b backlog) int { return cmp.Compare(a.rate, b.rate) })
+	rounds := c.rounds(partitions)
+	read := 0.0  // from each partition that still has a backlog
+	spare := 1.0 // the share of the time that the other partitions leave
+	for i, p := range partitions {
+		pace := 1 / max(rounds[i].work/spare, rounds[i].shortest)
+		if pace <= p.rate {
+			return math.Inf(1)
+		}
+		more := max(0, p.rate*(1+seconds)-read) / (pace - p.rate)
+		seconds += more
+		read += pace * more
+		spare -= p.rate * c.allThreads
+	}
+	return seconds
+}
+
+// promisedCatchUp returns Headroom.CatchUpSeconds, which is infinite for a candidate that never catches up.
+func (r ranker) promisedCatchUp(c *candidate) float64 {
+	outage, u := promisedOutage.Seconds(), c.utilisation
+	if !c.keyless || u >= 1 {
+		return outage * c.catchUp()
+	}
+	// Producers send whole batches of records without a key to random partitions. So even over hours, one slow consumer gets
+	// notably more than its share. In t seconds, the unluckiest of n consumers gets about √(2 ln n) standard deviations too
+	// much, or luck × √t seconds of work. It has caught up when (1 − u) × t = outage + luck × √t, a quadratic equation in √t.
+	d := r.demand
+	batch := float64(routers.DefaultUnkeyed(r.Digests.Client()).BatchBytes) / d.meanRecord().Bytes
+	variance := batch * u / (d.serviceRate() * float64(c.threads))
+	luck := math.Sqrt(2 * math.Log(float64(c.consumers)) * variance)
+	root := (luck + math.Sqrt(luck*luck+4*(1-u)*outage)) / (2 * (1 - u))
+	return max(1, c.slowdown) * (root*root - outage)
+}
