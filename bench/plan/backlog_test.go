@@ -194,3 +194,9 @@ func TestShareGroupNeedsPartitionsForItsLocks(t *testing.T) {
 	best := advise(t, keys, d).Plans[0]
 	assert.Check(t, !best.Feasible || best.Partitions > 1, "%d consumers share one partition", best.Consumers)
 }
+
+func TestFullConsumerIsNoPlan(t *testing.T) {
+	keys, d := weighted(t, equalKeys(2)), plan.Demand{Choice: plan.Today, Partitions: 1, PeakRate: 100, ConsumerRate: 100}
+	best := advise(t, keys, d).Plans[0]
+	assert.Check(t, !best.Feasible && best.DecidedBy == plan.RecoveryLimit, best.Obstacle)
+}

@@ -93,6 +93,10 @@ func (r ranker) groups(choice Choice, partitions int) []int {
 		fewest = min(2, most)
 	}
 	list := []int{fewest}
+	if busy := r.mostBusy(choice); busy < partitions && choice != Today {
+		most = min(most, max(fewest, busy+spares))
+		list = append(list, busy, busy+spares)
+	}
 	switch choice {
 	case Today:
 		return list
@@ -114,6 +118,23 @@ func (r ranker) groups(choice Choice, partitions int) []int {
 		list = append(list, size, size+spares)
 	}
 	return within(list, fewest, most)
+}
+
+// mostBusy returns the most consumers, or partitions, that can get records under a remedy. For example, 14 keys that stay in
+// order have work for at most 14. The result is MaxPartitions without such a bound.
+//
+// Other remedies keep a few keys apart only among many idle consumers. Pins do that without any, so those consumers are worth
+// their cost only if the demand rules out pins.
+func (r ranker) mostBusy(choice Choice) int {
+	d := r.demand
+	canPin := d.selects(Pinned) && !d.KeysMustStay() && !r.KeysExpire()
+	if r.evenKeys || d.remedyOf(choice).Reorders() || !canPin && choice != Pinned {
+		return MaxPartitions
+	}
+	if r.Keys > min(len(r.Top), keyload.LargeKeys) { // No table can list so many keys, or records without a key.
+		return MaxPartitions
+	}
+	return r.Keys
 }
 
 // isSettled reports whether a count is selected before its group, by the user or as in count.go.

@@ -51,8 +51,11 @@ func TestGroupsOnTwelvePartitions(t *testing.T) {
 		{Demand{Consumers: 9, MaxConsumers: 12}, Partitions, []int{9, 12}},
 		{Demand{MaxConsumers: 1}, Partitions, []int{1}},
 	} {
-		assert.DeepEqual(t, withRates(t, c.d, 100).groups(c.choice, 12), c.want)
+		assert.DeepEqual(t, withRates(t, c.d, slices.Repeat([]float64{5}, 20)...).groups(c.choice, 12), c.want)
 	}
+	// Four keys have work for four consumers, but a plan never shrinks a group.
+	assert.DeepEqual(t, withRates(t, Demand{}, 5, 5, 5, 5).groups(Partitions, 12), []int{2, 3, 4, 5})
+	assert.DeepEqual(t, withRates(t, Demand{Partitions: 12, Consumers: 7}, 5, 5, 5, 5).groups(Threads, 12), []int{7})
 }
 
 func TestRangeOfThreads(t *testing.T) {

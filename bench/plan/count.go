@@ -154,6 +154,11 @@ func (r ranker) countsFrom(first int) []int {
 func (r ranker) groupFrom(ctx context.Context, choice Choice, first int) (best *candidate) {
 	d := r.demand
 	listed := r.countsFrom(first)
+	// Once every key is pinned to a partition of its own, further partitions stay empty.
+	if enough := max(r.mostBusy(choice), d.Consumers, weights.counts[0]); choice == Pinned && d.To == 0 &&
+		d.Partitions < enough && enough < listed[0] {
+		listed = slices.Insert(listed, 0, enough)
+	}
 	first = listed[0]
 	if choice.Routes() {
 		listed = within(listed, first, max(first, r.mostRouted()))

@@ -280,3 +280,31 @@ func TestPlanWithGrowthIsKept(t *testing.T) {
 		assert.DeepEqual(t, sizes(again.Plans[0]), sizes(first.Plans[0]))
 	}
 }
+
+// Each key needs half of a consumer, so two keys would fill one.
+func TestFewKeysPayForNoIdleConsumer(t *testing.T) {
+	for _, keys := range []int{7, 14, 30} {
+		for _, today := range []int{0, 6} {
+			d := plan.Demand{PeakRate: 50 * float64(keys), ConsumerRate: 100, Partitions: today}
+			a := advise(t, weighted(t, equalKeys(keys)), d)
+			best := a.Plans[0]
+			assert.Check(t, best.Choice == plan.Pinned && best.Partitions == keys && best.Consumers == keys+1, summary(a))
+			for _, p := range a.Plans {
+				assert.Check(t, !p.KeepsOrder || p.Consumers <= keys+1, summary(a))
+			}
+		}
+	}
+
+	// Without pins, only idle consumers keep the keys apart.
+	d := plan.Demand{PeakRate: 300, ConsumerRate: 100, Compacted: true, MaxPartitions: 1000}
+	a := advise(t, weighted(t, equalKeys(6)), d)
+	assert.Check(t, a.Plans[0].Feasible && a.Plans[0].Utilisation < 0.8, summary(a))
+}
+
+func equalKeys(n int) map[string]int64 {
+	records := map[string]int64{}
+	for i := range n {
+		records[fmt.Sprint("depot-", i)] = 1000
+	}
+	return records
+}
