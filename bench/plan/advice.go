@@ -192,9 +192,12 @@ type Need struct {
 // factor if it only enlarges the group, or if no remedy meets the target.
 type Faster struct {
 	Factor float64 `json:"factor"` // by which each consumer must become faster
-	// Threads is the number of threads per consumer that gives that factor. It is 0 without Demand.PerThread, if
-	// the largest key fills its one thread, if threads miss the latency target, and if the demand has its own MaxThreads, which is lower.
+	// Threads is the number of threads per consumer that a plan for today's partitions has, so that the group can also lose a
+	// consumer. It is 0 without Demand.PerThread, if the largest key fills its one thread, if threads miss the latency target,
+	// and if the demand has its own MaxThreads, which is lower.
 	Threads int `json:"threads,omitempty"`
+	// Consumers is the size of the group with those threads. It is usually today's, and 0 if Threads is.
+	Consumers int `json:"consumers,omitempty"`
 	// KeyUtilisation is what the largest key alone needs of one thread. Threads do not lower it.
 	KeyUtilisation float64 `json:"keyUtilisation"`
 }

@@ -308,3 +308,20 @@ func equalKeys(n int) map[string]int64 {
 	}
 	return records
 }
+
+// A plan that adds partitions also says what would do without them. That must be the group of the plan for today's count.
+func TestThreadsHaveOneCriterion(t *testing.T) {
+	keys := synthetic(t, "uniform,keys=5000")
+	for _, d := range []plan.Demand{
+		{Partitions: 4, Consumers: 4, PeakRate: 40, ConsumerRate: 2.5},
+		{Partitions: 6, Consumers: 3, PeakRate: 2000, ConsumerRate: 50},
+		{Partitions: 24, PeakRate: 9000, ConsumerRate: 50},
+	} {
+		d.PerThread = true
+		kept := advise(t, keys, d).Plans[0]
+		d.To = 3 * d.Partitions
+		faster := advise(t, keys, d).Faster
+		assert.Equal(t, kept.Choice, plan.Threads)
+		assert.DeepEqual(t, []int{faster.Consumers, faster.Threads}, []int{kept.Consumers, kept.Threads})
+	}
+}

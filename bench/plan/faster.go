@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"math"
 )
@@ -24,19 +25,39 @@ func (p *planner) faster(ctx context.Context, best *remedy) (*Faster, error) {
 		key = p.busiestKey(today)
 	}
 	f := &Faster{Factor: factor, KeyUtilisation: key / d.ConsumerRate}
-	threaded := today
-	threaded.threads = ceil(factor * float64(today.threads))
-	allowed := threaded.threads <= d.MaxThreads || d.isDefault(MaxThreadsLimit)
+	needed := ceil(factor * float64(today.threads))
+	allowed := needed <= d.MaxThreads || d.isDefault(MaxThreadsLimit)
 	// Threads are an answer only if the largest key fits into one of them.
-	if !d.PerThread || today.shared || f.KeyUtilisation > min(p.ceiling, weights.fullKey) || !allowed || threaded.threads > maxThreads {
+	if !d.PerThread || today.shared || f.KeyUtilisation > min(p.ceiling, weights.fullKey) || !allowed || needed > maxThreads {
+		return f, nil
+	}
+	c := p.threadsOnTodaysCount(ctx, needed, factor)
+	if c == nil {
 		return f, nil
 	}
 	// Threads shorten neither the time of a record nor the burst of one key, so they can miss a target that the factor meets.
-	met, err := p.meetsLatency(ctx, threaded)
+	met, err := p.meetsLatency(ctx, c.allocation)
 	if met {
-		f.Threads = threaded.threads
+		f.Threads, f.Consumers = c.threads, p.groupSize(c.allocation)
 	}
 	return f, err
+}
+
+// threadsOnTodaysCount returns the candidate of [Threads] that a plan for today's partitions has, or nil. So a plan that adds
+// partitions names the same group as one that does not. Today's consumers must become faster by a factor, which would take
+// so many threads if no consumer were ever down.
+func (p *planner) threadsOnTodaysCount(ctx context.Context, needed int, factor float64) *candidate {
+	kept := p.with(func(d *Demand) {
+		d.To = 0
+		if needed > d.MaxThreads { // The question is then what that default forbids to today's group.
+			d.Consumers = cmp.Or(d.Consumers, d.groupToday())
+			d.MaxConsumers, d.MaxThreads = d.Consumers, maxThreads
+		}
+	})
+	if p.demand.LatencyP99Seconds > 0 {
+		kept.ceiling = min(kept.ceiling, p.utilisation(p.today())/factor)
+	}
+	return kept.cheapest(ctx, Threads, math.Inf(1))
 }
 
 // neededSpeed returns Faster.Factor, or at most 1 if there is no such advice.

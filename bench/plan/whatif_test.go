@@ -18,7 +18,7 @@ func TestFasterConsumers(t *testing.T) {
 	}
 	assert.DeepEqual(t, faster(Demand{Partitions: 1}), &Faster{Factor: 3, KeyUtilisation: 0.9}, rounding)
 	assert.DeepEqual(t, faster(Demand{Partitions: 1, PerThread: true, Threads: 2}),
-		&Faster{Factor: 1.5, Threads: 3, KeyUtilisation: 0.9}, rounding)
+		&Faster{Factor: 1.5, Threads: 3, Consumers: 2, KeyUtilisation: 0.9}, rounding) // One is a spare.
 	assert.DeepEqual(t, faster(Demand{Partitions: 1, PerThread: true, ConsumerRate: 50}),
 		&Faster{Factor: 6, KeyUtilisation: 1.8}, rounding)
 	assert.DeepEqual(t, faster(Demand{Partitions: 2, Base: deployedTable(Salted, 2, 0, 1)}).KeyUtilisation, 0.8, rounding)

@@ -151,7 +151,7 @@ func (v planView) whatWouldDo(asked *plan.Proposal) string {
 	case v.Enough == plan.Consumers:
 		return fmt.Sprintf("more consumers alone would do: %s reach %s on today's %s", steps.GroupOf(p),
 			v.utilisation(p.Utilisation), units.Plural(p.Partitions, "partition"))
-	case v.Faster != nil && v.Faster.Threads > 0 && v.Faster.Threads <= asked.Threads: // The plan needs those threads too.
+	case v.Faster != nil && v.Faster.Threads > 0 && v.addsThreads(asked): // The plan needs a pool of threads too.
 		return v.faster()
 	}
 	return ""
@@ -220,6 +220,8 @@ func (v planView) faster() string {
 		return ""
 	case f.Threads > v.Demand.MaxThreads && !v.forReview:
 		return fmt.Sprintf("give each consumer %d threads, with --max-threads %[1]d", f.Threads)
+	case f.Threads > 0 && f.Consumers > v.Today.Consumers:
+		return fmt.Sprintf("run %d consumers with %d threads each", f.Consumers, f.Threads)
 	case f.Threads > 0:
 		return fmt.Sprintf("give each consumer %d threads", f.Threads)
 	case v.Demand.PerThread && f.KeyUtilisation > v.limit() && v.Demand.MaxThreads > 1 && v.Demand.LatencyP99Seconds == 0:
