@@ -35,7 +35,7 @@ func (c *Containment) partitions() (list []int) {
 // A Prospect says whether the choice [Isolated] gives a plan with a [Containment], or else why not.
 type Prospect string
 
-// The prospects.
+// The prospects. With those whose names start with Needs, there is a plan once the demand has no such limit.
 const (
 	Contains        Prospect = "contains"
 	MovesKeys       Prospect = "moves-keys"        // the topic is compacted or joined
@@ -45,6 +45,8 @@ const (
 	TooManyKeys     Prospect = "too-many-keys"     // more keys are too large than the topic can isolate
 	OthersTooBusy   Prospect = "others-too-busy"   // the other keys would be above the limit
 	OthersTooSlow   Prospect = "others-too-slow"   // they would miss the latency target, or fail in their simulation
+
+	NeedsSameCountAndConsumers Prospect = "needs-same-count-and-consumers" // both limits are in the way
 )
 
 // A flood divides the traffic into the keys that are too large, and the others.
@@ -148,9 +150,9 @@ func (f *flood) search(ctx context.Context) (others *remedy, prospect Prospect, 
 	case d.KeysMustStay():
 		return nil, MovesKeys, nil
 	case d.To > given:
-		return nil, NeedsSameCount, nil
+		return f.searchWithout(ctx, NeedsSameCount, func(d *Demand) { d.To = 0 })
 	case cmp.Or(d.MaxConsumers, given) < given:
-		return nil, NeedsConsumers, nil
+		return f.searchWithout(ctx, NeedsConsumers, func(d *Demand) { d.MaxConsumers = 0 })
 	}
 	prospect = TooManyKeys
 	for _, n := range f.partitionCounts() {
@@ -166,6 +168,21 @@ func (f *flood) search(ctx context.Context) (others *remedy, prospect Prospect, 
 		}
 	}
 	return nil, prospect, nil
+}
+
+// searchWithout is for a limit of the demand that rules out isolation. It blames that limit only if there would be a plan
+// without it, because the user will try that next. Otherwise it returns the reason that would remain.
+func (f *flood) searchWithout(ctx context.Context, limit Prospect, lift func(*Demand)) (*remedy, Prospect, error) {
+	relaxed := *f.planner
+	relaxed.ranker = f.with(lift)
+	_, remaining, err := relaxed.flood().search(ctx)
+	switch remaining {
+	case Contains:
+		return nil, limit, err
+	case NeedsConsumers:
+		return nil, NeedsSameCountAndConsumers, err
+	}
+	return nil, remaining, err
 }
 
 // partitionCounts returns today's count or, for a new topic, the count that the other keys would get in count.go. The next

@@ -45,8 +45,12 @@ func TestIsolationIsOfferedOnlyIfItGivesAPlan(t *testing.T) {
 		"compacted":       {d: plan.Demand{Partitions: 6, Compacted: true}, want: plan.MovesKeys},
 		"joined":          {d: plan.Demand{Partitions: 6, Joined: true}, want: plan.MovesKeys},
 		"grows":           {d: plan.Demand{Partitions: 6, To: 12}, want: plan.NeedsSameCount},
-		"small group":     {d: plan.Demand{Partitions: 6, MaxConsumers: 5}, want: plan.NeedsConsumers},
-		"large records":   {d: plan.Demand{Partitions: 6, RecordBytes: 20_000}, want: plan.AboveWriteLimit},
+		"both limits":     {d: plan.Demand{Partitions: 6, To: 12, MaxConsumers: 5}, want: plan.NeedsSameCountAndConsumers},
+		// To lift these limits would only lead to another refusal.
+		"small topic grows":     {d: plan.Demand{Partitions: 3, To: 12}, want: plan.OthersTooBusy},
+		"small topic and group": {d: plan.Demand{Partitions: 3, MaxConsumers: 2}, want: plan.OthersTooBusy},
+		"small group":           {d: plan.Demand{Partitions: 6, MaxConsumers: 5}, want: plan.NeedsConsumers},
+		"large records":         {d: plan.Demand{Partitions: 6, RecordBytes: 20_000}, want: plan.AboveWriteLimit},
 	} {
 		t.Run(name, func(t *testing.T) {
 			refusal := adviseFlood(t, c.d)

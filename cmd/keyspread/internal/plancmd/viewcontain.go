@@ -29,9 +29,12 @@ func (v planView) isolationOffer() string {
 	case plan.MovesKeys:
 		why = "they must stay on their partitions"
 	case plan.NeedsSameCount:
-		why = "added partitions would stop the producers" + v.hint("; try without --to")
+		why = "added partitions would stop the producers" + v.isolateWithout("--to")
 	case plan.NeedsConsumers:
-		why = "it needs a consumer for each partition" + v.hint("; try without --max-consumers, or a separate topic (keyspread guide hot-key)")
+		why = "it needs a consumer for each partition" + v.isolateWithout("--max-consumers") +
+			v.hint(", or a separate topic (keyspread guide hot-key)")
+	case plan.NeedsSameCountAndConsumers:
+		why = "it needs today's partitions, with a consumer for each" + v.isolateWithout("--to and --max-consumers")
 	case plan.AboveWriteLimit:
 		why = "a key is above the write limit of " + v.partitionRate() + v.hint(" (--partition-rate)")
 	case plan.TooManyKeys:
@@ -42,6 +45,14 @@ func (v planView) isolationOffer() string {
 		why = "their simulated latency would be too high" + count
 	}
 	return fmt.Sprintf("Isolation in place cannot protect the other keys: %s.", why)
+}
+
+// isolateWithout is the clause that names the request for a plan that contains the overload.
+func (v planView) isolateWithout(flags string) string {
+	if v.Demand.Choice == plan.Isolated {
+		return v.hint("; try without %s", flags)
+	}
+	return v.hint("; try --choice isolated without %s", flags)
 }
 
 // whatStaysLate says what a plan that contains an overload gives up. It is empty for any other plan.

@@ -23,14 +23,15 @@ func TestContainedOverloadPromisesNoOrder(t *testing.T) {
 
 func TestRefusalOffersIsolationOrSaysWhyNot(t *testing.T) {
 	for prospect, want := range map[plan.Prospect]string{
-		plan.Contains: "--choice isolated", plan.MovesKeys: "must stay", plan.NeedsSameCount: "--to",
-		plan.NeedsConsumers: "--max-consumers", plan.AboveWriteLimit: "10 MB/s", plan.TooManyKeys: "too many keys",
+		plan.Contains: "--choice isolated", plan.MovesKeys: "must stay", plan.NeedsSameCount: "--choice isolated without --to",
+		plan.NeedsConsumers: "--choice isolated without --max-consumers", plan.NeedsSameCountAndConsumers: "without --to and --max-consumers",
+		plan.AboveWriteLimit: "10 MB/s", plan.TooManyKeys: "too many keys",
 		plan.OthersTooBusy: "above the limit on 6 partitions", plan.OthersTooSlow: "latency",
 	} {
 		v := pageOf(t, "hot-key").view()
 		v.Oversized.Isolation = prospect
 		text := strings.Join(v.refusal(), " ")
 		assert.Check(t, strings.Contains(text, want), text)
-		assert.Equal(t, strings.Contains(text, "--choice isolated"), prospect == plan.Contains)
+		assert.Equal(t, strings.Contains(text, "use --choice isolated"), prospect == plan.Contains)
 	}
 }
