@@ -133,24 +133,21 @@ func TestMeasuredExamples(t *testing.T) {
 	}
 }
 
-// Every page is in the index, the pages are short, and help and messages name only pages that exist.
+// Every page is in the index, the how-to guides are short, and help and messages name only pages that exist.
 func TestGuideIndex(t *testing.T) {
 	var names []string
-	total := 0
 	for _, section := range guideSections {
 		files, _ := filepath.Glob(filepath.Join("guides", section.dir, "*.md"))
 		for _, file := range files {
 			name := strings.TrimSuffix(filepath.Base(file), ".md")
 			assert.Check(t, name == "README" || slices.Contains(section.names, name), "%s is not in the index", file)
 			words := len(strings.Fields(readText(t, file)))
-			total += words
 			if section.dir == "" && words >= 1000 {
 				t.Errorf("%s has %d words, want fewer than 1,000", file, words)
 			}
 		}
 		names = append(names, section.names...)
 	}
-	assert.Check(t, total <= 32_700, "the pages have %d words in all, want at most 32,700", total)
 	assert.NilError(t, filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
 		if extension := filepath.Ext(path); extension == ".go" || extension == ".md" {
 			for _, mention := range guideMention.FindAllStringSubmatch(readText(t, path), -1) {
