@@ -14,7 +14,8 @@ import (
 // trials never make a key larger, so this file says how wrong the guess may be.
 
 // A KeyMargin says how wrong the guess of the largest key may be, for traffic that was generated and not recorded. Its
-// shares are of the peak rate. As the largest key grows, the next ones grow with it, as in [traffic.FitZipf].
+// shares are of the peak rate. As the largest key grows, the next ones grow with it, as in [traffic.FitZipf]. Keys that
+// were described as equal stay equal.
 type KeyMargin struct {
 	Assumed float64 `json:"assumedShare"` // of the largest key in the traffic
 	// Limit is the share above which the plan exceeds its limit. It is Assumed for a plan that already does.
@@ -52,6 +53,18 @@ func (p *planner) keyMargin(c *candidate) *KeyMargin {
 	}
 	withinLimit := func(consumer, written float64) bool { return p.demand.fullness(consumer, written) <= 1 }
 	return &KeyMargin{Assumed: assumed, Limit: highest(withinLimit), Overload: highest(survives)}
+}
+
+// hasEqualOthers reports whether the keys after the largest were described as equal.
+func (p *planner) hasEqualOthers() bool {
+	switch o := p.Origin; {
+	case o == nil:
+		return false
+	case o.Traffic.KeyedBy() == traffic.ByTenant:
+		return o.Traffic.Tenants.EqualOthers
+	default:
+		return o.Traffic.Users.EqualOthers
+	}
 }
 
 // growingKeys returns the share of the largest key, and a function that gives the utilisations of the busiest consumer
@@ -92,7 +105,8 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		}
 	}
 
-	return rateOf(keys[0]) / p.PeakRate(), func(share float64) (consumer, written float64) {
+	assumed = rateOf(keys[0]) / p.PeakRate()
+	return assumed, func(share float64) (consumer, written float64) {
 		// If the largest key was underestimated, the next ones probably were too. Under Zipf's law, the key of rank k
 		// (from 1) has share × k^−exponent. To grow only one key would overstate the margin.
 		exponent := 0.0
@@ -103,7 +117,10 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		left, largestPart := w.Total(), 0.0
 		for rank, key := range keys {
 			rate := min(left, share*p.PeakRate()*math.Pow(float64(rank+1), -exponent))
-			if rank > 0 { // Traffic of another shape can have larger keys here, which only give way to the largest.
+			switch {
+			case rank > 0 && p.hasEqualOthers():
+				rate = min(left, rateOf(key)*(1-share)/(1-assumed))
+			case rank > 0: // Traffic of another shape can have larger keys here, which only give way to the largest.
 				rate = min(left, max(rate, rateOf(key)*(1-share)))
 			}
 			rates[rank] = rate

@@ -5,6 +5,8 @@ import (
 
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // With a consumer for each of 48 partitions, two keys rarely meet, so the largest key decides alone.
@@ -40,4 +42,16 @@ func TestNextKeysGrowWithTheLargest(t *testing.T) {
 	_, withLargest = oneKey(t, Demand{PeakRate: 1}, 0.2).growingKeys(keyHash(2))
 	consumer, _ = withLargest(1)
 	assert.DeepEqual(t, consumer, 0.01, rounding)
+}
+
+func TestEqualKeysStayEqualBesideTheLargest(t *testing.T) {
+	equal := traffic.Population{Count: 3, Top: 0.4, EqualOthers: true}
+	for _, input := range []*traffic.Traffic{
+		{Users: equal}, {Users: traffic.Population{Count: 3000}, Tenants: equal, Key: traffic.ByTenant},
+	} {
+		p := plannerOf(t, Demand{PeakRate: 100}, input)
+		_, withLargest := p.growingKeys(setup(2, 2, 1, route{0, []int{0}}, route{1, []int{1}}, route{2, []int{0}}))
+		consumer, _ := withLargest(0.6)
+		assert.Check(t, scalar.EqualWithinRel(consumer, 0.6+0.2, 0.002), consumer) // By Zipf's law, the third has 15%.
+	}
 }

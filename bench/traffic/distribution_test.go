@@ -64,7 +64,7 @@ func TestParseDistributionErrors(t *testing.T) {
 		{"zipf:keys=3", `column 6, "keys=3": S must be a number; use a value such as zipf:1.05`},
 		{"zipf:1, 2", `column 9, "2": unexpected parameter; write options such as keys=5M,top-key=0.3%,tenants=400,top-tenant=20%`},
 		{"zipf:1,", `column 8, "": unexpected parameter; write options such as keys=5M,top-key=0.3%,tenants=400,top-tenant=20%`},
-		{"zipf:1,key=3", `column 8, "key": unknown option; the options are keys, users, top-key, tenants, top-tenant, records`},
+		{"zipf:1,key=3", `column 8, "key": unknown option; the options are keys, users, top-key, tenants, top-tenant, others, records`},
 		{"zipf:1,keys=0", `column 13, "0": fewer than 1 keys; write keys=1 or more`},
 		{"zipf:1,keys=-5", `column 13, "-5": fewer than 1 keys; write keys=1 or more`},
 		{"zipf:1,keys=3e9", `column 13, "3e9": more than 2147483647 keys; write keys=2147483647 or less`},

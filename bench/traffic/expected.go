@@ -168,7 +168,10 @@ func (t Traffic) count(peak time.Duration, detail Detail) (counted *Traffic, err
 		counted, err = t.Expected(0, peak, detail)
 	default: // Users alone need no stream, which would hold every name.
 		const seed = 1 // It decides only the noise of the counts, which is then that of the command's descriptions.
-		counted, err = KeySpace{Distribution: t.Users.Shape(), KeyCount: t.Users.Count, Records: DefaultRecords}.Traffic(seed, detail)
+		space := KeySpace{Distribution: t.Users.Shape(), KeyCount: t.Users.Count, Records: DefaultRecords}
+		if counted, err = space.Traffic(seed, detail); err == nil {
+			counted.Origin.Traffic.Users = t.Users // The shape alone would not show that the other users are equal.
+		}
 	}
 	if err != nil {
 		return nil, err

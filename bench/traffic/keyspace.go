@@ -16,8 +16,9 @@ type KeySpace struct {
 	KeyCount     int          // number of possible keys, 1 to [keytable.MaxKeys]
 	Records      int64        // total records, 0 to 2^53 − 1
 
-	TopKey  float64    // share of the largest key; see [Population]
-	Tenants Population // optional
+	TopKey      float64    // share of the largest key; see [Population]
+	EqualOthers bool       // the keys after the largest are equal; it needs TopKey
+	Tenants     Population // optional
 
 	// Key is the default for Traffic.Key: [ByTenant] for the result of [OnlyTenants], and otherwise empty.
 	// [KeySpace.Traffic] draws the users in either case.
@@ -34,7 +35,7 @@ func OnlyTenants(tenants Population) KeySpace {
 
 // Users returns the keys as the users of a [Traffic].
 func (d KeySpace) Users() Population {
-	return Population{Count: d.KeyCount, Distribution: d.Distribution, Top: d.TopKey}
+	return Population{Count: d.KeyCount, Distribution: d.Distribution, Top: d.TopKey, EqualOthers: d.EqualOthers}
 }
 
 // Defaults for [ParseKeySpace].
@@ -65,6 +66,7 @@ func (d KeySpace) String() string {
 	add(topKeyOption, percent(d.TopKey), d.TopKey > 0)
 	add(tenantsOption, d.Tenants.Count, d.Tenants.Count > 0)
 	add(topTenantOption, percent(d.Tenants.Top), d.Tenants.Top > 0)
+	add(othersOption, equalOthers, d.EqualOthers || d.Tenants.EqualOthers)
 	add(recordsOption, d.Records, true)
 	return strings.Join(parts, ",")
 }

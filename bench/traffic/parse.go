@@ -23,10 +23,17 @@ const (
 	topKeyOption    = "top-key"
 	tenantsOption   = "tenants"
 	topTenantOption = "top-tenant"
+	othersOption    = "others"
 	recordsOption   = "records"
 )
 
-var options = []string{keysOption, usersOption, topKeyOption, tenantsOption, topTenantOption, recordsOption}
+// The values of othersOption.
+const (
+	zipfOthers  = "zipf"
+	equalOthers = "equal"
+)
+
+var options = []string{keysOption, usersOption, topKeyOption, tenantsOption, topTenantOption, othersOption, recordsOption}
 
 // optionOf maps the field in an error about shares to its option.
 var optionOf = map[string]string{"TopKey": topKeyOption, tenantsTop: topTenantOption, "Tenants.Count": tenantsOption}
@@ -59,6 +66,7 @@ var distributions = []distributionSyntax{
 //	top-key=SHARE           of the records; default: all keys are equal
 //	tenants=N               default: none
 //	top-tenant=SHARE        of the records; default: all tenants have equally many keys
+//	others=equal|zipf       the keys after top-key, and the tenants after top-tenant; default zipf, as in [FitZipf]
 //	records=N               default [DefaultRecords]
 //
 // Instead of top-key, a distribution can come first, as in zipf:1.05,keys=1e6:
@@ -111,6 +119,16 @@ func parseKeySpace(text string) (d KeySpace, err error) {
 	if d.Tenants.Top > 0 && d.Tenants.Count == 0 {
 		return KeySpace{}, seen[topTenantOption].fail(text, "the number of tenants is missing", "add it, as in tenants=400")
 	}
+	if others, given := seen[othersOption]; given && d.TopKey == 0 && d.Tenants.Top == 0 {
+		fix := "add a share such as top-key=25%, or remove " + others.text
+		if d.Distribution != nil {
+			fix = fmt.Sprintf("replace %s with a share such as top-key=25%%, or remove %s", d.Distribution, others.text)
+		}
+		return KeySpace{}, others.fail(text, "needs top-key or top-tenant", fix)
+	}
+	// The option applies to each share that is given, in any order.
+	d.Tenants.EqualOthers = d.EqualOthers && d.Tenants.Top > 0
+	d.EqualOthers = d.EqualOthers && d.TopKey > 0
 	if d.Distribution == nil && d.TopKey == 0 {
 		d.Distribution = Uniform{}
 		if _, hasKeys := seen[keysOption]; !hasKeys && d.Tenants.Count > 0 {
@@ -141,6 +159,11 @@ func (d *KeySpace) setOption(text string, name, value token) (err error) {
 		d.TopKey, err = value.share(text, name.text)
 	case topTenantOption:
 		d.Tenants.Top, err = value.share(text, name.text)
+	case othersOption:
+		d.EqualOthers = value.text == equalOthers
+		if !d.EqualOthers && value.text != zipfOthers {
+			err = value.fail(text, "unknown value", "write others=equal, or others=zipf, which is the default")
+		}
 	default:
 		err = name.fail(text, "unknown option", "the options are "+strings.Join(options, ", "))
 	}

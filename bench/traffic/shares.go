@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -41,6 +42,16 @@ func FitZipf(n int, share float64) Distribution {
 		}
 	}
 	return Zipf{S: units.Round(high, digits)}
+}
+
+// oneAmongEqual is like [FitZipf], but all members apart from the largest are equal.
+func oneAmongEqual(n int, share float64) Distribution {
+	// A share above 1 is left to [Population.checkTop], whose error names the field that the caller has set.
+	one := HotSet{Keys: 100 / float64(n), Records: 100 * min(share, 1)}
+	if one.Records > one.Keys {
+		return one
+	}
+	return Uniform{}
 }
 
 // harmonic returns the sum of i^−s for i from 1 to n. The terms after the first hundred change so slowly that their
@@ -84,6 +95,8 @@ func checkShares(users, tenants Population, usersTop string) *finding.FieldError
 func (p Population) checkTop(field, noun string) *finding.FieldError {
 	members := units.Plural(p.Count, noun)
 	switch even := 1 / float64(p.Count); {
+	case p.Top == 0 && p.EqualOthers:
+		return finding.Invalid(field, "use a share such as 0.2", "is missing, but EqualOthers needs it")
 	case p.Top == 0:
 		return nil
 	case !(p.Top > 0 && p.Top <= 1):
@@ -165,7 +178,9 @@ func assignByLoad(weights []float64, tenants Population, random splitmix.Source)
 		of[user] = int32(tenant)
 		room[tenant] -= weight
 	}
-	return of, checkLargestTenant(weights, of, tenants)
+	loads := make([]float64, tenants.Count)
+	sumByGroup(loads, weights, of)
+	return of, cmp.Or(checkLargestTenant(weights, loads, tenants), checkOtherTenants(weights, loads, tenants))
 }
 
 // roomiestOf returns a function that finds the index of the highest room. Between calls, rooms may only shrink.
@@ -190,9 +205,7 @@ func roomiestOf(room []float64) func() int {
 
 // checkLargestTenant returns an error unless the largest tenant has the stated share, within shareTolerance. An answer
 // for another share than the stated one would be wrong without showing it. The fix offers the share that was reached.
-func checkLargestTenant(weights []float64, of membership, tenants Population) error {
-	loads := make([]float64, tenants.Count)
-	sumByGroup(loads, weights, of)
+func checkLargestTenant(weights, loads []float64, tenants Population) error {
 	largest := slices.Max(loads) / pairwiseSum(loads)
 	if math.Abs(largest/tenants.Top-1) <= shareTolerance {
 		return nil
@@ -200,4 +213,21 @@ func checkLargestTenant(weights []float64, of membership, tenants Population) er
 	return finding.Invalid(tenantsTop, fmt.Sprintf("use %s, or more and smaller keys", percent(units.Round(largest, 3))),
 		"%s cannot be divided among %s so that the largest has %s of the records",
 		units.Plural(len(weights), "key"), units.Plural(tenants.Count, "tenant"), percent(tenants.Top))
+}
+
+// checkOtherTenants returns an error if the tenants after the largest are to be equal, but a heavy key rules that out.
+func checkOtherTenants(weights, loads []float64, tenants Population) error {
+	if !tenants.EqualOthers || tenants.Count == 1 {
+		return nil
+	}
+	others := loads[1:]
+	second, equal := slices.Max(others), pairwiseSum(others)/float64(len(others))
+	// Keys cannot be cut, so even with equal keys some tenants have one more than others.
+	if second <= equal*(1+shareTolerance)+slices.Min(weights) {
+		return nil
+	}
+	total := pairwiseSum(loads)
+	return finding.Invalid(tenantsTop, "let the other tenants differ, or use fewer tenants or smaller keys",
+		"the other tenants cannot have %s of the records each, because large keys give one of them %s",
+		units.FormatPercent(equal/total), units.FormatPercent(second/total))
 }

@@ -56,6 +56,45 @@ func TestDescribedShares(t *testing.T) {
 	}
 }
 
+func TestEqualOthers(t *testing.T) {
+	for text, want := range map[string]struct{ keys, tenants []float64 }{ // the largest, the second and the smallest
+		"users=5000,top-key=25%,others=equal":                         {keys: []float64{0.25, 0.75 / 4999, 0.75 / 4999}},
+		"others=equal,keys=2,top-key=50%":                             {keys: []float64{0.5, 0.5, 0.5}},
+		"keys=3,top-key=54.5454%,others=zipf":                         {keys: []float64{6.0 / 11, 3.0 / 11, 2.0 / 11}},
+		"keys=10k,tenants=11,top-tenant=30%,others=equal":             {[]float64{1e-4, 1e-4, 1e-4}, []float64{0.3, 0.07, 0.07}},
+		"keys=7501,top-key=25%,tenants=8,top-tenant=30%,others=equal": {[]float64{0.25, 1e-4, 1e-4}, []float64{0.3, 0.1, 0.1}},
+	} {
+		space, err := ParseKeySpace(text)
+		assert.NilError(t, err)
+		again, err := ParseKeySpace(space.String())
+		assert.Check(t, err == nil && again == space, "%v", space)
+
+		check := func(shares, want []float64) {
+			slices.Sort(shares)
+			got := []float64{shares[len(shares)-1], shares[len(shares)-2], shares[0]}
+			floats.Div(got, want)
+			assert.Check(t, floats.EqualApprox(got, []float64{1, 1, 1}, 0.01), "%s: %v times %v", text, got, want)
+		}
+		weights, err := space.Weights()
+		assert.NilError(t, err)
+		if want.tenants != nil {
+			of, err := assignTenants(len(weights), space.Weights, space.Tenants, 1)
+			assert.NilError(t, err)
+			loads := make([]float64, space.Tenants.Count)
+			sumByGroup(loads, weights, of)
+			check(loads, want.tenants)
+		}
+		check(weights, want.keys)
+	}
+}
+
+func TestLargeKeysRuleOutEqualTenants(t *testing.T) {
+	space, err := ParseKeySpace("zipf:1,keys=100k,tenants=400,top-tenant=20%,others=equal")
+	assert.NilError(t, err)
+	_, err = space.Traffic(1, HeavyKeys)
+	assert.ErrorContains(t, err, "the other tenants cannot have 0.2")
+}
+
 // Whatever is stated, the result has the shares or the error is about them.
 func TestDescribedSharesHoldOrFail(t *testing.T) {
 	testmode.Check(t, func(r *rapid.T) {
@@ -86,6 +125,11 @@ func TestImpossibleDescriptions(t *testing.T) {
 		{"keys=100,tenants=400", []string{"400 tenants", "100 tenants"}, "keys=100,tenants=100"},
 		{"keys=5,top-key=100%", []string{"5 keys", "100%", "1 key"}, "keys=1,top-key=100%"},
 		{"top-tenant=20%", []string{"tenants=400"}, "top-tenant=20%,tenants=400"},
+		{"top-key=1%,others=same", []string{"column 19", "others=equal"}, "top-key=1%,others=equal"},
+		{"keys=50,others=equal", []string{"column 9", "top-key=25%"}, "keys=50,others=equal,top-key=25%"},
+		{"zipf:1,others=equal", []string{"replace zipf:1", "top-key=25%"}, "top-key=25%,others=equal"},
+		{"top-key=1%,others=equal,others=zipf", []string{"twice"}, "top-key=1%,others=zipf"},
+		{"keys=100,top-key=0.3%,others=equal", []string{"100 keys", "1%"}, "keys=100,top-key=1%,others=equal"},
 		{"top-key=0.3", []string{"top-key=0.3%"}, "top-key=0.3%"},
 		{"zipf:1,top-key=1%", []string{"zipf:1", "top-key=1%"}, "top-key=1%"},
 	} {

@@ -86,12 +86,17 @@ type Population struct {
 	// Top is the share of the base records that the largest user or tenant has, from 1/Count to 1. It replaces
 	// Distribution; see [FitZipf]. Groups cannot have it.
 	Top float64
+	// EqualOthers divides what Top leaves evenly among the other members, and not by Zipf's law. It needs Top.
+	EqualOthers bool
 }
 
 // Shape returns the distribution of the weights, whether it is stated, fitted to Top, or the default.
 func (p Population) Shape() Distribution {
 	if p.Distribution != nil {
 		return p.Distribution
+	}
+	if p.EqualOthers {
+		return oneAmongEqual(p.Count, p.Top)
 	}
 	return FitZipf(p.Count, p.Top)
 }
@@ -170,7 +175,7 @@ func (t Traffic) checkUsers() *finding.FieldError {
 			}
 		}
 	}
-	if t.Groups.Top != 0 {
+	if t.Groups.Top != 0 || t.Groups.EqualOthers {
 		return finding.Invalid("Groups.Top", "give a distribution", "only users and tenants can have a largest share")
 	}
 	return checkShares(t.Users, t.Tenants, "Users.Top")

@@ -60,6 +60,7 @@ func inputHelpText() string {
   kafka://HOST:PORT/TOPIC     a live topic; kafka://demo/orders needs no cluster
   FILE, or - for stdin        key counts, a trace, a profile, or the output of a Kafka tool
   users=5000,top-key=25%      synthetic keys; for tenants, add tenants=400,top-tenant=30%
+                              the others follow Zipf's law, unless you add others=equal
   zipf:1.05,keys=1e6          synthetic keys from a distribution
   SCENARIO                    a YAML file, or a name from "keyspread simulate --list"
   example:NAME                real keys: airports, flights, npm or wikipedia

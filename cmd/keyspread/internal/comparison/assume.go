@@ -64,7 +64,7 @@ func withoutLimits() scenario.Properties {
 var keepsLoad = []string{
 	"name", "question", "seed", "strategies", "topic.client", "topic.keyEncoding", "consumers.assignor",
 	"workload.users", "workload.key", "workload.topKey", "workload.tenants", "workload.topTenant", "workload.order",
-	"workload.nullShare", "workload.producers", "workload.duration", "workload.warmup",
+	"workload.others", "workload.nullShare", "workload.producers", "workload.duration", "workload.warmup",
 }
 
 // checkOverrides refuses a value of --set or --sweep with which the consumers may no longer be half busy.

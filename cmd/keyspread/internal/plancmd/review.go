@@ -337,7 +337,11 @@ func (v planView) generatedTraffic() string {
 		noun string
 		traffic.Population
 	}{{"user", v.Generated.Users}, {"tenant", v.Generated.Tenants}} {
-		if p.Count > 0 {
+		switch {
+		case p.EqualOthers:
+			text += fmt.Sprintf(" The largest of its %s has %s of the records, and the others are equal.",
+				units.Plural(p.Count, p.noun), units.FormatPercent(p.Top))
+		case p.Count > 0:
 			text += fmt.Sprintf(" Its %s follow the distribution %s.", units.Plural(p.Count, p.noun), p.Shape())
 		}
 	}

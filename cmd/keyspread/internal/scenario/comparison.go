@@ -62,6 +62,9 @@ func WorkloadOf(source string, t *traffic.Traffic) Workload {
 	case t.Users.Count > 0:
 		w.Users, w.TopKey = populationOf(t.Users)
 		w.Tenants, w.TopTenant = populationOf(t.Tenants)
+		if t.Users.EqualOthers || t.Tenants.EqualOthers {
+			w.Others = equalOthers
+		}
 		w.Key, w.Order = t.Key, t.Order
 	default:
 		w.Profile = source

@@ -81,6 +81,7 @@ type Workload struct {
 	Replay    *ReplaySpec       `json:"replay,omitempty" help:"Trace to replay instead of users."`
 	Tenants   *Population       `json:"tenants,omitempty" help:"Tenants, or their number. The distribution sets each tenant's share of the users."`
 	TopTenant config.Share      `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution."`
+	Others    Others            `json:"others,omitempty" help:"The users after topKey, and the tenants after topTenant. Default zipf."`
 	Groups    *Groups           `json:"groups,omitempty" help:"Another grouping of users, such as country."`
 	Key       string            `json:"key,omitempty" help:"The record key: user, session, tenant, group, or a template in quotes such as '{tenant}:{user%8}'. Default user, or tenant if the workload has only tenants."`
 	Order     string            `json:"order,omitempty" help:"Whose records must stay in order: key, a field or a template. Default the key without random and time parts, or user with session keys."`
@@ -105,6 +106,8 @@ func (w *Workload) Check() error {
 		return finding.Invalid("coverage", "remove it", "applies only to a profile")
 	case w.TopTenant > 0 && w.Tenants == nil:
 		return finding.Invalid("topTenant", "add tenants: 400", "needs the number of tenants")
+	case w.Others != "" && w.TopKey == 0 && w.TopTenant == 0:
+		return finding.Invalid("others", "add topKey: 25%, or remove others", "needs topKey or topTenant")
 	case w.Replay != nil && w.Rate != 0 && w.Users == nil: // With users, the traffic has a better error.
 		return finding.Invalid("rate", "remove it, or set speed: 10", "cannot be combined with a trace")
 	case w.Replay != nil && w.Profile != "":
@@ -271,6 +274,7 @@ type (
 	Assignor            string // partition assignor
 	Migration           string // method of adding partitions
 	ServiceDistribution string // distribution of processing times
+	Others              string // how the users or tenants after the largest divide the remaining records
 	ClientName          string // a name accepted by partition.Lookup
 )
 
@@ -297,6 +301,11 @@ func (Migration) Names() []string {
 func (ServiceDistribution) Names() []string { return []string{"exponential", constantTimes} }
 
 const constantTimes = "constant"
+
+// Names implements config.Enum.
+func (Others) Names() []string { return []string{"zipf", equalOthers} }
+
+const equalOthers = "equal"
 
 // JSONSchema accepts client presets and jump.
 func (ClientName) JSONSchema() *jsonschema.Schema {

@@ -38,10 +38,10 @@ func (s *Scenario) resolveTraffic() *finding.FieldError {
 	if w.Replay != nil {
 		t.Speed = w.Replay.Speed
 	}
-	t.Users = w.Users.model(w.TopKey)
-	t.Tenants = w.Tenants.model(w.TopTenant)
+	t.Users = w.Users.model(w.TopKey, w.Others)
+	t.Tenants = w.Tenants.model(w.TopTenant, w.Others)
 	if g := w.Groups; g != nil {
-		t.Groups = g.population().model(0)
+		t.Groups = g.population().model(0, "")
 		t.Group = g.Name.Reveal()
 	}
 	if w.Trends != nil {
@@ -77,18 +77,18 @@ func (w *Workload) completeUsers() {
 		w.Users = &Population{Count: w.Keys}
 		w.Keys = 0
 	case w.Tenants != nil && w.Users == nil && w.Profile == "" && w.Replay == nil:
-		space := traffic.OnlyTenants(w.Tenants.model(w.TopTenant))
+		space := traffic.OnlyTenants(w.Tenants.model(w.TopTenant, w.Others))
 		w.Users = &Population{Count: space.KeyCount}
 		w.Key = cmp.Or(w.Key, space.Key)
 	}
 }
 
 // model converts a population, whose largest member has the share top of the records unless that is 0.
-func (p *Population) model(top config.Share) traffic.Population {
+func (p *Population) model(top config.Share, others Others) traffic.Population {
 	if p == nil {
 		return traffic.Population{}
 	}
-	m := traffic.Population{Count: p.Count, Top: float64(top)}
+	m := traffic.Population{Count: p.Count, Top: float64(top), EqualOthers: top > 0 && others == equalOthers}
 	if top == 0 || p.Distribution != "" {
 		m.Distribution, _ = traffic.ParseDistribution(cmp.Or(string(p.Distribution), "uniform")) // The decoder checked it.
 	}
@@ -122,6 +122,7 @@ func (s *Scenario) useProfile() {
 		w.Tenants = nil
 		w.TopKey = 0
 		w.TopTenant = 0
+		w.Others = ""
 		w.Groups = nil
 		w.Sessions = nil
 		w.Key = ""
