@@ -131,7 +131,7 @@ func ambiguity(r detect.Detection) string {
 func mixOfWriters(a, b detect.Writer) string {
 	name := func(w detect.Writer) string {
 		w.Examples = w.Examples[:1]
-		return fmt.Sprintf("%s (%s)", hypothesis(w.Score), units.FormatPercent(w.Weight))
+		return fmt.Sprintf("%s (%s of the keyed records)", hypothesis(w.Score), units.FormatPercent(w.Weight))
 	}
 	text := fmt.Sprintf("The keys match a mix of %s and %s.", name(a), name(b))
 	if a.Partitions != b.Partitions && a.Mappings[0] == b.Mappings[0] {

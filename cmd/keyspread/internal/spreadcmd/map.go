@@ -59,7 +59,7 @@ func (o *MapRequest) Detect(ctx context.Context) (none detect.Detection, _ []fin
 		}
 	}
 	detector := detect.New(clients, o.Encodings, o.Partitions)
-	add := func(s formats.Sample) error { return detector.Add(s.Key, s.Null, s.Partition) }
+	add := func(s formats.Sample) error { return detector.AddCounted(s.Key, s.Null, s.Partition, s.Records) }
 	read := func(file io.Reader, name string) ([]finding.Finding, error) {
 		return formats.Samples(file, name, o.Source.Options().Files, add)
 	}

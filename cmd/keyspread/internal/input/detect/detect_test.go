@@ -1,6 +1,7 @@
 package detect_test
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"math/big"
@@ -222,6 +223,30 @@ func TestDetectSameKeysTwice(t *testing.T) {
 	// A key on k of 12 partitions matches a random mapping with probability k/12.
 	if want := float64(det.Pairs) / 500 / 12; !scalar.EqualWithinAbs(det.Scores[0].Chance, want, 1e-12) {
 		t.Errorf("chance %v, want %v", det.Scores[0].Chance, want)
+	}
+}
+
+// A client that writes one record in 50 still has about half of the key-partition pairs.
+func TestWeightsAreSharesOfRecords(t *testing.T) {
+	byRecord, byCount := detect.New(nil, nil, []int{12}), detect.New(nil, nil, []int{12})
+	for i, text := range users(100) {
+		rare, usual := raw(t, "librdkafka", 12)(i, text), raw(t, "java", 12)(i, text)
+		for j := range 49 {
+			add(t, byRecord, text, usual)
+			if j == i%49 {
+				add(t, byRecord, text, rare)
+			}
+		}
+		if err := errors.Join(byCount.AddCounted(text, false, rare, 1), byCount.AddCounted(text, false, usual, 49)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, d := range []*detect.Detector{byRecord, byCount} {
+		det := d.Verdict()
+		wantOutcome(t, det, detect.SeveralWriters, "java/12 librdkafka/12")
+		if got := det.Writers[1].Weight; !scalar.EqualWithinAbs(got, 0.02, 1e-6) {
+			t.Errorf("librdkafka has the weight %g, want 0.02", got)
+		}
 	}
 }
 

@@ -38,11 +38,12 @@ type Detector struct {
 
 	// These fields describe the distinct non-empty keys. Most keys appear on one partition, stored
 	// in seen[i]. If seen[i] is negative, the key's partitions are in several[^seen[i]].
-	index    map[string]int32
-	keys     []string
-	seen     []int32
-	repeated []bool    // whether the key has more than one record
-	several  [][]int32 // sorted partition lists; nil for a key on more than maxSightings partitions
+	index   map[string]int32
+	keys    []string
+	seen    []int32
+	records []float64   // on all partitions of the key
+	several [][]int32   // sorted partition lists; nil for a key on more than maxSightings partitions
+	parts   [][]float64 // the records on each partition in several
 
 	// level sets the sampling rate to 1 in 2^level keys. Keys are selected by sampleHash, so the
 	// sample does not depend on input order.
@@ -80,7 +81,10 @@ func New(clients []*partition.Client, encodings []partition.KeyEncoding, counts 
 
 // Add records that a key was read from partition at. Set null for a record without a key. Add
 // returns an error if the partition is out of range.
-func (d *Detector) Add(text string, null bool, at int) error {
+func (d *Detector) Add(text string, null bool, at int) error { return d.AddCounted(text, null, at, 1) }
+
+// AddCounted is like [Detector.Add] for a row that stands for a number of records. The row counts as one sample.
+func (d *Detector) AddCounted(text string, null bool, at int, records int64) error {
 	if at < 0 || at >= partition.MaxPartitions {
 		return fmt.Errorf("partition %d is out of range: want 0 to %d", at, partition.MaxPartitions-1)
 	}
@@ -94,42 +98,49 @@ func (d *Detector) Add(text string, null bool, at int) error {
 		d.emptySamples++
 		d.empty = insert(d.empty, p)
 	default:
-		d.addKey(text, p)
+		d.addKey(text, p, float64(records))
 	}
 	return nil
 }
 
-func (d *Detector) addKey(text string, p int32) {
+func (d *Detector) addKey(text string, p int32, records float64) {
 	if d.level > 0 && !d.sampled(text) {
 		return
 	}
 	if i, ok := d.index[text]; ok {
-		d.repeated[i] = true
-		d.addSighting(i, p)
+		d.addSighting(i, p, records)
 		return
 	}
 	text = strings.Clone(text) // avoid retaining the caller's whole input line
 	d.index[text] = int32(len(d.keys))
 	d.keys = append(d.keys, text)
 	d.seen = append(d.seen, p)
-	d.repeated = append(d.repeated, false)
+	d.records = append(d.records, records)
 	for len(d.keys) > maxKeys {
 		d.downsample()
 	}
 }
 
-func (d *Detector) addSighting(i, p int32) {
-	switch at := d.seen[i]; {
-	case at == p:
-	case at >= 0:
+func (d *Detector) addSighting(i, p int32, records float64) {
+	if at := d.seen[i]; at >= 0 && at != p {
 		d.seen[i] = ^int32(len(d.several))
-		d.several = append(d.several, []int32{min(at, p), max(at, p)})
-	case d.several[^at] != nil:
-		more := insert(d.several[^at], p)
-		if len(more) > maxSightings {
-			more = nil
-		}
-		d.several[^at] = more
+		d.several = append(d.several, []int32{at})
+		d.parts = append(d.parts, []float64{d.records[i]})
+	}
+	d.records[i] += records
+	list := ^d.seen[i]
+	if list < 0 || d.several[list] == nil {
+		return
+	}
+	switch j, found := slices.BinarySearch(d.several[list], p); {
+	case found:
+		d.parts[list][j] += records
+	case len(d.several[list]) == maxSightings:
+		d.several[list] = nil
+		d.parts[list] = nil
+	default:
+		d.several[list] = slices.Insert(d.several[list], j, p)
+		d.parts[list] = slices.Insert(d.parts[list], j, records)
 	}
 }
 
@@ -148,7 +159,8 @@ func (d *Detector) downsample() {
 	d.index = make(map[string]int32)
 	d.keys = nil
 	d.seen = nil
-	d.repeated = nil
+	d.records = nil
+	d.parts = nil
 	d.several = nil
 	for i, text := range old.keys {
 		if !d.sampled(text) {
@@ -157,12 +169,13 @@ func (d *Detector) downsample() {
 		at := old.seen[i]
 		if at < 0 {
 			d.several = append(d.several, old.several[^at])
+			d.parts = append(d.parts, old.parts[^at])
 			at = ^int32(len(d.several) - 1)
 		}
 		d.index[text] = int32(len(d.keys))
 		d.keys = append(d.keys, text)
 		d.seen = append(d.seen, at)
-		d.repeated = append(d.repeated, old.repeated[i])
+		d.records = append(d.records, old.records[i])
 	}
 }
 
@@ -173,6 +186,14 @@ func (d *Detector) sightings(i int) []int32 {
 		return d.several[^at]
 	}
 	return d.seen[i : i+1]
+}
+
+// recordsOf returns the number of records for each of the sightings of key i.
+func (d *Detector) recordsOf(i int) []float64 {
+	if at := d.seen[i]; at < 0 {
+		return d.parts[^at]
+	}
+	return d.records[i : i+1]
 }
 
 // A Detection is the result of [Detector.Verdict].
@@ -239,7 +260,7 @@ type Score struct {
 // A Writer is a partitioner that wrote some or all of the sample.
 type Writer struct {
 	Score          // computed over all keys
-	Weight float64 `json:"weight"` // estimated share of the pairs that this writer produced
+	Weight float64 `json:"weight"` // estimated share of the scored keys' records that this writer produced
 
 	// Rivals are other hypotheses that explain this writer's pairs equally well.
 	Rivals []Score `json:"rivals,omitempty"`

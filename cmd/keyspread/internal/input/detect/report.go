@@ -25,8 +25,8 @@ func (s *search) report() Detection {
 		Writers:      s.weightedWriters(),
 		Scores:       s.scores(),
 	}
-	for _, repeated := range s.repeated {
-		if repeated {
+	for _, records := range s.records {
+		if records > 1 {
 			det.RepeatedKeys++
 		}
 	}
@@ -139,20 +139,22 @@ func (s *search) weightedWriters() []Writer {
 	return writers
 }
 
-// weights estimates the share of key-partition pairs that each writer produced, by expectation
+// weights estimates the share of the records that each writer produced, by expectation
 // maximisation. An extra writer that places keys at random accounts for the unexplained pairs.
+//
+// Pairs would not do here, because a writer with few records still adds a pair to nearly every frequent key.
 func (s *search) weights() []float64 {
-	var patterns [1 << maxWriters]int // pair counts, indexed by a bit mask of the matching writers
+	var patterns [1 << maxWriters]float64 // record counts, indexed by a bit mask of the matching writers
 	partitions := 1
 	for i := range s.keys {
-		for _, p := range s.sightings(i) {
+		for j, p := range s.sightings(i) {
 			set := 0
 			for w := range s.writers {
 				if s.writers[w].predictions[i] == p {
 					set |= 1 << w
 				}
 			}
-			patterns[set]++
+			patterns[set] += s.recordsOf(i)[j]
 		}
 	}
 	for _, w := range s.writers {
@@ -164,7 +166,7 @@ func (s *search) weights() []float64 {
 	weights := slices.Repeat([]float64{1 / float64(unknown+1)}, unknown+1)
 	for range steps {
 		next := make([]float64, len(weights))
-		pairs := 0
+		records := 0.0
 		for set, count := range patterns {
 			parts := make([]float64, len(weights))
 			parts[unknown] = weights[unknown] / float64(partitions)
@@ -179,12 +181,12 @@ func (s *search) weights() []float64 {
 				continue
 			}
 			for w := range parts {
-				next[w] += float64(count) * parts[w] / sum
+				next[w] += count * parts[w] / sum
 			}
-			pairs += count
+			records += count
 		}
 		for w := range next {
-			weights[w] = next[w] / float64(max(1, pairs))
+			weights[w] = next[w] / max(1, records)
 		}
 	}
 	return weights[:unknown]

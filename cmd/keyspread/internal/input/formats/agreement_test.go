@@ -182,7 +182,7 @@ func TestSamplesAgree(t *testing.T) {
 	all := testRecords(200)
 	var want []Sample
 	for _, r := range all {
-		want = append(want, Sample{Key: r.key, Partition: r.partition})
+		want = append(want, Sample{Key: r.key, Partition: r.partition, Records: 1})
 	}
 	for _, f := range []Format{CSV, TSV, NDJSON, KcatPK, KcatPOKS, KcatJSON, RpkJSON, ConsoleConsumer, Parquet} {
 		for _, chosen := range []Format{f, Auto} {

@@ -320,7 +320,7 @@ func (in *collector) emitSample(r *row, key []byte) {
 		r.key, r.null = key, key == nil
 	}
 	if in.firstBad == nil {
-		in.fatal = in.onSample(Sample{Key: string(r.key), Null: r.null, Partition: r.observed - 1})
+		in.fatal = in.onSample(Sample{Key: string(r.key), Null: r.null, Partition: r.observed - 1, Records: r.records})
 	}
 }
 

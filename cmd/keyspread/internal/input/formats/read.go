@@ -365,6 +365,7 @@ type Sample struct {
 	Key       string // before key encoding
 	Null      bool   // the key is null, and its text is ignored
 	Partition int
+	Records   int64 // 1, unless the row has a count
 }
 
 // Samples calls use with the key and partition of each record. It accepts the formats of [Load]

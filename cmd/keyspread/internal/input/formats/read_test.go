@@ -403,7 +403,10 @@ func TestTooLong(t *testing.T) {
 }
 
 func TestSamples(t *testing.T) {
-	want := []Sample{{Key: "user-7", Partition: 3}, {Key: "a,b", Partition: 0}, {Key: `\N`, Null: true, Partition: 5}, {Key: "", Partition: 2}}
+	want := []Sample{
+		{Key: "user-7", Partition: 3, Records: 1}, {Key: "a,b", Partition: 0, Records: 1},
+		{Key: `\N`, Null: true, Partition: 5, Records: 1}, {Key: "", Partition: 2, Records: 1},
+	}
 	for name, text := range map[string]string{
 		"headerless": "user-7,3\n\"a,b\",0\n\\N,5\n,2\n",
 		"header":     "partition,offset,Key\n3,10,user-7\n0,11,\"a,b\"\n5,12,\\N\n2,13,\n",
