@@ -16,8 +16,10 @@ type entrySize func(keyBytes int, keys int64) float64
 var storeKinds = map[string]struct {
 	entrySize               entrySize
 	medium, source, expires string
+	local                   bool // only one process can use the store, so each consumer has its own
 }{
 	"memory": {
+		local:     true,
 		medium:    "RAM",
 		entrySize: func(int, int64) float64 { return hotEntryBytes },
 		source: "heap size at the lowest table load, for any key length; " +
@@ -25,6 +27,7 @@ var storeKinds = map[string]struct {
 		expires: "automatic",
 	},
 	"bbolt": {
+		local:     true,
 		medium:    "disk",
 		entrySize: interpolated(128, 188, 389, 682, 1412, 3044),
 		source: "file size with sweeps, interpolated between six lengths of random keys; " +

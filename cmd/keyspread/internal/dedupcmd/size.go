@@ -77,7 +77,10 @@ type Estimate struct {
 // they are unknown. For two tiers, they are those of the durable tier.
 type StoreSize struct {
 	StoreSpeed
-	Verdict string `json:"verdict"` // for one store that gets the whole rate
+	Verdict string `json:"verdict"` // for the whole rate
+	// Consumers is the fewest evenly loaded consumers that reach the rate, if each has such a store of its own. It is 0
+	// for a store that they share.
+	Consumers int64 `json:"consumers,omitzero"`
 
 	BytesPerEntry  float64 `json:"bytesPerEntry,omitzero"` // for a completed key without a result
 	Bytes          int64   `json:"bytes,omitzero"`
@@ -257,7 +260,10 @@ func (r *SizeResult) stores() (err error) {
 	p := r.Parameters
 	for _, speed := range speedsFor(p.Benchmarked) {
 		kind, isBuiltIn := storeKinds[speed.sizedAs]
-		s := StoreSize{StoreSpeed: speed, Verdict: speed.verdict(p.Rate), Medium: kind.medium, Expires: kind.expires}
+		s := StoreSize{
+			StoreSpeed: speed, Verdict: speed.verdict(p.Rate, p.Partitions), Consumers: speed.consumers(p.Rate),
+			Medium: kind.medium, Expires: kind.expires,
+		}
 		switch {
 		case isBuiltIn && p.KeyBytes > 0:
 			s.BytesPerEntry = kind.entrySize(int(p.KeyBytes), r.Keys)

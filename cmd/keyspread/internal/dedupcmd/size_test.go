@@ -363,8 +363,20 @@ func TestAStoreIsTooSlowOnlyAboveBothRates(t *testing.T) {
 	}
 }
 
+// One bbolt store reaches 1,500/s, and a group has at most one consumer for each partition.
+func TestEachConsumerHasItsOwnLocalStore(t *testing.T) {
+	for partitions, want := range map[int]string{0: perConsumer, 5: tooSlow, 6: perConsumer, 24: perConsumer} {
+		r := size(t, SizeParameters{Rate: 8000, TTL: hour, Partitions: partitions})
+		bolt, postgres := r.Stores[1], r.Stores[4]
+		assert.Check(t, bolt.Verdict == want && bolt.Consumers == 6, "%d partitions: %+v", partitions, bolt)
+		assert.Check(t, postgres.Verdict == tooSlow && postgres.Consumers == 0, "%d partitions: %+v", partitions, postgres)
+		assert.Equal(t, strings.Contains(describeSpeed(r), "bbolt"), want == tooSlow)
+		assert.Check(t, strings.Contains(describeLocalStores(r), "at least 6 evenly loaded consumers"))
+	}
+}
+
 func TestSummaryDoesNotRuleOutUnmeasuredStores(t *testing.T) {
-	p := SizeParameters{Rate: 500_000, TTL: hour}
+	p := SizeParameters{Rate: 500_000, TTL: hour, Partitions: 12}
 	assert.Equal(t, describeSpeed(size(t, p)), "Only these reached 500,000/s on two shared cores: memory")
 	p.Benchmarked = builtInSpeeds[:3]
 	assert.Equal(t, describeSpeed(size(t, p)), "Too slow for 500,000/s in your benchmark: bbolt, redis")

@@ -39,6 +39,9 @@ func SizeView(r *SizeResult) *reports.Document {
 		d.Explain("If the store adds %d bytes to each entry, the total is %s.", overheadBytes, gigabytes(r.Estimates[1].Bytes))
 	}
 	d.Summarize("%s.", describeSpeed(r))
+	if text := describeLocalStores(r); text != "" {
+		d.Summarize("%s", text)
+	}
 
 	storeTable(d, r)
 	storeNotes(d, r)
@@ -72,14 +75,38 @@ func describeSpeed(r *SizeResult) string {
 	slow, fast := r.storesWith(tooSlow), r.storesWith(fastEnough, littleRoom)
 	where, rate := r.measuredWhere(), units.FormatRate(r.Parameters.Rate)
 	switch {
+	case slow == nil && r.storesWith(perConsumer) != nil:
+		return fmt.Sprintf("With enough consumers, every store that was measured %s reaches %s", where, rate)
 	case slow == nil:
 		return fmt.Sprintf("Every store that was measured %s reached %s", where, rate)
+	case r.storesWith(perConsumer) != nil: // The next two cases would rule these stores out.
 	case fast == nil:
 		return fmt.Sprintf("No store that was measured %s reached %s", where, rate)
 	case len(fast) < len(slow) && r.storesWith(notMeasured) == nil: // "Only" would also rule out the unmeasured stores.
 		return fmt.Sprintf("Only these reached %s %s: %s", rate, where, strings.Join(fast, ", "))
 	}
 	return fmt.Sprintf("Too slow for %s %s: %s", rate, where, strings.Join(slow, ", "))
+}
+
+// describeLocalStores says how many consumers the local stores take. It is empty if one consumer is enough.
+func describeLocalStores(r *SizeResult) string {
+	var stores []StoreSize
+	for _, s := range r.Stores {
+		if s.Consumers > 1 {
+			stores = append(stores, s)
+		}
+	}
+	if stores == nil {
+		return ""
+	}
+	// One sentence fits the screen, and the table has the verdicts of the other stores.
+	s := slices.MaxFunc(stores, func(a, b StoreSize) int { return cmp.Compare(a.Consumers, b.Consumers) })
+	text := fmt.Sprintf("Each consumer has its own %s store, so it takes at least %s", s.Store,
+		units.Plural(s.Consumers, "evenly loaded consumer"))
+	if s.Verdict == tooSlow {
+		text += ", but the topic has only " + units.Plural(r.Parameters.Partitions, "partition")
+	}
+	return text + "."
 }
 
 // storesWith returns the names of the stores that have one of the verdicts.
@@ -97,16 +124,23 @@ func storeTable(d *reports.Document, r *SizeResult) {
 			cell.Size("mean partition", s.PartitionBytes).If(s.PartitionBytes > 0),
 			cell.Rate("1 caller", s.OneCaller).If(s.OneCaller > 0),
 			cell.Rate("16 callers", s.SixteenCallers).If(s.SixteenCallers > 0),
-			cell.Text("for "+units.FormatRate(r.Parameters.Rate), s.Verdict))
+			cell.Text("for "+units.FormatRate(r.Parameters.Rate), verdictText(s)))
 	}
+}
+
+func verdictText(s StoreSize) string {
+	if s.Verdict == perConsumer {
+		return units.FormatCount(s.Consumers) + "+ consumers"
+	}
+	return s.Verdict
 }
 
 // storeNotes says what the table cannot show, for the stores that the table has.
 func storeNotes(d *reports.Document, r *SizeResult) {
 	d.Note("Callers are consumer threads with an empty handler, on one store. Compare the rates with your peak.")
-	d.Note("Only one process can use memory or bbolt. A crash loses keys in memory, or in Redis without fsync.")
+	d.Note("Memory and bbolt do not follow a partition in a rebalance. A crash loses keys that are not on disk.")
 	if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.Bytes > 0 && strings.HasPrefix(s.Store, "two-tier-") }) {
-		d.Note("The size of two tiers is that of the durable tier. The tier in front adds its recent keys.")
+		d.Explain("The size of two tiers is that of the durable tier. The tier in front adds its recent keys.")
 	}
 	if r.Parameters.KeyBytes > 0 && slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.Bytes == 0 }) {
 		d.Note("A benchmark gives a size only for a store on the Go heap, and for keys of %d bytes.", uuidBytes)

@@ -1,6 +1,7 @@
 package dedupcmd
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -24,16 +25,32 @@ type StoreSpeed struct {
 // The values of [StoreSize.Verdict].
 const (
 	fastEnough  = "fast enough"
-	littleRoom  = "little room" // The store would be busier than we allow a consumer to be.
+	littleRoom  = "little room"            // The store would be busier than we allow a consumer to be.
+	perConsumer = "with several consumers" // Each consumer has a local store of its own, and one such store is too slow.
 	tooSlow     = "too slow"
 	notMeasured = "not measured"
 )
 
-// verdict compares a rate with the better of the two measurements.
-func (s StoreSpeed) verdict(rate float64) string {
-	switch fastest := max(s.OneCaller, s.SixteenCallers); {
+// fastest returns the better of the two measurements.
+func (s StoreSpeed) fastest() float64 { return max(s.OneCaller, s.SixteenCallers) }
+
+// consumers returns the fewest evenly loaded consumers whose local stores together reach a rate. It is 0 for a store that
+// the consumers share, and for one that was not measured.
+func (s StoreSpeed) consumers(rate float64) int64 {
+	if !storeKinds[s.sizedAs].local || s.fastest() == 0 {
+		return 0
+	}
+	return int64(math.Ceil(rate / s.fastest()))
+}
+
+// verdict judges the store for a topic's rate. The partitions limit the number of consumers, and are 0 if unknown.
+func (s StoreSpeed) verdict(rate float64, partitions int) string {
+	consumers := s.consumers(rate)
+	switch fastest := s.fastest(); {
 	case fastest == 0:
 		return notMeasured
+	case consumers > 1 && (partitions == 0 || consumers <= int64(partitions)):
+		return perConsumer
 	case rate > fastest:
 		return tooSlow
 	case rate > metrics.UtilisationLimit*fastest:
