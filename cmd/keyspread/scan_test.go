@@ -94,6 +94,29 @@ func TestScannedKeys(t *testing.T) {
 	assert.Assert(t, !strings.Contains(readText(t, "group.txt"), "secret-host"))
 }
 
+func TestStepsKnowTheRetentionOfALiveTopic(t *testing.T) {
+	cluster := kfake.MustCluster()
+	defer cluster.Close()
+	producer, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...))
+	assert.NilError(t, err)
+	defer producer.Close()
+	for retention, raises := range map[string]bool{"604800000": false, "600000": true} {
+		topic := "keeps-" + retention
+		assert.NilError(t, cluster.CreateTopic(topic, 4, map[string]string{"retention.ms": retention}))
+		var records []*kgo.Record
+		for i := range 2000 { // One key has half of the records.
+			records = append(records, &kgo.Record{Topic: topic, Key: fmt.Append(nil, "user-", i*(i%2))})
+		}
+		assert.NilError(t, producer.ProduceSync(t.Context(), records...).FirstErr())
+		line := fmt.Sprintf("plan kafka://%s/%s --choice isolated --rate 210/s --consumer-rate 100/s --observe 0s --format json",
+			cluster.ListenAddrs()[0], topic)
+		var stdout, stderr bytes.Buffer
+		assert.Equal(t, runQuickly(t.Context(), strings.Fields(line), nil, &stdout, &stderr), 0, "%s%s", &stdout, &stderr)
+		assert.Check(t, strings.Contains(stdout.String(), `"containment"`))
+		assert.Check(t, strings.Contains(stdout.String(), `"raise-retention"`) == raises, topic)
+	}
+}
+
 // Compaction hides that one key has half of the records. No command may give a verdict on the rest.
 func TestCompactedTopic(t *testing.T) {
 	testmode.RaceNightly(t)

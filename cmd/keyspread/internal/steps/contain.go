@@ -3,7 +3,10 @@ package steps
 import (
 	"cmp"
 	"fmt"
+	"strings"
+	"time"
 
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -27,16 +30,58 @@ func (c Change) drainInstead() string {
 		"producers and wait until LAG is 0 before you deploy them. That drain takes %s.", c.backlogTime())
 }
 
-// raiseRetention leaves the value to the reader. The flood's age is unknown, and a guess could lower today's retention.
-func (c Change) raiseRetention() reports.Step {
-	arguments := fmt.Sprintf("--alter --entity-type topics --entity-name %s --add-config retention.ms=MILLISECONDS",
-		words.ShellQuote(c.Topic))
-	return reports.Step{
-		Text: fmt.Sprintf("Raise the retention above the wait of the moved keys' old records, or those are lost. They wait %s "+
-			"(calculated), and that grows until the producers have switched. Keep today's retention if that is longer. "+
-			"Check retention.bytes and the disks too.", c.backlogTime()),
-		Command: c.tool("kafka-configs.sh", arguments),
+// rolloutHours is how long the flood is assumed to go on until the producers have switched. A team that is in an incident
+// deploys within a day. A higher value would ask more teams to raise a retention that is long enough.
+const rolloutHours = 24
+
+// mayLoseBacklog reports whether retention may delete old records of the moved keys before they are processed.
+func (c Change) mayLoseBacklog() bool {
+	// The size of the backlog on disk is unknown, so any limit in bytes may be too low.
+	return c.Retention == nil || c.Retention.Bytes >= 0 || c.expiresTooSoon()
+}
+
+// expiresTooSoon reports whether the wait may exceed retention.ms, which must be known.
+func (c Change) expiresTooSoon() bool {
+	switch {
+	case c.Retention.Milliseconds < 0:
+		return false
+	case c.Drain == nil:
+		return true
 	}
+	retention := float64(c.Retention.Milliseconds) / 1000
+	measured := c.measuredDrain()
+	floodHours := float64(rolloutHours)
+	if measured == 0 { // The age of the flood is unknown, so it may go back as far as the log.
+		floodHours += retention / time.Hour.Seconds()
+	}
+	return c.Drain.Seconds+measured+floodHours*c.Drain.SecondsPerHour > retention
+}
+
+// raiseRetention leaves the new values to the reader, who knows how long the rollout takes and how large the disks are. It has
+// a command that changes the topic only if it can show today's values, because the reader could otherwise lower them.
+func (c Change) raiseRetention() reports.Step {
+	entity := "--entity-type topics --entity-name " + words.ShellQuote(c.Topic)
+	text := fmt.Sprintf("The moved keys' old records are lost if retention deletes them while they wait. They wait %s "+
+		"(calculated), and that grows until the producers have switched.", c.backlogTime())
+	today := c.Retention
+	if today == nil {
+		text += " Look up today's retention.ms and retention.bytes. Keep a value that is -1 or already covers the backlog. " +
+			"Otherwise raise it with kafka-configs.sh --alter --add-config, and check the disks."
+		return reports.Step{Text: text, Command: c.tool("kafka-configs.sh", "--describe --all "+entity)}
+	}
+	var settings []string
+	if c.expiresTooSoon() {
+		text += fmt.Sprintf(" Today's retention.ms is %d (%s). Choose MILLISECONDS above both that value and the wait.",
+			today.Milliseconds, units.FormatSeconds(float64(today.Milliseconds)/1000))
+		settings = append(settings, "retention.ms=MILLISECONDS")
+	}
+	if today.Bytes >= 0 {
+		text += fmt.Sprintf(" Today's retention.bytes is %d (%s). Choose BYTES above both that value and the largest backlog of "+
+			"a partition.", today.Bytes, units.FormatBytes(float64(today.Bytes)))
+		settings = append(settings, "retention.bytes=BYTES")
+	}
+	arguments := fmt.Sprintf("--alter %s --add-config %s", entity, strings.Join(settings, ","))
+	return reports.Step{Text: text + " Check the disks too.", Command: c.tool("kafka-configs.sh", arguments)}
 }
 
 // checkOthers takes the place of checkLag.

@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -35,6 +36,9 @@ type Site struct {
 	// ShareGroups are the share groups that are known to read the topic.
 	ShareGroups []string
 	Spring      bool // the user has said that the consumers use spring-kafka, whose library is Java
+
+	// Retention is that of a live topic, or nil if it is unknown.
+	Retention *profile.Retention
 
 	// Switches means that the producers may not hash the planned key today, so that any key can move.
 	Switches bool
@@ -61,6 +65,7 @@ func NewSite(c input.Connection, topic string, in *formats.Input, consumerClient
 	if in == nil || in.Scan == nil || !input.IsTopic(in.Profile.Sources[0].Name) {
 		return s
 	}
+	s.Retention = in.Scan.Retention
 	address, _ := input.SplitTopicURL(in.Profile.Sources[0].Name)
 	if address == "" {
 		// Only the file is read, because -X and the environment are never printed.
@@ -194,7 +199,7 @@ func (c Change) Procedure() reports.Procedure {
 			steps = append(steps, s)
 		}
 	}
-	add(c.SkipsDrain(), "raise-retention", c.raiseRetention) // Records can expire while the team prepares the rest.
+	add(c.SkipsDrain() && c.mayLoseBacklog(), "raise-retention", c.raiseRetention) // Records can expire while the team prepares the rest.
 	add(c.confirm().Text != "", "confirm", c.confirm)
 	add(c.needsFile() && c.Save != "", "save-plan", c.savePlan)
 	add(c.ChangesKey(), "prepare-key", c.prepareKey)

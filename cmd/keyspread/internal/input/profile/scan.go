@@ -55,10 +55,15 @@ type Scan struct {
 
 	Assignment *cluster.Assignment `json:"assignment,omitempty"` // nil if unknown
 	Group      *Group              `json:"group,omitempty"`
+	// Retention is nil if it could not be read. No saved profile has it, because it may have changed since.
+	Retention *Retention `json:"-"`
 
 	// Findings are what the scanner noticed, beyond what the other fields say.
 	Findings SavedFindings `json:"findings,omitempty"`
 }
+
+// A Retention holds a topic's retention.ms and retention.bytes. As in Kafka, a negative value means no limit.
+type Retention struct{ Milliseconds, Bytes int64 }
 
 // A Period is the time from Since up to, but not including, Until.
 type Period struct {

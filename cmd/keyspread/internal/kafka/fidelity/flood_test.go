@@ -19,8 +19,12 @@ func TestKafkaFlood(t *testing.T) {
 	c := lagCase{partitions: 4, rate: 60, hot: []float64{150}, producers: 2}
 	s := newSystem(t, newLab(t, servertest.SharedKafka(t)), c, "flood", 1)
 	s.awaitTraffic(12 * time.Second)
+	// The default retention would be long enough, and the plan would not raise it.
+	_, err := s.shell(fmt.Sprintf("kafka-configs.sh --bootstrap-server %s --alter --entity-type topics --entity-name %s "+
+		"--add-config retention.ms=3600000", s.Addr, s.topic))
+	assert.NilError(t, err)
 	// As in TestKafkaNewKey, the short window shortens the check.
-	_, err := s.shell(fmt.Sprintf("keyspread plan kafka://%s/%s --choice isolated --rate %v/s --consumer-rate %v/s "+
+	_, err = s.shell(fmt.Sprintf("keyspread plan kafka://%s/%s --choice isolated --rate %v/s --consumer-rate %v/s "+
 		"--peak-window 5s --observe 0s -o plan.json", s.Addr, s.topic, c.totalRate(), 1/meanWork.Seconds()))
 	assert.NilError(t, err)
 	p := s.readPlan()

@@ -91,7 +91,7 @@ func (l Log) Read(ctx context.Context, ranges []profile.Range, add func(*kgo.Rec
 
 // Compacted reports whether cleanup.policy includes compact. That is not known without the DescribeConfigs ACL.
 func (l Log) Compacted(ctx context.Context) (compacted, known bool) {
-	return isCompacted(ctx, l.client, l.topic)
+	return readConfig(ctx, l.client, l.topic).compacted()
 }
 
 // Groups returns the consumer groups that have members or offsets for the topic, by name.

@@ -87,7 +87,7 @@ type scanner struct {
 
 // Read calls add for each selected record, up to the end offsets that the topic has now. Records are in offset order
 // within each partition, and are valid only during the call. Read needs the Read and Describe ACLs on the topic.
-// With DescribeConfigs, it also finds out whether the topic is compacted.
+// With DescribeConfigs, it also finds out whether the topic is compacted, and its retention.
 //
 // Read follows leader changes, and fails if it makes no progress for the client's timeout. If that happens after some
 // records, or ctx is cancelled, it returns a scan that is marked partial as well as the error.
@@ -155,7 +155,9 @@ func (s *scanner) prepare(ctx context.Context) error {
 	} else if last := slices.Max(s.Partitions); last >= n {
 		return fmt.Errorf("topic %s has no partition %d; select partitions from 0..%d", s.topic, last, n-1)
 	}
-	compacted, policyKnown := isCompacted(ctx, s.client, s.topic)
+	config := readConfig(ctx, s.client, s.topic)
+	s.result.Retention = config.retention()
+	compacted, policyKnown := config.compacted()
 	s.result.Assignment.Compacted = compacted
 	if !policyKnown {
 		s.result.Findings = append(s.result.Findings, finding.Finding{Code: UnknownPolicy, Severity: finding.Note})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -179,14 +180,33 @@ func (s *scanner) checkRetention(ctx context.Context, first kadm.ListedOffsets) 
 	return cmp.Or(err, after.Error())
 }
 
-// isCompacted reports whether a topic's cleanup.policy includes compact. A user who may not read the configuration
-// can still scan, so that is not an error.
-func isCompacted(ctx context.Context, c *kafka.Client, topic string) (compacted, known bool) {
+// A topicConfig holds the settings of a topic by name, with the defaults of the brokers.
+type topicConfig map[string]string
+
+// readConfig returns no settings to a user who may not read them. Such a user can still scan, so that is not an error.
+func readConfig(ctx context.Context, c *kafka.Client, topic string) topicConfig {
 	topics, _ := c.Admin.DescribeTopicConfigs(ctx, topic)
 	described, _ := topics.On(topic, nil)
-	return slices.ContainsFunc(described.Configs, func(config kadm.Config) bool {
-		return config.Key == "cleanup.policy" && formats.Compacts(config.MaybeValue())
-	}), described.Configs != nil
+	config := topicConfig{}
+	for _, setting := range described.Configs {
+		config[setting.Key] = setting.MaybeValue()
+	}
+	return config
+}
+
+// compacted reports whether cleanup.policy includes compact.
+func (c topicConfig) compacted() (compacted, known bool) {
+	return formats.Compacts(c["cleanup.policy"]), len(c) > 0
+}
+
+// retention returns nil unless both limits are known.
+func (c topicConfig) retention() *profile.Retention {
+	milliseconds, timeErr := strconv.ParseInt(c["retention.ms"], 10, 64)
+	bytes, sizeErr := strconv.ParseInt(c["retention.bytes"], 10, 64)
+	if timeErr != nil || sizeErr != nil {
+		return nil
+	}
+	return &profile.Retention{Milliseconds: milliseconds, Bytes: bytes}
 }
 
 func assignmentOf(m kadm.Metadata, topic string) *cluster.Assignment {
