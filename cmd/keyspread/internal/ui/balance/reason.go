@@ -40,6 +40,8 @@ func Reason(r *placement.Balance) string {
 	return why
 }
 
+var evenEnough = "Up to " + units.FormatRatio(metrics.UnevenImbalance) + " counts as even."
+
 // loadsReason explains loads for which the keys of the busiest partition are unknown.
 func loadsReason(r *placement.Balance) string {
 	switch {
@@ -47,13 +49,24 @@ func loadsReason(r *placement.Balance) string {
 		return shareOfLoad(r, r.TopKeys[0].Share) + " have no key, so the producer chose their partitions."
 	case len(r.TopKeys) > 0:
 		return "The largest key has " + shareOfLoad(r, r.TopKeys[0].Share) + "."
+	case r.By == placement.Bytes && *r.Verdict == placement.Fair:
+		return evenEnough
 	case r.By == placement.Bytes:
 		return "Byte totals alone cannot show the cause."
 	}
+	// The verdict ignores the p-value, because among millions of records any difference is significant. So the imbalance
+	// decides here too, and the p-value only adds whether chance can be the cause.
 	var chance, few string
-	if p := cell.OrNaN(r.PValue); p < placement.Significance {
+	uneven := *r.Imbalance > metrics.UnevenImbalance
+	switch p := cell.OrNaN(r.PValue); {
+	case math.IsNaN(p) || !uneven && finding.Has(r.Findings, finding.UnevenBytes):
+	case uneven && p < placement.Significance:
 		chance = fmt.Sprintf("This is too uneven for unique keys (%s), but repeated keys could explain it.", pValue(p))
-	} else if !math.IsNaN(p) && !finding.Has(r.Findings, finding.UnevenBytes) {
+	case uneven:
+		chance = fmt.Sprintf("With only %s, this could be chance (%s).", units.Plural(r.Records, "record"), pValue(p))
+	case p < placement.Significance:
+		chance = evenEnough
+	default:
 		chance = fmt.Sprintf("This is normal for hashing %s (%s).", units.Plural(r.Records, "record"), pValue(p))
 	}
 	if *r.Verdict == placement.FewKeys {

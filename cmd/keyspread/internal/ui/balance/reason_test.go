@@ -67,7 +67,9 @@ func TestReasonForLoads(t *testing.T) {
 	for want, records := range map[string][]int64{
 		"This is normal for hashing 499 records (p = 0.35).":                                   {97, 73, 81, 76, 93, 79},
 		"The input has too few records to ensure an even spread.":                              {1, 0},
-		"This is too uneven for unique keys (p < 0.0001), but repeated keys could explain it.": {1_100_000, 1_000_000},
+		"This is too uneven for unique keys (p < 0.0001), but repeated keys could explain it.": {1_000_000, 1_600_000},
+		"Up to 1.20× counts as even.":                                                          {1_100_000, 1_000_000},
+		"With only 25 records, this could be chance (p = 0.16).":                               {9, 16},
 	} {
 		var loads []traffic.Load
 		for _, n := range records {
