@@ -15,16 +15,17 @@ import (
 // A Balance describes how evenly traffic loads the partitions of a topic. Loads are computed from keys, or measured
 // if Basis is "measured". Metrics that do not apply are nil.
 type Balance struct {
-	Input       string `json:"input"`       // a label that the caller may set
-	Client      string `json:"client"`      // preset name, or "observed" if no client explains the measured loads
-	Partitions  int    `json:"partitions"`  // the partition count
-	Unit        string `json:"unit"`        // partition, shard, node or subtask
-	KeyEncoding string `json:"keyEncoding"` // name of the topic's [partition.KeyEncoding]
-	Basis       string `json:"basis"`       // simulated or measured
-	By          Weight `json:"by"`          // unit of all load metrics
-	Records     int64  `json:"records"`     // all records, including those without a key
-	Keys        int    `json:"keys"`        // distinct keys; 0 if unknown
-	Bytes       int64  `json:"bytes"`       // 0 if unknown
+	Input       string `json:"input"`           // a label that the caller may set
+	Topic       string `json:"topic,omitempty"` // the topic's name, which the caller may set for the result of [Measure]
+	Client      string `json:"client"`          // preset name, or "observed" if no client explains the measured loads
+	Partitions  int    `json:"partitions"`      // the partition count
+	Unit        string `json:"unit"`            // partition, shard, node or subtask
+	KeyEncoding string `json:"keyEncoding"`     // name of the topic's [partition.KeyEncoding]
+	Basis       string `json:"basis"`           // simulated or measured
+	By          Weight `json:"by"`              // unit of all load metrics
+	Records     int64  `json:"records"`         // all records, including those without a key
+	Keys        int    `json:"keys"`            // distinct keys; 0 if unknown
+	Bytes       int64  `json:"bytes"`           // 0 if unknown
 
 	Imbalance      *float64 `json:"imbalance"`      // highest load / mean load, over the whole period
 	BytesImbalance *float64 `json:"bytesImbalance"` // imbalance in bytes, regardless of By

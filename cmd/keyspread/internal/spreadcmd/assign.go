@@ -114,12 +114,8 @@ func (o Placement) addTopics(ctx context.Context, g *group, paths []string) erro
 		if err != nil {
 			return err
 		}
-		measured := measurable(in.Input, o.By)
-		for i, s := range spreads.Results {
-			name := cmp.Or(input.Name(path), "stdin")
-			if in.Traffic == nil {
-				name = cmp.Or(measured[i].Topic, name)
-			}
+		for _, s := range spreads.Results {
+			name := cmp.Or(s.Topic, input.Name(path), "stdin")
 			g.findings = finding.Merge(g.findings, s.Findings)
 			if err := g.add(s, name, words.Premise{Key: in.Premise.Key, Load: balance.Load(spreads.Results)}); err != nil {
 				return exit.UsageError(err)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -19,7 +18,8 @@ import (
 // measureLoads returns one balance per topic in the output of a Kafka tool.
 // If wanted is empty, it uses records, or else bytes.
 func measureLoads(in *formats.Input, wanted placement.Weight) (*SpreadResults, error) {
-	topics := measurable(in, wanted)
+	// Exporters report offsets, sizes and lag together.
+	topics := slices.DeleteFunc(perTopic(in), func(t topicLoads) bool { return weightOf(t.PartitionLoads, wanted) == "" })
 	hasLoads := slices.ContainsFunc(in.Loads, func(l formats.PartitionLoads) bool { return weightOf(l, "") != "" })
 	switch first := in.Loads[0]; {
 	case !hasLoads && in.HasLag():
@@ -31,26 +31,19 @@ func measureLoads(in *formats.Input, wanted placement.Weight) (*SpreadResults, e
 	case len(topics) == 0:
 		return nil, fmt.Errorf("--by %s: the input has no %[1]s for topic %q", wanted, first.Topic)
 	}
-	names := observedNames(topics)
 	results := new(SpreadResults)
-	for i, topic := range topics {
+	for _, topic := range topics {
 		indexed, err := topic.indexed()
 		if err != nil {
 			return nil, err
 		}
 		b := placement.Measure(indexed, weightOf(topic.PartitionLoads, wanted))
-		b.Client = names[i]
+		b.Topic = topic.Topic
 		b.Input = topic.label()
 		b.Findings = append(b.Findings, topic.lags...)
 		results.Results = append(results.Results, b)
 	}
 	return results, nil
-}
-
-// measurable returns the topics for which [measureLoads] returns a balance, in the same order.
-func measurable(in *formats.Input, wanted placement.Weight) []topicLoads {
-	// Exporters report offsets, sizes and lag together.
-	return slices.DeleteFunc(perTopic(in), func(t topicLoads) bool { return weightOf(t.PartitionLoads, wanted) == "" })
 }
 
 // weightOf returns the wanted unit if l has it, or without a wish the first that l has. Otherwise it returns "".
@@ -152,27 +145,4 @@ func (t topicLoads) label() string {
 		return fmt.Sprintf("%s (%s and %d more groups)", t.Topic, strings.Join(t.groups[:shown], ", "), n-shown)
 	}
 	return fmt.Sprintf("%s (%s)", t.Topic, strings.Join(t.groups, ", "))
-}
-
-// unsafeName matches characters that are invalid in topic names but can occur in metric labels.
-var unsafeName = regexp.MustCompile(`[^a-zA-Z0-9._-]`)
-
-// observedNames returns a unique Client value for each entry, because reports use it as a label.
-// It is "observed", extended with the topic if necessary.
-func observedNames(list []topicLoads) []string {
-	taken := map[string]bool{}
-	var names []string
-	for _, o := range list {
-		name := "observed"
-		if len(list) > 1 {
-			name += "-" + unsafeName.ReplaceAllString(o.Topic, "_")
-		}
-		free := name
-		for n := 2; taken[free]; n++ {
-			free = fmt.Sprintf("%s-%d", name, n)
-		}
-		taken[free] = true
-		names = append(names, free)
-	}
-	return names
 }

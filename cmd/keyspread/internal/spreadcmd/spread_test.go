@@ -60,12 +60,10 @@ func TestBrokersNeedOneCount(t *testing.T) {
 	assert.ErrorContains(t, err, "--brokers")
 }
 
-func TestObservedNamesAreUnique(t *testing.T) {
-	list := make([]topicLoads, 2)
-	list[0].Topic = "a b"
-	list[1].Topic = "a/b"
-	assert.DeepEqual(t, observedNames(list), []string{"observed-a_b", "observed-a_b-2"})
-	assert.DeepEqual(t, observedNames(list[:1]), []string{"observed"})
+func TestMeasuredTopicsHaveTheirOwnNames(t *testing.T) {
+	got, err := newRequest("stock:0:500\nstock:1:500\nmail:0:100\nmail:1:300\n").Run(t.Context(), "-")
+	assert.NilError(t, err)
+	assert.Equal(t, SpreadView(remedy.All, got).Summary[0], "Imbalance ranges from 1.00× (stock) to 1.50× (mail).")
 }
 
 const twoTopics = "Topic: a\tPartitionCount: 1\tReplicationFactor: 1\tConfigs: \n" +

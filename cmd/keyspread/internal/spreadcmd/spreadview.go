@@ -153,6 +153,9 @@ func topKeyTables(d *reports.Document, results []*placement.Balance) {
 
 func spreadBenchmark(r *placement.Balance) reports.Benchmark {
 	b := reports.Benchmark{Name: "Spread/client=" + layout.BenchName(r.Client)}
+	if r.Topic != "" {
+		b.Name += "/topic=" + layout.BenchName(r.Topic)
+	}
 	if r.KeyEncoding != "" && r.KeyEncoding != "raw" {
 		b.Name += "/keyEncoding=" + layout.BenchName(r.KeyEncoding)
 	}
@@ -181,7 +184,7 @@ func imbalanceChart(results []*placement.Balance, title string) *reports.Chart {
 	c.X.Singular = results[0].Unit
 	for _, r := range results {
 		if r.Imbalance != nil {
-			c.AddPoint(r.Client, float64(r.Partitions), *r.Imbalance)
+			c.AddPoint(cmp.Or(r.Topic, r.Client), float64(r.Partitions), *r.Imbalance)
 		}
 		if r.Floor != nil && r.Client == results[0].Client {
 			c.AddPoint("lower bound from the top key", float64(r.Partitions), max(1, *r.Floor)).Reference = true

@@ -22,8 +22,10 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Name tells a result from the others, as in java/12.
-func Name(r *placement.Balance) string { return fmt.Sprintf("%s/%d", r.Client, r.Partitions) }
+// Name tells a result from the others, as in java/12. The measured loads of a topic have the name of that topic.
+func Name(r *placement.Balance) string {
+	return cmp.Or(r.Topic, fmt.Sprintf("%s/%d", r.Client, r.Partitions))
+}
 
 // ByClient groups results by client in order of appearance, and sorts each group by partition count.
 func ByClient(results []*placement.Balance) [][]*placement.Balance {
@@ -92,7 +94,7 @@ func Summarize(d *reports.Document, results []*placement.Balance) (headline stri
 	}
 	best, worst := slices.MinFunc(placed, ByImbalance), slices.MaxFunc(placed, ByImbalance)
 	name := Name
-	if len(ByClient(results)) == 1 {
+	if len(ByClient(results)) == 1 && OneInput(results) {
 		name = func(r *placement.Balance) string { return units.Plural(r.Partitions, r.Unit) }
 	}
 	single := len(results) == 1 && !worst.Compact()
@@ -117,6 +119,8 @@ func Summarize(d *reports.Document, results []*placement.Balance) (headline stri
 	switch why := Reason(worst); {
 	case why != "" && single:
 		d.Summarize("%s", why)
+	case why != "" && worst.Topic != "":
+		d.Summarize("Topic %s: %s", worst.Topic, why)
 	case why != "":
 		d.Summarize("With %s: %s", name(worst), why)
 	case !single && cell.OrNaN(worst.Floor) > metrics.UnevenImbalance:
@@ -291,8 +295,10 @@ func AddLoadTable(d *reports.Document, r *placement.Balance) {
 	}
 }
 
-// Rows has a row for each partition or, if the loads are omitted, for each result.
+// Rows has a row for each partition or, if the loads are omitted, for each result. The results of several topics have
+// a further column for the topic.
 func Rows(results []*placement.Balance, loadsOmitted bool) reports.RowSource {
+	severalTopics := !OneInput(results)
 	return func(add func(...reports.Cell) bool) error {
 		for _, r := range results {
 			client, partitions, by := cell.Text("client", r.Client), cell.Count("partitions", r.Partitions), cell.Text("by", r.By)
@@ -305,8 +311,14 @@ func Rows(results []*placement.Balance, loadsOmitted bool) reports.RowSource {
 				continue
 			}
 			for _, l := range r.Load {
-				add(client, partitions, cell.Count("partition", l.Partition), cell.Count("records", l.Records),
-					cell.Share("share", r.Share(l.Records, l.Bytes)), cell.Count("keys", l.Keys), cell.Size("bytes", l.Bytes), by)
+				row := reports.Row{
+					client, partitions, cell.Count("partition", l.Partition), cell.Count("records", l.Records),
+					cell.Share("share", r.Share(l.Records, l.Bytes)), cell.Count("keys", l.Keys), cell.Size("bytes", l.Bytes), by,
+				}
+				if severalTopics {
+					row = append(row, cell.Text("topic", r.Topic))
+				}
+				add(row...)
 			}
 		}
 		return nil
@@ -342,7 +354,7 @@ func Chart(r *placement.Balance) *reports.Chart {
 	return &reports.Chart{
 		Name: "spread-" + Name(r) + WeightSuffix(r.By),
 		Title: fmt.Sprintf("The busiest of %s has %s the mean %s (%s)", units.Plural(r.Partitions, r.Unit),
-			units.FormatRatio(*r.Imbalance), loadName(r.By), r.Client),
+			units.FormatRatio(*r.Imbalance), loadName(r.By), cmp.Or(r.Topic, r.Client)),
 		Subtitle: words.Join(". ", r.Input, Origin([]*placement.Balance{r})) + ".",
 		X:        layout.Axis(r.Unit, units.KindCount),
 		Y:        loadAxis(r.By),
