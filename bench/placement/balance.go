@@ -45,6 +45,10 @@ type Balance struct {
 	// describe only this period, in which some partition has its highest load.
 	WorstBucket *Period `json:"worstBucket,omitempty"`
 
+	// GrownFrom is set by [Measure] if the load is uneven, and the first so many partitions have clearly more than all
+	// later ones. The topic then probably had that count, and the loads include records from that time.
+	GrownFrom int `json:"grownFrom,omitempty"`
+
 	// BusiestWindow is for the caller to set, with plan.BusiestWindow.
 	BusiestWindow *Window `json:"busiestWindow,omitempty"`
 

@@ -1,8 +1,12 @@
 package placement
 
 import (
+	"math"
 	"slices"
 
+	"gonum.org/v1/gonum/stat/combin"
+
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -25,7 +29,38 @@ func Measure(loads []traffic.Load, by Weight) *Balance {
 		b.Findings = append(b.Findings, f)
 	}
 	b.judge(t)
+	if b.Verdict != nil && *b.Verdict == Uneven {
+		b.GrownFrom = grownFrom(t.load)
+	}
 	return b
+}
+
+// grownFrom returns the partition count after which the loads fall most sharply, or 0 if hot keys could as well be the cause.
+// Kafka adds partitions at the end, whereas hot keys land anywhere.
+func grownFrom(loads []int64) (count int) {
+	// On a few partitions, hot keys can take the first places by chance, but they are rarely equal as well. If the first
+	// partitions are even, a fall to half is therefore enough. A smaller fall is common with a few dozen keys.
+	const clearFall = 2
+	n := len(loads)
+	highestFrom := slices.Clone(loads)
+	for p := n - 2; p >= 0; p-- {
+		highestFrom[p] = max(loads[p], highestFrom[p+1])
+	}
+	sharpest, lowest := metrics.UnevenImbalance, loads[0]
+	for k := 2; k < n; k++ { // One busy partition is what a single hot key causes.
+		lowest = min(lowest, loads[k-1])
+		fall := float64(lowest) / float64(highestFrom[k]) // NaN for two empty partitions
+		if !(fall > sharpest) {
+			continue
+		}
+		// Of all the ways to choose the k busiest partitions, only one has the first k.
+		byChance := math.Exp(-combin.LogGeneralizedBinomial(float64(n), float64(k)))
+		even := metrics.Imbalance(withEven(loads[:k], 0)) <= metrics.UnevenImbalance
+		if byChance < Significance || even && fall >= clearFall {
+			sharpest, count = fall, k
+		}
+	}
+	return count
 }
 
 // observe sets the loads and metrics of b from the partitions that the traffic was read from. It also moves

@@ -365,3 +365,25 @@ func TestHotKeyAmongFewKeys(t *testing.T) {
 		checkVerdict(t, spread(t, table(t, keys, records), "java", 32), c.want)
 	}
 }
+
+func TestMeasureFindsAddedPartitions(t *testing.T) {
+	for name, c := range map[string]struct {
+		loads []int64
+		want  int
+	}{
+		"from 4 to 12":          {[]int64{4478, 4628, 4649, 4512, 62, 65, 67, 65, 66, 69, 69, 65}, 4},
+		"long ago":              {[]int64{900, 910, 890, 905, 900, 895, 560, 570, 565, 555, 560, 562}, 6},
+		"with a hot key":        {[]int64{900, 9000, 890, 905, 60, 70, 65, 55, 60, 62, 61, 66}, 4},
+		"just now":              {[]int64{900, 910, 890, 0, 0, 0}, 3},
+		"from 2 to 4":           {[]int64{900, 910, 50, 60}, 2},
+		"one hot key":           {[]int64{9000, 100, 100, 100, 100, 100}, 0},
+		"two hot keys in front": {[]int64{9000, 3000, 100, 100}, 0},
+		"hot keys elsewhere":    {[]int64{900, 60, 910, 890, 50, 905, 60, 60, 60, 60, 60, 60}, 0},
+		"even enough":           {[]int64{105, 105, 105, 105, 105, 105, 95, 95, 95, 95, 95, 95}, 0},
+		"few records":           {[]int64{3, 3, 0, 0}, 0},
+	} {
+		if got := placement.Measure(counted(c.loads...), placement.Records).GrownFrom; got != c.want {
+			t.Errorf("%s: grown from %d partitions, want %d", name, got, c.want)
+		}
+	}
+}

@@ -40,6 +40,12 @@ func measureLoads(in *formats.Input, wanted placement.Weight) (*SpreadResults, e
 		b := placement.Measure(indexed, weightOf(topic.PartitionLoads, wanted))
 		b.Topic = topic.Topic
 		b.Input = topic.label()
+		if b.GrownFrom > 0 {
+			b.Findings = append(b.Findings, finding.Finding{
+				Code: formats.TopicGrew, Variant: formats.SeenInLoads, Subject: topic.Topic,
+				Count: int64(b.GrownFrom), Partitions: b.Partitions,
+			})
+		}
 		b.Findings = append(b.Findings, topic.lags...)
 		results.Results = append(results.Results, b)
 	}

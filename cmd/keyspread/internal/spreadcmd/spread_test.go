@@ -66,6 +66,14 @@ func TestMeasuredTopicsHaveTheirOwnNames(t *testing.T) {
 	assert.Equal(t, SpreadView(remedy.All, got).Summary[0], "Imbalance ranges from 1.00× (stock) to 1.50× (mail).")
 }
 
+func TestOffsetsOfAGrownTopic(t *testing.T) {
+	got, err := newRequest("rides:0:4500\nrides:1:4600\nrides:2:450\nrides:3:450\n").Run(t.Context(), "-")
+	assert.NilError(t, err)
+	d := SpreadView(remedy.All, got)
+	assert.Equal(t, d.Summary[1], "The first 2 of 4 partitions hold 91% of the records, so the topic has probably grown.")
+	assert.Check(t, strings.Contains(fmt.Sprint(d.Findings), "keyspread spread kafka://HOST:PORT/rides --since 1h"), d.Findings)
+}
+
 const twoTopics = "Topic: a\tPartitionCount: 1\tReplicationFactor: 1\tConfigs: \n" +
 	"\tTopic: a\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1\n" +
 	"Topic: live\tPartitionCount: 3\tReplicationFactor: 2\tConfigs: \n" +

@@ -74,7 +74,8 @@ const (
 	// Partitions, if set, is a count at which they differ. If the two have their own partition counts or key encodings,
 	// a Description of both takes the place of Subject and Other.
 	TiedClients finding.Code = "tied-clients"
-	// TopicGrew means that some records were written for Count partitions, before the topic had its Partitions.
+	// TopicGrew means that some records were written for Count partitions, before the topic had its Partitions. With the
+	// Variant [SeenInLoads], Subject is the topic, if known.
 	TopicGrew finding.Code = "topic-grew"
 	// SplitKeys means that Count keys are on several partitions. The largest is Name, on Partitions of them, with the
 	// share Value of all records.
@@ -89,3 +90,6 @@ const (
 	// SeveralSchemas means that the keys have Count different schema IDs.
 	SeveralSchemas finding.Code = "several-schemas"
 )
+
+// SeenInLoads is the variant of [TopicGrew] in which there are no keys, and only the loads suggest the growth.
+const SeenInLoads finding.Variant = "seen-in-loads"

@@ -125,10 +125,21 @@ var wordings = words.Table{
 		},
 	},
 	TopicGrew: {
-		Risk: "The topic has grown from {{.Count}} to {{.Partitions}} partitions. Its measured loads include older records, " +
-			"so they differ from the traffic of today.",
+		Risk: words.If(SeenInLoads) + "If the topic has grown from {{.Count}} to {{.Partitions}} partitions, its offsets and " +
+			"sizes also count the history before that, and do not show the present load.{{else}}The topic has grown from " +
+			"{{.Count}} to {{.Partitions}} partitions. Its measured loads include older records, so they differ from the " +
+			"traffic of today.{{end}}",
 		Remedies: []remedy.Remedy{
-			{Text: "for today's loads, read only the records since the change, as with --since in a scan", Flag: "since"},
+			{
+				Text: words.If(SeenInLoads) + "{{else}}for today's loads, read only the records since the change, as with " +
+					"--since in a scan{{end}}",
+				Flag: "since",
+			},
+			{
+				Text: words.If(SeenInLoads) + `to measure that load, run keyspread spread kafka://HOST:PORT/{{or .Subject "TOPIC"}} ` +
+					"--since 1h, or read the end offsets twice and give their differences as a table of partition,count{{end}}",
+				Flag: "since", Command: "keyspread spread",
+			},
 		},
 	},
 	SplitKeys: {

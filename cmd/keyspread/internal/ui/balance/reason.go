@@ -49,6 +49,13 @@ func loadsReason(r *placement.Balance) string {
 		return shareOfLoad(r, r.TopKeys[0].Share) + " have no key, so the producer chose their partitions."
 	case len(r.TopKeys) > 0:
 		return "The largest key has " + shareOfLoad(r, r.TopKeys[0].Share) + "."
+	case r.GrownFrom > 0:
+		share := 0.0
+		for _, l := range r.Load[:r.GrownFrom] {
+			share += r.Share(l.Records, l.Bytes)
+		}
+		return fmt.Sprintf("The first %d of %s hold %s, so the topic has probably grown.", r.GrownFrom,
+			units.Plural(r.Partitions, r.Unit), shareOfLoad(r, share))
 	case r.By == placement.Bytes && *r.Verdict == placement.Fair:
 		return evenEnough
 	case r.By == placement.Bytes:
