@@ -39,8 +39,14 @@ func Screen(groups []*Group, verbose bool, summarise func(*reports.Document)) (d
 			d.Notes = words.NonEmpty([]string{worst.WaitingNote()})
 		}
 		if layout.LineCount(d) <= layout.ScreenLines {
-			break
+			return d
 		}
+	}
+	// The sentences leave room for only one table. The other groups matter most, and then the members.
+	if len(groups) > 1 {
+		d.Tables = d.Tables[1:]
+	} else {
+		d.Tables = d.Tables[:1]
 	}
 	return d
 }
