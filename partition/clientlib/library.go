@@ -1,12 +1,13 @@
 // Package clientlib describes the Kafka client libraries: the defaults of their consumers, the names of their settings,
 // and what their producers can run. Package partition has their partitioners.
 //
-// [Lookup] finds a [Library] by its name, and [Of] finds the library of a partitioner.
+// [Lookup] finds a [Library] by its name, [Of] finds the library of a partitioner, and [OfMember] that of a consumer.
 package clientlib
 
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"time"
 
@@ -36,6 +37,10 @@ type Library struct {
 	Assignor string    // the default, as package assignor names it
 	Threads  Threading // how one consumer runs its handlers
 	Poll     Polling   // the default limits of one poll
+	// RoundRobin is the setting that moves a classic group from the range assignor to round-robin. It lists range second,
+	// because the broker refuses a member that has no assignor in common with the others, as in a rolling restart. It is
+	// empty if the library lacks the range assignor, or if its round-robin starts anew for each topic, as that of kafka-go does.
+	RoundRobin string
 	// RebalanceWait is how long a rebalance waits for a busy handler before it removes the consumer. If it is 0, the
 	// partitions move at once, and the new owner repeats the records that were in progress.
 	RebalanceWait time.Duration
@@ -101,6 +106,8 @@ var (
 		Overflow: true, NamesPartition: "ProducerRecord", MetadataAge: 5 * time.Minute,
 		Member:   "a KafkaConsumer on a thread of its own",
 		Assignor: "range", Poll: javaPoll, RebalanceWait: 5 * time.Minute,
+		RoundRobin: "partition.assignment.strategy=org.apache.kafka.clients.consumer.RoundRobinAssignor," +
+			"org.apache.kafka.clients.consumer.RangeAssignor",
 		Share: &ShareConsumer{
 			API: "KafkaShareConsumer", SetGroup: "group.id=%s", Poll: javaPoll,
 			Strict: "share.acquire.mode=record_limit",
@@ -135,6 +142,7 @@ var (
 		MetadataAge:    5 * time.Minute,
 		Member:         "a consumer object with a thread or process of its own",
 		Assignor:       "range", RebalanceWait: 5 * time.Minute,
+		RoundRobin: "partition.assignment.strategy=roundrobin,range",
 		Poll: Polling{
 			Records: 1, Deadline: 5 * time.Minute, MaxDeadline: 24 * time.Hour, SetDeadline: "max.poll.interval.ms=%d",
 		},
@@ -151,6 +159,8 @@ var (
 		MetadataAge:    10 * time.Minute,
 		Member:         "a ConsumerGroup with a client of its own",
 		Assignor:       "range", Threads: PartitionThreads, RebalanceWait: time.Minute,
+		RoundRobin: "config.Consumer.Group.Rebalance.GroupStrategies = " +
+			"[]sarama.BalanceStrategy{sarama.NewBalanceStrategyRoundRobin(), sarama.NewBalanceStrategyRange()}",
 		StartsAtLatest: true,
 		Earliest:       "config.Consumer.Offsets.Initial = sarama.OffsetOldest",
 		Latest:         "config.Consumer.Offsets.Initial = sarama.OffsetNewest",
@@ -162,8 +172,9 @@ var (
 	FranzGo = &Library{
 		Name: "franz-go", Title: "franz-go", Version: "1.22.3", names: []string{"franz-go-sarama-hasher"},
 		Overflow: true, NamesPartition: "a kgo.RecordPartitioner", MetadataAge: 5 * time.Minute,
-		Member:   "a kgo.Client with a goroutine that polls it",
-		Assignor: "cooperative-sticky",
+		Member:     "a kgo.Client with a goroutine that polls it",
+		Assignor:   "cooperative-sticky",
+		RoundRobin: "kgo.Balancers(kgo.RoundRobinBalancer(), kgo.RangeBalancer())",
 		Share: &ShareConsumer{
 			API: "franz-go", SetGroup: `kgo.ShareGroup("%s")`,
 			Poll: Polling{Records: 500, SetRecords: "kgo.ShareMaxRecords(%d)"}, Strict: "kgo.ShareMaxRecordsStrict()",
@@ -231,6 +242,24 @@ func Of(c *partition.Client) *Library {
 	}
 	return other
 }
+
+// OfMember returns the library of a member of a classic consumer group, or nil if its ID does not reveal that. The broker
+// makes the ID from the client ID and a UUID, so only a member that has kept the default client ID is recognised.
+// The libraries are [Java], [Librdkafka], [Sarama] and [FranzGo].
+func OfMember(group, id string) *Library {
+	parts := memberID.FindStringSubmatch(id)
+	if parts == nil {
+		return nil
+	}
+	clientID, number := parts[1], parts[2]
+	if number != "" && clientID == "consumer-"+group { // Java numbers the consumers of a process.
+		return Java
+	}
+	return map[string]*Library{"rdkafka": Librdkafka, "sarama": Sarama, "kgo": FranzGo}[clientID+number]
+}
+
+// memberID matches a client ID, of which it separates a final number, and a UUID.
+var memberID = regexp.MustCompile(`^(.*?)(-\d+)?-[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
 
 // Lookup returns the library for its name, or for any name of a Kafka client that [partition.Lookup] accepts, and an
 // error for other names. In package partition, "kafka-streams" is an alias of "java", because both place keys alike.

@@ -82,3 +82,14 @@ func TestLibrariesOutsideTheTable(t *testing.T) {
 		assert.Equal(t, [2]string{l.Title, l.Assignor}, want)
 	}
 }
+
+func TestOfMember(t *testing.T) {
+	const uuid = "-0f8fad5b-d9cb-469f-a165-708677289501"
+	for id, want := range map[string]*clientlib.Library{
+		"consumer-mail-2-14" + uuid: clientlib.Java, "rdkafka" + uuid: clientlib.Librdkafka,
+		"sarama" + uuid: clientlib.Sarama, "kgo" + uuid: clientlib.FranzGo,
+		"consumer-1" + uuid: nil, "consumer-mail-2" + uuid: nil, "rdkafka-1" + uuid: nil, "rdkafka": nil, "": nil,
+	} {
+		assert.Check(t, clientlib.OfMember("mail-2", id) == want, id)
+	}
+}
