@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // askUneven reports whether the members would keep up if the partitions were divided evenly among them.
@@ -106,7 +107,8 @@ func (d *diagnosis) rangeAssignor() assignor.Assignor {
 	topics := d.byTopic(d.everyPartition())
 	first, last := len(members[0].Partitions), len(members[len(members)-1].Partitions)
 	// If even the first member has only one partition of each topic, a further member gets nothing. A table leaves out such members.
-	fits := !d.Streams && rangeSettings[stated] != "" && (first-last >= 2 || first > 1 && first == len(topics))
+	isRange := stated == assignor.Range || stated == assignor.ServerRange
+	fits := !d.Streams && isRange && (first-last >= 2 || first > 1 && first == len(topics))
 	for topic, partitions := range topics {
 		fits = fits && !slices.ContainsFunc(members, func(t *track) bool { return t.Topics != nil && !slices.Contains(t.Topics, topic) })
 		for i, owner := range assignor.Range.Owners(len(partitions), len(members)) {
@@ -117,4 +119,14 @@ func (d *diagnosis) rangeAssignor() assignor.Assignor {
 		return ""
 	}
 	return stated
+}
+
+// clients returns the value of [Group.Clients].
+func (d *diagnosis) clients() (names []string) {
+	for _, m := range d.last().Members {
+		library := cmp.Or(clientlib.OfMember(d.Name, m.ID), new(clientlib.Library))
+		names = append(names, library.Name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }

@@ -2,6 +2,7 @@ package lag_test
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -89,5 +90,42 @@ func TestUnevenAssignment(t *testing.T) {
 			assert.Equal(t, strings.Contains(text, "range assignor"), c.setting != "", text)
 			assert.Check(t, strings.Contains(text, c.setting), text)
 		})
+	}
+}
+
+// TestKafkaAssignorSetting in package lagcmd gives these settings to the real clients.
+func TestAssignorSettingIsForTheClient(t *testing.T) {
+	const (
+		java = "partition.assignment.strategy=org.apache.kafka.clients.consumer.RoundRobinAssignor," +
+			"org.apache.kafka.clients.consumer.RangeAssignor"
+		librdkafka = "partition.assignment.strategy=roundrobin,range"
+		franzGo    = "kgo.Balancers(kgo.RoundRobinBalancer(),"
+		uniform    = "group.remote.assignor=uniform"
+	)
+	setting := regexp.MustCompile(`(partition\.assignment\.strategy=|group\.remote\.assignor=|kgo\.Balancers)\S+`)
+	for _, c := range []struct {
+		clientIDs string // of the three members
+		assignor  assignor.Assignor
+		want      []string
+	}{
+		{"consumer-g-1 consumer-g-2 consumer-g-1", assignor.Range, []string{java}},
+		{"rdkafka rdkafka rdkafka", assignor.Range, []string{librdkafka}},
+		{"kgo kgo kgo", assignor.Range, []string{franzGo}},
+		{"rdkafka consumer-g-1 rdkafka", assignor.Range, []string{java, librdkafka}},
+		{"kgo kgo billing", assignor.Range, []string{java, librdkafka, franzGo}},
+		{"w0 w1 w2", assignor.Range, []string{java, librdkafka}},
+		{"w0 w1 w2", "", []string{java, librdkafka, uniform}},
+		{"rdkafka rdkafka rdkafka", assignor.ServerRange, []string{uniform}},
+	} {
+		for _, rate := range []float64{100, 180} { // At the higher rate, the members are also too few.
+			h := assigned(3, each(6, rate), slices.Repeat([][]int{{0, 0, 1, 2}}, 6)...)
+			h.Assignor = c.assignor
+			for i, id := range strings.Fields(c.clientIDs) {
+				h.Samples[0].Members[i].ID = fmt.Sprint(id, "-0f8fad5b-d9cb-469f-a165-70867728950", i)
+			}
+			g := h.Diagnose()
+			checkScreen(t, g)
+			assert.DeepEqual(t, setting.FindAllString(g.Remedy(g.Causes[0]), -1), c.want)
+		}
 	}
 }

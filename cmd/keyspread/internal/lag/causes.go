@@ -3,11 +3,13 @@ package lag
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // Backlog gives the lag in records, and in time if that is known.
@@ -299,7 +301,6 @@ func (g *Group) doubt(c Cause) string {
 // Remedy says what to do now about a cause.
 func (g *Group) Remedy(c Cause) string {
 	const plan = "keyspread plan compares the remedies."
-	leaveRange := "Unless the group joins its topics by partition, " + rangeSettings[c.Assignor]
 	if c.Reported {
 		return "The consumer's log says why. Fix that cause, or have the handler dead-letter the record. Otherwise " +
 			"keyspread redrive archive --settled releases the record, which cannot be undone; see keyspread guide repair. " +
@@ -330,8 +331,8 @@ func (g *Group) Remedy(c Cause) string {
 			"will not help."
 	case UnevenAssignment:
 		if c.Assignor != "" {
-			return "The range assignor gives the first members more of every topic. " + leaveRange +
-				". Then check again, because assignors do not know the loads."
+			return "The range assignor gives the first members more of every topic. " + g.leaveRange(c.Assignor) +
+				" Then check again, because assignors do not know the loads."
 		}
 		return "Give the members equal shares of the partitions. The offsets do not show why the shares differ."
 	case HotKey:
@@ -349,7 +350,7 @@ func (g *Group) Remedy(c Cause) string {
 		switch {
 		case c.Assignor != "":
 			return "If the group uses the range assignor, further members can stay idle, as --describe --members would show. " +
-				leaveRange + ". Then add consumers, as long as the total rate rises."
+				g.leaveRange(c.Assignor) + " Then add consumers, as long as the total rate rises."
 		case len(c.Member.Partitions) > 1 && slices.ContainsFunc(g.Members, func(m *Member) bool { return len(m.Partitions) == 0 }):
 			return "Some members are idle, so give those partitions first. Then add consumers, as long as the total rate rises."
 		case len(c.Member.Partitions) > 1:
@@ -365,10 +366,36 @@ func (g *Group) Remedy(c Cause) string {
 	return g.check(c)
 }
 
-// rangeSettings says how to replace each range assignor.
-var rangeSettings = map[assignor.Assignor]string{
-	assignor.Range:       "put RoundRobinAssignor first in partition.assignment.strategy", // A rolling restart needs the old one too.
-	assignor.ServerRange: "set group.remote.assignor=uniform",
+// leaveRange says how to replace a range assignor. No setting ends a clause, because its punctuation would be pasted too.
+func (g *Group) leaveRange(today assignor.Assignor) string {
+	const (
+		unless   = "Unless the group joins its topics by partition, "
+		onBroker = "set group.remote.assignor=uniform in the consumers."
+	)
+	if today == assignor.ServerRange {
+		return unless + onBroker
+	}
+	var settings []string
+	for _, l := range g.rangeLibraries() {
+		settings = append(settings, l.RoundRobin+" in "+l.Title)
+	}
+	text := unless + "set " + strings.Join(settings, ", or ") + "."
+	if g.Assignor == "" { // The protocol is unknown too, and with the new one, clients refuse those settings.
+		text += " With group.protocol=consumer, instead " + onBroker
+	}
+	return text
+}
+
+// rangeLibraries returns the libraries whose settings the members need. The two most common ones stand in for any other.
+func (g *Group) rangeLibraries() (libraries []*clientlib.Library) {
+	unknown := len(g.Clients) == 0 || slices.ContainsFunc(g.Clients, func(name string) bool { return words.Library(name).RoundRobin == "" })
+	for _, l := range clientlib.All() {
+		standsIn := unknown && (l == clientlib.Java || l == clientlib.Librdkafka)
+		if standsIn || l.RoundRobin != "" && slices.Contains(g.Clients, l.Name) {
+			libraries = append(libraries, l)
+		}
+	}
+	return libraries
 }
 
 // check says how to separate the candidates of an open question.

@@ -17,7 +17,7 @@ func (d *diagnosis) describe() {
 		WatchedSeconds: d.since(d.first()).Seconds(),
 		Rebalances:     d.rebalances, Assignor: d.Assignor, Streams: d.Streams, Share: d.Share,
 		Inactive: !d.NoMembers && len(d.membership.members) == 0 && d.rebalances == 0 && !d.committedSince(d.first()),
-		Members:  []*Member{}, Causes: []Cause{},
+		Members:  []*Member{}, Causes: []Cause{}, Clients: d.clients(),
 	}
 	d.group = g
 	d.partitions = make([]*Partition, len(d.Partitions))

@@ -54,6 +54,8 @@ type Group struct {
 	Assignor assignor.Assignor `json:"assignor,omitempty"`
 	Streams  bool              `json:"streams,omitempty"` // the group is a Kafka Streams application
 	Share    bool              `json:"share,omitempty"`   // the group is a share group
+	// Clients names the libraries of the members, as package clientlib does. It has "" for members that do not reveal theirs.
+	Clients []string `json:"-"`
 	// Inactive means that the group had no members and made no commits.
 	Inactive bool `json:"inactive,omitempty"`
 

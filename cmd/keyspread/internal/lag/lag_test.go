@@ -21,6 +21,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -276,7 +277,8 @@ func checkScreen(t *testing.T, g *lag.Group) {
 	assert.Check(t, !brokenValue.MatchString(screen), screen)
 	assert.Check(t, strings.Count(screen, "\n") <= 24, screen)
 	for line := range strings.SplitSeq(screen, "\n") {
-		assert.Check(t, utf8.RuneCountInString(line) <= 100, screen)
+		unbreakable := strings.TrimSpace(line) == clientlib.Java.RoundRobin // With a line break, it could not be pasted.
+		assert.Check(t, utf8.RuneCountInString(line) <= 100 || unbreakable, screen)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
 )
@@ -67,6 +68,9 @@ func (o *Draft) watchGroups(ctx context.Context) error {
 	}
 	if o.planned.Streams && !o.Stated.ConsumerClient {
 		d.ConsumerClient = clientlib.KafkaStreams.Name
+	}
+	if o.Stated.ConsumerClient {
+		o.planned.Clients = []string{words.Library(d.ConsumerClient).Name}
 	}
 	return nil
 }

@@ -67,6 +67,11 @@ func TestGroupOfALiveTopic(t *testing.T) {
 	d = o.Demand
 	assert.Check(t, d.ConsumerRate == 5 && !d.MeasuredRate && d.Consumers == 0 && d.Lag == nil)
 	assert.Check(t, d.Assignor == o.planned.Assignor)
+
+	o = ask(t, liveTopic, plan.Demand{ConsumerRate: 5, ConsumerClient: "sarama"})
+	o.Stated.ConsumerClient = true // The remedy for an uneven assignment is then in the terms of that library.
+	assert.NilError(t, o.watchGroups(t.Context()))
+	assert.DeepEqual(t, o.planned.Clients, []string{"sarama"})
 }
 
 func TestLagOnATopic(t *testing.T) {
