@@ -79,6 +79,7 @@ func AssignView(r *assignment.Comparison) *reports.Document {
 			units.Plural(r.Groups, "simulated group"))
 	}
 	d.Explain("With group.protocol=consumer (KIP-848), the broker runs uniform (its default) or server-range.")
+	d.Explain("The assignor server-range is group.remote.assignor=range, which needs that protocol.")
 	d.Explain("Speed-up is the throughput of the group divided by the throughput of one consumer.")
 	d.Explain("Useful consumers is the group size beyond which the maximum load no longer falls.")
 	d.Explain("Moved counts the partitions that change owner in one rebalance. Random consumers leave.")
