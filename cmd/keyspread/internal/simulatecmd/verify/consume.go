@@ -9,7 +9,7 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -68,7 +68,9 @@ type member struct {
 	client     *kafka.Client
 	completion func(start, work int64) int64
 	overshoot  time.Duration // of the last wait
-	committing atomic.Bool
+	// committing is held from the copy of the offsets until the broker's answer. Otherwise an older copy could arrive after
+	// the commit of a rebalance, and the next owner would repeat records. The Java consumer keeps its commits in order too.
+	committing sync.Mutex
 	offsets    map[string]map[int32]kgo.EpochOffset // next offset to process; guarded by run.mu
 }
 
@@ -138,17 +140,37 @@ func (m *member) options(g *group, number int) []kgo.Opt {
 		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, assigned map[string][]int32) {
 			m.setOwned(assigned, true)
 		}),
-		kgo.OnPartitionsRevoked(func(ctx context.Context, client *kgo.Client, revoked map[string][]int32) {
-			if len(revoked) > 0 {
-				client.CommitOffsetsSync(ctx, m.positions(), m.committed)
-				m.setOwned(revoked, false)
-			}
-		}),
+		kgo.OnPartitionsRevoked(m.revoke),
 		kgo.OnPartitionsLost(func(_ context.Context, _ *kgo.Client, lost map[string][]int32) { m.setOwned(lost, false) }))
 	if k.Protocol == sim.ServerSide {
 		opts = append(opts, kgo.ServerSideBalancer())
 	}
 	return opts
+}
+
+// revoke commits the offsets, and gives up partitions.
+func (m *member) revoke(ctx context.Context, client *kgo.Client, revoked map[string][]int32) {
+	if len(revoked) == 0 {
+		return
+	}
+	m.committing.Lock()
+	defer m.committing.Unlock()
+	client.CommitOffsetsSync(ctx, m.positions(), m.committed)
+	m.setOwned(revoked, false)
+}
+
+// startCommit commits the offsets in the background, because kgo blocks commits during a rebalance. It reports false if
+// another commit is in progress.
+func (m *member) startCommit() bool {
+	if !m.committing.TryLock() {
+		return false
+	}
+	positions := m.positions()
+	go func() {
+		defer m.committing.Unlock()
+		m.client.CommitOffsetsSync(m.client.Context(), positions, m.committed)
+	}()
+	return true
 }
 
 func (m *member) setOwned(partitions map[string][]int32, owned bool) {
@@ -208,12 +230,10 @@ func (m *member) committed(_ *kgo.Client, request *kmsg.OffsetCommitRequest, res
 func (m *member) poll(ctx context.Context) error {
 	interval := time.Duration(m.kafka.CommitInterval)
 	for commitAt := time.Now().Add(interval); ctx.Err() == nil; m.client.AllowRebalance() {
-		if !time.Now().Before(commitAt) && m.committing.CompareAndSwap(false, true) {
-			commitAt = time.Now().Add(interval)
-			go func(positions map[string]map[int32]kgo.EpochOffset) { // kgo blocks commits during a rebalance.
-				m.client.CommitOffsetsSync(m.client.Context(), positions, m.committed)
-				m.committing.Store(false)
-			}(m.positions())
+		if due := !time.Now().Before(commitAt); due {
+			if started := m.startCommit(); started {
+				commitAt = time.Now().Add(interval)
+			}
 		}
 		waiting, cancel := context.WithTimeout(ctx, max(time.Until(commitAt), checkInterval))
 		fetches := m.client.PollRecords(waiting, int(m.kafka.MaxPollRecords))

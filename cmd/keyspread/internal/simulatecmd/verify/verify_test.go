@@ -122,7 +122,9 @@ func TestMeasureProcessesEveryRecordOnce(t *testing.T) {
 				r = startFake(t).measure(t, c)
 			}
 			assert.DeepEqual(t, r.Load, c.Simulated.Load)
-			assert.Equal(t, *r.LostRecords+*r.DuplicateRecords+int(r.ReorderedRecords), 0)
+			assert.Check(t, *r.LostRecords == 0, "%d records were lost", *r.LostRecords)
+			assert.Check(t, *r.DuplicateRecords == 0, "%d records were repeated", *r.DuplicateRecords)
+			assert.Check(t, r.ReorderedRecords == 0, "%v records were reordered", r.ReorderedRecords)
 			assert.Assert(t, *r.CommittedLagMax > 0 && *r.LatencyP50Seconds > 0)
 		}
 		cases.Go(func() { t.Run(name, run) })
