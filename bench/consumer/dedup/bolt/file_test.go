@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -104,15 +105,18 @@ func TestFileMode(t *testing.T) {
 	}
 }
 
-// A second Open must fail promptly.
-func TestLock(t *testing.T) {
+// A second Open must fail within its LockTimeout. The clock is virtual, so a busy machine cannot delay it.
+func TestLock(t *testing.T) { synctest.Test(t, testLock) }
+
+func testLock(t *testing.T) {
+	const timeout = 200 * time.Millisecond
 	store, path := create(t, bolt.Options{Lifetimes: short})
 	began := time.Now()
-	_, err := bolt.Open(path, bolt.Options{Lifetimes: short, LockTimeout: 50 * time.Millisecond})
+	_, err := bolt.Open(path, bolt.Options{Lifetimes: short, LockTimeout: timeout})
 	if err == nil || !strings.Contains(err.Error(), "already open") {
 		t.Errorf("second owner: %v", err)
 	}
-	if took := time.Since(began); took > 5*time.Second {
+	if took := time.Since(began); took > timeout {
 		t.Errorf("refused after %s", took)
 	}
 	if err := store.Close(); err != nil {

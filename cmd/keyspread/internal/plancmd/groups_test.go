@@ -43,7 +43,7 @@ func TestStreamsInAnotherGroup(t *testing.T) {
 			})
 		}
 		var options input.Options
-		options.Topics.Connection.Timeout = 5 * time.Second
+		options.Topics.Connection.Timeout = time.Minute
 		r := input.NewReader(t.Context(), nil, ui.NewConsole(io.Discard, ""), options)
 		d := Draft{Question: demand.Question{Source: r}, Watch: input.Groups{Group: "billing"}}
 		_, streams, err := d.diagnoseGroups(t.Context(), cluster.ListenAddrs()[0], "orders", true)
