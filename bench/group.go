@@ -163,6 +163,30 @@ func configureGroup(c *engine.Config, s strategy.Strategy) error {
 type groupCollector struct {
 	config     *engine.Config
 	partitions int // at the start of the run
+	// startUntil is set if the only overloads are those of a router that is still learning the traffic, and is their end.
+	startUntil time.Duration
+}
+
+// routerStart returns groupCollector.startUntil.
+func (t *tryout) routerStart() time.Duration {
+	// The default router has learnt the traffic within its decay time, so a later overload is one of the traffic. The meters
+	// count whole seconds.
+	learning := min(strategy.OverflowDecayInRun(time.Duration(t.config.Duration)), strategy.MaxOverflowDecay)
+	until := time.Duration(t.sim.OverloadedUntil())
+	if !t.producers.keys.adapts() || until > learning+time.Second {
+		return 0
+	}
+	return until
+}
+
+// overload returns the finding for a peak above 100%, which has the given code unless the start of the router explains it.
+func (c groupCollector) overload(code finding.Code, peak engine.Peak) finding.Finding {
+	if c.startUntil > 0 && peak.From == 0 {
+		return finding.Finding{
+			Code: finding.TemporaryOverload, Variant: finding.RouterStart, Value: peak.Utilisation, Duration: c.startUntil,
+		}
+	}
+	return finding.Finding{Code: code, Value: peak.Utilisation}
 }
 
 func (c groupCollector) fill(r *Result, s *engine.Sim) {
@@ -203,7 +227,7 @@ func (c groupCollector) fillUtilisation(r *Result, threads []engine.ServerLoad) 
 	case r.MeanUtilisation > 1:
 		r.add(finding.Finding{Code: finding.FallsBehind, Value: min(1, capacity)})
 	case peak.LowerBound > 1:
-		r.add(finding.Finding{Code: finding.TemporaryOverload, Value: peak.Utilisation})
+		r.add(c.overload(finding.TemporaryOverload, peak))
 	}
 }
 
@@ -239,7 +263,12 @@ func (c groupCollector) fillDelivery(r *Result, stats *engine.KafkaStats) {
 	r.Utilisation = max(r.Utilisation, stats.KeyUtilisation)
 	c.raiseToMean(r)
 	if peak := stats.KeyPeak; peak.LowerBound > 1 && !finding.Has(r.Findings, finding.KeyExceedsThread) {
-		r.add(finding.Finding{Code: finding.KeyExceedsThread, Value: peak.Utilisation})
+		f := c.overload(finding.KeyExceedsThread, peak)
+		if i := slices.IndexFunc(r.Findings, func(old finding.Finding) bool { return old.Code == f.Code }); i < 0 {
+			r.add(f)
+		} else { // The same start has overloaded a whole consumer too.
+			r.Findings[i].Value = max(r.Findings[i].Value, f.Value)
+		}
 	}
 
 	// A burst can take all locks for a moment without harm. One record in 100 is the share from which the waiting can

@@ -187,11 +187,31 @@ func TestPeakUtilisation(t *testing.T) {
 	}
 }
 
+// A router without history lets a hot key overload its consumer, or its thread, for the first second. A later burst is no such start.
+func TestOverloadAtTheStartOfARouter(t *testing.T) {
+	for _, c := range []struct {
+		threads int
+		from    time.Duration
+		want    finding.Variant
+	}{{1, 0, finding.RouterStart}, {8, 0, finding.RouterStart}, {1, 10 * time.Second, ""}} {
+		e := healthy(&strategy.Overflow{Decay: 5 * time.Second})
+		e.Topic.Partitions, e.Group.Consumers, e.Group.Threads, e.Group.Service.Rate = 24, 24, c.threads, 400
+		e.Traffic.Duration, e.Traffic.Rate, e.Warmup = 20*time.Second, 100, 2*time.Second
+		e.Traffic.Hot = []traffic.HotKey{{Key: "bot", Rate: 4000, From: c.from}}
+		r := result(t, e)
+		f, found := finding.Find(r.Findings, finding.TemporaryOverload)
+		assert.Check(t, found && f.Variant == c.want && !finding.Has(r.Findings, finding.KeyExceedsThread), "%+v: %v", c, r.Findings)
+		if c.want == finding.RouterStart {
+			assert.Check(t, r.Utilisation <= 0.8 && f.Duration == time.Second, "%v, %v", r.Utilisation, f)
+		}
+	}
+}
+
 func TestFindingsOfTheKafkaModel(t *testing.T) {
 	fill := func(share bool, members int, stats engine.KafkaStats) *Result {
 		r := new(Result)
 		r.Records = 1000
-		groupCollector{&engine.Config{Kafka: &sim.Kafka{Share: share}, Members: members, Duration: 100}, 4}.fillDelivery(r, &stats)
+		groupCollector{&engine.Config{Kafka: &sim.Kafka{Share: share}, Members: members, Duration: 100}, 4, 0}.fillDelivery(r, &stats)
 		return r
 	}
 	r := fill(false, 4, engine.KafkaStats{Duplicates: 1, Lost: 2, CommittedLagMax: 3, Evictions: 4, FetchBoundMax: 90, LockLimited: 10})

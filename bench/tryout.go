@@ -185,7 +185,7 @@ func (t *tryout) result() (*Result, error) {
 	r.Findings = finding.Merge(t.spec.Traffic.FindingsOn(t.spec.Topic), t.producers.findings)
 	t.collectors.fill(r, t.sim)
 	t.collectors.changes.fill(r)
-	groupCollector{&t.config, t.spec.Topic.Partitions}.fill(r, t.sim)
+	groupCollector{&t.config, t.spec.Topic.Partitions, t.routerStart()}.fill(r, t.sim)
 	t.checkEffect(r)
 	t.checkSharedKeys(r)
 	t.fillCalculated(r)

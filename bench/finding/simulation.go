@@ -6,7 +6,7 @@ const (
 	// normal, unless the Variant is [BelowCapacity].
 	FallsBehind Code = "falls-behind"
 	// TemporaryOverload means that a consumer is overloaded for a part of the run. Value is its peak utilisation. In a
-	// plan, Duration is the time window that is too long to show the overload.
+	// plan, Duration is the time window that is too long to show the overload. The Variant may be [RouterStart].
 	TemporaryOverload Code = "temporary-overload"
 	// KeyExceedsThread means that one key needs more than a thread on one partition, for all or a part of the run.
 	// Value is the utilisation of that thread.
@@ -52,6 +52,10 @@ const BelowCapacity Variant = "below-capacity"
 // NeverRecovers is the variant of [FewLocks] in which any backlog keeps growing. The busiest partition receives Value
 // records/s at the peak. With a backlog, its members process only Limit records/s.
 const NeverRecovers Variant = "never-recovers"
+
+// RouterStart is the variant of [TemporaryOverload] in which a consumer, or the thread of one key, is overloaded only while a
+// router learns the traffic. Duration is the time from the start of the run until that overload has ended.
+const RouterStart Variant = "router-start"
 
 // The variants of [OverQuota].
 const (

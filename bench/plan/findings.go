@@ -46,7 +46,7 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	// The plan is for the mean of a window, but a replay also shows shorter overloads. They are real only if the times
 	// are precise to a second: coarser times pile records up by themselves.
 	burst, bursts := finding.Find(cmp.Or(r.others, r).simulated.Findings, finding.TemporaryOverload)
-	if p.Replayable() && bursts && r.wait == nil &&
+	if p.Replayable() && bursts && burst.Variant != finding.RouterStart && r.wait == nil &&
 		p.Resolution() <= int64(time.Second) && p.Width > int64(time.Second) {
 		burst.Duration = time.Duration(p.Width)
 		add(burst)

@@ -45,9 +45,10 @@ const (
 	ampleOverflowRecords = 500
 	// minOverflowDecay spans many batches, so that one batch does not look like an overload.
 	minOverflowDecay = 2 * time.Second
-	// maxOverflowDecay is a third of a minute. A slower router would leave a whole minute overloaded.
-	maxOverflowDecay = 20 * time.Second
 )
+
+// MaxOverflowDecay is the longest default decay time, a third of a minute. A slower router would leave a whole minute overloaded.
+const MaxOverflowDecay = 20 * time.Second
 
 // TypicalFleet is the number of producers with which overflow is simulated, unless the traffic states a number. Each sends a
 // random part of every key. A lone producer would flatter the router, because it counts every key exactly, and so splits
@@ -72,11 +73,11 @@ func DefaultOverflow(capacity, recordBytes float64) salting.Overflow {
 	records := o.PartitionRate / cmp.Or(recordBytes, 1) // per second
 	// Start from the usual decay time. Lengthen it until it covers enough records, or shorten it if it covers ample.
 	seconds := min(max(usualOverflowDecay.Seconds(), minOverflowRecords/records), ampleOverflowRecords/records)
-	if seconds > maxOverflowDecay.Seconds() {
+	if seconds > MaxOverflowDecay.Seconds() {
 		// Even the longest decay time covers too few records, so the measured rates will be noisy.
 		o.PartitionRate = units.Round(cautiousBudgetShare*capacity, 3)
 	}
-	seconds = min(max(seconds, minOverflowDecay.Seconds()), maxOverflowDecay.Seconds())
+	seconds = min(max(seconds, minOverflowDecay.Seconds()), MaxOverflowDecay.Seconds())
 	o.Decay = time.Duration(math.Round(units.Round(seconds, 2)*1e3)) * time.Millisecond
 	return o
 }

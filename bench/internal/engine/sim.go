@@ -31,6 +31,8 @@ type Sim struct {
 	meters   []serverMeter // one per server
 	slotDone []int64       // latest known completion time by slot; nil if slots never change servers
 
+	lastOverload Peak // see OverloadedUntil
+
 	kafka *kafkaModel // nil in the FIFO model
 
 	queues   *serverQueues // nil without fair queuing and quotas

@@ -491,7 +491,21 @@ func (s *Sim) considerPeak(m *peakMeter, from, to int64, t tally) {
 	utilisation := s.utilisation(m, from, to, t.sum)
 	root := t.sum / math.Sqrt(t.squares) // square root of the effective record count
 	certain := 1 - noiseMargin/root
-	if bound := utilisation * certain * certain; bound > m.peak.LowerBound {
-		m.peak = Peak{From: from, To: to, Utilisation: utilisation, LowerBound: bound}
+	window := Peak{From: from, To: to, Utilisation: utilisation, LowerBound: utilisation * certain * certain}
+	if window.LowerBound > m.peak.LowerBound {
+		m.peak = window
+	}
+	if window.LowerBound > 1 && window.follows(s.lastOverload) {
+		s.lastOverload = window
 	}
 }
+
+// follows reports whether a window starts after another, which may be zero. Of two with the same start, the shorter follows,
+// because the longer may owe its overload to the shorter.
+func (p Peak) follows(q Peak) bool {
+	return q.To == 0 || p.From > q.From || p.From == q.From && p.To < q.To
+}
+
+// OverloadedUntil returns the time in ns at which the last overload of any server or lane has ended, once the run is finished.
+// As for a [Peak], an overload that chance can explain does not count. The result is 0 without an overload.
+func (s *Sim) OverloadedUntil() int64 { return s.lastOverload.To }

@@ -244,11 +244,13 @@ var wordings = Table{
 			"Spread or isolate its load, or process records faster.{{end}}",
 	},
 	finding.TemporaryOverload: {
-		Risk: "{{if .Duration}}Bursts shorter than {{seconds .Duration}} load a consumer to{{else}}A consumer is " +
+		Risk: If(finding.RouterStart) + "Only for the first {{seconds .Duration}}, while the router learns the traffic, a consumer " +
+			"is at{{else if .Duration}}Bursts shorter than {{seconds .Duration}} load a consumer to{{else}}A consumer is " +
 			"temporarily overloaded, at{{end}} {{percent .Value}}.",
-		Advice: "{{if not .Duration}}Check that the latency is acceptable.{{end}}",
+		Advice: If(finding.RouterStart) + "Expect a short lag when all producers start together." +
+			"{{else if not .Duration}}Check that the latency is acceptable.{{end}}",
 		Remedies: []remedy.Remedy{
-			{Text: "{{if .Duration}}to plan for them, use --peak-window 1s{{end}}", Flag: "peak-window"},
+			{Text: If(finding.RouterStart) + "{{else if .Duration}}to plan for them, use --peak-window 1s{{end}}", Flag: "peak-window"},
 		},
 	},
 	finding.KeyExceedsThread: {
