@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -58,6 +59,18 @@ func TestChooseKey(t *testing.T) {
 	assert.Check(t, !finding.Blocked(f.Findings))
 	f = choose("event").Plan
 	assert.Check(t, finding.Has(f.Findings, formats.UntestedOrder) && !f.Site.Switches)
+}
+
+func TestOneKeyIsTodaysKey(t *testing.T) {
+	path := partitionedOrders(t)
+	site := func(partitions int) steps.Site {
+		o := ask(t, path, plan.Demand{Partitions: partitions, PeakRate: 100, ConsumerRate: 100})
+		o.Source = o.Source.WithKey("{shop}:{order}")
+		return run(t, o).Plan.Site
+	}
+	existing, created := site(6), site(0)
+	assert.Check(t, !existing.Switches && existing.KeyField == "")
+	assert.Check(t, !created.Switches && created.KeyField == "{shop}:{order}")
 }
 
 func TestCandidateThatReorders(t *testing.T) {

@@ -34,13 +34,7 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 	if in := o.input; in != nil {
 		p := in.Profile.Producer
 		hashed := p != nil && p.Exact && p.Client == o.topic.Client.Name
-		if in.Scan != nil {
-			s.KeyField = in.Scan.KeyField
-		}
-		// The producers have yet to build the key, unless the partitions or a deployed plan show that they do.
-		if key := in.Template; key != nil && !hashed && input.PlannedFlags(o.BasePath)["key"] != key.String() {
-			s.KeyField = key.String()
-		}
+		s.KeyField = o.keyToBuild(hashed)
 		s.Switches = s.KeyField != "" && (in.Scan != nil || a.Demand.Partitions > 0) ||
 			o.Source.Options().Files.IgnoresPartitions() && !hashed && o.Base == nil
 	}
@@ -87,6 +81,25 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 	// With --key, check would build the planned key itself, and pass whatever the producers send.
 	s.FieldFlags = o.Command.Only("tenant", "key-schema", "value-schema", "schema-registry")
 	return s
+}
+
+// keyToBuild returns the planned key if the producers have yet to build it. One key in --key is today's key, unless the topic
+// is new, or its records, their partitions or a deployed plan show another. With hashed, the partitions confirm the key.
+func (o *Request) keyToBuild(hashed bool) (key string) {
+	in := o.input
+	if in.KeyConfirmed {
+		return ""
+	}
+	if in.Scan != nil {
+		key = in.Scan.KeyField
+	}
+	if in.Template == nil || hashed || input.PlannedFlags(o.BasePath)["key"] == in.Template.String() {
+		return key
+	}
+	if in.Scan != nil || o.Demand.Partitions == 0 || o.Base != nil || o.Source.Options().Files.StalePartitions {
+		return in.Template.String()
+	}
+	return key
 }
 
 // exampleKey returns the first key of the input that has a text, or else the zero name.

@@ -144,6 +144,8 @@ type Input struct {
 	KeyedBy string
 	// Template has built the keys. It is nil if the key is the input's own, or simply one field.
 	Template *keytemplate.Template
+	// KeyConfirmed is set if a field or a template has built the keys of a topic, and every record has that very key.
+	KeyConfirmed bool
 
 	// Assumption is set if a table of counts does not show whether it is complete. Findings has it only if the keys are
 	// uneven at the usual or a stated partition count.
@@ -203,6 +205,7 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 	}
 	input := &Input{Name: in.name, Format: f.name, Rows: in.rows, Scan: in.scan, Topic: in.Stated.Topic()}
 	input.KeyedBy = in.keyedBy(statedKey)
+	input.KeyConfirmed = f.name == topicFormat.name && in.derived != nil && !in.derived.differs
 	if in.derived != nil && in.derived.Field() == "" {
 		input.Template = in.derived.Template
 	}

@@ -1,6 +1,7 @@
 package formats
 
 import (
+	"bytes"
 	"errors"
 	"time"
 
@@ -67,6 +68,7 @@ func readRecords(src *source, in *collector) error {
 			next.values = &values
 			buffer, _ = in.keyOf(buffer, &next) // The keys of a topic are encoded later.
 			key = buffer
+			in.derived.differs = in.derived.differs || !r.Tombstone && !bytes.Equal(key, r.Key) // A tombstone has no fields.
 		}
 		readErr := in.add(&next, key, traffic.Hint{})
 		switch {

@@ -91,6 +91,7 @@ type derivedKey struct {
 	labels    *traffic.Counter
 	onlyJoins bool // the keys are the labels, as for a+b, so those need no second count
 	untimed   int  // rows
+	differs   bool // a record of a topic has another key than the template builds
 	buffer    []byte
 }
 
