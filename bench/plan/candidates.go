@@ -181,6 +181,9 @@ func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 		return fewest, most
 	case choice == Threads:
 		return d.threadsToday() + 1, d.mostThreads()
+	case choice == Overflow && d.isFinal(a.partitions) && a.threads >= a.partitionsPerConsumer():
+		// Further threads leave the budget as it is. The router levels partitions that are above it, and their keys use them.
+		return max(a.threads, d.threadsToday()), d.mostThreads()
 	case a.overflow != nil: // The budget of the router is for one number of threads.
 		return a.threads, a.threads
 	case r.isNew: // Plain consumers have a search of their own.
@@ -214,7 +217,7 @@ func (r ranker) routed(choice Choice, a allocation) []allocation {
 }
 
 // overflows returns an allocation with the overflow router: with its present threads, with a thread for each
-// partition, or both.
+// partition, or both. On a final count, the threads can also be the most that a consumer may have.
 func (r ranker) overflows(a allocation) (list []allocation) {
 	// A key can use one thread on each partition, so each partition should have a thread. Partitions that share a
 	// thread also share its budget, and divert records while the consumer still has room. That is accepted only for a
@@ -224,8 +227,8 @@ func (r ranker) overflows(a allocation) (list []allocation) {
 	if each == 1 || r.isSettled(a.partitions) || d.writeRate() < d.ConsumerRate {
 		list = append(list, r.withOverflow(a))
 	}
-	if each > 1 && each <= d.mostThreads() {
-		a.threads = each
+	if threads := min(each, d.mostThreads()); threads > 1 && (threads == each || d.isFinal(a.partitions)) {
+		a.threads = threads
 		list = append(list, r.withOverflow(a))
 	}
 	return list

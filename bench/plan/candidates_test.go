@@ -70,7 +70,8 @@ func TestRangeOfThreads(t *testing.T) {
 		{today, Consumers, keyHash(4), []int{3, 3}},
 		{today, Threads, keyHash(4), []int{4, 32}},
 		{today, Partitions, keyHash(8), []int{3, 32}},
-		{today, Overflow, allocation{threads: 5, overflow: new(salting.Overflow)}, []int{5, 5}},
+		{today, Overflow, allocation{partitions: 8, consumers: 2, threads: 5, overflow: new(salting.Overflow)}, []int{5, 5}},
+		{today, Overflow, allocation{partitions: 4, consumers: 2, threads: 2, overflow: new(salting.Overflow)}, []int{3, 32}},
 		{today, ShareGroup, keyHash(4), []int{2, 201}}, // More members would wait for record locks.
 		{Demand{Partitions: 5}, ShareGroup, keyHash(5), []int{2, 200}},
 		{today, ShareGroup, keyHash(8), []int{2, 4}},

@@ -381,6 +381,11 @@ func (d *Demand) isGiven(partitions int) bool {
 	return partitions == d.Partitions || partitions == d.To
 }
 
+// isFinal reports whether a count is given, or is the largest that the user allows.
+func (d *Demand) isFinal(partitions int) bool {
+	return d.isGiven(partitions) || partitions+max(1, d.Partitions) > d.MaxPartitions
+}
+
 // fewestConsumers returns the size of today's group, which a plan does not shrink: the group may have its size for
 // reasons that the traffic does not show. Without a stated size, the group is taken to have a consumer for each
 // partition, but no more than MaxConsumers.

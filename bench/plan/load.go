@@ -132,8 +132,8 @@ func (t *estimate) busiestKey(a allocation) float64 { return slices.Max(t.larges
 
 // largestKeyRates is like busiestKey for each partition. The rates are 0 if consumers need not keep a key in order.
 func (t *estimate) largestKeyRates(a allocation) []float64 {
-	if a.overflow != nil { // Any key may fill a partition.
-		return t.highestRates(a, a.eachPartition())
+	if a.overflow != nil {
+		return t.overflowKeyRates(a)
 	}
 	if a.keyless || a.shared {
 		return make([]float64, a.partitions)

@@ -41,6 +41,26 @@ func (r ranker) withOverflow(a allocation) allocation {
 	return a
 }
 
+// overflowInPlace sizes a candidate of [Overflow] that adds partitions for today's count instead. It returns nil for any other
+// candidate, or if no group on today's count is within the limit at a low risk. Like resize, it keeps the cost.
+//
+// More partitions divert fewer records, and so can cost less. But any key may lose its order on any count, so that is no
+// reason for a step that cannot be undone.
+func (r ranker) overflowInPlace(c *candidate) *candidate {
+	d := r.demand
+	if c.choice != Overflow || !r.grows(c) || d.To > 0 {
+		return nil
+	}
+	calm := r.withinLimitOf(d.MaxConsumers)
+	calm.chosen, calm.lowRisk = true, true
+	sized := calm.groupOn(Overflow, d.Partitions)
+	if sized == nil || !r.withinLimit(sized) {
+		return nil
+	}
+	sized.cost, sized.terms = c.cost, c.terms
+	return sized
+}
+
 // decaysToSettle is the number of decay times after which the router has followed 95% of a change: 1 − e⁻³.
 const decaysToSettle = 3
 
@@ -65,16 +85,18 @@ func (a allocation) afterGrowth(growth float64) allocation {
 type splitLoads struct {
 	rates   []float64
 	movable []float64 // what the keys send that are large enough to move
+	largest []float64 // what the largest of those keys sends
 	sudden  []bool    // some of that is a burst, which the router must first notice
 }
 
 func newSplitLoads(n int) splitLoads {
-	return splitLoads{rates: make([]float64, n), movable: make([]float64, n), sudden: make([]bool, n)}
+	return splitLoads{rates: make([]float64, n), movable: make([]float64, n), largest: make([]float64, n), sudden: make([]bool, n)}
 }
 
 // markMovable notes that the router may move a key.
 func (l splitLoads) markMovable(partition int, rate float64, sudden bool) {
 	l.movable[partition] += rate
+	l.largest[partition] = max(l.largest[partition], rate)
 	l.sudden[partition] = l.sudden[partition] || sudden
 }
 
@@ -143,6 +165,90 @@ func waterLevel(rates []float64, added float64) float64 {
 	}
 }
 
+// keyRates returns the highest rate that one movable key sends to each partition, after divert. staying holds the load that
+// could not move.
+//
+// For example, the router levels 24 partitions at 375/s, which is too much for a thread of 250/s. But on the partition of the
+// hottest key, 140/s are small keys, and the rest is divided between that key and the records from other partitions.
+func (l splitLoads) keyRates(staying []float64) []float64 {
+	var moved, mostOfOneKey float64
+	for p, movable := range l.movable {
+		if left := staying[p] + movable - l.rates[p]; left > 0 && movable > 0 {
+			moved += left
+			mostOfOneKey = max(mostOfOneKey, left*l.largest[p]/movable)
+		}
+	}
+	// The router draws two partitions for each record that it may move, so each partition is offered twice its part of those.
+	// With three times, the estimate would be below what the real router leaves on a hot key's own partition.
+	const draws = 2
+	offered := draws * moved / float64(len(l.rates))
+	rates := make([]float64, len(l.rates))
+	for p, movable := range l.movable {
+		room := l.rates[p] - staying[p]
+		switch {
+		case moved == 0:
+			rates[p] = l.largest[p]
+		case room >= movable: // The partition keeps its own keys, and gets a part of all that moves.
+			rates[p] = max(l.largest[p], (room-movable)*mostOfOneKey/moved)
+		case l.sudden[p]: // A burst has the room to itself until the router notices.
+			rates[p] = room * l.largest[p] / movable
+		default:
+			rates[p] = room * l.largest[p] / (movable + offered)
+		}
+	}
+	return rates
+}
+
+// sharesPartitions reports whether an allocation with the overflow router has more than one thread for each partition. Those
+// threads are for partitions above their budgets, which the router levels.
+func (a allocation) sharesPartitions() bool {
+	return a.overflow != nil && a.threads > a.partitionsPerConsumer()
+}
+
+// overflowKeyRates is like largestKeyRates for the overflow router.
+func (t *estimate) overflowKeyRates(a allocation) []float64 {
+	var filled float64
+	if !a.sharesPartitions() { // Such a group is sized so that any key may fill the budget of a partition.
+		filled = a.overflow.PartitionRate
+	}
+	rates := t.highestRates(a, a.eachPartition())
+	if floats.Max(rates) <= filled {
+		return rates
+	}
+	keyRates := t.fluidKeyRates
+	if t.hasExactRates(a) {
+		keyRates = t.replayedKeyRates
+	}
+	for p, rate := range keyRates(a) {
+		rates[p] = min(rates[p], max(filled, rate))
+	}
+	return rates
+}
+
+// fluidKeyRates returns the highest rate that one key sends to each partition in any window, as if traffic were a fluid.
+func (t *estimate) fluidKeyRates(a allocation) []float64 {
+	highest, staying := make([]float64, a.partitions), make([]float64, a.partitions)
+	raise := func(p int, rate float64) { highest[p] = max(highest[p], rate) }
+	for window, rates := range t.SlotRates(t.routing(a)) {
+		movableRate := a.overflow.MovableRate(floats.Sum(rates), a.partitions)
+		for _, k := range t.Top {
+			if rate := k.Rates[window]; rate <= movableRate {
+				raise(a.home(t.Digests, k.Key)[0], rate)
+			}
+		}
+		if t.HashesNull() { // The router never moves those records.
+			raise(a.home(t.Digests, t.Null)[0], t.Rates(t.Null)[window])
+		}
+		l := t.splitLoads(rates, a, window)
+		floats.SubTo(staying, l.rates, l.movable)
+		l.divert(a.overflow, t.Width)
+		for p, rate := range l.keyRates(staying) {
+			raise(p, rate)
+		}
+	}
+	return highest
+}
+
 // divertedRate returns the highest rate that the router sheds in any window.
 func (t *estimate) divertedRate(a allocation) float64 { return t.hashedFluid(a).shed }
 
@@ -179,6 +285,7 @@ type overflowReplay struct {
 	router     salting.Overflow
 	partitions int
 	rows       traffic.Trace
+	keyRates   []float64 // the result of replayedKeyRates, or nil
 }
 
 // diverted returns the sample with each record's partition in the place of its key. Every row must be one record.
@@ -189,11 +296,42 @@ func (t *estimate) diverted(a allocation) keyload.Sample {
 	if r.router != *a.overflow || r.partitions != a.partitions {
 		r.router = *a.overflow
 		r.partitions = a.partitions
+		r.keyRates = nil
 		r.rows = append(r.rows[:0], t.Rows...)
 		// The budgets are for the planned rate, so the trace is sped up to that rate.
 		r.route(t.Table, t.Digests.Client(), t.Scale*float64(t.Width)/1e9)
 	}
 	return t.Rekeyed(a.partitions, r.rows)
+}
+
+// replayedKeyRates is like fluidKeyRates for the real router. The caller must not change the result.
+func (t *estimate) replayedKeyRates(a allocation) []float64 {
+	routed, r := t.diverted(a).Rows, &t.overflow
+	if r.keyRates != nil {
+		return r.keyRates
+	}
+	ranks := map[int]int{}
+	if t.HashesNull() {
+		ranks[t.Null] = 0
+	}
+	// The router spreads a large key over many partitions, so a smaller key that stays whole can be the busiest of all.
+	for _, k := range t.Top[:min(len(t.Top), keyload.LargeKeys)] {
+		ranks[k.Key] = len(ranks)
+	}
+	var rows traffic.Trace // Each has its pair of a key and a partition in the place of its key.
+	for i, row := range t.Rows {
+		if rank, counted := ranks[int(row.Key)]; counted {
+			row.Key = int32(rank*a.partitions) + routed[i].Key
+			rows = append(rows, row)
+		}
+	}
+	r.keyRates = make([]float64, a.partitions)
+	pairs := len(ranks) * a.partitions
+	for pair, amount := range t.Rekeyed(pairs, rows).GroupPeaks(pairs, func(pair int) int { return pair }) {
+		p := pair % a.partitions
+		r.keyRates[p] = max(r.keyRates[p], amount*t.Scale)
+	}
+	return r.keyRates
 }
 
 // route replaces the keys of the rows. The records come speed times faster than they were recorded.

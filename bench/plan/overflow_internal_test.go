@@ -37,6 +37,23 @@ func TestDivertingFillsTheEmptiestPartitions(t *testing.T) {
 	}
 }
 
+func TestKeysShareALevelledPartition(t *testing.T) {
+	// A key of 240/s and four small loads of 40/s are level at 100/s. The key has the 60/s above each small load, but on its own
+	// partition it competes with twice a quarter of the 180/s that move.
+	l, staying := newSplitLoads(4), []float64{40, 40, 40, 40}
+	copy(l.rates, []float64{280, 40, 40, 40})
+	l.markMovable(0, 240, false)
+	l.divert(&salting.Overflow{PartitionRate: 70}, 60e9)
+	assert.DeepEqual(t, l.keyRates(staying), []float64{60 * 240.0 / (240 + 90), 60, 60, 60}, rounding)
+
+	// A trace has the real router. Each partition gets 40/s, of which 200 small keys send half.
+	rates := append(slices.Repeat([][]float64{{0.4, 0.4}}, 200), []float64{80, 80})
+	p := plannerOf(t, Demand{ConsumerRate: 20}, singly(byMinute(t, rates...)))
+	a := p.withOverflow(setup(4, 4, 4))
+	assert.Check(t, p.hasExactRates(a) && scalar.EqualWithinRel(p.busiestKey(a), slices.Max(p.fluidKeyRates(a)), 0.15), p.busiestKey(a))
+	assert.Check(t, p.busiestKey(a) < 30, p.busiestKey(a))
+}
+
 func TestBudgetOfOverflow(t *testing.T) {
 	router := func(d Demand, a allocation) *salting.Overflow { return withRates(t, d, 100).withOverflow(a).overflow }
 	assert.DeepEqual(t, router(Demand{}, setup(6, 6, 2)),
@@ -61,7 +78,7 @@ func TestFiguresOfOverflow(t *testing.T) {
 	assert.DeepEqual(t, []float64{p.limitRate(c), p.carried(a)}, []float64{320 - 120.0/64, 320 - 320.0/64}, rounding)
 
 	c = p.judge(Overflow, p.withOverflow(setup(1, 1, 4)))
-	assert.DeepEqual(t, []float64{c.utilisation, c.risk}, []float64{2, 1}, rounding) // The key still has only one thread.
+	assert.DeepEqual(t, []float64{c.utilisation, c.risk}, []float64{1.6, 1}, rounding) // The key still has only one thread.
 }
 
 func TestTraceGoesThroughTheRouter(t *testing.T) {

@@ -92,6 +92,35 @@ func TestOverflowRateHeadroom(t *testing.T) {
 	}
 }
 
+// All 24 partitions are above the budget of one thread, so the router levels them, and four threads share the keys of each.
+func TestOverflowStaysOnTodaysPartitions(t *testing.T) {
+	for _, to := range []int{0, 24} {
+		d := plan.Demand{
+			Partitions: 24, To: to, MaxPartitions: 72, PeakRate: 9000, ConsumerRate: 250, PerThread: true, MaxThreads: 8,
+			Choice: plan.Overflow,
+		}
+		a, err := adviseBriefly(t.Context(), described(t, "keys=3000,top-key=18%"), java(t), d)
+		assert.NilError(t, err)
+		best := a.Plans[0]
+		assert.Check(t, best.Feasible && best.Partitions == 24 && best.Utilisation <= 0.8 && best.CarriedRate > 9000, summary(a))
+	}
+}
+
+// Under a router that levels the partitions, the thread of the largest key decides. Its estimate must agree with the router.
+func TestKeyOfLevelledPartitionsAgreesWithRouter(t *testing.T) {
+	keys := withWhale(t, 5000, 0.4)
+	d := plan.Demand{Partitions: 12, To: 12, PeakRate: 1800, ConsumerRate: 100, PerThread: true, Choice: plan.Overflow}
+	a := advise(t, keys, d)
+	best := a.Plans[0]
+	assert.Assert(t, best.Feasible, summary(a))
+	for _, rate := range []float64{2400, 3000} {
+		load, err := a.Apply(&traffic.Traffic{Keys: keys, Rate: rate}, java(t))
+		assert.NilError(t, err)
+		want := simulate(t, a, best, steady(keys, rate, 100_000)).Utilisation
+		assert.Check(t, scalar.EqualWithinRel(load.Utilisation, want, 0.1), "estimated %.3f, simulated %.3f", load.Utilisation, want)
+	}
+}
+
 func TestOverflowRecoversInTime(t *testing.T) {
 	d := plan.Demand{ConsumerRate: 10, MaxPartitions: 48, AllowReorder: true, OutageSeconds: 3600, DrainSeconds: 3600}
 	a := adviseTrace(t, d, 0, stream{"user-", 500, 0, 240, 0.025, 1}, stream{"bot-", 1, 130, 230, 0.02, 1})

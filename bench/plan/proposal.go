@@ -151,7 +151,8 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	out.Cost = r.cost
 	out.Partitions = a.partitions
 	out.CarriedRate = out.Headroom.Rate // The pools of tenants already have a consumer for each partition.
-	if !a.hasPools() {
+	// The count for the overflow router is judged with one thread for each partition, which would understate a larger pool.
+	if !a.hasPools() && !a.sharesPartitions() {
 		out.CarriedRate = p.capacityOf(r.candidate, a.partitions)
 	}
 	out.Consumers = p.groupSize(a)

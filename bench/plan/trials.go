@@ -254,6 +254,10 @@ func (tr *trials) peaks(a allocation, consumers owners, renames renaming, count 
 				// The router evens out the noise as it does any other load. Only that of the load which must stay remains.
 				floats.SubTo(staying, loads.rates, loads.movable)
 				loads.divert(a.overflow, tr.Width)
+				if floats.Max(loads.rates) > thread && floats.Max(loads.keyRates(staying)) > thread {
+					peaks[trial] = math.Inf(1)
+					continue
+				}
 				peaks[trial] = max(peaks[trial], floats.Max(keyload.ByOwnerTo(byConsumer, loads.rates, consumers)))
 				noisy = keyload.ByOwnerTo(byConsumer, staying, consumers)
 			}
@@ -349,6 +353,7 @@ func (p *trialPlacement) place(loads splitLoads, trial int) {
 		loads.rates[bin] = even + p.deviations[bin]*z + p.skews[bin]*(z*z-1)
 	}
 	clear(loads.movable)
+	clear(loads.largest)
 	clear(loads.sudden)
 	p.addKeys(loads.rates, trial)
 	for i := range p.large {
