@@ -51,7 +51,13 @@ const (
 	// The largest, Name, needs Value times the throughput of one thread. Subject, if set, is a remedy that the
 	// permission to reorder would allow.
 	HotKeysChange Code = "hot-keys-change"
+	// TenantSurge means that the tenant Name sends more than was planned, and Value times its quota. The quotas are sized
+	// for the utilisation Limit during such a surge. The Variant may be [AtQuota].
+	TenantSurge Code = "tenant-surge"
 )
+
+// AtQuota is the variant of [TenantSurge] for a tenant within 5% of its quota.
+const AtQuota Variant = "at-quota"
 
 // ShareConsumer is the variant of [PollTooSlow] for the members of a share group. Large polls can outlast their record
 // locks, or take all locks of a partition. It has no Value and no Limit, and applies to every share group.

@@ -48,6 +48,7 @@ var detailUnits = map[Code]map[string]string{
 	HiddenBursts:     {"Count": "records", "Total": "records"},
 	BacktestFailed:   {"Value": "% utilisation"},
 	HotKeysChange:    {"Value": "% of a thread"},
+	TenantSurge:      {"Value": "% of the quota", "Limit": "% utilisation"},
 }
 
 var unexplainedUnits = map[string]string{"Count": "records", "Total": "records", "Value": "times the mean load"}

@@ -28,7 +28,7 @@ import (
 type Load struct {
 	Utilisation float64 // of the busiest consumer, in its worst window
 	OneKey      bool    // Utilisation is that of one key on its thread, so more threads would not help
-	Limit       float64 // the highest utilisation that the plan allows
+	Limit       float64 // the highest utilisation that the plan allows; with Surging, that for which its quotas are sized
 	// Fits is true if no consumer is overloaded, and if sampling error explains any excess over a limit.
 	// It is false with a blocker.
 	Fits bool
@@ -44,14 +44,21 @@ type Load struct {
 	Start  time.Time     // of the worst window; zero if the traffic has no times
 	Window time.Duration // 0 if the traffic has no times
 
-	// These tenants are above their quotas, largest first. The plan has accepted that for those in HeldBack, and with any in
-	// Outgrown the load does not fit. Utilisation and HottestRate are those of the admitted traffic.
+	// These tenants are above their quotas, largest first. The plan has accepted that for those in HeldBack. Those in Outgrown are
+	// over 5% above, and the load then does not fit. Utilisation and HottestRate are those of the admitted traffic.
 	HeldBack, Outgrown []metrics.TenantQuota `json:",omitempty"`
-	// Uncontained has the listed tenants that can overload a consumer within their quotas. The load can still fit.
+	// Surging has the tenants that have risen to their quotas, or the one whose rise takes a consumer above the usual limit.
+	Surging []metrics.TenantQuota `json:",omitempty"`
+	// Uncontained has the listed tenants that can overload a consumer within their quotas. The load can still fit. It is
+	// nil during a surge.
 	Uncontained []metrics.TenantQuota `json:",omitempty"`
 
 	Findings []finding.Finding `json:"findings,omitempty"` // reasons to doubt these rates
 }
+
+// HasSurge reports whether a tenant sends far more than was planned. Quotas that are sized on such traffic leave the other
+// tenants little room.
+func (l *Load) HasSurge() bool { return l.Surging != nil || l.Outgrown != nil }
 
 // Apply calculates the load of the first plan under other traffic, in the way in which it was planned. It uses only
 // a.Demand, a.Window, a.Routing and the first plan's choice, consumers, threads, fit, containment, wait, quotas and limit. It returns a

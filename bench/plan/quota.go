@@ -145,27 +145,87 @@ func (p *planner) notHeldBack(q *metrics.Quotas) keyload.Sample {
 	return p.Only(func(key int) bool { return !held[partition.TenantName(p.Table.Tenant(key))] })
 }
 
+// quotaTolerance is the share by which the rate of a tenant can differ from its quota, and still be at that quota. A full bucket
+// and the noise of a sample each add a little, so less would fail a quota that works. More would miss a producer without it.
+const quotaTolerance = 0.05
+
 // applyQuotas corrects a load for the quotas of a saved plan.
 func (p *planner) applyQuotas(load *Load, a allocation, planned *Proposal) {
 	t, accepted := p.throttle(a), heldBackIn(planned.Quotas)
 	for _, tenant := range t.Quotas.HeldBack() {
 		if accepted[tenant.Tenant] {
 			load.HeldBack = append(load.HeldBack, tenant)
-		} else {
+		} else if tenant.Peak > tenant.Rate*(1+quotaTolerance) {
 			load.Outgrown = append(load.Outgrown, tenant)
 		}
 	}
-	load.Uncontained = t.Quotas.Uncontained()
-	if planned.Choice != Quota && load.Outgrown == nil { // Pools are planned for all of their traffic.
+	capacity, writeLimit := p.capacity(a.threads), p.demand.writeLimit()
+	fits := func(utilisation float64) bool {
+		return utilisation <= 1+roundingSlack && nearLimit(utilisation*capacity, p.busiestVariance(a, p.owners(a)), load.Limit*capacity)
+	}
+	if load.Outgrown == nil {
+		load.Surging = t.surging(planned.Quotas, fits)
+	}
+	if !load.HasSurge() { // Quotas contain one surge at a time, so during one, most tenants could cause an overload.
+		load.Uncontained = t.Quotas.Uncontained()
+	}
+	if planned.Choice != Quota && !load.HasSurge() { // Pools are planned for all of their traffic.
 		return
+	}
+	if load.Surging != nil {
+		load.Limit = keyload.SurgeCeiling(load.Limit)
+		writeLimit = keyload.SurgeCeiling(p.demand.Utilisation) * p.demand.writeRate()
+		load.PartitionLimit = min(load.Limit*p.demand.ConsumerRate*float64(a.threads), writeLimit)
+	}
+	for _, tenant := range load.Surging {
+		f := finding.Finding{Code: finding.TenantSurge, Name: tenant.Tenant, Value: tenant.Peak / tenant.Rate, Limit: load.Limit}
+		if isAtQuota(tenant) {
+			f.Variant = finding.AtQuota
+		}
+		load.Findings = append(load.Findings, f)
 	}
 	load.OneKey = load.OneKey && t.Quotas.HeldBack() == nil
 	load.Utilisation = t.Utilisation
 	load.HottestRate = slices.Max(t.written)
-	capacity := p.capacity(a.threads)
-	load.Fits = load.Outgrown == nil && t.Utilisation <= 1+roundingSlack &&
-		nearLimit(t.Utilisation*capacity, p.busiestVariance(a, p.owners(a)), load.Limit*capacity) &&
-		nearLimit(load.HottestRate, p.busiestVariance(a, a.eachPartition()), p.demand.writeLimit())
+	load.Fits = load.Outgrown == nil && fits(t.Utilisation) &&
+		nearLimit(load.HottestRate, p.busiestVariance(a, a.eachPartition()), writeLimit)
+}
+
+func isAtQuota(t metrics.TenantQuota) bool { return t.Peak >= t.Rate*(1-quotaTolerance) }
+
+// surging returns the tenants that have risen to their quotas since a plan. If there is none, and the utilisation does not
+// fit, it returns any tenant whose rise alone explains that. Otherwise a check would fail on the way to a surge that passes.
+func (t *throttled) surging(planned *metrics.Quotas, fits func(utilisation float64) bool) (surging []metrics.TenantQuota) {
+	usual := keyload.QuotaRates{Default: t.rates.Default / keyload.UnlistedGrowth, Listed: maps.Clone(t.rates.Listed)}
+	for _, tenant := range cmp.Or(planned, new(metrics.Quotas)).Tenants {
+		usual.Listed[tenant.Tenant.Reveal()] = min(tenant.Peak, tenant.Rate)
+	}
+	var steepest metrics.TenantQuota
+	var itsRise, allRises float64
+	for _, tenant := range t.tenants.Under(t.setup, nil).Describe(usual).HeldBack() {
+		before := tenant.Rate
+		tenant.Rate = cmp.Or(t.rates.Listed[tenant.Tenant.Reveal()], t.rates.Default)
+		tenant.HeldBack = tenant.Peak > tenant.Rate
+		rise := min(tenant.Peak, tenant.Rate) - before
+		if isAtQuota(tenant) && rise > quotaTolerance*before {
+			surging = append(surging, tenant)
+		}
+		if rise > itsRise {
+			steepest, itsRise = tenant, rise
+		}
+		allRises += rise
+	}
+	// If the other tenants have risen by more, the whole topic has grown.
+	if surging != nil || fits(t.Utilisation) || itsRise <= allRises-itsRise {
+		return surging
+	}
+	calm := *t
+	calm.rates.Listed = maps.Clone(t.rates.Listed)
+	calm.rates.Listed[steepest.Tenant.Reveal()] = steepest.Peak - itsRise
+	if !fits(calm.with(t.setup.Group).Utilisation) {
+		return nil
+	}
+	return []metrics.TenantQuota{steepest}
 }
 
 // saveQuotas adds the quotas of an allocation to a routing, and the partitions of any pools.

@@ -11,6 +11,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -96,4 +97,47 @@ func TestSavedQuotasContainEachSurge(t *testing.T) {
 		assert.Check(t, err == nil && consumers == best.Consumers, "seed %d: an equal group needs %d", seed, consumers)
 	}
 	assert.Check(t, overloaded > 0)
+}
+
+// Ten equal tenants load one consumer to 50%. Each has the default quota of 400/s, at which it takes that consumer to 85%.
+func TestSurgeWithinAQuotaFits(t *testing.T) {
+	sending := func(rates ...int64) *traffic.Traffic {
+		keys, names := new(keytable.Table), []string{}
+		for tenant := range 10 {
+			names = append(names, fmt.Sprint("org", tenant))
+		}
+		keys.SetTenants(names)
+		input := &traffic.Traffic{Keys: keys}
+		for tenant, name := range names {
+			rate := rates[min(tenant, len(rates)-1)]
+			_, err := keys.Add([]byte(name), rate*1e6, 0, tenant)
+			assert.NilError(t, err)
+			input.Rate += float64(rate)
+		}
+		return input
+	}
+	d := plan.Demand{Choice: plan.Quota, Partitions: 1, MaxPartitions: 2, PeakRate: 500, ConsumerRate: 1000}
+	a, err := adviseBriefly(t.Context(), sending(50), java(t), d)
+	assert.NilError(t, err)
+	for name, c := range map[string]struct {
+		later             *traffic.Traffic
+		fits              bool
+		limit             float64
+		surging, outgrown int
+	}{
+		"as planned":          {sending(50), true, 0.8, 0, 0},
+		"a harmless rise":     {sending(200, 50), true, 0.8, 0, 0},
+		"on the way":          {sending(370, 50), true, 0.9, 1, 0},
+		"4% above the quota":  {sending(416, 50), true, 0.9, 1, 0},
+		"6% above the quota":  {sending(424, 50), false, 0.8, 0, 1},
+		"two at their quotas": {sending(400, 400, 50), false, 0.9, 2, 0},
+		"the topic has grown": {sending(120, 80), false, 0.8, 0, 0},
+	} {
+		load, err := a.Apply(c.later, java(t))
+		assert.NilError(t, err)
+		assert.Check(t, load.Fits == c.fits && scalar.EqualWithinAbs(load.Limit, c.limit, 1e-9), "%s: %+v", name, load)
+		assert.Check(t, len(load.Surging) == c.surging && len(load.Outgrown) == c.outgrown, "%s: %+v", name, load)
+		assert.Check(t, finding.Has(load.Findings, finding.TenantSurge) == (c.surging > 0), name)
+		assert.Check(t, load.Uncontained == nil || !load.HasSurge(), name)
+	}
 }

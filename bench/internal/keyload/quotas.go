@@ -44,8 +44,8 @@ const (
 	// keptShare is the part of a consumer that a noisy tenant keeps if it is cut alone. Without it, a tenant would be cut to
 	// nearly nothing on a consumer that the others almost fill. A larger part would more often hold back those others too.
 	keptShare = 0.1
-	// unlistedGrowth is the factor by which a tenant can grow within the default. A higher one would list more tenants.
-	unlistedGrowth = 2
+	// UnlistedGrowth is the factor by which a tenant can grow within the default. A higher one would list more tenants.
+	UnlistedGrowth = 2
 	// leastRoom is the room that a full consumer counts as having, because a quota of 0 would mean no limit at all.
 	leastRoom = 1e-6
 	// quotaDigits makes a quota easy to read, and costs the tenant at most 1%.
@@ -68,7 +68,7 @@ func (l *TenantLoads) Quotas(limit float64) QuotaRates {
 
 	var listed []int
 	for tenant, peak := range l.highest {
-		if l.Names[tenant] != "" && (unlistedGrowth*peak > q.Default || l.holdsBack(cuts, tenant)) {
+		if l.Names[tenant] != "" && (UnlistedGrowth*peak > q.Default || l.holdsBack(cuts, tenant)) {
 			listed = append(listed, tenant)
 		}
 	}
@@ -208,6 +208,9 @@ func (l *TenantLoads) relieve(p period, worker, noisy int, limit float64, cuts [
 	}
 }
 
+// SurgeCeiling returns the utilisation to which a surge within its quota may take a consumer, if the quotas are sized for a limit.
+func SurgeCeiling(limit float64) float64 { return (limit + 1) / 2 }
+
 // room returns the ceiling, and the highest rate that any tenant can add with one key without passing the ceiling.
 func (l *TenantLoads) room(cuts []float64, limit float64) (ceiling, rate float64) {
 	busiest := limit
@@ -225,7 +228,7 @@ func (l *TenantLoads) room(cuts []float64, limit float64) (ceiling, rate float64
 			}
 		}
 	}
-	ceiling = (busiest + 1) / 2
+	ceiling = SurgeCeiling(busiest)
 	rate = ceiling * l.setup.Rate // That is the room of a thread that is still idle.
 	for capacity, u := range shared {
 		rate = min(rate, max(leastRoom, ceiling-u)*capacity)

@@ -132,7 +132,7 @@ func (k *checker) utilisation() *RuleResult {
 		r.Message += fmt.Sprintf(" The %d to start with are enough only up to %s.", best.ConsumersToday,
 			rate(units.Round(best.Headroom.TodayRate, 3)))
 	}
-	if load.Window > 0 && load.HeldBack == nil && load.Outgrown == nil { // The window is the worst one without quotas.
+	if load.Window > 0 && load.HeldBack == nil && !load.HasSurge() { // The window is the worst one without quotas.
 		r.Message += fmt.Sprintf(" That is %s.", describeWindow(load.Start, load.Window.Seconds()))
 	}
 	if load.Scaled {
@@ -141,6 +141,9 @@ func (k *checker) utilisation() *RuleResult {
 	if !k.missalted.IsZero() {
 		r.mention(" Key ", k.missalted)
 		r.Message += " has suffixes, but not the chosen salts in turn. Append those under chosenSalts in the plan."
+	} else if !r.Passed && load.HasSurge() {
+		r.Message += fmt.Sprintf(" Check that every producer enforces the quotas. If the rise is to last, plan with --base %s from "+
+			"a normal period, because a surge would lower the other quotas.", words.ShellQuote(k.Name))
 	} else if !r.Passed {
 		r.Message += fmt.Sprintf(" Plan again with this traffic and --base %s.", words.ShellQuote(k.Name))
 		if k.scan != nil && k.scan.Since.IsZero() {

@@ -351,6 +351,11 @@ var wordings = Table{
 			"for growth or to catch up after an outage.",
 		Advice: "Watch the lag. For more room, use a faster handler or a finer key.",
 	},
+	finding.TenantSurge: {
+		Risk: "Tenant {{name .Name}} is at " + If(finding.AtQuota) + "{{else}}{{percent .Value}} of {{end}}its quota. During " +
+			"such a surge, the limit is the {{limit .Limit}} that the quotas were sized for.",
+		Advice: "Find out why the tenant sends more. Do not plan from this traffic, which would lower the other quotas.",
+	},
 	finding.UnknownSize: {
 		Risk: "Record sizes are unknown, and one partition receives {{rate .Value}}. If records are larger than " +
 			"{{bytes .Limit}}, that is over the 10 MB/s that a partition typically sustains.",
