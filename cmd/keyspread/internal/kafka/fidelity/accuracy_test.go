@@ -223,6 +223,12 @@ The lag was back to five records after 17.5 to 18.1 s, where the plan predicted 
 tolerance is 25%%. Arrivals are evenly spaced, processing times are constant, and the lag counts unprocessed records,
 not uncommitted ones. Expect larger differences with random traffic, or with a lag from committed offsets.
 
+## Share groups
+
+In this [test](share_test.go) 24 Java share consumers have the settings that a plan prints, and a backlog on two
+partitions. On a busy machine, they reached 98%% to 99.5%% of their capacity at the measured processing time, and the test
+requires 90%%.
+
 ## Lag
 
 In these [situations](situations_test.go) we know why a real group lags, because we caused it. Topics have 6 partitions,

@@ -46,6 +46,7 @@ func TestKafkaLoop(t *testing.T) {
 	}
 	running.Go(func() { t.Run("java-threads", l.testJavaThreads) })
 	running.Go(func() { t.Run("python-isolation", l.testPythonIsolation) })
+	running.Go(func() { t.Run("share-backlog", l.testShareBacklog) })
 	running.Wait()
 }
 
@@ -188,6 +189,7 @@ type planFile struct {
 	Plans []struct {
 		Choice                         string
 		Partitions, Consumers, Threads int
+		Poll                           struct{ Records int }
 		KeepsOrder                     bool
 		Utilisation, LatencyP99Seconds float64
 	}
