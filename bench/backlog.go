@@ -15,13 +15,14 @@ import (
 
 // checkBacklog reports such a group, once the result has its utilisation.
 func (t *tryout) checkBacklog(r *Result) {
-	if !r.KeepsUp() || r.Utilisation > 1 || r.Records == 0 {
+	if !r.KeepsUp() || r.Records == 0 {
 		return
 	}
 	if k := t.config.Kafka; k != nil && k.Share {
 		t.checkLocks(r)
 	}
-	if t.config.Quota != nil { // A quota at the consumers keeps records waiting on purpose.
+	// A quota at the consumers keeps records waiting on purpose, and a late overload ends with its burst.
+	if t.config.Quota != nil || r.Utilisation > 1 && !r.lacksLocks() {
 		return
 	}
 	r.BacklogGrows = t.collectors.latency.keepsGrowing(r)
@@ -34,7 +35,10 @@ func (t *tryout) checkBacklog(r *Result) {
 // while its polls are small. After any burst, a few full polls take all record locks, and the other members get no records.
 func (t *tryout) checkLocks(r *Result) {
 	busiest := slices.MaxFunc(r.Load, func(a, b SlotLoad) int { return cmp.Compare(a.Records, b.Records) })
-	peakRate := float64(busiest.Records) / r.DurationSeconds * r.Utilisation / r.MeanUtilisation
+	rate := float64(busiest.Records) / r.DurationSeconds
+	if r.Utilisation <= 1 { // The group is to clear a backlog at the peak. After an overload, only the mean rate is left for that.
+		rate *= r.Utilisation / r.MeanUtilisation
+	}
 	record := engine.MeanRecord{Seconds: seconds(t.config.Service.Mean()), Bytes: sim.DefaultRecordBytes}
 	if busiest.Bytes > 0 {
 		record.Bytes = float64(busiest.Bytes) / float64(busiest.Records)
@@ -44,11 +48,11 @@ func (t *tryout) checkLocks(r *Result) {
 	}
 	members := (t.config.Members + len(r.Load) - 1) / len(r.Load)
 	throughput, working := engine.ShareThroughput(t.config.Kafka, members, record)
-	if working == float64(members) || throughput > peakRate {
+	if working == float64(members) || throughput > rate {
 		return
 	}
 	r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == finding.FewLocks })
-	r.add(finding.Finding{Code: finding.FewLocks, Variant: finding.NeverRecovers, Value: peakRate, Limit: throughput})
+	r.add(finding.Finding{Code: finding.FewLocks, Variant: finding.NeverRecovers, Value: rate, Limit: throughput})
 }
 
 func (r *Result) lacksLocks() bool {

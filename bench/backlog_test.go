@@ -55,6 +55,11 @@ func TestShareGroupNeedsLocksForItsBacklog(t *testing.T) {
 	assert.Check(t, behind.Utilisation < 0.85 && behind.BacklogGrows && !behind.KeepsUp(), behind)
 	assert.Check(t, scalar.EqualWithinRel(behind.Throughput, 800, 0.1), behind.Throughput)
 
+	burst := sharedByTen(500)
+	burst.Traffic.Hot = []traffic.HotKey{{Key: "import", Rate: 4000, From: time.Second, To: 2 * time.Second}}
+	behind = result(t, burst)
+	assert.Check(t, behind.MeanUtilisation < 0.85 && behind.BacklogGrows && finding.Has(behind.Findings, finding.FewLocks), behind)
+
 	recovered := result(t, withOutage(sharedByTen(100), 10, 3*time.Second))
 	assert.Check(t, recovered.ClearsBacklog() && scalar.EqualWithinRel(recovered.Throughput, 1500, 0.02), recovered.Throughput)
 }

@@ -93,7 +93,7 @@ type Result struct {
 
 	// Livelock is true if, in at least one run, the group never recovered from evictions.
 	Livelock bool `json:"livelock,omitempty"`
-	// BacklogGrows is true if the backlog grew throughout the second half of the run, although the utilisation is at most 1.
+	// BacklogGrows is true if the backlog grew throughout the second half of the run, although no overload explains that.
 	// The consumers then wait for something, and Throughput is what they really process.
 	BacklogGrows bool `json:"backlogGrows,omitempty"`
 }

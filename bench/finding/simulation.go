@@ -50,7 +50,7 @@ const Livelock Variant = "livelock"
 const BelowCapacity Variant = "below-capacity"
 
 // NeverRecovers is the variant of [FewLocks] in which any backlog keeps growing. The busiest partition receives Value
-// records/s at the peak. With a backlog, its members process only Limit records/s.
+// records/s. With a backlog, its members process only Limit records/s.
 const NeverRecovers Variant = "never-recovers"
 
 // RouterStart is the variant of [TemporaryOverload] in which a consumer, or the thread of one key, is overloaded only while a
