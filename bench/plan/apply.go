@@ -28,7 +28,7 @@ import (
 type Load struct {
 	Utilisation float64 // of the busiest consumer, in its worst window
 	OneKey      bool    // Utilisation is that of one key on its thread, so more threads would not help
-	Limit       float64 // the highest utilisation that the plan allows; with Surging, that for which its quotas are sized
+	Limit       float64 // the highest utilisation that the plan allows; if only Surging exceeds that, the one for which its quotas are sized
 	// Fits is true if no consumer is overloaded, and if sampling error explains any excess over a limit.
 	// It is false with a blocker.
 	Fits bool

@@ -163,8 +163,9 @@ func (p *planner) applyQuotas(load *Load, a allocation, planned *Proposal) {
 	fits := func(utilisation float64) bool {
 		return utilisation <= 1+roundingSlack && nearLimit(utilisation*capacity, p.busiestVariance(a, p.owners(a)), load.Limit*capacity)
 	}
+	var onlySurge bool
 	if load.Outgrown == nil {
-		load.Surging = t.surging(planned.Quotas, fits)
+		load.Surging, onlySurge = t.surging(planned.Quotas, fits)
 	}
 	if !load.HasSurge() { // Quotas contain one surge at a time, so during one, most tenants could cause an overload.
 		load.Uncontained = t.Quotas.Uncontained()
@@ -172,13 +173,14 @@ func (p *planner) applyQuotas(load *Load, a allocation, planned *Proposal) {
 	if planned.Choice != Quota && !load.HasSurge() { // Pools are planned for all of their traffic.
 		return
 	}
-	if load.Surging != nil {
-		load.Limit = keyload.SurgeCeiling(load.Limit)
+	ceiling := keyload.SurgeCeiling(load.Limit)
+	if onlySurge { // A surge does not excuse the growth of the other tenants.
+		load.Limit = ceiling
 		writeLimit = keyload.SurgeCeiling(p.demand.Utilisation) * p.demand.writeRate()
 		load.PartitionLimit = min(load.Limit*p.demand.ConsumerRate*float64(a.threads), writeLimit)
 	}
 	for _, tenant := range load.Surging {
-		f := finding.Finding{Code: finding.TenantSurge, Name: tenant.Tenant, Value: tenant.Peak / tenant.Rate, Limit: load.Limit}
+		f := finding.Finding{Code: finding.TenantSurge, Name: tenant.Tenant, Value: tenant.Peak / tenant.Rate, Limit: ceiling}
 		if isAtQuota(tenant) {
 			f.Variant = finding.AtQuota
 		}
@@ -195,7 +197,8 @@ func isAtQuota(t metrics.TenantQuota) bool { return t.Peak >= t.Rate*(1-quotaTol
 
 // surging returns the tenants that have risen to their quotas since a plan. If there is none, and the utilisation does not
 // fit, it returns any tenant whose rise alone explains that. Otherwise a check would fail on the way to a surge that passes.
-func (t *throttled) surging(planned *metrics.Quotas, fits func(utilisation float64) bool) (surging []metrics.TenantQuota) {
+// onlySurge is true if there are such tenants, and the utilisation would fit without their rise.
+func (t *throttled) surging(planned *metrics.Quotas, fits func(float64) bool) (surging []metrics.TenantQuota, onlySurge bool) {
 	usual := keyload.QuotaRates{Default: t.rates.Default / keyload.UnlistedGrowth, Listed: maps.Clone(t.rates.Listed)}
 	for _, tenant := range cmp.Or(planned, new(metrics.Quotas)).Tenants {
 		usual.Listed[tenant.Tenant.Reveal()] = min(tenant.Peak, tenant.Rate)
@@ -215,17 +218,24 @@ func (t *throttled) surging(planned *metrics.Quotas, fits func(utilisation float
 		}
 		allRises += rise
 	}
+	fitsWithout := func(tenants []metrics.TenantQuota) bool {
+		calm := *t
+		calm.rates.Listed = maps.Clone(t.rates.Listed)
+		for _, tenant := range tenants {
+			name := tenant.Tenant.Reveal()
+			calm.rates.Listed[name] = cmp.Or(usual.Listed[name], usual.Default)
+		}
+		return fits(calm.with(t.setup.Group).Utilisation)
+	}
+	if surging != nil {
+		return surging, fitsWithout(surging)
+	}
 	// If the other tenants have risen by more, the whole topic has grown.
-	if surging != nil || fits(t.Utilisation) || itsRise <= allRises-itsRise {
-		return surging
+	alone := []metrics.TenantQuota{steepest}
+	if fits(t.Utilisation) || itsRise <= allRises-itsRise || !fitsWithout(alone) {
+		return nil, false
 	}
-	calm := *t
-	calm.rates.Listed = maps.Clone(t.rates.Listed)
-	calm.rates.Listed[steepest.Tenant.Reveal()] = steepest.Peak - itsRise
-	if !fits(calm.with(t.setup.Group).Utilisation) {
-		return nil
-	}
-	return []metrics.TenantQuota{steepest}
+	return alone, true
 }
 
 // saveQuotas adds the quotas of an allocation to a routing, and the partitions of any pools.

@@ -131,6 +131,7 @@ func TestSurgeWithinAQuotaFits(t *testing.T) {
 		"4% above the quota":  {sending(416, 50), true, 0.9, 1, 0},
 		"6% above the quota":  {sending(424, 50), false, 0.8, 0, 1},
 		"two at their quotas": {sending(400, 400, 50), false, 0.9, 2, 0},
+		"growth and a surge":  {sending(400, 72), false, 0.8, 1, 0},
 		"the topic has grown": {sending(120, 80), false, 0.8, 0, 0},
 	} {
 		load, err := a.Apply(c.later, java(t))

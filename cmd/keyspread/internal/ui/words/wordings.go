@@ -352,8 +352,8 @@ var wordings = Table{
 		Advice: "Watch the lag. For more room, use a faster handler or a finer key.",
 	},
 	finding.TenantSurge: {
-		Risk: "Tenant {{name .Name}} is at " + If(finding.AtQuota) + "{{else}}{{percent .Value}} of {{end}}its quota. During " +
-			"such a surge, the limit is the {{limit .Limit}} that the quotas were sized for.",
+		Risk: "Tenant {{name .Name}} is at " + If(finding.AtQuota) + "{{else}}{{percent .Value}} of {{end}}its quota. The " +
+			"quotas were sized so that such a surge alone can take a consumer to {{limit .Limit}}.",
 		Advice: "Find out why the tenant sends more. Do not plan from this traffic, which would lower the other quotas.",
 	},
 	finding.UnknownSize: {
