@@ -163,7 +163,9 @@ func TestPlansCountTheWaitsOfABacklog(t *testing.T) {
 			a, err := adviseBriefly(t.Context(), input, java(t), c.Demand)
 			assert.NilError(t, err)
 			assertClearsBacklog(t, a, input)
-			assert.Check(t, afterOutage(t, a, input, 0.4) > caughtUp, "the promise is far too cautious: %s", summary(a))
+			if a.Plans[0].Threads == 1 { // A pool waits less after this short outage than after the hour of its promise.
+				assert.Check(t, afterOutage(t, a, input, 0.4) > caughtUp, "the promise is far too cautious: %s", summary(a))
+			}
 		})
 	}
 }
@@ -191,12 +193,23 @@ func TestShareGroupGetsAPollSizeForAllItsMembers(t *testing.T) {
 // Even polls of one record would leave hundreds of members on one partition waiting for the slowest.
 func TestShareGroupNeedsPartitionsForItsLocks(t *testing.T) {
 	keys, d := synthetic(t, "uniform,keys=10000"), plan.Demand{Choice: plan.ShareGroup, Partitions: 1, PeakRate: 4000, ConsumerRate: 10}
-	best := advise(t, keys, d).Plans[0]
-	assert.Check(t, !best.Feasible || best.Partitions > 1, "%d consumers share one partition", best.Consumers)
+	a := advise(t, keys, d)
+	best := a.Plans[0]
+	assert.Check(t, best.Feasible && best.Partitions > 1 && best.Poll.Records >= 50, summary(a))
+
+	d.MaxPartitions = 4 // Smaller polls are better than no plan.
+	a = advise(t, keys, d)
+	assert.Check(t, a.Plans[0].Feasible && a.Plans[0].Partitions == 4, summary(a))
 }
 
 func TestFullConsumerIsNoPlan(t *testing.T) {
 	keys, d := weighted(t, equalKeys(2)), plan.Demand{Choice: plan.Today, Partitions: 1, PeakRate: 100, ConsumerRate: 100}
 	best := advise(t, keys, d).Plans[0]
 	assert.Check(t, !best.Feasible && best.DecidedBy == plan.RecoveryLimit, best.Obstacle)
+}
+
+// On more partitions, the polls could be larger, which would save a few members.
+func TestShareGroupStaysOnTodaysPartitions(t *testing.T) {
+	a := advise(t, synthetic(t, "uniform,keys=10000"), plan.Demand{Choice: plan.ShareGroup, Partitions: 2, PeakRate: 100_000, ConsumerRate: 2000})
+	assert.Check(t, a.Plans[0].Feasible && a.Plans[0].Partitions == 2, summary(a))
 }

@@ -151,13 +151,7 @@ func isPoolSize(threads int) bool {
 	return bits.OnesCount(uint(threads)) == 1
 }
 
-// The limits of a share group.
-const (
-	maxShareGroup = 1000 // the highest value of group.share.max.size
-	// sharersPerPartition is the most members for each partition of a new or grown topic. Its record locks are then enough for
-	// polls of 200 records. More members would need smaller polls, and so more round trips, from the first day on.
-	sharersPerPartition = 4
-)
+const maxShareGroup = 1000 // the highest value of group.share.max.size
 
 // threadRange returns the fewest and the most threads that each consumer of an allocation can have. For a share group,
 // they are the consumers of each partition.
@@ -174,11 +168,7 @@ func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 		// group.
 		fewest = max(2, ceil(float64(d.fewestConsumers())/float64(a.partitions)))
 		most = min(cmp.Or(d.MaxConsumers, maxShareGroup), maxShareGroup) / a.partitions
-		most = min(most, slices.Max(sharersByPoll()))
-		if !d.isGiven(a.partitions) {
-			most = min(most, sharersPerPartition)
-		}
-		return fewest, most
+		return fewest, min(most, slices.Max(sharersByPoll()))
 	case choice == Threads:
 		return d.threadsToday() + 1, d.mostThreads()
 	case choice == Overflow && d.isFinal(a.partitions) && a.threads >= a.partitionsPerConsumer():

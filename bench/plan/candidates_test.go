@@ -74,7 +74,7 @@ func TestRangeOfThreads(t *testing.T) {
 		{today, Overflow, allocation{partitions: 4, consumers: 2, threads: 2, overflow: new(salting.Overflow)}, []int{3, 32}},
 		{today, ShareGroup, keyHash(4), []int{2, 201}}, // More members would wait for record locks.
 		{Demand{Partitions: 5}, ShareGroup, keyHash(5), []int{2, 200}},
-		{today, ShareGroup, keyHash(8), []int{2, 4}},
+		{today, ShareGroup, keyHash(8), []int{2, 125}},
 		{today, Today, shareGroup(4, 1), []int{1, 1}},
 		{Demand{Partitions: 4, Consumers: 9, MaxConsumers: 21}, ShareGroup, keyHash(4), []int{3, 5}},
 		{Demand{Partitions: 4, Consumers: 12}, Today, shareGroup(4, 1), []int{3, 3}},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition/routers"
 )
@@ -40,7 +41,7 @@ func (c *candidate) catchUp() float64 { return max(1, c.slowdown) * idealCatchUp
 // take it beyond the demand's time to recover.
 func (r ranker) catchesUp(c *candidate) bool {
 	d := r.demand
-	if c.slowdown <= 1 { // A consumer at exactly 100% never catches up, which only a limit of 100% accepts.
+	if c.slowdown <= 1 || r.ignoresWaits { // A consumer at exactly 100% never catches up, which only a limit of 100% accepts.
 		return c.utilisation < 1-roundingSlack || d.Utilisation >= 1
 	}
 	longest := weights.mostSlowdown * idealCatchUp(max(c.utilisation, d.Utilisation))
@@ -50,18 +51,26 @@ func (r ranker) catchesUp(c *candidate) bool {
 	return !math.IsInf(c.slowdown, 1) && c.catchUp() <= longest
 }
 
+// withoutWaits returns a ranker for which every candidate clears a backlog with all of its spare capacity.
+func (r ranker) withoutWaits() ranker {
+	r.ignoresWaits = true
+	return r
+}
+
 // slowdown returns the factor by which waits lengthen the time to catch up. It is 1 for a group that is overloaded anyway,
 // and infinite for one that would never catch up.
 func (r ranker) slowdown(a allocation) float64 {
 	var utilisation, longest float64
-	consumer := r.reader(a)
+	settings := r.kafka(a)
 	for _, partitions := range r.backlogsByConsumer(a) {
-		var rate, largestKey float64
+		var rate, busiest, largestKey float64
 		for _, p := range partitions {
 			rate += p.rate
+			busiest = max(busiest, p.rate)
 			largestKey = max(largestKey, p.largestKey)
 		}
 		utilisation = max(utilisation, r.utilisationOf(a, rate, largestKey))
+		consumer := r.reader(a, settings, busiest)
 		if rate*promisedOutage.Seconds() > consumer.buffer { // Otherwise a pool holds the whole backlog, and never waits.
 			longest = max(longest, consumer.catchUp(partitions))
 		}
@@ -120,14 +129,30 @@ func (r ranker) addKeys(partitions []backlog, a allocation, window int) {
 			b.squaredKeys += part * part
 		}
 	}
-	partitionsOf := a.router(r.Digests)
+	partitionsOf, diverted := a.router(r.Digests), r.divertedShares(partitions, a, window)
 	for _, k := range r.Top {
-		rate := k.Rates[window]
-		if o := a.overflow; o != nil && rate > o.PartitionRate { // The router spreads what the key's own partition cannot take.
-			add(a.hashed, rate-o.PartitionRate)
-			rate = o.PartitionRate
+		own, rate := partitionsOf(k.Key), k.Rates[window]
+		moved := diverted(own[0], rate) * rate
+		add(own, rate-moved)
+		if moved > 0 {
+			add(a.hashed, moved)
 		}
-		add(partitionsOf(k.Key), rate)
+	}
+}
+
+// divertedShares returns a function that gives the share of a key that the overflow router spreads over all partitions, for
+// the key's own partition and its rate. The partitions have their rates after that.
+func (r ranker) divertedShares(partitions []backlog, a allocation, window int) func(own int, rate float64) float64 {
+	if a.overflow == nil {
+		return func(int, float64) float64 { return 0 }
+	}
+	hashed := r.splitLoads(r.SlotRates(r.routing(a))[window], a, window)
+	movableRate := a.overflow.MovableRate(floats.Sum(hashed.rates), a.partitions)
+	return func(own int, rate float64) float64 {
+		if rate <= movableRate {
+			return 0
+		}
+		return max(0, hashed.rates[own]-partitions[own].rate) / hashed.movable[own]
 	}
 }
 
@@ -145,11 +170,11 @@ type reader struct {
 	roundTrip float64 // in seconds for each fetch
 }
 
-// reader returns how the consumers of an allocation read, with the settings that the plan gives them.
-func (r ranker) reader(a allocation) reader {
-	d, k, record := r.demand, r.kafka(a), r.demand.meanRecord()
+// reader returns how a consumer of an allocation reads, given its settings and the rate of its busiest partition.
+func (r ranker) reader(a allocation, k *sim.Kafka, busiest float64) reader {
+	d, record := r.demand, r.demand.meanRecord()
 	size := d.designRate() / d.recordRate() // of a record, in the unit of the demand
-	records, wait := engine.FullFetch(k, record)
+	records, wait := engine.FullFetch(k, record, busiest/size)
 	c := reader{oneThread: 1 / d.ConsumerRate, fetched: records * size}
 	c.allThreads = c.oneThread / float64(a.threads)
 	c.behind = c.allThreads

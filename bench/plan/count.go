@@ -89,6 +89,26 @@ func (r ranker) resize(ctx context.Context, c *candidate, count int) *candidate 
 	return sized
 }
 
+// inPlace is like resize for a candidate that adds partitions, but sizes its remedy for today's count. It returns nil if no group
+// on that count is within the limit at a low risk, and for all remedies but [Overflow] and [ShareGroup].
+//
+// Those two can divide any load on any count. More partitions only divert fewer records, or save some round trips. That
+// can cost less, but is no reason for a step that cannot be undone.
+func (r ranker) inPlace(c *candidate) *candidate {
+	d := r.demand
+	if c.choice != Overflow && c.choice != ShareGroup || !r.grows(c) || d.To > 0 {
+		return nil
+	}
+	calm := r.withinLimitOf(d.MaxConsumers)
+	calm.chosen, calm.lowRisk = true, true
+	sized := calm.groupOn(c.choice, d.Partitions)
+	if sized == nil || !r.withinLimit(sized) {
+		return nil
+	}
+	sized.cost, sized.terms = c.cost, c.terms
+	return sized
+}
+
 // withoutThreads returns a ranker whose consumers get no more threads than they have today.
 func (r ranker) withoutThreads() ranker {
 	plain := r.with(func(d *Demand) { d.MaxThreads = 1 })
@@ -249,7 +269,7 @@ func (r ranker) groupOn(choice Choice, n int) *candidate {
 func (r ranker) carries(choice Choice, n int) bool {
 	threads := r.demand.mostThreads()
 	if choice == ShareGroup {
-		threads = sharersPerPartition
+		threads = r.demand.plannedSharers()
 	}
 	required := r.requiredRate(choice) * (1 - roundingSlack)
 	if float64(n)*r.partitionLimit(allocation{threads: threads}) < required { // Not even equal partitions would do.
@@ -291,7 +311,7 @@ func (r ranker) keyCeiling(choice Choice) float64 {
 	case Overflow:
 		split = keyload.TopKeys
 	case ShareGroup:
-		limit *= sharersPerPartition
+		limit *= float64(d.plannedSharers())
 	}
 	_, key := r.largestKeyAfter(split)
 	if !choice.Routes() { // A router can separate keys that the client does not.

@@ -17,7 +17,7 @@ func TestRequiredRateOfANewTopic(t *testing.T) {
 		{40, Partitions, 2000, 1200},
 		{64, Isolated, 1250, 1000},
 		{100, Pinned, 800, 0.98 * 800},
-		{160, ShareGroup, 2000, 1200},
+		{800, ShareGroup, 2500, 1500}, // 25 members can share the key.
 		{100, Salted, math.Inf(1), 2000},
 		{100, NoKey, math.Inf(1), 2000},
 		{100, Overflow, math.Inf(1), 1000},
@@ -31,7 +31,10 @@ func TestFirstCountCarriesTwiceThePeak(t *testing.T) {
 	counts := []int{6, 12, 24, 48, 96, 144, 192, 240, 360, 480, 720, 960, 1440, 1920, 2880, 3840, 4000}
 	p := evenLoad(t, Demand{PeakRate: 1000})
 	assert.DeepEqual(t, p.countsFrom(1), counts)
-	assert.DeepEqual(t, []int{p.firstCount(Partitions), p.firstCount(ShareGroup)}, []int{48, 12})
+	assert.Equal(t, p.firstCount(Partitions), 48)
+	// A partition has locks for 25 members. Members of 2,000/s need polls of 200 records, for which it has locks for 6.
+	assert.Equal(t, evenLoad(t, Demand{PeakRate: 10_000}).firstCount(ShareGroup), 12)
+	assert.Equal(t, evenLoad(t, Demand{PeakRate: 200_000, ConsumerRate: 2000}).firstCount(ShareGroup), 48)
 	assert.Equal(t, evenLoad(t, Demand{PeakRate: 950}).firstCount(Partitions), 24)
 	assert.Equal(t, evenLoad(t, Demand{PeakRate: 1e6}).firstCount(Partitions), 4000)
 	// Overflow needs a quarter more than the peak: 12 × 80 / 1.25 = 768.

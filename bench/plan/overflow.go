@@ -41,26 +41,6 @@ func (r ranker) withOverflow(a allocation) allocation {
 	return a
 }
 
-// overflowInPlace sizes a candidate of [Overflow] that adds partitions for today's count instead. It returns nil for any other
-// candidate, or if no group on today's count is within the limit at a low risk. Like resize, it keeps the cost.
-//
-// More partitions divert fewer records, and so can cost less. But any key may lose its order on any count, so that is no
-// reason for a step that cannot be undone.
-func (r ranker) overflowInPlace(c *candidate) *candidate {
-	d := r.demand
-	if c.choice != Overflow || !r.grows(c) || d.To > 0 {
-		return nil
-	}
-	calm := r.withinLimitOf(d.MaxConsumers)
-	calm.chosen, calm.lowRisk = true, true
-	sized := calm.groupOn(Overflow, d.Partitions)
-	if sized == nil || !r.withinLimit(sized) {
-		return nil
-	}
-	sized.cost, sized.terms = c.cost, c.terms
-	return sized
-}
-
 // decaysToSettle is the number of decay times after which the router has followed 95% of a change: 1 − e⁻³.
 const decaysToSettle = 3
 

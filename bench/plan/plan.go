@@ -17,11 +17,11 @@
 //  1. The planner takes the rate of every key in the worst time windows from the same model as [bench.Run] (estimate.go).
 //  2. It lists the candidates of each [Choice]: a partition count, a group and a routing (candidates.go, overflow.go,
 //     tenants.go). Each has an allocation, from which the load of every consumer follows (allocation.go, load.go).
-//  3. It removes the candidates that break a constraint, such as those that cannot clear a backlog (catchup.go), and finds the
-//     cheapest of the others (rank.go). The cost adds
-//     up what a candidate takes to run, the effort to get there, and what may go wrong (cost.go). Its risk comes from
-//     trials, in which the hot keys have other names (trials.go). A new topic gets its count first, and the cost selects
-//     only its group (count.go). Invented keys get the names that have the median load (names.go), also under a
+//  3. It removes the candidates that break a constraint, such as those that cannot clear a backlog (catchup.go),
+//     and finds the cheapest of the others (rank.go). The cost adds up what a candidate takes to run, the effort to
+//     get there, and what may go wrong (cost.go). Its risk comes from trials, in which the hot keys have other names
+//     (trials.go). A new topic gets its count first, and the cost selects only its group (count.go).
+//     Invented keys get the names that have the median load (names.go), also under a
 //     partitioner that is not uniform (uniform.go). A throughput that was only measured limits the count (measured.go).
 //  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
 //     and recommends the cheapest feasible plan (remedy.go), unless more consumers are enough (precedence.go). If a key is

@@ -10,6 +10,7 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition/clientlib"
@@ -84,6 +85,25 @@ var sharersByPoll = sync.OnceValue(func() (most []int) {
 	}
 	return most
 })
+
+// plannedSharers returns the members of a share group that each partition of a new or grown topic is sized for. A partition can
+// have more, but their polls are then so small that round trips take a notable part of their time.
+func (d *Demand) plannedSharers() int {
+	const (
+		// Polls of 50 records reached the whole capacity on Kafka 4.4. Each smaller one can fetch a whole batch for a few records.
+		fewestRecords = 50
+		// A poll lasts at least this many round trips, which then take 5% of the time. A higher value adds partitions.
+		roundTrips = 20
+	)
+	smallest := max(fewestRecords, roundTrips*engine.RoundTrip(defaults)*d.serviceRate())
+	most := sharersByPoll()[0]
+	for i, records := range pollSizes {
+		if float64(records) >= smallest {
+			most = sharersByPoll()[i]
+		}
+	}
+	return most
+}
 
 // safePoll returns the changes that prevent evictions and idle members, or nil if the defaults do. It assumes full polls,
 // because any outage builds the backlog for them. A consumer with threads polls while they work, and needs none.

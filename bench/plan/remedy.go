@@ -272,6 +272,8 @@ func (p *planner) size(ctx context.Context, choice Choice) *remedy {
 		r.candidate = p.judge(Consumers, p.today().resized(largest))
 	case choice == Partitions && d.To > 0:
 		r.candidate = p.judge(Partitions, withGroup(d.To, min(d.To, cmp.Or(d.MaxConsumers, d.To))))
+	case r.obstacle == Overloaded && p.forbids(choice) == "": // A refusal must say so if only the waits rule out every size.
+		r.candidate = p.withoutWaits().cheapest(ctx, choice, math.Inf(1))
 	}
 	return r
 }
@@ -321,7 +323,7 @@ func (p *planner) confirm(ctx context.Context, r *remedy, bound float64) (err er
 		return err
 	}
 	switch { // These come before what the demand forbids, because no permission would make the remedy work.
-	case !p.fits(r.candidate):
+	case !p.withoutWaits().fits(r.candidate):
 	case !fast:
 		r.obstacle = TooSlow
 	case p.contradicts(r.simulated, r.candidate):

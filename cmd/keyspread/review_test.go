@@ -169,7 +169,7 @@ func withoutExtras(review, plain *plan.Advice) *plan.Advice {
 		p := *a.Plans[i]
 		p.Backtest = nil
 		if !p.Feasible && plain.Plans[i].ReorderedShare == nil {
-			p.LatencyP99Seconds, p.ReorderedShare, p.DivertedShare = nil, nil, nil
+			p.LatencyP99Seconds, p.ReorderedShare, p.DivertedShare, p.Throughput = nil, nil, nil, nil
 			if p.Choice == plan.Overflow { // Its run diverts further keys.
 				p.KeysMovedShare, p.RecordsMovedShare, p.SplitShare = plain.Plans[i].KeysMovedShare, plain.Plans[i].RecordsMovedShare, nil
 			}

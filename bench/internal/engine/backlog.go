@@ -33,12 +33,15 @@ func ShareThroughput(k *sim.Kafka, members int, r MeanRecord) (throughput, worki
 	return working * poll / (poll*r.Seconds + RoundTrip(k)), working
 }
 
-// FullFetch returns the records that one fetch of an ordinary consumer takes from a partition with a backlog. It also returns
-// how many seconds a consumer without threads waits for that fetch, which errs on the long side.
+// FullFetch returns the records that one fetch of an ordinary consumer takes from a partition with a backlog, which was
+// written at a rate in records per second. It also returns how many seconds a consumer without threads waits for that fetch,
+// which errs on the long side.
 //
 // The consumer sends a fetch when its last poll of the previous one begins. If a fetch takes several polls, the last can have
 // a single record, and the consumer then waits for the whole round trip.
-func FullFetch(k *sim.Kafka, r MeanRecord) (records, wait float64) {
+func FullFetch(k *sim.Kafka, r MeanRecord, rate float64) (records, wait float64) {
+	inBatch := 1 + rate*float64(k.Linger)/float64(second)
+	r.Bytes += batchHeaderBytes / inBatch
 	records = r.within(k.PartitionFetchBytes)
 	if records > float64(k.MaxPollRecords) {
 		return records, RoundTrip(k)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -256,9 +257,11 @@ func (v planView) liftingFlag() string {
 	case plan.CountLimit:
 		return fmt.Sprint("--to ", p.Partitions)
 	case plan.RecoveryLimit:
-		// A consumer at u clears the backlog of an outage in u / (1 - u) times as long.
-		outage := v.Demand.OutageSeconds
-		drain := roundUp(outage * p.Utilisation / max(0.001, 1-p.Utilisation) / 60) // The flag allows a factor of 1000.
+		outage, factor := v.Demand.OutageSeconds, 1000.0 // The flag allows no higher factor.
+		if catchUp := p.Headroom.CatchUpSeconds; catchUp != nil {
+			factor = min(factor, *catchUp/time.Hour.Seconds())
+		}
+		drain := roundUp(outage * factor / 60)
 		return fmt.Sprintf("--recover %v/%v", units.Duration(outage*1e9), units.Duration(drain*60e9))
 	}
 	return "--partition-rate " + v.neededPartitionRate().String()

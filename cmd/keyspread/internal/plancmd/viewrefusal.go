@@ -78,6 +78,8 @@ func (v planView) whyNoPlan() string {
 		return fmt.Sprintf("%s without moving keys. %s", noPlanFits, v.whyKeysMustStay())
 	case v.withheldAbove() > 0:
 		return fmt.Sprintf("%s on %s.", noPlanFits, units.Plural(v.withheldAbove(), "partition"))
+	case slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return recoversTooSlowly(p) && (d.Choice == "" || d.Choice == p.Choice) }):
+		return noPlanFits + ". The consumers would keep up, but could not clear a backlog in time; see keyspread guide plan."
 	case d.Choice != "":
 		return noPlanFits + "."
 	}
