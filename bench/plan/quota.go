@@ -199,15 +199,22 @@ func isAtQuota(t metrics.TenantQuota) bool { return t.Peak >= t.Rate*(1-quotaTol
 // fit, it returns any tenant whose rise alone explains that. Otherwise a check would fail on the way to a surge that passes.
 // onlySurge is true if there are such tenants, and the utilisation would fit without their rise.
 func (t *throttled) surging(planned *metrics.Quotas, fits func(float64) bool) (surging []metrics.TenantQuota, onlySurge bool) {
-	usual := keyload.QuotaRates{Default: t.rates.Default / keyload.UnlistedGrowth, Listed: maps.Clone(t.rates.Listed)}
-	for _, tenant := range cmp.Or(planned, new(metrics.Quotas)).Tenants {
-		usual.Listed[tenant.Tenant.Reveal()] = min(tenant.Peak, tenant.Rate)
+	admitted := slices.Clone(cmp.Or(planned, new(metrics.Quotas)).Tenants)
+	for i, tenant := range admitted {
+		admitted[i].Rate = min(tenant.Peak, tenant.Rate)
 	}
+	usual := withListed(t.rates, admitted)
+	usual.Default /= keyload.UnlistedGrowth
+	quotas := map[partition.Name]float64{}
+	for name, rate := range t.rates.Listed {
+		quotas[partition.TenantName(name)] = rate
+	}
+	risen := t.tenants.Under(t.setup, nil).Describe(usual).HeldBack() // Each has its usual rate in the place of its quota.
 	var steepest metrics.TenantQuota
 	var itsRise, allRises float64
-	for _, tenant := range t.tenants.Under(t.setup, nil).Describe(usual).HeldBack() {
+	for _, tenant := range risen {
 		before := tenant.Rate
-		tenant.Rate = cmp.Or(t.rates.Listed[tenant.Tenant.Reveal()], t.rates.Default)
+		tenant.Rate = cmp.Or(quotas[tenant.Tenant], t.rates.Default)
 		tenant.HeldBack = tenant.Peak > tenant.Rate
 		rise := min(tenant.Peak, tenant.Rate) - before
 		if isAtQuota(tenant) && rise > quotaTolerance*before {
@@ -220,11 +227,9 @@ func (t *throttled) surging(planned *metrics.Quotas, fits func(float64) bool) (s
 	}
 	fitsWithout := func(tenants []metrics.TenantQuota) bool {
 		calm := *t
-		calm.rates.Listed = maps.Clone(t.rates.Listed)
-		for _, tenant := range tenants {
-			name := tenant.Tenant.Reveal()
-			calm.rates.Listed[name] = cmp.Or(usual.Listed[name], usual.Default)
-		}
+		calm.rates = withListed(t.rates, slices.DeleteFunc(slices.Clone(risen), func(r metrics.TenantQuota) bool {
+			return !slices.ContainsFunc(tenants, func(q metrics.TenantQuota) bool { return q.Tenant.Equal(r.Tenant) })
+		}))
 		return fits(calm.with(t.setup.Group).Utilisation)
 	}
 	if surging != nil {
@@ -236,6 +241,14 @@ func (t *throttled) surging(planned *metrics.Quotas, fits func(float64) bool) (s
 		return nil, false
 	}
 	return alone, true
+}
+
+// withListed returns a copy of some quotas, in which the given tenants have their own rates.
+func withListed(rates keyload.QuotaRates, tenants []metrics.TenantQuota) keyload.QuotaRates {
+	listed := map[string]float64{}
+	maps.Copy(listed, rates.Listed)
+	maps.Copy(listed, ratesOf(&metrics.Quotas{Tenants: tenants}).Listed)
+	return keyload.QuotaRates{Default: rates.Default, Listed: listed}
 }
 
 // saveQuotas adds the quotas of an allocation to a routing, and the partitions of any pools.
