@@ -266,6 +266,11 @@ var wordings = Table{
 			"locks of a partition. Its consumers then process {{rate .Limit}}, while the busiest partition receives " +
 			"{{rate .Value}}.{{else}}Consumers are idle because a partition has too few record locks.{{end}}",
 		Advice: "Lower kafka.consumer.max.poll.records.",
+		Remedies: []remedy.Remedy{{
+			Text: If(finding.NeverRecovers) + "for the size that this group needs, and the setting that enforces it, run " +
+				"keyspread plan with --choice share-group{{end}}",
+			Flag: "choice", Command: "keyspread plan",
+		}},
 	},
 	finding.LocksExpire: {
 		Risk:   `The locks of {{plural .Count "record"}} expire during processing. Their redelivery is not simulated.`,
