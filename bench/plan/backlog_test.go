@@ -26,7 +26,10 @@ func randomRequest(t *testing.T, random *rand.Rand, choice plan.Choice) (*traffi
 		Choice: choice, ConsumerRate: between(5, 50_000), MaxPartitions: 100,
 		PerThread: choice == plan.Threads || oneIn(3), Unordered: choice.IgnoresOrder(),
 	}
-	load := between(1, 40)                             // in threads
+	load := between(1, 40)    // in threads
+	if choice == plan.NoKey { // Its outage is the longest, so a larger group would take minutes to simulate.
+		load = math.Sqrt(load)
+	}
 	d.ConsumerRate = min(d.ConsumerRate, 100_000/load) // Higher rates only take longer to simulate.
 	d.PeakRate = load * d.ConsumerRate
 	switch {
@@ -93,8 +96,8 @@ func afterOutage(t *testing.T, a *plan.Advice, input *traffic.Traffic, multiple 
 	if p.Threads > 1 {
 		outage = max(outage, min(500_000, 50_000*float64(p.Consumers))/rate)
 	}
-	if p.Choice == plan.NoKey { // These records arrive in batches.
-		outage = max(outage, min(time.Hour.Seconds(), 5e6/cmp.Or(a.Demand.RecordBytes, sim.DefaultRecordBytes)/threadRate))
+	if p.Choice == plan.NoKey { // These records arrive in batches of 16 KiB, of which each thread gets over a thousand.
+		outage = max(outage, min(time.Hour.Seconds(), 2e7/cmp.Or(a.Demand.RecordBytes, sim.DefaultRecordBytes)/threadRate))
 	}
 	start := 0.0
 	if o := a.Routing.Overflow; o != nil { // A short simulation has a quicker router than the one that is deployed.
