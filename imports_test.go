@@ -46,6 +46,7 @@ var (
 		`github.com/aws/.*`:                  internal + `kafka`,
 		`github.com/(twmb/avro|bufbuild/.*)`: internal + `kafka/serde`,
 		`gonum.org/v1/plot.*`:                `reports/figures`,
+		`reports/prometheus`:                 `cmd/.*`, // It brings in protobuf, which a program that prints a table does not need.
 
 		`github.com/twmb/franz-go/.*`: internal + `(kafka.*|redrivecmd|simulatecmd/verify)|partition/deploy.*|bench/servertest|` +
 			`bench/consumer(/deadletter/headers|/examples/.*)?`,
@@ -57,7 +58,7 @@ var (
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
-		`reports(/.*)?`:          `reports.*|partition(/internal/stack)?|bench/(units|finding)`,
+		`reports/.*`:             `reports/.*|partition(/internal/stack)?|bench/(units|finding)`,
 		`bench/finding`:          `partition(/internal/stack)?`,
 		`bench/traffic`:          `partition.*|salting.*|bench/(units|finding|keytemplate|internal/.*)`,
 		`bench/consumer.*`:       `bench/(consumer.*|units|internal/.*)`,

@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
 	"github.com/keyspread/keyspread/partition/assignor"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var assignCommand = command{
@@ -42,7 +42,7 @@ func defineAssign(r *runner) action {
 	r.inputFlags()
 	r.outputFlags()
 	r.redactFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		o.StatedAssignors = r.isSet("assignor")
 		result, findings, err := o.Run(r.ctx, r.args)

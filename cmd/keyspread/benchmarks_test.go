@@ -21,7 +21,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
@@ -54,7 +54,7 @@ func TestResultsPage(t *testing.T) {
 			sectionOf(t, simulated, "All figures", "Strategy").Tables, sectionOf(t, measured, "All figures", "Strategy").Charts),
 		"dedup":  pageSection(t, sectionOf(t, measured, "Dedup"), sectionOf(t, measured, "All figures", "Dedup").Tables, nil),
 		"filter": pageSection(t, filters, filters.Tables, nil),
-		"method": markdown(t, &reports.Document{Sections: sectionOf(t, measured, "Method").Sections}),
+		"method": markdown(t, &document.Document{Sections: sectionOf(t, measured, "Method").Sections}),
 	}
 	blocks["peers"], blocks["memory"] = peerTables(t)
 	page := generatedBlock.ReplaceAllStringFunc(readText(t, resultsDirectory+"README.md"), func(block string) string {
@@ -85,10 +85,10 @@ func TestThePageOfAFunctionSaysWhatItsTimeIncludes(t *testing.T) {
 }
 
 // sectionOf follows titles down into a document.
-func sectionOf(t *testing.T, d *reports.Document, titles ...string) *reports.Document {
+func sectionOf(t *testing.T, d *document.Document, titles ...string) *document.Document {
 	t.Helper()
 	for _, title := range titles {
-		i := slices.IndexFunc(d.Sections, func(s *reports.Document) bool { return s.Title == title })
+		i := slices.IndexFunc(d.Sections, func(s *document.Document) bool { return s.Title == title })
 		assert.Assert(t, i >= 0, "there is no section %s", title)
 		d = d.Sections[i]
 	}
@@ -96,25 +96,25 @@ func sectionOf(t *testing.T, d *reports.Document, titles ...string) *reports.Doc
 }
 
 // pageSection returns the finding, the chart and the conclusions of a section as Markdown. The rest is folded away.
-func pageSection(t *testing.T, section *reports.Document, tables []*reports.Table, further []*reports.Chart) string {
+func pageSection(t *testing.T, section *document.Document, tables []*document.Table, further []*document.Chart) string {
 	for _, chart := range slices.Concat(section.Charts, further) {
-		image, err := figures.Render(chart, reports.SVG)
+		image, err := figures.Render(chart, document.SVG)
 		assert.NilError(t, err)
 		chart.Link = chart.Name + ".svg"
 		checkGolden(t, resultsDirectory+chart.Link, string(image))
 	}
-	return markdown(t, &reports.Document{
+	return markdown(t, &document.Document{
 		Summary: section.Summary, Charts: section.Charts,
-		Sections: []*reports.Document{
+		Sections: []*document.Document{
 			{Notes: section.Notes},
 			{Title: "All figures", Collapsed: true, Tables: tables, Charts: further},
 		},
 	})
 }
 
-func markdown(t *testing.T, d *reports.Document) string {
+func markdown(t *testing.T, d *document.Document) string {
 	var text bytes.Buffer
-	assert.NilError(t, reports.Encode(&text, reports.Markdown, d))
+	assert.NilError(t, document.Encode(&text, document.Markdown, d))
 	return text.String() + "\n"
 }
 
@@ -153,11 +153,11 @@ func peerTables(t *testing.T) (ratios, memory string) {
 	ratios = "| work | case | peer | our time ÷ the peer's |\n|---|---|---|--:|\n"
 	memory = "| work | case | memory |\n|---|---|--:|\n"
 	for _, f := range order {
-		spread := reports.Interval{Median: benchfile.Median(runs[f]), Low: slices.Min(runs[f]), High: slices.Max(runs[f])}
+		spread := document.Interval{Median: benchfile.Median(runs[f]), Low: slices.Min(runs[f]), High: slices.Max(runs[f])}
 		if strings.Contains(f.unit, "B") {
 			memory += fmt.Sprintf("| %s | %s | %s %s |\n", f.work, f.variant, units.KindBytes.Format(spread.Median), f.label)
 		} else {
-			ratios += fmt.Sprintf("| %s | %s | %s | %s |\n", f.work, f.variant, f.label, reports.Cell{Value: spread, Unit: units.KindRatio})
+			ratios += fmt.Sprintf("| %s | %s | %s | %s |\n", f.work, f.variant, f.label, document.Cell{Value: spread, Unit: units.KindRatio})
 		}
 	}
 	return ratios + fmt.Sprintf("\nMeasured on %s, with %s.\n", results[0].GetConfig("cpu"), results[0].GetConfig("versions")), memory + "\n"

@@ -14,7 +14,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // readsCompacted reports whether plan finds a compacted topic in its arguments.
@@ -23,7 +23,7 @@ func readsCompacted(t *testing.T, args string) bool {
 	var o planOptions
 	read := command{name: "plan", args: "[INPUT]", define: func(r *runner) action {
 		o.flags(r)
-		return func() (*reports.Document, error) {
+		return func() (*document.Document, error) {
 			assert.NilError(t, o.prepare(r))
 			return nil, o.Read(r.ctx)
 		}

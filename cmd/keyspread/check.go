@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/checkcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var checkCommand = command{
@@ -35,10 +35,10 @@ func defineCheck(r *runner) action {
 	r.warnOnlyFlag()
 	r.seedFlag()
 	r.inputFlags()
-	r.outputFlags(reports.JUnit)
+	r.outputFlags(document.JUnit)
 	r.githubFlag()
 	r.redactFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		if err := r.conflict("base", "to", "to-client"); err != nil {
 			return nil, err

@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var churnCommand = command{
@@ -65,10 +65,10 @@ func defineChurn(r *runner) action {
 		requires("consumer-rate")
 	bind(r, &e.StateBytes, positiveSize, "state-bytes SIZE", "total size of the state that is stored by key")
 	r.inputFlags()
-	r.outputFlags(reports.Bench)
+	r.outputFlags(document.Bench)
 	r.chartFlags()
 	r.redactFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.StatedLag = r.isSet("lag")
 		o.Mean = r.meanRate()
 		o.Format = r.out.Format
@@ -82,7 +82,7 @@ func defineChurn(r *runner) action {
 			return nil, err
 		}
 		r.findings = results.InputFindings
-		results.Brief = r.out.Format == reports.Text && !r.out.Verbose
+		results.Brief = r.out.Format == document.Text && !r.out.Verbose
 		return show(r, withFlags(r, spreadcmd.ChurnView), results), nil
 	}
 }

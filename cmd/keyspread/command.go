@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A command is either a group of subcommands or a leaf with a define function.
@@ -32,7 +32,7 @@ type command struct {
 }
 
 // An action computes a result. It returns a nil document if it wrote the output itself.
-type action func() (*reports.Document, error)
+type action func() (*document.Document, error)
 
 // A runner holds the flags of one command and runs its action. It owns what all commands share:
 // redaction, figures, output and the exit code.

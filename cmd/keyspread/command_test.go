@@ -9,7 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // The exit codes that the help promises.
@@ -26,7 +26,7 @@ func TestKeyFlagSurvivesTheColumnsOfAPlan(t *testing.T) {
 	var got formats.Columns
 	read := command{name: "read", define: func(r *runner) action {
 		r.inputFlags()
-		return func() (*reports.Document, error) {
+		return func() (*document.Document, error) {
 			source, err := r.readAsPlanned(r.source, path, "b.csv")
 			got = source.Options().Files.Columns
 			return nil, err

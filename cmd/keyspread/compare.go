@@ -6,7 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var compareCommand = command{
@@ -41,10 +41,10 @@ func defineCompare(r *runner) action {
 	r.boolFlag(&o.AllocsOnly, "allocs-only", "check allocations and exact metrics, but not times; files need only one run")
 	r.boolFlag(&o.AllowMissing, "allow-missing", "skip benchmarks that only one file has; --base implies this")
 	r.warnOnlyFlag()
-	r.outputFlags(reports.JUnit)
+	r.outputFlags(document.JUnit)
 	r.githubFlag()
 	r.chartFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		if err := r.conflict("threshold", "allocs-only"); err != nil {
 			return nil, err
@@ -52,7 +52,7 @@ func defineCompare(r *runner) action {
 		o.Args = r.args
 		o.StatedCount = r.isSet("count")
 		o.WantsVerdict = r.isSet("threshold", "allocs-only", "allow-missing", "warn-only", "github") ||
-			r.out.Format == reports.JUnit
+			r.out.Format == document.JUnit
 		return o.Run(r.ctx)
 	}
 }

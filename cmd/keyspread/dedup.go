@@ -4,7 +4,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupcmd"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var dedupCommand = command{
@@ -53,7 +53,7 @@ func defineDedupSize(r *runner) action {
 	bind(r, &p.Partitions, partitionCount, "partitions,p N", "also size one store per partition")
 	r.outputFlags()
 	r.chartFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		result, err := o.Run(r.ctx)
 		if err != nil {
@@ -92,7 +92,7 @@ func defineDedupSimulate(r *runner) action {
 		"throughput of the consumer (default unlimited)").requires("outage")
 	r.outputFlags()
 	r.chartFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Console = r.console
 		o.StatedTTL = r.isSet("ttl")
 		result, err := o.Run(r.ctx)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var generateCommand = command{
@@ -39,7 +39,7 @@ func defineGenerate(r *runner) action {
 		"brokers as HOST:PORT,... (default: bootstrap.servers)").requires("topic")
 	r.boolFlag(&o.DryRun, "dry-run", "show what would be written, and check the topic")
 	r.inputFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		if err := cmp.Or(r.conflict("topic", "output"), r.meanRate().Refuse()); err != nil {
 			return nil, err

@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 //go:embed guides/*.md guides/reference/*.md
@@ -33,7 +33,7 @@ var guideCommand = command{
 	args:    "[NAME]",
 	summary: "List the guides, or print one",
 	define: func(r *runner) action {
-		return func() (*reports.Document, error) { return nil, printGuide(r) }
+		return func() (*document.Document, error) { return nil, printGuide(r) }
 	},
 }
 

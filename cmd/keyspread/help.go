@@ -9,7 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 const helpWidth = 100
@@ -115,7 +115,7 @@ func writeFlags(b *strings.Builder, options []*option) {
 
 func writeEntry(b *strings.Builder, term, description string, column int) {
 	indent := strings.Repeat(" ", column)
-	description = strings.ReplaceAll(reports.Wrap(description, helpWidth-column, ""), "\n", "\n"+indent)
+	description = strings.ReplaceAll(document.Wrap(description, helpWidth-column, ""), "\n", "\n"+indent)
 	fmt.Fprintf(b, "  %-*s %s\n", column-3, term, description)
 }
 
@@ -145,7 +145,7 @@ var completionCommand = command{
   source <(keyspread completion zsh)
   keyspread completion fish | source`,
 	define: func(r *runner) action {
-		return func() (_ *reports.Document, err error) {
+		return func() (_ *document.Document, err error) {
 			script := fmt.Sprintf(bashCompletion, completionCases("", &cli.Command{Subcommands: r.cli.App.Commands}))
 			switch r.args[0] {
 			case "bash":

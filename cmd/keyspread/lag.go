@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lagcmd"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var lagCommand = command{
@@ -37,21 +37,21 @@ func defineLag(r *runner) action {
 	r.connectionFlags()
 	r.outputFlags()
 	r.redactFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		o.Sources = r.args
 		o.StatedObserve = r.isSet("observe")
 		o.Flags = r.commandLine().Only("group", "command-config")
 		o.Preview = func(first []*lag.Group) {
 			// The watch matters more than its preview, so a failed write is left to the final output.
-			_ = reports.Encode(r.console.Stderr, reports.Text, show(r, lagcmd.FirstFigures, first))
+			_ = document.Encode(r.console.Stderr, document.Text, show(r, lagcmd.FirstFigures, first))
 			fmt.Fprintln(r.console.Stderr)
 		}
 		report, err := o.Run(r.ctx)
 		if err != nil {
 			return nil, err
 		}
-		report.Verbose = r.out.Verbose || r.out.Format != reports.Text
+		report.Verbose = r.out.Verbose || r.out.Format != document.Text
 		return show(r, lagcmd.View, report), nil
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var rootCommand = command{
@@ -122,7 +122,7 @@ func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout
 	} else if errors.Is(err, os.ErrNotExist) && len(line.args) == 1 && isBareWord(line.args[0]) {
 		message = words.Join("\n", message, c.advise(typedLine{command: line.command, runner: line.runner}))
 	}
-	fmt.Fprintf(stderr, "keyspread: %s\n", reports.EscapeControls(message))
+	fmt.Fprintf(stderr, "keyspread: %s\n", document.EscapeControls(message))
 	return exit.Code(err)
 }
 

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var mapCommand = command{
@@ -32,7 +32,7 @@ func defineMap(r *runner) action {
 	r.inputFlags()
 	r.outputFlags()
 	r.redactFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		o.Args = r.args
 		o.Names = r.names

@@ -2,7 +2,7 @@ package main
 
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scancmd"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var mergeCommand = command{
@@ -23,10 +23,10 @@ Examples:
 func defineMerge(r *runner) action {
 	r.inputFlags()
 	r.seedFlag()
-	r.out.Format = reports.JSON
+	r.out.Format = document.JSON
 	r.outputFlags()
 	r.redactFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		merged, err := scancmd.Merge(r.ctx, r.source, &r.out, r.args)
 		if err != nil {
 			return nil, err

@@ -12,40 +12,40 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // show passes a result to its view. This is the only way from a result to a document, so that --redact covers it.
-func show[T any](r *runner, view func(T) *reports.Document, result T) *reports.Document {
+func show[T any](r *runner, view func(T) *document.Document, result T) *document.Document {
 	return view(redact.Copy(r.names, result))
 }
 
 // withFlags gives the flags of the command to a view, so that its findings offer only remedies that the user can follow.
-func withFlags[T any](r *runner, view func(remedy.Flags, T) *reports.Document) func(T) *reports.Document {
-	return func(result T) *reports.Document { return view(r.flags(), result) }
+func withFlags[T any](r *runner, view func(remedy.Flags, T) *document.Document) func(T) *document.Document {
+	return func(result T) *document.Document { return view(r.flags(), result) }
 }
 
-func (r *runner) inputFindings() []reports.Finding {
+func (r *runner) inputFindings() []document.Finding {
 	return words.Findings(r.flags(), redact.Copy(r.names, r.findings))
 }
 
 // emit writes a document with the findings of the inputs.
-func (r *runner) emit(d *reports.Document) error {
+func (r *runner) emit(d *document.Document) error {
 	d.Findings = append(r.inputFindings(), d.Findings...)
 	return r.out.Emit(d)
 }
 
 // outputFlags declares the output flags. Every command has text, Markdown, HTML, CSV and JSON.
-func (r *runner) outputFlags(more ...reports.Format) {
+func (r *runner) outputFlags(more ...document.Format) {
 	r.group = "Output"
-	formats := append([]reports.Format{reports.Text, reports.Markdown, reports.HTML, reports.CSV, reports.JSON}, more...)
-	parse := func(s string) (reports.Format, error) {
+	formats := append([]document.Format{document.Text, document.Markdown, document.HTML, document.CSV, document.JSON}, more...)
+	parse := func(s string) (document.Format, error) {
 		if s == "md" {
-			return reports.Markdown, nil
+			return document.Markdown, nil
 		}
 		return oneOf(formats...)(s)
 	}
-	bind(r, &r.out.Format, parse, "format FORMAT", joinNames(formats)).def(cmp.Or(r.out.Format, reports.Text))
+	bind(r, &r.out.Format, parse, "format FORMAT", joinNames(formats)).def(cmp.Or(r.out.Format, document.Text))
 	parseOutput := func(path string) (string, error) {
 		if err := r.useExtension(path, formats); err != nil {
 			return "", err
@@ -58,7 +58,7 @@ func (r *runner) outputFlags(more ...reports.Format) {
 
 // useExtension sets the format from the name of the output file, unless --format is given. It fails if the name
 // promises content that the command cannot write.
-func (r *runner) useExtension(path string, formats []reports.Format) error {
+func (r *runner) useExtension(path string, formats []document.Format) error {
 	extension := strings.ToLower(filepath.Ext(path))
 	format := ui.FormatOf(path)
 	var impossible bool

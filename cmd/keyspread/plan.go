@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var planCommand = command{
@@ -42,7 +42,7 @@ func definePlan(r *runner) action {
 	var o planOptions
 	r.out.Decides = true
 	o.flags(r)
-	return func() (*reports.Document, error) { return o.run(r) }
+	return func() (*document.Document, error) { return o.run(r) }
 }
 
 func (o *planOptions) flags(r *runner) {
@@ -133,10 +133,10 @@ func (o *planOptions) prepare(r *runner) error {
 	hasCharts := r.out.IsImage() || r.out.Figures != ""
 	o.Review = hasCharts || r.writesReview()
 	o.OnePlan = hasCharts || o.steps
-	o.FullPlan = o.steps || r.out.Format == reports.JSON
+	o.FullPlan = o.steps || r.out.Format == document.JSON
 	o.Redacted = r.out.Redacted
 	o.Output = r.out.Path
-	o.SavesPlan = r.out.Format == reports.JSON && r.out.ToFile()
+	o.SavesPlan = r.out.Format == document.JSON && r.out.ToFile()
 	o.Command = r.commandLine()
 	return nil
 }
@@ -197,7 +197,7 @@ func inherit[T any](r *runner, field *T, value T, flags ...string) {
 	}
 }
 
-func (o *planOptions) run(r *runner) (*reports.Document, error) {
+func (o *planOptions) run(r *runner) (*document.Document, error) {
 	if err := o.prepare(r); err != nil {
 		return nil, err
 	}
@@ -225,7 +225,7 @@ func (o *planOptions) write(r *runner, file *plancmd.File) (err error) {
 	switch {
 	case r.writesReview():
 		err = o.writeReview(r, file)
-	case r.out.Format == reports.Text:
+	case r.out.Format == document.Text:
 		d := show(r, plancmd.Screen, screen)
 		d.Charts = show(r, plancmd.View, file).Charts
 		err = r.emit(d)
@@ -240,41 +240,41 @@ func (o *planOptions) write(r *runner, file *plancmd.File) (err error) {
 func writeKeys(r *runner, keys *plancmd.KeyChoice) error {
 	r.out.ShowsFindings = r.out.ToFile()
 	view := plancmd.KeysView
-	if r.out.Format == reports.Text {
+	if r.out.Format == document.Text {
 		view = plancmd.KeysScreen
 	}
 	return alsoOnScreen(r, r.emitWithFigures(show(r, view, keys)), plancmd.KeysScreen, keys)
 }
 
 // alsoOnScreen prints a result if it has been written to a file. The error is that of writing the file.
-func alsoOnScreen[T any](r *runner, err error, view func(T) *reports.Document, result T) error {
+func alsoOnScreen[T any](r *runner, err error, view func(T) *document.Document, result T) error {
 	if !r.out.ToFile() || err != nil && exit.Code(err) != exit.CheckFailed {
 		return err
 	}
 	d := show(r, view, result)
 	d.Verbose = r.out.Verbose
-	return errors.Join(err, reports.Encode(r.out.Stdout, reports.Text, d))
+	return errors.Join(err, document.Encode(r.out.Stdout, document.Text, d))
 }
 
 // writesReview reports whether the output is a page for the people who approve a plan.
 func (r *runner) writesReview() bool {
-	return r.out.Format == reports.HTML || r.out.Format == reports.Markdown
+	return r.out.Format == document.HTML || r.out.Format == document.Markdown
 }
 
 // writeReview writes the review.
 func (o *planOptions) writeReview(r *runner, file *plancmd.File) error {
 	view := plancmd.Review
-	if r.out.Format == reports.Markdown {
+	if r.out.Format == document.Markdown {
 		view = plancmd.ShortReview
 	}
 	return r.emitWithFigures(show(r, view, o.ReviewPage(file, version())))
 }
 
 // emitWithFigures writes a document, with the figures that Markdown links to.
-func (r *runner) emitWithFigures(d *reports.Document) error {
-	if r.out.ToFile() && r.out.Format == reports.Markdown && r.out.Figures == "" {
+func (r *runner) emitWithFigures(d *document.Document) error {
+	if r.out.ToFile() && r.out.Format == document.Markdown && r.out.Figures == "" {
 		dir := strings.TrimSuffix(r.out.Path, filepath.Ext(r.out.Path)) + "-figures"
-		if err := r.out.SaveFigures(d, dir, reports.SVG); err != nil {
+		if err := r.out.SaveFigures(d, dir, document.SVG); err != nil {
 			return err
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // guideQuery returns the GROUP BY query that the page on large inputs tells people to run.
@@ -88,7 +88,7 @@ type recommendation struct {
 		Partitions, Consumers, Threads int
 	}
 	Today    struct{ Utilisation float64 }
-	Findings []reports.Finding
+	Findings []document.Finding
 }
 
 func recommendationFor(t *testing.T, path, flags string) (r recommendation, exit int) {

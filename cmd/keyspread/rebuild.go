@@ -2,7 +2,7 @@ package main
 
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuildcmd"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var rebuildCommand = command{
@@ -21,7 +21,7 @@ func defineRebuild(r *runner) action {
 	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as cdc.retention=7y")
 	r.outputFlags()
 	r.chartFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		if err := r.conflict("show", "set"); err != nil {
 			return nil, err

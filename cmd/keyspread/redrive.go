@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 const storeVariable = "KEYSPREAD_DEDUP_STORE"
@@ -87,9 +87,9 @@ Examples:
 
 // redriveAction returns the action of a command on the dead-letter topic that the first argument names.
 func redriveAction[T any](
-	r *runner, o *redrivecmd.DeadLetters, run func(context.Context) (T, error), view func(remedy.Flags, T) *reports.Document,
+	r *runner, o *redrivecmd.DeadLetters, run func(context.Context) (T, error), view func(remedy.Flags, T) *document.Document,
 ) action {
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		o.URL = r.args[0]
 		o.Output = r.out.Path
@@ -160,7 +160,7 @@ func defineRedriveStatus(r *runner) action {
 	r.dedupKeyFlag(&o.Values)
 	r.valueSchemaFlags(&o.Values)
 	r.connectionFlags()
-	r.outputFlags(reports.Prometheus)
+	r.outputFlags(document.Prometheus)
 	return redriveAction(r, &o.DeadLetters, o.Run, redrivecmd.StatusView)
 }
 

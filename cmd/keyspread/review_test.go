@@ -23,7 +23,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // jsonResult runs a command in dir and decodes its JSON output.
@@ -75,7 +75,7 @@ func reviewWith(t *testing.T, records int, format string, args ...any) (file *pl
 	define := func(r *runner) action {
 		var o planOptions
 		o.flags(r)
-		return func() (*reports.Document, error) {
+		return func() (*document.Document, error) {
 			assert.NilError(t, o.prepare(r))
 			o.Review = true
 			answer, err := o.Run(r.ctx)
@@ -221,32 +221,32 @@ func TestReviewDecides(t *testing.T) {
 	const airports = "example:airports -p 12 --consumer-rate 2500/s --rate "
 	for name, c := range map[string]struct {
 		args   string
-		status reports.Tone
+		status document.Tone
 		says   string // matches the problem, the action and the facts
 		charts string
 	}{
-		"demo": {demo + " --allow-reorder", reports.Overloaded, `editor-603.*overflow.*Keep 12 partitions and 12 consumers.*may reorder any key`,
+		"demo": {demo + " --allow-reorder", document.Overloaded, `editor-603.*overflow.*Keep 12 partitions and 12 consumers.*may reorder any key`,
 			"remedies balance traffic capacity lag tenants"},
-		"no plan": {demo + " --tenant -", reports.Overloaded, `No plan keeps every key in order.*out of order \(overflow\)`,
+		"no plan": {demo + " --tenant -", document.Overloaded, `No plan keeps every key in order.*out of order \(overflow\)`,
 			"remedies balance traffic capacity lag"},
-		"healthy": {airports + "9000/s", reports.Fine, `Keep 12 partitions.*kept for every key`,
+		"healthy": {airports + "9000/s", document.Fine, `Keep 12 partitions.*kept for every key`,
 			"balance churn traffic capacity"},
-		"uneven": {airports + "20000/s", reports.Overloaded, `125%.*uneven.*Pin .*stop for about 15 min`,
+		"uneven": {airports + "20000/s", document.Overloaded, `125%.*uneven.*Pin .*stop for about 15 min`,
 			"remedies balance traffic capacity lag"},
-		"growth": {airports + "20000/s --choice partitions", reports.Overloaded,
+		"growth": {airports + "20000/s --choice partitions", document.Overloaded,
 			`times faster.*If you cannot, grow.*cannot be undone.*stop for about 15 min`,
 			"remedies balance churn traffic capacity lag"},
-		"above the limit": {airports + "15000/s", reports.AtRisk, `94%.*above the limit`,
+		"above the limit": {airports + "15000/s", document.AtRisk, `94%.*above the limit`,
 			"remedies balance traffic capacity"},
-		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", reports.AtRisk, `After growth.*125%`,
+		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", document.AtRisk, `After growth.*125%`,
 			"remedies balance traffic capacity lag"},
-		"compacted": {airports + "20000/s --compacted", reports.Overloaded, `must not move`,
+		"compacted": {airports + "20000/s --compacted", document.Overloaded, `must not move`,
 			"remedies balance churn traffic capacity lag"},
-		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", reports.Overloaded,
+		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", document.Overloaded,
 			`equal shares.*threads each.*one consumer down`, "balance churn capacity lag"},
-		"share group": {airports + "20000/s --choice share-group", reports.Overloaded, `share group of 36.*kept for no key`,
+		"share group": {airports + "20000/s --choice share-group", document.Overloaded, `share group of 36.*kept for no key`,
 			"remedies balance traffic capacity lag"},
-		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*run 6 consumers.*one consumer down`,
+		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", document.Fine, `new topic.*run 6 consumers.*one consumer down`,
 			"capacity balance churn"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -263,13 +263,13 @@ func TestReviewDecides(t *testing.T) {
 
 			var text strings.Builder
 			d.Verbose = true
-			assert.NilError(t, reports.Encode(&text, reports.Markdown, d))
+			assert.NilError(t, document.Encode(&text, document.Markdown, d))
 			assert.Check(t, is.Len(regexp.MustCompile(`(?m)^\S.* --?[a-z].*`).FindAllString(text.String(), -1), 0),
 				"only commands may have flags")
 
 			short := plancmd.ShortReview(page)
 			text.Reset()
-			assert.NilError(t, reports.Encode(&text, reports.Markdown, short))
+			assert.NilError(t, document.Encode(&text, document.Markdown, short))
 			assert.Check(t, len(short.AllCharts()) <= 3 && strings.Count(text.String(), "\n| ---") == 1, &text)
 		})
 	}
@@ -349,7 +349,7 @@ func TestPlanNearALimitThatIsNotWhole(t *testing.T) {
 }
 
 // checkChartsAgree compares the charts of a review with its sentences and with the plans in its table.
-func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
+func checkChartsAgree(t *testing.T, d *document.Document, a *plan.Advice) {
 	t.Helper()
 	balance := d.Charts[len(d.Charts)-1]
 	panels := balance.Loads
@@ -381,14 +381,14 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 			assertClose(t, "the hot key's peak", highest, a.Oversized.Rate)
 		case c.Name == "capacity" && a.Plans[0].Feasible:
 			best := a.Plans[0]
-			at := reports.Point{X: float64(best.Partitions), Y: units.Round(best.CarriedRate, 3)}
+			at := document.Point{X: float64(best.Partitions), Y: units.Round(best.CarriedRate, 3)}
 			assert.Check(t, is.Equal(c.Marks[0].Point, at))
-			assert.Check(t, slices.ContainsFunc(c.Lines, func(l reports.Line) bool { return slices.Contains(l.Points, at) }))
+			assert.Check(t, slices.ContainsFunc(c.Lines, func(l document.Line) bool { return slices.Contains(l.Points, at) }))
 			assert.Check(t, is.Contains(c.Title, units.FormatRate(at.Y)))
 			assert.Check(t, is.Equal(c.Levels[0].Y, a.Demand.PeakRate))
 		case c.Name == "remedies" && a.Plans[0].Feasible:
 			best := a.Plans[0]
-			cells := c.Table.Rows[slices.IndexFunc(c.Table.Rows, func(r reports.BarRow) bool { return r.Stated })].Cells
+			cells := c.Table.Rows[slices.IndexFunc(c.Table.Rows, func(r document.BarRow) bool { return r.Stated })].Cells
 			figures := []float64{best.Utilisation, *best.SplitShare, *best.RecordsMovedShare}
 			if a.Oversized != nil {
 				figures = slices.Insert(figures, 1, *best.DelayedKeyShare)

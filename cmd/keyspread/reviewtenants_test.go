@@ -10,7 +10,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func reviewOnTwelve(t *testing.T, args string) *plancmd.File {
@@ -20,7 +20,7 @@ func reviewOnTwelve(t *testing.T, args string) *plancmd.File {
 
 func aboutTenants(f *plancmd.File) string {
 	sections := plancmd.Review(&plancmd.ReviewPage{File: f}).Sections
-	i := slices.IndexFunc(sections, func(s *reports.Document) bool { return s.Title == "Tenants" })
+	i := slices.IndexFunc(sections, func(s *document.Document) bool { return s.Title == "Tenants" })
 	return strings.Join(sections[i].Summary, " ")
 }
 

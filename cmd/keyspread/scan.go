@@ -8,7 +8,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var scanCommand = command{
@@ -44,7 +44,7 @@ func defineScan(r *runner) action {
 	r.outputFlags()
 	r.chartFlags()
 	r.redactFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		if path := r.cli.Args().First(); input.IsFile(path) && !r.isSet("bootstrap-server", "command-config", "X") {
 			return nil, exit.Usagef("scan reads a live topic; for the hot keys of a file, use keyspread spread %s --verbose", words.ShellQuote(path))

@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 const trafficGroup = "Traffic"
@@ -55,10 +55,10 @@ func defineSimulate(r *runner) action {
 	r.boolFlag(&showFile, "show", "print the scenario file, or the equivalent scenario for an INPUT")
 	r.boolFlag(&schema, "schema", "print the JSON schema of scenario files")
 	r.inputFlags()
-	r.outputFlags(reports.Bench)
+	r.outputFlags(document.Bench)
 	r.chartFlags()
 	r.redactFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		switch {
 		case list && len(r.args) > 0:
 			return nil, exit.Usagef("--list takes no argument; remove %q", r.args[0])
@@ -80,12 +80,12 @@ func defineSimulate(r *runner) action {
 			return nil, err
 		}
 		r.findings = o.InputFindings
-		if outcome.Assumed != nil && (r.out.Format == reports.CSV || r.out.Format == reports.Bench) { // These have no first line.
+		if outcome.Assumed != nil && (r.out.Format == document.CSV || r.out.Format == document.Bench) { // These have no first line.
 			r.out.Console.Notef("assuming that %s; give their speed with --consumer-rate", outcome.Condition())
 		}
 		view := withFlags(r, simulatecmd.View)
-		if r.out.Format == reports.Text && !r.out.Verbose {
-			view = func(outcome *scenario.Outcome) *reports.Document {
+		if r.out.Format == document.Text && !r.out.Verbose {
+			view = func(outcome *scenario.Outcome) *document.Document {
 				return simulatecmd.Screen(r.flags(), outcome, o.Standard, r.inputFindings())
 			}
 		}

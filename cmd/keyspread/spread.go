@@ -6,7 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var spreadCommand = command{
@@ -50,10 +50,10 @@ func defineSpread(r *runner) action {
 	replication.requires("brokers")
 	bind(r, &o.Topic, nonEmpty, "topic NAME", "topic to select from partition loads or kafka-topics --describe")
 	r.inputFlags()
-	r.outputFlags(reports.Bench)
+	r.outputFlags(document.Bench)
 	r.chartFlags()
 	r.redactFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		o.StatedReplication = r.isSet("replication")
 		results, err := o.Run(r.ctx, r.args[0])

@@ -10,10 +10,10 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
-func procedureOf(t *testing.T, text string) (p reports.Procedure) {
+func procedureOf(t *testing.T, text string) (p document.Procedure) {
 	t.Helper()
 	assert.NilError(t, json.Unmarshal([]byte(text), &p))
 	return p
@@ -24,13 +24,13 @@ func TestStepsForAddingPartitionsAgree(t *testing.T) {
 	const change = " example:flights -p 12 --to 24 --format json"
 	const rates = " --rate 1000/s --consumer-rate 1000/s"
 	plan := procedureOf(t, quickShell(t, "", "keyspread plan"+change+rates))
-	plan.Steps = slices.DeleteFunc(plan.Steps, func(s reports.Step) bool { return s.Action == "run-consumers" })
+	plan.Steps = slices.DeleteFunc(plan.Steps, func(s document.Step) bool { return s.Action == "run-consumers" })
 	assert.Check(t, len(plan.Steps) == 9 && strings.Contains(plan.Steps[3].Text, " 6 s "), plan.Steps)
 	assert.DeepEqual(t, plan, procedureOf(t, quickShell(t, "", "keyspread churn"+change+rates)))
 
 	churn := procedureOf(t, quickShell(t, "", "keyspread churn"+change))
 	var text strings.Builder
-	assert.NilError(t, reports.Encode(&text, reports.Text, &reports.Document{Procedure: churn}))
+	assert.NilError(t, document.Encode(&text, document.Text, &document.Document{Procedure: churn}))
 	assert.Check(t, strings.Contains(readText(t, "guides/reference/add-partitions.md"), text.String()))
 }
 

@@ -2,7 +2,7 @@ package main
 
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var verifyCommand = command{
@@ -32,7 +32,7 @@ func defineVerify(r *runner) action {
 	r.inputFlags()
 	r.outputFlags()
 	r.chartFlags()
-	return func() (*reports.Document, error) {
+	return func() (*document.Document, error) {
 		o.Source = r.source
 		if err := r.out.CheckPath(); err != nil {
 			return nil, err

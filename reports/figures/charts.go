@@ -17,7 +17,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A chart with more lines is illegible, so the rest are left out.
@@ -32,7 +32,7 @@ func truncate[T any](c *canvas, items []T, n int) []T {
 	return items[:n]
 }
 
-func (c *canvas) lines(chart *reports.Chart) error {
+func (c *canvas) lines(chart *document.Chart) error {
 	p := newPlot(chart.X, chart.Y)
 	var legend []legendEntry
 	var paths []plotter.XYs // what labels must not cover
@@ -47,7 +47,7 @@ func (c *canvas) lines(chart *reports.Chart) error {
 		}
 		slices.SortStableFunc(points, func(a, b plotter.XY) int { return cmp.Compare(a.X, b.X) })
 		style := seriesLine(i, series.Tone)
-		if series.Join == reports.Unjoined || len(points) == 1 && !series.Reference {
+		if series.Join == document.Unjoined || len(points) == 1 && !series.Reference {
 			p.Add(markers(points, style.Color, markRadius-vg.Length(min(2, len(points)/10))))
 			legend = append(legend, swatch(series.Name, style.Color))
 			paths = append(paths, slices.Collect(slices.Chunk(points, 1))...)
@@ -114,12 +114,12 @@ func (c *canvas) lines(chart *reports.Chart) error {
 }
 
 // seriesLine returns the style of the series with index i.
-func seriesLine(i int, tone reports.Tone) draw.LineStyle {
+func seriesLine(i int, tone document.Tone) draw.LineStyle {
 	style := draw.LineStyle{Color: lineColours[i%len(lineColours)], Width: 1.8, Dashes: lineDashes[i%len(lineDashes)]}
 	if tone != "" {
 		style.Color = toneColours[tone]
 	}
-	if tone == reports.Recommended { // The width tells this line from the others without colour.
+	if tone == document.Recommended { // The width tells this line from the others without colour.
 		style.Width, style.Dashes = 2.8, nil
 	}
 	return style
@@ -128,11 +128,11 @@ func seriesLine(i int, tone reports.Tone) draw.LineStyle {
 const markRadius = 5
 
 // hoverLines divides the plot into vertical strips. Each names the highest point of every line within it.
-func (c *canvas) hoverLines(f frame, chart *reports.Chart, lines []reports.Line) {
+func (c *canvas) hoverLines(f frame, chart *document.Chart, lines []document.Line) {
 	width := f.Size().X / vg.Length(min(60, 180/max(1, len(lines))))
 	strips := map[int][]string{}
 	for _, line := range lines {
-		highest := map[int]reports.Point{}
+		highest := map[int]document.Point{}
 		for _, p := range line.Points {
 			i := int((f.x(p.X) - f.Min.X) / width)
 			if other, ok := highest[i]; !ok || p.Y > other.Y {
@@ -155,7 +155,7 @@ func (c *canvas) hoverLines(f frame, chart *reports.Chart, lines []reports.Line)
 	}
 }
 
-func describePoint(chart *reports.Chart, label string, p reports.Point) string {
+func describePoint(chart *document.Chart, label string, p document.Point) string {
 	y := quantity(chart.Y, p.Y)
 	if chart.Limit > 0 && chart.Y.Unit == units.KindShare {
 		y = strings.TrimSpace(chart.Y.Label + " " + units.FormatUtilisation(p.Y, chart.Limit))
@@ -164,7 +164,7 @@ func describePoint(chart *reports.Chart, label string, p reports.Point) string {
 }
 
 // labelMarks writes the names of levels and marks, and keeps them off the paths.
-func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark, paths []plotter.XYs) {
+func (c *canvas) labelMarks(f frame, chart *document.Chart, marks []document.Mark, paths []plotter.XYs) {
 	if len(marks)+len(chart.Levels) == 0 {
 		return
 	}
@@ -208,7 +208,7 @@ func label(x, y float64, s string, style text.Style, offset vg.Point) plot.Plott
 }
 
 // evenShares returns the value of each bar under an even distribution.
-func evenShares(b *reports.Bars) []float64 {
+func evenShares(b *document.Bars) []float64 {
 	if len(b.Even) == len(b.Values) {
 		return b.Even
 	}
@@ -216,7 +216,7 @@ func evenShares(b *reports.Bars) []float64 {
 }
 
 // bars draws the panels with the same axes.
-func (c *canvas) bars(chart *reports.Chart) error {
+func (c *canvas) bars(chart *document.Chart) error {
 	panels := truncate(c, chart.Bars, maxLines)
 	top, n := 0.0, 0
 	legend := []legendEntry{{label: "even share", line: referenceLine}}
@@ -286,7 +286,7 @@ func (c *canvas) panels(n int, heading func(c *canvas, i int), body func(c *canv
 func ceilDiv(a, b int) int { return (a-1)/b + 1 }
 
 // barPanel draws at most limit bars.
-func (c *canvas) barPanel(f frame, chart *reports.Chart, b *reports.Bars, limit int) {
+func (c *canvas) barPanel(f frame, chart *document.Chart, b *document.Bars, limit int) {
 	even := evenShares(b)
 	var reference []vg.Point
 	parts := columnsOf(f, b.Highlighted, 0, limit)
@@ -340,15 +340,15 @@ func rowsHeight(rows int) vg.Length {
 	return 24 + min(26*n, max(17*n, 400))
 }
 
-func startsGroup(dots []reports.Dot, i int) bool {
+func startsGroup(dots []document.Dot, i int) bool {
 	if i == 0 {
 		return dots[0].Group != ""
 	}
 	return dots[i].Group != dots[i-1].Group
 }
 
-func (c *canvas) dots(chart *reports.Chart) error {
-	p, dots := newPlot(chart.X, chart.Y), truncate(c, chart.Dots, reports.MaxRows)
+func (c *canvas) dots(chart *document.Chart) error {
+	p, dots := newPlot(chart.X, chart.Y), truncate(c, chart.Dots, document.MaxRows)
 	var names []string // by row; the heading of a group has a row without a name
 	var rows []float64 // the position of each dot
 	for i, dot := range dots {

@@ -20,7 +20,7 @@ import (
 	"gonum.org/v1/plot/vg/vgimg"
 	"gonum.org/v1/plot/vg/vgpdf"
 
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // Lengths are in points, which are CSS pixels in SVG.
@@ -37,11 +37,11 @@ const (
 // height follows from the content. The element has no ids and no style sheet. Its transparent rectangles of the
 // class "value" each have a title element with the values at that place, on one or more lines.
 //
-// A script can rescale [reports.Loads] through groups with these classes: "title", "peak", "ticks", "keys", "rule" with
+// A script can rescale [document.Loads] through groups with these classes: "title", "peak", "ticks", "keys", "rule" with
 // its data-height in pixels, and "bars" with one path for each of its data-values, which stands on data-zero.
 //
 // Inline returns an error if the chart is empty or has a value that its axes cannot show.
-func Inline(chart *reports.Chart, width int) ([]byte, error) {
+func Inline(chart *document.Chart, width int) ([]byte, error) {
 	if width < minWidth || width > maxWidth {
 		return nil, fmt.Errorf("draw %s: the width is %d; use %d to %d", chart.Name, width, minWidth, maxWidth)
 	}
@@ -50,17 +50,17 @@ func Inline(chart *reports.Chart, width int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	name := strings.TrimSpace(reports.EscapeText(chart.Title + ". " + chart.Subtitle))
+	name := strings.TrimSpace(document.EscapeText(chart.Title + ". " + chart.Subtitle))
 	return svg.element(vg.Length(width), height, name), nil
 }
 
 // Render draws a chart as SVG, PNG or PDF. It fails in the same cases as [Inline].
-func Render(chart *reports.Chart, format reports.Format) ([]byte, error) {
+func Render(chart *document.Chart, format document.Format) ([]byte, error) {
 	width := vg.Length(fileWidth)
 	if chart.Table != nil || chart.Grid != nil || len(chart.Panels) > 0 { // These have too much text for a narrower slide.
 		width = maxWidth
 	}
-	if format == reports.SVG {
+	if format == document.SVG {
 		return Inline(chart, int(width))
 	}
 	// The other formats need the height in advance.
@@ -70,9 +70,9 @@ func Render(chart *reports.Chart, format reports.Format) ([]byte, error) {
 	}
 	var target vg.CanvasWriterTo
 	switch format {
-	case reports.PNG:
+	case document.PNG:
 		target = vgimg.PngCanvas{Canvas: vgimg.NewWith(vgimg.UseWH(width, height), vgimg.UseDPI(dpi))}
-	case reports.PDF:
+	case document.PDF:
 		target = outlinedPDF{vgpdf.New(width, height)}
 	default:
 		return nil, fmt.Errorf("unknown figure format %q; use svg, png or pdf", format)
@@ -85,7 +85,7 @@ func Render(chart *reports.Chart, format reports.Format) ([]byte, error) {
 	if _, err := target.WriteTo(&b); err != nil {
 		return nil, err
 	}
-	if format == reports.PDF {
+	if format == document.PDF {
 		return pdfDate.ReplaceAll(b.Bytes(), []byte("Date (D:20000101000000)")), nil
 	}
 	return b.Bytes(), nil
@@ -102,7 +102,7 @@ type canvas struct {
 }
 
 // draw draws the chart downwards from the origin of target, and returns its height.
-func (c *canvas) draw(target vg.Canvas, chart *reports.Chart, width vg.Length) (height vg.Length, err error) {
+func (c *canvas) draw(target vg.Canvas, chart *document.Chart, width vg.Length) (height vg.Length, err error) {
 	margin := min(16, width/32)
 	c.Canvas.Canvas = target
 	c.Min.X = margin
@@ -251,7 +251,7 @@ func (c *canvas) legend(entries ...legendEntry) {
 func (c *canvas) escape(s string) string {
 	face := axisStyle.Handler.Cache().Lookup(axisStyle.Font, axisStyle.Font.Size)
 	var b strings.Builder
-	for _, r := range reports.EscapeText(s) {
+	for _, r := range document.EscapeText(s) {
 		if c.svg != nil || drawable(face, r) {
 			b.WriteRune(r)
 		} else {
@@ -262,7 +262,7 @@ func (c *canvas) escape(s string) string {
 }
 
 // checkValues rejects values that an axis cannot show, on which gonum/plot would panic.
-func checkValues(axis reports.Axis, values ...float64) error {
+func checkValues(axis document.Axis, values ...float64) error {
 	if len(values) == 0 {
 		return errors.New("the chart has no data")
 	}

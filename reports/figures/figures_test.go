@@ -16,42 +16,42 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // charts returns one chart of each type, with the given text in every label and x among the values.
-func charts(s string, x float64) []*reports.Chart {
-	axis := reports.Axis{Label: s, Unit: units.KindCount}
-	all := []*reports.Chart{
-		{Name: "lines", Lines: []reports.Line{{Name: s, Points: []reports.Point{{X: 1, Y: x}, {X: 5, Y: x / 2}}}}},
-		{Name: "bars", Bars: []*reports.Bars{{Values: []float64{x, x / 4, 0}, Highlight: s, Highlighted: []float64{x / 2, 0, 0}}}},
-		{Name: "dots", Dots: []reports.Dot{{Name: s, Value: x, Low: x / 2, High: x}}},
+func charts(s string, x float64) []*document.Chart {
+	axis := document.Axis{Label: s, Unit: units.KindCount}
+	all := []*document.Chart{
+		{Name: "lines", Lines: []document.Line{{Name: s, Points: []document.Point{{X: 1, Y: x}, {X: 5, Y: x / 2}}}}},
+		{Name: "bars", Bars: []*document.Bars{{Values: []float64{x, x / 4, 0}, Highlight: s, Highlighted: []float64{x / 2, 0, 0}}}},
+		{Name: "dots", Dots: []document.Dot{{Name: s, Value: x, Low: x / 2, High: x}}},
 		{
-			Name: "heatmap", HeatMap: &reports.HeatMap{
-				Rows: 1, Columns: 2, Cells: []reports.HeatCell{{Value: x}, {Column: 1, Value: x / 2}},
+			Name: "heatmap", HeatMap: &document.HeatMap{
+				Rows: 1, Columns: 2, Cells: []document.HeatCell{{Value: x}, {Column: 1, Value: x / 2}},
 			},
 		},
-		{Name: "panels", Bars: []*reports.Bars{{Name: s, Values: []float64{x, 0}}, {Name: s, Values: []float64{x / 2}}}},
-		{Name: "marks", Marks: []reports.Mark{{Name: s, Point: reports.Point{X: x, Y: x}}}},
-		{Name: "loads", Limit: 0.8, Loads: []*reports.Loads{
-			{Name: s, Values: []float64{x, 0.9}, Keys: []reports.Mark{{Name: s, Point: reports.Point{Y: x / 2}}}},
+		{Name: "panels", Bars: []*document.Bars{{Name: s, Values: []float64{x, 0}}, {Name: s, Values: []float64{x / 2}}}},
+		{Name: "marks", Marks: []document.Mark{{Name: s, Point: document.Point{X: x, Y: x}}}},
+		{Name: "loads", Limit: 0.8, Loads: []*document.Loads{
+			{Name: s, Values: []float64{x, 0.9}, Keys: []document.Mark{{Name: s, Point: document.Point{Y: x / 2}}}},
 			{Name: s, Values: []float64{0.5}},
 		}},
-		{Name: "line-panels", Panels: []*reports.Chart{{Title: s, X: axis, Y: axis, Limit: 0.8, Lines: []reports.Line{
-			{Name: s, Points: []reports.Point{{X: 1, Y: x}, {X: 5, Y: x / 2}}, Ranges: [][2]float64{{x / 2, x}, {}}},
+		{Name: "line-panels", Panels: []*document.Chart{{Title: s, X: axis, Y: axis, Limit: 0.8, Lines: []document.Line{
+			{Name: s, Points: []document.Point{{X: 1, Y: x}, {X: 5, Y: x / 2}}, Ranges: [][2]float64{{x / 2, x}, {}}},
 		}}}},
-		{Name: "grid", Limit: 0.8, Grid: &reports.Grid{
-			Columns: []reports.GridColumn{{Title: s, Axis: shares(s), Utilisations: true}, {Title: s, Axis: axis}},
-			Rows: []reports.GridRow{
-				{Name: s, Remark: s, Cells: []reports.GridCell{{Value: 0.9, Notes: []string{s, s}}, {Value: x}}},
-				{Name: s, Bound: true, Cells: []reports.GridCell{{Value: 1.5}, {Value: math.NaN()}}},
+		{Name: "grid", Limit: 0.8, Grid: &document.Grid{
+			Columns: []document.GridColumn{{Title: s, Axis: shares(s), Utilisations: true}, {Title: s, Axis: axis}},
+			Rows: []document.GridRow{
+				{Name: s, Remark: s, Cells: []document.GridCell{{Value: 0.9, Notes: []string{s, s}}, {Value: x}}},
+				{Name: s, Bound: true, Cells: []document.GridCell{{Value: 1.5}, {Value: math.NaN()}}},
 			},
 		}},
-		{Name: "table", Limit: 0.8, Table: &reports.BarTable{
-			Columns: []reports.BarColumn{{Title: s, Axis: shares(s), Bound: s}, {Title: s, Axis: axis}},
-			Rows: []reports.BarRow{
-				{Group: s, Name: s, Remark: s, Cells: []reports.BarCell{{Value: 1, High: 2}, {Value: 2, High: x, Suffix: s, Note: s}}},
-				{Group: s, Name: s, Bound: true, Cells: []reports.BarCell{{Value: 0.9}, {Value: x}}},
+		{Name: "table", Limit: 0.8, Table: &document.BarTable{
+			Columns: []document.BarColumn{{Title: s, Axis: shares(s), Bound: s}, {Title: s, Axis: axis}},
+			Rows: []document.BarRow{
+				{Group: s, Name: s, Remark: s, Cells: []document.BarCell{{Value: 1, High: 2}, {Value: 2, High: x, Suffix: s, Note: s}}},
+				{Group: s, Name: s, Bound: true, Cells: []document.BarCell{{Value: 0.9}, {Value: x}}},
 			},
 		}},
 	}
@@ -61,7 +61,7 @@ func charts(s string, x float64) []*reports.Chart {
 	return all
 }
 
-func render(t *testing.T, c *reports.Chart, format reports.Format) []byte {
+func render(t *testing.T, c *document.Chart, format document.Format) []byte {
 	t.Helper()
 	data, err := Render(c, format)
 	if err != nil {
@@ -87,7 +87,7 @@ func TestHostileNames(t *testing.T) {
 
 func TestDeterminism(t *testing.T) {
 	c := charts("2× 日本", 5)[1]
-	for format, magic := range map[reports.Format]string{"png": "\x89PNG", "pdf": "%PDF"} {
+	for format, magic := range map[document.Format]string{"png": "\x89PNG", "pdf": "%PDF"} {
 		if data := render(t, c, format); !bytes.HasPrefix(data, []byte(magic)) || !bytes.Equal(data, render(t, c, format)) {
 			t.Errorf("%s output is invalid or changes between runs", format)
 		}
@@ -113,7 +113,7 @@ func TestExtremeValues(t *testing.T) {
 }
 
 func TestManyPartitionsKeepThePeak(t *testing.T) {
-	c := &reports.Chart{Bars: []*reports.Bars{{Values: slices.Repeat([]float64{1}, 1_000_000)}}}
+	c := &document.Chart{Bars: []*document.Bars{{Values: slices.Repeat([]float64{1}, 1_000_000)}}}
 	c.Bars[0].Values[777_777] = 3
 	svg := render(t, c, "svg")
 	if len(svg) > 100<<10 || !bytes.Contains(svg, []byte("3.00×")) {
@@ -144,7 +144,7 @@ type region struct {
 	Title  string  `xml:"title"`
 }
 
-func inline(t *testing.T, c *reports.Chart, width int) (parsed image, size int) {
+func inline(t *testing.T, c *document.Chart, width int) (parsed image, size int) {
 	t.Helper()
 	svg, err := Inline(c, width)
 	if err == nil {
@@ -182,9 +182,9 @@ func TestTextWrapsAndFits(t *testing.T) {
 }
 
 func TestLabelsOfEqualPointsDoNotCollide(t *testing.T) {
-	c := &reports.Chart{Y: reports.Axis{Log: true}}
+	c := &document.Chart{Y: document.Axis{Log: true}}
 	for i := range maxLines {
-		c.Marks = append(c.Marks, reports.Mark{Name: fmt.Sprint("strategy number ", i), Point: reports.Point{Y: 2}})
+		c.Marks = append(c.Marks, document.Mark{Name: fmt.Sprint("strategy number ", i), Point: document.Point{Y: 2}})
 	}
 	got, _ := inline(t, c, 340)
 	var boxes []vg.Rectangle
@@ -203,7 +203,7 @@ func TestLabelsOfEqualPointsDoNotCollide(t *testing.T) {
 }
 
 func TestPanelsShareTheirScale(t *testing.T) {
-	got, _ := inline(t, &reports.Chart{Bars: []*reports.Bars{{Values: []float64{800}}, {Values: []float64{3}}}}, 900)
+	got, _ := inline(t, &document.Chart{Bars: []*document.Bars{{Values: []float64{800}}, {Values: []float64{3}}}}, 900)
 	var heights []float64
 	for _, text := range got.Texts {
 		if text.Text == "800" {
@@ -217,7 +217,7 @@ func TestPanelsShareTheirScale(t *testing.T) {
 
 // A salted key has a part on several partitions, and the same key is in every panel.
 func TestHighlightCoversSeveralBars(t *testing.T) {
-	c := &reports.Chart{Bars: []*reports.Bars{
+	c := &document.Chart{Bars: []*document.Bars{
 		{Values: []float64{9, 1, 2}, Highlight: "the largest key", Highlighted: []float64{6, 0, 0}},
 		{Values: []float64{4, 5, 3}, Highlight: "the largest key", Highlighted: []float64{3, 3, 0}},
 		{Values: []float64{4, 4, 4}},
@@ -232,12 +232,12 @@ func TestHighlightCoversSeveralBars(t *testing.T) {
 }
 
 func TestLargeHeatMapKeepsItsTotal(t *testing.T) {
-	m, random, want := &reports.HeatMap{Rows: 500, Columns: 999}, rand.New(rand.NewPCG(1, 2)), 0
+	m, random, want := &document.HeatMap{Rows: 500, Columns: 999}, rand.New(rand.NewPCG(1, 2)), 0
 	for i := range 20_000 {
-		m.Cells = append(m.Cells, reports.HeatCell{Row: random.IntN(500), Column: random.IntN(999), Value: float64(i % 3)})
+		m.Cells = append(m.Cells, document.HeatCell{Row: random.IntN(500), Column: random.IntN(999), Value: float64(i % 3)})
 		want += i % 3
 	}
-	got, size := inline(t, &reports.Chart{HeatMap: m}, 900)
+	got, size := inline(t, &document.Chart{HeatMap: m}, 900)
 	total := 0
 	for _, value := range got.Values {
 		var keys int
@@ -250,7 +250,7 @@ func TestLargeHeatMapKeepsItsTotal(t *testing.T) {
 }
 
 func TestHeatMapColours(t *testing.T) {
-	m := &reports.HeatMap{Rows: 128, Columns: 128, Cells: []reports.HeatCell{
+	m := &document.HeatMap{Rows: 128, Columns: 128, Cells: []document.HeatCell{
 		{Row: 0, Column: 0, Value: 5}, {Row: 1, Column: 0, Value: 2}, {Row: 127, Column: 1, Value: 4},
 	}}
 	colour, _ := heatColours(binCells(m, 2, 2))
@@ -265,23 +265,23 @@ func TestColourMeansOverload(t *testing.T) {
 	for i := range values {
 		values[i] = 0.8 * float64(i%10) / 9
 	}
-	fills := func(c *reports.Chart) (counts [3]int) {
+	fills := func(c *document.Chart) (counts [3]int) {
 		for i, fill := range []string{"#4FAE98", "#F2B632", "#B3261E"} {
 			counts[i] = bytes.Count(render(t, c, "svg"), []byte("fill:"+fill))
 		}
 		return counts
 	}
-	loads := &reports.Chart{Limit: 0.8, Loads: []*reports.Loads{{Values: values}}}
+	loads := &document.Chart{Limit: 0.8, Loads: []*document.Loads{{Values: values}}}
 	assert.Equal(t, fills(loads), [3]int{500, 0, 0})
 	copy(values, []float64{0.81, 1, 1.01})
 	assert.Equal(t, fills(loads), [3]int{497, 2, 1})
-	assert.Equal(t, fills(&reports.Chart{Bars: []*reports.Bars{{Values: values}}}), [3]int{})
+	assert.Equal(t, fills(&document.Chart{Bars: []*document.Bars{{Values: values}}}), [3]int{})
 }
 
 func TestUtilisationsStayOnTheirSideOfTheLimit(t *testing.T) {
-	for _, c := range []*reports.Chart{
-		{Loads: []*reports.Loads{{Values: []float64{0.8248, 0.5012}}}},
-		{Marks: []reports.Mark{{Point: reports.Point{Y: 0.8248}}, {Point: reports.Point{X: 1, Y: 0.5012}}}},
+	for _, c := range []*document.Chart{
+		{Loads: []*document.Loads{{Values: []float64{0.8248, 0.5012}}}},
+		{Marks: []document.Mark{{Point: document.Point{Y: 0.8248}}, {Point: document.Point{X: 1, Y: 0.5012}}}},
 	} {
 		c.Limit, c.Y.Unit = 0.82125, units.KindShare
 		svg, err := Inline(c, 900)
@@ -294,10 +294,10 @@ func TestUtilisationsStayOnTheirSideOfTheLimit(t *testing.T) {
 
 // The points crowd around the limit, as those of a good plan do.
 func TestLabelsAvoidMarksAndLimits(t *testing.T) {
-	c := &reports.Chart{Limit: 0.8, Marks: []reports.Mark{{Name: "label", Point: reports.Point{Y: 2.5}}}}
+	c := &document.Chart{Limit: 0.8, Marks: []document.Mark{{Name: "label", Point: document.Point{Y: 2.5}}}}
 	for i := range 7 {
-		at := reports.Point{X: 0.3 + float64(i)/200, Y: 0.77 + float64(i%3)/40}
-		c.Marks = append(c.Marks, reports.Mark{Name: fmt.Sprint("label of routing ", i), Point: at})
+		at := document.Point{X: 0.3 + float64(i)/200, Y: 0.77 + float64(i%3)/40}
+		c.Marks = append(c.Marks, document.Mark{Name: fmt.Sprint("label of routing ", i), Point: at})
 	}
 	for _, width := range []int{340, 450, 720} {
 		got, _ := inline(t, c, width)

@@ -12,7 +12,7 @@ import (
 	"gonum.org/v1/plot/vg"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // The layout of a grid.
@@ -31,19 +31,19 @@ var (
 
 // A gridPart is the columns of a grid that stand side by side, with the rows that have a value in any of them.
 type gridPart struct {
-	reports.Grid
+	document.Grid
 	limit       float64
 	names, cell vg.Length // widths
 }
 
 // grid draws the columns in as few parts as the width allows.
-func (c *canvas) grid(chart *reports.Chart) error {
-	g := reports.Grid{Columns: chart.Grid.Columns, Rows: truncate(c, chart.Grid.Rows, reports.MaxRows)}
+func (c *canvas) grid(chart *document.Chart) error {
+	g := document.Grid{Columns: chart.Grid.Columns, Rows: truncate(c, chart.Grid.Rows, document.MaxRows)}
 	if err := checkGrid(g); err != nil {
 		return err
 	}
 	legend := toneLegend()
-	for i, tone := range []reports.Tone{reports.Fine, reports.AtRisk, reports.Overloaded} {
+	for i, tone := range []document.Tone{document.Fine, document.AtRisk, document.Overloaded} {
 		legend[i].line.Color = toneTints[tone]
 	}
 	c.legend(legend...)
@@ -63,7 +63,7 @@ func (c *canvas) grid(chart *reports.Chart) error {
 	return nil
 }
 
-func checkGrid(g reports.Grid) error {
+func checkGrid(g document.Grid) error {
 	if len(g.Rows) == 0 || len(g.Columns) == 0 {
 		return errors.New("the chart has no data")
 	}
@@ -80,10 +80,10 @@ func checkGrid(g reports.Grid) error {
 	return nil
 }
 
-func hasValue(cell reports.GridCell) bool { return !math.IsNaN(cell.Value) }
+func hasValue(cell document.GridCell) bool { return !math.IsNaN(cell.Value) }
 
 // partEnd returns the end of a part with at most so many columns. Columns with one title stay together if they fit.
-func partEnd(columns []reports.GridColumn, from, most int) int {
+func partEnd(columns []document.GridColumn, from, most int) int {
 	last := min(from+most, len(columns))
 	for end := last; end > from; end-- {
 		if end == len(columns) || columns[end].Title != columns[end-1].Title {
@@ -93,8 +93,8 @@ func partEnd(columns []reports.GridColumn, from, most int) int {
 	return last
 }
 
-func partOf(g reports.Grid, from, to int) reports.Grid {
-	part := reports.Grid{Columns: g.Columns[from:to]}
+func partOf(g document.Grid, from, to int) document.Grid {
+	part := document.Grid{Columns: g.Columns[from:to]}
 	for _, row := range g.Rows {
 		row.Cells = row.Cells[from:to]
 		if slices.ContainsFunc(row.Cells, hasValue) {
@@ -116,7 +116,7 @@ func (c *canvas) gridPart(p gridPart) {
 		c.StrokeLine2(gridLine, c.Min.X, c.Max.Y, c.cellLeft(p, len(p.Columns)), c.Max.Y)
 
 		y := top - cellPadding - valueLine/2 - 1
-		name, remark := rowStyle(reports.BarRow{Bound: row.Bound}), cellNoteStyle
+		name, remark := rowStyle(document.BarRow{Bound: row.Bound}), cellNoteStyle
 		remark.Color = muted
 		c.write(name, c.Min.X, y, fit(c.escape(row.Name), name, p.names-wordGap))
 		c.write(remark, c.Min.X, y-noteLine, fit(c.escape(row.Remark), remark, p.names-wordGap))
@@ -151,17 +151,17 @@ func (c *canvas) gridHeadings(p gridPart) {
 	}
 }
 
-func (c *canvas) gridCell(p gridPart, row reports.GridRow, i int, area vg.Rectangle) {
+func (c *canvas) gridCell(p gridPart, row document.GridRow, i int, area vg.Rectangle) {
 	column, cell := p.Columns[i], row.Cells[i]
 	value, tone := column.Unit.Format(cell.Value), cell.Tone
 	if column.Utilisations {
-		value, tone = units.FormatUtilisation(cell.Value, p.limit), reports.ToneOf(cell.Value, p.limit)
+		value, tone = units.FormatUtilisation(cell.Value, p.limit), document.ToneOf(cell.Value, p.limit)
 	}
 	fill, pen := toneTints[tone], color.Color(ink)
 	switch {
 	case row.Bound:
 		fill, pen = lilac, keyColour
-	case tone == reports.Overloaded:
+	case tone == document.Overloaded:
 		pen = color.White
 	}
 	c.SetColor(fill)

@@ -10,16 +10,16 @@ import (
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // gridOf returns a grid with two columns for each title. The second row has a value only in the last column.
-func gridOf(titles int) *reports.Chart {
-	g := &reports.Grid{Rows: []reports.GridRow{{Name: "salted", Remark: "no list, stock partitioner"}, {Name: "quota"}}}
+func gridOf(titles int) *document.Chart {
+	g := &document.Grid{Rows: []document.GridRow{{Name: "salted", Remark: "no list, stock partitioner"}, {Name: "quota"}}}
 	for i := range 2 * titles {
-		g.Columns = append(g.Columns, reports.GridColumn{Title: fmt.Sprint("workload ", i/2), Axis: shares("utilisation"), Utilisations: true})
-		g.Rows[0].Cells = append(g.Rows[0].Cells, reports.GridCell{Value: 0.804, Notes: []string{"25% split", "+15 consumers"}})
-		g.Rows[1].Cells = append(g.Rows[1].Cells, reports.GridCell{Value: math.NaN()})
+		g.Columns = append(g.Columns, document.GridColumn{Title: fmt.Sprint("workload ", i/2), Axis: shares("utilisation"), Utilisations: true})
+		g.Rows[0].Cells = append(g.Rows[0].Cells, document.GridCell{Value: 0.804, Notes: []string{"25% split", "+15 consumers"}})
+		g.Rows[1].Cells = append(g.Rows[1].Cells, document.GridCell{Value: math.NaN()})
 	}
 	g.Rows[1].Cells[2*titles-1].Value = 1.5
 	c := slide()
@@ -46,13 +46,13 @@ func TestOnlyUtilisationsAndCellsWithAToneAreTinted(t *testing.T) {
 	tinted := overloaded()
 	c.Grid.Columns[1].Utilisations = false
 	assert.Equal(t, overloaded(), tinted-1)
-	c.Grid.Rows[0].Cells[1].Tone = reports.Overloaded
+	c.Grid.Rows[0].Cells[1].Tone = document.Overloaded
 	assert.Equal(t, overloaded(), tinted)
 }
 
 func TestAGridNeedsACellForEachColumn(t *testing.T) {
 	c := gridOf(1)
 	c.Grid.Rows[1].Cells = nil
-	_, err := Render(c, reports.SVG)
+	_, err := Render(c, document.SVG)
 	assert.ErrorContains(t, err, "0 cells for 2 columns")
 }

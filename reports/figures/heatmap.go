@@ -13,7 +13,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // Larger matrices are combined into bins.
@@ -30,7 +30,7 @@ type heatGrid struct {
 }
 
 // binCells sums the cells into bins.
-func binCells(m *reports.HeatMap, rowBin, columnBin int) heatGrid {
+func binCells(m *document.HeatMap, rowBin, columnBin int) heatGrid {
 	rows, columns := ceilDiv(m.Rows, rowBin), ceilDiv(m.Columns, columnBin)
 	g := heatGrid{mat.NewDense(rows, columns, nil), mat.NewDense(rows, columns, nil), rowBin, columnBin}
 	for _, cell := range m.Cells {
@@ -78,7 +78,7 @@ func heatColours(g heatGrid) (colour func(i, j int) color.Color, legend []legend
 // A heatPlot is a drawn heat map.
 type heatPlot struct {
 	frame
-	*reports.HeatMap
+	*document.HeatMap
 }
 
 // bounds returns the area of the bins from column j up to but excluding end. It has whole coordinates, which
@@ -90,7 +90,7 @@ func (h heatPlot) bounds(g heatGrid, i, j, end int) vg.Rectangle {
 	return rectangle(x(j), y(i), x(end), y(i+1))
 }
 
-func (c *canvas) heatMap(chart *reports.Chart) error {
+func (c *canvas) heatMap(chart *document.Chart) error {
 	m := chart.HeatMap
 	if m.Rows < 1 || m.Columns < 1 {
 		return errors.New("the matrix is empty")
@@ -99,7 +99,7 @@ func (c *canvas) heatMap(chart *reports.Chart) error {
 		if cell.Row < 0 || cell.Row >= m.Rows || cell.Column < 0 || cell.Column >= m.Columns {
 			return fmt.Errorf("cell (%d, %d) is outside the %d × %d matrix", cell.Row, cell.Column, m.Rows, m.Columns)
 		}
-		if err := checkValues(reports.Axis{Label: "colour"}, cell.Value); err != nil {
+		if err := checkValues(document.Axis{Label: "colour"}, cell.Value); err != nil {
 			return err
 		}
 	}
@@ -180,7 +180,7 @@ func (c *canvas) labelCells(h heatPlot, g heatGrid) {
 }
 
 // hoverCells describes the bins that are not empty, after enlarging them until they are few enough.
-func (c *canvas) hoverCells(chart *reports.Chart, h heatPlot, g heatGrid) {
+func (c *canvas) hoverCells(chart *document.Chart, h heatPlot, g heatGrid) {
 	for g.used() > maxRegions {
 		rows, columns := g.Dims()
 		if columns > 1 && 2*columns > rows {
@@ -197,7 +197,7 @@ func (c *canvas) hoverCells(chart *reports.Chart, h heatPlot, g heatGrid) {
 		top, bottom := i*g.rowBin, min((i+1)*g.rowBin, h.Rows)
 		left, right := j*g.columnBin, min((j+1)*g.columnBin, h.Columns)
 		row, column := span(chart.Y, top, bottom), span(chart.X, left, right)
-		amount := quantity(reports.CountAxis("key"), value)
+		amount := quantity(document.CountAxis("key"), value)
 		c.hover(h.bounds(g, i, j, j+1), row+", "+column+": "+amount)
 	}
 }

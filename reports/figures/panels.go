@@ -11,7 +11,7 @@ import (
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A look is how the lines of one name are drawn in every panel.
@@ -26,7 +26,7 @@ type look struct {
 const maxPlace = 8 // the width of a place at which neighbouring markers no longer touch
 
 // looksOf gives a look to each of the lines, whose names must differ.
-func looksOf(lines []reports.Line) (strategies, bounds []look) {
+func looksOf(lines []document.Line) (strategies, bounds []look) {
 	for _, line := range lines {
 		l := look{legendEntry: legendEntry{label: line.Name}, places: 1}
 		if line.Reference {
@@ -47,15 +47,15 @@ func looksOf(lines []reports.Line) (strategies, bounds []look) {
 }
 
 // linePanels draws line charts side by side, below one legend.
-func (c *canvas) linePanels(panels []*reports.Chart) error {
-	var distinct []reports.Line
+func (c *canvas) linePanels(panels []*document.Chart) error {
+	var distinct []document.Line
 	var limits []legendEntry
 	for _, panel := range panels {
 		if err := checkPanel(panel); err != nil {
 			return fmt.Errorf("panel %q: %w", panel.Title, err)
 		}
 		for _, line := range panel.Lines {
-			if !slices.ContainsFunc(distinct, func(other reports.Line) bool { return other.Name == line.Name }) {
+			if !slices.ContainsFunc(distinct, func(other document.Line) bool { return other.Name == line.Name }) {
 				distinct = append(distinct, line)
 			}
 		}
@@ -84,7 +84,7 @@ func (c *canvas) linePanels(panels []*reports.Chart) error {
 	return nil
 }
 
-func checkPanel(panel *reports.Chart) error {
+func checkPanel(panel *document.Chart) error {
 	if panel.Y.Log {
 		return errors.New("the Y axis starts at zero, and cannot be logarithmic")
 	}
@@ -107,7 +107,7 @@ func checkPanel(panel *reports.Chart) error {
 	return nil
 }
 
-func rangeAt(line reports.Line, i int) (low, high float64) {
+func rangeAt(line document.Line, i int) (low, high float64) {
 	if line.Ranges == nil {
 		return 0, 0
 	}
@@ -116,7 +116,7 @@ func rangeAt(line reports.Line, i int) (low, high float64) {
 
 // linePanel draws the lines of a panel that have a look. Each X has a stripe of the same width, because on a true
 // scale, counts such as 16 and 18 would leave no room to shift their points.
-func (c *canvas) linePanel(panel *reports.Chart, looks []look, height vg.Length) {
+func (c *canvas) linePanel(panel *document.Chart, looks []look, height vg.Length) {
 	top := panel.Limit
 	xs := slices.Clone(panel.X.TicksAt)
 	for _, line := range panel.Lines {
@@ -129,7 +129,7 @@ func (c *canvas) linePanel(panel *reports.Chart, looks []look, height vg.Length)
 	slices.Sort(xs)
 	xs = slices.Compact(xs)
 	f, stripe := c.stripedPlot(panel, xs, top, height)
-	var shown []reports.Line
+	var shown []document.Line
 	var markers []func() // They come last, so that no line crosses them.
 	for _, l := range looks {
 		for _, line := range panel.Lines {
@@ -152,12 +152,12 @@ func (c *canvas) linePanel(panel *reports.Chart, looks []look, height vg.Length)
 }
 
 // stripedPlot draws the axes, and returns a frame that knows only the given xs, with the width of their stripes.
-func (c *canvas) stripedPlot(panel *reports.Chart, xs []float64, top float64, height vg.Length) (frame, vg.Length) {
+func (c *canvas) stripedPlot(panel *document.Chart, xs []float64, top float64, height vg.Length) (frame, vg.Length) {
 	var ticks plot.ConstantTicks
 	for i, x := range xs {
 		ticks = append(ticks, plot.Tick{Value: float64(i), Label: format(panel.X, x)})
 	}
-	p := newPlot(reports.Axis{}, panel.Y)
+	p := newPlot(document.Axis{}, panel.Y)
 	p.X.Min, p.X.Max = -0.5, float64(len(xs))-0.5
 	p.X.Tick.Marker = ticks
 	p.X.Padding = 7 // Markers at zero stay clear of the axis.
@@ -176,7 +176,7 @@ func (c *canvas) stripedPlot(panel *reports.Chart, xs []float64, top float64, he
 }
 
 // shiftedLine draws a line with its ranges, and returns its points.
-func (c *canvas) shiftedLine(f frame, line reports.Line, l look, stripe vg.Length) (points []vg.Point) {
+func (c *canvas) shiftedLine(f frame, line document.Line, l look, stripe vg.Length) (points []vg.Point) {
 	for i, point := range line.Points {
 		at := f.at(point.X, point.Y)
 		at.X += l.shift * min(0.9*stripe/l.places, maxPlace)
@@ -190,7 +190,7 @@ func (c *canvas) shiftedLine(f frame, line reports.Line, l look, stripe vg.Lengt
 		for _, at := range points {
 			c.StrokeLine2(l.line, at.X-stripe/2, at.Y, at.X+stripe/2, at.Y)
 		}
-	} else if line.Join != reports.Unjoined {
+	} else if line.Join != document.Unjoined {
 		c.StrokeLines(l.line, points)
 	}
 	return points

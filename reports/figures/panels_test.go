@@ -14,18 +14,18 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // overCounts returns the columns of [comparison] as panels, with eight strategies.
-func overCounts(panels int, counts ...int) *reports.Chart {
-	x := reports.Axis{Label: "partitions", Singular: "partition", Unit: units.KindCount, Log: true}
+func overCounts(panels int, counts ...int) *document.Chart {
+	x := document.Axis{Label: "partitions", Singular: "partition", Unit: units.KindCount, Log: true}
 	for _, count := range counts {
 		x.TicksAt = append(x.TicksAt, float64(count))
 	}
 	c := slide()
 	for i, column := range comparisonColumns[:panels] {
-		panel := &reports.Chart{Title: column.Title, X: x, Y: column.Axis}
+		panel := &document.Chart{Title: column.Title, X: x, Y: column.Axis}
 		for _, count := range counts {
 			rows := comparison(panels, count).Table.Rows
 			twin := rows[6]
@@ -70,7 +70,7 @@ func TestPanelsStackOnAPhone(t *testing.T) {
 
 // The second panel lists the lines in reverse, and all have the same values.
 func TestEqualLinesStayApartAndKeepTheirLook(t *testing.T) {
-	c := &reports.Chart{Panels: []*reports.Chart{{}, {}}}
+	c := &document.Chart{Panels: []*document.Chart{{}, {}}}
 	for i := range 8 {
 		for _, x := range []float64{12, 24, 48} {
 			c.Panels[0].AddPoint(fmt.Sprint("strategy ", i), x, 1)
@@ -99,8 +99,8 @@ func TestEqualLinesStayApartAndKeepTheirLook(t *testing.T) {
 }
 
 func TestRangeOfAPoint(t *testing.T) {
-	line := reports.Line{Name: "a", Points: []reports.Point{{X: 12, Y: 1}, {X: 24, Y: 1}}, Ranges: [][2]float64{{0.5, 3}, {}}}
-	c := &reports.Chart{Panels: []*reports.Chart{{Lines: []reports.Line{line}, Y: shares("load")}}}
+	line := document.Line{Name: "a", Points: []document.Point{{X: 12, Y: 1}, {X: 24, Y: 1}}, Ranges: [][2]float64{{0.5, 3}, {}}}
+	c := &document.Chart{Panels: []*document.Chart{{Lines: []document.Line{line}, Y: shares("load")}}}
 	d := record(t, c, maxWidth)
 	whiskers := d.verticals(draw.LineStyle{Color: lineColours[0], Width: 0.8})
 	assert.Equal(t, len(whiskers), 1)
@@ -111,7 +111,7 @@ func TestRangeOfAPoint(t *testing.T) {
 }
 
 func TestBoundIsLevelWithinEachStripe(t *testing.T) {
-	c := &reports.Chart{Panels: []*reports.Chart{{X: reports.Axis{TicksAt: []float64{12, 24, 48}}}}}
+	c := &document.Chart{Panels: []*document.Chart{{X: document.Axis{TicksAt: []float64{12, 24, 48}}}}}
 	c.Panels[0].AddPoint("bound", 12, 2)
 	c.Panels[0].AddPoint("bound", 24, 1).Reference = true
 	d := record(t, c, maxWidth)
@@ -124,11 +124,11 @@ func TestBoundIsLevelWithinEachStripe(t *testing.T) {
 }
 
 func TestBadPanels(t *testing.T) {
-	for want, spoil := range map[string]func(*reports.Chart){
-		"no data":               func(c *reports.Chart) { c.Lines = nil },
-		"1 ranges for 2 points": func(c *reports.Chart) { c.Lines[0].Ranges = [][2]float64{{}} },
-		"the range from 2 to 1": func(c *reports.Chart) { c.Lines[0].Ranges[0] = [2]float64{2, 1} },
-		"cannot be logarithmic": func(c *reports.Chart) { c.Y.Log = true },
+	for want, spoil := range map[string]func(*document.Chart){
+		"no data":               func(c *document.Chart) { c.Lines = nil },
+		"1 ranges for 2 points": func(c *document.Chart) { c.Lines[0].Ranges = [][2]float64{{}} },
+		"the range from 2 to 1": func(c *document.Chart) { c.Lines[0].Ranges[0] = [2]float64{2, 1} },
+		"cannot be logarithmic": func(c *document.Chart) { c.Y.Log = true },
 	} {
 		c := overCounts(1, 12, 24)
 		spoil(c.Panels[0])
@@ -138,7 +138,7 @@ func TestBadPanels(t *testing.T) {
 }
 
 func TestDocumentKeepsAChartOfPanels(t *testing.T) {
-	var d reports.Document
+	var d document.Document
 	d.AddChart(overCounts(1, 12))
 	assert.Equal(t, len(d.Charts), 1)
 }

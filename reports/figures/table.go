@@ -15,7 +15,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // The layout of a bar table.
@@ -37,7 +37,7 @@ const (
 // A tableColumn is a column with its measures. From left to right, a column has values, remarks and bars. No text
 // stands among the bars, so no line can cross a value, or seem to be labelled by one.
 type tableColumn struct {
-	reports.BarColumn
+	document.BarColumn
 	index                     int
 	limit                     float64   // 0 unless the column holds utilisations
 	scale                     float64   // the value at the right end
@@ -68,7 +68,7 @@ func (col *tableColumn) boundLine() draw.LineStyle {
 }
 
 // texts returns the value of a cell, and what follows the suffix, such as "180%" and "(166–226)".
-func (col *tableColumn) texts(cell reports.BarCell) (value, remark string) {
+func (col *tableColumn) texts(cell document.BarCell) (value, remark string) {
 	switch {
 	case math.IsNaN(cell.Value):
 		return "–", cell.Note
@@ -89,7 +89,7 @@ func (col *tableColumn) texts(cell reports.BarCell) (value, remark string) {
 }
 
 // checkRange rejects a range that an axis cannot show. Two zeros mean that there is no range.
-func checkRange(axis reports.Axis, low, high float64) error {
+func checkRange(axis document.Axis, low, high float64) error {
 	if low == 0 && high == 0 {
 		return nil
 	}
@@ -100,7 +100,7 @@ func checkRange(axis reports.Axis, low, high float64) error {
 }
 
 // measure checks the cells of a column, and finds its scale and the widths of its texts.
-func (c *canvas) measure(col *tableColumn, rows []reports.BarRow) error {
+func (c *canvas) measure(col *tableColumn, rows []document.BarRow) error {
 	col.scale = max(col.AtLeast, col.limit)
 	for _, row := range rows {
 		cell := row.Cells[col.index]
@@ -123,11 +123,11 @@ func (c *canvas) measure(col *tableColumn, rows []reports.BarRow) error {
 	return nil
 }
 
-func (c *canvas) suffix(cell reports.BarCell) string { return shorten(c.escape(cell.Suffix), 3) }
+func (c *canvas) suffix(cell document.BarCell) string { return shorten(c.escape(cell.Suffix), 3) }
 
 // barTable draws one panel of horizontal bars for each column, beside the names of the rows.
-func (c *canvas) barTable(chart *reports.Chart) error {
-	rows := truncate(c, chart.Table.Rows, reports.MaxRows)
+func (c *canvas) barTable(chart *document.Chart) error {
+	rows := truncate(c, chart.Table.Rows, document.MaxRows)
 	columns := make([]tableColumn, len(chart.Table.Columns))
 	if len(rows) == 0 || len(columns) == 0 {
 		return errors.New("the chart has no data")
@@ -169,11 +169,11 @@ func (c *canvas) barTable(chart *reports.Chart) error {
 	return nil
 }
 
-func (col *tableColumn) hasBound(row reports.BarRow) bool {
+func (col *tableColumn) hasBound(row document.BarRow) bool {
 	return row.Bound && row.Cells[col.index].Value > 0
 }
 
-func rowStyle(row reports.BarRow) text.Style {
+func rowStyle(row document.BarRow) text.Style {
 	style := legendStyle
 	if row.Stated {
 		style.Font.Weight = xfont.WeightBold
@@ -186,19 +186,19 @@ func rowStyle(row reports.BarRow) text.Style {
 }
 
 // remark returns what follows the name of a row.
-func (c *canvas) remark(row reports.BarRow) string {
+func (c *canvas) remark(row document.BarRow) string {
 	if row.Remark == "" {
 		return ""
 	}
 	return " (" + c.escape(row.Remark) + ")"
 }
 
-func (c *canvas) nameWidth(row reports.BarRow) vg.Length {
+func (c *canvas) nameWidth(row document.BarRow) vg.Length {
 	return rowStyle(row).Width(c.escape(row.Name)) + remarkStyle.Width(c.remark(row)) + 1
 }
 
 // nameLines wraps the name and the remark as one text, so that the remark continues the line of the name.
-func (c *canvas) nameLines(row reports.BarRow, width vg.Length) []string {
+func (c *canvas) nameLines(row document.BarRow, width vg.Length) []string {
 	whole := c.escape(row.Name) + c.remark(row)
 	if c.nameWidth(row) <= width {
 		return []string{whole}
@@ -207,7 +207,7 @@ func (c *canvas) nameLines(row reports.BarRow, width vg.Length) []string {
 }
 
 // groupsOf divides rows wherever the group changes.
-func groupsOf(rows []reports.BarRow) (groups [][]reports.BarRow) {
+func groupsOf(rows []document.BarRow) (groups [][]document.BarRow) {
 	for i, row := range rows {
 		if i == 0 || row.Group != rows[i-1].Group {
 			groups = append(groups, nil)
@@ -217,7 +217,7 @@ func groupsOf(rows []reports.BarRow) (groups [][]reports.BarRow) {
 	return groups
 }
 
-func headingHeight(group []reports.BarRow) vg.Length {
+func headingHeight(group []document.BarRow) vg.Length {
 	if group[0].Group == "" {
 		return captionGap
 	}
@@ -225,7 +225,7 @@ func headingHeight(group []reports.BarRow) vg.Length {
 }
 
 // tablePanels draws the names of the rows within the given width, and the columns beside them.
-func (c *canvas) tablePanels(rows []reports.BarRow, columns []tableColumn, names vg.Length) {
+func (c *canvas) tablePanels(rows []document.BarRow, columns []tableColumn, names vg.Length) {
 	c.tableHeadings(columns, names)
 	groups, room := groupsOf(rows), c.Max.Y-c.slideEnd
 	for _, group := range groups {
@@ -261,7 +261,7 @@ func (c *canvas) tableHeadings(columns []tableColumn, names vg.Length) {
 }
 
 // tableGroup draws rows of the given height, to which a name of several lines adds.
-func (c *canvas) tableGroup(rows []reports.BarRow, columns []tableColumn, names, height vg.Length) {
+func (c *canvas) tableGroup(rows []document.BarRow, columns []tableColumn, names, height vg.Length) {
 	c.StrokeLine2(leaderLine, c.Min.X, c.Max.Y, c.Min.X+names, c.Max.Y)
 	for _, col := range columns { // The breaks in the rule show which values belong to which bars.
 		c.StrokeLine2(leaderLine, col.left, c.Max.Y, col.right, c.Max.Y)
@@ -314,7 +314,7 @@ func (c *canvas) write(style text.Style, x, y vg.Length, s string) {
 }
 
 // rowName writes the lines of [canvas.nameLines] from y downwards, with the remark in its own style.
-func (c *canvas) rowName(row reports.BarRow, lines []string, y vg.Length) {
+func (c *canvas) rowName(row document.BarRow, lines []string, y vg.Length) {
 	style, unwritten := rowStyle(row), c.escape(row.Name)
 	for _, line := range lines {
 		name := line
@@ -330,12 +330,12 @@ func (c *canvas) rowName(row reports.BarRow, lines []string, y vg.Length) {
 }
 
 // tableCell draws the texts and the bar of a cell. The bar extends by half above and below the middle of the area.
-func (c *canvas) tableCell(col *tableColumn, row reports.BarRow, area vg.Rectangle, half vg.Length) {
+func (c *canvas) tableCell(col *tableColumn, row document.BarRow, area vg.Rectangle, half vg.Length) {
 	cell, y := row.Cells[col.index], (area.Min.Y+area.Max.Y)/2
 	value, remark := col.texts(cell)
 	style, fill := rowStyle(row), color.Color(silver)
 	if col.limit > 0 && !row.Bound {
-		cell.Tone = reports.ToneOf(cell.Value, col.limit)
+		cell.Tone = document.ToneOf(cell.Value, col.limit)
 	}
 	if cell.Tone != "" {
 		style.Color, fill = toneInks[cell.Tone], toneColours[cell.Tone]
@@ -348,7 +348,7 @@ func (c *canvas) tableCell(col *tableColumn, row reports.BarRow, area vg.Rectang
 	case 0 < cell.Part && cell.Part < cell.Value:
 		c.SetColor(faded(fill))
 		c.Fill(bar)
-		c.SetColor(toneColours[reports.ToneOf(cell.Part, col.limit)])
+		c.SetColor(toneColours[document.ToneOf(cell.Part, col.limit)])
 		c.Fill(rectangle(col.x(0), y-half, col.x(cell.Part), y+half).Path())
 	case cell.Value > 0:
 		c.SetColor(fill)

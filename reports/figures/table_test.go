@@ -19,12 +19,12 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // slide returns a chart whose title and subtitle each take two lines of a slide.
-func slide() *reports.Chart {
-	return &reports.Chart{
+func slide() *document.Chart {
+	return &document.Chart{
 		Limit: 0.8,
 		Title: "With chosen salts on 12 partitions, the busiest consumer goes from 180% to 65%. That splits 35% of the " +
 			"traffic, where at least 25% is needed, and moves 38% of the traffic",
@@ -33,41 +33,41 @@ func slide() *reports.Chart {
 	}
 }
 
-var comparisonColumns = []reports.BarColumn{
+var comparisonColumns = []document.BarColumn{
 	{Title: "Balance", Axis: shares("utilisation of the busiest consumer"), AtLeast: 1, Bound: "best with order kept"},
 	{Title: "Ordering loss", Axis: shares("traffic whose keys are split"), AtLeast: 0.25, Bound: "least split within the limit"},
 	{Title: "Churn", Axis: shares("traffic moved from hashing on 12 partitions"), AtLeast: 0.25},
-	{Title: "Tenants", Axis: reports.Axis{Label: "others delayed", Unit: units.KindCount}},
+	{Title: "Tenants", Axis: document.Axis{Label: "others delayed", Unit: units.KindCount}},
 }
 
-func shares(label string) reports.Axis { return reports.Axis{Label: label, Unit: units.KindShare} }
+func shares(label string) document.Axis { return document.Axis{Label: label, Unit: units.KindShare} }
 
 // comparison returns a table with seven strategies and a bound for each partition count.
-func comparison(columns int, counts ...int) *reports.Chart {
+func comparison(columns int, counts ...int) *document.Chart {
 	c := slide()
-	c.Table = &reports.BarTable{Columns: comparisonColumns[:columns]}
-	none := reports.BarCell{Value: math.NaN()}
-	moved := reports.BarCell{Value: 0.38, Note: "68,300 overtaken"}
+	c.Table = &document.BarTable{Columns: comparisonColumns[:columns]}
+	none := document.BarCell{Value: math.NaN()}
+	moved := document.BarCell{Value: 0.38, Note: "68,300 overtaken"}
 	for _, count := range counts {
-		ranged := func(value, low, high float64) reports.BarCell {
+		ranged := func(value, low, high float64) document.BarCell {
 			relief := math.Sqrt(12 / float64(count))
-			return reports.BarCell{Value: value * relief, Low: low * relief, High: high * relief}
+			return document.BarCell{Value: value * relief, Low: low * relief, High: high * relief}
 		}
-		split := func(value float64, suffix string) reports.BarCell {
-			return reports.BarCell{Value: value, Suffix: suffix, Note: fmt.Sprintf("%.0f%% reordered", 55*value)}
+		split := func(value float64, suffix string) document.BarCell {
+			return document.BarCell{Value: value, Suffix: suffix, Note: fmt.Sprintf("%.0f%% reordered", 55*value)}
 		}
-		for _, row := range []reports.BarRow{
-			{Name: "key-hash", Stated: true, Cells: []reports.BarCell{ranged(2.2, 2.14, 2.66), {}, none, {Value: 31}}},
-			{Name: "salted, 2 salts", Cells: []reports.BarCell{ranged(1.25, 1.02, 1.7), split(0.46, ""), moved, {Value: 28}}},
-			{Name: "salted, 8 salts", Cells: []reports.BarCell{ranged(0.87, 0.74, 1.06), split(0.46, ""), moved, {Value: 4}}},
-			{Name: "salted, chosen", Stated: true, Cells: []reports.BarCell{ranged(0.65, 0.56, 0.7), split(0.35, ""), moved, {}}},
-			{Name: "overflow", Cells: []reports.BarCell{{Value: 0.8004}, split(1, "*"), {Value: 0.02}, {}}},
-			{Name: "quota", Remark: "holds back 31,000 records", Cells: []reports.BarCell{{Value: 0.1}, {}, {}, {}}},
+		for _, row := range []document.BarRow{
+			{Name: "key-hash", Stated: true, Cells: []document.BarCell{ranged(2.2, 2.14, 2.66), {}, none, {Value: 31}}},
+			{Name: "salted, 2 salts", Cells: []document.BarCell{ranged(1.25, 1.02, 1.7), split(0.46, ""), moved, {Value: 28}}},
+			{Name: "salted, 8 salts", Cells: []document.BarCell{ranged(0.87, 0.74, 1.06), split(0.46, ""), moved, {Value: 4}}},
+			{Name: "salted, chosen", Stated: true, Cells: []document.BarCell{ranged(0.65, 0.56, 0.7), split(0.35, ""), moved, {}}},
+			{Name: "overflow", Cells: []document.BarCell{{Value: 0.8004}, split(1, "*"), {Value: 0.02}, {}}},
+			{Name: "quota", Remark: "holds back 31,000 records", Cells: []document.BarCell{{Value: 0.1}, {}, {}, {}}},
 			{
 				Name: "isolated, separate topic", Remark: "+4 partitions, +4 consumers",
-				Cells: []reports.BarCell{{Value: 1.5}, {}, {Value: 0.61, Note: "112,000 overtaken"}, {Value: 120}},
+				Cells: []document.BarCell{{Value: 1.5}, {}, {Value: 0.61, Note: "112,000 overtaken"}, {Value: 120}},
 			},
-			{Name: "best possible", Bound: true, Cells: []reports.BarCell{{Value: 1.5}, {Value: 0.25}, none, none}},
+			{Name: "best possible", Bound: true, Cells: []document.BarCell{{Value: 1.5}, {Value: 0.25}, none, none}},
 		} {
 			row.Group = fmt.Sprintf("%d partitions, %[1]d consumers", count)
 			row.Cells = slices.Clip(row.Cells[:columns])
@@ -98,7 +98,7 @@ func lookOf(colour color.Color, width vg.Length, dashes []vg.Length) string {
 	return fmt.Sprint(colour, width, dashes)
 }
 
-func record(t *testing.T, chart *reports.Chart, width vg.Length) (d drawing) {
+func record(t *testing.T, chart *document.Chart, width vg.Length) (d drawing) {
 	t.Helper()
 	var target recorder.Canvas
 	_, err := new(canvas).draw(&target, chart, width)
@@ -165,7 +165,7 @@ func (d drawing) checkClear(t *testing.T, width vg.Length) {
 	}
 }
 
-func checkFitsSlide(t *testing.T, c *reports.Chart) {
+func checkFitsSlide(t *testing.T, c *document.Chart) {
 	t.Helper()
 	var size image
 	assert.NilError(t, xml.Unmarshal(render(t, c, "svg"), &size))
@@ -178,7 +178,7 @@ func TestTableFitsASlide(t *testing.T) {
 	for i := range long.Table.Rows {
 		long.Table.Rows[i].Group = "12 partitions"
 	}
-	for _, c := range []*reports.Chart{comparison(3, 12, 24), comparison(4, 12, 24), long} {
+	for _, c := range []*document.Chart{comparison(3, 12, 24), comparison(4, 12, 24), long} {
 		checkFitsSlide(t, c)
 	}
 }
@@ -237,7 +237,7 @@ func TestBoundIsALineThroughItsGroup(t *testing.T) {
 
 func TestCellTexts(t *testing.T) {
 	c := comparison(3, 12)
-	c.Table.Rows[5].Cells[0] = reports.BarCell{Value: 1.5, Low: 1.499, High: 1.501}
+	c.Table.Rows[5].Cells[0] = document.BarCell{Value: 1.5, Low: 1.499, High: 1.501}
 	got, _ := inline(t, c, maxWidth)
 	for _, want := range []string{
 		"salted, 8 salts: " + units.FormatPercent(0.87) + " (74–106)",
@@ -259,7 +259,7 @@ func TestTitleOfANarrowColumnStaysWhole(t *testing.T) {
 }
 
 func TestBadTables(t *testing.T) {
-	for want, cells := range map[string][]reports.BarCell{
+	for want, cells := range map[string][]document.BarCell{
 		"2 cells for 1 columns": {{}, {}},
 		"the value -1":          {{Value: -1}},
 		"the value NaN":         {{Value: 1, Low: 1, High: math.NaN()}},

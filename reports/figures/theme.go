@@ -20,33 +20,33 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // Green, amber, red and strong blue are reserved for the tones, and match html/page.css. The three levels also differ in
 // lightness, for colour-blind readers and greyscale printing.
 var (
-	toneColours = map[reports.Tone]color.Color{
-		"":                  slate,
-		reports.Fine:        color.NRGBA{0x4f, 0xae, 0x98, 0xff},
-		reports.AtRisk:      color.NRGBA{0xf2, 0xb6, 0x32, 0xff},
-		reports.Overloaded:  red,
-		reports.Recommended: blue,
+	toneColours = map[document.Tone]color.Color{
+		"":                   slate,
+		document.Fine:        color.NRGBA{0x4f, 0xae, 0x98, 0xff},
+		document.AtRisk:      color.NRGBA{0xf2, 0xb6, 0x32, 0xff},
+		document.Overloaded:  red,
+		document.Recommended: blue,
 	}
 	// toneTints lie behind text. Red is dark, so that an overload stands out in greyscale too.
-	toneTints = map[reports.Tone]color.Color{
-		"":                 pale,
-		reports.Fine:       color.NRGBA{0xd3, 0xec, 0xe5, 0xff},
-		reports.AtRisk:     color.NRGBA{0xf8, 0xd5, 0x83, 0xff},
-		reports.Overloaded: red,
+	toneTints = map[document.Tone]color.Color{
+		"":                  pale,
+		document.Fine:       color.NRGBA{0xd3, 0xec, 0xe5, 0xff},
+		document.AtRisk:     color.NRGBA{0xf8, 0xd5, 0x83, 0xff},
+		document.Overloaded: red,
 	}
 	// toneInks have enough contrast for text.
-	toneInks = map[reports.Tone]color.Color{
-		"":                  ink,
-		reports.Fine:        color.NRGBA{0x11, 0x6a, 0x56, 0xff},
-		reports.AtRisk:      color.NRGBA{0x85, 0x56, 0x00, 0xff},
-		reports.Overloaded:  red,
-		reports.Recommended: blue,
+	toneInks = map[document.Tone]color.Color{
+		"":                   ink,
+		document.Fine:        color.NRGBA{0x11, 0x6a, 0x56, 0xff},
+		document.AtRisk:      color.NRGBA{0x85, 0x56, 0x00, 0xff},
+		document.Overloaded:  red,
+		document.Recommended: blue,
 	}
 
 	red    = color.NRGBA{0xb3, 0x26, 0x1e, 0xff}
@@ -114,7 +114,7 @@ func wrap(s string, sty text.Style, width vg.Length) (lines []string) {
 }
 
 // format labels a tick or a limit. Unlike [units.Kind.Format], it gives a share exactly, because a line is drawn there.
-func format(a reports.Axis, x float64) string {
+func format(a document.Axis, x float64) string {
 	if a.Unit == units.KindShare {
 		return units.FormatLimit(x)
 	}
@@ -122,7 +122,7 @@ func format(a reports.Axis, x float64) string {
 }
 
 // quantity returns a value with the label of its axis, such as "1,200 records" or "imbalance 2.10×".
-func quantity(a reports.Axis, x float64) string {
+func quantity(a document.Axis, x float64) string {
 	switch value := a.Unit.Format(x); {
 	case a.Singular == "":
 		return strings.TrimSpace(a.Label + " " + value)
@@ -136,7 +136,7 @@ func quantity(a reports.Axis, x float64) string {
 }
 
 // span names the indexes from first up to but excluding end, such as "partition 3" or "partitions 0 to 9".
-func span(a reports.Axis, first, end int) string {
+func span(a document.Axis, first, end int) string {
 	if end-first == 1 {
 		return fmt.Sprint(a.Label, " ", first)
 	}
@@ -183,7 +183,7 @@ var (
 
 // newPlot returns an empty plot with horizontal grid lines. The axes have no labels, because [canvas.caption]
 // wraps them and writes that of the Y axis horizontally above the plot.
-func newPlot(x, y reports.Axis) *plot.Plot {
+func newPlot(x, y document.Axis) *plot.Plot {
 	p := plot.New()
 	p.BackgroundColor = nil
 	p.X.Width = 1
@@ -192,7 +192,7 @@ func newPlot(x, y reports.Axis) *plot.Plot {
 	p.X.Tick.Length = 4
 	p.X.Padding = 0
 	p.Y.Width, p.Y.Tick.Length = 0, 0
-	for axis, a := range map[*plot.Axis]reports.Axis{&p.X: x, &p.Y: y} {
+	for axis, a := range map[*plot.Axis]document.Axis{&p.X: x, &p.Y: y} {
 		axis.Tick.Label.Font, axis.Tick.Label.Color = tickStyle.Font, muted
 		axis.Tick.Marker = ticker(a)
 		if a.TicksAt != nil {
@@ -206,7 +206,7 @@ func newPlot(x, y reports.Axis) *plot.Plot {
 	return p
 }
 
-func givenTicks(a reports.Axis) (ticks plot.ConstantTicks) {
+func givenTicks(a document.Axis) (ticks plot.ConstantTicks) {
 	for _, x := range a.TicksAt {
 		ticks = append(ticks, plot.Tick{Value: x, Label: format(a, x)})
 	}
@@ -214,7 +214,7 @@ func givenTicks(a reports.Axis) (ticks plot.ConstantTicks) {
 }
 
 // A ticker labels ticks in the unit of an axis.
-type ticker reports.Axis
+type ticker document.Axis
 
 // Ticks implements plot.Ticker. The ticks are in ascending order.
 func (t ticker) Ticks(low, high float64) []plot.Tick {
@@ -240,7 +240,7 @@ func (t ticker) Ticks(low, high float64) []plot.Tick {
 		ticks = slices.DeleteFunc(ticks, plot.Tick.IsMinor)
 	}
 	for i, tick := range ticks {
-		ticks[i] = plot.Tick{Value: tick.Value * scale, Label: format(reports.Axis(t), tick.Value*scale)}
+		ticks[i] = plot.Tick{Value: tick.Value * scale, Label: format(document.Axis(t), tick.Value*scale)}
 	}
 	slices.SortFunc(ticks, func(a, b plot.Tick) int { return cmp.Compare(a.Value, b.Value) })
 	return ticks

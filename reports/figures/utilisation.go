@@ -13,7 +13,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // Beyond these numbers, a bar or a hover region stands for the highest of several values.
@@ -22,19 +22,19 @@ const (
 	maxColumns = 60
 )
 
-var toneLabels = map[reports.Tone]string{
-	reports.Fine: "within the limit", reports.AtRisk: "above the limit", reports.Overloaded: "overloaded",
+var toneLabels = map[document.Tone]string{
+	document.Fine: "within the limit", document.AtRisk: "above the limit", document.Overloaded: "overloaded",
 }
 
 func toneLegend() (legend []legendEntry) {
-	for _, tone := range []reports.Tone{reports.Fine, reports.AtRisk, reports.Overloaded} {
+	for _, tone := range []document.Tone{document.Fine, document.AtRisk, document.Overloaded} {
 		legend = append(legend, swatch(toneLabels[tone], toneColours[tone]))
 	}
 	return legend
 }
 
 // loads draws utilisations as bars on one scale, with lines at the limit and at 100%.
-func (c *canvas) loads(chart *reports.Chart) error {
+func (c *canvas) loads(chart *document.Chart) error {
 	top := 1.0
 	for _, l := range chart.Loads {
 		if err := checkValues(chart.Y, l.Values...); err != nil {
@@ -43,7 +43,7 @@ func (c *canvas) loads(chart *reports.Chart) error {
 		top = max(top, slices.Max(l.Values))
 	}
 	legend := toneLegend()
-	if slices.ContainsFunc(chart.Loads, func(l *reports.Loads) bool { return l.Keys != nil }) {
+	if slices.ContainsFunc(chart.Loads, func(l *document.Loads) bool { return l.Keys != nil }) {
 		legend = append(legend, swatch("its largest hot key", keyColour))
 	}
 	c.legend(legend...)
@@ -53,7 +53,7 @@ func (c *canvas) loads(chart *reports.Chart) error {
 	return nil
 }
 
-func (c *canvas) loadHeading(chart *reports.Chart, l *reports.Loads) {
+func (c *canvas) loadHeading(chart *document.Chart, l *document.Loads) {
 	if l.Name == "" {
 		return
 	}
@@ -65,13 +65,13 @@ func (c *canvas) loadHeading(chart *reports.Chart, l *reports.Loads) {
 		c.Max.Y = min(c.Max.Y, top-vg.Length(lines)*lineHeight*noteStyle.Font.Size-captionGap)
 	}
 	peak := slices.Max(l.Values)
-	tone := reports.ToneOf(peak, chart.Limit)
+	tone := document.ToneOf(peak, chart.Limit)
 	style := peakStyle
 	style.Color = toneInks[tone]
 	c.group(`class="peak"`, func() { c.caption(units.FormatUtilisation(peak, chart.Limit)+", "+toneLabels[tone], style) })
 }
 
-func (c *canvas) loadPanel(chart *reports.Chart, l *reports.Loads, top float64, height vg.Length) {
+func (c *canvas) loadPanel(chart *document.Chart, l *document.Loads, top float64, height vg.Length) {
 	const gutter = 62 // for the labels of the lines
 	n := len(l.Values)
 	p := newPlot(chart.X, chart.Y)
@@ -125,7 +125,7 @@ func (c *canvas) rule(f frame, value float64, line draw.LineStyle, label string,
 	c.FillText(style, vg.Point{X: f.Min.X - 6, Y: f.y(value)}, label)
 }
 
-func (c *canvas) loadBars(f frame, l *reports.Loads, limit float64) {
+func (c *canvas) loadBars(f frame, l *document.Loads, limit float64) {
 	columns := columnsOf(f, l.Values, l.First, maxBars)
 	var values []string
 	for _, column := range columns {
@@ -135,13 +135,13 @@ func (c *canvas) loadBars(f frame, l *reports.Loads, limit float64) {
 		strings.Join(values, " "), f.y(0), html.EscapeString(string(l.Follows)))
 	c.group(attributes, func() {
 		for _, column := range columns {
-			c.bar(f, column, toneColours[reports.ToneOf(column.value, limit)])
+			c.bar(f, column, toneColours[document.ToneOf(column.value, limit)])
 		}
 	})
 }
 
 // loadKeys draws each hot key as a narrow bar within its consumer's bar, whose colour must stay visible.
-func (c *canvas) loadKeys(f frame, l *reports.Loads, limit float64) {
+func (c *canvas) loadKeys(f frame, l *document.Loads, limit float64) {
 	names := labeller{canvas: c, frame: f}
 	for _, column := range columnsOf(f, l.Values, l.First, maxBars) {
 		names.solid = append(names.solid, rectangle(column.left, f.y(0), column.right, f.y(column.value)+1))

@@ -3,7 +3,7 @@ package html
 import (
 	"html/template"
 
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
@@ -17,7 +17,7 @@ type figure struct {
 }
 
 // newFigures draws the charts of a section. Below the top level, they stand in pairs.
-func newFigures(charts []*reports.Chart, level int) (list []figure, err error) {
+func newFigures(charts []*document.Chart, level int) (list []figure, err error) {
 	for _, chart := range charts {
 		f := figure{Name: chart.Name, Title: chart.Title, Whole: chart.Wide}
 		wide := full
@@ -36,7 +36,7 @@ func newFigures(charts []*reports.Chart, level int) (list []figure, err error) {
 }
 
 // draw returns trusted markup, because package figures escapes all text.
-func draw(chart *reports.Chart, width int) (template.HTML, error) {
+func draw(chart *document.Chart, width int) (template.HTML, error) {
 	svg, err := figures.Inline(chart, width)
 	return template.HTML(svg), err
 }

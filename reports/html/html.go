@@ -19,7 +19,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var (
@@ -36,8 +36,8 @@ var (
 // Encode writes d as an HTML page. The details are collapsed unless d is verbose. Of a streamed
 // table, the page shows the first 1,000 rows and the number of all rows.
 // Encode returns an error if a chart cannot be drawn, or if a row source or w fails.
-func Encode(w io.Writer, d *reports.Document) error {
-	funcs := template.FuncMap{"text": reports.EscapeText, "commandParts": commandParts, "input": newInput}
+func Encode(w io.Writer, d *document.Document) error {
+	funcs := template.FuncMap{"text": document.EscapeText, "commandParts": commandParts, "input": newInput}
 	page, err := template.New("page").Funcs(funcs).Parse(markup)
 	if err != nil {
 		return err
@@ -59,20 +59,20 @@ func Encode(w io.Writer, d *reports.Document) error {
 
 // A section is a document as the template needs it. The template escapes all strings.
 type section struct {
-	*reports.Page
+	*document.Page
 	ID, Heading            string
 	Level                  int
 	Open                   bool // whether the details are expanded
-	Failures               []reports.Check
+	Failures               []document.Check
 	MainTables, MoreTables []table
 	Figures                []figure
 	Children               []*section
 }
 
-func newSection(d *reports.Page, id string, level int, verbose bool) (*section, error) {
+func newSection(d *document.Page, id string, level int, verbose bool) (*section, error) {
 	s := &section{Page: d, ID: id, Heading: cmp.Or(d.Title, "Result"), Level: level, Open: verbose}
 	for _, f := range d.Checks {
-		if f.Status == reports.Failed && d.Decision == nil {
+		if f.Status == document.Failed && d.Decision == nil {
 			s.Failures = append(s.Failures, f)
 		}
 	}
@@ -96,16 +96,16 @@ func newSection(d *reports.Page, id string, level int, verbose bool) (*section, 
 }
 
 // commandParts splits a command before each flag and drops its dashes, so that lines break between flags.
-func commandParts(command string) []string { return strings.Split(reports.EscapeText(command), " --") }
+func commandParts(command string) []string { return strings.Split(document.EscapeText(command), " --") }
 
 // An input is a control as the template needs it.
 type input struct {
-	reports.Control
+	document.Control
 	Shown, Step string
 }
 
 // newInput rounds the value. An arrow key changes its second digit.
-func newInput(c reports.Control) input {
+func newInput(c document.Control) input {
 	decimal := func(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 	step := math.Pow10(int(math.Floor(math.Log10(c.Value))) - 1)
 	return input{c, decimal(units.Round(c.Value, 5)), decimal(step)}
@@ -114,7 +114,7 @@ func newInput(c reports.Control) input {
 type table struct {
 	Title   string
 	Omitted string // says which rows are missing
-	Columns []reports.Column
+	Columns []document.Column
 	Groups  []rowGroup
 }
 
@@ -126,7 +126,7 @@ type rowGroup struct {
 
 type cell struct {
 	Text, Gloss string
-	Tone        reports.Tone
+	Tone        document.Tone
 	Rescale     string // JSON, or empty
 	Numeric     bool
 	Value       string // the unrounded number by which the cell sorts, if it has one
@@ -135,10 +135,10 @@ type cell struct {
 // maxStreamedRows keeps the page usable if a stream has millions of rows.
 const maxStreamedRows = 1000
 
-func (s *section) addTable(t *reports.Table) error {
-	var rows []reports.Row
+func (s *section) addTable(t *document.Table) error {
+	var rows []document.Row
 	var total int64
-	err := t.Each(func(cells ...reports.Cell) bool {
+	err := t.Each(func(cells ...document.Cell) bool {
 		total++
 		if t.Stream == nil || total <= maxStreamedRows {
 			rows = append(rows, cells)
@@ -165,7 +165,7 @@ func (s *section) addTable(t *reports.Table) error {
 	return nil
 }
 
-func newTables(title string, rows []reports.Row, parts [][]reports.Column) (tables []table) {
+func newTables(title string, rows []document.Row, parts [][]document.Column) (tables []table) {
 	for _, columns := range parts {
 		t := table{Title: title, Columns: columns}
 		for _, row := range rows {
@@ -189,9 +189,9 @@ func newTables(title string, rows []reports.Row, parts [][]reports.Column) (tabl
 	return tables
 }
 
-func newCell(row reports.Row, column reports.Column) cell {
-	var source reports.Cell
-	if i := slices.IndexFunc(row, func(c reports.Cell) bool { return c.Column == column.Name }); i >= 0 {
+func newCell(row document.Row, column document.Column) cell {
+	var source document.Cell
+	if i := slices.IndexFunc(row, func(c document.Cell) bool { return c.Column == column.Name }); i >= 0 {
 		source = row[i]
 	}
 	c := cell{Text: source.String(), Numeric: column.Numeric}
@@ -207,7 +207,7 @@ func newCell(row reports.Row, column reports.Column) cell {
 	switch v := source.Value.(type) {
 	case int64, float64:
 		c.Value = fmt.Sprint(v)
-	case reports.Interval:
+	case document.Interval:
 		c.Value = fmt.Sprint(v.Median)
 	}
 	return c

@@ -10,12 +10,12 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/html"
 )
 
 // encode returns the body of the page, without the script.
-func encode(t *testing.T, d *reports.Document) string {
+func encode(t *testing.T, d *document.Document) string {
 	t.Helper()
 	var b strings.Builder
 	assert.NilError(t, html.Encode(&b, d))
@@ -23,26 +23,26 @@ func encode(t *testing.T, d *reports.Document) string {
 	return page[strings.Index(page, "<main"):strings.LastIndex(page, "</main>")]
 }
 
-func chart(title string) *reports.Chart {
-	return &reports.Chart{Name: title, Title: title, Bars: []*reports.Bars{{Values: []float64{1, 2}}}}
+func chart(title string) *document.Chart {
+	return &document.Chart{Name: title, Title: title, Bars: []*document.Bars{{Values: []float64{1, 2}}}}
 }
 
 func TestEveryStringIsEscaped(t *testing.T) {
 	const s = "</script><img src=x onerror='a'>\"\x1b\u202e\xff"
-	section := reports.Document{
-		Decision: &reports.Decision{Status: reports.Fine, Problem: s, Action: s, Caution: s},
-		Facts:    []reports.Fact{{Label: s, Text: s}},
-		WhatIf:   &reports.WhatIf{Rate: reports.Control{Label: s, Value: 1, Unit: s}, Throughput: reports.Control{Value: 1}},
+	section := document.Document{
+		Decision: &document.Decision{Status: document.Fine, Problem: s, Action: s, Caution: s},
+		Facts:    []document.Fact{{Label: s, Text: s}},
+		WhatIf:   &document.WhatIf{Rate: document.Control{Label: s, Value: 1, Unit: s}, Throughput: document.Control{Value: 1}},
 		Title:    s, Summary: []string{s, s, s}, Notes: []string{s}, Details: []string{s},
-		Procedure: reports.Procedure{Steps: []reports.Step{{Text: s, Command: s, Properties: []string{s}}}, Undo: s},
-		Findings:  []reports.Finding{{Text: s}}, Command: s, Basis: s,
-		Checks: []reports.Check{{Subject: s, Rule: s, Message: s, Status: reports.Failed}},
-		Charts: []*reports.Chart{chart(s)},
+		Procedure: document.Procedure{Steps: []document.Step{{Text: s, Command: s, Properties: []string{s}}}, Undo: s},
+		Findings:  []document.Finding{{Text: s}}, Command: s, Basis: s,
+		Checks: []document.Check{{Subject: s, Rule: s, Message: s, Status: document.Failed}},
+		Charts: []*document.Chart{chart(s)},
 	}
-	section.Table(s).Add(reports.Cell{Column: s, Value: reports.Key(s), Gloss: s})
+	section.Table(s).Add(document.Cell{Column: s, Value: document.Key(s), Gloss: s})
 	d := section
 	d.Decision = nil // It would hide the failed check.
-	d.Sections = []*reports.Document{&section, &section}
+	d.Sections = []*document.Document{&section, &section}
 	page := encode(t, &d)
 	for _, raw := range []string{"</script", "<img", "\x1b", "\u202e", "\xff", "\ufffd", "ZgotmplZ"} {
 		assert.Check(t, !strings.Contains(page, raw), "the page contains %q", raw)
@@ -52,19 +52,19 @@ func TestEveryStringIsEscaped(t *testing.T) {
 }
 
 func TestCautionFollowsTheResult(t *testing.T) {
-	for _, d := range []*reports.Document{
-		{Summary: []string{"Go.", "More."}, Findings: []reports.Finding{{Text: "Doubt.", Leads: true}}},
-		{Decision: &reports.Decision{Action: "Go.", Caution: "Doubt."}, Facts: []reports.Fact{{Text: "More."}}},
+	for _, d := range []*document.Document{
+		{Summary: []string{"Go.", "More."}, Findings: []document.Finding{{Text: "Doubt.", Leads: true}}},
+		{Decision: &document.Decision{Action: "Go.", Caution: "Doubt."}, Facts: []document.Fact{{Text: "More."}}},
 	} {
 		assert.Check(t, is.Regexp(`(?s)class="answer">Go\..*Caution.*Doubt\..*More\.`, encode(t, d)))
 	}
 }
 
 func TestVerbose(t *testing.T) {
-	d := &reports.Document{Details: []string{"definition"}}
-	d.Table("").Add(reports.Cell{Column: "lag", Value: 1234.5678, Unit: units.KindCount},
-		reports.Cell{Column: "extra", Value: "column"}.Verbose())
-	d.VerboseTable("").Add(reports.Cell{Column: "a", Value: "table"})
+	d := &document.Document{Details: []string{"definition"}}
+	d.Table("").Add(document.Cell{Column: "lag", Value: 1234.5678, Unit: units.KindCount},
+		document.Cell{Column: "extra", Value: "column"}.Verbose())
+	d.VerboseTable("").Add(document.Cell{Column: "a", Value: "table"})
 	visible, collapsed, _ := strings.Cut(encode(t, d), "<details>")
 	assert.Check(t, is.Contains(visible, `data-value="1234.5678"`))
 	for _, text := range []string{">definition<", ">column<", ">table<"} {
@@ -78,21 +78,21 @@ func TestVerbose(t *testing.T) {
 
 func TestWideTables(t *testing.T) {
 	tables := func(key string, columns int) int {
-		row := reports.Row{{Column: "key", Value: key}}
+		row := document.Row{{Column: "key", Value: key}}
 		for i := range columns {
-			row = append(row, reports.Cell{Column: fmt.Sprint("c", i), Value: "12345678"})
+			row = append(row, document.Cell{Column: fmt.Sprint("c", i), Value: "12345678"})
 		}
-		return strings.Count(encode(t, &reports.Document{Tables: []*reports.Table{{Rows: []reports.Row{row}}}}), "<table>")
+		return strings.Count(encode(t, &document.Document{Tables: []*document.Table{{Rows: []document.Row{row}}}}), "<table>")
 	}
 	assert.Equal(t, tables("a", 20), 3)
 	assert.Equal(t, tables(strings.Repeat("a", 500), 5), 1)
 }
 
 func TestStream(t *testing.T) {
-	d := &reports.Document{}
+	d := &document.Document{}
 	var failure error
-	d.Table("").Stream = func(add func(...reports.Cell) bool) error {
-		for i := 0; i < 25_000 && add(reports.Cell{Column: "key", Value: fmt.Sprint(i)}); i++ {
+	d.Table("").Stream = func(add func(...document.Cell) bool) error {
+		for i := 0; i < 25_000 && add(document.Cell{Column: "key", Value: fmt.Sprint(i)}); i++ {
 			d.Notes = []string{fmt.Sprintf("%d keys", i+1)}
 		}
 		return failure

@@ -31,7 +31,7 @@ import (
 	"gotest.tools/v3/poll"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/html"
 )
 
@@ -166,11 +166,11 @@ func TestBrowser(t *testing.T) {
 
 	// The text of these cells is rounded and has several units, so it sorts in another order.
 	t.Run("sort", func(t *testing.T) {
-		var d reports.Document
+		var d document.Document
 		table := d.Table("")
-		for i, latency := range []any{nil, 30.002, "growing", 30.001, 0.9, reports.Interval{Median: 2, Low: 0, High: 99}} {
-			table.Add(reports.Cell{Column: "row", Value: fmt.Sprint(i)},
-				reports.Cell{Column: "latency", Value: latency, Unit: units.KindSeconds})
+		for i, latency := range []any{nil, 30.002, "growing", 30.001, 0.9, document.Interval{Median: 2, Low: 0, High: 99}} {
+			table.Add(document.Cell{Column: "row", Value: fmt.Sprint(i)},
+				document.Cell{Column: "latency", Value: latency, Unit: units.KindSeconds})
 		}
 		b := openDocument(t, chromium, &d)
 		b.eval(`all("th button")[1].focus()`)
@@ -184,7 +184,7 @@ func TestBrowser(t *testing.T) {
 	t.Run("copy", func(t *testing.T) {
 		const command = "kafka-topics.sh --bootstrap-server localhost:9092 --create --topic 'a <b>' --partitions 45 " +
 			"--replication-factor 3 --config retention.ms=604800000"
-		b := openDocument(t, chromium, &reports.Document{Command: command})
+		b := openDocument(t, chromium, &document.Document{Command: command})
 		b.do(chromedp.Click(chromedp.CSS(".command button")),
 			chromedp.Poll[chromedp.Void](`document.querySelector(".command button").textContent === "Copied"`))
 		b.eval(`document.body.appendChild(document.createElement("textarea")).focus()`)
@@ -260,7 +260,7 @@ func openTab(t *testing.T, chromium context.Context, path string, scripts bool) 
 	return b
 }
 
-func openDocument(t *testing.T, chromium context.Context, d *reports.Document) tab {
+func openDocument(t *testing.T, chromium context.Context, d *document.Document) tab {
 	path := filepath.Join(t.TempDir(), "page.html")
 	var markup bytes.Buffer
 	assert.NilError(t, html.Encode(&markup, d))

@@ -19,7 +19,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // checkDecision requires that the first screen is enough to decide, and that the page is short.
@@ -77,7 +77,7 @@ func (b tab) drawnUtilisation() float64 {
 }
 
 func testWhatIf(t *testing.T, chromium context.Context) {
-	verdicts := map[reports.Tone]string{reports.Fine: "fits", reports.AtRisk: "above limit", reports.Overloaded: "overloaded"}
+	verdicts := map[document.Tone]string{document.Fine: "fits", document.AtRisk: "above limit", document.Overloaded: "overloaded"}
 	for _, c := range []struct {
 		choice, input, flags string
 		rate, throughput     float64
@@ -101,7 +101,7 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 				b.enter(rate, throughput)
 				row := b.remedy(c.choice)
 				assert.Check(t, is.Equal(row["utilisation"], units.FormatUtilisation(want, 0.8)))
-				assert.Check(t, is.Equal(row["verdict"], verdicts[reports.ToneOf(want, 0.8)]))
+				assert.Check(t, is.Equal(row["verdict"], verdicts[document.ToneOf(want, 0.8)]))
 				assert.Check(t, is.Equal(row["limit reached at"], units.FormatRate(units.Round(0.8*rate/want, 3))))
 				assert.Check(t, scalar.EqualWithinAbs(b.drawnUtilisation(), want, 0.01), "drawn: %g, want %g", b.drawnUtilisation(), want)
 				listed := strings.Contains(value[string](b, `all("output")[0].textContent`), c.choice)
@@ -128,16 +128,16 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 // The script has its own copy of the rules for percentages.
 func testWhatIfPercentages(t *testing.T, chromium context.Context) {
 	for _, limit := range []float64{0.8, 0.834, 0.667, 2.0 / 3, 6.0 / 13, 0.0001, 0.9998, 1 - 1.0/3000, 1} {
-		control := reports.Control{Label: "rate", Value: 1, Unit: "/s"}
-		d := reports.Document{WhatIf: &reports.WhatIf{Rate: control, Throughput: control, Limit: limit, WriteLimit: limit}}
+		control := document.Control{Label: "rate", Value: 1, Unit: "/s"}
+		d := document.Document{WhatIf: &document.WhatIf{Rate: control, Throughput: control, Limit: limit, WriteLimit: limit}}
 		table := d.Table("")
 		var want []string
 		for _, x := range []float64{
 			0, 0.0002, 0.0625, 0.0996, 0.285, 0.625, 0.997, 0.9997, 1, 1.0002, 1.003, 15.626,
 			0.996 * limit, 0.9999 * limit, limit, limit + 1e-10, limit + 1e-8, limit + 1e-4, limit + 0.004,
 		} {
-			half := &reports.Rescale{Shows: reports.Utilisation, Consumer: x / 2}
-			table.Add(reports.Cell{Column: "remedy", Value: "any"}, reports.Cell{Column: "load", Value: x / 2, Rescale: half})
+			half := &document.Rescale{Shows: document.Utilisation, Consumer: x / 2}
+			table.Add(document.Cell{Column: "remedy", Value: "any"}, document.Cell{Column: "load", Value: x / 2, Rescale: half})
 			want = append(want, units.FormatUtilisation(x, limit))
 		}
 		b := openDocument(t, chromium, &d)

@@ -21,7 +21,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A Request says which contracts to check.
@@ -34,7 +34,7 @@ type Request struct {
 	DefaultClient    *partition.Client // today's producer for the files that name none; may be nil
 
 	// Annotate receives the mistake in an invalid contract as a failed check, so that CI can show it at its line.
-	Annotate func(*reports.Document) error
+	Annotate func(*document.Document) error
 	// ReadAsPlanned derives a Reader for the sample, with the flags with which a saved plan has read its input.
 	ReadAsPlanned func(source *input.Reader, plan, sample string) (*input.Reader, error)
 
@@ -148,10 +148,10 @@ func (o *Request) annotated(err error) error {
 	if !hasPlace {
 		return err
 	}
-	check := reports.Check{
-		Subject: e.Name, Rule: "contract", Status: reports.Failed, Message: e.Problem + "; " + e.Fix, File: e.Name, Line: e.Line,
+	check := document.Check{
+		Subject: e.Name, Rule: "contract", Status: document.Failed, Message: e.Problem + "; " + e.Fix, File: e.Name, Line: e.Line,
 	}
-	return errors.Join(err, o.Annotate(&reports.Document{Checks: []reports.Check{check}}))
+	return errors.Join(err, o.Annotate(&document.Document{Checks: []document.Check{check}}))
 }
 
 // readSample returns the keys of the sample, or nil if it applies to no contract.

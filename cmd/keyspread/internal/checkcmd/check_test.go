@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 const balanced = "{topic: orders, client: java, partitions: 2, maxImbalance: 1.5}"
@@ -101,7 +101,7 @@ func runAmongFiles(t *testing.T, o *Request) (result *Result, err error) {
 			o.Source, _ = cmdtest.Reader(t, "")
 		}
 		if o.Annotate == nil {
-			o.Annotate = func(*reports.Document) error { return nil }
+			o.Annotate = func(*document.Document) error { return nil }
 		}
 		result, err = o.Run(t.Context())
 	})
@@ -137,9 +137,9 @@ func TestErrors(t *testing.T) {
 }
 
 func TestAnInvalidContractIsAnnotated(t *testing.T) {
-	var checks []reports.Check
+	var checks []document.Check
 	noSummary := errors.New("no job summary")
-	_, err := runAmongFiles(t, &Request{Args: []string{"typo.yaml"}, Annotate: func(d *reports.Document) error {
+	_, err := runAmongFiles(t, &Request{Args: []string{"typo.yaml"}, Annotate: func(d *document.Document) error {
 		checks = d.Checks
 		return noSummary
 	}})

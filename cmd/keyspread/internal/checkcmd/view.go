@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // Result is the JSON output of the check command. The view fills in all fields but Verdicts.
@@ -31,11 +31,11 @@ var skipCodes = []finding.Code{
 }
 
 // View shows whether topics satisfy their contracts. Each rule becomes a check.
-func View(flags remedy.Flags, s *Result) *reports.Document {
-	var csv reports.Table
+func View(flags remedy.Flags, s *Result) *document.Document {
+	var csv document.Table
 	s.Schema = layout.Schema("check")
 	s.Passed = true
-	d := &reports.Document{Title: "Contract check", Result: s, Rows: csv.Each}
+	d := &document.Document{Title: "Contract check", Result: s, Rows: csv.Each}
 	if s.Verdicts != nil && len(s.Verdicts) == 0 { // Only an incomplete result has no list.
 		d.Summarize("No rule was checked: the plan does not create, resize or delete a topic that can be checked.")
 		return d
@@ -60,12 +60,12 @@ func View(flags remedy.Flags, s *Result) *reports.Document {
 			} else if names[v] != v.Topic {
 				r.Message = v.Contract + ": " + r.Message
 			}
-			check := reports.Check{Subject: names[v], Rule: r.Rule, Message: r.Message, File: v.Contract, Line: r.Line}
+			check := document.Check{Subject: names[v], Rule: r.Rule, Message: r.Message, File: v.Contract, Line: r.Line}
 			result := "pass"
 			if r.Blocked {
-				check.Status, result = reports.Skipped, "unknown"
+				check.Status, result = document.Skipped, "unknown"
 			} else if !r.Passed {
-				check.Status, result = reports.Failed, "FAIL"
+				check.Status, result = document.Failed, "FAIL"
 				failed = append(failed, r.Rule)
 			}
 			d.Checks = append(d.Checks, check)
@@ -90,12 +90,12 @@ func View(flags remedy.Flags, s *Result) *reports.Document {
 				words.List(failed, 8))
 		}
 		for _, f := range words.Findings(flags, v.Findings) {
-			status := reports.Warning
+			status := document.Warning
 			if slices.Contains(skipCodes, f.Code) {
-				status = reports.Skipped
+				status = document.Skipped
 			}
 			if f.Severity == finding.Warning {
-				d.Checks = append(d.Checks, reports.Check{
+				d.Checks = append(d.Checks, document.Check{
 					Subject: names[v], Rule: string(f.Code), Status: status, Message: f.Text,
 					File: v.Contract, Line: v.Line,
 				})
@@ -103,7 +103,7 @@ func View(flags remedy.Flags, s *Result) *reports.Document {
 		}
 		if f, ok := finding.Find(v.Findings, contract.UnreadableFile); ok && f.Other != "" {
 			commands := contract.TerraformCommands(f.Other)
-			d.Steps = []reports.Step{{Action: "check-terraform", Text: "Check Terraform's topics.", Properties: commands}}
+			d.Steps = []document.Step{{Action: "check-terraform", Text: "Check Terraform's topics.", Properties: commands}}
 		}
 		checkDetails(d, v)
 	}
@@ -159,7 +159,7 @@ func unchangedTopics(verdicts []*contract.Verdict) (unchanged []*contract.Verdic
 }
 
 // noteAssumedClients adds one note for each client, however many topics there are.
-func noteAssumedClients(d *reports.Document, verdicts []*contract.Verdict) {
+func noteAssumedClients(d *document.Document, verdicts []*contract.Verdict) {
 	topics := map[string][]string{}
 	for _, v := range verdicts {
 		// The client does not matter if a Terraform plan only creates or deletes the topic.
@@ -210,7 +210,7 @@ func checkBasis(v *contract.Verdict) string {
 		words.KeysRead(v.Keys, v.Findings), units.Plural(v.Partitions, v.Unit), "client "+v.Client))
 }
 
-func checkDetails(d *reports.Document, v *contract.Verdict) {
+func checkDetails(d *document.Document, v *contract.Verdict) {
 	if v.Present.Partitions != v.Partitions || v.Present.Client.Name != v.Client {
 		d.Note("%s: checked as %s/%d. The contract has %s/%d.", v.Topic, v.Client, v.Partitions, v.Present.Client.Name,
 			v.Present.Partitions)

@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func TestView(t *testing.T) {
@@ -92,7 +92,7 @@ func TestRedactionReachesTheMessages(t *testing.T) {
 	assert.NilError(t, err)
 	names := redact.New("secret")
 	d := View(remedy.All, redact.Copy(names, result))
-	for _, format := range []reports.Format{reports.Text, reports.JSON} {
+	for _, format := range []document.Format{document.Text, document.JSON} {
 		text := cmdtest.Encode(t, format, d)
 		assert.Check(t, !strings.Contains(text, "bot-7") &&
 			strings.Contains(text, names.Name(partition.KeyName("bot-7")).Reveal()), text)

@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // Reader returns a reader as a command without flags has it. The builder receives the remarks for standard error.
@@ -45,23 +45,23 @@ func Golden(t *testing.T, name, text string) {
 }
 
 // Encode returns a document in one format.
-func Encode(t testing.TB, format reports.Format, d *reports.Document) string {
+func Encode(t testing.TB, format document.Format, d *document.Document) string {
 	t.Helper()
 	var b strings.Builder
-	assert.NilError(t, reports.Encode(&b, format, d))
+	assert.NilError(t, document.Encode(&b, format, d))
 	return b.String()
 }
 
 // Transcript returns all that a document says in any format but JSON: its verbose text, the start of its CSV, and its
 // checks, charts, benchmarks and gauges as values. Drawing the charts would take a hundred times as long.
-func Transcript(t testing.TB, d *reports.Document) string {
+func Transcript(t testing.TB, d *document.Document) string {
 	t.Helper()
 	verbose := *d
 	verbose.Verbose = true
 	var b strings.Builder
-	fmt.Fprintf(&b, "# %s\n%s", d.Title, Encode(t, reports.Text, &verbose))
+	fmt.Fprintf(&b, "# %s\n%s", d.Title, Encode(t, document.Text, &verbose))
 	if d.Rows != nil {
-		lines := strings.SplitAfter(Encode(t, reports.CSV, d), "\n")
+		lines := strings.SplitAfter(Encode(t, document.CSV, d), "\n")
 		fmt.Fprintf(&b, "CSV of %d lines:\n%s", len(lines)-1, strings.Join(lines[:min(len(lines), 1+shownItems)], ""))
 	}
 	addEach(&b, "check", d.Checks)

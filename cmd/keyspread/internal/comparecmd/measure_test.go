@@ -16,7 +16,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // fakeGo stands for the go command, because real builds take seconds. The tests of the command use the real one.
@@ -66,7 +66,7 @@ func enterRepository(t *testing.T) {
 }
 
 // runAgainst compares the work tree with a revision. It also returns the builds and the turns of the two sides.
-func runAgainst(t *testing.T, revision string, packages ...string) (d *reports.Document, log string, err error) {
+func runAgainst(t *testing.T, revision string, packages ...string) (d *document.Document, log string, err error) {
 	temp, logFile := t.TempDir(), cmdtest.File(t, "log", "")
 	t.Setenv("TMPDIR", temp)
 	t.Setenv("LOG", logFile)

@@ -19,7 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 type benchmarkResults struct {
@@ -58,7 +58,7 @@ type benchmarkValue struct {
 // Page summarises the output of go test -bench. Each benchmark function gets a section with a chart, and tables with the
 // median and range of each metric. For strategies and dedup stores, that section has conclusions instead, and the tables
 // follow in a later section. The method comes last. Errors start with the name of the file.
-func Page(file io.Reader, name string) (*reports.Document, error) {
+func Page(file io.Reader, name string) (*document.Document, error) {
 	s := &benchmarkResults{Schema: layout.Schema("benchmark"), Basis: "measured"}
 	var runs []*benchfmt.Result
 	var content strings.Builder
@@ -181,8 +181,8 @@ func summarizeRuns(name string, runs []*benchfmt.Result) (s benchmarkSummary, er
 	return s, nil
 }
 
-func benchmarks(s *benchmarkResults, content string) *reports.Document {
-	var csv reports.Table
+func benchmarks(s *benchmarkResults, content string) *document.Document {
+	var csv document.Table
 	for _, b := range s.Results {
 		for _, v := range b.Values {
 			csv.Add(cell.Text("benchmark", b.Name), cell.Count("runs", b.Runs), cell.Text("unit", v.Unit),
@@ -190,12 +190,12 @@ func benchmarks(s *benchmarkResults, content string) *reports.Document {
 				cell.Number("low", v.Low), cell.Number("high", v.High))
 		}
 	}
-	d := &reports.Document{Title: "Benchmarks", Result: s, Rows: csv.Each}
+	d := &document.Document{Title: "Benchmarks", Result: s, Rows: csv.Each}
 	d.Basis = "Times are " + measuredOn(s.Results) + ". Values are medians, with the range of the runs in brackets."
 	if slices.ContainsFunc(s.Results, benchmarkSummary.isSimulated) {
 		d.Basis = "Balance, delays, ordering loss and churn are simulated. " + d.Basis
 	}
-	rest := &reports.Document{Title: "All figures"}
+	rest := &document.Document{Title: "All figures"}
 	var functions []string
 	for _, results := range layout.GroupBy(s.Results, benchmarkSummary.function) {
 		f := newFamily(results)
@@ -218,7 +218,7 @@ func benchmarks(s *benchmarkResults, content string) *reports.Document {
 		d.Summary = []string{spanFinding(s.Results)}
 	}
 	method := addRemarks(d, functions, content)
-	for _, section := range []*reports.Document{rest, method} {
+	for _, section := range []*document.Document{rest, method} {
 		if len(section.Sections)+len(section.Notes) > 0 {
 			d.Sections = append(d.Sections, section)
 		}
@@ -245,10 +245,10 @@ var remarkLine = regexp.MustCompile(`(?m)^(blocker|missing|note|about)(?:-(\S+))
 
 // addRemarks puts a line such as "missing-redis: …" in the summary, and returns the method. A line such as "note-dedup: …"
 // goes to the method of BenchmarkDedup, or to the top of the method if there is no such benchmark.
-func addRemarks(d *reports.Document, functions []string, content string) (method *reports.Document) {
-	method = &reports.Document{Title: "Method"}
+func addRemarks(d *document.Document, functions []string, content string) (method *document.Document) {
+	method = &document.Document{Title: "Method"}
 	for _, function := range functions {
-		method.Sections = append(method.Sections, &reports.Document{Title: function})
+		method.Sections = append(method.Sections, &document.Document{Title: function})
 	}
 	seen := map[string]bool{}
 	for _, match := range remarkLine.FindAllStringSubmatch(content, -1) {
@@ -257,7 +257,7 @@ func addRemarks(d *reports.Document, functions []string, content string) (method
 		switch {
 		case seen[line], kind == "about":
 		case kind == "blocker":
-			d.Findings = append(d.Findings, reports.Finding{Code: finding.Code(subject), Severity: finding.Blocker, Text: remark})
+			d.Findings = append(d.Findings, document.Finding{Code: finding.Code(subject), Severity: finding.Blocker, Text: remark})
 		case kind == "missing":
 			d.Summarize("%s", remark)
 		case i >= 0:
@@ -267,7 +267,7 @@ func addRemarks(d *reports.Document, functions []string, content string) (method
 		}
 		seen[line] = true
 	}
-	method.Sections = slices.DeleteFunc(method.Sections, func(s *reports.Document) bool { return s.Notes == nil })
+	method.Sections = slices.DeleteFunc(method.Sections, func(s *document.Document) bool { return s.Notes == nil })
 	return method
 }
 

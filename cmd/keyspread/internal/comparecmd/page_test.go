@@ -9,11 +9,11 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 	"gotest.tools/v3/golden"
 
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
-func showBenchmarks(t *testing.T, output string) *reports.Document {
+func showBenchmarks(t *testing.T, output string) *document.Document {
 	t.Helper()
 	d, err := Page(strings.NewReader(output), "bench.txt")
 	assert.NilError(t, err)
@@ -41,13 +41,13 @@ BenchmarkEncode/copy-8 1 50 ns/op
 
 func TestEveryBenchmarkIsDrawn(t *testing.T) {
 	output := "BenchmarkA/n=row0 1 0 ns/op\nBenchmarkA/n=row1 1 7 hits/op\n"
-	const rows = reports.MaxRows + 10
+	const rows = document.MaxRows + 10
 	for i := 2; i < rows; i++ {
 		output += fmt.Sprintf("BenchmarkA/n=row%d 1 %[1]d ns/op\n", i)
 	}
 	var drawn string
 	for _, chart := range showBenchmarks(t, output).AllCharts() {
-		image, err := figures.Render(chart, reports.SVG)
+		image, err := figures.Render(chart, document.SVG)
 		assert.NilError(t, err)
 		drawn += string(image)
 	}
@@ -97,7 +97,7 @@ func TestTwoStrategiesStandSideBySide(t *testing.T) {
 
 func TestAParameterMayBeNamedLikeAMetric(t *testing.T) {
 	var page strings.Builder
-	assert.NilError(t, reports.Encode(&page, reports.Markdown, showBenchmarks(t, "BenchmarkPool/workers=7 1 11 workers\n")))
+	assert.NilError(t, document.Encode(&page, document.Markdown, showBenchmarks(t, "BenchmarkPool/workers=7 1 11 workers\n")))
 	assert.Check(t, is.Contains(page.String(), "| 7 | 11 |"))
 }
 
@@ -141,10 +141,10 @@ func TestAStrategysRowStatesItsGroupAndDelayedTenants(t *testing.T) {
 	assert.DeepEqual(t, remarks, []string{"13 consumers: 2", "18 consumers: 0", ": 0"})
 }
 
-func encode(t *testing.T, format reports.Format, d *reports.Document) string {
+func encode(t *testing.T, format document.Format, d *document.Document) string {
 	t.Helper()
 	var b strings.Builder
-	if err := reports.Encode(&b, format, d); err != nil {
+	if err := document.Encode(&b, format, d); err != nil {
 		t.Fatal(err)
 	}
 	return b.String()
@@ -166,10 +166,10 @@ X/cpu=a/gomaxprocs=2,3,B/op,2,1,9
 X/cpu=a/gomaxprocs=1,1,B/op,7,7,7
 X/cpu=b/gomaxprocs=2,2,B/op,5,4,6
 `
-	if got := encode(t, reports.CSV, d); got != want {
+	if got := encode(t, document.CSV, d); got != want {
 		t.Errorf("got:\n%swant:\n%s", got, want)
 	}
-	golden.Assert(t, encode(t, reports.Text, d), "benchmarks.txt")
+	golden.Assert(t, encode(t, document.Text, d), "benchmarks.txt")
 }
 
 func TestBenchmarkErrors(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/strategy/strategytest"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // ownSuite has none of the standard workloads, and hardly any of our strategies.
@@ -115,7 +115,7 @@ func TestOneChartHasStrategiesAgainstWorkloads(t *testing.T) {
 
 func TestOneWorkloadGetsBars(t *testing.T) {
 	chart := showBenchmarks(t, withoutRuns(ownSuite, "clicks", "more", "loud")).AllCharts()[0]
-	assert.Check(t, slices.ContainsFunc(chart.Table.Rows, func(r reports.BarRow) bool { return r.Bound }))
+	assert.Check(t, slices.ContainsFunc(chart.Table.Rows, func(r document.BarRow) bool { return r.Bound }))
 }
 
 func TestOtherBenchmarksOpenWithTheirRange(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/strategy/strategytest"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var (
@@ -41,15 +41,15 @@ func TestTheDelayStandsBesideTheBalance(t *testing.T) {
 	grid := showBenchmarks(t, floodSuite+calmSuite).AllCharts()[0].Grid
 	assert.Assert(t, is.Len(grid.Columns, 3))
 	assert.Equal(t, grid.Columns[1].Label, "delayed keys")
-	assert.DeepEqual(t, grid.Rows[1].Cells[1], reports.GridCell{Value: 1, Tone: reports.Overloaded})
-	assert.DeepEqual(t, grid.Rows[3].Cells[:2], []reports.GridCell{{Value: 20, Notes: []string{"others 60%"}}, {Tone: reports.Fine}})
+	assert.DeepEqual(t, grid.Rows[1].Cells[1], document.GridCell{Value: 1, Tone: document.Overloaded})
+	assert.DeepEqual(t, grid.Rows[3].Cells[:2], []document.GridCell{{Value: 20, Notes: []string{"others 60%"}}, {Tone: document.Fine}})
 }
 
 func TestTheDelayShowsOnlyWhereRecordsWait(t *testing.T) {
 	heldBack := strings.Replace(calmSuite, "0 delayed-key-share", "0.3 delayed-key-share", 1)
 	for output, want := range map[string]bool{floodSuite: true, heldBack: true, calmSuite: false} {
 		d := showBenchmarks(t, output)
-		assert.Check(t, strings.Contains(encode(t, reports.Markdown, d), "| delayed keys |") == want, output)
+		assert.Check(t, strings.Contains(encode(t, document.Markdown, d), "| delayed keys |") == want, output)
 		assert.Check(t, (d.AllCharts()[0].Table.Columns[1].Title == "Delayed") == want, output)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A parameter is one part of a benchmark's name, such as "store=redis". A part without "=" has only a value.
@@ -58,7 +58,7 @@ func (b benchmarkSummary) splitMark() string {
 	return layout.SplitCell(new(0.0), b.median(metrics.SplitsAnyKeyUnit) > 0).Mark
 }
 
-func (b benchmarkSummary) balanceBar() reports.BarCell {
+func (b benchmarkSummary) balanceBar() document.BarCell {
 	return layout.BalanceBar(b.median("utilisation"), b.median(otherUtilisationUnit), metrics.UtilisationLimit)
 }
 
@@ -136,8 +136,8 @@ func newFamily(results []benchmarkSummary) family {
 }
 
 // overview returns the main chart of the family and its conclusions, or nil if it knows of none.
-func (f family) overview(measured string) *reports.Document {
-	d := &reports.Document{Title: f.name}
+func (f family) overview(measured string) *document.Document {
+	d := &document.Document{Title: f.name}
 	var conclusions []string
 	if s, ok := newSuite(f); ok {
 		conclusions = s.conclusions()
@@ -155,8 +155,8 @@ func (f family) overview(measured string) *reports.Document {
 }
 
 // figures returns the tables of the family, and the charts that its overview lacks. The overview may be nil.
-func (f family) figures(overview *reports.Document, measured string) *reports.Document {
-	d := &reports.Document{Title: f.name}
+func (f family) figures(overview *document.Document, measured string) *document.Document {
+	d := &document.Document{Title: f.name}
 	// Two cells of a row cannot share a heading.
 	heading := f.compared
 	isMetric := func(r familyRow) bool { return !math.IsNaN(r.median(heading)) }
@@ -191,7 +191,7 @@ func (f family) figures(overview *reports.Document, measured string) *reports.Do
 		t.Whole = true
 		t.Folded = len(f.rows) > unfoldedRows
 	}
-	for rows := range slices.Chunk(f.rows, reports.MaxRows) {
+	for rows := range slices.Chunk(f.rows, document.MaxRows) {
 		d.AddChart(f.comparisonChart(rows))
 		rows = where(rows, func(r familyRow) bool { return !r.isBound() })
 		// The first metric is the time, unless a benchmark reports none.
@@ -200,12 +200,12 @@ func (f family) figures(overview *reports.Document, measured string) *reports.Do
 		}
 	}
 	if overview != nil {
-		d.Charts = slices.DeleteFunc(d.Charts, func(c *reports.Chart) bool { return c.Name == overview.Charts[0].Name })
+		d.Charts = slices.DeleteFunc(d.Charts, func(c *document.Chart) bool { return c.Name == overview.Charts[0].Name })
 	}
 	return d
 }
 
-func (b benchmarkSummary) cells(showsDelay bool) (simulated, measured reports.Row) {
+func (b benchmarkSummary) cells(showsDelay bool) (simulated, measured document.Row) {
 	for i, v := range b.Values {
 		// Beside the time, these ranges would only widen the table. CSV and JSON have them.
 		if i > 0 && (v.Unit == "B/op" || v.Unit == "allocs/op" || strings.HasSuffix(v.Unit, "/s")) {
@@ -227,12 +227,12 @@ func (b benchmarkSummary) cells(showsDelay bool) (simulated, measured reports.Ro
 }
 
 // dotChart shows the first metric of all rows on one axis. It returns nil if a value is negative.
-func (f family) dotChart(rows []familyRow, measured string) *reports.Chart {
-	c := &reports.Chart{Name: "benchmark-" + strings.ToLower(f.name), Wide: true}
+func (f family) dotChart(rows []familyRow, measured string) *document.Chart {
+	c := &document.Chart{Name: "benchmark-" + strings.ToLower(f.name), Wide: true}
 	var medians, lows []float64
 	for _, r := range rows {
 		v := r.Values[0]
-		c.Dots = append(c.Dots, reports.Dot{Group: r.group, Name: r.chartLabel, Value: v.Median, Low: v.Low, High: v.High})
+		c.Dots = append(c.Dots, document.Dot{Group: r.group, Name: r.chartLabel, Value: v.Median, Low: v.Low, High: v.High})
 		medians = append(medians, v.Median)
 		lows = append(lows, v.Low)
 	}
@@ -255,11 +255,11 @@ func (f family) dotChart(rows []familyRow, measured string) *reports.Chart {
 }
 
 // comparisonChart is the main chart of simulate. It returns nil unless the rows have the metrics of a strategy.
-func (f family) comparisonChart(rows []familyRow) *reports.Chart {
-	c := &reports.Chart{
+func (f family) comparisonChart(rows []familyRow) *document.Chart {
+	c := &document.Chart{
 		Name: "comparison-" + strings.ToLower(f.name), Title: "What each strategy gains in balance, and what it costs",
 		Subtitle: "Simulated", Limit: metrics.UtilisationLimit,
-		Table: &reports.BarTable{Columns: layout.ComparisonColumns("hashing")}, Wide: true,
+		Table: &document.BarTable{Columns: layout.ComparisonColumns("hashing")}, Wide: true,
 	}
 	delay := delayUnit(rows)
 	if delay != "" {
@@ -270,13 +270,13 @@ func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 		fewest = min(fewest, r.median("consumers"))
 	}
 	for _, r := range rows {
-		cells := []reports.BarCell{r.balanceBar(), {Value: r.median("split-share")}, {Value: r.median("records-moved-share")}}
+		cells := []document.BarCell{r.balanceBar(), {Value: r.median("split-share")}, {Value: r.median("records-moved-share")}}
 		if math.IsNaN(cells[0].Value) || math.IsNaN(cells[1].Value) && !r.isBound() {
 			return nil
 		}
 		cells[1].Suffix = r.splitMark()
 		cells[1].Note = layout.ReorderedNote(r.median("reordered-share"))
-		row := reports.BarRow{
+		row := document.BarRow{
 			Group: r.group, Name: r.chartLabel, Remark: f.needs(r.parameter("strategy")), Bound: r.isBound(), Cells: cells,
 		}
 		// The remark gives the whole group, because a file may have no row without added consumers.
@@ -311,7 +311,7 @@ func (b benchmarkSummary) identifyMetrics() {
 	}
 }
 
-func (v benchmarkValue) cell() reports.Cell {
+func (v benchmarkValue) cell() document.Cell {
 	c := cell.Number(v.Unit, v.Median)
 	switch m := v.simulated; {
 	case m != nil && (m.Name == "utilisation" || m.Name == "otherUtilisation" || m.Name == metrics.Backtest.Name):
@@ -324,7 +324,7 @@ func (v benchmarkValue) cell() reports.Cell {
 		c.Unit = units.KindBytes
 	}
 	if v.Low != v.High {
-		c.Value = reports.Interval{Median: v.Median, Low: v.Low, High: v.High}
+		c.Value = document.Interval{Median: v.Median, Low: v.Low, High: v.High}
 	}
 	return c
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file answers "which store for my rate?" from the results of package storetest.
@@ -201,9 +201,9 @@ func (all stores) batchFinding() string {
 }
 
 // chart shows the records per second of each store, for both numbers of callers.
-func (all stores) chart(function, measured string) *reports.Chart {
+func (all stores) chart(function, measured string) *document.Chart {
 	slowest, fastest := all[0], all[len(all)-1]
-	c := &reports.Chart{
+	c := &document.Chart{
 		Name: "rates-" + strings.ToLower(function), Wide: true, X: layout.LogAxis("records", units.KindRate),
 		Title: fmt.Sprintf("The stores handle %s: those left of your peak rate are too slow",
 			rangeText(units.KindRate, rough(slowest.best()), rough(fastest.best()))),
@@ -218,8 +218,8 @@ func (all stores) chart(function, measured string) *reports.Chart {
 	return c
 }
 
-func (s speed) dot(group, name string) reports.Dot {
-	return reports.Dot{Group: group, Name: name, Value: rough(s.median), Low: rough(s.low), High: rough(s.high)}
+func (s speed) dot(group, name string) document.Dot {
+	return document.Dot{Group: group, Name: name, Value: rough(s.median), Low: rough(s.low), High: rough(s.high)}
 }
 
 // recordFactors compares the whole records of two stores, for both numbers of callers.

@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A suite is a family of package strategytest: strategies that compete on workloads.
@@ -43,7 +43,7 @@ func (e entry) backtest() float64    { return e.median(metrics.Backtest.Benchmar
 func (e entry) hasBacktest() bool    { return e.backtest() >= 0 }
 func (e entry) splitsAnyKey() bool   { return e.median(metrics.SplitsAnyKeyUnit) > 0 }
 func (e entry) withinLimit() bool {
-	return reports.ToneOf(e.utilisation(), metrics.UtilisationLimit) == reports.Fine
+	return document.ToneOf(e.utilisation(), metrics.UtilisationLimit) == document.Fine
 }
 
 // newSuite returns false unless every row has a workload, a strategy and the simulator's metrics.
@@ -133,10 +133,10 @@ func (f family) hasHindsight(b benchmarkSummary) bool {
 }
 
 // chart draws the strategies against the workloads.
-func (s suite) chart() *reports.Chart {
+func (s suite) chart() *document.Chart {
 	c := s.comparisonChart(s.rows) // One workload leaves room for bars, and for the churn.
 	if len(s.workloads) > 1 || c == nil {
-		c = &reports.Chart{
+		c = &document.Chart{
 			Name: "comparison-" + strings.ToLower(s.name), Limit: metrics.UtilisationLimit, Grid: s.grid(), Wide: true,
 		}
 		c.Title = "What each strategy gains in balance, and what it costs in order"
@@ -173,14 +173,14 @@ func (c contest) hasBacktest() bool { return slices.ContainsFunc(c.entries, entr
 
 // A gridColumn shows one unit of the results for a workload.
 type gridColumn struct {
-	reports.GridColumn
+	document.GridColumn
 	unit string
 }
 
 // columns returns the figures by which a workload is judged.
 func (c contest) columns() (columns []gridColumn) {
 	add := func(unit, label string, kind units.Kind) {
-		column := reports.GridColumn{Title: c.name, Axis: layout.Axis(label, kind)}
+		column := document.GridColumn{Title: c.name, Axis: layout.Axis(label, kind)}
 		column.Utilisations = unit == "utilisation" || unit == metrics.Backtest.BenchmarkUnit()
 		columns = append(columns, gridColumn{column, unit})
 	}
@@ -201,8 +201,8 @@ func (c contest) columns() (columns []gridColumn) {
 }
 
 // cell is empty for a result that is missing, because that has no values. The costs stand below the utilisation.
-func (c gridColumn) cell(b benchmarkSummary, costs []string) reports.GridCell {
-	cell := reports.GridCell{Value: b.median(c.unit)}
+func (c gridColumn) cell(b benchmarkSummary, costs []string) document.GridCell {
+	cell := document.GridCell{Value: b.median(c.unit)}
 	switch {
 	case c.unit == "utilisation":
 		cell.Notes = costs
@@ -215,14 +215,14 @@ func (c gridColumn) cell(b benchmarkSummary, costs []string) reports.GridCell {
 	return cell
 }
 
-func (s suite) grid() *reports.Grid {
-	g := new(reports.Grid)
+func (s suite) grid() *document.Grid {
+	g := new(document.Grid)
 	for _, c := range s.workloads {
 		for _, column := range c.columns() {
 			g.Columns = append(g.Columns, column.GridColumn)
 		}
 	}
-	add := func(row reports.GridRow, result func(contest) (benchmarkSummary, []string)) {
+	add := func(row document.GridRow, result func(contest) (benchmarkSummary, []string)) {
 		for _, c := range s.workloads {
 			for _, column := range c.columns() {
 				row.Cells = append(row.Cells, column.cell(result(c)))
@@ -231,7 +231,7 @@ func (s suite) grid() *reports.Grid {
 		g.Rows = append(g.Rows, row)
 	}
 	for _, name := range s.strategies() {
-		add(reports.GridRow{Name: name, Remark: s.needs(name)}, func(c contest) (benchmarkSummary, []string) {
+		add(document.GridRow{Name: name, Remark: s.needs(name)}, func(c contest) (benchmarkSummary, []string) {
 			e, _ := c.entry(name)
 			return e.benchmarkSummary, e.costs()
 		})
@@ -239,7 +239,7 @@ func (s suite) grid() *reports.Grid {
 	if !slices.ContainsFunc(s.rows, familyRow.isBound) {
 		return g
 	}
-	bounds := reports.GridRow{Name: metrics.BoundBenchmark, Remark: layout.BoundName, Bound: true}
+	bounds := document.GridRow{Name: metrics.BoundBenchmark, Remark: layout.BoundName, Bound: true}
 	add(bounds, func(c contest) (benchmarkSummary, []string) {
 		if split := c.bound.median("split-share"); split > 0 {
 			return c.bound, []string{"or " + units.FormatPercent(split) + " split"}

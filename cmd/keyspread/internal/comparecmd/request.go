@@ -19,7 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // DefaultRuns takes about 5 s per benchmark. With fewer runs, a busy CI machine often leaves a slowdown of 25%
@@ -45,7 +45,7 @@ type Request struct {
 
 // Run compares a revision with the work tree, compares two files, or shows one file. A regression is a failed check of
 // the document, and not an error.
-func (o *Request) Run(ctx context.Context) (*reports.Document, error) {
+func (o *Request) Run(ctx context.Context) (*document.Document, error) {
 	switch {
 	case o.Revision != "":
 		return o.compareRevision(ctx)
@@ -63,7 +63,7 @@ func isPackagePattern(arg string) bool {
 	return strings.HasSuffix(arg, "...") || err == nil && info.IsDir()
 }
 
-func (o *Request) compareRevision(ctx context.Context) (*reports.Document, error) {
+func (o *Request) compareRevision(ctx context.Context) (*document.Document, error) {
 	base, err := findBase(ctx, ".", o.Revision)
 	if err != nil {
 		return nil, exit.Usagef("--base: %w", err)
@@ -104,7 +104,7 @@ func (o *Request) selection() selection {
 	return s
 }
 
-func (o *Request) compareFiles(ctx context.Context) (*reports.Document, error) {
+func (o *Request) compareFiles(ctx context.Context) (*document.Document, error) {
 	if len(o.Args) != 2 || len(o.Source.Distinct(o.Args)) != 2 {
 		return nil, exit.Usagef("give --base or two different files, as in keyspread compare --base main ./... or " +
 			"keyspread compare base.txt head.txt")
@@ -122,7 +122,7 @@ func (o *Request) compareFiles(ctx context.Context) (*reports.Document, error) {
 }
 
 // showFile refuses the flags of a CI gate, which would always pass if a script lost one of its two files.
-func (o *Request) showFile(ctx context.Context) (*reports.Document, error) {
+func (o *Request) showFile(ctx context.Context) (*document.Document, error) {
 	if o.WantsVerdict {
 		return nil, exit.Usagef("a check needs two files; usage: keyspread compare BASE HEAD [flags]")
 	}

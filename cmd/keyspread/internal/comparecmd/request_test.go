@@ -8,10 +8,10 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
-func runOnFiles(t *testing.T, o Request, names ...string) (d *reports.Document, stderr string, err error) {
+func runOnFiles(t *testing.T, o Request, names ...string) (d *document.Document, stderr string, err error) {
 	source, remarks := cmdtest.Reader(t, "")
 	o.Source = source
 	for _, name := range names {

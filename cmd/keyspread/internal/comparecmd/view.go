@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A report is the JSON output of the compare command. The view fills in Schema and Basis.
@@ -25,11 +25,11 @@ type report struct {
 }
 
 // view shows how benchmarks have changed. Each time, allocation count, byte count and exact metric becomes a check.
-func view(s *report) *reports.Document {
-	var csv reports.Table
+func view(s *report) *document.Document {
+	var csv document.Table
 	s.Schema = layout.Schema("compare")
 	s.Basis = "measured"
-	d := &reports.Document{
+	d := &document.Document{
 		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: words.Findings(remedy.All, s.Findings),
 		Basis: words.Join(" on ", "Measured", s.Machine) + ".",
 	}
@@ -41,7 +41,7 @@ func view(s *report) *reports.Document {
 	if s.Base != nil {
 		d.Basis = fmt.Sprintf("Measured against %s on %s.", s.Base, s.Machine)
 	}
-	chart := &reports.Chart{
+	chart := &document.Chart{
 		Name: "compare", X: layout.Axis("time relative to the base", units.KindRatio),
 		Subtitle: "Measured: the ratio, the middle half of the runs, and the limit (dashed)", Limit: 1 + s.Threshold,
 	}
@@ -53,10 +53,10 @@ func view(s *report) *reports.Document {
 			noisy := finding.Finding{Code: NoisyBenchmark, Subject: names[i], Value: t.Ratio, Limit: t.P}
 			d.Findings = append(d.Findings, words.Findings(remedy.All, []finding.Finding{noisy})...)
 		}
-		if slices.ContainsFunc(checks, func(f reports.Check) bool { return f.Status == reports.Skipped }) {
+		if slices.ContainsFunc(checks, func(f document.Check) bool { return f.Status == document.Skipped }) {
 			inconclusive++
 		}
-		if slices.ContainsFunc(checks, func(f reports.Check) bool { return f.Status == reports.Failed }) {
+		if slices.ContainsFunc(checks, func(f document.Check) bool { return f.Status == document.Failed }) {
 			result, failed = "FAIL", failed+1
 		}
 		d.Checks = append(d.Checks, checks...)
@@ -76,20 +76,20 @@ func view(s *report) *reports.Document {
 			cell.Bool("allocsIncreased", a.Increased).If(counted), cell.Number("baseBytes", size.Base).If(sized),
 			cell.Number("headBytes", size.Head).If(sized), cell.Bool("bytesIncreased", size.Increased).If(sized))
 		if timed {
-			dot := reports.Dot{Name: names[i], Value: t.Ratio, Low: t.LowRatio, High: t.HighRatio}
+			dot := document.Dot{Name: names[i], Value: t.Ratio, Low: t.LowRatio, High: t.HighRatio}
 			chart.Dots = append(chart.Dots, dot)
 		}
 	}
 	for _, f := range words.Findings(remedy.All, s.Findings) {
-		skipped := reports.Check{Subject: "benchmarks", Rule: string(f.Code), Status: reports.Skipped, Message: f.Text}
+		skipped := document.Check{Subject: "benchmarks", Rule: string(f.Code), Status: document.Skipped, Message: f.Text}
 		d.Checks = append(d.Checks, skipped)
 	}
 	chart.Title = words.Join(". ", verdictClause(len(names), failed, inconclusive), layout.SkippedClause(d.Checks))
 	d.Summarize("%s.", chart.Title)
 	for _, f := range d.Checks {
 		// An inconclusive time has a warning of its own.
-		inconclusiveMemory := f.Status == reports.Skipped && (f.Rule == "allocs" || f.Rule == "bytes")
-		if f.Status == reports.Failed || inconclusiveMemory {
+		inconclusiveMemory := f.Status == document.Skipped && (f.Rule == "allocs" || f.Rule == "bytes")
+		if f.Status == document.Failed || inconclusiveMemory {
 			d.Summarize("%s: %s", f.Subject, f.Message)
 		}
 	}
@@ -107,7 +107,7 @@ func view(s *report) *reports.Document {
 		d.Note("The times are medians. Base and head ran in turns, and the ratio comes from those pairs of runs.")
 	}
 	// A chart has a limited number of rows, so the slowest come first.
-	slices.SortStableFunc(chart.Dots, func(a, b reports.Dot) int { return cmp.Compare(b.Value, a.Value) })
+	slices.SortStableFunc(chart.Dots, func(a, b document.Dot) int { return cmp.Compare(b.Value, a.Value) })
 	d.AddChart(chart)
 	return d
 }
@@ -150,16 +150,16 @@ func changeNames(all []Change) (names []string) {
 }
 
 // judgeChange returns the checks for a benchmark, and its result in case none of them has failed.
-func judgeChange(name string, b Change) (result string, checks []reports.Check) {
+func judgeChange(name string, b Change) (result string, checks []document.Check) {
 	result = "pass"
 	if t := b.Time; t != nil {
-		f := reports.Check{Subject: name, Rule: "time", Message: fmt.Sprintf("It takes %s the time (p = %.2g).",
+		f := document.Check{Subject: name, Rule: "time", Message: fmt.Sprintf("It takes %s the time (p = %.2g).",
 			units.FormatRatio(t.Ratio), t.P)}
 		switch t.Verdict {
 		case Slower:
-			f.Status = reports.Failed
+			f.Status = document.Failed
 		case Inconclusive:
-			f.Status, result = reports.Skipped, "inconclusive"
+			f.Status, result = document.Skipped, "inconclusive"
 			f.Message += " To confirm this, use more runs or a quieter machine."
 		case Faster:
 			result = "faster"
@@ -170,13 +170,13 @@ func judgeChange(name string, b Change) (result string, checks []reports.Check) 
 		if a == nil {
 			return
 		}
-		f := reports.Check{Subject: name, Rule: rule, Message: fmt.Sprintf(
+		f := document.Check{Subject: name, Rule: rule, Message: fmt.Sprintf(
 			"%s per operation went from %s to %s.", noun,
 			units.FormatCount(int64(a.Base)), units.FormatCount(int64(a.Head)))}
 		if a.Increased {
-			f.Status = reports.Failed
+			f.Status = document.Failed
 		} else if a.Inconclusive {
-			f.Status, result = reports.Skipped, "inconclusive"
+			f.Status, result = document.Skipped, "inconclusive"
 			f.Message += " To confirm this, use more runs, and call b.ResetTimer after any setup."
 		}
 		checks = append(checks, f)
@@ -184,10 +184,10 @@ func judgeChange(name string, b Change) (result string, checks []reports.Check) 
 	judge("allocs", "Allocations", b.Allocs)
 	judge("bytes", "Bytes", b.Bytes)
 	for _, e := range b.Exact {
-		f := reports.Check{Subject: name, Rule: e.Unit}
+		f := document.Check{Subject: name, Rule: e.Unit}
 		f.Message = fmt.Sprintf("The exact metric %s went from %g to %g.", e.Unit, e.Base, e.Head)
 		if e.Worsened {
-			f.Status = reports.Failed
+			f.Status = document.Failed
 		}
 		checks = append(checks, f)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file says who is delayed. In a flood, the row with the lowest utilisation delays every user, so the first lines go on:
@@ -40,7 +40,7 @@ func (v View) delayed(r *scenario.Row) float64 {
 	return cell.OrNaN(r.Value(name))
 }
 
-func (v *View) delayCell(r *scenario.Row) reports.Cell {
+func (v *View) delayCell(r *scenario.Row) document.Cell {
 	name, noun := v.delayMetric()
 	return v.cell(r, name).If(v.showsDelay()).Under("delayed", noun+"s")
 }

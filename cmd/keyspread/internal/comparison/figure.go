@@ -11,17 +11,17 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // NewChart returns an empty chart whose subtitle says for which load it holds.
-func (v View) NewChart(name, title string, x, y reports.Axis) *reports.Chart {
-	return &reports.Chart{Name: name, Title: title, Subtitle: v.Subtitle, X: x, Y: y}
+func (v View) NewChart(name, title string, x, y document.Axis) *document.Chart {
+	return &document.Chart{Name: name, Title: title, Subtitle: v.Subtitle, X: x, Y: y}
 }
 
 // Figure draws the main table: as bars for one or two counts, and otherwise as lines against the count.
-func (v View) Figure(title string) *reports.Chart {
-	c := &reports.Chart{
+func (v View) Figure(title string) *document.Chart {
+	c := &document.Chart{
 		Name: "comparison", Title: title, Subtitle: words.Join(" ", v.Subtitle, v.delayRemarks(), v.legend()),
 		Limit: metrics.UtilisationLimit, Wide: true,
 	}
@@ -38,11 +38,11 @@ func (v View) Figure(title string) *reports.Chart {
 		return c
 	}
 
-	c.Table = &reports.BarTable{Columns: columns}
+	c.Table = &document.BarTable{Columns: columns}
 	for _, setup := range setups {
 		group := words.Join(", ", setup[0].Situation, v.setupName(setup))
 		for _, r := range setup {
-			row := reports.BarRow{Group: group, Name: v.rowName(r, setup), Stated: slices.Contains(v.Stated, r)}
+			row := document.BarRow{Group: group, Name: v.rowName(r, setup), Stated: slices.Contains(v.Stated, r)}
 			row.Cells = v.barCells(r)[:len(columns)]
 			if burst, has := finding.Find(r.Findings, finding.TemporaryOverload); has && r.Utilisation <= 1 {
 				row.Remark = "briefly at " + units.FormatPercent(burst.Value)
@@ -50,7 +50,7 @@ func (v View) Figure(title string) *reports.Chart {
 			c.Table.Rows = append(c.Table.Rows, row)
 		}
 		if v.showsBound() {
-			c.Table.Rows = append(c.Table.Rows, reports.BarRow{
+			c.Table.Rows = append(c.Table.Rows, document.BarRow{
 				Group: group, Name: "bounds", Bound: true, Cells: v.boundCells(setup[0].Bound)[:len(columns)],
 			})
 		}
@@ -67,33 +67,33 @@ func besideBalance[T any](v View, list []T, delay T) []T {
 }
 
 // barCells returns the figures of a row, for the columns of [layout.ComparisonColumns] and for the delay.
-func (v View) barCells(r *scenario.Row) []reports.BarCell {
+func (v View) barCells(r *scenario.Row) []document.BarCell {
 	balance := layout.BalanceBar(r.Utilisation, cell.OrNaN(r.OtherUtilisation), metrics.UtilisationLimit)
 	if r.RangesOverNames("utilisation") {
 		balance.Low, balance.High = r.Intervals["utilisation"][0], r.Intervals["utilisation"][1]
 	}
-	split := reports.BarCell{Value: r.SplitShare, Note: layout.ReorderedNote(cell.OrNaN(r.Reordered))}
+	split := document.BarCell{Value: r.SplitShare, Note: layout.ReorderedNote(cell.OrNaN(r.Reordered))}
 	split.Suffix = layout.SplitCell(&r.SplitShare, r.SplitsAnyKey).Mark
-	churn := reports.BarCell{Value: cell.OrNaN(r.RecordsMovedShare)}
-	return besideBalance(v, []reports.BarCell{balance, split, churn}, layout.DelayBar(v.delayed(r)))
+	churn := document.BarCell{Value: cell.OrNaN(r.RecordsMovedShare)}
+	return besideBalance(v, []document.BarCell{balance, split, churn}, layout.DelayBar(v.delayed(r)))
 }
 
 // boundCells is like barCells for the bounds. No split traffic is enough if even load exceeds the limit.
-func (v View) boundCells(b metrics.Bound) []reports.BarCell {
-	cells := []reports.BarCell{{Value: b.Utilisation, Note: "with order kept"}, {Value: math.NaN()}, {Value: math.NaN()}}
+func (v View) boundCells(b metrics.Bound) []document.BarCell {
+	cells := []document.BarCell{{Value: b.Utilisation, Note: "with order kept"}, {Value: math.NaN()}, {Value: math.NaN()}}
 	if b.EvenUtilisation <= metrics.UtilisationLimit {
-		cells[1] = reports.BarCell{Value: b.SplitShare, Note: "at least"}
+		cells[1] = document.BarCell{Value: b.SplitShare, Note: "at least"}
 	}
-	return besideBalance(v, cells, reports.BarCell{Value: math.NaN()})
+	return besideBalance(v, cells, document.BarCell{Value: math.NaN()})
 }
 
 // addPanels gives a chart one panel for each column, with a line for each strategy against the partition count.
-func (v View) addPanels(c *reports.Chart, columns []reports.BarColumn) {
+func (v View) addPanels(c *document.Chart, columns []document.BarColumn) {
 	for i, column := range columns {
-		panel := &reports.Chart{Title: column.Title, X: reports.CountAxis("partition"), Y: column.Axis}
-		add := func(name string, partitions int, cell reports.BarCell) *reports.Line {
+		panel := &document.Chart{Title: column.Title, X: document.CountAxis("partition"), Y: column.Axis}
+		add := func(name string, partitions int, cell document.BarCell) *document.Line {
 			if math.IsNaN(cell.Value) {
-				return new(reports.Line)
+				return new(document.Line)
 			}
 			line := panel.AddPoint(name, float64(partitions), cell.Value)
 			line.Ranges = append(line.Ranges, [2]float64{cell.Low, cell.High})

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A run that adds partitions asks what a pause buys. So its first lines, its table and its figure have the reordered
@@ -127,8 +127,8 @@ func (v View) circumstances() string {
 }
 
 // rangeOf returns the median and the range of a metric.
-func rangeOf(r *scenario.Row, metric string) reports.BarCell {
-	c := reports.BarCell{Value: medianOf(r, metric)}
+func rangeOf(r *scenario.Row, metric string) document.BarCell {
+	c := document.BarCell{Value: medianOf(r, metric)}
 	if ends := r.Intervals[metric]; ends[0] < ends[1] {
 		c.Low, c.High = ends[0], ends[1]
 	}
@@ -137,13 +137,13 @@ func rangeOf(r *scenario.Row, metric string) reports.BarCell {
 
 // pauseOf returns the pause of a row in whole seconds. A healthy topic drains in milliseconds, but what makes a
 // migration safe is that no producer runs with the old count afterwards, and nobody restarts them in milliseconds.
-func pauseOf(r *scenario.Row) reports.BarCell {
+func pauseOf(r *scenario.Row) document.BarCell {
 	if r.GrowsAtOnce() {
-		return reports.BarCell{}
+		return document.BarCell{}
 	}
 	whole := func(seconds float64) float64 { return max(1, math.Round(seconds)) }
 	drain := rangeOf(r, "pauseSeconds")
-	c := reports.BarCell{Value: whole(drain.Value), Note: "+ restart"}
+	c := document.BarCell{Value: whole(drain.Value), Note: "+ restart"}
 	if whole(drain.Low) < whole(drain.High) {
 		c.Low, c.High = whole(drain.Low), whole(drain.High)
 	}
@@ -151,7 +151,7 @@ func pauseOf(r *scenario.Row) reports.BarCell {
 }
 
 // growthFigures is like figures for a run that adds partitions.
-func (v *View) growthFigures(r *scenario.Row) reports.Row {
+func (v *View) growthFigures(r *scenario.Row) document.Row {
 	anyRowHas := func(metric string) bool {
 		return slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return r.Highest(metric) > 0 })
 	}
@@ -160,7 +160,7 @@ func (v *View) growthFigures(r *scenario.Row) reports.Row {
 	if wait.Note != "" {
 		pause.Mark = " " + wait.Note
 	}
-	return reports.Row{
+	return document.Row{
 		v.cell(r, "reorderedRecords").Under("records", "reordered"), v.cell(r, "lostRecords").Under("records", ""), pause,
 		v.cell(r, "duplicateRecords").If(anyRowHas("duplicateRecords")),
 		v.cell(r, "utilisation").If(!v.OnlyMigrations()),
@@ -176,21 +176,21 @@ func (v View) OnlyMigrations() bool {
 }
 
 // GrowthFigure draws the table of a run that adds partitions.
-func (v View) GrowthFigure(title string) *reports.Chart {
+func (v View) GrowthFigure(title string) *document.Chart {
 	records := layout.Axis("records", units.KindCount)
-	t := &reports.BarTable{Columns: []reports.BarColumn{
+	t := &document.BarTable{Columns: []document.BarColumn{
 		{Title: "Reordered", Axis: records, AtLeast: 1},
 		{Title: "Lost", Axis: records, AtLeast: 1},
 		{Title: "Pause", Axis: layout.Axis("wait for the backlog", units.KindSeconds), AtLeast: 1},
 	}}
 	for _, setup := range v.setups() {
 		for _, r := range setup {
-			t.Rows = append(t.Rows, reports.BarRow{
+			t.Rows = append(t.Rows, document.BarRow{
 				Group: words.Join(", ", r.Situation, v.setupName(setup)), Name: v.rowName(r, setup), Stated: slices.Contains(v.Stated, r),
-				Cells: []reports.BarCell{rangeOf(r, "reorderedRecords"), rangeOf(r, "lostRecords"), pauseOf(r)},
+				Cells: []document.BarCell{rangeOf(r, "reorderedRecords"), rangeOf(r, "lostRecords"), pauseOf(r)},
 			})
 		}
 	}
 	subtitle := words.Join(" ", v.Subtitle, v.clients(), "The ranges show how much depends on the timing of the clients.")
-	return &reports.Chart{Name: "migration", Title: title, Subtitle: subtitle, Table: t, Wide: true}
+	return &document.Chart{Name: "migration", Title: title, Subtitle: subtitle, Table: t, Wide: true}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // setups groups the rows that share a partition count and a situation, and so a consumer group and a bound.
@@ -96,7 +96,7 @@ const (
 func (v View) shows(column int) bool { return column > v.omitted }
 
 // cell returns a metric of a row for the overview.
-func (v *View) cell(r *scenario.Row, name string) reports.Cell {
+func (v *View) cell(r *scenario.Row, name string) document.Cell {
 	m, _ := metrics.Lookup(name)
 	if name == "latencyP99Seconds" && !r.KeepsUp() { // As in a plan, a number would only reflect the length of the run.
 		return cell.Text(m.Label, "grows")
@@ -105,14 +105,14 @@ func (v *View) cell(r *scenario.Row, name string) reports.Cell {
 }
 
 // figures returns the cells of one row of the main table, apart from its name.
-func (v *View) figures(r *scenario.Row) reports.Row {
+func (v *View) figures(r *scenario.Row) document.Row {
 	if v.Grows {
 		return v.growthFigures(r)
 	}
 	utilisation := v.cell(r, "utilisation")
-	utilisation.Tone = reports.ToneOf(r.Utilisation, metrics.UtilisationLimit)
+	utilisation.Tone = document.ToneOf(r.Utilisation, metrics.UtilisationLimit)
 	if neverCatchesUp(r) {
-		utilisation.Tone = reports.Overloaded
+		utilisation.Tone = document.Overloaded
 	}
 	imbalance := cell.Ratio(v.imbalanceHeading(), r.Imbalance)
 	if v.InBytes { // The utilisation beside it is in bytes too.
@@ -130,7 +130,7 @@ func (v *View) figures(r *scenario.Row) reports.Row {
 	if v.hasBursts() {
 		utilisation, imbalance = utilisation.Under("peak", ""), imbalance.Under("overall", v.imbalanceName())
 	}
-	return reports.Row{
+	return document.Row{
 		cell.Share("largest value", largest).Under("largest", "value"),
 		utilisation,
 		imbalance.If(v.shows(imbalanceColumn)),
@@ -176,7 +176,7 @@ func (v *View) AddTable() {
 }
 
 // addRows gives each setup a block, with a heading and a bound. A group that all setups share is the title.
-func (v *View) addRows(t *reports.Table) {
+func (v *View) addRows(t *document.Table) {
 	setups := v.setups()
 	sameGroup := len(layout.GroupBy(setups, v.setupName)) == 1
 	if sameGroup {
@@ -190,17 +190,17 @@ func (v *View) addRows(t *reports.Table) {
 		}
 		if len(setups) == len(v.Results) && heading != "" { // A block for each result would take three lines.
 			name := words.Join(", ", v.rowName(first, setup), first.Situation)
-			t.Add(append(reports.Row{
+			t.Add(append(document.Row{
 				cell.Text(v.Subject, name), cell.Count("partitions", first.Partitions).If(!sameGroup),
 				cell.Count("consumers", first.Consumers).If(!sameGroup),
 			}, v.figures(first)...)...)
 			continue
 		}
 		if heading != "" {
-			t.Add(reports.Heading(v.Subject, heading))
+			t.Add(document.Heading(v.Subject, heading))
 		}
 		for _, r := range setup {
-			t.Add(append(reports.Row{cell.Text(v.Subject, v.rowName(r, setup))}, v.figures(r)...)...)
+			t.Add(append(document.Row{cell.Text(v.Subject, v.rowName(r, setup))}, v.figures(r)...)...)
 		}
 		if b := first.Bound; v.showsBound() {
 			lowest := cell.Utilisation("utilisation", b.Utilisation, metrics.UtilisationLimit)

@@ -16,12 +16,12 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A View adds an outcome to a document.
 type View struct {
-	*reports.Document
+	*document.Document
 	Results       []*scenario.Row
 	Entity        string          // unit of ordering, such as "key" or "user"
 	WithTenants   bool            // the table counts delayed tenants, and not keys
@@ -46,7 +46,7 @@ type View struct {
 }
 
 // NewView sets the basis of a document.
-func NewView(d *reports.Document, o *scenario.Outcome) View {
+func NewView(d *document.Document, o *scenario.Outcome) View {
 	r := o.Results[0]
 	v := View{
 		Document: d, Results: o.Results, Assumed: o.Assumed,
@@ -96,7 +96,7 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 }
 
 // OfSurge returns the view of the surge in a review. The caller sets the basis and the subtitle.
-func OfSurge(d *reports.Document, s *plan.Surge) View {
+func OfSurge(d *document.Document, s *plan.Surge) View {
 	v := View{
 		Document: d, Entity: "key", WithTenants: true, Subject: "strategy",
 		today: s.Partitions, origin: "key hashing", when: "during the surge", rowNoun: "protection",
@@ -201,7 +201,7 @@ func percent(utilisation float64) string {
 }
 
 // MetricCell returns one metric of a row, with its range.
-func MetricCell(column string, m metrics.Metric, r *scenario.Row) reports.Cell {
+func MetricCell(column string, m metrics.Metric, r *scenario.Row) document.Cell {
 	c := cell.Of(column, m.Unit, r.Value(m.Name))
 	if m.Name == "utilisation" || m.Name == "meanUtilisation" {
 		c.Limit = metrics.UtilisationLimit
@@ -217,9 +217,9 @@ func WithinAccuracy(unit units.Kind, x, reference float64) bool {
 }
 
 // BriefCell leaves out a range over timings that is within the accuracy of the model.
-func (v *View) BriefCell(m metrics.Metric, r *scenario.Row) reports.Cell {
+func (v *View) BriefCell(m metrics.Metric, r *scenario.Row) document.Cell {
 	c := MetricCell(m.Label, m, r)
-	if i, ok := c.Value.(reports.Interval); ok && r.Runs == 1 && !r.RangesOverNames(m.Name) {
+	if i, ok := c.Value.(document.Interval); ok && r.Runs == 1 && !r.RangesOverNames(m.Name) {
 		if WithinAccuracy(m.Unit, i.Low, i.Median) && WithinAccuracy(m.Unit, i.High, i.Median) && i.Median > 0 {
 			c.Value = i.Median
 			return c

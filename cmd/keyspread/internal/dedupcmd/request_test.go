@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func requestSize(t *testing.T, o SizeRequest) (*SizeResult, error) {
@@ -33,7 +33,7 @@ func TestSizeView(t *testing.T) {
 		result, err := requestSize(t, o)
 		assert.NilError(t, err)
 		d := SizeView(result)
-		cmdtest.Golden(t, "size-"+name, cmdtest.Transcript(t, d)+cmdtest.Encode(t, reports.CSV, d))
+		cmdtest.Golden(t, "size-"+name, cmdtest.Transcript(t, d)+cmdtest.Encode(t, document.CSV, d))
 	}
 }
 

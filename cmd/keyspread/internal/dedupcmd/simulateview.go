@@ -11,14 +11,14 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // SimulateView shows how many messages each setup of a consumer duplicates or loses.
-func SimulateView(r *SimulateResult) *reports.Document {
+func SimulateView(r *SimulateResult) *document.Document {
 	s := r.Scenario
-	csv := new(reports.Table)
-	d := &reports.Document{
+	csv := new(document.Table)
+	d := &document.Document{
 		Title: "Dedup simulation", Result: r, Rows: csv.Each,
 		Basis: fmt.Sprintf("Simulated: %s at %s, %s redelivered (--delay %s), seed %d.", units.Plural(s.Messages, "message"),
 			units.FormatRate(s.Rate), units.FormatLimit(s.Redelivered), s.Delay, s.Seed),
@@ -28,7 +28,7 @@ func SimulateView(r *SimulateResult) *reports.Document {
 	runs, tiers := d.Table(""), d.VerboseTable("The hot tier lowers latency, and the durable tier prevents duplicates")
 	for _, run := range r.Runs {
 		name := cell.Text("run", runName(r, run.Setup))
-		row := reports.Row{
+		row := document.Row{
 			name, cell.Count("once", run.Once), cell.Count("duplicated", run.Duplicated), cell.Count("lost", run.Lost),
 		}
 		if s.Outage == nil {
@@ -65,7 +65,7 @@ func SimulateView(r *SimulateResult) *reports.Document {
 }
 
 // summarizeRuns adds the summary, and returns its first line without the full stop, as the title of a chart.
-func summarizeRuns(d *reports.Document, r *SimulateResult) (headline string) {
+func summarizeRuns(d *document.Document, r *SimulateResult) (headline string) {
 	best := slices.MaxFunc(r.Runs, func(a, b Run) int { return cmp.Compare(a.Once, b.Once) })
 	outcomes := layout.GroupBy(r.Runs, func(run Run) [2]int64 { return [2]int64{run.Duplicated, run.Lost} })
 	prefix := "Of"
@@ -100,7 +100,7 @@ func runName(r *SimulateResult, s Setup) string {
 }
 
 // addChart adds the chart. With several TTLs, it has a line for each choice of the other settings.
-func addChart(d *reports.Document, r *SimulateResult, title string) {
+func addChart(d *document.Document, r *SimulateResult, title string) {
 	lines := layout.GroupBy(r.Runs, func(run Run) Setup {
 		run.Setup.TTL = 0
 		return run.Setup
@@ -109,7 +109,7 @@ func addChart(d *reports.Document, r *SimulateResult, title string) {
 		d.AddChart(faultChart(d, r, title))
 		return
 	}
-	c := &reports.Chart{
+	c := &document.Chart{
 		Name: "dedup-ttl", Title: title, Subtitle: d.Basis,
 		X: layout.Axis("TTL of the hot tier", units.KindSeconds), Y: layout.Axis("share of redeliveries", units.KindShare),
 	}
@@ -130,29 +130,29 @@ func addChart(d *reports.Document, r *SimulateResult, title string) {
 	d.AddChart(c)
 }
 
-func faultChart(d *reports.Document, r *SimulateResult, title string) *reports.Chart {
-	c := &reports.Chart{Name: "dedup-faults", Title: title, Subtitle: d.Basis, X: reports.CountAxis("message")}
+func faultChart(d *document.Document, r *SimulateResult, title string) *document.Chart {
+	c := &document.Chart{Name: "dedup-faults", Title: title, Subtitle: d.Basis, X: document.CountAxis("message")}
 	for _, run := range r.Runs {
 		name, duplicated, lost := runName(r, run.Setup), float64(run.Duplicated), float64(run.Lost)
 		c.Dots = append(c.Dots,
-			reports.Dot{Name: name + ": duplicated", Value: duplicated, High: duplicated},
-			reports.Dot{Name: name + ": lost", Value: lost, High: lost})
+			document.Dot{Name: name + ": duplicated", Value: duplicated, High: duplicated},
+			document.Dot{Name: name + ": lost", Value: lost, High: lost})
 	}
 	return c
 }
 
 func lateShare(run Run) float64 { return words.Fraction(run.Late, max(1, run.Redeliveries)) }
 
-func drainTime(column string, run Run) reports.Cell {
+func drainTime(column string, run Run) document.Cell {
 	if run.Drain == nil {
-		return reports.Cell{Column: column}
+		return document.Cell{Column: column}
 	}
 	return cell.Seconds(column, run.Drain.Seconds())
 }
 
-func runRow(run Run) reports.Row {
+func runRow(run Run) document.Row {
 	s, c := run.Setup, run.Causes
-	return reports.Row{
+	return document.Row{
 		cell.Text("key", s.Key), cell.Text("tiers", s.Tiers), cell.Seconds("ttlSeconds", s.TTL.Seconds()),
 		cell.Text("failurePolicy", s.FailurePolicy.String()).If(s.FailurePolicy != 0),
 		cell.Count("once", run.Once), cell.Count("duplicated", run.Duplicated), cell.Count("lost", run.Lost),

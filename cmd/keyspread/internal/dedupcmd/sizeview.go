@@ -12,13 +12,13 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // SizeView shows how large a deduplication store must be, which stores are too slow, and how to use less memory.
-func SizeView(r *SizeResult) *reports.Document {
+func SizeView(r *SizeResult) *document.Document {
 	p := r.Parameters
-	d := &reports.Document{
+	d := &document.Document{
 		Title: "Dedup store size", Result: r, Rows: sizeRows(r).Each, Findings: words.Findings(remedy.All, r.Findings),
 		Basis: "Sizes are calculated. Rates were measured with 10,000 entries and no network. " +
 			"A larger store is slower, and a larger server faster. --benchmark reads the rates of your machine.",
@@ -114,7 +114,7 @@ func (r *SizeResult) storesWith(verdicts ...string) []string {
 	return storeNames(slices.DeleteFunc(slices.Clone(r.Stores), func(s StoreSize) bool { return !slices.Contains(verdicts, s.Verdict) }))
 }
 
-func storeTable(d *reports.Document, r *SizeResult) {
+func storeTable(d *document.Document, r *SizeResult) {
 	t := d.Table("")
 	for _, s := range r.Stores {
 		t.Add(cell.Text("store", s.Store),
@@ -136,7 +136,7 @@ func verdictText(s StoreSize) string {
 }
 
 // storeNotes says what the table cannot show, for the stores that the table has.
-func storeNotes(d *reports.Document, r *SizeResult) {
+func storeNotes(d *document.Document, r *SizeResult) {
 	d.Note("Callers are consumer threads with an empty handler, on one store. Compare the rates with your peak.")
 	d.Note("Memory and bbolt do not follow a partition in a rebalance. A crash loses keys that are not on disk.")
 	if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.Bytes > 0 && strings.HasPrefix(s.Store, "two-tier-") }) {
@@ -172,7 +172,7 @@ func storeNames(stores []StoreSize) (names []string) {
 	return names
 }
 
-func sizeDetails(d *reports.Document, r *SizeResult) {
+func sizeDetails(d *document.Document, r *SizeResult) {
 	t := d.VerboseTable("Ways to use less memory")
 	for _, m := range r.Mitigations {
 		t.Add(cell.Text("option", m.Name), cell.Count("keys", m.Keys), cell.Size("memory", m.Bytes).If(m.Bytes > 0),
@@ -196,12 +196,12 @@ func sizeDetails(d *reports.Document, r *SizeResult) {
 }
 
 // sizeChart returns nil if no store has a size.
-func sizeChart(r *SizeResult, keys string) *reports.Chart {
-	c := &reports.Chart{Name: "dedup-memory", Subtitle: "Calculated. " + keys, X: layout.Axis("size", units.KindBytes)}
+func sizeChart(r *SizeResult, keys string) *document.Chart {
+	c := &document.Chart{Name: "dedup-memory", Subtitle: "Calculated. " + keys, X: layout.Axis("size", units.KindBytes)}
 	var sizes []float64
 	for _, s := range r.Stores {
 		if size := float64(s.Bytes); size > 0 {
-			c.Dots = append(c.Dots, reports.Dot{Name: s.Store, Value: size, High: size})
+			c.Dots = append(c.Dots, document.Dot{Name: s.Store, Value: size, High: size})
 			sizes = append(sizes, size)
 		}
 	}
@@ -213,23 +213,23 @@ func sizeChart(r *SizeResult, keys string) *reports.Chart {
 	return c
 }
 
-func speedChart(r *SizeResult) *reports.Chart {
-	c := &reports.Chart{
+func speedChart(r *SizeResult) *document.Chart {
+	c := &document.Chart{
 		Name: "dedup-rate", Title: describeSpeed(r), X: layout.LogAxis("records", units.KindRate),
 		Subtitle: "Measured. Each line joins the rates with 1 and with 16 callers, and the dot is the higher one.",
 	}
 	for _, s := range r.Stores {
 		low, high := min(s.OneCaller, s.SixteenCallers), max(s.OneCaller, s.SixteenCallers)
 		if low > 0 {
-			c.Dots = append(c.Dots, reports.Dot{Group: s.Verdict, Name: s.Store, Value: high, Low: low, High: high})
+			c.Dots = append(c.Dots, document.Dot{Group: s.Verdict, Name: s.Store, Value: high, Low: low, High: high})
 		}
 	}
-	slices.SortStableFunc(c.Dots, func(a, b reports.Dot) int { return cmp.Compare(b.Value, a.Value) })
+	slices.SortStableFunc(c.Dots, func(a, b document.Dot) int { return cmp.Compare(b.Value, a.Value) })
 	return c
 }
 
-func sizeRows(r *SizeResult) *reports.Table {
-	t, entry := new(reports.Table), float64(r.Parameters.EntryBytes)
+func sizeRows(r *SizeResult) *document.Table {
+	t, entry := new(document.Table), float64(r.Parameters.EntryBytes)
 	add := func(part, name string, perEntry float64, keys, bytes int64, s StoreSize) {
 		t.Add(cell.Text("part", part), cell.Text("name", name), cell.Number("bytesPerEntry", perEntry).If(perEntry > 0),
 			cell.Count("keys", keys), cell.Size("bytes", bytes).If(bytes > 0),

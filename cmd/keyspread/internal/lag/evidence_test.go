@@ -10,7 +10,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var oneMember = []lag.Assignment{{ID: "a", Partitions: []int{0}}}
@@ -134,7 +134,7 @@ func TestIncidentAmongAbandonedGroups(t *testing.T) {
 	assert.DeepEqual(t, []string{groups[0].Name, groups[1].Name, groups[55].Name}, []string{"overloaded", "just-crashed", "healthy"})
 
 	var screen strings.Builder
-	assert.NilError(t, reports.Encode(&screen, reports.Text, screenOf(groups...)))
+	assert.NilError(t, document.Encode(&screen, document.Text, screenOf(groups...)))
 	for text, times := range map[string]int{"abandoned-": 2, "recovering": 1, "healthy": 1, "53 have no members": 1} {
 		assert.Check(t, strings.Count(screen.String(), text) == times, "%q in\n%s", text, &screen)
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/partition/clientlib"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 const tick = 10 * time.Millisecond
@@ -256,8 +256,8 @@ func kinds(g *lag.Group) (list []lag.Kind) {
 var brokenValue = regexp.MustCompile(`%!|\b(NaN|Inf|n/a)\b|<(key|member)>`)
 
 // screenOf returns the screen of groups, with a title and a next step as the lag command adds them.
-func screenOf(groups ...*lag.Group) *reports.Document {
-	d := lag.Screen(groups, false, func(d *reports.Document) {
+func screenOf(groups ...*lag.Group) *document.Document {
+	d := lag.Screen(groups, false, func(d *document.Document) {
 		d.Summary = groups[0].Summary()
 		d.Next = "Next: add --verbose for every member and partition."
 	})
@@ -270,9 +270,9 @@ func screenOf(groups ...*lag.Group) *reports.Document {
 func checkScreen(t *testing.T, g *lag.Group) {
 	t.Helper()
 	d := screenOf(g)
-	assert.NilError(t, reports.Encode(io.Discard, reports.JSON, d))
+	assert.NilError(t, document.Encode(io.Discard, document.JSON, d))
 	var text strings.Builder
-	assert.NilError(t, reports.Encode(&text, reports.Text, d))
+	assert.NilError(t, document.Encode(&text, document.Text, d))
 	screen := text.String()
 	assert.Check(t, !brokenValue.MatchString(screen), screen)
 	assert.Check(t, strings.Count(screen, "\n") <= 24, screen)

@@ -10,24 +10,24 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file has the tables of a diagnosis, which lag and plan share.
 
 // Screen returns a document with as many rows as fit on one screen, or with all rows if verbose is set. There must be a
 // group, and the worst must be first. The summary comes from the given function.
-func Screen(groups []*Group, verbose bool, summarise func(*reports.Document)) (d *reports.Document) {
+func Screen(groups []*Group, verbose bool, summarise func(*document.Document)) (d *document.Document) {
 	const fewest = 2 // One row has nothing to be compared with.
 	worst := groups[0]
 	for rows := layout.ScreenLines; rows >= fewest; rows-- {
-		d = &reports.Document{Basis: worst.basis()}
+		d = &document.Document{Basis: worst.basis()}
 		summarise(d)
 		if verbose {
 			addAllFacts(d, groups)
 			return d
 		}
-		d.Tables = []*reports.Table{worst.MemberTable(rows)}
+		d.Tables = []*document.Table{worst.MemberTable(rows)}
 		// The other groups matter more than this group's partitions, which the causes name anyway.
 		if len(groups) > 1 {
 			d.Tables = append(d.Tables, GroupTable(groups, rows))
@@ -52,7 +52,7 @@ func Screen(groups []*Group, verbose bool, summarise func(*reports.Document)) (d
 }
 
 // addAllFacts adds every member and partition of every group.
-func addAllFacts(d *reports.Document, groups []*Group) {
+func addAllFacts(d *document.Document, groups []*Group) {
 	if len(groups) > 1 {
 		d.Tables = append(d.Tables, GroupTable(groups, len(groups)))
 	}
@@ -96,8 +96,8 @@ func (g *Group) WaitingNote() string {
 }
 
 // factCells returns the columns that the source of a group can fill.
-func (g *Group) factCells(f Facts) []reports.Cell {
-	cells := []reports.Cell{cell.Count("lag", f.Lag)}
+func (g *Group) factCells(f Facts) []document.Cell {
+	cells := []document.Cell{cell.Count("lag", f.Lag)}
 	if g.LagSeconds > 0 {
 		cells = append(cells, cell.Seconds("age", units.Round(f.LagSeconds, 2)).If(f.LagSeconds > 0))
 	}
@@ -120,7 +120,7 @@ func (g *Group) factCells(f Facts) []reports.Cell {
 }
 
 // withRest says how many rows a table leaves out.
-func withRest(t *reports.Table, noun string, shown, all int) *reports.Table {
+func withRest(t *document.Table, noun string, shown, all int) *document.Table {
 	if shown < all {
 		t.Title = fmt.Sprintf("The worst %d of %s", shown, units.Plural(all, noun))
 	}
@@ -128,17 +128,17 @@ func withRest(t *reports.Table, noun string, shown, all int) *reports.Table {
 }
 
 // MemberTable lists at most so many members, the worst first.
-func (g *Group) MemberTable(rows int) *reports.Table {
-	t := new(reports.Table)
+func (g *Group) MemberTable(rows int) *document.Table {
+	t := new(document.Table)
 	for _, m := range layout.First(g.Members, rows) {
-		member := []reports.Cell{cell.Text("member", shortID(m.ID)), cell.Count("partitions", len(m.Partitions))}
+		member := []document.Cell{cell.Text("member", shortID(m.ID)), cell.Count("partitions", len(m.Partitions))}
 		t.Add(append(member, g.factCells(m.Facts)...)...)
 	}
 	return withRest(t, "member", rows, len(g.Members))
 }
 
-func (g *Group) partitionTable(rows int) *reports.Table {
-	t := new(reports.Table)
+func (g *Group) partitionTable(rows int) *document.Table {
+	t := new(document.Table)
 	for _, p := range layout.First(g.Partitions, rows) {
 		facts := p.Facts
 		behind := func(m *Member) bool { return m.ID == p.Member && m.Trend == Grows }
@@ -149,7 +149,7 @@ func (g *Group) partitionTable(rows int) *reports.Table {
 		}
 		cells := g.factCells(facts)
 		cells[0] = cells[0].If(!p.LagIsUnknown)
-		t.Add(slices.Concat([]reports.Cell{
+		t.Add(slices.Concat([]document.Cell{
 			cell.Text("partition", partitionName(p)), cell.Count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),
 		}, cells)...)
 	}
@@ -158,9 +158,9 @@ func (g *Group) partitionTable(rows int) *reports.Table {
 
 // GroupTable has at most so many rows. Unless that is enough for all groups, few of the rows go to inactive ones, of
 // which an old cluster has dozens.
-func GroupTable(groups []*Group, rows int) *reports.Table {
+func GroupTable(groups []*Group, rows int) *document.Table {
 	const fewInactive = 3
-	t := new(reports.Table)
+	t := new(document.Table)
 	shown, inactive := 0, 0
 	for _, g := range groups {
 		if g.Inactive {
@@ -186,8 +186,8 @@ func GroupTable(groups []*Group, rows int) *reports.Table {
 }
 
 // CSV has one row for each partition of each group.
-func CSV(groups []*Group) *reports.Table {
-	t := new(reports.Table)
+func CSV(groups []*Group) *document.Table {
+	t := new(document.Table)
 	for _, g := range groups {
 		timed := g.WatchedSeconds > 0 && !g.NoOffsets
 		for _, p := range g.Partitions {

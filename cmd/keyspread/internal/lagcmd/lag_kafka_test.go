@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // TestKafkaAssignorSetting pastes the setting from the screen of lag into real consumers, and restarts those one at a time.
@@ -124,7 +124,7 @@ func overloadedScreen(t *testing.T, group string, members []*lag.Member) string 
 	}
 	report, err := run(t, o)
 	assert.NilError(t, err)
-	screen := cmdtest.Encode(t, reports.Text, View(report))
+	screen := cmdtest.Encode(t, document.Text, View(report))
 	t.Log("\n" + screen)
 	return screen
 }

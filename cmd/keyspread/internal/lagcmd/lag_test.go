@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func TestSavedTable(t *testing.T) {
@@ -56,7 +56,7 @@ func TestView(t *testing.T) {
 			d := View(report)
 			assert.Equal(t, report.Schema, "keyspread/lag/v1")
 			assert.Equal(t, d.Failure, "1 group with lag")
-			first := cmdtest.Encode(t, reports.Text, FirstFigures(report.Groups))
+			first := cmdtest.Encode(t, document.Text, FirstFigures(report.Groups))
 			cmdtest.Golden(t, name, first+cmdtest.Transcript(t, d)+d.Next+"\n")
 		})
 	}

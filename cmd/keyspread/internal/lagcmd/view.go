@@ -8,7 +8,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A Report is the result of the lag command.
@@ -22,19 +22,19 @@ type Report struct {
 }
 
 // View gives the facts and the causes for each group, the worst first. It has a check for each group.
-func View(r *Report) *reports.Document {
+func View(r *Report) *document.Document {
 	r.Schema = layout.Schema("lag")
-	var checks []reports.Check
+	var checks []document.Check
 	lagging := 0
 	for _, g := range r.Groups {
-		check := reports.Check{Subject: g.Name, Rule: "lag", Status: reports.Passed, Message: g.Brief()}
+		check := document.Check{Subject: g.Name, Rule: "lag", Status: document.Passed, Message: g.Brief()}
 		if g.Status != lag.KeepsUp {
-			check.Status = reports.Failed
+			check.Status = document.Failed
 			lagging++
 		}
 		checks = append(checks, check)
 	}
-	d := lag.Screen(r.Groups, r.Verbose, func(d *reports.Document) {
+	d := lag.Screen(r.Groups, r.Verbose, func(d *document.Document) {
 		d.Summary = r.Groups[0].Summary()
 		d.Next = r.next()
 	})
@@ -44,13 +44,13 @@ func View(r *Report) *reports.Document {
 }
 
 // FirstFigures shows what one sample of each group says, while the watch goes on.
-func FirstFigures(groups []*lag.Group) *reports.Document {
+func FirstFigures(groups []*lag.Group) *document.Document {
 	const rows = 3 // The answer follows on the same screen.
 	worst := groups[0]
-	d := &reports.Document{Summary: []string{fmt.Sprintf("Right now, group %s lags by %s.", worst.Name, worst.Backlog())}}
-	d.Tables = []*reports.Table{worst.MemberTable(rows)}
+	d := &document.Document{Summary: []string{fmt.Sprintf("Right now, group %s lags by %s.", worst.Name, worst.Backlog())}}
+	d.Tables = []*document.Table{worst.MemberTable(rows)}
 	if len(groups) > 1 {
-		d.Tables = []*reports.Table{lag.GroupTable(groups, rows)}
+		d.Tables = []*document.Table{lag.GroupTable(groups, rows)}
 	}
 	return d
 }

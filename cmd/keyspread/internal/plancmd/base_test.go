@@ -14,14 +14,14 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // savedPlan writes the plan of a case as JSON, and returns its path.
 func savedPlan(t *testing.T, name string) string {
 	d := View(pageOf(t, name).File)
 	d.Result = redact.WithoutFindings(d.Result)
-	return cmdtest.File(t, "old.json", cmdtest.Encode(t, reports.JSON, d))
+	return cmdtest.File(t, "old.json", cmdtest.Encode(t, document.JSON, d))
 }
 
 // readWithBase reads an input that follows the plan of a case.

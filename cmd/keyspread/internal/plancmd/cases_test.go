@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file has the requests that the tests share, and what they need to compare views.
@@ -180,7 +180,7 @@ func checkScreen(t *testing.T, f *File) {
 	for _, lines := range []int{layout.ScreenLines, layout.ScreenLines - spareLines} {
 		parts := s.fit(s.allParts(), lines)
 		d := s.document(parts)
-		text := cmdtest.Encode(t, reports.Text, d)
+		text := cmdtest.Encode(t, document.Text, d)
 		assert.Check(t, layout.LineCount(d) <= lines, text)
 		for _, essential := range []func(*plan.Proposal) bool{
 			func(p *plan.Proposal) bool { return p.Choice == plan.Today },
@@ -214,7 +214,7 @@ func (o *outline) add(place string, texts ...string) {
 	}
 }
 
-func (o *outline) addDocument(place string, d *reports.Document) {
+func (o *outline) addDocument(place string, d *document.Document) {
 	if c := d.Decision; c != nil {
 		o.add("status", string(c.Status), c.Problem)
 		o.add("action", c.Action)
@@ -256,7 +256,7 @@ func (o *outline) addDocument(place string, d *reports.Document) {
 	}
 }
 
-func (o *outline) addTable(place string, table *reports.Table) {
+func (o *outline) addTable(place string, table *document.Table) {
 	if table.Verbose { // Such a table has no decisions, so the transcripts are enough.
 		o.add(place, fmt.Sprintf("a verbose table of %d rows", len(table.Rows)))
 		return
@@ -281,7 +281,7 @@ func (o *outline) addTable(place string, table *reports.Table) {
 	}
 }
 
-func (o *outline) addChart(c *reports.Chart) {
+func (o *outline) addChart(c *document.Chart) {
 	place := c.Name + " chart"
 	o.add(place, c.Title, c.Subtitle, fmt.Sprintf("%s by %s, limit %.3g", c.Y.Label, c.X.Label, c.Limit))
 	for _, l := range c.Lines {
@@ -290,7 +290,7 @@ func (o *outline) addChart(c *reports.Chart) {
 	for _, l := range c.Loads {
 		o.add(place, cmdtest.Dump(l))
 	}
-	for _, row := range cmp.Or(c.Table, new(reports.BarTable)).Rows {
+	for _, row := range cmp.Or(c.Table, new(document.BarTable)).Rows {
 		o.add(place, cmdtest.Dump(row))
 	}
 	var marks []string

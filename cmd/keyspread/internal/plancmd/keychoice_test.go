@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // partitionedOrders returns a file of 600 records. Each of 300 orders belongs to one of 100 customers, and those to one
@@ -153,7 +153,7 @@ func TestWordsOfAKeyChoice(t *testing.T) {
 		c.key.Limit = 0.8
 		k := choiceOf([]*KeyCandidate{&c.key}, 0)
 		k.OrderedBy, k.NeedsOrder, k.Demand.Compacted = c.orderedBy, c.orderedBy != "", c.name == "untested"
-		d := new(reports.Document)
+		d := new(document.Document)
 		if c.key.Works {
 			k.recommend(d, &c.key)
 		} else {

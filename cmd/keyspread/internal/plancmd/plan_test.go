@@ -26,7 +26,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/deploy"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func TestRepeatedCommandStatesWhatWasMeasured(t *testing.T) {
@@ -308,7 +308,7 @@ func TestUnplanned(t *testing.T) {
 		u := o.noPlan(c.unkeyed).Unplanned
 		d := UnplannedView(u)
 		assert.Check(t, d.Result == u && d.Rows != nil && u.Schema == layout.Schema("lag"))
-		assert.Check(t, d.Checks[0].Status == reports.Failed && d.Checks[0].Message == d.Summary[1])
+		assert.Check(t, d.Checks[0].Status == document.Failed && d.Checks[0].Message == d.Summary[1])
 		text += fmt.Sprintf("# %s\n%s\n", d.Title, strings.Join(d.Summary, "\n"))
 	}
 	cmdtest.Golden(t, "unplanned", text)

@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A ReviewPage is a plan with its evidence, and with what only the command knows.
@@ -29,19 +29,19 @@ type ReviewPage struct {
 
 // Review presents a plan to the people who approve it: the decision, the remedies, the evidence, the steps and the
 // assumptions. It has a failed check if no plan is feasible.
-func Review(page *ReviewPage) *reports.Document {
+func Review(page *ReviewPage) *document.Document {
 	v := page.view()
 	v.forReview = true
 	d := v.opening(v.tenantSummary())
 	if d.Decision != nil {
-		d.Sections = []*reports.Document{v.remedySection(), v.evidenceSection(), v.tenantSection(), v.stepSection(), v.assumptionSection(page)}
+		d.Sections = []*document.Document{v.remedySection(), v.evidenceSection(), v.tenantSection(), v.stepSection(), v.assumptionSection(page)}
 	}
-	d.Sections = slices.DeleteFunc(d.Sections, func(s *reports.Document) bool { return s == nil })
+	d.Sections = slices.DeleteFunc(d.Sections, func(s *document.Document) bool { return s == nil })
 	return d
 }
 
 // ShortReview is like [Review] for a pull request. It has one table and at most three charts.
-func ShortReview(page *ReviewPage) *reports.Document {
+func ShortReview(page *ReviewPage) *document.Document {
 	v := page.view()
 	v.forReview = true
 	d := v.opening(words.Join(" ", v.tenantVerdicts()...)) // There is no section about the tenants.
@@ -66,7 +66,7 @@ func ShortReview(page *ReviewPage) *reports.Document {
 	}
 	remedies.Charts = layout.First(remedies.Charts, 3-len(d.Charts))
 	d.Sections = append(d.Sections, remedies)
-	for _, s := range []*reports.Document{v.stepSection(), v.assumptionSection(page)} {
+	for _, s := range []*document.Document{v.stepSection(), v.assumptionSection(page)} {
 		if s != nil {
 			s.Tables = nil
 			s.Collapsed = true
@@ -102,8 +102,8 @@ func (v planView) reviewedTopic() string {
 }
 
 // opening returns the first screen. With a blocker, it has no decision.
-func (v planView) opening(tenants string) *reports.Document {
-	d := &reports.Document{Title: "Partitioning review: " + v.reviewedTopic()}
+func (v planView) opening(tenants string) *document.Document {
+	d := &document.Document{Title: "Partitioning review: " + v.reviewedTopic()}
 	if premise := v.Premise.String(); premise != "" {
 		d.Basis = "Simulated: " + premise + "."
 	}
@@ -115,7 +115,7 @@ func (v planView) opening(tenants string) *reports.Document {
 	d.Decision = v.decision()
 	d.Facts = v.facts()
 	if tenants != "" {
-		d.Facts = append(d.Facts, reports.Fact{Label: "Tenants", Text: tenants})
+		d.Facts = append(d.Facts, document.Fact{Label: "Tenants", Text: tenants})
 	}
 	d.Charts, _ = v.charts()
 	const primer = "Producers write records to partitions, and consumers are the workers that process them. " +
@@ -138,10 +138,10 @@ func (v planView) reviewedPlans() []*plan.Proposal {
 	return plans
 }
 
-func (v planView) remedySection() *reports.Document {
+func (v planView) remedySection() *document.Document {
 	plans := v.reviewedPlans()
-	s := &reports.Document{
-		Title: "Remedies", WhatIf: v.whatIf(), Tables: []*reports.Table{v.reviewTable(plans)},
+	s := &document.Document{
+		Title: "Remedies", WhatIf: v.whatIf(), Tables: []*document.Table{v.reviewTable(plans)},
 		Findings: words.FindingsWithoutFlags(v.planFindings()),
 	}
 	if slices.ContainsFunc(plans, isOverloaded) {
@@ -159,8 +159,8 @@ func (v planView) remedySection() *reports.Document {
 func isOverloaded(p *plan.Proposal) bool { return p.Utilisation > 1 }
 
 // delayTable says who waits under each plan that has an overload. The other plans delay nobody.
-func (v planView) delayTable(plans []*plan.Proposal) *reports.Table {
-	t := &reports.Table{Title: "Who is delayed at " + v.designRate() + ", apart from any key that is too large by itself"}
+func (v planView) delayTable(plans []*plan.Proposal) *document.Table {
+	t := &document.Table{Title: "Who is delayed at " + v.designRate() + ", apart from any key that is too large by itself"}
 	for _, p := range plans {
 		if !isOverloaded(p) {
 			continue
@@ -174,18 +174,18 @@ func (v planView) delayTable(plans []*plan.Proposal) *reports.Table {
 }
 
 // whatIf returns nil if the page could not judge its own proposal at other rates.
-func (v planView) whatIf() *reports.WhatIf {
+func (v planView) whatIf() *document.WhatIf {
 	verdict := v.verdictCell(cmp.Or(v.proposed(), v.Evidence.Hashing)).Rescale
-	if verdict.Shows == reports.NeedsRun || verdict.Unconfirmed {
+	if verdict.Shows == document.NeedsRun || verdict.Unconfirmed {
 		return nil
 	}
 	unit, size := "/s", 1.0
 	if v.Demand.By == placement.Bytes {
 		unit, size = "MB/s", 1e6
 	}
-	return &reports.WhatIf{
-		Rate:       reports.Control{Label: "Peak rate", Value: v.Need.Rate / size, Unit: unit},
-		Throughput: reports.Control{Label: "Throughput of one " + v.worker(), Value: v.Demand.ConsumerRate / size, Unit: unit},
+	return &document.WhatIf{
+		Rate:       document.Control{Label: "Peak rate", Value: v.Need.Rate / size, Unit: unit},
+		Throughput: document.Control{Label: "Throughput of one " + v.worker(), Value: v.Demand.ConsumerRate / size, Unit: unit},
 		Limit:      v.limit(), WriteLimit: v.Demand.Utilisation,
 	}
 }
@@ -199,19 +199,19 @@ var remedyGlosses = map[plan.Choice]string{
 }
 
 // reviewTable is like the table of remedies in the terminal.
-func (v planView) reviewTable(plans []*plan.Proposal) *reports.Table {
-	t := &reports.Table{Whole: true}
+func (v planView) reviewTable(plans []*plan.Proposal) *document.Table {
+	t := &document.Table{Whole: true}
 	for _, p := range plans {
 		name := cell.Text("remedy", p.Choice)
 		name.Gloss = remedyGlosses[p.Choice]
-		t.Add(slices.Concat(reports.Row{name, v.verdictCell(p)}, v.figures(p))...)
+		t.Add(slices.Concat(document.Row{name, v.verdictCell(p)}, v.figures(p))...)
 	}
 	return t
 }
 
-func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
+func (v planView) verdictCell(p *plan.Proposal) document.Cell {
 	c := cell.Text("verdict", v.verdict(p))
-	c.Rescale = rescale(p, reports.Verdict)
+	c.Rescale = rescale(p, document.Verdict)
 	c.Rescale.Unconfirmed = v.Demand.LatencyP99Seconds > 0 || p.Obstacle == plan.Contradicted ||
 		p.Backtest != nil && p.Backtest.Outcome == plan.Failed
 	if v.writesDecide(p) {
@@ -219,7 +219,7 @@ func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
 	}
 	switch {
 	case p.Feasible && p.Choice == v.best.Choice:
-		c.Tone = reports.Recommended
+		c.Tone = document.Recommended
 	case p.Obstacle == plan.KeyTooLarge || p.Obstacle == plan.Overloaded:
 		c.Tone = v.worstTone(p)
 	case !p.Feasible && !c.Rescale.Unconfirmed:
@@ -230,16 +230,16 @@ func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
 
 // rescale says how a figure of a plan follows the rates. The overflow router reacts to them, so its loads are not
 // proportional. A plan that contains an overload is not judged by its busiest consumer, and quotas hold for one rate.
-func rescale(p *plan.Proposal, figure reports.Figure) *reports.Rescale {
-	if p.Consumers == 0 || p.Remedy() == plan.Overflow || p.Containment != nil || p.Choice == plan.Quota || figure == reports.NeedsRun {
-		return &reports.Rescale{Shows: reports.NeedsRun}
+func rescale(p *plan.Proposal, figure document.Figure) *document.Rescale {
+	if p.Consumers == 0 || p.Remedy() == plan.Overflow || p.Containment != nil || p.Choice == plan.Quota || figure == document.NeedsRun {
+		return &document.Rescale{Shows: document.NeedsRun}
 	}
-	return &reports.Rescale{Shows: figure, Consumer: p.Utilisation, Write: written(p)}
+	return &document.Rescale{Shows: figure, Consumer: p.Utilisation, Write: written(p)}
 }
 
 // figures returns the numbers of a plan that has a size.
-func (v planView) figures(p *plan.Proposal) reports.Row {
-	follows := func(figure reports.Figure, c reports.Cell) reports.Cell {
+func (v planView) figures(p *plan.Proposal) document.Row {
+	follows := func(figure document.Figure, c document.Cell) document.Cell {
 		c.Rescale = rescale(p, figure)
 		return c
 	}
@@ -247,7 +247,7 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 	busiest.Tone = v.toneOf(p)
 	backtest := v.backtestCell(p)
 	if p.Backtest != nil {
-		backtest.Tone = reports.ToneOf(p.Backtest.Utilisation, v.limit())
+		backtest.Tone = document.ToneOf(p.Backtest.Utilisation, v.limit())
 		backtest.Gloss = string(p.Backtest.Outcome)
 	}
 	lasts := cell.Rate("limit reached at", units.Round(p.Headroom.Rate, 3))
@@ -259,17 +259,17 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 	}
 	lasts = lasts.If(p.Quotas.HeldBack() == nil)
 	size := topicAndGroup(p.Partitions, p, v.Today != nil && v.Window != nil) // The churn and the back-test need the room.
-	return slices.Concat(reports.Row{follows(reports.Utilisation, busiest)}, size, reports.Row{
-		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, riskCell(p)),
-		follows(reports.NeedsRun, latencyCell("p99 latency", p)),
-		follows(reports.NeedsRun, layout.SplitCell(p.SplitShare, p.SplitsAnyKey)),
+	return slices.Concat(document.Row{follows(document.Utilisation, busiest)}, size, document.Row{
+		follows(document.HighestRate, lasts), follows(document.NeedsRun, riskCell(p)),
+		follows(document.NeedsRun, latencyCell("p99 latency", p)),
+		follows(document.NeedsRun, layout.SplitCell(p.SplitShare, p.SplitsAnyKey)),
 		cell.Share("traffic moved", p.RecordsMovedShare),
-		follows(reports.NeedsRun, backtest),
+		follows(document.NeedsRun, backtest),
 	})
 }
 
-func (v planView) evidenceSection() *reports.Document {
-	s := &reports.Document{Title: "Evidence"}
+func (v planView) evidenceSection() *document.Document {
+	s := &document.Document{Title: "Evidence"}
 	_, s.Charts = v.charts()
 	s.Findings = words.FindingsWithoutFlags(without(v.Findings, migrationCodes))
 	s.Notes = v.diagnosis()
@@ -281,19 +281,19 @@ func (v planView) evidenceSection() *reports.Document {
 	return s
 }
 
-func (v planView) stepSection() *reports.Document {
+func (v planView) stepSection() *document.Document {
 	if !v.hasSteps() && v.planAgain() == nil {
 		return nil
 	}
-	s := &reports.Document{Title: "Steps", Procedure: v.procedure()}
+	s := &document.Document{Title: "Steps", Procedure: v.procedure()}
 	// A page shows only the findings that it has not shown yet.
 	s.Findings = words.FindingsWithoutFlags(without(v.Findings, []finding.Code{finding.SharedKeys}))
 	v.addRouting(s, len(v.best.HotKeys) <= 5)
 	return s
 }
 
-func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
-	s := &reports.Document{Title: "Assumptions", Command: page.Command}
+func (v planView) assumptionSection(page *ReviewPage) *document.Document {
+	s := &document.Document{Title: "Assumptions", Command: page.Command}
 	s.Basis = words.Join(" ", "This command reproduces the review. Made with keyspread", page.Version) + "."
 	d := v.Demand
 	if v.Generated != nil && !v.AssumedKeys {

@@ -8,17 +8,17 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // capacityChart shows the rate that each partition count carries, beside what the usual formula promises.
 // It is nil if it would prescribe the partitions that a measured throughput does not justify.
-func (v planView) capacityChart() *reports.Chart {
+func (v planView) capacityChart() *document.Chart {
 	if v.Evidence.Capacity == nil || v.withheldAbove() > 0 || v.Demand.LimitsCount() && !v.best.Feasible {
 		return nil
 	}
-	c := &reports.Chart{
-		Name: "capacity", Title: v.capacityTitle(), X: reports.CountAxis("partition"), Y: v.rateAxis(),
+	c := &document.Chart{
+		Name: "capacity", Title: v.capacityTitle(), X: document.CountAxis("partition"), Y: v.rateAxis(),
 		Subtitle: "The highest rate within the limit, with one consumer per partition, " +
 			"in nine of ten simulated placements of the keys.",
 	}
@@ -54,11 +54,11 @@ func (v planView) capacityChart() *reports.Chart {
 }
 
 // addLevels draws the rates against which a count is judged, on a chart whose lines reach up to highest.
-func (v planView) addLevels(c *reports.Chart, highest float64) {
+func (v planView) addLevels(c *document.Chart, highest float64) {
 	// The lines rise, which leaves room for names at the lower right and the upper left.
 	left, right := c.X.TicksAt[0], slices.Max(c.X.TicksAt)
 	level := func(name string, x, rate float64) {
-		c.Levels = append(c.Levels, reports.Mark{Name: name, Point: reports.Point{X: x, Y: rate}})
+		c.Levels = append(c.Levels, document.Mark{Name: name, Point: document.Point{X: x, Y: rate}})
 	}
 	level("peak: "+v.rate(v.Demand.PeakRate), right, v.Demand.PeakRate)
 	if v.Need.Rate != v.Demand.PeakRate {
@@ -88,9 +88,9 @@ func (v planView) charted() *plan.Proposal {
 	return v.reorderingWayOut()
 }
 
-func (v planView) plannedTone() reports.Tone {
+func (v planView) plannedTone() document.Tone {
 	if v.best.Feasible {
-		return reports.Recommended
+		return document.Recommended
 	}
 	return ""
 }
@@ -111,12 +111,12 @@ func (v planView) plannedSetup() string {
 }
 
 // capacityMarks labels the plan's count, and the count that the reader compares with it: today's or the next smaller one.
-func (v planView) capacityMarks() (marks []reports.Mark) {
-	mark := func(name string, n int, rate float64, tone reports.Tone) {
-		at := reports.Point{X: float64(n), Y: units.Round(rate, 3)}
+func (v planView) capacityMarks() (marks []document.Mark) {
+	mark := func(name string, n int, rate float64, tone document.Tone) {
+		at := document.Point{X: float64(n), Y: units.Round(rate, 3)}
 		if rate > 0 && (marks == nil || marks[0].Point != at) {
 			name = words.Join(": ", name, v.roughRate(rate)+" on "+units.FormatCount(int64(n)))
-			marks = append(marks, reports.Mark{Name: name, Point: at, Tone: tone})
+			marks = append(marks, document.Mark{Name: name, Point: at, Tone: tone})
 		}
 	}
 	if p := v.charted(); p != nil {

@@ -13,13 +13,13 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // charts returns the charts that open a review, and those of its evidence. A chart with nothing to show is left out.
-func (v planView) charts() (main, evidence []*reports.Chart) {
-	list := func(charts ...*reports.Chart) []*reports.Chart {
-		var d reports.Document
+func (v planView) charts() (main, evidence []*document.Chart) {
+	list := func(charts ...*document.Chart) []*document.Chart {
+		var d document.Document
 		for _, chart := range charts {
 			d.AddChart(v.ofTopic(chart))
 		}
@@ -69,8 +69,8 @@ func (v planView) writesAreCharted() bool {
 }
 
 // utilisationChart returns an empty chart of utilisations, and what they are the utilisations of.
-func (v planView) utilisationChart(name string) (_ *reports.Chart, subject string) {
-	c := &reports.Chart{Name: name, Limit: v.limit(), Y: layout.Axis("utilisation", units.KindShare)}
+func (v planView) utilisationChart(name string) (_ *document.Chart, subject string) {
+	c := &document.Chart{Name: name, Limit: v.limit(), Y: layout.Axis("utilisation", units.KindShare)}
 	if v.writesAreCharted() {
 		c.Limit = v.Demand.Utilisation
 		return c, "partition"
@@ -79,7 +79,7 @@ func (v planView) utilisationChart(name string) (_ *reports.Chart, subject strin
 }
 
 // balanceChart draws the load under the plan, beside that of today or of the formula's count.
-func (v planView) balanceChart() *reports.Chart {
+func (v planView) balanceChart() *document.Chart {
 	c, subject := v.utilisationChart("balance")
 	e, meaning := v.Evidence, "the work that it gets, as a share of what it can do"
 	if v.writesAreCharted() {
@@ -89,8 +89,8 @@ func (v planView) balanceChart() *reports.Chart {
 	add := func(name string, p *plan.Proposal) {
 		l := consumerBars(p, e.Keys)
 		if v.writesAreCharted() {
-			l = &reports.Loads{
-				Name: units.Plural(p.Partitions, "partition"), First: 1, Values: p.WriteLoads, Follows: reports.AsWrite,
+			l = &document.Loads{
+				Name: units.Plural(p.Partitions, "partition"), First: 1, Values: p.WriteLoads, Follows: document.AsWrite,
 			}
 		}
 		if !v.writesAreCharted() && p.Partitions != v.Demand.Partitions {
@@ -131,16 +131,16 @@ func (v planView) balanceChart() *reports.Chart {
 }
 
 // consumerBars marks the hot keys, and names the largest. More names would crowd a panel.
-func consumerBars(p *plan.Proposal, ranking []plan.HotKey) *reports.Loads {
-	l := &reports.Loads{Name: steps.GroupOf(p), First: 1, Follows: reports.AsConsumer}
+func consumerBars(p *plan.Proposal, ranking []plan.HotKey) *document.Loads {
+	l := &document.Loads{Name: steps.GroupOf(p), First: 1, Follows: document.AsConsumer}
 	for i, load := range p.Loads {
 		l.Values = append(l.Values, load.Utilisation)
 		if load.KeyUtilisation > 0 {
-			at := reports.Point{X: float64(l.First + i), Y: load.KeyUtilisation}
-			l.Keys = append(l.Keys, reports.Mark{Name: keyLabel(load.Key, ranking), Point: at})
+			at := document.Point{X: float64(l.First + i), Y: load.KeyUtilisation}
+			l.Keys = append(l.Keys, document.Mark{Name: keyLabel(load.Key, ranking), Point: at})
 		}
 	}
-	slices.SortStableFunc(l.Keys, func(a, b reports.Mark) int { return cmp.Compare(b.Y, a.Y) })
+	slices.SortStableFunc(l.Keys, func(a, b document.Mark) int { return cmp.Compare(b.Y, a.Y) })
 	named := 2
 	if len(l.Values) > 12 { // The bars are then narrower than a name, and two names could each mean either bar.
 		named = 1
@@ -154,14 +154,14 @@ func consumerBars(p *plan.Proposal, ranking []plan.HotKey) *reports.Loads {
 }
 
 // ofTopic names the topic, because a chart can stand alone. The chart may be nil.
-func (v planView) ofTopic(c *reports.Chart) *reports.Chart {
+func (v planView) ofTopic(c *document.Chart) *document.Chart {
 	if c != nil && v.Input != "" && v.Topic != words.UnnamedTopic {
 		c.Subtitle = "Topic " + v.Topic + ". " + c.Subtitle
 	}
 	return c
 }
 
-func (v planView) rateAxis() reports.Axis {
+func (v planView) rateAxis() document.Axis {
 	if v.Demand.By == placement.Bytes {
 		return layout.Axis("bytes per second", units.KindBytes)
 	}
@@ -169,12 +169,12 @@ func (v planView) rateAxis() reports.Axis {
 }
 
 // trafficChart shows the hot keys over time or, without times, by size.
-func (v planView) trafficChart() *reports.Chart {
+func (v planView) trafficChart() *document.Chart {
 	t, keys := v.Evidence.Timeline, layout.First(v.Evidence.Keys, 3)
 	if t == nil {
 		return v.keysChart()
 	}
-	c := &reports.Chart{
+	c := &document.Chart{
 		Name: "traffic", Title: "Traffic peaks at " + v.rate(v.Need.Rate),
 		Subtitle: fmt.Sprintf("Measured in windows of %s.", units.FormatSeconds(v.Window.Seconds)),
 		X:        layout.Axis("time", units.KindSeconds).WithRemark("since " + t.Start.Format("2006-01-02 15:04 MST")),
@@ -191,50 +191,50 @@ func (v planView) trafficChart() *reports.Chart {
 	if v.rate(v.Window.Rate) != v.rate(v.Need.Rate) {
 		c.Subtitle += fmt.Sprintf(" Scaled from a peak of %s.", v.rate(v.Window.Rate))
 	}
-	c.Lines = []reports.Line{{Name: "all keys"}}
+	c.Lines = []document.Line{{Name: "all keys"}}
 	for _, k := range keys {
-		c.Lines = append(c.Lines, reports.Line{Name: keyLabel(k.Key, keys)})
+		c.Lines = append(c.Lines, document.Line{Name: keyLabel(k.Key, keys)})
 	}
-	peak := reports.Mark{Name: "peak"}
+	peak := document.Mark{Name: "peak"}
 	for _, step := range t.Steps {
 		rates := append([]float64{step.Total}, step.Keys...)
 		for i := range c.Lines {
-			c.Lines[i].Points = append(c.Lines[i].Points, reports.Point{X: step.Seconds, Y: rates[i]})
+			c.Lines[i].Points = append(c.Lines[i].Points, document.Point{X: step.Seconds, Y: rates[i]})
 		}
 		if step.Total > peak.Y {
-			peak.Point = reports.Point{X: step.Seconds, Y: step.Total}
+			peak.Point = document.Point{X: step.Seconds, Y: step.Total}
 		}
 	}
-	c.Marks = []reports.Mark{peak}
+	c.Marks = []document.Mark{peak}
 	if capacity := v.Demand.ConsumerRate; capacity < peak.Y {
-		ends := []reports.Point{{Y: capacity}, {X: t.Steps[len(t.Steps)-1].Seconds, Y: capacity}}
-		c.Lines = append(c.Lines, reports.Line{Name: "what one " + v.worker() + " can do", Points: ends, Reference: true})
+		ends := []document.Point{{Y: capacity}, {X: t.Steps[len(t.Steps)-1].Seconds, Y: capacity}}
+		c.Lines = append(c.Lines, document.Line{Name: "what one " + v.worker() + " can do", Points: ends, Reference: true})
 	}
 	return c
 }
 
-func (v planView) keysChart() *reports.Chart {
+func (v planView) keysChart() *document.Chart {
 	keys, throughput := v.Evidence.Keys, v.Demand.ConsumerRate
 	if len(keys) == 0 {
 		return nil
 	}
-	c := &reports.Chart{
+	c := &document.Chart{
 		Name: "traffic", X: v.rateAxis(), Limit: throughput,
 		Title: fmt.Sprintf("The largest key needs %s of a %s", v.utilisation(keys[0].Rate/throughput), v.worker()),
 		Subtitle: fmt.Sprintf("A key stays in order only on one %s, which can do %s (dashed). Calculated for the peak.",
 			v.worker(), v.rate(throughput)),
 	}
 	for _, k := range keys {
-		dot := reports.Dot{Name: keyLabel(k.Key, keys), Value: k.Rate, High: k.Rate}
+		dot := document.Dot{Name: keyLabel(k.Key, keys), Value: k.Rate, High: k.Rate}
 		if k.Rate > throughput {
-			dot.Tone = reports.Overloaded
+			dot.Tone = document.Overloaded
 		}
 		c.Dots = append(c.Dots, dot)
 	}
 	return c
 }
 
-func (v planView) lagChart() *reports.Chart {
+func (v planView) lagChart() *document.Chart {
 	e := v.Evidence
 	if e.Before == nil || !layout.Lags(e.Before) && (e.After == nil || !layout.Lags(e.After)) {
 		return nil
@@ -246,14 +246,14 @@ func (v planView) lagChart() *reports.Chart {
 	if v.Site.Live { // The page also has the measured lag, which can be of any size.
 		c.Subtitle += " It starts without a backlog and shows the worst partition, whereas the measured lag is the sum of all."
 	}
-	var tone reports.Tone
-	if v.toneOf(e.Hashing) == reports.Overloaded {
-		tone = reports.Overloaded
+	var tone document.Tone
+	if v.toneOf(e.Hashing) == document.Overloaded {
+		tone = document.Overloaded
 	}
 	layout.AddLag(c, v.baselineName(), e.Before, tone)
 	if e.After != nil && (!v.isBaseline(v.best) || v.best.Poll != nil) {
 		c.Title += fmt.Sprintf(", and %s with the plan", layout.LagTrend(e.After))
-		layout.AddLag(c, "with the plan", e.After, reports.Recommended)
+		layout.AddLag(c, "with the plan", e.After, document.Recommended)
 	}
 	return c
 }
@@ -278,11 +278,11 @@ func remedyName(c plan.Choice) string {
 
 // comparisonChart shows the balance, the ordering loss and the churn of each remedy, as a simulation does for its
 // strategies. It is nil unless a remedy treats a hot key, and the topic is above its limit or the plan is such a remedy.
-func (v planView) comparisonChart() *reports.Chart {
+func (v planView) comparisonChart() *document.Chart {
 	e, stated := v.Evidence, v.proposed()
 	plans := append(v.reviewedPlans(), e.Unfit...)
 	treatable := e.Keys != nil && slices.ContainsFunc(plans, func(p *plan.Proposal) bool { return p.Remedy().Routes() })
-	if !treatable || v.worstTone(e.Hashing) == reports.Fine && !v.best.Choice.Routes() {
+	if !treatable || v.worstTone(e.Hashing) == document.Fine && !v.best.Choice.Routes() {
 		return nil
 	}
 	if v.LostOrder != "" || v.hasOldKey() { // The rows know only the finished new keys, and would call a lost order kept.
@@ -290,7 +290,7 @@ func (v planView) comparisonChart() *reports.Chart {
 	}
 	c, subject := v.utilisationChart("remedies")
 	c.Wide = true
-	c.Table = &reports.BarTable{Columns: layout.ComparisonColumns("today")}
+	c.Table = &document.BarTable{Columns: layout.ComparisonColumns("today")}
 	c.Table.Columns[0].Label = "utilisation of the busiest " + subject
 	if v.Today == nil { // There is no switch, and so no churn.
 		c.Table.Columns = c.Table.Columns[:2]
@@ -336,7 +336,7 @@ func (v planView) comparisonChart() *reports.Chart {
 }
 
 // addDelays shows what each plan does for the other keys or tenants. Beside a key that is too large, the balance cannot.
-func (v planView) addDelays(t *reports.BarTable, plans []*plan.Proposal) {
+func (v planView) addDelays(t *document.BarTable, plans []*plan.Proposal) {
 	withTenants := v.tenants() != nil
 	t.Columns = slices.Insert(t.Columns, 1, layout.DelayColumn(withTenants))
 	for i, p := range plans {
@@ -353,7 +353,7 @@ func (v planView) addDelays(t *reports.BarTable, plans []*plan.Proposal) {
 }
 
 // comparisonRow has the verdict of a plan, because a low bar alone would look like a recommendation.
-func (v planView) comparisonRow(p *plan.Proposal) reports.BarRow {
+func (v planView) comparisonRow(p *plan.Proposal) document.BarRow {
 	baseline := v.Evidence.Hashing
 	name := words.Clauses{remedyName(cmp.Or(p.Remedy(), plan.Partitions))}
 	if p.Choice == plan.Today || p.Choice == plan.Quota {
@@ -366,7 +366,7 @@ func (v planView) comparisonRow(p *plan.Proposal) reports.BarRow {
 	if v.writesAreCharted() {
 		load = written(p)
 	}
-	return reports.BarRow{Name: words.Join(", ", name...), Remark: v.verdict(p), Cells: []reports.BarCell{
+	return document.BarRow{Name: words.Join(", ", name...), Remark: v.verdict(p), Cells: []document.BarCell{
 		{Value: load},
 		{Value: cell.OrNaN(p.SplitShare), Suffix: layout.SplitCell(p.SplitShare, p.SplitsAnyKey).Mark},
 		{Value: cell.OrNaN(p.RecordsMovedShare)},
@@ -375,15 +375,15 @@ func (v planView) comparisonRow(p *plan.Proposal) reports.BarRow {
 
 // churnChart shows what growing the topic would move. It starts from today's count, because a change from there is
 // what the reader must approve, or else from the plan's.
-func (v planView) churnChart() *reports.Chart {
+func (v planView) churnChart() *document.Chart {
 	e, p := v.Evidence, v.best
 	if e.Resizes == nil {
 		return nil
 	}
-	var points []reports.Point
+	var points []document.Point
 	var shares []float64
 	for _, r := range e.Resizes {
-		points = append(points, reports.Point{X: float64(r.Partitions), Y: r.KeysMovedShare})
+		points = append(points, document.Point{X: float64(r.Partitions), Y: r.KeysMovedShare})
 		shares = append(shares, r.KeysMovedShare)
 	}
 	from := e.ResizedFrom
@@ -395,17 +395,17 @@ func (v planView) churnChart() *reports.Chart {
 		from, 2*from, units.FormatPercent(points[from-1].Y))
 	c.Title += fmt.Sprintf("and most counts move %.0f%% or more", most)
 
-	start := reports.Mark{Name: fmt.Sprint("today: ", from), Point: reports.Point{X: float64(from)}}
+	start := document.Mark{Name: fmt.Sprint("today: ", from), Point: document.Point{X: float64(from)}}
 	switch {
 	case v.Today == nil && p.Feasible:
-		start.Name, start.Tone = fmt.Sprint("the plan: ", from), reports.Recommended
+		start.Name, start.Tone = fmt.Sprint("the plan: ", from), document.Recommended
 	case v.Today == nil:
 		start.Name = v.countName(from)
 	case p.Feasible && (*p.KeysMovedShare > 0 || p.Partitions != from):
 		moved := units.FormatPercent(*p.KeysMovedShare)
-		at := reports.Point{X: float64(p.Partitions), Y: *p.KeysMovedShare}
-		c.Marks = slices.DeleteFunc(c.Marks, func(m reports.Mark) bool { return m.Point == at })
-		planned := reports.Mark{Name: "the plan: " + moved, Point: at, Tone: reports.Recommended}
+		at := document.Point{X: float64(p.Partitions), Y: *p.KeysMovedShare}
+		c.Marks = slices.DeleteFunc(c.Marks, func(m document.Mark) bool { return m.Point == at })
+		planned := document.Mark{Name: "the plan: " + moved, Point: at, Tone: document.Recommended}
 		c.Marks = slices.Insert(c.Marks, 0, planned)
 		c.Title = fmt.Sprintf("The plan, with %s, moves %s of the keys and %s of the traffic",
 			units.Plural(p.Partitions, "partition"), moved, units.FormatPercent(*p.RecordsMovedShare))

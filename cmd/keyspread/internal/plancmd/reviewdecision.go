@@ -11,12 +11,12 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // decision is for a reader who knows neither Kafka nor the flags of this command.
-func (v planView) decision() *reports.Decision {
-	d := &reports.Decision{Caution: words.Join(" ", v.sharedLimit(), v.doubts(), v.evenKeys(), v.firstWarning())}
+func (v planView) decision() *document.Decision {
+	d := &document.Decision{Caution: words.Join(" ", v.sharedLimit(), v.doubts(), v.evenKeys(), v.firstWarning())}
 	d.Status, d.Problem = v.status()
 	d.Problem = words.Join(" ", d.Problem, scope(v.Groups))
 	if v.best.Feasible {
@@ -27,13 +27,13 @@ func (v planView) decision() *reports.Decision {
 	return d
 }
 
-func (v planView) toneOf(p *plan.Proposal) reports.Tone {
-	return reports.ToneOf(p.Utilisation, v.limit())
+func (v planView) toneOf(p *plan.Proposal) document.Tone {
+	return document.ToneOf(p.Utilisation, v.limit())
 }
 
 // writeTone judges the busiest partition against its write limit.
-func (v planView) writeTone(p *plan.Proposal) reports.Tone {
-	return reports.ToneOf(written(p), v.Demand.Utilisation)
+func (v planView) writeTone(p *plan.Proposal) document.Tone {
+	return document.ToneOf(written(p), v.Demand.Utilisation)
 }
 
 // written returns the write utilisation, or 0 without that limit.
@@ -41,11 +41,11 @@ func written(p *plan.Proposal) float64 { return *cmp.Or(p.WriteUtilisation, new(
 
 // writesDecide reports whether a partition is above its limit, and fuller than any consumer.
 func (v planView) writesDecide(p *plan.Proposal) bool {
-	return v.writeTone(p) != reports.Fine && written(p) > p.Utilisation
+	return v.writeTone(p) != document.Fine && written(p) > p.Utilisation
 }
 
 // worstTone judges the consumers and the partitions together.
-func (v planView) worstTone(p *plan.Proposal) reports.Tone {
+func (v planView) worstTone(p *plan.Proposal) document.Tone {
 	if v.writesDecide(p) {
 		return v.writeTone(p)
 	}
@@ -54,7 +54,7 @@ func (v planView) worstTone(p *plan.Proposal) reports.Tone {
 
 // status judges today's topic or, if there is none, the plan. One switch selects the status and its sentence, so that
 // they cannot disagree.
-func (v planView) status() (reports.Tone, string) {
+func (v planView) status() (document.Tone, string) {
 	p := v.Evidence.Hashing
 	if v.Today == nil && v.best.Feasible {
 		p = v.best
@@ -63,37 +63,37 @@ func (v planView) status() (reports.Tone, string) {
 	growth := v.Need.Rate / v.Demand.PeakRate
 	limit := units.FormatLimit(v.limit())
 	// An overload that only growth brings has not happened yet.
-	overload := func(utilisation float64) reports.Tone { return reports.ToneOf(utilisation/max(1, growth), 0) }
+	overload := func(utilisation float64) document.Tone { return document.ToneOf(utilisation/max(1, growth), 0) }
 
 	switch {
 	case v.writesDecide(p):
 		return overload(written(p)), fmt.Sprintf("%s. One partition receives %s of the %s that it can take.",
 			load, units.FormatUtilisation(written(p), v.Demand.Utilisation), v.partitionRate())
 	case v.Find(p.Choice).LetsBurstsWait() && v.backlogs() == "":
-		return reports.Fine, load + ", but only in bursts, which drain within the latency target."
-	case v.toneOf(p) == reports.Overloaded:
+		return document.Fine, load + ", but only in bursts, which drain within the latency target."
+	case v.toneOf(p) == document.Overloaded:
 		return overload(p.Utilisation), words.Join(" ", v.backlogs(), load+", so records pile up.", v.whyBusy(p))
-	case v.toneOf(p) == reports.AtRisk:
-		return reports.AtRisk, words.Join(" ", v.backlogs(), load+", which is above the limit of "+limit+".", v.whyBusy(p))
+	case v.toneOf(p) == document.AtRisk:
+		return document.AtRisk, words.Join(" ", v.backlogs(), load+", which is above the limit of "+limit+".", v.whyBusy(p))
 	case recoversTooSlowly(v.Find(p.Choice)):
-		return reports.AtRisk, words.Join(" ", v.backlogs(), load+". But the consumers would not clear a backlog in time.")
+		return document.AtRisk, words.Join(" ", v.backlogs(), load+". But the consumers would not clear a backlog in time.")
 	case v.backlogs() != "":
-		return reports.AtRisk, words.Join(" ", v.backlogs(), load+".")
+		return document.AtRisk, words.Join(" ", v.backlogs(), load+".")
 	case v.Today != nil && p.Poll != nil && p.Remedy() != plan.ShareGroup:
-		return reports.AtRisk, load + ". But records take so long that, with its default settings, Kafka can evict consumers."
+		return document.AtRisk, load + ". But records take so long that, with its default settings, Kafka can evict consumers."
 	case v.Find(p.Choice).Obstacle == plan.TooSlow:
-		return reports.AtRisk, fmt.Sprintf("%s. But the p99 latency is not safely below %s.",
+		return document.AtRisk, fmt.Sprintf("%s. But the p99 latency is not safely below %s.",
 			load, units.FormatSeconds(v.Demand.LatencyP99Seconds))
 	case finding.Has(v.Findings, finding.HotKeysChange):
-		return reports.AtRisk, load + ". But the hot keys change, and the next one could overload a consumer."
+		return document.AtRisk, load + ". But the hot keys change, and the next one could overload a consumer."
 	case p.Risk > highRisk || v.best.Feasible && v.best.Choice != plan.Quota && p.Costs.Risk > 0 && v.best.Cost < p.Cost:
-		return reports.AtRisk, fmt.Sprintf("%s. But %s.", load, v.riskClause(p))
+		return document.AtRisk, fmt.Sprintf("%s. But %s.", load, v.riskClause(p))
 	case v.LatencyUnconfirmed && v.best.Feasible:
-		return reports.AtRisk, load + ", but bursts could miss the latency target."
+		return document.AtRisk, load + ", but bursts could miss the latency target."
 	case v.Today == nil && !v.best.Feasible:
-		return reports.AtRisk, load + ", but no plan meets all requirements."
+		return document.AtRisk, load + ", but no plan meets all requirements."
 	}
-	return reports.Fine, load + ", which is within the limit of " + limit + "."
+	return document.Fine, load + ", which is within the limit of " + limit + "."
 }
 
 // highRisk is the risk above which a topic is not called fine, even if no remedy is worth its cost. The back-test

@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file shows the surge of a tenant. Package comparison judges the protections, as it does for simulate.
@@ -33,7 +33,7 @@ func (v planView) surgesOnPlan() bool {
 // compareSurge returns the comparison with its first lines, in a document of its own, and the title for its figure.
 func (v planView) compareSurge() (_ comparison.View, title string) {
 	s := v.surge()
-	c := comparison.OfSurge(new(reports.Document), s)
+	c := comparison.OfSurge(new(document.Document), s)
 	c.InBytes = v.Demand.By == placement.Bytes
 	c.NewTopic = v.Today == nil
 	c.Subtitle = fmt.Sprintf("Simulated for %s, while %s sends %s. Each protection is sized for the traffic before the surge.",
@@ -124,7 +124,7 @@ func (v planView) savingQuotas() string {
 }
 
 // addSurge writes the first lines, the figure and the table of the comparison.
-func (v planView) addSurge(d *reports.Document) {
+func (v planView) addSurge(d *document.Document) {
 	c, _ := v.compareSurge()
 	c.AddTable()
 	d.Summary = words.NonEmpty([]string{v.surgePremise(), words.Join(" ", c.Summary...), v.quotaRates()})
@@ -140,7 +140,7 @@ func (v planView) addSurge(d *reports.Document) {
 }
 
 // tenantChart is nil without a surge.
-func (v planView) tenantChart() *reports.Chart {
+func (v planView) tenantChart() *document.Chart {
 	if v.surge() == nil {
 		return nil
 	}

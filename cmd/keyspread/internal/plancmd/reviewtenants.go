@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // tenants returns nil unless the plan has been reviewed, and its traffic has tenants.
@@ -89,12 +89,12 @@ func (v planView) keyChoice() (choice, reason string) {
 }
 
 // tenantSection has the evidence for [planView.tenantVerdicts]. It is nil without tenants.
-func (v planView) tenantSection() *reports.Document {
+func (v planView) tenantSection() *document.Document {
 	r := v.tenants()
 	if r == nil {
 		return nil
 	}
-	s := &reports.Document{Title: "Tenants"}
+	s := &document.Document{Title: "Tenants"}
 	if r.Surge != nil {
 		v.addSurge(s)
 	}
@@ -114,12 +114,12 @@ func (v planView) tenantSection() *reports.Document {
 	return s
 }
 
-func (v planView) keyingRow(key string, k *plan.Keying) reports.Row {
+func (v planView) keyingRow(key string, k *plan.Keying) document.Row {
 	name, needs, order := cell.Text("key", key), cell.Text("plan", "none fits"), "none"
 	if k.Planned {
 		name.Gloss = "as reviewed"
 	}
-	needs.Tone = reports.Overloaded
+	needs.Tone = document.Overloaded
 	if k.Plan != nil {
 		needs = cell.Text("plan", planWords(k.Plan, v.limit()))
 		order = "each " + key
@@ -130,7 +130,7 @@ func (v planView) keyingRow(key string, k *plan.Keying) reports.Row {
 			order = "not the moved keys"
 		}
 	}
-	return reports.Row{
+	return document.Row{
 		name, cell.Count("keys", k.Keys), cell.Share("largest key", k.Largest.Share),
 		cell.Utilisation("its load on a "+v.worker(), k.Largest.Rate/v.Demand.ConsumerRate, v.limit()),
 		needs, cell.Text("keeps the order of", order),

@@ -24,7 +24,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // The views of two cases are kept whole, as a user reads them.
@@ -75,13 +75,13 @@ func TestViewForPrograms(t *testing.T) {
 	threads := pageOf(t, "threads").File
 	threads.view().best.Poll = &plan.Poll{Records: 7, IntervalMS: 900_000}
 	threads.view().best.Backtest = &plan.Backtest{Utilisation: 0.5, Outcome: plan.Passed}
-	text := cmdtest.Encode(t, reports.CSV, d) + cmdtest.Encode(t, reports.CSV, View(threads))
+	text := cmdtest.Encode(t, document.CSV, d) + cmdtest.Encode(t, document.CSV, View(threads))
 	cmdtest.Golden(t, "plans-csv", fourDecimals(text))
 
 	f = pageOf(t, "hot-key").File
 	f.Evidence = nil
 	d = View(f)
-	assert.Check(t, d.Charts == nil && f.Steps == nil && d.Checks[0].Status == reports.Failed)
+	assert.Check(t, d.Charts == nil && f.Steps == nil && d.Checks[0].Status == document.Failed)
 	assert.Check(t, Screen(&PlanScreen{File: f}).Checks[0].Subject == "hot")
 
 	f = pageOf(t, "live").File
@@ -203,14 +203,14 @@ func TestVerdicts(t *testing.T) {
 // The controls of a page must not call a plan fine that something other than its load rules out.
 func TestVerdictCells(t *testing.T) {
 	v := pageOf(t, "consumers").view()
-	scales := reports.Rescale{Shows: reports.Verdict, Consumer: 0.5}
+	scales := document.Rescale{Shows: document.Verdict, Consumer: 0.5}
 	unconfirmed, caveat, written := scales, scales, scales
 	unconfirmed.Unconfirmed = true
 	caveat.Caveat = "keys must not move"
 	written.Write = 0.9
 	for i, c := range []struct {
 		plan  plan.Proposal
-		want  reports.Rescale
+		want  document.Rescale
 		gloss string
 	}{
 		{plan.Proposal{Obstacle: plan.Contradicted}, unconfirmed, ""},
@@ -218,7 +218,7 @@ func TestVerdictCells(t *testing.T) {
 		{plan.Proposal{Feasible: true, Backtest: &plan.Backtest{Outcome: plan.Passed}}, scales, ""},
 		{plan.Proposal{Obstacle: plan.KeysMustStay}, caveat, ""},
 		{plan.Proposal{Obstacle: plan.Overloaded, WriteUtilisation: new(0.9)}, written, "writes at 90%"},
-		{plan.Proposal{Feasible: true, Choice: plan.Overflow}, reports.Rescale{Shows: reports.NeedsRun}, ""},
+		{plan.Proposal{Feasible: true, Choice: plan.Overflow}, document.Rescale{Shows: document.NeedsRun}, ""},
 	} {
 		c.plan.Consumers = 1
 		c.plan.Utilisation = 0.5
@@ -226,13 +226,13 @@ func TestVerdictCells(t *testing.T) {
 		assert.Check(t, is.Equal(*got.Rescale, c.want), i)
 		assert.Check(t, is.Equal(got.Gloss, c.gloss), i)
 	}
-	var shows []reports.Figure
+	var shows []document.Figure
 	for _, c := range v.figures(v.best) {
-		if c.Rescale != nil && c.Rescale.Shows != reports.NeedsRun {
+		if c.Rescale != nil && c.Rescale.Shows != document.NeedsRun {
 			shows = append(shows, c.Rescale.Shows)
 		}
 	}
-	assert.DeepEqual(t, shows, []reports.Figure{reports.Utilisation, reports.HighestRate})
+	assert.DeepEqual(t, shows, []document.Figure{document.Utilisation, document.HighestRate})
 }
 
 func TestChangeForTheSteps(t *testing.T) {
@@ -258,7 +258,7 @@ func TestChangeForTheSteps(t *testing.T) {
 	assert.Check(t, !v.changeTo(v.best).Overloaded)
 	v = pageOf(t, "compacted").view()
 	v.forReview = true
-	cmdtest.Golden(t, "steps-new-topic", cmdtest.Encode(t, reports.Text, v.stepSection()))
+	cmdtest.Golden(t, "steps-new-topic", cmdtest.Encode(t, document.Text, v.stepSection()))
 }
 
 func TestRounding(t *testing.T) {

@@ -14,17 +14,17 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file has the labelled facts that follow the instruction, in the terminal and in a review alike. Each function
 // returns the text of one fact. That text is empty if the fact does not apply, or would need a further explanation.
 
-func (v planView) facts() []reports.Fact {
-	var list []reports.Fact
+func (v planView) facts() []document.Fact {
+	var list []document.Fact
 	add := func(label, text string) {
 		if text != "" {
-			list = append(list, reports.Fact{Label: label, Text: text})
+			list = append(list, document.Fact{Label: label, Text: text})
 		}
 	}
 	largestKey := v.largestKey()

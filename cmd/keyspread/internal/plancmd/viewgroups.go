@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file words what was measured on live consumer groups, and what a plan makes of a measured throughput.
@@ -28,14 +28,14 @@ type Unplanned struct {
 }
 
 // UnplannedView gives the diagnosis, and asks for what a plan needs. It has a failed check.
-func UnplannedView(u *Unplanned) *reports.Document {
+func UnplannedView(u *Unplanned) *document.Document {
 	u.Schema = layout.Schema("lag")
 	request := u.request()
 	var diagnosed []*lag.Group
 	for _, g := range u.All {
 		diagnosed = append(diagnosed, g.Group)
 	}
-	d := lag.Screen(diagnosed, u.Verbose, func(d *reports.Document) {
+	d := lag.Screen(diagnosed, u.Verbose, func(d *document.Document) {
 		worst := u.All[0]
 		d.Summary = []string{worst.Verdict(), request}
 		if len(worst.Causes) > 0 {
@@ -103,10 +103,10 @@ func (f *File) diagnosis() (lines []string) {
 }
 
 // causes returns the first cause of each group as a warning, which remains when a blocker replaces the summary.
-func (f *File) causes() (list []reports.Finding) {
+func (f *File) causes() (list []document.Finding) {
 	for _, g := range f.Groups.All {
 		if len(g.Causes) > 0 && g.Samples > 1 {
-			list = append(list, reports.Finding{Code: finding.Code(g.Causes[0].Kind), Text: g.Verdict()})
+			list = append(list, document.Finding{Code: finding.Code(g.Causes[0].Kind), Text: g.Verdict()})
 		}
 	}
 	return list
@@ -191,7 +191,7 @@ func (f *File) measurement() string {
 }
 
 // addEvidence adds the members of the planned group, and says what the steps mean for stopped groups.
-func (f *File) addEvidence(d *reports.Document) {
+func (f *File) addEvidence(d *document.Document) {
 	var stopped []string
 	for _, g := range f.Groups.All {
 		if g.Planned {
@@ -223,10 +223,10 @@ func (v planView) withheldAbove() int {
 }
 
 // planAgain is the step that leads to the withheld partitions, or to other settings of the clients. It is usually nil.
-func (v planView) planAgain() []reports.Step {
+func (v planView) planAgain() []document.Step {
 	if v.clientsTooSlow() {
 		text := "Set linger.ms=0 in the producers, and simulate that with the delay of your network:"
-		return []reports.Step{{Action: "plan-again", Text: text, Command: v.Site.QuickerClients}}
+		return []document.Step{{Action: "plan-again", Text: text, Command: v.Site.QuickerClients}}
 	}
 	f, _ := finding.Find(v.Findings, finding.SharedLimit)
 	if f.Partitions == 0 {
@@ -236,7 +236,7 @@ func (v planView) planAgain() []reports.Step {
 	if v.Site.HasProperties {
 		text += ", and add your -X properties"
 	}
-	return []reports.Step{{Action: "plan-again", Text: text + ":", Command: v.Site.Stated}}
+	return []document.Step{{Action: "plan-again", Text: text + ":", Command: v.Site.Stated}}
 }
 
 // moreConsumers says what a larger group gains on a measured throughput, unless the doubt itself is stated. For a refusal,

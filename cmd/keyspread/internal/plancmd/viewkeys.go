@@ -20,7 +20,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/deploy"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A KeyChoice compares candidates for the key of a topic.
@@ -82,7 +82,7 @@ func planWords(p *plan.Proposal, limit float64) string {
 }
 
 // KeysView shows which key to use, to readers who have not seen the command. It has a failed check if no key works.
-func KeysView(k *KeyChoice) *reports.Document {
+func KeysView(k *KeyChoice) *document.Document {
 	d := k.document()
 	rate := func(x float64) string {
 		return units.Rate{PerSecond: x, Bytes: k.Demand.By == placement.Bytes}.Format()
@@ -109,9 +109,9 @@ func (k *KeyChoice) refusal() *File {
 	return &File{Schema: deploy.Schema, Input: k.Input, Source: k.Source, Basis: "simulated", Advice: advice, Keys: k}
 }
 
-func (k *KeyChoice) document() *reports.Document {
-	var csv reports.Table
-	d := &reports.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k.refusal(), Rows: csv.Each}
+func (k *KeyChoice) document() *document.Document {
+	var csv document.Table
+	d := &document.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k.refusal(), Rows: csv.Each}
 	table := comparison.NewView(d, k.Comparison)
 	d.Basis = words.Join(" ", d.Basis, periodsRead(k.Source))
 	table.NewTopic = k.Demand.Partitions == 0
@@ -153,7 +153,7 @@ func (k *KeyChoice) document() *reports.Document {
 }
 
 // KeysScreen is like [KeysView] for a terminal. On a full screen, the notes are left to --verbose.
-func KeysScreen(k *KeyChoice) *reports.Document {
+func KeysScreen(k *KeyChoice) *document.Document {
 	d := k.document()
 	if len(d.Notes) > 0 && layout.LineCount(d) > layout.ScreenLines &&
 		slices.ContainsFunc(k.Comparison.Results, func(r *scenario.Row) bool { return r.SplitsAnyKey }) {
@@ -167,7 +167,7 @@ func KeysScreen(k *KeyChoice) *reports.Document {
 }
 
 // findings words some of the findings of the candidates. It adds the warning about a time bucket, which explains a row.
-func (k *KeyChoice) findings(matters func(*KeyCandidate, finding.Finding) bool) []reports.Finding {
+func (k *KeyChoice) findings(matters func(*KeyCandidate, finding.Finding) bool) []document.Finding {
 	var list []finding.Finding
 	for _, c := range k.Candidates {
 		list = finding.Merge(list, slices.DeleteFunc(slices.Clone(c.Findings), func(f finding.Finding) bool {
@@ -178,7 +178,7 @@ func (k *KeyChoice) findings(matters func(*KeyCandidate, finding.Finding) bool) 
 	return words.Findings(remedy.All, list)
 }
 
-func (k *KeyChoice) refuse(d *reports.Document) {
+func (k *KeyChoice) refuse(d *document.Document) {
 	d.Findings = k.findings(func(_ *KeyCandidate, f finding.Finding) bool { return f.Severity == finding.Blocker })
 	answer := "None of these keys works."
 	if len(k.Candidates) == 1 {
@@ -198,11 +198,11 @@ func (k *KeyChoice) refuse(d *reports.Document) {
 			reasons = append(reasons, fmt.Sprintf("The plan for %s is %s.", c.Key, k.objection(c)))
 		}
 		message := strings.Join(reasons, " ")
-		d.Checks = []reports.Check{{Subject: cmp.Or(k.Input, "-"), Rule: "key", Status: reports.Failed, Message: message}}
+		d.Checks = []document.Check{{Subject: cmp.Or(k.Input, "-"), Rule: "key", Status: document.Failed, Message: message}}
 	}
 }
 
-func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
+func (k *KeyChoice) recommend(d *document.Document, best *KeyCandidate) {
 	d.Findings = k.findings(func(c *KeyCandidate, _ finding.Finding) bool { return c == best })
 	answer := fmt.Sprintf("%s as the key: %s.", best.Key, planWords(best.Plan, best.Limit))
 	entity := comparison.Entity(k.OrderedBy)

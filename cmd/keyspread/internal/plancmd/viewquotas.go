@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file has the words for a plan that gives each tenant a quota.
@@ -42,7 +42,7 @@ func (v planView) whoIsHeldBack() string {
 
 // priceOfQuotas is empty unless quotas stand in for capacity that today's group lacks.
 func (v planView) priceOfQuotas() string {
-	if v.best.Choice != plan.Quota || v.toneOf(v.Find(plan.Today)) == reports.Fine && v.best.Quotas.HeldBack() == nil {
+	if v.best.Choice != plan.Quota || v.toneOf(v.Find(plan.Today)) == document.Fine && v.best.Quotas.HeldBack() == nil {
 		return ""
 	}
 	price := fmt.Sprintf("Quotas add no capacity, so the default for a tenant is only %s.", v.rate(v.best.Quotas.Default))
@@ -125,7 +125,7 @@ func (v planView) limitsOfQuotas() string {
 }
 
 // addQuotas lists every rate of a feasible plan.
-func (v planView) addQuotas(d *reports.Document) {
+func (v planView) addQuotas(d *document.Document) {
 	q := v.best.Quotas
 	if q == nil || !v.best.Feasible {
 		return

@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -32,7 +32,7 @@ func (f *File) chooseSalts() {
 
 // remedyCell names the remedy of a row, as simulate does. Without "chosen", a reader would expect the row's load from #0, #1,
 // #2 and so on.
-func remedyCell(p *plan.Proposal) reports.Cell {
+func remedyCell(p *plan.Proposal) document.Cell {
 	if p.Choice == plan.Salted {
 		return cell.Text("remedy", "salted, chosen")
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A PlanScreen is a plan as the terminal shows it.
@@ -34,7 +34,7 @@ var summarisedCodes = []finding.Code{
 
 // Screen shows the decision, the remedies, the warnings and what to run next. By default they
 // fit on one screen. It has a failed check if the first plan is not feasible.
-func Screen(s *PlanScreen) *reports.Document {
+func Screen(s *PlanScreen) *document.Document {
 	v := s.view()
 	shown := s.allParts()
 	if !s.Verbose {
@@ -55,7 +55,7 @@ func Screen(s *PlanScreen) *reports.Document {
 
 // screenParts are the parts of a screen that can be shortened.
 type screenParts struct {
-	facts      []reports.Fact
+	facts      []document.Fact
 	plans      []*plan.Proposal
 	notes      []string
 	warnings   int // the most to show
@@ -128,7 +128,7 @@ var (
 // dropFact removes the fact of the first label that has one, and reports whether there was any.
 func (parts *screenParts) dropFact(labels []string) bool {
 	for _, label := range labels {
-		i := slices.IndexFunc(parts.facts, func(f reports.Fact) bool { return strings.HasPrefix(f.Label, label) })
+		i := slices.IndexFunc(parts.facts, func(f document.Fact) bool { return strings.HasPrefix(f.Label, label) })
 		if i >= 0 {
 			parts.facts = slices.Delete(parts.facts, i, i+1)
 			return true
@@ -150,7 +150,7 @@ func (v planView) bestWithHashing() *plan.Proposal {
 		return v.best
 	}
 	return v.cheapest(func(p *plan.Proposal) bool {
-		return hashes(p) && (p.Choice != plan.Today || v.worstTone(p) == reports.Fine)
+		return hashes(p) && (p.Choice != plan.Today || v.worstTone(p) == document.Fine)
 	})
 }
 
@@ -170,7 +170,7 @@ func (v planView) nobodyWouldChoose(p *plan.Proposal) bool {
 		return false
 	}
 	const noticeable = 0.01 // The table rounds utilisations to this.
-	gains := v.worstTone(best) != reports.Fine && !best.LetsBurstsWait() && p.Headroom.Rate > best.Headroom.Rate*(1+noticeable) ||
+	gains := v.worstTone(best) != document.Fine && !best.LetsBurstsWait() && p.Headroom.Rate > best.Headroom.Rate*(1+noticeable) ||
 		p.Risk <= best.Risk-notableRisk
 	// Nobody changes the producers or the count to save a few consumers.
 	saves := p.Consumers < best.Consumers && (p.Choice == plan.Threads || 2*p.Consumers <= best.Consumers)
@@ -191,15 +191,15 @@ func (v planView) remarks(rows []*plan.Proposal, aboutTenants []string) []string
 	if slices.ContainsFunc(rows, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
 		threads = threadsMeaning
 	}
-	var live reports.Document
+	var live document.Document
 	v.addEvidence(&live)
 	return words.NonEmpty(slices.Concat(v.asides(), live.Notes,
 		[]string{v.oversizedWait(), threads}, aboutTenants))
 }
 
-func (s *PlanScreen) document(parts screenParts) *reports.Document {
+func (s *PlanScreen) document(parts screenParts) *document.Document {
 	v := s.view()
-	d := &reports.Document{Basis: v.basis(parts.briefBasis)}
+	d := &document.Document{Basis: v.basis(parts.briefBasis)}
 	v.addCheck(d)
 	findings := words.Findings(remedy.All, v.Findings)
 	if finding.Blocked(v.Findings) {
@@ -207,7 +207,7 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 	} else {
 		d.Summary = words.NonEmpty(v.decisionLines())
 		d.Facts = parts.facts
-		d.Tables = []*reports.Table{v.remedyTable(parts.plans)}
+		d.Tables = []*document.Table{v.remedyTable(parts.plans)}
 		d.Notes = append(legend(parts.plans), parts.notes...)
 		d.Steps = v.planAgain()
 		if s.Verbose {
@@ -254,12 +254,12 @@ func (s *PlanScreen) next(hiddenWarnings int) string {
 }
 
 // remedyTable has a row for each of the plans.
-func (v planView) remedyTable(plans []*plan.Proposal) *reports.Table {
+func (v planView) remedyTable(plans []*plan.Proposal) *document.Table {
 	t := v.remedyRows(plans, v.Today != nil, remedyCell) // An existing topic needs room for the traffic moved.
 	// A table that is too wide would be printed in two parts, with the verdicts apart from their figures.
 	const headerLines = 2
 	splits := func() bool {
-		return layout.LineCount(&reports.Document{Tables: []*reports.Table{t}}) > len(plans)+headerLines
+		return layout.LineCount(&document.Document{Tables: []*document.Table{t}}) > len(plans)+headerLines
 	}
 	if splits() {
 		t = v.remedyRows(plans, true, remedyCell)
@@ -270,8 +270,8 @@ func (v planView) remedyTable(plans []*plan.Proposal) *reports.Table {
 	return t
 }
 
-func (v planView) remedyRows(plans []*plan.Proposal, narrow bool, name func(*plan.Proposal) reports.Cell) *reports.Table {
-	t := new(reports.Table)
+func (v planView) remedyRows(plans []*plan.Proposal, narrow bool, name func(*plan.Proposal) document.Cell) *document.Table {
+	t := new(document.Table)
 	load := "utilisation"
 	if v.Need.Rate > v.Demand.PeakRate { // The instruction is for today.
 		load = "at horizon"
@@ -282,7 +282,7 @@ func (v planView) remedyRows(plans []*plan.Proposal, narrow bool, name func(*pla
 			verdict = "needs " + orderFlag(p.Choice)
 		}
 		size := topicAndGroup(p.Partitions, p, narrow)
-		t.Add(slices.Concat(reports.Row{name(p)}, size, reports.Row{
+		t.Add(slices.Concat(document.Row{name(p)}, size, document.Row{
 			cell.Utilisation(load, p.Utilisation, v.limit()), riskCell(p), latencyCell("p99", p),
 			layout.SplitCell(p.SplitShare, p.SplitsAnyKey), cell.Share("traffic moved", p.RecordsMovedShare),
 			cell.Text("verdict", verdict),
@@ -292,7 +292,7 @@ func (v planView) remedyRows(plans []*plan.Proposal, narrow bool, name func(*pla
 }
 
 // addDetails adds what only verbose output has.
-func (v planView) addDetails(d *reports.Document) {
+func (v planView) addDetails(d *document.Document) {
 	d.Tables = append(d.Tables, v.costTable())
 	more := d.Table("")
 	for _, p := range v.sized() {

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // springGroup divides the group into instances, as the steps do at length. It is empty unless the user has named Spring.
@@ -82,12 +82,12 @@ func (v planView) floodLimit(p *plan.Proposal) string {
 }
 
 // procedure returns the steps of the best plan, or those to a new topic. It has none for any other refusal.
-func (v planView) procedure() reports.Procedure {
+func (v planView) procedure() document.Procedure {
 	switch {
 	case v.moves():
 		return v.changeTo(v.Binding.Plan).NewTopicProcedure()
 	case !v.best.Feasible:
-		return reports.Procedure{Steps: v.planAgain()}
+		return document.Procedure{Steps: v.planAgain()}
 	case v.NeedsNames:
 		return v.changeTo(v.best).UntilNamesAreKnown()
 	}

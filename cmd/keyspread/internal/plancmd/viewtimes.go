@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A TimeComparison holds the advice for several processing times, for a user who has not given one.
@@ -34,10 +34,10 @@ func (a TimedAdvice) grows() bool {
 
 // TimesView shows the recommendation for each processing time. Threads are not for every consumer, so for a new topic it
 // also shows the count that consumers without them need.
-func TimesView(c *TimeComparison) *reports.Document {
+func TimesView(c *TimeComparison) *document.Document {
 	c.Schema = layout.Schema("times")
-	t := new(reports.Table)
-	d := &reports.Document{Title: "Plans by processing time", Result: c, Rows: t.Each}
+	t := new(document.Table)
+	d := &document.Document{Title: "Plans by processing time", Result: c, Rows: t.Each}
 	d.Basis = "Simulated: " + words.Join(", ", c.Premise.String(), "exponential processing times") + "."
 	first := c.Times[0]
 	if finding.Blocked(first.Findings) {
@@ -52,7 +52,7 @@ func TimesView(c *TimeComparison) *reports.Document {
 	for _, a := range c.Times {
 		t.Add(timeRow(a)...)
 	}
-	d.Tables = []*reports.Table{t}
+	d.Tables = []*document.Table{t}
 	if i := slices.IndexFunc(c.Times, func(a TimedAdvice) bool { return !a.Plans[0].Feasible && a.Oversized != nil }); i >= 0 {
 		d.Note("From %s, %s alone is too much for one thread.",
 			units.FormatSeconds(c.Times[i].ProcessingSeconds), keyNames(c.Times[i].Oversized.HotKey))
@@ -67,13 +67,13 @@ func TimesView(c *TimeComparison) *reports.Document {
 	return d
 }
 
-func timeRow(a TimedAdvice) reports.Row {
+func timeRow(a TimedAdvice) document.Row {
 	best := a.Plans[0]
 	choice := string(best.Choice)
 	if !best.Feasible {
 		choice = "none fits"
 	}
-	row := reports.Row{
+	row := document.Row{
 		cell.Text("processing time", units.FormatSeconds(a.ProcessingSeconds)), cell.Text("remedy", choice),
 		cell.Count("partitions", best.Partitions).If(best.Feasible), groupCell(best).If(best.Feasible),
 		cell.Utilisation("utilisation", best.Utilisation, consumerLimit(a.Advice)).If(best.Feasible),

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func newRequest(t *testing.T, path string, set ...string) *Request {
@@ -45,7 +45,7 @@ func TestWordsOfTheAdvice(t *testing.T) {
 		fields := strings.Fields(args)
 		d := View(run(t, fields[0], fields[1:]...))
 		d.Tables = nil
-		fmt.Fprintf(&text, "=== %s\n%s\n", args, cmdtest.Encode(t, reports.Text, d))
+		fmt.Fprintf(&text, "=== %s\n%s\n", args, cmdtest.Encode(t, document.Text, d))
 	}
 	cmdtest.Golden(t, "advice", text.String())
 }

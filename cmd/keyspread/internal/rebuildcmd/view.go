@@ -10,14 +10,14 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // View recommends event sourcing or change data capture, gives the rebuild time, and compares
 // the two. CSV output has the time at each partition count.
-func View(r *Result) *reports.Document {
+func View(r *Result) *document.Document {
 	s := r.scenario
-	d := &reports.Document{
+	d := &document.Document{
 		Title: "Rebuild: " + r.Scenario, Result: r,
 		Basis: fmt.Sprintf("Simulated by arithmetic, not timed: scenario %s, one worker per partition at %s.",
 			r.Scenario, units.FormatRate(float64(s.Rate))),
@@ -29,7 +29,7 @@ func View(r *Result) *reports.Document {
 	return d
 }
 
-func addAdvice(d *reports.Document, s *Scenario, r *Result) {
+func addAdvice(d *document.Document, s *Scenario, r *Result) {
 	m := s.ReadModels
 	reasons := map[Reason]string{
 		NeedsHistory: fmt.Sprintf("Read models need %s of history, but change data capture (CDC) keeps %s.",
@@ -72,7 +72,7 @@ func addAdvice(d *reports.Document, s *Scenario, r *Result) {
 	}
 }
 
-func addTime(d *reports.Document, s *Scenario, r *Result) {
+func addTime(d *document.Document, s *Scenario, r *Result) {
 	t := r.Time
 	idle := units.FormatSeconds(t.Seconds)
 	if r.Advice.Use != EventSourcing && s.CDC.Retention < r.BacklogDays {
@@ -93,7 +93,7 @@ func addTime(d *reports.Document, s *Scenario, r *Result) {
 }
 
 // addComparison shows what each architecture can rebuild, and what it costs.
-func addComparison(d *reports.Document, s *Scenario, cdc Coverage) {
+func addComparison(d *document.Document, s *Scenario, cdc Coverage) {
 	t := d.Table("")
 	add := func(aspect, events, rows string) {
 		t.Add(cell.Text("aspect", aspect), cell.Text("event sourcing", events),
@@ -113,15 +113,15 @@ func addComparison(d *reports.Document, s *Scenario, cdc Coverage) {
 }
 
 // addTimes shows the time at other partition counts.
-func addTimes(d *reports.Document, r *Result) {
-	var csv reports.Table
+func addTimes(d *document.Document, r *Result) {
+	var csv document.Table
 	t := d.VerboseTable("Rebuild time by partition count")
 	fewest, most := r.Times[0], r.Times[len(r.Times)-1]
-	c := &reports.Chart{
+	c := &document.Chart{
 		Name: "rebuild-time", Subtitle: d.Basis,
 		Title: fmt.Sprintf("A rebuild takes %s on %s, and %s on %d", units.FormatSeconds(fewest.Seconds),
 			units.Plural(fewest.Partitions, "partition"), units.FormatSeconds(most.Seconds), most.Partitions),
-		X: reports.CountAxis("partition"), Y: layout.Axis("rebuild time", units.KindSeconds),
+		X: document.CountAxis("partition"), Y: layout.Axis("rebuild time", units.KindSeconds),
 	}
 	for _, x := range r.Times {
 		t.Add(cell.Count("partitions", x.Partitions), cell.Seconds("rebuild time", x.Seconds), cell.Ratio("speed-up", x.SpeedUp),

@@ -9,14 +9,14 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 const errorWidth = 52 // The other columns of a table take about 48 of the screen's 100.
 
 // describeClasses adds a table with the errors of each class. After an answer of 503 a card may not have been charged,
 // and after a dropped connection it may have been, so one error must never stand for a whole class.
-func describeClasses(d *reports.Document, s *Status, classes [][]*Pending) {
+func describeClasses(d *document.Document, s *Status, classes [][]*Pending) {
 	spareRows := 2 // With a row for each class, the status of an incident has about 22 of the screen's 24 lines.
 	table := d.Table("")
 	mixed := false
@@ -38,7 +38,7 @@ func describeClasses(d *reports.Document, s *Status, classes [][]*Pending) {
 
 // describeSelection adds a table with the dedup keys and the errors that the outcomes have, in which a mistyped ID stands
 // out. A few records get a row each, and more get a row for each error.
-func describeSelection(d *reports.Document, outcomes []*Outcome) {
+func describeSelection(d *document.Document, outcomes []*Outcome) {
 	const maxRows = 5 // The rest of a dry run can take about 17 of the screen's 24 lines.
 	if !slices.ContainsFunc(outcomes, func(o *Outcome) bool { return o.Error != "" }) {
 		return // Only a decision about dead letters loads their errors.
@@ -60,7 +60,7 @@ func describeSelection(d *reports.Document, outcomes []*Outcome) {
 	}
 }
 
-func knownText(column, text string) reports.Cell { return cell.Text(column, text).If(text != "") }
+func knownText(column, text string) document.Cell { return cell.Text(column, text).If(text != "") }
 
 // An errorRow has the records whose errors its text describes.
 type errorRow struct {

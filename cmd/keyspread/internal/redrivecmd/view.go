@@ -17,19 +17,19 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // StatusView shows the depth, ages, arrival rate, replay success and failure classes of a dead-letter topic.
-func StatusView(flags remedy.Flags, s *Status) *reports.Document {
+func StatusView(flags remedy.Flags, s *Status) *document.Document {
 	head := *s
 	head.Records = nil
-	d := &reports.Document{
+	d := &document.Document{
 		Title: "Dead letters: " + s.Topic, Result: streamRecords(head, s.Records), Findings: words.Findings(flags, s.Findings),
 		Basis: describeBasis(s.Basis, s.Topic, s.Journal),
 	}
 	gauge := func(name, help string, value float64, labels ...string) {
-		g := reports.Gauge{
+		g := document.Gauge{
 			Name: "keyspread_dlt_" + name, Help: help, Value: value, Labels: map[string]string{"topic": s.Topic},
 		}
 		for pair := range slices.Chunk(labels, 2) {
@@ -62,14 +62,14 @@ func StatusView(flags remedy.Flags, s *Status) *reports.Document {
 		gauge("class_depth", "Unresolved records by consumer group and failure class.", float64(len(same)),
 			"group", same[0].Group, "class", string(same[0].Class))
 	}
-	streamTable(d, "Unresolved records", s.Records, func(p *Pending) reports.Row {
-		return reports.Row{
+	streamTable(d, "Unresolved records", s.Records, func(p *Pending) document.Row {
+		return document.Row{
 			cell.Text("id", p.ID), cell.Text("state", p.State), cell.Text("class", p.Class), cell.Text("key", p.Key.Reveal()),
 			cell.Text("error", firstLine(p.Error, 80)),
 		}
 	})
-	d.Rows = streamRows(s.Records, func(p *Pending) reports.Row {
-		return reports.Row{
+	d.Rows = streamRows(s.Records, func(p *Pending) document.Row {
+		return document.Row{
 			cell.Text("id", p.ID), cell.Text("state", p.State), cell.Text("topic", p.Topic), cell.Text("group", p.Group),
 			cell.Text("class", p.Class), cell.Text("error", p.Error), cell.Text("failed", p.Failed.String()).If(p.Failed != 0),
 			cell.Text("produced", p.Produced.String()).If(p.Produced != 0), cell.Count("replays", p.Replays),
@@ -102,7 +102,7 @@ func StatusView(flags remedy.Flags, s *Status) *reports.Document {
 }
 
 // describeReplays returns the share of the checked replays that were applied, unless none was checked.
-func describeReplays(d *reports.Document, r *Replays, sent int64) (success float64, known bool) {
+func describeReplays(d *document.Document, r *Replays, sent int64) (success float64, known bool) {
 	if r == nil {
 		d.Note("To see how many were applied, add the consumer's store, as in --store redis://HOST:6379/0.")
 		return 0, false
@@ -131,7 +131,7 @@ func describeBasis(basis, topic, journal string) string {
 }
 
 // describeUnsafe lists the oldest unsafe records with their dedup keys.
-func describeUnsafe(d *reports.Document, records []*Pending) {
+func describeUnsafe(d *document.Document, records []*Pending) {
 	const maxRows = 3 // The rest of the status needs about 20 of the screen's 24 lines.
 	table := d.Table("")
 	var unsafe, keyless int
@@ -156,10 +156,10 @@ func describeUnsafe(d *reports.Document, records []*Pending) {
 }
 
 // describeJournal adds what an audit needs.
-func describeJournal(d *reports.Document, s *Status) {
-	streamTable(d, "Records that were not replayed", s.Archived, func(a Archived) reports.Row {
+func describeJournal(d *document.Document, s *Status) {
+	streamTable(d, "Records that were not replayed", s.Archived, func(a Archived) document.Row {
 		original := fmt.Sprintf("%s/%d/%d", a.Original.Topic, a.Original.Partition, a.Original.Offset)
-		return reports.Row{
+		return document.Row{
 			cell.Text("id", a.ID), cell.Text("state", a.State), cell.Text("produced", a.Produced.String()).If(a.Produced != 0),
 			cell.Text("original", original).If(a.Original.Topic != ""), cell.Text("key", a.Key.Reveal()).If(!a.Key.IsZero()),
 			cell.Text("by", a.By), cell.Text("reason", a.Reason),
@@ -185,10 +185,10 @@ func firstLine(message string, width int) string {
 }
 
 // ResultView shows what approve, archive or run did. Records that a run leaves unresolved fail a check.
-func ResultView(flags remedy.Flags, r *Result) *reports.Document {
+func ResultView(flags remedy.Flags, r *Result) *document.Document {
 	head := *r
 	head.Records = nil
-	d := &reports.Document{
+	d := &document.Document{
 		Title: "Redrive: " + r.Topic, Result: streamRecords(head, r.Records), Findings: words.Findings(flags, r.Findings),
 		Basis: describeBasis(r.Basis, r.Topic, ""),
 	}
@@ -211,14 +211,14 @@ func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 		d.Summarize("Nothing was changed. To go ahead, add --execute.")
 		describeSelection(d, r.Records)
 	}
-	streamTable(d, "Records", r.Records, func(o *Outcome) reports.Row {
-		return reports.Row{
+	streamTable(d, "Records", r.Records, func(o *Outcome) document.Row {
+		return document.Row{
 			cell.Text("id", o.ID), cell.Text("state", o.State), cell.Text("key", o.Key).If(o.Key != ""),
 			cell.Text("reason", o.Reason),
 		}
 	})
-	d.Rows = streamRows(r.Records, func(o *Outcome) reports.Row {
-		return reports.Row{
+	d.Rows = streamRows(r.Records, func(o *Outcome) document.Row {
+		return document.Row{
 			cell.Text("id", o.ID), cell.Text("state", o.State), cell.Text("topic", o.Topic), cell.Text("group", o.Group),
 			cell.Text("class", o.Class), cell.Text("reason", o.Reason), cell.Text("key", o.Key),
 		}
@@ -226,7 +226,7 @@ func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 	return d
 }
 
-func summarizeDecision(d *reports.Document, r *Result) {
+func summarizeDecision(d *document.Document, r *Result) {
 	records := units.Plural(len(r.Records), "record")
 	switch {
 	case r.DryRun && r.Action == Settle:
@@ -263,7 +263,7 @@ var waitingVerdicts = []struct{ state, text string }{
 
 // describeWaiting says who has finished each waiting record. Only a clear settlement passes, so that a script can
 // book the payment by hand if the command succeeds.
-func describeWaiting(d *reports.Document, r *Result) {
+func describeWaiting(d *document.Document, r *Result) {
 	verb := "Settled"
 	if r.DryRun {
 		verb = "Dry run: this would settle"
@@ -277,7 +277,7 @@ func describeWaiting(d *reports.Document, r *Result) {
 		text := fmt.Sprintf(verdict.text, units.Plural(len(same), "record"), verb)
 		d.Summarize("%s", text)
 		if verdict.state != Settled {
-			d.Checks = append(d.Checks, reports.Check{Subject: r.Topic, Rule: verdict.state, Status: reports.Failed, Message: text})
+			d.Checks = append(d.Checks, document.Check{Subject: r.Topic, Rule: verdict.state, Status: document.Failed, Message: text})
 		}
 		for _, o := range same {
 			table.Add(cell.Text("record", o.ID), cell.Text("group", o.Group), cell.Text("dedup key", o.Key).If(o.Key != ""),
@@ -307,7 +307,7 @@ var stateTerms = map[string]string{
 	journal.Transformed.String():   Replayed,
 }
 
-func describeRun(d *reports.Document, r *Result) {
+func describeRun(d *document.Document, r *Result) {
 	states := layout.GroupBy(r.Records, func(o *Outcome) string { return o.State })
 	slices.SortFunc(states, func(a, b []*Outcome) int { return cmp.Compare(a[0].State, b[0].State) })
 	reasons, counts := d.Table(""), map[string]int64{}
@@ -317,8 +317,8 @@ func describeRun(d *reports.Document, r *Result) {
 		addReasons(reasons, same)
 		if advice, unresolved := unresolvedAdvice[state]; unresolved {
 			d.Note("%s", advice)
-			d.Checks = append(d.Checks, reports.Check{
-				Subject: r.Topic, Rule: state, Status: reports.Failed,
+			d.Checks = append(d.Checks, document.Check{
+				Subject: r.Topic, Rule: state, Status: document.Failed,
 				Message: fmt.Sprintf("%s; the first reason is: %s", units.Plural(len(same), "record"), same[0].Reason),
 			})
 		}
@@ -349,7 +349,7 @@ func describeRun(d *reports.Document, r *Result) {
 }
 
 // addReasons adds a row for each of the first reasons of one state, and one row for the rest.
-func addReasons(table *reports.Table, outcomes []*Outcome) {
+func addReasons(table *document.Table, outcomes []*Outcome) {
 	const maxReasons = 5
 	shown := map[string]bool{}
 	reasonOf := func(o *Outcome) string {
@@ -380,8 +380,8 @@ func sumOfOutcomes(records int, counts map[string]int64) string {
 }
 
 // streamRows makes each row only when it is written.
-func streamRows[T any](items []T, row func(T) reports.Row) reports.RowSource {
-	return func(add func(...reports.Cell) bool) error {
+func streamRows[T any](items []T, row func(T) document.Row) document.RowSource {
+	return func(add func(...document.Cell) bool) error {
 		for _, item := range items {
 			if !add(row(item)...) {
 				break
@@ -392,7 +392,7 @@ func streamRows[T any](items []T, row func(T) reports.Row) reports.RowSource {
 }
 
 // streamTable adds a verbose table, unless it would be empty.
-func streamTable[T any](d *reports.Document, title string, items []T, row func(T) reports.Row) {
+func streamTable[T any](d *document.Document, title string, items []T, row func(T) document.Row) {
 	if len(items) > 0 {
 		d.VerboseTable(title).Stream = streamRows(items, row)
 	}
@@ -401,7 +401,7 @@ func streamTable[T any](d *reports.Document, title string, items []T, row func(T
 // streamRecords returns a result with the members of head and the member "records", which has one record per line.
 func streamRecords[T any](head any, records []T) func(io.Writer) error {
 	return func(w io.Writer) error {
-		members, err := reports.MarshalJSON(head, "  ")
+		members, err := document.MarshalJSON(head, "  ")
 		if err != nil {
 			return err
 		}
@@ -409,7 +409,7 @@ func streamRecords[T any](head any, records []T) func(io.Writer) error {
 		fmt.Fprintf(out, "%s,\n  \"records\": [", bytes.TrimSuffix(members, []byte("\n}\n")))
 		separator := ""
 		for _, record := range records {
-			line, err := reports.MarshalJSON(record, "")
+			line, err := document.MarshalJSON(record, "")
 			if err != nil {
 				return err
 			}

@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func TestRedriveStatusGauges(t *testing.T) {
@@ -80,7 +80,7 @@ func TestStatusView(t *testing.T) {
 	d := redrivecmd.StatusView(remedy.All, &redrivecmd.Status{
 		Basis: "simulated", Topic: dlt, WindowSeconds: 60, Records: s.Records[:2],
 	})
-	cmdtest.Golden(t, "status-json", cmdtest.Encode(t, reports.JSON, d))
+	cmdtest.Golden(t, "status-json", cmdtest.Encode(t, document.JSON, d))
 	d = redrivecmd.StatusView(remedy.All, &redrivecmd.Status{Basis: "simulated", Topic: dlt, WindowSeconds: 60})
 	cmdtest.Golden(t, "status-empty", cmdtest.Transcript(t, d))
 }
@@ -106,7 +106,7 @@ func TestStatusShowsTheErrorsOfAClass(t *testing.T) {
 				s.Records = append(s.Records, &redrivecmd.Pending{Group: "ledger", Class: "defect", Error: message})
 			}
 		}
-		output := cmdtest.Encode(t, reports.Text, redrivecmd.StatusView(remedy.All, s))
+		output := cmdtest.Encode(t, document.Text, redrivecmd.StatusView(remedy.All, s))
 		var rows []string
 		for line := range strings.Lines(output) {
 			if strings.HasPrefix(line, "ledger") {
@@ -161,5 +161,5 @@ func TestResultView(t *testing.T) {
 		fmt.Fprintln(&all, cmdtest.Transcript(t, redrivecmd.ResultView(remedy.All, &r)))
 	}
 	d := redrivecmd.ResultView(remedy.All, &redrivecmd.Result{Action: redrivecmd.Settle, Records: settled})
-	cmdtest.Golden(t, "results", all.String()+cmdtest.Encode(t, reports.JSON, d))
+	cmdtest.Golden(t, "results", all.String()+cmdtest.Encode(t, document.JSON, d))
 }

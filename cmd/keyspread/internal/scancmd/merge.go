@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A MergeResult has either the profile itself or, for a report, its summary.
@@ -27,7 +27,7 @@ type MergeResult struct {
 
 // Merge combines inputs into one profile. The format of out decides which field of the result is set.
 func Merge(ctx context.Context, r *input.Reader, out *ui.Writer, paths []string) (*MergeResult, error) {
-	if out.Format == reports.CSV {
+	if out.Format == document.CSV {
 		return nil, exit.Usagef("--format csv would list only the top keys; use --format json")
 	}
 	if err := checkRedaction(out); err != nil {
@@ -41,7 +41,7 @@ func Merge(ctx context.Context, r *input.Reader, out *ui.Writer, paths []string)
 	if err != nil {
 		return nil, err
 	}
-	if out.Format == reports.JSON {
+	if out.Format == document.JSON {
 		return &MergeResult{File: file, InputFindings: findings}, nil
 	}
 	summary, err := summarizeProfile(file, partition.Raw)

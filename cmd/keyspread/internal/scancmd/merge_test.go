@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func TestMergeReadsARepeatedFileOnce(t *testing.T) {
@@ -43,23 +43,23 @@ func TestMergeView(t *testing.T) {
 	const trace = "time,key,partition\n2026-12-01T13:00:00Z,a,0\n2026-12-01T13:00:09Z,b,1\n2026-12-01T13:00:09Z,b,1\n" +
 		"2026-12-01T13:00:09Z,d,1\n2026-12-01T13:20:00Z,a,0\n2026-12-01T13:40:00Z,c,1\n"
 	for name, stdin := range map[string]string{"tenants": keys.String(), "trace": trace} {
-		result, err := merge(t, ui.Writer{Format: reports.Text, Redacted: true}, stdin, "-")
+		result, err := merge(t, ui.Writer{Format: document.Text, Redacted: true}, stdin, "-")
 		assert.NilError(t, err)
 		cmdtest.Golden(t, "merge-"+name, cmdtest.Transcript(t, MergeView(result)))
 	}
 }
 
 func TestJSONIsTheProfile(t *testing.T) {
-	result, err := merge(t, ui.Writer{Format: reports.JSON}, "key,count\na,3\n", "-")
+	result, err := merge(t, ui.Writer{Format: document.JSON}, "key,count\na,3\n", "-")
 	assert.NilError(t, err)
-	again, err := merge(t, ui.Writer{Format: reports.Text}, cmdtest.Encode(t, reports.JSON, MergeView(result)), "-")
+	again, err := merge(t, ui.Writer{Format: document.Text}, cmdtest.Encode(t, document.JSON, MergeView(result)), "-")
 	assert.NilError(t, err)
 	assert.Equal(t, again.Summary.Records, int64(3))
 }
 
 func TestMergeErrors(t *testing.T) {
 	const shares = "key,share\na,60%\nb,40%\n"
-	counts, text := cmdtest.File(t, "counts.csv", "key,count\na,3\n"), ui.Writer{Format: reports.Text}
+	counts, text := cmdtest.File(t, "counts.csv", "key,count\na,3\n"), ui.Writer{Format: document.Text}
 	for _, c := range []struct {
 		out   ui.Writer
 		stdin string
@@ -67,8 +67,8 @@ func TestMergeErrors(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{ui.Writer{Format: reports.CSV}, "", []string{counts}, exit.Usage, "only the top keys"},
-		{ui.Writer{Format: reports.JSON, Redacted: true}, "", []string{counts}, exit.Usage, "cannot be redacted"},
+		{ui.Writer{Format: document.CSV}, "", []string{counts}, exit.Usage, "only the top keys"},
+		{ui.Writer{Format: document.JSON, Redacted: true}, "", []string{counts}, exit.Usage, "cannot be redacted"},
 		{text, "", []string{"-", "-"}, exit.Usage, "given twice"},
 		{text, shares, []string{"-", counts}, exit.Usage, "has rates or shares"},
 		{text, "orders:0:100\n", []string{"-"}, exit.Failure, "keys"},
@@ -90,7 +90,7 @@ func TestMergeKeepsAPileThatTheLoadsNoLongerShow(t *testing.T) {
 	}
 	unplaced := cmdtest.File(t, "counts.csv", "key,count\na,1\n")
 	for _, paths := range [][]string{{"-"}, {"-", unplaced}} {
-		result, err := merge(t, ui.Writer{Format: reports.JSON}, rows.String(), paths...)
+		result, err := merge(t, ui.Writer{Format: document.JSON}, rows.String(), paths...)
 		assert.NilError(t, err)
 		assert.Equal(t, finding.Has(result.InputFindings, finding.UnevenNullKeys), len(paths) == 2)
 	}

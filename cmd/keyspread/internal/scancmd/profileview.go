@@ -14,17 +14,17 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // MergeView shows a profile, or its summary.
-func MergeView(r *MergeResult) *reports.Document {
+func MergeView(r *MergeResult) *document.Document {
 	if r.File != nil {
-		return &reports.Document{Result: r.File}
+		return &document.Document{Result: r.File}
 	}
 	p := r.Summary
-	var csv reports.Table
-	d := &reports.Document{
+	var csv document.Table
+	d := &document.Document{
 		Title: "Key profile", Result: p, Rows: csv.Each, Basis: words.Join(" from ", "Counted", words.List(p.Sources, 4)) + ".",
 	}
 	d.Summarize("The profile has %s and %s.", units.Plural(p.Records, "record"), units.Plural(p.Keys, "key"))
@@ -46,7 +46,7 @@ func MergeView(r *MergeResult) *reports.Document {
 	return d
 }
 
-func tenantTable(t *reports.Table, p *ProfileSummary, rows int) {
+func tenantTable(t *document.Table, p *ProfileSummary, rows int) {
 	t.Title = "Largest of " + units.Plural(p.Tenants, "tenant")
 	for _, n := range layout.First(p.TopTenants, rows) {
 		t.Add(cell.Text("tenant", cmp.Or(n.Tenant.Reveal(), "(none)")), cell.Count("keys", n.Keys),
@@ -54,7 +54,7 @@ func tenantTable(t *reports.Table, p *ProfileSummary, rows int) {
 	}
 }
 
-func profileDetails(d *reports.Document, p *ProfileSummary) {
+func profileDetails(d *document.Document, p *ProfileSummary) {
 	if p.Scan != nil {
 		showScan(d, p)
 	}
@@ -64,7 +64,7 @@ func profileDetails(d *reports.Document, p *ProfileSummary) {
 	}
 }
 
-func showTimeline(d *reports.Document, t *traffic.Timeline) {
+func showTimeline(d *document.Document, t *traffic.Timeline) {
 	start := func(bucket int) string { return t.Start(bucket).UTC().Format(time.RFC3339) }
 	width, peak := float64(t.Width), slices.Max(t.Records)
 	var total int64
@@ -78,7 +78,7 @@ func showTimeline(d *reports.Document, t *traffic.Timeline) {
 }
 
 // showPeaks lists the keys with the highest rates in any window.
-func showPeaks(d *reports.Document, t *traffic.Timeline, peaks []keyPeak) {
+func showPeaks(d *document.Document, t *traffic.Timeline, peaks []keyPeak) {
 	peaks = slices.Clone(peaks)
 	slices.SortStableFunc(peaks, func(a, b keyPeak) int { return cmp.Compare(b.Records, a.Records) })
 	table := d.Table("Highest rates of single keys, in windows of " + units.FormatSeconds(float64(t.Width)))
@@ -93,13 +93,13 @@ func showPeaks(d *reports.Document, t *traffic.Timeline, peaks []keyPeak) {
 	}
 }
 
-func summarizeProducer(d *reports.Document, p *ProfileSummary) {
+func summarizeProducer(d *document.Document, p *ProfileSummary) {
 	if p.Client != "" {
 		d.Summarize("The keys are on the partitions that the %s client chooses.", p.Client)
 	}
 }
 
-func summarizeSavedScan(d *reports.Document, p *ProfileSummary) {
+func summarizeSavedScan(d *document.Document, p *ProfileSummary) {
 	if n := p.Scan.Partitions; p.loadsKnown() {
 		top := slices.MaxFunc(p.Partitions, func(a, b traffic.Load) int { return cmp.Compare(a.Records, b.Records) })
 		d.Summarize("The busiest of %s is %d, with %s the mean load.", units.Plural(n, "partition"),
@@ -109,7 +109,7 @@ func summarizeSavedScan(d *reports.Document, p *ProfileSummary) {
 }
 
 // showScan adds what a profile knows about its topic, brokers and consumer group.
-func showScan(d *reports.Document, p *ProfileSummary) {
+func showScan(d *document.Document, p *ProfileSummary) {
 	s := p.Scan
 	note := func(n int64, kind string) {
 		if n > 0 {
@@ -126,7 +126,7 @@ func showScan(d *reports.Document, p *ProfileSummary) {
 	known := p.loadsKnown()
 	if known && s.Assignment != nil && len(s.Assignment.Brokers) > 1 {
 		// A scan is about keys, so the brokers are a detail. Their warnings are always shown.
-		var brokers reports.Document
+		var brokers document.Document
 		balance.AddBrokers(&brokers, s.Assignment.Load(cluster.Traffic{Mean: shares}))
 		for _, t := range brokers.Tables {
 			d.VerboseTable(t.Title).Rows = t.Rows
@@ -139,7 +139,7 @@ func showScan(d *reports.Document, p *ProfileSummary) {
 	}
 }
 
-func groupTable(d *reports.Document, g *scanGroup, shares []float64, sharesKnown bool) {
+func groupTable(d *document.Document, g *scanGroup, shares []float64, sharesKnown bool) {
 	members := d.Table(fmt.Sprintf("Group %s (%s)", g.Name, g.State))
 	partitions := d.VerboseTable("Lag by partition")
 	uncommitted := 0
@@ -172,6 +172,6 @@ func groupTable(d *reports.Document, g *scanGroup, shares []float64, sharesKnown
 	}
 }
 
-func memberCell(column string, member partition.Name) reports.Cell {
+func memberCell(column string, member partition.Name) document.Cell {
 	return cell.Text(column, cmp.Or(member.Reveal(), "(unassigned)"))
 }

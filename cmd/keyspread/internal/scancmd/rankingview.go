@@ -9,15 +9,15 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // RankingView shows the topics of a cluster, most skewed first.
-func RankingView(flags remedy.Flags, r *scan.Ranking) *reports.Document {
+func RankingView(flags remedy.Flags, r *scan.Ranking) *document.Document {
 	const shown = 20
 	r.Schema = layout.Schema("topics")
-	var all reports.Table
-	d := &reports.Document{
+	var all document.Table
+	d := &document.Document{
 		Title: "Topics by skew", Result: r, Rows: all.Each, Findings: words.Findings(flags, r.Findings),
 		Basis: "Measured from offsets and log sizes.",
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A Request says which topic to scan, or which cluster to rank.
@@ -124,7 +124,7 @@ func (o *Request) Scan(ctx context.Context) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.Out.Format == reports.JSON && o.Out.ToFile() {
+	if o.Out.Format == document.JSON && o.Out.ToFile() {
 		if err := o.save(file, in.Stopped != nil); err != nil {
 			return nil, err
 		}
@@ -141,14 +141,14 @@ func (o *Request) prepareOutput() error {
 		return err
 	}
 	if o.Out.Path != "" && !o.StatedFormat && ui.FormatOf(o.Out.Path) != o.Out.Format {
-		o.Out.Format = reports.JSON
+		o.Out.Format = document.JSON
 	}
 	return checkRedaction(o.Out)
 }
 
 // checkRedaction refuses to write a profile with --redact. Pseudonyms hash to other partitions than their keys.
 func checkRedaction(out *ui.Writer) error {
-	if out.Redacted && out.Format == reports.JSON {
+	if out.Redacted && out.Format == document.JSON {
 		return exit.Usagef("a JSON profile needs the real keys, so it cannot be redacted; " +
 			"write a redacted report instead, as in --format html -o report.html")
 	}
@@ -160,12 +160,12 @@ func (o *Request) save(file *profile.File, partial bool) error {
 	if old, err := os.Stat(o.Out.Path); err == nil && old.Size() > 0 && partial {
 		o.Out.Path += ".partial" // The existing file may be a complete scan.
 	}
-	err := o.Out.Write(func(w io.Writer) error { return reports.Encode(w, reports.JSON, &reports.Document{Result: file}) })
+	err := o.Out.Write(func(w io.Writer) error { return document.Encode(w, document.JSON, &document.Document{Result: file}) })
 	if err != nil {
 		return err
 	}
 	o.Source.Console.Notef("saved the profile to %s", o.Out.Path)
-	o.Out.Format = reports.Text
+	o.Out.Format = document.Text
 	o.Out.Path = ""
 	return nil
 }
@@ -183,7 +183,7 @@ func (o *Request) analyse(ctx context.Context, in *input.Result, file *profile.F
 		return nil, err
 	}
 	result := &Result{ProfileSummary: summary, Balance: balance, InputFindings: in.AllFindings, stopped: in.Stopped}
-	if o.Out.Format == reports.JSON {
+	if o.Out.Format == document.JSON {
 		result.File = file
 	}
 	return result, nil

@@ -26,7 +26,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // startCluster returns the address of a cluster whose topic "orders" has one hot key. The topic "longs" has binary keys.
@@ -51,7 +51,7 @@ func startCluster(t *testing.T) string {
 func newRequest(t *testing.T, address string, args ...string) (*Request, *strings.Builder) {
 	source, stderr := cmdtest.Reader(t, "")
 	source = source.With(func(options *input.Options) { options.Seed = 0 })
-	out := &ui.Writer{Format: reports.Text, Console: source.Console}
+	out := &ui.Writer{Format: document.Text, Console: source.Console}
 	return &Request{Source: source, Out: out, Address: address, Args: args, Top: 2, HandlesInterrupt: new(atomic.Bool)}, stderr
 }
 
@@ -76,14 +76,14 @@ func TestWhereTheProfileGoes(t *testing.T) {
 	address := startCluster(t)
 	for _, c := range []struct {
 		file            string
-		format, becomes reports.Format
+		format, becomes document.Format
 		stated, saved   bool
 	}{
-		{"", reports.JSON, reports.JSON, true, false},
-		{"p.json", reports.JSON, reports.Text, false, true},
-		{"p.profile", reports.Text, reports.Text, false, true},
-		{"p.profile", reports.Markdown, reports.Markdown, true, false},
-		{"p.html", reports.HTML, reports.HTML, false, false},
+		{"", document.JSON, document.JSON, true, false},
+		{"p.json", document.JSON, document.Text, false, true},
+		{"p.profile", document.Text, document.Text, false, true},
+		{"p.profile", document.Markdown, document.Markdown, true, false},
+		{"p.html", document.HTML, document.HTML, false, false},
 	} {
 		o, stderr := newRequest(t, "", "kafka://"+address+"/orders")
 		var path string
@@ -113,7 +113,7 @@ func TestKeyEncodingIsSavedOnlyIfItFits(t *testing.T) {
 	} {
 		o, stderr := newRequest(t, address, c.topic)
 		path := filepath.Join(t.TempDir(), "p.json")
-		o.Out.Path, o.Out.Format = path, reports.JSON
+		o.Out.Path, o.Out.Format = path, document.JSON
 		if c.stated != "" {
 			e, err := partition.ParseKeyEncoding(c.stated)
 			assert.NilError(t, err)
@@ -122,7 +122,7 @@ func TestKeyEncodingIsSavedOnlyIfItFits(t *testing.T) {
 		_, err := o.Scan(t.Context())
 		assert.Equal(t, err != nil, c.stated != "" && c.saved == "", "%v: %v", c, err)
 		assert.Equal(t, strings.Contains(stderr.String(), "in hex"), c.saved == "hex", c)
-		merged, err := merge(t, ui.Writer{Format: reports.Text}, "", path)
+		merged, err := merge(t, ui.Writer{Format: document.Text}, "", path)
 		assert.NilError(t, err)
 		assert.Equal(t, merged.Summary.Scan.KeyEncoding, c.saved)
 		assert.Equal(t, merged.Summary.TopKeys[0].Key.Reveal(), c.topKey)
@@ -135,7 +135,7 @@ func TestPartialScanKeepsAnEarlierProfile(t *testing.T) {
 		ctx, interrupt := context.WithCancel(t.Context())
 		o, _ := newRequest(t, address, "orders")
 		path := cmdtest.File(t, "p.json", old)
-		o.Out.Path, o.Out.Format = path, reports.JSON
+		o.Out.Path, o.Out.Format = path, document.JSON
 		o.Source = o.Source.With(func(options *input.Options) {
 			options.Topics.Scan.MaxRate = units.Rate{PerSecond: 1} // The scan cannot finish before the interrupt.
 			options.Topics.Scan.Tenant = func(*kgo.Record) ([]byte, error) {
@@ -214,6 +214,6 @@ func TestKeysBelowTheReliableCountAreLeftOut(t *testing.T) {
 	result, err := o.Scan(t.Context())
 	assert.NilError(t, err)
 	result.Balance.ReliableCount = result.Balance.TopKeys[0].Records
-	text := cmdtest.Encode(t, reports.Text, View(remedy.All, result))
+	text := cmdtest.Encode(t, document.Text, View(remedy.All, result))
 	assert.Equal(t, strings.Count(text, "\nuser-"), 1, text)
 }

@@ -6,14 +6,14 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // View shows the hot keys and the balance of a topic.
-func View(flags remedy.Flags, result *Result) *reports.Document {
+func View(flags remedy.Flags, result *Result) *document.Document {
 	p, s, r := result.ProfileSummary, result.Scan, result.Balance
 	results := []*placement.Balance{r}
-	d := &reports.Document{
+	d := &document.Document{
 		Title: "Topic " + s.Topic, Result: result, Findings: balance.Findings(flags, results),
 		Basis: balance.Basis(results, s.KeyField), Rows: balance.Rows(results, false),
 	}

@@ -3,7 +3,7 @@ package simulatecmd
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // An entry describes a built-in scenario or strategy.
@@ -13,7 +13,7 @@ type entry struct {
 }
 
 // List shows the built-in scenarios with their questions, and the built-in strategies.
-func List() (*reports.Document, error) {
+func List() (*document.Document, error) {
 	var scenarios, strategies []entry
 	for _, name := range scenario.Examples() {
 		content, path, err := scenario.OpenExample(name)
@@ -32,9 +32,9 @@ func List() (*reports.Document, error) {
 	return listView(scenarios, strategies), nil
 }
 
-func listView(scenarios, strategies []entry) *reports.Document {
-	var csv reports.Table
-	d := &reports.Document{Rows: csv.Each, Result: map[string][]entry{"scenarios": scenarios, "strategies": strategies}}
+func listView(scenarios, strategies []entry) *document.Document {
+	var csv document.Table
+	d := &document.Document{Rows: csv.Each, Result: map[string][]entry{"scenarios": scenarios, "strategies": strategies}}
 	add := func(kind string, entries []entry) {
 		t := d.Table("")
 		for _, e := range entries {

@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // Show writes the scenario file, or the scenario that is equivalent to an INPUT. The flags, quoted for a shell, are
@@ -64,7 +64,7 @@ func (o *Request) equivalent(ctx context.Context, output string, flags []string)
 	}
 	text := string(file)
 	if len(flags) > 0 {
-		text = "# Run this scenario with " + reports.EscapeText(strings.Join(flags, " ")) + "\n" + text
+		text = "# Run this scenario with " + document.EscapeText(strings.Join(flags, " ")) + "\n" + text
 	}
 	if o.Assumed != nil {
 		text = "# The consumers are assumed to be half busy. Enter the real rates before you rely on a time or a backlog.\n" + text

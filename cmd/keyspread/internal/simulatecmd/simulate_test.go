@@ -28,7 +28,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func newRequest(path, stdin string) *Request {
@@ -134,7 +134,7 @@ func TestSimulateKeys(t *testing.T) {
 	for _, o := range []*Request{described, integers, trace} {
 		o.Source.Console = ui.NewConsole(&text, "keyspread")
 		d := View(remedy.All, simulate(t, o))
-		fmt.Fprintf(&text, "# %s\n%s", d.Title, cmdtest.Encode(t, reports.Text, d))
+		fmt.Fprintf(&text, "# %s\n%s", d.Title, cmdtest.Encode(t, document.Text, d))
 		for _, chart := range d.Charts {
 			fmt.Fprintf(&text, "chart %s: %s\n", chart.Name, chart.Subtitle)
 		}
@@ -154,7 +154,7 @@ func TestSimulateASavedPlan(t *testing.T) {
 	outcome := simulate(t, o)
 	assert.DeepEqual(t, flags, map[string]string{"key": "key"})
 	assert.Equal(t, outcome.Scenario.Question, "How does the plan (salted) run?")
-	cmdtest.Golden(t, "plan", cmdtest.Encode(t, reports.Text, View(remedy.All, outcome)))
+	cmdtest.Golden(t, "plan", cmdtest.Encode(t, document.Text, View(remedy.All, outcome)))
 }
 
 func TestUsageErrors(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // verifiedMetrics are the rows of a comparison.
@@ -21,9 +21,9 @@ var verifiedMetrics = []string{"latencyP50Seconds", "latencyP99Seconds", "lagMax
 	"duplicateRecords", "lostRecords", "imbalance"}
 
 // VerifyView shows simulated and measured results side by side.
-func VerifyView(flags remedy.Flags, v *verify.Report) *reports.Document {
-	var csv reports.Table
-	d := &reports.Document{Title: "Simulation and measurement of " + v.Scenario, Result: v, Rows: csv.Each}
+func VerifyView(flags remedy.Flags, v *verify.Report) *document.Document {
+	var csv document.Table
+	d := &document.Document{Title: "Simulation and measurement of " + v.Scenario, Result: v, Rows: csv.Each}
 	severalCounts := len(layout.GroupBy(v.Comparisons, func(c *verify.Comparison) int { return c.Partitions })) > 1
 	name := func(c *verify.Comparison) string {
 		if severalCounts {
@@ -86,8 +86,8 @@ func VerifyView(flags remedy.Flags, v *verify.Report) *reports.Document {
 }
 
 // DryRunView lists what a measurement would write.
-func DryRunView(v *verify.Report) *reports.Document {
-	d := &reports.Document{Title: "Dry run of " + v.Scenario}
+func DryRunView(v *verify.Report) *document.Document {
+	d := &document.Document{Title: "Dry run of " + v.Scenario}
 	table := d.Table("")
 	d.Rows = table.Each
 	total := 0.0

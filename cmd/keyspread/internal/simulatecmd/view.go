@@ -16,11 +16,11 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // View compares the strategies of a simulation. Each violated assertion becomes a failed check.
-func View(flags remedy.Flags, o *scenario.Outcome) *reports.Document {
+func View(flags remedy.Flags, o *scenario.Outcome) *document.Document {
 	return newSimulation(flags, o).Document
 }
 
@@ -28,7 +28,7 @@ func View(flags remedy.Flags, o *scenario.Outcome) *reports.Document {
 //
 // With the standard strategies, one partition count must fit one screen. Those strategies include bad ones on purpose,
 // so the warnings about single rows give way before those about the input.
-func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []reports.Finding) *reports.Document {
+func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []document.Finding) *document.Document {
 	v := newSimulation(flags, o)
 	d := v.Document
 	d.Findings = words.RowFindings(flags, o.Results, func(r *scenario.Row) (string, []finding.Finding) {
@@ -48,14 +48,14 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 	if !standard && !o.ComparesKeys() {
 		return d
 	}
-	hotInBytes := slices.ContainsFunc(ofInput, func(f reports.Finding) bool { return f.Code == finding.UnevenBytes })
+	hotInBytes := slices.ContainsFunc(ofInput, func(f document.Finding) bool { return f.Code == finding.UnevenBytes })
 	if !o.ComparesKeys() && !hotInBytes && !slices.ContainsFunc(o.Results, func(r *scenario.Row) bool { return r.HotKeys != nil }) {
 		d.Note("No key stays hot, so there is nothing to salt or isolate.")
 	}
 	// Each further count or swept value lengthens the table, and takes no room from the rest.
 	const rowsOfOneCount = 7
 	limit := layout.ScreenLines + max(0, len(d.Tables[0].Rows)-rowsOfOneCount)
-	matters := func(f reports.Finding) int {
+	matters := func(f document.Finding) int {
 		switch {
 		case f.Code == finding.HotKeysChange && slices.ContainsFunc(o.Results, func(r *scenario.Row) bool { return r.Hindsight }):
 			return 3 // This decides which rows the first lines name.
@@ -66,7 +66,7 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 		}
 		return 0
 	}
-	slices.SortStableFunc(d.Findings, func(a, b reports.Finding) int { return matters(b) - matters(a) })
+	slices.SortStableFunc(d.Findings, func(a, b document.Finding) int { return matters(b) - matters(a) })
 	hidden := 0
 	hideWarnings := func(kept int) { // So many warnings about the input stay, however full the screen is.
 		for i, f := range slices.Backward(d.Findings) {
@@ -102,7 +102,7 @@ type simulation struct{ comparison.View }
 
 func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	name, r := o.Scenario.Name, o.Results[0]
-	v := simulation{comparison.NewView(&reports.Document{Title: words.Join(": ", "Simulation", name), Result: o}, o)}
+	v := simulation{comparison.NewView(&document.Document{Title: words.Join(": ", "Simulation", name), Result: o}, o)}
 	if name == words.UnnamedTopic {
 		v.Title = "Simulation"
 	}
@@ -110,8 +110,8 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 		return v.Name(r), r.Findings
 	})
 	for _, violation := range o.Violations {
-		v.Checks = append(v.Checks, reports.Check{
-			Subject: name, Rule: violation.Assertion, Status: reports.Failed, Message: describeViolation(violation),
+		v.Checks = append(v.Checks, document.Check{
+			Subject: name, Rule: violation.Assertion, Status: document.Failed, Message: describeViolation(violation),
 		})
 		v.Summarize("Assertion failed: %s.", describeViolation(violation))
 	}
@@ -189,7 +189,7 @@ func (v *simulation) delivery() {
 	}
 	t := v.Table("")
 	for _, r := range v.Results {
-		row := reports.Row{cell.Text(v.Subject, v.Name(r))}
+		row := document.Row{cell.Text(v.Subject, v.Name(r))}
 		for _, name := range []string{"committedLagMax", "duplicateRecords", "lostRecords"} {
 			m, _ := metrics.Lookup(name)
 			row = append(row, v.BriefCell(m, r))
@@ -200,24 +200,24 @@ func (v *simulation) delivery() {
 
 // allMetrics derives the verbose table, the CSV rows and the benchmark lines from the metric table.
 func (v simulation) allMetrics(name string) {
-	t, csv, names := v.VerboseTable(""), new(reports.Table), scenario.NewBenchmarkNames(name)
+	t, csv, names := v.VerboseTable(""), new(document.Table), scenario.NewBenchmarkNames(name)
 	for _, m := range metrics.Table {
-		row := reports.Row{cell.Text("metric", m.Label)}
+		row := document.Row{cell.Text("metric", m.Label)}
 		for i, r := range v.Results {
 			row = append(row, comparison.MetricCell(fmt.Sprintf("%d. %s", i+1, cmp.Or(r.Key, r.Strategy)), m, r))
 		}
-		if slices.ContainsFunc(row[1:], func(c reports.Cell) bool { return c.Value != nil }) {
+		if slices.ContainsFunc(row[1:], func(c document.Cell) bool { return c.Value != nil }) {
 			t.Add(row...)
 		}
 	}
 	for _, r := range v.Results {
-		row := reports.Row{
+		row := document.Row{
 			cell.Text("strategy", r.Strategy), cell.Text("label", r.Label), cell.Count("partitions", r.Partitions),
 			cell.Count("runs", r.Runs),
 			cell.Text("basis", r.Basis), cell.Count("consumers", r.Consumers),
 			cell.Count("extraPartitions", r.ExtraPartitions), cell.Count("extraConsumers", r.ExtraConsumers),
 		}
-		b := reports.Benchmark{Name: names.Row(r.Label, r.Partitions)}
+		b := document.Benchmark{Name: names.Row(r.Label, r.Partitions)}
 		for _, m := range metrics.Table {
 			row = append(row, comparison.MetricCell(m.Name, m, r))
 			if unit := m.BenchmarkUnit(); unit != "" {

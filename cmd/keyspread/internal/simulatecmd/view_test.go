@@ -19,7 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // The scenarios have about a thousand records each. Most use ideal queues, which need no timings.
@@ -82,10 +82,10 @@ func simulate(t *testing.T, o *Request) *scenario.Outcome {
 }
 
 // brief returns the transcript without the lists of all metrics, which would be most of each golden file.
-func brief(t *testing.T, d *reports.Document) string {
+func brief(t *testing.T, d *document.Document) string {
 	d.Rows, d.Benchmarks = nil, nil
 	d.Tables = slices.DeleteFunc(d.Tables,
-		func(t *reports.Table) bool { return t.Rows != nil && t.Rows[0][0].Column == "metric" })
+		func(t *document.Table) bool { return t.Rows != nil && t.Rows[0][0].Column == "metric" })
 	return cmdtest.Transcript(t, d)
 }
 
@@ -173,7 +173,7 @@ func TestRareResults(t *testing.T) {
 		o := redact.MapNames(c.outcome, func(n partition.Name) partition.Name { return n }) // This makes a deep copy.
 		c.change(o, o.Results[0], o.Results[1])
 		d := View(remedy.All, o)
-		fmt.Fprintf(&text, "=== %s\n%s", c.name, cmdtest.Encode(t, reports.Text, d))
+		fmt.Fprintf(&text, "=== %s\n%s", c.name, cmdtest.Encode(t, document.Text, d))
 		for _, chart := range d.Charts {
 			fmt.Fprintf(&text, "chart %s: %s\n", chart.Name, chart.Title)
 		}
@@ -187,7 +187,7 @@ func TestTheLoadChartHighlightsOnlyTheLargestKey(t *testing.T) {
 	largest := r.HeavyKeys[0]
 	r.HeavyKeys = append(r.HeavyKeys, bench.HeavyKey{Key: partition.KeyName("second"), Records: largest.Records})
 	charts := View(remedy.All, o).Charts
-	bars := charts[slices.IndexFunc(charts, func(c *reports.Chart) bool { return c.Name == "load" })].Bars[0]
+	bars := charts[slices.IndexFunc(charts, func(c *document.Chart) bool { return c.Name == "load" })].Bars[0]
 	assert.Equal(t, bars.Highlight, words.TheKey(largest.Key))
 	assert.Equal(t, len(bars.Highlighted), len(bars.Values))
 }
@@ -214,8 +214,8 @@ func TestColumnsGiveWayInTurn(t *testing.T) {
 
 func TestScreen(t *testing.T) {
 	var text strings.Builder
-	add := func(name string, d *reports.Document) {
-		fmt.Fprintf(&text, "=== %s\n%s", name, cmdtest.Encode(t, reports.Text, d))
+	add := func(name string, d *document.Document) {
+		fmt.Fprintf(&text, "=== %s\n%s", name, cmdtest.Encode(t, document.Text, d))
 	}
 	hot := simulate(t, with(botScenario).request(t))
 	add("standard strategies", Screen(remedy.All, hot, true, nil))
@@ -257,7 +257,7 @@ func TestList(t *testing.T) {
 	assert.NilError(t, err)
 	assert.Equal(t, len(d.Tables[0].Rows), len(scenario.Examples()))
 	assert.Equal(t, len(d.Tables[1].Rows), len(scenario.Selectable()))
-	csv := cmdtest.Encode(t, reports.CSV, d)
+	csv := cmdtest.Encode(t, document.CSV, d)
 	for _, want := range []string{"kind,name,about\n", "\nscenario,quiet-baseline,Is plain", "\nstrategy,quota,Limits"} {
 		assert.Check(t, strings.Contains(csv, want), csv)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // charts adds all charts. The first one has the title.
@@ -73,7 +73,7 @@ func (v simulation) contrast(subject string, figure func(*scenario.Row) string) 
 }
 
 // partitionAxis explains the numbers of the partitions if a strategy has a second topic.
-func partitionAxis(results ...*scenario.Row) reports.Axis {
+func partitionAxis(results ...*scenario.Row) document.Axis {
 	for _, r := range results {
 		if n := len(r.Load); n > 0 && !r.Load[n-1].Topic.IsZero() {
 			return layout.Axis("partition", units.KindCount).WithRemark("with the separate topic last")
@@ -82,14 +82,14 @@ func partitionAxis(results ...*scenario.Row) reports.Axis {
 	return layout.Axis("partition", units.KindCount)
 }
 
-func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
+func (v simulation) loadChart(results []*scenario.Row) *document.Chart {
 	title := v.contrast("The imbalance is", func(r *scenario.Row) string { return units.FormatRatio(cell.OrNaN(r.Imbalance)) })
-	c := v.NewChart("load", title, partitionAxis(results...), reports.CountAxis("record"))
+	c := v.NewChart("load", title, partitionAxis(results...), document.CountAxis("record"))
 	if results[0].Namings > 0 {
 		c.Subtitle += " The bars are for key names near the median."
 	}
 	for _, r := range results {
-		bars := &reports.Bars{Name: v.Name(r), Imbalance: *cmp.Or(r.Imbalance, new(0.0))}
+		bars := &document.Bars{Name: v.Name(r), Imbalance: *cmp.Or(r.Imbalance, new(0.0))}
 		for _, l := range r.Load {
 			bars.Values = append(bars.Values, float64(l.Records))
 			bars.Even = append(bars.Even, l.Even)
@@ -111,7 +111,7 @@ const tenantLatency = "tenantP99MaxSeconds"
 func delayed(r *scenario.Row) float64 { return cell.OrNaN(r.Value("delayedTenants")) }
 
 // tenantChart is for the first count, because a row for each strategy at each count would be too many.
-func (v simulation) tenantChart() *reports.Chart {
+func (v simulation) tenantChart() *document.Chart {
 	if !slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return delayed(r) > 0 }) {
 		return nil
 	}
@@ -132,7 +132,7 @@ func (v simulation) tenantChart() *reports.Chart {
 	return c
 }
 
-func (v simulation) lagChart(results []*scenario.Row) *reports.Chart {
+func (v simulation) lagChart(results []*scenario.Row) *document.Chart {
 	if !slices.ContainsFunc(results, func(r *scenario.Row) bool { return layout.Lags(r.Result) }) {
 		return nil
 	}

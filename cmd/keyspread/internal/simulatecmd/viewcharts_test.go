@@ -15,14 +15,14 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
 // wantChart checks that a chart contains the given texts at the smallest and the largest width.
-func wantChart(t *testing.T, d *reports.Document, name string, texts ...string) *reports.Chart {
+func wantChart(t *testing.T, d *document.Document, name string, texts ...string) *document.Chart {
 	t.Helper()
-	i := slices.IndexFunc(d.Charts, func(c *reports.Chart) bool { return c.Name == name })
+	i := slices.IndexFunc(d.Charts, func(c *document.Chart) bool { return c.Name == name })
 	if i < 0 {
 		t.Fatalf("there is no chart %s", name)
 	}
@@ -67,15 +67,15 @@ strategies: [key-hash, round-robin]
 			">"+units.FormatRatio(*r.Imbalance)+"<").Bars
 		assert.Equal(t, bars[i].Imbalance, *r.Imbalance) // The table has the same.
 		ends := r.Intervals["utilisation"]
-		want := []reports.BarCell{
+		want := []document.BarCell{
 			{Value: r.Utilisation, Low: ends[0], High: ends[1]}, {Value: *r.DelayedKeyShare}, {Value: r.SplitShare}, {Value: *r.RecordsMovedShare},
 		}
 		for _, cell := range want {
 			wantChart(t, d, "comparison", d.Charts[0].Table.Rows[i+i/2].Name+": "+units.FormatPercent(cell.Value))
 		}
 		row := d.Charts[0].Table.Rows[i+i/2] // Each count ends with its bounds.
-		assert.DeepEqual(t, row.Cells, want, cmpopts.IgnoreFields(reports.BarCell{}, "Note", "Tone"))
-		assert.Equal(t, row.Cells[1].Tone == reports.Overloaded, r.Delays())
+		assert.DeepEqual(t, row.Cells, want, cmpopts.IgnoreFields(document.BarCell{}, "Note", "Tone"))
+		assert.Equal(t, row.Cells[1].Tone == document.Overloaded, r.Delays())
 		bounds := d.Charts[0].Table.Rows[3*(i/2)+2]
 		assert.Check(t, bounds.Bound && bounds.Cells[0].Value == r.Bound.Utilisation)
 		var peak int64
@@ -87,7 +87,7 @@ strategies: [key-hash, round-robin]
 		lag := units.Plural(peak, "record")
 		if r.Strategy == "key-hash" { // The lag of the hot partition grows until the traffic ends.
 			points := wantChart(t, d, "lag", " partitions: "+lag+" at time 10 s").Lines[i].Points
-			if last := points[len(points)-1]; last != (reports.Point{X: 10, Y: float64(peak)}) {
+			if last := points[len(points)-1]; last != (document.Point{X: 10, Y: float64(peak)}) {
 				t.Errorf("the lag ends at %v, want its peak when the producers stop", last)
 			}
 		}
@@ -100,8 +100,8 @@ func TestSweepChartHasEveryRow(t *testing.T) {
 		r.LatencyP99Seconds = &latency
 		return r
 	}
-	chartsOf := func(first, second string) []*reports.Chart {
-		v := simulation{comparison.View{Document: new(reports.Document), Results: []*scenario.Row{
+	chartsOf := func(first, second string) []*document.Chart {
+		v := simulation{comparison.View{Document: new(document.Document), Results: []*scenario.Row{
 			row(new(strategy.KeyHash), 30), // It has no salts.
 			row(new(strategy.Salted), 9, scenario.Setting{Path: "salts", Value: first}),
 			row(new(strategy.Salted), 2, scenario.Setting{Path: "salts", Value: second}),
@@ -111,9 +111,9 @@ func TestSweepChartHasEveryRow(t *testing.T) {
 		return v.Charts
 	}
 	c := chartsOf("2", "8")[0] // The utilisation is flat, and so has no chart.
-	assert.DeepEqual(t, c.Lines, []reports.Line{
-		{Name: "key-hash", Points: []reports.Point{{X: 2, Y: 30}, {X: 8, Y: 30}}},
-		{Name: "salted", Points: []reports.Point{{X: 2, Y: 9}, {X: 8, Y: 2}}},
+	assert.DeepEqual(t, c.Lines, []document.Line{
+		{Name: "key-hash", Points: []document.Point{{X: 2, Y: 30}, {X: 8, Y: 30}}},
+		{Name: "salted", Points: []document.Point{{X: 2, Y: 9}, {X: 8, Y: 2}}},
 	})
 	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(2)), c.Title)
 	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(30)))

@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition/assignor"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 var assignFiles = map[string]string{
@@ -59,7 +59,7 @@ func TestAssignView(t *testing.T) {
 			leave()
 			d := AssignView(result)
 			cmdtest.Golden(t, "assign-"+name, cmdtest.Transcript(t, d))
-			assert.Assert(t, strings.Contains(cmdtest.Encode(t, reports.JSON, d), "keyspread/assign/v1"))
+			assert.Assert(t, strings.Contains(cmdtest.Encode(t, document.JSON, d), "keyspread/assign/v1"))
 		})
 	}
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/assignor"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // AssignView shows the load of each consumer under each assignor.
-func AssignView(r *assignment.Comparison) *reports.Document {
+func AssignView(r *assignment.Comparison) *document.Document {
 	var topics []string
 	var client string
 	loads := map[string][]int64{}
@@ -27,7 +27,7 @@ func AssignView(r *assignment.Comparison) *reports.Document {
 		client = cmp.Or(client, t.Client)
 		partitions += len(t.Load)
 	}
-	d := &reports.Document{
+	d := &document.Document{
 		Title: "Consumer assignment: " + words.List(topics, 4),
 		Basis: fmt.Sprintf("Simulated with the assignors of Apache Kafka 4.4: %s.",
 			words.Join(", ", words.Join(", client ", units.Plural(partitions, "partition"), client), premises(r.Topics))),
@@ -96,7 +96,7 @@ func imbalanceRange(a *assignment.Group, separator string) string {
 	return low + separator + high
 }
 
-func consumerLoads(d *reports.Document, r *assignment.Comparison, a *assignment.Group) {
+func consumerLoads(d *document.Document, r *assignment.Comparison, a *assignment.Group) {
 	t := d.VerboseTable(a.Assignor + ", " + units.Plural(len(a.Consumers), "consumer"))
 	for _, m := range a.Consumers {
 		var names []string
@@ -112,8 +112,8 @@ func consumerLoads(d *reports.Document, r *assignment.Comparison, a *assignment.
 	}
 }
 
-func assignRows(r *assignment.Comparison, loads map[string][]int64) reports.RowSource {
-	return func(add func(...reports.Cell) bool) error {
+func assignRows(r *assignment.Comparison, loads map[string][]int64) document.RowSource {
+	return func(add func(...document.Cell) bool) error {
 		for _, a := range r.Assignments {
 			for _, m := range a.Consumers {
 				row := func(topic string, partition *int, load int64) {

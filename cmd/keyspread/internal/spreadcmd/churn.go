@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A ChurnRequest describes today's topic, and the changes to compare with it.
@@ -36,17 +36,17 @@ type ChurnRequest struct {
 	Mean       demand.Mean // set if Effects.Rate is a mean
 	StatedLag  bool        // Effects.Lag is given, even if it is 0
 
-	Format reports.Format // of the output
+	Format document.Format // of the output
 }
 
 // ChurnResults is the JSON output of the churn command. It has changes, a sweep or both.
 // The view fills in Schema and Procedure.
 type ChurnResults struct {
-	Schema            string                `json:"schema"`
-	AssumedKeys       bool                  `json:"assumedKeys,omitempty"` // there was no input
-	Changes           []*placement.Movement `json:"changes"`
-	Sweep             *placement.ChurnSweep `json:"sweep,omitempty"`
-	reports.Procedure                       // only for one change that adds partitions
+	Schema             string                `json:"schema"`
+	AssumedKeys        bool                  `json:"assumedKeys,omitempty"` // there was no input
+	Changes            []*placement.Movement `json:"changes"`
+	Sweep              *placement.ChurnSweep `json:"sweep,omitempty"`
+	document.Procedure                       // only for one change that adds partitions
 
 	Site              *steps.Site   `json:"-"` // nil if no steps are wanted
 	Premise           words.Premise `json:"-"`
@@ -66,7 +66,7 @@ func (o *ChurnRequest) validate() error {
 		return exit.Usagef("--to-client and --sweep need a single --client")
 	case clients*len(o.To) > maxResults:
 		return exit.Usagef("--client and --to give more than %d combinations; use fewer", maxResults)
-	case o.Sweep > 0 && o.To != nil && o.Format == reports.CSV:
+	case o.Sweep > 0 && o.To != nil && o.Format == document.CSV:
 		return exit.Usagef("--format csv holds one table; remove --to or --sweep")
 	case o.Effects.ConsumerRate > 0 && !o.StatedLag && o.Effects.Rate == 0:
 		return exit.Usagef("--consumer-rate needs a backlog; add --lag, or the peak rate as in --rate 6k/s")

@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func runChurn(t *testing.T, o ChurnRequest) (*ChurnResults, error) {
@@ -85,7 +85,7 @@ func TestKeysOfSomeTopicsMustStay(t *testing.T) {
 		results.Compacted, results.Joined = compacted, !compacted
 		d := ChurnView(remedy.All, results)
 		assert.Equal(t, d.Summary[2], "Do not add partitions, but move to a new topic. "+steps.WhyKeysMustStay(compacted))
-		assert.Assert(t, strings.Contains(cmdtest.Encode(t, reports.JSON, d), "--create"))
+		assert.Assert(t, strings.Contains(cmdtest.Encode(t, document.JSON, d), "--create"))
 	}
 }
 
@@ -111,7 +111,7 @@ func TestChurnErrors(t *testing.T) {
 		{ChurnRequest{From: 2, Current: two, Sweep: 4}, exit.Usage, "a single --client"},
 		{ChurnRequest{From: 2, Current: two, ToClient: flink[0]}, exit.Usage, "a single --client"},
 		{ChurnRequest{From: 2, Current: two, To: make([]int, 100_001)}, exit.Usage, "more than 200000"},
-		{ChurnRequest{From: 2, To: []int{3}, Sweep: 4, Format: reports.CSV}, exit.Usage, "one table"},
+		{ChurnRequest{From: 2, To: []int{3}, Sweep: 4, Format: document.CSV}, exit.Usage, "one table"},
 		{ChurnRequest{From: 2, Effects: placement.EffectParameters{ConsumerRate: 1}}, exit.Usage, "needs a backlog"},
 		{ChurnRequest{From: 2, To: []int{40_000}, ToClient: flink[0]}, exit.Usage, "flink"},
 		{ChurnRequest{From: 40_000, To: []int{2}, Current: formats.Settings{Clients: flink}}, exit.Usage, "flink"},
@@ -124,7 +124,7 @@ func TestChurnErrors(t *testing.T) {
 }
 
 func TestChurnDetectsTodaysCount(t *testing.T) {
-	o := ChurnRequest{Sweep: 4, Format: reports.CSV}
+	o := ChurnRequest{Sweep: 4, Format: document.CSV}
 	o.Source, _ = cmdtest.Reader(t, written(t, "java", 3, 0, 60))
 	got, err := o.Run(t.Context(), "-")
 	assert.NilError(t, err)

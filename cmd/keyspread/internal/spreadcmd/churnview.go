@@ -17,13 +17,13 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // ChurnView shows which keys move when the partition count, client or key encoding changes.
-func ChurnView(flags remedy.Flags, s *ChurnResults) *reports.Document {
+func ChurnView(flags remedy.Flags, s *ChurnResults) *document.Document {
 	s.Schema = layout.Schema("churn")
-	d := &reports.Document{Result: s}
+	d := &document.Document{Result: s}
 	describe := func(input string, keys int, findings []finding.Finding) {
 		d.Title = words.Join(": ", "Key movement", input)
 		d.Basis = fmt.Sprintf("Calculated for %s.", words.Join(", ", words.KeysRead(keys, findings), s.Premise.String()))
@@ -52,7 +52,7 @@ func ChurnView(flags remedy.Flags, s *ChurnResults) *reports.Document {
 }
 
 // addSteps says how to add the partitions, if that is the only change.
-func (s *ChurnResults) addSteps(d *reports.Document) {
+func (s *ChurnResults) addSteps(d *document.Document) {
 	if s.Site == nil || len(s.Changes) != 1 || s.Sweep != nil {
 		return
 	}
@@ -100,7 +100,7 @@ func changeName(r *placement.Movement) string {
 	return words.TopicName(r.From) + " to " + words.TopicName(r.To)
 }
 
-func (s *ChurnResults) addChanges(flags remedy.Flags, d *reports.Document) {
+func (s *ChurnResults) addChanges(flags remedy.Flags, d *document.Document) {
 	changes := s.Changes
 	least := slices.MinFunc(changes, func(a, b *placement.Movement) int { return a.KeysMoved - b.KeysMoved })
 	verb := "moves"
@@ -180,7 +180,7 @@ func describeSplit(r *placement.Movement) string {
 		units.Plural(most, "old one"))
 }
 
-func churnEffects(d *reports.Document, r *placement.Movement, c steps.Change) {
+func churnEffects(d *document.Document, r *placement.Movement, c steps.Change) {
 	e, name := r.Effects, changeName(r)
 	if s := e.Switch; s != nil {
 		var text words.Clauses
@@ -204,13 +204,13 @@ func churnEffects(d *reports.Document, r *placement.Movement, c steps.Change) {
 	}
 }
 
-func churnSweep(flags remedy.Flags, d *reports.Document, s *placement.ChurnSweep) {
+func churnSweep(flags remedy.Flags, d *document.Document, s *placement.ChurnSweep) {
 	const shown = 10 // With a warning, these rows fill one screen.
 	d.Summarize("Up to %s, the best count to grow %s to is %d. It moves %s of the keys.",
 		units.Plural(s.To.Partitions, "partition"), words.TopicName(s.From), s.Counts[0].Partitions,
 		units.FormatPercent(cell.OrNaN(s.Counts[0].KeysMovedShare)))
 	d.Findings = append(d.Findings, words.Findings(flags, s.Findings)...)
-	t, csv := d.Table(""), new(reports.Table)
+	t, csv := d.Table(""), new(document.Table)
 	for i, r := range s.Counts {
 		if i < shown {
 			t.Add(cell.Count("partitions", r.Partitions),
@@ -234,8 +234,8 @@ func churnSweep(flags remedy.Flags, d *reports.Document, s *placement.ChurnSweep
 	}
 }
 
-func flowRows(changes []*placement.Movement) reports.RowSource {
-	return func(add func(...reports.Cell) bool) error {
+func flowRows(changes []*placement.Movement) document.RowSource {
+	return func(add func(...document.Cell) bool) error {
 		for _, r := range changes {
 			for _, f := range r.Flow {
 				add(cell.Text("fromClient", r.From.Client.Name), cell.Count("fromPartitions", r.From.Partitions),
@@ -251,25 +251,25 @@ func flowRows(changes []*placement.Movement) reports.RowSource {
 }
 
 // comparisonChart shows all changes and the whole sweep together. It returns nil for a single change.
-func (s *ChurnResults) comparisonChart() *reports.Chart {
+func (s *ChurnResults) comparisonChart() *document.Chart {
 	const mostRows = 20 // that a figure has room for
 	changes := slices.DeleteFunc(slices.Clone(s.Changes), func(m *placement.Movement) bool { return m.Keys == 0 })
-	c := &reports.Chart{Name: "churn", X: layout.Axis("keys that change their partition", units.KindShare)}
-	var all []reports.Dot
+	c := &document.Chart{Name: "churn", X: layout.Axis("keys that change their partition", units.KindShare)}
+	var all []document.Dot
 	for _, m := range changes {
-		all = append(all, reports.Dot{Name: changeName(m), Value: *m.KeysMovedShare, High: *m.KeysMovedShare})
+		all = append(all, document.Dot{Name: changeName(m), Value: *m.KeysMovedShare, High: *m.KeysMovedShare})
 	}
 	switch {
 	case s.Sweep != nil && s.Sweep.Keys > 0:
-		var points []reports.Point
+		var points []document.Point
 		for _, r := range s.Sweep.Counts {
-			points = append(points, reports.Point{X: float64(r.Partitions), Y: *r.KeysMovedShare})
+			points = append(points, document.Point{X: float64(r.Partitions), Y: *r.KeysMovedShare})
 			name := changeName(&placement.Movement{From: s.Sweep.From, To: s.Sweep.To.Resized(r.Partitions)})
-			all = append(all, reports.Dot{Name: name, Value: *r.KeysMovedShare})
+			all = append(all, document.Dot{Name: name, Value: *r.KeysMovedShare})
 		}
 		c = layout.NewChurnChart(s.Sweep.From.Partitions, points)
 		for _, m := range changes {
-			c.AddPoint("to a listed count", float64(m.To.Partitions), *m.KeysMovedShare).Join = reports.Unjoined
+			c.AddPoint("to a listed count", float64(m.To.Partitions), *m.KeysMovedShare).Join = document.Unjoined
 		}
 	case len(changes) < 2:
 		return nil
@@ -278,20 +278,20 @@ func (s *ChurnResults) comparisonChart() *reports.Chart {
 	default:
 		c.X, c.Y = layout.Axis("new partition count", units.KindCount), c.X
 		for _, m := range changes {
-			c.AddPoint(m.From.Client.Name, float64(m.To.Partitions), *m.KeysMovedShare).Join = reports.Unjoined
+			c.AddPoint(m.From.Client.Name, float64(m.To.Partitions), *m.KeysMovedShare).Join = document.Unjoined
 		}
 	}
-	least := slices.MinFunc(all, func(a, b reports.Dot) int { return cmp.Compare(a.Value, b.Value) })
+	least := slices.MinFunc(all, func(a, b document.Dot) int { return cmp.Compare(a.Value, b.Value) })
 	c.Title = fmt.Sprintf("Going from %s moves the fewest keys: %s", least.Name, units.FormatPercent(least.Value))
 	return c
 }
 
-func flowChart(r *placement.Movement) *reports.Chart {
-	m := &reports.HeatMap{Rows: r.From.Partitions, Columns: r.To.Partitions}
+func flowChart(r *placement.Movement) *document.Chart {
+	m := &document.HeatMap{Rows: r.From.Partitions, Columns: r.To.Partitions}
 	for _, f := range r.Flow {
-		m.Cells = append(m.Cells, reports.HeatCell{Row: f.From, Column: f.To, Value: float64(f.Keys)})
+		m.Cells = append(m.Cells, document.HeatCell{Row: f.From, Column: f.To, Value: float64(f.Keys)})
 	}
-	return &reports.Chart{
+	return &document.Chart{
 		Name:     "churn-" + words.TopicName(r.From) + "-to-" + words.TopicName(r.To),
 		Title:    fmt.Sprintf("%s: %s of the keys move", changeName(r), units.FormatPercent(cell.OrNaN(r.KeysMovedShare))),
 		Subtitle: words.Join(". ", r.Input, "Calculated for "+words.KeysRead(r.Keys, r.Findings)+"."),
@@ -301,8 +301,8 @@ func flowChart(r *placement.Movement) *reports.Chart {
 	}
 }
 
-func churnBenchmark(from, to partition.Topic, r placement.SweepPoint) reports.Benchmark {
-	b := reports.Benchmark{Name: "Churn/client=" + layout.BenchName(from.Client.Name)}
+func churnBenchmark(from, to partition.Topic, r placement.SweepPoint) document.Benchmark {
+	b := document.Benchmark{Name: "Churn/client=" + layout.BenchName(from.Client.Name)}
 	if from.Client.Name != to.Client.Name {
 		b.Name = "Churn/fromClient=" + layout.BenchName(from.Client.Name) + "/toClient=" + layout.BenchName(to.Client.Name)
 	}

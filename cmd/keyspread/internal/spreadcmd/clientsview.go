@@ -8,7 +8,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 type clientList struct {
@@ -37,7 +37,7 @@ type clientEntry struct {
 }
 
 // ClientsView describes client presets.
-func ClientsView(presets []*partition.Client) *reports.Document {
+func ClientsView(presets []*partition.Client) *document.Document {
 	l := &clientList{Schema: layout.Schema("clients")}
 	for _, c := range presets {
 		l.Clients = append(l.Clients, clientEntry{
@@ -48,8 +48,8 @@ func ClientsView(presets []*partition.Client) *reports.Document {
 			Caveats: nonNil(c.Caveats), Notes: nonNil(c.Notes),
 		})
 	}
-	var csv reports.Table
-	d := &reports.Document{Title: "Client presets", Result: l, Rows: csv.Each}
+	var csv document.Table
+	d := &document.Document{Title: "Client presets", Result: l, Rows: csv.Each}
 	t := d.Table("")
 	for _, c := range l.Clients {
 		t.Add(cell.Text("client", c.Name), cell.Text("hash", c.Hash), cell.Text("null key", c.NullKey),

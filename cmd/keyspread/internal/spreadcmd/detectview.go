@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // The findings of a detection. Package detect is below package finding, so they are made here.
@@ -29,9 +29,9 @@ const (
 )
 
 // DetectView shows which clients explain the observed partitions of keys.
-func DetectView(r detect.Detection) *reports.Document {
-	var csv reports.Table
-	d := &reports.Document{
+func DetectView(r detect.Detection) *document.Document {
+	var csv document.Table
+	d := &document.Document{
 		Title:    "Client detection",
 		Summary:  []string{conclusion(r)},
 		Findings: words.Findings(remedy.All, detectionFindings(r)),

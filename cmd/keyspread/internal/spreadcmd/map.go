@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A MapRequest holds the options of the map command, whose three modes are its methods.
@@ -73,7 +73,7 @@ func (o *MapRequest) Detect(ctx context.Context) (none detect.Detection, _ []fin
 
 // Map returns a document with the partition of each key. The keys are read and redacted while the document is encoded,
 // so there is no result to pass to a view, and the document can be encoded only once.
-func (o *MapRequest) Map(ctx context.Context) (*reports.Document, error) {
+func (o *MapRequest) Map(ctx context.Context) (*document.Document, error) {
 	switch files := o.Source.Options().Files; {
 	case len(o.Encodings) > 1:
 		return nil, exit.Usagef("a list of key encodings needs --detect; give one encoding")
@@ -95,7 +95,7 @@ func (o *MapRequest) newMapper() (m *mapper, err error) {
 	m = &mapper{
 		partitions: o.Source.PartitionsOrDefault(o.Partitions, topic),
 		encoding:   cmp.Or(o.Encodings...),
-		hashes:     o.Out.Format == reports.JSON && o.Names == nil,
+		hashes:     o.Out.Format == document.JSON && o.Names == nil,
 	}
 	if o.Clients == nil {
 		o.Source.Console.Notef("assuming --client %s; other clients can choose other partitions", topic.Client.Name)
@@ -119,7 +119,7 @@ func (o *MapRequest) placeKeys(ctx context.Context, m *mapper, yield func([]keyP
 		return yield(m.place(name, key))
 	})
 	o.Out.PrintFindings(words.Findings(o.Source.Options().Flags, m.findings()))
-	if o.Out.Format == reports.CSV && err == nil { // The other formats include these notes.
+	if o.Out.Format == document.CSV && err == nil { // The other formats include these notes.
 		for _, line := range m.agreement() {
 			o.Source.Console.Note(line)
 		}

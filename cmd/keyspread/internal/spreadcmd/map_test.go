@@ -16,18 +16,18 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // mapped returns the standard output and the standard error of a request.
-func mapped(t *testing.T, o MapRequest, format reports.Format, stdin string, files formats.Options) (string, error) {
+func mapped(t *testing.T, o MapRequest, format document.Format, stdin string, files formats.Options) (string, error) {
 	source, stderr := cmdtest.Reader(t, stdin)
 	o.Source = source.With(func(options *input.Options) { options.Files = files })
 	var stdout strings.Builder
 	o.Out = &ui.Writer{Stdout: &stdout, Console: source.Console, Format: format}
 	d, err := o.Map(t.Context())
 	if err == nil {
-		err = reports.Encode(&stdout, format, d)
+		err = document.Encode(&stdout, format, d)
 	}
 	return stdout.String() + stderr.String(), err
 }
@@ -41,20 +41,20 @@ func TestMap(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		request MapRequest
-		format  reports.Format
+		format  document.Format
 		stdin   string
 		files   formats.Options
 	}{
 		{name: "defaults", request: MapRequest{Args: []string{"user-1042", "map.go", "kafka://demo/orders"}}},
 		{name: "table", request: MapRequest{Args: keys, Clients: three, Partitions: []int{2, 12}}},
-		{name: "JSON", request: MapRequest{Args: keys, Clients: three[:2], Partitions: twelve}, format: reports.JSON},
+		{name: "JSON", request: MapRequest{Args: keys, Clients: three[:2], Partitions: twelve}, format: document.JSON},
 		{name: "agreeing", request: MapRequest{Args: keys, Clients: three[:2], Partitions: []int{1}}},
 		{
-			name: "null and empty keys", format: reports.CSV, stdin: "NULL\n\nuser-1042\n", files: null,
+			name: "null and empty keys", format: document.CSV, stdin: "NULL\n\nuser-1042\n", files: null,
 			request: MapRequest{Args: []string{"-"}, Clients: presets(t, "java", "librdkafka", "kafka-go"), Partitions: twelve},
 		},
 		{
-			name: "redacted", format: reports.JSON, stdin: "NULL\n007\n7\n", files: null,
+			name: "redacted", format: document.JSON, stdin: "NULL\n007\n7\n", files: null,
 			request: MapRequest{Clients: java, Partitions: twelve, Encodings: longs, Names: redact.New("secret")},
 		},
 		{
@@ -67,7 +67,7 @@ func TestMap(t *testing.T) {
 			files: formats.Options{Format: formats.Keys},
 		},
 	} {
-		output, err := mapped(t, c.request, cmp.Or(c.format, reports.Text), c.stdin, c.files)
+		output, err := mapped(t, c.request, cmp.Or(c.format, document.Text), c.stdin, c.files)
 		assert.NilError(t, err, c.name)
 		fmt.Fprintf(&all, "# %s\n%s\n", c.name, output)
 	}
@@ -92,7 +92,7 @@ func TestMapErrors(t *testing.T) {
 		{MapRequest{Encodings: longs}, "x\n1\ny\n", formats.Options{SkipBad: 1}, exit.Failure, "standard input:3"},
 		{MapRequest{}, "", formats.Options{Format: formats.Auto}, exit.Failure, "has no keys"},
 	} {
-		_, err := mapped(t, c.request, reports.Text, c.stdin, c.files)
+		_, err := mapped(t, c.request, document.Text, c.stdin, c.files)
 		cmdtest.Fails(t, err, c.code, c.want)
 	}
 }
@@ -108,7 +108,7 @@ func TestPresets(t *testing.T) {
 	chosen, err := (&MapRequest{Clients: presets(t, "librdkafka", "kafka-go")}).Presets()
 	assert.NilError(t, err)
 	d := ClientsView(chosen)
-	cmdtest.Golden(t, "clients", cmdtest.Transcript(t, d)+cmdtest.Encode(t, reports.JSON, d))
+	cmdtest.Golden(t, "clients", cmdtest.Transcript(t, d)+cmdtest.Encode(t, document.JSON, d))
 }
 
 // written returns a table of n keys with the partitions that a client gives them.
@@ -129,7 +129,7 @@ func TestDetect(t *testing.T) {
 	assert.NilError(t, err)
 	d := DetectView(found)
 	cmdtest.Golden(t, "detect", cmdtest.Transcript(t, d))
-	assert.Assert(t, strings.Contains(cmdtest.Encode(t, reports.JSON, d), "keyspread/detect/v1"))
+	assert.Assert(t, strings.Contains(cmdtest.Encode(t, document.JSON, d), "keyspread/detect/v1"))
 
 	for _, client := range []string{"jump", "kafka-go"} {
 		o.Clients = presets(t, client)
@@ -179,7 +179,7 @@ func TestConclusionsOfADetection(t *testing.T) {
 		d := DetectView(r)
 		d.Basis = ""
 		d.Verbose = true
-		fmt.Fprintf(&all, "# %v\n%s\n", r.Outcome, cmdtest.Encode(t, reports.Text, d))
+		fmt.Fprintf(&all, "# %v\n%s\n", r.Outcome, cmdtest.Encode(t, document.Text, d))
 	}
 	cmdtest.Golden(t, "detect-conclusions", all.String())
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 type mapHeader struct {
@@ -25,12 +25,12 @@ type keySource func(yield func([]keyPlacement) bool) error
 
 // mapView shows the partition of each key. The keys are streamed, so the document can be encoded only
 // once. Its notes are complete after that.
-func mapView(m *mapper, source keySource) *reports.Document {
+func mapView(m *mapper, source keySource) *document.Document {
 	header := mapHeader{Schema: layout.Schema("map"), KeyEncoding: m.encoding.String(), Partitions: m.partitions}
 	for _, c := range m.clients {
 		header.Clients = append(header.Clients, c.Name)
 	}
-	d := &reports.Document{Title: "Partition of each key"}
+	d := &document.Document{Title: "Partition of each key"}
 	d.Result = func(w io.Writer) error { return streamMapJSON(w, header, source, m.agreement) }
 	keys := func(yield func([]keyPlacement) bool) error {
 		err := source(yield)
@@ -39,9 +39,9 @@ func mapView(m *mapper, source keySource) *reports.Document {
 	}
 	t := d.Table("")
 	t.Plain = len(header.Clients)*len(header.Partitions) == 1
-	t.Stream = func(add func(...reports.Cell) bool) error {
+	t.Stream = func(add func(...document.Cell) bool) error {
 		return keys(func(placements []keyPlacement) bool {
-			row := reports.Row{keyCell(placements[0].KeyText)}
+			row := document.Row{keyCell(placements[0].KeyText)}
 			for _, p := range placements {
 				column := p.Client + "/" + strconv.Itoa(p.Partitions)
 				if p.Unit != "partition" {
@@ -52,7 +52,7 @@ func mapView(m *mapper, source keySource) *reports.Document {
 			return add(row...)
 		})
 	}
-	d.Rows = func(add func(...reports.Cell) bool) error {
+	d.Rows = func(add func(...document.Cell) bool) error {
 		return keys(func(placements []keyPlacement) (ok bool) {
 			for _, p := range placements {
 				ok = add(keyCell(p.KeyText), cell.Text("client", p.Client), cell.Count("partitions", p.Partitions),
@@ -64,16 +64,16 @@ func mapView(m *mapper, source keySource) *reports.Document {
 	return d
 }
 
-func keyCell(k partition.KeyText) reports.Cell {
+func keyCell(k partition.KeyText) document.Cell {
 	key, err := k.Bytes()
-	return reports.Cell{Column: "key", Value: reports.Key(key)}.If(err == nil)
+	return document.Cell{Column: "key", Value: document.Key(key)}.If(err == nil)
 }
 
 // streamMapJSON writes the header, the mappings with one placement per line, and the notes.
 func streamMapJSON(w io.Writer, header mapHeader, keys keySource, notes func() []string) error {
 	var failure error
 	write := func(prefix string, v any, trim string) {
-		data, err := reports.MarshalJSON(v, "")
+		data, err := document.MarshalJSON(v, "")
 		if err == nil {
 			_, err = fmt.Fprintf(w, "%s%s", prefix, bytes.TrimSuffix(data, []byte(trim)))
 		}

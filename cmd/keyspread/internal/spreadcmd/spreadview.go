@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // chartedCounts is the most partition counts that get a chart each.
@@ -21,14 +21,14 @@ const chartedCounts = 16
 
 // SpreadView shows the balance of one or more placements of the same input. Without placements,
 // it shows the balance of leaders.
-func SpreadView(flags remedy.Flags, s *SpreadResults) *reports.Document {
+func SpreadView(flags remedy.Flags, s *SpreadResults) *document.Document {
 	results := s.Results
 	s.Schema = layout.Schema("spread")
 	s.LoadsOmitted = slices.ContainsFunc(results, (*placement.Balance).Compact)
 	if len(results) == 0 && s.Brokers != nil {
 		return leaderBalance(s)
 	}
-	d := &reports.Document{
+	d := &document.Document{
 		Title: "Partition balance", Result: s, Rows: balance.Rows(results, s.LoadsOmitted),
 		Basis: balance.Basis(results, s.KeyedBy),
 	}
@@ -74,7 +74,7 @@ func SpreadView(flags remedy.Flags, s *SpreadResults) *reports.Document {
 	return d
 }
 
-func balanceTable(d *reports.Document, results []*placement.Balance) {
+func balanceTable(d *document.Document, results []*placement.Balance) {
 	t := d.Table("")
 	busiestColumn := "busiest partition"
 	if len(results) > 1 && slices.ContainsFunc(results, func(r *placement.Balance) bool { return r.BusiestWindow != nil }) {
@@ -105,7 +105,7 @@ func balanceTable(d *reports.Document, results []*placement.Balance) {
 }
 
 // sweepTable groups many partition counts into ranges that double in size.
-func sweepTable(d *reports.Document, results []*placement.Balance) {
+func sweepTable(d *document.Document, results []*placement.Balance) {
 	t := d.Table("")
 	for _, client := range balance.ByClient(results) {
 		for _, group := range layout.GroupBy(client, func(r *placement.Balance) int { return bits.Len(uint(r.Partitions)) }) {
@@ -124,11 +124,11 @@ func sweepTable(d *reports.Document, results []*placement.Balance) {
 	d.Note("--format csv lists all %s.", units.Plural(len(results), "result"))
 }
 
-func topKeyTables(d *reports.Document, results []*placement.Balance) {
+func topKeyTables(d *document.Document, results []*placement.Balance) {
 	r := results[0]
 	keys := d.VerboseTable("Top keys and their partitions")
 	for i, k := range r.TopKeys {
-		row := reports.Row{
+		row := document.Row{
 			cell.Text("key", words.NameInCell(k.Key)), cell.Of(string(r.By), balance.LoadUnit(r.By), r.Of(k.Records, k.Bytes)),
 			cell.Share("share", k.Share),
 		}
@@ -140,7 +140,7 @@ func topKeyTables(d *reports.Document, results []*placement.Balance) {
 	tenants := d.VerboseTable(fmt.Sprintf("Largest of %s, and the number of partitions they use",
 		units.Plural(r.TenantCount, "tenant")))
 	for i, t := range layout.First(r.Tenants, 10) {
-		row := reports.Row{
+		row := document.Row{
 			cell.Text("tenant", t.Name.Reveal()), cell.Of(string(r.By), balance.LoadUnit(r.By), r.Of(t.Records, t.Bytes)),
 			cell.Share("share", t.Share), cell.Count("keys", t.Keys),
 		}
@@ -151,8 +151,8 @@ func topKeyTables(d *reports.Document, results []*placement.Balance) {
 	}
 }
 
-func spreadBenchmark(r *placement.Balance) reports.Benchmark {
-	b := reports.Benchmark{Name: "Spread/client=" + layout.BenchName(r.Client)}
+func spreadBenchmark(r *placement.Balance) document.Benchmark {
+	b := document.Benchmark{Name: "Spread/client=" + layout.BenchName(r.Client)}
 	if r.Topic != "" {
 		b.Name += "/topic=" + layout.BenchName(r.Topic)
 	}
@@ -173,8 +173,8 @@ func spreadBenchmark(r *placement.Balance) reports.Benchmark {
 	return b
 }
 
-func imbalanceChart(results []*placement.Balance, title string) *reports.Chart {
-	c := &reports.Chart{
+func imbalanceChart(results []*placement.Balance, title string) *document.Chart {
+	c := &document.Chart{
 		Name:     "imbalance" + balance.WeightSuffix(results[0].By),
 		Title:    title,
 		Subtitle: words.Join(". ", results[0].Input, balance.Origin(results)) + ".",
@@ -194,9 +194,9 @@ func imbalanceChart(results []*placement.Balance, title string) *reports.Chart {
 }
 
 // leaderBalance shows a layout whose partition loads are unknown.
-func leaderBalance(s *SpreadResults) *reports.Document {
-	r, csv := s.Brokers, new(reports.Table)
-	d := &reports.Document{
+func leaderBalance(s *SpreadResults) *document.Document {
+	r, csv := s.Brokers, new(document.Table)
+	d := &document.Document{
 		Title: words.Join(": ", "Leader balance", r.Topic), Result: s, Rows: csv.Each,
 		Basis: "Measured leaders and replicas. Failures are simulated.",
 	}
@@ -215,7 +215,7 @@ func leaderBalance(s *SpreadResults) *reports.Document {
 	for _, b := range r.Brokers {
 		csv.Add(cell.Count("broker", b.ID), cell.Count("leaders", b.Leaders), cell.Count("replicas", b.Replicas))
 	}
-	line := reports.Benchmark{Name: words.Join("/topic=", "Leaders", layout.BenchName(r.Topic))}
+	line := document.Benchmark{Name: words.Join("/topic=", "Leaders", layout.BenchName(r.Topic))}
 	line.Add("leader-imbalance", "lower", &r.LeaderImbalance)
 	if f := r.WorstFailure; f != nil {
 		line.Add("leaders-after-failure", "lower", new(float64(f.Busiest.Leaders)))

@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file has the steps of a plan that contains an overload. A key that needs 20 consumers adds 19 hours of backlog in each
@@ -59,7 +59,7 @@ func (c Change) expiresTooSoon() bool {
 
 // raiseRetention leaves the new values to the reader, who knows how long the rollout takes and how large the disks are. It has
 // a command that changes the topic only if it can show today's values, because the reader could otherwise lower them.
-func (c Change) raiseRetention() reports.Step {
+func (c Change) raiseRetention() document.Step {
 	entity := "--entity-type topics --entity-name " + words.ShellQuote(c.Topic)
 	text := fmt.Sprintf("The moved keys' old records are lost if retention deletes them while they wait. They wait %s "+
 		"(calculated), and that grows until the producers have switched.", c.backlogTime())
@@ -67,7 +67,7 @@ func (c Change) raiseRetention() reports.Step {
 	if today == nil {
 		text += " Look up today's retention.ms and retention.bytes. Keep a value that is -1 or already covers the backlog. " +
 			"Otherwise raise it with kafka-configs.sh --alter --add-config, and check the disks."
-		return reports.Step{Text: text, Command: c.tool("kafka-configs.sh", "--describe --all "+entity)}
+		return document.Step{Text: text, Command: c.tool("kafka-configs.sh", "--describe --all "+entity)}
 	}
 	var settings []string
 	if c.expiresTooSoon() {
@@ -81,16 +81,16 @@ func (c Change) raiseRetention() reports.Step {
 		settings = append(settings, "retention.bytes=BYTES")
 	}
 	arguments := fmt.Sprintf("--alter %s --add-config %s", entity, strings.Join(settings, ","))
-	return reports.Step{Text: text + " Check the disks too.", Command: c.tool("kafka-configs.sh", arguments)}
+	return document.Step{Text: text + " Check the disks too.", Command: c.tool("kafka-configs.sh", arguments)}
 }
 
 // checkOthers takes the place of checkLag.
-func (c Change) checkOthers() reports.Step {
+func (c Change) checkOthers() document.Step {
 	var overloaded []int
 	for _, k := range c.To.Containment.Keys[:c.To.Containment.Lagging] {
 		overloaded = append(overloaded, k.Partitions...)
 	}
 	text := fmt.Sprintf("Check that each partition has a consumer of its own, and that the lag falls and stays low on every "+
 		"partition except %s. Then slow the flood down at its source.", words.List(overloaded, len(overloaded)))
-	return reports.Step{Text: text, Command: c.describeGroups()}
+	return document.Step{Text: text, Command: c.describeGroups()}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file has the steps that hand records over: across a pause, to a share group, and to a new topic.
@@ -126,17 +126,17 @@ func (c Change) Risk() string {
 	return text
 }
 
-func (c Change) pauseProducers() reports.Step {
+func (c Change) pauseProducers() document.Step {
 	const rest = "The pause lasts until every producer has restarted."
 	switch d := c.Drain; {
 	case d == nil:
-		return reports.Step{Text: "When the lag is low, stop every producer. The drain takes the LAG of the busiest " +
+		return document.Step{Text: "When the lag is low, stop every producer. The drain takes the LAG of the busiest " +
 			"consumer, divided by its throughput. " + rest}
 	case d.SecondsPerHour == 0:
-		return reports.Step{Text: fmt.Sprintf("Wait until the lag is low, and stop every producer. The drain takes "+
+		return document.Step{Text: fmt.Sprintf("Wait until the lag is low, and stop every producer. The drain takes "+
 			"%s (calculated). %s", c.drainTime(), words.Join(" ", rest, c.recovery()))}
 	}
-	return reports.Step{Text: fmt.Sprintf("Stop every producer, at a quiet time if you can. The consumers fall behind "+
+	return document.Step{Text: fmt.Sprintf("Stop every producer, at a quiet time if you can. The consumers fall behind "+
 		"at the peak, so the drain takes %s (calculated). %s", c.drainTime(), words.Join(" ", rest, c.recovery()))}
 }
 
@@ -152,19 +152,19 @@ func (c Change) groupArgument() string { return "--group " + words.ShellQuote(c.
 
 // exportOffsets and importOffsets start a share group where today's group has stopped, so that the producers can go
 // on. By itself, a share group would start at the end of the topic, and skip the backlog.
-func (c Change) exportOffsets() reports.Step {
+func (c Change) exportOffsets() document.Step {
 	arguments := fmt.Sprintf("--reset-offsets --to-current --dry-run --export %s --topic %s > offsets.csv",
 		c.groupArgument(), words.ShellQuote(c.Topic))
-	return reports.Step{
+	return document.Step{
 		Text: "Wait until today's group has a CURRENT-OFFSET for every partition with records, or the share group would " +
 			"skip that partition. Then shut down the consumers, so that they commit, and save their offsets.",
 		Command: c.tool("kafka-consumer-groups.sh", arguments),
 	}
 }
 
-func (c Change) importOffsets() reports.Step {
+func (c Change) importOffsets() document.Step {
 	arguments := "--reset-offsets --from-file offsets.csv --execute --group " + words.ShellQuote(c.shareGroup())
-	return reports.Step{
+	return document.Step{
 		Text:    "Give those offsets to the share group, which would otherwise skip the backlog.",
 		Command: c.tool("kafka-share-groups.sh", arguments),
 	}
@@ -174,14 +174,14 @@ func (c Change) importOffsets() reports.Step {
 //
 // The records are copied while the producers run, so the pause is no longer than for added partitions. Every group
 // finishes the old topic, and then starts at the end of the new one, so that it handles each record once.
-func (c Change) NewTopicProcedure() reports.Procedure {
+func (c Change) NewTopicProcedure() document.Procedure {
 	next := c
 	next.Topic = c.Topic + "-v2"
 	next.Live = false
 	next.Today.Partitions = 0
 
-	var steps []reports.Step
-	add := func(needed bool, action string, s reports.Step) {
+	var steps []document.Step
+	add := func(needed bool, action string, s document.Step) {
 		if needed {
 			s.Action = action
 			steps = append(steps, s)
@@ -189,9 +189,9 @@ func (c Change) NewTopicProcedure() reports.Procedure {
 	}
 	create := next.createTopic()
 	create.Text = "Create a new topic. Add any other settings of the old one to this command, and copy its ACLs."
-	add(c.doubts() != nil, "confirm", reports.Step{Text: words.Join(" ", c.doubts()...)})
+	add(c.doubts() != nil, "confirm", document.Step{Text: words.Join(" ", c.doubts()...)})
 	add(true, "create-topic", create)
-	add(true, "copy-records", reports.Step{Text: fmt.Sprintf("Start a job that copies %s to %s, from the beginning and "+
+	add(true, "copy-records", document.Step{Text: fmt.Sprintf("Start a job that copies %s to %s, from the beginning and "+
 		"in order, with tombstones, headers and timestamps. Its producer must hash the keys as the %s client does. "+
 		"MirrorMaker does not, because it keeps the partition numbers.", c.Topic, next.Topic, c.Client.Name)})
 	groups, takeOver := "each group", fmt.Sprintf("Subscribe the consumers to %s.", next.Topic)
@@ -199,22 +199,22 @@ func (c Change) NewTopicProcedure() reports.Procedure {
 		groups = "each group that has no such state"
 		takeOver = fmt.Sprintf("Give the new application the real outputs, and subscribe any other consumers to %s.", next.Topic)
 	}
-	add(c.Today.Joined, "rebuild-state", reports.Step{Text: "Move every topic that is joined with this one in the same " +
+	add(c.Today.Joined, "rebuild-state", document.Step{Text: "Move every topic that is joined with this one in the same " +
 		"way, to the same count. State that is kept by partition must be rebuilt. So start a new application beside the " +
 		"old one, with another group ID (application.id in Kafka Streams). It reads the new topics from the beginning, " +
 		"and writes to scratch topics, with its other effects turned off. Wait until it has caught up."})
 	add(true, "pause-producers", c.pauseProducers())
-	add(true, "drain", reports.Step{
+	add(true, "drain", document.Step{
 		Text: "Wait until LAG is 0 for the copy and in every group, and until the consumers are idle. Then shut down " +
 			"the copy and all consumers.",
 		Command: c.tool("kafka-consumer-groups.sh", "--describe --all-groups"),
 	})
-	add(true, "set-offsets", reports.Step{
+	add(true, "set-offsets", document.Step{
 		Text: "Start " + groups + " at the end of the new topic, because it has already processed the copied records.",
 		Command: c.tool("kafka-consumer-groups.sh", fmt.Sprintf("--reset-offsets --to-latest --execute %s --topic %s",
 			c.groupArgument(), words.ShellQuote(next.Topic))),
 	})
-	run := reports.Step{Text: "Run the consumers."}
+	run := document.Step{Text: "Run the consumers."}
 	if c.To.Consumers > 0 {
 		// Unlike the group of any other new topic, this one must not start at the beginning if it has no offsets.
 		next.Today.Partitions = c.To.Partitions
@@ -225,9 +225,9 @@ func (c Change) NewTopicProcedure() reports.Procedure {
 	}
 	run.Text = words.Join(" ", takeOver, run.Text)
 	add(true, "run-consumers", run)
-	add(true, "resume-producers", reports.Step{Text: fmt.Sprintf("Start the producers, writing to %s.", next.Topic)})
+	add(true, "resume-producers", document.Step{Text: fmt.Sprintf("Start the producers, writing to %s.", next.Topic)})
 	add(true, "verify", c.checkLag())
 	undo := fmt.Sprintf("Until the producers write to %s, you can return to %s, which is unchanged. After that, going "+
 		"back is another move.", next.Topic, c.Topic)
-	return reports.Procedure{Steps: steps, Undo: undo}
+	return document.Procedure{Steps: steps, Undo: undo}
 }

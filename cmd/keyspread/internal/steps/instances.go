@@ -5,7 +5,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition/clientlib"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // SpringThreads keeps a team from taking the threads of a plan for the threads of a listener container.
@@ -29,7 +29,7 @@ func SplitGroup(consumers int) (instances, each, rest int) {
 }
 
 // withInstances adds to the step that runs plain consumers what they are in the team's library.
-func (c Change) withInstances(s reports.Step) reports.Step {
+func (c Change) withInstances(s document.Step) document.Step {
 	if !c.Spring {
 		s.Text += fmt.Sprintf(" Each consumer is %s.", c.settings().Member)
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // limitsTenants reports whether the producers get new quotas.
@@ -16,20 +16,20 @@ func (c Change) liftsQuotas() bool {
 	return base != nil && base.Routing != nil && base.Routing.Others != nil && !cmp.Or(c.To.Keeps, c.To.Choice).LimitsTenants()
 }
 
-func (c Change) prepareQuotas() reports.Step {
-	return reports.Step{Text: fmt.Sprintf(`In the code that calls the producer, give each tenant a token bucket with its rate `+
+func (c Change) prepareQuotas() document.Step {
+	return document.Step{Text: fmt.Sprintf(`In the code that calls the producer, give each tenant a token bucket with its rate `+
 		`under "tenants" in %s, or else that under "otherTenants". Refuse the excess to its sender, or let it wait in a bounded `+
 		`queue for that tenant alone; never drop it in silence. A queue for less than a minute can refuse ordinary batches. `+
 		`A rate is for all producers together, so divide it among `+
 		`those that serve the tenant. See "keyspread guide noisy-tenant".`, c.PlanFile)}
 }
 
-func (c Change) deployQuotas() reports.Step {
-	return reports.Step{Text: fmt.Sprintf("Deploy %s and the new code to %s. Quotas need no other partitioner, and work with "+
+func (c Change) deployQuotas() document.Step {
+	return document.Step{Text: fmt.Sprintf("Deploy %s and the new code to %s. Quotas need no other partitioner, and work with "+
 		"any client. Set an alert on the refusals and the time to send, because the lag shows neither.", c.PlanFile, c.everyProducer())}
 }
 
-func (Change) removeQuotas() reports.Step {
-	return reports.Step{Text: "Remove the deployed quotas from every producer, because this plan is for all traffic. To limit " +
+func (Change) removeQuotas() document.Step {
+	return document.Step{Text: "Remove the deployed quotas from every producer, because this plan is for all traffic. To limit " +
 		"the tenants again, plan new quotas for the new setup."}
 }

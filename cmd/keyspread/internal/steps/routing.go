@@ -6,11 +6,11 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // prepareProducers says what the team must build. It comes before every step that cannot be undone.
-func (c Change) prepareProducers() reports.Step {
+func (c Change) prepareProducers() document.Step {
 	var how string
 	switch library := clientlib.Of(c.Client); {
 	case len(c.To.Pools) == 1: // The plan has only quotas.
@@ -26,7 +26,7 @@ func (c Change) prepareProducers() reports.Step {
 		how = c.routingRule()
 	}
 	const build = "Build and test producers that follow the plan, but do not deploy them yet."
-	return reports.Step{Text: words.Join(" ", build, how, c.dropOldSalts(), `See "keyspread guide deploy".`)}
+	return document.Step{Text: words.Join(" ", build, how, c.dropOldSalts(), `See "keyspread guide deploy".`)}
 }
 
 // usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka
@@ -62,8 +62,8 @@ func (c Change) everyProducer() string {
 	return "every producer, one at a time"
 }
 
-func (c Change) deployPartitioner() reports.Step {
-	s := reports.Step{Text: fmt.Sprintf("Deploy %s and the new code to %s.", c.PlanFile, c.everyProducer())}
+func (c Change) deployPartitioner() document.Step {
+	s := document.Step{Text: fmt.Sprintf("Deploy %s and the new code to %s.", c.PlanFile, c.everyProducer())}
 	if !c.Live {
 		s.Text += fmt.Sprintf(" The plan applies only to the topic %s%s.", c.Topic,
 			c.hint("; for another, plan with --topic"))

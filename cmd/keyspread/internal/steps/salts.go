@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // ChosenSalts are the suffixes with which a stock partitioner follows the table of a salted plan.
@@ -36,7 +36,7 @@ func (k KeySalts) Suffixes() (text string) {
 }
 
 // prepareSalts says what the team must build. The guide has the same plan with our partitioner.
-func (c Change) prepareSalts() reports.Step {
+func (c Change) prepareSalts() document.Step {
 	var list words.Clauses
 	list.Add(true, "Build and test producers that append these salts to their key in turn, one to each record, but do not deploy them yet.")
 	for _, k := range c.Salts.Keys {
@@ -45,16 +45,16 @@ func (c Change) prepareSalts() reports.Step {
 	list.Add(len(SaltedKeys(c.To)) < len(c.To.HotKeys), "A key with one salt only moves, and keeps its order.")
 	list.Add(true, "The salts need the stock partitioner, and hold %s. They are also under chosenSalts in %s.", c.Salts.Validity(), c.PlanFile)
 	list.Add(c.deployed().Routes(), "%s", words.Join(" ", c.removePartitioner(), c.dropOldSalts()))
-	return reports.Step{Text: words.Join(" ", list...)}
+	return document.Step{Text: words.Join(" ", list...)}
 }
 
 // stripSalts comes before any producer changes, because a consumer would take user-8831#7 for another user.
-func (c Change) stripSalts() reports.Step {
-	return reports.Step{Text: "In every group, deploy consumers that strip those salts from those keys."}
+func (c Change) stripSalts() document.Step {
+	return document.Step{Text: "In every group, deploy consumers that strip those salts from those keys."}
 }
 
-func (c Change) appendSalts() reports.Step {
-	return reports.Step{Text: fmt.Sprintf("Deploy the code that appends the salts to %s.", c.everyProducer())}
+func (c Change) appendSalts() document.Step {
+	return document.Step{Text: fmt.Sprintf("Deploy the code that appends the salts to %s.", c.everyProducer())}
 }
 
 // dropOldSalts is needed because a key with a suffix matches no routing, and hashes elsewhere on another count.

@@ -6,14 +6,14 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // settings returns the library whose settings the steps give to the consumers.
 func (c Change) settings() *clientlib.Library { return words.Library(c.Consumer.Name) }
 
 // withSettings adds settings to a step. Descriptions go into its text, because nobody can paste them.
-func (c Change) withSettings(s reports.Step, settings ...string) reports.Step {
+func (c Change) withSettings(s document.Step, settings ...string) document.Step {
 	switch {
 	case c.Spring && c.To.Threads <= 1: // Spring Boot ignores a bare property. With threads, SmallRye gets the settings.
 		for _, setting := range settings {

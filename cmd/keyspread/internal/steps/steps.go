@@ -24,7 +24,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A Site holds the names that the commands in the steps need.
@@ -181,18 +181,18 @@ func (c Change) runsEarly() bool {
 
 // Procedure puts the steps in a safe order. Partitions cannot be removed, so the first step has every reason to stop.
 // The routing comes after the partitions, because it holds only for the count of its plan.
-func (c Change) Procedure() reports.Procedure {
+func (c Change) Procedure() document.Procedure {
 	if c.IsEmpty() {
 		text := "The topic, its producers and the size of the group need no change."
-		return reports.Procedure{Steps: []reports.Step{{Action: "verify", Text: words.Join(" ", text, c.Later)}}}
+		return document.Procedure{Steps: []document.Step{{Action: "verify", Text: words.Join(" ", text, c.Later)}}}
 	}
 	// The assignor matters wherever the load of partitions changes and consumers share them.
 	runs := c.changesGroup() || (c.Grows() || c.Routes()) && c.sharesPartitions() || c.To.Remedy() == plan.ShareGroup
 	// The group of a new topic, and a share group, get their poll settings in the step that starts them.
 	limitsPolls := c.To.Poll != nil && !c.IsNew() && c.To.Remedy() != plan.ShareGroup
 
-	var steps []reports.Step
-	add := func(needed bool, action string, step func() reports.Step) {
+	var steps []document.Step
+	add := func(needed bool, action string, step func() document.Step) {
 		if needed {
 			s := step()
 			s.Action = action
@@ -234,10 +234,10 @@ func (c Change) Procedure() reports.Procedure {
 	add(c.contains(), "verify", c.checkOthers)
 	steps[len(steps)-1].Text = words.Join(" ", steps[len(steps)-1].Text, c.Later)
 	if c.HasProperties {
-		first := slices.IndexFunc(steps, func(s reports.Step) bool { return s.Command != "" }) // The last step has one.
+		first := slices.IndexFunc(steps, func(s document.Step) bool { return s.Command != "" }) // The last step has one.
 		steps[first].Text += " (The commands leave out your -X properties. Put them in a file for --command-config.)"
 	}
-	return reports.Procedure{Steps: steps, Undo: c.undo()}
+	return document.Procedure{Steps: steps, Undo: c.undo()}
 }
 
 // needsFile reports whether the plan must be saved: for the producers, or to check their new key.
@@ -283,16 +283,16 @@ func (c Change) topicCommand(verb string) string {
 	return c.tool("kafka-topics.sh", arguments)
 }
 
-func (c Change) savePlan() reports.Step {
+func (c Change) savePlan() document.Step {
 	text := "Save the plan."
 	if c.Live {
 		text += " This reads the topic again, so follow the steps in the file if they differ from these."
 	}
-	return reports.Step{Text: text, Command: c.Save}
+	return document.Step{Text: text, Command: c.Save}
 }
 
 // confirm has the conditions of the change, so that nobody learns of one after a deployment.
-func (c Change) confirm() reports.Step {
+func (c Change) confirm() document.Step {
 	var list words.Clauses
 	onlyQuotas := len(c.To.Pools) == 1
 	movesKeys := c.Grows() || c.Routes() && !onlyQuotas || c.SwitchesHashing() || c.DropsKey()
@@ -314,7 +314,7 @@ func (c Change) confirm() reports.Step {
 	list.Add(c.Shares(), "Confirm that the consumers need no order, and that the brokers run Kafka 4.2 or later.")
 	list.Add(c.Shares() && !c.IsNew(), "Handing over the offsets needs the tools of Kafka 4.4. With older ones, stop the "+
 		"producers instead, and let today's group finish first.")
-	return reports.Step{Text: strings.Join(append(c.doubts(), list...), " ")}
+	return document.Step{Text: strings.Join(append(c.doubts(), list...), " ")}
 }
 
 // doubts are the reasons why the change may be needless, or may not help.
@@ -328,17 +328,17 @@ func (c Change) doubts() (list words.Clauses) {
 	return list
 }
 
-func (c Change) dropKey() reports.Step {
-	return reports.Step{Text: "Let every producer send a null key. An empty key is not null. " +
+func (c Change) dropKey() document.Step {
+	return document.Step{Text: "Let every producer send a null key. An empty key is not null. " +
 		"If consumers read the key, first move it to a header or into the value."}
 }
 
-func (c Change) repairConsumers() reports.Step {
+func (c Change) repairConsumers() document.Step {
 	const text = "Repair the group as its diagnosis says, and check that the lag falls."
-	return reports.Step{Text: text, Command: c.describeGroups()}
+	return document.Step{Text: text, Command: c.describeGroups()}
 }
 
-func (c Change) createTopic() reports.Step {
+func (c Change) createTopic() document.Step {
 	command := fmt.Sprintf("%s --replication-factor %d", c.topicCommand("create"), c.Today.Replication)
 	if c.Today.RetentionSeconds > 0 {
 		command += fmt.Sprintf(" --config retention.ms=%.0f", 1000*c.Today.RetentionSeconds)
@@ -353,19 +353,19 @@ func (c Change) createTopic() reports.Step {
 	if c.Live {
 		text += " It needs a name that is not in use" + c.hint(", which you can give with --topic") + "."
 	}
-	return reports.Step{Text: text, Command: command}
+	return document.Step{Text: text, Command: command}
 }
 
-func (c Change) checkOffsets() reports.Step {
-	return reports.Step{
+func (c Change) checkOffsets() document.Step {
+	return document.Step{
 		Text: "Check that every group of the topic has a CURRENT-OFFSET for every partition with records. " +
 			"Otherwise wait until it commits, because the next step would replay that partition.",
 		Command: c.describeGroups(),
 	}
 }
 
-func (c Change) configureConsumers() reports.Step {
-	s := reports.Step{Text: "Restart the consumers with these settings."}
+func (c Change) configureConsumers() document.Step {
+	s := document.Step{Text: "Restart the consumers with these settings."}
 	library := c.settings()
 	var settings []string
 	if c.Grows() {
@@ -391,7 +391,7 @@ func (c Change) configureConsumers() reports.Step {
 	return c.withSettings(s, settings...)
 }
 
-func (c Change) runConsumers() reports.Step {
+func (c Change) runConsumers() document.Step {
 	if c.To.Remedy() == plan.ShareGroup {
 		return c.runShareGroup()
 	}
@@ -402,7 +402,7 @@ func (c Change) runConsumers() reports.Step {
 	for _, g := range c.LiveGroups.Growing() {
 		sizes = append(sizes, fmt.Sprintf("%d in %s", g.Consumers, g.Name))
 	}
-	s := reports.Step{Text: fmt.Sprintf("Run %s.", strings.Join(sizes, ", and "))}
+	s := document.Step{Text: fmt.Sprintf("Run %s.", strings.Join(sizes, ", and "))}
 	if c.runsEarly() && c.To.Consumers > c.Today.Partitions {
 		s.Text += fmt.Sprintf(" Until the topic grows, only %d have work.", c.Today.Partitions)
 	}
@@ -422,7 +422,7 @@ func (c Change) runConsumers() reports.Step {
 	return s
 }
 
-func (c Change) runShareGroup() reports.Step {
+func (c Change) runShareGroup() document.Step {
 	const defaultMaxSize = 200
 	text := fmt.Sprintf("Run %s (%s)", GroupOf(c.To), c.Consumer.Share.API)
 	switch {
@@ -438,20 +438,20 @@ func (c Change) runShareGroup() reports.Step {
 	}
 	group := fmt.Sprintf(c.Consumer.Share.SetGroup, c.shareGroup())
 	properties := append([]string{group}, words.PollSettings(c.Consumer, true, c.To.Poll)...)
-	return reports.Step{Text: text, Properties: properties}
+	return document.Step{Text: text, Properties: properties}
 }
 
 // drain waits for more than a lag of 0, because automatic commits can run ahead of the handler. On a real broker, a
 // Java consumer with group.protocol=consumer showed a lag of 0 with 229 records of its last poll still to process.
-func (c Change) drain() reports.Step {
+func (c Change) drain() document.Step {
 	text := "Wait until LAG is 0 in every group (with transactions, it can stay at 1), and then until the consumers " +
 		"are idle, because they can commit records before they have processed them. A moved key could otherwise " +
 		"overtake its older records."
-	return reports.Step{Text: text, Command: c.describeGroups()}
+	return document.Step{Text: text, Command: c.describeGroups()}
 }
 
-func (c Change) addPartitions() reports.Step {
-	return reports.Step{Text: "Add the partitions. This cannot be undone.", Command: c.topicCommand("alter")}
+func (c Change) addPartitions() document.Step {
+	return document.Step{Text: "Add the partitions. This cannot be undone.", Command: c.topicCommand("alter")}
 }
 
 // awaitPartitions is needed because kafka-topics.sh returns when the controller has stored the change, and each broker
@@ -459,10 +459,10 @@ func (c Change) addPartitions() reports.Step {
 // producer overloads the old partitions, and reorders the moved keys when it switches.
 //
 // kafka-get-offsets.sh asks the leader of every partition, whereas kafka-topics.sh --describe asks only one broker.
-func (c Change) awaitPartitions() reports.Step {
+func (c Change) awaitPartitions() document.Step {
 	const text = "Repeat this command until it lists all %d partitions. The brokers learn of them after a delay, and a " +
 		"client that starts sooner still uses %d."
-	return reports.Step{
+	return document.Step{
 		Text:    fmt.Sprintf(text, c.To.Partitions, c.Today.Partitions),
 		Command: c.tool("kafka-get-offsets.sh", "--topic "+words.ShellQuote(c.Topic)),
 	}
@@ -479,7 +479,7 @@ func (c Change) removePartitioner() string {
 	return text
 }
 
-func (c Change) switchProducers() reports.Step {
+func (c Change) switchProducers() document.Step {
 	text := c.removePartitioner()
 	if c.KeyField != "" {
 		text = fmt.Sprintf("Deploy the producers with the key %s. %s", c.KeyField, text)
@@ -487,16 +487,16 @@ func (c Change) switchProducers() reports.Step {
 	if !c.Routes() {
 		text = words.Join(" ", text, fmt.Sprintf("They must hash keys as the %s client does.", c.Client.Name), c.dropOldSalts())
 	}
-	return reports.Step{Text: text}
+	return document.Step{Text: text}
 }
 
-func (c Change) prepareKey() reports.Step {
+func (c Change) prepareKey() document.Step {
 	const build = "Build and test producers that make %s the key of their records, but do not deploy them yet."
-	return reports.Step{Text: fmt.Sprintf(build, c.KeyField) + c.keyAdvice()}
+	return document.Step{Text: fmt.Sprintf(build, c.KeyField) + c.keyAdvice()}
 }
 
-func (c Change) setKey() reports.Step {
-	return reports.Step{Text: fmt.Sprintf("In every producer, make %s the key of the records.", c.KeyField) + c.keyAdvice()}
+func (c Change) setKey() document.Step {
+	return document.Step{Text: fmt.Sprintf("In every producer, make %s the key of the records.", c.KeyField) + c.keyAdvice()}
 }
 
 // keyAdvice follows the sentence that names the key. It may be empty.
@@ -510,16 +510,16 @@ func (c Change) keyAdvice() (text string) {
 	return text + ` Build exactly the text that "keyspread guide inputs" defines, because another separator gives other partitions.`
 }
 
-func (c Change) resumeProducers() reports.Step {
+func (c Change) resumeProducers() document.Step {
 	text := "Start the producers."
 	if c.Grows() {
 		text += fmt.Sprintf(" Restart any that were only paused, or they reorder records by hashing to %s %s.",
 			units.Plural(c.Today.Partitions, "partition"), c.untilRefresh())
 	}
-	return reports.Step{Text: text}
+	return document.Step{Text: text}
 }
 
-func (c Change) checkLag() reports.Step {
+func (c Change) checkLag() document.Step {
 	text := "Check that the lag falls and stays low."
 	if !c.Pauses() { // A pause leaves no lag.
 		text = words.Join(" ", text, c.recovery())
@@ -527,15 +527,15 @@ func (c Change) checkLag() reports.Step {
 	switch {
 	case c.To.Remedy() == plan.ShareGroup:
 		arguments := "--describe --group " + words.ShellQuote(c.shareGroup())
-		return reports.Step{Text: text, Command: c.tool("kafka-share-groups.sh", arguments)}
+		return document.Step{Text: text, Command: c.tool("kafka-share-groups.sh", arguments)}
 	case c.IsNew():
 		text = "Once the producers run, check that the lag stays low."
 	}
-	return reports.Step{Text: text, Command: c.describeGroups()}
+	return document.Step{Text: text, Command: c.describeGroups()}
 }
 
 // checkPlan reads only recent records, because the topic still has those from before the change.
-func (c Change) checkPlan() reports.Step {
+func (c Change) checkPlan() document.Step {
 	url := words.ShellQuote("kafka://" + c.Bootstrap + "/" + c.Topic)
 	period := c.checkedPeriod()
 	text := fmt.Sprintf("After at least %s of traffic, check that the new records are on their planned partitions, and "+
@@ -544,7 +544,7 @@ func (c Change) checkPlan() reports.Step {
 		text += " The command does not test how the keys are built."
 	}
 	flags := fmt.Sprint(" --since ", units.Duration(period), c.FieldFlags, c.configFlag())
-	return reports.Step{Text: text, Command: fmt.Sprintf("keyspread check %s %s%s", words.ShellQuote(c.PlanFile), url, flags)}
+	return document.Step{Text: text, Command: fmt.Sprintf("keyspread check %s %s%s", words.ShellQuote(c.PlanFile), url, flags)}
 }
 
 // checkedPeriod returns how much traffic a check needs. Two windows hold a whole one even if the traffic has gaps.
@@ -628,7 +628,7 @@ func Listed(p *plan.Proposal) string {
 
 // UntilNamesAreKnown returns the steps that are safe without the routing. An existing topic gets no more partitions and
 // no smaller group, because those sizes hold only with the routing.
-func (c Change) UntilNamesAreKnown() (p reports.Procedure) {
+func (c Change) UntilNamesAreKnown() (p document.Procedure) {
 	text := fmt.Sprintf("Plan again from the real %s, with a file of their counts or kafka://BROKER/TOPIC as the input, and "+
 		"follow the steps of that plan. Producers cannot load this plan.", Listed(c.To))
 	hashed := &plan.Proposal{Choice: plan.Partitions, Partitions: cmp.Or(c.Today.Partitions, c.To.Partitions), Poll: c.To.Poll}
@@ -644,6 +644,6 @@ func (c Change) UntilNamesAreKnown() (p reports.Procedure) {
 		text += " If you cannot yet, take the following steps, but without the routing a consumer may be overloaded."
 		p = meanwhile.Procedure()
 	}
-	p.Steps = slices.Insert(p.Steps, 0, reports.Step{Action: "plan-again", Text: text})
+	p.Steps = slices.Insert(p.Steps, 0, document.Step{Action: "plan-again", Text: text})
 	return p
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // commitRule is for a pool of the team's own. Automatic commits would pass records that are still in the pool.
@@ -14,7 +14,7 @@ const commitRule = "Turn off automatic commits, and commit an offset only when a
 
 // withThreads adds to the step that runs the consumers how they get their threads. The simulator gives each consumer
 // one pool for all its partitions and keys, so a library that binds keys to threads does not deliver the plan.
-func (c Change) withThreads(s reports.Step) reports.Step {
+func (c Change) withThreads(s document.Step) document.Step {
 	ordered := !c.Today.Unordered && !c.DropsKey()
 	var how string
 	switch {

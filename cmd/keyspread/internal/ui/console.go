@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A Console is the standard error of one command.
@@ -29,7 +29,7 @@ func NewConsole(stderr io.Writer, prefix string) *Console {
 
 // Print writes a line, and escapes its control characters.
 func (c *Console) Print(line string) {
-	fmt.Fprintf(c.Stderr, "%s: %s\n", c.prefix, reports.EscapeControls(line))
+	fmt.Fprintf(c.Stderr, "%s: %s\n", c.prefix, document.EscapeControls(line))
 }
 
 // Note writes a line to standard error, unless it was written before. It must not hold data from records.
@@ -67,7 +67,7 @@ type Bar struct {
 
 // Progress starts a bar of total steps, or a spinner if total is 0. The caller must close it.
 func (c *Console) Progress(label string, total int) *Bar {
-	p := &Bar{note: c.Note, label: reports.EscapeText(label), total: total, started: time.Now()}
+	p := &Bar{note: c.Note, label: document.EscapeText(label), total: total, started: time.Now()}
 	if file, ok := c.Stderr.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		p.terminal = file
 		p.start()

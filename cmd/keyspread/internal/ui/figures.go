@@ -12,17 +12,17 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
 // IsImage reports whether the output is one chart.
 func (o *Writer) IsImage() bool {
-	return o.Format == reports.SVG || o.Format == reports.PNG || o.Format == reports.PDF
+	return o.Format == document.SVG || o.Format == document.PNG || o.Format == document.PDF
 }
 
 // writeImage writes the selected chart to the output file, and names the others.
-func (o *Writer) writeImage(d *reports.Document) error {
+func (o *Writer) writeImage(d *document.Document) error {
 	charts := d.AllCharts()
 	if d.Blockers() != nil {
 		o.PrintFindings(d.AllFindings())
@@ -51,7 +51,7 @@ func (o *Writer) writeImage(d *reports.Document) error {
 }
 
 // SaveFigures writes every chart to dir, and lists their names. The charts link to those of the first format.
-func (o *Writer) SaveFigures(d *reports.Document, dir string, formats ...reports.Format) error {
+func (o *Writer) SaveFigures(d *document.Document, dir string, formats ...document.Format) error {
 	charts := d.AllCharts()
 	if d.Blockers() != nil {
 		o.Console.Note("drawing no figures, because the result is not reliable")
@@ -101,7 +101,7 @@ func relativePath(file, target string) (string, error) {
 }
 
 // saveFigure draws a chart as [figures.Render] does, and replaces the file at path atomically.
-func saveFigure(path string, chart *reports.Chart, format reports.Format) error {
+func saveFigure(path string, chart *document.Chart, format document.Format) error {
 	image, err := figures.Render(chart, format)
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func saveFigure(path string, chart *reports.Chart, format reports.Format) error 
 var unsafeName = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 
 // FigureNames returns a safe file name without an extension for each chart. Equal names get a numeric suffix.
-func FigureNames(charts []*reports.Chart) (names []string) {
+func FigureNames(charts []*document.Chart) (names []string) {
 	for _, chart := range charts {
 		base := strings.Trim(unsafeName.ReplaceAllString(chart.Name, "-"), "-.")
 		base = base[:min(len(base), 100)]

@@ -13,8 +13,9 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/html"
+	"github.com/keyspread/keyspread/reports/prometheus"
 )
 
 // A Writer says where the output goes, and in which form.
@@ -22,7 +23,7 @@ type Writer struct {
 	Stdout  io.Writer
 	Console *Console
 
-	Format  reports.Format
+	Format  document.Format
 	Path    string // of the output file; "" and "-" mean Stdout
 	Figures string // directory for all charts; may be empty
 	Chart   string // the one for an image file; "" means the main one
@@ -36,32 +37,32 @@ type Writer struct {
 }
 
 // Emit writes a document and its figures, and returns an error if it has failed checks.
-func (o *Writer) Emit(d *reports.Document) error {
+func (o *Writer) Emit(d *document.Document) error {
 	d.Verbose = o.Verbose
 	d.VerboseHint = "Use --verbose for details."
-	if o.Format == reports.JSON {
+	if o.Format == document.JSON {
 		// Results of the library bring their own lists, but the view has worded these findings for the one list at the
 		// top. Where a result is embedded at the top, its list would even have the same name.
 		d.Result = redact.WithoutFindings(d.Result)
 	}
 	if o.Figures != "" {
-		if err := o.SaveFigures(d, o.Figures, reports.SVG, reports.PNG); err != nil {
+		if err := o.SaveFigures(d, o.Figures, document.SVG, document.PNG); err != nil {
 			return err
 		}
 	}
 	if err := o.encode(d); err != nil {
 		return err
 	}
-	forPeople := o.Format == reports.Text || o.Format == reports.Markdown || o.Format == reports.HTML
+	forPeople := o.Format == document.Text || o.Format == document.Markdown || o.Format == document.HTML
 	if !o.ShowsFindings && (!forPeople || o.ToFile() && len(d.Sections) == 0) {
 		o.PrintFindings(d.AllFindings())
 	}
 	var failures []string
 	for i, f := range d.Checks {
-		if f.Status == reports.Failed {
-			failures = append(failures, reports.EscapeText(fmt.Sprintf("%s: %s: %s", f.Subject, f.Rule, f.Message)))
+		if f.Status == document.Failed {
+			failures = append(failures, document.EscapeText(fmt.Sprintf("%s: %s: %s", f.Subject, f.Rule, f.Message)))
 			if o.WarnOnly {
-				d.Checks[i].Status = reports.Warning
+				d.Checks[i].Status = document.Warning
 			}
 		}
 	}
@@ -73,7 +74,7 @@ func (o *Writer) Emit(d *reports.Document) error {
 		return nil
 	}
 	message := cmp.Or(d.Failure, units.Plural(len(failures), "check")+" failed")
-	if !o.ShowsFindings && (o.Format != reports.Text || o.Path != "") { // Otherwise the failures are on the screen already.
+	if !o.ShowsFindings && (o.Format != document.Text || o.Path != "") { // Otherwise the failures are on the screen already.
 		message += ":\n  " + strings.Join(failures, "\n  ")
 	}
 	if blocked {
@@ -87,7 +88,7 @@ func (o *Writer) Emit(d *reports.Document) error {
 }
 
 // PrintFindings writes findings to standard error, for output that people do not read.
-func (o *Writer) PrintFindings(findings []reports.Finding) {
+func (o *Writer) PrintFindings(findings []document.Finding) {
 	for _, f := range findings {
 		if f.Severity > finding.Note || o.Verbose {
 			o.Console.Print(fmt.Sprintf("%v: %s", f.Severity, f.Text))
@@ -95,15 +96,18 @@ func (o *Writer) PrintFindings(findings []reports.Finding) {
 	}
 }
 
-func (o *Writer) encode(d *reports.Document) error {
+func (o *Writer) encode(d *document.Document) error {
 	if o.IsImage() {
 		return o.writeImage(d)
 	}
 	return o.Write(func(w io.Writer) error {
-		if o.Format == reports.HTML {
+		switch o.Format {
+		case document.HTML:
 			return html.Encode(w, d)
+		case document.Prometheus:
+			return prometheus.Encode(w, d)
 		}
-		return reports.Encode(w, o.Format, d)
+		return document.Encode(w, o.Format, d)
 	})
 }
 
@@ -130,12 +134,12 @@ func CopyFrom(source io.Reader) func(io.Writer) error {
 func (o *Writer) Print(text string) error { return o.Write(CopyFrom(strings.NewReader(text))) }
 
 // ReportToGitHub writes annotations and appends the document to the job summary.
-func (o *Writer) ReportToGitHub(d *reports.Document) error {
+func (o *Writer) ReportToGitHub(d *document.Document) error {
 	if !o.GitHub {
 		return nil
 	}
 	path := os.Getenv("GITHUB_STEP_SUMMARY")
-	if err := reports.Encode(o.Console.Stderr, reports.GitHub, d); err != nil || path == "" {
+	if err := document.Encode(o.Console.Stderr, document.GitHub, d); err != nil || path == "" {
 		return err
 	}
 	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
@@ -145,7 +149,7 @@ func (o *Writer) ReportToGitHub(d *reports.Document) error {
 	for _, c := range d.Charts {
 		c.Link = "" // A job summary cannot show local files.
 	}
-	if err = reports.Encode(file, reports.Markdown, d); err == nil {
+	if err = document.Encode(file, document.Markdown, d); err == nil {
 		_, err = fmt.Fprintln(file)
 	}
 	return errors.Join(err, file.Close())
@@ -155,11 +159,11 @@ func (o *Writer) ReportToGitHub(d *reports.Document) error {
 func (o *Writer) ToFile() bool { return o.Path != "" && o.Path != "-" }
 
 // FormatOf returns the format that the extension of path stands for, or "" if there is none.
-func FormatOf(path string) reports.Format {
-	return map[string]reports.Format{
-		".txt": reports.Text, ".md": reports.Markdown, ".html": reports.HTML, ".htm": reports.HTML,
-		".csv": reports.CSV, ".json": reports.JSON, ".xml": reports.JUnit, ".prom": reports.Prometheus,
-		".png": reports.PNG, ".svg": reports.SVG, ".pdf": reports.PDF,
+func FormatOf(path string) document.Format {
+	return map[string]document.Format{
+		".txt": document.Text, ".md": document.Markdown, ".html": document.HTML, ".htm": document.HTML,
+		".csv": document.CSV, ".json": document.JSON, ".xml": document.JUnit, ".prom": document.Prometheus,
+		".png": document.PNG, ".svg": document.SVG, ".pdf": document.PDF,
 	}[strings.ToLower(filepath.Ext(path))]
 }
 

@@ -10,10 +10,10 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
-func emit(o Writer, d reports.Document) (stderr string, err error) {
+func emit(o Writer, d document.Document) (stderr string, err error) {
 	var b strings.Builder
 	o.Stdout = io.Discard
 	o.Console = NewConsole(&b, "keyspread")
@@ -22,32 +22,32 @@ func emit(o Writer, d reports.Document) (stderr string, err error) {
 }
 
 func TestFailedCheck(t *testing.T) {
-	d := reports.Document{Checks: []reports.Check{{Subject: "orders", Rule: "skew", Status: reports.Failed, Message: "2.5"}}}
-	_, err := emit(Writer{Format: reports.Text}, d)
+	d := document.Document{Checks: []document.Check{{Subject: "orders", Rule: "skew", Status: document.Failed, Message: "2.5"}}}
+	_, err := emit(Writer{Format: document.Text}, d)
 	assert.Equal(t, exit.Code(err), exit.CheckFailed)
 	assert.Assert(t, !strings.Contains(err.Error(), "orders"), "the screen has the failure already")
 
-	_, err = emit(Writer{Format: reports.Text, Path: filepath.Join(t.TempDir(), "out.txt")}, d)
+	_, err = emit(Writer{Format: document.Text, Path: filepath.Join(t.TempDir(), "out.txt")}, d)
 	assert.ErrorContains(t, err, "orders: skew: 2.5")
 
-	_, err = emit(Writer{Format: reports.Text, WarnOnly: true}, d)
+	_, err = emit(Writer{Format: document.Text, WarnOnly: true}, d)
 	assert.NilError(t, err)
 }
 
 func TestBlockerFailsOnlyADecision(t *testing.T) {
-	d := reports.Document{Findings: []reports.Finding{{Severity: finding.Blocker, Text: "Doubt."}}}
-	_, err := emit(Writer{Format: reports.Text}, d)
+	d := document.Document{Findings: []document.Finding{{Severity: finding.Blocker, Text: "Doubt."}}}
+	_, err := emit(Writer{Format: document.Text}, d)
 	assert.NilError(t, err)
-	_, err = emit(Writer{Format: reports.Text, Decides: true}, d)
+	_, err = emit(Writer{Format: document.Text, Decides: true}, d)
 	assert.Equal(t, exit.Code(err), exit.CheckFailed)
 }
 
 func TestWarningsOfJSONReachTheTerminal(t *testing.T) {
-	d := reports.Document{
+	d := document.Document{
 		Result:   struct{ Keys int }{1},
-		Findings: []reports.Finding{{Severity: finding.Warning, Text: "Risk."}, {Severity: finding.Note, Text: "Detail."}},
+		Findings: []document.Finding{{Severity: finding.Warning, Text: "Risk."}, {Severity: finding.Note, Text: "Detail."}},
 	}
-	for format, want := range map[reports.Format]string{reports.JSON: "keyspread: warning: Risk.\n", reports.Text: ""} {
+	for format, want := range map[document.Format]string{document.JSON: "keyspread: warning: Risk.\n", document.Text: ""} {
 		stderr, err := emit(Writer{Format: format}, d)
 		assert.NilError(t, err)
 		assert.Equal(t, stderr, want)
@@ -63,5 +63,5 @@ func TestCheckPath(t *testing.T) {
 }
 
 func TestNamesAreSafeAndDistinct(t *testing.T) {
-	assert.DeepEqual(t, FigureNames([]*reports.Chart{{Name: "../a/b"}, {Name: "A b"}}), []string{"a-b", "A-b-2"})
+	assert.DeepEqual(t, FigureNames([]*document.Chart{{Name: "../a/b"}, {Name: "A b"}}), []string{"a-b", "A-b-2"})
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // Name tells a result from the others, as in java/12. The measured loads of a topic have the name of that topic.
@@ -48,7 +48,7 @@ func worstBytes(results []*placement.Balance) (worst finding.Finding, found bool
 
 // Findings words the findings of all results. Of those that differ with the partition count, one of each
 // kind is enough.
-func Findings(flags remedy.Flags, results []*placement.Balance) []reports.Finding {
+func Findings(flags remedy.Flags, results []*placement.Balance) []document.Finding {
 	var perCount []finding.Finding
 	if f, found := worstBytes(results); found {
 		f.Name = partition.Name{} // The first lines have that key.
@@ -85,7 +85,7 @@ func ByImbalance(a, b *placement.Balance) int {
 
 // Summarize adds the answer to a document: how uneven the results are, and why. It returns the first line without its
 // full stop, which suits the title of a chart.
-func Summarize(d *reports.Document, results []*placement.Balance) (headline string) {
+func Summarize(d *document.Document, results []*placement.Balance) (headline string) {
 	placed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.Imbalance == nil })
 	if len(placed) == 0 {
 		headline = "The balance is unknown, because the input has no load that the client accepts"
@@ -197,11 +197,11 @@ func LoadUnit(by placement.Weight) units.Kind {
 	return units.KindCount
 }
 
-func loadAxis(by placement.Weight) reports.Axis {
+func loadAxis(by placement.Weight) document.Axis {
 	if by == placement.Bytes {
-		return reports.Axis{Label: "bytes", Singular: "byte", Unit: units.KindBytes}
+		return document.Axis{Label: "bytes", Singular: "byte", Unit: units.KindBytes}
 	}
-	return reports.CountAxis("record")
+	return document.CountAxis("record")
 }
 
 // Basis says whether the results are measured or calculated, from how much input, and for which period. The key is that of
@@ -272,7 +272,7 @@ func BusiestFirst(r *placement.Balance) []traffic.Load {
 }
 
 // VerdictCell is empty if the result has no verdict.
-func VerdictCell(r *placement.Balance) reports.Cell {
+func VerdictCell(r *placement.Balance) document.Cell {
 	if r.Verdict == nil {
 		return cell.Text("verdict", "")
 	}
@@ -280,7 +280,7 @@ func VerdictCell(r *placement.Balance) reports.Cell {
 }
 
 // AddLoadTable adds the load of each partition to the verbose output, or only that of the busiest if there are many.
-func AddLoadTable(d *reports.Document, r *placement.Balance) {
+func AddLoadTable(d *document.Document, r *placement.Balance) {
 	t, loads := d.VerboseTable(Name(r)+": all "+r.Unit+"s"), r.Load
 	if len(loads) > 24 {
 		t.Title = Name(r) + ": the 10 busiest " + r.Unit + "s"
@@ -297,9 +297,9 @@ func AddLoadTable(d *reports.Document, r *placement.Balance) {
 
 // Rows has a row for each partition or, if the loads are omitted, for each result. The results of several topics have
 // a further column for the topic.
-func Rows(results []*placement.Balance, loadsOmitted bool) reports.RowSource {
+func Rows(results []*placement.Balance, loadsOmitted bool) document.RowSource {
 	severalTopics := !OneInput(results)
-	return func(add func(...reports.Cell) bool) error {
+	return func(add func(...document.Cell) bool) error {
 		for _, r := range results {
 			client, partitions, by := cell.Text("client", r.Client), cell.Count("partitions", r.Partitions), cell.Text("by", r.By)
 			if loadsOmitted {
@@ -311,7 +311,7 @@ func Rows(results []*placement.Balance, loadsOmitted bool) reports.RowSource {
 				continue
 			}
 			for _, l := range r.Load {
-				row := reports.Row{
+				row := document.Row{
 					client, partitions, cell.Count("partition", l.Partition), cell.Count("records", l.Records),
 					cell.Share("share", r.Share(l.Records, l.Bytes)), cell.Count("keys", l.Keys), cell.Size("bytes", l.Bytes), by,
 				}
@@ -334,8 +334,8 @@ func WeightSuffix(by placement.Weight) string {
 }
 
 // Chart has a bar for each partition, in which the hot key stands out. The result must have an imbalance.
-func Chart(r *placement.Balance) *reports.Chart {
-	bars := new(reports.Bars)
+func Chart(r *placement.Balance) *document.Chart {
+	bars := new(document.Bars)
 	for _, l := range r.Load {
 		bars.Values = append(bars.Values, float64(r.Of(l.Records, l.Bytes)))
 	}
@@ -351,13 +351,13 @@ func Chart(r *placement.Balance) *reports.Chart {
 			break
 		}
 	}
-	return &reports.Chart{
+	return &document.Chart{
 		Name: "spread-" + Name(r) + WeightSuffix(r.By),
 		Title: fmt.Sprintf("The busiest of %s has %s the mean %s (%s)", units.Plural(r.Partitions, r.Unit),
 			units.FormatRatio(*r.Imbalance), loadName(r.By), cmp.Or(r.Topic, r.Client)),
 		Subtitle: words.Join(". ", r.Input, Origin([]*placement.Balance{r})) + ".",
 		X:        layout.Axis(r.Unit, units.KindCount),
 		Y:        loadAxis(r.By),
-		Bars:     []*reports.Bars{bars},
+		Bars:     []*document.Bars{bars},
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // degradedCluster: Count partitions are in the state that the Variant gives.
@@ -24,7 +24,7 @@ const (
 
 // AddBrokers adds the load on each broker and the worst case with one broker down. A nil report adds nothing.
 // If the whole placement is assumed, the brokers differ only by chance, so one line stands for all unless d is verbose.
-func AddBrokers(d *reports.Document, r *cluster.Report) {
+func AddBrokers(d *document.Document, r *cluster.Report) {
 	if r == nil {
 		return
 	}
@@ -118,7 +118,7 @@ func highest(r *cluster.Report) cluster.Broker {
 	return top
 }
 
-func brokerRows(r *cluster.Report) (rows []reports.Row) {
+func brokerRows(r *cluster.Report) (rows []document.Row) {
 	hasShare, hasNetwork := r.Brokers[0].LeaderShare > 0, r.Brokers[0].NetworkOut > 0
 	top, diskTitle := highest(r), "disk"
 	if top.DiskAtMost {
@@ -132,7 +132,7 @@ func brokerRows(r *cluster.Report) (rows []reports.Row) {
 			out = cell.Size("network out/s", b.NetworkOut)
 			disk = cell.Size(diskTitle, b.Disk)
 		}
-		rows = append(rows, reports.Row{
+		rows = append(rows, document.Row{
 			cell.Text("broker", strconv.Itoa(b.ID)), cell.Count("leaders", b.Leaders), cell.Count("replicas", b.Replicas),
 			cell.Share("leader load", b.LeaderShare).If(hasShare), in.If(hasNetwork), out.If(hasNetwork),
 			disk.If(top.Disk > 0), cell.Size("live data", b.Live).If(top.Live > 0),

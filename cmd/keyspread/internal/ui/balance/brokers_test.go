@@ -8,7 +8,7 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/cluster"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func TestBrokerUnits(t *testing.T) {
@@ -17,7 +17,7 @@ func TestBrokerUnits(t *testing.T) {
 	rates, got := []float64{6e4, 3e4, 1e4}, ""
 	for _, bytes := range []bool{true, false} {
 		traffic := cluster.Traffic{Peak: [][]float64{rates}, Mean: rates, Bytes: bytes, RetentionSeconds: 3600}
-		d := new(reports.Document)
+		d := new(document.Document)
 		AddBrokers(d, l.Grow(3).Load(traffic))
 		assert.Equal(t, strings.Count(strings.TrimSpace(text(t, d)), "\n"), 0)
 		d.Verbose = true
@@ -38,15 +38,15 @@ func TestBrokerSummary(t *testing.T) {
 }
 
 func TestManyKnownBrokers(t *testing.T) {
-	d := new(reports.Document)
+	d := new(document.Document)
 	AddBrokers(d, &cluster.Report{Partitions: 24, Brokers: make([]cluster.Broker, 12)})
 	assert.Check(t, len(d.Tables[0].Rows) == 5 && !d.Tables[0].Verbose)
 	assert.Check(t, len(d.Tables[1].Rows) == 7 && d.Tables[1].Verbose)
 }
 
-func text(t *testing.T, d *reports.Document) string {
+func text(t *testing.T, d *document.Document) string {
 	t.Helper()
 	var b strings.Builder
-	assert.NilError(t, reports.Encode(&b, reports.Text, d))
+	assert.NilError(t, document.Encode(&b, document.Text, d))
 	return b.String()
 }

@@ -7,7 +7,7 @@ import (
 	"reflect"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // numeric lists the types of result fields that can be cells. A nil pointer is an unknown value.
@@ -16,8 +16,8 @@ type numeric interface {
 }
 
 // Of returns a number in any unit.
-func Of[T numeric](column string, unit units.Kind, x T) reports.Cell {
-	c := reports.Cell{Column: column, Unit: unit}
+func Of[T numeric](column string, unit units.Kind, x T) document.Cell {
+	c := document.Cell{Column: column, Unit: unit}
 	switch v := reflect.Indirect(reflect.ValueOf(x)); {
 	case v.CanInt():
 		c.Value = v.Int()
@@ -28,45 +28,45 @@ func Of[T numeric](column string, unit units.Kind, x T) reports.Cell {
 }
 
 // Count returns a whole number, such as 1,200.
-func Count[T numeric](name string, x T) reports.Cell { return Of(name, units.KindCount, x) }
+func Count[T numeric](name string, x T) document.Cell { return Of(name, units.KindCount, x) }
 
 // Number returns a number without a unit.
-func Number[T numeric](name string, x T) reports.Cell { return Of(name, units.KindNumber, x) }
+func Number[T numeric](name string, x T) document.Cell { return Of(name, units.KindNumber, x) }
 
 // Share returns a fraction, which people see as a percentage.
-func Share[T numeric](name string, x T) reports.Cell { return Of(name, units.KindShare, x) }
+func Share[T numeric](name string, x T) document.Cell { return Of(name, units.KindShare, x) }
 
 // Ratio returns a factor, such as 1.5×.
-func Ratio[T numeric](name string, x T) reports.Cell { return Of(name, units.KindRatio, x) }
+func Ratio[T numeric](name string, x T) document.Cell { return Of(name, units.KindRatio, x) }
 
 // Seconds returns a duration.
-func Seconds[T numeric](name string, x T) reports.Cell { return Of(name, units.KindSeconds, x) }
+func Seconds[T numeric](name string, x T) document.Cell { return Of(name, units.KindSeconds, x) }
 
 // Size returns a number of bytes.
-func Size[T numeric](name string, x T) reports.Cell { return Of(name, units.KindBytes, x) }
+func Size[T numeric](name string, x T) document.Cell { return Of(name, units.KindBytes, x) }
 
 // Rate returns a number per second.
-func Rate[T numeric](name string, x T) reports.Cell { return Of(name, units.KindRate, x) }
+func Rate[T numeric](name string, x T) document.Cell { return Of(name, units.KindRate, x) }
 
 // Utilisation returns a share that keeps the digits which show on which side of the limit it is.
-func Utilisation[T numeric](name string, x T, limit float64) reports.Cell {
+func Utilisation[T numeric](name string, x T, limit float64) document.Cell {
 	c := Share(name, x)
 	c.Limit = limit
 	return c
 }
 
 // Bool returns a yes or a no.
-func Bool(name string, b bool) reports.Cell { return reports.Cell{Column: name, Value: b} }
+func Bool(name string, b bool) document.Cell { return document.Cell{Column: name, Value: b} }
 
 // Text returns a string cell. An empty string is an unknown value.
-func Text[S ~string](name string, s S) reports.Cell {
-	return reports.Cell{Column: name, Value: string(s)}.If(s != "")
+func Text[S ~string](name string, s S) document.Cell {
+	return document.Cell{Column: name, Value: string(s)}.If(s != "")
 }
 
 // WithRange returns a cell whose number has a range, unless both ends are equal.
-func WithRange(c reports.Cell, ends [2]float64) reports.Cell {
+func WithRange(c document.Cell, ends [2]float64) document.Cell {
 	if median, known := c.Value.(float64); known && ends[0] != ends[1] {
-		c.Value = reports.Interval{Median: median, Low: ends[0], High: ends[1]}
+		c.Value = document.Interval{Median: median, Low: ends[0], High: ends[1]}
 	}
 	return c
 }

@@ -6,21 +6,23 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // Axis returns a linear axis.
-func Axis(label string, unit units.Kind) reports.Axis { return reports.Axis{Label: label, Unit: unit} }
+func Axis(label string, unit units.Kind) document.Axis {
+	return document.Axis{Label: label, Unit: unit}
+}
 
 // LogAxis returns a logarithmic axis, which says so.
-func LogAxis(label string, unit units.Kind) reports.Axis {
-	return reports.Axis{Label: label, Remark: "log scale", Unit: unit, Log: true}
+func LogAxis(label string, unit units.Kind) document.Axis {
+	return document.Axis{Label: label, Remark: "log scale", Unit: unit, Log: true}
 }
 
 // NewChurnChart draws the share of the keys that move, against every count above from. It marks the multiples.
-func NewChurnChart(from int, points []reports.Point) *reports.Chart {
-	c := &reports.Chart{
-		Name: "churn", Lines: []reports.Line{{Name: fmt.Sprintf("from %d to any count", from), Points: points}},
+func NewChurnChart(from int, points []document.Point) *document.Chart {
+	c := &document.Chart{
+		Name: "churn", Lines: []document.Line{{Name: fmt.Sprintf("from %d to any count", from), Points: points}},
 		X: Axis("new partition count", units.KindCount), Y: Axis("keys that change their partition", units.KindShare),
 	}
 	for _, p := range points {
@@ -28,42 +30,42 @@ func NewChurnChart(from int, points []reports.Point) *reports.Chart {
 			continue
 		}
 		multiples := c.AddPoint(fmt.Sprintf("to a multiple of %d", from), p.X, p.Y)
-		multiples.Join, multiples.Tone = reports.Unjoined, reports.Fine
+		multiples.Join, multiples.Tone = document.Unjoined, document.Fine
 		if int(p.X) <= 4*from { // Further multiples differ little, and their labels would hide the curve.
 			name := fmt.Sprintf("%.0f: %s", p.X, units.FormatPercent(p.Y))
-			c.Marks = append(c.Marks, reports.Mark{Name: name, Point: p, Tone: reports.Fine})
+			c.Marks = append(c.Marks, document.Mark{Name: name, Point: p, Tone: document.Fine})
 		}
 	}
 	return c
 }
 
 // NewTenantChart returns a chart for [AddTenantLatency].
-func NewTenantChart(title, subtitle string) *reports.Chart {
+func NewTenantChart(title, subtitle string) *document.Chart {
 	subtitle += " Behind an overloaded consumer, the wait grows with the length of the run."
 	x := LogAxis("worst p99 of other tenants", units.KindSeconds)
-	return &reports.Chart{Name: "tenants", Title: title, Subtitle: subtitle, X: x}
+	return &document.Chart{Name: "tenants", Title: title, Subtitle: subtitle, X: x}
 }
 
 // AddTenantLatency adds the worst latency of the other tenants under one strategy.
-func AddTenantLatency(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) {
+func AddTenantLatency(c *document.Chart, name string, r *bench.Result, tone document.Tone) {
 	if x := cell.OrNaN(r.TenantP99MaxSeconds); x > 0 {
-		c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: x, High: x, Tone: tone})
+		c.Dots = append(c.Dots, document.Dot{Name: name, Value: x, Low: x, High: x, Tone: tone})
 	} else {
 		c.Subtitle += " There is no p99 latency for " + name + "."
 	}
 }
 
 // NewLagChart returns a chart for [AddLag].
-func NewLagChart(title, subtitle string) *reports.Chart {
-	return &reports.Chart{
+func NewLagChart(title, subtitle string) *document.Chart {
+	return &document.Chart{
 		Name: "lag", Title: title, Subtitle: subtitle,
-		X: Axis("time", units.KindSeconds), Y: reports.CountAxis("record").WithRemark("waiting on the worst partition"),
+		X: Axis("time", units.KindSeconds), Y: document.CountAxis("record").WithRemark("waiting on the worst partition"),
 	}
 }
 
 // AddLag ends its line with the traffic. After that, lag falls only because the producers have stopped. It returns the
 // highest lag of the line, which is from one run, whereas r.LagMax can be the median of several.
-func AddLag(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) (highest int64) {
+func AddLag(c *document.Chart, name string, r *bench.Result, tone document.Tone) (highest int64) {
 	for _, p := range r.Series {
 		c.AddPoint(name, min(p.Seconds, r.DurationSeconds), float64(p.LagMax)).Tone = tone
 		highest = max(highest, p.LagMax)

@@ -4,7 +4,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file has the central table of a simulation, and its figures: balance, ordering loss and churn for each strategy.
@@ -24,7 +24,7 @@ var Backlogs = map[metrics.Backlog]string{
 }
 
 // SplitCell returns the share of the split traffic. With anyKey, it has the mark that [AnyKeyMeaning] explains.
-func SplitCell(split *float64, anyKey bool) reports.Cell {
+func SplitCell(split *float64, anyKey bool) document.Cell {
 	c := cell.Share("split", split)
 	if anyKey && split != nil {
 		c.Mark = "*"
@@ -33,7 +33,7 @@ func SplitCell(split *float64, anyKey bool) reports.Cell {
 }
 
 // OvertakenCell is empty if the number is unknown. It has three digits, because the backlog is an estimate.
-func OvertakenCell(records *int) reports.Cell {
+func OvertakenCell(records *int) document.Cell {
 	if records == nil {
 		return cell.Text("overtaken", "")
 	}
@@ -41,7 +41,7 @@ func OvertakenCell(records *int) reports.Cell {
 }
 
 // AtRiskCell takes the place of [OvertakenCell] for a growth. It is empty if r is nil or has no records.
-func AtRiskCell(r *metrics.AtRisk) reports.Cell {
+func AtRiskCell(r *metrics.AtRisk) document.Cell {
 	const column = "sent at risk"
 	if r == nil || r.Records == 0 {
 		return cell.Text(column, "")
@@ -50,7 +50,7 @@ func AtRiskCell(r *metrics.AtRisk) reports.Cell {
 }
 
 // RecoveryCell is empty unless a consumer is overloaded today, or its lag was measured. s may be nil.
-func RecoveryCell(s *metrics.Switch) reports.Cell {
+func RecoveryCell(s *metrics.Switch) document.Cell {
 	column := "recovery"
 	if s == nil || !s.PerHour && s.Backlog != metrics.MeasuredLag {
 		return cell.Text(column, "")
@@ -66,9 +66,9 @@ func RecoveryCell(s *metrics.Switch) reports.Cell {
 
 // ComparisonColumns has the utilisation, the split traffic and the traffic moved. The scales reach at least full capacity,
 // and a quarter of the traffic.
-func ComparisonColumns(today string) []reports.BarColumn {
+func ComparisonColumns(today string) []document.BarColumn {
 	split := Axis("split traffic", units.KindShare).WithRemark("whose keys have no order")
-	return []reports.BarColumn{
+	return []document.BarColumn{
 		{Title: "Balance", Axis: Axis("utilisation of the busiest consumer", units.KindShare), AtLeast: 1, Bound: BoundName},
 		{Title: "Ordering loss", Axis: split, AtLeast: 0.25, Bound: "least split within the limit"},
 		{Title: "Churn", Axis: Axis("traffic moved from "+today, units.KindShare), AtLeast: 0.25},
@@ -77,8 +77,8 @@ func ComparisonColumns(today string) []reports.BarColumn {
 
 // BalanceBar returns a cell for the utilisation of the busiest consumer. If that consumer is overloaded but those of the other
 // keys are not, the cell shows both. The utilisation of the other keys is NaN if it is unknown.
-func BalanceBar(utilisation, others, limit float64) reports.BarCell {
-	bar := reports.BarCell{Value: utilisation}
+func BalanceBar(utilisation, others, limit float64) document.BarCell {
+	bar := document.BarCell{Value: utilisation}
 	if utilisation > 1 && others <= 1 {
 		bar.Part, bar.Note = others, "others "+units.FormatUtilisation(others, limit)
 	}
@@ -87,20 +87,20 @@ func BalanceBar(utilisation, others, limit float64) reports.BarCell {
 
 // DelayColumn has the other keys, or the other tenants, that are delayed. It belongs right beside the balance, which by itself
 // would favour the strategy that spreads a flood to everybody.
-func DelayColumn(tenants bool) reports.BarColumn {
+func DelayColumn(tenants bool) document.BarColumn {
 	if tenants {
-		return reports.BarColumn{Title: "Delayed", Axis: Axis("other tenants that wait", units.KindCount), AtLeast: 1}
+		return document.BarColumn{Title: "Delayed", Axis: Axis("other tenants that wait", units.KindCount), AtLeast: 1}
 	}
-	return reports.BarColumn{Title: "Delayed", Axis: Axis("other keys that wait", units.KindShare), AtLeast: 0.25}
+	return document.BarColumn{Title: "Delayed", Axis: Axis("other keys that wait", units.KindShare), AtLeast: 0.25}
 }
 
 // DelayBar returns a cell of [DelayColumn]. The value is NaN if it is unknown.
-func DelayBar(value float64) reports.BarCell {
-	bar := reports.BarCell{Value: value}
+func DelayBar(value float64) document.BarCell {
+	bar := document.BarCell{Value: value}
 	if value > 0 {
-		bar.Tone = reports.Overloaded
+		bar.Tone = document.Overloaded
 	} else if value == 0 {
-		bar.Tone = reports.Fine
+		bar.Tone = document.Fine
 	}
 	return bar
 }

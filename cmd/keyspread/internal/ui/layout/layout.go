@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // GroupBy groups items by key. Groups and items keep their order of first appearance.
@@ -27,17 +27,17 @@ func GroupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 var BenchName = strings.NewReplacer(" ", "_", "/", "_", "=", "_", "*", "_", `\`, "_").Replace
 
 // MentionSkipped adds the number of skipped checks to the first line.
-func MentionSkipped(d *reports.Document) {
+func MentionSkipped(d *document.Document) {
 	if clause := SkippedClause(d.Checks); clause != "" {
 		d.Summary[0] += " " + clause + "."
 	}
 }
 
 // SkippedClause says how many checks were skipped, without a full stop. It is empty if none was.
-func SkippedClause(checks []reports.Check) string {
+func SkippedClause(checks []document.Check) string {
 	skipped := 0
 	for _, c := range checks {
-		if c.Status == reports.Skipped {
+		if c.Status == document.Skipped {
 			skipped++
 		}
 	}
@@ -54,9 +54,9 @@ const (
 )
 
 // LineCount returns the number of lines that a document takes on the screen.
-func LineCount(d *reports.Document) int {
+func LineCount(d *document.Document) int {
 	var text bytes.Buffer
-	_ = reports.Encode(&text, reports.Text, d) // A buffer cannot fail, and no table is streamed.
+	_ = document.Encode(&text, document.Text, d) // A buffer cannot fail, and no table is streamed.
 	return bytes.Count(text.Bytes(), []byte("\n"))
 }
 

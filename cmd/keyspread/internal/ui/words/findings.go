@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // clientCaveats returns the caveats of a preset as one text.
@@ -169,17 +169,17 @@ func execute(source string, f finding.Finding) string {
 }
 
 // Findings words the findings in the lists, once each.
-func Findings(flags remedy.Flags, lists ...[]finding.Finding) (worded []reports.Finding) {
+func Findings(flags remedy.Flags, lists ...[]finding.Finding) (worded []document.Finding) {
 	for _, f := range finding.Merge(lists...) {
 		scalesAll := f.Code == finding.Coverage || f.Code == finding.ShortTrace && f.Value > 0
 		leads := (scalesAll || f.Code == finding.LossNotSimulated) && f.Severity == finding.Warning
-		worded = append(worded, reports.Finding{Code: f.Code, Severity: f.Severity, Text: Sentence(flags, f), Leads: leads})
+		worded = append(worded, document.Finding{Code: f.Code, Severity: f.Severity, Text: Sentence(flags, f), Leads: leads})
 	}
 	return worded
 }
 
 // FindingsWithoutFlags is like [Findings] for people who run no command. If a remedy needs a flag, they get only the risk.
-func FindingsWithoutFlags(list []finding.Finding) []reports.Finding {
+func FindingsWithoutFlags(list []finding.Finding) []document.Finding {
 	needsFlag := func(r remedy.Remedy) bool { return r.Text != "" && r.Flag != "" }
 	worded := Findings(remedy.All, list)
 	for i, f := range finding.Merge(list) {
@@ -194,9 +194,9 @@ func FindingsWithoutFlags(list []finding.Finding) []reports.Finding {
 // of those to which it does.
 func RowFindings[T any](
 	flags remedy.Flags, rows []T, get func(T) (name string, findings []finding.Finding),
-) []reports.Finding {
-	var merged []reports.Finding
-	names := map[reports.Finding][]string{}
+) []document.Finding {
+	var merged []document.Finding
+	names := map[document.Finding][]string{}
 	for _, row := range rows {
 		name, findings := get(row)
 		for _, f := range Findings(flags, findings) {

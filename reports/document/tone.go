@@ -1,4 +1,4 @@
-package reports
+package document
 
 // A Tone says what something means to the reader. It has the same colour wherever it appears. Colour must never be the
 // only signal, so whatever has a tone also needs a label or a position that says the same.

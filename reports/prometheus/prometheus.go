@@ -1,4 +1,6 @@
-package reports
+// Package prometheus writes the gauges of a document in Prometheus's text exposition format. It is a package of its own,
+// so that a program which only prints tables does not link Prometheus and protobuf.
+package prometheus
 
 import (
 	"errors"
@@ -9,21 +11,19 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
+
+	"github.com/keyspread/keyspread/reports/document"
 )
 
-// A Gauge is one Prometheus sample. Samples with the same name must have the same help text.
-type Gauge struct {
-	Name, Help string            // the metric's name, and its HELP line
-	Labels     map[string]string // values by label name; may be nil
-	Value      float64           // in the unit that Name ends with
-}
-
-func encodePrometheus(w io.Writer, d *Document) error {
+// Encode writes d.Gauges, after a comment for each blocker. It returns an error if d has no gauges, or if w fails.
+func Encode(w io.Writer, d *document.Document) error {
 	if len(d.Gauges) == 0 {
 		return errors.New("this result has no Prometheus metrics; use another format")
 	}
 	for _, text := range d.Blockers() {
-		fmt.Fprintf(w, "# blocker: %s\n", EscapeText(text))
+		if _, err := fmt.Fprintf(w, "# blocker: %s\n", document.EscapeText(text)); err != nil {
+			return err
+		}
 	}
 	families := map[string]*dto.MetricFamily{}
 	for _, g := range d.Gauges {
@@ -32,7 +32,7 @@ func encodePrometheus(w io.Writer, d *Document) error {
 		}
 		sample := &dto.Metric{Gauge: &dto.Gauge{Value: &g.Value}}
 		for _, name := range slices.Sorted(maps.Keys(g.Labels)) {
-			sample.Label = append(sample.Label, &dto.LabelPair{Name: &name, Value: new(EscapeControls(g.Labels[name]))})
+			sample.Label = append(sample.Label, &dto.LabelPair{Name: &name, Value: new(document.EscapeControls(g.Labels[name]))})
 		}
 		families[g.Name].Metric = append(families[g.Name].Metric, sample)
 	}

@@ -1,4 +1,4 @@
-package reports
+package document
 
 // A Decision opens a page for people who approve a change. HTML and Markdown output show it in place of failed checks.
 type Decision struct {

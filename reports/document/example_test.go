@@ -1,24 +1,24 @@
-package reports_test
+package document_test
 
 import (
 	"os"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // The same document can be written in any format.
 func Example() {
-	var d reports.Document
+	var d document.Document
 	d.Summarize("Partition %d has the most records.", 1)
 	table := d.Table("")
 	for partition, records := range []int64{1200, 45000} {
 		table.Add(
-			reports.Cell{Column: "partition", Value: int64(partition), Unit: units.KindCount},
-			reports.Cell{Column: "records", Value: records, Unit: units.KindCount},
+			document.Cell{Column: "partition", Value: int64(partition), Unit: units.KindCount},
+			document.Cell{Column: "records", Value: records, Unit: units.KindCount},
 		)
 	}
-	if err := reports.Encode(os.Stdout, reports.Text, &d); err != nil {
+	if err := document.Encode(os.Stdout, document.Text, &d); err != nil {
 		panic(err)
 	}
 	// Output:

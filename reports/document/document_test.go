@@ -1,4 +1,4 @@
-package reports
+package document
 
 import (
 	"errors"
@@ -34,7 +34,6 @@ func hostileDocument() *Document {
 		Findings:   []Finding{{Code: "code", Severity: finding.Warning, Text: s}, {Code: "code", Severity: finding.Note, Text: s}},
 		Charts:     []*Chart{{Title: s, Link: "my figures/(a).svg"}},
 		Benchmarks: []Benchmark{{s, []BenchmarkValue{{"imbalance", "lower", 1.25}}}},
-		Gauges:     []Gauge{{"depth", "Records.", map[string]string{"class": s}, 3}},
 		Checks:     []Check{{s, "a", Passed, s, s, 1}, {s, "b", Failed, s, s, 2}, {"other", "c", Warning, s, "", 0}},
 	}
 	t := d.Table(s)

@@ -1,9 +1,9 @@
-// Package reports writes results as text, Markdown, CSV, JSON, JUnit XML, Prometheus metrics and Go benchmark output.
+// Package document writes results as text, Markdown, CSV, JSON, JUnit XML and Go benchmark output.
 //
 // A [Document] describes a result without reference to any format. Fill one in and pass it to [Encode].
-// Package figures draws its charts, and package html writes a page with both.
+// Package figures draws its charts, and package html writes a page with both. Package prometheus writes its gauges.
 // Keys and tenant names are untrusted, so every encoder escapes every string. Callers pass strings unescaped.
-package reports
+package document
 
 import (
 	"bufio"
@@ -86,6 +86,13 @@ type Check struct {
 	Line    int    // 1-based line in File
 }
 
+// A Gauge is one Prometheus sample. Samples with the same name must have the same help text.
+type Gauge struct {
+	Name, Help string            // the metric's name, and its HELP line
+	Labels     map[string]string // values by label name; may be nil
+	Value      float64           // in the unit that Name ends with
+}
+
 // Status is the outcome of a check.
 type Status int
 
@@ -140,7 +147,7 @@ const (
 	JUnit    Format = "junit"    // JUnit XML, for CI servers
 	GitHub   Format = "github"   // GitHub Actions annotations
 
-	Prometheus Format = "prometheus" // the text exposition format, as for the node exporter's textfile collector
+	Prometheus Format = "prometheus" // the text exposition format; package prometheus writes it, and [Encode] does not
 
 	// These hold one chart. Package figures writes them, and [Encode] does not.
 	SVG Format = "svg"
@@ -156,8 +163,6 @@ var encoders = map[Format]func(io.Writer, *Document) error{
 	Bench:    encodeBench,
 	JUnit:    encodeJUnit,
 	GitHub:   encodeGitHub,
-
-	Prometheus: encodePrometheus,
 }
 
 // Encode writes d in format f. It returns an error if the format is unknown, if d has no data for
