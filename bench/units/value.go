@@ -67,6 +67,17 @@ func (r Rate) Format() string {
 	return FormatRate(r.PerSecond)
 }
 
+// InWords is like [Rate.Format], but names the records, as a sentence must: "16,900 records/s" or "70 MB/s".
+func (r Rate) InWords() string {
+	if r.Bytes {
+		return r.Format()
+	}
+	if number := FormatNumber(r.PerSecond); number != "1" {
+		return withUnit(number, " records/s")
+	}
+	return "1 record/s"
+}
+
 // UnmarshalText implements encoding.TextUnmarshaler using [ParseRate].
 func (r *Rate) UnmarshalText(text []byte) error {
 	value, err := ParseRate(string(text))
