@@ -1,0 +1,93 @@
+package finding
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// An Assumption is a value that the caller did not give, and that a result rests on. For example, a plan without a write
+// limit assumes {Setting: PartitionRate, Value: 10e6, Unit: BytesPerSecond}.
+//
+// The code that applies a default records the assumption, and the result carries the list. Package reports words it.
+type Assumption struct {
+	Setting Setting // what was assumed
+
+	// The comment of each Setting says which of these it has.
+	Value  float64   // in Unit
+	Values []float64 // in Unit
+	Unit   Unit      // empty for a count or a factor
+	Name   string    // a choice, such as the name of an assignor; never a key or a tenant
+
+	// Minor is set for a setting of the model, and for a default that has no influence on this answer, such as a maximum
+	// that was not reached. Only detailed output shows a minor assumption.
+	Minor bool
+}
+
+// A Setting identifies an input that has a default. Settings are stable, and appear in JSON output.
+type Setting string
+
+// The settings of the traffic.
+const (
+	PeakRate   Setting = "rate"        // Value: the topic's rate at its peak
+	EvenKeys   Setting = "even-keys"   // Value: the number of equally busy keys that stand in for an input
+	RecordSize Setting = "record-size" // Value: the mean size of a record
+	PeakWindow Setting = "peak-window" // Value: the length of the busiest period, over which rates are averaged
+)
+
+// The settings of the topic and its producers.
+const (
+	Partitions    Setting = "partitions"     // Value: today's partition count
+	Client        Setting = "client"         // Name: the producers' client, which decides the hash
+	PartitionRate Setting = "partition-rate" // Value: the writes that one partition accepts
+)
+
+// The settings of the consumers.
+const (
+	Consumers    Setting = "consumers"     // Value: the size of today's group, which has one consumer for each partition
+	ConsumerRate Setting = "consumer-rate" // Value: what one consumer processes
+	Assignor     Setting = "assignor"      // Name: the group's assignor
+)
+
+// The settings of a plan.
+const (
+	Target Setting = "utilisation" // Value: the highest load that a consumer should have, against its capacity
+)
+
+// A Unit is that of the numbers in an [Assumption].
+type Unit string
+
+// The units.
+const (
+	RecordsPerSecond Unit = "records/s"
+	BytesPerSecond   Unit = "bytes/s"
+	Bytes            Unit = "bytes"
+	Seconds          Unit = "seconds"
+	Share            Unit = "share" // a fraction, in which 0.8 means 80%
+)
+
+// String returns the setting and its value, as in "partition-rate=1e+07 bytes/s".
+func (a Assumption) String() string {
+	var value any = a.Value
+	switch {
+	case a.Values != nil:
+		value = a.Values
+	case a.Name != "":
+		value = a.Name
+	}
+	return strings.TrimSpace(fmt.Sprintf("%s=%v %s", a.Setting, value, a.Unit))
+}
+
+// MergeAssumptions joins lists, and keeps the first assumption of each setting. That one is minor only if all are.
+func MergeAssumptions(lists ...[]Assumption) []Assumption {
+	var merged []Assumption
+	for _, a := range slices.Concat(lists...) {
+		i := slices.IndexFunc(merged, func(other Assumption) bool { return other.Setting == a.Setting })
+		if i < 0 {
+			merged = append(merged, a)
+		} else if !a.Minor {
+			merged[i].Minor = false
+		}
+	}
+	return merged
+}
