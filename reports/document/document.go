@@ -27,13 +27,18 @@ type Document struct {
 	Details []string
 	// Findings are what the reader must know in order to trust the result. A blocker replaces the summary.
 	Findings []Finding
+	// Legend explains the columns and marks of the tables. It follows the warnings.
+	Legend []Term
 	// Procedure applies the result. It follows the warnings.
 	Procedure
 	// Command is a shell command that reproduces the result.
 	Command string
 	// Basis states whether the result is simulated or measured, and from which input.
-	Basis  string
-	Charts []*Chart // the main one first
+	Basis string
+	// Assumptions are the values that the user did not give. They end the output, under a heading that names the Method.
+	Assumptions []Assumption
+	Method      Method
+	Charts      []*Chart // the main one first
 	// Sections are the parts of a longer report.
 	Sections []*Document
 	// Collapsed makes Markdown output show only the title of a section until the reader opens it.
@@ -46,7 +51,7 @@ type Document struct {
 	// Next is the last line of text output, and says what to run next. It replaces VerboseHint.
 	Next string
 
-	// Result is the value for JSON output, which must encode as an object. The findings become its first member.
+	// Result is the value for JSON output, which must encode as an object. The findings and any assumptions become its first members.
 	// If the value has a member "findings" itself, the document must have no findings.
 	// A func(io.Writer) error is called to stream the JSON.
 	Result any

@@ -83,7 +83,10 @@ func (d *Document) page(blocked bool, shown map[Finding]bool) *Page {
 	p := &Page{Document: d, Blocked: blocked, Cautions: leads, Warnings: texts(fresh, finding.Warning)}
 	p.Details = slices.Concat(d.Details, texts(fresh, finding.Note))
 	if blocked {
-		p.Document = &Document{Title: d.Title, Tables: d.Tables, Basis: d.Basis, Checks: d.Checks}
+		p.Document = &Document{
+			Title: d.Title, Tables: d.Tables, Legend: d.Legend, Checks: d.Checks,
+			Basis: d.Basis, Assumptions: d.Assumptions, Method: d.Method,
+		}
 	}
 	p.Summary = p.Document.Summary
 	for _, section := range d.Sections {
@@ -95,6 +98,7 @@ func (d *Document) page(blocked bool, shown map[Finding]bool) *Page {
 // hasDetails reports whether verbose output would show more than the default output.
 func (p *Page) hasDetails() bool {
 	return len(p.Details) > 0 || slices.ContainsFunc(p.Sections, (*Page).hasDetails) ||
+		slices.ContainsFunc(p.Assumptions, func(a Assumption) bool { return a.Minor }) ||
 		slices.ContainsFunc(p.Tables, func(t *Table) bool { return t.Verbose && t.visible(true) })
 }
 

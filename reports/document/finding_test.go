@@ -86,9 +86,9 @@ B.
 
 func TestFactsFollowALeadingWarningAndTheSummary(t *testing.T) {
 	d := &Document{Summary: []string{"Go."}, Findings: []Finding{{Text: "Doubt.", Leads: true}}}
-	long := strings.Repeat("x", 82)
+	long := strings.Repeat("x", 88)
 	d.Facts = []Fact{{"Order", "kept"}, {"Why 24", long + " more"}}
 	assert.Equal(t, encode(t, Text, d),
-		"Doubt.\nGo.\n\n  Order           kept\n  Why 24          "+long+"\n                  more\n")
+		"Doubt.\nGo.\n\nOrder       kept\nWhy 24      "+long+"\n            more\n")
 	assert.Equal(t, encode(t, Markdown, d), "Go.\n\n**Caution:** Doubt.\n\n- **Order:** kept\n- **Why 24:** "+long+" more\n")
 }

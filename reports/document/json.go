@@ -94,7 +94,7 @@ func encodeJSON(w io.Writer, d *Document) error {
 	return err
 }
 
-// openingJSON returns the start of an object, with the findings as its first member.
+// openingJSON returns the start of an object, with the findings and any assumptions as its first members.
 func openingJSON(d *Document) ([]byte, error) {
 	type member struct {
 		Code     finding.Code `json:"code"`
@@ -110,7 +110,35 @@ func openingJSON(d *Document) ([]byte, error) {
 		lines = append(lines, bytes.TrimSpace(line))
 	}
 	// The most severe finding is on the first line.
-	return fmt.Appendf(nil, `{"findings": [%s],`, bytes.Join(lines, []byte(",\n    "))), nil
+	opening := fmt.Appendf(nil, `{"findings": [%s],`, bytes.Join(lines, []byte(",\n    ")))
+	assumptions, err := assumptionsJSON(d.allAssumptions())
+	return append(opening, assumptions...), err
+}
+
+// assumptionsJSON returns the member "assumptions" with a comma after it, or nothing for an empty list.
+func assumptionsJSON(list []Assumption) ([]byte, error) {
+	type member struct {
+		Setting finding.Setting `json:"setting"`
+		Value   float64         `json:"value,omitempty"`
+		Values  []float64       `json:"values,omitempty"`
+		Unit    finding.Unit    `json:"unit,omitempty"`
+		Name    string          `json:"name,omitempty"`
+		Minor   bool            `json:"minor,omitempty"`
+		Text    string          `json:"text"`
+		Change  string          `json:"change,omitempty"`
+	}
+	var lines [][]byte
+	for _, a := range list {
+		line, err := MarshalJSON(member{a.Setting, a.Value, a.Values, a.Unit, a.Name, a.Minor, a.Text, a.Change}, "")
+		if err != nil {
+			return nil, err
+		}
+		lines = append(lines, bytes.TrimSpace(line))
+	}
+	if lines == nil {
+		return nil, nil
+	}
+	return fmt.Appendf(nil, "\n  \"assumptions\": [\n    %s\n  ],", bytes.Join(lines, []byte(",\n    "))), nil
 }
 
 // An objectWriter replaces the opening brace of a JSON object.

@@ -38,7 +38,7 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 	m.lines("**Caution:** ", d.Cautions...)
 	var facts []string
 	for _, f := range d.Facts {
-		facts = append(facts, "- **"+escapeMarkdown(f.Label)+":** "+escapeMarkdown(f.Text))
+		facts = append(facts, labelledItem(f.Label, f.Text))
 	}
 	m.block(facts...)
 	for _, t := range d.Tables {
@@ -60,6 +60,14 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 		m.lines("- ", d.Details...)
 	}
 	m.lines("- **Warning:** ", d.Warnings...)
+	var terms []string
+	for _, term := range d.Legend {
+		terms = append(terms, labelledItem(term.Name, term.Meaning))
+	}
+	if terms != nil {
+		m.block("How to read the table:") // This also keeps the terms out of the list of warnings.
+		m.block(terms...)
+	}
 	for i, step := range d.Steps {
 		number := fmt.Sprintf("%d. ", i+1)
 		m.lines(number, step.Text)
@@ -67,12 +75,19 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 	}
 	m.lines("**Undo:** ", d.Undo)
 	m.lines("", d.Basis)
+	if err := d.AssumptionTable(m.verbose).eachPage(m.verbose, escapeMarkdown, m.table); err != nil {
+		return err
+	}
 	for _, section := range d.Sections {
 		if err := m.document(section, "#"+heading); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func labelledItem(label, text string) string {
+	return "- **" + escapeMarkdown(label) + ":** " + escapeMarkdown(text)
 }
 
 // withGlosses returns a table in which each gloss follows its value.
@@ -84,6 +99,7 @@ func withGlosses(t *Table) *Table {
 			if c.Gloss != "" {
 				row[i].Value = fmt.Sprintf("%s (%s)", c, c.Gloss)
 				row[i].Mark = ""
+				row[i].signed = false
 			}
 		}
 		glossed.Add(row...)

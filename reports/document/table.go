@@ -19,6 +19,8 @@ type Table struct {
 	Verbose bool
 	// Plain makes text output omit the header and the alignment, for use in pipelines.
 	Plain bool
+	// Indented makes text output indent the first column, whose cells continue its heading.
+	Indented bool
 	// Whole makes HTML output keep all columns together, however wide they are.
 	Whole bool
 	// Folded makes HTML output keep the table among the details, because a chart shows the same.
@@ -50,6 +52,7 @@ type Cell struct {
 	Rescale *Rescale // nil if the value does not depend on the rates
 
 	verbose, heading bool
+	signed           bool   // see Judged
 	group, short     string // see Under
 }
 
@@ -92,6 +95,14 @@ func (c Cell) Verbose() Cell {
 	return c
 }
 
+// Judged returns a copy of c with a tone, whose [Tone.Sign] stands before the value in text and Markdown, as in "✗ 180%".
+// A page has the colour and the sign.
+func (c Cell) Judged(t Tone) Cell {
+	c.Tone = t
+	c.signed = true
+	return c
+}
+
 // Under returns a copy of c whose column shares a heading with its neighbours in text output. Below that heading, a shorter
 // name can do: "keys moved" is "keys" under "churn". Other formats keep the full name.
 func (c Cell) Under(group, short string) Cell {
@@ -111,6 +122,9 @@ func (c Cell) If(condition bool) Cell {
 func (c Cell) String() string {
 	if c.Value == nil {
 		return "-"
+	}
+	if sign := c.Tone.Sign(); c.signed && sign != "" {
+		return sign + " " + c.unmarked() + c.Mark
 	}
 	return c.unmarked() + c.Mark
 }
@@ -202,6 +216,7 @@ type column struct {
 
 	group, short string // see [Cell.Under]
 	headings     []int  // the indices of the cells that are a [Heading]
+	signed       []int  // the indices of the cells that start with the sign of [Cell.Judged]
 }
 
 // pageRows bounds the memory that a streamed table needs.
@@ -247,6 +262,9 @@ func columnsOf(rows []Row, verbose bool, escape func(string) string) []column {
 			switch cell.Value.(type) {
 			case int64, float64, Interval:
 				c.numeric = true
+			}
+			if cell.signed && cell.Tone.Sign() != "" {
+				c.signed = append(c.signed, 1+i)
 			}
 		}
 	}

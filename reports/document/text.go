@@ -19,7 +19,7 @@ const (
 	// minWrapWidth is the width below which a column of sentences becomes hard to read.
 	minWrapWidth = 24
 	// labelWidth is the least width of the labels of facts, so that the facts of two answers line up.
-	labelWidth = 14
+	labelWidth = 10
 )
 
 // A blockWriter separates blocks of lines with an empty line.
@@ -51,11 +51,17 @@ func encodeText(w io.Writer, d *Document) error {
 	if err := t.document(page); err != nil {
 		return err
 	}
-	if d.Next != "" {
-		fmt.Fprintln(w, EscapeText(d.Next))
-	} else if !d.Verbose && d.VerboseHint != "" && page.hasDetails() {
-		fmt.Fprintln(w, d.VerboseHint)
+	last := d.Next
+	if last == "" && !d.Verbose && page.hasDetails() {
+		last = d.VerboseHint
 	}
+	if last == "" {
+		return nil
+	}
+	if len(d.AssumptionTable(d.Verbose).Rows) > 0 { // Right below that table, the line would look like one of its rows.
+		fmt.Fprintln(w)
+	}
+	fmt.Fprintln(w, Wrap(EscapeText(last), lineWidth, "  "))
 	return nil
 }
 
@@ -74,10 +80,14 @@ func (t *textWriter) document(d *Page) error {
 		t.sentences("- ", d.Details...)
 	}
 	t.sentences("Warning: ", d.Warnings...)
+	t.legend(d.Legend)
 	t.steps(d.Steps)
 	t.sentences("Undo: ", d.Undo)
 	t.block(commandLines(d.Command, codeIndent)...)
 	t.sentences("", d.Basis)
+	if err := t.table(d.AssumptionTable(t.verbose)); err != nil {
+		return err
+	}
 	for _, section := range d.Sections {
 		t.heading(section.Title, "-")
 		if err := t.document(section); err != nil {
@@ -92,13 +102,21 @@ func (t *textWriter) facts(facts []Fact) {
 	for _, f := range facts {
 		width = max(width, text.StringWidth(EscapeText(f.Label)))
 	}
-	indent := columnGap + strings.Repeat(" ", width) + columnGap
+	indent := strings.Repeat(" ", width) + columnGap
 	var lines []string
 	for _, f := range facts {
-		label := columnGap + text.Pad(EscapeText(f.Label), width, ' ') + columnGap
+		label := text.Pad(EscapeText(f.Label), width, ' ') + columnGap
 		lines = append(lines, Wrap(label+EscapeText(f.Text), lineWidth, indent))
 	}
 	t.block(lines...)
+}
+
+func (t *textWriter) legend(terms []Term) {
+	var facts []Fact
+	for _, term := range terms {
+		facts = append(facts, Fact{Label: term.Name, Text: term.Meaning})
+	}
+	t.facts(facts)
 }
 
 func (t *textWriter) steps(steps []Step) {
@@ -144,14 +162,41 @@ func (t *textWriter) table(table *Table) error {
 	}
 	title := table.Title
 	return table.eachPage(t.verbose, EscapeText, func(columns []column) {
+		alignSigns(columns)
 		if short, fits := underGroups(title, columns); fits {
 			t.block(groupLine(EscapeText(title), short), alignColumns(short))
 			return
 		}
 		t.sentences("", title)
 		title = ""
+		if table.Indented {
+			indentRows(columns)
+		}
 		splitColumns(columns, func(part []column) { t.block(alignColumns(part)) })
 	})
+}
+
+// alignSigns pads the values after the signs of [Cell.Judged], so that the signs of a column stand below each other.
+func alignSigns(columns []column) {
+	for _, c := range columns {
+		width := 0
+		for _, i := range c.signed {
+			width = max(width, text.StringWidth(c.cells[i]))
+		}
+		for _, i := range c.signed {
+			padding := strings.Repeat(" ", width-text.StringWidth(c.cells[i]))
+			c.cells[i] = strings.Replace(c.cells[i], " ", " "+padding, 1)
+		}
+	}
+}
+
+// indentRows indents the first column below its heading. A cell that is too long continues with a deeper indent.
+func indentRows(columns []column) {
+	cells := columns[0].cells
+	width := max(minWrapWidth, lineWidth-tableWidth(columns)+maxWidth(cells))
+	for i := 1; i < len(cells); i++ {
+		cells[i] = Wrap(columnGap+cells[i], width, columnGap+columnGap)
+	}
 }
 
 // underGroups returns the columns with the short names of [Cell.Under], and with room for the title above the first. It

@@ -24,6 +24,19 @@ func ToneOf(utilisation, limit float64) Tone {
 	return Fine
 }
 
+// Sign returns the mark that stands for the tone where there is no colour: ✓, ! or ✗. It is empty for the other tones.
+func (t Tone) Sign() string {
+	switch t {
+	case Fine:
+		return "✓"
+	case AtRisk:
+		return "!"
+	case Overloaded:
+		return "✗"
+	}
+	return ""
+}
+
 // Label returns the tone in words, with a capital letter.
 func (t Tone) Label() string {
 	return map[Tone]string{Fine: "Fine", AtRisk: "At risk", Overloaded: "Overloaded", Recommended: "Recommended"}[t]

@@ -65,6 +65,7 @@ type section struct {
 	Open                   bool // whether the details are expanded
 	Failures               []document.Check
 	MainTables, MoreTables []table
+	Assumed                []table // one table, or none
 	Figures                []figure
 	Children               []*section
 }
@@ -81,6 +82,8 @@ func newSection(d *document.Page, id string, level int, verbose bool) (*section,
 			return nil, err
 		}
 	}
+	assumptions := d.AssumptionTable(true) // A page has room for all.
+	s.Assumed = newTables("", assumptions.Rows, assumptions.SplitColumns(assumptions.Rows, true))
 	var err error
 	if s.Figures, err = newFigures(d.Charts, level); err != nil {
 		return nil, err
