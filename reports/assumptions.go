@@ -1,0 +1,81 @@
+package reports
+
+import (
+	"fmt"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports/document"
+)
+
+// Assumptions words the assumptions in the lists, once for each setting. The result is for [document.Document.Assumptions].
+func Assumptions(lists ...[]finding.Assumption) []document.Assumption {
+	var worded []document.Assumption
+	for _, a := range finding.MergeAssumptions(lists...) {
+		worded = append(worded, document.Assumption{Assumption: a, Text: assumptionText(a)})
+	}
+	return worded
+}
+
+// assumptionText returns a phrase that continues "assuming".
+func assumptionText(a finding.Assumption) string {
+	value := quantity(a.Value, a.Unit)
+	switch a.Setting {
+	// The traffic
+	case finding.PeakRate:
+		return fmt.Sprintf("the topic gets %s at its peak", value)
+	case finding.EvenKeys:
+		return fmt.Sprintf("no hot key: %s equally busy keys", value)
+	case finding.RecordSize:
+		return fmt.Sprintf("records of %s", value)
+	case finding.PeakWindow:
+		return fmt.Sprintf("the peak is the busiest %s of the input", value)
+
+	// The topic and its producers
+	case finding.Partitions:
+		return units.Plural(int(a.Value), "partition")
+	case finding.Client:
+		return Partitioner(a.Name)
+	case finding.PartitionRate:
+		return fmt.Sprintf("a partition accepts %s of writes", value)
+
+	// The consumers
+	case finding.Consumers:
+		return "one consumer for each partition today"
+	case finding.ConsumerRate:
+		return fmt.Sprintf("a consumer processes %s", value)
+	case finding.Assignor:
+		return fmt.Sprintf("the %s assignor", a.Name)
+
+	// A plan
+	case finding.Target:
+		return fmt.Sprintf("a target of %s of capacity", units.FormatLimit(a.Value))
+	}
+	return a.String()
+}
+
+// quantity returns a number with its unit, as in "6,000 records/s".
+func quantity(x float64, unit finding.Unit) string {
+	switch unit {
+	case finding.RecordsPerSecond:
+		return units.Rate{PerSecond: x}.InWords()
+	case finding.BytesPerSecond:
+		return units.Rate{PerSecond: x, Bytes: true}.InWords()
+	case finding.Bytes:
+		return units.FormatBytes(x)
+	case finding.Seconds:
+		return units.FormatSeconds(x)
+	case finding.Share:
+		return units.FormatPercent(x)
+	}
+	return units.KindCount.Format(x)
+}
+
+// Partitioner names the partitioner of a client, such as "sarama". For "java", it returns "the Java
+// client's partitioner (murmur2)".
+func Partitioner(client string) string {
+	if client == "java" {
+		return "the Java client's partitioner (murmur2)"
+	}
+	return fmt.Sprintf("the partitioner of %s", client)
+}
