@@ -58,7 +58,7 @@ var (
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
-		`reports/.*`:             `reports/.*|partition(/internal/stack)?|bench/(units|finding)`,
+		`reports/.*`:             `reports/.*|partition(/internal/stack|/clientlib)?|bench/(units|finding)`,
 		`bench/finding`:          `partition(/internal/stack)?`,
 		`bench/traffic`:          `partition.*|salting.*|bench/(units|finding|keytemplate|internal/.*)`,
 		`bench/consumer.*`:       `bench/(consumer.*|units|internal/.*)`,
@@ -238,8 +238,9 @@ func TestLibraryLinksNoParsers(t *testing.T) {
 }
 
 // The library has no flags and no YAML, and it reveals a name only to look it up or to write a file that needs real keys.
+// The exception is the wording of a name, which the command calls with results that it has already redacted.
 func TestLibraryLeavesTextToTheCommand(t *testing.T) {
-	const mayReveal = `partition/.*|bench/strategy/.*`
+	const mayReveal = `partition/.*|bench/strategy/.*|reports/wording/names.go`
 	const makesError = `finding\.(Invalid|Conflict)|errors\.New|fmt\.Errorf`
 	flag := regexp.MustCompile(`(^|[\s"(])--[a-z]{2}`)
 	yaml := regexp.MustCompile(`\b(add|set|with) [a-z][a-zA-Z.]*: [\w\[{]|\b(workload|consumers|strategies)\.[a-z]`)

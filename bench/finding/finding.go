@@ -8,7 +8,7 @@
 //	}
 //
 // The JSON of a result keeps the list as "findings". A finding prints its code and its details, but has no sentence.
-// The keyspread command words each code.
+// Package reports words each code.
 package finding
 
 import (

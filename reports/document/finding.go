@@ -10,9 +10,20 @@ import (
 type Finding struct {
 	Code     finding.Code     // identifies the finding for programs
 	Severity finding.Severity // decides whether and where the text is shown
+	Harm     Harm             // orders the findings of one severity on a page
 	Text     string           // what could go wrong, and what to do
 	Leads    bool             // every figure depends on the warning, so text has it before the answer, and a page beside it
 }
+
+// A Harm is the worst that can follow if a reader ignores a finding.
+type Harm int
+
+// The harms, in ascending order.
+const (
+	Doubt      Harm = iota // the figures may not describe the real topic
+	Disruption             // records are reordered, processed twice or delayed by an overload
+	Loss                   // records are lost
+)
 
 // AllFindings returns the findings of d and its sections once each, the most severe first.
 func (d *Document) AllFindings() []Finding {
@@ -33,8 +44,10 @@ func (d *Document) AllFindings() []Finding {
 // Blockers returns the text of each blocker in d and its sections.
 func (d *Document) Blockers() []string { return texts(d.AllFindings(), finding.Blocker) }
 
+// texts returns the texts of the findings of one severity, the most harmful first.
 func texts(findings []Finding, severity finding.Severity) (list []string) {
-	for _, f := range findings {
+	byHarm := func(a, b Finding) int { return int(b.Harm - a.Harm) }
+	for _, f := range slices.SortedStableFunc(slices.Values(findings), byHarm) {
 		if f.Severity == severity {
 			list = append(list, f.Text)
 		}

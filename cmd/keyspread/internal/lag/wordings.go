@@ -3,6 +3,7 @@ package lag
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 func init() { words.Register(wordings) }
@@ -44,7 +45,7 @@ var wordings = words.Table{
 		Remedies: []remedy.Remedy{
 			{
 				Text: `if that can last, add --rate {{printf "%.0f" .Value}}/s` +
-					words.If(peakFromMean) + " without --peak-factor{{end}}",
+					wording.If(peakFromMean) + " without --peak-factor{{end}}",
 				Flag: "rate",
 			},
 		},

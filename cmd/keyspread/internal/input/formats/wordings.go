@@ -3,6 +3,7 @@ package formats
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 func init() { words.Register(wordings) }
@@ -37,15 +38,15 @@ var wordings = words.Table{
 	},
 	UncountedLines: {
 		Risk: `{{.Subject}}: {{plural .Count (printf "%s line" .Variant)}} not counted.`,
-		Advice: "If they are records, " + words.If(blankLines) + "write an empty key as two double quotes{{else}}and not " +
+		Advice: "If they are records, " + wording.If(blankLines) + "write an empty key as two double quotes{{else}}and not " +
 			"parts of multi-line values, export the topic without its values{{end}}.",
 	},
 	MissingValues: {
 		Risk: `{{.Subject}} has {{plural .Count "row"}} with no {{.Variant}}, ` +
-			words.If(missingKey) + "read as the null key. rpk also omits empty keys" +
-			words.ElseIf(missingTime) + "which gives the null key" +
-			words.ElseIf(missingCount) + "counted as 1 record each" +
-			words.ElseIf(missingPartition) + "so it cannot show the real load of each partition" +
+			wording.If(missingKey) + "read as the null key. rpk also omits empty keys" +
+			wording.ElseIf(missingTime) + "which gives the null key" +
+			wording.ElseIf(missingCount) + "counted as 1 record each" +
+			wording.ElseIf(missingPartition) + "so it cannot show the real load of each partition" +
 			"{{else}}counted as 0{{end}}.",
 		Advice: "If that is wrong, export the input again with every {{.Variant}}.",
 	},
@@ -68,7 +69,7 @@ var wordings = words.Table{
 	},
 	DecoratedKeys: {
 		Risk:   "{{.Subject}}: the {{.Variant}} around each key are read as part of it, and change its partition.",
-		Advice: "If the producers do not send them, remove them" + words.If(quotesAround) + ", as jq -r does{{end}}.",
+		Advice: "If the producers do not send them, remove them" + wording.If(quotesAround) + ", as jq -r does{{end}}.",
 	},
 	WholeLines: {
 		Risk: "{{.Subject}}: each whole line is read as one key, which can hide a hot key.",
@@ -125,18 +126,18 @@ var wordings = words.Table{
 		},
 	},
 	TopicGrew: {
-		Risk: words.If(SeenInLoads) + "If the topic has grown from {{.Count}} to {{.Partitions}} partitions, its offsets and " +
+		Risk: wording.If(SeenInLoads) + "If the topic has grown from {{.Count}} to {{.Partitions}} partitions, its offsets and " +
 			"sizes also count the history before that, and do not show the present load.{{else}}The topic has grown from " +
 			"{{.Count}} to {{.Partitions}} partitions. Its measured loads include older records, so they differ from the " +
 			"traffic of today.{{end}}",
 		Remedies: []remedy.Remedy{
 			{
-				Text: words.If(SeenInLoads) + "{{else}}for today's loads, read only the records since the change, as with " +
+				Text: wording.If(SeenInLoads) + "{{else}}for today's loads, read only the records since the change, as with " +
 					"--since in a scan{{end}}",
 				Flag: "since",
 			},
 			{
-				Text: words.If(SeenInLoads) + `to measure that load, run keyspread spread kafka://HOST:PORT/{{or .Subject "TOPIC"}} ` +
+				Text: wording.If(SeenInLoads) + `to measure that load, run keyspread spread kafka://HOST:PORT/{{or .Subject "TOPIC"}} ` +
 					"--since 1h, or read the end offsets twice and give their differences as a table of partition,count{{end}}",
 				Flag: "since", Command: "keyspread spread",
 			},

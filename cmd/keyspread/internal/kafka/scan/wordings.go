@@ -4,6 +4,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 func init() { words.Register(wordings) }
@@ -25,16 +26,16 @@ var wordings = words.Table{
 	},
 	StrayTimes: {
 		Risk: "Timestamps are {{if not .Variant}}missing or {{end}}out of order, so " +
-			words.If(beforeSince) + `the scan includes {{plural .Count "record"}} from before --since.` +
-			words.ElseIf(beforeUntil) + `the scan misses at least {{plural .Count "record"}} from before --until.` +
+			wording.If(beforeSince) + `the scan includes {{plural .Count "record"}} from before --since.` +
+			wording.ElseIf(beforeUntil) + `the scan misses at least {{plural .Count "record"}} from before --until.` +
 			`{{else}}rates and replays leave out {{plural .Count "record"}}.{{end}}`,
 		Advice: "Check the clocks of the producers{{if .Variant}}, or choose a later time{{end}}.",
 	},
 	MissingField: {
 		Risk: `The selected {{.Variant}} is missing in {{plural .Count "record"}}, counted as having none.`,
 		Remedies: []remedy.Remedy{
-			{Text: words.If(KeyMissing) + "check the field in --key{{end}}", Flag: "key"},
-			{Text: words.If(tenantMissing) + "check the field in --tenant{{end}}", Flag: "tenant"},
+			{Text: wording.If(KeyMissing) + "check the field in --key{{end}}", Flag: "key"},
+			{Text: wording.If(tenantMissing) + "check the field in --tenant{{end}}", Flag: "tenant"},
 		},
 	},
 	UnrankedTopic: {

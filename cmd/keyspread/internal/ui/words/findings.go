@@ -4,31 +4,23 @@ import (
 	"fmt"
 	"iter"
 	"maps"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"text/template"
-	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// clientCaveats returns the caveats of a preset as one text.
-func clientCaveats(name string) string {
-	client, err := partition.Lookup(name)
-	if err != nil {
-		return ""
-	}
-	return strings.Join(client.Caveats, " ")
-}
-
-// A Wording holds the templates for a [finding.Finding]. Only a code that is always a note has neither Advice nor Remedies.
+// A Wording is a [wording.Wording] with remedies. Only a code that is always a note has neither Advice nor Remedies.
 type Wording struct {
+	Harm   document.Harm
 	Risk   string // what is the case, and what could go wrong
 	Advice string // what to do, in sentences that name no flag
 	// Remedies follow the advice, and are for what needs a flag. Their Text is a template too, and a remedy whose
@@ -36,14 +28,19 @@ type Wording struct {
 	Remedies []remedy.Remedy
 }
 
-// If opens the part of a template that is only for one variant. The template closes that part with {{else}} or {{end}}.
-func If(v finding.Variant) string { return fmt.Sprintf("{{if eq .Variant %q}}", v) }
-
-// ElseIf continues an [If] with the part for another variant.
-func ElseIf(v finding.Variant) string { return fmt.Sprintf("{{else if eq .Variant %q}}", v) }
-
 // A Table has the wording of each code that a package declares.
 type Table map[finding.Code]Wording
+
+// wordings starts with the findings of the library. [Register] adds those of the command.
+var wordings = libraryWordings()
+
+func libraryWordings() Table {
+	t := Table{}
+	for code, w := range reports.Wordings() {
+		t[code] = Wording{Harm: w.Harm, Risk: w.Risk, Advice: w.Advice, Remedies: libraryRemedies[code]}
+	}
+	return t
+}
 
 // Register adds the wordings of a package, and is for its init function. A finding can come from a saved file, so any
 // command may have to word any code. Register panics if a code already has a wording.
@@ -59,26 +56,8 @@ func Register(t Table) {
 // All yields every code with its wording, in no particular order.
 func All() iter.Seq2[finding.Code, Wording] { return maps.All(wordings) }
 
+// templateFuncs are the functions that only the command's templates call.
 var templateFuncs = template.FuncMap{
-	"number":   units.FormatCount,
-	"plural":   func(n any, noun string) string { return units.Plural(reflect.ValueOf(n).Int(), noun) },
-	"percent":  units.FormatPercent,
-	"against":  units.FormatUtilisation,
-	"limit":    units.FormatLimit,
-	"ratio":    units.FormatRatio,
-	"rate":     units.FormatRate,
-	"bytes":    units.FormatBytes,
-	"share":    func(part, whole int64) string { return units.FormatPercent(Fraction(part, whole)) },
-	"duration": func(d time.Duration) string { return units.Duration(d).String() },
-	"seconds":  func(d time.Duration) string { return units.FormatSeconds(d.Seconds()) },
-	"time":     func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
-	"caveats":  clientCaveats,
-	"name":     Name,
-	"theKey":   TheKey,
-	"poll":     PollRemedy,
-	"library":  Library,
-	"inWords":  InWords,
-	"timespan": units.FormatSeconds,
 	"shell":    ShellQuote,
 	"series":   series,
 	"totals":   totalsValue,
@@ -153,27 +132,19 @@ func Remedies(f finding.Finding) []remedy.Remedy {
 func Risk(f finding.Finding) string { return execute(wordings[f.Code].Risk, f) }
 
 // SharedLimitCheck says how to find out whether a [finding.SharedLimit] is real.
-func SharedLimitCheck(f finding.Finding) string { return execute(sharedLimitCheck, f) }
-
-// execute fills in a template with the details of a finding.
-func execute(source string, f finding.Finding) string {
-	if !strings.Contains(source, "{{") { // Most parts of a wording are plain text or empty, and parsing is slow.
-		return source
-	}
-	var text strings.Builder
-	t := template.Must(template.New(string(f.Code)).Funcs(templateFuncs).Parse(source))
-	if err := t.Execute(&text, f); err != nil {
-		panic(err) // A test executes every template.
-	}
-	return strings.TrimSpace(text.String())
+func SharedLimitCheck(f finding.Finding) string {
+	return execute(wordings[finding.SharedLimit].Advice, f)
 }
 
-// Findings words the findings in the lists, once each.
-func Findings(flags remedy.Flags, lists ...[]finding.Finding) (worded []document.Finding) {
-	for _, f := range finding.Merge(lists...) {
-		scalesAll := f.Code == finding.Coverage || f.Code == finding.ShortTrace && f.Value > 0
-		leads := (scalesAll || f.Code == finding.LossNotSimulated) && f.Severity == finding.Warning
-		worded = append(worded, document.Finding{Code: f.Code, Severity: f.Severity, Text: Sentence(flags, f), Leads: leads})
+func execute(source string, f finding.Finding) string { return wording.Fill(source, f, templateFuncs) }
+
+// Findings is like [reports.Findings], but also knows the codes of the command, and adds the remedies that the flags allow.
+func Findings(flags remedy.Flags, lists ...[]finding.Finding) []document.Finding {
+	merged := finding.Merge(lists...)
+	worded := reports.Findings(merged)
+	for i, f := range merged {
+		worded[i].Text = Sentence(flags, f)
+		worded[i].Harm = wordings[f.Code].Harm
 	}
 	return worded
 }
@@ -213,10 +184,3 @@ func RowFindings[T any](
 	}
 	return merged
 }
-
-// sharedLimitCheck tells too few consumers from a limit that they share. Without a further partition, one more consumer
-// would be idle. A database that has slowed down can serve more consumers just as slowly, so the handler's time counts too.
-const sharedLimitCheck = "To check for a shared limit, " +
-	"{{if lt .Count .Total}}add one consumer, and see whether the others slow down. Also " +
-	"{{else if ne .Count 1}}stop one consumer, and see whether the others speed up. Also {{end}}" +
-	"compare the handler's time with what it was, and look at fetch-throttle-time-avg."

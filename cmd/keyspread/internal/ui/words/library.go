@@ -1,66 +1,27 @@
 package words
 
 import (
-	"cmp"
-	"fmt"
-	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// This file words what depends on the client library. The facts are in the table of clientlib.All.
-
-// Library returns the named library. One that is not in the table gets descriptions in place of settings.
-func Library(name string) *clientlib.Library {
-	l, err := clientlib.Lookup(name)
-	if err != nil { // A file from a later version can name more libraries.
-		l = &clientlib.Library{Title: name}
-	}
-	if l.Known() {
-		return l
-	}
-	return &clientlib.Library{
-		Title:         cmp.Or(l.Title, "your library"),
-		Member:        "a member of the group with a thread or process of its own",
-		Earliest:      "a start at the earliest offset",
-		Latest:        "a start at the latest offset",
-		FastDiscovery: "a metadata refresh every 5 seconds",
-		Poll:          clientlib.Polling{SetRecords: "a poll size of %d", SetDeadline: "a limit of %d ms between polls"},
-	}
-}
-
 // PollSettings returns the settings that give a library's consumer, or its share consumer, the limits of a plan.
-func PollSettings(l *clientlib.Library, shared bool, p *plan.Poll) (settings []string) {
-	polling := l.Poll
-	if shared && l.Share != nil {
-		polling = l.Share.Poll
+func PollSettings(l *clientlib.Library, shared bool, p *plan.Poll) []string {
+	if p == nil {
+		return nil
 	}
-	if p != nil && p.Records > 0 {
-		settings = append(settings, fmt.Sprintf(polling.SetRecords, p.Records))
-	}
-	if p != nil && shared && l.Share != nil {
-		settings = append(settings, l.Share.Strict)
-	}
-	if p != nil && p.IntervalMS > 0 {
-		settings = append(settings, fmt.Sprintf(polling.SetDeadline, p.IntervalMS))
-	}
-	return settings
+	return wording.PollSettings(l, shared, p.Records, p.IntervalMS)
 }
 
-// PollRemedy lists the settings of a [finding.PollTooSlow].
-func PollRemedy(f finding.Finding) string {
-	poll := &plan.Poll{Records: f.Count, IntervalMS: f.Duration.Milliseconds()}
-	return strings.Join(PollSettings(Library(f.Subject), f.Variant == finding.ShareConsumer, poll), " and ")
-}
+// Library is [wording.Library].
+func Library(name string) *clientlib.Library { return wording.Library(name) }
 
-// InWords spells out a whole number of minutes or seconds.
-func InWords(d time.Duration) string {
-	if d%time.Minute == 0 {
-		return units.Plural(int(d.Minutes()), "minute")
-	}
-	return units.Plural(int(d.Seconds()), "second")
-}
+// PollRemedy is [wording.PollRemedy].
+func PollRemedy(f finding.Finding) string { return wording.PollRemedy(f) }
+
+// InWords is [wording.InWords].
+func InWords(d time.Duration) string { return wording.InWords(d) }

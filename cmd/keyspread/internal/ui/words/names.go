@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // TopicName says how a topic maps keys, as in java/12 or java/12 int64.
@@ -16,28 +17,14 @@ func TopicName(s partition.Topic) string {
 	return name
 }
 
-// Name formats a name for a sentence. It quotes ambiguous names, shows binary ones in hexadecimal and
-// truncates long ones.
-func Name(n partition.Name) string {
-	if n.IsZero() {
-		return "null"
-	}
-	if n.Rank() > 0 {
-		return "the " + ByRank(n.Rank(), n.Kind())
-	}
-	return partition.TextOf(n.Reveal()).Name()
-}
+// Name is [wording.Name].
+func Name(n partition.Name) string { return wording.Name(n) }
 
-// TheKey is like inSentence with the noun, as in "key bot-1" or "the largest key".
-func TheKey(n partition.Name) string {
-	if n.IsZero() {
-		return "the null key"
-	}
-	if n.Rank() > 0 {
-		return Name(n)
-	}
-	return "key " + Name(n)
-}
+// TheKey is [wording.TheKey].
+func TheKey(n partition.Name) string { return wording.TheKey(n) }
+
+// ByRank is [wording.ByRank].
+func ByRank(rank int, noun string) string { return wording.ByRank(rank, noun) }
 
 // NameInCell formats a name for a table. It spells out the null key and the empty key, and quotes keys that could be
 // mistaken for them.
@@ -54,14 +41,6 @@ func NameInCell(n partition.Name) string {
 		return `"` + text + `"`
 	}
 	return text
-}
-
-// ByRank names an invented key or tenant, as in "largest key" or "key of rank 2".
-func ByRank(rank int, noun string) string {
-	if rank == 1 {
-		return "largest " + noun
-	}
-	return fmt.Sprintf("%s of rank %d", noun, rank)
 }
 
 // RangeMeaning explains the range of a figure that is taken over the names of invented keys.

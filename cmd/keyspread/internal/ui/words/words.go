@@ -1,7 +1,8 @@
 // Package words has the phrases that several features share, and turns findings into sentences.
 //
-// The library's findings are worded in this package. Every package of the command that declares a [finding.Code] words that
-// code in its own file wordings.go, and calls [Register]. [Findings] then words the findings of any package.
+// Package reports words the library's findings, and this package adds their remedies. Every package of the command that
+// declares a [finding.Code] words that code in its own file wordings.go, and calls [Register].
+// [Findings] then words the findings of any package.
 package words
 
 import (

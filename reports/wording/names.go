@@ -1,0 +1,38 @@
+package wording
+
+import (
+	"fmt"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Name formats a name for a sentence. It quotes ambiguous names, shows binary ones in hexadecimal and
+// truncates long ones.
+func Name(n partition.Name) string {
+	if n.IsZero() {
+		return "null"
+	}
+	if n.Rank() > 0 {
+		return "the " + ByRank(n.Rank(), n.Kind())
+	}
+	return partition.TextOf(n.Reveal()).Name()
+}
+
+// TheKey is like [Name] with the noun, as in "key bot-1" or "the largest key".
+func TheKey(n partition.Name) string {
+	if n.IsZero() {
+		return "the null key"
+	}
+	if n.Rank() > 0 {
+		return Name(n)
+	}
+	return "key " + Name(n)
+}
+
+// ByRank names an invented key or tenant, as in "largest key" or "key of rank 2".
+func ByRank(rank int, noun string) string {
+	if rank == 1 {
+		return "largest " + noun
+	}
+	return fmt.Sprintf("%s of rank %d", noun, rank)
+}
