@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
@@ -30,6 +31,22 @@ func assumptionText(a finding.Assumption) string {
 		return fmt.Sprintf("records of %s", value)
 	case finding.PeakWindow:
 		return fmt.Sprintf("the peak is the busiest %s of the input", value)
+
+	// An input
+	case finding.KeyCount:
+		return fmt.Sprintf("%s distinct keys", value)
+	case finding.OtherKeys:
+		return fmt.Sprintf("the next largest keys send %s", quantities(a.Values, a.Unit))
+	case finding.OtherTenants:
+		return fmt.Sprintf("the next largest tenants send %s", quantities(a.Values, a.Unit))
+	case finding.EvenTenants:
+		return fmt.Sprintf("no large tenant: %s tenants of equal size", value)
+	case finding.DrawnRecords:
+		return fmt.Sprintf("a sample of %s generated records", value)
+	case finding.SteadyTraffic:
+		return "steady traffic, without bursts"
+	case finding.KeyEncoding:
+		return "the producers serialise the keys as strings"
 
 	// The topic and its producers
 	case finding.Partitions:
@@ -69,6 +86,24 @@ func quantity(x float64, unit finding.Unit) string {
 		return units.FormatPercent(x)
 	}
 	return units.KindCount.Format(x)
+}
+
+// quantities returns a list such as "10%, 6.2% and 4.4%".
+func quantities(values []float64, unit finding.Unit) string {
+	var texts []string
+	for _, x := range values {
+		texts = append(texts, quantity(x, unit))
+	}
+	return series(texts)
+}
+
+// series lists names as "a, b and c".
+func series(names []string) string {
+	last := len(names) - 1
+	if last < 1 {
+		return strings.Join(names, "")
+	}
+	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
 // Partitioner names the partitioner of a client, such as "sarama". For "java", it returns "the Java

@@ -35,6 +35,17 @@ const (
 	PeakWindow Setting = "peak-window" // Value: the length of the busiest period, over which rates are averaged
 )
 
+// The settings of an input. If that is a description, Name has its text, also for [EvenKeys].
+const (
+	KeyCount      Setting = "keys"           // Value: the number of generated keys
+	OtherKeys     Setting = "other-keys"     // Values: the shares of the records that the keys after the largest have
+	OtherTenants  Setting = "other-tenants"  // Values: the same for the tenants
+	EvenTenants   Setting = "even-tenants"   // Value: the number of equally large tenants
+	DrawnRecords  Setting = "drawn-records"  // Value: the number of records from which generated keys get their counts
+	SteadyTraffic Setting = "steady-traffic" // no value: every key keeps its rate
+	KeyEncoding   Setting = "key-encoding"   // no value: the producers hash the text of a key
+)
+
 // The settings of the topic and its producers.
 const (
 	Partitions    Setting = "partitions"     // Value: today's partition count

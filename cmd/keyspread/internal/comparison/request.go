@@ -228,7 +228,7 @@ func (o *Request) read(ctx context.Context) (*formats.Input, error) {
 		return nil, err
 	}
 	o.Input = in
-	o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
+	o.Partitions, _ = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
 	if o.Demand.ConsumerRate == 0 {
 		err = o.assumeRates(in.Input)
 	}

@@ -177,11 +177,17 @@ func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.S
 			r.Console.Notef("using the first partition count of %s, %d; select another with -p", path, counts[0])
 		}
 	}
-	return newResult(generatedInput(path, t, topic), s.Premise()), nil
+	if defaults.HasClient {
+		stated.Clients = []*partition.Client{topic.Client}
+	}
+	result := newResult(generatedInput(path, t, topic), s.Premise(), stated)
+	result.Assumptions = slices.Concat(s.AssumedOthers(), result.Assumptions)
+	return result, nil
 }
 
 // describedKeys generates the keys of a description.
-func (r *Reader) describedKeys(spec string, topic partition.Topic) (*Result, error) {
+func (r *Reader) describedKeys(spec string, stated formats.Settings) (*Result, error) {
+	topic := stated.Topic()
 	generated := r.options.Generated
 	key := r.options.Files.Columns.Key
 	// Generating takes a few seconds for this many keys. Each has a name and a count, or only a weight and a tenant.
@@ -227,7 +233,9 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*Result, err
 	t.PeakRate = 0
 	t.Timeline = nil // The input is that one window, and says nothing about the rate.
 	t.Origin.Traffic.Order = generated.Order
-	return newResult(generatedInput(spec, t, topic), scenario.PremiseOf(&keyed, "")), nil
+	result := newResult(generatedInput(spec, t, topic), scenario.PremiseOf(&keyed, ""), stated)
+	result.Assumptions = slices.Concat(traffic.Assumptions(spec, key), result.Assumptions)
+	return result, nil
 }
 
 // checkDescribed returns an error unless a description has the fields of the template that a flag gives, which may be empty.

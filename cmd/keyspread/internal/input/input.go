@@ -38,11 +38,29 @@ type Result struct {
 
 	// AllFindings has those of the input and of its traffic. A command shows them even if its own result leaves them out.
 	AllFindings []finding.Finding
+	// Assumptions are the defaults of a description, steady traffic if no times were read, and the client and the key encoding
+	// unless they are stated or detected. An input without keys has none.
+	Assumptions []finding.Assumption
 }
 
-func newResult(in *formats.Input, premise words.Premise) *Result {
+func newResult(in *formats.Input, premise words.Premise, stated formats.Settings) *Result {
 	t := cmp.Or(in.Traffic, new(traffic.Traffic))
-	return &Result{Input: in, Premise: premise, LostOrder: lostOrder(in), AllFindings: finding.Merge(in.Findings, t.Findings)}
+	r := &Result{Input: in, Premise: premise, LostOrder: lostOrder(in), AllFindings: finding.Merge(in.Findings, t.Findings)}
+	if in.Traffic == nil {
+		return r
+	}
+	if premise.Load == words.Averaged {
+		r.Assumptions = append(r.Assumptions, finding.Assumption{Setting: finding.SteadyTraffic})
+	}
+	generated := t.Origin != nil // One hash is as good as another for such keys.
+	scanned := in.Scan != nil    // A topic has the very bytes of its keys.
+	if stated.Clients == nil && !in.Detected && (!scanned || in.Scan.Client == "") {
+		r.Assumptions = append(r.Assumptions, finding.Assumption{Setting: finding.Client, Name: in.Topic.Client.Name, Minor: generated})
+	}
+	if stated.Encoding == nil && !in.Detected && !scanned && in.Topic.Encoding == partition.Raw {
+		r.Assumptions = append(r.Assumptions, finding.Assumption{Setting: finding.KeyEncoding, Minor: generated})
+	}
+	return r
 }
 
 // Open opens a topic, a file, "-" or a built-in example, and decompresses it. The name is for messages.
@@ -169,7 +187,7 @@ func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings,
 		return nil, exit.Usagef("%s: %w", path, formats.ErrNoCounts)
 	}
 	if traffic.IsKeySpace(path) {
-		return r.describedKeys(path, stated.Topic())
+		return r.describedKeys(path, stated)
 	}
 	if IsScenario(path) {
 		return r.scenarioKeys(ctx, path, stated)
@@ -201,7 +219,7 @@ func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings,
 		}
 		result := &Result{Input: in}
 		if err == nil {
-			result = newResult(in, scenario.PremiseOf(cmp.Or(in.Traffic, new(traffic.Traffic)), in.KeyedBy))
+			result = newResult(in, scenario.PremiseOf(cmp.Or(in.Traffic, new(traffic.Traffic)), in.KeyedBy), stated)
 		}
 		result.Stopped = stopped
 		return result, err
@@ -282,15 +300,15 @@ func (r *Reader) addEmptyPartitions(loads []formats.PartitionLoads, n int) {
 	}
 }
 
-// PartitionsOrDefault returns the stated partition counts, or else the detected or default count.
-func (r *Reader) PartitionsOrDefault(stated []int, topic partition.Topic) []int {
-	if stated != nil {
-		return stated
+// PartitionsOrDefault returns the stated partition counts, or else the detected count, or else the default as an assumption.
+func (r *Reader) PartitionsOrDefault(stated []int, topic partition.Topic) ([]int, []finding.Assumption) {
+	switch {
+	case stated != nil:
+		return stated, nil
+	case topic.Partitions > 0:
+		return []int{topic.Partitions}, nil
 	}
-	if topic.Partitions == 0 {
-		r.Console.Notef("assuming %d partitions; set the count with -p", DefaultPartitions)
-	}
-	return []int{cmp.Or(topic.Partitions, DefaultPartitions)}
+	return []int{DefaultPartitions}, []finding.Assumption{{Setting: finding.Partitions, Value: DefaultPartitions}}
 }
 
 // SupportedClients checks every client. With AllClients, it skips unsupported clients instead of failing.

@@ -27,6 +27,7 @@ type Defaults struct {
 	Partitions []int // nil unless the file states them
 	Group      bench.Group
 	Peak       time.Duration // likewise
+	HasClient  bool          // the file states the client
 	Synthetic  bool          // the scenario reads no file of keys
 	Key, Order string        // empty unless the file states or implies them
 }
@@ -42,6 +43,7 @@ func (f *File) Defaults() (*Defaults, error) {
 	w.completeUsers()
 	defaults := &Defaults{
 		Group: s.group(), Peak: time.Duration(w.Peak), Synthetic: w.Profile == "" && w.Replay == nil, Key: w.Key, Order: w.Order,
+		HasClient: d.At("topic.client") != nil,
 	}
 	if d.At("topic.partitions") != nil {
 		defaults.Partitions = s.Topic.Partitions
@@ -62,6 +64,14 @@ func (s *Scenario) Expected(peak time.Duration, detail traffic.Detail) (*traffic
 		return nil, s.topic, fmt.Errorf("scenario %s: %w", s.Name, explain(finding.Within("Traffic", err)))
 	}
 	return t, s.topic, nil
+}
+
+// AssumedOthers returns the sizes of the keys and the tenants after the largest, unless the workload states their shape.
+func (s *Scenario) AssumedOthers() []finding.Assumption {
+	if s.Workload.Others != "" {
+		return nil
+	}
+	return traffic.AssumedOthers(s.traffic.Users, s.traffic.Tenants)
 }
 
 // Premise returns what the workload is taken to be.

@@ -98,7 +98,8 @@ func (o *Generation) loadWorkload(ctx context.Context) ([]*scenario.Scenario, er
 		t.Duration = max(1, time.Duration(float64(space.Records)/rate*float64(time.Second))) // 0 would count as missing.
 	}
 	topic := formats.Settings{}.Topic()
-	partitions := o.Source.PartitionsOrDefault(o.Partitions, topic)[0]
+	counts, _ := o.Source.PartitionsOrDefault(o.Partitions, topic)
+	partitions := counts[0]
 	s := &scenario.Scenario{
 		Name: "generated", Seed: 1, Workload: scenario.WorkloadOf(path, t), Topic: scenario.TopicOf(topic, partitions),
 		Strategies: []scenario.Spec{scenario.SpecOf(&strategy.KeyHash{})},

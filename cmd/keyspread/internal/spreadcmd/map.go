@@ -92,8 +92,10 @@ func (o *MapRequest) Map(ctx context.Context) (*document.Document, error) {
 
 func (o *MapRequest) newMapper() (m *mapper, err error) {
 	topic := formats.Settings{Clients: o.Clients}.Topic()
+	partitions, assumed := o.Source.PartitionsOrDefault(o.Partitions, topic)
+	o.Out.PrintAssumptions(words.Assumptions(assumed))
 	m = &mapper{
-		partitions: o.Source.PartitionsOrDefault(o.Partitions, topic),
+		partitions: partitions,
 		encoding:   cmp.Or(o.Encodings...),
 		hashes:     o.Out.Format == document.JSON && o.Names == nil,
 	}

@@ -37,7 +37,7 @@ func (o *Placement) balances(ctx context.Context, in *formats.Input, onlyInput b
 		return nil, exit.Usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes, or select one with "+
 			"--columns bytes=NAME", in.Name)
 	}
-	partitions = o.Source.PartitionsOrDefault(partitions, in.Topic)
+	partitions, _ = o.Source.PartitionsOrDefault(partitions, in.Topic)
 	clients, err := o.Source.SupportedClients(input.ClientsOrDefault(o.Settings.Clients, in.Topic),
 		func(c *partition.Client) error { return c.Allows(slices.Max(partitions)) })
 	if err != nil {

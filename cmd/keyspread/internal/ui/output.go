@@ -57,6 +57,9 @@ func (o *Writer) Emit(d *document.Document) error {
 	if !o.ShowsFindings && (!forPeople || o.ToFile() && len(d.Sections) == 0) {
 		o.PrintFindings(d.AllFindings())
 	}
+	if o.Format == document.CSV || o.Format == document.Bench {
+		o.PrintAssumptions(d.Assumptions)
+	}
 	var failures []string
 	for i, f := range d.Checks {
 		if f.Status == document.Failed {
@@ -92,6 +95,19 @@ func (o *Writer) PrintFindings(findings []document.Finding) {
 	for _, f := range findings {
 		if f.Severity > finding.Note || o.Verbose {
 			o.Console.Print(fmt.Sprintf("%v: %s", f.Severity, f.Text))
+		}
+	}
+}
+
+// PrintAssumptions writes assumptions to standard error, for output that has no place for them.
+func (o *Writer) PrintAssumptions(assumptions []document.Assumption) {
+	for _, a := range assumptions {
+		switch {
+		case a.Minor && !o.Verbose:
+		case a.Change == "":
+			o.Console.Notef("assuming %s", a.Text)
+		default:
+			o.Console.Notef("assuming %s; to change it: %s", a.Text, a.Change)
 		}
 	}
 }

@@ -22,11 +22,31 @@ func wayToChange(a finding.Assumption) string {
 	case finding.PeakRate:
 		return "--rate"
 	case finding.EvenKeys:
+		if a.Name != "" {
+			return a.Name + ",top-key=" + largeShare(a.Value)
+		}
 		return "an input such as keys=1M,top-key=1%"
 	case finding.RecordSize:
 		return "--record-size"
 	case finding.PeakWindow:
 		return "--peak-window"
+
+	// An input
+	case finding.KeyCount:
+		return a.Name + ",keys=50k"
+	case finding.OtherKeys, finding.OtherTenants:
+		if a.Name != "" {
+			return a.Name + ",others=equal"
+		}
+		return "workload.others in the scenario"
+	case finding.EvenTenants:
+		return a.Name + ",top-tenant=" + largeShare(a.Value)
+	case finding.DrawnRecords:
+		return a.Name + ",records=10M"
+	case finding.SteadyTraffic:
+		return "an input with timestamps"
+	case finding.KeyEncoding:
+		return "--key-encoding"
 
 	// The topic and its producers
 	case finding.Partitions:
@@ -49,4 +69,15 @@ func wayToChange(a finding.Assumption) string {
 		return "--utilisation"
 	}
 	return ""
+}
+
+// largeShare returns a share that makes one of n keys or tenants stand out. A description refuses one below 1/n.
+func largeShare(n float64) string {
+	switch {
+	case n >= 1000:
+		return "1%"
+	case n >= 10:
+		return "20%"
+	}
+	return "60%"
 }

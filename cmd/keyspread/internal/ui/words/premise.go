@@ -1,6 +1,11 @@
 package words
 
-import "github.com/keyspread/keyspread/bench/units"
+import (
+	"fmt"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
+)
 
 // AssumesEvenKeys follows an answer without an INPUT, which is for plan.AssumedKeyCount keys.
 const AssumesEvenKeys = "This assumes a million equally busy keys. For skew, give an INPUT such as keys=1M,top-key=1%."
@@ -18,23 +23,24 @@ type Load string
 
 // An answer is Averaged if it uses no times, even though its input may have some.
 const (
-	Averaged       Load = "average without times"
+	Averaged       Load = "steady traffic, without bursts"
 	BusiestWindow  Load = "busiest window"
 	WholeAndWindow Load = "whole period and busiest window"
 )
 
 // String returns a phrase such as "keyed by user, busiest window of 60 s", for the line that states an answer's basis.
 func (p Premise) String() string {
-	var key string
+	var facts []string
 	if p.Key != "" {
-		key = "keyed by " + p.Key
+		facts = append(facts, "keyed by "+p.Key)
 	}
 	if p.Durations {
-		key = Join(", ", key, "records weighted by their durations")
+		facts = append(facts, "records weighted by their durations")
 	}
-	load := string(p.Load)
 	if p.WindowSeconds > 0 {
-		load += " of " + units.FormatSeconds(p.WindowSeconds)
+		facts = append(facts, fmt.Sprintf("%s of %s", p.Load, units.FormatSeconds(p.WindowSeconds)))
+	} else if p.Load != "" {
+		facts = append(facts, string(p.Load))
 	}
-	return Join(", ", key, load)
+	return strings.Join(facts, ", ")
 }
