@@ -57,7 +57,7 @@ func (v planView) facts() []document.Fact {
 	add("Order", v.order())
 	add("Salts", v.briefSalts())
 	add("The switch", v.theSwitch())
-	add("Without steps", v.changeTo(v.best).Risk())
+	add("Without steps", v.changeTo(v.best).Reordering())
 	add("Other groups", v.sizes())
 	if v.Today == nil && v.Demand.Joined {
 		add("Joins", fmt.Sprintf("a joined topic needs the same count, %d, and the same partitioner", first.Partitions))
@@ -330,5 +330,5 @@ func (v planView) theSwitch() string {
 	if share := cell.OrNaN(v.best.RecordsMovedShare); share > 0 && known {
 		moves = "moves " + units.FormatPercent(share) + " of the traffic"
 	}
-	return words.Join("; ", moves, c.Interruption())
+	return words.Join("; ", moves, cmp.Or(c.Downtime(), c.Recovery()))
 }

@@ -50,8 +50,8 @@ func (v planView) briefSalts() string {
 	case s == nil:
 		return "none: a listed key takes no suffix, so producers must name its partitions"
 	case len(s.Keys) > 1 || len(s.Keys[0].Salts) > listed:
-		return "listed in the steps, and valid " + s.Validity()
+		return "listed in the steps. " + s.Validity()
 	default:
-		return s.Keys[0].Suffixes() + ", " + s.Validity()
+		return s.Keys[0].Suffixes() + ". " + s.Validity()
 	}
 }

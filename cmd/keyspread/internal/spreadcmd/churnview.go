@@ -114,7 +114,7 @@ func (s *ChurnResults) addChanges(flags remedy.Flags, d *document.Document) {
 			units.FormatPercent(cell.OrNaN(least.KeysMovedShare)), units.FormatPercent(cell.OrNaN(least.RecordsMovedShare)))
 	}
 	if slices.ContainsFunc(changes, func(r *placement.Movement) bool { return r.KeysMoved > 0 }) {
-		if risk := s.change(least).Risk(); risk != "" {
+		if risk := s.change(least).Reordering(); risk != "" {
 			d.Summarize("The %s.", risk)
 		} else {
 			d.Summarize("A moved key can be reordered until every producer has switched and the backlog is done.")
@@ -145,7 +145,7 @@ func (s *ChurnResults) addChanges(flags remedy.Flags, d *document.Document) {
 			moved.Add(cell.Text("key", words.NameInCell(k.Key)), cell.Count("records", k.Records), cell.Share("share", k.Share),
 				cell.Count("from", k.From), cell.Count("to", k.To))
 		}
-		if risk := s.change(r).Risk(); risk != "" && risk != s.change(least).Risk() {
+		if risk := s.change(r).Reordering(); risk != "" && risk != s.change(least).Reordering() {
 			d.Note("%s: the %s.", changeName(r), risk)
 		}
 		if r.Effects != nil && r.KeysMoved > 0 {
@@ -186,8 +186,8 @@ func churnEffects(d *document.Document, r *placement.Movement, c steps.Change) {
 		var text words.Clauses
 		measured := s.Backlog == metrics.MeasuredLag
 		group := units.Plural(cmp.Or(e.Parameters.Consumers, r.From.Partitions), "consumer")
-		text.Add(true, "with %s, order is kept if %s.", group, c.Interruption())
-		text.Add(s.PerHour || measured && e.Parameters.Rate > 0, "Without a pause, the lag %s.", steps.RecoveryOf(s))
+		text.Add(true, "with %s, order is kept if %s.", group, c.Downtime())
+		text.Add(s.PerHour || measured && e.Parameters.Rate > 0, "Without a pause, the lag %s.", steps.CatchUp(s))
 		text.Add(measured, "This assumes that each partition lags in proportion to its load.")
 		text.Add(e.OvertakenRecords != nil, "Overtaken is the moved keys' backlog %s, if all producers switch at once.",
 			layout.Backlogs[s.Backlog])

@@ -1,7 +1,6 @@
 package steps
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -19,15 +18,6 @@ func (c Change) contains() bool { return c.To.Containment != nil }
 // SkipsDrain reports whether keys move while their older records still wait behind an overload.
 func (c Change) SkipsDrain() bool {
 	return c.contains() && !c.IsNew() && (!c.To.KeepsOrder || c.SwitchesHashing())
-}
-
-// backlogTime is like drainTime, but is never empty.
-func (c Change) backlogTime() string { return cmp.Or(c.drainTime(), "as long as the backlog lasts") }
-
-// drainInstead is the alternative for a team that needs the order.
-func (c Change) drainInstead() string {
-	return fmt.Sprintf("Confirm that every group can take a moved key's old records after its new ones. If not, stop the "+
-		"producers and wait until LAG is 0 before you deploy them. That drain takes %s.", c.backlogTime())
 }
 
 // rolloutHours is how long the flood is assumed to go on until the producers have switched. A team that is in an incident
@@ -61,8 +51,8 @@ func (c Change) expiresTooSoon() bool {
 // a command that changes the topic only if it can show today's values, because the reader could otherwise lower them.
 func (c Change) raiseRetention() document.Step {
 	entity := "--entity-type topics --entity-name " + words.ShellQuote(c.Topic)
-	text := fmt.Sprintf("The moved keys' old records are lost if retention deletes them while they wait. They wait %s "+
-		"(calculated), and that grows until the producers have switched.", c.backlogTime())
+	text := paragraph("The old records of the moved keys wait in the backlog, and are lost if retention deletes them first.",
+		c.drainTime(), "That wait grows until the new producers are deployed.")
 	today := c.Retention
 	if today == nil {
 		text += " Look up today's retention.ms and retention.bytes. Keep a value that is -1 or already covers the backlog. " +
@@ -91,6 +81,6 @@ func (c Change) checkOthers() document.Step {
 		overloaded = append(overloaded, k.Partitions...)
 	}
 	text := fmt.Sprintf("Check that each partition has a consumer of its own, and that the lag falls and stays low on every "+
-		"partition except %s. Then slow the flood down at its source.", words.List(overloaded, len(overloaded)))
+		"partition except %s. Then slow the hot keys down at their source.", words.List(overloaded, len(overloaded)))
 	return document.Step{Text: text, Command: c.describeGroups()}
 }

@@ -10,23 +10,24 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
 // This file has the steps that hand records over: across a pause, to a share group, and to a new topic.
 
-// drainTime is an adverbial for how long the consumers take to finish once the producers have stopped. It is empty if
-// the rates are unknown.
+// drainTime says how long the consumers take to finish once the producers have stopped.
 func (c Change) drainTime() string {
 	switch measured := c.measuredDrain(); {
 	case c.Drain == nil:
-		return ""
+		return "The time to finish the backlog is the LAG of the busiest consumer, divided by its throughput."
 	case measured > 0 && (c.Drain.SecondsPerHour > 0 || !c.runsEarly()):
-		return aboutSeconds(c.Drain.Seconds+measured) + " at today's lag"
+		return fmt.Sprintf("At today's lag, the consumers need about %s to finish the backlog.", roughly(c.Drain.Seconds+measured))
 	case c.Drain.SecondsPerHour == 0: // The pause can wait until any backlog is gone.
-		return aboutSeconds(c.Drain.Seconds)
+		return fmt.Sprintf("If the lag is low, the consumers need about %s to finish the backlog.", roughly(c.Drain.Seconds))
 	}
-	return aboutSeconds(c.Drain.SecondsPerHour) + " for each hour of peak traffic"
+	return fmt.Sprintf("Each hour of peak traffic leaves a backlog that the consumers need about %s to finish.",
+		roughly(c.Drain.SecondsPerHour))
 }
 
 // measuredDrain returns the time in which every group clears its measured lag, or 0 if that is unknown.
@@ -38,106 +39,89 @@ func (c Change) measuredDrain() float64 {
 	return 0
 }
 
-// lagAfterwards is a clause on how long the lag outlasts the change. It is empty unless the plan starts from an overload.
-func (c Change) lagAfterwards() string {
+// Recovery says how long the lag outlasts the change if the producers keep running. It is empty unless the change starts
+// from an overload.
+func (c Change) Recovery() string {
 	switch s := c.To.Switch; {
-	case s == nil || c.IsEmpty() || s.RecoverySeconds != nil && *s.RecoverySeconds == 0:
+	case s == nil || c.IsEmpty() || c.contains() || s.RecoverySeconds != nil && *s.RecoverySeconds == 0:
 	case s.PerHour && c.To.LetsBurstsWait(): // Its peak does not last for an hour.
-	case s.PerHour:
-		return "the lag " + RecoveryOf(s)
-	case s.Backlog == metrics.MeasuredLag && c.Overloaded:
-		return "today's lag " + RecoveryOf(s)
+	case s.PerHour, s.Backlog == metrics.MeasuredLag && c.Overloaded:
+		return CatchUp(s)
 	}
 	return ""
 }
 
-// recovery is lagAfterwards as a sentence.
-func (c Change) recovery() string {
-	switch text := c.lagAfterwards(); {
-	case text == "":
-		return ""
-	case c.Pauses():
-		return "Without a pause, " + text + "."
-	default:
-		return "After the change, " + text + "."
-	}
-}
-
-// RecoveryOf is a predicate for the lag after a switch, such as "takes about 3.4 h to clear for each hour of overload".
-func RecoveryOf(s *metrics.Switch) string {
+// CatchUp says how long the lag takes to clear after a change, while the producers keep running.
+func CatchUp(s *metrics.Switch) string {
 	switch {
 	case s.RecoverySeconds == nil:
-		return "never clears at the peak"
+		return "While the producers run at the peak rate, the lag never clears."
 	case s.PerHour:
-		return "takes " + aboutSeconds(*s.RecoverySeconds) + " to clear for each hour of overload"
+		return fmt.Sprintf("While the producers run, the lag from each hour of today's overload takes about %s to clear.",
+			roughly(*s.RecoverySeconds))
 	}
-	return "takes " + aboutSeconds(*s.RecoverySeconds) + " to clear"
+	return fmt.Sprintf("While the producers run, today's lag takes about %s to clear.", roughly(*s.RecoverySeconds))
 }
 
-func aboutSeconds(seconds float64) string {
-	return "about " + units.FormatSeconds(units.Round(math.Ceil(seconds), 2))
-}
+// roughly formats an estimated time with two digits.
+func roughly(seconds float64) string { return units.FormatSeconds(units.Round(math.Ceil(seconds), 2)) }
 
-// Interruption is a clause on how long the producers must stop or, if they need not, how long the lag outlasts the
-// change. It may be empty.
-func (c Change) Interruption() string {
+// Downtime says, in whole sentences, how long the producers must stop to keep every key in order. It is empty if no order
+// is at stake.
+func (c Change) Downtime() string {
 	switch {
 	case c.SkipsDrain():
-		return "a drain instead would stop the producers for " + c.backlogTime()
-	case c.contains():
-		return ""
+		return paragraph("To keep the order, the producers would have to stop until the backlog is done.", c.drainTime())
 	case !c.Pauses():
-		return c.lagAfterwards()
+		return ""
 	}
-	text := "producers stop for " + c.backlogTime() + ", plus their restart"
+	text := "To keep the order, the producers must stop until the backlog is done, and then restart."
+	if c.Drain != nil {
+		text = paragraph(text, c.drainTime())
+	}
 	if c.Overloaded && c.runsEarly() { // Today's group would need a longer pause.
-		text += ", if the larger group runs first"
+		text = paragraph(text, "That assumes that the larger group is already running.")
 	}
 	return text
 }
 
-// Risk is a clause on what the added partitions do to order without the steps. It is empty if they do nothing to it.
-func (c Change) Risk() string {
+// Reordering says, in whole sentences, what added partitions do to order if the producers keep running. It is empty if they
+// do nothing to it.
+func (c Change) Reordering() string {
 	r := c.To.AtRisk
 	if r == nil || !c.Pauses() {
 		return ""
 	}
 	records := func(n int64) string { return units.Plural(int64(units.Round(float64(n), 2)), "record") }
-	text := "moved keys can be reordered for up to " + words.InWords(time.Duration(r.RefreshSeconds)*time.Second)
-	if clientlib.Of(c.Client).Known() {
-		text += " (the default metadata refresh)"
-	} else {
-		text += " (if the producers refresh their metadata as Java's do)"
+	refresh := words.InWords(time.Duration(r.RefreshSeconds) * time.Second)
+	list := []string{fmt.Sprintf("If the producers keep running, the moved keys can be reordered for up to %s, until every "+
+		"client has refreshed its metadata.", refresh)}
+	if !clientlib.Of(c.Client).Known() {
+		list = append(list, "That assumes that the producers refresh it as often as the Java client does.")
 	}
 	if backlog := r.Seconds - r.RefreshSeconds; backlog >= 1 {
-		text += " plus " + aboutSeconds(backlog) + " for the backlog"
+		list = append(list, fmt.Sprintf("The backlog adds about %s.", roughly(backlog)))
 	}
 	if r.Records > 0 {
-		text += ", in which they can send " + records(r.Records)
+		list = append(list, fmt.Sprintf("In that time, those keys can send %s.", records(r.Records)))
 	}
 	switch {
 	case r.SecondsPerHour > 0:
-		text += "; each hour of overload adds " + aboutSeconds(r.SecondsPerHour)
+		list = append(list, fmt.Sprintf("Each hour of overload adds about %s.", roughly(r.SecondsPerHour)))
 	case r.WaitingRecords > 0:
-		text += "; the backlog already holds " + records(r.WaitingRecords) + " of theirs"
+		list = append(list, fmt.Sprintf("The backlog already holds %s of those keys.", records(r.WaitingRecords)))
 	case c.To.Switch == nil:
-		text += "; any backlog adds to that"
+		list = append(list, "Any backlog adds to that time.")
 	}
-	return text
+	return paragraph(list...)
 }
 
 func (c Change) pauseProducers() document.Step {
-	const rest = "The pause lasts until every producer has restarted."
-	switch d := c.Drain; {
-	case d == nil:
-		return document.Step{Text: "When the lag is low, stop every producer. The drain takes the LAG of the busiest " +
-			"consumer, divided by its throughput. " + rest}
-	case d.SecondsPerHour == 0:
-		return document.Step{Text: fmt.Sprintf("Wait until the lag is low, and stop every producer. The drain takes "+
-			"%s (calculated). %s", c.drainTime(), words.Join(" ", rest, c.recovery()))}
+	stop := "Wait until the lag is low, and stop every producer."
+	if c.Drain != nil && c.Drain.SecondsPerHour > 0 {
+		stop = "Stop every producer, at a quiet time if you can, because the consumers fall behind at the peak."
 	}
-	return document.Step{Text: fmt.Sprintf("Stop every producer, at a quiet time if you can. The consumers fall behind "+
-		"at the peak, so the drain takes %s (calculated). %s", c.drainTime(), words.Join(" ", rest, c.recovery()))}
+	return document.Step{Text: paragraph(stop, c.drainTime(), "The pause lasts until every producer has restarted.", c.Recovery())}
 }
 
 // groupID names the group that the plan is for, or is a placeholder if the input has not shown any.
@@ -189,14 +173,16 @@ func (c Change) NewTopicProcedure() document.Procedure {
 	}
 	create := next.createTopic()
 	create.Text = "Create a new topic. Add any other settings of the old one to this command, and copy its ACLs."
-	add(c.doubts() != nil, "confirm", document.Step{Text: words.Join(" ", c.doubts()...)})
+	add(c.doubts() != nil, "confirm", document.Step{Text: paragraph(c.doubts()...)})
 	add(true, "create-topic", create)
 	add(true, "copy-records", document.Step{Text: fmt.Sprintf("Start a job that copies %s to %s, from the beginning and "+
-		"in order, with tombstones, headers and timestamps. Its producer must hash the keys as the %s client does. "+
-		"MirrorMaker does not, because it keeps the partition numbers.", c.Topic, next.Topic, c.Client.Name)})
-	groups, takeOver := "each group", fmt.Sprintf("Subscribe the consumers to %s.", next.Topic)
+		"in order, with tombstones, headers and timestamps. Its producer must hash the keys with %s. "+
+		"MirrorMaker does not, because it keeps the partition numbers.", c.Topic, next.Topic, reports.Partitioner(c.Client.Name))})
+	skipCopies := "Start each group at the end of the new topic, because it has already processed the copied records."
+	takeOver := fmt.Sprintf("Subscribe the consumers to %s.", next.Topic)
 	if c.Today.Joined {
-		groups = "each group that has no such state"
+		skipCopies = "Start each group that has no such state at the end of the new topic, because it has already processed " +
+			"the copied records."
 		takeOver = fmt.Sprintf("Give the new application the real outputs, and subscribe any other consumers to %s.", next.Topic)
 	}
 	add(c.Today.Joined, "rebuild-state", document.Step{Text: "Move every topic that is joined with this one in the same " +
@@ -210,7 +196,7 @@ func (c Change) NewTopicProcedure() document.Procedure {
 		Command: c.tool("kafka-consumer-groups.sh", "--describe --all-groups"),
 	})
 	add(true, "set-offsets", document.Step{
-		Text: "Start " + groups + " at the end of the new topic, because it has already processed the copied records.",
+		Text: skipCopies,
 		Command: c.tool("kafka-consumer-groups.sh", fmt.Sprintf("--reset-offsets --to-latest --execute %s --topic %s",
 			c.groupArgument(), words.ShellQuote(next.Topic))),
 	})
@@ -223,7 +209,7 @@ func (c Change) NewTopicProcedure() document.Procedure {
 			run = c.withSettings(run, poll...)
 		}
 	}
-	run.Text = words.Join(" ", takeOver, run.Text)
+	run.Text = paragraph(takeOver, run.Text)
 	add(true, "run-consumers", run)
 	add(true, "resume-producers", document.Step{Text: fmt.Sprintf("Start the producers, writing to %s.", next.Topic)})
 	add(true, "verify", c.checkLag())

@@ -36,19 +36,21 @@ func (c Change) withInstances(s document.Step) document.Step {
 	var rule, property string
 	switch c.Consumer {
 	case clientlib.Java:
-		rule, property = "In Spring Boot, the group is instances times concurrency", "spring.kafka.listener.concurrency"
+		rule = "In Spring Boot, the number of consumers is the number of instances times their concurrency."
+		property = "spring.kafka.listener.concurrency"
 	case clientlib.KafkaStreams:
-		rule, property = "The group is instances times stream threads", "num.stream.threads"
+		rule = "The number of consumers is the number of instances times their stream threads."
+		property = "num.stream.threads"
 	default:
-		s.Text += " If a process has several, start a new process before you stop an old one."
+		s.Text += " If a process has several consumers, start a new process before you stop an old one."
 		return s
 	}
 	instances, each, rest := SplitGroup(c.To.Consumers)
-	example := fmt.Sprintf("%s with %s=%d", units.Plural(instances, "instance"), property, each)
+	example := fmt.Sprintf("For example, run %s with %s=%d.", units.Plural(instances, "instance"), property, each)
 	if rest > 0 {
-		example += fmt.Sprintf(", and another with %d", rest)
+		example = fmt.Sprintf("For example, run %d instances with %s=%d, and another with %d.", instances, property, each, rest)
 	}
-	s.Text += fmt.Sprintf(" %s, such as %s.", rule, example)
+	s.Text = paragraph(s.Text, rule, example)
 	if each > 1 {
 		s.Text += fmt.Sprintf(" The plan is not sized for %d consumers down at once, so start a new instance before you "+
 			"stop an old one, and expect lag after a crash.", each)

@@ -17,16 +17,16 @@ func (c Change) liftsQuotas() bool {
 }
 
 func (c Change) prepareQuotas() document.Step {
-	return document.Step{Text: fmt.Sprintf(`In the code that calls the producer, give each tenant a token bucket with its rate `+
-		`under "tenants" in %s, or else that under "otherTenants". Refuse the excess to its sender, or let it wait in a bounded `+
-		`queue for that tenant alone; never drop it in silence. A queue for less than a minute can refuse ordinary batches. `+
-		`A rate is for all producers together, so divide it among `+
+	return document.Step{Text: fmt.Sprintf(`In the code that calls the producer, limit each tenant with a token bucket. `+
+		`The rates are under "tenants" in %s, and any other tenant gets the rate under "otherTenants". Refuse the excess to `+
+		`its sender, or let it wait in a bounded queue for that tenant alone; never drop it in silence. A queue that holds `+
+		`less than a minute of traffic can refuse ordinary batches. A rate is for all producers together, so divide it among `+
 		`those that serve the tenant. See "keyspread guide noisy-tenant".`, c.PlanFile)}
 }
 
 func (c Change) deployQuotas() document.Step {
-	return document.Step{Text: fmt.Sprintf("Deploy %s and the new code to %s. Quotas need no other partitioner, and work with "+
-		"any client. Set an alert on the refusals and the time to send, because the lag shows neither.", c.PlanFile, c.everyProducer())}
+	return document.Step{Text: paragraph(c.deployFile(), "Quotas need no other partitioner, and work with any client. Set an "+
+		"alert on the refused records and on the time that records wait to be sent, because the lag shows neither.")}
 }
 
 func (Change) removeQuotas() document.Step {

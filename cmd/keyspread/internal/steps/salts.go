@@ -2,11 +2,13 @@ package steps
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -22,30 +24,36 @@ type KeySalts struct {
 	Salts []int          `json:"salts"`
 }
 
-// Validity says for which topic the salts hold.
+// Validity is a sentence that says for which topic the salts hold.
 func (s *ChosenSalts) Validity() string {
-	return fmt.Sprintf("only for client %s on %s", s.For.Client.Name, units.Plural(s.For.Partitions, "partition"))
+	return fmt.Sprintf("The salts hold only for %s on %s.", reports.Partitioner(s.For.Client.Name),
+		units.Plural(s.For.Partitions, "partition"))
 }
 
 // Suffixes lists the salts as producers append them, as in "#0 #7".
-func (k KeySalts) Suffixes() (text string) {
+func (k KeySalts) Suffixes() string {
+	var suffixes []string
 	for _, salt := range k.Salts {
-		text = words.Join(" ", text, fmt.Sprint("#", salt))
+		suffixes = append(suffixes, fmt.Sprint("#", salt))
 	}
-	return text
+	return strings.Join(suffixes, " ")
 }
 
 // prepareSalts says what the team must build. The guide has the same plan with our partitioner.
 func (c Change) prepareSalts() document.Step {
-	var list words.Clauses
-	list.Add(true, "Build and test producers that append these salts to their key in turn, one to each record, but do not deploy them yet.")
+	list := []string{"Build and test producers that append these salts to their key in turn, one to each record, but do not " +
+		"deploy them yet."}
 	for _, k := range c.Salts.Keys {
-		list.Add(true, "Key %s: %s.", words.Name(k.Key), k.Suffixes())
+		list = append(list, fmt.Sprintf("Key %s: %s.", words.Name(k.Key), k.Suffixes()))
 	}
-	list.Add(len(SaltedKeys(c.To)) < len(c.To.HotKeys), "A key with one salt only moves, and keeps its order.")
-	list.Add(true, "The salts need the stock partitioner, and hold %s. They are also under chosenSalts in %s.", c.Salts.Validity(), c.PlanFile)
-	list.Add(c.deployed().Routes(), "%s", words.Join(" ", c.removePartitioner(), c.dropOldSalts()))
-	return document.Step{Text: words.Join(" ", list...)}
+	if len(SaltedKeys(c.To)) < len(c.To.HotKeys) {
+		list = append(list, "A key with one salt only moves to another partition, and keeps its order.")
+	}
+	list = append(list, c.Salts.Validity(), fmt.Sprintf("They are also under chosenSalts in %s.", c.PlanFile))
+	if c.deployed().Routes() {
+		list = append(list, c.removePartitioner(), c.dropOldSalts())
+	}
+	return document.Step{Text: paragraph(list...)}
 }
 
 // stripSalts comes before any producer changes, because a consumer would take user-8831#7 for another user.
@@ -54,7 +62,10 @@ func (c Change) stripSalts() document.Step {
 }
 
 func (c Change) appendSalts() document.Step {
-	return document.Step{Text: fmt.Sprintf("Deploy the code that appends the salts to %s.", c.everyProducer())}
+	if c.rollsOut() {
+		return document.Step{Text: "Deploy the code that appends the salts to every producer, one at a time."}
+	}
+	return document.Step{Text: "Deploy the code that appends the salts to every producer."}
 }
 
 // dropOldSalts is needed because a key with a suffix matches no routing, and hashes elsewhere on another count.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports/document"
@@ -27,10 +28,11 @@ func (c Change) withSettings(s document.Step, settings ...string) document.Step 
 	return s
 }
 
-// untilRefresh says how long the producers can go on using the old partition count.
-func (c Change) untilRefresh() string {
+// staleCount says how long a producer that was not restarted goes on using the old partition count.
+func (c Change) staleCount() string {
+	old := units.Plural(c.Today.Partitions, "partition")
 	if l := clientlib.Of(c.Client); l.Known() {
-		return "for up to " + words.InWords(l.MetadataAge)
+		return fmt.Sprintf("Otherwise they keep hashing to %s for up to %s, which reorders records.", old, words.InWords(l.MetadataAge))
 	}
-	return "until they refresh their metadata"
+	return fmt.Sprintf("Otherwise they keep hashing to %s until they refresh their metadata, which reorders records.", old)
 }

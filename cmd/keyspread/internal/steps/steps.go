@@ -24,6 +24,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -164,7 +165,10 @@ func (c Change) IsEmpty() bool {
 		c.To.Poll == nil && !c.LiveGroups.NeedsRepair()
 }
 
-// hint returns advice about a flag, which a review leaves out.
+// paragraph joins whole sentences, of which some may be empty.
+func paragraph(sentences ...string) string { return strings.Join(words.NonEmpty(sentences), " ") }
+
+// hint returns a sentence about a flag, which a review leaves out.
 func (c Change) hint(text string) string {
 	if c.ForReview {
 		return ""
@@ -184,7 +188,7 @@ func (c Change) runsEarly() bool {
 func (c Change) Procedure() document.Procedure {
 	if c.IsEmpty() {
 		text := "The topic, its producers and the size of the group need no change."
-		return document.Procedure{Steps: []document.Step{{Action: "verify", Text: words.Join(" ", text, c.Later)}}}
+		return document.Procedure{Steps: []document.Step{{Action: "verify", Text: paragraph(text, c.Later)}}}
 	}
 	// The assignor matters wherever the load of partitions changes and consumers share them.
 	runs := c.changesGroup() || (c.Grows() || c.Routes()) && c.sharesPartitions() || c.To.Remedy() == plan.ShareGroup
@@ -232,10 +236,10 @@ func (c Change) Procedure() document.Procedure {
 	add(hasFile && !c.Shares() && (c.Live || !c.limitsTenants()), "check-plan", c.checkPlan)
 	add(!c.contains(), "verify", c.checkLag)
 	add(c.contains(), "verify", c.checkOthers)
-	steps[len(steps)-1].Text = words.Join(" ", steps[len(steps)-1].Text, c.Later)
+	steps[len(steps)-1].Text = paragraph(steps[len(steps)-1].Text, c.Later)
 	if c.HasProperties {
 		first := slices.IndexFunc(steps, func(s document.Step) bool { return s.Command != "" }) // The last step has one.
-		steps[first].Text += " (The commands leave out your -X properties. Put them in a file for --command-config.)"
+		steps[first].Text += " The commands leave out your -X properties, so put those in a file for --command-config."
 	}
 	return document.Procedure{Steps: steps, Undo: c.undo()}
 }
@@ -284,7 +288,7 @@ func (c Change) topicCommand(verb string) string {
 }
 
 func (c Change) savePlan() document.Step {
-	text := "Save the plan."
+	text := "Save the plan as a file, which later steps need."
 	if c.Live {
 		text += " This reads the topic again, so follow the steps in the file if they differ from these."
 	}
@@ -293,37 +297,78 @@ func (c Change) savePlan() document.Step {
 
 // confirm has the conditions of the change, so that nobody learns of one after a deployment.
 func (c Change) confirm() document.Step {
-	var list words.Clauses
+	return document.Step{Text: paragraph(slices.Concat(c.doubts(), c.movingConditions(), c.choiceConditions())...)}
+}
+
+// movingConditions are the conditions under which keys may change their partitions.
+func (c Change) movingConditions() (list []string) {
 	onlyQuotas := len(c.To.Pools) == 1
-	movesKeys := c.Grows() || c.Routes() && !onlyQuotas || c.SwitchesHashing() || c.DropsKey()
-	list.Add(movesKeys, "Stop here if the topic is compacted or joined, because its keys must then stay on their partitions.")
-	list.Add(c.Grows() && c.Consumer == clientlib.KafkaStreams, "If the application has state, stop here: after the topic "+
-		"has grown, it would not start again, because its changelog topics keep today's partition count.")
-	list.Add(c.SkipsDrain() && c.needsOrder(), "%s", c.drainInstead())
-	list.Add(c.SkipsDrain() && c.deployed() == plan.Isolated, "If the plan no longer isolates a partition, that partition must "+
-		"have no lag, because other keys return there.")
-	list.Add(c.ChangesKey(), "Confirm that no consumer depends on today's key, as an upsert by that key does.")
-	list.Add(c.LostOrder != "" && c.SwitchesHashing(), "Confirm that no group needs the records of each %s in order.%s",
-		c.LostOrder, c.hint(" If no order matters at all, --ordered-by none saves the pause."))
-	list.Add(c.To.Choice == plan.Salted, "Confirm that no group needs the records of a salted key in order.")
-	list.Add(c.To.Quotas.HeldBack() != nil, "Confirm that the tenants that are held back can send less, or send later.")
-	list.Add(c.Salts != nil, "No real key may look like a key with its salt.")
-	list.Add(c.To.Choice == plan.Overflow || c.DropsKey(), "Confirm that no group needs the records of a key in order.")
-	list.Add(c.To.Choice == plan.Overflow, "Overflow does not work with acks=0, and small transactions make it divert more.")
-	list.Add(c.Routes() && c.OverflowLimits != "", "%s", c.OverflowLimits)
-	list.Add(c.Shares(), "Confirm that the consumers need no order, and that the brokers run Kafka 4.2 or later.")
-	list.Add(c.Shares() && !c.IsNew(), "Handing over the offsets needs the tools of Kafka 4.4. With older ones, stop the "+
-		"producers instead, and let today's group finish first.")
-	return document.Step{Text: strings.Join(append(c.doubts(), list...), " ")}
+	if c.Grows() || c.Routes() && !onlyQuotas || c.SwitchesHashing() || c.DropsKey() {
+		list = append(list, "Stop here if the topic is compacted or joined, because its keys must then stay on their partitions.")
+	}
+	if c.Grows() && c.Consumer == clientlib.KafkaStreams {
+		list = append(list, "If the application has state, stop here: after the topic has grown, it would not start again, "+
+			"because its changelog topics keep today's partition count.")
+	}
+	if c.SkipsDrain() && c.needsOrder() {
+		list = append(list, "Confirm that every group can take a moved key's old records after its new ones. If not, stop the "+
+			"producers and wait until LAG is 0 before you deploy them.", c.drainTime())
+	}
+	if c.SkipsDrain() && c.deployed() == plan.Isolated {
+		list = append(list, "If the plan no longer reserves a partition for a hot key, that partition must have no lag, because "+
+			"other keys return there.")
+	}
+	if c.ChangesKey() {
+		list = append(list, "Confirm that no consumer depends on today's key, as an upsert by that key does.")
+	}
+	if c.LostOrder != "" && c.SwitchesHashing() {
+		list = append(list, fmt.Sprintf("Confirm that no group needs the records of each %s in order.", c.LostOrder),
+			c.hint("If no order matters at all, plan with --ordered-by none, and the producers need not stop."))
+	}
+	return list
+}
+
+// choiceConditions are the conditions of the chosen option.
+func (c Change) choiceConditions() (list []string) {
+	if c.To.Choice == plan.Salted {
+		list = append(list, "Confirm that no group needs the records of a salted key in order.")
+	}
+	if c.To.Quotas.HeldBack() != nil {
+		list = append(list, "Confirm that the tenants that exceed their quotas can send less, or send later.")
+	}
+	if c.Salts != nil {
+		list = append(list, "Confirm that no real key looks like a salted key, which ends in # and a number.")
+	}
+	if c.To.Choice == plan.Overflow || c.DropsKey() {
+		list = append(list, "Confirm that no group needs the records of a key in order.")
+	}
+	if c.To.Choice == plan.Overflow {
+		list = append(list, "The overflow partitioner does not work with acks=0, and small transactions make it divert more records.")
+	}
+	if c.Routes() {
+		list = append(list, c.OverflowLimits)
+	}
+	if c.Shares() {
+		list = append(list, "Confirm that the consumers need no order, and that the brokers run Kafka 4.2 or later.")
+	}
+	if c.Shares() && !c.IsNew() {
+		list = append(list, "Handing over the offsets needs the tools of Kafka 4.4. With older ones, stop the producers instead, "+
+			"and let today's group finish first.")
+	}
+	return list
 }
 
 // doubts are the reasons why the change may be needless, or may not help.
-func (c Change) doubts() (list words.Clauses) {
-	list.Add(c.Instead != "", "First try to %s. If that works, stop here.", c.Instead)
-	list.Add(finding.Has(c.Findings, lag.ParallelPartitions), "Confirm that a consumer processes one record at a time. "+
-		"If not, stop here%s.", c.hint(", and plan with --processing-time"))
+func (c Change) doubts() (list []string) {
+	if c.Instead != "" {
+		list = append(list, fmt.Sprintf("First try to %s. If that works, stop here.", c.Instead))
+	}
+	if finding.Has(c.Findings, lag.ParallelPartitions) {
+		list = append(list, "Confirm that a consumer processes one record at a time. If not, stop here.",
+			c.hint("For consumers with threads, plan again with --processing-time."))
+	}
 	if f, found := finding.Find(c.Findings, finding.SharedLimit); found && f.Partitions == 0 {
-		list = append(list, words.SharedLimitCheck(f)+" If there is such a limit, stop here.")
+		list = append(list, words.SharedLimitCheck(f), "If there is such a limit, stop here.")
 	}
 	return list
 }
@@ -346,14 +391,23 @@ func (c Change) createTopic() document.Step {
 	if c.Today.Compacted {
 		command += " --config cleanup.policy=compact"
 	}
-	text := "Create the topic."
-	if !c.Client.Default && c.Client.Option != "" && c.To.Remedy() == "" {
-		text += fmt.Sprintf(" Its producers must partition as %s does, whose setting is %s.", c.Client.Name, c.Client.Option)
-	}
+	text := paragraph("Create the topic.", c.partitionerSetting())
 	if c.Live {
-		text += " It needs a name that is not in use" + c.hint(", which you can give with --topic") + "."
+		text = paragraph(text, "It needs a name that is not in use.", c.hint("You can give that name with --topic."))
 	}
 	return document.Step{Text: text, Command: command}
+}
+
+// partitionerSetting says how the producers get a partitioner that is not their library's default. It may be empty.
+func (c Change) partitionerSetting() string {
+	switch {
+	case c.Client.Default || c.Client.Option == "" || c.To.Remedy() != "":
+		return ""
+	case !clientlib.Of(c.Client).Known(): // No library has a setting for this partitioner.
+		return fmt.Sprintf(`Its producers need a custom partitioner that places keys as %s does. `+
+			`"keyspread map --clients --verbose" has the formula.`, c.Client.Name)
+	}
+	return fmt.Sprintf("Its producers must choose partitions with %s, and not with their library's default.", c.Client.Option)
 }
 
 func (c Change) checkOffsets() document.Step {
@@ -369,7 +423,8 @@ func (c Change) configureConsumers() document.Step {
 	library := c.settings()
 	var settings []string
 	if c.Grows() {
-		s.Text = "Restart the consumers of every group, so that they find new partitions soon and skip nothing."
+		s.Text = "Restart the consumers of every group with these settings, so that they find the new partitions soon and " +
+			"skip no records."
 		settings = []string{library.Earliest, library.FastDiscovery}
 	}
 	if c.To.Remedy() != plan.ShareGroup {
@@ -382,11 +437,13 @@ func (c Change) configureConsumers() document.Step {
 	if shareGroups != nil && c.Grows() {
 		s.Text = "Let each share group start new partitions at their beginning, with this command. Its members reject " +
 			"the following settings, so restart only the consumers of any other group with them."
+		var commands []string
 		for _, group := range shareGroups {
 			arguments := "--alter --entity-type groups --entity-name " + words.ShellQuote(group) +
 				" --add-config share.auto.offset.reset=earliest"
-			s.Command = words.Join(" && ", s.Command, c.tool("kafka-configs.sh", arguments))
+			commands = append(commands, c.tool("kafka-configs.sh", arguments))
 		}
+		s.Command = strings.Join(commands, " && ")
 	}
 	return c.withSettings(s, settings...)
 }
@@ -395,14 +452,13 @@ func (c Change) runConsumers() document.Step {
 	if c.To.Remedy() == plan.ShareGroup {
 		return c.runShareGroup()
 	}
-	sizes := []string{GroupOf(c.To)}
+	s := document.Step{Text: fmt.Sprintf("Run %s.", GroupOf(c.To))}
 	if len(c.LiveGroups.Others()) > 0 {
-		sizes[0] += " in group " + c.LiveGroups.Planned().Name
+		s.Text = fmt.Sprintf("Run %s in group %s.", GroupOf(c.To), c.LiveGroups.Planned().Name)
 	}
 	for _, g := range c.LiveGroups.Growing() {
-		sizes = append(sizes, fmt.Sprintf("%d in %s", g.Consumers, g.Name))
+		s.Text += fmt.Sprintf(" Run %d consumers in group %s.", g.Consumers, g.Name)
 	}
-	s := document.Step{Text: fmt.Sprintf("Run %s.", strings.Join(sizes, ", and "))}
 	if c.runsEarly() && c.To.Consumers > c.Today.Partitions {
 		s.Text += fmt.Sprintf(" Until the topic grows, only %d have work.", c.Today.Partitions)
 	}
@@ -424,14 +480,12 @@ func (c Change) runConsumers() document.Step {
 
 func (c Change) runShareGroup() document.Step {
 	const defaultMaxSize = 200
-	text := fmt.Sprintf("Run %s (%s)", GroupOf(c.To), c.Consumer.Share.API)
+	text := fmt.Sprintf("Run %s (%s).", GroupOf(c.To), c.Consumer.Share.API)
 	switch {
 	case c.IsNew():
-		text += ". It starts at the end of the topic, so let it fetch before any producer starts."
+		text += " It starts at the end of the topic, so let it fetch before any producer starts."
 	case c.Shares():
-		text += " in place of today's group."
-	default:
-		text += "."
+		text += " It takes the place of today's group."
 	}
 	if c.To.Consumers > defaultMaxSize {
 		text += fmt.Sprintf(" The brokers need group.share.max.size=%d.", c.To.Consumers)
@@ -461,7 +515,7 @@ func (c Change) addPartitions() document.Step {
 // kafka-get-offsets.sh asks the leader of every partition, whereas kafka-topics.sh --describe asks only one broker.
 func (c Change) awaitPartitions() document.Step {
 	const text = "Repeat this command until it lists all %d partitions. The brokers learn of them after a delay, and a " +
-		"client that starts sooner still uses %d."
+		"client that starts sooner still uses only %d."
 	return document.Step{
 		Text:    fmt.Sprintf(text, c.To.Partitions, c.Today.Partitions),
 		Command: c.tool("kafka-get-offsets.sh", "--topic "+words.ShellQuote(c.Topic)),
@@ -472,7 +526,7 @@ func (c Change) awaitPartitions() document.Step {
 const removeInterceptor = "Remove PlanInterceptor together with the partitioner, or the producers do not start."
 
 func (c Change) removePartitioner() string {
-	text := "Remove any routing or custom partitioner from the producers."
+	text := "Remove any custom partitioner from the producers, and any code that sets the partition of a record."
 	if c.deployed() == plan.Overflow && clientlib.Of(c.Client) == clientlib.Java {
 		text += " " + removeInterceptor
 	}
@@ -485,7 +539,7 @@ func (c Change) switchProducers() document.Step {
 		text = fmt.Sprintf("Deploy the producers with the key %s. %s", c.KeyField, text)
 	}
 	if !c.Routes() {
-		text = words.Join(" ", text, fmt.Sprintf("They must hash keys as the %s client does.", c.Client.Name), c.dropOldSalts())
+		text = paragraph(text, fmt.Sprintf("They must use %s.", reports.Partitioner(c.Client.Name)), c.dropOldSalts())
 	}
 	return document.Step{Text: text}
 }
@@ -513,8 +567,7 @@ func (c Change) keyAdvice() (text string) {
 func (c Change) resumeProducers() document.Step {
 	text := "Start the producers."
 	if c.Grows() {
-		text += fmt.Sprintf(" Restart any that were only paused, or they reorder records by hashing to %s %s.",
-			units.Plural(c.Today.Partitions, "partition"), c.untilRefresh())
+		text = paragraph(text, "Restart any that were only paused.", c.staleCount())
 	}
 	return document.Step{Text: text}
 }
@@ -522,7 +575,7 @@ func (c Change) resumeProducers() document.Step {
 func (c Change) checkLag() document.Step {
 	text := "Check that the lag falls and stays low."
 	if !c.Pauses() { // A pause leaves no lag.
-		text = words.Join(" ", text, c.recovery())
+		text = paragraph(text, c.Recovery())
 	}
 	switch {
 	case c.To.Remedy() == plan.ShareGroup:
@@ -539,7 +592,7 @@ func (c Change) checkPlan() document.Step {
 	url := words.ShellQuote("kafka://" + c.Bootstrap + "/" + c.Topic)
 	period := c.checkedPeriod()
 	text := fmt.Sprintf("After at least %s of traffic, check that the new records are on their planned partitions, and "+
-		"that the planned group can carry them.", units.FormatSeconds(period.Seconds()))
+		"that the consumers can handle them.", units.FormatSeconds(period.Seconds()))
 	if c.KeyField != "" && !c.DropsKey() {
 		text += " The command does not test how the keys are built."
 	}
@@ -570,20 +623,21 @@ func (c Change) undo() string {
 		}
 	}
 	add(c.IsNew(), "Partitions can be added later, but never removed.")
-	add(c.Grows(), "Partitions cannot be removed. Use "+c.settings().Latest+" only when every new partition has "+
-		"a committed offset.")
-	add(c.contains(), "Keep the routing and the group until the flood has ended and its lag is gone, or other keys wait behind it.")
+	add(c.Grows(), "Partitions cannot be removed.")
+	add(c.Grows(), fmt.Sprintf("Go back to %s only when every new partition has a committed offset.", c.settings().Latest))
+	add(c.contains(), "Keep the isolation and the consumers until the hot keys have slowed down and their lag is gone, or other "+
+		"keys wait behind them.")
 	add(c.To.Choice == plan.Quota, "You can raise or remove the quotas at any time, one producer at a time. Let the waiting "+
 		"records go first, or newer ones overtake them.")
 	add(c.DropsKey(), "You can send the key again at any time. Its order holds once the backlog is gone.")
-	add(c.reroutes() && c.needsOrder(), "Going back to the old routing moves keys, so "+
-		"stop the producers and drain every group first.")
+	add(c.reroutes() && c.needsOrder(), "Going back moves keys to other partitions again, so first stop the producers, and "+
+		"wait until every group has no lag.")
 	add(c.Routes() && !(c.reroutes() && c.needsOrder()), "You can go back one producer at a time.")
 	add(c.Salts != nil, "The consumers must strip the salts for as long as the topic holds salted records.")
 	add(c.To.Choice == plan.Overflow && c.usesJar(), removeInterceptor)
 	if !c.IsNew() {
-		add(c.Shares(), "To return to the old group, stop the producers, drain the share group, and reset the old "+
-			"group's offsets to the latest.")
+		add(c.Shares(), "To return to the old group, stop the producers, let the share group finish its records, and reset "+
+			"the old group's offsets to the latest.")
 		add(!c.Shares() && !c.contains() && c.changesGroup(), "You can return to today's consumers at any time.")
 	}
 	add(parts == nil, "You can restore the settings at any time.")
@@ -630,7 +684,7 @@ func Listed(p *plan.Proposal) string {
 // no smaller group, because those sizes hold only with the routing.
 func (c Change) UntilNamesAreKnown() (p document.Procedure) {
 	text := fmt.Sprintf("Plan again from the real %s, with a file of their counts or kafka://BROKER/TOPIC as the input, and "+
-		"follow the steps of that plan. Producers cannot load this plan.", Listed(c.To))
+		"follow the steps of that plan. Producers cannot load this plan, because it is for generated %[1]s.", Listed(c.To))
 	hashed := &plan.Proposal{Choice: plan.Partitions, Partitions: cmp.Or(c.Today.Partitions, c.To.Partitions), Poll: c.To.Poll}
 	if c.IsNew() || !c.Grows() && c.To.Consumers >= c.Today.Consumers {
 		hashed.Consumers = c.To.Consumers
@@ -641,7 +695,7 @@ func (c Change) UntilNamesAreKnown() (p document.Procedure) {
 	meanwhile.Switches = false
 	meanwhile.PlanFile = ""
 	if !meanwhile.IsEmpty() {
-		text += " If you cannot yet, take the following steps, but without the routing a consumer may be overloaded."
+		text += " If you cannot yet, take the following steps. They leave the producers as they are, so a consumer may be overloaded."
 		p = meanwhile.Procedure()
 	}
 	p.Steps = slices.Insert(p.Steps, 0, document.Step{Action: "plan-again", Text: text})

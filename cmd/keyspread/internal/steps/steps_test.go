@@ -134,7 +134,7 @@ func checkOrder(t *testing.T, c Change, movesOrderedKey bool) {
 	if c.To.Choice.Routes() && grows {
 		inOrder("prepare-producers", "add-partitions", "deploy-partitioner")
 	}
-	assert.Equal(t, strings.Contains(procedure.Undo, "drain every group"), movesOrderedKey)
+	assert.Equal(t, strings.Contains(procedure.Undo, "every group has no lag"), movesOrderedKey)
 	if c.To.Poll != nil {
 		inOrder(setAt["max.poll.records=20"], "verify")
 	}
@@ -216,4 +216,18 @@ func TestLiveGroupThatStaysNeedsNoStep(t *testing.T) {
 	c := Change{Today: plan.Demand{Partitions: 4, Consumers: 4}, To: &plan.Proposal{Partitions: 4, Consumers: 4}}
 	c.LiveGroups.All = []*Group{{Planned: true, Readers: 4, Consumers: 4}}
 	assert.Check(t, !c.changesGroup())
+}
+
+func TestOnlyARealSettingIsCalledOne(t *testing.T) {
+	for _, client := range append(partition.Clients(), partition.Jump()) {
+		c := testChange(t, "java", 0, plan.Proposal{Choice: plan.Partitions, Partitions: 12})
+		c.Client = client
+		text := c.createTopic().Text
+		switch client.Name {
+		case "jump", "unmasked-murmur2":
+			assert.Check(t, strings.Contains(text, "places keys as "+client.Name) && !strings.Contains(text, "with "+client.Option), text)
+		case "librdkafka-murmur2", "sarama-murmur2":
+			assert.Check(t, strings.Contains(text, "partitions with "+client.Option), text)
+		}
+	}
 }

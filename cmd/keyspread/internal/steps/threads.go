@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -19,11 +18,11 @@ func (c Change) withThreads(s document.Step) document.Step {
 	var how string
 	switch {
 	case c.Consumer == clientlib.FranzGo:
-		how = fmt.Sprintf("Set Config.Concurrency = %d in bench/consumer.", c.To.Threads)
+		how = fmt.Sprintf("With keyspread's Go package bench/consumer, set Config.Concurrency = %d.", c.To.Threads)
 	case c.Consumer == clientlib.Java:
-		how = SpringThreads + " To stay with Spring's listeners, plan without threads" + c.hint(" (--max-threads 1)") + ". " +
-			`Otherwise use SmallRye Reactive Messaging 4.36 or later, which is part of Quarkus, with these properties. ` +
-			`Give the handler @Incoming("records") and @Blocking(value = "handlers", ordered = false).`
+		how = paragraph(SpringThreads, "To stay with Spring's listeners, plan without threads.", c.hint("The flag for that is --max-threads 1."),
+			"For the threads, use SmallRye Reactive Messaging 4.36 or later, which is part of Quarkus, with these properties.",
+			`Give the handler @Incoming("records") and @Blocking(value = "handlers", ordered = false).`)
 		if !c.IsNew() {
 			how += " Keep the ID of today's group, or the consumers would not resume from its offsets."
 		}
@@ -32,12 +31,12 @@ func (c Change) withThreads(s document.Step) document.Step {
 		}
 		s.Properties = c.smallRyeProperties(s.Properties, ordered)
 	case ordered:
-		how = "Each consumer needs one pool, in which any free thread takes the next key that no other thread has. " +
-			"Binding keys to threads by a hash would not give the planned utilisation. " + commitRule
+		how = "Each consumer needs one thread pool, in which any free thread takes the next key that no other thread has. " +
+			"Binding keys to threads by a hash would load the threads unevenly. " + commitRule
 	default:
-		how = "Each consumer needs one pool, in which any free thread takes the next record. " + commitRule
+		how = "Each consumer needs one thread pool, in which any free thread takes the next record. " + commitRule
 	}
-	s.Text = words.Join(" ", s.Text, how, `See "keyspread guide deploy".`)
+	s.Text = paragraph(s.Text, how, `See "keyspread guide deploy".`)
 	return s
 }
 
