@@ -92,3 +92,10 @@ func TestFactsFollowALeadingWarningAndTheSummary(t *testing.T) {
 		"Doubt.\nGo.\n\nOrder       kept\nWhy 24      "+long+"\n            more\n")
 	assert.Equal(t, encode(t, Markdown, d), "Go.\n\n**Caution:** Doubt.\n\n- **Order:** kept\n- **Why 24:** "+long+" more\n")
 }
+
+func TestWarningsAreWorstFirst(t *testing.T) {
+	d := &Document{Findings: []Finding{
+		{Text: "doubt"}, {Text: "overload", Harm: Disruption}, {Text: "another doubt"}, {Text: "loss", Harm: Loss},
+	}}
+	assert.DeepEqual(t, d.Page().Warnings, []string{"loss", "overload", "doubt", "another doubt"})
+}

@@ -14,8 +14,8 @@ var wordings = words.Table{
 			"{{else}}A regression there would go unnoticed.{{end}}",
 	},
 	MissingUnit: {
-		Risk: "{{with .Subject}}Benchmark {{.}} reports{{else}}The benchmarks report{{end}} no {{.Other}}, so that " +
-			"was not compared.",
+		Risk: "{{if .Subject}}Benchmark {{.Subject}} reports no {{.Other}}, so that was not compared." +
+			"{{else}}The benchmarks report no {{.Other}}, so that was not compared.{{end}}",
 		Remedies: []remedy.Remedy{
 			{Text: `{{if eq .Other "ns/op"}}report it{{end}}`},
 			{Text: `{{if eq .Other "ns/op"}}use --allocs-only{{end}}`, Flag: "allocs-only", Or: true},

@@ -484,7 +484,7 @@ func TestWarningsOfChange(t *testing.T) {
 	if skipped.Subject != "maxImbalance, maxKeyShare" {
 		t.Errorf("skipped %q", skipped.Subject)
 	}
-	if got, want := words.Risk(skipped), "Not checked without keys: maxImbalance and maxKeyShare."; got != want {
+	if got, want := words.Risk(skipped), "Without keys, maxImbalance and maxKeyShare could not be checked."; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

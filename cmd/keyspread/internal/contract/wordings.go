@@ -3,6 +3,7 @@ package contract
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func init() { words.Register(wordings) }
@@ -13,12 +14,14 @@ var wordings = words.Table{
 		Advice: "If the plan manages the topic, use the name that it has there.",
 	},
 	TerraformCount: {
-		Risk:   "The contract has {{number .Count}} partitions, but the plan has {{.Partitions}}. The plan's count is checked.",
+		Risk: "The contract has {{number .Count}} partitions, but the Terraform plan has {{.Partitions}}. The rules are checked " +
+			"for the Terraform plan's count.",
 		Advice: "Update the contract when you apply the plan.",
 	},
 	RulesSkipped: {
-		Risk: `Not checked without {{if eq .Subject "` + RulePlacement + `"}}the partition, time and any tenant of each ` +
-			"record, which a saved scan lacks{{else}}keys{{end}}: {{series .Subject}}.",
+		Risk: `{{if eq .Subject "` + RulePlacement + `"}}Rule {{.Subject}} was not checked, because it needs the partition, time and ` +
+			"any tenant of each record, which a saved scan lacks." +
+			"{{else}}Without keys, {{series .Subject}} could not be checked.{{end}}",
 		Advice: "Pass a file that has them, or the topic itself, as in kafka://HOST:PORT/TOPIC.",
 	},
 	NotDeployed: {
@@ -37,8 +40,10 @@ var wordings = words.Table{
 		Advice: "Compare the count with that of the real topic, and state it in the file.",
 	},
 	OverBudget: {
-		Risk:   "The rollout is not confirmed: partition {{.Partition}} receives {{percent .Value}} of its budget.",
-		Advice: "Check that every producer has the router, and that there are no more producers than in the plan.",
+		Harm: document.Disruption,
+		Risk: "Partition {{.Partition}} receives {{percent .Value}} of the rate above which the overflow partitioner should divert " +
+			"records. So the rollout is not confirmed.",
+		Advice: "Check that every producer has that partitioner, and that there are no more producers than in the plan.",
 	},
 	UnreadableFile: {
 		Risk: "{{if .Other}}The topics that Terraform defines were not checked.{{else}}The topics were not compared, because " +
@@ -66,30 +71,36 @@ var wordings = words.Table{
 		},
 	},
 	ChangeExcluded: {
-		Risk: "The topic {{if .Other}}has moved to{{else}}is removed or resized in{{end}} {{.Subject}}, but this " +
-			"check is of other files or topics.{{if .Other}} If that file is not deployed, the topic is " +
-			"removed.{{end}}",
+		Harm: document.Loss,
+		Risk: "{{if .Other}}The topic has moved to {{.Subject}}, but this check is of other files or topics. If that file is not " +
+			"deployed, the topic is removed." +
+			"{{else}}The topic is removed or resized in {{.Subject}}, but this check is of other files or topics, and does not " +
+			"cover that change.{{end}}",
 		Remedies: []remedy.Remedy{
 			{Text: "to check the change, pass that file too, without --topic", Flag: "topic"},
 		},
 	},
 	RoutingIgnored: {
-		Risk:   "Rule {{.Subject}} ignores the plan's routing, so the real value can differ.",
+		Risk:   "Rule {{.Subject}} ignores where the plan sends hot keys or tenants, so the real value can differ.",
 		Advice: "To include it, simulate a scenario with the same strategy.",
 	},
 	TableChanged: {
-		Risk: "The routing table differs from {{.Subject}} for {{plural .Count \"key\"}}. Records of a key that moves can be " +
-			"reordered at rollout.",
-		Advice: "If order matters, stop the producers and wait until the lag is zero before you switch.",
+		Harm: document.Disruption,
+		Risk: `The plan's routing table differs from {{.Subject}} for {{plural .Count "key"}}. Records of a key that moves can ` +
+			"be reordered during the rollout.",
+		Advice: "If order matters, stop the producers and wait until the lag is zero before you deploy the new table.",
 	},
 	OtherTopic: {
-		Risk:   "The contract is for topic {{.Subject}}, but the scan is of {{.Other}}.",
+		Risk:   "The contract is for topic {{.Subject}}, but the scan is of {{.Other}}, so the rules may be checked on the wrong keys.",
 		Advice: "Scan {{.Subject}}, unless both have the same traffic.",
 	},
 	UnevenGrowth: {
-		Risk: `Growth to {{.Partitions}} is allowed, but {{if .Count}}at least {{plural .Count "partition"}} would be ` +
-			"idle{{else}}the imbalance would be {{ratio .Value}}, above the limit of {{ratio .Limit}}{{end}}.",
-		Advice: "Remove that count from allowedGrowth, or {{if .Count}}choose a key with more values{{else}}raise " +
-			"maxImbalance{{end}}.",
+		Harm: document.Disruption,
+		Risk: "{{if .Count}}The contract allows growth to {{.Partitions}} partitions, but at least {{number .Count}} of them would " +
+			"be idle." +
+			"{{else}}The contract allows growth to {{.Partitions}} partitions, but the busiest would then have {{ratio .Value}} the " +
+			"mean load, and maxImbalance is {{ratio .Limit}}.{{end}}",
+		Advice: "{{if .Count}}Remove that count from allowedGrowth, or choose a key with more values." +
+			"{{else}}Remove that count from allowedGrowth, or raise maxImbalance.{{end}}",
 	},
 }

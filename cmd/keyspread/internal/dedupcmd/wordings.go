@@ -1,32 +1,42 @@
 package dedupcmd
 
-import "github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/document"
+)
 
 func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	ShortTTL: {
+		Harm:   document.Disruption,
 		Risk:   "The TTL is too short, so a late redelivery can be applied twice.",
 		Advice: "Use a TTL of {{duration .Duration}}.",
 	},
 	SharedKey: {
-		Risk: "{{with .Subject}}The key is unsafe, because a second effect for the same {{.}} would be " +
-			"skipped{{else}}{{number .Count}} lost, because another message had the same key{{end}}.",
+		Harm: document.Loss,
+		Risk: "{{with .Subject}}The key is unsafe, because a second effect for the same {{.}} would be skipped." +
+			`{{else}}The consumer lost {{plural .Count "message"}}, because another message had the same key.{{end}}`,
 		Advice: "Use a unique business ID.",
 	},
 	ChangingKey: {
-		Risk: "{{with .Subject}}The key is unsafe, because a retry may have another {{.}}{{else}}{{number .Count}} " +
-			"duplicated, because the redelivery had another key{{end}}.",
+		Harm: document.Disruption,
+		Risk: "{{with .Subject}}The key is unsafe, because a retry may have another {{.}}, and would then be applied twice." +
+			`{{else}}The consumer applied {{plural .Count "message"}} twice, because the redelivery had another key.{{end}}`,
 		Advice: "Use a stable business ID.",
 	},
 	DuplicatedInOutage: {
-		Risk: "{{number .Total}} duplicated ({{number .Count}} during the outage), because fail-open checks and " +
-			"records nothing.",
+		Harm: document.Disruption,
+		Risk: `The consumer applied {{plural .Total "message"}} twice ({{number .Count}} during the outage), because with ` +
+			"fail-open it neither checks nor records a message while the store is down.",
 		Advice: "Use fail-closed if a delay does less harm.",
 	},
 	ForgottenKey: {
-		Risk: "{{number .Total}} duplicated after {{if .Count}}the TTL{{if lt .Count .Total}} ({{number .Count}}) or " +
-			"after {{end}}{{end}}{{if lt .Count .Total}}the hot tier lost its data{{end}}.",
-		Advice: "Add a durable tier{{if .Count}}, or raise the TTL{{end}}.",
+		Harm: document.Disruption,
+		Risk: `The consumer applied {{plural .Total "message"}} twice, because the hot tier no longer had the key. ` +
+			"{{if not .Count}}The hot tier had lost its data." +
+			"{{else if lt .Count .Total}}For {{number .Count}}, the TTL had expired, and for the others the hot tier had lost its data." +
+			"{{else}}The TTL had expired.{{end}}",
+		Advice: "{{if .Count}}Add a durable tier, or raise the TTL.{{else}}Add a durable tier.{{end}}",
 	},
 }

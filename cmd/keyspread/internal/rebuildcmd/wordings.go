@@ -1,12 +1,16 @@
 package rebuildcmd
 
-import "github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/document"
+)
 
 func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	NeverCatchesUp: {
-		Risk:   "With live traffic of {{rate .Value}}, the busiest partition never catches up.",
+		Harm:   document.Disruption,
+		Risk:   "With live traffic of {{rate .Value}}, the busiest partition never catches up, so the rebuild never ends.",
 		Advice: "Use more partitions or faster workers.",
 	},
 }

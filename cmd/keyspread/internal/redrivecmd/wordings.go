@@ -3,17 +3,20 @@ package redrivecmd
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	UnsafeTopic: {
+		Harm:   document.Loss,
 		Risk:   "Records may be missing: {{.Description}}.",
 		Advice: "Correct the configuration before more records arrive.",
 	},
 	DeletedLetters: {
-		Risk:   `The topic deleted up to {{plural .Count "unresolved record"}}.`,
+		Harm:   document.Loss,
+		Risk:   `The dead-letter topic has deleted up to {{plural .Count "unresolved record"}}, which can no longer be replayed from it.`,
 		Advice: "Raise its retention.ms, and recover the records from their original topic.",
 	},
 	UnknownFailureTime: {
@@ -22,27 +25,32 @@ var wordings = words.Table{
 		Advice: "Allow for that in the window of a policy.",
 	},
 	UnsafeStore: {
-		Risk:   "Redis has {{.Subject}} {{.Other}}:",
+		Harm:   document.Disruption,
+		Risk:   "Redis has {{.Subject}} {{.Other}}, so it can forget what was processed, and a replay can then be applied twice:",
 		Advice: "{{.Description}}.",
 	},
 	UnreadableHeaders: {
-		Risk: `The headers of {{plural .Count "record"}} do not say where to replay to.`,
+		Risk: `The headers of {{plural .Count "record"}} do not name the original topic, which a replay needs.`,
 		Remedies: []remedy.Remedy{
-			{Text: "for the class unknown-format, give run the topic with --original-topic", Flag: "original-topic"},
+			{Text: "for the class unknown-format, name that topic with redrive run --original-topic", Flag: "original-topic"},
 		},
 	},
 	OtherGroups: {
+		Harm: document.Disruption,
 		Risk: "These groups read topic {{.Subject}} and receive the replays too: {{.Other}}.",
 		Advice: "Check that each group that did not fail is idempotent, or skips the replays; see keyspread guide " +
 			"redrive.",
 	},
 	IdleGroup: {
-		Risk:   "The replays are for group {{.Other}}, which has no visible member on topic {{.Subject}}.",
+		Risk:   "The replays are for group {{.Other}}, which has no visible member on topic {{.Subject}}, so they may not be processed.",
 		Advice: "Start it. If it is running, you lack the Describe ACL on groups, and other groups may be hidden too.",
 	},
 	UnverifiedStore: {
-		Risk: "{{if .Count}}All records are already done{{else if .Name.IsZero}}The dead letters do not name their " +
-			"dedup store{{else}}The lookup found none of the keys, such as {{name .Name}}{{end}}.",
+		Harm: document.Disruption,
+		Risk: "{{if .Count}}The dedup store says that all records are already done." +
+			"{{else if .Name.IsZero}}The dead letters do not name their dedup store." +
+			"{{else}}The lookup found none of the keys, such as {{name .Name}}.{{end}} " +
+			"If this is another consumer's store, records can be skipped or applied twice.",
 		Advice: "{{if .Name.IsZero}}Check that the store is this consumer's.{{end}}",
 		Remedies: []remedy.Remedy{
 			{
@@ -53,12 +61,12 @@ var wordings = words.Table{
 		},
 	},
 	BroadPolicy: {
-		Risk: `The policy selects records {{with .Duration}}from {{printf "%.0f" .Hours}} hours{{else}}by age{{end}}, ` +
-			"so it can include some whose cause is not fixed.",
+		Risk: `{{with .Duration}}The policy selects records from {{printf "%.0f" .Hours}} hours.` +
+			"{{else}}The policy selects records by age.{{end}} So it can include some whose cause is not fixed.",
 		Advice: "Narrow it to one outage, with service, class, from and to.",
 	},
 	UnmatchedPolicy: {
-		Risk:   `No record has {{.Variant}} {{printf "%q" .Subject}}.`,
+		Risk:   `No record has {{.Variant}} {{printf "%q" .Subject}}, so that part of the policy selects nothing.`,
 		Advice: `The journal contains: {{or .Other "none"}}.`,
 	},
 }

@@ -9,10 +9,11 @@ func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	PropertyIgnored: {
-		Risk: "Not simulated{{if not .Subject}} with consumers.model: " + string(FIFO) + "{{end}}, and therefore ignored: " +
-			`{{or .Subject "kafka.*"}}.`,
-		Advice: "If they affect timing, {{if not .Subject}}set consumers.model: kafka{{else}}check the result with " +
-			"keyspread verify{{end}}.",
+		Risk: "{{if .Subject}}These Kafka properties are not simulated, and so have no effect on the result: {{.Subject}}." +
+			"{{else}}With consumers.model: " + string(FIFO) + ", the properties under kafka are not simulated, and so have no effect " +
+			"on the result.{{end}}",
+		Advice: "{{if .Subject}}If they affect timing, check the result with keyspread verify." +
+			"{{else}}If they affect timing, set consumers.model: kafka.{{end}}",
 	},
 	AssertionSkipped: {
 		Risk: `The assertion "{{.Description}}" is not checked, because it matches no result.`,

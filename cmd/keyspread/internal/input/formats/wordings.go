@@ -3,15 +3,19 @@ package formats
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
 func init() { words.Register(wordings) }
 
+// tiedClients names the two clients of [TiedClients].
+const tiedClients = "{{with .Description}}{{.}}{{else}}{{.Subject}} and {{.Other}}{{end}}"
+
 var wordings = words.Table{
 	SkippedLines: {
-		Risk: `{{.Subject}}: {{plural .Count "bad line"}} skipped{{if eq .Severity 1}}, with a count that could be that of ` +
-			`a hot key.{{else}}. The results are wrong if a hot key is among them.{{end}}`,
+		Risk: `The result leaves out {{plural .Count "bad line"}} of {{.Subject}}. ` +
+			"{{if blocks .}}A count there could be that of a hot key.{{else}}It is wrong if a hot key is among them.{{end}}",
 		Remedies: []remedy.Remedy{
 			{Text: "correct the lines, and remove --skip-bad", Flag: "skip-bad"},
 		},
@@ -37,28 +41,28 @@ var wordings = words.Table{
 		},
 	},
 	UncountedLines: {
-		Risk: `{{.Subject}}: {{plural .Count (printf "%s line" .Variant)}} not counted.`,
-		Advice: "If they are records, " + wording.If(blankLines) + "write an empty key as two double quotes{{else}}and not " +
-			"parts of multi-line values, export the topic without its values{{end}}.",
+		Risk: `The result leaves out {{plural .Count (printf "%s line" .Variant)}} of {{.Subject}}.`,
+		Advice: wording.If(blankLines) + "If they are records, write an empty key as two double quotes." +
+			"{{else}}If they are records, and not parts of multi-line values, export the topic without its values.{{end}}",
 	},
 	MissingValues: {
-		Risk: `{{.Subject}} has {{plural .Count "row"}} with no {{.Variant}}, ` +
-			wording.If(missingKey) + "read as the null key. rpk also omits empty keys" +
-			wording.ElseIf(missingTime) + "which gives the null key" +
-			wording.ElseIf(missingCount) + "counted as 1 record each" +
-			wording.ElseIf(missingPartition) + "so it cannot show the real load of each partition" +
-			"{{else}}counted as 0{{end}}.",
+		Risk: `{{.Subject}} has {{plural .Count "row"}} with no {{.Variant}}. ` +
+			wording.If(missingKey) + "Such a row is read as having the null key, although rpk also omits empty keys." +
+			wording.ElseIf(missingTime) + "The key needs the time, so such a row is read as having the null key." +
+			wording.ElseIf(missingCount) + "Such a row counts as 1 record." +
+			wording.ElseIf(missingPartition) + "So the input cannot show the real load of each partition." +
+			"{{else}}A missing {{.Variant}} counts as 0.{{end}}",
 		Advice: "If that is wrong, export the input again with every {{.Variant}}.",
 	},
 	MaybeNull: {
-		Risk: `{{.Subject}}: {{shell .Other}} is read as a key on {{plural .Count "line"}}, so those records share a ` +
-			"partition.",
+		Risk: `In {{.Subject}}, {{shell .Other}} is read as a key on {{plural .Count "line"}}, so those records share a partition.`,
 		Remedies: []remedy.Remedy{
 			{Text: "if it means no key, use --null-marker {{shell .Other}}", Flag: "null-marker"},
 		},
 	},
 	QuotedNull: {
-		Risk:   `{{.Subject}}: a quoted null marker is read as a key on {{plural .Count "line"}}.`,
+		Risk: `In {{.Subject}}, a quoted null marker is read as a key on {{plural .Count "line"}}, so those records share a ` +
+			"partition.",
 		Advice: "If it means no key, remove the quotes.",
 	},
 	NotPartitions: {
@@ -68,18 +72,19 @@ var wordings = words.Table{
 		},
 	},
 	DecoratedKeys: {
-		Risk:   "{{.Subject}}: the {{.Variant}} around each key are read as part of it, and change its partition.",
-		Advice: "If the producers do not send them, remove them" + wording.If(quotesAround) + ", as jq -r does{{end}}.",
+		Risk: "In {{.Subject}}, the {{.Variant}} around each key are read as part of it, and change its partition.",
+		Advice: wording.If(quotesAround) + "If the producers do not send them, remove them, as jq -r does." +
+			"{{else}}If the producers do not send them, remove them.{{end}}",
 	},
 	WholeLines: {
-		Risk: "{{.Subject}}: each whole line is read as one key, which can hide a hot key.",
+		Risk: "In {{.Subject}}, each whole line is read as one key, which can hide a hot key.",
 		Remedies: []remedy.Remedy{
 			{Text: "if the key is only a part of the line, use {{.With}}", Flag: "input-format"},
 		},
 	},
 	NoRepeats: {
-		Risk:   "{{.Subject}}: few or no keys repeat and each row counts 1, so this input cannot show a hot key.",
-		Advice: "Check that the keys include no values.",
+		Risk:   "In {{.Subject}}, few or no keys repeat, and each row counts as 1 record. So this input cannot show a hot key.",
+		Advice: "Check that the keys do not include the records' values.",
 		Remedies: []remedy.Remedy{
 			{Text: "if a column holds counts, choose it with --columns count=NAME", Flag: "columns"},
 		},
@@ -89,17 +94,17 @@ var wordings = words.Table{
 		Advice: "Check that each {{.Subject}} always has the same {{.Other}}, or read a longer period.",
 	},
 	MixedExports: {
-		Risk: "{{.Subject}} {{if .Count}}repeats a partition and offset in {{share .Count .Total}} of its " +
-			"records{{else}}has records of several topics{{end}}, which inflates the rate and can hide skew.",
+		Risk: "{{if .Count}}{{.Subject}} repeats a partition and offset in {{share .Count .Total}} of its records." +
+			"{{else}}{{.Subject}} has records of several topics.{{end}} That inflates the rate, and can hide skew.",
 		Advice: "Export one topic once, into a new file.{{if not .Count}} To count all records together, remove the topic " +
 			"and offset fields.{{end}}",
 	},
 	KeysArePartitions: {
-		Risk:   "{{.Subject}}: the keys are the numbers 0 to {{.Partition}}. If they are partitions, the results are wrong.",
+		Risk:   "In {{.Subject}}, the keys are the numbers 0 to {{.Partition}}. If they are partitions, the results are wrong.",
 		Advice: "In that case, use a table with the header partition,count.",
 	},
 	EndOffsets: {
-		Risk: "{{.Subject}}: end offsets include deleted and compacted records, so they can hide a recent change.",
+		Risk: "The end offsets in {{.Subject}} include deleted and compacted records, so they can hide a recent change.",
 		Remedies: []remedy.Remedy{
 			{
 				Text: "for retained records, subtract kafka-get-offsets --time earliest",
@@ -108,19 +113,23 @@ var wordings = words.Table{
 		},
 	},
 	MissingPartitions: {
-		Risk: "{{if not .Count}}Every record of {{.Subject}} is on partition 0. Unless the topic has no other, the " +
-			"results are wrong.{{else}}{{.Subject}} lacks {{.Count}} of the {{.Partitions}} " +
-			"partitions{{with .Other}} of topic {{.}}{{end}}{{if eq .Severity 1}}, which is too many for chance. It " +
-			"does not represent the topic.{{else}}. Unless they are empty, the results are wrong.{{end}}{{end}}",
-		Advice: "{{if eq .Severity 1}}Export every partition, because a missing one may be the busiest.{{else}}With few " +
+		Risk: "{{if not .Count}}Every record of {{.Subject}} is on partition 0. Unless the topic has no other, the results are wrong." +
+			"{{else}}" +
+			"{{if .Other}}{{.Subject}} lacks {{.Count}} of the {{.Partitions}} partitions of topic {{.Other}}." +
+			"{{else}}{{.Subject}} lacks {{.Count}} of the {{.Partitions}} partitions.{{end}} " +
+			"{{if blocks .}}That is too many for chance, so the input does not represent the topic." +
+			"{{else}}Unless they are empty, the results are wrong.{{end}}{{end}}",
+		Advice: "{{if blocks .}}Export every partition, because a missing one may be the busiest.{{else}}With few " +
 			"keys, empty partitions are normal. Otherwise, export every partition.{{end}}",
 	},
 	OtherCount: {
-		Risk:   `The records come from a topic with {{plural .Partitions "partition"}}, so the loads on {{.Count}} are simulated.`,
+		Risk: `The records come from a topic with {{plural .Partitions "partition"}}, so the loads on ` +
+			`{{plural .Count "partition"}} are simulated.`,
 		Advice: "For the measured loads, set the partition count to {{.Partitions}}.",
 	},
 	AssumedClient: {
-		Risk: "The input does not identify the client. Simulated loads assume {{.Subject}}, and differ for other clients.",
+		Risk: "The input does not identify the producers' client. Simulated loads assume the partitioner of {{.Subject}}, and " +
+			"differ for other clients.",
 		Remedies: []remedy.Remedy{
 			{Text: "name the producers' client, as in --client {{.Subject}}", Flag: "client"},
 		},
@@ -144,19 +153,21 @@ var wordings = words.Table{
 		},
 	},
 	SplitKeys: {
-		Risk: `{{plural .Count "key"}} {{if eq .Count 1}}is{{else}}are{{end}} on several partitions, and not in order. Key ` +
-			"{{name .Name}} has {{percent .Value}} of the records, on {{.Partitions}} partitions.",
+		Harm: document.Disruption,
+		Risk: "{{if eq .Count 1}}1 key is on several partitions, so its records have no order guarantee." +
+			"{{else}}{{number .Count}} keys are on several partitions, so their records have no order guarantee.{{end}} " +
+			"Key {{name .Name}} has {{percent .Value}} of the records, on {{.Partitions}} partitions.",
 		Advice: "Unless you salt keys on purpose, make all producers use the same partitioner.",
 	},
 	WindowedKeys: {
 		Risk: "The keys are windowed keys of Kafka Streams, which does not hash their last {{.Count}} bytes. They are counted " +
-			"without those bytes, because all windows of a key share a partition. Routing tables do not apply to them.",
+			"without those bytes, because all windows of a key share a partition. A plan cannot pin, salt or isolate them.",
 		Advice: "To spread a hot key, change the key that the application groups by.",
 	},
 	MaybeWindowed: {
-		Risk: "The keys end in the start of a time window{{if eq .Severity 1}}, which hides a hot key{{end}}. " +
-			"If Kafka Streams wrote them, it does not hash the window, " +
-			"and the real skew is higher than shown.",
+		Risk: "{{if blocks .}}The keys end in the start of a time window, which hides a hot key." +
+			"{{else}}The keys end in the start of a time window.{{end}} " +
+			"If Kafka Streams wrote them, it does not hash the window, and the real skew is higher than shown.",
 		Advice: "Scan the topic, or export it with a partition column.",
 	},
 	IntegerKeys: {
@@ -167,6 +178,7 @@ var wordings = words.Table{
 		},
 	},
 	SeveralSchemas: {
+		Harm: document.Disruption,
 		Risk: "The keys have {{.Count}} encodings. The schema ID is hashed with the key, so equal keys can be on different " +
 			"partitions.",
 		Advice: "Pin the key schema in all producers.",
@@ -175,10 +187,10 @@ var wordings = words.Table{
 		},
 	},
 	TiedClients: {
-		Risk: "{{with .Description}}{{.}}{{else}}{{.Subject}} and {{.Other}}{{end}} agree on these keys, but " +
-			"{{with .Partitions}}would differ with {{.}} " +
-			"partitions{{else}}may differ on other keys or counts{{end}}.",
-		Advice: "Before you add partitions, make sure that all producers use the same " +
-			"partitioner{{if not .Partitions}}. A larger sample may tell them apart{{end}}.",
+		Risk: "{{if .Partitions}}" + tiedClients + " agree on these keys, but would differ with {{.Partitions}} partitions." +
+			"{{else}}" + tiedClients + " agree on these keys, but may differ on other keys or partition counts.{{end}} " +
+			"The input cannot show which of them wrote the topic.",
+		Advice: "Before you add partitions, make sure that all producers use the same partitioner." +
+			"{{if not .Partitions}} A larger sample may tell them apart.{{end}}",
 	},
 }

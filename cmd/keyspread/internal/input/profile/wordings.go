@@ -15,14 +15,16 @@ var wordings = words.Table{
 		},
 	},
 	DifferentTopics: {
-		Risk:   "The scans are of different topics, so the profile has their keys but no partitions.",
+		Risk:   "The scans are of different topics, so the merged file has their keys, but not the partitions that they were on.",
 		Advice: "For measured loads, analyse each scan by itself.",
 	},
 	Compacted: {
-		Risk: ByOffsets + "{{share .Count .Total}} of the offsets{{with .Subject}} of partition {{$.Partition}} in " +
-			"{{.}}{{end}} have no record. {{if eq .Severity 1}}Compaction, retention or aborted transactions have " +
-			"removed records, so{{else}}If compaction or retention has removed them,{{end}} the counts understate " +
-			"the rate and the hot keys.",
+		Risk: ByOffsets +
+			"{{if .Subject}}In {{.Subject}}, {{share .Count .Total}} of the offsets of partition {{.Partition}} have no record." +
+			"{{else}}{{share .Count .Total}} of the offsets have no record.{{end}} " +
+			"{{if blocks .}}Compaction, retention or aborted transactions have removed records, so the counts understate the rate " +
+			"and the hot keys." +
+			"{{else}}If compaction or retention has removed them, the counts understate the rate and the hot keys.{{end}}",
 		Remedies: []remedy.Remedy{
 			{
 				Text: "{{if .Time.IsZero}}read a period that is not compacted yet, as with --since in a scan{{else}}to " +
@@ -36,4 +38,4 @@ var wordings = words.Table{
 
 // ByOffsets begins the wording of a finding about offsets without a record, if those offsets change the imbalance.
 const ByOffsets = "{{if and .Value (ne (ratio .Value) (ratio .Limit))}}" +
-	"The imbalance is {{ratio .Value}} by offsets, but {{ratio .Limit}} as counted. {{end}}"
+	"The busiest partition has {{ratio .Value}} the mean load by offsets, but {{ratio .Limit}} by the records read. {{end}}"

@@ -88,7 +88,7 @@ func HasRemainder(findings []finding.Finding) bool {
 // KeysRead describes the keys of an input.
 func KeysRead(n int, findings []finding.Finding) string {
 	if HasRemainder(findings) {
-		return "listed and unlisted keys"
+		return "the largest keys and an unknown number of small ones"
 	}
 	return units.Plural(n, "key")
 }
@@ -104,7 +104,7 @@ func totalsValue(earlier string, key partition.Name) string {
 // RecordsRead describes the records of an input. Their number is arbitrary if the input has only proportions.
 func RecordsRead(n int64, findings []finding.Finding) string {
 	if finding.Has(findings, finding.RelativeWeights) {
-		return "relative weights"
+		return "shares instead of record counts"
 	}
 	return units.Plural(n, "record")
 }

@@ -28,26 +28,28 @@ var libraryRemedies = map[finding.Code][]remedy.Remedy{
 			Text: "if a deployed plan routes these keys, check it, or give it to keyspread plan --base",
 			Flag: "base", Command: "keyspread plan",
 		},
-		{Text: "if nothing moves them on purpose, make all producers use one partitioner"},
-		ignorePartitions("to plan or simulate afresh from the keys"),
+		ignorePartitions("to plan or simulate from the keys alone"),
 	},
 	finding.WrongClient: {
+		{Text: "for keyspread check, edit the contract's client, or plan again"},
 		ignorePartitions("to simulate {{.Subject}}"),
 	},
 	finding.WrongEncoding: {
+		{Text: "for keyspread check, edit the contract's keyEncoding, or plan again"},
 		ignorePartitions("to simulate {{.Subject}}"),
 	},
 	finding.SampledKeys: {
 		{Text: "for exact results, read the original data with a higher --memory (max-keys in Spark)", Flag: "memory"},
 	},
 	finding.SharedKeys: {
-		{Text: "{{if eq .Severity 1}}plan without --choice per-tenant{{end}}", Flag: "choice"},
+		{Text: "{{if blocks .}}plan without --choice per-tenant{{end}}", Flag: "choice"},
 		{Text: "if order matters only within a tenant, join the tenant and the key fields with + in --key", Flag: "key"},
 	},
 	finding.SampledRecords: {
 		{Text: "before you change the topic, scan a busy period without --sample, as with --since 1d", Flag: "sample"},
 	},
 	finding.PartialScan: {
+		{Text: "{{if .Count}}then combine the scans with keyspread merge{{end}}"},
 		{Text: "{{if not .Count}}for a shorter scan, use --since 1h or --sample 1%{{end}}", Flag: "sample"},
 	},
 	finding.SparseRecords: {
@@ -68,7 +70,7 @@ var libraryRemedies = map[finding.Code][]remedy.Remedy{
 		{Text: "if all records are about the same work, use {{.Without}}", Flag: "columns"},
 	},
 	finding.Coverage: {
-		{Text: "{{if not .Value}}if not, give their share, as in --coverage 30%{{end}}", Flag: "coverage"},
+		{Text: "{{if not .Value}}if keys are missing, give the share of those in the input, as in --coverage 30%{{end}}", Flag: "coverage"},
 		{Text: ifUnitInDoubt + "for percentages, use --coverage {{coverage .Value}}{{end}}", Flag: "coverage"},
 		{Text: ifUnitInDoubt + "for fractions, use --coverage {{coverage .Limit}}{{end}}", Flag: "coverage"},
 		{Text: ifListInDoubt + "if it lists only the largest keys, use --coverage {{coverage .Value}}{{end}}", Flag: "coverage"},
@@ -79,13 +81,15 @@ var libraryRemedies = map[finding.Code][]remedy.Remedy{
 			Flag: "coverage",
 		},
 	},
+	finding.TimeBucket: {
+		{Text: "{{if and (blocks .) (not .Subject)}}use keyspread plan, which finds the busiest period{{end}}"},
+	},
 	finding.UnevenNullKeys: {
 		ignorePartitions("to simulate that"),
 	},
 	finding.KeysIgnored: {
 		{
-			Text: `{{if not .Count}}if order matters, choose a partitioner that hashes the key; see "keyspread map ` +
-				`--clients"{{end}}`,
+			Text: `{{if not .Count}}for a list, run "keyspread map --clients"{{end}}`,
 			Flag: "clients", Command: "keyspread map",
 		},
 	},
@@ -100,6 +104,9 @@ var libraryRemedies = map[finding.Code][]remedy.Remedy{
 			Flag: "columns",
 		},
 	},
+	finding.AddsPartitions: {
+		{Text: `the steps for adding partitions prevent this; see "keyspread guide add-partitions"`},
+	},
 	finding.ClientCaveat: {
 		{
 			Text: "confirm the partitioner on real records with keyspread map --detect",
@@ -107,24 +114,34 @@ var libraryRemedies = map[finding.Code][]remedy.Remedy{
 		},
 	},
 	finding.TemporaryOverload: {
-		{Text: wording.If(finding.RouterStart) + "{{else if .Duration}}to plan for them, use --peak-window 1s{{end}}", Flag: "peak-window"},
+		{Text: wording.If(finding.RouterStart) + "{{else if .Duration}}to plan for such bursts, use --peak-window 1s{{end}}", Flag: "peak-window"},
 	},
 	finding.FewLocks: {{
 		Text: wording.If(finding.NeverRecovers) + "for the size that this group needs, and the setting that enforces it, run " +
 			"keyspread plan with --choice share-group{{end}}",
 		Flag: "choice", Command: "keyspread plan",
 	}},
+	finding.LossNotSimulated: {
+		{Text: "{{if not .Duration}}to simulate real clients, set consumers.model=kafka{{end}}"},
+	},
+	finding.OverQuota: {
+		{Text: wording.If(finding.Rejected) + "to keep those records, give the quota the setting over: delay{{end}}"},
+	},
+	finding.NoEffect: {
+		{Text: wording.If(finding.OfHotKeyHandling) + `lower the strategy's threshold "above", or select keys with "top"{{end}}`},
+		{Text: wording.If(finding.OfQuota) + "to see a tenant's surge, write a review with keyspread plan{{end}}"},
+		{Text: wording.If(finding.OfGroupSize) + "set consumers.parallelPartitions=false{{end}}"},
+	},
 	finding.PlanContradicted: {
-		{Text: "{{with .Subject}}raise {{.}}{{end}}"},
-		{Text: "{{if .Subject}}give their real throughput with --consumer-rate{{end}}", Flag: "consumer-rate", Or: true},
+		{Text: "{{if .Subject}}if you know their real throughput, give it with --consumer-rate{{end}}", Flag: "consumer-rate"},
 	},
 	finding.UnknownSize: {
-		{Text: "give their size, as in --record-size 1kB", Flag: "record-size"},
+		{Text: "give the size of a record, as in --record-size 1kB", Flag: "record-size"},
 	},
 	finding.SuspectKey: {
-		{Text: "{{if .Subject}}send a null key (no-key), and plan with --ordered-by none{{end}}", Flag: "ordered-by"},
+		{Text: "{{if .Subject}}send these records with a null key, and plan with --ordered-by none{{end}}", Flag: "ordered-by"},
 		{
-			Text: "{{if not (or .Name.IsZero .Name.Reveal)}}if it means null in a file, add --null-marker ''{{end}}",
+			Text: "{{if not (or .Name.IsZero .Name.Reveal)}}if an empty key means null in your file, add --null-marker ''{{end}}",
 			Flag: "null-marker",
 		},
 	},
@@ -133,21 +150,24 @@ var libraryRemedies = map[finding.Code][]remedy.Remedy{
 	},
 	finding.NoisyPlan: {
 		{
-			Text: "{{if eq .Severity 1}}scan {{with .Total}}with --sample {{.}}{{else}}without " +
-				"--sample" + wording.If(finding.InBytes) + ", and shorten the period with --since{{end}}{{end}}{{end}}",
+			Text: "{{if not (blocks .)}}{{else if .Total}}scan with --sample {{.Total}}" +
+				wording.ElseIf(finding.InBytes) + "scan without --sample, and shorten the period with --since" +
+				"{{else}}scan without --sample{{end}}",
 			Flag: "sample",
 		},
 	},
 	finding.ShortTrace: {
-		{Text: "use a longer one"},
-		{Text: "{{if .Value}}add the factor, as in --peak-factor 3{{else}}plan with --rate{{end}}", Flag: "rate", Or: true},
+		{
+			Text: "{{if .Value}}if you know the peak, give it as a multiple of the mean, as in --peak-factor 3" +
+				"{{else}}if you know the peak rate, give it with --rate{{end}}",
+			Flag: "rate",
+		},
 	},
 	finding.HiddenBursts: {
 		{Text: "{{with .With}}choose the column that says when the records were sent, with {{.}}{{end}}", Flag: "columns"},
 		{Text: "{{with .Without}}if there is none, use {{.}}{{end}}", Flag: "columns"},
 	},
 	finding.HotKeysChange: {
-		{Text: "alert on lag"},
-		{Text: "{{if .Subject}}use --choice overflow if any key may lose its order{{end}}", Flag: "choice", Or: true},
+		{Text: "{{if .Subject}}if any key may lose its order, use --choice overflow{{end}}", Flag: "choice"},
 	},
 }
