@@ -56,6 +56,16 @@ func assumptionText(a finding.Assumption) string {
 	case finding.PartitionRate:
 		return fmt.Sprintf("a partition accepts %s of writes", value)
 
+	// A change that moves keys
+	case finding.MetadataRefresh:
+		return fmt.Sprintf("the clients find new partitions within %s, as by default", value)
+	case finding.ProportionalLag:
+		return "each partition lags in proportion to its load"
+	case finding.StateSize:
+		return fmt.Sprintf("the state is as large as the records (%s)", value)
+	case finding.RestoreRate:
+		return fmt.Sprintf("state is restored at %s", value)
+
 	// The consumers
 	case finding.Consumers:
 		return "one consumer for each partition today"

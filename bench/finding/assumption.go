@@ -53,6 +53,14 @@ const (
 	PartitionRate Setting = "partition-rate" // Value: the writes that one partition accepts
 )
 
+// The settings of a change that moves keys.
+const (
+	MetadataRefresh Setting = "metadata-refresh" // Value: the longest time until a client sees added partitions
+	ProportionalLag Setting = "proportional-lag" // no value: each partition lags in proportion to its load
+	StateSize       Setting = "state-size"       // Value: the size of the records, which stands in for that of the state
+	RestoreRate     Setting = "restore-rate"     // Value: how fast consumers restore their state
+)
+
 // The settings of the consumers.
 const (
 	Consumers    Setting = "consumers"     // Value: the size of today's group, which has one consumer for each partition

@@ -3,6 +3,7 @@ package placement
 import (
 	"math"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 )
 
@@ -18,6 +19,8 @@ type Effects struct {
 	Compaction Compaction       `json:"compaction"` // applies only if the topic is compacted
 	State      StateMove        `json:"state"`      // applies only if consumers keep state by key
 	Parameters EffectParameters `json:"parameters"` // the inputs of these estimates
+
+	Assumptions []finding.Assumption `json:"-"` // what these estimates rest on besides
 }
 
 // EffectParameters holds the inputs for [Effects] that cannot be derived from keys. Zero means unknown.
@@ -69,9 +72,25 @@ func effects(r *Movement, p EffectParameters) *Effects {
 	}
 	if r.KeysMoved > 0 {
 		e.Compaction.OffsetAsVersion = "fail"
+		e.Assumptions = e.State.assumptions()
 	}
 	return e
 }
+
+// assumptions are minor unless the caller has said that there is any state.
+func (s StateMove) assumptions() []finding.Assumption {
+	rate := finding.Assumption{Setting: finding.RestoreRate, Value: RestoreRate, Unit: finding.BytesPerSecond}
+	switch s.Of {
+	case "state":
+		return []finding.Assumption{rate}
+	case "records":
+		rate.Minor = true
+		return []finding.Assumption{{Setting: finding.StateSize, Value: float64(s.Bytes), Unit: finding.Bytes, Minor: true}, rate}
+	}
+	return nil
+}
+
+func (e *Effects) assume(a finding.Assumption) { e.Assumptions = append(e.Assumptions, a) }
 
 // stateMove estimates the state that moves. A stated size is divided equally among the keys, because a store usually
 // holds one value per key, however many records the key has. Otherwise the bytes of the records stand in for the state.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -91,13 +92,23 @@ func (c *churner) addSwitch(r *Movement, moved keyload.Moved) {
 	}
 	// Another mapping takes a deployment, whose length is unknown.
 	if r.KeysMoved > 0 && r.SameMapping && c.from.Client.System == "Kafka" && r.Effects != nil && r.To.Partitions > r.From.Partitions {
-		r.Effects.AtRisk = cost.AtRisk(keyload.Refresh(clientlib.Of(c.from.Client), c.Consumer), p.Rate)
+		refresh := keyload.Refresh(clientlib.Of(c.from.Client), c.Consumer)
+		r.Effects.AtRisk = cost.AtRisk(refresh, p.Rate)
+		r.Effects.assume(finding.Assumption{Setting: finding.MetadataRefresh, Value: refresh.Seconds(), Unit: finding.Seconds})
 	}
 }
 
 // addTimes sets the effects of the backlog.
 func (c *churner) addTimes(r *Movement, cost keyload.Cost, utilisation float64) {
 	e, p := r.Effects, c.Effects
+	if p.Consumers == 0 {
+		e.assume(finding.Assumption{Setting: finding.Consumers, Value: float64(r.From.Partitions)})
+	}
+	if p.Lag > 0 {
+		e.assume(finding.Assumption{Setting: finding.ProportionalLag})
+	}
+	shared := cmp.Or(p.Consumers, r.From.Partitions) < max(r.From.Partitions, r.To.Partitions)
+	e.assume(finding.Assumption{Setting: finding.Assignor, Name: string(c.assignor()), Minor: !shared})
 	e.Switch = cost.Switch()
 	if r.To.Partitions <= r.From.Partitions {
 		e.OvertakenRecords = new(int(math.Round(cost.Overtaken)))

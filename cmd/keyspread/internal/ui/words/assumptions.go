@@ -56,6 +56,12 @@ func wayToChange(a finding.Assumption) string {
 	case finding.PartitionRate:
 		return "--partition-rate"
 
+	// A change that moves keys
+	case finding.MetadataRefresh:
+		return "--client, --consumer-client"
+	case finding.StateSize:
+		return "--state-bytes"
+
 	// The consumers
 	case finding.Consumers:
 		return "--consumers"
