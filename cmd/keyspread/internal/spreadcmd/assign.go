@@ -60,6 +60,7 @@ func (o AssignRequest) Run(ctx context.Context, paths []string) (*assignment.Com
 	if err != nil {
 		return nil, nil, exit.UsageError(err)
 	}
+	result.Assumptions = g.assumptions
 	return result, g.findings, nil
 }
 
@@ -114,10 +115,12 @@ func (o Placement) addTopics(ctx context.Context, g *group, paths []string) erro
 		if err != nil {
 			return err
 		}
+		g.assumptions = finding.MergeAssumptions(g.assumptions, spreads.Assumptions, in.Assumptions)
+		premise := withoutAssumed(words.Premise{Key: in.Premise.Key, Load: balance.Load(spreads.Results)}, g.assumptions)
 		for _, s := range spreads.Results {
 			name := cmp.Or(s.Topic, input.Name(path), "stdin")
 			g.findings = finding.Merge(g.findings, s.Findings)
-			if err := g.add(s, name, words.Premise{Key: in.Premise.Key, Load: balance.Load(spreads.Results)}); err != nil {
+			if err := g.add(s, name, premise); err != nil {
 				return exit.UsageError(err)
 			}
 		}
@@ -131,9 +134,10 @@ func (o Placement) addTopics(ctx context.Context, g *group, paths []string) erro
 
 // A group collects the topics that a consumer group reads.
 type group struct {
-	topics   []assignment.Topic
-	by       placement.Weight
-	findings []finding.Finding
+	topics      []assignment.Topic
+	by          placement.Weight
+	findings    []finding.Finding
+	assumptions []finding.Assumption
 }
 
 // add adds the loads of a balance as a topic.

@@ -3,6 +3,7 @@ package spreadcmd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -30,21 +31,22 @@ func AssignView(r *assignment.Comparison) *document.Document {
 	d := &document.Document{
 		Title: "Consumer assignment: " + words.List(topics, 4),
 		Basis: fmt.Sprintf("Simulated with the assignors of Apache Kafka 4.4: %s.",
-			words.Join(", ", words.Join(", client ", units.Plural(partitions, "partition"), client), premises(r.Topics))),
-		Rows: assignRows(r, loads),
+			listed(", ", units.Plural(partitions, "partition"), knownPartitioner(client, r.Assumptions), premises(r.Topics))),
+		Assumptions: wordAssumptions(r.Assumptions),
+		Rows:        assignRows(r, loads),
 		Result: struct {
 			Schema string `json:"schema"`
 			*assignment.Comparison
 		}{layout.Schema("assign"), r},
 	}
-	a, role := r.Assignments[0], ""
+	a := r.Assignments[0]
+	name := a.Assignor + " assignor"
 	if a.Assignor == string(assignor.Range) {
-		role = " (Java's default)"
+		name = "range assignor (Java's default)"
 	}
-	d.Summarize("With %s and the %s assignor%s, the busiest has %s the mean load.",
-		units.Plural(len(a.Consumers), "consumer"), a.Assignor, role,
+	d.Summarize("With %s and the %s, the busiest has %s the mean load.", units.Plural(len(a.Consumers), "consumer"), name,
 		cmp.Or(imbalanceRange(a, " to "), units.FormatRatio(cell.OrNaN(a.Imbalance))))
-	d.Summarize("The lower bound for any assignment of whole partitions is %s.", units.FormatRatio(cell.OrNaN(a.Floor)))
+	d.Summarize("No assignment of whole partitions can do better than %s.", units.FormatRatio(cell.OrNaN(a.Floor)))
 	best := a
 	for _, other := range r.Assignments {
 		if len(other.Consumers) == len(a.Consumers) && other.Assignor != string(assignor.ByLoad) &&
@@ -53,7 +55,7 @@ func AssignView(r *assignment.Comparison) *document.Document {
 		}
 	}
 	if best != a {
-		d.Summarize("%s balances best, with %s.", best.Assignor, units.FormatRatio(cell.OrNaN(best.Imbalance)))
+		d.Summarize("Of Kafka's assignors, %s balances best, with %s.", best.Assignor, units.FormatRatio(cell.OrNaN(best.Imbalance)))
 	}
 	if a.Imbalance == nil {
 		d.Summary = []string{"The balance is unknown, because no partition has a known load."}
@@ -66,23 +68,31 @@ func AssignView(r *assignment.Comparison) *document.Document {
 		}
 		varies = varies || imbalances+moves != ""
 		t.Add(
-			cell.Text("assignor", a.Assignor), cell.Count("consumers", len(a.Consumers)),
-			cell.Of("max "+string(r.By), balance.LoadUnit(r.By), a.Heaviest), cell.Ratio("imbalance", a.Imbalance),
-			cell.Text("min–max", imbalances), cell.Ratio("speed-up", a.Speedup), cell.Count("idle", a.Idle),
-			cell.Count("moved", a.Moved).If(a.ConsumersBefore > 0), cell.Text("moved min–max", moves),
-			cell.Ratio("lower bound", a.Floor).Verbose(), cell.Count("useful consumers", a.UsefulConsumers).Verbose(),
+			cell.Text("Assignor", a.Assignor), cell.Count("Consumers", len(a.Consumers)),
+			cell.Of("Most "+string(r.By), balance.LoadUnit(r.By), a.Heaviest), cell.Ratio("Imbalance", a.Imbalance),
+			cell.Text("Range", imbalances), cell.Ratio("Speed-up", a.Speedup), cell.Count("Idle", a.Idle),
+			cell.Count("Moved", a.Moved).If(a.ConsumersBefore > 0), cell.Text("Range of moved", moves),
+			cell.Ratio("Lower bound", a.Floor).Verbose(), cell.Count("Useful consumers", a.UsefulConsumers).Verbose(),
 		)
 		consumerLoads(d, r, a)
 	}
 	if varies {
-		d.Note("Member IDs and the timing of joins change some results. The table shows the median of %s.",
+		d.Note("Member IDs and the timing of joins change some results. The table shows the median of %s, and their range.",
 			units.Plural(r.Groups, "simulated group"))
 	}
 	d.Explain("With group.protocol=consumer (KIP-848), the broker runs uniform (its default) or server-range.")
 	d.Explain("The assignor server-range is group.remote.assignor=range, which needs that protocol.")
-	d.Explain("Speed-up is the throughput of the group divided by the throughput of one consumer.")
-	d.Explain("Useful consumers is the group size beyond which the maximum load no longer falls.")
-	d.Explain("Moved counts the partitions that change owner in one rebalance. Random consumers leave.")
+	define(d, t, []document.Term{
+		{Name: "Most " + string(r.By), Meaning: "the load of the busiest consumer"},
+		{Name: "Imbalance", Meaning: "that load, divided by the mean"},
+		{Name: "Speed-up", Meaning: "the throughput of the group, divided by that of one consumer"},
+		{Name: "Idle", Meaning: "the consumers without work"},
+		{Name: "Moved", Meaning: "the partitions that change owner when the group reaches this size; random consumers leave"},
+		{Name: "Useful consumers", Meaning: "the group size beyond which the busiest consumer's load no longer falls"},
+	}...)
+	if slices.ContainsFunc(r.Assignments, func(a *assignment.Group) bool { return a.Assignor == string(assignor.ByLoad) }) {
+		d.Legend = append(d.Legend, document.Term{Name: "by-load", Meaning: "not in Kafka; it shows what an assignor that knows the loads could do"})
+	}
 	d.Explain("A rebalance pauses all partitions with range, round-robin and sticky, and otherwise only those that move.")
 	return d
 }
@@ -141,7 +151,7 @@ func premises(topics []assignment.Topic) string {
 	}
 	var each []string
 	for _, t := range topics {
-		each = append(each, fmt.Sprintf("%s (%s)", t.Topic, t.Premise))
+		each = append(each, listed(": ", t.Topic, t.Premise.String()))
 	}
-	return words.Join(", ", each...)
+	return listed("; ", each...)
 }

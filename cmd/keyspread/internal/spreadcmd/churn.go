@@ -51,11 +51,13 @@ type ChurnResults struct {
 	Site              *steps.Site   `json:"-"` // nil if no steps are wanted
 	Premise           words.Premise `json:"-"`
 	Compacted, Joined bool          `json:"-"`
+	Generated         bool          `json:"-"` // the input describes the keys
 	Brief             bool          `json:"-"` // the steps do not fit the screen
 
 	Consumer *clientlib.Library `json:"-"` // nil if the consumers use the library of the producers
 
-	InputFindings []finding.Finding `json:"-"` // for the output, beside the findings of the view
+	InputFindings []finding.Finding    `json:"-"` // for the output, beside the findings of the view
+	Assumptions   []finding.Assumption `json:"-"` // of the input and of all changes
 }
 
 // validate refuses the combinations that no input can make right.
@@ -110,8 +112,20 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 		Compacted:     in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
 		Joined:        finding.Has(in.Traffic.Findings, formats.WindowedKeys),
 	}
-	if !assumed {
+	if assumed {
+		results.Assumptions = []finding.Assumption{{Setting: finding.EvenKeys, Value: plan.AssumedKeyCount}}
+	} else {
 		results.Premise = words.Premise{Key: read.Premise.Key, Load: words.Averaged} // The shares are those of the whole input.
+		results.Generated = in.Traffic.Origin != nil
+	}
+	for _, a := range read.Assumptions {
+		switch a.Setting {
+		case finding.Client: // Even for generated keys, the client decides how many move, and how soon it sees new partitions.
+			a.Minor = false
+		case finding.SteadyTraffic: // Bursts change only the backlog.
+			a.Minor = o.Effects.Rate == 0
+		}
+		results.Assumptions = finding.MergeAssumptions(results.Assumptions, []finding.Assumption{a})
 	}
 	results.Consumer, _ = clientlib.Lookup(o.ConsumerClient) // It is nil if the name is not a library.
 	if !finding.Blocked(read.AllFindings) {
@@ -129,6 +143,9 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 	}
 	for _, c := range results.Changes {
 		c.Input = input.Name(path)
+		if c.Effects != nil {
+			results.Assumptions = finding.MergeAssumptions(results.Assumptions, c.Effects.Assumptions)
+		}
 	}
 	if results.Sweep != nil {
 		results.Sweep.Input = input.Name(path)

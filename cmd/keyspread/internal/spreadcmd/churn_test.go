@@ -84,7 +84,7 @@ func TestKeysOfSomeTopicsMustStay(t *testing.T) {
 	for _, compacted := range []bool{true, false} {
 		results.Compacted, results.Joined = compacted, !compacted
 		d := ChurnView(remedy.All, results)
-		assert.Equal(t, d.Summary[2], "Do not add partitions, but move to a new topic. "+steps.WhyKeysMustStay(compacted))
+		assert.Equal(t, d.Summary[0], "Do not add partitions, but move to a new topic. "+steps.WhyKeysMustStay(compacted))
 		assert.Assert(t, strings.Contains(cmdtest.Encode(t, document.JSON, d), "--create"))
 	}
 }
@@ -138,4 +138,19 @@ func TestTodaysCountReachesTheReader(t *testing.T) {
 	got, err := o.Run(t.Context(), "-")
 	assert.NilError(t, err)
 	assert.Assert(t, finding.Has(got.InputFindings, formats.OtherCount), got.InputFindings)
+}
+
+func TestGrowthStatesItsRisksAndAssumptions(t *testing.T) {
+	effects := placement.EffectParameters{Lag: 100, ConsumerRate: 10, StateBytes: 1e9}
+	got, err := runChurn(t, ChurnRequest{From: 2, To: []int{4}, Effects: effects, StatedLag: true})
+	assert.NilError(t, err)
+	assert.DeepEqual(t, settings(got.Assumptions), []finding.Setting{
+		finding.EvenKeys, finding.Client, finding.RestoreRate, finding.Consumers, finding.ProportionalLag, finding.Assignor,
+		finding.MetadataRefresh,
+	})
+	got.Brief = true
+	text := cmdtest.Encode(t, document.Text, ChurnView(remedy.All, got))
+	for _, risk := range []string{"cannot be undone", "can be reordered", "producers must stop", "can lose records"} {
+		assert.Check(t, strings.Contains(text, risk), "%s\n%s", risk, text)
+	}
 }

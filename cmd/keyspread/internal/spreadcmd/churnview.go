@@ -23,32 +23,46 @@ import (
 // ChurnView shows which keys move when the partition count, client or key encoding changes.
 func ChurnView(flags remedy.Flags, s *ChurnResults) *document.Document {
 	s.Schema = layout.Schema("churn")
-	d := &document.Document{Result: s}
-	describe := func(input string, keys int, findings []finding.Finding) {
-		d.Title = words.Join(": ", "Key movement", input)
-		d.Basis = fmt.Sprintf("Calculated for %s.", words.Join(", ", words.KeysRead(keys, findings), s.Premise.String()))
+	d := &document.Document{Result: s, Assumptions: wordAssumptions(s.Assumptions)}
+	describe := func(input string, from partition.Topic, keys int, findings []finding.Finding) {
+		facts := []string{words.KeysRead(keys, findings), withoutAssumed(s.Premise, s.Assumptions).String()}
+		if !s.hasSeveralClients() && (len(s.Changes) == 0 || keepsMapping(s.Changes[0])) { // Otherwise each change names its client.
+			facts = slices.Insert(facts, 1, knownPartitioner(from.Client.Name, s.Assumptions))
+		}
+		d.Title = listed(": ", "Key movement", input)
+		d.Basis = fmt.Sprintf("Calculated for %s.", listed(", ", facts...))
 	}
 	if len(s.Changes) > 0 {
-		describe(s.Changes[0].Input, s.Changes[0].Keys, s.Changes[0].Findings)
+		describe(s.Changes[0].Input, s.Changes[0].From, s.Changes[0].Keys, s.Changes[0].Findings)
 		s.addChanges(flags, d)
 	} else {
-		describe(s.Sweep.Input, s.Sweep.Keys, s.Sweep.Findings)
+		describe(s.Sweep.Input, s.Sweep.From, s.Sweep.Keys, s.Sweep.Findings)
 		s.Changes = []*placement.Movement{}
 	}
 	if s.Sweep != nil {
 		churnSweep(flags, d, s.Sweep)
+	}
+	if slices.ContainsFunc(d.Findings, func(f document.Finding) bool { return f.Code == finding.AddsPartitions }) {
+		d.Summarize("Adding partitions cannot be undone.")
+	}
+	if s.Generated {
+		d.Note("The keys are generated, so these are averages. Depending on where your real keys hash, a hot key moves whole or not at all.")
 	}
 	if c := s.comparisonChart(); c != nil {
 		c.Subtitle = d.Basis
 		d.Charts = slices.Insert(d.Charts, 0, c)
 	}
 	s.addSteps(d)
-	if s.AssumedKeys {
-		d.Summarize("%s", words.AssumesEvenKeys)
-	}
-	d.Explain(`On average, this partitioner moves the "expected" share, and a consistent hash the "ideal" one.`)
-	d.Explain("In a clean split, each new partition receives keys from only one old partition.")
 	return d
+}
+
+var churnTerms = []document.Term{
+	{Name: "Keys moved", Meaning: "the share of the keys that go to another partition than today"},
+	{Name: "Churn", Meaning: "the share of the records whose key goes to another partition than today"},
+	{Name: "In bytes", Meaning: "the same share of the bytes"},
+	{Name: "Clean split", Meaning: "each new partition gets its keys from only one old partition"},
+	{Name: "Expected", Meaning: "the share of the keys that this partitioner moves on average"},
+	{Name: "Ideal", Meaning: "the share of the keys that a consistent hash would move"},
 }
 
 // addSteps says how to add the partitions, if that is the only change.
@@ -65,12 +79,12 @@ func (s *ChurnResults) addSteps(d *document.Document) {
 		c.Site = *s.Site
 		s.Procedure = c.Procedure()
 		if s.Compacted || s.Joined {
-			d.Summarize("Do not add partitions, but move to a new topic. %s", steps.WhyKeysMustStay(s.Compacted))
+			d.Summary = slices.Insert(d.Summary, 0, "Do not add partitions, but move to a new topic. "+steps.WhyKeysMustStay(s.Compacted))
 			c.Today.Compacted, c.Today.Joined, c.Today.Replication = s.Compacted, s.Joined, plan.DefaultReplication
 			s.Procedure = c.NewTopicProcedure()
 		}
 		if s.Brief {
-			d.Next = "Next: add --verbose for the steps."
+			d.Next = "Next: --verbose prints the steps that avoid losing or reordering records."
 		} else {
 			d.Procedure = s.Procedure
 		}
@@ -93,131 +107,178 @@ func keepsMapping(m *placement.Movement) bool {
 	return m.From.Client.Name == m.To.Client.Name && m.From.Encoding.String() == m.To.Encoding.String()
 }
 
-func changeName(r *placement.Movement) string {
-	if keepsMapping(r) {
-		return fmt.Sprintf("%d to %s (%s)", r.From.Partitions, units.Plural(r.To.Partitions, r.To.Client.Unit), r.To.Client.Name)
+// changeName follows "from", as in "12 to 18 partitions". It names only what changes, or tells the change from the others.
+func (s *ChurnResults) changeName(r *placement.Movement) string {
+	from, to := r.From, r.To
+	switch {
+	case keepsMapping(r) && s.hasSeveralClients():
+		return fmt.Sprintf("%d to %s with %s", from.Partitions, units.Plural(to.Partitions, to.Client.Unit), to.Client.Name)
+	case keepsMapping(r):
+		return fmt.Sprintf("%d to %s", from.Partitions, units.Plural(to.Partitions, to.Client.Unit))
+	case from.Encoding.String() == to.Encoding.String():
+		return fmt.Sprintf("%s to %s", clientOn(from), clientOn(to))
 	}
-	return words.TopicName(r.From) + " to " + words.TopicName(r.To)
+	return fmt.Sprintf("%s with %s keys to %s with %s keys", clientOn(from), from.Encoding, clientOn(to), to.Encoding)
+}
+
+func (s *ChurnResults) hasSeveralClients() bool {
+	return len(s.Changes) > 1 && s.Changes[0].From.Client.Name != s.Changes[len(s.Changes)-1].From.Client.Name
+}
+
+func clientOn(t partition.Topic) string {
+	return fmt.Sprintf("%s on %s", t.Client.Name, units.Plural(t.Partitions, t.Client.Unit))
 }
 
 func (s *ChurnResults) addChanges(flags remedy.Flags, d *document.Document) {
 	changes := s.Changes
 	least := slices.MinFunc(changes, func(a, b *placement.Movement) int { return a.KeysMoved - b.KeysMoved })
-	verb := "moves"
-	if len(changes) > 1 {
-		verb = "moves the least:"
-	}
-	if least.KeysMovedShare == nil {
-		d.Summarize("Going from %s, no key has a fixed partition on both sides.", changeName(least))
-	} else {
-		d.Summarize("Going from %s %s %s of the keys and %s of the traffic.", changeName(least), verb,
-			units.FormatPercent(cell.OrNaN(least.KeysMovedShare)), units.FormatPercent(cell.OrNaN(least.RecordsMovedShare)))
-	}
-	if slices.ContainsFunc(changes, func(r *placement.Movement) bool { return r.KeysMoved > 0 }) {
-		if risk := s.change(least).Reordering(); risk != "" {
-			d.Summarize("The %s.", risk)
-		} else {
-			d.Summarize("A moved key can be reordered until every producer has switched and the backlog is done.")
-		}
-		d.Explain("In a compacted topic, the last value of a moved key stays on its old partition and is never replaced.")
-		d.Explain("A consumer that uses offsets as versions drops updates of a moved key " +
-			"until the new offsets pass the old ones.")
-		d.Explain("A Kafka Streams application must be reset and must rebuild its state.")
+	name, keys := s.changeName(least), units.FormatPercent(cell.OrNaN(least.KeysMovedShare))
+	records := units.FormatPercent(cell.OrNaN(least.RecordsMovedShare))
+	switch {
+	case least.KeysMovedShare == nil:
+		d.Summarize("Going from %s, no key has a fixed partition both before and after.", name)
+	case least.KeysMoved == 0:
+		d.Summarize("Going from %s moves no key.", name)
+	case len(changes) > 1:
+		d.Summarize("Going from %s moves the fewest keys: %s, which send %s of the records.", name, keys, records)
+	default:
+		d.Summarize("Going from %s moves %s of the keys, which send %s of the records.", name, keys, records)
 	}
 	d.Findings = words.RowFindings(flags, changes, func(r *placement.Movement) (string, []finding.Finding) {
-		return changeName(r), r.Findings
+		return "From " + s.changeName(r), r.Findings
 	})
 	d.Rows = flowRows(changes)
 	t := d.Table("")
 	for _, r := range changes {
-		t.Add(
-			cell.Text("from", words.TopicName(r.From)), cell.Text("to", words.TopicName(r.To)),
-			cell.Count("keys moved", r.KeysMoved).If(!words.HasRemainder(r.Findings)),
-			cell.Share("of keys", r.KeysMovedShare), cell.Share("of traffic", r.RecordsMovedShare),
-			cell.Share("of bytes", words.Fraction(r.BytesMoved, r.Bytes)),
-			layout.OvertakenCell(cmp.Or(r.Effects, new(placement.Effects)).OvertakenRecords),
-			cell.Share("expected", r.ExpectedShare).Verbose(),
-			cell.Share("ideal", r.OptimumShare).Verbose(), cell.Count("tenants affected", r.TenantsTouched).If(r.Tenants > 0).Verbose(),
-		)
-		d.Explain("%s: %s", changeName(r), describeSplit(r))
-		moved := d.VerboseTable(changeName(r) + ": largest moved keys")
+		name := s.changeName(r)
+		t.Add(slices.Concat(document.Row{cell.Text("Change", name)}, movedCells(r.Moved, r.Findings), document.Row{
+			cell.Share("In bytes", words.Fraction(r.BytesMoved, r.Bytes)), cell.Count("Tenants affected", r.TenantsTouched).If(r.Tenants > 0),
+			cell.Share("Expected", r.ExpectedShare).Verbose(), cell.Share("Ideal", r.OptimumShare).Verbose(),
+		})...)
+		moved := d.VerboseTable("The largest keys that move from " + name)
 		for _, k := range r.TopMoved {
 			moved.Add(cell.Text("key", words.NameInCell(k.Key)), cell.Count("records", k.Records), cell.Share("share", k.Share),
 				cell.Count("from", k.From), cell.Count("to", k.To))
 		}
-		if risk := s.change(r).Reordering(); risk != "" && risk != s.change(least).Reordering() {
-			d.Note("%s: the %s.", changeName(r), risk)
+		if r.KeysMoved > 0 {
+			d.Explain("From %s: %s", name, describeSplit(r))
 		}
-		if r.Effects != nil && r.KeysMoved > 0 {
-			churnEffects(d, r, s.change(r))
+		if e := r.Effects; e != nil && e.State.Of == "records" && r.KeysMoved > 0 { // Without --state-bytes, this is only a guess.
+			d.Explain("From %s: %s", name, restoreTime(e.State))
 		}
-		d.AddChart(flowChart(r))
+		d.AddChart(flowChart(r, name))
 		d.Benchmarks = append(d.Benchmarks, churnBenchmark(r.From, r.To, placement.SweepPoint{
 			Moved:         r.Moved,
 			ExpectedShare: r.ExpectedShare, OptimumShare: r.OptimumShare,
 		}))
 	}
+	define(d, t, churnTerms...)
+	s.addConsequences(d)
 }
 
-// describeSplit says how the old partitions map to the new ones.
+func movedCells(m placement.Moved, findings []finding.Finding) document.Row {
+	return document.Row{
+		cell.Share("Keys moved", m.KeysMovedShare), cell.Count("Number of keys", m.KeysMoved).If(!words.HasRemainder(findings)),
+		cell.Share("Churn", m.RecordsMovedShare),
+	}
+}
+
+// addConsequences says what the moved keys mean for order and state. What holds for only some changes starts with their names.
+func (s *ChurnResults) addConsequences(d *document.Document) {
+	moving := slices.DeleteFunc(slices.Clone(s.Changes), func(r *placement.Movement) bool { return r.KeysMoved == 0 })
+	for _, consequence := range []func(*placement.Movement) string{s.reordering, s.downtime, catchUp, movedState} {
+		for _, same := range layout.GroupBy(moving, consequence) {
+			var names []string
+			for _, r := range same {
+				names = append(names, s.changeName(r))
+			}
+			switch text := consequence(same[0]); {
+			case text == "":
+			case len(same) == len(moving):
+				d.Note("%s", text)
+			default:
+				d.Note("From %s: %s", words.List(names, 4), text)
+			}
+		}
+	}
+	if len(moving) > 0 {
+		d.Note("%s", keysLeaveState)
+		d.Explain("A consumer that uses offsets as versions drops updates of a moved key until the new offsets pass the old ones.")
+		d.Explain("A Kafka Streams application must be reset and must rebuild its state.")
+	}
+}
+
+const keysLeaveState = "A moved key leaves its old records behind, which breaks compaction, joins and any state that is kept by partition."
+
+// overtaken has a template for each backlog from which the records are counted.
+var overtaken = map[metrics.Backlog]string{
+	metrics.MeanLag:      "If all producers change at once, at the mean lag, newer records can overtake about %s.",
+	metrics.MinuteAtPeak: "If all producers change at once, after a minute at the peak, newer records can overtake about %s.",
+	metrics.HighestLag:   "If all producers change at once, at the highest lag, newer records can overtake about %s.",
+	metrics.MeasuredLag:  "If all producers change at once, at today's lag, newer records can overtake about %s.",
+}
+
+func (s *ChurnResults) reordering(r *placement.Movement) string {
+	text := cmp.Or(s.change(r).Reordering(), "The moved keys can be reordered until every producer has changed and the backlog is done.")
+	if e := r.Effects; e != nil && e.OvertakenRecords != nil {
+		records := int64(units.Round(float64(*e.OvertakenRecords), 3)) // The backlog is an estimate.
+		text += " " + fmt.Sprintf(overtaken[e.Switch.Backlog], units.Plural(records, "record"))
+	}
+	return text
+}
+
+func (s *ChurnResults) downtime(r *placement.Movement) string { return s.change(r).Downtime() }
+
+func catchUp(r *placement.Movement) string {
+	e := r.Effects
+	if e == nil || e.Switch == nil || !e.Switch.PerHour && (e.Switch.Backlog != metrics.MeasuredLag || e.Parameters.Rate == 0) {
+		return ""
+	}
+	return steps.CatchUp(e.Switch)
+}
+
+func movedState(r *placement.Movement) string {
+	if r.Effects == nil || r.Effects.State.Of != "state" {
+		return ""
+	}
+	return restoreTime(r.Effects.State)
+}
+
+func restoreTime(s placement.StateMove) string {
+	return fmt.Sprintf("%s of state moves, and takes %s to restore. Rebuilding all of it takes %s.", units.FormatBytes(float64(s.BytesMoved)),
+		units.FormatSeconds(cell.OrNaN(s.SecondsMoved)), units.FormatSeconds(cell.OrNaN(s.SecondsAll)))
+}
+
+// describeSplit says how the old partitions map to the new ones, if any key moves.
 func describeSplit(r *placement.Movement) string {
 	switch {
-	case r.Keys == 0:
-		return "no key has a fixed partition on both sides."
-	case r.KeysMoved == 0:
-		return "no key moves."
 	case r.CleanSplit:
-		return "clean split."
+		return fmt.Sprintf("Each new %s gets its keys from only one old one.", r.To.Client.Unit)
 	case !slices.ContainsFunc(r.Flow, func(f placement.Flow) bool { return f.From != f.To && f.To < r.From.Partitions }):
-		return "keys move only to the new " + r.To.Client.Unit + "s."
+		return fmt.Sprintf("Keys move only to the new %ss.", r.To.Client.Unit)
 	}
 	sources, most := map[int]int{}, 0
 	for _, f := range r.Flow {
 		sources[f.To]++
 		most = max(most, sources[f.To])
 	}
-	return fmt.Sprintf("no clean split. A new %s receives these keys from up to %s.", r.To.Client.Unit,
+	return fmt.Sprintf("A new %s gets its keys from up to %s.", r.To.Client.Unit,
 		units.Plural(most, "old one"))
 }
 
-func churnEffects(d *document.Document, r *placement.Movement, c steps.Change) {
-	e, name := r.Effects, changeName(r)
-	if s := e.Switch; s != nil {
-		var text words.Clauses
-		measured := s.Backlog == metrics.MeasuredLag
-		group := units.Plural(cmp.Or(e.Parameters.Consumers, r.From.Partitions), "consumer")
-		text.Add(true, "with %s, order is kept if %s.", group, c.Downtime())
-		text.Add(s.PerHour || measured && e.Parameters.Rate > 0, "Without a pause, the lag %s.", steps.CatchUp(s))
-		text.Add(measured, "This assumes that each partition lags in proportion to its load.")
-		text.Add(e.OvertakenRecords != nil, "Overtaken is the moved keys' backlog %s, if all producers switch at once.",
-			layout.Backlogs[s.Backlog])
-		d.Note("%s: %s", name, words.Join(" ", text...))
-	}
-	if s := e.State; s.SecondsMoved != nil {
-		report, assumption := d.Note, ""
-		if s.Of == "records" { // Without --state-bytes, this is only a guess.
-			report, assumption = d.Explain, ", if the state is as large as the records"
-		}
-		report("%s: %s of state moves%s. At an assumed %s/s, that takes %s, and a full rebuild takes %s.",
-			name, units.FormatBytes(float64(s.BytesMoved)), assumption, units.FormatBytes(placement.RestoreRate),
-			units.FormatSeconds(*s.SecondsMoved), units.FormatSeconds(cell.OrNaN(s.SecondsAll)))
-	}
-}
-
 func churnSweep(flags remedy.Flags, d *document.Document, s *placement.ChurnSweep) {
-	const shown = 10 // With a warning, these rows fill one screen.
-	d.Summarize("Up to %s, the best count to grow %s to is %d. It moves %s of the keys.",
-		units.Plural(s.To.Partitions, "partition"), words.TopicName(s.From), s.Counts[0].Partitions,
+	const shown = 10
+	d.Summarize("Of all counts up to %d, growing from %d to %s is expected to move the fewest keys. It moves %s of them.",
+		s.To.Partitions, s.From.Partitions, units.Plural(s.Counts[0].Partitions, s.To.Client.Unit),
 		units.FormatPercent(cell.OrNaN(s.Counts[0].KeysMovedShare)))
 	d.Findings = append(d.Findings, words.Findings(flags, s.Findings)...)
 	t, csv := d.Table(""), new(document.Table)
 	for i, r := range s.Counts {
 		if i < shown {
-			t.Add(cell.Count("partitions", r.Partitions),
-				cell.Count("keys moved", r.KeysMoved).If(!words.HasRemainder(s.Findings)),
-				cell.Share("of keys", r.KeysMovedShare),
-				cell.Share("of traffic", r.RecordsMovedShare), cell.Share("expected", r.ExpectedShare).Verbose(),
-				cell.Share("ideal", r.OptimumShare).Verbose(), cell.Bool("clean split", r.CleanSplit))
+			t.Add(slices.Concat(document.Row{cell.Count("Partitions", r.Partitions)}, movedCells(r.Moved, s.Findings), document.Row{
+				cell.Share("Expected", r.ExpectedShare).Verbose(), cell.Share("Ideal", r.OptimumShare).Verbose(),
+				cell.Bool("Clean split", r.CleanSplit),
+			})...)
 		}
 		csv.Add(cell.Count("partitions", r.Partitions), cell.Share("expectedShare", r.ExpectedShare),
 			cell.Share("optimumShare", r.OptimumShare),
@@ -229,9 +290,12 @@ func churnSweep(flags remedy.Flags, d *document.Document, s *placement.ChurnSwee
 	if len(s.Counts) > shown {
 		d.Note("These are the best %d of %s. --format csv lists them all.", shown, units.Plural(len(s.Counts), "count"))
 	}
-	if d.Rows == nil {
+	if d.Rows == nil { // There is only the sweep.
 		d.Rows = csv.Each
+		d.Note("The moved keys can be reordered, unless the producers stop until the backlog is done.")
+		d.Note("%s", keysLeaveState)
 	}
+	define(d, t, churnTerms...)
 }
 
 func flowRows(changes []*placement.Movement) document.RowSource {
@@ -257,19 +321,19 @@ func (s *ChurnResults) comparisonChart() *document.Chart {
 	c := &document.Chart{Name: "churn", X: layout.Axis("keys that change their partition", units.KindShare)}
 	var all []document.Dot
 	for _, m := range changes {
-		all = append(all, document.Dot{Name: changeName(m), Value: *m.KeysMovedShare, High: *m.KeysMovedShare})
+		all = append(all, document.Dot{Name: s.changeName(m), Value: *m.KeysMovedShare, High: *m.KeysMovedShare})
 	}
 	switch {
 	case s.Sweep != nil && s.Sweep.Keys > 0:
 		var points []document.Point
 		for _, r := range s.Sweep.Counts {
 			points = append(points, document.Point{X: float64(r.Partitions), Y: *r.KeysMovedShare})
-			name := changeName(&placement.Movement{From: s.Sweep.From, To: s.Sweep.To.Resized(r.Partitions)})
+			name := s.changeName(&placement.Movement{From: s.Sweep.From, To: s.Sweep.To.Resized(r.Partitions)})
 			all = append(all, document.Dot{Name: name, Value: *r.KeysMovedShare})
 		}
 		c = layout.NewChurnChart(s.Sweep.From.Partitions, points)
 		for _, m := range changes {
-			c.AddPoint("to a listed count", float64(m.To.Partitions), *m.KeysMovedShare).Join = document.Unjoined
+			c.AddPoint("to a count that you named", float64(m.To.Partitions), *m.KeysMovedShare).Join = document.Unjoined
 		}
 	case len(changes) < 2:
 		return nil
@@ -286,15 +350,15 @@ func (s *ChurnResults) comparisonChart() *document.Chart {
 	return c
 }
 
-func flowChart(r *placement.Movement) *document.Chart {
+func flowChart(r *placement.Movement, name string) *document.Chart {
 	m := &document.HeatMap{Rows: r.From.Partitions, Columns: r.To.Partitions}
 	for _, f := range r.Flow {
 		m.Cells = append(m.Cells, document.HeatCell{Row: f.From, Column: f.To, Value: float64(f.Keys)})
 	}
 	return &document.Chart{
 		Name:     "churn-" + words.TopicName(r.From) + "-to-" + words.TopicName(r.To),
-		Title:    fmt.Sprintf("%s: %s of the keys move", changeName(r), units.FormatPercent(cell.OrNaN(r.KeysMovedShare))),
-		Subtitle: words.Join(". ", r.Input, "Calculated for "+words.KeysRead(r.Keys, r.Findings)+"."),
+		Title:    fmt.Sprintf("Going from %s moves %s of the keys", name, units.FormatPercent(cell.OrNaN(r.KeysMovedShare))),
+		Subtitle: listed(". ", r.Input, "Calculated for "+words.KeysRead(r.Keys, r.Findings)+"."),
 		X:        layout.Axis("new "+r.To.Client.Unit, units.KindCount),
 		Y:        layout.Axis("old "+r.From.Client.Unit, units.KindCount),
 		HeatMap:  m,

@@ -6,7 +6,6 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -61,12 +60,15 @@ func ClientsView(presets []*partition.Client) *document.Document {
 			cell.Text("checked", c.Checked),
 			cell.Bool("default", c.Default), cell.Text("aliases", strings.Join(c.Aliases, " ")), cell.Text("version", c.Version),
 			cell.Text("source", c.Source))
-		d.Explain("%s: %s. Source: %s", c.Name, words.Join(". Setting: ", c.Formula, c.Option), c.Source)
+		d.Explain("%s: %s. Source: %s", c.Name, listed(". Setting: ", c.Formula, c.Option), c.Source)
 		for _, note := range slices.Concat(c.Caveats, c.Notes) {
 			d.Explain("%s: %s", c.Name, note)
 		}
 	}
 	d.Explain("In the formulas, n is the partition count, u is the unsigned hash, and i is the signed hash.")
-	d.Note(`"run" presets are tested against the real client. "doc" presets follow its manual.`)
+	d.Legend = []document.Term{
+		{Name: "null key", Meaning: "how the client places a record without a key"},
+		{Name: "verified", Meaning: "run: tested against the real client; doc: follows its manual"},
+	}
 	return d
 }

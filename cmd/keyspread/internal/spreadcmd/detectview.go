@@ -45,18 +45,26 @@ func DetectView(r detect.Detection) *document.Document {
 	t := d.Table("")
 	for _, s := range r.Scores {
 		encoding := s.Encoding.String()
-		t.Add(cell.Text("clients", words.List(s.Clients, 2)), cell.Text("key encoding", encoding),
-			cell.Count("partitions", s.Partitions), cell.Share("keys matched", s.Share), cell.Share("random match", s.Chance))
+		t.Add(cell.Text("Clients", words.List(s.Clients, 2)), cell.Text("Key encoding", encoding),
+			cell.Count("Partitions", s.Partitions), cell.Share("Keys matched", s.Share), cell.Share("By chance", s.Chance))
 		csv.Add(cell.Text("clients", strings.Join(s.Clients, " ")), cell.Text("mapping", strings.Join(s.Mappings, " or ")),
 			cell.Text("keyEncoding", encoding), cell.Count("partitions", s.Partitions), cell.Count("match", s.Match),
 			cell.Count("keys", s.Keys), cell.Share("share", s.Share), cell.Share("chance", s.Chance))
 	}
 	t.Rows = layout.First(t.Rows, 5)
+	define(d, t, []document.Term{
+		{Name: "Key encoding", Meaning: "how the producer serialises a key; raw is its text, as from a StringSerializer"},
+		{Name: "Keys matched", Meaning: "the keys with at least one record on the partition that these clients choose"},
+		{Name: "By chance", Meaning: "the share that would match if the records were on random partitions"},
+	}...)
+	if len(r.Writers) > 1 && r.SplitKeyCount > 0 {
+		d.Note("The table counts keys, and not records. A key that both producers sent matches both, however few records one of them wrote.")
+	}
 	if r.Sampled > 1 {
 		d.Note("Only one in %d distinct keys was scored, because the input is large.", r.Sampled)
 	}
 	for _, k := range layout.First(r.SplitKeys, 1) {
-		d.Note("Found %s on more than one partition, such as %s (%s).", units.Plural(r.SplitKeyCount, "key"),
+		d.Note("Found %s on more than one partition, such as %s (partitions: %s).", units.Plural(r.SplitKeyCount, "key"),
 			words.NameInCell(k.Key), cmp.Or(words.List(k.Partitions, 8), "many"))
 	}
 	for _, w := range r.Writers {
@@ -129,11 +137,10 @@ func ambiguity(r detect.Detection) string {
 }
 
 func mixOfWriters(a, b detect.Writer) string {
-	name := func(w detect.Writer) string {
-		w.Examples = w.Examples[:1]
-		return fmt.Sprintf("%s (%s of the keyed records)", hypothesis(w.Score), units.FormatPercent(w.Weight))
-	}
-	text := fmt.Sprintf("The keys match a mix of %s and %s.", name(a), name(b))
+	a.Examples = a.Examples[:1]
+	b.Examples = b.Examples[:1]
+	text := fmt.Sprintf("The keys were partitioned in two ways: %s of the records with a key by %s, and %s by %s.",
+		units.FormatPercent(a.Weight), hypothesis(a.Score), units.FormatPercent(b.Weight), hypothesis(b.Score))
 	if a.Partitions != b.Partitions && a.Mappings[0] == b.Mappings[0] {
 		text += " Partitions were added while these records were produced."
 	}

@@ -31,7 +31,7 @@ func measureLoads(in *formats.Input, wanted placement.Weight) (*SpreadResults, e
 	case len(topics) == 0:
 		return nil, fmt.Errorf("--by %s: the input has no %[1]s for topic %q", wanted, first.Topic)
 	}
-	results := new(SpreadResults)
+	results := &SpreadResults{Assumptions: []finding.Assumption{{Setting: finding.SteadyTraffic}}}
 	for _, topic := range topics {
 		indexed, err := topic.indexed()
 		if err != nil {

@@ -87,20 +87,26 @@ func (o *MapRequest) Map(ctx context.Context) (*document.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	return mapView(m, func(yield func([]keyPlacement) bool) error { return o.placeKeys(ctx, m, yield) }), nil
+	d := mapView(m, func(yield func([]keyPlacement) bool) error { return o.placeKeys(ctx, m, yield) })
+	if o.Out.Format == document.JSON || o.Out.Format == document.Text && m.placesOnce() { // These streams have no place for them.
+		o.Out.PrintAssumptions(words.Assumptions(m.assumptions))
+	} else {
+		d.Assumptions = words.Assumptions(m.assumptions)
+	}
+	return d, nil
 }
 
 func (o *MapRequest) newMapper() (m *mapper, err error) {
 	topic := formats.Settings{Clients: o.Clients}.Topic()
 	partitions, assumed := o.Source.PartitionsOrDefault(o.Partitions, topic)
-	o.Out.PrintAssumptions(words.Assumptions(assumed))
-	m = &mapper{
-		partitions: partitions,
-		encoding:   cmp.Or(o.Encodings...),
-		hashes:     o.Out.Format == document.JSON && o.Names == nil,
-	}
 	if o.Clients == nil {
-		o.Source.Console.Notef("assuming --client %s; other clients can choose other partitions", topic.Client.Name)
+		assumed = append(assumed, finding.Assumption{Setting: finding.Client, Name: topic.Client.Name})
+	}
+	m = &mapper{
+		partitions:  partitions,
+		assumptions: assumed,
+		encoding:    cmp.Or(o.Encodings...),
+		hashes:      o.Out.Format == document.JSON && o.Names == nil,
 	}
 	m.clients, err = o.Source.SupportedClients(input.ClientsOrDefault(o.Clients, topic), func(c *partition.Client) error {
 		return c.Allows(slices.Max(m.partitions))

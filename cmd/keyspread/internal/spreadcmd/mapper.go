@@ -36,6 +36,8 @@ func (p keyPlacement) String() string {
 // A mapper places keys one at a time and counts how often the clients agree. Set at least one client
 // and one partition count before the first call of place.
 type mapper struct {
+	assumptions []finding.Assumption
+
 	clients    []*partition.Client
 	partitions []int
 	encoding   partition.KeyEncoding
@@ -106,6 +108,9 @@ func (m *mapper) agreement() (notes []string) {
 	}
 	return notes
 }
+
+// placesOnce reports whether each key has a single placement, so that text output suits a pipeline.
+func (m *mapper) placesOnce() bool { return len(m.clients)*len(m.partitions) == 1 }
 
 // findings returns the clients' caveats, and the keys so far that have no fixed partition.
 func (m *mapper) findings() (found []finding.Finding) {

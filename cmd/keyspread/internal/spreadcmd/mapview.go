@@ -7,9 +7,12 @@ import (
 	"io"
 	"strconv"
 
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -38,7 +41,12 @@ func mapView(m *mapper, source keySource) *document.Document {
 		return err
 	}
 	t := d.Table("")
-	t.Plain = len(header.Clients)*len(header.Partitions) == 1
+	t.Plain = m.placesOnce()
+	if !t.Plain {
+		first := partition.Topic{Client: m.clients[0], Partitions: m.partitions[0]}
+		d.Legend = []document.Term{{Name: words.TopicName(first), Meaning: fmt.Sprintf("where %s puts the key among %s",
+			reports.Partitioner(first.Client.Name), units.Plural(first.Partitions, first.Client.Unit))}}
+	}
 	t.Stream = func(add func(...document.Cell) bool) error {
 		return keys(func(placements []keyPlacement) bool {
 			row := document.Row{keyCell(placements[0].KeyText)}

@@ -3,12 +3,17 @@ package spreadcmd
 import (
 	"context"
 	"slices"
+	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A Placement says how to place and weigh the keys of an input.
@@ -37,7 +42,7 @@ func (o *Placement) balances(ctx context.Context, in *formats.Input, onlyInput b
 		return nil, exit.Usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes, or select one with "+
 			"--columns bytes=NAME", in.Name)
 	}
-	partitions, _ = o.Source.PartitionsOrDefault(partitions, in.Topic)
+	partitions, assumed := o.Source.PartitionsOrDefault(partitions, in.Topic)
 	clients, err := o.Source.SupportedClients(input.ClientsOrDefault(o.Settings.Clients, in.Topic),
 		func(c *partition.Client) error { return c.Allows(slices.Max(partitions)) })
 	if err != nil {
@@ -45,7 +50,7 @@ func (o *Placement) balances(ctx context.Context, in *formats.Input, onlyInput b
 	}
 	bar := o.Source.Console.Progress("partition counts", len(clients)*len(partitions))
 	defer bar.Close()
-	results := new(SpreadResults)
+	results := &SpreadResults{Assumptions: assumed}
 	options := placement.Options{By: o.By, Test: true, Seed: o.Source.Options().Seed, Progress: bar.Step}
 	for _, client := range clients {
 		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
@@ -56,4 +61,43 @@ func (o *Placement) balances(ctx context.Context, in *formats.Input, onlyInput b
 		results.Results = append(results.Results, balances...)
 	}
 	return results, nil
+}
+
+// wordAssumptions is like [words.Assumptions], for commands that have no flags for the window and the assignor.
+func wordAssumptions(list []finding.Assumption) []document.Assumption {
+	worded := words.Assumptions(list)
+	for i, a := range worded {
+		switch a.Setting {
+		case finding.PeakWindow:
+			worded[i].Change = ""
+		case finding.Assignor:
+			worded[i].Change = "--consumer-client"
+		}
+	}
+	return worded
+}
+
+func assumes(assumptions []finding.Assumption, setting finding.Setting) bool {
+	return slices.ContainsFunc(assumptions, func(a finding.Assumption) bool { return a.Setting == setting })
+}
+
+// withoutAssumed leaves a premise only what the assumptions do not say.
+func withoutAssumed(p words.Premise, assumptions []finding.Assumption) words.Premise {
+	if assumes(assumptions, finding.SteadyTraffic) {
+		p.Load = ""
+	}
+	return p
+}
+
+// knownPartitioner names the partitioner of a stated or detected client, for the basis of an answer. Otherwise it is empty.
+func knownPartitioner(client string, assumptions []finding.Assumption) string {
+	if client == "" || client == "observed" || assumes(assumptions, finding.Client) {
+		return ""
+	}
+	return reports.Partitioner(client)
+}
+
+// listed joins the names that are not empty.
+func listed(separator string, names ...string) string {
+	return strings.Join(words.NonEmpty(names), separator)
 }

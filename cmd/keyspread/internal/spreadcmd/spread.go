@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
@@ -33,7 +34,8 @@ type SpreadResults struct {
 	Brokers      *cluster.Report      `json:"brokers,omitempty"`
 	KeyedBy      string               `json:"-"` // see words.Premise
 
-	InputFindings []finding.Finding `json:"-"` // for the output, beside the findings of the view
+	InputFindings []finding.Finding    `json:"-"` // for the output, beside the findings of the view
+	Assumptions   []finding.Assumption `json:"-"`
 }
 
 // maxResults bounds the combinations of clients and partition counts, which are all kept in memory.
@@ -87,7 +89,20 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	for _, s := range results.Results {
 		s.Input = cmp.Or(s.Input, input.Name(path))
 	}
+	results.Assumptions = append(results.Assumptions, withWindow(read.Assumptions, results.Results[0])...)
 	return results, nil
+}
+
+// withWindow returns the assumptions of an input that was first read without its times, given a result that may have used them.
+func withWindow(assumptions []finding.Assumption, r *placement.Balance) []finding.Assumption {
+	w := r.BusiestWindow
+	if w != nil || r.WorstBucket != nil {
+		assumptions = slices.DeleteFunc(assumptions, func(a finding.Assumption) bool { return a.Setting == finding.SteadyTraffic })
+	}
+	if w != nil && w.Seconds > 0 {
+		assumptions = append(assumptions, finding.Assumption{Setting: finding.PeakWindow, Value: w.Seconds, Unit: finding.Seconds})
+	}
+	return assumptions
 }
 
 // checkMeasures adds to an input what its unused columns of sizes and durations show on the first count. This command knows no
@@ -134,13 +149,13 @@ func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *
 	}
 	tooLarge := t.Keys.Len() > windowRows || unread && in.Rows > windowRows
 	if unread && !o.Source.IsRepeatable(path) || tooLarge && !o.namesTimes() {
-		o.Source.Console.Note("if the input has times, plan finds its busiest window")
+		o.Source.Console.Note("any times in the input are ignored; keyspread plan finds its busiest window")
 		return nil
 	}
 	if unread {
 		timed, err := o.Source.Load(ctx, path, o.Settings, formats.Rows)
 		if err != nil {
-			o.Source.Console.Note("the times cannot be read; plan says why")
+			o.Source.Console.Note("the times cannot be read, so they are ignored; keyspread plan says why")
 			return ctx.Err()
 		}
 		t = timed.Traffic

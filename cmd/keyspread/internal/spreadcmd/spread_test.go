@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"regexp"
 	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
@@ -19,6 +21,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func newRequest(stdin string, partitions ...int) SpreadRequest {
@@ -63,7 +66,8 @@ func TestBrokersNeedOneCount(t *testing.T) {
 func TestMeasuredTopicsHaveTheirOwnNames(t *testing.T) {
 	got, err := newRequest("stock:0:500\nstock:1:500\nmail:0:100\nmail:1:300\n").Run(t.Context(), "-")
 	assert.NilError(t, err)
-	assert.Equal(t, SpreadView(remedy.All, got).Summary[0], "Imbalance ranges from 1.00× (stock) to 1.50× (mail).")
+	assert.Equal(t, SpreadView(remedy.All, got).Summary[0],
+		"The busiest partition has 1.00× the mean load at best (stock), and 1.50× at worst (mail).")
 }
 
 func TestOffsetsOfAGrownTopic(t *testing.T) {
@@ -281,4 +285,44 @@ func TestTopicWithoutLeaders(t *testing.T) {
 	got, err := newRequest(described).Run(t.Context(), "-")
 	assert.NilError(t, err)
 	assert.DeepEqual(t, SpreadView(remedy.All, got).Summary, []string{"No partition has a leader."})
+}
+
+func TestBarsOfTheBusiestPartitions(t *testing.T) {
+	keys := "key,count\nhot,300\n" + lines(700, func(i int) string { return fmt.Sprintf("k%d,1", i) })
+	for partitions, rows := range map[int]int{6: 6, 48: 12} {
+		got, err := newRequest(keys, partitions).Run(t.Context(), "-")
+		assert.NilError(t, err)
+		text := cmdtest.Encode(t, document.Text, SpreadView(remedy.All, got))
+		assert.Equal(t, len(regexp.MustCompile(`(?m)^ +\d+ +[\d.]+%`).FindAllString(text, -1)), rows, text)
+		assert.Check(t, strings.Contains(text, strings.Repeat("█", 30)+"  hot (30%)"), text)
+	}
+}
+
+func settings(assumptions []finding.Assumption) (shown []finding.Setting) {
+	for _, a := range assumptions {
+		if !a.Minor {
+			shown = append(shown, a.Setting)
+		}
+	}
+	return shown
+}
+
+func TestSpreadAssumesOnlyWhatIsNotGiven(t *testing.T) {
+	inFolder(t, spreadFiles)
+	stated := on(3).with(presets(t, "java"), "")
+	stated.Settings.Encoding = encoding(t, "raw")
+	for _, c := range []struct {
+		path string
+		o    Placement
+		want []finding.Setting
+	}{
+		{"two.csv", Placement{}, []finding.Setting{finding.Partitions, finding.SteadyTraffic, finding.Client, finding.KeyEncoding}},
+		{"two.csv", stated, []finding.Setting{finding.SteadyTraffic}},
+		{"burst.csv", stated, []finding.Setting{finding.PeakWindow}},
+	} {
+		c.o.Source, _ = cmdtest.Reader(t, "")
+		got, err := SpreadRequest{Placement: c.o}.Run(t.Context(), c.path)
+		assert.NilError(t, err)
+		assert.DeepEqual(t, settings(got.Assumptions), c.want)
+	}
 }

@@ -3,10 +3,15 @@ package spreadcmd
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"math/bits"
 	"slices"
+	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
@@ -28,24 +33,35 @@ func SpreadView(flags remedy.Flags, s *SpreadResults) *document.Document {
 	if len(results) == 0 && s.Brokers != nil {
 		return leaderBalance(s)
 	}
+	premise := withoutAssumed(words.Premise{Key: s.KeyedBy, Load: balance.Load(results)}, s.Assumptions)
+	var partitioner string
+	if len(balance.ByClient(results)) == 1 {
+		partitioner = knownPartitioner(results[0].Client, s.Assumptions)
+	}
 	d := &document.Document{
 		Title: "Partition balance", Result: s, Rows: balance.Rows(results, s.LoadsOmitted),
-		Basis: balance.Basis(results, s.KeyedBy),
+		Findings: balance.Findings(flags, results), Assumptions: wordAssumptions(s.Assumptions),
+		Basis: listed(", ", balance.Origin(results), partitioner, premise.String()) + ".",
 	}
 	if balance.OneInput(results) {
-		d.Title = words.Join(": ", d.Title, results[0].Input)
+		d.Title = listed(": ", d.Title, results[0].Input)
 	}
-	d.Findings = balance.Findings(flags, results)
 	headline := balance.Summarize(d, results)
-	if s.LoadsOmitted {
+	switch {
+	case s.LoadsOmitted:
 		sweepTable(d, results)
-	} else {
-		balanceTable(d, results)
+	case len(results) == 1 && results[0].Imbalance != nil:
+		barTable(d, results[0])
+		balanceTable(d, d.VerboseTable(""), results)
+	default:
+		balanceTable(d, d.Table(""), results)
+	}
+	if !s.LoadsOmitted {
 		topKeyTables(d, layout.First(results, 12))
 	}
 	if s.Brokers != nil {
 		b := s.Brokers.Brokers
-		d.Summarize("Broker %d leads partitions with %s of the load: %s the mean of %s.", b[0].ID,
+		d.Summarize("Broker %d leads partitions with %s of the load, which is %s the mean of %s.", b[0].ID,
 			units.FormatPercent(b[0].LeaderShare), units.FormatRatio(b[0].LeaderShare*float64(len(b))),
 			units.Plural(len(b), "broker"))
 		balance.AddBrokers(d, s.Brokers)
@@ -62,46 +78,114 @@ func SpreadView(flags remedy.Flags, s *SpreadResults) *document.Document {
 			d.AddChart(balance.Chart(r))
 		}
 	}
-	if results[0].Intervals != nil {
-		note := words.RangeMeaning
-		if s.LoadsOmitted {
-			note = "The imbalance is the median over key names."
-		}
-		d.Note("%s", note)
-	}
-	d.Explain("Imbalance is the load of the busiest partition divided by the mean load.")
-	d.Explain("The lower bound is the imbalance that the top key causes on its own.")
 	return d
 }
 
-func balanceTable(d *document.Document, results []*placement.Balance) {
-	t := d.Table("")
-	busiestColumn := "busiest partition"
-	if len(results) > 1 && slices.ContainsFunc(results, func(r *placement.Balance) bool { return r.BusiestWindow != nil }) {
-		busiestColumn = "busiest" // The column of the window needs the room.
+// barTable draws the load of each partition, or that of the busiest if there are many.
+func barTable(d *document.Document, r *placement.Balance) {
+	const mostRows, longestBar = 12, 30
+	sorted := balance.BusiestFirst(r)
+	share := func(l traffic.Load) float64 { return r.Share(l.Records, l.Bytes) }
+	t, loads := d.Table(""), r.Load
+	if len(loads) > mostRows {
+		t.Title = fmt.Sprintf("The %d busiest of %s", mostRows, units.Plural(r.Partitions, r.Unit))
+		loads = sorted[:mostRows]
+		d.Note("The quietest %s has %s of the %s.", r.Unit, units.FormatPercent(share(sorted[len(sorted)-1])), r.By)
 	}
+	heading, keys := words.Capitalise(string(r.By)), largeKeys(r)
+	for _, l := range loads {
+		bar := strings.Repeat("█", int(math.Round(longestBar*share(l)/share(sorted[0]))))
+		t.Add(
+			cell.Count(words.Capitalise(r.Unit), l.Partition),
+			cell.Share(heading, share(l)), document.Cell{Value: bar},
+			document.Cell{Column: "Largest key", Value: keys[l.Partition]}.If(len(keys) > 0),
+		)
+	}
+	if r.Idle > 0 {
+		d.Note("No %s go to %d of the %ss.", r.By, r.Idle, r.Unit)
+	}
+	if r.BytesImbalance != nil && r.By != placement.Bytes && !finding.Has(r.Findings, finding.UnevenBytes) { // Else it is in the answer.
+		d.Note("In bytes, the busiest %s has %s the mean load.", r.Unit, units.FormatRatio(*r.BytesImbalance))
+	}
+	for _, largest := range layout.First(r.Tenants, 1) {
+		d.Note("The largest of %s is %s. It sends %s of the %s, and uses %s.", units.Plural(r.TenantCount, "tenant"),
+			words.Name(largest.Name), units.FormatPercent(largest.Share), r.By, units.Plural(largest.Partitions, r.Unit))
+	}
+	if ends, generated := r.Intervals["imbalance"]; generated {
+		d.Note("The bars are for generated keys. Depending on where your real keys hash, expect %s to %s the mean.",
+			units.FormatRatio(ends[0]), units.FormatRatio(ends[1]))
+	}
+	define(d, t, document.Term{Name: heading, Meaning: fmt.Sprintf("the %s's share of all %s; an even load would give each %s",
+		r.Unit, r.By, units.FormatPercent(1/float64(r.Partitions)))})
+	define(d, t, document.Term{Name: "Largest key", Meaning: fmt.Sprintf("a key that stands out there, with its share of all %s", r.By)})
+}
+
+// largeKeys names the largest key of each partition on which one stands out.
+func largeKeys(r *placement.Balance) map[int]string {
+	const ofMeanLoad = 0.25 // A smaller key cannot make a partition uneven by itself.
+	keys := map[int]string{}
+	for _, k := range slices.Backward(r.TopKeys) {
+		if k.Partition != nil && k.Share*float64(r.Partitions) >= ofMeanLoad && k.Records >= r.ReliableCount {
+			keys[*k.Partition] = fmt.Sprintf("%s (%s)", words.Name(k.Key), units.FormatPercent(k.Share))
+		}
+	}
+	return keys
+}
+
+// define adds the terms for the columns that a table has. Those of verbose columns become details.
+func define(d *document.Document, t *document.Table, terms ...document.Term) {
+	has := func(name string, verbose bool) bool {
+		return slices.ContainsFunc(slices.Concat(t.SplitColumns(t.Rows, verbose)...), func(c document.Column) bool { return c.Name == name })
+	}
+	for _, term := range terms {
+		switch {
+		case slices.Contains(d.Legend, term):
+		case !t.Verbose && has(term.Name, false):
+			d.Legend = append(d.Legend, term)
+		case has(term.Name, true):
+			d.Explain("%s: %s.", term.Name, term.Meaning)
+		}
+	}
+}
+
+var balanceTerms = []document.Term{
+	{Name: "Imbalance", Meaning: "the busiest partition's load, divided by the mean"},
+	{Name: "At the peak", Meaning: "the same in the busiest window, against the mean load at the topic's peak"},
+	{Name: "In bytes", Meaning: "the imbalance in bytes instead of records"},
+	{Name: "Busiest", Meaning: "the number of the busiest partition"},
+	{Name: "Largest key", Meaning: "its share of the topic's load"},
+	{Name: "Empty", Meaning: "the partitions that get no records"},
+	{Name: "Lower bound", Meaning: "the imbalance that the largest key causes by itself, with any hash"},
+	{Name: "Assessment", Meaning: "even (up to " + units.FormatRatio(metrics.UnevenImbalance) + "), uneven, hot key (one key is the cause), " +
+		"or too few keys (the balance is down to luck)"},
+	{Name: "CV", Meaning: "the standard deviation of the loads, divided by their mean"},
+	{Name: "Expected CV", Meaning: "the CV that a random hash would give"},
+	{Name: "p-value", Meaning: "the probability that a random hash gives at least this imbalance for these keys"},
+}
+
+// balanceTable adds a row for each result to t.
+func balanceTable(d *document.Document, t *document.Table, results []*placement.Balance) {
+	severalClients := len(balance.ByClient(results)) > 1
 	for _, r := range results {
 		known := r.Imbalance != nil
-		busiest := balance.BusiestFirst(r)[0].Partition
-		top := balance.TopShare(r)
 		t.Add(
-			cell.Text("client", r.Client).If(r.Keys > 0), cell.Text("topic", r.Input).If(r.Keys == 0),
-			cell.Count("partitions", r.Partitions),
-			cell.WithRange(cell.Ratio("imbalance", r.Imbalance), r.Intervals["imbalance"]),
-			cell.Ratio("busiest window", cmp.Or(r.BusiestWindow, new(placement.Window)).Imbalance).
-				If(r.BusiestWindow != nil && len(results) > 1),
-			cell.Ratio("byte imbalance", r.BytesImbalance).If(r.By != placement.Bytes),
-			cell.Count(busiestColumn, busiest).If(known && r.Intervals == nil), cell.Share("top key", top),
-			cell.Count("empty", r.Idle).If(known), balance.VerdictCell(r),
-			cell.Ratio("lower bound", r.Floor).Verbose(), cell.Number("CV", r.CV).Verbose(),
-			cell.Number("expected CV", r.CVExpected).Verbose(), cell.Number("p-value", r.ImbalancePValue).Verbose(),
+			cell.Text("Client", r.Client).If(severalClients), cell.Text("Topic", r.Input).If(r.Keys == 0),
+			cell.Count("Partitions", r.Partitions), cell.WithRange(cell.Ratio("Imbalance", r.Imbalance), r.Intervals["imbalance"]),
+			cell.Ratio("At the peak", cmp.Or(r.BusiestWindow, new(placement.Window)).Imbalance).If(r.BusiestWindow != nil),
+			cell.Ratio("In bytes", r.BytesImbalance).If(r.By != placement.Bytes),
+			cell.Count("Busiest", balance.BusiestFirst(r)[0].Partition).If(known && r.Intervals == nil),
+			cell.Share("Largest key", balance.TopShare(r)).Verbose(), cell.Count("Empty", r.Idle).If(known), balance.AssessmentCell(r),
+			cell.Ratio("Lower bound", r.Floor).Verbose(), cell.Number("CV", r.CV).Verbose(),
+			cell.Number("Expected CV", r.CVExpected).Verbose(), cell.Number("p-value", r.ImbalancePValue).Verbose(),
 		)
 		if why := balance.Reason(r); len(results) > 1 && why != "" {
 			d.Explain("%s: %s", balance.Name(r), why)
 		}
 	}
-	d.Explain("CV is the standard deviation of the loads divided by their mean. The expected CV assumes a random hash.")
-	d.Explain("The p-value is the probability that a random hash gives at least this imbalance for these keys.")
+	if results[0].Intervals != nil && !t.Verbose {
+		d.Note("The keys are generated. The ranges in brackets show what to expect, depending on where your real keys hash.")
+	}
+	define(d, t, balanceTerms...)
 }
 
 // sweepTable groups many partition counts into ranges that double in size.
@@ -111,22 +195,26 @@ func sweepTable(d *document.Document, results []*placement.Balance) {
 		for _, group := range layout.GroupBy(client, func(r *placement.Balance) int { return bits.Len(uint(r.Partitions)) }) {
 			best, worst := slices.MinFunc(group, balance.ByImbalance), slices.MaxFunc(group, balance.ByImbalance)
 			t.Add(
-				cell.Text("client", best.Client), cell.Text("partitions",
+				cell.Text("Client", best.Client), cell.Text("Partitions",
 					fmt.Sprintf("%d..%d", group[0].Partitions, group[len(group)-1].Partitions)),
-				cell.Count("best count", best.Partitions).If(best.Imbalance != nil), cell.Ratio("imbalance", best.Imbalance),
-				cell.Ratio("lower bound", best.Floor), balance.VerdictCell(best),
-				cell.Count("worst count", worst.Partitions).If(worst.Imbalance != nil),
-				cell.Ratio("worst imbalance", worst.Imbalance),
+				cell.Count("Best count", best.Partitions).If(best.Imbalance != nil), cell.Ratio("Imbalance", best.Imbalance),
+				cell.Ratio("Lower bound", best.Floor), balance.AssessmentCell(best),
+				cell.Count("Worst count", worst.Partitions).If(worst.Imbalance != nil),
+				cell.Ratio("Its imbalance", worst.Imbalance),
 			)
 		}
 	}
-	d.Note("The best count in a range is mostly chance and may change with the keys.")
+	d.Note("Each row has the best and the worst count of a range. Which those are is mostly chance, and may change with the keys.")
+	if results[0].Intervals != nil {
+		d.Note("The keys are generated, so each imbalance is a typical one. Yours depends on where your real keys hash.")
+	}
 	d.Note("--format csv lists all %s.", units.Plural(len(results), "result"))
+	define(d, t, balanceTerms...)
 }
 
 func topKeyTables(d *document.Document, results []*placement.Balance) {
 	r := results[0]
-	keys := d.VerboseTable("Top keys and their partitions")
+	keys := d.VerboseTable("The largest keys, and the partition of each")
 	for i, k := range r.TopKeys {
 		row := document.Row{
 			cell.Text("key", words.NameInCell(k.Key)), cell.Of(string(r.By), balance.LoadUnit(r.By), r.Of(k.Records, k.Bytes)),
@@ -137,7 +225,7 @@ func topKeyTables(d *document.Document, results []*placement.Balance) {
 		}
 		keys.Add(row...)
 	}
-	tenants := d.VerboseTable(fmt.Sprintf("Largest of %s, and the number of partitions they use",
+	tenants := d.VerboseTable(fmt.Sprintf("The largest of %s, and the number of partitions that each uses",
 		units.Plural(r.TenantCount, "tenant")))
 	for i, t := range layout.First(r.Tenants, 10) {
 		row := document.Row{
@@ -177,7 +265,7 @@ func imbalanceChart(results []*placement.Balance, title string) *document.Chart 
 	c := &document.Chart{
 		Name:     "imbalance" + balance.WeightSuffix(results[0].By),
 		Title:    title,
-		Subtitle: words.Join(". ", results[0].Input, balance.Origin(results)) + ".",
+		Subtitle: balance.Subtitle(results),
 		X:        layout.LogAxis(results[0].Unit+"s", units.KindCount),
 		Y:        layout.LogAxis("imbalance in "+string(results[0].By), units.KindRatio),
 	}
@@ -187,7 +275,7 @@ func imbalanceChart(results []*placement.Balance, title string) *document.Chart 
 			c.AddPoint(cmp.Or(r.Topic, r.Client), float64(r.Partitions), *r.Imbalance)
 		}
 		if r.Floor != nil && r.Client == results[0].Client {
-			c.AddPoint("lower bound from the top key", float64(r.Partitions), max(1, *r.Floor)).Reference = true
+			c.AddPoint("lower bound from the largest key", float64(r.Partitions), max(1, *r.Floor)).Reference = true
 		}
 	}
 	return c
@@ -197,13 +285,13 @@ func imbalanceChart(results []*placement.Balance, title string) *document.Chart 
 func leaderBalance(s *SpreadResults) *document.Document {
 	r, csv := s.Brokers, new(document.Table)
 	d := &document.Document{
-		Title: words.Join(": ", "Leader balance", r.Topic), Result: s, Rows: csv.Each,
+		Title: listed(": ", "Leader balance", r.Topic), Result: s, Rows: csv.Each,
 		Basis: "Measured leaders and replicas. Failures are simulated.",
 	}
 	if b := r.Brokers[0]; b.Leaders == 0 {
 		d.Summarize("No partition has a leader.")
 	} else {
-		d.Summarize("Broker %d leads %s of %s on %s: %s the mean.", b.ID, units.FormatCount(int64(b.Leaders)),
+		d.Summarize("Broker %d leads %s of %s on %s, which is %s the mean.", b.ID, units.FormatCount(int64(b.Leaders)),
 			units.Plural(r.Partitions-r.Offline, "partition"), units.Plural(len(r.Brokers), "broker"),
 			units.FormatRatio(r.LeaderImbalance))
 	}
@@ -215,7 +303,7 @@ func leaderBalance(s *SpreadResults) *document.Document {
 	for _, b := range r.Brokers {
 		csv.Add(cell.Count("broker", b.ID), cell.Count("leaders", b.Leaders), cell.Count("replicas", b.Replicas))
 	}
-	line := document.Benchmark{Name: words.Join("/topic=", "Leaders", layout.BenchName(r.Topic))}
+	line := document.Benchmark{Name: listed("/topic=", "Leaders", layout.BenchName(r.Topic))}
 	line.Add("leader-imbalance", "lower", &r.LeaderImbalance)
 	if f := r.WorstFailure; f != nil {
 		line.Add("leaders-after-failure", "lower", new(float64(f.Busiest.Leaders)))

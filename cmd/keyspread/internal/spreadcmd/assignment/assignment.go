@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -25,6 +26,8 @@ type Comparison struct {
 	Topics      []Topic          `json:"topics"`      // sorted by name
 	Groups      int              `json:"groups"`      // groups simulated where results vary, with seeds 0, 1, …
 	Assignments []*Group         `json:"assignments"` // in the order of the group sizes, then of the assignors
+
+	Assumptions []finding.Assumption `json:"-"` // those of the topics' loads, for the caller to set
 }
 
 // A Topic is a topic that a consumer group reads.

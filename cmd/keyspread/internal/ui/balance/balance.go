@@ -7,10 +7,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -22,9 +20,9 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// Name tells a result from the others, as in java/12. The measured loads of a topic have the name of that topic.
+// Name tells a result from the others, as in "java on 12 partitions". The measured loads of a topic have the name of that topic.
 func Name(r *placement.Balance) string {
-	return cmp.Or(r.Topic, fmt.Sprintf("%s/%d", r.Client, r.Partitions))
+	return cmp.Or(r.Topic, fmt.Sprintf("%s on %s", r.Client, units.Plural(r.Partitions, r.Unit)))
 }
 
 // ByClient groups results by client in order of appearance, and sorts each group by partition count.
@@ -81,105 +79,6 @@ func OneInput(results []*placement.Balance) bool {
 // ByImbalance orders results from the most even to the least. An unknown imbalance comes first.
 func ByImbalance(a, b *placement.Balance) int {
 	return cmp.Compare(cell.OrNaN(a.Imbalance), cell.OrNaN(b.Imbalance))
-}
-
-// Summarize adds the answer to a document: how uneven the results are, and why. It returns the first line without its
-// full stop, which suits the title of a chart.
-func Summarize(d *document.Document, results []*placement.Balance) (headline string) {
-	placed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.Imbalance == nil })
-	if len(placed) == 0 {
-		headline = "The balance is unknown, because the input has no load that the client accepts"
-		d.Summarize("%s.", headline)
-		return headline
-	}
-	best, worst := slices.MinFunc(placed, ByImbalance), slices.MaxFunc(placed, ByImbalance)
-	name := Name
-	if len(ByClient(results)) == 1 && OneInput(results) {
-		name = func(r *placement.Balance) string { return units.Plural(r.Partitions, r.Unit) }
-	}
-	single := len(results) == 1 && !worst.Compact()
-	if single {
-		headline = fmt.Sprintf("The busiest of %s has %s the mean %s", name(worst), units.FormatRatio(*worst.Imbalance),
-			loadName(worst.By))
-	} else {
-		headline = fmt.Sprintf("Imbalance ranges from %s (%s) to %s (%s)", units.FormatRatio(*best.Imbalance), name(best),
-			units.FormatRatio(*worst.Imbalance), name(worst))
-	}
-	inBytes, heavyKey := unevenBytes(results)
-	window := busiestWindow(placed)
-	headline += worstBucket(worst, single) + inBytes + window
-	d.Summarize("%s.", headline)
-	if heavyKey != "" {
-		d.Summarize("%s", heavyKey)
-	}
-	if window != "" {
-		d.Explain("The busiest window compares the highest load of any partition with the mean load at the topic's peak.")
-	}
-
-	switch why := Reason(worst); {
-	case why != "" && single:
-		d.Summarize("%s", why)
-	case why != "" && worst.Topic != "":
-		d.Summarize("Topic %s: %s", worst.Topic, why)
-	case why != "":
-		d.Summarize("With %s: %s", name(worst), why)
-	case !single && cell.OrNaN(worst.Floor) > metrics.UnevenImbalance:
-		top := *worst.Floor / float64(worst.Partitions)
-		d.Summarize("The top key has %s of the %s.", units.FormatPercent(top), worst.By)
-		d.Summarize("No count is faster than %s evenly loaded partitions.", units.FormatNumber(1/top))
-	}
-	return headline
-}
-
-// worstBucket continues the headline for keys with a time bucket. Each of several results has a bucket of its own.
-func worstBucket(r *placement.Balance, single bool) string {
-	switch b := r.WorstBucket; {
-	case b == nil:
-		return ""
-	case single:
-		return fmt.Sprintf(" in the worst window (%s from %s)", units.FormatSeconds(b.Seconds), b.Start.Format(time.RFC3339))
-	}
-	return ", each in its worst window"
-}
-
-// busiestWindow continues the headline with the highest imbalance of any window, and names the period of each figure. It
-// is empty for results without times.
-func busiestWindow(results []*placement.Balance) string {
-	timed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.BusiestWindow == nil })
-	if len(timed) == 0 {
-		return ""
-	}
-	worst := slices.MaxFunc(timed, func(a, b *placement.Balance) int {
-		return cmp.Compare(a.BusiestWindow.Imbalance, b.BusiestWindow.Imbalance)
-	})
-	w := worst.BusiestWindow
-	where := fmt.Sprint(worst.Unit, " ", w.Partition)
-	if len(results) > 1 {
-		where += " of " + Name(worst)
-	}
-	if w.Seconds > 0 {
-		where += fmt.Sprintf(", %s from %s", units.FormatSeconds(w.Seconds), w.Start.Format(time.RFC3339))
-	}
-	return fmt.Sprintf(" over the whole period. The imbalance in the busiest window is %s (%s)",
-		units.FormatRatio(w.Imbalance), where)
-}
-
-// unevenBytes continues the headline if the bytes are much more uneven than the records. If one key is the reason, it also
-// returns a sentence about that key.
-func unevenBytes(results []*placement.Balance) (clause, heavyKey string) {
-	f, found := worstBytes(results)
-	if !found {
-		return "", ""
-	}
-	bound := ""
-	if len(results) > 1 {
-		bound = "up to "
-	}
-	clause = fmt.Sprintf(" in records, but %s%s in bytes", bound, units.FormatRatio(f.Value))
-	if share := words.Fraction(f.Count, f.Total); share*float64(f.Partitions) > 1 && !f.Name.IsZero() {
-		heavyKey = fmt.Sprintf("%s has %s of the bytes.", words.Capitalise(words.TheKey(f.Name)), units.FormatPercent(share))
-	}
-	return clause, heavyKey
 }
 
 func loadName(by placement.Weight) string {
@@ -247,11 +146,19 @@ func Origin(results []*placement.Balance) string {
 	case len(measured) == 0: // The number of records is often only a scale.
 		return "Calculated for " + words.KeysRead(r.Keys, r.Findings)
 	case len(measured) < len(results):
-		return fmt.Sprintf("Measured for %s, otherwise calculated: %s", words.List(measured, 4), input)
+		return fmt.Sprintf("Measured for %s, and otherwise calculated: %s", words.List(measured, 4), input)
 	case !OneInput(results):
 		return "Measured"
 	}
 	return "Measured: " + input
+}
+
+// Subtitle names the input and the origin of the results, for a chart.
+func Subtitle(results []*placement.Balance) string {
+	if results[0].Input == "" {
+		return Origin(results) + "."
+	}
+	return fmt.Sprintf("%s. %s.", results[0].Input, Origin(results))
 }
 
 // TopShare returns the share of the largest key that has a partition, or NaN if there is none.
@@ -271,19 +178,25 @@ func BusiestFirst(r *placement.Balance) []traffic.Load {
 	})
 }
 
-// VerdictCell is empty if the result has no verdict.
-func VerdictCell(r *placement.Balance) document.Cell {
-	if r.Verdict == nil {
-		return cell.Text("verdict", "")
-	}
-	return cell.Text("verdict", *r.Verdict)
+// verdictCell has the verdict as programs read it. It is empty if the result has none.
+func verdictCell(r *placement.Balance) document.Cell {
+	return cell.Text("verdict", *cmp.Or(r.Verdict, new(placement.Verdict)))
+}
+
+var assessments = map[placement.Verdict]string{
+	placement.Fair: "even", placement.Uneven: "uneven", placement.Hot: "hot key", placement.FewKeys: "too few keys",
+}
+
+// AssessmentCell has the verdict in words. It is empty if the result has none.
+func AssessmentCell(r *placement.Balance) document.Cell {
+	return cell.Text("Assessment", assessments[*cmp.Or(r.Verdict, new(placement.Verdict))])
 }
 
 // AddLoadTable adds the load of each partition to the verbose output, or only that of the busiest if there are many.
 func AddLoadTable(d *document.Document, r *placement.Balance) {
-	t, loads := d.VerboseTable(Name(r)+": all "+r.Unit+"s"), r.Load
+	t, loads := d.VerboseTable(fmt.Sprintf("All %ss (%s)", r.Unit, Name(r))), r.Load
 	if len(loads) > 24 {
-		t.Title = Name(r) + ": the 10 busiest " + r.Unit + "s"
+		t.Title = fmt.Sprintf("The 10 busiest %ss (%s)", r.Unit, Name(r))
 		loads = layout.First(BusiestFirst(r), 10)
 	}
 	for _, l := range loads {
@@ -306,7 +219,7 @@ func Rows(results []*placement.Balance, loadsOmitted bool) document.RowSource {
 				add(client, partitions, cell.Ratio("imbalance", r.Imbalance), cell.Ratio("floor", r.Floor),
 					cell.Share("ceilingShare", r.CeilingShare), cell.Number("cv", r.CV), cell.Number("cvExpected", r.CVExpected),
 					cell.Count("idle", r.Idle),
-					cell.Number("chiSquared", r.ChiSquared), cell.Number("pValue", r.PValue), VerdictCell(r), by,
+					cell.Number("chiSquared", r.ChiSquared), cell.Number("pValue", r.PValue), verdictCell(r), by,
 					cell.Ratio("bytesImbalance", r.BytesImbalance))
 				continue
 			}
@@ -352,10 +265,10 @@ func Chart(r *placement.Balance) *document.Chart {
 		}
 	}
 	return &document.Chart{
-		Name: "spread-" + Name(r) + WeightSuffix(r.By),
+		Name: "spread-" + cmp.Or(r.Topic, fmt.Sprintf("%s/%d", r.Client, r.Partitions)) + WeightSuffix(r.By),
 		Title: fmt.Sprintf("The busiest of %s has %s the mean %s (%s)", units.Plural(r.Partitions, r.Unit),
 			units.FormatRatio(*r.Imbalance), loadName(r.By), cmp.Or(r.Topic, r.Client)),
-		Subtitle: words.Join(". ", r.Input, Origin([]*placement.Balance{r})) + ".",
+		Subtitle: Subtitle([]*placement.Balance{r}),
 		X:        layout.Axis(r.Unit, units.KindCount),
 		Y:        loadAxis(r.By),
 		Bars:     []*document.Bars{bars},

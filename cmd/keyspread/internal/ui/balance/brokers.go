@@ -56,7 +56,7 @@ func AddBrokers(d *document.Document, r *cluster.Report) {
 		}
 	}
 	if r.Brokers[0].LeaderShare > 0 {
-		d.Explain("Leader load is the share of the topic's load in the partitions that a broker leads.")
+		note("Leader load is the share of the topic's load in the partitions that a broker leads.")
 	}
 	if r.Brokers[0].NetworkOut > 0 {
 		d.Explain("Network rates are each broker's peak. They include replication and one consumer group.")
@@ -143,18 +143,15 @@ func brokerRows(r *cluster.Report) (rows []document.Row) {
 
 func describeFailure(r *cluster.Report) string {
 	f, b := r.WorstFailure, r.WorstFailure.Busiest
-	load, offline := "", ""
+	text := fmt.Sprintf("If broker %d fails (the worst case), broker %d leads %s.", f.Broker, b.ID, units.Plural(b.Leaders, "partition"))
 	switch {
-	case b.NetworkOut > 0 && r.Bytes:
-		load = " and sends " + units.FormatBytes(b.NetworkOut) + "/s"
 	case b.NetworkOut > 0:
-		load = " and sends " + units.FormatNumber(b.NetworkOut) + " records/s"
+		text += fmt.Sprintf(" It then sends %s.", units.Rate{PerSecond: b.NetworkOut, Bytes: r.Bytes}.InWords())
 	case b.LeaderShare > 0:
-		load = " with " + units.FormatPercent(b.LeaderShare) + " of the load"
+		text += fmt.Sprintf(" It then has %s of the load.", units.FormatPercent(b.LeaderShare))
 	}
 	if f.Offline > 0 {
-		offline = " That failure takes " + units.Plural(f.Offline, "partition") + " offline."
+		text += fmt.Sprintf(" That failure takes %s offline.", units.Plural(f.Offline, "partition"))
 	}
-	return fmt.Sprintf("If broker %d fails (the worst case), broker %d leads %s%s.%s",
-		f.Broker, b.ID, units.Plural(b.Leaders, "partition"), load, offline)
+	return text
 }

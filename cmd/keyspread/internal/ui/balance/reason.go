@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -22,33 +23,40 @@ func Reason(r *placement.Balance) string {
 	case r.Imbalance == nil || r.Compact() || finding.Blocked(r.Findings):
 		return ""
 	case r.Verdict == nil && words.HasRemainder(r.Findings):
-		why = "A verdict would depend on the unlisted keys."
+		why = "Whether the load is even depends on the keys that the input leaves out."
 	case r.Verdict == nil:
-		why = "The sample is too small for a verdict."
+		why = "The sample is too small to tell whether the load is even."
 	case len(r.TopKeys) > 0 && r.TopKeys[0].Records < r.ReliableCount:
 		why = "No key is frequent enough for this sample to count it reliably."
 	case r.Partitions == 1:
-		why = "A single " + r.Unit + " receives all the load."
+		why = fmt.Sprintf("A single %s receives all the load.", r.Unit)
 	case r.HotKey == nil || r.Basis == "measured" && finding.Has(r.Findings, finding.UnevenNullKeys):
 		why = loadsReason(r)
 	default:
 		why = keysReason(r)
 	}
 	if e := cell.OrNaN(r.ImbalanceError); e > 0 && !words.HasRemainder(r.Findings) {
-		why += fmt.Sprintf(" Sampling can change the imbalance by up to %.2f.", max(e, 0.01))
+		why += fmt.Sprintf(" The keys are sampled, so the imbalance can be off by up to %.2f.", max(e, 0.01))
 	}
 	return why
 }
 
-var evenEnough = "Up to " + units.FormatRatio(metrics.UnevenImbalance) + " counts as even."
+var evenEnough = fmt.Sprintf("The load counts as even, like any imbalance up to %s.", units.FormatRatio(metrics.UnevenImbalance))
+
+// paragraph joins whole sentences, of which some may be empty.
+func paragraph(sentences ...string) string { return strings.Join(words.NonEmpty(sentences), " ") }
+
+func largestKey(r *placement.Balance, share float64) string {
+	return fmt.Sprintf("The largest key sends %s.", shareOfLoad(r, share))
+}
 
 // loadsReason explains loads for which the keys of the busiest partition are unknown.
 func loadsReason(r *placement.Balance) string {
 	switch {
 	case len(r.TopKeys) > 0 && r.TopKeys[0].Key.IsZero():
-		return shareOfLoad(r, r.TopKeys[0].Share) + " have no key, so the producer chose their partitions."
+		return fmt.Sprintf("%s have no key, so the producer chose their partitions.", shareOfLoad(r, r.TopKeys[0].Share))
 	case len(r.TopKeys) > 0:
-		return "The largest key has " + shareOfLoad(r, r.TopKeys[0].Share) + "."
+		return largestKey(r, r.TopKeys[0].Share)
 	case r.GrownFrom > 0:
 		share := 0.0
 		for _, l := range r.Load[:r.GrownFrom] {
@@ -68,18 +76,18 @@ func loadsReason(r *placement.Balance) string {
 	switch p := cell.OrNaN(r.PValue); {
 	case math.IsNaN(p) || !uneven && finding.Has(r.Findings, finding.UnevenBytes):
 	case uneven && p < placement.Significance:
-		chance = fmt.Sprintf("This is too uneven for unique keys (%s), but repeated keys could explain it.", pValue(p))
+		chance = "The load is too uneven to be chance. A hot key could be the cause, but this input does not show the keys."
 	case uneven:
-		chance = fmt.Sprintf("With only %s, this could be chance (%s).", units.Plural(r.Records, "record"), pValue(p))
+		chance = fmt.Sprintf("With only %s, the imbalance could be chance.", units.Plural(r.Records, "record"))
 	case p < placement.Significance:
 		chance = evenEnough
 	default:
-		chance = fmt.Sprintf("This is normal for hashing %s (%s).", units.Plural(r.Records, "record"), pValue(p))
+		chance = fmt.Sprintf("The imbalance is normal for hashing %s.", units.Plural(r.Records, "record"))
 	}
 	if *r.Verdict == placement.FewKeys {
 		few = "The input has too few records to ensure an even spread."
 	}
-	return words.Join(" ", chance, few)
+	return paragraph(chance, few)
 }
 
 func keysReason(r *placement.Balance) string {
@@ -90,7 +98,7 @@ func keysReason(r *placement.Balance) string {
 	}
 	if i := slices.IndexFunc(r.TopKeys, func(k placement.TopKey) bool { return !k.Key.IsZero() }); r.SplitKeys > 0 &&
 		i >= 0 && r.TopKeys[i].Partition == nil {
-		return fmt.Sprintf("%s has %s, and is on several partitions.",
+		return fmt.Sprintf("%s sends %s, and is on several partitions.",
 			words.Capitalise(words.TheKey(r.TopKeys[i].Key)), shareOfLoad(r, top))
 	}
 	keys := 0
@@ -105,7 +113,7 @@ func keysReason(r *placement.Balance) string {
 	case *r.Verdict == placement.Hot:
 		return hotKeyReason(r, hotShare, top)
 	}
-	return words.Join(" ", chance(r), "The largest key has "+shareOfLoad(r, top)+".")
+	return paragraph(chance(r), largestKey(r, top))
 }
 
 func shareOfLoad(r *placement.Balance, share float64) string {
@@ -114,28 +122,26 @@ func shareOfLoad(r *placement.Balance, share float64) string {
 
 // hotKeyReason takes the shares of the hot key and of the largest key, which can be on another partition.
 func hotKeyReason(r *placement.Balance, hot, top float64) string {
-	n := float64(r.Partitions)
-	cause := fmt.Sprintf("%s has %s", words.Capitalise(words.TheKey(r.HotKey.Key)), shareOfLoad(r, hot))
+	n, key := float64(r.Partitions), words.Capitalise(words.TheKey(r.HotKey.Key))
+	cause := fmt.Sprintf("%s sends %s, and causes most of the imbalance.", key, shareOfLoad(r, hot))
 	if hot > metrics.UnevenImbalance/n+1e-12 { // A share of exactly 20% on 6 partitions must not count.
-		cause += ", so hashing cannot balance the load."
-	} else {
-		cause += " and causes most of the imbalance."
+		cause = fmt.Sprintf("%s alone sends %s, so no hash can balance the load.", key, shareOfLoad(r, hot))
 	}
 	if top*n > 1 {
-		return cause + " The lowest possible imbalance is " + units.FormatRatio(top*n) + "."
+		return paragraph(cause, fmt.Sprintf("Any %s that gets the largest key has at least %s the mean.", r.Unit, units.FormatRatio(top*n)))
 	}
-	return words.Join(" ", cause, chance(r))
+	return paragraph(cause, chance(r))
 }
 
 func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
 	counted := units.Plural(keys, "key")
-	cause := counted + " are too few to ensure an even spread."
+	cause := fmt.Sprintf("%s are too few to ensure an even spread.", counted)
 	if keys < r.Partitions && r.SplitKeys == 0 {
-		cause = counted + " can use at most " + units.Plural(keys, r.Unit) + "."
+		cause = fmt.Sprintf("%s can use at most %s.", counted, units.Plural(keys, r.Unit))
 	}
 	// Blame a single key only if it is clearly larger than the average key.
 	if r.HasHotKey() && hot*float64(keys) > metrics.UnevenImbalance {
-		cause = fmt.Sprintf("%s, one of only %s, has %s.",
+		cause = fmt.Sprintf("%s, one of only %s, sends %s.",
 			words.Capitalise(words.TheKey(r.HotKey.Key)), counted, shareOfLoad(r, hot))
 	}
 	o := r.Occupancy
@@ -146,8 +152,11 @@ func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
 	if r.PValue != nil {
 		p = *r.PValue
 	}
-	return fmt.Sprintf("%s The key counts are %s: the fullest %s has %s, and %.1f is typical.",
-		cause, normalOrUnusual(p), r.Unit, units.FormatCount(int64(o.KeysMax)), o.KeysMaxExpected)
+	if p >= placement.Significance {
+		return paragraph(cause, fmt.Sprintf("One %s gets %d of the keys, which is normal for hashing.", r.Unit, o.KeysMax))
+	}
+	return paragraph(cause, fmt.Sprintf("The keys are spread less evenly than chance explains: the fullest %s gets %d of them, "+
+		"where %.1f is typical.", r.Unit, o.KeysMax, o.KeysMaxExpected))
 }
 
 // chance returns a sentence on whether chance explains the imbalance, or "" if that is unknown or would mislead.
@@ -155,25 +164,18 @@ func chance(r *placement.Balance) string {
 	switch p := cell.OrNaN(r.ImbalancePValue); {
 	case finding.Has(r.Findings, finding.UnevenBytes):
 		return ""
-	case math.IsNaN(p) || cell.OrNaN(r.PValue) < placement.Significance:
-	case p >= placement.Significance && *r.Imbalance > metrics.UnevenImbalance:
-		return fmt.Sprintf("Another hash function is no remedy: %s of them would be at least this uneven.", units.FormatPercent(p))
+	case *r.Verdict == placement.Fair:
+		return evenEnough
+	case cell.OrNaN(r.PValue) < placement.Significance:
+		return "The keys are spread less evenly than chance explains."
+	case p < placement.Significance:
+		return "The load is unusually uneven for hashing these keys."
 	case p >= placement.Significance:
-		return fmt.Sprintf("This is normal: %s of hash functions would be at least this uneven.", units.FormatPercent(p))
-	default:
-		return fmt.Sprintf("This is unusually uneven for hashing these keys (%s).", pValue(p))
+		return fmt.Sprintf("The hash function is not at fault: %s of all hash functions would be at least this uneven.", units.FormatPercent(p))
+	case r.PValue != nil:
+		return fmt.Sprintf("The number of keys on each %s is normal for hashing.", r.Unit)
 	}
-	if r.PValue == nil {
-		return ""
-	}
-	return fmt.Sprintf("The key counts per %s are %s.", r.Unit, normalOrUnusual(*r.PValue))
-}
-
-func normalOrUnusual(p float64) string {
-	if p < placement.Significance {
-		return "unusually uneven for hashing (" + pValue(p) + ")"
-	}
-	return "normal for hashing (" + pValue(p) + ")"
+	return ""
 }
 
 // pValue returns "p = 0.23", "p = 0.0031" or "p < 0.0001".

@@ -27,35 +27,36 @@ func unevenBalance() *placement.Balance {
 }
 
 func TestReason(t *testing.T) {
-	const largest = " The largest key has 9.0% of the records."
+	const largest = " The largest key sends 9.0% of the records."
 	for want, change := range map[string]func(*placement.Balance){
-		"This is normal: 31% of hash functions would be at least this uneven." + largest: func(b *placement.Balance) {
+		"The load counts as even, like any imbalance up to 1.20×." + largest: func(b *placement.Balance) {
+			b.Verdict = new(placement.Fair)
 			b.Imbalance = new(1.1)
 		},
-		"Another hash function is no remedy: 31% of them would be at least this uneven." + largest: func(*placement.Balance) {},
-		"The key counts per partition are normal for hashing (p = 0.42)." + largest: func(b *placement.Balance) {
+		"The hash function is not at fault: 31% of all hash functions would be at least this uneven." + largest: func(*placement.Balance) {},
+		"The number of keys on each partition is normal for hashing." + largest: func(b *placement.Balance) {
 			b.ImbalancePValue = nil
 		},
-		"This is unusually uneven for hashing these keys (p = 0.0031)." + largest: func(b *placement.Balance) {
+		"The load is unusually uneven for hashing these keys." + largest: func(b *placement.Balance) {
 			b.ImbalancePValue = new(0.0031)
 		},
-		"The key counts per partition are unusually uneven for hashing (p < 0.0001)." + largest: func(b *placement.Balance) {
+		"The keys are spread less evenly than chance explains." + largest: func(b *placement.Balance) {
 			b.PValue = new(3e-9)
 		},
 		// The bound comes from the largest key, which is on another partition.
-		`Key "user 7" has 4.7% of the records and causes most of the imbalance. The lowest possible imbalance is 1.08×.`: func(b *placement.Balance) {
+		`Key "user 7" sends 4.7% of the records, and causes most of the imbalance. ` +
+			"Any partition that gets the largest key has at least 1.08× the mean.": func(b *placement.Balance) {
 			b.Verdict = new(placement.Hot)
 		},
-		"119 keys are too few to ensure an even spread. The key counts are normal for hashing (p = 0.42): " +
-			"the fullest partition has 15, and 15.3 is typical.": func(b *placement.Balance) {
+		"119 keys are too few to ensure an even spread. One partition gets 15 of the keys, which is normal for hashing.": func(b *placement.Balance) {
 			b.Verdict = new(placement.FewKeys)
 			b.Load[0].Keys = 119
 			b.HotKey.ExcessShare = new(0.1)
 			b.Occupancy = &placement.Occupancy{KeysMax: 15, KeysMaxExpected: 15.3}
 		},
-		"A single key can use only one partition.":  func(b *placement.Balance) { b.Load[0].Keys = 1 },
-		"A single partition receives all the load.": func(b *placement.Balance) { b.Partitions = 1 },
-		"The sample is too small for a verdict.":    func(b *placement.Balance) { b.Verdict = nil },
+		"A single key can use only one partition.":                  func(b *placement.Balance) { b.Load[0].Keys = 1 },
+		"A single partition receives all the load.":                 func(b *placement.Balance) { b.Partitions = 1 },
+		"The sample is too small to tell whether the load is even.": func(b *placement.Balance) { b.Verdict = nil },
 	} {
 		b := unevenBalance()
 		change(b)
@@ -65,11 +66,11 @@ func TestReason(t *testing.T) {
 
 func TestReasonForLoads(t *testing.T) {
 	for want, records := range map[string][]int64{
-		"This is normal for hashing 499 records (p = 0.35).":                                   {97, 73, 81, 76, 93, 79},
-		"The input has too few records to ensure an even spread.":                              {1, 0},
-		"This is too uneven for unique keys (p < 0.0001), but repeated keys could explain it.": {1_000_000, 1_600_000},
-		"Up to 1.20× counts as even.":                                                          {1_100_000, 1_000_000},
-		"With only 25 records, this could be chance (p = 0.16).":                               {9, 16},
+		"The imbalance is normal for hashing 499 records.":                                                          {97, 73, 81, 76, 93, 79},
+		"The input has too few records to ensure an even spread.":                                                   {1, 0},
+		"The load is too uneven to be chance. A hot key could be the cause, but this input does not show the keys.": {1_000_000, 1_600_000},
+		"The load counts as even, like any imbalance up to 1.20×.":                                                  {1_100_000, 1_000_000},
+		"With only 25 records, the imbalance could be chance.":                                                      {9, 16},
 	} {
 		var loads []traffic.Load
 		for _, n := range records {
@@ -86,6 +87,6 @@ func TestReasonShowsAnyKeyAsText(t *testing.T) {
 		b := unevenBalance()
 		b.Verdict = new(placement.Hot)
 		b.HotKey.Key = partition.KeyName(key)
-		assert.Assert(t, strings.HasPrefix(Reason(b), fmt.Sprintf("Key %s has", want)), Reason(b))
+		assert.Assert(t, strings.HasPrefix(Reason(b), fmt.Sprintf("Key %s sends", want)), Reason(b))
 	}
 }
