@@ -350,7 +350,8 @@ func (in *collector) run(src *source, f format) error {
 		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with " + names.flags()
 	}
 	if in.firstBad.Field == timeColumn && in.timeColumns != nil && !in.needsTimes() {
-		in.firstBad.Fix = words.Join("; ", in.firstBad.Fix, "if the column is not the time, use "+in.timeFlag(noColumn))
+		fixes := []string{in.firstBad.Fix, "if the column is not the time, use " + in.timeFlag(noColumn)}
+		in.firstBad.Fix = strings.Join(words.NonEmpty(fixes), "; ")
 	}
 	bad := in.skipped + in.badLines
 	// In a table of loads, each line is a whole partition, so skipping any line would change the imbalance.

@@ -158,7 +158,7 @@ func (in *collector) keyedBy(stated string) string {
 			saved = append(saved, source.KeyedBy)
 		}
 		slices.Sort(saved)
-		return words.Join(" or ", slices.Compact(saved)...)
+		return strings.Join(words.NonEmpty(slices.Compact(saved)), " or ")
 	case columnNumber(name) > 0:
 		return "column " + name
 	case in.Columns.Key == "" && findName(in.fieldNames, keyColumn) >= 0 && slices.ContainsFunc(in.fieldNames, couldBeKey):

@@ -59,18 +59,9 @@ func All() iter.Seq2[finding.Code, Wording] { return maps.All(wordings) }
 // templateFuncs are the functions that only the command's templates call.
 var templateFuncs = template.FuncMap{
 	"shell":    ShellQuote,
-	"series":   series,
+	"series":   func(names string) string { return Series(strings.Split(names, ", "), "and") },
 	"totals":   totalsValue,
 	"coverage": coverageValue,
-}
-
-// series words a list such as "a, b, c" as "a, b and c".
-func series(names string) string {
-	last := strings.LastIndex(names, ", ")
-	if last < 0 {
-		return names
-	}
-	return names[:last] + " and " + names[last+len(", "):]
 }
 
 // coverageValue returns a value for --coverage. Four digits are more exact than any figure that follows from it.
@@ -116,7 +107,7 @@ func Sentence(flags remedy.Flags, f finding.Finding) string {
 	if !known {
 		return fmt.Sprintf("The finding %q is from another version of keyspread. Create its file again.", f.Code)
 	}
-	return Join(" ", Risk(f), execute(w.Advice, f), flags.Sentences(Remedies(f)...))
+	return Paragraph(Risk(f), execute(w.Advice, f), flags.Sentences(Remedies(f)...))
 }
 
 // Remedies returns the remedies of a finding for any command. One that does not apply to its details has no text.

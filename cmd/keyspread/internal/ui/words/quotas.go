@@ -10,17 +10,18 @@ import (
 
 // HeldBack says whom some quotas hold back, and whether those tenants ever catch up. It is empty if there are none.
 //
-//	The quotas hold back only org40, to 422/s, so 13% of the traffic waits. At this rate, org40 never catches up.
+//	The quotas hold back only org40, to 422 records/s, so 13% of the traffic waits. At this rate, org40 never catches up.
 func HeldBack(q *metrics.Quotas) string {
 	held := q.HeldBack()
 	if held == nil {
 		return ""
 	}
-	who := Tenants(held)
-	if len(held) == 1 {
-		who = fmt.Sprintf("only %s, to %s", who, units.Rate{PerSecond: held[0].Rate, Bytes: q.Bytes}.Format())
+	waiting := units.FormatPercent(q.HeldBackShare)
+	if len(held) > 1 {
+		return fmt.Sprintf("The quotas hold back %s, so %s of the traffic waits. %s", Tenants(held), waiting, catchingUp(held))
 	}
-	return fmt.Sprintf("The quotas hold back %s, so %s of the traffic waits. %s", who, units.FormatPercent(q.HeldBackShare), catchingUp(held))
+	quota := units.Rate{PerSecond: held[0].Rate, Bytes: q.Bytes}.InWords()
+	return fmt.Sprintf("The quotas hold back only %s, to %s, so %s of the traffic waits. %s", Tenants(held), quota, waiting, catchingUp(held))
 }
 
 func catchingUp(held []metrics.TenantQuota) string {
@@ -49,6 +50,5 @@ func Tenants(list []metrics.TenantQuota) string {
 	if len(list) > named {
 		names = append(names, units.Plural(len(list)-named, "other tenant"))
 	}
-	last := len(names) - 1
-	return Join(" and ", Join(", ", names[:last]...), names[last])
+	return Series(names, "and")
 }

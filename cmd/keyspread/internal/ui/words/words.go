@@ -26,6 +26,20 @@ func List[T any](items []T, limit int) string {
 	return strings.Join(names, ", ")
 }
 
+// Paragraph joins whole sentences, and skips those that are empty.
+func Paragraph(sentences ...string) string {
+	return strings.Join(NonEmpty(slices.Clone(sentences)), " ")
+}
+
+// Series joins one name or more with a conjunction, as in "a, b and c".
+func Series(names []string, conjunction string) string {
+	last := len(names) - 1
+	if last == 0 {
+		return names[0]
+	}
+	return fmt.Sprintf("%s %s %s", strings.Join(names[:last], ", "), conjunction, names[last])
+}
+
 // Join joins the parts that are not empty.
 func Join(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
