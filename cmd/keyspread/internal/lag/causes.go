@@ -33,16 +33,16 @@ func (g *Group) Verdict() string {
 		return g.Figures()
 	}
 	if g.Causes[0].Deleted > 0 {
-		return words.Join(" ", g.evidence(g.Causes[0]), g.Figures())
+		return words.Paragraph(g.evidence(g.Causes[0]), g.Figures())
 	}
-	return words.Join(" ", g.Figures(), g.evidence(g.Causes[0]))
+	return words.Paragraph(g.Figures(), g.evidence(g.Causes[0]))
 }
 
-// Summary gives the facts about a group, and each cause with its remedy. Lost records come before all else.
+// Summary gives the facts about a group, and each cause with what to do. Lost records come before all else.
 func (g *Group) Summary() []string {
 	lines := []string{g.Figures()}
 	for _, c := range g.Causes {
-		line := words.Join(" ", g.evidence(c), g.Remedy(c))
+		line := words.Paragraph(g.evidence(c), g.Remedy(c))
 		if c.Deleted > 0 {
 			lines = slices.Insert(lines, 0, line)
 		} else {
@@ -67,13 +67,13 @@ func (g *Group) Figures() string {
 	var doubt string
 	switch {
 	case len(unknown) > 0 && g.Lag == 0:
-		return fmt.Sprintf("The lag of group %s is unknown, because %s.", g.Name, g.withoutLag(unknown))
+		return fmt.Sprintf("The lag of group %s is unknown. %s", g.Name, g.withoutLag(unknown))
 	case len(unknown) > 0:
-		doubt = fmt.Sprintf("The rest is unknown, because %s.", g.withoutLag(unknown))
+		doubt = "The rest is unknown. " + g.withoutLag(unknown)
 	case g.Saved && (g.Trend == Grows || g.Trend == Shrinks):
-		doubt = "That assumes several commits between the tables."
+		doubt = "That assumes that the group committed several times between the two tables."
 	}
-	return words.Join(" ", g.heading(), doubt, g.finished())
+	return words.Paragraph(g.heading(), doubt, g.finished())
 }
 
 // finished explains why Kafka's tools show a larger lag. It is usually empty.
@@ -88,17 +88,16 @@ func (g *Group) finished() string {
 	return fmt.Sprintf("Kafka's tools also count %s.", units.Plural(total, "finished record"))
 }
 
-// withoutLag is a clause that says why the lag of some partitions is unknown.
+// withoutLag says why the lag of some partitions is unknown.
 func (g *Group) withoutLag(partitions []*Partition) string {
 	if g.NoOffsets {
-		return "none is reported for " + partitionNames(partitions)
+		return fmt.Sprintf("No lag is reported for %s.", partitionNames(partitions))
 	}
-	return "there are records but no committed offset on " + partitionNames(partitions)
+	return fmt.Sprintf("There are records but no committed offset on %s.", partitionNames(partitions))
 }
 
 // heading says how large the lag is, and where it is heading.
 func (g *Group) heading() string {
-	lags := fmt.Sprintf("Group %s lags by %s", g.Name, g.Backlog())
 	growth := g.ArrivalRate - g.Rate
 	// Unless a standstill is a fault, the records may have been processed and not yet committed.
 	faulty := g.Growth > 0 && len(g.Causes) > 0 && g.Causes[0].Kind != CannotTell
@@ -113,22 +112,22 @@ func (g *Group) heading() string {
 	case g.Status == KeepsUp:
 		return fmt.Sprintf("Group %s keeps up. Its lag of %s does not grow.", g.Name, g.Backlog())
 	case g.Status == CatchingUp && g.GoneSeconds > 0:
-		return fmt.Sprintf("%s, but is catching up. The lag will be gone in about %s.", lags, roughTime(g.GoneSeconds))
+		return fmt.Sprintf("Group %s lags by %s, but is catching up. The lag will be gone in about %s.", g.Name, g.Backlog(),
+			roughTime(g.GoneSeconds))
 	case g.Status == CatchingUp && g.Growth < 0:
-		return fmt.Sprintf("%s, but is catching up. The lag will be gone in about %s times the time between the tables.",
-			lags, units.FormatNumber(units.Round(g.slowestRecovery(), 2)))
-	case g.Samples == 1:
-		return lags + "."
+		return fmt.Sprintf("Group %s lags by %s, but is catching up. The lag will be gone in about %s times the time between "+
+			"the tables.", g.Name, g.Backlog(), units.FormatNumber(units.Round(g.slowestRecovery(), 2)))
+	case g.Samples == 1: // It shows no trend.
 	case growth > 0 && (g.Trend == Grows || faulty):
-		return fmt.Sprintf("%s, and the lag grows by %s.", lags, FormatRate(growth))
+		return fmt.Sprintf("Group %s lags by %s, and the lag grows by %s.", g.Name, g.Backlog(), FormatRate(growth))
 	case g.Trend == Grows && g.Growth <= 0:
-		return lags + ", and part of that lag grows."
+		return fmt.Sprintf("Group %s lags by %s, and part of that lag grows.", g.Name, g.Backlog())
 	case g.Growth > 0:
-		return fmt.Sprintf("%s, which is %s more than at first.", lags, units.FormatCount(g.Growth))
+		return fmt.Sprintf("Group %s lags by %s, which is %s more than at first.", g.Name, g.Backlog(), units.FormatCount(g.Growth))
 	case g.Growth < 0:
-		return fmt.Sprintf("%s, which is %s less than at first.", lags, units.FormatCount(-g.Growth))
+		return fmt.Sprintf("Group %s lags by %s, which is %s less than at first.", g.Name, g.Backlog(), units.FormatCount(-g.Growth))
 	}
-	return lags + "."
+	return fmt.Sprintf("Group %s lags by %s.", g.Name, g.Backlog())
 }
 
 // slowestRecovery returns the time until every member has caught up, as a multiple of the time between two tables.
@@ -201,7 +200,7 @@ func (g *Group) evidence(c Cause) string {
 			transactionName(c.Transaction), place(c.Partitions[0]), units.Plural(c.Partitions[0].Lag, "record"),
 			also("Also held", c.Partitions))
 	case StuckPartition:
-		return fmt.Sprintf("A partition is stuck: %s while the group worked on others.%s%s",
+		return fmt.Sprintf("A partition is stuck while the group works on others. %s%s%s",
 			standstill(c), also("Also stuck", c.Partitions), g.remainingDoubt(c))
 	case SlowMember:
 		text := fmt.Sprintf("Member %s is slow, or its records are costly: others process %s as many or more.",
@@ -209,30 +208,31 @@ func (g *Group) evidence(c Cause) string {
 		if c.Members > 1 {
 			text += fmt.Sprintf(" In all, %d members are like that.", c.Members)
 		}
-		return words.Join(" ", text, topKey(c))
+		return words.Paragraph(text, topKey(c))
 	case UnevenAssignment:
-		return fmt.Sprintf("The assignment is uneven: members have %d to %s, and %s. Divided evenly, the partitions "+
-			"would take the busiest member to %s.", c.Fewest,
-			words.Join(" of ", units.Plural(c.Most, "partition"), c.Topic), g.overload(c),
-			units.FormatPercent(c.EvenUtilisation))
+		most := units.Plural(c.Most, "partition")
+		if c.Topic != "" {
+			most += " of " + c.Topic
+		}
+		return fmt.Sprintf("The assignment is uneven: members have %d to %s. %s Divided evenly, the partitions would take the "+
+			"busiest member to %s of its capacity.", c.Fewest, most, g.overload(c), units.FormatPercent(c.EvenUtilisation))
 	case HotKey:
-		return fmt.Sprintf("Key %s on %s is hot: %s, and the key has %s of those records.",
+		return fmt.Sprintf("Key %s on %s is hot. %s The key has %s of those records.",
 			words.Name(c.Key), partitionName(c.Partitions[0]), g.overload(c), units.FormatPercent(c.KeyShare))
 	case HotPartition:
-		load := "most other partitions receive nothing"
+		name := partitionName(c.Partitions[0])
+		hot := fmt.Sprintf("Partition %s is hot: most other partitions receive nothing.", name)
 		if c.Times > 0 {
-			load = fmt.Sprintf("it receives %s the usual load", multiple(c.Times))
+			hot = fmt.Sprintf("Partition %s is hot: it receives %s the usual load.", name, multiple(c.Times))
 		}
-		return words.Join(" ",
-			fmt.Sprintf("Partition %s is hot: %s, and %s.", partitionName(c.Partitions[0]), load, g.overload(c)),
-			topKey(c))
+		return words.Paragraph(hot, g.overload(c), topKey(c))
 	case TooFewConsumers:
-		spread := "Load is even, and"
+		spread := "The load is even."
 		if c.Times > 0 {
-			spread = fmt.Sprintf("The busiest has %s the usual load, and", multiple(c.Times))
+			spread = fmt.Sprintf("The busiest member has %s the usual load.", multiple(c.Times))
 		}
 		return fmt.Sprintf("The group has too few consumers, or they share a limit, such as a database or a quota. "+
-			"%s on %s, records arrive %s as fast as they are processed.", spread, units.Plural(c.Members, "member"),
+			"%s On %s, records arrive %s as fast as they are processed.", spread, units.Plural(c.Members, "member"),
 			multiple(c.Ratio))
 	}
 	return g.doubt(c)
@@ -241,10 +241,10 @@ func (g *Group) evidence(c Cause) string {
 // remainingDoubt names what could still explain a standstill, after a space. It is usually empty.
 func (g *Group) remainingDoubt(c Cause) (text string) {
 	if slices.Contains(c.Candidates, LongPoll) {
-		text = " If polls or commits can be that far apart, " + g.measureLonger() + " to be sure."
+		text = " Polls or commits may just be that far apart. " + g.measureLonger()
 	}
 	if slices.Contains(c.Candidates, OpenTransaction) {
-		text += " In a table, an open transaction looks the same."
+		text += " In a saved table, an open transaction looks the same."
 	}
 	return text
 }
@@ -278,9 +278,9 @@ func (g *Group) doubt(c Cause) string {
 	case g.Samples == 1:
 		return "One sample cannot tell whether that lag grows, or why."
 	case len(c.Partitions) > 0:
-		seen = fmt.Sprintf("Partition %s.%s", standstill(c), also("Likewise", c.Partitions))
+		seen = standstill(c) + also("Likewise", c.Partitions)
 	case c.Ratio > 0 && c.Member != nil:
-		seen = words.Join(" ", fmt.Sprintf("The lag grows because %s.", g.overload(c)), topKey(c))
+		seen = words.Paragraph(g.overload(c), topKey(c))
 	case c.Ratio > 0:
 		seen = fmt.Sprintf("Records arrive %s as fast as they are processed.", multiple(c.Ratio))
 	case c.Member != nil && c.Check == ReadLog:
@@ -291,16 +291,15 @@ func (g *Group) doubt(c Cause) string {
 		seen = fmt.Sprintf("The lag of member %s changed by %s, which the timing of commits could explain.",
 			memberName(c.Member), units.FormatCount(c.Member.Growth))
 	}
-	var candidates words.Clauses
+	var candidates []string
 	for _, kind := range c.Candidates {
-		candidates.Add(true, "%s", CauseNames[kind])
+		candidates = append(candidates, CauseNames[kind])
 	}
-	return words.Join(" ", seen, fmt.Sprintf("Cannot tell the cause: it could be %s.", candidates.Either()))
+	return words.Paragraph(seen, fmt.Sprintf("The cause is unclear: it could be %s.", words.Series(candidates, "or")))
 }
 
 // Remedy says what to do now about a cause.
 func (g *Group) Remedy(c Cause) string {
-	const plan = "keyspread plan compares the remedies."
 	if c.Reported {
 		return "The consumer's log says why. Fix that cause, or have the handler dead-letter the record. Otherwise " +
 			"keyspread redrive archive --settled releases the record, which cannot be undone; see keyspread guide repair. " +
@@ -336,7 +335,7 @@ func (g *Group) Remedy(c Cause) string {
 		}
 		return "Give the members equal shares of the partitions. The offsets do not show why the shares differ."
 	case HotKey:
-		return "If the key's traffic is a mistake, stop it at its producer. Otherwise " + plan
+		return "If the key's traffic is a mistake, stop it at its producer. Otherwise, run keyspread plan to compare the options."
 	case HotPartition:
 		if c.Unkeyed {
 			return "Its records have no key, so the producers choose the partition. A sticky partitioner moves on after " +
@@ -345,7 +344,7 @@ func (g *Group) Remedy(c Cause) string {
 		if c.Key.IsZero() {
 			return "Find its keys with keyspread scan, which needs the Read ACL."
 		}
-		return "No single key explains that, so " + plan
+		return "No single key explains that, so run keyspread plan to compare the options."
 	case TooFewConsumers:
 		switch {
 		case c.Assignor != "":
@@ -355,7 +354,7 @@ func (g *Group) Remedy(c Cause) string {
 			return "Some members are idle, so give those partitions first. Then add consumers, as long as the total rate rises."
 		case len(c.Member.Partitions) > 1:
 			return "Add one consumer. If the group's total rate rises, add more, up to one per partition. " +
-				"If not, look for the limit."
+				"If not, look for what they share."
 		case g.Streams:
 			return "Make the processing faster. A Kafka Streams application with state does not start after partitions " +
 				"have been added."
@@ -368,20 +367,16 @@ func (g *Group) Remedy(c Cause) string {
 
 // leaveRange says how to replace a range assignor. No setting ends a clause, because its punctuation would be pasted too.
 func (g *Group) leaveRange(today assignor.Assignor) string {
-	const (
-		unless   = "Unless the group joins its topics by partition, "
-		onBroker = "set group.remote.assignor=uniform in the consumers."
-	)
 	if today == assignor.ServerRange {
-		return unless + onBroker
+		return "Unless the group joins its topics by partition, set group.remote.assignor=uniform in the consumers."
 	}
 	var settings []string
 	for _, l := range g.rangeLibraries() {
 		settings = append(settings, l.RoundRobin+" in "+l.Title)
 	}
-	text := unless + "set " + strings.Join(settings, ", or ") + "."
+	text := fmt.Sprintf("Unless the group joins its topics by partition, set %s.", strings.Join(settings, ", or "))
 	if g.Assignor == "" { // The protocol is unknown too, and with the new one, clients refuse those settings.
-		text += " With group.protocol=consumer, instead " + onBroker
+		text += " With group.protocol=consumer, instead set group.remote.assignor=uniform in the consumers."
 	}
 	return text
 }
@@ -413,7 +408,7 @@ func (g *Group) check(c Cause) string {
 		return "If the consumers should be running, check that they are."
 	case c.Candidates[0] == GroupStopped && c.Check == WatchLonger:
 		return "If the group usually commits more often, check what the members share, such as a database or the last " +
-			"deployment. To be sure, " + g.measureLonger() + "."
+			"deployment. " + g.measureLonger()
 	}
 	switch c.Check {
 	case SampleAgain:
@@ -440,36 +435,36 @@ func (g *Group) check(c Cause) string {
 		}
 		return "Compare the time for one record on that member with the time on the others."
 	}
-	return "To find out, " + g.measureLonger() + "."
+	return g.measureLonger()
 }
 
-// measureLonger is a clause that asks for twice the time, and for more than any usual poll or commit interval.
+// measureLonger asks for twice the time, and for more than any usual poll or commit interval.
 func (g *Group) measureLonger() string {
 	longer := units.Duration(max(2*time.Duration(g.WatchedSeconds/60+1)*time.Minute, MaxCommitInterval))
 	if g.Saved {
-		return fmt.Sprintf("save two tables that are %v apart", longer)
+		return fmt.Sprintf("To find out, save two tables that are %v apart.", longer)
 	}
-	return fmt.Sprintf("watch with --observe %v", longer)
+	return fmt.Sprintf("To find out, watch with --observe %v.", longer)
 }
 
-// overload is a clause that compares what a member receives with what it processes.
+// overload compares what a member receives with what it processes.
 func (g *Group) overload(c Cause) string {
 	if g.WatchedSeconds == 0 {
-		return fmt.Sprintf("member %s receives %s what it processes", memberName(c.Member), multiple(c.Ratio))
+		return fmt.Sprintf("Member %s receives %s what it processes.", memberName(c.Member), multiple(c.Ratio))
 	}
-	return fmt.Sprintf("member %s receives %s and processes %s",
+	return fmt.Sprintf("Member %s receives %s and processes %s.",
 		memberName(c.Member), FormatRate(c.Member.ArrivalRate), FormatRate(c.Member.Rate))
 }
 
-// standstill is a clause about the first partition of a cause.
+// standstill describes the first partition of a cause.
 func standstill(c Cause) string {
 	p := c.Partitions[0]
-	text := fmt.Sprintf("%s has stayed %s", partitionName(p), offsetOf(p))
+	text := fmt.Sprintf("Partition %s has stayed %s.", partitionName(p), offsetOf(p))
 	if c.Seconds > 0 {
-		text += " for " + roughTime(c.Seconds)
+		text = fmt.Sprintf("Partition %s has stayed %s for %s.", partitionName(p), offsetOf(p), roughTime(c.Seconds))
 	}
 	if c.Member != nil {
-		text += " on member " + memberName(c.Member)
+		text += fmt.Sprintf(" It belongs to member %s.", memberName(c.Member))
 	}
 	return text
 }
@@ -478,7 +473,7 @@ func topKey(c Cause) string {
 	if c.KeyShare < 0.02 { // Among a few hundred records, some key has that much by chance.
 		return ""
 	}
-	return fmt.Sprintf("Its top key, %s, has %s of its records.", words.Name(c.Key), units.FormatPercent(c.KeyShare))
+	return fmt.Sprintf("Its largest key, %s, has %s of its records.", words.Name(c.Key), units.FormatPercent(c.KeyShare))
 }
 
 func transactionName(t *Transaction) string {

@@ -266,7 +266,7 @@ func screenOf(groups ...*lag.Group) *document.Document {
 	return d
 }
 
-// checkScreen checks that a diagnosis has all the evidence that its sentences need, and that those fit on one screen.
+// checkScreen checks that a diagnosis has all the evidence that its sentences need, and that those fit 100 columns.
 func checkScreen(t *testing.T, g *lag.Group) {
 	t.Helper()
 	d := screenOf(g)
@@ -275,7 +275,6 @@ func checkScreen(t *testing.T, g *lag.Group) {
 	assert.NilError(t, document.Encode(&text, document.Text, d))
 	screen := text.String()
 	assert.Check(t, !brokenValue.MatchString(screen), screen)
-	assert.Check(t, strings.Count(screen, "\n") <= 24, screen)
 	for line := range strings.SplitSeq(screen, "\n") {
 		unbreakable := strings.TrimSpace(line) == clientlib.Java.RoundRobin // With a line break, it could not be pasted.
 		assert.Check(t, utf8.RuneCountInString(line) <= 100 || unbreakable, screen)

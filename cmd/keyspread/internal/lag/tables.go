@@ -15,38 +15,28 @@ import (
 
 // This file has the tables of a diagnosis, which lag and plan share.
 
-// Screen returns a document with as many rows as fit on one screen, or with all rows if verbose is set. There must be a
-// group, and the worst must be first. The summary comes from the given function.
-func Screen(groups []*Group, verbose bool, summarise func(*document.Document)) (d *document.Document) {
-	const fewest = 2 // One row has nothing to be compared with.
+// Screen returns a document with the worst members, partitions and groups, or with all of them if verbose is set. There must
+// be a group, and the worst must be first. The summary comes from the given function.
+func Screen(groups []*Group, verbose bool, summarise func(*document.Document)) *document.Document {
+	// A dozen rows show whether the worst member or group is an exception. The causes name the partitions that matter.
+	const rows, partitionRows = 12, 5
 	worst := groups[0]
-	for rows := layout.ScreenLines; rows >= fewest; rows-- {
-		d = &document.Document{Basis: worst.basis()}
-		summarise(d)
-		if verbose {
-			addAllFacts(d, groups)
-			return d
-		}
-		d.Tables = []*document.Table{worst.MemberTable(rows)}
-		// The other groups matter more than this group's partitions, which the causes name anyway.
-		if len(groups) > 1 {
-			d.Tables = append(d.Tables, GroupTable(groups, rows))
-		} else if worst.Status != KeepsUp || len(worst.Members) == 0 {
-			d.Tables = append(d.Tables, worst.partitionTable(max(fewest, min(rows/2, 5))))
-		}
-		// While a member's lag is explained anyway, the order in which it takes its partitions is a detail.
-		if len(worst.Causes) == 0 {
-			d.Notes = words.NonEmpty([]string{worst.WaitingNote()})
-		}
-		if layout.LineCount(d) <= layout.ScreenLines {
-			return d
-		}
+	d := &document.Document{Basis: worst.basis()}
+	summarise(d)
+	if verbose {
+		addAllFacts(d, groups)
+		return d
 	}
-	// The sentences leave room for only one table. The other groups matter most, and then the members.
+	d.Tables = []*document.Table{worst.MemberTable(rows)}
+	// The other groups matter more than this group's partitions.
 	if len(groups) > 1 {
-		d.Tables = d.Tables[1:]
-	} else {
-		d.Tables = d.Tables[:1]
+		d.Tables = append(d.Tables, GroupTable(groups, rows))
+	} else if worst.Status != KeepsUp || len(worst.Members) == 0 {
+		d.Tables = append(d.Tables, worst.partitionTable(partitionRows))
+	}
+	// While a member's lag is explained anyway, the order in which it takes its partitions is a detail.
+	if len(worst.Causes) == 0 {
+		d.Notes = words.NonEmpty([]string{worst.WaitingNote()})
 	}
 	return d
 }
@@ -76,13 +66,13 @@ func (g *Group) basis() string {
 	case g.Samples == 1:
 		return "Measured once, from the committed offsets."
 	case g.NoOffsets:
-		return "Measured from two tables, which have the lag but no offsets."
+		return "Measured from two saved tables, which have the lag but no offsets."
 	case !g.Saved:
 		return fmt.Sprintf("Measured for %s, from the committed offsets. Age is how long the oldest record has waited.", period)
 	case g.WatchedSeconds == 0:
-		return "Measured from two tables. For rates and times, add --interval with the time between them."
+		return "Measured from two saved tables. For rates and times, add --interval with the time between them."
 	}
-	return fmt.Sprintf("Measured from two tables, %s apart. Age is the lag divided by the arrival rate.", period)
+	return fmt.Sprintf("Measured from two saved tables, %s apart. Age is the lag divided by the arrival rate.", period)
 }
 
 // WaitingNote names the partitions that wait for their turn. It is empty if there are none.
@@ -91,7 +81,7 @@ func (g *Group) WaitingNote() string {
 	if len(waiting) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Waiting while their members work on others: %s. If one never moves, it is stuck.",
+	return fmt.Sprintf("These partitions wait while their members work on others: %s. If one never moves, it is stuck.",
 		partitionNames(waiting))
 }
 
@@ -225,7 +215,10 @@ func memberName(m *Member) string {
 
 // partitionName spells a partition as Kafka's logs do.
 func partitionName(p *Partition) string {
-	return words.Join("-", p.Topic, fmt.Sprint(p.Partition))
+	if p.Topic == "" {
+		return fmt.Sprint(p.Partition)
+	}
+	return fmt.Sprintf("%s-%d", p.Topic, p.Partition)
 }
 
 func partitionNames(partitions []*Partition) string {
@@ -236,7 +229,9 @@ func partitionNames(partitions []*Partition) string {
 	return words.List(names, 3)
 }
 
-// FormatRate formats a measured rate, whose further digits would be noise.
-func FormatRate(perSecond float64) string { return units.FormatRate(units.Round(perSecond, 3)) }
+// FormatRate formats a measured rate for a sentence. Its further digits would be noise.
+func FormatRate(perSecond float64) string {
+	return units.Rate{PerSecond: units.Round(perSecond, 3)}.InWords()
+}
 
 func roughTime(seconds float64) string { return units.FormatSeconds(units.Round(seconds, 2)) }

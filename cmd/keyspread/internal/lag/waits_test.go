@@ -88,5 +88,5 @@ func TestAMemberWithAWaitShowsNoCapacity(t *testing.T) {
 	g := h.Diagnose()
 	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.StuckPartition})
 	assert.Equal(t, g.ConsumerRate, 0.0)
-	assert.Assert(t, strings.Contains(g.Figures(), "grows by 20/s"), g.Figures())
+	assert.Assert(t, strings.Contains(g.Figures(), "grows by 20 records/s"), g.Figures())
 }

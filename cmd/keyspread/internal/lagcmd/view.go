@@ -7,7 +7,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -38,7 +37,10 @@ func View(r *Report) *document.Document {
 		d.Summary = r.Groups[0].Summary()
 		d.Next = r.next()
 	})
-	d.Title, d.Result, d.Rows, d.Checks = words.Join(" on ", "Consumer lag", r.Cluster), r, lag.CSV(r.Groups).Each, checks
+	d.Title, d.Result, d.Rows, d.Checks = "Consumer lag", r, lag.CSV(r.Groups).Each, checks
+	if r.Cluster != "" {
+		d.Title = "Consumer lag on " + r.Cluster
+	}
 	d.Failure = units.Plural(lagging, "group") + " with lag"
 	return d
 }
@@ -58,16 +60,18 @@ func FirstFigures(groups []*lag.Group) *document.Document {
 // next says what to run next. Only a lack of capacity calls for a plan.
 func (r *Report) next() string {
 	worst := r.Groups[0]
-	var flags words.Clauses
-	flags.Add(len(r.Groups) > 1, "--group NAME for another group")
-	flags.Add(!r.Verbose, "--verbose for every member and partition")
+	several := len(r.Groups) > 1
 	switch {
 	case worst.ConsumerRate > 0 && r.Cluster != "" && !slices.ContainsFunc(worst.Causes, isFault):
 		return fmt.Sprintf("Next: keyspread plan %s/%s%s", r.Cluster, worst.ConsumerTopic, r.Flags)
-	case flags == nil:
-		return ""
+	case several && r.Verbose:
+		return "Next: add --group NAME for another group."
+	case several:
+		return "Next: add --group NAME for another group, or --verbose for every member and partition."
+	case !r.Verbose:
+		return "Next: add --verbose for every member and partition."
 	}
-	return "Next: add " + flags.Either() + "."
+	return ""
 }
 
 func isFault(c lag.Cause) bool { return c.Kind.IsFault() }
