@@ -270,7 +270,7 @@ func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, err error) {
 	if bucket := in.Counted.KeyBucket; t.Keys == nil && 0 < bucket && bucket < keyload.DefaultWindow {
 		const mostRecords = 10e6 // More would take minutes, and gigabytes for a backlog.
 		if t.Rate*keyload.DefaultWindow.Seconds() > mostRecords {
-			return nil, finding.Conflict("PeakRate", "Group.Service.Rate", "divide both rates by 10, which keeps the utilisation",
+			return nil, finding.Conflict("PeakRate", "Group.Service.Rate", "divide both rates by 10, which keeps each consumer's load against its capacity",
 				"a minute has too many records to simulate its time buckets")
 		}
 		t.Duration = max(t.Duration, keyload.DefaultWindow)

@@ -15,10 +15,11 @@ var benchmarkUnits = map[string]string{
 // Consumers is no field of [Summary]. Benchmarks report it, because a strategy that adds consumers would otherwise look free.
 var Consumers = Metric{"consumers", "consumers", units.KindCount, LowerIsBetter, "Consumers, with those that the strategy adds."}
 
-// Backtest is no field of [Summary] either. Benchmarks report it where the hot keys change, because all other figures of a
-// list are then made with hindsight.
+// Backtest is no field of [Summary] either. Benchmarks report it where the hot keys change, because a strategy is given
+// the hot keys in advance for all other figures.
 var Backtest = Metric{
-	"backtest", "back-test", units.KindShare, LowerIsBetter, "Utilisation in the second half of a trace, with a list from the first.",
+	"backtest", "on new traffic", units.KindShare, LowerIsBetter,
+	"The busiest consumer's load against its capacity in the second half of a trace, given the hot keys of the first.",
 }
 
 // BenchmarkUnit returns the unit of the metric in the output of go test -bench, such as "reordered-share". It returns ""

@@ -46,7 +46,7 @@ type Summary struct {
 	// These are nil without a tenant quota.
 	QuotaDelayed  *int `json:"quotaDelayed"`  // records that are admitted late
 	QuotaRejected *int `json:"quotaRejected"` // records that are dropped
-	QuotaHeld     *int `json:"quotaHeld"`     // records that still wait when the run ends
+	QuotaHeld     *int `json:"quotaHeld"`     // records that still wait when the simulation ends
 
 	// These are nil unless the strategy declares that it diverts records, as overflow does.
 	DivertedShare *float64 `json:"divertedShare"` // fraction of the records that leave their key's partition
@@ -116,23 +116,23 @@ var Table = []Metric{
 		"Number of tenants."},
 
 	{"imbalance", "imbalance", units.KindRatio, LowerIsBetter,
-		"Records on the busiest partition over the whole run, divided by an even share."},
+		"Records on the busiest partition over the whole simulation, divided by the mean."},
 	{"imbalanceFloor", "imbalance lower bound", units.KindRatio, LowerIsBetter,
 		"Imbalance caused by the largest key alone; null if partitions are added."},
 	{"bytesImbalance", "byte imbalance", units.KindRatio, LowerIsBetter,
 		"Imbalance in bytes; null if record sizes are unknown."},
-	{"utilisation", "utilisation", units.KindShare, LowerIsBetter,
-		"The busiest consumer's work divided by its capacity, in the worst window of workload.peak (usually a minute)."},
-	{"meanUtilisation", "mean utilisation", units.KindShare, LowerIsBetter,
-		"The same over the whole run. Above 100% it cannot keep up."},
+	{"utilisation", "busiest consumer", units.KindShare, LowerIsBetter,
+		"The busiest consumer's load against its capacity, in the busiest window of workload.peak (usually a minute)."},
+	{"meanUtilisation", "busiest consumer on average", units.KindShare, LowerIsBetter,
+		"The busiest consumer's load against its capacity, over the whole simulation. Above 100% it cannot keep up."},
 
-	{"delayedKeyShare", "delayed keys", units.KindShare, LowerIsBetter,
-		"Share of the other keys that go to an overloaded consumer, or whose tenant exceeds its quota. The other keys are " +
-			"those that alone are within the limit."},
-	{"delayedTenants", "delayed tenants", units.KindCount, LowerIsBetter,
+	{"delayedKeyShare", "keys delayed", units.KindShare, LowerIsBetter,
+		"Share of the ordinary keys that queue behind an overloaded consumer, or whose tenant exceeds its quota. A key is " +
+			"ordinary if it alone would leave a consumer within the target."},
+	{"delayedTenants", "tenants delayed", units.KindCount, LowerIsBetter,
 		"Tenants with a delayed key, apart from the noisy ones."},
-	{"otherUtilisation", "utilisation for other keys", units.KindShare, LowerIsBetter,
-		"Utilisation of the busiest consumer that has any of the other keys."},
+	{"otherUtilisation", "busiest for ordinary keys", units.KindShare, LowerIsBetter,
+		"Load against capacity of the busiest consumer that has any ordinary key."},
 	{"throughput", "throughput", units.KindRate, HigherIsBetter,
 		"Records that the group processes per second while the traffic lasts. If more arrive, the backlog grows."},
 	{"lagMax", "max lag", units.KindCount, LowerIsBetter,
@@ -161,22 +161,23 @@ var Table = []Metric{
 		"Times that a consumer is removed from its group for exceeding max.poll.interval.ms."},
 
 	{"quotaDelayed", "delayed by quota", units.KindCount, LowerIsBetter,
-		"Records that a quota delays but admits before the run ends."},
+		"Records that a quota delays but admits before the simulation ends."},
 	{"quotaRejected", "rejected by quota", units.KindCount, LowerIsBetter,
 		"Records that a quota rejects."},
 	{"quotaHeld", "held by quota", units.KindCount, LowerIsBetter,
-		"Records still waiting for quota when the run ends."},
+		"Records still waiting for quota when the simulation ends."},
 
 	{"divertedShare", "diverted", units.KindShare, LowerIsBetter,
 		"Share of the records that the overflow strategy sends away from their key's partition."},
 	{"divertedKeys", "diverted keys", units.KindCount, LowerIsBetter,
 		"Keys with at least one diverted record."},
 
-	{"splitShare", "split", units.KindShare, LowerIsBetter,
-		"Share of all records whose keys have no order any more, because they may use several partitions or a share group."},
+	{"splitShare", "ordering loss", units.KindShare, LowerIsBetter,
+		"Share of the records whose key is no longer guaranteed to stay in order, because it may use several partitions " +
+			"or a share group."},
 	{"reorderedShare", "reordered", units.KindShare, LowerIsBetter,
-		"Share of keyed records processed after a later record with the same key (RFC 4737). If a run has only the worst " +
-			"window of a trace, this share is scaled to the period of the split traffic."},
+		"Share of keyed records processed after a later record with the same key (RFC 4737). If only the busiest " +
+			"window of a trace is simulated, this share is scaled to the same period as the ordering loss."},
 	{"reorderedRecords", "reordered records", units.KindCount, LowerIsBetter,
 		"Records processed after a later record with the same key."},
 	{"keysReordered", "reordered keys", units.KindCount, LowerIsBetter,
@@ -190,12 +191,13 @@ var Table = []Metric{
 
 	{"keysMovedShare", "keys moved", units.KindShare, LowerIsBetter,
 		"Share of the keys with a record on another partition than hashing gives them at today's count."},
-	{"recordsMovedShare", "traffic moved", units.KindShare, LowerIsBetter,
-		"Share of all records that the moved keys have."},
+	{"recordsMovedShare", "churn", units.KindShare, LowerIsBetter,
+		"Share of the records whose key goes to another partition than today."},
 	{"overtakenRecords", "overtaken", units.KindCount, LowerIsBetter,
-		"Records that wait under today's routing at the switch, and whose key moves. Added partitions put more at risk."},
+		"Records of moved keys that still wait on their old partitions at the rollout, so that newer records can overtake " +
+			"them. Adding partitions can reorder more."},
 	{"pauseSeconds", "drain at the growth", units.KindSeconds, LowerIsBetter,
-		"Longest wait for older records when a run adds partitions. The real pause also includes restarting every producer."},
+		"Longest wait for older records when partitions are added. The real pause also includes restarting every producer."},
 	{"fanOutMax", "max fan-out", units.KindCount, LowerIsBetter,
 		"Most partitions used by one key."},
 	{"fanOutMean", "mean fan-out", units.KindRatio, LowerIsBetter,

@@ -56,8 +56,8 @@ func (c Choice) countsRecords() bool { return c == Overflow || c.LimitsTenants()
 // know that some records take longer than others.
 func checkDurations(t *traffic.Traffic, remedies ...Choice) error {
 	if i := slices.IndexFunc(remedies, Choice.countsRecords); i >= 0 && finding.Has(t.Findings, finding.CountedDurations) {
-		return finding.Invalid("Traffic.Keys", "count the records, or use another remedy",
-			"the remedy %s counts records, but the counts of the input are durations", remedies[i])
+		return finding.Invalid("Traffic.Keys", "count the records, or use another option",
+			"the option %s counts records, but the counts of the input are durations", remedies[i])
 	}
 	return nil
 }

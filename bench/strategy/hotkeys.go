@@ -256,7 +256,7 @@ func findKeys(s StreamInfo, names []partition.Name) (_ []int32, err error) {
 	keys := make([][]byte, len(names))
 	for i, name := range names {
 		if keys[i], err = s.Topic.Encoding.AppendKey(nil, name.Reveal()); err != nil {
-			return nil, fmt.Errorf("listed key %d is not valid in the key encoding %v", i+1, s.Topic.Encoding)
+			return nil, fmt.Errorf("hot key %d is not valid in the key encoding %v", i+1, s.Topic.Encoding)
 		}
 	}
 	indexes := indexesOf(s.Keys, keys)

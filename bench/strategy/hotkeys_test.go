@@ -46,8 +46,8 @@ func TestSelectionOfHotKeys(t *testing.T) {
 		assert.ErrorIs(t, failure(s, info), unknownName(named(9).Keys[0]))
 	}
 	info.Topic.Encoding = partition.Hex
-	assert.ErrorContains(t, failure(&Salted{HotSelection: named(0)}, info), "listed key 1 is not valid")
-	assert.ErrorContains(t, failure(&Pinned{Table: tableOf(0, 1)}, info), "listed key 1 is not valid")
+	assert.ErrorContains(t, failure(&Salted{HotSelection: named(0)}, info), "hot key 1 is not valid")
+	assert.ErrorContains(t, failure(&Pinned{Table: tableOf(0, 1)}, info), "pinned key 1 is not valid")
 }
 
 // traceOf returns ten minutes of traffic. For each step of 25 ms, send returns the keys that have a record.

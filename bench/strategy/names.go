@@ -23,7 +23,7 @@ func Kinds() []Kind {
 		{"no-key", &NoKey{}, "Sends null keys, which the client spreads by its own rule."},
 		{"round-robin", &RoundRobin{}, "Ignores keys and cycles through the partitions."},
 		{"sticky", &Sticky{}, "Ignores keys and fills one batch per partition."},
-		{"salted", &Salted{}, "Spreads each hot key with the suffixes #0 to #7, or with chosen salts."},
+		{"salted", &Salted{}, "Spreads each hot key with the suffixes #0 to #7, or with suffixes that hash to quiet partitions."},
 		{"pinned", &Pinned{}, "Sends each of the largest keys to one partition that is chosen by load."},
 		{"isolated", &Isolated{}, "Gives each hot key a partition to itself, in place or in a separate topic."},
 		{"overflow", &Overflow{}, "Diverts records from an overloaded partition, and may reorder any of its keys."},

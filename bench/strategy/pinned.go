@@ -92,7 +92,7 @@ func serialised(listed salting.Table, info StreamInfo) (salting.Table, error) {
 		}
 		key, err := info.Topic.Encoding.AppendKey(nil, *route.Key)
 		if err != nil {
-			return nil, finding.Invalid("Table", "", "listed key %d is not valid in the key encoding %v",
+			return nil, finding.Invalid("Table", "", "pinned key %d is not valid in the key encoding %v",
 				i+1, info.Topic.Encoding)
 		}
 		table[i] = routeOf(key, route.Partitions...)
@@ -100,7 +100,7 @@ func serialised(listed salting.Table, info StreamInfo) (salting.Table, error) {
 	found, err := table.Find(info.Keys)
 	info.reportNamed(slices.Collect(maps.Keys(found)))
 	if err == nil && len(found) == 0 { // The run would be plain hashing under another name.
-		return nil, finding.Invalid("Table", "remove the table to compute one", "no record has any of the listed keys")
+		return nil, finding.Invalid("Table", "remove the table to compute one", "no record has any of the pinned keys")
 	}
 	return table, err
 }

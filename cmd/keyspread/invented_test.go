@@ -47,7 +47,7 @@ func TestInventedNamesCannotBeDeployed(t *testing.T) {
 	refused := func(file string) (actions []string) {
 		t.Helper()
 		_, err := deploy.Load(strings.NewReader(readText(t, file)))
-		assert.ErrorContains(t, err, "are invented")
+		assert.ErrorContains(t, err, "are generated ones")
 		for _, s := range procedureOf(t, readText(t, file)).Steps {
 			actions = append(actions, s.Action)
 		}

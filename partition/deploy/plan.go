@@ -137,7 +137,7 @@ func Load(r io.Reader) (*Plan, error) {
 		return nil, wrongSchema(file.Schema)
 	}
 	if file.InventedNames {
-		return nil, errors.New("plan: the listed keys or tenants are invented: plan again from a file of real keys, or from the topic")
+		return nil, errors.New("plan: its keys or tenants are generated ones: plan again from a file of real keys, or from the topic")
 	}
 	if file.Overflow.Producers != nil { // The file's decay time and its promises are those of another router.
 		return nil, errors.New("plan: overflow.producers belongs to an earlier router, which needed a producer count: " +

@@ -81,7 +81,7 @@ var invalidPlans = map[string]string{
 	planWith(`"partitions":4294967308`):    `4294967308`,
 	planWith(`"tenants":{"t":{"rate":1}}`): `tenant`,
 
-	planWith(advice("pinned") + `,"inventedNames":true,` + tableField): `are invented`,
+	planWith(advice("pinned") + `,"inventedNames":true,` + tableField): `are generated ones`,
 
 	`{"schema":"keyspread/plan/v1","plans":[{"feasible":false}]}`: `no plan is feasible`,
 	`{"schema":"keyspread/plan/v1","plans":[{"feasible":true}]}`:  `keys are redacted`,

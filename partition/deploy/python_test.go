@@ -157,7 +157,7 @@ func TestPythonRefuses(t *testing.T) {
 		`{"schema":"keyspread/plan/v1","plans":[{"choice":"today","feasible":false}]}`: `obstacle`,
 		`{"schema":"keyspread/plan/v1","plans":[{"choice":"pinned","feasible":true}]}`: `redacted`,
 
-		planWith(advice("pinned") + `,"inventedNames":true,` + tableField): `are invented`,
+		planWith(advice("pinned") + `,"inventedNames":true,` + tableField): `are generated ones`,
 
 		planWith(advice("pinned") + `,"tabel":[]`):                           `no table`,
 		planWith(overflowField):                                              `overflow`,

@@ -101,7 +101,7 @@ def _problem(plan, topic, partitioner):
     if plan.get("schema") != "keyspread/plan/v1":
         return f"the schema is {plan.get('schema')!r}: want 'keyspread/plan/v1'"
     if plan.get("inventedNames"):
-        return "the listed keys or tenants are invented: plan again from a file of real keys, or from the topic"
+        return "its keys or tenants are generated ones: plan again from a file of real keys, or from the topic"
     if not best["feasible"]:
         return "no plan is feasible: see plans[0].obstacle"
     if not plan.get("partitions"):

@@ -78,7 +78,7 @@ final class Plan {
     String schema = file.get("schema").string();
     file.require(schema.equals(SCHEMA), "schema \"" + schema + "\" is not supported: want \"" + SCHEMA + "\"");
     file.require(!file.get("inventedNames").bool(),
-        "the listed keys or tenants are invented: plan again from a file of real keys, or from the topic");
+        "its keys or tenants are generated ones: plan again from a file of real keys, or from the topic");
     List<Field> table = file.get("table").items();
     Field isolated = file.get("isolated");
     int sections = (table.isEmpty() ? 0 : 1) + (isolated.isSet() ? 1 : 0) + (file.get("overflow").isSet() ? 1 : 0);
