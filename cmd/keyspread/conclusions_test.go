@@ -53,11 +53,11 @@ func checkStrategyConclusions(t *testing.T, output string) {
 	assert.NilError(t, err)
 	section := sectionOf(t, d, "Strategy")
 	checkStated(t, append([]string{d.Summary[0], section.Charts[0].Title}, section.Notes...),
-		"exceeds the limit of 80% on 8 of 10 workloads",
-		"On 5 of 10 workloads, a strategy must split traffic to be within the limit, and on 2 more even that is not enough",
-		"On zipf, zipf-96, hot-user and tenants, the same keys are hot for the whole run. Always within the limit there: salted-chosen (",
-		"On moving and wikipedia, the hot keys change. Always within the limit there: overflow (",
-		"A list for the whole of wikipedia is made with hindsight",
+		"exceeds the 80% target on 8 of 10 workloads",
+		"On 5 of 10 workloads, the target cannot be met without ordering loss. On 2 more, even that is not enough",
+		"On zipf, zipf-96, hot-user and tenants, the same keys are hot all the time. These strategies always meet the target there: salted-chosen (",
+		"On moving and wikipedia, the hot keys change. These strategies always meet the target there: overflow (",
+		"On wikipedia, some strategies were given the hot keys in advance",
 		"the whole group delays no other key with isolated or isolated-topic, ",
 		"from 12 to 18 partitions, jump moves 33% of the keys, and key hashing moves 67%",
 		"no other tenant with quota, dedicated or per-tenant",

@@ -236,7 +236,10 @@ func measuredOn(results []benchmarkSummary) string {
 			}
 		}
 	}
-	return words.Join(" on ", "measured", words.List(machines, 6))
+	if machines == nil {
+		return "measured"
+	}
+	return "measured on " + words.List(machines, 6)
 }
 
 // remarkLine matches the configuration lines that are meant for the reader. They are read from the text, because

@@ -32,7 +32,7 @@ const baseline = "key-hash"
 func (s suite) conclusions() []string {
 	all := []string{
 		s.hashingFinding(),
-		s.limitFinding(hotKeysProblem, "the same keys are hot for the whole run"),
+		s.limitFinding(hotKeysProblem, "the same keys are hot all the time"),
 		s.limitFinding(movingKeysProblem, "the hot keys change"),
 	}
 	for _, c := range s.workloads {
@@ -60,14 +60,14 @@ func (s suite) hashingFinding() string {
 	limit := units.FormatLimit(metrics.UtilisationLimit)
 	above := where(record, func(e entry) bool { return !e.withinLimit() })
 	if above == nil {
-		return fmt.Sprintf("With key hashing, every consumer is within the limit of %s on %s.", limit, workloadsOf(record, record))
+		return fmt.Sprintf("With key hashing, every consumer is within the %s target on %s.", limit, workloadsOf(record, record))
 	}
 	worst := highest(above, entry.utilisation)
 	reached := units.FormatUtilisation(worst.utilisation(), metrics.UtilisationLimit)
 	if len(record) > 1 {
 		reached += " on " + worst.workload
 	}
-	return fmt.Sprintf("With key hashing, a consumer exceeds the limit of %s on %s, and reaches %s.",
+	return fmt.Sprintf("With key hashing, a consumer exceeds the %s target on %s, and reaches %s.",
 		limit, workloadsOf(above, record), reached)
 }
 
@@ -83,10 +83,10 @@ func (s suite) boundFinding() string {
 	if mustSplit == nil {
 		return ""
 	}
-	finding := "On " + workloadsOf(mustSplit, bounds) + ", a strategy must split traffic to be within the limit"
+	finding := fmt.Sprintf("On %s, the target cannot be met without ordering loss", workloadsOf(mustSplit, bounds))
 	// A bound has no split if even load exceeds the limit.
 	if hopeless := where(bounds, func(e entry) bool { return math.IsNaN(e.split()) }); hopeless != nil {
-		finding += fmt.Sprintf(", and on %d more even that is not enough", len(hopeless))
+		finding += fmt.Sprintf(". On %d more, even that is not enough", len(hopeless))
 	}
 	return finding
 }
@@ -108,22 +108,23 @@ func (s suite) limitFinding(problem, situation string) string {
 		}
 	}
 	if strategies == nil {
-		strategies = []string{"none of these strategies"}
+		strategies = []string{"none"}
 	}
-	return fmt.Sprintf("On %s, %s. Always within the limit there: %s.",
-		enumerate(workloads, "and"), situation, enumerate(strategies, "and"))
+	return fmt.Sprintf("On %s, %s. These strategies always meet the target there: %s.",
+		words.Series(workloads, "and"), situation, words.Series(strategies, "and"))
 }
 
 // priceOf says what one strategy gives up on some workloads.
 func priceOf(record []entry) string {
-	price := "splits " + rangeText(units.KindShare, lowest(record, entry.split).split(), highest(record, entry.split).split())
+	loss := rangeText(units.KindShare, lowest(record, entry.split).split(), highest(record, entry.split).split())
+	costs := []string{loss + " ordering loss"}
 	if added := highest(record, func(e entry) float64 { return float64(e.added) }).added; added > 0 {
-		price += ", and adds up to " + units.Plural(added, "consumer")
+		costs = append(costs, "up to "+units.Plural(added, "more consumer"))
 	}
 	if slices.ContainsFunc(record, entry.splitsAnyKey) {
-		price += ", and can split any key"
+		costs = append(costs, "any key can lose its order")
 	}
-	return price
+	return strings.Join(costs, "; ")
 }
 
 func (c contest) backtestFinding() string {
@@ -134,8 +135,8 @@ func (c contest) backtestFinding() string {
 	if figures == nil {
 		return ""
 	}
-	return fmt.Sprintf("A list for the whole of %s is made with hindsight. "+
-		"With a list from the first half, the busiest consumer of the second half is at %s.", c.name, enumerate(figures, "and"))
+	return fmt.Sprintf("On %s, some strategies were given the hot keys in advance. "+
+		"Given only those of the first half, the busiest consumer of the second half is at %s.", c.name, words.Series(figures, "and"))
 }
 
 func (c contest) growthFinding() string {
@@ -174,7 +175,7 @@ func strategiesOf(entries []entry) string {
 	for _, e := range entries {
 		names = append(names, e.strategy)
 	}
-	return enumerate(names, "or")
+	return words.Series(names, "or")
 }
 
 // spanFinding gives the lowest and the highest value of any benchmarks, for the time or else for their first metric.
@@ -202,12 +203,6 @@ func spanFinding(results []benchmarkSummary) string {
 // rangeText returns both ends of a range, or one if they look the same.
 func rangeText(unit units.Kind, low, high float64) string {
 	return strings.Join(slices.Compact([]string{unit.Format(low), unit.Format(high)}), " to ")
-}
-
-// enumerate joins names as a sentence does: "a, b and c".
-func enumerate(names []string, conjunction string) string {
-	last := len(names) - 1
-	return words.Join(" "+conjunction+" ", strings.Join(names[:last], ", "), names[last])
 }
 
 // where returns the items that pass a test, or nil if none does.

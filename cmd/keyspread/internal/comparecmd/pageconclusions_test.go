@@ -56,24 +56,24 @@ func conclusionsOf(t *testing.T, output string) []string {
 
 func TestConclusionsFollowTheFigures(t *testing.T) {
 	assert.DeepEqual(t, conclusionsOf(t, ownSuite), []string{
-		"With key hashing, a consumer exceeds the limit of 80% on 3 of 4 workloads, and reaches 150% on orders.",
-		"On orders, the same keys are hot for the whole run. Always within the limit there: wasteful (splits 60%), table (splits 30%) and spray (splits 100%).",
-		"On clicks, the hot keys change. Always within the limit there: guess (splits 10%, and can split any key).",
-		"A list for the whole of clicks is made with hindsight. " +
-			"With a list from the first half, the busiest consumer of the second half is at 130% with table.",
+		"With key hashing, a consumer exceeds the 80% target on 3 of 4 workloads, and reaches 150% on orders.",
+		"On orders, the same keys are hot all the time. These strategies always meet the target there: wasteful (60% ordering loss), table (30% ordering loss) and spray (100% ordering loss).",
+		"On clicks, the hot keys change. These strategies always meet the target there: guess (10% ordering loss; any key can lose its order).",
+		"On clicks, some strategies were given the hot keys in advance. " +
+			"Given only those of the first half, the busiest consumer of the second half is at 130% with table.",
 		"When the topic grows, ring moves 20% of the keys, and key hashing moves 50%.",
 		"The noisy tenant delays no other tenant with apart, and 7 other tenants with key-hash. " +
-			"Every consumer is within the limit only with apart. With apart, the group has 2 more consumers.",
+			"Every consumer is within the target only with apart. With apart, the group has 2 more consumers.",
 	})
 	steady := strings.Replace(ownSuite, movingKeysProblem, hotKeysProblem, 1)
 	assert.Equal(t, conclusionsOf(t, steady)[1],
-		"On orders and clicks, the same keys are hot for the whole run. Always within the limit there: table (splits 10% to 30%).")
+		"On orders and clicks, the same keys are hot all the time. These strategies always meet the target there: table (10% to 30% ordering loss).")
 }
 
 func TestASubsetGetsOnlyItsOwnConclusions(t *testing.T) {
 	for want, removed := range map[string][]string{
-		"On orders, the same keys are hot for the whole run. Always within the limit there: none of these strategies.": {"key-hash", "table", "wasteful", "spray", "clicks", "more", "loud"},
-		"With key hashing, every consumer is within the limit of 80% on more.":                                         {"orders", "clicks", "loud", "about"},
+		"On orders, the same keys are hot all the time. These strategies always meet the target there: none.": {"key-hash", "table", "wasteful", "spray", "clicks", "more", "loud"},
+		"With key hashing, every consumer is within the 80% target on more.":                                         {"orders", "clicks", "loud", "about"},
 		"When the topic grows, ring moves 20% of the keys.":                                                            {"orders", "clicks", "loud", "key-hash"},
 		"An operation takes 5 ns in Mine/workload=more/strategy=ring.":                                                 {"orders", "clicks", "loud", "key-hash", "about"},
 	} {
@@ -103,13 +103,13 @@ func TestOneChartHasStrategiesAgainstWorkloads(t *testing.T) {
 	}
 	assert.DeepEqual(t, got, []string{
 		"key-hash () orders:1.5 clicks:0.9 more:0.5 more:0.5 loud:1.1 loud:7",
-		"wasteful (a list, own partitioner) orders:0.5 [60% split]",
-		"table (a list, stock partitioner) orders:0.7 [30% split] clicks:0.6 [10% split hindsight] clicks:1.3",
-		"guess () orders:0.9 [20%* split] clicks:0.7 [10%* split]",
-		"spray () orders:0.5 [100% split] clicks:0.85 [100% split]",
+		"wasteful (needs hot keys, own partitioner) orders:0.5 [60% unordered]",
+		"table (needs hot keys, stock partitioner) orders:0.7 [30% unordered] clicks:0.6 [10% unordered knew hot keys] clicks:1.3",
+		"guess () orders:0.9 [20%* unordered] clicks:0.7 [10%* unordered]",
+		"spray () orders:0.5 [100% unordered] clicks:0.85 [100% unordered]",
 		"ring () more:0.5 more:0.2",
 		"apart () loud:0.7 [+2 consumers] loud:0",
-		"bound (best with order kept) orders:1.2 [or 25% split]",
+		"bound (best with order kept) orders:1.2 [or 25% unordered]",
 	})
 }
 

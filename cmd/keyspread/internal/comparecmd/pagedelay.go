@@ -102,7 +102,7 @@ func (c contest) tenantFinding() string {
 	// The others spare the neighbours at the expense of the noisy tenant.
 	within := where(c.entries, entry.withinLimit)
 	if within != nil && len(within) < len(c.entries) {
-		finding += " Every consumer is within the limit only with " + strategiesOf(within) + "."
+		finding += " Every consumer is within the target only with " + strategiesOf(within) + "."
 	}
 	// Without an overload, only a quota can delay a key.
 	if holding := where(within, func(e entry) bool { return e.median(delayedKeysUnit) > 0 }); holding != nil {

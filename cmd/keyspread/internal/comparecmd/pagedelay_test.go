@@ -40,7 +40,7 @@ func TestTheDelayStandsBesideTheBalance(t *testing.T) {
 
 	grid := showBenchmarks(t, floodSuite+calmSuite).AllCharts()[0].Grid
 	assert.Assert(t, is.Len(grid.Columns, 3))
-	assert.Equal(t, grid.Columns[1].Label, "delayed keys")
+	assert.Equal(t, grid.Columns[1].Label, "keys delayed")
 	assert.DeepEqual(t, grid.Rows[1].Cells[1], document.GridCell{Value: 1, Tone: document.Overloaded})
 	assert.DeepEqual(t, grid.Rows[3].Cells[:2], []document.GridCell{{Value: 20, Notes: []string{"others 60%"}}, {Tone: document.Fine}})
 }
@@ -49,7 +49,7 @@ func TestTheDelayShowsOnlyWhereRecordsWait(t *testing.T) {
 	heldBack := strings.Replace(calmSuite, "0 delayed-key-share", "0.3 delayed-key-share", 1)
 	for output, want := range map[string]bool{floodSuite: true, heldBack: true, calmSuite: false} {
 		d := showBenchmarks(t, output)
-		assert.Check(t, strings.Contains(encode(t, document.Markdown, d), "| delayed keys |") == want, output)
+		assert.Check(t, strings.Contains(encode(t, document.Markdown, d), "| keys delayed |") == want, output)
 		assert.Check(t, (d.AllCharts()[0].Table.Columns[1].Title == "Delayed") == want, output)
 	}
 }

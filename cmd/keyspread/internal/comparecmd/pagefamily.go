@@ -20,7 +20,12 @@ import (
 // A parameter is one part of a benchmark's name, such as "store=redis". A part without "=" has only a value.
 type parameter struct{ name, value string }
 
-func (p parameter) String() string { return words.Join("=", p.name, p.value) }
+func (p parameter) String() string { return label("=", p.name, p.value) }
+
+// label joins the parts of a name or a heading that a benchmark has.
+func label(separator string, parts ...string) string {
+	return strings.Join(words.NonEmpty(parts), separator)
+}
 
 func parametersOf(benchmark string) (parameters []parameter) {
 	for _, part := range strings.Split(benchmark, "/")[1:] {
@@ -117,9 +122,9 @@ func newFamily(results []benchmarkSummary) family {
 		row := familyRow{benchmarkSummary: b}
 		for _, p := range b.parameters {
 			if p.name == f.compared {
-				row.label = words.Join("/", row.label, p.value)
+				row.label = label("/", row.label, p.value)
 			} else {
-				row.group = words.Join(", ", row.group, p.String())
+				row.group = label(", ", row.group, p.String())
 			}
 		}
 		row.chartLabel = row.label
@@ -161,7 +166,7 @@ func (f family) figures(overview *document.Document, measured string) *document.
 	heading := f.compared
 	isMetric := func(r familyRow) bool { return !math.IsNaN(r.median(heading)) }
 	if heading == "" || heading == "runs" || slices.ContainsFunc(f.rows, isMetric) {
-		heading = words.Join(": ", "benchmark", heading)
+		heading = label(": ", "benchmark", heading)
 	}
 	const unfoldedRows = 20 // More would push the next chart a whole screen down.
 	runsDiffer := slices.ContainsFunc(f.rows, func(r familyRow) bool { return r.Runs != f.rows[0].Runs })
@@ -170,20 +175,20 @@ func (f family) figures(overview *document.Document, measured string) *document.
 	}
 	for _, group := range layout.GroupBy(f.rows, func(r familyRow) string { return r.group }) {
 		// Both kinds of metrics would not fit one table, and a reader should not mistake one for the other.
-		simulatedTable := d.Table(words.Join(", ", group[0].group, "simulated"))
+		simulatedTable := d.Table(label(", ", group[0].group, "simulated"))
 		measuredTable := d.Table(group[0].group)
 		showsDelay := delayUnit(group) != ""
 		for _, r := range group {
-			label := cell.Text(heading, r.label)
+			name := cell.Text(heading, r.label)
 			if f.hasHindsight(r.benchmarkSummary) {
-				label = cell.Text(heading, r.label+" ("+hindsightMark+")")
+				name = cell.Text(heading, r.label+" ("+hindsightMark+")")
 			}
 			simulatedCells, measuredCells := r.cells(showsDelay)
 			if simulatedCells != nil {
-				simulatedTable.Add(slices.Insert(simulatedCells, 0, label)...)
+				simulatedTable.Add(slices.Insert(simulatedCells, 0, name)...)
 			}
 			if measuredCells != nil {
-				measuredTable.Add(slices.Insert(measuredCells, 0, label, cell.Count("runs", r.Runs).If(runsDiffer))...)
+				measuredTable.Add(slices.Insert(measuredCells, 0, name, cell.Count("runs", r.Runs).If(runsDiffer))...)
 			}
 		}
 	}
@@ -281,10 +286,10 @@ func (f family) comparisonChart(rows []familyRow) *document.Chart {
 		}
 		// The remark gives the whole group, because a file may have no row without added consumers.
 		if consumers := r.median("consumers"); consumers > fewest {
-			row.Remark = words.Join(", ", row.Remark, units.Plural(int(consumers), "consumer"))
+			row.Remark = label(", ", row.Remark, units.Plural(int(consumers), "consumer"))
 		}
 		if f.hasHindsight(r.benchmarkSummary) {
-			row.Remark = words.Join(", ", row.Remark, hindsightMark)
+			row.Remark = label(", ", row.Remark, hindsightMark)
 		}
 		if delay != "" {
 			row.Cells = slices.Insert(cells, 1, layout.DelayBar(r.median(delay)))

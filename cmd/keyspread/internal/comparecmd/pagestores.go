@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -84,7 +85,7 @@ func (all stores) names(conjunction string) string {
 	for _, s := range all {
 		names = append(names, s.name)
 	}
-	return enumerate(names, conjunction)
+	return words.Series(names, conjunction)
 }
 
 // conclusions returns what the stores show, with the main finding first.
@@ -112,7 +113,7 @@ func (all stores) rateFinding() string {
 	for _, s := range all {
 		limits = append(limits, units.FormatRate(rough(s.best()))+" with "+s.name)
 	}
-	return "With up to 16 callers, whole records reach " + enumerate(limits, "and") + "."
+	return "With up to 16 callers, whole records reach " + words.Series(limits, "and") + "."
 }
 
 func (all stores) callersFinding() string {
@@ -128,7 +129,7 @@ func (all stores) callersFinding() string {
 	if gains == nil {
 		return "16 callers bring no clear gain over one caller in " + others.names("or") + "."
 	}
-	finding := "16 callers handle more records than one caller in " + enumerate(gains, "and") + "."
+	finding := "16 callers handle more records than one caller in " + words.Series(gains, "and") + "."
 	if others != nil {
 		finding += " They bring no clear gain in " + others.names("or") + "."
 	}

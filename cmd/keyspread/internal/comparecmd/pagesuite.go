@@ -10,7 +10,6 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -119,12 +118,12 @@ func (s suite) strategies() (names []string) {
 // needs returns what a team must have to deploy a strategy, or "" if the file does not say.
 func (f family) needs(strategy string) string {
 	about := f.about[parameter{"strategy", strategy}]
-	list := map[string]string{"true": "a list", "false": "no list"}
+	list := map[string]string{"true": "needs hot keys", "false": "automatic"}
 	partitioner := map[string]string{"true": "own partitioner", "false": "stock partitioner"}
-	return words.Join(", ", list[about["list"]], partitioner[about["partitioner"]])
+	return label(", ", list[about["list"]], partitioner[about["partitioner"]])
 }
 
-const hindsightMark = "hindsight"
+const hindsightMark = "knew hot keys"
 
 // hasHindsight reports whether a result rests on a list of hot keys that nobody could have made in advance.
 func (f family) hasHindsight(b benchmarkSummary) bool {
@@ -145,25 +144,25 @@ func (s suite) chart() *document.Chart {
 	if len(s.workloads) == 1 {
 		c.Title = cmp.Or(s.workloads[0].containment(), c.Title)
 	}
-	legend := []string{fmt.Sprintf("Simulated: the utilisation of the busiest consumer in its worst window, with a limit of %s. "+
-		"Split traffic has keys without an order.", units.FormatLimit(c.Limit))}
+	legend := []string{fmt.Sprintf("Simulated: the busiest consumer's load against its capacity, with a target of %s. "+
+		`"Unordered" is the ordering loss: the share of the records without an order guarantee.`, units.FormatLimit(c.Limit))}
 	if delayUnit(s.rows) != "" {
-		legend = append(legend, `"Delayed" counts the other keys or tenants that wait, `+
-			`and "others" is the busiest consumer of the other keys.`)
+		legend = append(legend, `"Delayed" counts the ordinary keys or tenants that queue behind an overload, `+
+			`and "others" is the busiest consumer of the ordinary keys.`)
 	}
 	if slices.ContainsFunc(s.rows, func(r familyRow) bool { return r.median(metrics.SplitsAnyKeyUnit) > 0 }) {
 		legend = append(legend, layout.AnyKeyMeaning)
 	}
 	if slices.ContainsFunc(s.strategies(), func(name string) bool { return s.needs(name) != "" }) {
-		legend = append(legend, "Each strategy needs a list of the hot keys or tenants in advance, or none, "+
-			"and the stock partitioner or its own.")
+		legend = append(legend, "A strategy either needs the hot keys or tenants in advance, or is automatic. "+
+			"It uses the client's stock partitioner, or its own.")
 	}
 	if slices.ContainsFunc(s.rows, familyRow.isBound) {
-		legend = append(legend, "The bound is the lowest utilisation with every key in order, "+
-			"and the least split within the limit.")
+		legend = append(legend, "The bound is the lowest possible load with every key in order, "+
+			"or the least ordering loss that meets the target.")
 	}
 	if c.Grid != nil && slices.ContainsFunc(s.workloads, contest.hasBacktest) {
-		legend = append(legend, "The back-test is the utilisation in the second half, with a list from the first.")
+		legend = append(legend, `"On new traffic" is the load in the second half of a trace, given the hot keys of the first.`)
 	}
 	c.Subtitle = strings.Join(legend, " ")
 	return c
@@ -184,12 +183,12 @@ func (c contest) columns() (columns []gridColumn) {
 		column.Utilisations = unit == "utilisation" || unit == metrics.Backtest.BenchmarkUnit()
 		columns = append(columns, gridColumn{column, unit})
 	}
-	add("utilisation", "utilisation", units.KindShare)
+	add("utilisation", "busiest consumer", units.KindShare)
 	switch unit := delayUnit(c.entries); unit {
 	case delayedKeysUnit:
-		add(unit, "delayed keys", units.KindShare)
+		add(unit, "keys delayed", units.KindShare)
 	case delayedTenantsUnit:
-		add(unit, "delayed tenants", units.KindCount)
+		add(unit, "tenants delayed", units.KindCount)
 	}
 	if c.problem == growthProblem {
 		add("keys-moved-share", "keys moved", units.KindShare)
@@ -242,7 +241,7 @@ func (s suite) grid() *document.Grid {
 	bounds := document.GridRow{Name: metrics.BoundBenchmark, Remark: layout.BoundName, Bound: true}
 	add(bounds, func(c contest) (benchmarkSummary, []string) {
 		if split := c.bound.median("split-share"); split > 0 {
-			return c.bound, []string{"or " + units.FormatPercent(split) + " split"}
+			return c.bound, []string{"or " + units.FormatPercent(split) + " unordered"}
 		}
 		return c.bound, nil
 	})
@@ -252,7 +251,7 @@ func (s suite) grid() *document.Grid {
 // costs returns the notes of a cell.
 func (e entry) costs() (notes []string) {
 	if e.split() > 0 {
-		notes = append(notes, units.FormatPercent(e.split())+e.splitMark()+" split")
+		notes = append(notes, units.FormatPercent(e.split())+e.splitMark()+" unordered")
 	}
 	if e.added > 0 {
 		notes = append(notes, "+"+units.Plural(e.added, "consumer"))

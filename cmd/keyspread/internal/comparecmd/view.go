@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
@@ -31,7 +32,10 @@ func view(s *report) *document.Document {
 	s.Basis = "measured"
 	d := &document.Document{
 		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: words.Findings(remedy.All, s.Findings),
-		Basis: words.Join(" on ", "Measured", s.Machine) + ".",
+		Basis: "Measured.",
+	}
+	if s.Machine != "" {
+		d.Basis = fmt.Sprintf("Measured on %s.", s.Machine)
 	}
 	isMeasured := func(b Change) bool { return b.Time != nil || b.Allocs != nil }
 	if s.Base == nil && !slices.ContainsFunc(s.Benchmarks, isMeasured) { // as in two outputs of simulate --format bench
@@ -84,8 +88,9 @@ func view(s *report) *document.Document {
 		skipped := document.Check{Subject: "benchmarks", Rule: string(f.Code), Status: document.Skipped, Message: f.Text}
 		d.Checks = append(d.Checks, skipped)
 	}
-	chart.Title = words.Join(". ", verdictClause(len(names), failed, inconclusive), layout.SkippedClause(d.Checks))
-	d.Summarize("%s.", chart.Title)
+	d.Summarize("%s.", verdict(len(names), failed, inconclusive))
+	layout.MentionSkipped(d)
+	chart.Title = strings.TrimSuffix(d.Summary[0], ".")
 	for _, f := range d.Checks {
 		// An inconclusive time has a warning of its own.
 		inconclusiveMemory := f.Status == document.Skipped && (f.Rule == "allocs" || f.Rule == "bytes")
@@ -112,8 +117,8 @@ func view(s *report) *document.Document {
 	return d
 }
 
-// verdictClause answers whether any of the benchmarks has regressed.
-func verdictClause(benchmarks, failed, inconclusive int) string {
+// verdict answers whether any of the benchmarks has regressed.
+func verdict(benchmarks, failed, inconclusive int) string {
 	all := units.Plural(benchmarks, "benchmark")
 	switch {
 	case benchmarks == 0:

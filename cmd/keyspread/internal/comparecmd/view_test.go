@@ -117,5 +117,4 @@ func TestPhrases(t *testing.T) {
 	three := make([]entry, 3)
 	assert.Equal(t, workloadsOf(three[:2], three[:2]), "both workloads")
 	assert.Equal(t, workloadsOf(three, three), "all 3 workloads")
-	assert.Equal(t, enumerate([]string{"a", "b", "c"}, "or"), "a, b or c")
 }
