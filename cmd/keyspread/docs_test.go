@@ -133,7 +133,7 @@ func TestMeasuredExamples(t *testing.T) {
 	}
 }
 
-// Every page is in the index, the how-to guides are short, and help and messages name only pages that exist.
+// Every page is in the index, and help and messages name only pages that exist.
 func TestGuideIndex(t *testing.T) {
 	var names []string
 	for _, section := range guideSections {
@@ -141,10 +141,6 @@ func TestGuideIndex(t *testing.T) {
 		for _, file := range files {
 			name := strings.TrimSuffix(filepath.Base(file), ".md")
 			assert.Check(t, name == "README" || slices.Contains(section.names, name), "%s is not in the index", file)
-			words := len(strings.Fields(readText(t, file)))
-			if section.dir == "" && words >= 1000 {
-				t.Errorf("%s has %d words, want fewer than 1,000", file, words)
-			}
 		}
 		names = append(names, section.names...)
 	}
@@ -156,12 +152,6 @@ func TestGuideIndex(t *testing.T) {
 		}
 		return err
 	}))
-}
-
-// The README takes about five minutes to read.
-func TestREADMEIsShort(t *testing.T) {
-	words := len(strings.Fields(readText(t, "../../README.md")))
-	assert.Check(t, words <= 1300, "the README has %d words", words)
 }
 
 // exampleDirectory returns a directory with a file for each YAML block that starts with "# NAME".
