@@ -28,7 +28,7 @@ func TestPlacement(t *testing.T) {
 		isolated = `"isolated": [{"key": "whale", "partitions": [1]}],`
 		overflow = `"overflow": {"keyRate": 6, "partitionRate": 130, "decaySeconds": 3},`
 	)
-	const unconfirmed = "above its budget"
+	const unconfirmed = "above the rate at which records should be diverted"
 	for _, c := range []struct {
 		routing    string
 		partitions int
@@ -56,8 +56,8 @@ func TestPlacement(t *testing.T) {
 		{overflow, 6, "pppp", 3, ""},
 		{overflow, 6, "pppp", 20, ""},
 		{overflow, 12, "pppp", 3, ""},
-		{overflow, 6, "jjjj", 3, "router is missing"},
-		{overflow, 6, "pjjj", 20, "lacks the router"},
+		{overflow, 6, "jjjj", 3, "producers lack the overflow partitioner"},
+		{overflow, 6, "pjjj", 20, "a producer lacks the overflow partitioner"},
 		{overflow, 6, "ppjj", 20, unconfirmed},
 		{overflow, 6, "pppj", 20, ""}, // The others see that producer's records in their offsets, and divert more.
 		{overflow, 6, "pppc", 20, "another hash"},

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -168,7 +169,7 @@ func noteAssumedClients(d *document.Document, verdicts []*contract.Verdict) {
 		}
 	}
 	for _, client := range slices.Sorted(maps.Keys(topics)) {
-		d.Note("%s: the file names no client, so %s is assumed.", words.List(topics[client], 4), client)
+		d.Note("%s: the file names no client, so %s is assumed.", words.List(topics[client], 4), reports.Partitioner(client))
 	}
 }
 
@@ -206,14 +207,17 @@ func checkBasis(v *contract.Verdict) string {
 	case v.Sampled:
 		basis += " for a sample"
 	}
-	return fmt.Sprintf("%s: %s.", basis, words.Join(", ", v.Premise.String(), words.RecordsRead(v.Records, v.Findings),
-		words.KeysRead(v.Keys, v.Findings), units.Plural(v.Partitions, v.Unit), "client "+v.Client))
+	facts := []string{
+		v.Premise.String(), words.RecordsRead(v.Records, v.Findings), words.KeysRead(v.Keys, v.Findings),
+		units.Plural(v.Partitions, v.Unit), reports.Partitioner(v.Client),
+	}
+	return fmt.Sprintf("%s: %s.", basis, strings.Join(words.NonEmpty(facts), "; "))
 }
 
 func checkDetails(d *document.Document, v *contract.Verdict) {
 	if v.Present.Partitions != v.Partitions || v.Present.Client.Name != v.Client {
-		d.Note("%s: checked as %s/%d. The contract has %s/%d.", v.Topic, v.Client, v.Partitions, v.Present.Client.Name,
-			v.Present.Partitions)
+		d.Note("Topic %s was checked with %s and %s. The contract has %d and %s.", v.Topic, units.Plural(v.Partitions, v.Unit),
+			reports.Partitioner(v.Client), v.Present.Partitions, v.Present.Client.Name)
 	}
 	if v.NoKeys || finding.Blocked(v.Findings) {
 		return
@@ -222,13 +226,13 @@ func checkDetails(d *document.Document, v *contract.Verdict) {
 		d.VerboseTable(v.Topic+": change since "+c.Since).Add(
 			cell.Text("from", words.TopicName(c.From)), cell.Text("to", words.TopicName(c.To)),
 			cell.Share("keys moved", c.KeysMovedShare),
-			cell.Share("records moved", c.RecordsMovedShare), cell.Share("expected", c.ExpectedShare),
-			cell.Bool("clean split", c.CleanSplit))
+			cell.Share("records moved", c.RecordsMovedShare), cell.Share("with a uniform hash", c.ExpectedShare),
+			cell.Bool("can mix keys", !c.CleanSplit))
 	}
 	t := d.VerboseTable(v.Topic + ": other partition counts")
 	for _, g := range v.Growth {
 		t.Add(cell.Count(v.Unit+"s", g.Partitions), cell.Bool("allowed", g.Allowed), cell.Share("keys moved", g.KeysMovedShare),
-			cell.Share("records moved", g.RecordsMovedShare), cell.Bool("clean split", g.CleanSplit), cell.Ratio("imbalance",
+			cell.Share("records moved", g.RecordsMovedShare), cell.Bool("can mix keys", !g.CleanSplit), cell.Ratio("imbalance",
 				g.Imbalance))
 	}
 	t = d.VerboseTable(v.Topic + ": agreement with " + v.Present.Client.Name)

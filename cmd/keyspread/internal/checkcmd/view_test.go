@@ -48,7 +48,7 @@ func TestBasis(t *testing.T) {
 		"Estimated from a sample": {Basis: "measured", Sampled: true},
 	} {
 		v.Records, v.Keys, v.Partitions, v.Unit, v.Client = 9, 3, 2, "shard", "java"
-		assert.Equal(t, checkBasis(&v), want+": 9 records, 3 keys, 2 shards, client java.")
+		assert.Equal(t, checkBasis(&v), want+": 9 records; 3 keys; 2 shards; the Java client's partitioner (murmur2).")
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/partition/keytable"
+	"github.com/keyspread/keyspread/reports"
 )
 
 // A Baseline is an earlier version of a contract.
@@ -151,8 +152,8 @@ func (k *checker) changeRule() *RuleResult {
 	if len(list) == 0 {
 		c.Unchanged = !reroutes
 		r.Observed = new(0.0)
-		r.Message = fmt.Sprintf("The topic still has %s and client %s, as in %s.",
-			units.Plural(to.Partitions, to.Client.Unit), to.Client.Name, c.Since)
+		r.Message = fmt.Sprintf("The topic still has %s and %s, as in %s.",
+			units.Plural(to.Partitions, to.Client.Unit), reports.Partitioner(to.Client.Name), c.Since)
 		return r
 	}
 	r.Line = k.LineOf(list[0].field)
@@ -298,7 +299,7 @@ func (m Moves) describeShare(share *float64) string {
 
 func (m Moves) describe() string {
 	if m.CleanSplit {
-		return m.describeShare(m.share()) + " in a clean split"
+		return m.describeShare(m.share()) + " without mixing keys from different partitions"
 	}
 	return m.describeShare(m.share()) + " and mixes keys from different partitions"
 }

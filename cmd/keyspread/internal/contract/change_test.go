@@ -33,8 +33,8 @@ func TestChange(t *testing.T) {
 		message       string
 	}{
 		{topic("java", 12, ""), topic("java", 12, ", maxKeyShare: 0.5"), true, 0,
-			"12 partitions and client java, as in main"},
-		{topic("java", 12, ""), topic("java", 24, ""), true, 0.5, "12 to 24 moves about 50% of keys in a clean split"},
+			"12 partitions and the Java client's partitioner (murmur2), as in main"},
+		{topic("java", 12, ""), topic("java", 24, ""), true, 0.5, "12 to 24 moves about 50% of keys without mixing keys from different partitions"},
 		{topic("java", 12, ""), topic("java", 18, ""), false, 2. / 3,
 			"67% of keys and mixes keys from different partitions. Grow to 24, or add acknowledged: {from: 12, to: 18"},
 		{topic("java", 12, ""), topic("java", 18, acknowledged), true, 2. / 3, "acknowledged: it is drained first"},

@@ -191,7 +191,7 @@ func TestProposals(t *testing.T) {
 	}{
 		{0, "", "", "allows growth to 6, 12, 24 or 48"},
 		{12, "java", "", "has 12 partitions"},
-		{24, "", "", "12 to 24 moves 49% of the keys in a clean split"},
+		{24, "", "", "12 to 24 moves 49% of the keys without mixing keys from different partitions"},
 		{18, "", "allowedGrowth", "12 to 18 moves 67% of the keys and mixes keys from different partitions"},
 		{6, "", "allowedGrowth", "cannot shrink from 12 to 6"},
 		{0, "franz-go", "", "place the keys as java does"},

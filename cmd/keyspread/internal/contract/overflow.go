@@ -106,14 +106,14 @@ func (p placer) undiverted(r *RuleResult) string {
 	}
 	r.Observed = &ratio
 	r.Unit = Ratio
-	rate := func(x float64) string { return units.Rate{PerSecond: x, Bytes: o.ByBytes}.Format() }
-	text := fmt.Sprintf("Partition %d receives %s, and its budget is %s.", busiest, rate(loads[busiest]/seconds),
+	rate := func(x float64) string { return units.Rate{PerSecond: x, Bytes: o.ByBytes}.InWords() }
+	text := fmt.Sprintf("Partition %d receives %s, and records should be diverted above %s.", busiest, rate(loads[busiest]/seconds),
 		rate(o.PartitionRate))
 	key := p.keys.Name(floats.MaxIdx(atHome), p.KeyEncoding)
 	if !p.diverted(list[0]) {
 		r.mention(text+" Key ", key)
-		return " is not diverted, so the router is missing." + deployFix + waitFix
+		return " is not diverted, so the producers lack the overflow partitioner." + deployFix + waitFix
 	}
 	r.mention(text+" Too little of key ", key)
-	return " is diverted: a producer lacks the router, or its acknowledgements are too rare." + deployFix + waitFix
+	return " is diverted: a producer lacks the overflow partitioner, or its acknowledgements are too rare." + deployFix + waitFix
 }

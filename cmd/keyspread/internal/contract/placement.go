@@ -70,10 +70,10 @@ func (k *checker) placement() *RuleResult {
 		r.Message = "The latest records are on the partitions that the plan gives them."
 	}
 	if p.overflow() != nil && !slices.ContainsFunc(p.recent(), p.diverted) {
-		r.Message += " None had to be diverted, so they cannot show whether the producers have the router."
+		r.Message += " None had to be diverted, so they cannot show whether the producers have the overflow partitioner."
 	}
 	if finding.Has(k.verdict.Findings, OverBudget) {
-		r.Message = "No record contradicts the plan, but a partition is above its budget."
+		r.Message = "No record contradicts the plan, but a partition is above the rate at which records should be diverted."
 	}
 	return r
 }

@@ -78,23 +78,23 @@ func (k *checker) utilisation() *RuleResult {
 		}
 	}
 	if err != nil {
-		r.Message = fmt.Sprintf("The utilisation cannot be calculated: %v.", err)
+		r.Message = fmt.Sprintf("The load of the busiest consumer cannot be calculated: %v.", err)
 		return r
 	}
 	k.warn(load.Findings...)
 	k.window = load.Window
-	subject := "The utilisation of the busiest consumer"
+	subject := "The busiest consumer"
 	if load.OneKey {
-		subject = "The utilisation of the one thread that the largest key can use"
+		subject = "The one thread that the largest key can use"
 	}
 	best, sample := a.Plans[0], "The sample is"
 	if best.Containment != nil {
-		subject = "Without the keys that the plan leaves overloaded, the highest utilisation"
+		subject = "Without the keys that the plan leaves overloaded, the busiest consumer"
 		sample = "The other keys are"
 	}
 	judged := load.Utilisation
 	if load.Wait != nil {
-		subject, judged = "The mean utilisation of the busiest consumer", load.Wait.MeanUtilisation
+		subject, judged = "On average, the busiest consumer", load.Wait.MeanUtilisation
 	}
 	limit := units.Round(load.Limit, 15) // The limit is a quotient, whose last digit is floating-point error.
 	r = k.limitResult(RuleUtilisation, Share, subject, &judged, limit)
@@ -102,11 +102,11 @@ func (k *checker) utilisation() *RuleResult {
 		return r
 	}
 	rate := func(x float64) string {
-		return units.Rate{PerSecond: x, Bytes: a.Demand.By == placement.Bytes}.Format()
+		return units.Rate{PerSecond: x, Bytes: a.Demand.By == placement.Bytes}.InWords()
 	}
 	switch {
 	case load.Wait != nil:
-		r.Message += fmt.Sprintf(" Bursts wait, with a p99 of %s for a target of %s. The peak is %s.",
+		r.Message += fmt.Sprintf(" Bursts wait, with a p99 latency of %s for a target of %s. The peak is %s of capacity.",
 			units.FormatSeconds(load.Wait.P99Seconds), units.FormatSeconds(a.Demand.LatencyP99Seconds),
 			units.FormatUtilisation(load.Utilisation, limit))
 	case best.LetsBurstsWait() && !load.Fits && !r.Passed:
@@ -114,7 +114,7 @@ func (k *checker) utilisation() *RuleResult {
 	case load.Fits && !r.Passed:
 		r.Message += " Sampling error can explain the excess."
 	case !load.Fits && r.Passed && load.Outgrown == nil:
-		r.Message += fmt.Sprintf(" But a partition receives %s, and its limit is %s.",
+		r.Message += fmt.Sprintf(" But a partition receives %s, and the plan allows it %s.",
 			rate(load.HottestRate), rate(load.PartitionLimit))
 	}
 	r.Passed = load.Fits
@@ -140,7 +140,7 @@ func (k *checker) utilisation() *RuleResult {
 	}
 	if !k.missalted.IsZero() {
 		r.mention(" Key ", k.missalted)
-		r.Message += " has suffixes, but not the chosen salts in turn. Append those under chosenSalts in the plan."
+		r.Message += " has suffixes, but not the plan's salts in turn. Append those that the plan has under chosenSalts."
 	} else if !r.Passed && load.HasSurge() {
 		r.Message += fmt.Sprintf(" Check that every producer enforces the quotas. If the rise is to last, plan with --base %s from "+
 			"a normal period, because a surge would lower the other quotas.", words.ShellQuote(k.Name))

@@ -60,16 +60,21 @@ func (k *checker) limitResult(rule string, unit Unit, subject string, observed *
 		r.Message = subject + " cannot be measured because " + k.unmeasured() + "."
 		return r
 	}
-	relation := "above"
 	r.Passed = *observed <= limit+rounding
-	if r.Passed {
-		relation = "within"
-	}
 	value, bound := formatRatios(*observed, limit)
 	if unit == Share {
 		value, bound = units.FormatUtilisation(*observed, limit), units.FormatLimit(limit)
 	}
-	r.Message = fmt.Sprintf("%s is %s, %s the limit of %s.", subject, value, relation, bound)
+	switch target := rule == RuleUtilisation; {
+	case target && r.Passed:
+		r.Message = fmt.Sprintf("%s runs at %s of its capacity, within the %s target.", subject, value, bound)
+	case target:
+		r.Message = fmt.Sprintf("%s runs at %s of its capacity, above the %s target.", subject, value, bound)
+	case r.Passed:
+		r.Message = fmt.Sprintf("%s is %s, within the limit of %s.", subject, value, bound)
+	default:
+		r.Message = fmt.Sprintf("%s is %s, above the limit of %s.", subject, value, bound)
+	}
 	return r
 }
 
@@ -200,7 +205,7 @@ func (k *checker) minDistinctKeys() *RuleResult {
 	if k.checked.Client.IgnoresKey() {
 		r.Message += " Client " + k.checked.Client.Name + " ignores keys."
 	} else if k.keys.HasRemainder() && !r.Passed {
-		r.Message += " The unlisted keys cannot be counted, so list more of them."
+		r.Message += " The input has only the largest keys, and the others cannot be counted. List more of them."
 	} else if s := k.keys.Sampling(); k.spread.Sampled() && !r.Passed || s != nil && (s.AtLeast && !r.Passed ||
 		math.Abs(*r.Observed / *r.Limit - 1) < 0.025) {
 		r.inconclusive() // The margin is three standard errors of the sketch.

@@ -180,7 +180,7 @@ func TestTerraformPlans(t *testing.T) {
 	}{
 		{planCheck{plan: "create.json"}, "audit, kafka_topic.private, orders, payments, refunds, clicks, clicks",
 			"Terraform creates the topic with 12 partitions"},
-		{planCheck{plan: "double.json"}, "orders", "12 to 24 moves about 50% of keys in a clean split"},
+		{planCheck{plan: "double.json"}, "orders", "12 to 24 moves about 50% of keys without mixing keys from different partitions"},
 		{planCheck{plan: "grow.json"}, "orders !change", "12 to 18 moves about 67%"},
 		{planCheck{plan: "opentofu.json"}, "orders !change, refunds !change", "deletes the topic, with its 6 partitions"},
 		{planCheck{plan: "confluent.json"}, "orders !change, payments", "12 to 18"},

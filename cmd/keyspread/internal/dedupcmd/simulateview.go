@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
@@ -21,15 +22,15 @@ func SimulateView(r *SimulateResult) *document.Document {
 	d := &document.Document{
 		Title: "Dedup simulation", Result: r, Rows: csv.Each,
 		Basis: fmt.Sprintf("Simulated: %s at %s, %s redelivered (--delay %s), seed %d.", units.Plural(s.Messages, "message"),
-			units.FormatRate(s.Rate), units.FormatLimit(s.Redelivered), s.Delay, s.Seed),
+			units.Rate{PerSecond: s.Rate}.InWords(), units.FormatLimit(s.Redelivered), s.Delay, s.Seed),
 	}
 	headline := summarizeRuns(d, r)
 
 	runs, tiers := d.Table(""), d.VerboseTable("The hot tier lowers latency, and the durable tier prevents duplicates")
 	for _, run := range r.Runs {
-		name := cell.Text("run", runName(r, run.Setup))
+		name := cell.Text("setup", runName(r, run.Setup))
 		row := document.Row{
-			name, cell.Count("once", run.Once), cell.Count("duplicated", run.Duplicated), cell.Count("lost", run.Lost),
+			name, cell.Count("applied once", run.Once), cell.Count("duplicated", run.Duplicated), cell.Count("lost", run.Lost),
 		}
 		if s.Outage == nil {
 			row = append(row, cell.Share("redelivered after the TTL", lateShare(run)).If(run.Setup.Tiers != DurableTier))
@@ -51,6 +52,7 @@ func SimulateView(r *SimulateResult) *document.Document {
 			d.Note("The messages ran out before the backlog drained. Raise --messages to see the drain time.")
 		}
 	}
+	d.Note("The hot tier keeps the keys of recent messages for the TTL. The durable tier keeps them in a database.")
 	d.Note("A crash inside the handler can also cause a duplicate, and is not simulated.")
 	d.Explain("A redelivery comes from a crash before the commit (same record), a network blip (new offset) " +
 		"or a producer retry (new offset and timestamp). Each cause is equally likely.")
@@ -68,14 +70,14 @@ func SimulateView(r *SimulateResult) *document.Document {
 func summarizeRuns(d *document.Document, r *SimulateResult) (headline string) {
 	best := slices.MaxFunc(r.Runs, func(a, b Run) int { return cmp.Compare(a.Once, b.Once) })
 	outcomes := layout.GroupBy(r.Runs, func(run Run) [2]int64 { return [2]int64{run.Duplicated, run.Lost} })
-	prefix := "Of"
+	var choice string
 	if len(outcomes) > 1 {
-		prefix = "The best run is " + runName(r, best.Setup) + ". Of"
+		choice = fmt.Sprintf("The best setup is %s.", runName(r, best.Setup))
 	} else if len(r.Runs) > 1 {
-		prefix = "All runs have the same outcome. Of"
+		choice = "All setups have the same outcome."
 	}
-	headline = fmt.Sprintf("%s %s: %s duplicated, %s lost", prefix, units.Plural(r.Scenario.Messages, "message"),
-		units.FormatCount(best.Duplicated), units.FormatCount(best.Lost))
+	headline = words.Paragraph(choice, fmt.Sprintf("Of %s, the consumer duplicated %s and lost %s",
+		units.Plural(r.Scenario.Messages, "message"), units.FormatCount(best.Duplicated), units.FormatCount(best.Lost)))
 	d.Summarize("%s.", headline)
 	if best.Setup.Tiers == BothTiers && best.Late > 0 && best.Duplicated+best.Lost == 0 {
 		d.Summarize("The durable tier catches the redeliveries that arrive after the TTL.")
@@ -96,7 +98,7 @@ func runName(r *SimulateResult, s Setup) string {
 			parts = append(parts, setting(s))
 		}
 	}
-	return cmp.Or(words.Join(" ", parts...), "tiers="+string(s.Tiers))
+	return cmp.Or(strings.Join(words.NonEmpty(parts), " "), "tiers="+string(s.Tiers))
 }
 
 // addChart adds the chart. With several TTLs, it has a line for each choice of the other settings.

@@ -351,8 +351,8 @@ func TestAStoreIsTooSlowOnlyAboveBothRates(t *testing.T) {
 	for rate, want := range map[float64]struct{ gains, loses, summary string }{
 		1600: {fastEnough, fastEnough, "Every store that was measured"},
 		2000: {fastEnough, littleRoom, "Every store that was measured"},
-		2001: {fastEnough, tooSlow, "Too slow for 2,001/s in your benchmark: loses"},
-		8000: {littleRoom, tooSlow, "Too slow for 8,000/s in your benchmark: loses"},
+		2001: {fastEnough, tooSlow, "These stores were too slow for 2,001 records/s in your benchmark: loses"},
+		8000: {littleRoom, tooSlow, "These stores were too slow for 8,000 records/s in your benchmark: loses"},
 		8001: {tooSlow, tooSlow, "No store that was measured"},
 	} {
 		p.Rate = rate
@@ -377,9 +377,9 @@ func TestEachConsumerHasItsOwnLocalStore(t *testing.T) {
 
 func TestSummaryDoesNotRuleOutUnmeasuredStores(t *testing.T) {
 	p := SizeParameters{Rate: 500_000, TTL: hour, Partitions: 12}
-	assert.Equal(t, describeSpeed(size(t, p)), "Only these reached 500,000/s on two shared cores: memory")
+	assert.Equal(t, describeSpeed(size(t, p)), "Only these stores reached 500,000 records/s on a small machine with 2 cores: memory")
 	p.Benchmarked = builtInSpeeds[:3]
-	assert.Equal(t, describeSpeed(size(t, p)), "Too slow for 500,000/s in your benchmark: bbolt, redis")
+	assert.Equal(t, describeSpeed(size(t, p)), "These stores were too slow for 500,000 records/s in your benchmark: bbolt, redis")
 }
 
 // A filter names a constructor exactly when package filter can build it.

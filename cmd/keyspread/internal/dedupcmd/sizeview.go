@@ -26,7 +26,7 @@ func SizeView(r *SizeResult) *document.Document {
 	if p.Benchmarked != nil {
 		d.Basis = "Sizes are calculated. Rates are measured, but a larger store or a busy machine is slower."
 	}
-	d.Summarize("At %s with a TTL of %s, the store holds %s.", units.FormatRate(p.Rate), p.TTL, units.Plural(r.Keys, "key"))
+	d.Summarize("At %s with a TTL of %s, the store holds %s.", units.Rate{PerSecond: p.Rate}.InWords(), p.TTL, units.Plural(r.Keys, "key"))
 	switch {
 	case r.assumesUUID:
 		d.Summarize("This assumes that a key is a UUID of %d bytes. --key-size states another length.", p.KeyBytes)
@@ -67,13 +67,13 @@ func (r *SizeResult) measuredWhere() string {
 	if r.Parameters.Benchmarked != nil {
 		return "in your benchmark"
 	}
-	return "on two shared cores"
+	return "on a small machine with 2 cores"
 }
 
 // describeSpeed names the machine, because a larger one can reverse the verdict.
 func describeSpeed(r *SizeResult) string {
 	slow, fast := r.storesWith(tooSlow), r.storesWith(fastEnough, littleRoom)
-	where, rate := r.measuredWhere(), units.FormatRate(r.Parameters.Rate)
+	where, rate := r.measuredWhere(), units.Rate{PerSecond: r.Parameters.Rate}.InWords()
 	switch {
 	case slow == nil && r.storesWith(perConsumer) != nil:
 		return fmt.Sprintf("With enough consumers, every store that was measured %s reaches %s", where, rate)
@@ -83,9 +83,9 @@ func describeSpeed(r *SizeResult) string {
 	case fast == nil:
 		return fmt.Sprintf("No store that was measured %s reached %s", where, rate)
 	case len(fast) < len(slow) && r.storesWith(notMeasured) == nil: // "Only" would also rule out the unmeasured stores.
-		return fmt.Sprintf("Only these reached %s %s: %s", rate, where, strings.Join(fast, ", "))
+		return fmt.Sprintf("Only these stores reached %s %s: %s", rate, where, strings.Join(fast, ", "))
 	}
-	return fmt.Sprintf("Too slow for %s %s: %s", rate, where, strings.Join(slow, ", "))
+	return fmt.Sprintf("These stores were too slow for %s %s: %s", rate, where, strings.Join(slow, ", "))
 }
 
 // describeLocalStores says how many consumers the local stores take. It is empty if one consumer is enough.
@@ -99,14 +99,14 @@ func describeLocalStores(r *SizeResult) string {
 	if stores == nil {
 		return ""
 	}
-	// One sentence fits the screen, and the table has the verdicts of the other stores.
+	// The table has the verdicts of the other stores.
 	s := slices.MaxFunc(stores, func(a, b StoreSize) int { return cmp.Compare(a.Consumers, b.Consumers) })
-	text := fmt.Sprintf("Each consumer has its own %s store, so it takes at least %s", s.Store,
+	text := fmt.Sprintf("Each consumer has its own %s store, so it takes at least %s.", s.Store,
 		units.Plural(s.Consumers, "evenly loaded consumer"))
 	if s.Verdict == tooSlow {
-		text += ", but the topic has only " + units.Plural(r.Parameters.Partitions, "partition")
+		text += fmt.Sprintf(" But the topic has only %s.", units.Plural(r.Parameters.Partitions, "partition"))
 	}
-	return text + "."
+	return text
 }
 
 // storesWith returns the names of the stores that have one of the verdicts.
@@ -120,10 +120,10 @@ func storeTable(d *document.Document, r *SizeResult) {
 		t.Add(cell.Text("store", s.Store),
 			cell.Number("bytes/entry", s.BytesPerEntry).If(s.Bytes > 0).Verbose(),
 			cell.Size("size", s.Bytes).If(s.Bytes > 0),
-			cell.Text("of", s.Medium).If(s.Bytes > 0),
+			cell.Text("kept in", s.Medium).If(s.Bytes > 0),
 			cell.Size("mean partition", s.PartitionBytes).If(s.PartitionBytes > 0),
-			cell.Rate("1 caller", s.OneCaller).If(s.OneCaller > 0),
-			cell.Rate("16 callers", s.SixteenCallers).If(s.SixteenCallers > 0),
+			cell.Rate("1 thread", s.OneCaller).If(s.OneCaller > 0),
+			cell.Rate("16 threads", s.SixteenCallers).If(s.SixteenCallers > 0),
 			cell.Text("for "+units.FormatRate(r.Parameters.Rate), verdictText(s)))
 	}
 }
@@ -137,8 +137,8 @@ func verdictText(s StoreSize) string {
 
 // storeNotes says what the table cannot show, for the stores that the table has.
 func storeNotes(d *document.Document, r *SizeResult) {
-	d.Note("Callers are consumer threads with an empty handler, on one store. Compare the rates with your peak.")
-	d.Note("Memory and bbolt do not follow a partition in a rebalance. A crash loses keys that are not on disk.")
+	d.Note("The rates are records/s for consumer threads that share one store, and do no other work. Compare them with your peak.")
+	d.Note("A store in memory or in bbolt stays behind when a rebalance moves its partition. A crash loses keys that are not on disk.")
 	if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.Bytes > 0 && strings.HasPrefix(s.Store, "two-tier-") }) {
 		d.Explain("The size of two tiers is that of the durable tier. The tier in front adds its recent keys.")
 	}
@@ -151,7 +151,11 @@ func storeNotes(d *document.Document, r *SizeResult) {
 
 	for _, alike := range layout.GroupBy(r.Stores, func(s StoreSize) string { return s.Source }) {
 		if s := alike[0]; s.Source != "" {
-			d.Explain("The size of %s: %s.", strings.Join(storeNames(alike), ", "), words.Join(". Expiry: ", s.Source, s.Expires))
+			text := fmt.Sprintf("The size of %s: %s.", strings.Join(storeNames(alike), ", "), s.Source)
+			if s.Expires != "" {
+				text += fmt.Sprintf(" Expiry: %s.", s.Expires)
+			}
+			d.Explain("%s", text)
 		}
 	}
 	for _, alike := range layout.GroupBy(r.Stores, func(s StoreSize) string { return s.RateSource }) {
@@ -216,7 +220,7 @@ func sizeChart(r *SizeResult, keys string) *document.Chart {
 func speedChart(r *SizeResult) *document.Chart {
 	c := &document.Chart{
 		Name: "dedup-rate", Title: describeSpeed(r), X: layout.LogAxis("records", units.KindRate),
-		Subtitle: "Measured. Each line joins the rates with 1 and with 16 callers, and the dot is the higher one.",
+		Subtitle: "Measured. Each line joins the rates with 1 and with 16 threads, and the dot is the higher one.",
 	}
 	for _, s := range r.Stores {
 		low, high := min(s.OneCaller, s.SixteenCallers), max(s.OneCaller, s.SixteenCallers)

@@ -19,8 +19,8 @@ func View(r *Result) *document.Document {
 	s := r.scenario
 	d := &document.Document{
 		Title: "Rebuild: " + r.Scenario, Result: r,
-		Basis: fmt.Sprintf("Simulated by arithmetic, not timed: scenario %s, one worker per partition at %s.",
-			r.Scenario, units.FormatRate(float64(s.Rate))),
+		Basis: fmt.Sprintf("Calculated for scenario %s, with one worker for each partition that processes %s.",
+			r.Scenario, units.Rate{PerSecond: float64(s.Rate)}.InWords()),
 	}
 	addAdvice(d, s, r)
 	addTime(d, s, r)
@@ -81,7 +81,7 @@ func addTime(d *document.Document, s *Scenario, r *Result) {
 	}
 	d.Summarize("Rebuilding a read model from %s of events (%s) takes %s on %s.", r.BacklogDays,
 		units.FormatCount(r.Backlog), idle, units.Plural(t.Partitions, "partition"))
-	live := units.FormatRate(float64(s.Live))
+	live := units.Rate{PerSecond: float64(s.Live)}.InWords()
 	if t.CatchUpSeconds == nil {
 		never := finding.Finding{Code: NeverCatchesUp, Value: float64(s.Live)}
 		d.Findings = append(d.Findings, words.Findings(remedy.All, []finding.Finding{never})...)

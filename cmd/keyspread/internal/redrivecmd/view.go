@@ -48,7 +48,7 @@ func StatusView(flags remedy.Flags, s *Status) *document.Document {
 	}
 	arrivalRate := float64(s.Arrivals) / s.WindowSeconds
 	d.Summarize("In the last %s, %s arrived (%s).", units.Duration(s.WindowSeconds*float64(time.Second)),
-		units.Plural(s.Arrivals, "record"), units.FormatRate(arrivalRate))
+		units.Plural(s.Arrivals, "record"), units.Rate{PerSecond: arrivalRate}.InWords())
 	gauge("depth", "Records that are quarantined, approved or unsafe.", float64(len(s.Records)))
 	gauge("oldest_age_seconds", "Time since the first failure of the oldest unresolved record.", *cmp.Or(oldest, new(0.0)))
 	gauge("oldest_produced_age_seconds", "Time since the oldest unresolved record was produced.",
@@ -127,12 +127,15 @@ func describeBasis(basis, topic, journal string) string {
 	if basis == "simulated" {
 		return fmt.Sprintf("Simulated: the demo topic %s has synthetic records.", topic)
 	}
-	return fmt.Sprintf("Measured in %s.", words.Join(" and ", "topic "+topic, journal))
+	if journal == "" {
+		return fmt.Sprintf("Measured in topic %s.", topic)
+	}
+	return fmt.Sprintf("Measured in topic %s and %s.", topic, journal)
 }
 
 // describeUnsafe lists the oldest unsafe records with their dedup keys.
 func describeUnsafe(d *document.Document, records []*Pending) {
-	const maxRows = 3 // The rest of the status needs about 20 of the screen's 24 lines.
+	const maxRows = 3 // CSV has all of them.
 	table := d.Table("")
 	var unsafe, keyless int
 	for _, p := range records {

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -24,8 +25,9 @@ func MergeView(r *MergeResult) *document.Document {
 	}
 	p := r.Summary
 	var csv document.Table
-	d := &document.Document{
-		Title: "Key profile", Result: p, Rows: csv.Each, Basis: words.Join(" from ", "Counted", words.List(p.Sources, 4)) + ".",
+	d := &document.Document{Title: "Key profile", Result: p, Rows: csv.Each, Basis: "Counted."}
+	if len(p.Sources) > 0 {
+		d.Basis = fmt.Sprintf("Counted from %s.", words.List(p.Sources, 4))
 	}
 	d.Summarize("The profile has %s and %s.", units.Plural(p.Records, "record"), units.Plural(p.Keys, "key"))
 	if p.Scan != nil {
@@ -36,7 +38,7 @@ func MergeView(r *MergeResult) *document.Document {
 			cell.Share("share", words.Fraction(k.Records, p.Records)),
 			cell.Size("bytes", k.Bytes).If(p.Bytes > 0), cell.Text("tenant", k.Tenant.Reveal()))
 	}
-	d.Table("").Rows = layout.First(csv.Rows, 8) // More would not fit one screen.
+	d.Table("").Rows = layout.First(csv.Rows, 8) // CSV and JSON have the others.
 	tenantTable(d.VerboseTable(""), p, 10)
 	t := d.VerboseTable("Partitions in the input")
 	for _, n := range p.Partitions {
@@ -71,9 +73,9 @@ func showTimeline(d *document.Document, t *traffic.Timeline) {
 	for _, records := range t.Records {
 		total += records
 	}
-	d.Note("The mean rate is %s, from %s to %s.", units.FormatRate(float64(total)/width/float64(len(t.Records))),
-		start(0), start(len(t.Records)))
-	d.Note("The peak rate is %s, in the %s window that starts at %s.", units.FormatRate(float64(peak)/width),
+	mean := units.Rate{PerSecond: float64(total) / width / float64(len(t.Records))}
+	d.Note("The mean rate is %s, from %s to %s.", mean.InWords(), start(0), start(len(t.Records)))
+	d.Note("The peak rate is %s, in the %s window that starts at %s.", units.Rate{PerSecond: float64(peak) / width}.InWords(),
 		units.FormatSeconds(width), start(slices.Index(t.Records, peak)))
 }
 
@@ -95,14 +97,14 @@ func showPeaks(d *document.Document, t *traffic.Timeline, peaks []keyPeak) {
 
 func summarizeProducer(d *document.Document, p *ProfileSummary) {
 	if p.Client != "" {
-		d.Summarize("The keys are on the partitions that the %s client chooses.", p.Client)
+		d.Summarize("The keys are on the partitions that %s chooses.", reports.Partitioner(p.Client))
 	}
 }
 
 func summarizeSavedScan(d *document.Document, p *ProfileSummary) {
 	if n := p.Scan.Partitions; p.loadsKnown() {
 		top := slices.MaxFunc(p.Partitions, func(a, b traffic.Load) int { return cmp.Compare(a.Records, b.Records) })
-		d.Summarize("The busiest of %s is %d, with %s the mean load.", units.Plural(n, "partition"),
+		d.Summarize("The busiest of %s is partition %d, with %s the mean load.", units.Plural(n, "partition"),
 			top.Partition, units.FormatRatio(words.Fraction(top.Records, p.Records)*float64(n)))
 	}
 	summarizeProducer(d, p)
@@ -162,7 +164,7 @@ func groupTable(d *document.Document, g *scanGroup, shares []float64, sharesKnow
 			}
 		}
 		if !member.IsZero() || assigned != nil {
-			members.Add(name, cell.Text("partitions", words.List(assigned, 4)), cell.Share("load", load).If(sharesKnown),
+			members.Add(name, cell.Text("partitions", words.List(assigned, 4)), cell.Share("share of the records", load).If(sharesKnown),
 				cell.Count("lag", lag))
 		}
 	}

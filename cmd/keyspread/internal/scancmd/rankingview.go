@@ -25,6 +25,7 @@ func RankingView(flags remedy.Flags, r *scan.Ranking) *document.Document {
 		d.Summarize("No topic has enough records to judge its balance.")
 	} else {
 		d.Summarize("The most skewed of %s is %s.", units.Plural(len(r.Topics), "topic"), top.Topic)
+		d.Note("The imbalance is the busiest partition's load, divided by the mean.")
 		d.Note("To see a topic's hot keys, add its name to this command.")
 	}
 	for _, t := range r.Topics {

@@ -6,6 +6,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -21,7 +22,7 @@ func View(flags remedy.Flags, result *Result) *document.Document {
 		d.Result = result.File
 	}
 	if s.KeyField != "" {
-		d.Summarize("This simulates topic %s with %s as the key, and client %s.", s.Topic, s.KeyField, r.Client)
+		d.Summarize("This simulates topic %s with %s as the key, and %s.", s.Topic, s.KeyField, reports.Partitioner(r.Client))
 	}
 	balance.Summarize(d, results)
 	if r.Imbalance != nil {
