@@ -138,12 +138,13 @@ func define(d *document.Document, t *document.Table, terms ...document.Term) {
 		return slices.ContainsFunc(slices.Concat(t.SplitColumns(t.Rows, verbose)...), func(c document.Column) bool { return c.Name == name })
 	}
 	for _, term := range terms {
+		detail := fmt.Sprintf("%s: %s.", term.Name, term.Meaning)
 		switch {
-		case slices.Contains(d.Legend, term):
+		case slices.Contains(d.Legend, term), slices.Contains(d.Details, detail): // An earlier table has the column.
 		case !t.Verbose && has(term.Name, false):
 			d.Legend = append(d.Legend, term)
 		case has(term.Name, true):
-			d.Explain("%s: %s.", term.Name, term.Meaning)
+			d.Explain("%s", detail)
 		}
 	}
 }
