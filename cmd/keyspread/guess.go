@@ -21,11 +21,44 @@ import (
 // ourWord translates the names of commands, flags and fields that no similarity of spelling would find.
 var ourWord = map[string]string{
 	"hash": "map", "partition": "map", "bench": "compare", "benchmark": "compare", "repartition": "churn", "demo": "simulate",
-	"from": "partitions", "p": "to", "partitions": "to", "members": "consumers", "throughput": "rate",
-	"strategy": "choice", "steps": "verbose", "consumer-group": "group", "random-seed": "seed",
-	"hot-key": "top-key", "hot-tenant": "top-tenant", "skew": "zipf", "salting": "salted", "file": "input", "keys": "key",
+	"from": "partitions", "p": "to", "partitions": "to", "members": "consumers", "group-size": "consumers",
+	"strategy": "choice", "steps": "verbose", "consumer-group": "group", "group-id": "group", "random-seed": "seed",
+	"hot-key": "top-key", "hot-tenant": "top-tenant", "skew": "zipf", "alpha": "zipf", "exponent": "zipf",
+	"salting": "salted", "file": "input", "keys": "key", "cardinality": "keys", "out": "output",
 	"partitioner": "client", "murmur2": "java", "null-keys": "nullShare", "key-type": "key-encoding", "long": "int64",
-	"b": "bootstrap-server", "brokers": "bootstrap-server", "t": "topic", "F": "command-config",
+	"b": "bootstrap-server", "brokers": "bootstrap-server", "broker-list": "bootstrap-server", "t": "topic", "F": "command-config",
+	"peak-rate": "rate", "producer-rate": "rate", "produce-rate": "rate", "write-rate": "rate", "ingress": "rate",
+	"record-rate": "rate", "consume-rate": "consumer-rate", "processing-rate": "consumer-rate", "rate-per-consumer": "consumer-rate",
+	"service-time": "processing-time", "handler-time": "processing-time", "rate-per-partition": "partition-rate",
+	"size": "record-size", "record-bytes": "record-size", "value-size": "record-size",
+	"rf": "replication", "replicas": "replication", "target": "utilisation", "target-utilisation": "utilisation",
+}
+
+// spellings rewrites the parts of a flag's name that people vary, so that --msg-size and --avg-event-size need no entries of
+// their own in ourWord. They apply in this order.
+var spellings = []struct {
+	pattern     *regexp.Regexp
+	replacement string
+}{
+	{regexp.MustCompile(`^(num|number-of|n|total|avg|average|mean)-`), ""},
+	{regexp.MustCompile(`\b(msg|message|event|payload)(s?)\b`), "record$2"},
+	{regexp.MustCompile(`\b(throughput|tps|qps|rps|eps|records?-per-sec(ond)?)\b`), "rate"},
+	{regexp.MustCompile(`-count$`), "s"},
+	{regexp.MustCompile(`utilization`), "utilisation"},
+}
+
+var wordBreak = regexp.MustCompile(`([a-z])(?:[._]|([A-Z]))`)
+
+// respell returns the name of a flag in our spelling. For example, numPartitions and partition_count become partitions.
+func respell(name string) string {
+	if len(name) == 1 {
+		return name
+	}
+	name = strings.ToLower(wordBreak.ReplaceAllString(name, "$1-$2"))
+	for _, s := range spellings {
+		name = s.pattern.ReplaceAllString(name, s.replacement)
+	}
+	return name
 }
 
 // similar returns the names that a word can stand for: its translation, those that contain it, or one that it misspells.
@@ -53,6 +86,9 @@ func similar(word string, names []string) (found []string) {
 func (c command) advise(typed typedLine) string {
 	l := typed
 	for l.command.define == nil {
+		if advice := l.benchmarkAdvice(); advice != "" {
+			return advice
+		}
 		names := commandNames(l.command.build("").Subcommands)
 		meant := similar(cmp.Or(l.args...), names)
 		if len(meant) != 1 {
@@ -83,6 +119,42 @@ func (c command) advise(typed typedLine) string {
 		return ""
 	}
 	return "Try: " + fixed.text()
+}
+
+// benchmarks are those of the results page, with the words that people use for them.
+var benchmarks = []struct {
+	name, dir string
+	words     []string
+}{
+	{"Murmur2", "./partition", []string{"murmur2", "murmur", "hash", "hashing", "partitioner", "partitioners"}},
+	{"Strategy", "./bench", append(scenario.SelectableNames(), "strategy", "strategies", "salting", "isolation")},
+	{"Dedup", "./bench/consumer/dedup", []string{"dedup", "deduplication", "store", "stores", "redis", "postgres", "bbolt"}},
+}
+
+// benchmarkAdvice answers a line such as "keyspread bench dedup" or "keyspread dedup bench", and is empty for any other. A line
+// with files, packages or --base is meant for compare.
+func (l *typedLine) benchmarkAdvice() string {
+	if !slices.Contains([]string{"bench", "benchmark", "benchmarks", "perf"}, l.args[0]) {
+		return ""
+	}
+	if rest := l.args[1:]; len(rest) > 0 && !isBareWord(rest[0]) && !slices.Contains(scenario.SelectableNames(), rest[0]) {
+		return ""
+	}
+	typed := strings.Fields(strings.ToLower(l.runner.path + " " + strings.Join(l.args, " ")))
+	var names, dirs, allNames, allDirs []string
+	for _, b := range benchmarks {
+		allNames = append(allNames, b.name)
+		allDirs = append(allDirs, b.dir)
+		if slices.ContainsFunc(typed, func(word string) bool { return slices.Contains(b.words, word) }) {
+			names = append(names, b.name)
+			dirs = append(dirs, b.dir)
+		}
+	}
+	if names == nil {
+		names, dirs = allNames, allDirs
+	}
+	return fmt.Sprintf("The benchmarks are Go benchmarks, which run in a clone of keyspread's repository.\n"+
+		"Try: go test -run '^$' -bench %s -benchtime 100ms %s", words.ShellQuote(strings.Join(names, "|")), strings.Join(dirs, " "))
 }
 
 // isBareWord reports whether an argument is hardly meant as a file, like the group in "keyspread lag billing".
@@ -160,7 +232,7 @@ func (c *correction) placeArgument(arg string) (flags []typedFlag) {
 			if name, value, named := strings.Cut(field, "="); !named || traffic.IsKeySpace(field) {
 				c.fields = append(c.fields, field)
 			} else if !c.placeField(name+"s", value) { // tenant=30 is a count, unlike --tenant.
-				if _, err := traffic.ParseKeySpace("keys=" + value); err == nil && c.fields == nil && c.runner.option(name) == nil {
+				if _, err := traffic.ParseKeySpace("keys=" + value); err == nil && c.fields == nil && !c.knows(name) {
 					name = "keys" // as in devices=80k
 				}
 				flags = append(flags, typedFlag{name: name, value: value, hasValue: true})
@@ -172,9 +244,43 @@ func (c *correction) placeArgument(arg string) (flags []typedFlag) {
 	return flags
 }
 
+// knows reports whether a name stands for a flag of the command, or for a part of a description.
+func (c *correction) knows(name string) bool {
+	name = c.ourName(name)
+	return slices.ContainsFunc([]string{name, ourWord[name]}, func(word string) bool {
+		return c.runner.option(word) != nil || traffic.IsKeySpace(word+"=") || traffic.IsKeySpace(word+":")
+	})
+}
+
+// ourName respells the name of a flag, unless the command or a scenario has it as it is.
+func (c *correction) ourName(name string) string {
+	respelled := respell(name)
+	switch o := c.runner.option(respelled); {
+	case c.runner.option(name) != nil:
+		return name
+	case c.command.name == "generate" && slices.Contains([]string{"n", "count", "limit", "rows", "max-records"}, respelled):
+		return "records"
+	case slices.Contains(settingNames(), name):
+		return name
+	case o != nil:
+		return o.names[0]
+	}
+	return respelled
+}
+
+// settingNames returns the names that placeSetting knows.
+func settingNames() []string {
+	names := slices.Concat(config.Fields(scenario.Workload{}), config.Fields(scenario.Consumers{}))
+	for _, s := range scenario.Strategies() {
+		names = append(names, config.Fields(s.New())...)
+	}
+	return names
+}
+
 // placeFlag reports whether the command has a place for a flag. Exact names come before similar ones, because --tenants
 // is a field of a description, and no misspelling of --tenant.
 func (c *correction) placeFlag(f typedFlag) bool {
+	f.name = c.ourName(f.name)
 	word := cmp.Or(ourWord[f.name], f.name)
 	path, setting, _ := strings.Cut(f.value, "=")
 	format := c.runner.option("format")
@@ -193,6 +299,13 @@ func (c *correction) placeFlag(f typedFlag) bool {
 		return strings.Trim(f.value, digits) != "" // --brokers 3 is no address.
 	case word == "topic" && c.runner.option("command-config") != nil && c.runner.option(word) == nil:
 		c.topic = f.value
+	case f.name == "format" && c.command.name == "generate": // It is no misspelling of --input-format.
+		return f.value == "csv"
+	case f.name == "distribution":
+		name, parameters, _ := strings.Cut(f.value, ":")
+		return name == "uniform" || c.placeField(name, parameters)
+	case word == "record-size" && c.runner.option(word) == nil && c.runner.option("strategy") != nil:
+		c.add("set", "workload.sizes.fixed="+withUnit(f.value))
 	case c.placeField(f.name, f.value), c.placeField(word, f.value), c.placeSetting(f.name, f.value):
 	case c.runner.option(word) == nil && c.placeSetting(word, f.value):
 	case f.name == "to" && c.accepts("partitions", f.value):
@@ -226,7 +339,30 @@ func (c *correction) placeFlag(f typedFlag) bool {
 // accepts reports whether the command has a flag that takes a value. For example, --from 2026-01-01 is no partition count.
 func (c *correction) accepts(name, value string) bool {
 	o := c.runner.option(name)
-	return o != nil && o.set(cmp.Or(ourWord[value], value)) == nil
+	return o != nil && o.set(ourValue(name, value)) == nil
+}
+
+// ourValue returns a value as a flag takes it.
+func ourValue(name, value string) string {
+	switch name {
+	case "strategy":
+		if !strings.Contains(value, ",") {
+			return cmp.Or(cmp.Or(similar(value, scenario.SelectableNames())...), value)
+		}
+	case "client", "to-client", "key-encoding":
+		return cmp.Or(ourWord[value], value)
+	case "record-size":
+		return withUnit(value)
+	}
+	return value
+}
+
+// withUnit takes a bare number for bytes, as Kafka's own tools do.
+func withUnit(size string) string {
+	if size != "" && strings.Trim(size, digits) == "" {
+		return size + "B"
+	}
+	return size
 }
 
 // release places the argument that was taken for the value of a flag, and reports whether that argument has a place.
@@ -244,11 +380,7 @@ func (c *correction) release(f typedFlag) bool {
 
 // add adds a flag, or extends the list that the flag already has.
 func (c *correction) add(name, value string) {
-	if name == "strategy" && !strings.Contains(value, ",") {
-		value = cmp.Or(cmp.Or(similar(value, scenario.SelectableNames())...), value)
-	} else if name == "client" || name == "key-encoding" {
-		value = cmp.Or(ourWord[value], value)
-	}
+	value = ourValue(name, value)
 	if i := c.index(name); i < 0 || name != "partitions" && name != "strategy" {
 		c.flags = append(c.flags, typedFlag{name: name, value: value, hasValue: true})
 	} else if !slices.Contains(strings.Split(c.flags[i].value, ","), value) {
@@ -316,7 +448,7 @@ func (c *correction) placeTopic() {
 		c.args = nil
 	}
 	address := cmp.Or(strings.TrimPrefix(c.address, "kafka://"), "localhost:9092")
-	c.args = append(c.args, "kafka://"+words.Join("/", address, c.topic))
+	c.args = append(c.args, strings.TrimSuffix("kafka://"+address+"/"+c.topic, "/"))
 }
 
 // complete takes what the line still lacks from the first example of the help, which is the smallest.
@@ -329,6 +461,10 @@ func (c *correction) complete() {
 	writes := c.runner.option("dry-run") != nil || c.runner.option("journal") != nil
 	hasNoTimes := c.fields != nil || len(c.args) == 0
 	switch {
+	case c.command.name == "generate" && c.fields != nil && c.index("rate", "topic") < 0:
+		c.add("rate", "1k/s") // It only spaces the times in the file.
+	case c.command.name == "generate" && len(c.args)+len(c.flags) == 0:
+		c.args, c.flags = example.args, example.flags
 	case writes: // An example must not reach the user's cluster or journal.
 	case len(c.args)+len(c.flags) == 0:
 		c.args, c.flags = example.args, example.flags
@@ -341,9 +477,11 @@ func (c *correction) complete() {
 
 // flagsLike lists the other flags that a name can stand for, as in "--latency-p99 TIME".
 func (l *typedLine) flagsLike(name string) string {
-	var flags words.Clauses
-	for _, other := range similar(name, l.optionNames()) {
-		flags.Add(other != name, "%s", words.Join(" ", "--"+other, l.runner.option(other).placeholder))
+	var flags []string
+	for _, other := range similar(respell(name), l.optionNames()) {
+		if other != name {
+			flags = append(flags, strings.TrimSpace("--"+other+" "+l.runner.option(other).placeholder))
+		}
 	}
 	return strings.Join(flags, " or ")
 }

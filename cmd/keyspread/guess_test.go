@@ -2,6 +2,8 @@ package main
 
 import (
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -74,11 +76,66 @@ func TestWrongGuessesLeadToACommandThatRuns(t *testing.T) {
 	}
 }
 
+func TestOtherNamesOfOurFlags(t *testing.T) {
+	for guess, want := range map[string]string{
+		"plan users=1M --throughput 40MB/s --message-size 1KB --consumer-rate 2000/s": "plan users=1M --rate 40MB/s --record-size 1KB --consumer-rate 2000/s",
+		"plan --tps 50 --consumer-throughput 20 --msg-size 1024":                      "plan --rate 50 --consumer-rate 20 --record-size 1024B",
+		"plan --messages-per-second 50 --consumer_rate 20 --numPartitions 6":          "plan --rate 50 --consumer-rate 20 --partitions 6",
+		"plan --peak-qps 50 --service-time 5ms --consumer-count 2 -p 2 --rf 2":        "plan --rate 50 --processing-time 5ms --consumers 2 --partitions 2 --replication 2",
+		"spread --num-keys 50 --num-partitions 6":                                     "spread keys=50 --partitions 6",
+		"spread zipf=1,users=50":                            "spread zipf:1,users=50",
+		"spread --users 50 --distribution zipf:1.2":         "spread zipf:1.2,users=50",
+		"generate users=1000,zipf=1.1 -n 10000":             "generate zipf:1.1,users=1000,records=10000 --rate 1k/s",
+		"generate users=50 --count 100 --tps 20":            "generate users=50,records=100 --rate 20",
+		"generate users=50 --num-messages 100 --format csv": "generate users=50,records=100 --rate 1k/s",
+		"generate users=50,records=100":                     "generate users=50,records=100 --rate 1k/s",
+		"generate users=50 --records 100 --msg-size 200":    "generate users=50,records=100 --set workload.sizes.fixed=200B --rate 1k/s",
+		"bench --base main":                                 "compare --base main",
+	} {
+		fix := suggestion(t, guess)
+		assert.Check(t, fix == want, "%s\n got %s\nwant %s", guess, fix, want)
+		if !strings.HasPrefix(fix, "compare") && (!testmode.Quick() || !strings.HasPrefix(fix, "plan")) {
+			var out, stderr strings.Builder
+			code := runQuickly(t.Context(), strings.Fields(fix), nil, &out, &stderr)
+			assert.Check(t, out.Len() > 0 && code == exitOK, "%s: %s", fix, &stderr)
+		}
+	}
+}
+
+func TestBenchLeadsToGoTest(t *testing.T) {
+	const all = "'Murmur2|Strategy|Dedup' -benchtime 100ms ./partition ./bench ./bench/consumer/dedup"
+	for guess, want := range map[string]string{
+		"bench": all, "benchmark everything": all,
+		"bench dedup":      "Dedup -benchtime 100ms ./bench/consumer/dedup",
+		"dedup benchmark":  "Dedup -benchtime 100ms ./bench/consumer/dedup",
+		"bench Murmur2":    "Murmur2 -benchtime 100ms ./partition",
+		"benchmark salted": "Strategy -benchtime 100ms ./bench",
+	} {
+		var stderr strings.Builder
+		runQuickly(t.Context(), strings.Fields(guess), nil, io.Discard, &stderr)
+		assert.Check(t, strings.HasSuffix(stderr.String(), "\nTry: go test -run '^$' -bench "+want+"\n"), "%s: %s", guess, &stderr)
+	}
+	for _, b := range benchmarks {
+		source, err := os.ReadFile(filepath.Join("..", "..", b.dir, "bench_test.go"))
+		assert.NilError(t, err)
+		assert.Check(t, strings.Contains(string(source), "func Benchmark"+b.name+"("), b.name)
+	}
+}
+
+func TestHelpOfPlanHasTheWriteLimit(t *testing.T) {
+	var help strings.Builder
+	run(t.Context(), []string{"plan", "--help"}, nil, &help, &help)
+	assert.Check(t, strings.Contains(help.String(), "\n  --partition-rate RATE"))
+}
+
 func TestSuggestionsAreSafe(t *testing.T) {
 	for guess, want := range map[string]string{
 		"lag -b me:secret@host -X ssl.key.pem=secret": "lag ... -X ...",
 		"redrive run kafka://host/dlt --no-execute":   "",
 		"redrive run kafka://host/dlt --exeute=0":     "",
+		"generate keys=9 --topic kafka://host/orders": "",
+		"generate keys=9 --rate 1/s --format json":    "",
+		"simulate keys=9 -n 5":                        "",
 		"generate --topic kafka://host/orders":        "",
 		"plan keys=9 --min-partitions 6":              "",
 		"simulate keys=9 --p99":                       "",

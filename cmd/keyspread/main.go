@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -19,16 +20,15 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
 var rootCommand = command{
 	name:    "keyspread",
 	summary: "Show where Kafka keys land, what that costs, and what happens when it changes",
-	help: `To see what your skew does, and what helps:
+	help: `To see what a hot key does to your consumers, and what helps:
   keyspread simulate users=5000,top-key=25%
-To choose a partition count, and learn what to do:
+To choose the number of partitions and consumers:
   keyspread plan --rate 5k/s --consumer-rate 1k/s
 
 Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check or no answer.`,
@@ -116,12 +116,13 @@ func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout
 	if errors.Is(err, context.Canceled) {
 		err = errors.New("interrupted")
 	}
-	message := err.Error()
+	var advice string
 	if exit.Code(err) == exit.Usage {
-		message = words.Join("\n", message, c.advise(line))
+		advice = c.advise(line)
 	} else if errors.Is(err, os.ErrNotExist) && len(line.args) == 1 && isBareWord(line.args[0]) {
-		message = words.Join("\n", message, c.advise(typedLine{command: line.command, runner: line.runner}))
+		advice = c.advise(typedLine{command: line.command, runner: line.runner})
 	}
+	message := strings.TrimSuffix(err.Error()+"\n"+advice, "\n")
 	fmt.Fprintf(stderr, "keyspread: %s\n", document.EscapeControls(message))
 	return exit.Code(err)
 }
