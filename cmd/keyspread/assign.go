@@ -16,8 +16,9 @@ var assignCommand = command{
 	summary: "Show the load of each consumer under each assignor",
 	help: inputHelp + `
 
-Each INPUT is one topic. range is the default of the Java consumer. The broker runs uniform and
-server-range for group.protocol=consumer. by-load is a load-aware heuristic, not in Kafka.
+Each INPUT is one topic. The assignor range is the default of the Java consumer. With
+group.protocol=consumer, the broker runs uniform or server-range. by-load is not in Kafka, and shows
+what an assignor that knows the loads could do.
 --consumers 4,6 simulates one group that grows from 4 to 6 consumers, not two separate groups.
 
 Examples:

@@ -10,9 +10,12 @@ var checkCommand = command{
 	name:    "check",
 	args:    "CONTRACT... [INPUT]",
 	summary: "Check a topic against its contract, and exit with 3 if it fails",
-	help: `CONTRACT is a YAML file like the one below, a Strimzi or topicctl topic, a directory of
-these, a saved plan, or the output of "terraform show -json PLAN". A topic that is removed or
-renamed fails, unless that is acknowledged. See "keyspread guide contracts".
+	help: `A contract states how a topic is partitioned, and what its traffic must meet. check fails if the
+traffic in INPUT breaks it, or if a change against --base would move keys.
+
+CONTRACT is a YAML file like the one below, a Strimzi or topicctl topic, a directory of these, a
+saved plan, or the output of "terraform show -json PLAN". A topic that is removed or renamed fails,
+unless that is acknowledged. See "keyspread guide contracts".
 
   topic: orders
   client: java

@@ -15,7 +15,8 @@ var churnCommand = command{
 	args:    "[INPUT]",
 	summary: "Show which keys move when the partition count, client or key encoding changes",
 	help: inputHelp + `
-Without INPUT, the keys are equally busy. For one larger count, --verbose adds the steps.
+Without INPUT, churn assumes a million equally busy keys. For a change to one larger partition
+count, --verbose adds the steps that avoid losing or reordering records.
 
 Examples:
   keyspread churn -p 12 --to 18
@@ -53,17 +54,17 @@ func defineChurn(r *runner) action {
 	r.seedFlag()
 	r.group = "Change"
 	bind(r, &o.To, partitionCounts, "to N,...", "new partition counts")
-	bind(r, &o.Sweep, intRange(2, maxSweep), "sweep MAX", "rank all larger counts up to MAX")
-	bind(r, &o.ToClient, parseClient, "to-client NAME", "new client")
+	bind(r, &o.Sweep, intRange(2, maxSweep), "sweep MAX", "rank all larger counts up to MAX by the keys that they move")
+	bind(r, &o.ToClient, parseClient, "to-client NAME", "the producers' new client")
 	bind(r, &o.ToEncoding, optional(r.parseEncoding), "to-key-encoding NAME", "new key encoding")
-	r.group = "Effects"
-	bind(r, &e.Lag, units.ParseCount, "lag N", "largest partition lag at the time of the change").requires("consumer-rate")
-	bind(r, &e.Rate, positiveRate, "rate RATE", "peak rate of the topic, which gives the records that can be reordered")
+	r.group = "To estimate the pause and the records at risk"
+	bind(r, &e.Lag, units.ParseCount, "lag N", "lag of the partition that is furthest behind, in records").requires("consumer-rate")
+	bind(r, &e.Rate, positiveRate, "rate RATE", "peak rate of the topic in records, such as 5k/s")
 	r.peakFactorFlag(&e.Rate, new(float64))
-	bind(r, &e.ConsumerRate, positiveRate, "consumer-rate RATE", "throughput of one consumer")
-	bind(r, &e.Consumers, consumerCount, "consumers N", "size of the consumer group (default: one per partition today)").
+	bind(r, &e.ConsumerRate, positiveRate, "consumer-rate RATE", "the most records that one consumer can process, such as 1k/s")
+	bind(r, &e.Consumers, consumerCount, "consumers N", "number of consumers (default: one per partition today)").
 		requires("consumer-rate")
-	bind(r, &e.StateBytes, positiveSize, "state-bytes SIZE", "total size of the state that is stored by key")
+	bind(r, &e.StateBytes, positiveSize, "state-bytes SIZE", "total size of the state that the consumers keep by key, such as 10GB")
 	r.inputFlags()
 	r.outputFlags(document.Bench)
 	r.chartFlags()

@@ -16,12 +16,13 @@ var compareCommand = command{
 	help: `With --base, compare builds the benchmarks of that commit and of the work tree, and runs them in
 turns. The work tree does not change. Packages are given as for go test.
 
-Without --base, compare reads two saved outputs of go test -bench: first the base, then the head.
+Without --base, compare reads two saved outputs of go test -bench: first the old, then the new.
 With only one file, it shows the benchmarks as tables and charts.
 
 A benchmark fails if allocs/op or B/op rises by more than noise, or if it is significantly slower
-by more than the threshold. It also fails if an exact metric, such as the imbalance of a strategy,
-worsens. "keyspread guide benchmarks" has the rules, and "keyspread guide ci" a workflow for CI.
+by more than the threshold. It also fails if a metric that is the same in every run, such as the
+imbalance of a strategy, worsens. "keyspread guide benchmarks" has the rules, and
+"keyspread guide ci" a workflow for CI.
 
 For example:
   keyspread compare --base main ./...
@@ -38,7 +39,7 @@ func defineCompare(r *runner) action {
 	bind(r, &o.Bench, parseBenchPattern, "bench REGEXP", "run only these benchmarks, as in go test").requires("base")
 	bind(r, &o.Count, intRange(comparecmd.MinRuns, 10_000), "count N", "runs of each benchmark").requires("base")
 	bind(r, &o.Threshold, units.ParseShare, "threshold SHARE", "slowdown that is tolerated").def("10%")
-	r.boolFlag(&o.AllocsOnly, "allocs-only", "check allocations and exact metrics, but not times; files need only one run")
+	r.boolFlag(&o.AllocsOnly, "allocs-only", "check everything but the times; files then need only one run")
 	r.boolFlag(&o.AllowMissing, "allow-missing", "skip benchmarks that only one file has; --base implies this")
 	r.warnOnlyFlag()
 	r.outputFlags(document.JUnit)

@@ -10,7 +10,8 @@ import (
 var dedupCommand = command{
 	name:    "dedup",
 	summary: "Size and simulate the deduplication store of an idempotent consumer",
-	help:    `These commands contact no store. See "keyspread guide dedup-sizing".`,
+	help: `A dedup store remembers the IDs of processed messages, so that a consumer can skip duplicates.
+These commands contact no store. See "keyspread guide dedup-sizing".`,
 	subcommands: []command{{
 		name:    "size",
 		summary: "Show the size and the speed of each dedup store",
@@ -49,7 +50,7 @@ func defineDedupSize(r *runner) action {
 	bind(r, &p.LongestRedelivery, duration, "redelivery TIME", "longest delay until a redelivery")
 	bind(r, &p.KeyBytes, positiveSize, "key-size SIZE", "length of a key, with any prefix (default 36B, a UUID)")
 	bind(r, &p.EntryBytes, positiveSize, "entry-size SIZE", "whole size of an entry, in place of each store's own")
-	bind(r, &o.Benchmark, nonEmpty, "benchmark FILE", "output of BenchmarkDedup, or of storetest.Benchmark")
+	bind(r, &o.Benchmark, nonEmpty, "benchmark FILE", "take the speeds from this output of go test -bench Dedup, or of storetest.Benchmark")
 	bind(r, &p.Partitions, partitionCount, "partitions,p N", "also size one store per partition")
 	r.outputFlags()
 	r.chartFlags()
@@ -70,26 +71,26 @@ func defineDedupSimulate(r *runner) action {
 	bind(r, &s.Messages, positiveCount, "messages N", "number of messages")
 	bind(r, &s.Rate, positiveRate, "rate RATE", "rate of new messages").def(config.RecordRate(s.Rate))
 	bind(r, &s.Redelivered, units.ParseShare, "redelivered SHARE", "share of messages that are delivered twice").def("1%")
-	bind(r, &s.Delay, dedupcmd.ParseDelay, "delay DELAY", "until the redelivery: 6h, uniform:1h..24h or list:1h,2h")
+	bind(r, &s.Delay, dedupcmd.ParseDelay, "delay DELAY", "time until the redelivery: 6h, uniform:1h..24h or list:1h,2h")
 	bind(r, &s.Seed, parseSeed, "seed SEED", "random seed")
 
 	r.group = "Store"
 	bind(r, &o.Keys, distinct(listOf(nonEmpty)), "key FIELDS,...",
 		"dedup key; join fields with +: "+joinNames(dedupcmd.KeyFields())).def(o.Keys[0])
 	bind(r, &o.Tiers, distinct(listOf(oneOf(dedupcmd.HotTier, dedupcmd.DurableTier, dedupcmd.BothTiers))), "tiers NAME,...",
-		"hot (has a TTL), durable (keeps all keys) or both").def(o.Tiers[0])
+		"the stores: hot (a cache with a TTL), durable (keeps all keys) or both").def(o.Tiers[0])
 	bind(r, &o.TTLs, distinct(listOf(dedupDuration)), "ttl TIME,...", "TTL of the hot tier").def(o.TTLs[0])
 
 	r.group = "Failures"
 	bind(r, &s.Flushes, listOf(dedupDuration), "flush TIMES", "when the hot tier loses its data, such as 2h,9h")
 	bind(r, &s.Outage, dedupcmd.ParseOutage, "outage FROM..UNTIL", "when all tiers are down, such as 6h..7h").
 		requires("failure-policy")
-	r.flag("failure-policy NAME,...", "fail-open or fail-closed", func(text string) (err error) {
+	r.flag("failure-policy NAME,...", "in an outage: fail-open (process unchecked) or fail-closed (wait)", func(text string) (err error) {
 		o.Policies, err = distinct(listOf(dedupcmd.ParseFailurePolicy))(text)
 		return err
 	}).requires("outage")
 	bind(r, &s.ConsumerRate, positiveRate, "consumer-rate RATE",
-		"throughput of the consumer (default unlimited)").requires("outage")
+		"the most that the consumer can process (default unlimited)").requires("outage")
 	r.outputFlags()
 	r.chartFlags()
 	return func() (*document.Document, error) {

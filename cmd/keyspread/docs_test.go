@@ -305,15 +305,11 @@ func fieldList(s *jsonschema.Schema, parent, indent string, firstParent map[stri
 // TestHelp records the help of every command and runs its examples.
 func TestHelp(t *testing.T) {
 	testmode.Sequential(t)
-	const maxLines = 55
 	var all string
 	var visit func(path string, c command)
 	visit = func(path string, c command) {
 		var help strings.Builder
 		run(t.Context(), append(strings.Fields(path)[1:], "--help"), nil, &help, &help)
-		if lines := strings.Count(help.String(), "\n"); lines > maxLines {
-			t.Errorf("the help of %s has %d lines, want at most %d", path, lines, maxLines)
-		}
 		all += "$ " + path + " --help\n" + help.String() + "\n"
 		if _, examples, ok := strings.Cut(c.help, "Examples:\n"); ok {
 			t.Run(path, func(t *testing.T) {

@@ -12,15 +12,18 @@ import (
 var generateCommand = command{
 	name:    "generate",
 	args:    "SCENARIO|DESCRIPTION|PLAN [INPUT]",
-	summary: "Write a scenario's workload as a trace file, or to a topic",
-	help: scenarioHelp + "\n" + savedPlanHelp + `
-A DESCRIPTION such as keys=100k,top-key=15% needs --rate. It lasts a minute, or records=N.
-The trace is CSV with the columns time,key[,tenant][,bytes][,topic],partition. With --topic, the
+	summary: "Generate records with skewed keys, and write them to a CSV file or to a topic",
+	help: `A DESCRIPTION such as keys=100k,top-key=15% or zipf:1.1,keys=1000 needs --rate. It gives a minute of
+traffic. For about N records instead, add records=N to it.
+` + scenarioHelp + "\n" + savedPlanHelp + `
+
+The output is CSV with the columns time,key[,tenant][,bytes][,topic],partition. With --topic, the
 records go to an existing topic at the scenario's rate.
 
 Examples:
   keyspread generate quiet-baseline --dry-run
   keyspread generate keys=100k,top-key=15% --rate 1k/s -o trace.csv
+  keyspread generate zipf:1.1,keys=1000,records=10000 --rate 1k/s -o trace.csv
   keyspread generate bot-among-users --strategy salted -o trace.csv.gz`,
 	define: defineGenerate,
 }
@@ -29,11 +32,11 @@ func defineGenerate(r *runner) action {
 	var o simulatecmd.Generation
 	o.HandlesInterrupt = &handlesInterrupt
 	bind(r, &o.Strategies, single(nonEmpty), "strategy,s NAME", "strategy that selects the partitions (default: the first)")
-	bind(r, &o.Partitions, single(intRange(1, 10000)), "partitions,p N", "override the partition count")
+	bind(r, &o.Partitions, single(intRange(1, 10000)), "partitions,p N", "partition count (default: the scenario's, or 12)")
 	bind(r, &o.Demand.PeakRate, positive(parseRecordRate), "rate RATE", "peak rate of the topic, such as 1k/s")
 	r.peakFactorFlag(&o.Demand.PeakRate, &o.Demand.PeakFactor)
 	r.overrideFlags(&o.Options)
-	bind(r, &r.out.Path, nonEmpty, "output,o FILE", "write the trace to FILE, which may end in .gz or .zst")
+	bind(r, &r.out.Path, nonEmpty, "output,o FILE", "write the records to FILE, which may end in .gz or .zst")
 	bind(r, &o.TopicName, nonEmpty, "topic TOPIC", "write to this topic, or to kafka://HOST:PORT/TOPIC")
 	bind(r, &o.Address, nonEmpty, "bootstrap-server,b ADDRESS",
 		"brokers as HOST:PORT,... (default: bootstrap.servers)").requires("topic")

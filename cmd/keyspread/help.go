@@ -58,11 +58,14 @@ func inputHelpText() string {
 	var b strings.Builder
 	b.WriteString(`An INPUT is one of these:
   kafka://HOST:PORT/TOPIC     a live topic; kafka://demo/orders needs no cluster
-  FILE, or - for stdin        key counts, a trace, a profile, or the output of a Kafka tool
-  users=5000,top-key=25%      synthetic keys; for tenants, add tenants=400,top-tenant=30%
-                              the others follow Zipf's law, unless you add others=equal
-  zipf:1.05,keys=1e6          synthetic keys from a distribution
-  SCENARIO                    a YAML file, or a name from "keyspread simulate --list"
+  FILE, or - for stdin        a table of keys with their counts, records with timestamps (a trace),
+                              a profile that scan has saved, or the output of a Kafka tool
+  users=5000,top-key=25%      a description: 5,000 generated keys, of which the largest sends 25%
+                              of the records. The others follow Zipf's law, unless you add
+                              others=equal. For tenants, add tenants=400,top-tenant=30%.
+  zipf:1.05,keys=1e6          a description with a distribution
+  SCENARIO                    a YAML file with traffic, a topic and its consumers, or a name from
+                              "keyspread simulate --list"
   example:NAME                real keys: airports, flights, npm or wikipedia
 
 See "keyspread guide inputs" and "keyspread guide connect".

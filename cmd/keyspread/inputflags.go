@@ -26,9 +26,11 @@ import (
 
 const defaultClient = "java"
 
-const inputHelp = "INPUT is a file, kafka://HOST:PORT/TOPIC, example:airports, a scenario, or keys=5M,top-key=0.3%."
+const inputHelp = `INPUT gives the keys: a file, a live topic as kafka://HOST:PORT/TOPIC, example:airports, a scenario,
+or a description such as keys=5M,top-key=0.3% (5 million keys; the largest has 0.3% of the records).`
 
-const scenarioHelp = "SCENARIO is a YAML file, - for standard input, or the name of a built-in scenario."
+const scenarioHelp = `A SCENARIO describes the traffic and the setup. It is a YAML file, - for standard input, or the name
+of a built-in scenario.`
 
 // inputFlags declares the flags that control how key files are read.
 func (r *runner) inputFlags() {
@@ -37,7 +39,8 @@ func (r *runner) inputFlags() {
 	o.Note = func(line string) { r.console.Note(line) } // The console does not exist yet.
 	bind(r, &o.Format, formats.ParseFormat, "input-format FORMAT",
 		strings.Join(formats.FormatNames(), ", ")).def(formats.Auto)
-	r.flag("columns ROLE=COLUMN,...", "the columns of a file for count, bytes, time and partition, such as count=events",
+	r.flag("columns ROLE=COLUMN,...",
+		"the columns of a file that have the count, bytes, time and partition, such as count=events",
 		func(text string) error {
 			columns, err := formats.ParseColumns(text)
 			// The columns of a saved plan are applied after --key and --tenant, and must not replace them.
@@ -50,7 +53,7 @@ func (r *runner) inputFlags() {
 		o.NullMarker, o.HasNullMarker = text, true
 		return nil
 	})
-	r.flag("totals KEY,...", "rows of a table that are totals, which are left out; or none", func(text string) error {
+	r.flag("totals KEY,...", "the rows of a table that are totals and not keys, or none (default: detected)", func(text string) error {
 		o.Totals = []string{}
 		if text != "none" {
 			o.Totals = strings.Split(text, ",")
@@ -58,7 +61,7 @@ func (r *runner) inputFlags() {
 		return nil
 	})
 	bind(r, &o.Coverage, positive(units.ParseShare), "coverage SHARE",
-		"share of the traffic that the keys in a table have, such as 30% for a top 100")
+		"for a table of only the largest keys: their share of all records, such as 30%")
 	bind(r, &o.SkipBad, intRange(0, math.MaxInt32), "skip-bad N", "skip up to N invalid lines, with a warning")
 	r.memoryFlag()
 	r.schemaFlags()
@@ -71,7 +74,7 @@ func (r *runner) fieldFlags() {
 		"or in a topic value:PATH, header:NAME, key:PATH or key:/REGEX/. "+
 		"A template builds a key, as in {customer}:{order%8}, {site}-{time/1h} or {key}:{random%16}",
 		r.setKeys)
-	bind(r, &c.Tenant, nonEmpty, "tenant FIELD", "the field that is the tenant")
+	bind(r, &c.Tenant, nonEmpty, "tenant FIELD", "the field that is the tenant, written as for --key")
 }
 
 // setKeys parses the value of --key.
@@ -92,7 +95,7 @@ func (r *runner) setKeys(text string) error {
 
 func (r *runner) memoryFlag() {
 	o := &r.reading.Files
-	r.flag("memory SIZE", "memory limit, beyond which rare keys are sampled", func(text string) error {
+	r.flag("memory SIZE", "memory limit; beyond it, only a sample of the rare keys is counted", func(text string) error {
 		size, err := positiveSize(text)
 		o.Memory = formats.NewMemoryLimit(size)
 		limitHeap(size)
@@ -103,7 +106,7 @@ func (r *runner) memoryFlag() {
 func (r *runner) schemaFlags() {
 	s := &r.reading.Topics
 	s.Enabled = true
-	bind(r, &s.RegistryURL, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide inputs")
+	bind(r, &s.RegistryURL, nonEmpty, "schema-registry URL", "Schema Registry that decodes the records; see keyspread guide inputs")
 	bind(r, &s.KeySchemas, serde.Open, "key-schema FILE", "schema of the keys, as .avsc or .proto")
 	bind(r, &s.ValueSchemas, serde.Open, "value-schema FILE", "schema of the values, as .avsc or .proto")
 }
@@ -135,19 +138,19 @@ func (r *runner) kafkaFlags() {
 func (r *runner) connectionFlags() {
 	o := &r.reading.Topics.Connection
 	r.group = connectionGroup
-	bind(r, &o.ConfigFile, nonEmpty, "command-config FILE", "client properties; see keyspread guide connect")
+	bind(r, &o.ConfigFile, nonEmpty, "command-config FILE", "file of Kafka client properties; see keyspread guide connect")
 	bindRepeated(r, &o.Properties, nonEmpty, "X KEY=VALUE", "set a client property")
 	bind(r, &o.Timeout, positiveDuration, "timeout TIME", "fail after this long without progress").def("30s")
 }
 
 func (r *runner) seedFlag() {
-	bind(r, &r.reading.Seed, parseSeed, "seed SEED", "seed for synthetic keys and random sampling").def(1)
+	bind(r, &r.reading.Seed, parseSeed, "seed SEED", "seed for generated keys and random sampling").def(1)
 }
 
 const (
-	clientUsage     = "producer client; see map --clients (default: detected, or " + defaultClient + ")"
+	clientUsage     = "the producers' client, which decides the hash; see keyspread map --clients (default: detected, or " + defaultClient + ")"
 	partitionsUsage = "partition counts, such as 6,12 or 24..48 (default: detected, or 12)"
-	encodingUsage   = "key serialisation, such as int64 or uuid (default: detected, or raw)"
+	encodingUsage   = "how the producers serialise keys, such as int64 or uuid (default: detected, or raw, which is the key's text)"
 )
 
 // parseEncoding finds the source when the flag is applied, because no source exists when the flag is declared.
@@ -174,7 +177,7 @@ func (r *runner) clientFlag(s *formats.Settings) {
 }
 
 func (r *runner) consumerClientFlag() {
-	r.flag("consumer-client NAME", "library of the consumers, such as kafka-streams (default: --client)",
+	r.flag("consumer-client NAME", "client library of the consumers, such as kafka-streams (default: --client)",
 		func(name string) error {
 			_, err := clientlib.Lookup(name)
 			return err
@@ -243,8 +246,9 @@ func trafficFlags(r *runner, d *plan.Demand) {
 		d.By = unitOf(rate)
 		return rate.PerSecond, err
 	})
-	bind(r, &d.ConsumerRate, rate, "consumer-rate RATE", "throughput of one consumer, in records (10k/s) or bytes (20MB/s)")
-	const processingTime = "mean time for a record on one thread, instead of --consumer-rate"
+	bind(r, &d.ConsumerRate, rate, "consumer-rate RATE",
+		"the most that one consumer can process, in records (10k/s) or bytes (20MB/s)")
+	const processingTime = "mean time that one thread needs for a record, such as 5ms; instead of --consumer-rate"
 	r.flag("processing-time TIME", processingTime, func(text string) error {
 		seconds, err := parseSeconds(text)
 		d.By = placement.Records
@@ -252,14 +256,15 @@ func trafficFlags(r *runner, d *plan.Demand) {
 		d.PerThread = true
 		return err
 	})
-	bind(r, &d.PeakRate, rate, "rate RATE", "peak rate of the topic (default: from the input's timestamps)")
+	bind(r, &d.PeakRate, rate, "rate RATE",
+		"peak rate of the topic, in records (5k/s) or bytes (40MB/s) (default: from the input's timestamps)")
 	r.peakFactorFlag(&d.PeakRate, &d.PeakFactor)
 	bind(r, &d.WindowSeconds, parseSeconds, "peak-window TIME",
-		"use the busiest period of this length in a trace (default: 1m)")
+		"if the input has timestamps, the peak is its busiest period of this length (default: 1m)")
 	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",
-		"compound growth, such as 30%/y or 2%/mo").requires("horizon")
+		"compound growth of the traffic, such as 30%/y or 2%/mo; needs --horizon").requires("horizon")
 	bind(r, &d.HorizonYears, parseYears, "horizon TIME", "how long the growth lasts, such as 2y").requires("growth")
-	r.flag("record-size SIZE", "mean record size, for mixed units or an input without sizes", func(text string) error {
+	r.flag("record-size SIZE", "mean size of a record, such as 1kB, which converts between records and bytes", func(text string) error {
 		size, err := positiveSize(text)
 		d.RecordBytes = float64(size)
 		return err
@@ -276,7 +281,7 @@ func unitOf(rate units.Rate) placement.Weight {
 // peakFactorFlag declares the flag that turns --rate from a mean into the peak. Declare --rate first, and pass on
 // [runner.meanRate] for the case that the flag is missing.
 func (r *runner) peakFactorFlag(rate, factor *float64) {
-	r.flag("peak-factor F", "--rate is the mean, such as 50M/day, and the peak is F times that", func(text string) (err error) {
+	r.flag("peak-factor F", "if --rate is a mean, such as 50M/day: the peak is F times that", func(text string) (err error) {
 		*factor, err = parsePeakFactor(text)
 		*rate *= *factor
 		return err
@@ -329,6 +334,6 @@ func (r *runner) describeDraft(d *plancmd.Draft) error {
 }
 
 func (r *runner) overrideFlags(o *scenario.Options) {
-	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as workload.rate=8000/s")
+	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field of the scenario, such as workload.rate=8000/s")
 	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
 }

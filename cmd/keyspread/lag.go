@@ -15,10 +15,13 @@ var lagCommand = command{
 	args:    "SOURCE [LATER]",
 	summary: "Show how far a consumer group is behind, and why",
 	help: `SOURCE is kafka://HOST:PORT for all groups, or kafka://HOST:PORT/TOPIC for those that read a topic.
-lag joins no group. It needs the Describe ACL, and Read to name a key. See "keyspread guide lag".
+lag joins no group. It needs the Describe ACL, and also Read to find the key behind a lag.
+See "keyspread guide lag".
 
 SOURCE can also be the saved output of kafka-consumer-groups.sh --describe or rpk group describe, or
-Prometheus metrics. LATER is a second such file. Exit code 0 means that every group keeps up.
+Prometheus metrics. LATER is a second such file, which shows whether the lag grows.
+
+Exit code 0 means that every group keeps up.
 
 Examples:
   keyspread lag kafka://demo || echo "a group needs attention"`,
@@ -27,13 +30,13 @@ Examples:
 
 func (r *runner) groupFlags(o *input.Groups, groupUsage string) {
 	bind(r, &o.Group, nonEmpty, "group NAME", groupUsage)
-	bind(r, &o.Observe, units.ParseDuration, "observe TIME", "shortest time to watch live groups; 0s skips it").def("30s")
+	bind(r, &o.Observe, units.ParseDuration, "observe TIME", "watch live groups for at least this long, to measure their rates; 0s skips that").def("30s")
 }
 
 func defineLag(r *runner) action {
 	var o lagcmd.Request
 	r.groupFlags(&o.Groups, "consumer group (default: all)")
-	bind(r, &o.Interval, positiveDuration, "interval TIME", "time between two saved tables, which gives rates and times")
+	bind(r, &o.Interval, positiveDuration, "interval TIME", "the time between SOURCE and LATER, from which the rates follow")
 	r.connectionFlags()
 	r.outputFlags()
 	r.redactFlags()

@@ -27,7 +27,7 @@ func defineMap(r *runner) action {
 	bind(r, &o.Partitions, distinct(countList(partition.MaxPartitions)), "partitions,p N,...", partitionsUsage)
 	bind(r, &o.Clients, parseClients, "client,c NAME,...|all", clientUsage)
 	bind(r, &o.Encodings, listOf(r.parseEncoding), "key-encoding NAME", encodingUsage)
-	r.boolFlag(&list, "clients", "list the client presets")
+	r.boolFlag(&list, "clients", "list the clients whose partitioners keyspread knows")
 	r.boolFlag(&detect, "detect", "detect the client, key encoding and partition count")
 	r.inputFlags()
 	r.outputFlags()

@@ -8,10 +8,10 @@ import (
 var mergeCommand = command{
 	name:    "merge",
 	args:    "INPUT...",
-	summary: "Combine inputs into one compact profile",
+	summary: "Combine inputs into one profile, which is a compact file of key counts",
 	help: inputHelp + `
 
-Every command that reads keys also reads a profile. It has time windows instead of timestamps.
+Every command that reads keys also reads a profile. It has counts for time windows, not records.
 A profile holds the real keys. With --redact, choose a report instead, as in --format text.
 
 Examples:

@@ -20,7 +20,7 @@ func show[T any](r *runner, view func(T) *document.Document, result T) *document
 	return view(redact.Copy(r.names, result))
 }
 
-// withFlags gives the flags of the command to a view, so that its findings offer only remedies that the user can follow.
+// withFlags gives the flags of the command to a view, so that its findings offer only fixes that the user can follow.
 func withFlags[T any](r *runner, view func(remedy.Flags, T) *document.Document) func(T) *document.Document {
 	return func(result T) *document.Document { return view(r.flags(), result) }
 }
@@ -53,7 +53,7 @@ func (r *runner) outputFlags(more ...document.Format) {
 		return nonEmpty(path)
 	}
 	bind(r, &r.out.Path, parseOutput, "output,o FILE", "write to FILE; its extension sets the default format")
-	r.boolFlag(&r.out.Verbose, "verbose,v", "show all metrics, tables and definitions")
+	r.boolFlag(&r.out.Verbose, "verbose,v", "show all figures, tables and assumptions")
 }
 
 // useExtension sets the format from the name of the output file, unless --format is given. It fails if the name
@@ -93,7 +93,7 @@ func (r *runner) useExtension(path string, formats []document.Format) error {
 func (r *runner) chartFlags() {
 	r.hasCharts = true
 	bind(r, &r.out.Figures, nonEmpty, "figures DIR", "write all charts to DIR as SVG and PNG")
-	r.flag("chart NAME", "chart for -o FILE.png, .svg or .pdf (default: the main one)", func(name string) error {
+	r.flag("chart NAME", "the chart to write with -o FILE.png, .svg or .pdf (default: the main one)", func(name string) error {
 		if !r.out.IsImage() {
 			return errors.New("one chart needs an image file; use -o chart.png, -o chart.svg or -o chart.pdf")
 		}

@@ -24,12 +24,19 @@ var planCommand = command{
 	name:    "plan",
 	args:    "[INPUT]",
 	alias:   "review",
-	summary: "Recommend a partition count, or the cheapest remedy for an overloaded topic",
-	help: inputHelp + `
-Without INPUT, load is even. -o x.html writes a review, x.json a plan. Exit code 3 means no plan.
+	summary: "Recommend partitions and consumers, or the cheapest fix for an overloaded topic",
+	help: `Give the topic's peak rate and what one consumer can process. For an existing topic, add -p. plan
+compares options such as more consumers, threads, more partitions, salting and isolation.
+
+` + inputHelp + `
+Without INPUT, plan assumes that there is no hot key.
+
+-o FILE.html writes a page for a design review, and -o FILE.json saves the plan for check, --base
+and keyspread's partitioners. The exit code is 3 if no option meets the target and the limits.
 
 Examples:
-  keyspread plan --rate 5k/s --consumer-rate 1k/s`,
+  keyspread plan --rate 5k/s --consumer-rate 1k/s
+  keyspread plan keys=10k,top-key=1% -p 12 --consumers 6 --rate 7k/s --consumer-rate 1k/s --steps`,
 	define: definePlan,
 }
 
@@ -51,35 +58,39 @@ func (o *planOptions) flags(r *runner) {
 	trafficFlags(r, d)
 	bind(r, &d.Partitions, intRange(0, placement.MaxPartitions), "partitions,p N",
 		"partition count today, or 0 for a new topic (default: detected, or 0)")
-	bind(r, &o.BasePath, nonEmpty, "base FILE", "saved plan that is deployed today; it supplies all that no flag states")
+	bind(r, &o.BasePath, nonEmpty, "base FILE", "the saved plan that is deployed today; it gives the defaults of the other flags")
 	bind(r, &d.To, intRange(1, plan.MaxPartitions), "to N", "plan for exactly this partition count")
-	bind(r, &d.Consumers, consumerCount, "consumers N", "group size today (default: detected, or one per partition)")
-	bind(r, &d.Assignor, assignor.Parse, "assignor NAME", "assignor of the group (default: detected, or the client's)")
+	bind(r, &d.Consumers, consumerCount, "consumers N", "number of consumers today (default: detected, or one per partition)")
+	bind(r, &d.Assignor, assignor.Parse, "assignor NAME",
+		"partition assignor of the group, such as range (default: detected, or the client's)")
 	r.groupFlags(&o.Watch, "consumer group of a live topic (default: all that read it)")
 	r.boolFlag(&d.Compacted, "compacted", "the topic is compacted, so keys must not move (default: detected)")
 	r.boolFlag(&d.Joined, "joined", "the topic is joined or has state by partition, so keys must not move")
-	bind(r, &o.Name, nonEmpty, "topic NAME", "topic name (default: the file name)")
+	bind(r, &o.Name, nonEmpty, "topic NAME", "name of the topic in the steps and in the saved plan (default: from the input)")
 	r.clientFlag(&o.Settings)
 	r.consumerClientFlag()
 	r.encodingFlag(&o.Settings)
 	limitFlags(r, d)
 	r.comparesKeys = true
-	bind(r, &o.OrderedBy, nonEmpty, "ordered-by FIELD", "field whose order must be kept, or none; --key A,B compares keys")
+	bind(r, &o.OrderedBy, nonEmpty, "ordered-by FIELD",
+		"field whose records must stay in order, or none (default: the key); to compare several keys, give --key A,B")
 	r.inputFlags()
 	r.group = inputGroup
 	bind(r, &d.Seed, parseSeed, "seed SEED", "seed for the simulation; sizes do not depend on it").def(1)
 	o.brokerFlags(r)
 	r.outputFlags()
-	r.boolFlag(&o.steps, "steps", "print the steps that carry out the plan")
+	r.boolFlag(&o.steps, "steps", "print the steps and commands that carry out the plan")
 	r.chartFlags()
 	r.redactFlags()
 }
 
 func limitFlags(r *runner, d *plan.Demand) {
-	r.group = "Limits"
+	r.group = "Target and limits"
 	bind(r, &d.Utilisation, positive(units.ParseShare), "utilisation,utilization SHARE",
-		"limit that a consumer or partition should stay within").def("80%")
-	r.flag("recover OUTAGE/DRAIN", "consumer outage and time to catch up, such as 30m/2h", func(text string) (err error) {
+		"the target: the highest load that a consumer or partition should have, against its capacity").def("80%")
+	bind(r, &d.PartitionRate, parsePartitionRate, "partition-rate RATE",
+		"the writes that one partition accepts, which can decide the count (default: 10MB/s, if the size of the records is known)")
+	r.flag("recover OUTAGE/DRAIN", "30m/2h means that the consumers must catch up within 2h after an outage of 30m", func(text string) (err error) {
 		outage, drain, _ := strings.Cut(text, "/")
 		if d.OutageSeconds, err = parseSeconds(outage); err == nil {
 			d.DrainSeconds, err = parseSeconds(drain)
@@ -89,15 +100,16 @@ func limitFlags(r *runner, d *plan.Demand) {
 		}
 		return nil
 	})
-	bind(r, &d.LatencyP99Seconds, parseSeconds, "latency-p99 TIME", "maximum p99 latency")
+	bind(r, &d.LatencyP99Seconds, parseSeconds, "latency-p99 TIME", "99% of the records must be processed within this time")
 	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N",
-		"largest count to consider").def(plan.MaxPartitions)
+		"largest partition count to consider").def(plan.MaxPartitions)
 	bind(r, &d.MaxConsumers, consumerCount, "max-consumers N", "largest consumer group to allow")
 	bind(r, &d.MaxThreads, intRange(1, 10_000), "max-threads N",
 		"most threads per consumer, with --processing-time").def(plan.DefaultMaxThreads)
-	r.boolFlag(&d.AllowReorder, "allow-reorder", "allow salting, and overflow, which may reorder any key")
+	r.boolFlag(&d.AllowReorder, "allow-reorder",
+		"allow options that give up order: salting the hot keys, and overflow, a partitioner that diverts the excess load of any key")
 	bind(r, &d.Choice, oneOf(plan.Choices()...), "choice NAME",
-		"select a remedy from the table, or quota or per-tenant")
+		"plan this option instead of the cheapest: "+joinNames(plan.Choices())+"; no-key sends the records with a null key")
 }
 
 func (o *planOptions) brokerFlags(r *runner) {
@@ -106,9 +118,7 @@ func (o *planOptions) brokerFlags(r *runner) {
 	bind(r, &o.Brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
 	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").
 		def(plan.DefaultReplication)
-	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
-	bind(r, &d.PartitionRate, parsePartitionRate, "partition-rate RATE",
-		"write limit of one partition (default: 10MB/s, if sizes are known)")
+	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d, which gives the disk space")
 }
 
 // prepare checks the flags, and completes the request from them.

@@ -18,7 +18,7 @@ func defineRebuild(r *runner) action {
 	var o rebuildcmd.Request
 	var showFile bool
 	r.boolFlag(&showFile, "show", "print the scenario file")
-	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as cdc.retention=7y")
+	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field of the scenario, such as cdc.retention=7y")
 	r.outputFlags()
 	r.chartFlags()
 	return func() (*document.Document, error) {

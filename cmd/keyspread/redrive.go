@@ -30,8 +30,8 @@ var redriveStatus = command{
 	help: `Reads the headers of keyspread's consumer, Spring Kafka, Spring Cloud Stream, Kafka Streams,
 Kafka Connect and SmallRye. It changes nothing. TOPIC has the form kafka://HOST:PORT/NAME.
 --format csv lists the IDs of the records. With --journal, it also verifies the journal, counts
-the records by state, and lists the dedup keys of the unsafe records. With the consumer's store
-too, it shows how many replays were applied.
+the records by state, and lists the dedup keys of the unsafe records, which the consumer may already
+have applied. With the consumer's dedup store too, it shows how many replays were applied.
 
 Examples:
   keyspread redrive status kafka://demo/payments.dlt
@@ -43,8 +43,8 @@ var redriveApprove = command{
 	name:    "approve",
 	args:    "TOPIC [ID...]",
 	summary: "Approve dead letters for a replay",
-	help: `Approves the selected records that are quarantined now. It sends nothing, and creates the
-journal if it is missing. By ID, it also reopens records that are already done.
+	help: `Approves the selected records that still wait for a decision. It sends nothing, and creates the
+journal if it is missing. With IDs, it also reopens records that are already done.
 
 Examples:
   keyspread redrive approve kafka://demo/payments.dlt --journal demo.journal \
@@ -106,7 +106,7 @@ func redriveAction[T any](
 }
 
 func (r *runner) journalFlag(o *redrivecmd.DeadLetters) *option {
-	return bind(r, &o.Journal, nonEmpty, "journal FILE", "the record of all decisions on this topic")
+	return bind(r, &o.Journal, nonEmpty, "journal FILE", "the file that records all decisions on this topic")
 }
 
 var filterFlags = []string{"source", "group", "class", "since", "until"}
@@ -133,12 +133,12 @@ func (r *runner) valueSchemaFlags(o *redrivecmd.Values) {
 }
 
 func (r *runner) storeFlags(o *redrivecmd.StoreOptions) {
-	bind(r, &o.URL, nonEmpty, "store URL", "the consumer's Postgres or Redis; or set $"+storeVariable)
-	bind(r, &o.Name, nonEmpty, "store-name NAME", "its table (default dedup_claims) or key prefix (default dedup)")
+	bind(r, &o.URL, nonEmpty, "store URL", "the consumer's dedup store, in Postgres or Redis; or set $"+storeVariable)
+	bind(r, &o.Name, nonEmpty, "store-name NAME", "the store's table (default dedup_claims) or key prefix (default dedup)")
 }
 
 func (r *runner) lookupFlags(o *redrivecmd.StoreOptions, ttl *time.Duration) {
-	bind(r, &o.Lookup, nonEmpty, "lookup QUERY", "your own check: SQL with $1, or a Redis key with {key}")
+	bind(r, &o.Lookup, nonEmpty, "lookup QUERY", "your own check for a processed record: SQL with $1, or a Redis key with {key}")
 	bind(r, ttl, parseTTL, "ttl TIME", "how long processed keys are kept, such as 7d or forever")
 }
 
@@ -167,9 +167,9 @@ func defineRedriveStatus(r *runner) action {
 func defineRedriveArchive(r *runner) action {
 	o := new(redrivecmd.ArchiveRequest)
 	r.boolFlag(&o.Execute, "execute", "archive the records and write the journal")
-	r.boolFlag(&o.Settled, "settled", "also use up the IDs in the consumer's dedup store")
+	r.boolFlag(&o.Settled, "settled", "also mark the records as done in the consumer's dedup store")
 	r.storeFlags(&o.Store)
-	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID", "it replaces this store, which the dead letters name")
+	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID", "ID of a lost dedup store that the dead letters name, and that --store replaces")
 	r.dedupKeyFlag(&o.Values)
 	r.valueSchemaFlags(&o.Values)
 	r.decisionFlags(&o.Decision)
@@ -198,10 +198,11 @@ func defineRedriveRun(r *runner) action {
 	bind(r, &o.OriginalTopic, nonEmpty, "original-topic TOPIC", "replay to this topic if no header names one")
 	r.group = "Idempotency check"
 	r.storeFlags(&o.Store)
-	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID", "it replaces this store, whose dead letters are then unsafe")
+	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID", "ID of a lost dedup store that --store replaces; its dead letters are then unsafe")
 	r.lookupFlags(&o.Store, &o.TTL)
 	r.dedupKeyFlag(&o.Values)
-	bind(r, &o.NotApplied, nonEmpty, "not-applied TEXT", "replay the unsafe records with the given IDs; TEXT is the evidence")
+	bind(r, &o.NotApplied, nonEmpty, "not-applied TEXT",
+		"replay the unsafe records with the given IDs; TEXT is your evidence that they had no effect")
 	r.group = "Schema check"
 	r.valueSchemaFlags(&o.Values)
 	bind(r, &o.Subject, nonEmpty, "subject NAME", "use the latest version of this Schema Registry subject")

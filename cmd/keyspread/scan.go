@@ -16,11 +16,12 @@ var scanCommand = command{
 	args:    "[TOPIC]",
 	summary: "Show the hot keys and balance of a live topic, or rank all topics by skew",
 	help: `scan only reads, joins no consumer group, and stops at the topic's current end.
--o FILE saves a JSON profile, which other commands accept as INPUT. If FILE ends in .html, .md, .txt
-or .csv, it gets the report instead. Ctrl-C saves what has been read. See "keyspread guide scan".
+-o FILE saves the key counts as a JSON profile, which other commands accept as INPUT. If FILE ends
+in .html, .md, .txt or .csv, it gets the report instead. Ctrl-C saves what has been read.
+See "keyspread guide scan".
 
 TOPIC is kafka://HOST:PORT/NAME, or a name with -b. Without a name, scan ranks all topics.
-kafka://demo is a cluster inside the process, with synthetic topics.
+kafka://demo is a cluster inside the process, with generated topics.
 
 Examples:
   keyspread scan kafka://demo

@@ -12,16 +12,21 @@ import (
 
 const trafficGroup = "Traffic"
 
-const savedPlanHelp = `A PLAN from "plan -o plan.json" runs as a scenario, on its own input or on the next argument.`
+const savedPlanHelp = `A PLAN is a file from "keyspread plan -o plan.json". It runs on the input that it was made for, or
+on the INPUT that follows it.`
 
 var simulateCommand = command{
 	name:    "simulate",
 	args:    "[INPUT|SCENARIO|PLAN...]",
 	summary: "Compare strategies or keys on balance, ordering loss and churn",
-	help: `simulate compares hashing, salting, overflow, isolation and tenant protections on each -p, or the
-keys of --key A,B,C. Without --consumer-rate or --processing-time, the consumers are half busy.
-` + savedPlanHelp + "\n\n" + inputHelp + "\n" + scenarioHelp + `
-Flags override a scenario, and a failed assertion exits with 3. See "keyspread guide scenarios".
+	help: `simulate sends the same traffic through key hashing, salting, isolation and other strategies, for
+each partition count of -p. With --key A,B,C, it compares those keys instead. It reports the load of
+the busiest consumer, the records that lose their order, and the records that change partition.
+Without --consumer-rate or --processing-time, it assumes that the group is half busy on average.
+
+` + inputHelp + "\n" + scenarioHelp + "\n" + savedPlanHelp + `
+Flags override a scenario. If one of its assertions fails, the exit code is 3.
+See "keyspread guide scenarios".
 
 Examples:
   keyspread simulate users=5000,top-key=25%
@@ -35,11 +40,11 @@ func defineSimulate(r *runner) action {
 	o := simulatecmd.Request{MaxTimings: r.maxTimings, MaxNamings: r.maxNamings}
 	var list, showFile, schema bool
 	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
-		"strategies to compare (default: the scenario's, or the usual ones)")
+		"strategies to compare; --list describes them (default: the scenario's, or the usual ones)")
 	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "partition counts, today's first (default: the input's, or 12)")
 	r.comparesKeys = true
-	bind(r, &o.OrderedBy, nonEmpty, "ordered-by FIELD", "field whose order matters, or none (default: the first key)")
-	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as workload.rate=8000/s")
+	bind(r, &o.OrderedBy, nonEmpty, "ordered-by FIELD", "field whose records must stay in order, or none (default: the first key)")
+	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field of the scenario, such as workload.rate=8000/s")
 	bindRepeated(r, &o.Sweeps, scenario.ParseSweep, "sweep PATH=VALUE,...", "run once per value, such as salts=1..8")
 	bind(r, &o.Runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
 	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
@@ -47,7 +52,7 @@ func defineSimulate(r *runner) action {
 	r.group = trafficGroup
 	trafficFlags(r, &o.Demand)
 	bind(r, &o.Demand.Consumers, consumerCount, "consumers N",
-		"size of the consumer group today (default: one per partition)")
+		"number of consumers today (default: one per partition)")
 	r.clientFlag(&o.Settings)
 	r.encodingFlag(&o.Settings)
 	r.group = "Scenario files"

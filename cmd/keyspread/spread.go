@@ -13,7 +13,11 @@ var spreadCommand = command{
 	name:    "spread",
 	args:    "INPUT",
 	summary: "Show how evenly keys load the partitions",
-	help: inputHelp + `
+	help: `For one partition count, spread draws the load of each partition. For several counts or clients, it
+compares their imbalance, which is the busiest partition's load divided by the mean.
+
+` + inputHelp + `
+It can also be the output of kafka-get-offsets, kafka-log-dirs or kafka-topics --describe.
 
 Examples:
   keyspread spread example:npm -p 12
@@ -32,7 +36,7 @@ func (r *runner) byFlag(by *placement.Weight) {
 		}
 		return "", fmt.Errorf("unknown unit %q; use records or bytes", name)
 	}
-	bind(r, by, parse, "by UNIT", "unit of load: records or bytes (default: the first that the input has)")
+	bind(r, by, parse, "by UNIT", "measure the load in records or bytes (default: records, if the input has them)")
 }
 
 func defineSpread(r *runner) action {
@@ -48,7 +52,7 @@ func defineSpread(r *runner) action {
 		"replication factor for --brokers N")
 	replication.def(3)
 	replication.requires("brokers")
-	bind(r, &o.Topic, nonEmpty, "topic NAME", "topic to select from partition loads or kafka-topics --describe")
+	bind(r, &o.Topic, nonEmpty, "topic NAME", "the topic to select, if the output of a Kafka tool has several")
 	r.inputFlags()
 	r.outputFlags(document.Bench)
 	r.chartFlags()

@@ -11,7 +11,7 @@ var verifyCommand = command{
 	summary: "Run a scenario with real clients, and compare the result with the simulation",
 	help: scenarioHelp + "\n" + savedPlanHelp + `
 verify runs in real time. It creates a temporary topic and group for each strategy, and deletes them
-afterwards, also on Ctrl-C. Without -b it uses kfake, which is not a real broker.
+afterwards, also on Ctrl-C. Without -b, it uses kfake, an imitation of a broker in this process.
 See "keyspread guide kafka-model".
 
 Examples:
