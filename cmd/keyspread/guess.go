@@ -21,6 +21,7 @@ import (
 // ourWord translates the names of commands, flags and fields that no similarity of spelling would find.
 var ourWord = map[string]string{
 	"hash": "map", "partition": "map", "bench": "compare", "benchmark": "compare", "repartition": "churn", "demo": "simulate",
+	"gen": "generate", "sim": "simulate", "hash-function": "client", "hot-share": "top-key",
 	"from": "partitions", "p": "to", "partitions": "to", "members": "consumers", "group-size": "consumers",
 	"strategy": "choice", "steps": "verbose", "consumer-group": "group", "group-id": "group", "random-seed": "seed",
 	"hot-key": "top-key", "hot-tenant": "top-tenant", "skew": "zipf", "alpha": "zipf", "exponent": "zipf",
@@ -40,9 +41,10 @@ var spellings = []struct {
 	pattern     *regexp.Regexp
 	replacement string
 }{
-	{regexp.MustCompile(`^(num|number-of|n|total|avg|average|mean)-`), ""},
+	{regexp.MustCompile(`^(num|number-of|n|total)-`), ""},
+	{regexp.MustCompile(`^(?:avg|average|mean)-(.*(?:size|bytes|time))`), "$1"}, // A mean rate is not our --rate, which is the peak.
 	{regexp.MustCompile(`\b(msg|message|event|payload)(s?)\b`), "record$2"},
-	{regexp.MustCompile(`\b(throughput|tps|qps|rps|eps|records?-per-sec(ond)?)\b`), "rate"},
+	{regexp.MustCompile(`\b(throughput|capacity|speed|tps|qps|rps|eps|records?-per-sec(ond)?)\b`), "rate"},
 	{regexp.MustCompile(`-count$`), "s"},
 	{regexp.MustCompile(`utilization`), "utilisation"},
 }
@@ -137,7 +139,8 @@ func (l *typedLine) benchmarkAdvice() string {
 	if !slices.Contains([]string{"bench", "benchmark", "benchmarks", "perf"}, l.args[0]) {
 		return ""
 	}
-	if rest := l.args[1:]; len(rest) > 0 && !isBareWord(rest[0]) && !slices.Contains(scenario.SelectableNames(), rest[0]) {
+	subject := cmp.Or(l.args[1:]...)
+	if !isBareWord(subject) && !isHelp(subject) && !slices.Contains(scenario.SelectableNames(), subject) {
 		return ""
 	}
 	typed := strings.Fields(strings.ToLower(l.runner.path + " " + strings.Join(l.args, " ")))
@@ -229,7 +232,9 @@ func (c *correction) placeArgument(arg string) (flags []typedFlag) {
 		return []typedFlag{{name: "partitions", value: arg, hasValue: true}}
 	case isInput && (traffic.IsKeySpace(arg) || traffic.MistakenKeySpace(arg) != nil):
 		for field := range strings.SplitSeq(strings.Trim(arg, ","), ",") {
-			if name, value, named := strings.Cut(field, "="); !named || traffic.IsKeySpace(field) {
+			if field == "zipf" {
+				c.placeDistribution(field)
+			} else if name, value, named := strings.Cut(field, "="); !named || traffic.IsKeySpace(field) {
 				c.fields = append(c.fields, field)
 			} else if !c.placeField(name+"s", value) { // tenant=30 is a count, unlike --tenant.
 				if _, err := traffic.ParseKeySpace("keys=" + value); err == nil && c.fields == nil && !c.knows(name) {
@@ -268,6 +273,15 @@ func (c *correction) ourName(name string) string {
 	return respelled
 }
 
+// withoutUnit moves the unit from a flag's name to its value, as from --latency-ms 5.
+func withoutUnit(f typedFlag) typedFlag {
+	if name, found := strings.CutSuffix(f.name, "-ms"); found && f.value != "" {
+		f.name = name
+		f.value += "ms"
+	}
+	return f
+}
+
 // settingNames returns the names that placeSetting knows.
 func settingNames() []string {
 	names := slices.Concat(config.Fields(scenario.Workload{}), config.Fields(scenario.Consumers{}))
@@ -280,6 +294,7 @@ func settingNames() []string {
 // placeFlag reports whether the command has a place for a flag. Exact names come before similar ones, because --tenants
 // is a field of a description, and no misspelling of --tenant.
 func (c *correction) placeFlag(f typedFlag) bool {
+	f = withoutUnit(f)
 	f.name = c.ourName(f.name)
 	word := cmp.Or(ourWord[f.name], f.name)
 	path, setting, _ := strings.Cut(f.value, "=")
@@ -301,9 +316,11 @@ func (c *correction) placeFlag(f typedFlag) bool {
 		c.topic = f.value
 	case f.name == "format" && c.command.name == "generate": // It is no misspelling of --input-format.
 		return f.value == "csv"
-	case f.name == "distribution":
-		name, parameters, _ := strings.Cut(f.value, ":")
-		return name == "uniform" || c.placeField(name, parameters)
+	case f.name == "distribution" && c.takesDescription():
+		return c.placeDistribution(f.value)
+	case f.name == "hot" && strings.HasSuffix(f.value, "%") && c.placeField("top-key", f.value): // A scenario's is a list.
+	case f.name == "hash" && c.accepts("client", f.value):
+		c.add("client", f.value)
 	case word == "record-size" && c.runner.option(word) == nil && c.runner.option("strategy") != nil:
 		c.add("set", "workload.sizes.fixed="+withUnit(f.value))
 	case c.placeField(f.name, f.value), c.placeField(word, f.value), c.placeSetting(f.name, f.value):
@@ -396,11 +413,26 @@ func (c *correction) placeField(name, value string) bool {
 	case traffic.IsKeySpace(name + "="):
 		c.fields = append(c.fields, name+"="+value)
 	case traffic.IsKeySpace(name + ":"):
-		// A distribution comes first, and takes the place of the largest key's share.
-		c.fields = slices.DeleteFunc(c.fields, func(f string) bool { return strings.HasPrefix(f, "top-key=") })
+		// A distribution comes first, and takes the place of the largest key's share and of its own default.
+		c.fields = slices.DeleteFunc(c.fields, func(f string) bool { return strings.HasPrefix(f, "top-key=") || f == usualZipf })
 		c.fields = slices.Insert(c.fields, 0, name+":"+value)
 	default:
 		return false
+	}
+	return true
+}
+
+// usualZipf stands for a Zipf distribution without an exponent. It is the example of the help.
+const usualZipf = "zipf:1.05"
+
+// placeDistribution reports whether a text is a distribution, and then adds it.
+func (c *correction) placeDistribution(text string) bool {
+	switch name, parameters, _ := strings.Cut(text, ":"); {
+	case text == "uniform": // That is the default.
+	case text != "zipf":
+		return c.placeField(name, parameters)
+	case !slices.ContainsFunc(c.fields, func(f string) bool { return strings.HasPrefix(f, "zipf:") }):
+		c.fields = slices.Insert(c.fields, 0, usualZipf)
 	}
 	return true
 }

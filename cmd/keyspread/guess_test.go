@@ -90,6 +90,10 @@ func TestOtherNamesOfOurFlags(t *testing.T) {
 		"generate users=50 --num-messages 100 --format csv": "generate users=50,records=100 --rate 1k/s",
 		"generate users=50,records=100":                     "generate users=50,records=100 --rate 1k/s",
 		"generate users=50 --records 100 --msg-size 200":    "generate users=50,records=100 --set workload.sizes.fixed=200B --rate 1k/s",
+		"plan --msg-rate 50 --processing-time-ms 5":         "plan --rate 50 --processing-time 5ms",
+		"spread users=50,hot=20% --hash murmur2":            "spread users=50,top-key=20% --client java",
+		"gen zipf,keys=50 -n 100":                           "generate zipf:1.05,keys=50,records=100 --rate 1k/s",
+		"generate keys=50 --distribution zipf --alpha 1.2":  "generate zipf:1.2,keys=50 --rate 1k/s",
 		"bench --base main":                                 "compare --base main",
 	} {
 		fix := suggestion(t, guess)
@@ -105,7 +109,7 @@ func TestOtherNamesOfOurFlags(t *testing.T) {
 func TestBenchLeadsToGoTest(t *testing.T) {
 	const all = "'Murmur2|Strategy|Dedup' -benchtime 100ms ./partition ./bench ./bench/consumer/dedup"
 	for guess, want := range map[string]string{
-		"bench": all, "benchmark everything": all,
+		"bench": all, "help bench": all, "benchmark everything": all,
 		"bench dedup":      "Dedup -benchtime 100ms ./bench/consumer/dedup",
 		"dedup benchmark":  "Dedup -benchtime 100ms ./bench/consumer/dedup",
 		"bench Murmur2":    "Murmur2 -benchtime 100ms ./partition",
@@ -135,6 +139,7 @@ func TestSuggestionsAreSafe(t *testing.T) {
 		"redrive run kafka://host/dlt --exeute=0":     "",
 		"generate keys=9 --topic kafka://host/orders": "",
 		"generate keys=9 --rate 1/s --format json":    "",
+		"plan keys=9 --average-rate 5":                "",
 		"simulate keys=9 -n 5":                        "",
 		"generate --topic kafka://host/orders":        "",
 		"plan keys=9 --min-partitions 6":              "",
