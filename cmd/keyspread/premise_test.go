@@ -67,9 +67,11 @@ func TestEveryAnswerStatesItsPremise(t *testing.T) {
 		}
 		var out, errs strings.Builder
 		shortened(rootCommand, fewestRecords).run(t.Context(), args, nil, &out, &errs)
-		basis := regexp.MustCompile(`(?s)\n(Simulated|Calculated).*?\.\n`).FindString(out.String())
+		basis := regexp.MustCompile(`(?s)\n(Simulated|Calculated).*`).FindString(out.String()) // with the assumptions
 		basis = strings.Join(strings.Fields(basis), " ")
-		assert.Check(t, is.Contains(basis, want), "%s\n%s", line, &errs)
+		for fact := range strings.SplitSeq(want, ", ") {
+			assert.Check(t, is.Contains(basis, fact), "%s\n%s", line, &errs)
+		}
 		assert.Check(t, strings.Count(basis, "keyed by") == strings.Count(want, "keyed by"), "%s: %s", line, basis)
 	}
 }

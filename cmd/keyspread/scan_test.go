@@ -60,18 +60,18 @@ func TestScannedKeys(t *testing.T) {
 	pseudonym := redact.New("s").Name(partition.KeyName("2001")).Reveal()
 	const demand = " --rate 100/s --consumer-rate 100/s"
 	for _, c := range []struct{ line, want string }{
-		{"scan URL/longs", "Key 00000000000007d1 has"},
+		{"scan URL/longs", "Key 00000000000007d1 alone sends"},
 		{"churn URL/longs --to-key-encoding raw", "needs the values of the keys"},
-		{"scan URL/longs --key-encoding int64 -o longs.json", "Key 2001 has"},
+		{"scan URL/longs --key-encoding int64 -o longs.json", "Key 2001 alone sends"},
 		{"scan URL/longs --group billing", "\nsecret-host-"},
 		{"scan URL/longs --group billing --redact -o group.txt", ""},
 		{"scan URL/longs --group billing --redact", "\nmember-"},
-		{"spread longs.json", "Key 2001 has"},
+		{"spread longs.json", "Key 2001 alone sends"},
 		{"merge longs.json --format text", "\n2001 "},
 		{"scan URL/longs --key-encoding int64 --redact", "Key " + pseudonym + " has"},
 		{"merge longs.json --format text --redact", "\n" + pseudonym},
-		{"churn longs.json --to-key-encoding raw", "java/12 int64 to java/12 moves 9"},
-		{"scan URL/avro --key-schema key.avsc -o avro.json", "Key 2001 has"},
+		{"churn longs.json --to-key-encoding raw", "with int64 keys to java on 12 partitions with raw keys moves 9"},
+		{"scan URL/avro --key-schema key.avsc -o avro.json", "Key 2001 alone sends"},
 		{"plan avro.json --format json" + demand, `"keyEncoding": "hex"`},
 		{"scan URL/versions --key-schema key.avsc", "The keys have 2 encodings"},
 		{"churn URL/versions --key-schema key.avsc --to-key-encoding avro:9", "a period with one schema ID"},

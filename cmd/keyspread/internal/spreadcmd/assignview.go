@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
@@ -31,7 +32,7 @@ func AssignView(r *assignment.Comparison) *document.Document {
 	d := &document.Document{
 		Title: "Consumer assignment: " + words.List(topics, 4),
 		Basis: fmt.Sprintf("Simulated with the assignors of Apache Kafka 4.4: %s.",
-			listed(", ", units.Plural(partitions, "partition"), knownPartitioner(client, r.Assumptions), premises(r.Topics))),
+			basis(units.Plural(partitions, "partition"), knownPartitioner(client, r.Assumptions), premises(r.Topics))),
 		Assumptions: wordAssumptions(r.Assumptions),
 		Rows:        assignRows(r, loads),
 		Result: struct {
@@ -151,7 +152,7 @@ func premises(topics []assignment.Topic) string {
 	}
 	var each []string
 	for _, t := range topics {
-		each = append(each, listed(": ", t.Topic, t.Premise.String()))
+		each = append(each, title(t.Topic, t.Premise.String()))
 	}
-	return listed("; ", each...)
+	return strings.Join(each, "; ")
 }

@@ -122,8 +122,8 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 		switch a.Setting {
 		case finding.Client: // Even for generated keys, the client decides how many move, and how soon it sees new partitions.
 			a.Minor = false
-		case finding.SteadyTraffic: // Bursts change only the backlog.
-			a.Minor = o.Effects.Rate == 0
+		case finding.SteadyTraffic: // Among equally busy keys, bursts change only the backlog.
+			a.Minor = assumed && o.Effects.Rate == 0
 		}
 		results.Assumptions = finding.MergeAssumptions(results.Assumptions, []finding.Assumption{a})
 	}

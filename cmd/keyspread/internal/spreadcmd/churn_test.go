@@ -145,7 +145,8 @@ func TestGrowthStatesItsRisksAndAssumptions(t *testing.T) {
 	got, err := runChurn(t, ChurnRequest{From: 2, To: []int{4}, Effects: effects, StatedLag: true})
 	assert.NilError(t, err)
 	assert.DeepEqual(t, settings(got.Assumptions), []finding.Setting{
-		finding.Client, finding.RestoreRate, finding.Consumers, finding.ProportionalLag, finding.Assignor, finding.MetadataRefresh,
+		finding.SteadyTraffic, finding.Client, finding.RestoreRate, finding.Consumers, finding.ProportionalLag, finding.Assignor,
+		finding.MetadataRefresh,
 	})
 	got.Brief = true
 	text := cmdtest.Encode(t, document.Text, ChurnView(remedy.All, got))

@@ -29,8 +29,8 @@ func ChurnView(flags remedy.Flags, s *ChurnResults) *document.Document {
 		if !s.hasSeveralClients() && (len(s.Changes) == 0 || keepsMapping(s.Changes[0])) { // Otherwise each change names its client.
 			facts = slices.Insert(facts, 1, knownPartitioner(from.Client.Name, s.Assumptions))
 		}
-		d.Title = listed(": ", "Key movement", input)
-		d.Basis = fmt.Sprintf("Calculated for %s.", listed(", ", facts...))
+		d.Title = title("Key movement", input)
+		d.Basis = fmt.Sprintf("Calculated for %s.", basis(facts...))
 	}
 	if len(s.Changes) > 0 {
 		describe(s.Changes[0].Input, s.Changes[0].From, s.Changes[0].Keys, s.Changes[0].Findings)
@@ -355,10 +355,14 @@ func flowChart(r *placement.Movement, name string) *document.Chart {
 	for _, f := range r.Flow {
 		m.Cells = append(m.Cells, document.HeatCell{Row: f.From, Column: f.To, Value: float64(f.Keys)})
 	}
+	var inputName string
+	if r.Input != "" {
+		inputName = r.Input + "."
+	}
 	return &document.Chart{
 		Name:     "churn-" + words.TopicName(r.From) + "-to-" + words.TopicName(r.To),
 		Title:    fmt.Sprintf("Going from %s moves %s of the keys", name, units.FormatPercent(cell.OrNaN(r.KeysMovedShare))),
-		Subtitle: listed(". ", r.Input, "Calculated for "+words.KeysRead(r.Keys, r.Findings)+"."),
+		Subtitle: words.Paragraph(inputName, fmt.Sprintf("Calculated for %s.", words.KeysRead(r.Keys, r.Findings))),
 		X:        layout.Axis("new "+r.To.Client.Unit, units.KindCount),
 		Y:        layout.Axis("old "+r.From.Client.Unit, units.KindCount),
 		HeatMap:  m,

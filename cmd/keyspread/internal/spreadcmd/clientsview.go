@@ -60,7 +60,10 @@ func ClientsView(presets []*partition.Client) *document.Document {
 			cell.Text("checked", c.Checked),
 			cell.Bool("default", c.Default), cell.Text("aliases", strings.Join(c.Aliases, " ")), cell.Text("version", c.Version),
 			cell.Text("source", c.Source))
-		d.Explain("%s: %s. Source: %s", c.Name, listed(". Setting: ", c.Formula, c.Option), c.Source)
+		d.Explain("%s: %s. Source: %s", c.Name, c.Formula, c.Source)
+		if c.Option != "" {
+			d.Explain("%s: Setting: %s.", c.Name, c.Option)
+		}
 		for _, note := range slices.Concat(c.Caveats, c.Notes) {
 			d.Explain("%s: %s", c.Name, note)
 		}

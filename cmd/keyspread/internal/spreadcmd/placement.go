@@ -97,7 +97,13 @@ func knownPartitioner(client string, assumptions []finding.Assumption) string {
 	return reports.Partitioner(client)
 }
 
-// listed joins the names that are not empty.
-func listed(separator string, names ...string) string {
-	return strings.Join(words.NonEmpty(names), separator)
+// basis lists the facts that an answer rests on, of which some may be unknown.
+func basis(facts ...string) string { return strings.Join(words.NonEmpty(facts), ", ") }
+
+// title names the input, if that has a name.
+func title(subject, input string) string {
+	if input == "" {
+		return subject
+	}
+	return subject + ": " + input
 }

@@ -41,10 +41,10 @@ func SpreadView(flags remedy.Flags, s *SpreadResults) *document.Document {
 	d := &document.Document{
 		Title: "Partition balance", Result: s, Rows: balance.Rows(results, s.LoadsOmitted),
 		Findings: balance.Findings(flags, results), Assumptions: wordAssumptions(s.Assumptions),
-		Basis: listed(", ", balance.Origin(results), partitioner, premise.String()) + ".",
+		Basis: basis(balance.Origin(results), partitioner, premise.String()) + ".",
 	}
 	if balance.OneInput(results) {
-		d.Title = listed(": ", d.Title, results[0].Input)
+		d.Title = title(d.Title, results[0].Input)
 	}
 	headline := balance.Summarize(d, results)
 	switch {
@@ -286,7 +286,7 @@ func imbalanceChart(results []*placement.Balance, title string) *document.Chart 
 func leaderBalance(s *SpreadResults) *document.Document {
 	r, csv := s.Brokers, new(document.Table)
 	d := &document.Document{
-		Title: listed(": ", "Leader balance", r.Topic), Result: s, Rows: csv.Each,
+		Title: title("Leader balance", r.Topic), Result: s, Rows: csv.Each,
 		Basis: "Measured leaders and replicas. Failures are simulated.",
 	}
 	if b := r.Brokers[0]; b.Leaders == 0 {
@@ -304,7 +304,10 @@ func leaderBalance(s *SpreadResults) *document.Document {
 	for _, b := range r.Brokers {
 		csv.Add(cell.Count("broker", b.ID), cell.Count("leaders", b.Leaders), cell.Count("replicas", b.Replicas))
 	}
-	line := document.Benchmark{Name: listed("/topic=", "Leaders", layout.BenchName(r.Topic))}
+	line := document.Benchmark{Name: "Leaders"}
+	if r.Topic != "" {
+		line.Name += "/topic=" + layout.BenchName(r.Topic)
+	}
 	line.Add("leader-imbalance", "lower", &r.LeaderImbalance)
 	if f := r.WorstFailure; f != nil {
 		line.Add("leaders-after-failure", "lower", new(float64(f.Busiest.Leaders)))

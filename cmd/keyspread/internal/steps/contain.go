@@ -51,7 +51,7 @@ func (c Change) expiresTooSoon() bool {
 // a command that changes the topic only if it can show today's values, because the reader could otherwise lower them.
 func (c Change) raiseRetention() document.Step {
 	entity := "--entity-type topics --entity-name " + words.ShellQuote(c.Topic)
-	text := paragraph("The old records of the moved keys wait in the backlog, and are lost if retention deletes them first.",
+	text := words.Paragraph("The old records of the moved keys wait in the backlog, and are lost if retention deletes them first.",
 		c.drainTime(), "That wait grows until the new producers are deployed.")
 	today := c.Retention
 	if today == nil {

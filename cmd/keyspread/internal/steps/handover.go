@@ -71,16 +71,16 @@ func roughly(seconds float64) string { return units.FormatSeconds(units.Round(ma
 func (c Change) Downtime() string {
 	switch {
 	case c.SkipsDrain():
-		return paragraph("To keep the order, the producers would have to stop until the backlog is done.", c.drainTime())
+		return words.Paragraph("To keep the order, the producers would have to stop until the backlog is done.", c.drainTime())
 	case !c.Pauses():
 		return ""
 	}
 	text := "To keep the order, the producers must stop until the backlog is done, and then restart."
 	if c.Drain != nil {
-		text = paragraph(text, c.drainTime())
+		text = words.Paragraph(text, c.drainTime())
 	}
 	if c.Overloaded && c.runsEarly() { // Today's group would need a longer pause.
-		text = paragraph(text, "That assumes that the larger group is already running.")
+		text = words.Paragraph(text, "That assumes that the larger group is already running.")
 	}
 	return text
 }
@@ -113,7 +113,7 @@ func (c Change) Reordering() string {
 	case c.To.Switch == nil:
 		list = append(list, "Any backlog adds to that time.")
 	}
-	return paragraph(list...)
+	return words.Paragraph(list...)
 }
 
 func (c Change) pauseProducers() document.Step {
@@ -121,7 +121,7 @@ func (c Change) pauseProducers() document.Step {
 	if c.Drain != nil && c.Drain.SecondsPerHour > 0 {
 		stop = "Stop every producer, at a quiet time if you can, because the consumers fall behind at the peak."
 	}
-	return document.Step{Text: paragraph(stop, c.drainTime(), "The pause lasts until every producer has restarted.", c.Recovery())}
+	return document.Step{Text: words.Paragraph(stop, c.drainTime(), "The pause lasts until every producer has restarted.", c.Recovery())}
 }
 
 // groupID names the group that the plan is for, or is a placeholder if the input has not shown any.
@@ -173,7 +173,7 @@ func (c Change) NewTopicProcedure() document.Procedure {
 	}
 	create := next.createTopic()
 	create.Text = "Create a new topic. Add any other settings of the old one to this command, and copy its ACLs."
-	add(c.doubts() != nil, "confirm", document.Step{Text: paragraph(c.doubts()...)})
+	add(c.doubts() != nil, "confirm", document.Step{Text: words.Paragraph(c.doubts()...)})
 	add(true, "create-topic", create)
 	add(true, "copy-records", document.Step{Text: fmt.Sprintf("Start a job that copies %s to %s, from the beginning and "+
 		"in order, with tombstones, headers and timestamps. Its producer must hash the keys with %s. "+
@@ -209,7 +209,7 @@ func (c Change) NewTopicProcedure() document.Procedure {
 			run = c.withSettings(run, poll...)
 		}
 	}
-	run.Text = paragraph(takeOver, run.Text)
+	run.Text = words.Paragraph(takeOver, run.Text)
 	add(true, "run-consumers", run)
 	add(true, "resume-producers", document.Step{Text: fmt.Sprintf("Start the producers, writing to %s.", next.Topic)})
 	add(true, "verify", c.checkLag())

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -50,7 +51,7 @@ func (c Change) withInstances(s document.Step) document.Step {
 	if rest > 0 {
 		example = fmt.Sprintf("For example, run %d instances with %s=%d, and another with %d.", instances, property, each, rest)
 	}
-	s.Text = paragraph(s.Text, rule, example)
+	s.Text = words.Paragraph(s.Text, rule, example)
 	if each > 1 {
 		s.Text += fmt.Sprintf(" The plan is not sized for %d consumers down at once, so start a new instance before you "+
 			"stop an old one, and expect lag after a crash.", each)

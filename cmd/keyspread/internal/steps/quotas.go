@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -25,7 +26,7 @@ func (c Change) prepareQuotas() document.Step {
 }
 
 func (c Change) deployQuotas() document.Step {
-	return document.Step{Text: paragraph(c.deployFile(), "Quotas need no other partitioner, and work with any client. Set an "+
+	return document.Step{Text: words.Paragraph(c.deployFile(), "Quotas need no other partitioner, and work with any client. Set an "+
 		"alert on the refused records and on the time that records wait to be sent, because the lag shows neither.")}
 }
 

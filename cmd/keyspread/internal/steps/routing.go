@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -21,12 +22,12 @@ func (c Change) prepareProducers() document.Step {
 	case c.usesJar():
 		how = "Add the keyspread-partitioner jar, whose partitioner reads the plan."
 	case library == clientlib.Librdkafka:
-		how = paragraph(c.routingRule(), "For Python, the guide has this rule as a module, keyspread.py.")
+		how = words.Paragraph(c.routingRule(), "For Python, the guide has this rule as a module, keyspread.py.")
 	default:
 		how = c.routingRule()
 	}
 	const build = "Build and test producers that choose partitions as the plan says, but do not deploy them yet."
-	return document.Step{Text: paragraph(build, how, c.dropOldSalts(), `See "keyspread guide deploy".`)}
+	return document.Step{Text: words.Paragraph(build, how, c.dropOldSalts(), `See "keyspread guide deploy".`)}
 }
 
 // usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka
@@ -67,7 +68,7 @@ func (c Change) deployFile() string {
 func (c Change) deployPartitioner() document.Step {
 	s := document.Step{Text: c.deployFile()}
 	if !c.Live {
-		s.Text = paragraph(s.Text, fmt.Sprintf("The plan applies only to the topic named %q.", c.Topic),
+		s.Text = words.Paragraph(s.Text, fmt.Sprintf("The plan applies only to the topic named %q.", c.Topic),
 			c.hint("For another name, plan again with --topic."))
 	}
 	if c.usesJar() {

@@ -53,7 +53,7 @@ func (c Change) prepareSalts() document.Step {
 	if c.deployed().Routes() {
 		list = append(list, c.removePartitioner(), c.dropOldSalts())
 	}
-	return document.Step{Text: paragraph(list...)}
+	return document.Step{Text: words.Paragraph(list...)}
 }
 
 // stripSalts comes before any producer changes, because a consumer would take user-8831#7 for another user.

@@ -165,9 +165,6 @@ func (c Change) IsEmpty() bool {
 		c.To.Poll == nil && !c.LiveGroups.NeedsRepair()
 }
 
-// paragraph joins whole sentences, of which some may be empty.
-func paragraph(sentences ...string) string { return strings.Join(words.NonEmpty(sentences), " ") }
-
 // hint returns a sentence about a flag, which a review leaves out.
 func (c Change) hint(text string) string {
 	if c.ForReview {
@@ -188,7 +185,7 @@ func (c Change) runsEarly() bool {
 func (c Change) Procedure() document.Procedure {
 	if c.IsEmpty() {
 		text := "The topic, its producers and the size of the group need no change."
-		return document.Procedure{Steps: []document.Step{{Action: "verify", Text: paragraph(text, c.Later)}}}
+		return document.Procedure{Steps: []document.Step{{Action: "verify", Text: words.Paragraph(text, c.Later)}}}
 	}
 	// The assignor matters wherever the load of partitions changes and consumers share them.
 	runs := c.changesGroup() || (c.Grows() || c.Routes()) && c.sharesPartitions() || c.To.Remedy() == plan.ShareGroup
@@ -236,7 +233,7 @@ func (c Change) Procedure() document.Procedure {
 	add(hasFile && !c.Shares() && (c.Live || !c.limitsTenants()), "check-plan", c.checkPlan)
 	add(!c.contains(), "verify", c.checkLag)
 	add(c.contains(), "verify", c.checkOthers)
-	steps[len(steps)-1].Text = paragraph(steps[len(steps)-1].Text, c.Later)
+	steps[len(steps)-1].Text = words.Paragraph(steps[len(steps)-1].Text, c.Later)
 	if c.HasProperties {
 		first := slices.IndexFunc(steps, func(s document.Step) bool { return s.Command != "" }) // The last step has one.
 		steps[first].Text += " The commands leave out your -X properties, so put those in a file for --command-config."
@@ -297,7 +294,7 @@ func (c Change) savePlan() document.Step {
 
 // confirm has the conditions of the change, so that nobody learns of one after a deployment.
 func (c Change) confirm() document.Step {
-	return document.Step{Text: paragraph(slices.Concat(c.doubts(), c.movingConditions(), c.choiceConditions())...)}
+	return document.Step{Text: words.Paragraph(slices.Concat(c.doubts(), c.movingConditions(), c.choiceConditions())...)}
 }
 
 // movingConditions are the conditions under which keys may change their partitions.
@@ -391,9 +388,9 @@ func (c Change) createTopic() document.Step {
 	if c.Today.Compacted {
 		command += " --config cleanup.policy=compact"
 	}
-	text := paragraph("Create the topic.", c.partitionerSetting())
+	text := words.Paragraph("Create the topic.", c.partitionerSetting())
 	if c.Live {
-		text = paragraph(text, "It needs a name that is not in use.", c.hint("You can give that name with --topic."))
+		text = words.Paragraph(text, "It needs a name that is not in use.", c.hint("You can give that name with --topic."))
 	}
 	return document.Step{Text: text, Command: command}
 }
@@ -539,7 +536,7 @@ func (c Change) switchProducers() document.Step {
 		text = fmt.Sprintf("Deploy the producers with the key %s. %s", c.KeyField, text)
 	}
 	if !c.Routes() {
-		text = paragraph(text, fmt.Sprintf("They must use %s.", reports.Partitioner(c.Client.Name)), c.dropOldSalts())
+		text = words.Paragraph(text, fmt.Sprintf("They must use %s.", reports.Partitioner(c.Client.Name)), c.dropOldSalts())
 	}
 	return document.Step{Text: text}
 }
@@ -567,7 +564,7 @@ func (c Change) keyAdvice() (text string) {
 func (c Change) resumeProducers() document.Step {
 	text := "Start the producers."
 	if c.Grows() {
-		text = paragraph(text, "Restart any that were only paused.", c.staleCount())
+		text = words.Paragraph(text, "Restart any that were only paused.", c.staleCount())
 	}
 	return document.Step{Text: text}
 }
@@ -575,7 +572,7 @@ func (c Change) resumeProducers() document.Step {
 func (c Change) checkLag() document.Step {
 	text := "Check that the lag falls and stays low."
 	if !c.Pauses() { // A pause leaves no lag.
-		text = paragraph(text, c.Recovery())
+		text = words.Paragraph(text, c.Recovery())
 	}
 	switch {
 	case c.To.Remedy() == plan.ShareGroup:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -20,7 +21,7 @@ func (c Change) withThreads(s document.Step) document.Step {
 	case c.Consumer == clientlib.FranzGo:
 		how = fmt.Sprintf("With keyspread's Go package bench/consumer, set Config.Concurrency = %d.", c.To.Threads)
 	case c.Consumer == clientlib.Java:
-		how = paragraph(SpringThreads, "To stay with Spring's listeners, plan without threads.", c.hint("The flag for that is --max-threads 1."),
+		how = words.Paragraph(SpringThreads, "To stay with Spring's listeners, plan without threads.", c.hint("The flag for that is --max-threads 1."),
 			"For the threads, use SmallRye Reactive Messaging 4.36 or later, which is part of Quarkus, with these properties.",
 			`Give the handler @Incoming("records") and @Blocking(value = "handlers", ordered = false).`)
 		if !c.IsNew() {
@@ -36,7 +37,7 @@ func (c Change) withThreads(s document.Step) document.Step {
 	default:
 		how = "Each consumer needs one thread pool, in which any free thread takes the next record. " + commitRule
 	}
-	s.Text = paragraph(s.Text, how, `See "keyspread guide deploy".`)
+	s.Text = words.Paragraph(s.Text, how, `See "keyspread guide deploy".`)
 	return s
 }
 

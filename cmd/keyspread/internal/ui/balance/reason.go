@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -42,9 +41,6 @@ func Reason(r *placement.Balance) string {
 }
 
 var evenEnough = fmt.Sprintf("The load counts as even, like any imbalance up to %s.", units.FormatRatio(metrics.UnevenImbalance))
-
-// paragraph joins whole sentences, of which some may be empty.
-func paragraph(sentences ...string) string { return strings.Join(words.NonEmpty(sentences), " ") }
 
 func largestKey(r *placement.Balance, share float64) string {
 	return fmt.Sprintf("The largest key sends %s.", shareOfLoad(r, share))
@@ -87,7 +83,7 @@ func loadsReason(r *placement.Balance) string {
 	if *r.Verdict == placement.FewKeys {
 		few = "The input has too few records to ensure an even spread."
 	}
-	return paragraph(chance, few)
+	return words.Paragraph(chance, few)
 }
 
 func keysReason(r *placement.Balance) string {
@@ -113,7 +109,7 @@ func keysReason(r *placement.Balance) string {
 	case *r.Verdict == placement.Hot:
 		return hotKeyReason(r, hotShare, top)
 	}
-	return paragraph(chance(r), largestKey(r, top))
+	return words.Paragraph(chance(r), largestKey(r, top))
 }
 
 func shareOfLoad(r *placement.Balance, share float64) string {
@@ -128,9 +124,9 @@ func hotKeyReason(r *placement.Balance, hot, top float64) string {
 		cause = fmt.Sprintf("%s alone sends %s, so no hash can balance the load.", key, shareOfLoad(r, hot))
 	}
 	if top*n > 1 {
-		return paragraph(cause, fmt.Sprintf("Any %s that gets the largest key has at least %s the mean.", r.Unit, units.FormatRatio(top*n)))
+		return words.Paragraph(cause, fmt.Sprintf("Any %s that gets the largest key has at least %s the mean.", r.Unit, units.FormatRatio(top*n)))
 	}
-	return paragraph(cause, chance(r))
+	return words.Paragraph(cause, chance(r))
 }
 
 func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
@@ -153,9 +149,9 @@ func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
 		p = *r.PValue
 	}
 	if p >= placement.Significance {
-		return paragraph(cause, fmt.Sprintf("One %s gets %d of the keys, which is normal for hashing.", r.Unit, o.KeysMax))
+		return words.Paragraph(cause, fmt.Sprintf("One %s gets %d of the keys, which is normal for hashing.", r.Unit, o.KeysMax))
 	}
-	return paragraph(cause, fmt.Sprintf("The keys are spread less evenly than chance explains: the fullest %s gets %d of them, "+
+	return words.Paragraph(cause, fmt.Sprintf("The keys are spread less evenly than chance explains: the fullest %s gets %d of them, "+
 		"where %.1f is typical.", r.Unit, o.KeysMax, o.KeysMaxExpected))
 }
 
