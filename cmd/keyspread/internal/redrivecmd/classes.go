@@ -17,13 +17,11 @@ const errorWidth = 52 // The other columns of a table take about 48 of the scree
 // describeClasses adds a table with the errors of each class. After an answer of 503 a card may not have been charged,
 // and after a dropped connection it may have been, so one error must never stand for a whole class.
 func describeClasses(d *document.Document, s *Status, classes [][]*Pending) {
-	spareRows := 2 // With a row for each class, the status of an incident has about 22 of the screen's 24 lines.
+	const maxRows = 3 // For each class. The last row counts the rarer errors.
 	table := d.Table("")
 	mixed := false
 	for _, class := range classes {
-		rows := groupErrors(class, 1+spareRows)
-		spareRows -= len(rows) - 1
-		for _, row := range rows {
+		for _, row := range groupErrors(class, maxRows) {
 			failed, produced := s.oldest(row.records)
 			table.Add(cell.Text("group", class[0].Group), cell.Text("class", class[0].Class),
 				cell.Count("records", len(row.records)), cell.Seconds("oldest", failed),
@@ -39,7 +37,7 @@ func describeClasses(d *document.Document, s *Status, classes [][]*Pending) {
 // describeSelection adds a table with the dedup keys and the errors that the outcomes have, in which a mistyped ID stands
 // out. A few records get a row each, and more get a row for each error.
 func describeSelection(d *document.Document, outcomes []*Outcome) {
-	const maxRows = 5 // The rest of a dry run can take about 17 of the screen's 24 lines.
+	const maxRows = 5 // An odd record stands out among a few rows, but not among many.
 	if !slices.ContainsFunc(outcomes, func(o *Outcome) bool { return o.Error != "" }) {
 		return // Only a decision about dead letters loads their errors.
 	}
