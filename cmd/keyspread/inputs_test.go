@@ -64,7 +64,7 @@ func TestToolOutput(t *testing.T) {
 
 		{captured + "console-pretty.txt", "60 records, 41 keys, java/6 measured", "multi-line"},
 		{captured + "dump-pretty.txt", "60 records, 41 keys, java/6 measured", ""},
-		{captured + "console-custom.txt", "60 records, 41 keys, observed/6 measured 2.00", "matches neither java"},
+		{captured + "console-custom.txt", "60 records, 41 keys, observed/6 measured 2.00", "matches neither the partitioner of java"},
 		{captured + "console-grown.txt", "120 records, 41 keys, observed/8 measured", "grown from 6 to 8"},
 		{captured + "console-keys-only.txt -p 6", "60 records, 41 keys, java/6 simulated 3.00", ""},
 		{captured + "kcat-K.txt -p 6", "60 records, 41 keys, java/6 simulated 3.00", ""},

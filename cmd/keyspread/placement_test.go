@@ -116,7 +116,7 @@ func TestPlacementFindsNeighboursThatStay(t *testing.T) {
 
 	var out strings.Builder
 	code := runQuickly(t.Context(), strings.Fields("check plan.json orders.csv"), nil, &out, &out)
-	assert.Check(t, code == 3 && strings.Contains(out.String(), "300/s"), &out)
+	assert.Check(t, code == 3 && strings.Contains(out.String(), "300 records/s"), &out)
 }
 
 // The topic of an overflow plan grows from 6 to 8 partitions. The advice of check leads to a plan that passes.

@@ -119,6 +119,7 @@ func TestStepsKnowTheRetentionOfALiveTopic(t *testing.T) {
 
 // Compaction hides that one key has half of the records. No command may give a verdict on the rest.
 func TestCompactedTopic(t *testing.T) {
+	const blocker = "No reliable answer: The busiest partition has 2.48× the mean load by offsets"
 	testmode.RaceNightly(t)
 	cluster := kfake.MustCluster()
 	defer cluster.Close()
@@ -149,7 +150,7 @@ func TestCompactedTopic(t *testing.T) {
 	} {
 		var stdout, stderr bytes.Buffer
 		exit := runQuickly(t.Context(), strings.Fields(c.line), nil, &stdout, &stderr)
-		assert.Check(t, exit == c.exit && strings.HasPrefix(stdout.String(), "No reliable answer: The imbalance is 2.48× by offsets"),
+		assert.Check(t, exit == c.exit && strings.HasPrefix(stdout.String(), blocker),
 			"%s: exit code %d\n%s%s", c.line, exit, &stdout, &stderr)
 	}
 }
