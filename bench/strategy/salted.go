@@ -30,11 +30,11 @@ import (
 // tenant's partitions, chosen salts therefore reach partitions at equal distances.
 type Salted struct {
 	HotSelection
-	Salts  int    `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=8" help:"Salts per hot key. Default 8. Chosen salts are by default as many as give the lowest load, and at most one per partition."`
+	Salts  int    `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=8" help:"Salts per hot key. Default 8. With chosen, the default is the number that gives the lowest load, and at most one per partition."`
 	Chosen bool   `json:"chosen,omitempty" help:"Choose salts that land on the least loaded partitions, as a plan does, instead of #0, #1 and so on."`
-	Choose string `json:"choose,omitempty" enum:"random,round-robin,record" help:"How a record gets its salt: random, round-robin or record (hash of the record ID). Default random, or round-robin for chosen salts."`
+	Choose string `json:"choose,omitempty" enum:"random,round-robin,record" help:"How a record gets its salt: random, round-robin or record (hash of the record ID). Default random, or round-robin with chosen."`
 
-	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The partitions of each key's chosen salts, as in a file from keyspread plan."`
+	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The partitions that each key's salts reach, as in a file from keyspread plan."`
 }
 
 // defaultSalts is the default number of salts that are not chosen. More would spread a key more thinly, but whoever needs

@@ -91,8 +91,8 @@ type Workload struct {
 	Producers int               `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Each record has a random one, and each producer sees added partitions at its own moment. Default 1, which also stands for keys that each have one sender; 5 for overflow."`
 	Sizes     *Sizes            `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
 	NullShare config.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
-	Warmup    units.Duration    `json:"warmup,omitempty" help:"Initial period to exclude from latency and utilisation."`
-	Peak      units.Duration    `json:"peak,omitempty" positive:"true" jsonschema:"example=1m" help:"Window over which utilisation is averaged, in whole seconds. Default: 1m, or the length of the shortest burst that the workload describes."`
+	Warmup    units.Duration    `json:"warmup,omitempty" help:"Initial period to exclude from the latency and the consumers' loads."`
+	Peak      units.Duration    `json:"peak,omitempty" positive:"true" jsonschema:"example=1m" help:"Window over which a consumer's load is averaged, in whole seconds. Default: 1m, or the length of the shortest burst that the workload describes."`
 }
 
 // Check implements config.Checker.
