@@ -77,6 +77,24 @@ func assumptionText(a finding.Assumption) string {
 	// A plan
 	case finding.Target:
 		return fmt.Sprintf("a target of %s of capacity", units.FormatLimit(a.Value))
+	case finding.RoomToGrow:
+		return fmt.Sprintf("partitions for %s times today's peak", value)
+	case finding.NoGrowth:
+		return "the traffic does not grow"
+	case finding.SmallRecords:
+		return fmt.Sprintf("records so small that no partition gets %s", value)
+	case finding.MaxPartitions:
+		return fmt.Sprintf("at most %s partitions", value)
+	case finding.Replication:
+		return fmt.Sprintf("a replication factor of %s", value)
+	case finding.ThreadsToday:
+		return "each of today's consumers has one thread"
+	case finding.MaxThreads:
+		return fmt.Sprintf("at most %s threads in a consumer", value)
+	case finding.WaitingHandler:
+		return "threads add capacity, because the handler mostly waits"
+	case finding.ConsumerClient:
+		return fmt.Sprintf("the consumers use %s, with its default settings", a.Name)
 	}
 	return a.String()
 }

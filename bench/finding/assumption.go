@@ -71,6 +71,16 @@ const (
 // The settings of a plan.
 const (
 	Target Setting = "utilisation" // Value: the highest load that a consumer should have, against its capacity
+
+	RoomToGrow     Setting = "room-to-grow"    // Value: the multiple of today's peak that a new partition count must handle
+	NoGrowth       Setting = "no-growth"       // no value: the peak stays as it is
+	SmallRecords   Setting = "small-records"   // Value: the write limit that was not applied, because the size of a record is unknown
+	MaxPartitions  Setting = "max-partitions"  // Value: the highest count that was considered
+	Replication    Setting = "replication"     // Value: the replication factor
+	ThreadsToday   Setting = "threads-today"   // Value: the threads in each of today's consumers
+	MaxThreads     Setting = "max-threads"     // Value: the most threads that a consumer may get
+	WaitingHandler Setting = "waiting-handler" // no value: the handler mostly waits, so threads multiply its throughput
+	ConsumerClient Setting = "consumer-client" // Name: the title of the consumers' library
 )
 
 // A Unit is that of the numbers in an [Assumption].

@@ -25,10 +25,19 @@ type Advice struct {
 	Need   Need        `json:"need"`       // what the usual formula gives
 	Plans  []*Proposal `json:"plans"`      // the recommendation, and then the others in the order of Choices
 
+	// HotKeyDecides is true if one key or a few are so large that they decide the plan, or that there is none. Between them, Plans
+	// and Unfit then have a size for [Partitions], [Isolated] and [Salted], unless the topic has the highest count or no key can be listed.
+	HotKeyDecides bool `json:"hotKeyDecides,omitempty"`
+	// Unfit shows how far those choices and [Threads] would get, where Plans has no size for them. Such a proposal is never
+	// feasible, may exceed the maxima of the demand, and has no simulation.
+	Unfit []*Proposal `json:"unfit,omitempty"`
+
 	// Routing configures producers for the first plan, and holds real keys. It is nil if that plan is infeasible.
 	Routing *deploy.Plan `json:"-"`
 	// Findings are those of the traffic and of the first plan. If one is a blocker, no plan is feasible.
 	Findings []finding.Finding `json:"findings,omitempty"`
+	// Assumptions are the defaults that the planner has applied. Those of generated traffic come from package traffic.
+	Assumptions []finding.Assumption `json:"-"`
 	// Evidence is set only by [Review], and is nil with a blocker.
 	Evidence *Evidence `json:"-"`
 
@@ -89,6 +98,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 		p.Obstacle = Blocked
 	}
 	a.Routing = nil
+	a.Unfit = nil
 	a.Evidence = nil
 	a.Brokers = nil
 	a.Count = nil
@@ -151,6 +161,9 @@ type Count struct {
 	KeyCeiling float64 `json:"keyCeiling,omitempty"`
 	// UnevenKeys is true if the keys are so few or so uneven that even eight times Need.Partitions do not carry that rate.
 	UnevenKeys bool `json:"unevenKeys,omitempty"`
+
+	// ForConsumers is the count that the plan would have without a write limit. It is set only if that count is lower.
+	ForConsumers int `json:"forConsumers,omitempty"`
 
 	// Smaller is the next smaller count, or 0. It carries SmallerRate, with the remedy and the threads of the plan.
 	Smaller     int     `json:"smaller,omitempty"`

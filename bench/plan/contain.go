@@ -118,6 +118,10 @@ func (p *planner) contain(ctx context.Context, remedies []*remedy) (prospect Pro
 		if others != nil && (r.choice == Today || d.Choice == Isolated) {
 			return prospect, f.accept(ctx, r, others)
 		}
+		if others != nil {
+			p.contained = &remedy{choice: r.choice}
+			f.adopt(p.contained, others)
+		}
 	}
 	return prospect, nil
 }
@@ -250,15 +254,21 @@ func (f *flood) try(ctx context.Context, choice Choice, a allocation) (*remedy, 
 	return r, Contains, nil
 }
 
-// accept gives a remedy the setup that has been found for the other keys.
+// accept makes a remedy feasible, with the setup that has been found for the other keys.
 func (f *flood) accept(ctx context.Context, r, others *remedy) (err error) {
+	f.adopt(r, others)
+	r.obstacle = ""
+	r.simulated, err = f.simulate(ctx, r.allocation, f.demand.Seed).result()
+	return err
+}
+
+// adopt gives a remedy the setup and the figures of the other keys.
+func (f *flood) adopt(r, others *remedy) {
 	a := others.allocation
 	a.named = nil
 	r.candidate = f.judge(r.choice, a)
 	r.risk, r.cost, r.terms = others.risk, others.cost, others.terms
-	r.obstacle, r.flood, r.others = "", f, others
-	r.simulated, err = f.simulate(ctx, r.allocation, f.demand.Seed).result()
-	return err
+	r.flood, r.others = f, others
 }
 
 // describe replaces those figures of a plan that are for the other keys.

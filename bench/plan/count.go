@@ -396,6 +396,7 @@ func (p *planner) explainCount(ctx context.Context, c *candidate) (*Count, error
 		count.Smaller = slices.Max(smaller)
 		count.SmallerRate = p.capacityOf(c, count.Smaller)
 	}
+	count.ForConsumers = p.countWithoutWriteLimit(c)
 	if !p.isNew || !c.hasThreads() {
 		return count, nil
 	}
@@ -410,4 +411,23 @@ func (p *planner) explainCount(ctx context.Context, c *candidate) (*Count, error
 		count.WithoutThreads = &Size{Partitions: r.partitions, Consumers: r.members(), Utilisation: r.utilisation}
 	}
 	return count, err
+}
+
+// countWithoutWriteLimit returns Count.ForConsumers.
+func (r ranker) countWithoutWriteLimit(c *candidate) int {
+	if r.demand.To > 0 || r.demand.writeLimit() >= r.demand.consumerLimit()*float64(c.threads) {
+		return 0
+	}
+	unlimited := r.with(func(d *Demand) {
+		d.PartitionRate = cmp.Or(d.PartitionRate, DefaultPartitionRate())
+		d.PartitionRate.PerSecond = UnlimitedRate
+	})
+	count, threaded := unlimited.lastingCounts(c.choice)
+	if c.hasThreads() {
+		count = threaded
+	}
+	if count = unlimited.countsFrom(count)[0]; count >= c.partitions {
+		return 0
+	}
+	return count
 }

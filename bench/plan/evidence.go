@@ -22,9 +22,6 @@ type Evidence struct {
 	Hashing *Proposal
 	// Formula is plain hashing on the count for even load, Need.Partitions. It is nil for an existing topic.
 	Formula *Proposal
-	// Unfit has isolation and chosen salts on the topic and group of Hashing, if a key is hot and no size makes those remedies
-	// work. These proposals show how far a remedy gets. They are never feasible, and have no simulation.
-	Unfit []*Proposal
 
 	Keys     []HotKey  // today's largest, in order; only those that are hot
 	Timeline *Timeline // nil unless the traffic covers several windows
@@ -109,7 +106,6 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	for _, k := range hot {
 		e.Keys = append(e.Keys, present.hotKey(k.Key, k.Peak, nil))
 	}
-	e.Unfit = p.unfit(a, baseline.withPlainHashing())
 	proposal := proposed(best, remedies)
 	e.Timeline = present.timeline(hot)
 	if best.flood == nil {
@@ -168,21 +164,6 @@ func (a allocation) withPlainHashing() allocation {
 	plain := withGroup(a.partitions, a.consumers)
 	plain.threads = a.threads
 	return plain
-}
-
-// unfit returns Evidence.Unfit for a topic and a group.
-func (p *planner) unfit(advice *Advice, setup allocation) (list []*Proposal) {
-	for _, choice := range []Choice{Isolated, Salted} {
-		tried := advice.Find(choice)
-		if tried.Obstacle == "" || tried.Consumers > 0 || len(p.HotKeys()) == 0 || setup.partitions == 1 {
-			continue
-		}
-		if a := p.withTable(setup, p.fittingFor(choice, setup)); a.table != nil {
-			r := &remedy{choice: choice, candidate: p.judge(choice, a), ceiling: p.ceiling, obstacle: tried.Obstacle}
-			list = append(list, p.proposal(r))
-		}
-	}
-	return list
 }
 
 // formula describes plain hashing on the count for even load, whether or not that fits. It is never feasible.

@@ -36,7 +36,7 @@ func TestResizesFollowTheory(t *testing.T) {
 		assert.Check(t, scalar.EqualWithinAbs(r.KeysMovedShare, want, 0.015), "got %+v, want %.3f", r, want)
 	}
 	assert.Equal(t, e.Formula.Consumers, 75) // 60,000/s at 80% of 1,000/s each
-	assert.Check(t, e.Unfit == nil, "no key is hot")
+	assert.Check(t, a.Unfit == nil, "no key is hot")
 }
 
 // The busiest of n partitions has the whale's 5%, and about 1/n of the rest.
@@ -72,8 +72,8 @@ func TestRemediesForOneHotKey(t *testing.T) {
 			assert.Check(t, scalar.EqualWithinRel(*salted.SplitShare, 1.0/3, 1e-3), *salted.SplitShare)
 			assert.Check(t, scalar.EqualWithinRel(*salted.SplitShare, salted.Simulation.SplitShare, 1e-3))
 
-			assert.Equal(t, len(a.Evidence.Unfit), 1)
-			isolated := a.Evidence.Unfit[0]
+			assert.Equal(t, len(a.Unfit), 2)
+			isolated := a.Unfit[1]
 			assert.Check(t, isolated.Choice == plan.Isolated && !isolated.Feasible)
 			// The other keys leave the whale's partition.
 			assert.Check(t, scalar.EqualWithinRel(*isolated.RecordsMovedShare, 2.0/3/12, 0.1), *isolated.RecordsMovedShare)

@@ -27,7 +27,8 @@
 //     and recommends the cheapest feasible plan (remedy.go), unless more consumers are enough (precedence.go). If a key is
 //     too large for any plan, isolation may still protect the other keys (contain.go). Quotas come only on request
 //     (quota.go, quotarates.go). A latency target is judged on the bursts of a trace, and may let them wait (bursts.go).
-//  5. It describes the result (proposal.go, delay.go, findings.go, whatif.go, margin.go, switch.go, rollout.go, oldkey.go), and
+//  5. It describes the result (proposal.go, delay.go, findings.go, whatif.go, margin.go, switch.go, rollout.go, oldkey.go,
+//     unfit.go, assumptions.go), and
 //     tests on the second half of a trace what the first half would have given (backtest.go).
 //     None of this changes the ranking.
 //
@@ -102,6 +103,7 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 		return nil, err
 	}
 	a.AssumedKeys = assumed
+	a.Assumptions = p.assumptions(d, a)
 	return a, nil
 }
 
@@ -198,6 +200,7 @@ type planner struct {
 	namedLag   []float64              // of namedToday
 	idleP99    float64                // see Need.IdleP99Seconds
 	prospect   Prospect               // see Oversized.Isolation
+	contained  *remedy                // the isolation that would contain an overload, unless that is the plan; may be nil
 
 	limitsTenants bool   // the user has asked for quotas
 	onlyToday     bool   // quotas are for a topic that needs no other remedy, so the search for one is saved

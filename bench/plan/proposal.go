@@ -34,6 +34,9 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 			a.Plans = append(a.Plans, proposal)
 		}
 	}
+	if a.HotKeyDecides = p.hotKeyDecides(best); a.HotKeyDecides {
+		a.Unfit = p.unfit(a, best)
+	}
 	p.describeTraffic(a)
 	if err := p.addOldKey(ctx, a); err != nil {
 		return nil, err

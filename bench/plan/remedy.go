@@ -87,6 +87,7 @@ const (
 	TooSlow      Obstacle = "too-slow"       // it misses the latency target
 	Contradicted Obstacle = "contradicted"   // the simulation fails, although the arithmetic fits
 	Outgrown     Obstacle = "outgrown"       // it keeps deployed quotas that now hold a tenant back
+	NotRanked    Obstacle = "not-ranked"     // only in Advice.Unfit: the recommendation makes it needless, or it cannot last
 	Blocked      Obstacle = "blocked"        // Advice.Findings has a blocker
 )
 

@@ -24,6 +24,7 @@ type option struct {
 	placeholder  string // empty for a boolean flag
 	usage, group string
 	defaultValue string
+	onlyShown    bool   // the help has the default, but the library applies it
 	example      string // set if the flag is required
 	needs        string // another flag that must be set with this one
 	repeatable   bool
@@ -138,6 +139,12 @@ func (o *option) def(value any)           { o.defaultValue = fmt.Sprint(value) }
 func (o *option) required(example string) { o.example = example }
 func (o *option) requires(other string)   { o.needs = other }
 
+// libraryDefault is like def for a default that the library applies, and so records as an assumption.
+func (o *option) libraryDefault(value any) {
+	o.def(value)
+	o.onlyShown = true
+}
+
 func (o *option) flag() cli.Flag {
 	switch {
 	case o.placeholder == "":
@@ -159,7 +166,7 @@ func (o *option) apply(r *runner) error {
 		values = []string{r.cli.String(name)}
 	case o.example != "":
 		return exit.Usagef("--%s is required (%s), for example --%[1]s %[3]s", name, o.usage, o.example)
-	case o.defaultValue != "":
+	case o.defaultValue != "" && !o.onlyShown:
 		values = []string{o.defaultValue}
 	}
 	for _, value := range values {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
@@ -87,7 +88,7 @@ func (o *planOptions) flags(r *runner) {
 func limitFlags(r *runner, d *plan.Demand) {
 	r.group = "Target and limits"
 	bind(r, &d.Utilisation, positive(units.ParseShare), "utilisation,utilization SHARE",
-		"the target: the highest load that a consumer or partition should have, against its capacity").def("80%")
+		"the target: the highest load that a consumer or partition should have, against its capacity").libraryDefault(units.FormatLimit(metrics.UtilisationLimit))
 	bind(r, &d.PartitionRate, parsePartitionRate, "partition-rate RATE",
 		"the writes that one partition accepts, which can decide the count (default: 10MB/s, if the size of the records is known)")
 	r.flag("recover OUTAGE/DRAIN", "30m/2h means that the consumers must catch up within 2h after an outage of 30m", func(text string) (err error) {
@@ -102,10 +103,10 @@ func limitFlags(r *runner, d *plan.Demand) {
 	})
 	bind(r, &d.LatencyP99Seconds, parseSeconds, "latency-p99 TIME", "99% of the records must be processed within this time")
 	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N",
-		"largest partition count to consider").def(plan.MaxPartitions)
+		"largest partition count to consider").libraryDefault(plan.MaxPartitions)
 	bind(r, &d.MaxConsumers, consumerCount, "max-consumers N", "largest consumer group to allow")
 	bind(r, &d.MaxThreads, intRange(1, 10_000), "max-threads N",
-		"most threads per consumer, with --processing-time").def(plan.DefaultMaxThreads)
+		"most threads per consumer, with --processing-time").libraryDefault(plan.DefaultMaxThreads)
 	r.boolFlag(&d.AllowReorder, "allow-reorder",
 		"allow options that give up order: salting the hot keys, and overflow, a partitioner that diverts the excess load of any key")
 	bind(r, &d.Choice, oneOf(plan.Choices()...), "choice NAME",
@@ -117,7 +118,7 @@ func (o *planOptions) brokerFlags(r *runner) {
 	r.group = brokersGroup
 	bind(r, &o.Brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
 	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").
-		def(plan.DefaultReplication)
+		libraryDefault(plan.DefaultReplication)
 	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d, which gives the disk space")
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -82,7 +83,7 @@ func (o *Draft) readCluster(ctx context.Context) (err error) {
 		return nil
 	}
 	d := &o.Demand
-	assignment, err := o.Source.ReadAssignment(ctx, o.Brokers, o.Name, d.Replication, o.Stated.Replication)
+	assignment, err := o.Source.ReadAssignment(ctx, o.Brokers, o.Name, cmp.Or(d.Replication, plan.DefaultReplication), o.Stated.Replication)
 	if err != nil {
 		return err
 	}
@@ -209,8 +210,8 @@ func (o *Draft) useScenario(ctx context.Context) error {
 	}
 	d.ConstantTimes = group.Service.Distribution == sim.Constant
 	d.Threads = group.Threads
-	if !o.Stated.MaxThreads {
-		d.MaxThreads = max(d.MaxThreads, group.Threads)
+	if !o.Stated.MaxThreads && group.Threads > plan.DefaultMaxThreads {
+		d.MaxThreads = group.Threads
 	}
 	if group.ParallelPartitions {
 		o.Source.Console.Notef("the consumers of %s process partitions in parallel, so each partition counts as a consumer",

@@ -73,6 +73,24 @@ func wayToChange(a finding.Assumption) string {
 	// A plan
 	case finding.Target:
 		return "--utilisation"
+	case finding.RoomToGrow:
+		return "--growth, or --to for an exact count"
+	case finding.NoGrowth:
+		return "--growth and --horizon"
+	case finding.SmallRecords:
+		return "--record-size"
+	case finding.MaxPartitions:
+		return "--max-partitions"
+	case finding.Replication:
+		return "--replication"
+	case finding.ThreadsToday:
+		return "--consumer-rate, for all threads"
+	case finding.MaxThreads:
+		return "--max-threads"
+	case finding.WaitingHandler:
+		return "--max-threads 1"
+	case finding.ConsumerClient:
+		return "--consumer-client"
 	}
 	return ""
 }
