@@ -78,7 +78,10 @@ func assumptionText(a finding.Assumption) string {
 	case finding.Target:
 		return fmt.Sprintf("a target of %s of capacity", units.FormatLimit(a.Value))
 	case finding.RoomToGrow:
-		return fmt.Sprintf("partitions for %s times today's peak", value)
+		if a.Value == 2 {
+			return "room for twice the peak"
+		}
+		return fmt.Sprintf("room for %.3g times the peak", a.Value)
 	case finding.NoGrowth:
 		return "the traffic does not grow"
 	case finding.SmallRecords:

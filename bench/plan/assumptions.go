@@ -32,9 +32,8 @@ func (p *planner) assumedOfTopic(given Demand, a *Advice) (list []finding.Assump
 		fits := margin*d.designRate() < d.writeLimit()
 		list = append(list, finding.Assumption{Setting: finding.PartitionRate, Value: limit, Unit: finding.BytesPerSecond, Minor: fits})
 	}
-	if a.Count != nil && best.Choice != Overflow && d.To == 0 {
-		outgrown := d.growth() >= weights.carriedPeaks
-		list = append(list, finding.Assumption{Setting: finding.RoomToGrow, Value: weights.carriedPeaks, Minor: outgrown})
+	if a.Count != nil && d.To == 0 && a.Count.RequiredRate > d.designRate() {
+		list = append(list, finding.Assumption{Setting: finding.RoomToGrow, Value: a.Count.RequiredRate / d.PeakRate})
 	} else if given.GrowthPerYear == 0 && d.Choice != Quota { // Quotas are always for today's rate.
 		list = append(list, finding.Assumption{Setting: finding.NoGrowth})
 	}

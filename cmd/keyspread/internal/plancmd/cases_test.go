@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"gotest.tools/v3/assert"
 
@@ -15,7 +16,6 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -133,6 +133,7 @@ func copyOf(original *File) *File {
 		p.HotKeys = slices.Clone(p.HotKeys)
 		p.Pools = slices.Clone(p.Pools)
 	}
+	f.Unfit = cloneEach(f.Unfit)
 	f.Today = clone(f.Today)
 	f.Count = clone(f.Count)
 	f.Faster = clone(f.Faster)
@@ -172,25 +173,21 @@ func cloneEach[T any](list []*T) (copies []*T) {
 	return copies
 }
 
-// checkScreen holds the default screen to its length and its essential rows, also if its first lines get longer.
+// checkScreen holds the screen to its width, and any table of options to its essential rows.
 func checkScreen(t *testing.T, f *File) {
 	t.Helper()
-	const spareLines = 2
-	s := &PlanScreen{File: f}
-	for _, lines := range []int{layout.ScreenLines, layout.ScreenLines - spareLines} {
-		parts := s.fit(s.allParts(), lines)
-		d := s.document(parts)
-		text := cmdtest.Encode(t, document.Text, d)
-		assert.Check(t, layout.LineCount(d) <= lines, text)
-		for _, essential := range []func(*plan.Proposal) bool{
-			func(p *plan.Proposal) bool { return p.Choice == plan.Today },
-			func(p *plan.Proposal) bool { return p == f.Plans[0] },
-			func(p *plan.Proposal) bool { return p.Feasible && p.Remedy() == "" && p.Choice != plan.Quota },
-		} {
-			assert.Check(t, slices.ContainsFunc(parts.plans, essential) == slices.ContainsFunc(f.view().sized(), essential), text)
-		}
+	text := cmdtest.Encode(t, document.Text, Screen(&PlanScreen{File: f}))
+	for line := range strings.SplitSeq(text, "\n") {
+		assert.Check(t, utf8.RuneCountInString(line) <= 100, line)
 	}
-	assert.Check(t, len(s.fit(s.allParts(), 0).facts) == 0, "a fact has no place in the order in which facts are left out")
+	rows := options{f.view()}.rows()
+	for _, essential := range []func(*plan.Proposal) bool{
+		func(p *plan.Proposal) bool { return p.Choice == plan.Today },
+		func(p *plan.Proposal) bool { return p == f.Plans[0] },
+		func(p *plan.Proposal) bool { return p.Feasible && p.Remedy() == "" && p.Choice != plan.Quota },
+	} {
+		assert.Check(t, rows == nil || slices.ContainsFunc(rows, essential) == slices.ContainsFunc(f.view().sized(), essential), text)
+	}
 }
 
 // An outline has a line for each sentence, row and part of a chart. Unlike wrapped text, it changes only where
@@ -236,8 +233,19 @@ func (o *outline) addDocument(place string, d *document.Document) {
 	// Other packages word the findings and the steps.
 	var codes, actions []string
 	for _, f := range d.Findings {
-		codes = append(codes, string(f.Code))
+		if f.Code == "" { // A view has written it.
+			o.add(place+" warning", f.Text)
+		} else {
+			codes = append(codes, string(f.Code))
+		}
 	}
+	var settings []string
+	for _, a := range d.Assumptions {
+		if !a.Minor {
+			settings = append(settings, string(a.Setting))
+		}
+	}
+	o.add(place+" assumptions", strings.Join(settings, " "))
 	for _, s := range d.Steps {
 		actions = append(actions, s.Action)
 	}
@@ -285,7 +293,7 @@ func (o *outline) addChart(c *document.Chart) {
 	place := c.Name + " chart"
 	o.add(place, c.Title, c.Subtitle, fmt.Sprintf("%s by %s, limit %.3g", c.Y.Label, c.X.Label, c.Limit))
 	for _, l := range c.Lines {
-		o.add(place, words.Join(" ", "line", l.Name, string(l.Tone), "to", cmdtest.Dump(l.Points[len(l.Points)-1])))
+		o.add(place, paragraph("line", l.Name, string(l.Tone), "to", cmdtest.Dump(l.Points[len(l.Points)-1])))
 	}
 	for _, l := range c.Loads {
 		o.add(place, cmdtest.Dump(l))
@@ -295,10 +303,10 @@ func (o *outline) addChart(c *document.Chart) {
 	}
 	var marks []string
 	for _, m := range slices.Concat(c.Marks, c.Levels) {
-		marks = append(marks, words.Join(" ", m.Name, fmt.Sprintf("(%.3g, %.3g)", m.X, m.Y), string(m.Tone)))
+		marks = append(marks, paragraph(m.Name, fmt.Sprintf("(%.3g, %.3g)", m.X, m.Y), string(m.Tone)))
 	}
 	for _, d := range c.Dots {
-		marks = append(marks, words.Join(" ", d.Name, fmt.Sprintf("(%.3g)", d.Value), string(d.Tone)))
+		marks = append(marks, paragraph(d.Name, fmt.Sprintf("(%.3g)", d.Value), string(d.Tone)))
 	}
 	o.add(place, strings.Join(marks, "; "))
 }

@@ -9,6 +9,7 @@
 //   - plan.go and keychoice.go, which answer a request for one key and for several;
 //   - draft.go, base.go and groups.go, which complete the demand from the input, a deployed plan and live groups;
 //   - site.go, which finds the files and commands that the steps of a plan refer to;
-//   - view*.go, with the screens and the sentences that all views share;
-//   - review*.go, with the sections and charts of a review.
+//   - view.go and viewscreen.go, which put a screen together from its parts;
+//   - the other view*.go, each with one part as a small type, such as the answer, the facts, the options or the warnings;
+//   - review*.go, with the sections and charts that only a review has.
 package plancmd

@@ -133,6 +133,7 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 	(&File{Advice: advice}).markInvented(o.traffic)
 
 	result.Source = o.origin()
+	result.Assumptions = finding.MergeAssumptions(result.Assumptions, o.assumptions(advice))
 	result.Demand, result.Need = advice.Demand, advice.Need
 	// The keys and their shares depend neither on the count nor on the names, whose medians would take time.
 	counted := *o.traffic

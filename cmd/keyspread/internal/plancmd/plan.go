@@ -245,6 +245,7 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	}
 	// After a plan from a mean, the user could take --rate for a mean again.
 	file.StatedRate = o.Stated.Rate && (o.Base == nil || o.Base.Demand.PeakFactor == 0)
+	a.Assumptions = o.assumptions(a)
 	file.markInvented(o.traffic)
 	o.addOrderOfKey(file)
 	if !best.Feasible {
@@ -273,6 +274,14 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	}
 	file.Site = o.site(a, file.Plan != nil)
 	return file, nil
+}
+
+// assumptions returns the defaults behind an advice, with those of the input.
+func (o *Request) assumptions(a *plan.Advice) []finding.Assumption {
+	if o.input == nil {
+		return a.Assumptions
+	}
+	return finding.MergeAssumptions(a.Assumptions, o.input.Assumptions)
 }
 
 // premise returns what the planner has taken the input to be.
@@ -371,6 +380,7 @@ func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
 			return nil, o.Explain(err)
 		}
 		advice.AddFindings(o.InputFindings...)
+		advice.Assumptions = o.assumptions(advice)
 		result.Times = append(result.Times, TimedAdvice{ProcessingSeconds: t.Seconds(), Advice: advice})
 		if f, found := finding.Find(advice.Findings, finding.UnusedMeasure); found && !finding.Blocked(result.Times[0].Advice.Findings) {
 			result.Times[0].Advice.AddFindings(f) // The first row has the findings about the input.

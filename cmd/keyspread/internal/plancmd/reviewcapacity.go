@@ -7,24 +7,25 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// capacityChart shows the rate that each partition count carries, beside what the usual formula promises.
-// It is nil if it would prescribe the partitions that a measured throughput does not justify.
-func (v planView) capacityChart() *document.Chart {
-	if v.Evidence.Capacity == nil || v.withheldAbove() > 0 || v.Demand.LimitsCount() && !v.best.Feasible {
+// A capacityChart shows the rate that each partition count handles, beside what the usual formula promises.
+type capacityChart struct{ charts }
+
+// draw returns nil if the chart would prescribe the partitions that a measured throughput does not justify.
+func (v capacityChart) draw() *document.Chart {
+	if v.Evidence.Capacity == nil || (groups{v.planView}).withheldAbove() > 0 || v.Demand.LimitsCount() && !v.best.Feasible {
 		return nil
 	}
 	c := &document.Chart{
-		Name: "capacity", Title: v.capacityTitle(), X: document.CountAxis("partition"), Y: v.rateAxis(),
-		Subtitle: "The highest rate within the limit, with one consumer per partition, " +
+		Name: "capacity", Title: v.title(), X: document.CountAxis("partition"), Y: v.rateAxis(),
+		Subtitle: "The highest rate within the target, with one consumer per partition, " +
 			"in nine of ten simulated placements of the keys.",
 	}
 	c.X.Log, c.Y.Log = true, true // The counts double.
 	c.Y.Remark = "on a logarithmic scale"
-	hashing := "plain hashing"
+	hashing := "key hashing"
 	if v.IgnoresKeys {
 		hashing = "ignoring keys"
 	}
@@ -43,18 +44,18 @@ func (v planView) capacityChart() *document.Chart {
 		highest = max(highest, at.Formula, at.Planned)
 	}
 	if p := v.charted(); p != nil && p.WriteUtilisation != nil {
-		c.Subtitle += fmt.Sprintf(" A partition takes at most %s.", v.partitionRate())
+		c.Subtitle += fmt.Sprintf(" A partition accepts at most %s.", v.partitionRate())
 	}
-	c.Marks = v.capacityMarks()
+	c.Marks = v.marks()
 	v.addLevels(c, highest)
 	if p := v.best; p.Feasible && p.Quotas.HeldBack() == nil {
-		c.Subtitle += fmt.Sprintf(" With its own group and placement, the plan reaches the limit at %s.", v.roughRate(p.Headroom.Rate))
+		c.Subtitle += fmt.Sprintf(" With its own group and placement, the plan reaches the target at %s.", v.roughRate(p.Headroom.Rate))
 	}
 	return c
 }
 
 // addLevels draws the rates against which a count is judged, on a chart whose lines reach up to highest.
-func (v planView) addLevels(c *document.Chart, highest float64) {
+func (v capacityChart) addLevels(c *document.Chart, highest float64) {
 	// The lines rise, which leaves room for names at the lower right and the upper left.
 	left, right := c.X.TicksAt[0], slices.Max(c.X.TicksAt)
 	level := func(name string, x, rate float64) {
@@ -81,48 +82,49 @@ func (v planView) addLevels(c *document.Chart, highest float64) {
 }
 
 // charted returns the plan behind [plan.Capacity.Planned], or nil.
-func (v planView) charted() *plan.Proposal {
+func (v capacityChart) charted() *plan.Proposal {
 	if v.best.Feasible {
 		return v.best
 	}
 	return v.reorderingWayOut()
 }
 
-func (v planView) plannedTone() document.Tone {
+func (v capacityChart) plannedTone() document.Tone {
 	if v.best.Feasible {
 		return document.Recommended
 	}
 	return ""
 }
 
-// plannedSetup names what the charted plan adds to plain hashing, as in "with pinned keys". It may be empty.
-func (v planView) plannedSetup() string {
+// plannedSetup names what the charted plan adds to key hashing, as in "with pinning". It may be empty.
+func (v capacityChart) plannedSetup() string {
 	p := v.charted()
-	setup := remedyName(p.Remedy())
-	if p.Remedy() == plan.ShareGroup {
-		setup = "a share group of " + units.Plural(p.Consumers/p.Partitions, "consumer") + " per partition"
-	} else if p.Threads > 1 {
-		setup = words.Join(" and ", setup, fmt.Sprint(p.Threads, " threads per consumer"))
+	switch {
+	case p.Remedy() == plan.ShareGroup:
+		return fmt.Sprintf("with a share group of %s per partition", units.Plural(p.Consumers/p.Partitions, "consumer"))
+	case p.Remedy() != "" && p.Threads > 1:
+		return fmt.Sprintf("with %s and %d threads per consumer", optionNoun(p.Remedy()), p.Threads)
+	case p.Remedy() != "":
+		return "with " + optionNoun(p.Remedy())
+	case p.Threads > 1:
+		return fmt.Sprintf("with %d threads per consumer", p.Threads)
 	}
-	if setup == "" {
-		return ""
-	}
-	return "with " + setup
+	return ""
 }
 
-// capacityMarks labels the plan's count, and the count that the reader compares with it: today's or the next smaller one.
-func (v planView) capacityMarks() (marks []document.Mark) {
+// marks labels the plan's count, and the count that the reader compares with it: today's or the next smaller one.
+func (v capacityChart) marks() (marks []document.Mark) {
 	mark := func(name string, n int, rate float64, tone document.Tone) {
 		at := document.Point{X: float64(n), Y: units.Round(rate, 3)}
 		if rate > 0 && (marks == nil || marks[0].Point != at) {
-			name = words.Join(": ", name, v.roughRate(rate)+" on "+units.FormatCount(int64(n)))
+			name = fmt.Sprintf("%s: %s on %d", name, v.roughRate(rate), n)
 			marks = append(marks, document.Mark{Name: name, Point: at, Tone: tone})
 		}
 	}
 	if p := v.charted(); p != nil {
 		name := "the plan's count"
 		if !p.Feasible {
-			name = string(p.Choice)
+			name = optionNoun(p.Choice)
 		}
 		mark(name, p.Partitions, p.CarriedRate, v.plannedTone())
 	}
@@ -135,25 +137,25 @@ func (v planView) capacityMarks() (marks []document.Mark) {
 		i := slices.IndexFunc(v.Evidence.Capacity, func(c plan.Capacity) bool { return c.Partitions == v.best.Partitions })
 		mark("without threads", v.best.Partitions, v.Evidence.Capacity[i].Hashing, "")
 	} else if v.Count != nil {
-		mark("", v.Count.Smaller, v.Count.SmallerRate, "")
+		mark("the next smaller count", v.Count.Smaller, v.Count.SmallerRate, "")
 	}
 	return marks
 }
 
-// capacityTitle says what the plan's count carries. Without a plan, the title is about plain hashing.
-func (v planView) capacityTitle() string {
-	p, e, peak := v.best, v.Evidence, "the peak of "+v.designRate()
-	if p.Feasible {
-		rate := words.Join(" ", v.roughRate(p.CarriedRate), v.plannedSetup())
-		return fmt.Sprintf("A count of %d carries %s if the keys land badly, against %s", p.Partitions, rate, peak)
+// title says what the plan's count handles. Without a plan, the title is about key hashing.
+func (v capacityChart) title() string {
+	p, e, peak := v.best, v.Evidence, fmt.Sprintf("the %s expected %s", v.rate(v.Need.Rate), v.when())
+	enough := slices.IndexFunc(e.Capacity, func(c plan.Capacity) bool { return c.Hashing >= v.Need.Rate })
+	switch {
+	case p.Feasible && v.plannedSetup() != "":
+		return fmt.Sprintf("%d partitions handle %s %s, against %s", p.Partitions, v.roughRate(p.CarriedRate), v.plannedSetup(), peak)
+	case p.Feasible:
+		return fmt.Sprintf("%d partitions handle %s even if the keys hash badly, against %s", p.Partitions, v.roughRate(p.CarriedRate), peak)
+	case e.KeyCeiling < v.Need.Rate:
+		return fmt.Sprintf("No count handles %s in order: the largest key sets a ceiling of %s", peak, v.roughRate(e.KeyCeiling))
+	case enough >= 0:
+		return fmt.Sprintf("With key hashing and one %s per partition, %d partitions handle %s", v.worker(), e.Capacity[enough].Partitions, peak)
 	}
-	if e.KeyCeiling < v.Need.Rate {
-		return fmt.Sprintf("No count carries %s in order: the largest key sets a ceiling of %s", peak,
-			v.roughRate(e.KeyCeiling))
-	}
-	setup := fmt.Sprintf("With plain hashing and one %s per partition", v.worker())
-	if i := slices.IndexFunc(e.Capacity, func(c plan.Capacity) bool { return c.Hashing >= v.Need.Rate }); i >= 0 {
-		return fmt.Sprintf("%s, a count of %d carries %s", setup, e.Capacity[i].Partitions, peak)
-	}
-	return fmt.Sprintf("%s, no count up to %d carries %s", setup, e.Capacity[len(e.Capacity)-1].Partitions, peak)
+	return fmt.Sprintf("With key hashing and one %s per partition, no count up to %d handles %s", v.worker(),
+		e.Capacity[len(e.Capacity)-1].Partitions, peak)
 }

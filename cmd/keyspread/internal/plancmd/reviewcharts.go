@@ -5,19 +5,22 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// charts returns the charts that open a review, and those of its evidence. A chart with nothing to show is left out.
-func (v planView) charts() (main, evidence []*document.Chart) {
+// charts draws the evidence of a review.
+type charts struct{ planView }
+
+// all returns the charts that open a review, and those of its evidence. A chart with nothing to show is left out.
+func (v charts) all() (main, evidence []*document.Chart) {
 	list := func(charts ...*document.Chart) []*document.Chart {
 		var d document.Document
 		for _, chart := range charts {
@@ -27,21 +30,41 @@ func (v planView) charts() (main, evidence []*document.Chart) {
 	}
 	comparison, churn := v.comparisonChart(), v.churnChart()
 	if v.Today == nil { // The count leads, because it lasts for years, unlike the group.
-		return list(v.capacityChart(), v.balanceChart()), list(comparison, churn, v.trafficChart(), v.lagChart())
+		return list(capacityChart{v}.draw(), v.balanceChart()), list(comparison, churn, v.trafficChart(), v.lagChart())
 	}
-	if p := v.proposed(); comparison != nil && (p == nil || !v.grows(p)) { // The comparison has all churn that is in question.
+	if p := (decision{v.planView}).proposed(); comparison != nil && (p == nil || !v.grows(p)) { // The comparison has all churn that is in question.
 		churn = nil
 	}
-	return list(comparison, v.balanceChart()), list(churn, v.trafficChart(), v.capacityChart(), v.lagChart())
+	return list(comparison, v.balanceChart()), list(churn, v.trafficChart(), capacityChart{v}.draw(), v.lagChart())
+}
+
+// few returns at most three charts, which show why the plan works and, if there is room, the cause and a tenant's surge.
+func (v charts) few() []*document.Chart {
+	const most = 3
+	var d document.Document
+	d.Charts, _ = v.all()
+	surge := surge{v.planView}.chart()
+	switch {
+	case v.best.Choice.LimitsTenants():
+		d.AddChart(v.ofTopic(surge))
+		surge = nil
+	case v.Today == nil: // The opening has the capacity.
+		d.AddChart(v.ofTopic(v.comparisonChart()))
+	case !v.best.Choice.Routes() && v.Oversized == nil: // Otherwise the count is not the point.
+		d.AddChart(v.ofTopic(capacityChart{v}.draw()))
+	}
+	d.AddChart(v.ofTopic(v.trafficChart()))
+	d.AddChart(v.ofTopic(surge))
+	return layout.First(d.Charts, most)
 }
 
 // baselineName is a short adverbial for Evidence.Hashing.
-func (v planView) baselineName() string {
+func (v charts) baselineName() string {
 	switch {
 	case v.Today == nil && v.isBaseline(v.Evidence.Formula):
 		return "with the formula's count"
 	case v.Today == nil:
-		return "with plain hashing"
+		return "with key hashing"
 	case v.Need.Rate != v.Demand.PeakRate:
 		return "without a change"
 	}
@@ -49,7 +72,7 @@ func (v planView) baselineName() string {
 }
 
 // countName labels the formula's count, which a chart uses only if there is no plan.
-func (v planView) countName(n int) string {
+func (v charts) countName(n int) string {
 	if !v.best.Feasible && n == v.Need.Partitions && n != v.Demand.Partitions {
 		return "the formula's " + units.Plural(n, "partition")
 	}
@@ -57,20 +80,20 @@ func (v planView) countName(n int) string {
 }
 
 // isBaseline reports whether a plan has the topic, routing and group of the baseline.
-func (v planView) isBaseline(p *plan.Proposal) bool {
+func (v charts) isBaseline(p *plan.Proposal) bool {
 	h := v.Evidence.Hashing
 	plain := p.Choice == plan.Today || p.Choice == plan.Partitions
 	return plain && p.Partitions == h.Partitions && p.Consumers == h.Consumers
 }
 
 // writesAreCharted reports whether the write limit is the problem, so that charts show partitions and not consumers.
-func (v planView) writesAreCharted() bool {
+func (v charts) writesAreCharted() bool {
 	return v.writesDecide(v.Evidence.Hashing) || v.Today == nil && v.writesDecide(v.Evidence.Formula)
 }
 
 // utilisationChart returns an empty chart of utilisations, and what they are the utilisations of.
-func (v planView) utilisationChart(name string) (_ *document.Chart, subject string) {
-	c := &document.Chart{Name: name, Limit: v.limit(), Y: layout.Axis("utilisation", units.KindShare)}
+func (v charts) utilisationChart(name string) (_ *document.Chart, subject string) {
+	c := &document.Chart{Name: name, Limit: v.limit(), Y: layout.Axis("load against capacity", units.KindShare)}
 	if v.writesAreCharted() {
 		c.Limit = v.Demand.Utilisation
 		return c, "partition"
@@ -79,13 +102,13 @@ func (v planView) utilisationChart(name string) (_ *document.Chart, subject stri
 }
 
 // balanceChart draws the load under the plan, beside that of today or of the formula's count.
-func (v planView) balanceChart() *document.Chart {
+func (v charts) balanceChart() *document.Chart {
 	c, subject := v.utilisationChart("balance")
 	e, meaning := v.Evidence, "the work that it gets, as a share of what it can do"
 	if v.writesAreCharted() {
 		meaning = "what it receives, as a share of " + v.partitionRate()
 	}
-	var peaks words.Clauses
+	var peaks []string
 	add := func(name string, p *plan.Proposal) {
 		l := consumerBars(p, e.Keys)
 		if v.writesAreCharted() {
@@ -101,7 +124,7 @@ func (v planView) balanceChart() *document.Chart {
 		}
 		l.Name = words.Capitalise(name) + ": " + l.Name
 		c.Loads = append(c.Loads, l)
-		peaks.Add(true, "at %s %s", units.FormatUtilisation(l.Values[0], c.Limit), name)
+		peaks = append(peaks, units.FormatUtilisation(l.Values[0], c.Limit)+" "+name)
 	}
 	if v.Today == nil {
 		add("with the formula's count", e.Formula)
@@ -109,13 +132,13 @@ func (v planView) balanceChart() *document.Chart {
 	if v.Today != nil || !v.best.Feasible && !v.isBaseline(e.Formula) {
 		add(v.baselineName(), e.Hashing)
 	}
-	if other := v.alternative(); other != nil && !v.isBaseline(other) {
-		add("with the alternative, "+string(other.Choice), other)
+	if other := (decision{v.planView}).alternative(); other != nil && !v.isBaseline(other) {
+		add("with "+optionNoun(other.Choice), other)
 	} else if v.best.Feasible && (v.Today == nil || !v.isBaseline(v.best)) {
 		add("with the plan", v.best)
 	}
-	c.Title = fmt.Sprintf("The busiest %s runs %s", subject, peaks)
-	c.Subtitle = fmt.Sprintf("Simulated utilisation of each %s: %s.", subject, meaning)
+	c.Title = fmt.Sprintf("The busiest %s runs at %s", subject, strings.Join(peaks, ", and at "))
+	c.Subtitle = fmt.Sprintf("Simulated load of each %s: %s.", subject, meaning)
 	if v.Window != nil {
 		c.Subtitle += " Each bar is from its own busiest time."
 	}
@@ -123,7 +146,7 @@ func (v planView) balanceChart() *document.Chart {
 		c.Subtitle += fmt.Sprintf(" The formula assumes even load, and divides %s by %s for each partition.",
 			v.rate(v.Need.Rate), v.rate(v.Need.PartitionRate))
 	}
-	if p := v.proposed(); p != nil && p.Threads > 1 && e.Keys != nil && !v.writesAreCharted() {
+	if p := (decision{v.planView}).proposed(); p != nil && p.Threads > 1 && e.Keys != nil && !v.writesAreCharted() {
 		c.Subtitle += " A key has one thread, and a bar shows that thread if it is busier."
 	}
 	c.X = layout.Axis(subject, units.KindCount).WithRemark("busiest first")
@@ -132,7 +155,7 @@ func (v planView) balanceChart() *document.Chart {
 
 // consumerBars marks the hot keys, and names the largest. More names would crowd a panel.
 func consumerBars(p *plan.Proposal, ranking []plan.HotKey) *document.Loads {
-	l := &document.Loads{Name: steps.GroupOf(p), First: 1, Follows: document.AsConsumer}
+	l := &document.Loads{Name: groupOf(p), First: 1, Follows: document.AsConsumer}
 	for i, load := range p.Loads {
 		l.Values = append(l.Values, load.Utilisation)
 		if load.KeyUtilisation > 0 {
@@ -154,14 +177,14 @@ func consumerBars(p *plan.Proposal, ranking []plan.HotKey) *document.Loads {
 }
 
 // ofTopic names the topic, because a chart can stand alone. The chart may be nil.
-func (v planView) ofTopic(c *document.Chart) *document.Chart {
+func (v charts) ofTopic(c *document.Chart) *document.Chart {
 	if c != nil && v.Input != "" && v.Topic != words.UnnamedTopic {
 		c.Subtitle = "Topic " + v.Topic + ". " + c.Subtitle
 	}
 	return c
 }
 
-func (v planView) rateAxis() document.Axis {
+func (v charts) rateAxis() document.Axis {
 	if v.Demand.By == placement.Bytes {
 		return layout.Axis("bytes per second", units.KindBytes)
 	}
@@ -169,24 +192,24 @@ func (v planView) rateAxis() document.Axis {
 }
 
 // trafficChart shows the hot keys over time or, without times, by size.
-func (v planView) trafficChart() *document.Chart {
+func (v charts) trafficChart() *document.Chart {
 	t, keys := v.Evidence.Timeline, layout.First(v.Evidence.Keys, 3)
 	if t == nil {
 		return v.keysChart()
 	}
 	c := &document.Chart{
-		Name: "traffic", Title: "Traffic peaks at " + v.rate(v.Need.Rate),
+		Name:     "traffic",
 		Subtitle: fmt.Sprintf("Measured in windows of %s.", units.FormatSeconds(v.Window.Seconds)),
 		X:        layout.Axis("time", units.KindSeconds).WithRemark("since " + t.Start.Format("2006-01-02 15:04 MST")),
 		Y:        v.rateAxis(),
 	}
 	switch {
 	case len(keys) == 0:
-		c.Title += ", without a hot key"
+		c.Title = fmt.Sprintf("Traffic peaks at %s, without a hot key", v.rate(v.Need.Rate))
 	case t.HotKeysChange:
-		c.Title += ", and hot keys come and go"
+		c.Title = fmt.Sprintf("Traffic peaks at %s, and hot keys come and go", v.rate(v.Need.Rate))
 	default:
-		c.Title += ", and its largest key at " + v.rate(keys[0].Rate)
+		c.Title = fmt.Sprintf("Traffic peaks at %s, and its largest key at %s", v.rate(v.Need.Rate), v.rate(keys[0].Rate))
 	}
 	if v.rate(v.Window.Rate) != v.rate(v.Need.Rate) {
 		c.Subtitle += fmt.Sprintf(" Scaled from a peak of %s.", v.rate(v.Window.Rate))
@@ -213,7 +236,7 @@ func (v planView) trafficChart() *document.Chart {
 	return c
 }
 
-func (v planView) keysChart() *document.Chart {
+func (v charts) keysChart() *document.Chart {
 	keys, throughput := v.Evidence.Keys, v.Demand.ConsumerRate
 	if len(keys) == 0 {
 		return nil
@@ -234,7 +257,7 @@ func (v planView) keysChart() *document.Chart {
 	return c
 }
 
-func (v planView) lagChart() *document.Chart {
+func (v charts) lagChart() *document.Chart {
 	e := v.Evidence
 	if e.Before == nil || !layout.Lags(e.Before) && (e.After == nil || !layout.Lags(e.After)) {
 		return nil
@@ -258,29 +281,11 @@ func (v planView) lagChart() *document.Chart {
 	return c
 }
 
-// proposed returns the plan or, without one, the alternative. That may be nil.
-func (v planView) proposed() *plan.Proposal {
-	if v.best.Feasible {
-		return v.best
-	}
-	return v.alternative()
-}
-
-// remedyName names a remedy after the word "with".
-func remedyName(c plan.Choice) string {
-	names := map[plan.Choice]string{
-		plan.Partitions: "key hashing", plan.Pinned: "pinned keys", plan.Isolated: "isolated keys",
-		plan.Salted: "chosen salts", plan.NoKey: "no key", plan.PerTenant: "pools of tenants", plan.ShareGroup: "a share group",
-		plan.Quota: "quotas",
-	}
-	return cmp.Or(names[c], string(c))
-}
-
 // comparisonChart shows the balance, the ordering loss and the churn of each remedy, as a simulation does for its
 // strategies. It is nil unless a remedy treats a hot key, and the topic is above its limit or the plan is such a remedy.
-func (v planView) comparisonChart() *document.Chart {
-	e, stated := v.Evidence, v.proposed()
-	plans := append(v.reviewedPlans(), e.Unfit...)
+func (v charts) comparisonChart() *document.Chart {
+	e, stated := v.Evidence, (decision{v.planView}).proposed()
+	plans := optionTable{v.planView}.plans()
 	treatable := e.Keys != nil && slices.ContainsFunc(plans, func(p *plan.Proposal) bool { return p.Remedy().Routes() })
 	if !treatable || v.worstTone(e.Hashing) == document.Fine && !v.best.Choice.Routes() {
 		return nil
@@ -291,13 +296,13 @@ func (v planView) comparisonChart() *document.Chart {
 	c, subject := v.utilisationChart("remedies")
 	c.Wide = true
 	c.Table = &document.BarTable{Columns: layout.ComparisonColumns("today")}
-	c.Table.Columns[0].Label = "utilisation of the busiest " + subject
+	c.Table.Columns[0].Label = "load of the busiest " + subject
 	if v.Today == nil { // There is no switch, and so no churn.
 		c.Table.Columns = c.Table.Columns[:2]
 	}
 	c.Title = "No plan meets the requirements"
 	c.Subtitle = fmt.Sprintf("Simulated for %s, on %s and %s unless a row differs.",
-		v.rate(v.Need.Rate), v.countName(e.Hashing.Partitions), steps.GroupOf(e.Hashing))
+		v.rate(v.Need.Rate), v.countName(e.Hashing.Partitions), groupOf(e.Hashing))
 	for _, p := range plans {
 		row := v.comparisonRow(p)
 		row.Cells = row.Cells[:len(c.Table.Columns)]
@@ -312,21 +317,13 @@ func (v planView) comparisonChart() *document.Chart {
 		if !v.best.Feasible {
 			name = "The alternative"
 		}
-		var figures words.Clauses
-		figures.Add(true, "runs the busiest %s at %s", subject, units.FormatUtilisation(cells[0].Value, c.Limit))
-		figures.Add(stated.KeepsOrder, "keeps every key in order")
-		figures.Add(!stated.KeepsOrder, "splits %s of the traffic", units.FormatPercent(cells[1].Value))
-		figures.Add(v.Today != nil, "moves %s of the traffic", units.FormatPercent(cell.OrNaN(stated.RecordsMovedShare)))
-		c.Title = name + " " + figures.String()
-		if stated.Choice == plan.Quota {
-			c.Title = fmt.Sprintf("%s %s, and holds back %s of the traffic", name, figures[0], units.FormatPercent(stated.Quotas.HeldBackShare))
-		}
+		c.Title = v.comparisonTitle(name, subject, stated, units.FormatUtilisation(cells[0].Value, c.Limit))
 		if stated.Containment != nil {
 			c.Title = "The plan contains the overload, and runs the consumers of the other keys at up to " +
 				v.utilisation(*stated.OtherUtilisation)
 		}
 		if stated.Containment != nil && !stated.KeepsOrder {
-			c.Subtitle += " The moved keys also lose their order at the plan's switch."
+			c.Subtitle += " The moved keys also lose their order during the rollout."
 		}
 	}
 	if v.Oversized != nil && !v.writesAreCharted() {
@@ -335,9 +332,24 @@ func (v planView) comparisonChart() *document.Chart {
 	return c
 }
 
+// comparisonTitle gives the load of the stated plan, and its main cost.
+func (v charts) comparisonTitle(name, subject string, p *plan.Proposal, load string) string {
+	switch {
+	case p.Choice == plan.Quota:
+		return fmt.Sprintf("%s runs the busiest %s at %s, and holds back %s of the records", name, subject, load,
+			units.FormatPercent(p.Quotas.HeldBackShare))
+	case p.SplitsAnyKey:
+		return fmt.Sprintf("%s runs the busiest %s at %s, but any key can lose its order", name, subject, load)
+	case !p.KeepsOrder:
+		return fmt.Sprintf("%s runs the busiest %s at %s, but %s of the records lose their order", name, subject, load,
+			units.FormatPercent(cell.OrNaN(p.SplitShare)))
+	}
+	return fmt.Sprintf("%s runs the busiest %s at %s, and keeps every key in order", name, subject, load)
+}
+
 // addDelays shows what each plan does for the other keys or tenants. Beside a key that is too large, the balance cannot.
-func (v planView) addDelays(t *document.BarTable, plans []*plan.Proposal) {
-	withTenants := v.tenants() != nil
+func (v charts) addDelays(t *document.BarTable, plans []*plan.Proposal) {
+	withTenants := tenants{v.planView}.review() != nil
 	t.Columns = slices.Insert(t.Columns, 1, layout.DelayColumn(withTenants))
 	for i, p := range plans {
 		delayed := cell.OrNaN(p.DelayedKeyShare)
@@ -353,20 +365,26 @@ func (v planView) addDelays(t *document.BarTable, plans []*plan.Proposal) {
 }
 
 // comparisonRow has the verdict of a plan, because a low bar alone would look like a recommendation.
-func (v planView) comparisonRow(p *plan.Proposal) document.BarRow {
+func (v charts) comparisonRow(p *plan.Proposal) document.BarRow {
 	baseline := v.Evidence.Hashing
-	name := words.Clauses{remedyName(cmp.Or(p.Remedy(), plan.Partitions))}
+	name := []string{optionNoun(cmp.Or(p.Remedy(), plan.Partitions))}
 	if p.Choice == plan.Today || p.Choice == plan.Quota {
-		name[0] = remedyName(p.Choice)
+		name[0] = optionNoun(p.Choice)
 	}
-	name.Add(p.Partitions != baseline.Partitions, "%s", units.Plural(p.Partitions, "partition"))
-	name.Add(p.Threads == 1 && (p.Consumers != baseline.Consumers || baseline.Threads > 1), "%s", units.Plural(p.Consumers, "consumer"))
-	name.Add(p.Threads > 1, "%d × %d threads", p.Consumers, p.Threads)
+	if p.Partitions != baseline.Partitions {
+		name = append(name, units.Plural(p.Partitions, "partition"))
+	}
+	if p.Consumers != baseline.Consumers {
+		name = append(name, units.Plural(p.Consumers, "consumer"))
+	}
+	if p.Threads != baseline.Threads {
+		name = append(name, units.Plural(p.Threads, "thread")+" each")
+	}
 	load := p.Utilisation
 	if v.writesAreCharted() {
 		load = written(p)
 	}
-	return document.BarRow{Name: words.Join(", ", name...), Remark: v.verdict(p), Cells: []document.BarCell{
+	return document.BarRow{Name: strings.Join(name, ", "), Remark: details{v.planView}.verdict(p), Cells: []document.BarCell{
 		{Value: load},
 		{Value: cell.OrNaN(p.SplitShare), Suffix: layout.SplitCell(p.SplitShare, p.SplitsAnyKey).Mark},
 		{Value: cell.OrNaN(p.RecordsMovedShare)},
@@ -375,7 +393,7 @@ func (v planView) comparisonRow(p *plan.Proposal) document.BarRow {
 
 // churnChart shows what growing the topic would move. It starts from today's count, because a change from there is
 // what the reader must approve, or else from the plan's.
-func (v planView) churnChart() *document.Chart {
+func (v charts) churnChart() *document.Chart {
 	e, p := v.Evidence, v.best
 	if e.Resizes == nil {
 		return nil
@@ -388,12 +406,11 @@ func (v planView) churnChart() *document.Chart {
 	}
 	from := e.ResizedFrom
 	c := layout.NewChurnChart(from, points)
-	c.Subtitle = "Simulated with plain hashing. A key that moves can overtake its own older records."
+	c.Subtitle = "Simulated with key hashing. A key that moves can overtake its own older records."
 	slices.Sort(shares)
 	most := math.Floor(100 * shares[len(shares)/3]) // Two thirds of the counts move at least this percentage.
-	c.Title = fmt.Sprintf("Growing from %d to %d partitions would move %s of the keys, ",
-		from, 2*from, units.FormatPercent(points[from-1].Y))
-	c.Title += fmt.Sprintf("and most counts move %.0f%% or more", most)
+	c.Title = fmt.Sprintf("Growing from %d to %d partitions would move %s of the keys, and most counts move %.0f%% or more",
+		from, 2*from, units.FormatPercent(points[from-1].Y), most)
 
 	start := document.Mark{Name: fmt.Sprint("today: ", from), Point: document.Point{X: float64(from)}}
 	switch {

@@ -9,30 +9,30 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// This file shows the surge of a tenant. Package comparison judges the protections, as it does for simulate.
+// A surge shows what one tenant can do to the others. The protections are judged as for simulate.
+type surge struct{ planView }
 
-// surge returns nil unless the review has simulated one.
-func (v planView) surge() *plan.Surge {
-	if v.tenants() == nil {
-		return nil
+// result returns nil unless the review has simulated one.
+func (v surge) result() *plan.Surge {
+	if r := (tenants{v.planView}).review(); r != nil {
+		return r.Surge
 	}
-	return v.tenants().Surge
+	return nil
 }
 
-// surgesOnPlan reports whether the surge was simulated on the recommendation itself.
-func (v planView) surgesOnPlan() bool {
+// isOnPlan reports whether the surge was simulated on the recommendation itself.
+func (v surge) isOnPlan() bool {
 	return v.best.Feasible && v.best.Remedy() == ""
 }
 
-// compareSurge returns the comparison with its first lines, in a document of its own, and the title for its figure.
-func (v planView) compareSurge() (_ comparison.View, title string) {
-	s := v.surge()
+// compare returns the comparison with its first lines, in a document of its own, and the title for its figure.
+func (v surge) compare() (_ comparison.View, title string) {
+	s := v.result()
 	c := comparison.OfSurge(new(document.Document), s)
 	c.InBytes = v.Demand.By == placement.Bytes
 	c.NewTopic = v.Today == nil
@@ -42,50 +42,48 @@ func (v planView) compareSurge() (_ comparison.View, title string) {
 	return c, title
 }
 
-// surgePremise says which tenant surges, on which topic, and how far.
-func (v planView) surgePremise() string {
-	s := v.surge()
-	name, topic := words.Name(s.Tenant), "On "+v.surgedTopic()
-	if !v.surgesOnPlan() {
-		topic = "With key hashing on " + v.surgedTopic()
-	}
+// premise says which tenant surges, on which topic, and how far.
+func (v surge) premise() string {
+	s := v.result()
+	name := words.Name(s.Tenant)
 	var room string
 	switch {
 	case s.OverloadFactor == 0:
-		room = "a consumer is overloaded even without a surge, and the noisy tenant is " + name
+		room = fmt.Sprintf("With key hashing on %s, a consumer is overloaded even without a surge. The noisy tenant is %s.", v.topic(), name)
 	case roundDown(s.OverloadFactor) == 1:
-		room = "almost any growth of " + name + " overloads a consumer"
+		room = fmt.Sprintf("With key hashing on %s, almost any growth of %s overloads a consumer.", v.topic(), name)
 	default:
-		room = fmt.Sprintf("%s overloads a consumer beyond %s times its peak", name, units.FormatNumber(roundDown(s.OverloadFactor)))
+		room = fmt.Sprintf("With key hashing on %s, %s overloads a consumer beyond %s times its peak.", v.topic(), name,
+			units.FormatNumber(roundDown(s.OverloadFactor)))
 	}
 	if s.Factor == 1 {
-		return fmt.Sprintf("%s, %s. Take that tenant's peak as a lasting surge.", topic, room)
+		return paragraph(room, "Suppose that this tenant stays at its peak.")
 	}
-	return fmt.Sprintf("%s, %s. Suppose a lasting surge to %s times its peak.", topic, room, units.FormatNumber(s.Factor))
+	return paragraph(room, fmt.Sprintf("Suppose a lasting surge to %s times its peak.", units.FormatNumber(s.Factor)))
 }
 
-func (v planView) surgedTopic() string {
-	s := v.surge()
-	return v.countName(s.Partitions) + " and " + steps.GroupOf(&plan.Proposal{Consumers: s.Consumers, Threads: s.Threads})
+func (v surge) topic() string {
+	s := v.result()
+	return charts{v.planView}.countName(s.Partitions) + " and " + groupOf(&plan.Proposal{Consumers: s.Consumers, Threads: s.Threads})
 }
 
-// surgeAnswer returns the premise and the first lines of the comparison. It is empty without a surge.
-func (v planView) surgeAnswer() string {
-	if v.surge() == nil {
+// answer returns the premise and the first lines of the comparison. It is empty without a surge.
+func (v surge) answer() string {
+	if v.result() == nil {
 		return ""
 	}
-	c, _ := v.compareSurge()
-	return v.surgePremise() + " " + words.Join(" ", c.Summary...)
+	c, _ := v.compare()
+	return v.premise() + " " + paragraph(c.Summary...)
 }
 
-// surgeSummary is like surgeAnswer in one sentence, which leaves the protections to the section.
-func (v planView) surgeSummary() string {
-	s := v.surge()
+// summary is like answer in one sentence, which leaves the protections to the section.
+func (v surge) summary() string {
+	s := v.result()
 	if s == nil || s.Results[0].DelayedTenants == nil {
 		return ""
 	}
 	hashing := "Without a protection"
-	if !v.surgesOnPlan() {
+	if !v.isOnPlan() {
 		hashing = "With key hashing alone"
 	}
 	delayed := layout.Delayed(float64(*s.Results[0].DelayedTenants), true)
@@ -93,58 +91,58 @@ func (v planView) surgeSummary() string {
 }
 
 // quotaRates gives the rates of the row "quota", how to get them, and their limits. It is empty without a surge.
-func (v planView) quotaRates() string {
-	s := v.surge()
-	if s == nil || v.best.Choice == plan.Quota && v.surgesOnPlan() { // The plan itself has said all of that.
+func (v surge) quotaRates() string {
+	s := v.result()
+	if s == nil || v.best.Choice == plan.Quota && v.isOnPlan() { // The plan itself has said all of that.
 		return ""
 	}
-	rates := "The quotas have " + v.ratesOf(s.Quotas) + "."
-	if s.Quotas.HeldBack() != nil {
-		rates += " Even without a surge, that holds back " + words.Tenants(s.Quotas.HeldBack()) + "."
+	list := []string{quotas{v.planView}.rates(s.Quotas)}
+	if held := s.Quotas.HeldBack(); held != nil {
+		list = append(list, fmt.Sprintf("Even without a surge, that holds back %s.", words.Tenants(held)))
 	}
-	if s.Quotas.Uncontained() != nil {
-		rates += " At another time, a surge of " + words.Tenants(s.Quotas.Uncontained()) + " can still overload a consumer."
+	if loose := s.Quotas.Uncontained(); loose != nil {
+		list = append(list, fmt.Sprintf("At another time, a surge of %s can still overload a consumer.", words.Tenants(loose)))
 	}
-	return words.Join(" ", rates, v.savingQuotas(), "Quotas "+quotaLimits+".")
+	return paragraph(append(list, v.savingQuotas(), quotaLimits)...)
 }
 
 // savingQuotas points to the choice quota, which keeps the topic and the group that it is given.
-func (v planView) savingQuotas() string {
-	s, today := v.surge(), v.Find(plan.Today)
+func (v surge) savingQuotas() string {
+	s, today := v.result(), v.Find(plan.Today)
 	hashesToday := v.Today != nil && today.Remedy() == ""
 	switch {
 	case v.Generated != nil && v.Generated.Tenants.Count > 0:
-		return "These rates fit only the invented keys, so plan the quotas once the real keys are known."
+		return "These rates fit only the generated keys, so plan the quotas once the real keys are known."
 	case words.HasRemainder(v.Findings):
 		return "These rates leave out the unlisted keys, so plan the quotas from a full list."
 	case hashesToday && s.Partitions == today.Partitions && s.Consumers == today.Consumers && s.Threads == today.Threads:
-		return "To save these rates, plan with " + cmp.Or(v.hint("--choice quota"), "the choice quota") + "."
+		return cmp.Or(v.hint("To save these rates, plan with --choice quota."), "A plan with only quotas saves these rates.")
 	}
-	return fmt.Sprintf("These rates fit only key hashing on %s. Once the topic has that, the choice quota saves them.", v.surgedTopic())
+	return fmt.Sprintf("These rates fit only key hashing on %s. Once the topic has that, a plan with only quotas saves them.", v.topic())
 }
 
-// addSurge writes the first lines, the figure and the table of the comparison.
-func (v planView) addSurge(d *document.Document) {
-	c, _ := v.compareSurge()
+// add writes the first lines, the figure and the table of the comparison.
+func (v surge) add(d *document.Document) {
+	c, _ := v.compare()
 	c.AddTable()
-	d.Summary = words.NonEmpty([]string{v.surgePremise(), words.Join(" ", c.Summary...), v.quotaRates()})
-	d.AddChart(v.ofTopic(v.tenantChart()))
+	d.Summary = words.NonEmpty([]string{v.premise(), paragraph(c.Summary...), v.quotaRates()})
+	d.AddChart(charts{v.planView}.ofTopic(v.chart()))
 	c.Tables[0].Title = ""  // The figure right above names the group.
 	d.Tables = c.Tables[:1] // Nobody switches during the surge, so the cost of that is left out.
 	d.Explain("A quota holds a tenant's excess back at the producers. Dedicated consumers read a topic of that " +
 		"tenant's own. Per-tenant partitions are taken from this topic, and can be too few even before the surge.")
 	d.Basis = c.Legend
 	if v.limit() != metrics.UtilisationLimit {
-		d.Note("The comparison has the limit of keyspread simulate, and not that of the plan.")
+		d.Note("The comparison has the target of keyspread simulate, and not that of the plan.")
 	}
 }
 
-// tenantChart is nil without a surge.
-func (v planView) tenantChart() *document.Chart {
-	if v.surge() == nil {
+// chart is nil without a surge.
+func (v surge) chart() *document.Chart {
+	if v.result() == nil {
 		return nil
 	}
-	c, title := v.compareSurge()
+	c, title := v.compare()
 	chart := c.Figure(title)
 	chart.Name = "tenants"
 	return chart

@@ -18,7 +18,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -415,49 +414,49 @@ func TestEvidenceVariants(t *testing.T) {
 		}},
 		{"fine", "no other counts", func(v planView) { v.Evidence.Resizes = nil }},
 		{"limited", "no count is enough", func(v planView) { v.Evidence.Capacity = v.Evidence.Capacity[:1] }},
-		{"tenants", "no surge", func(v planView) { v.tenants().Surge = nil }},
-		{"tenants", "no comparison", func(v planView) { v.tenants().ByUser = nil }},
+		{"tenants", "no surge", func(v planView) { tenants{v}.review().Surge = nil }},
+		{"tenants", "no comparison", func(v planView) { tenants{v}.review().ByUser = nil }},
 		{"tenants", "neither key works", func(v planView) {
-			v.tenants().ByUser.Plan = nil
-			v.tenants().ByTenant.Plan = nil
+			tenants{v}.review().ByUser.Plan = nil
+			tenants{v}.review().ByTenant.Plan = nil
 		}},
 		{"tenants", "only the tenant works", func(v planView) {
-			v.tenants().ByUser.Plan = nil
-			v.tenants().ByTenant.Plan = v.best
+			tenants{v}.review().ByUser.Plan = nil
+			tenants{v}.review().ByTenant.Plan = v.best
 		}},
 		{"tenants", "tenant that just fits a consumer", func(v planView) {
-			v.tenants().ByTenant.Plan = nil
-			v.tenants().ByTenant.Largest.Rate = 80
+			tenants{v}.review().ByTenant.Plan = nil
+			tenants{v}.review().ByTenant.Largest.Rate = 80
 		}},
 		{"tenants", "tenant too large", func(v planView) {
-			v.tenants().ByTenant.Plan = nil
-			v.tenants().ByTenant.Largest.Rate = 120
+			tenants{v}.review().ByTenant.Plan = nil
+			tenants{v}.review().ByTenant.Largest.Rate = 120
 		}},
 		{"tenants", "records without a tenant", func(v planView) {
-			v.tenants().ByTenant.Plan = v.best
-			v.tenants().NoTenantShare = 0.001
+			tenants{v}.review().ByTenant.Plan = v.best
+			tenants{v}.review().NoTenantShare = 0.001
 		}},
 		{"tenants", "salted tenant", func(v planView) {
-			v.tenants().ByTenant.Plan = &plan.Proposal{Choice: plan.Salted, Partitions: 4, Consumers: 2, Threads: 3}
+			tenants{v}.review().ByTenant.Plan = &plan.Proposal{Choice: plan.Salted, Partitions: 4, Consumers: 2, Threads: 3}
 		}},
 		{"tenants", "tenant costs a consumer more", func(v planView) {
-			v.tenants().ByTenant.Plan = clone(v.best)
-			v.tenants().ByTenant.Plan.Cost = v.tenants().ByUser.Plan.Cost + 1
+			tenants{v}.review().ByTenant.Plan = clone(v.best)
+			tenants{v}.review().ByTenant.Plan.Cost = tenants{v}.review().ByUser.Plan.Cost + 1
 		}},
 		{"tenants", "tenant costs still more", func(v planView) {
-			v.tenants().ByTenant.Plan = clone(v.best)
-			v.tenants().ByTenant.Plan.Cost = v.tenants().ByUser.Plan.Cost + 1.1
+			tenants{v}.review().ByTenant.Plan = clone(v.best)
+			tenants{v}.review().ByTenant.Plan.Cost = tenants{v}.review().ByUser.Plan.Cost + 1.1
 		}},
 		{"tenants", "present peak", func(v planView) {
-			v.surge().Factor = 1
-			v.surge().OverloadFactor = 0
+			surge{v}.result().Factor = 1
+			surge{v}.result().OverloadFactor = 0
 		}},
-		{"tenants", "almost any growth", func(v planView) { v.surge().OverloadFactor = 1.05 }},
-		{"tenants", "nobody is delayed", func(v planView) { v.surge().Results[0].DelayedTenants = new(0) }},
-		{"tenants", "surge on another group", func(v planView) { v.surge().Consumers = 1 }},
-		{"tenants", "no listed quota", func(v planView) { v.surge().Quotas.Tenants = nil }},
+		{"tenants", "almost any growth", func(v planView) { surge{v}.result().OverloadFactor = 1.05 }},
+		{"tenants", "nobody is delayed", func(v planView) { surge{v}.result().Results[0].DelayedTenants = new(0) }},
+		{"tenants", "surge on another group", func(v planView) { surge{v}.result().Consumers = 1 }},
+		{"tenants", "no listed quota", func(v planView) { surge{v}.result().Quotas.Tenants = nil }},
 		{"tenants", "held back and not contained", func(v planView) {
-			v.surge().Quotas.Tenants = []metrics.TenantQuota{
+			surge{v}.result().Quotas.Tenants = []metrics.TenantQuota{
 				{Tenant: partition.TenantName("importer"), Rate: 20, Peak: 30, HeldBack: true},
 				{Tenant: partition.TenantName("nightly"), Rate: 10, Peak: 10, SurgeUtilisation: 1.2},
 			}
@@ -526,25 +525,25 @@ func TestLatencyAndClientRefusals(t *testing.T) {
 	}{
 		{"fine", tooSlow(0.06, 0.01), "100 ms. The clients and the network alone take 60 ms, with an assumed linger.ms=5"},
 		{"fine", tooSlow(0.06, 0.07), "100 ms. The processing times alone have a p99 of 70 ms. Use faster"},
-		{"fine", tooSlow(0.05, 0.01), "100 ms. Use faster consumers, or raise --latency-p99."},
-		{"live", tooSlow(0.01, 0.05), "100 ms. Plan for short bursts with --peak-window 1s, use faster"},
+		{"fine", tooSlow(0.05, 0.01), "100 ms. Use faster consumers, or relax the latency target."},
+		{"live", tooSlow(0.01, 0.05), "100 ms. Use faster consumers, or relax the latency target. To size the plan for short bursts, add --peak-window 1s."},
 	} {
 		v := pageOf(t, c.of).view()
 		c.change(v)
-		assert.Check(t, is.Contains(v.whyNoPlan(), "No plan keeps the p99 latency safely below "+c.want))
+		assert.Check(t, is.Contains(refusal{v}.cause(), "No plan keeps the p99 latency safely below "+c.want))
 	}
 	v := pageOf(t, "fine").view()
 	tooSlow(0, 0)(v)
 	v.Faster = &plan.Faster{Factor: 2}
-	tone, status := v.status()
-	text := fmt.Sprintf("%s: %s\n%s\n%s\n\n", tone, status, words.Join(" ", v.refusal()...), v.noPlan(nil))
+	tone, status := decision{v}.status()
+	text := fmt.Sprintf("%s: %s\n%s\n\n", tone, status, paragraph(refusal{v}.sentences()...))
 	for _, choice := range []plan.Choice{plan.NoKey, plan.ShareGroup, plan.Overflow} {
 		v := pageOf(t, "limited").view()
 		v.best.Obstacle = plan.OtherClient
 		v.Hashing.Client, _ = partition.Lookup("librdkafka")
 		v.best.Choice = choice
 		v.Demand.ConsumerClient = "sarama"
-		text += fmt.Sprintf("%s\n%s\n\n", words.Join(" ", v.refusal()...), v.noPlan(nil))
+		text += fmt.Sprintf("%s\n\n", paragraph(refusal{v}.sentences()...))
 	}
 	cmdtest.Golden(t, "latency-and-client", text)
 }

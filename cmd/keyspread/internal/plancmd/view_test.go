@@ -2,8 +2,8 @@ package plancmd
 
 import (
 	"fmt"
-	"math"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,10 +18,8 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports/document"
@@ -54,16 +52,17 @@ func TestCases(t *testing.T) {
 }
 
 func TestReviewHasTheFactsOfTheScreen(t *testing.T) {
-	flag := regexp.MustCompile(` \(--.*?\)`)
+	flag := regexp.MustCompile(` [^.]* --[a-z].*?\.( |$)`)
 	for name := range cases {
 		page := pageOf(t, name)
-		facts := Screen(&PlanScreen{File: page.File, Verbose: true}).Facts
-		assert.Assert(t, facts != nil, name)
-		for i := range facts {
-			facts[i].Text = flag.ReplaceAllString(facts[i].Text, "")
+		var want []document.Fact
+		for _, f := range Screen(&PlanScreen{File: page.File}).Facts {
+			if !slices.Contains(statedElsewhere, f.Label) {
+				want = append(want, document.Fact{Label: f.Label, Text: flag.ReplaceAllString(f.Text, "$1")})
+			}
 		}
-		assert.DeepEqual(t, Review(page).Facts[:len(facts)], facts)
-		assert.DeepEqual(t, ShortReview(page).Facts[:len(facts)], facts)
+		assert.Assert(t, want != nil, name)
+		assert.DeepEqual(t, Review(page).Facts[:len(want)], want)
 	}
 }
 
@@ -114,56 +113,46 @@ func TestScreenOptions(t *testing.T) {
 	cmdtest.Golden(t, "screen-options", text)
 }
 
-// As the decision gets longer, the screen gives up its least important parts.
-func TestScreenFits(t *testing.T) {
-	var text string
-	for lines := range 12 {
-		f := pageOf(t, "burst").File
-		f.Site.Switches = lines > 2
-		f.Site.KeyField = strings.Repeat("long name ", 10*max(0, lines-3))
-		f.Findings = []finding.Finding{{Code: scan.UnknownPolicy}, {Code: finding.HotKeysChange}}[:min(lines, 2)]
-		f.view().Find(plan.Salted).Cost = 0 // It is not allowed, but would be better.
-		s := &PlanScreen{File: f}
-		parts := s.fit(s.allParts(), layout.ScreenLines)
-		var rows []plan.Choice
-		for _, p := range parts.plans {
-			rows = append(rows, p.Choice)
-		}
-		d := s.document(parts)
-		text += fmt.Sprintf("%d lines, %d facts, %d notes, %d warnings, %v\n",
-			layout.LineCount(d), len(d.Facts), len(parts.notes), len(d.Findings), rows)
-	}
-	cmdtest.Golden(t, "screen-fits", text)
-}
-
-func TestWideTableIsNarrowed(t *testing.T) {
-	v := pageOf(t, "salted").view()
-	v.Today = nil
-	v.best.RecordsMovedShare = nil
-	v.best.Obstacle = plan.BreaksOrder
-	for size, want := range map[int]string{
-		6: "salted, chosen | partitions", 1e6: "salted, chosen | partitions, consumers",
-		min(1e12, math.MaxInt): "salted | partitions, consumers",
-	} {
-		v.best.Partitions = size
-		v.best.Consumers = size
-		v.best.Threads = size
-		row := v.remedyTable([]*plan.Proposal{v.best}).Rows[0]
-		assert.Check(t, is.Equal(fmt.Sprint(row[0], " | ", row[1].Column), want))
-	}
-}
-
+// Markdown is the screen, with charts and with collapsed sections.
 func TestShortReview(t *testing.T) {
-	page := pageOf(t, "tenants")
-	d := ShortReview(page)
-	v := page.view()
-	v.forReview = true
-	assert.Equal(t, d.Facts[len(d.Facts)-1].Text, strings.Join(v.tenantVerdicts(), " "))
+	for name := range cases {
+		page := pageOf(t, name)
+		short, screen := ShortReview(page), Screen(&PlanScreen{File: page.File})
+		assert.DeepEqual(t, short.Summary, screen.Summary)
+		assert.DeepEqual(t, short.Facts, screen.Facts)
+		assert.DeepEqual(t, short.Findings, screen.Findings)
+		assert.DeepEqual(t, short.Assumptions, screen.Assumptions)
+		assert.Check(t, len(short.AllCharts()) <= 3, name)
+	}
 	var got []string
 	for _, s := range ShortReview(pageOf(t, "salted")).Sections {
-		got = append(got, fmt.Sprint(s.Title, " ", s.Collapsed, " ", len(s.Tables)))
+		got = append(got, fmt.Sprint(s.Title, " ", s.Collapsed))
 	}
-	assert.DeepEqual(t, got, []string{"Remedies false 1", "Steps true 0", "Assumptions true 0"})
+	assert.DeepEqual(t, got, []string{"Steps true", "How to reproduce this true"})
+}
+
+// A team with a hot key asks whether to add partitions, to salt or to isolate.
+func TestHotKeyAlwaysHasItsThreeOptions(t *testing.T) {
+	for name, d := range map[string]plan.Demand{
+		"a refusal":          {Partitions: 6, PeakRate: 300, ConsumerRate: 100},
+		"a healthy topic":    {Partitions: 12, PeakRate: 110, ConsumerRate: 100},
+		"more consumers":     {Partitions: 12, Consumers: 1, PeakRate: 130, ConsumerRate: 100},
+		"one partition":      {Partitions: 1, PeakRate: 300, ConsumerRate: 100},
+		"overflow":           {Partitions: 6, PeakRate: 300, ConsumerRate: 100, Choice: plan.Overflow},
+		"a compacted topic":  {Partitions: 6, PeakRate: 300, ConsumerRate: 100, Compacted: true},
+		"no more partitions": {Partitions: 6, PeakRate: 300, ConsumerRate: 100, MaxPartitions: 6},
+		"a new topic":        {PeakRate: 130, ConsumerRate: 100},
+		"no new topic":       {PeakRate: 300, ConsumerRate: 100},
+		"threads":            {Partitions: 6, PeakRate: 300, ConsumerRate: 100, PerThread: true},
+	} {
+		for _, path := range []string{hotKey, "keys=60,top-key=43%"} {
+			screen := Screen(&PlanScreen{File: run(t, ask(t, path, d)).Plan})
+			text := cmdtest.Encode(t, document.Text, screen)
+			for _, row := range []string{"(Grow to|Key hashing on) \\d+ partitions", "Isolate [^✓!✗]*", "Salt [^✓!✗]*"} {
+				assert.Check(t, is.Regexp(`(?m)^`+row+` +[✓!✗] +[\d,.]+%.* [a-z]+`, text), "%s, for %s", name, path)
+			}
+		}
+	}
 }
 
 func TestVerdicts(t *testing.T) {
@@ -178,25 +167,25 @@ func TestVerdicts(t *testing.T) {
 	v := pageOf(t, "consumers").view()
 	n := v.best.Consumers
 	for want, p := range map[string]plan.Proposal{
-		"above the write limit":  {Obstacle: plan.Overloaded, DecidedBy: plan.PartitionLimit},
-		"recovers too slowly":    {Obstacle: plan.Overloaded, DecidedBy: plan.RecoveryLimit, Utilisation: 1},
-		"overloaded":             {Obstacle: plan.Overloaded, DecidedBy: plan.RecoveryLimit, Utilisation: 1.01},
-		"latency too high":       {Obstacle: plan.TooSlow, DecidedBy: plan.PartitionLimit},
-		"needs the real keys":    {Feasible: true, Choice: plan.Pinned, HotKeys: invented},
-		"only if keys stay hot":  {Feasible: true, Cost: 100, Costs: plan.Costs{Risk: much}, NeedsSameHotKeys: true},
-		"needs a thread pool":    {Feasible: true, Choice: plan.Threads, Threads: 2},
-		"more than is needed":    {Feasible: true, Choice: plan.Partitions, Threads: 1},
-		"leaves less room":       {Feasible: true, Choice: plan.Today, Threads: 1},
-		"needs 9 consumers":      fits(plan.Partitions, 6, 9, 1, plan.Costs{Running: much}),
-		"cannot be undone":       fits(plan.Pinned, 9, n, 1, plan.Costs{Effort: much}),
-		"changes every producer": fits(plan.Pinned, 6, n, 1, plan.Costs{Effort: much}),
-		"changes the consumer":   fits(plan.ShareGroup, 6, n, 1, plan.Costs{Effort: much}),
-		"higher risk":            fits(plan.Partitions, 6, n, 1, plan.Costs{Risk: much}),
-		"above the limit":        fits(plan.Partitions, 6, n, 1, plan.Costs{Excess: much}),
-		"reorders more":          fits(plan.Partitions, 6, n, 1, plan.Costs{Reordering: much}),
-		"costs more":             fits(plan.Partitions, 6, n, 1, plan.Costs{Running: much}),
+		"above the write limit":       {Obstacle: plan.Overloaded, DecidedBy: plan.PartitionLimit},
+		"clears a backlog too slowly": {Obstacle: plan.Overloaded, DecidedBy: plan.RecoveryLimit, Utilisation: 1},
+		"overloaded":                  {Obstacle: plan.Overloaded, DecidedBy: plan.RecoveryLimit, Utilisation: 1.01},
+		"latency too high":            {Obstacle: plan.TooSlow, DecidedBy: plan.PartitionLimit},
+		"needs the real keys":         {Feasible: true, Choice: plan.Pinned, HotKeys: invented},
+		"only if keys stay hot":       {Feasible: true, Cost: 100, Costs: plan.Costs{Risk: much}, NeedsSameHotKeys: true},
+		"needs a thread pool":         {Feasible: true, Choice: plan.Threads, Threads: 2},
+		"more than is needed":         {Feasible: true, Choice: plan.Partitions, Threads: 1},
+		"leaves less room":            {Feasible: true, Choice: plan.Today, Threads: 1},
+		"needs 9 consumers":           fits(plan.Partitions, 6, 9, 1, plan.Costs{Running: much}),
+		"cannot be undone":            fits(plan.Pinned, 9, n, 1, plan.Costs{Effort: much}),
+		"changes every producer":      fits(plan.Pinned, 6, n, 1, plan.Costs{Effort: much}),
+		"changes the consumer":        fits(plan.ShareGroup, 6, n, 1, plan.Costs{Effort: much}),
+		"higher chance of overload":   fits(plan.Partitions, 6, n, 1, plan.Costs{Risk: much}),
+		"above the target":            fits(plan.Partitions, 6, n, 1, plan.Costs{Excess: much}),
+		"reorders more":               fits(plan.Partitions, 6, n, 1, plan.Costs{Reordering: much}),
+		"costs more":                  fits(plan.Partitions, 6, n, 1, plan.Costs{Running: much}),
 	} {
-		assert.Check(t, is.Equal(v.verdict(&p), want))
+		assert.Check(t, is.Equal(details{v}.verdict(&p), want))
 	}
 }
 
@@ -222,12 +211,12 @@ func TestVerdictCells(t *testing.T) {
 	} {
 		c.plan.Consumers = 1
 		c.plan.Utilisation = 0.5
-		got := v.verdictCell(&c.plan)
+		got := optionTable{v}.verdictCell(&c.plan)
 		assert.Check(t, is.Equal(*got.Rescale, c.want), i)
 		assert.Check(t, is.Equal(got.Gloss, c.gloss), i)
 	}
 	var shows []document.Figure
-	for _, c := range v.figures(v.best) {
+	for _, c := range (optionTable{v}).figures(v.best) {
 		if c.Rescale != nil && c.Rescale.Shows != document.NeedsRun {
 			shows = append(shows, c.Rescale.Shows)
 		}
@@ -240,25 +229,25 @@ func TestChangeForTheSteps(t *testing.T) {
 	v.Findings = []finding.Finding{{Code: finding.AddsPartitions}}
 	v.Salts = new(steps.ChosenSalts)
 	v.Drain = &metrics.Drain{Seconds: 1}
-	c := v.changeTo(v.best)
+	c := rollout{v}.to(v.best)
 	assert.Check(t, c.Overloaded && c.Salts == nil && c.Drain == v.Drain && len(c.Findings) == 1)
 	assert.Check(t, c.Today.Consumers == 2 && c.Consumer.Name == "java" && c.Site.Topic == "even")
-	assert.Check(t, is.Contains(c.Instead, "times faster"))
+	assert.Check(t, is.Contains(c.Instead, "times as fast"))
 	v = pageOf(t, "later").view()
-	c = v.changeTo(v.best)
-	assert.Check(t, c.Later == v.laterGroup(v.best) && c.To.Consumers == v.best.ConsumersToday)
+	c = rollout{v}.to(v.best)
+	assert.Check(t, c.Later == rollout{v}.laterGroup(v.best) && c.To.Consumers == v.best.ConsumersToday)
 	v = pageOf(t, "overflow").view()
-	assert.Check(t, is.Regexp("producers. Above 600/s, [^/]*$", v.changeTo(v.best).OverflowLimits))
+	assert.Check(t, is.Regexp("producers. Above 600 records/s, [^/]*$", rollout{v}.to(v.best).OverflowLimits))
 	threaded := &plan.Proposal{Choice: plan.Overflow, Partitions: 6, Consumers: 7, Threads: 4}
-	assert.Check(t, is.Regexp("^Above 2,400/s .* 600/s of one key", v.floodLimit(threaded)))
-	assert.Check(t, v.floodLimit(&plan.Proposal{Choice: plan.Overflow, Partitions: 12}) == "")
+	assert.Check(t, is.Regexp("^Above 2,400 records/s, .* one key sends over 600 records/s", rollout{v}.floodLimit(threaded)))
+	assert.Check(t, rollout{v}.floodLimit(&plan.Proposal{Choice: plan.Overflow, Partitions: 12}) == "")
 	uneven := &plan.Proposal{Choice: plan.Overflow, Partitions: 12, Consumers: 8}
-	assert.Check(t, is.Regexp("^Above 600/s, .* that has 2 partitions", v.floodLimit(uneven)))
+	assert.Check(t, is.Regexp("^Above 600 records/s, .* that has 2 partitions", rollout{v}.floodLimit(uneven)))
 	v = pageOf(t, "fine").view()
-	assert.Check(t, !v.changeTo(v.best).Overloaded)
+	assert.Check(t, !rollout{v}.to(v.best).Overloaded)
 	v = pageOf(t, "compacted").view()
 	v.forReview = true
-	cmdtest.Golden(t, "steps-new-topic", cmdtest.Encode(t, document.Text, v.stepSection()))
+	cmdtest.Golden(t, "steps-new-topic", cmdtest.Encode(t, document.Text, review{planView: v}.stepSection()))
 }
 
 func TestRounding(t *testing.T) {
@@ -297,9 +286,9 @@ func TestInventedTenantsAreRanked(t *testing.T) {
 		v.best.Pools = append(v.best.Pools, plan.Pool{Tenant: partition.KeyName("acme"), Rate: rate})
 	}
 	for i, want := range []string{
-		"3 others (shared)", words.ByRank(3, "tenant"), words.ByRank(1, "tenant"), "acme", words.ByRank(4, "tenant"),
+		"3 other tenants together", words.ByRank(3, "tenant"), words.ByRank(1, "tenant"), "acme", words.ByRank(4, "tenant"),
 	} {
-		assert.Check(t, is.Equal(v.poolLabel(i), want))
+		assert.Check(t, is.Equal(details{v}.poolLabel(i), want))
 	}
 }
 
@@ -318,7 +307,7 @@ func TestFindingsNameOnlyStatedKeys(t *testing.T) {
 	}
 }
 
-func TestRoutingClauses(t *testing.T) {
+func TestInstructionsForProducers(t *testing.T) {
 	split, pinned := realKey("a", 0, 1), realKey("b", 2)
 	var text string
 	for _, p := range []*plan.Proposal{
@@ -329,9 +318,9 @@ func TestRoutingClauses(t *testing.T) {
 		{Choice: plan.Salted, HotKeys: []plan.HotKey{split, pinned, pinned}},
 		{Choice: plan.Pinned, HotKeys: []plan.HotKey{pinned, pinned}},
 	} {
-		text += fmt.Sprintf("%s: %s\n", remedyCell(p), routingOf(p))
+		text += fmt.Sprintf("%s: %s\n", p.Choice, routingOf(p))
 	}
-	cmdtest.Golden(t, "routing-clauses", text)
+	cmdtest.Golden(t, "producers", text)
 }
 
 func TestBarsNameTheLargestKeys(t *testing.T) {

@@ -1,9 +1,8 @@
 package plancmd
 
 import (
-	"cmp"
 	"fmt"
-	"math"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -17,318 +16,272 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// This file has the labelled facts that follow the instruction, in the terminal and in a review alike. Each function
-// returns the text of one fact. That text is empty if the fact does not apply, or would need a further explanation.
+// facts are the labelled paragraphs that follow the answer, in the terminal and in a review alike.
+type facts struct{ planView }
 
-func (v planView) facts() []document.Fact {
-	var list []document.Fact
-	add := func(label, text string) {
-		if text != "" {
-			list = append(list, document.Fact{Label: label, Text: text})
-		}
+func (f facts) list() []document.Fact {
+	v := f.planView
+	list := []document.Fact{
+		{Label: "Measured", Text: groups{v}.verdicts()},
+		{Label: "Peak", Text: f.peak()},
+		{Label: "Today", Text: f.today()},
 	}
-	largestKey := v.largestKey()
-	if largestKey != "" {
-		largestKey += v.afterGrowth()
-	}
-	add("Peak rate", v.peakRate())
-	add("Today", v.today())
-	if !v.best.Feasible {
-		add("Largest key", largestKey)
-		return list
-	}
-	first := startingPlan(v.best)
-	if v.best.Containment != nil {
-		add("Other keys", v.otherKeys())
-		add("Room to grow", v.roomForOthers())
-	} else if v.best.Choice == plan.Quota {
-		add("At the peak", v.load(first))
+	if f.best.Feasible {
+		list = append(list, f.ofPlan()...)
 	} else {
-		add("At the peak", v.load(first))
-		add("Room to grow", v.room(first))
-		add("At the horizon", v.horizon())
+		list = append(list, document.Fact{Label: "Hot key", Text: f.oversizedKey()})
 	}
-	add("Quotas", v.firstQuotas())
-	add("Their limits", v.limitsOfQuotas())
-	add("Threads", v.threads(first))
-	add("Why "+units.FormatCount(int64(first.Partitions)), v.whyCount())
-	add("Largest key", largestKey)
-	add("Risk", v.overloadRisk())
-	add("Order", v.order())
-	add("Salts", v.briefSalts())
-	add("The switch", v.theSwitch())
-	add("Without steps", v.changeTo(v.best).Reordering())
-	add("Other groups", v.sizes())
-	if v.Today == nil && v.Demand.Joined {
-		add("Joins", fmt.Sprintf("a joined topic needs the same count, %d, and the same partitioner", first.Partitions))
-	}
-	if b := v.Brokers; b != nil && b.Assumed == b.Partitions { // A real placement has a table.
-		add("Brokers", balance.BrokerSummary(b))
-	}
-	return list
+	list = append(list, document.Fact{Label: "Groups", Text: groups{v}.others()}, document.Fact{Label: "Or", Text: alternatives{v}.text()})
+	return slices.DeleteFunc(list, func(fact document.Fact) bool { return fact.Text == "" })
 }
 
-// roughRate formats a calculated rate, whose further digits would be chance.
-func (v planView) roughRate(x float64) string { return v.rate(units.Round(x, 3)) }
+func (f facts) ofPlan() []document.Fact {
+	v, load := f.planView, "With plan"
+	if f.today() == "" {
+		load = "Load"
+	}
+	change := rollout{v}.to(f.best)
+	return []document.Fact{
+		{Label: "Why " + units.FormatCount(int64(f.best.Partitions)), Text: capacity{v}.whyCount()},
+		{Label: load, Text: f.load()},
+		{Label: words.Capitalise(f.horizon()), Text: f.afterGrowth()},
+		{Label: "Headroom", Text: capacity{v}.headroom()},
+		{Label: "Hot key", Text: capacity{v}.largestKey()},
+		{Label: "Threads", Text: capacity{v}.withoutThreads()},
+		{Label: "Latency", Text: f.latency()},
+		{Label: "Quotas", Text: quotas{v}.fact()},
+		{Label: "Order", Text: paragraph(f.order(), change.Reordering())},
+		{Label: "Salts", Text: f.salts()},
+		{Label: "Rollout", Text: paragraph(f.churn(), change.Downtime())},
+		{Label: "Catch-up", Text: change.Recovery()},
+		{Label: "Joins", Text: f.joins()},
+		{Label: "Brokers", Text: f.brokers()},
+	}
+}
 
-// peakRate is empty if the user has typed that rate.
-func (v planView) peakRate() string {
-	switch d := v.Demand; {
-	case v.Need.Rate < d.PeakRate:
-		return v.rate(v.Need.Rate) + " after the decline"
+// peak is empty if the user has typed that rate.
+func (f facts) peak() string {
+	switch d := f.Demand; {
 	case d.PeakFactor > 1:
-		return fmt.Sprintf("%s, which is %.3g times the mean of %s", v.rate(d.PeakRate), d.PeakFactor, v.rate(d.PeakRate/d.PeakFactor))
-	case d.PeakFactor == 1 || !v.StatedRate:
-		return v.rate(d.PeakRate)
+		return fmt.Sprintf("The topic gets %s at its peak, which is %.3g times the mean of %s.",
+			f.rate(d.PeakRate), d.PeakFactor, f.rate(d.PeakRate/d.PeakFactor))
+	case f.Window != nil && !f.StatedRate:
+		return fmt.Sprintf("The topic gets %s in its busiest %s.", f.rate(d.PeakRate), units.FormatSeconds(f.Window.Seconds))
+	case d.PeakFactor == 1 || !f.StatedRate:
+		return fmt.Sprintf("The topic gets %s at its peak.", f.rate(d.PeakRate))
 	}
 	return ""
+}
+
+// startsAt names the time that the figures of [startingPlan] are for.
+func (f facts) startsAt(p *plan.Proposal) string {
+	if p.Headroom.TodayRate > 0 {
+		return "at today's peak"
+	}
+	return f.when()
 }
 
 // today is empty if the plan starts with today's setup.
-func (v planView) today() string {
-	p := startingPlan(v.Find(plan.Today))
-	if p.Headroom == nil || v.best.Feasible && (v.best.Choice == plan.Today || v.changeTo(v.best).IsEmpty()) {
+func (f facts) today() string {
+	today := f.Find(plan.Today)
+	if today.Headroom == nil || f.best.Feasible && (f.best.Choice == plan.Today || rollout{f.planView}.to(f.best).IsEmpty()) {
 		return ""
 	}
-	text := v.utilisation(p.Utilisation) + " on " + steps.GroupOf(p)
-	if v.Demand.PerThread && v.Demand.Threads == 0 { // Not even a live group shows its threads.
-		text += ", assuming no threads"
+	p := startingPlan(today)
+	busiest, load, when := "The busiest of "+groupOf(p), f.utilisation(p.Utilisation), f.startsAt(today)
+	if p.Consumers == 1 {
+		busiest = "The only consumer"
+	} else if p.Remedy() == plan.ShareGroup {
+		busiest = "The busiest consumer of the share group"
 	}
-	text += v.writes(p)
-	if rate := p.Headroom.Rate; v.Demand.PeakRate < rate && rate < v.Need.Rate { // Only growth calls for the change.
-		text += ", and within the limit up to " + v.roughRate(rate)
+	var text string
+	switch f.toneOf(p) {
+	case document.Overloaded:
+		text = fmt.Sprintf("%s is overloaded: %s, it gets %s of what it can process.", busiest, when, load)
+	case document.AtRisk:
+		text = fmt.Sprintf("%s runs at %s of its capacity %s, which is above %s.", busiest, load, when, f.target())
+	default:
+		text = fmt.Sprintf("%s runs at %s of its capacity %s.", busiest, load, when)
 	}
-	return text
+	if rate := p.Headroom.Rate; f.Demand.PeakRate < rate && rate < f.Need.Rate { // Only growth calls for the change.
+		return paragraph(text, f.writes(p), fmt.Sprintf("Today's setup stays within %s up to %s.", f.target(), f.roughRate(rate)))
+	}
+	return paragraph(text, f.writes(p))
 }
 
-func (v planView) load(p *plan.Proposal) string {
-	if p.UtilisationOneDown == nil {
-		return v.utilisation(p.Utilisation) + " on the only consumer, and nothing runs while it is down" + v.writes(p)
+// load is that of the group with which the plan starts.
+func (f facts) load() string {
+	if f.best.Containment != nil {
+		return f.otherKeys()
 	}
-	return fmt.Sprintf("%s on the busiest consumer, and %s with one consumer down%s",
-		v.utilisation(p.Utilisation), v.utilisation(*p.UtilisationOneDown), v.writes(p))
+	p := startingPlan(f.best)
+	load, when := f.utilisation(p.Utilisation), f.startsAt(f.best)
+	var oneDown string
+	switch down := p.UtilisationOneDown; {
+	case down == nil:
+		return paragraph(fmt.Sprintf("The only consumer runs at %s of its capacity %s. Nothing is processed while it is down.", load, when), f.writes(p))
+	case document.ToneOf(*down, f.limit()) == document.Overloaded:
+		oneDown = fmt.Sprintf("While one consumer is down, the busiest is overloaded at %s, and its lag grows.", f.utilisation(*down))
+	case document.ToneOf(*down, f.limit()) == document.AtRisk:
+		oneDown = fmt.Sprintf("While one consumer is down, the busiest runs at %s, and still keeps up.", f.utilisation(*down))
+	default:
+		oneDown = fmt.Sprintf("While one consumer is down, the busiest runs at %s.", f.utilisation(*down))
+	}
+	return paragraph(fmt.Sprintf("The busiest consumer runs at %s of its capacity %s.", load, when), oneDown, f.writes(p))
 }
 
-// writes continues a fact about consumers, if a partition is nearer to its limit than they are.
-func (v planView) writes(p *plan.Proposal) string {
+// otherKeys gives the load and the latency by which a plan is judged if it only contains an overload.
+func (f facts) otherKeys() string {
+	list := []string{fmt.Sprintf("The busiest consumer of the other keys runs at %s of its capacity %s, and their p99 latency is %s.",
+		f.utilisation(*f.best.OtherUtilisation), f.when(), units.FormatSeconds(f.best.Containment.OtherP99Seconds))}
+	if f.best.Consumers == f.best.Partitions { // Two partitions then share a consumer.
+		list = append(list, "While a consumer is down, some of them can wait behind an isolated key.")
+	}
+	if f.Today != nil && f.Today.Consumers < f.best.Partitions {
+		list = append(list, "A separate topic for the hot keys may need fewer consumers; see keyspread guide hot-key.")
+	}
+	return paragraph(list...)
+}
+
+// writes is empty unless a partition is nearer to its limit than the consumers are.
+func (f facts) writes(p *plan.Proposal) string {
 	if p.DecidedBy != plan.PartitionLimit {
 		return ""
 	}
-	return fmt.Sprintf("; a partition gets %s of its %s", units.FormatUtilisation(written(p), v.Demand.Utilisation),
-		v.partitionRate())
+	return fmt.Sprintf("The busiest partition gets %s of the %s that it accepts.",
+		units.FormatUtilisation(written(p), f.Demand.Utilisation), f.partitionRate())
 }
 
-// room says up to which peak rate a group is within the limit, and so when to plan again.
-func (v planView) room(p *plan.Proposal) string {
-	d, rate := v.Demand, units.Round(p.Headroom.Rate, 3)
+func (f facts) afterGrowth() string {
+	p := f.best
 	switch {
-	case d.LatencyP99Seconds > 0: // The target can be missed long before the limit.
-		return "unknown for the latency target, so plan again if the peak rises"
-	case rate <= units.Round(min(d.PeakRate, v.Need.Rate), 3) && p.Headroom.ActRate > 0:
-		return "none within the limit, so plan again before the peak reaches " + v.roughRate(p.Headroom.ActRate)
-	case rate <= units.Round(min(d.PeakRate, v.Need.Rate), 3):
-		return "none within the limit, so plan again if the peak rises"
-	case v.countLastsTo(p) > rate && len(p.HotKeys) > 0: // The table is for one group and one rate.
-		return fmt.Sprintf("to %s with these consumers, and to %s with %d if you plan again",
-			v.rate(rate), v.rate(v.countLastsTo(p)), p.Partitions)
-	case v.countLastsTo(p) > rate:
-		return fmt.Sprintf("to %s with these consumers, and to %s with %d; then plan again",
-			v.rate(rate), v.rate(v.countLastsTo(p)), p.Partitions)
-	}
-	return fmt.Sprintf("to %s with these consumers, at the limit of %s; then plan again", v.rate(rate), units.FormatLimit(v.limit()))
-}
-
-// countLastsTo returns the rounded rate up to which a plan needs only more consumers. The carried rate allows for
-// unlucky keys, and so can be below what a planned group reaches. The two would then seem to contradict each other.
-func (v planView) countLastsTo(p *plan.Proposal) float64 {
-	rate := p.Headroom.Rate
-	if p.Consumers < p.Partitions && !v.limitsGroup(p) {
-		rate = max(rate, p.CarriedRate)
-		if p.Threads == v.best.Threads {
-			rate = max(rate, v.best.Headroom.Rate)
-		}
-	}
-	return units.Round(rate, 3)
-}
-
-// limitsGroup reports whether the user allows fewer consumers than a plan has partitions.
-func (v planView) limitsGroup(p *plan.Proposal) bool {
-	return cmp.Or(v.Demand.MaxConsumers, p.Partitions) < p.Partitions
-}
-
-// afterGrowth ends a figure that is for the horizon. It is empty without growth.
-func (v planView) afterGrowth() string {
-	if v.Need.Rate > v.Demand.PeakRate {
-		return " at the horizon"
-	}
-	return ""
-}
-
-func (v planView) horizon() string {
-	if v.Need.Rate <= v.Demand.PeakRate {
+	case !f.hasHorizon():
 		return ""
+	case p.Headroom.TodayRate == 0: // The other facts are for the horizon too.
+		return fmt.Sprintf("The peak will be %s.", f.rate(f.Need.Rate))
+	case p.ConsumersToday > 0:
+		return paragraph(fmt.Sprintf("The peak will be %s, and the group must grow to %s. The busiest will then run at %s.",
+			f.rate(f.Need.Rate), groupOf(p), f.utilisation(p.Utilisation)), f.writes(p))
 	}
-	return fmt.Sprintf("%s at %s, on %s%s", v.utilisation(v.best.Utilisation), v.rate(v.Need.Rate), steps.GroupOf(v.best),
-		v.writes(v.best))
+	return paragraph(fmt.Sprintf("The peak will be %s. With the same group, the busiest consumer will then run at %s.",
+		f.rate(f.Need.Rate), f.utilisation(p.Utilisation)), f.writes(p))
 }
 
-// threads tells a new topic how to do without a pool, and from which rate a group that starts without one needs it.
-func (v planView) threads(first *plan.Proposal) string {
-	if v.Count == nil || v.Today != nil || v.best.Threads == 1 {
-		return ""
-	}
-	var later string
-	if first.Threads == 1 { // The user's maximum for the group can bring that moment forward.
-		later = "needed above " + v.roughRate(max(first.CarriedRate, v.countLastsTo(first))) + " at the latest"
-	}
-	plain := v.Count.WithoutThreads
-	if plain == nil {
-		return cmp.Or(later, "needed, because no plain group fits")
-	}
-	size := sizeOf(&plan.Proposal{Partitions: plain.Partitions, Consumers: plain.Consumers})
-	text := "without them, it takes " + size + v.afterGrowth()
-	if plain.Utilisation > v.limit() {
-		text += ", at " + v.utilisation(plain.Utilisation)
-	}
-	if v.Demand.Choice != plan.Threads { // The flag would contradict that choice.
-		text += v.hint(" (--max-threads 1)")
-	}
-	return words.Join("; ", later, text)
-}
-
-// whyCount compares the aim with the next smaller count, or with the plan's own if a limit of the user leaves that short.
-func (v planView) whyCount() string {
-	c, d, p := v.Count, v.Demand, v.best
-	if c == nil {
-		return ""
-	}
-	aim := v.roughRate(c.RequiredRate)
-	if c.RequiredRate == 2*d.PeakRate && v.afterGrowth() == "" {
-		aim = "twice the peak"
-	} else if c.RequiredRate < 2*d.PeakRate && c.KeyCeiling > 0 {
-		aim += ", near the largest key's ceiling"
-	}
-	short := units.Round(max(p.CarriedRate, p.Headroom.Rate), 3) < units.Round(c.RequiredRate, 3)
-	isLast := p.Partitions+max(1, d.Partitions) > d.MaxPartitions // A topic grows in multiples of today's count.
+// latency is left out if it rests on a guessed record size, and nobody has asked about it.
+func (f facts) latency() string {
+	p, target := f.best, f.Demand.LatencyP99Seconds
 	switch {
-	case c.UnevenKeys && d.To == 0:
-		return "the keys are too few or too uneven for more partitions to help much"
-	case short && d.To > 0:
-		return fmt.Sprintf("the proposed count leaves %s, where the aim is %s", v.roomLeft(), aim)
-	case short && (isLast || p.Consumers == d.MaxConsumers):
-		return fmt.Sprintf("the maximum leaves %s, where the aim is %s", v.roomLeft(), aim)
-	case d.To > 0 || c.Smaller == 0 || c.SmallerRate >= c.RequiredRate || p.CarriedRate < c.RequiredRate:
-		return "" // Something other than the aim has decided.
-	case startingPlan(p).Threads < p.Threads:
-		return "" // The rate assumes threads that the instruction does not have.
-	}
-	carried := v.roughRate(c.SmallerRate)
-	if carried == v.roughRate(c.RequiredRate) {
-		carried = "just under " + carried
-	}
-	return fmt.Sprintf("%s carry %s, and the aim is %s", units.Plural(c.Smaller, "partition"), carried, aim)
-}
-
-// roomLeft says by how much the planned rate can rise until more consumers no longer help.
-func (v planView) roomLeft() string {
-	percent := math.Floor(100*v.countLastsTo(v.best)/v.Need.Rate) - 100 // Rounding up could seem to meet the aim.
-	if percent <= 0 {
-		return "no room" + v.afterGrowth()
-	}
-	text := fmt.Sprintf("%.0f%% of room%s", percent, v.afterGrowth())
-	if v.Demand.LatencyP99Seconds > 0 { // The target can be missed long before the limit.
-		return "at most " + text
-	}
-	return text
-}
-
-// largestKey says how wrong a guess of that key may be, or how much a recorded key needs.
-func (v planView) largestKey() string {
-	m, k := v.KeyMargin, v.LargestKey
-	switch o := v.Oversized; {
-	case o != nil && v.Generated != nil && !v.best.Feasible:
-		return fmt.Sprintf("sends %s of the traffic, but must be under %s to stay in order", shareOfKey(o.Share),
-			shareAtMost(units.Round(o.Share/o.Utilisation, 3)))
-	case m != nil && v.Demand.LatencyP99Seconds == 0 && roundDown(m.Limit) > units.Round(m.Assumed, 2):
-		return fmt.Sprintf("sends %s of the traffic; plan again if it reaches %s", shareOfKey(m.Assumed), shareAtMost(m.Limit))
-	case m != nil && roundDown(m.Overload) > units.Round(m.Assumed, 2):
-		return fmt.Sprintf("sends %s of the traffic, and would overload a consumer from %s", shareOfKey(m.Assumed), shareAtMost(m.Overload))
-	case k == nil:
+	case p.LetsBurstsWait():
+		return fmt.Sprintf("Bursts wait up to %s, and then drain. The p99 latency is %s, against your target of %s. On average, the "+
+			"busiest consumer runs at %s.", units.FormatSeconds(p.Wait.LongestSeconds), units.FormatSeconds(*p.LatencyP99Seconds),
+			units.FormatSeconds(target), f.utilisation(p.Wait.MeanUtilisation))
+	case p.LatencyP99Seconds == nil || p.Containment != nil || neverCatchesUp(p) || f.AssumedRecordBytes > 0 && target == 0:
 		return ""
 	}
-	share := "sends " + shareOfKey(k.Share)
-	if !k.Invented {
-		share = words.Name(k.Key) + " " + share
-	}
-	return fmt.Sprintf("%s of the traffic, which needs %s of a %s", share, v.utilisation(k.Rate/v.Demand.ConsumerRate), v.worker())
+	return fmt.Sprintf("99%% of the records are processed within %s of being sent, %s.", units.FormatSeconds(*p.LatencyP99Seconds), f.simulatedPeriod())
 }
 
-// notableRisk is the risk from which a fact mentions it.
-const notableRisk = 0.1
-
-func (v planView) overloadRisk() string {
-	if v.best.Risk < notableRisk || v.isFragile() {
-		return ""
+// simulatedPeriod names the time that the latency and the reordering of the plans refer to.
+func (v planView) simulatedPeriod() string {
+	if w := v.Window; w != nil && w.Replayed && !v.hasHorizon() {
+		return "over the whole input"
 	}
-	return v.riskClause(v.best) + v.afterGrowth()
+	return v.when()
 }
 
-// riskClause says what the trials of a plan have assumed, and how many of them have failed.
-func (v planView) riskClause(p *plan.Proposal) string {
-	if len(p.HotKeys) > 0 || p.Keeps.Routes() && p.Keeps != plan.Overflow {
-		return "the plan can fail if another key becomes as hot"
+// oversizedKey says what a key that is too large does to the topic as it is, and how small it would have to be.
+func (f facts) oversizedKey() string {
+	k := f.Oversized
+	if k == nil {
+		return capacity{f.planView}.largestKey()
 	}
-	trials := "trials with other key names"
-	if v.Today == nil && p.UtilisationOneDown != nil && p.Pools == nil {
-		trials += " and one consumer down"
+	size := fmt.Sprintf("%s sends %s of the traffic. To be processed in order %s, it would have to send under %s.",
+		words.Capitalise(keyNames(k.HotKey)), shareOfKey(k.Share), f.when(), shareAtMost(units.Round(k.Share/k.Utilisation, 3)))
+	if k.Limit != plan.ConsumerLimit || k.WaitSeconds == 0 || f.Today == nil {
+		return size
 	}
-	return fmt.Sprintf("%s of the %s end in an overload", units.FormatPercent(p.Risk), trials)
+	return paragraph(size, fmt.Sprintf("Without a change, just %s of that peak leave its consumer %s behind.",
+		units.FormatSeconds(k.PeakSeconds), units.FormatSeconds(k.WaitSeconds)))
 }
 
 // order is empty if the user needs none.
-func (v planView) order() string {
-	switch p := v.best; {
-	case v.IgnoresKeys || p.Remedy().IgnoresOrder():
-		return "kept for no key"
-	case v.Demand.Unordered:
+func (f facts) order() string {
+	p, change := f.best, rollout{f.planView}.to(f.best)
+	switch {
+	case f.IgnoresKeys || p.Remedy().IgnoresOrder():
+		return "No key stays in order."
+	case f.Demand.Unordered:
 		return ""
-	case v.LostOrder != "":
-		return fmt.Sprintf("not kept per %s, because one %[1]s has several keys", comparison.Entity(v.LostOrder))
+	case f.LostOrder != "":
+		return fmt.Sprintf("The records of one %s do not stay in order, because they have several keys.", comparison.Entity(f.LostOrder))
 	case p.Remedy() == plan.Overflow: // The simulated loss is too low, because there each producer sends a part of every key.
-		return fmt.Sprintf("overflow may reorder any key, and diverts %s of the records %s; salting%s reorders only listed keys",
-			units.FormatPercent(cell.OrNaN(p.DivertedShare)), v.simulatedPeriod(), v.hint(" (--choice salted)"))
+		return fmt.Sprintf("Any key can lose its order. The partitioner diverts %s of the records %s.",
+			units.FormatPercent(cell.OrNaN(p.DivertedShare)), f.simulatedPeriod())
 	case p.Remedy() == plan.Salted:
 		keys := "the salted keys"
 		if p.Choice == plan.Salted {
 			keys = keyNames(steps.SaltedKeys(p)...)
 		}
-		return fmt.Sprintf("lost for %s, with %s of the traffic", keys, units.FormatPercent(cell.OrNaN(p.SplitShare)))
+		return fmt.Sprintf("The records of %s lose their order, and they are %s of all records.", keys, units.FormatPercent(cell.OrNaN(p.SplitShare)))
 	case p.Choice == plan.Quota && !p.KeepsOrder:
-		return "kept only within a tenant, because several tenants use the same keys"
-	case v.changeTo(p).SkipsDrain():
-		return "lost for the moved keys, until their old records are processed"
-	case p.Containment != nil && v.Today != nil: // An earlier switch may have left such records.
-		return "lost for any moved key that still has old records in the backlog"
-	case finding.Has(v.Findings, formats.SplitKeys):
-		return "kept only for keys on one partition, and some keys of the input are on several"
-	case v.changeTo(p).Pauses() && v.hasOldKey():
-		return "kept for every new key, if the switch follows the steps"
-	case v.changeTo(p).Pauses():
-		return "kept for every key, if the switch follows the steps"
+		return "A key stays in order only within a tenant, because several tenants use the same keys."
+	case change.SkipsDrain():
+		return "The keys that move lose their order, until their old records are processed."
+	case p.Containment != nil && f.Today != nil: // An earlier rollout may have left such records.
+		return "A key that has moved is out of order while it still has old records in the backlog."
+	case finding.Has(f.Findings, formats.SplitKeys):
+		return "Only a key on one partition stays in order, and some keys of the input are on several."
+	case change.Pauses() && f.hasOldKey():
+		return "Every new key stays in order, if the rollout follows the steps."
+	case change.Pauses():
+		return "Every key stays in order, if the rollout follows the steps."
 	case p.Threads > 1: // An ordinary thread pool does not.
-		return "kept for every key, if the threads process each key's records one at a time"
+		return "Every key stays in order, if the threads process each key's records one at a time."
+	case f.Today != nil && cell.OrNaN(p.RecordsMovedShare) == 0 && !f.Site.Switches:
+		return "Every key stays in order, and none moves to another partition."
 	}
-	return "kept for every key"
+	return "Every key stays in order."
 }
 
-// theSwitch says what the way from today to the plan takes.
-func (v planView) theSwitch() string {
-	c := v.changeTo(v.best)
-	var moves string
-	// Overflow moves records only when it diverts them. And if producers may not hash, today's partitions are unknown.
-	known := (v.best.Remedy() != plan.Overflow || c.Grows()) && !v.Site.Switches || v.hasOldKey()
-	if share := cell.OrNaN(v.best.RecordsMovedShare); share > 0 && known {
-		moves = "moves " + units.FormatPercent(share) + " of the traffic"
+// salts gives the salts of a salted recommendation, or says why it has none.
+func (f facts) salts() string {
+	const listed = 16 // More salts would not fit on two lines, and a partial list could be taken for the whole.
+	switch s := f.Salts; {
+	case f.best.Choice != plan.Salted:
+		return ""
+	case f.Plan == nil || f.NeedsNames:
+		return "The salts depend on the text of a key, so only a plan that shows the real keys lists them."
+	case s == nil:
+		return "One of the keys cannot take a suffix, so the producers must name its partitions instead."
+	case len(s.Keys) > 1 || len(s.Keys[0].Salts) > listed:
+		return paragraph("The steps list the suffixes to append to each key.", s.Validity())
+	default:
+		return paragraph(fmt.Sprintf("Append these suffixes to the key in turn: %s.", s.Keys[0].Suffixes()), s.Validity())
 	}
-	return words.Join("; ", moves, cmp.Or(c.Downtime(), c.Recovery()))
+}
+
+// churn says how much of the traffic changes its partition, unless a warning does.
+func (f facts) churn() string {
+	// Overflow moves records only when it diverts them. And if producers may not hash, today's partitions are unknown.
+	known := (f.best.Remedy() != plan.Overflow || f.grows(f.best)) && !f.Site.Switches || f.hasOldKey()
+	if share := cell.OrNaN(f.best.RecordsMovedShare); share > 0 && known && !finding.Has(f.Findings, finding.PlanMovesKeys) {
+		return fmt.Sprintf("The keys of %s of the records go to another partition than today.", units.FormatPercent(share))
+	}
+	return ""
+}
+
+func (f facts) joins() string {
+	if f.Today != nil || !f.Demand.Joined {
+		return ""
+	}
+	return fmt.Sprintf("Any topic that is joined with this one needs the same %s, and the same partitioner.",
+		units.Plural(f.best.Partitions, "partition"))
+}
+
+// brokers is empty for a real placement, which has a table.
+func (f facts) brokers() string {
+	if b := f.Brokers; b != nil && b.Assumed == b.Partitions {
+		return balance.BrokerSummary(b)
+	}
+	return ""
 }

@@ -39,7 +39,7 @@ func UnplannedView(u *Unplanned) *document.Document {
 		worst := u.All[0]
 		d.Summary = []string{worst.Verdict(), request}
 		if len(worst.Causes) > 0 {
-			d.Summary = []string{words.Join(" ", worst.Verdict(), worst.Remedy(worst.Causes[0])), request}
+			d.Summary = []string{paragraph(worst.Verdict(), worst.Remedy(worst.Causes[0])), request}
 		}
 	})
 	d.Title, d.Result, d.Rows = "Consumer lag: "+u.Topic, u, lag.CSV(diagnosed).Each
@@ -82,19 +82,25 @@ func (u *Unplanned) request() string {
 		reason = fmt.Sprintf("A member of group %s can process at least %s, but that is only a lower bound.",
 			g.Name, lag.FormatRate(g.ConsumerRateAtLeast))
 	}
-	return words.Join(" ", reason, "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one "+
+	return paragraph(reason, "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one "+
 		"record with --processing-time.", which)
 }
 
+// groups has the sentences about the live groups of a planned topic.
+type groups struct{ planView }
+
+// verdicts is the fact "Measured".
+func (v groups) verdicts() string { return paragraph(v.diagnosis()...) }
+
 // diagnosis gives the verdict on the worst group, and on the one that the plan is for.
-func (f *File) diagnosis() (lines []string) {
-	for i, g := range f.Groups.All {
+func (v groups) diagnosis() (lines []string) {
+	for i, g := range v.All {
 		switch {
 		case i > 0 && !g.Planned || i == 0 && g.Status == lag.KeepsUp && !g.Planned:
 		case g.Samples == 1 && len(g.Members) > 0: // The user has skipped the watch.
 			lines = append(lines, g.Figures())
 		case g.NeedsRepair():
-			lines = append(lines, words.Join(" ", g.Verdict(), g.Remedy(g.Causes[0])))
+			lines = append(lines, paragraph(g.Verdict(), g.Remedy(g.Causes[0])))
 		default:
 			lines = append(lines, g.Verdict())
 		}
@@ -103,8 +109,8 @@ func (f *File) diagnosis() (lines []string) {
 }
 
 // causes returns the first cause of each group as a warning, which remains when a blocker replaces the summary.
-func (f *File) causes() (list []document.Finding) {
-	for _, g := range f.Groups.All {
+func (v groups) causes() (list []document.Finding) {
+	for _, g := range v.All {
 		if len(g.Causes) > 0 && g.Samples > 1 {
 			list = append(list, document.Finding{Code: finding.Code(g.Causes[0].Kind), Text: g.Verdict()})
 		}
@@ -113,8 +119,8 @@ func (f *File) causes() (list []document.Finding) {
 }
 
 // backlogs says in one sentence how the planned group is behind, or is empty if that has no known cause.
-func (f *File) backlogs() string {
-	g := f.Groups.Planned()
+func (v groups) backlogs() string {
+	g := v.Planned()
 	if g != nil && g.Status == lag.CatchingUp {
 		return fmt.Sprintf("Group %s is %s behind, but is catching up (measured).", g.Name, units.Plural(g.Lag, "record"))
 	}
@@ -130,21 +136,37 @@ func (f *File) backlogs() string {
 
 // scope says which group a plan is for, and names every group that gets no consumer count. It is empty if there is no
 // other group.
-func scope(groups steps.Groups) string {
-	var unsized []string
-	for _, g := range groups.All {
+func scope(all steps.Groups) string {
+	var unsized, list []string
+	for _, g := range all.All {
 		if !g.Planned && (g.Consumers == 0 || g.Readers == 0) {
 			unsized = append(unsized, nameWithLag(g))
 		}
 	}
-	var text words.Clauses
-	if g := groups.Planned(); g != nil {
-		text.Add(len(groups.All) > 1, "The plan is for group %s.", g.Name)
-	} else {
-		text.Add(unsized != nil, "The plan assumes a consumer group, but only share groups read the topic.")
+	if g := all.Planned(); g != nil && len(all.All) > 1 {
+		list = append(list, fmt.Sprintf("The plan is for group %s.", g.Name))
+	} else if g == nil && unsized != nil {
+		list = append(list, "The plan assumes a consumer group, but only share groups read the topic.")
 	}
-	text.Add(unsized != nil, "It does not size %s.", words.List(unsized, 8))
-	return words.Join(" ", text...)
+	if unsized != nil {
+		list = append(list, fmt.Sprintf("It does not size %s.", words.List(unsized, 8)))
+	}
+	return paragraph(list...)
+}
+
+// others gives each of the other groups its consumer count.
+func (v groups) others() string {
+	list := []string{scope(v.Groups)}
+	for _, g := range v.Groups.Others() {
+		switch consumers := units.Plural(g.Consumers, "consumer"); {
+		case g.Consumers == 0:
+		case g.ConsumerRate > 0:
+			list = append(list, fmt.Sprintf("Group %s needs %s.", g.Name, consumers))
+		default:
+			list = append(list, fmt.Sprintf("Group %s keeps its %s, because its capacity is unknown.", g.Name, consumers))
+		}
+	}
+	return paragraph(list...)
 }
 
 // nameWithLag is a phrase such as "share group jobs (lag 19,000)".
@@ -165,35 +187,20 @@ func nameWithLag(g *steps.Group) string {
 	return fmt.Sprintf("group %s (lag %s)", g.Name, backlog)
 }
 
-// sizes gives each of the other groups its consumer count.
-func (f *File) sizes() string {
-	var others []string
-	for _, g := range f.Groups.Others() {
-		switch {
-		case g.Consumers == 0:
-		case g.ConsumerRate > 0:
-			others = append(others, fmt.Sprintf("%s needs %d", g.Name, g.Consumers))
-		default:
-			others = append(others, fmt.Sprintf("%s keeps its %d (capacity unknown)", g.Name, g.Consumers))
-		}
-	}
-	return words.List(others, 8)
-}
-
 // measurement says where the throughput of a plan comes from. It is empty if the user has stated it.
-func (f *File) measurement() string {
-	g := f.Groups.Planned()
-	if !f.Measured || g == nil {
+func (v groups) measurement() string {
+	g := v.Planned()
+	if !v.Measured || g == nil {
 		return ""
 	}
-	return fmt.Sprintf("That throughput was measured for %s on group %s, while its lag grew.",
-		units.FormatSeconds(g.WatchedSeconds), g.Name)
+	return fmt.Sprintf("One consumer processes %s. That was measured for %s on group %s, while its lag grew.",
+		v.rate(v.Demand.ConsumerRate), units.FormatSeconds(g.WatchedSeconds), g.Name)
 }
 
 // addEvidence adds the members of the planned group, and says what the steps mean for stopped groups.
-func (f *File) addEvidence(d *document.Document) {
+func (v groups) addEvidence(d *document.Document) {
 	var stopped []string
-	for _, g := range f.Groups.All {
+	for _, g := range v.All {
 		if g.Planned {
 			members := g.MemberTable(len(g.Members))
 			members.Verbose = true
@@ -208,48 +215,8 @@ func (f *File) addEvidence(d *document.Document) {
 	}
 }
 
-// sharedLimit says that the consumers may share a limit, if that decides the answer. It is usually empty.
-func (v planView) sharedLimit() string {
-	if f, found := finding.Find(v.Findings, finding.SharedLimit); found {
-		return words.Risk(f)
-	}
-	return ""
-}
-
 // withheldAbove returns the count above which only a stated throughput would give a plan. It is usually 0.
-func (v planView) withheldAbove() int {
+func (v groups) withheldAbove() int {
 	f, _ := finding.Find(v.Findings, finding.SharedLimit)
 	return f.Partitions
-}
-
-// planAgain is the step that leads to the withheld partitions, or to other settings of the clients. It is usually nil.
-func (v planView) planAgain() []document.Step {
-	if v.clientsTooSlow() {
-		text := "Set linger.ms=0 in the producers, and simulate that with the delay of your network:"
-		return []document.Step{{Action: "plan-again", Text: text, Command: v.Site.QuickerClients}}
-	}
-	f, _ := finding.Find(v.Findings, finding.SharedLimit)
-	if f.Partitions == 0 {
-		return nil
-	}
-	text := words.SharedLimitCheck(f) + " If the consumers are simply too few, plan with their throughput"
-	if v.Site.HasProperties {
-		text += ", and add your -X properties"
-	}
-	return []document.Step{{Action: "plan-again", Text: text + ":", Command: v.Site.Stated}}
-}
-
-// moreConsumers says what a larger group gains on a measured throughput, unless the doubt itself is stated. For a refusal,
-// that is a lower factor than today's group needs.
-func (v planView) moreConsumers() string {
-	p := v.Find(plan.Consumers)
-	switch {
-	case !v.Demand.LimitsCount():
-	case v.best.Feasible && v.best.Consumers > v.Today.Consumers && v.sharedLimit() == "":
-		return "More consumers help only if they share no limit, such as a database."
-	case v.Demand.LatencyP99Seconds > 0: // The next factor is only for the limit.
-	case !v.best.Feasible && v.Faster != nil && p.Utilisation > v.limit() && p.Utilisation < v.Today.Utilisation:
-		return fmt.Sprintf("With %s, each must be %s faster.", steps.GroupOf(p), times(p.Utilisation/v.limit()))
-	}
-	return ""
 }

@@ -2,15 +2,14 @@ package plancmd
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -60,7 +59,7 @@ func (f *File) markNames(o *traffic.Origin) {
 			}
 		}
 	}
-	if r := f.view().tenants(); r != nil {
+	if r := (tenants{f.view()}).review(); r != nil {
 		r.Largest.Invented = !stated(r.Largest.Key)
 	}
 }
@@ -82,6 +81,20 @@ func keyNames(keys ...plan.HotKey) string {
 	return words.Name(named[0].Key) + " and " + units.Plural(len(keys)-1, "other key")
 }
 
+// everyKeyName is like keyNames, but names as many real keys as fit a line or two.
+func everyKeyName(keys []plan.HotKey) string {
+	const most = 6
+	if len(keys) <= 2 || len(keys) > most || slices.ContainsFunc(keys, func(k plan.HotKey) bool { return k.Invented }) {
+		return keyNames(keys...)
+	}
+	var names []string
+	for _, k := range keys {
+		names = append(names, words.Name(k.Key))
+	}
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
 // keyCount is like keyNames, but only counts real keys.
 func keyCount(keys []plan.HotKey) string {
 	if len(keys) > 0 && keys[0].Invented {
@@ -100,9 +113,9 @@ func aside(k plan.HotKey) string {
 
 func largestTenant(r *plan.TenantReview) string {
 	if r.Largest.Invented {
-		return "the largest tenant"
+		return "The largest tenant"
 	}
-	return words.Name(r.Largest.Key)
+	return "Tenant " + words.Name(r.Largest.Key)
 }
 
 // keyLabel names a key in a table or a chart. The ranking has the largest keys, in order.
@@ -117,11 +130,11 @@ func keyLabel(key partition.Name, ranking []plan.HotKey) string {
 }
 
 // poolLabel names the tenants of the i-th pool of the best plan.
-func (v planView) poolLabel(i int) string {
+func (v details) poolLabel(i int) string {
 	pool := v.best.Pools[i]
 	switch {
 	case pool.Tenant.Reveal() == "":
-		return units.Plural(pool.Tenants, "other") + " (shared)"
+		return units.Plural(pool.Tenants, "other tenant") + " together"
 	case !slices.Contains(v.InventedPools, i):
 		return pool.Tenant.Reveal()
 	}
@@ -132,13 +145,4 @@ func (v planView) poolLabel(i int) string {
 		}
 	}
 	return words.ByRank(rank, "tenant")
-}
-
-// undeployable opens a plan that lists invented names. It is empty for any other plan.
-func (v planView) undeployable() string {
-	if !v.NeedsNames {
-		return ""
-	}
-	return fmt.Sprintf("This plan cannot be deployed until the real %s are known: plan again from a file of their counts, "+
-		"or from kafka://BROKER/TOPIC.", steps.Listed(v.best))
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -25,16 +24,17 @@ import (
 
 // A KeyChoice compares candidates for the key of a topic.
 type KeyChoice struct {
-	Input       string              `json:"-"`
-	Demand      plan.Demand         `json:"-"`
-	Need        plan.Need           `json:"-"`
-	Source      *contract.PlanInput `json:"-"`
-	OrderedBy   string              `json:"orderedBy,omitempty"`
-	NeedsOrder  bool                `json:"needsOrder"`            // the user has named OrderedBy, so a key that loses it is ruled out
-	Recommended string              `json:"recommended,omitempty"` // empty if no candidate works
-	Candidates  []*KeyCandidate     `json:"candidates"`            // today's key, and then the others in the order given
-	Comparison  *scenario.Outcome   `json:"comparison"`            // of those keys with key hashing, as simulate gives it
-	Groups      steps.Groups        `json:"-"`                     // of a live topic
+	Input       string               `json:"-"`
+	Demand      plan.Demand          `json:"-"`
+	Need        plan.Need            `json:"-"`
+	Source      *contract.PlanInput  `json:"-"`
+	Assumptions []finding.Assumption `json:"-"` // of the plans for all candidates
+	OrderedBy   string               `json:"orderedBy,omitempty"`
+	NeedsOrder  bool                 `json:"needsOrder"`            // the user has named OrderedBy, so a key that loses it is ruled out
+	Recommended string               `json:"recommended,omitempty"` // empty if no candidate works
+	Candidates  []*KeyCandidate      `json:"candidates"`            // today's key, and then the others in the order given
+	Comparison  *scenario.Outcome    `json:"comparison"`            // of those keys with key hashing, as simulate gives it
+	Groups      steps.Groups         `json:"-"`                     // of a live topic
 
 	oldKey plan.OldKey // the first candidate
 }
@@ -59,37 +59,21 @@ type KeyCandidate struct {
 	uniqueness float64        // see the function of that name
 }
 
-// planWords describes a feasible plan in a few words. The limit is that of a consumer's utilisation.
-func planWords(p *plan.Proposal, limit float64) string {
-	group := func(p *plan.Proposal) string {
-		text := units.Plural(p.Consumers, "consumer")
-		if p.Threads > 1 {
-			text = fmt.Sprintf("%d × %d threads", p.Consumers, p.Threads)
-		}
-		return text + " at " + units.FormatUtilisation(p.Utilisation, limit)
+// planWords names the sizes and the routing of a feasible plan, at the horizon.
+func planWords(p *plan.Proposal) string {
+	if p.Choice.Routes() || p.Choice == plan.NoKey {
+		return fmt.Sprintf("%s, with %s", sizeOf(p), optionNoun(p.Choice))
 	}
-	size := units.Plural(p.Partitions, "partition") + ", " + group(startingPlan(p))
-	if p.Headroom != nil && p.Headroom.TodayRate > 0 {
-		size += ", and after growth " + group(p)
-	}
-	if p.Utilisation > limit {
-		size += " (above the limit)"
-	}
-	if p.Choice.Routes() || p.Choice.IgnoresOrder() {
-		return size + ", with the remedy " + string(p.Choice)
-	}
-	return size
+	return sizeOf(p)
 }
 
 // KeysView shows which key to use, to readers who have not seen the command. It has a failed check if no key works.
 func KeysView(k *KeyChoice) *document.Document {
 	d := k.document()
 	rate := func(x float64) string {
-		return units.Rate{PerSecond: x, Bytes: k.Demand.By == placement.Bytes}.Format()
+		return units.Rate{PerSecond: x, Bytes: k.Demand.By == placement.Bytes}.InWords()
 	}
-	d.Note("The peak is %s, and one consumer thread processes %s. Utilisation is the busiest consumer's work divided by its "+
-		"capacity, and imbalance is the busiest partition's load divided by the mean. Split traffic has no order any more.",
-		rate(k.Demand.PeakRate), rate(k.Demand.ConsumerRate))
+	d.Note("The peak is %s, and one consumer thread processes %s.", rate(k.Demand.PeakRate), rate(k.Demand.ConsumerRate))
 	return d
 }
 
@@ -113,17 +97,20 @@ func (k *KeyChoice) document() *document.Document {
 	var csv document.Table
 	d := &document.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k.refusal(), Rows: csv.Each}
 	table := comparison.NewView(d, k.Comparison)
-	d.Basis = words.Join(" ", d.Basis, periodsRead(k.Source))
+	d.Basis = paragraph(d.Basis, periodsRead(k.Source))
 	table.NewTopic = k.Demand.Partitions == 0
 	table.AddTable()
-	plans := d.Table("")
+	d.Assumptions = words.Assumptions(k.Assumptions)
+	v := (&File{Advice: &plan.Advice{Demand: k.Demand, Need: k.Need, Plans: []*plan.Proposal{k.cheapest().Plan}}}).view()
+	plans := d.Table(fmt.Sprintf("The plan that each key needs %s:", v.when()))
 	var best *KeyCandidate
 	for _, c := range k.Candidates {
 		needs := k.objection(c)
 		if c.Works {
-			needs = planWords(c.Plan, c.Limit)
+			needs = planWords(c.Plan)
 		}
-		plans.Add(cell.Text("key", c.Key), cell.Count("keys", c.Keys).Verbose(), cell.Text("plan", needs))
+		load := cell.Utilisation(loadColumn, c.Plan.Utilisation, c.Limit).Judged(v.toneOf(c.Plan)).If(c.Works)
+		plans.Add(cell.Text("Key", c.Key), cell.Count("Distinct values", c.Keys).Verbose(), load, cell.Text("Plan", needs))
 		r := k.row(c)
 		csv.Add(cell.Text("key", c.Key), cell.Bool("recommended", c.Key == k.Recommended), cell.Bool("works", c.Works),
 			cell.Count("keys", c.Keys), cell.Share("topShare", c.TopShare), cell.Ratio("imbalance", r.Imbalance),
@@ -152,19 +139,8 @@ func (k *KeyChoice) document() *document.Document {
 	return d
 }
 
-// KeysScreen is like [KeysView] for a terminal. On a full screen, the notes are left to --verbose.
-func KeysScreen(k *KeyChoice) *document.Document {
-	d := k.document()
-	if len(d.Notes) > 0 && layout.LineCount(d) > layout.ScreenLines &&
-		slices.ContainsFunc(k.Comparison.Results, func(r *scenario.Row) bool { return r.SplitsAnyKey }) {
-		d.Note(layout.AnyKeyMeaning) // The legend goes first, and a mark in the table needs this part of it.
-	}
-	for len(d.Notes) > 0 && layout.LineCount(d) > layout.ScreenLines {
-		d.Explain("%s", d.Notes[0])
-		d.Notes = d.Notes[1:]
-	}
-	return d
-}
+// KeysScreen is like [KeysView] for a terminal, whose reader knows the rates.
+func KeysScreen(k *KeyChoice) *document.Document { return k.document() }
 
 // findings words some of the findings of the candidates. It adds the warning about a time bucket, which explains a row.
 func (k *KeyChoice) findings(matters func(*KeyCandidate, finding.Finding) bool) []document.Finding {
@@ -190,7 +166,7 @@ func (k *KeyChoice) refuse(d *document.Document) {
 		d.Summarize("Try --key %s.", words.ShellQuote(k.OrderedBy))
 	} else {
 		d.Summary = append(d.Summary, comparison.FinerKey(k.Comparison))
-		d.Next = fmt.Sprintf("Next: for other remedies, plan with --key %s alone.", words.ShellQuote(k.Candidates[0].Key))
+		d.Next = fmt.Sprintf("Next: for other options, plan with --key %s alone.", words.ShellQuote(k.Candidates[0].Key))
 	}
 	if !slices.ContainsFunc(k.Candidates, func(c *KeyCandidate) bool { return finding.Blocked(c.Findings) }) {
 		var reasons []string
@@ -204,28 +180,34 @@ func (k *KeyChoice) refuse(d *document.Document) {
 
 func (k *KeyChoice) recommend(d *document.Document, best *KeyCandidate) {
 	d.Findings = k.findings(func(c *KeyCandidate, _ finding.Finding) bool { return c == best })
-	answer := fmt.Sprintf("%s as the key: %s.", best.Key, planWords(best.Plan, best.Limit))
-	entity := comparison.Entity(k.OrderedBy)
-	if best.Key == formats.OwnKey {
-		answer = fmt.Sprintf("the original key: %s.", planWords(best.Plan, best.Limit))
+	key, entity := best.Key, comparison.Entity(k.OrderedBy)
+	if key == formats.OwnKey {
+		key = "the records' own key"
 	}
 	switch {
 	case best.Plan.Choice == plan.NoKey:
-		d.Summarize("Use none of these keys, and send a null key: %s.", planWords(best.Plan, best.Limit))
+		d.Summarize("Use none of these keys, and send a null key.")
 	case k.OrderedBy == "":
-		d.Summarize("Use %s", answer)
+		d.Summarize("Use %s as the key.", key)
 	case best.Order.Lost || best.Reorders:
-		d.Summarize("If the order of each %s may be lost, use %s", entity, answer)
+		d.Summarize("If the order of each %s may be lost, use %s as the key.", entity, key)
 	case best.Order.Untested():
-		d.Summarize("If each %s has only one %s, which this input cannot show, use %s", entity, best.Key, answer)
+		d.Summarize("If each %s has only one %s, which this input cannot show, use %s as the key.", entity, best.Key, key)
 	default:
-		d.Summarize("To keep the order of each %s, use %s", entity, answer)
+		d.Summarize("To keep the order of each %s, use %s as the key.", entity, key)
+	}
+	d.Summarize("That takes %s.", planWords(best.Plan))
+	if best.Plan.ConsumersToday > 0 {
+		d.Summarize("Until the traffic grows, you need only %s.", groupOf(startingPlan(best.Plan)))
+	}
+	if best.Plan.Partitions > k.Demand.Partitions && k.Demand.Partitions > 0 {
+		d.Summarize("Adding partitions cannot be undone.")
 	}
 	if !k.showsPlan(best) {
-		d.Summarize("The first table shows what each key does alone, with plain hashing on one topic and group.")
+		d.Note("The first table shows what each key does without any other change.")
 	}
 	if !k.NeedsOrder && k.OrderedBy != "" {
-		d.Summarize("If the order of another field matters, name that field with --ordered-by.")
+		d.Note("If the order of another field matters, name that field with --ordered-by.")
 	}
 	if o := best.Order; !o.Lost && !o.Implied && o.Repeated > 0 {
 		d.Note("Each %s has one %s in this input, where %s repeated. Check that this always holds.",
@@ -239,7 +221,7 @@ func (k *KeyChoice) recommend(d *document.Document, best *KeyCandidate) {
 	if k.Demand.Compacted {
 		d.Summarize("The topic is compacted, so its key also decides which records are deleted. Use a new topic for a new key.")
 	}
-	d.Next = "Next: add --steps for the full plan and its steps, -o keys.html for a page, or --verbose."
+	d.Next = "Next: --steps prints the full plan and its commands, and -o keys.html writes a page."
 }
 
 // objection stands in for the plan of a candidate that does not work.

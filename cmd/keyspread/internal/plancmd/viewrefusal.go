@@ -1,11 +1,13 @@
 package plancmd
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/units"
@@ -15,213 +17,179 @@ import (
 	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
-// This file has the sentences that say why there is no plan, and what would give one.
+// A refusal says why there is no plan, and what would give one.
+type refusal struct{ planView }
 
-// refusal explains why the first plan is not feasible, and names the ways out.
-func (v planView) refusal() []string {
-	if v.best.Obstacle == plan.OtherClient { // No faster consumer or higher limit would change that.
-		return []string{v.whyNoPlan(), v.permissions()}
-	}
-	if v.best.Choice == plan.Quota {
-		return []string{v.whyNoQuotas(), v.withoutQuotas()}
-	}
-	var first words.Clauses
-	if k := v.Oversized; v.best.Obstacle == plan.KeyTooLarge && v.suspectKey() == "" {
-		first.Add(k.Key.IsZero(), "give these records distinct keys")
-		first.Add(!k.Key.IsZero(), "use a finer key")
-	}
-	faster := v.faster()
-	first.Add(faster != "" && v.best.Obstacle != plan.TooSlow, "%s", faster)
-	var preferred, lift, lasting string
-	if first != nil {
-		preferred = first.Either()
-	}
-	if v.moves() {
-		lift = fmt.Sprintf("move to a new topic with %s, of which the busiest would run at %s", sizeOf(v.Binding.Plan),
-			v.utilisation(v.Binding.Plan.Utilisation))
-	} else if b := v.Binding; b != nil {
-		lift = fmt.Sprintf("use %s for %s", v.liftingFlag(), sizeOf(b.Plan))
-		if v.grows(b.Plan) {
-			lasting = "added partitions cannot be removed"
-		}
-	}
-	ways := words.Join(" ", orElse(preferred, lift, lasting), v.moreConsumers(), v.waitInstead())
-	return []string{v.suspectKey(), words.Join(" ", v.whyNoPlan(), ways), v.isolationOffer(), v.permissions()}
-}
-
-func sizeOf(p *plan.Proposal) string {
-	return units.Plural(p.Partitions, "partition") + " and " + steps.GroupOf(p)
-}
-
-// whyNoPlan names the constraint that causes a refusal.
-func (v planView) whyNoPlan() string {
-	p, d := v.best, v.Demand
-	noPlan := "No plan"
-	if d.Choice != "" {
-		noPlan += " with --choice " + string(d.Choice)
-	}
-	noPlanFits := fmt.Sprintf("%s fits %s", noPlan, v.designRate())
+func (r refusal) sentences() []string {
 	switch {
-	case p.Choice == plan.Quota:
-		return v.whyNoQuotas()
-	case p.Obstacle == plan.TooSlow:
-		return v.tooSlow(noPlan)
-	case p.Obstacle == plan.OtherClient:
-		return v.cannotRun(p.Choice)
-	case v.Binding != nil && v.Binding.Limit == plan.PartitionLimit && p.Obstacle == plan.KeyTooLarge:
-		return v.oversizedKey()
-	case v.Binding != nil && !v.moves() && !(v.Binding.Limit == plan.CountLimit && v.keysMustStay()):
-		return fmt.Sprintf("%s within %s.", noPlanFits, v.bindingLimit())
-	case p.Obstacle == plan.KeyTooLarge:
-		return v.oversizedKey()
-	case v.keysMustStay() || v.moves():
-		return fmt.Sprintf("%s without moving keys. %s", noPlanFits, v.whyKeysMustStay())
-	case v.withheldAbove() > 0:
-		return fmt.Sprintf("%s on %s.", noPlanFits, units.Plural(v.withheldAbove(), "partition"))
-	case slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return recoversTooSlowly(p) && (d.Choice == "" || d.Choice == p.Choice) }):
-		return noPlanFits + ". The consumers would keep up, but could not clear a backlog in time; see keyspread guide plan."
-	case d.Choice != "":
-		return noPlanFits + "."
+	case r.best.Obstacle == plan.OtherClient: // No faster consumer or higher limit would change that.
+		return words.NonEmpty([]string{r.cause(), r.otherChoice()})
+	case r.best.Choice == plan.Quota:
+		return []string{r.cause(), quotas{r.planView}.alternative()}
 	}
-	return noPlanFits + ", even if any one limit is lifted. Raise several limits at once, or use several topics."
+	return words.NonEmpty([]string{r.cause(), r.finerKey(), r.lifted(), r.otherChoice()})
 }
 
-// keysMustStay reports whether a remedy would fit if it were allowed to move keys.
-func (v planView) keysMustStay() bool {
-	return slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Obstacle == plan.KeysMustStay })
+// cause names the constraint that rules out every plan.
+func (r refusal) cause() string {
+	p, d := r.best, r.Demand
+	subject := "No plan"
+	if d.Choice != "" {
+		subject = "No plan with " + optionNoun(d.Choice)
+	}
+	rate := r.rate(r.Need.Rate)
+	if r.hasHorizon() {
+		rate = fmt.Sprintf("the %s expected %s", rate, r.horizon())
+	}
+	tooSlowToRecover := func(p *plan.Proposal) bool { return recoversTooSlowly(p) && (d.Choice == "" || d.Choice == p.Choice) }
+	switch {
+	case p.Choice == plan.Quota && (p.Obstacle != plan.TooSlow || p.Quotas.HeldBack() != nil):
+		return paragraph(fmt.Sprintf("%s handles %s.", subject, rate), quotas{r.planView}.obstacle())
+	case p.Obstacle == plan.TooSlow:
+		return paragraph(fmt.Sprintf("%s keeps the p99 latency safely below %s.", subject, units.FormatSeconds(d.LatencyP99Seconds)), r.latency())
+	case p.Obstacle == plan.OtherClient:
+		return r.cannotRun(p.Choice)
+	case r.Binding != nil && r.Binding.Limit == plan.PartitionLimit && p.Obstacle == plan.KeyTooLarge:
+		return r.oversizedKey()
+	case r.Binding != nil && !r.moves() && !(r.Binding.Limit == plan.CountLimit && r.keysMustStay()):
+		return fmt.Sprintf("%s handles %s with %s.", subject, rate, r.bindingLimit())
+	case p.Obstacle == plan.KeyTooLarge:
+		return r.oversizedKey()
+	case r.keysMustStay() || r.moves():
+		return paragraph(fmt.Sprintf("%s handles %s without moving keys.", subject, rate), r.whyKeysMustStay())
+	case groups{r.planView}.withheldAbove() > 0:
+		return fmt.Sprintf("%s handles %s on %s.", subject, rate, units.Plural(groups{r.planView}.withheldAbove(), "partition"))
+	case slices.ContainsFunc(r.Plans, tooSlowToRecover):
+		return fmt.Sprintf("%s handles %s. The consumers would keep up, but could not clear a backlog in time.", subject, rate)
+	case d.Choice != "":
+		return fmt.Sprintf("%s handles %s.", subject, rate)
+	}
+	return fmt.Sprintf("%s handles %s, even if any one limit is lifted. Raise several limits at once, or use several topics.", subject, rate)
 }
 
-// bindingLimit names the limit of v.Binding as the user would state it.
-func (v planView) bindingLimit() string {
-	d := v.Demand
-	return map[plan.Limit]string{
-		plan.MaxThreadsLimit:    fmt.Sprint("--max-threads ", d.MaxThreads),
-		plan.MaxConsumersLimit:  fmt.Sprint("--max-consumers ", d.MaxConsumers),
-		plan.MaxPartitionsLimit: fmt.Sprint("--max-partitions ", d.MaxPartitions),
-		plan.CountLimit:         fmt.Sprint("--to ", d.To),
-		plan.PartitionLimit:     "the write limit of " + v.partitionRate() + " per partition",
-		plan.RecoveryLimit:      "the utilisation of " + units.FormatLimit(v.limit()) + " that --recover allows",
-	}[v.Binding.Limit]
+// recoversTooSlowly reports whether a plan keeps up with the traffic, but is ruled out by the time that a backlog would take.
+func recoversTooSlowly(p *plan.Proposal) bool {
+	return p.Obstacle == plan.Overloaded && p.DecidedBy == plan.RecoveryLimit && p.Utilisation <= 1
+}
+
+func (r refusal) oversizedKey() string {
+	k := r.Oversized
+	list := []string{"No option both keeps up and keeps every key in order."}
+	if k.Limit == plan.PartitionLimit {
+		list = append(list, fmt.Sprintf("%s alone needs %s of the %s that one partition accepts, %s.", words.Capitalise(keyNames(k.HotKey)),
+			units.FormatUtilisation(k.Utilisation, r.Demand.Utilisation), r.partitionRate(), r.when()))
+	} else {
+		list = append(list, fmt.Sprintf("%s sends %s %s, and one %s can process only %s.", words.Capitalise(keyNames(k.HotKey)),
+			r.roughRate(k.Rate), r.when(), r.worker(), r.rate(r.Demand.ConsumerRate)))
+	}
+	if r.keysMustStay() {
+		list = append(list, r.whyKeysMustStay())
+	}
+	return paragraph(list...)
+}
+
+// finerKey is the way out that costs nothing in the end. A key that is probably a mistake has a warning instead.
+func (r refusal) finerKey() string {
+	switch {
+	case r.best.Obstacle != plan.KeyTooLarge || finding.Has(r.Findings, finding.SuspectKey):
+		return ""
+	case r.Oversized.Key.IsZero():
+		return "Give these records distinct keys."
+	case slices.ContainsFunc(options{r.planView}.rows(), canBeChosen):
+		return "Choose a key that divides those records, or accept the cost of one of the options below."
+	}
+	return "Choose a key that divides those records."
+}
+
+// keysMustStay reports whether an option would fit if it were allowed to move keys.
+func (r refusal) keysMustStay() bool {
+	return slices.ContainsFunc(r.Plans, func(p *plan.Proposal) bool { return p.Obstacle == plan.KeysMustStay })
+}
+
+func (r refusal) whyKeysMustStay() string {
+	streams := slices.ContainsFunc(r.All, func(g *steps.Group) bool { return g.Streams })
+	if d := r.Demand; !d.Compacted && (streams || d.Consumer() == clientlib.KafkaStreams) {
+		return paragraph("Kafka Streams keeps its state by partition.", r.hint("If the application has no state or join, add --joined=false."))
+	}
+	return steps.WhyKeysMustStay(r.Demand.Compacted)
+}
+
+// bindingLimit names the limit of Advice.Binding.
+func (r refusal) bindingLimit() string {
+	switch d := r.Demand; r.Binding.Limit {
+	case plan.MaxThreadsLimit:
+		return "at most " + units.Plural(d.MaxThreads, "thread") + " per consumer"
+	case plan.MaxConsumersLimit:
+		return "at most " + units.Plural(d.MaxConsumers, "consumer")
+	case plan.MaxPartitionsLimit:
+		return "at most " + units.Plural(d.MaxPartitions, "partition")
+	case plan.CountLimit:
+		return "the proposed " + units.Plural(d.To, "partition")
+	case plan.RecoveryLimit:
+		return "enough spare capacity to recover from an outage in time"
+	}
+	return "a write limit of " + r.partitionRate() + " per partition"
+}
+
+// lifted gives the plan that only one limit rules out.
+func (r refusal) lifted() string {
+	if r.Binding == nil {
+		return ""
+	}
+	p := r.Binding.Plan
+	if r.moves() {
+		return fmt.Sprintf("Move to a new topic with %s, of which the busiest would run at %s.", sizeOf(p), r.utilisation(p.Utilisation))
+	}
+	list := []string{fmt.Sprintf("Without that limit, the plan would be %s.", planWords(p))}
+	if r.grows(p) {
+		list = append(list, "Adding partitions cannot be undone.")
+	}
+	return paragraph(append(list, r.hint("For that plan, use %s.", alternatives{r.planView}.liftingFlag()))...)
+}
+
+// otherChoice names a feasible plan, if only the user's choice has none.
+func (r refusal) otherChoice() string {
+	p := r.cheapest(func(p *plan.Proposal) bool { return p.Feasible })
+	switch {
+	case p == nil:
+		return ""
+	case r.forReview:
+		return paragraph(append([]string{"Another option would work."}, answer{r.planView}.changes(p)...)...)
+	}
+	return fmt.Sprintf("For a plan that works, use --choice %s instead.", p.Choice)
 }
 
 // clientsTooSlow reports whether the clients and the network leave no consumer enough of the latency target.
-func (v planView) clientsTooSlow() bool {
-	clients := v.Need.IdleP99Seconds
-	return v.best.Obstacle == plan.TooSlow && clients > v.Need.ProcessingP99Seconds && 2*clients > v.Demand.LatencyP99Seconds
+func (r refusal) clientsTooSlow() bool {
+	clients := r.Need.IdleP99Seconds
+	return r.best.Obstacle == plan.TooSlow && clients > r.Need.ProcessingP99Seconds && 2*clients > r.Demand.LatencyP99Seconds
 }
 
-// tooSlow says which part of the latency misses the target.
-func (v planView) tooSlow(noPlan string) string {
-	target := v.Demand.LatencyP99Seconds
-	text := fmt.Sprintf("%s keeps the p99 latency safely below %s.", noPlan, units.FormatSeconds(target))
-	switch processing := v.Need.ProcessingP99Seconds; {
-	case v.clientsTooSlow():
+// latency says which part of the latency misses the target.
+func (r refusal) latency() string {
+	const faster = "Use faster consumers, or relax the latency target."
+	switch processing := r.Need.ProcessingP99Seconds; {
+	case r.clientsTooSlow():
 		k := sim.DefaultKafka(sim.Eager)
-		return fmt.Sprintf("%s The clients and the network alone take %s, with an assumed linger.ms=%d and a network delay of "+
-			"%s each way. Lower those, or raise --latency-p99.", text, units.FormatSeconds(v.Need.IdleP99Seconds),
+		return fmt.Sprintf("The clients and the network alone take %s, with an assumed linger.ms=%d and a network delay of "+
+			"%s each way. Lower those, or relax the latency target.", units.FormatSeconds(r.Need.IdleP99Seconds),
 			time.Duration(k.Linger).Milliseconds(), units.FormatSeconds(time.Duration(k.Delay).Seconds()))
-	case 2*processing > target:
-		return fmt.Sprintf("%s The processing times alone have a p99 of %s. Use faster consumers, or raise "+
-			"--latency-p99.", text, units.FormatSeconds(processing))
-	case v.Window != nil && v.Window.Replayed && v.Window.Seconds > 1:
-		return text + " Plan for short bursts with --peak-window 1s, use faster consumers, or raise --latency-p99."
+	case 2*processing > r.Demand.LatencyP99Seconds:
+		return paragraph(fmt.Sprintf("The processing times alone have a p99 of %s.", units.FormatSeconds(processing)), faster)
+	case r.Window != nil && r.Window.Replayed && r.Window.Seconds > 1:
+		return paragraph(faster, r.hint("To size the plan for short bursts, add --peak-window 1s."))
 	}
-	return text + " Use faster consumers, or raise --latency-p99."
+	return faster
 }
 
-// permissions names the flags that would allow one of the other plans. It may be empty.
-func (v planView) permissions() string {
-	if p := v.cheapest(func(p *plan.Proposal) bool { return p.Feasible }); p != nil {
-		return fmt.Sprintf("For a plan that fits, use --choice %s instead.", p.Choice)
-	}
-	var ways []string
-	hotKeys := v.reorderingWayOut()
-	allKeys := v.cheapest(func(p *plan.Proposal) bool { return p.Obstacle == plan.BreaksOrder && p.Choice.IgnoresOrder() })
-	permit := func(condition string, p *plan.Proposal) {
-		if v.Demand.Choice != "" {
-			ways = append(ways, fmt.Sprintf("If %s, use --choice %s.", condition, p.Choice))
-		} else {
-			ways = append(ways, fmt.Sprintf("If %s, add %s.", condition, orderFlag(p.Choice)))
-		}
-	}
-	switch {
-	case hotKeys != nil && hotKeys.Remedy() == plan.Overflow:
-		permit("any key may lose its order in an overload", hotKeys)
-		if salted := v.Find(plan.Salted); salted != nil && salted.Obstacle == plan.BreaksOrder {
-			ways = append(ways, "If only hot keys may, use --choice salted.")
-		}
-	case hotKeys != nil:
-		permit("hot keys may lose their order", hotKeys)
-	}
-	if allKeys != nil && v.suspectKey() == "" {
-		permit("no key needs its order", allKeys)
-	}
-	return strings.Join(ways, " ")
-}
-
-// orderFlag returns the flag that allows a remedy to reorder records.
-func orderFlag(c plan.Choice) string {
-	if c.IgnoresOrder() {
-		return "--ordered-by none"
-	}
-	return "--allow-reorder"
-}
-
-// cheapest returns the cheapest of the plans that match, or nil.
-func (v planView) cheapest(matches func(*plan.Proposal) bool) (best *plan.Proposal) {
-	for _, p := range v.Plans {
-		if matches(p) && (best == nil || p.Cost < best.Cost) {
-			best = p
-		}
-	}
-	return best
-}
-
-func (v planView) oversizedKey() string {
-	k := v.Oversized
-	unit, limit := v.worker(), v.limit()
-	if k.Limit == plan.PartitionLimit {
-		unit, limit = "partition", v.Demand.Utilisation
-	}
-	text := fmt.Sprintf("%s alone needs %s of a %s, so no plan keeps its order.",
-		words.Capitalise(keyNames(k.HotKey)), units.FormatUtilisation(k.Utilisation, limit), unit+v.afterGrowth())
-	if v.keysMustStay() {
-		text += " " + v.whyKeysMustStay()
-	}
-	return text
-}
-
-// oversizedWait says what an oversized key does to a topic that stays as it is. It may be empty.
-func (v planView) oversizedWait() string {
-	k := v.Oversized
-	if k == nil || k.Limit != plan.ConsumerLimit || k.WaitSeconds == 0 || v.best.Feasible || v.Today == nil {
-		return ""
-	}
-	wait := fmt.Sprintf("Without a change, after %s at its peak of %s, the key's records would wait %s",
-		units.FormatSeconds(k.PeakSeconds), v.rate(k.Rate), units.FormatSeconds(k.WaitSeconds))
-	if share := v.Find(plan.Today).DelayedKeyShare; share != nil && *share > 0 {
-		wait += fmt.Sprintf(", and %s of the other keys are delayed", units.FormatPercent(*share))
-	}
-	return wait + "."
-}
-
-func (v planView) whyKeysMustStay() string {
-	streams := slices.ContainsFunc(v.All, func(g *steps.Group) bool { return g.Streams })
-	if d := v.Demand; !d.Compacted && (streams || d.Consumer() == clientlib.KafkaStreams) {
-		return "Kafka Streams keeps its state by partition. If the application has no state or join, add --joined=false."
-	}
-	return steps.WhyKeysMustStay(v.Demand.Compacted)
-}
-
-// cannotRun says whose library rules out a remedy, and which libraries would allow it.
-func (v planView) cannotRun(choice plan.Choice) string {
+// cannotRun says whose library rules out an option, and which libraries would allow it.
+func (r refusal) cannotRun(choice plan.Choice) string {
 	if choice == plan.NoKey { // This depends on the partitioner, and not on its library.
-		return fmt.Sprintf("The remedy no-key needs a partitioner that spreads null keys, and %s does not.",
-			v.Hashing.Client.Name)
+		return fmt.Sprintf("Records without a key need a partitioner that spreads them, and that of %s does not.", r.Hashing.Client.Name)
 	}
-	side, name, flag := "producers", v.Hashing.Client.Name, "--client"
+	side, name, flag := "producers", r.Hashing.Client.Name, "--client"
 	if choice == plan.ShareGroup {
-		side, name, flag = "consumers", v.Demand.ConsumerClient, "--consumer-client"
+		side, name, flag = "consumers", r.Demand.ConsumerClient, "--consumer-client"
 	}
 	var able []string
 	for _, l := range clientlib.All() {
@@ -230,6 +198,34 @@ func (v planView) cannotRun(choice plan.Choice) string {
 			able = append(able, flag+" "+l.Name)
 		}
 	}
-	return fmt.Sprintf("The %s use %s, which cannot run the remedy %s. If they use another library, or can switch, "+
-		"plan with %s.", side, name, choice, strings.Join(able, " or "))
+	return paragraph(fmt.Sprintf("The %s use %s, which does not support %s.", side, name, optionNoun(choice)),
+		r.hint("If they use another library, or can switch, plan with %s.", strings.Join(able, " or ")))
+}
+
+// whyNoIsolation says why isolation cannot protect the other keys from one that is too large.
+func (r refusal) whyNoIsolation() string {
+	without := func(flags string) string { return r.hint("Try --choice isolated without %s.", flags) }
+	switch cmp.Or(r.Oversized, new(plan.Oversized)).Isolation {
+	case plan.MovesKeys:
+		return "Isolation cannot protect the other keys, because they must stay on their partitions."
+	case plan.NeedsSameCount:
+		return paragraph("Isolation protects the other keys only on today's partitions, because adding any would stop the producers.",
+			without("--to"))
+	case plan.NeedsConsumers:
+		return paragraph("To protect the other keys, isolation needs a consumer for each partition, or a separate topic.",
+			without("--max-consumers"))
+	case plan.NeedsSameCountAndConsumers:
+		return paragraph("To protect the other keys, isolation needs today's partitions, with a consumer for each.",
+			without("--to and --max-consumers"))
+	case plan.AboveWriteLimit:
+		return fmt.Sprintf("Isolation cannot protect the other keys, because a key sends more than the %s that a partition accepts.",
+			r.partitionRate())
+	case plan.TooManyKeys:
+		return "Isolation cannot protect the other keys, because too many keys would need a partition of their own."
+	case plan.OthersTooBusy:
+		return fmt.Sprintf("Isolation cannot protect the other keys, because their consumers would be above %s.", r.target())
+	case plan.OthersTooSlow:
+		return "Isolation cannot protect the other keys, because their simulated latency would be too high."
+	}
+	return ""
 }

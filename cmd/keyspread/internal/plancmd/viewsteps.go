@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
@@ -13,55 +14,63 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 )
 
+// A rollout connects a plan with package steps.
+type rollout struct{ planView }
+
+// remarks are for whoever builds the consumers and the producers. There are usually none.
+func (r rollout) remarks() []string {
+	return words.NonEmpty([]string{r.fleetLimit(), r.springGroup(), r.batches()})
+}
+
 // springGroup divides the group into instances, as the steps do at length. It is empty unless the user has named Spring.
-func (v planView) springGroup() string {
-	p := startingPlan(v.best)
+func (r rollout) springGroup() string {
+	p := startingPlan(r.best)
 	switch {
-	case !v.Site.Spring || !p.Feasible || p.Remedy() == plan.ShareGroup:
+	case !r.Site.Spring || !p.Feasible || p.Remedy() == plan.ShareGroup:
 		return ""
 	case p.Threads > 1:
 		return steps.SpringThreads
 	}
 	instances, each, rest := steps.SplitGroup(p.Consumers)
-	text := fmt.Sprintf("In Spring, consumers are instances times concurrency, such as %d times %d", instances, each)
+	list := []string{fmt.Sprintf("In Spring, run for example %s with a concurrency of %d.", units.Plural(instances, "instance"), each)}
 	if rest > 0 {
-		text += fmt.Sprint(", and one instance with ", rest)
+		list = append(list, fmt.Sprintf("Add one more instance with a concurrency of %d.", rest))
 	}
 	if each > 1 {
-		text += fmt.Sprintf(" (a restart then stops %d)", each)
+		list = append(list, fmt.Sprintf("Restarting an instance then stops %d consumers at once.", each))
 	}
-	return text + "."
+	return paragraph(list...)
 }
 
 // batches names the alternative to very many handlers. It is usually empty.
-func (v planView) batches() string {
+func (r rollout) batches() string {
 	// Each handler tends to hold a connection, and this is twice what Postgres allows by default. A lower number would
 	// suggest rewriting a handler for a group that is easy to run.
 	const many = 200
-	handlers := v.best.Consumers * v.best.Threads
-	if !v.best.Feasible || handlers < many {
+	handlers := r.best.Consumers * r.best.Threads
+	if !r.best.Feasible || handlers < many {
 		return ""
 	}
-	return fmt.Sprintf("The plan runs %s at once; processing records in batches may need far fewer.",
-		units.Plural(handlers, "handler"))
+	return fmt.Sprintf("The plan processes %s at once, which may be too many for a database. Processing batches may need far fewer.",
+		units.Plural(handlers, "record"))
 }
 
 // fleetLimit says how many producers an overflow plan allows. Each sends one record per decay time to a hot key's own
 // partition, to see its offset. The result is empty for other plans, and if the size of records is unknown.
-func (v planView) fleetLimit() string {
-	if v.Plan == nil || v.Overflow == nil || v.Overflow.ByBytes && v.Demand.RecordBytes == 0 {
+func (r rollout) fleetLimit() string {
+	if r.Plan == nil || r.Overflow == nil || r.Overflow.ByBytes && r.Demand.RecordBytes == 0 {
 		return ""
 	}
-	records := v.Overflow.PartitionRate * v.Overflow.DecaySeconds
-	if v.Overflow.ByBytes {
-		records /= v.Demand.RecordBytes
+	records := r.Overflow.PartitionRate * r.Overflow.DecaySeconds
+	if r.Overflow.ByBytes {
+		records /= r.Demand.RecordBytes
 	}
-	return fmt.Sprintf("Overflow works for up to about %s.",
+	return fmt.Sprintf("The overflow partitioner works for up to about %s.",
 		units.Plural(int64(max(1, units.Round(records, 2))), "producer"))
 }
 
 // floodLimit says from which rate the overflow router of a plan spreads an overload. The result is empty for other plans.
-func (v planView) floodLimit(p *plan.Proposal) string {
+func (r rollout) floodLimit(p *plan.Proposal) string {
 	if p.Remedy() != plan.Overflow || p.Consumers == 0 { // A remedy without a size has no group.
 		return ""
 	}
@@ -69,64 +78,59 @@ func (v planView) floodLimit(p *plan.Proposal) string {
 	// overloaded when the topic has the rate of 6 consumers.
 	most := (p.Partitions + p.Consumers - 1) / p.Consumers
 	threads := max(1, p.Threads)
-	limit := v.rate(float64(p.Partitions*threads) / float64(most) * v.Demand.ConsumerRate)
-	if threads > most { // On each partition, one thread processes all records of a key.
-		limit += " in all, or " + v.rate(float64(p.Partitions)*v.Demand.ConsumerRate) + " of one key"
-	}
-	overloaded := "every consumer"
+	limit := r.rate(float64(p.Partitions*threads) / float64(most) * r.Demand.ConsumerRate)
+	list := []string{fmt.Sprintf("Above %s, overflow overloads every consumer, whereas a hashed key overloads only its own.", limit)}
 	if p.Partitions%min(p.Consumers, p.Partitions) != 0 {
-		overloaded += " that has " + units.Plural(most, "partition")
+		list[0] = fmt.Sprintf("Above %s, overflow overloads every consumer that has %s, whereas a hashed key overloads only its own.",
+			limit, units.Plural(most, "partition"))
 	}
-	return fmt.Sprintf("Above %s, overflow overloads %s, whereas a hashed key overloads only its own. "+
-		"A quota at the producers, or isolation%s, contains such a flood.", limit, overloaded, v.hint(" (--choice isolated)"))
+	if threads > most { // On each partition, one thread processes all records of a key.
+		list = append(list, fmt.Sprintf("The same happens if one key sends over %s.", r.rate(float64(p.Partitions)*r.Demand.ConsumerRate)))
+	}
+	return paragraph(append(list, "A quota at the producers, or isolation, contains such a flood.")...)
 }
 
 // procedure returns the steps of the best plan, or those to a new topic. It has none for any other refusal.
-func (v planView) procedure() document.Procedure {
+func (r rollout) procedure() document.Procedure {
 	switch {
-	case v.moves():
-		return v.changeTo(v.Binding.Plan).NewTopicProcedure()
-	case !v.best.Feasible:
-		return document.Procedure{Steps: v.planAgain()}
-	case v.NeedsNames:
-		return v.changeTo(v.best).UntilNamesAreKnown()
+	case r.moves():
+		return r.to(r.Binding.Plan).NewTopicProcedure()
+	case !r.best.Feasible:
+		return document.Procedure{Steps: r.planAgain()}
+	case r.NeedsNames:
+		return r.to(r.best).UntilNamesAreKnown()
 	}
-	procedure := v.changeTo(v.best).Procedure()
-	procedure.Steps = append(procedure.Steps, v.planAgain()...)
+	procedure := r.to(r.best).Procedure()
+	procedure.Steps = append(procedure.Steps, r.planAgain()...)
 	return procedure
 }
 
 // hasSteps reports whether there is anything to carry out.
-func (v planView) hasSteps() bool {
-	return v.moves() || v.NeedsNames || v.best.Feasible && !v.changeTo(v.best).IsEmpty()
+func (r rollout) hasSteps() bool {
+	return r.moves() || r.NeedsNames || r.best.Feasible && !r.to(r.best).IsEmpty()
 }
 
-func (v planView) changeTo(p *plan.Proposal) steps.Change {
-	c := steps.Change{Site: v.Site, Client: v.Hashing.Client, Today: v.Demand, To: startingPlan(p), LiveGroups: v.Groups}
-	c.Drain = v.Drain
-	c.Later = v.laterGroup(p)
-	c.Consumer = cmp.Or(v.Demand.Consumer(), clientlib.Of(c.Client))
-	c.Findings = v.Findings
-	c.OverflowLimits = words.Join(" ", v.fleetLimit(), v.floodLimit(c.To))
-	if v.LostOrder != "" {
-		c.LostOrder = comparison.Entity(v.LostOrder)
+func (r rollout) to(p *plan.Proposal) steps.Change {
+	c := steps.Change{Site: r.Site, Client: r.Hashing.Client, Today: r.Demand, To: startingPlan(p), LiveGroups: r.Groups}
+	c.Drain = r.Drain
+	c.Later = r.laterGroup(p)
+	c.Consumer = cmp.Or(r.Demand.Consumer(), clientlib.Of(c.Client))
+	c.Findings = r.Findings
+	c.OverflowLimits = paragraph(r.fleetLimit(), r.floodLimit(c.To))
+	if r.LostOrder != "" {
+		c.LostOrder = comparison.Entity(r.LostOrder)
 	}
-	c.ForReview = v.forReview
-	v.forReview = true // The first lines have already named the flags.
-	c.Instead = v.insteadOfGrowth()
+	c.ForReview = r.forReview
+	r.forReview = true // The first lines have already named the flags.
+	c.Instead = alternatives{r.planView}.insteadOfGrowth()
 	if p.Choice == plan.Salted {
-		c.Salts = v.Salts
+		c.Salts = r.Salts
 	}
-	if v.Today != nil {
-		c.Today.Consumers = v.Today.Consumers
-		c.Overloaded = v.Today.Utilisation > 1
+	if r.Today != nil {
+		c.Today.Consumers = r.Today.Consumers
+		c.Overloaded = r.Today.Utilisation > 1
 	}
 	return c
-}
-
-// moves reports whether the only plan is a new topic, because today's cannot grow.
-func (v planView) moves() bool {
-	return !v.best.Feasible && v.Binding != nil && v.Binding.Limit == plan.KeysLimit
 }
 
 // startingPlan returns a plan with the group and the figures for today's rate.
@@ -145,10 +149,27 @@ func startingPlan(p *plan.Proposal) *plan.Proposal {
 }
 
 // laterGroup says when the group of startingPlan must grow. It is empty if the plan has only one size.
-func (v planView) laterGroup(p *plan.Proposal) string {
+func (r rollout) laterGroup(p *plan.Proposal) string {
 	if p.ConsumersToday == 0 {
 		return ""
 	}
-	return fmt.Sprintf("When the rate reaches %s, enlarge the group. The horizon needs %s.",
-		v.rate(units.Round(p.Headroom.TodayRate, 3)), steps.GroupOf(p))
+	return fmt.Sprintf("When the peak reaches %s, enlarge the group. You will need %s %s.",
+		r.roughRate(p.Headroom.TodayRate), steps.GroupOf(p), r.horizon())
+}
+
+// planAgain is the step that leads to the withheld partitions, or to other settings of the clients. It is usually nil.
+func (r rollout) planAgain() []document.Step {
+	if (refusal{r.planView}).clientsTooSlow() {
+		text := "Set linger.ms=0 in the producers, and simulate that with the delay of your network:"
+		return []document.Step{{Action: "plan-again", Text: text, Command: r.Site.QuickerClients}}
+	}
+	f, _ := finding.Find(r.Findings, finding.SharedLimit)
+	if f.Partitions == 0 {
+		return nil
+	}
+	text := "If the consumers are simply too few, plan with their throughput:"
+	if r.Site.HasProperties {
+		text = "If the consumers are simply too few, plan with their throughput, and add your -X properties:"
+	}
+	return []document.Step{{Action: "plan-again", Text: paragraph(words.SharedLimitCheck(f), text), Command: r.Site.Stated}}
 }

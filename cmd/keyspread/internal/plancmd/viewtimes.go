@@ -1,6 +1,7 @@
 package plancmd
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -36,38 +37,75 @@ func (a TimedAdvice) grows() bool {
 // also shows the count that consumers without them need.
 func TimesView(c *TimeComparison) *document.Document {
 	c.Schema = layout.Schema("times")
-	t := new(document.Table)
-	d := &document.Document{Title: "Plans by processing time", Result: c, Rows: t.Each}
-	d.Basis = "Simulated: " + words.Join(", ", c.Premise.String(), "exponential processing times") + "."
+	csv := new(document.Table)
+	d := &document.Document{Title: "Plans by processing time", Result: c, Rows: csv.Each}
 	first := c.Times[0]
+	if key := c.Premise.Key; key != "" {
+		d.Basis = fmt.Sprintf("The records are keyed by %s.", key)
+	}
+	var assumptions [][]finding.Assumption
+	for _, a := range c.Times {
+		assumptions = append(assumptions, a.Assumptions)
+	}
+	d.Method = document.Simulated
+	d.Assumptions = words.Assumptions(assumptions...)
 	if finding.Blocked(first.Findings) {
 		d.Findings = words.Findings(remedy.All, first.Findings)
 		return d
 	}
-	d.Summarize("The plan for %s depends on how long one record takes. Choose the row that is closest to your consumer.",
-		units.Rate{PerSecond: first.Need.Rate}.Format())
-	if first.AssumedKeys {
-		d.Summarize("%s", words.AssumesEvenKeys)
-	}
+	d.Summarize("The plan for %s depends on how long one record takes. Choose the time that is closest to your consumer's.",
+		units.Rate{PerSecond: first.Need.Rate}.InWords())
+	table := d.Table("")
 	for _, a := range c.Times {
-		t.Add(timeRow(a)...)
+		table.Add(a.row()...)
+		csv.Add(a.csvRow()...)
 	}
-	d.Tables = []*document.Table{t}
+	d.Legend = []document.Term{options{(&File{Advice: first.Advice}).view()}.loadTerm()}
 	if i := slices.IndexFunc(c.Times, func(a TimedAdvice) bool { return !a.Plans[0].Feasible && a.Oversized != nil }); i >= 0 {
-		d.Note("From %s, %s alone is too much for one thread.",
+		d.Note("If a record takes %s or more, %s alone is too much for one thread.",
 			units.FormatSeconds(c.Times[i].ProcessingSeconds), keyNames(c.Times[i].Oversized.HotKey))
 	}
 	if slices.ContainsFunc(c.Times, TimedAdvice.grows) {
 		d.Note("Adding partitions cannot be undone. Measure the time first: the whole plan says how to avoid them.")
 	}
-	if first.Demand.PerThread {
-		d.Note("%s", threadsMeaning)
-	}
 	d.Next = "Next: add the time, as in --processing-time 20ms, for the whole plan."
 	return d
 }
 
-func timeRow(a TimedAdvice) document.Row {
+func (a TimedAdvice) row() document.Row {
+	v := (&File{Advice: a.Advice}).view()
+	row := document.Row{cell.Text("Processing time", units.FormatSeconds(a.ProcessingSeconds)), cell.Text("Plan", "no plan works")}
+	if p := v.best; p.Feasible {
+		row[1].Value = planWords(p)
+		row = append(row, cell.Utilisation(loadColumn, p.Utilisation, v.limit()).Judged(v.toneOf(p)))
+	}
+	return append(row, cell.Text("Without threads", a.withoutThreads()).If(v.best.Threads > 1 || !v.best.Feasible))
+}
+
+// withoutThreads is empty for an existing topic, whose every option may use threads.
+func (a TimedAdvice) withoutThreads() string {
+	switch p := a.Find(plan.Partitions); {
+	case a.Today != nil || !a.Demand.PerThread:
+		return ""
+	case p.Feasible:
+		return units.Plural(p.Partitions, "partition") + ", " + units.Plural(p.Consumers, "consumer")
+	}
+	return "none fits"
+}
+
+// csvGroup returns a group such as "4 × 32". If the plan starts with another group, the cell has both: "49 → 4 × 32".
+func csvGroup(p *plan.Proposal) document.Cell {
+	c := cell.Count("consumers", p.Consumers)
+	if p.Threads > 1 {
+		c.Value = fmt.Sprintf("%d × %d", p.Consumers, p.Threads)
+	}
+	if p.ConsumersToday > 0 {
+		c.Value = csvGroup(&plan.Proposal{Consumers: p.ConsumersToday, Threads: p.ThreadsToday}).String() + " → " + c.String()
+	}
+	return c
+}
+
+func (a TimedAdvice) csvRow() document.Row {
 	best := a.Plans[0]
 	choice := string(best.Choice)
 	if !best.Feasible {
@@ -75,15 +113,11 @@ func timeRow(a TimedAdvice) document.Row {
 	}
 	row := document.Row{
 		cell.Text("processing time", units.FormatSeconds(a.ProcessingSeconds)), cell.Text("remedy", choice),
-		cell.Count("partitions", best.Partitions).If(best.Feasible), groupCell(best).If(best.Feasible),
+		cell.Count("partitions", best.Partitions).If(best.Feasible), csvGroup(best).If(best.Feasible),
 		cell.Utilisation("utilisation", best.Utilisation, consumerLimit(a.Advice)).If(best.Feasible),
 	}
-	if a.Today != nil || !a.Demand.PerThread { // Every remedy for an existing topic may use threads, if there are any.
-		return row
+	if plain := a.withoutThreads(); plain != "" {
+		row = append(row, cell.Text("without threads", plain))
 	}
-	plain := "none fits"
-	if p := a.Find(plan.Partitions); p.Feasible {
-		plain = units.Plural(p.Partitions, "partition") + ", " + units.Plural(p.Consumers, "consumer")
-	}
-	return append(row, cell.Text("without threads", plain))
+	return row
 }

@@ -93,7 +93,7 @@ type Change struct {
 	To         *plan.Proposal
 	LiveGroups Groups // of a live topic; To has the consumers of the planned one
 	Findings   []finding.Finding
-	// Instead says how to do without the added partitions. It may be empty.
+	// Instead says, in whole sentences, how to do without the added partitions. It may be empty.
 	Instead string
 	// Drain is nil if the rates are unknown.
 	Drain      *metrics.Drain
@@ -358,7 +358,7 @@ func (c Change) choiceConditions() (list []string) {
 // doubts are the reasons why the change may be needless, or may not help.
 func (c Change) doubts() (list []string) {
 	if c.Instead != "" {
-		list = append(list, fmt.Sprintf("First try to %s. If that works, stop here.", c.Instead))
+		list = append(list, fmt.Sprintf("First try this, which can be undone. %s If that works, stop here.", c.Instead))
 	}
 	if finding.Has(c.Findings, lag.ParallelPartitions) {
 		list = append(list, "Confirm that a consumer processes one record at a time. If not, stop here.",

@@ -1,0 +1,153 @@
+package plancmd
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/document"
+)
+
+// An optionTable is the review's table of options, whose figures follow the controls of the page.
+type optionTable struct{ planView }
+
+// plans returns the rows.
+func (v optionTable) plans() []*plan.Proposal {
+	plans := slices.DeleteFunc(v.sized(v.Unfit...), func(p *plan.Proposal) bool {
+		return p.Simulation == nil && !slices.Contains(options{v.planView}.rows(), p)
+	})
+	hashes := func(p *plan.Proposal) bool { return p.Choice == plan.Partitions }
+	if v.Today == nil && !slices.ContainsFunc(plans, hashes) { // The page judges the count for even load instead.
+		plans = slices.Insert(plans, 0, v.Evidence.Hashing)
+	}
+	return plans
+}
+
+func (v optionTable) section() *document.Document {
+	o, plans := options{v.planView}, v.plans()
+	s := &document.Document{
+		Title: "Options", WhatIf: v.whatIf(),
+		Findings: words.FindingsWithoutFlags(without(v.Findings, append([]finding.Code{finding.SharedKeys}, migrationCodes...))),
+		Legend:   details{v.planView}.legend(),
+	}
+	s.Findings = append(s.Findings, warnings{v.planView}.ofOptions()...)
+	table := s.Table("")
+	table.Whole = true
+	for _, p := range plans {
+		name := cell.Text(optionColumn, o.name(p))
+		if cost := o.cost(p); cost != "none" {
+			name.Gloss = cost
+		}
+		table.Add(slices.Concat(document.Row{name, v.verdictCell(p)}, v.figures(p))...)
+	}
+	if slices.ContainsFunc(plans, isOverloaded) {
+		s.Tables = append(s.Tables, v.delayTable(plans))
+	}
+	s.Notes = words.NonEmpty(append(rollout{v.planView}.remarks(), o.conditions(plans), refusal{v.planView}.whyNoIsolation()))
+	s.Basis = fmt.Sprintf("The loads are those %s, and the latency is simulated %s.", v.when(), v.simulatedPeriod())
+	return s
+}
+
+func isOverloaded(p *plan.Proposal) bool { return p.Utilisation > 1 }
+
+// delayTable says who waits under each plan that has an overload. The other plans delay nobody.
+func (v optionTable) delayTable(plans []*plan.Proposal) *document.Table {
+	t := &document.Table{Title: "Who is delayed " + v.when() + ", apart from any key that is too large by itself"}
+	for _, p := range plans {
+		if !isOverloaded(p) {
+			continue
+		}
+		t.Add(
+			cell.Text(optionColumn, options{v.planView}.name(p)),
+			cell.Share("Other keys delayed", p.DelayedKeyShare), cell.Count("Other tenants delayed", p.DelayedTenants),
+			cell.Utilisation("Busiest consumer with other keys", cell.OrNaN(p.OtherUtilisation), v.limit()).If(p.OtherUtilisation != nil),
+		)
+	}
+	return t
+}
+
+// whatIf returns nil if the page could not judge its own proposal at other rates.
+func (v optionTable) whatIf() *document.WhatIf {
+	verdict := v.verdictCell(cmp.Or(decision{v.planView}.proposed(), v.Evidence.Hashing)).Rescale
+	if verdict.Shows == document.NeedsRun || verdict.Unconfirmed {
+		return nil
+	}
+	unit, size := "records/s", 1.0
+	if v.Demand.By == placement.Bytes {
+		unit, size = "MB/s", 1e6
+	}
+	return &document.WhatIf{
+		Rate:       document.Control{Label: "Peak rate", Value: v.Need.Rate / size, Unit: unit},
+		Throughput: document.Control{Label: "Throughput of one " + v.worker(), Value: v.Demand.ConsumerRate / size, Unit: unit},
+		Limit:      v.limit(), WriteLimit: v.Demand.Utilisation,
+	}
+}
+
+func (v optionTable) verdictCell(p *plan.Proposal) document.Cell {
+	c := cell.Text("Verdict", details{v.planView}.verdict(p))
+	c.Rescale = rescale(p, document.Verdict)
+	c.Rescale.Unconfirmed = v.Demand.LatencyP99Seconds > 0 || p.Obstacle == plan.Contradicted ||
+		p.Backtest != nil && p.Backtest.Outcome == plan.Failed
+	if v.writesDecide(p) {
+		c.Gloss = "writes at " + units.FormatUtilisation(written(p), v.Demand.Utilisation)
+	}
+	switch {
+	case p.Feasible && p.Choice == v.best.Choice:
+		c.Tone = document.Recommended
+	case p.Obstacle == plan.KeyTooLarge || p.Obstacle == plan.Overloaded:
+		c.Tone = v.worstTone(p)
+	case !p.Feasible && !c.Rescale.Unconfirmed:
+		c.Rescale.Caveat = details{v.planView}.verdict(p)
+	}
+	return c
+}
+
+// rescale says how a figure of a plan follows the rates. The overflow router reacts to them, so its loads are not
+// proportional. A plan that contains an overload is not judged by its busiest consumer, and quotas hold for one rate.
+func rescale(p *plan.Proposal, figure document.Figure) *document.Rescale {
+	if p.Consumers == 0 || p.Remedy() == plan.Overflow || p.Containment != nil || p.Choice == plan.Quota || figure == document.NeedsRun {
+		return &document.Rescale{Shows: document.NeedsRun}
+	}
+	return &document.Rescale{Shows: figure, Consumer: p.Utilisation, Write: written(p)}
+}
+
+// figures returns the numbers of a plan that has a size.
+func (v optionTable) figures(p *plan.Proposal) document.Row {
+	follows := func(figure document.Figure, c document.Cell) document.Cell {
+		c.Rescale = rescale(p, figure)
+		return c
+	}
+	busiest := cell.Utilisation(loadColumn, p.Utilisation, v.limit())
+	busiest.Tone = v.toneOf(p)
+	backtest := details{v.planView}.backtestCell(p)
+	if p.Backtest != nil {
+		backtest.Tone = document.ToneOf(p.Backtest.Utilisation, v.limit())
+		backtest.Gloss = string(p.Backtest.Outcome)
+	}
+	lasts := cell.Rate("Reaches the target at", units.Round(p.Headroom.Rate, 3))
+	if v.Demand.By == placement.Bytes {
+		lasts.Column, lasts.Unit = "Reaches the target at, per second", units.KindBytes
+	}
+	if p.Containment != nil {
+		lasts.Gloss = "of the other keys"
+	}
+	lasts = lasts.If(p.Quotas.HeldBack() == nil)
+	group := cell.Count("Consumers", p.Consumers)
+	if p.Threads > 1 {
+		group.Gloss = fmt.Sprintf("%d threads each", p.Threads)
+	}
+	return document.Row{
+		follows(document.Utilisation, busiest), cell.Count("Partitions", p.Partitions), group,
+		follows(document.HighestRate, lasts), follows(document.NeedsRun, chanceCell(p)),
+		follows(document.NeedsRun, latencyCell(p)),
+		follows(document.NeedsRun, orderingLossCell(p)),
+		cell.Share("Churn", p.RecordsMovedShare),
+		follows(document.NeedsRun, backtest),
+	}
+}

@@ -1,0 +1,144 @@
+package plancmd
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+)
+
+// An answer says what to do, in the first lines of a view.
+type answer struct{ planView }
+
+// sentences starts with the recommendation or, without a feasible plan, with the reason for that.
+func (a answer) sentences() []string {
+	if !a.best.Feasible {
+		return refusal{a.planView}.sentences()
+	}
+	change := rollout{a.planView}.to(a.best)
+	var list []string
+	if a.NeedsRepair() {
+		list = append(list, "First repair the consumer group.")
+	}
+	list = append(list, a.changes(change.To)...)
+	if f, slow := finding.Find(a.Findings, finding.PollTooSlow); slow {
+		list = append(list, fmt.Sprintf("In the consumers, set %s.", words.PollRemedy(f)))
+	}
+	if a.best.Containment != nil {
+		list = append(list, "That protects the other keys, but does not remove the overload.")
+	}
+	return words.NonEmpty(append(list, quotas{a.planView}.whoIsHeldBack()))
+}
+
+// changes returns the instructions that lead to a plan. A step that cannot be undone comes first.
+func (a answer) changes(p *plan.Proposal) []string {
+	const lasting = "Adding partitions cannot be undone, and can lose records unless you follow the steps."
+	needless := a.whatWouldDo(p)
+	switch {
+	case !a.grows(p):
+		return words.NonEmpty([]string{a.hashing(p), routingOf(p), a.size(p), spare(p)})
+	case needless != "":
+		grow := fmt.Sprintf("If you still want them, grow the topic from %d to %d partitions, and run %s.",
+			a.Today.Partitions, p.Partitions, groupOf(p))
+		return words.NonEmpty([]string{needless, grow, lasting, a.hashing(p), routingOf(p), spare(p)})
+	}
+	grow := fmt.Sprintf("Grow the topic from %d to %d partitions, and run %s.", a.Today.Partitions, p.Partitions, groupOf(p))
+	return words.NonEmpty([]string{grow, lasting, a.hashing(p), routingOf(p), spare(p)})
+}
+
+// size gives the topic and the group of a plan that adds no partitions to an existing topic.
+func (a answer) size(p *plan.Proposal) string {
+	partitions, group := units.Plural(p.Partitions, "partition"), groupOf(p)
+	switch today := a.Today; {
+	case today == nil:
+		return fmt.Sprintf("Create %s, and run %s.", partitions, group)
+	case p.Choice == plan.Today && p.Keeps.Routes():
+		return fmt.Sprintf("Keep the deployed plan, with %s, %s and %s.", optionNoun(p.Keeps), partitions, group)
+	case p.Consumers == today.Consumers && !a.addsThreads(p) && !rollout{a.planView}.to(p).Shares():
+		return fmt.Sprintf("Keep %s and %s.", partitions, group)
+	case p.Keeps.Routes():
+		return fmt.Sprintf("Run %s, and keep the %s and the deployed %s.", group, partitions, optionNoun(p.Keeps))
+	}
+	return fmt.Sprintf("Run %s, and keep the %s.", group, partitions)
+}
+
+// spare explains a group that has more consumers than the topic has partitions.
+func spare(p *plan.Proposal) string {
+	if p.Consumers <= p.Partitions || p.Remedy() == plan.ShareGroup {
+		return ""
+	}
+	return "Each partition then has a consumer of its own, and an idle one takes over in a restart."
+}
+
+// hashing is for producers that must change their key, or go back to their own partitioner.
+func (a answer) hashing(p *plan.Proposal) string {
+	switch change := (rollout{a.planView}).to(p); {
+	case change.SwitchesHashing() && !p.Choice.Routes():
+		return fmt.Sprintf("Make every producer hash %s with its default partitioner.", cmp.Or(a.Site.KeyField, "the key"))
+	case change.ChangesKey():
+		return fmt.Sprintf("Change the key to %s.", a.Site.KeyField)
+	}
+	return ""
+}
+
+// routingOf tells the producers what to do. It is empty if they stay unchanged.
+func routingOf(p *plan.Proposal) string {
+	salted := steps.SaltedKeys(p)
+	switch {
+	case p.Choice == plan.Overflow:
+		return "Use keyspread's overflow partitioner in every producer. It diverts records from busy partitions."
+	case len(p.Pools) == 1 || p.Choice == plan.Quota:
+		return "Give every tenant a quota in the producers."
+	case len(p.Pools) > 1:
+		return fmt.Sprintf("Dedicate partitions to %s, and give every tenant a quota in the producers.",
+			units.Plural(len(p.Pools)-1, "large tenant"))
+	case p.Choice == plan.Isolated && len(p.HotKeys) == 1:
+		return fmt.Sprintf("Isolate %s on a partition of its own.", keyNames(p.HotKeys...))
+	case p.Choice == plan.Isolated:
+		return fmt.Sprintf("Isolate %s on partitions of their own.", keyNames(p.HotKeys...))
+	case p.Choice == plan.NoKey:
+		return "Send a null key from every producer."
+	case p.Choice == plan.Salted && len(salted) < len(p.HotKeys):
+		return fmt.Sprintf("Salt %s onto several quiet partitions, and pin %d more to one partition each.",
+			keyCount(salted), len(p.HotKeys)-len(salted))
+	case p.Choice == plan.Salted:
+		return fmt.Sprintf("Salt %s onto several quiet partitions.", keyCount(salted))
+	case p.Choice == plan.Pinned: // Pins also move small keys, to make room for a hot neighbour.
+		return fmt.Sprintf("Pin %s to quieter partitions, with a custom partitioner in every producer.", units.Plural(len(p.HotKeys), "key"))
+	}
+	return ""
+}
+
+// whatWouldDo is for a user who has asked for partitions that the topic does not need.
+func (a answer) whatWouldDo(asked *plan.Proposal) string {
+	if a.Demand.Choice != plan.Partitions && a.Demand.To == 0 || a.hasOldKey() { // A new key is a change in any case.
+		return ""
+	}
+	switch p := a.Find(a.Enough); {
+	case p.Wait != nil:
+		return fmt.Sprintf("You do not need more partitions: %s meet the latency target.", sizeOf(p))
+	case a.Enough == plan.Today:
+		return fmt.Sprintf("You do not need more partitions: today's busiest consumer runs at %s %s.", a.utilisation(p.Utilisation), a.when())
+	case a.Enough == plan.Consumers:
+		return fmt.Sprintf("You do not need more partitions: with %s, the busiest runs at %s %s.",
+			groupOf(p), a.utilisation(p.Utilisation), a.when())
+	case a.Faster != nil && a.Faster.Threads > 0 && a.addsThreads(asked): // The plan needs a pool of threads too.
+		threaded := &plan.Proposal{Consumers: a.Faster.Consumers, Threads: a.Faster.Threads}
+		return fmt.Sprintf("You do not need more partitions: %s would be enough.", groupOf(threaded))
+	}
+	return ""
+}
+
+// groupOf names the consumers of a plan, as in "4 consumers with 8 threads each".
+func groupOf(p *plan.Proposal) string {
+	return steps.GroupOf(&plan.Proposal{Choice: p.Choice, Keeps: p.Keeps, Consumers: p.Consumers, Threads: p.Threads})
+}
+
+// sizeOf names the topic and the group of a plan.
+func sizeOf(p *plan.Proposal) string {
+	return units.Plural(p.Partitions, "partition") + " and " + groupOf(p)
+}

@@ -1,0 +1,211 @@
+package plancmd
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strconv"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+)
+
+// capacity says why a plan has its size, and how much more it can take.
+type capacity struct{ planView }
+
+// whyCount names the limit that has decided the count of a new or grown topic.
+func (c capacity) whyCount() string {
+	n, d, p := c.Count, c.Demand, c.best
+	if n == nil {
+		return ""
+	}
+	short := units.Round(max(p.CarriedRate, p.Headroom.Rate), 3) < units.Round(n.RequiredRate, 3)
+	isLast := p.Partitions+max(1, d.Partitions) > d.MaxPartitions // A topic grows in multiples of today's count.
+	switch {
+	case d.To > 0 && short:
+		return paragraph("You have proposed this count.", c.roomLeft(), fmt.Sprintf("A count that lasts would handle %s.", c.roughRate(n.RequiredRate)))
+	case d.To > 0:
+		return ""
+	case n.UnevenKeys:
+		return "The keys are too few or too uneven for more partitions to help much."
+	case short && (isLast || p.Consumers == d.MaxConsumers):
+		return paragraph(c.aim(), "The maximum number of partitions or consumers does not allow that.", c.roomLeft())
+	}
+	return paragraph(c.aim(), c.whyNotFewer())
+}
+
+// aim gives the rate that the count is sized for.
+func (c capacity) aim() string {
+	n, rate := c.Count, c.roughRate(c.Count.RequiredRate)
+	switch {
+	case c.hasHorizon() && n.RequiredRate == c.Need.Rate:
+		return fmt.Sprintf("The topic is sized for the peak %s: %s.", c.horizon(), rate)
+	case n.RequiredRate == 2*c.Demand.PeakRate:
+		return fmt.Sprintf("Adding partitions later moves keys, so the topic is sized for twice today's peak: %s.", rate)
+	case n.KeyCeiling > 0:
+		return fmt.Sprintf("The topic is sized for %s. No count handles more than %s, at which the largest key alone reaches %s.",
+			rate, c.roughRate(n.KeyCeiling), c.target())
+	}
+	return fmt.Sprintf("The topic is sized for %s.", rate)
+}
+
+// whyNotFewer says what rules out the next smaller count.
+func (c capacity) whyNotFewer() string {
+	n, d, p := c.Count, c.Demand, c.best
+	switch {
+	case n.Smaller == 0 && c.Today != nil:
+		return fmt.Sprintf("%d is the smallest multiple of today's count, and a multiple moves the fewest keys.", p.Partitions)
+	case n.Smaller == 0:
+		return fmt.Sprintf("%d is the smallest of the usual counts, which divide evenly among consumers and brokers.", p.Partitions)
+	case n.SmallerRate < n.RequiredRate:
+		return paragraph(c.bottleneck(), c.nextCount())
+	case d.Consumers > n.Smaller:
+		return fmt.Sprintf("%d partitions would handle that, but would leave some of your %d consumers idle.", n.Smaller, d.Consumers)
+	case p.DecidedBy == plan.LatencyLimit:
+		return fmt.Sprintf("%d partitions would handle that, but would miss the latency target.", n.Smaller)
+	case p.Threads > 1:
+		return "With threads, fewer partitions would handle that, but you would then always depend on the threads."
+	}
+	return fmt.Sprintf("%d partitions would handle that, but no group that your limits allow would stay within %s on them.", n.Smaller, c.target())
+}
+
+// bottleneck says what limits one partition, and what the next smaller count therefore handles.
+func (c capacity) bottleneck() string {
+	n, d := c.Count, c.Demand
+	var limit string
+	switch {
+	case n.ForConsumers > 0:
+		limit = fmt.Sprintf("The write limit decides: a partition should get at most %s of its %s.", units.FormatLimit(d.Utilisation), c.partitionRate())
+	case c.best.Remedy() == plan.ShareGroup:
+		limit = "The members of a share group that one partition can keep busy decide."
+	case c.best.Threads > 1:
+		limit = fmt.Sprintf("The consumers decide: only one of them can read a partition, with at most %s.", units.Plural(c.best.Threads, "thread"))
+	default:
+		limit = fmt.Sprintf("The consumers decide: only one of them can read a partition, and it should get at most %s.", c.rate(c.Need.ConsumerRate))
+	}
+	if c.roughRate(n.SmallerRate) == c.roughRate(n.RequiredRate) {
+		return paragraph(limit, fmt.Sprintf("As keys do not spread perfectly, %d partitions narrowly miss that rate.", n.Smaller))
+	}
+	return paragraph(limit, fmt.Sprintf("As keys do not spread perfectly, %d partitions handle only %s.", n.Smaller, c.roughRate(n.SmallerRate)))
+}
+
+func (c capacity) nextCount() string {
+	next := fmt.Sprintf("%d is the next of the usual counts.", c.best.Partitions)
+	if c.Today != nil {
+		next = fmt.Sprintf("%d is the next of the usual multiples of today's count.", c.best.Partitions)
+	}
+	if n := c.Count.ForConsumers; n > 0 {
+		return paragraph(next, fmt.Sprintf("For the consumers alone, %d would be enough.", n))
+	}
+	return next
+}
+
+// roomLeft says by how much the planned rate can rise until more consumers no longer help.
+func (c capacity) roomLeft() string {
+	percent := math.Floor(100*c.countLastsTo(c.best)/c.Need.Rate) - 100 // Rounding up could seem to meet the aim.
+	switch {
+	case percent <= 0:
+		return fmt.Sprintf("The count leaves no room %s.", c.when())
+	case c.Demand.LatencyP99Seconds > 0: // That target can be missed long before the other.
+		return fmt.Sprintf("The count leaves room for at most %.0f%% more traffic %s.", percent, c.when())
+	}
+	return fmt.Sprintf("The count leaves room for %.0f%% more traffic %s.", percent, c.when())
+}
+
+// headroom says up to which peak the starting group is within the target, and so when to plan again.
+func (c capacity) headroom() string {
+	p, d := startingPlan(c.best), c.Demand
+	rate := units.Round(p.Headroom.Rate, 3)
+	reached := fmt.Sprintf("This group reaches %s at %s.", c.target(), c.rate(rate))
+	if p.DecidedBy == plan.PartitionLimit {
+		reached = fmt.Sprintf("The busiest partition reaches %s of its write limit at %s.", units.FormatLimit(d.Utilisation), c.rate(rate))
+	}
+	switch isAbove := rate <= units.Round(min(d.PeakRate, c.Need.Rate), 3); {
+	case p.Choice == plan.Quota:
+		return ""
+	case d.LatencyP99Seconds > 0: // That target can be missed long before the other.
+		return "The headroom for the latency target is unknown. Plan again if the peak rises."
+	case p.Containment != nil:
+		return fmt.Sprintf("The other keys send %s %s, and their consumers reach %s at %s. Plan again before that.",
+			c.roughRate(p.Containment.OtherRate), c.when(), c.target(), c.rate(rate))
+	case isAbove && p.Headroom.ActRate > 0:
+		return fmt.Sprintf("There is none within %s. Plan again before the peak reaches %s.", c.target(), c.roughRate(p.Headroom.ActRate))
+	case isAbove:
+		return fmt.Sprintf("There is none within %s. Plan again if the peak rises.", c.target())
+	case c.countLastsTo(p) > rate && len(p.HotKeys) > 0: // The table is for one group and one rate.
+		return paragraph(reached, fmt.Sprintf("Plan again before that. With more consumers and a new plan, the %d partitions handle %s.",
+			p.Partitions, c.rate(c.countLastsTo(p))))
+	case c.countLastsTo(p) > rate:
+		return paragraph(reached, fmt.Sprintf("With more consumers, the %d partitions handle %s. Plan again before that.",
+			p.Partitions, c.rate(c.countLastsTo(p))))
+	}
+	return paragraph(reached, "Plan again before that.")
+}
+
+// countLastsTo returns the rounded rate up to which a plan needs only more consumers. The carried rate allows for
+// unlucky keys, and so can be below what a planned group reaches. The two would then seem to contradict each other.
+func (c capacity) countLastsTo(p *plan.Proposal) float64 {
+	rate := p.Headroom.Rate
+	mayAddConsumers := p.Consumers < p.Partitions && cmp.Or(c.Demand.MaxConsumers, p.Partitions) >= p.Partitions
+	if mayAddConsumers {
+		rate = max(rate, p.CarriedRate)
+		if p.Threads == c.best.Threads {
+			rate = max(rate, c.best.Headroom.Rate)
+		}
+	}
+	return units.Round(rate, 3)
+}
+
+// largestKey says how much the largest key needs, and how wrong a guess of its size may be.
+func (c capacity) largestKey() string {
+	var size, margin string
+	if k := c.LargestKey; k != nil {
+		size = fmt.Sprintf("%s sends %s of the traffic, which needs %s of one %s %s.", words.Capitalise(keyNames(*k)),
+			shareOfKey(k.Share), c.utilisation(k.Rate/c.Demand.ConsumerRate), c.worker(), c.when())
+	}
+	switch m := c.KeyMargin; {
+	case m == nil:
+	case c.Demand.LatencyP99Seconds == 0 && roundDown(m.Limit) > units.Round(m.Assumed, 2):
+		margin = fmt.Sprintf("The plan stays within the target %s, unless one key sends over %s of the traffic.",
+			c.when(), shareAtMost(m.Limit))
+	case roundDown(m.Overload) > units.Round(m.Assumed, 2):
+		margin = fmt.Sprintf("A key with over %s of the traffic would overload a consumer %s.", shareAtMost(m.Overload), c.when())
+	}
+	return paragraph(size, margin)
+}
+
+// withoutThreads tells a new topic how to do without a pool, and from which rate a group that starts without one needs it.
+func (c capacity) withoutThreads() string {
+	if c.Count == nil || c.Today != nil || c.best.Threads == 1 {
+		return ""
+	}
+	var later, flag string
+	if first := startingPlan(c.best); first.Threads == 1 { // The user's maximum for the group can bring that moment forward.
+		later = fmt.Sprintf("The consumers need threads from %s at the latest.", c.roughRate(max(first.CarriedRate, c.countLastsTo(first))))
+	}
+	plain := c.Count.WithoutThreads
+	if plain == nil {
+		return cmp.Or(later, "The consumers need threads, because no group without them meets your limits.")
+	}
+	if c.Demand.Choice != plan.Threads { // The flag would contradict that choice.
+		flag = c.hint("For that plan, add --max-threads 1.")
+	}
+	size := sizeOf(&plan.Proposal{Partitions: plain.Partitions, Consumers: plain.Consumers})
+	return paragraph(later, fmt.Sprintf("Without threads, it takes %s, of which the busiest runs at %s %s.",
+		size, c.utilisation(plain.Utilisation), c.when()), flag)
+}
+
+// shareOfKey keeps two digits of a share, which can be far below the 0.1% to which other shares are rounded.
+func shareOfKey(share float64) string {
+	if share < 1e-5 { // Among so many equal keys, the digits of the largest are chance.
+		return "<0.001%"
+	}
+	return strconv.FormatFloat(units.Round(100*share, 2), 'f', -1, 64) + "%"
+}
+
+// shareAtMost is like shareOfKey for a bound.
+func shareAtMost(share float64) string { return shareOfKey(roundDown(share)) }
+
+// roundDown keeps two digits of a positive number.
+func roundDown(x float64) float64 { return units.RoundDown(x, 2) }
