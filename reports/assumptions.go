@@ -58,7 +58,7 @@ func assumptionText(a finding.Assumption) string {
 
 	// A change that moves keys
 	case finding.MetadataRefresh:
-		return fmt.Sprintf("the clients find new partitions within %s, as by default", value)
+		return fmt.Sprintf("the clients refresh their metadata within %s", value)
 	case finding.ProportionalLag:
 		return "each partition lags in proportion to its load"
 	case finding.StateSize:

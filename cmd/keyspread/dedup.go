@@ -50,7 +50,8 @@ func defineDedupSize(r *runner) action {
 	bind(r, &p.LongestRedelivery, duration, "redelivery TIME", "longest delay until a redelivery")
 	bind(r, &p.KeyBytes, positiveSize, "key-size SIZE", "length of a key, with any prefix (default 36B, a UUID)")
 	bind(r, &p.EntryBytes, positiveSize, "entry-size SIZE", "whole size of an entry, in place of each store's own")
-	bind(r, &o.Benchmark, nonEmpty, "benchmark FILE", "take the speeds from this output of go test -bench Dedup, or of storetest.Benchmark")
+	bind(r, &o.Benchmark, nonEmpty, "benchmark FILE",
+		"take the speeds from this output of go test -bench Dedup, or of storetest.Benchmark")
 	bind(r, &p.Partitions, partitionCount, "partitions,p N", "also size one store per partition")
 	r.outputFlags()
 	r.chartFlags()
@@ -85,10 +86,11 @@ func defineDedupSimulate(r *runner) action {
 	bind(r, &s.Flushes, listOf(dedupDuration), "flush TIMES", "when the hot tier loses its data, such as 2h,9h")
 	bind(r, &s.Outage, dedupcmd.ParseOutage, "outage FROM..UNTIL", "when all tiers are down, such as 6h..7h").
 		requires("failure-policy")
-	r.flag("failure-policy NAME,...", "in an outage: fail-open (process unchecked) or fail-closed (wait)", func(text string) (err error) {
-		o.Policies, err = distinct(listOf(dedupcmd.ParseFailurePolicy))(text)
-		return err
-	}).requires("outage")
+	r.flag("failure-policy NAME,...", "in an outage: fail-open (process unchecked) or fail-closed (wait)",
+		func(text string) (err error) {
+			o.Policies, err = distinct(listOf(dedupcmd.ParseFailurePolicy))(text)
+			return err
+		}).requires("outage")
 	bind(r, &s.ConsumerRate, positiveRate, "consumer-rate RATE",
 		"the most that the consumer can process (default unlimited)").requires("outage")
 	r.outputFlags()

@@ -53,13 +53,14 @@ func (r *runner) inputFlags() {
 		o.NullMarker, o.HasNullMarker = text, true
 		return nil
 	})
-	r.flag("totals KEY,...", "the rows of a table that are totals and not keys, or none (default: detected)", func(text string) error {
-		o.Totals = []string{}
-		if text != "none" {
-			o.Totals = strings.Split(text, ",")
-		}
-		return nil
-	})
+	r.flag("totals KEY,...", "the rows of a table that are totals and not keys, or none (default: detected)",
+		func(text string) error {
+			o.Totals = []string{}
+			if text != "none" {
+				o.Totals = strings.Split(text, ",")
+			}
+			return nil
+		})
 	bind(r, &o.Coverage, positive(units.ParseShare), "coverage SHARE",
 		"for a table of only the largest keys: their share of all records, such as 30%")
 	bind(r, &o.SkipBad, intRange(0, math.MaxInt32), "skip-bad N", "skip up to N invalid lines, with a warning")
@@ -148,7 +149,8 @@ func (r *runner) seedFlag() {
 }
 
 const (
-	clientUsage     = "the producers' client, which decides the hash; see keyspread map --clients (default: detected, or " + defaultClient + ")"
+	clientUsage = "the producers' client, which decides the hash; see keyspread map --clients " +
+		"(default: detected, or " + defaultClient + ")"
 	partitionsUsage = "partition counts, such as 6,12 or 24..48 (default: detected, or 12)"
 	encodingUsage   = "how the producers serialise keys, such as int64 or uuid (default: detected, or raw, which is the key's text)"
 )
@@ -264,11 +266,12 @@ func trafficFlags(r *runner, d *plan.Demand) {
 	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",
 		"compound growth of the traffic, such as 30%/y or 2%/mo; needs --horizon").requires("horizon")
 	bind(r, &d.HorizonYears, parseYears, "horizon TIME", "how long the growth lasts, such as 2y").requires("growth")
-	r.flag("record-size SIZE", "mean size of a record, such as 1kB, which converts between records and bytes", func(text string) error {
-		size, err := positiveSize(text)
-		d.RecordBytes = float64(size)
-		return err
-	})
+	r.flag("record-size SIZE", "mean size of a record, such as 1kB, which converts between records and bytes",
+		func(text string) error {
+			size, err := positiveSize(text)
+			d.RecordBytes = float64(size)
+			return err
+		})
 }
 
 func unitOf(rate units.Rate) placement.Weight {

@@ -30,7 +30,8 @@ Examples:
 
 func (r *runner) groupFlags(o *input.Groups, groupUsage string) {
 	bind(r, &o.Group, nonEmpty, "group NAME", groupUsage)
-	bind(r, &o.Observe, units.ParseDuration, "observe TIME", "watch live groups for at least this long, to measure their rates; 0s skips that").def("30s")
+	bind(r, &o.Observe, units.ParseDuration, "observe TIME",
+		"watch live groups for at least this long, to measure their rates; 0s skips that").def("30s")
 }
 
 func defineLag(r *runner) action {

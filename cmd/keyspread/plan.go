@@ -91,16 +91,17 @@ func limitFlags(r *runner, d *plan.Demand) {
 		"the target: the highest load that a consumer or partition should have, against its capacity").libraryDefault(units.FormatLimit(metrics.UtilisationLimit))
 	bind(r, &d.PartitionRate, parsePartitionRate, "partition-rate RATE",
 		"the writes that one partition accepts, which can decide the count (default: 10MB/s, if the size of the records is known)")
-	r.flag("recover OUTAGE/DRAIN", "30m/2h means that the consumers must catch up within 2h after an outage of 30m", func(text string) (err error) {
-		outage, drain, _ := strings.Cut(text, "/")
-		if d.OutageSeconds, err = parseSeconds(outage); err == nil {
-			d.DrainSeconds, err = parseSeconds(drain)
-		}
-		if err != nil {
-			return fmt.Errorf("%q is not OUTAGE/DRAIN; write it like 30m/2h", text)
-		}
-		return nil
-	})
+	r.flag("recover OUTAGE/DRAIN", "30m/2h means that the consumers must catch up within 2h after an outage of 30m",
+		func(text string) (err error) {
+			outage, drain, _ := strings.Cut(text, "/")
+			if d.OutageSeconds, err = parseSeconds(outage); err == nil {
+				d.DrainSeconds, err = parseSeconds(drain)
+			}
+			if err != nil {
+				return fmt.Errorf("%q is not OUTAGE/DRAIN; write it like 30m/2h", text)
+			}
+			return nil
+		})
 	bind(r, &d.LatencyP99Seconds, parseSeconds, "latency-p99 TIME", "99% of the records must be processed within this time")
 	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N",
 		"largest partition count to consider").libraryDefault(plan.MaxPartitions)
@@ -108,7 +109,8 @@ func limitFlags(r *runner, d *plan.Demand) {
 	bind(r, &d.MaxThreads, intRange(1, 10_000), "max-threads N",
 		"most threads per consumer, with --processing-time").libraryDefault(plan.DefaultMaxThreads)
 	r.boolFlag(&d.AllowReorder, "allow-reorder",
-		"allow options that give up order: salting the hot keys, and overflow, a partitioner that diverts the excess load of any key")
+		"allow options that give up order: salting the hot keys, and overflow, a partitioner that diverts the excess load "+
+			"of any key")
 	bind(r, &d.Choice, oneOf(plan.Choices()...), "choice NAME",
 		"plan this option instead of the cheapest: "+joinNames(plan.Choices())+"; no-key sends the records with a null key")
 }

@@ -169,7 +169,8 @@ func defineRedriveArchive(r *runner) action {
 	r.boolFlag(&o.Execute, "execute", "archive the records and write the journal")
 	r.boolFlag(&o.Settled, "settled", "also mark the records as done in the consumer's dedup store")
 	r.storeFlags(&o.Store)
-	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID", "ID of a lost dedup store that the dead letters name, and that --store replaces")
+	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID",
+		"ID of a lost dedup store that the dead letters name, and that --store replaces")
 	r.dedupKeyFlag(&o.Values)
 	r.valueSchemaFlags(&o.Values)
 	r.decisionFlags(&o.Decision)
@@ -198,7 +199,8 @@ func defineRedriveRun(r *runner) action {
 	bind(r, &o.OriginalTopic, nonEmpty, "original-topic TOPIC", "replay to this topic if no header names one")
 	r.group = "Idempotency check"
 	r.storeFlags(&o.Store)
-	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID", "ID of a lost dedup store that --store replaces; its dead letters are then unsafe")
+	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID",
+		"ID of a lost dedup store that --store replaces; its dead letters are then unsafe")
 	r.lookupFlags(&o.Store, &o.TTL)
 	r.dedupKeyFlag(&o.Values)
 	bind(r, &o.NotApplied, nonEmpty, "not-applied TEXT",

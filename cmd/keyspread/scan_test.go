@@ -68,7 +68,7 @@ func TestScannedKeys(t *testing.T) {
 		{"scan URL/longs --group billing --redact", "\nmember-"},
 		{"spread longs.json", "Key 2001 alone sends"},
 		{"merge longs.json --format text", "\n2001 "},
-		{"scan URL/longs --key-encoding int64 --redact", "Key " + pseudonym + " has"},
+		{"scan URL/longs --key-encoding int64 --redact", "Key " + pseudonym + " alone sends"},
 		{"merge longs.json --format text --redact", "\n" + pseudonym},
 		{"churn longs.json --to-key-encoding raw", "with int64 keys to java on 12 partitions with raw keys moves 9"},
 		{"scan URL/avro --key-schema key.avsc -o avro.json", "Key 2001 alone sends"},

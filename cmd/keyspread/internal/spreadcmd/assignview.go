@@ -56,7 +56,8 @@ func AssignView(r *assignment.Comparison) *document.Document {
 		}
 	}
 	if best != a {
-		d.Summarize("Of Kafka's assignors, %s balances best, with %s.", best.Assignor, units.FormatRatio(cell.OrNaN(best.Imbalance)))
+		d.Summarize("Of Kafka's assignors, %s balances best, with %s.", best.Assignor,
+			units.FormatRatio(cell.OrNaN(best.Imbalance)))
 	}
 	if a.Imbalance == nil {
 		d.Summary = []string{"The balance is unknown, because no partition has a known load."}
@@ -90,9 +91,11 @@ func AssignView(r *assignment.Comparison) *document.Document {
 		{Name: "Idle", Meaning: "the consumers without work"},
 		{Name: "Moved", Meaning: "the partitions that change owner when the group reaches this size; random consumers leave"},
 		{Name: "Useful consumers", Meaning: "the group size beyond which the busiest consumer's load no longer falls"},
-	}...)
+	})
 	if slices.ContainsFunc(r.Assignments, func(a *assignment.Group) bool { return a.Assignor == string(assignor.ByLoad) }) {
-		d.Legend = append(d.Legend, document.Term{Name: "by-load", Meaning: "not in Kafka; it shows what an assignor that knows the loads could do"})
+		d.Legend = append(d.Legend, document.Term{
+			Name: "by-load", Meaning: "not in Kafka; it shows what an assignor that knows the loads could do",
+		})
 	}
 	d.Explain("A rebalance pauses all partitions with range, round-robin and sticky, and otherwise only those that move.")
 	return d

@@ -46,7 +46,8 @@ func ChurnView(flags remedy.Flags, s *ChurnResults) *document.Document {
 		d.Summarize("Adding partitions cannot be undone.")
 	}
 	if s.Generated {
-		d.Note("The keys are generated, so these are averages. Depending on where your real keys hash, a hot key moves whole or not at all.")
+		d.Note("The keys are generated, so these are averages. Depending on where your real keys hash, a hot key moves " +
+			"whole or not at all.")
 	}
 	if c := s.comparisonChart(); c != nil {
 		c.Subtitle = d.Basis
@@ -79,7 +80,8 @@ func (s *ChurnResults) addSteps(d *document.Document) {
 		c.Site = *s.Site
 		s.Procedure = c.Procedure()
 		if s.Compacted || s.Joined {
-			d.Summary = slices.Insert(d.Summary, 0, "Do not add partitions, but move to a new topic. "+steps.WhyKeysMustStay(s.Compacted))
+			d.Summary = slices.Insert(d.Summary, 0,
+				"Do not add partitions, but move to a new topic. "+steps.WhyKeysMustStay(s.Compacted))
 			c.Today.Compacted, c.Today.Joined, c.Today.Replication = s.Compacted, s.Joined, plan.DefaultReplication
 			s.Procedure = c.NewTopicProcedure()
 		}
@@ -152,7 +154,8 @@ func (s *ChurnResults) addChanges(flags remedy.Flags, d *document.Document) {
 	for _, r := range changes {
 		name := s.changeName(r)
 		t.Add(slices.Concat(document.Row{cell.Text("Change", name)}, movedCells(r.Moved, r.Findings), document.Row{
-			cell.Share("In bytes", words.Fraction(r.BytesMoved, r.Bytes)), cell.Count("Tenants affected", r.TenantsTouched).If(r.Tenants > 0),
+			cell.Share("In bytes", words.Fraction(r.BytesMoved, r.Bytes)),
+			cell.Count("Tenants affected", r.TenantsTouched).If(r.Tenants > 0),
 			cell.Share("Expected", r.ExpectedShare).Verbose(), cell.Share("Ideal", r.OptimumShare).Verbose(),
 		})...)
 		moved := d.VerboseTable("The largest keys that move from " + name)
@@ -172,7 +175,7 @@ func (s *ChurnResults) addChanges(flags remedy.Flags, d *document.Document) {
 			ExpectedShare: r.ExpectedShare, OptimumShare: r.OptimumShare,
 		}))
 	}
-	define(d, t, churnTerms...)
+	define(d, t, churnTerms)
 	s.addConsequences(d)
 }
 
@@ -208,7 +211,8 @@ func (s *ChurnResults) addConsequences(d *document.Document) {
 	}
 }
 
-const keysLeaveState = "A moved key leaves its old records behind, which breaks compaction, joins and any state that is kept by partition."
+const keysLeaveState = "A moved key leaves its old records behind, which breaks compaction, joins and any state that is " +
+	"kept by partition."
 
 // overtaken has a template for each backlog from which the records are counted.
 var overtaken = map[metrics.Backlog]string{
@@ -219,7 +223,8 @@ var overtaken = map[metrics.Backlog]string{
 }
 
 func (s *ChurnResults) reordering(r *placement.Movement) string {
-	text := cmp.Or(s.change(r).Reordering(), "The moved keys can be reordered until every producer has changed and the backlog is done.")
+	text := cmp.Or(s.change(r).Reordering(),
+		"The moved keys can be reordered until every producer has changed and the backlog is done.")
 	if e := r.Effects; e != nil && e.OvertakenRecords != nil {
 		records := int64(units.Round(float64(*e.OvertakenRecords), 3)) // The backlog is an estimate.
 		text += " " + fmt.Sprintf(overtaken[e.Switch.Backlog], units.Plural(records, "record"))
@@ -245,7 +250,8 @@ func movedState(r *placement.Movement) string {
 }
 
 func restoreTime(s placement.StateMove) string {
-	return fmt.Sprintf("%s of state moves, and takes %s to restore. Rebuilding all of it takes %s.", units.FormatBytes(float64(s.BytesMoved)),
+	return fmt.Sprintf("%s of state moves, and takes %s to restore. Rebuilding all of it takes %s.",
+		units.FormatBytes(float64(s.BytesMoved)),
 		units.FormatSeconds(cell.OrNaN(s.SecondsMoved)), units.FormatSeconds(cell.OrNaN(s.SecondsAll)))
 }
 
@@ -295,7 +301,7 @@ func churnSweep(flags remedy.Flags, d *document.Document, s *placement.ChurnSwee
 		d.Note("The moved keys can be reordered, unless the producers stop until the backlog is done.")
 		d.Note("%s", keysLeaveState)
 	}
-	define(d, t, churnTerms...)
+	define(d, t, churnTerms)
 }
 
 func flowRows(changes []*placement.Movement) document.RowSource {
@@ -311,61 +317,6 @@ func flowRows(changes []*placement.Movement) document.RowSource {
 			}
 		}
 		return nil
-	}
-}
-
-// comparisonChart shows all changes and the whole sweep together. It returns nil for a single change.
-func (s *ChurnResults) comparisonChart() *document.Chart {
-	const mostRows = 20 // that a figure has room for
-	changes := slices.DeleteFunc(slices.Clone(s.Changes), func(m *placement.Movement) bool { return m.Keys == 0 })
-	c := &document.Chart{Name: "churn", X: layout.Axis("keys that change their partition", units.KindShare)}
-	var all []document.Dot
-	for _, m := range changes {
-		all = append(all, document.Dot{Name: s.changeName(m), Value: *m.KeysMovedShare, High: *m.KeysMovedShare})
-	}
-	switch {
-	case s.Sweep != nil && s.Sweep.Keys > 0:
-		var points []document.Point
-		for _, r := range s.Sweep.Counts {
-			points = append(points, document.Point{X: float64(r.Partitions), Y: *r.KeysMovedShare})
-			name := s.changeName(&placement.Movement{From: s.Sweep.From, To: s.Sweep.To.Resized(r.Partitions)})
-			all = append(all, document.Dot{Name: name, Value: *r.KeysMovedShare})
-		}
-		c = layout.NewChurnChart(s.Sweep.From.Partitions, points)
-		for _, m := range changes {
-			c.AddPoint("to a count that you named", float64(m.To.Partitions), *m.KeysMovedShare).Join = document.Unjoined
-		}
-	case len(changes) < 2:
-		return nil
-	case len(changes) <= mostRows:
-		c.Dots = all
-	default:
-		c.X, c.Y = layout.Axis("new partition count", units.KindCount), c.X
-		for _, m := range changes {
-			c.AddPoint(m.From.Client.Name, float64(m.To.Partitions), *m.KeysMovedShare).Join = document.Unjoined
-		}
-	}
-	least := slices.MinFunc(all, func(a, b document.Dot) int { return cmp.Compare(a.Value, b.Value) })
-	c.Title = fmt.Sprintf("Going from %s moves the fewest keys: %s", least.Name, units.FormatPercent(least.Value))
-	return c
-}
-
-func flowChart(r *placement.Movement, name string) *document.Chart {
-	m := &document.HeatMap{Rows: r.From.Partitions, Columns: r.To.Partitions}
-	for _, f := range r.Flow {
-		m.Cells = append(m.Cells, document.HeatCell{Row: f.From, Column: f.To, Value: float64(f.Keys)})
-	}
-	var inputName string
-	if r.Input != "" {
-		inputName = r.Input + "."
-	}
-	return &document.Chart{
-		Name:     "churn-" + words.TopicName(r.From) + "-to-" + words.TopicName(r.To),
-		Title:    fmt.Sprintf("Going from %s moves %s of the keys", name, units.FormatPercent(cell.OrNaN(r.KeysMovedShare))),
-		Subtitle: words.Paragraph(inputName, fmt.Sprintf("Calculated for %s.", words.KeysRead(r.Keys, r.Findings))),
-		X:        layout.Axis("new "+r.To.Client.Unit, units.KindCount),
-		Y:        layout.Axis("old "+r.From.Client.Unit, units.KindCount),
-		HeatMap:  m,
 	}
 }
 

@@ -56,9 +56,10 @@ func DetectView(r detect.Detection) *document.Document {
 		{Name: "Key encoding", Meaning: "how the producer serialises a key; raw is its text, as from a StringSerializer"},
 		{Name: "Keys matched", Meaning: "the keys with at least one record on the partition that these clients choose"},
 		{Name: "By chance", Meaning: "the share that would match if the records were on random partitions"},
-	}...)
+	})
 	if len(r.Writers) > 1 && r.SplitKeyCount > 0 {
-		d.Note("The table counts keys, and not records. A key that both producers sent matches both, however few records one of them wrote.")
+		d.Note("The table counts keys, and not records. A key that both producers sent matches both, however few records " +
+			"one of them wrote.")
 	}
 	if r.Sampled > 1 {
 		d.Note("Only one in %d distinct keys was scored, because the input is large.", r.Sampled)

@@ -3,17 +3,12 @@ package spreadcmd
 import (
 	"context"
 	"slices"
-	"strings"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A Placement says how to place and weigh the keys of an input.
@@ -61,49 +56,4 @@ func (o *Placement) balances(ctx context.Context, in *formats.Input, onlyInput b
 		results.Results = append(results.Results, balances...)
 	}
 	return results, nil
-}
-
-// wordAssumptions is like [words.Assumptions], for commands that have no flags for the window and the assignor.
-func wordAssumptions(list []finding.Assumption) []document.Assumption {
-	worded := words.Assumptions(list)
-	for i, a := range worded {
-		switch a.Setting {
-		case finding.PeakWindow:
-			worded[i].Change = ""
-		case finding.Assignor:
-			worded[i].Change = "--consumer-client"
-		}
-	}
-	return worded
-}
-
-func assumes(assumptions []finding.Assumption, setting finding.Setting) bool {
-	return slices.ContainsFunc(assumptions, func(a finding.Assumption) bool { return a.Setting == setting })
-}
-
-// withoutAssumed leaves a premise only what the assumptions do not say.
-func withoutAssumed(p words.Premise, assumptions []finding.Assumption) words.Premise {
-	if assumes(assumptions, finding.SteadyTraffic) {
-		p.Load = ""
-	}
-	return p
-}
-
-// knownPartitioner names the partitioner of a stated or detected client, for the basis of an answer. Otherwise it is empty.
-func knownPartitioner(client string, assumptions []finding.Assumption) string {
-	if client == "" || client == "observed" || assumes(assumptions, finding.Client) {
-		return ""
-	}
-	return reports.Partitioner(client)
-}
-
-// basis lists the facts that an answer rests on, of which some may be unknown.
-func basis(facts ...string) string { return strings.Join(words.NonEmpty(facts), ", ") }
-
-// title names the input, if that has a name.
-func title(subject, input string) string {
-	if input == "" {
-		return subject
-	}
-	return subject + ": " + input
 }

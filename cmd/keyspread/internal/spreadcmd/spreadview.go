@@ -3,15 +3,11 @@ package spreadcmd
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"math/bits"
 	"slices"
-	"strings"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
@@ -81,74 +77,6 @@ func SpreadView(flags remedy.Flags, s *SpreadResults) *document.Document {
 	return d
 }
 
-// barTable draws the load of each partition, or that of the busiest if there are many.
-func barTable(d *document.Document, r *placement.Balance) {
-	const mostRows, longestBar = 12, 30
-	sorted := balance.BusiestFirst(r)
-	share := func(l traffic.Load) float64 { return r.Share(l.Records, l.Bytes) }
-	t, loads := d.Table(""), r.Load
-	if len(loads) > mostRows {
-		t.Title = fmt.Sprintf("The %d busiest of %s", mostRows, units.Plural(r.Partitions, r.Unit))
-		loads = sorted[:mostRows]
-		d.Note("The quietest %s has %s of the %s.", r.Unit, units.FormatPercent(share(sorted[len(sorted)-1])), r.By)
-	}
-	heading, keys := words.Capitalise(string(r.By)), largeKeys(r)
-	for _, l := range loads {
-		bar := strings.Repeat("█", int(math.Round(longestBar*share(l)/share(sorted[0]))))
-		t.Add(
-			cell.Count(words.Capitalise(r.Unit), l.Partition),
-			cell.Share(heading, share(l)), document.Cell{Value: bar},
-			document.Cell{Column: "Largest key", Value: keys[l.Partition]}.If(len(keys) > 0),
-		)
-	}
-	if r.Idle > 0 {
-		d.Note("No %s go to %d of the %ss.", r.By, r.Idle, r.Unit)
-	}
-	if r.BytesImbalance != nil && r.By != placement.Bytes && !finding.Has(r.Findings, finding.UnevenBytes) { // Else it is in the answer.
-		d.Note("In bytes, the busiest %s has %s the mean load.", r.Unit, units.FormatRatio(*r.BytesImbalance))
-	}
-	for _, largest := range layout.First(r.Tenants, 1) {
-		d.Note("The largest of %s is %s. It sends %s of the %s, and uses %s.", units.Plural(r.TenantCount, "tenant"),
-			words.Name(largest.Name), units.FormatPercent(largest.Share), r.By, units.Plural(largest.Partitions, r.Unit))
-	}
-	if ends, generated := r.Intervals["imbalance"]; generated {
-		d.Note("The bars are for generated keys. Depending on where your real keys hash, expect %s to %s the mean.",
-			units.FormatRatio(ends[0]), units.FormatRatio(ends[1]))
-	}
-	define(d, t, document.Term{Name: heading, Meaning: fmt.Sprintf("the %s's share of all %s; an even load would give each %s",
-		r.Unit, r.By, units.FormatPercent(1/float64(r.Partitions)))})
-	define(d, t, document.Term{Name: "Largest key", Meaning: fmt.Sprintf("a key that stands out there, with its share of all %s", r.By)})
-}
-
-// largeKeys names the largest key of each partition on which one stands out.
-func largeKeys(r *placement.Balance) map[int]string {
-	const ofMeanLoad = 0.25 // A smaller key cannot make a partition uneven by itself.
-	keys := map[int]string{}
-	for _, k := range slices.Backward(r.TopKeys) {
-		if k.Partition != nil && k.Share*float64(r.Partitions) >= ofMeanLoad && k.Records >= r.ReliableCount {
-			keys[*k.Partition] = fmt.Sprintf("%s (%s)", words.Name(k.Key), units.FormatPercent(k.Share))
-		}
-	}
-	return keys
-}
-
-// define adds the terms for the columns that a table has. Those of verbose columns become details.
-func define(d *document.Document, t *document.Table, terms ...document.Term) {
-	has := func(name string, verbose bool) bool {
-		return slices.ContainsFunc(slices.Concat(t.SplitColumns(t.Rows, verbose)...), func(c document.Column) bool { return c.Name == name })
-	}
-	for _, term := range terms {
-		detail := fmt.Sprintf("%s: %s.", term.Name, term.Meaning)
-		switch {
-		case slices.Contains(d.Legend, term), slices.Contains(d.Details, detail): // An earlier table has the column.
-		case !t.Verbose && has(term.Name, false):
-			d.Legend = append(d.Legend, term)
-		case has(term.Name, true):
-			d.Explain("%s", detail)
-		}
-	}
-}
-
 var balanceTerms = []document.Term{
 	{Name: "Imbalance", Meaning: "the busiest partition's load, divided by the mean"},
 	{Name: "At the peak", Meaning: "the same in the busiest window, against the mean load at the topic's peak"},
@@ -157,8 +85,8 @@ var balanceTerms = []document.Term{
 	{Name: "Largest key", Meaning: "its share of the topic's load"},
 	{Name: "Empty", Meaning: "the partitions that get no records"},
 	{Name: "Lower bound", Meaning: "the imbalance that the largest key causes by itself, with any hash"},
-	{Name: "Assessment", Meaning: "even (up to " + units.FormatRatio(metrics.UnevenImbalance) + "), uneven, hot key (one key is the cause), " +
-		"or too few keys (the balance is down to luck)"},
+	{Name: "Assessment", Meaning: fmt.Sprintf("even (up to %s), uneven, hot key (one key is the cause), or too few keys (the "+
+		"balance is down to luck)", units.FormatRatio(metrics.UnevenImbalance))},
 	{Name: "CV", Meaning: "the standard deviation of the loads, divided by their mean"},
 	{Name: "Expected CV", Meaning: "the CV that a random hash would give"},
 	{Name: "p-value", Meaning: "the probability that a random hash gives at least this imbalance for these keys"},
@@ -175,7 +103,8 @@ func balanceTable(d *document.Document, t *document.Table, results []*placement.
 			cell.Ratio("At the peak", cmp.Or(r.BusiestWindow, new(placement.Window)).Imbalance).If(r.BusiestWindow != nil),
 			cell.Ratio("In bytes", r.BytesImbalance).If(r.By != placement.Bytes),
 			cell.Count("Busiest", balance.BusiestFirst(r)[0].Partition).If(known && r.Intervals == nil),
-			cell.Share("Largest key", balance.TopShare(r)).Verbose(), cell.Count("Empty", r.Idle).If(known), balance.AssessmentCell(r),
+			cell.Share("Largest key", balance.TopShare(r)).Verbose(), cell.Count("Empty", r.Idle).If(known),
+			balance.AssessmentCell(r),
 			cell.Ratio("Lower bound", r.Floor).Verbose(), cell.Number("CV", r.CV).Verbose(),
 			cell.Number("Expected CV", r.CVExpected).Verbose(), cell.Number("p-value", r.ImbalancePValue).Verbose(),
 		)
@@ -186,7 +115,7 @@ func balanceTable(d *document.Document, t *document.Table, results []*placement.
 	if results[0].Intervals != nil && !t.Verbose {
 		d.Note("The keys are generated. The ranges in brackets show what to expect, depending on where your real keys hash.")
 	}
-	define(d, t, balanceTerms...)
+	define(d, t, balanceTerms)
 }
 
 // sweepTable groups many partition counts into ranges that double in size.
@@ -210,7 +139,7 @@ func sweepTable(d *document.Document, results []*placement.Balance) {
 		d.Note("The keys are generated, so each imbalance is a typical one. Yours depends on where your real keys hash.")
 	}
 	d.Note("--format csv lists all %s.", units.Plural(len(results), "result"))
-	define(d, t, balanceTerms...)
+	define(d, t, balanceTerms)
 }
 
 func topKeyTables(d *document.Document, results []*placement.Balance) {

@@ -51,8 +51,8 @@ func (c Change) expiresTooSoon() bool {
 // a command that changes the topic only if it can show today's values, because the reader could otherwise lower them.
 func (c Change) raiseRetention() document.Step {
 	entity := "--entity-type topics --entity-name " + words.ShellQuote(c.Topic)
-	text := words.Paragraph("The old records of the moved keys wait in the backlog, and are lost if retention deletes them first.",
-		c.drainTime(), "That wait grows until the new producers are deployed.")
+	text := words.Paragraph("The change moves keys to other partitions. Their old records wait in the backlog, and are lost if "+
+		"retention deletes them first.", c.drainTime(), "That wait grows until the new producers are deployed.")
 	today := c.Retention
 	if today == nil {
 		text += " Look up today's retention.ms and retention.bytes. Keep a value that is -1 or already covers the backlog. " +

@@ -121,7 +121,8 @@ func (c Change) pauseProducers() document.Step {
 	if c.Drain != nil && c.Drain.SecondsPerHour > 0 {
 		stop = "Stop every producer, at a quiet time if you can, because the consumers fall behind at the peak."
 	}
-	return document.Step{Text: words.Paragraph(stop, c.drainTime(), "The pause lasts until every producer has restarted.", c.Recovery())}
+	return document.Step{Text: words.Paragraph(stop, c.drainTime(), "The pause lasts until every producer has restarted.",
+		c.Recovery())}
 }
 
 // groupID names the group that the plan is for, or is a placeholder if the input has not shown any.

@@ -26,8 +26,9 @@ func (c Change) prepareQuotas() document.Step {
 }
 
 func (c Change) deployQuotas() document.Step {
-	return document.Step{Text: words.Paragraph(c.deployFile(), "Quotas need no other partitioner, and work with any client. Set an "+
-		"alert on the refused records and on the time that records wait to be sent, because the lag shows neither.")}
+	return document.Step{Text: words.Paragraph(c.deployFile(),
+		"Quotas need no other partitioner, and work with any client. Set an "+
+			"alert on the refused records and on the time that records wait to be sent, because the lag shows neither.")}
 }
 
 func (Change) removeQuotas() document.Step {

@@ -44,7 +44,8 @@ func (c Change) routingRule() string {
 	}
 	switch {
 	case c.To.Pools != nil:
-		return fmt.Sprintf("%s Hash each key as the client does (%s), but over the partitions of its tenant.", where, c.Client.Hash())
+		return fmt.Sprintf("%s Hash each key as the client does (%s), but over the partitions of its tenant.", where,
+			c.Client.Hash())
 	case c.To.Choice == plan.Isolated:
 		return fmt.Sprintf(`%s Send each key under "isolated" in %s to its partition. Hash any other key as the client `+
 			"does (%s). If that gives an isolated partition, append #0, #1, … to the key until Java's murmur2 gives another "+

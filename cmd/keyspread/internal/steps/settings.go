@@ -32,7 +32,8 @@ func (c Change) withSettings(s document.Step, settings ...string) document.Step 
 func (c Change) staleCount() string {
 	old := units.Plural(c.Today.Partitions, "partition")
 	if l := clientlib.Of(c.Client); l.Known() {
-		return fmt.Sprintf("Otherwise they keep hashing to %s for up to %s, which reorders records.", old, words.InWords(l.MetadataAge))
+		return fmt.Sprintf("Otherwise they keep hashing to %s for up to %s, which reorders records.", old,
+			words.InWords(l.MetadataAge))
 	}
 	return fmt.Sprintf("Otherwise they keep hashing to %s until they refresh their metadata, which reorders records.", old)
 }

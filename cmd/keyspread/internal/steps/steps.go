@@ -340,7 +340,8 @@ func (c Change) choiceConditions() (list []string) {
 		list = append(list, "Confirm that no group needs the records of a key in order.")
 	}
 	if c.To.Choice == plan.Overflow {
-		list = append(list, "The overflow partitioner does not work with acks=0, and small transactions make it divert more records.")
+		list = append(list,
+			"The overflow partitioner does not work with acks=0, and small transactions make it divert more records.")
 	}
 	if c.Routes() {
 		list = append(list, c.OverflowLimits)
@@ -692,7 +693,8 @@ func (c Change) UntilNamesAreKnown() (p document.Procedure) {
 	meanwhile.Switches = false
 	meanwhile.PlanFile = ""
 	if !meanwhile.IsEmpty() {
-		text += " If you cannot yet, take the following steps. They leave the producers as they are, so a consumer may be overloaded."
+		text += " If you cannot yet, take the following steps. They leave the producers as they are, so a consumer may be " +
+			"overloaded."
 		p = meanwhile.Procedure()
 	}
 	p.Steps = slices.Insert(p.Steps, 0, document.Step{Action: "plan-again", Text: text})

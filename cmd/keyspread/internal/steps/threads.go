@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -21,15 +22,17 @@ func (c Change) withThreads(s document.Step) document.Step {
 	case c.Consumer == clientlib.FranzGo:
 		how = fmt.Sprintf("With keyspread's Go package bench/consumer, set Config.Concurrency = %d.", c.To.Threads)
 	case c.Consumer == clientlib.Java:
-		how = words.Paragraph(SpringThreads, "To stay with Spring's listeners, plan without threads.", c.hint("The flag for that is --max-threads 1."),
-			"For the threads, use SmallRye Reactive Messaging 4.36 or later, which is part of Quarkus, with these properties.",
-			`Give the handler @Incoming("records") and @Blocking(value = "handlers", ordered = false).`)
+		how = "For the threads, use SmallRye Reactive Messaging 4.36 or later, which is part of Quarkus, with these properties. " +
+			`Give the handler @Incoming("records") and @Blocking(value = "handlers", ordered = false).`
 		if !c.IsNew() {
 			how += " Keep the ID of today's group, or the consumers would not resume from its offsets."
 		}
 		if ordered {
 			how += " Do not read keys as byte[], or they lose their order."
 		}
+		how = words.Paragraph(how, SpringThreads,
+			cmp.Or(c.hint("To stay with Spring's listeners, plan again with --max-threads 1."),
+				"Spring's listeners need a plan without threads."))
 		s.Properties = c.smallRyeProperties(s.Properties, ordered)
 	case ordered:
 		how = "Each consumer needs one thread pool, in which any free thread takes the next key that no other thread has. " +

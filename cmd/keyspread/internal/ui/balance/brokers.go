@@ -143,7 +143,8 @@ func brokerRows(r *cluster.Report) (rows []document.Row) {
 
 func describeFailure(r *cluster.Report) string {
 	f, b := r.WorstFailure, r.WorstFailure.Busiest
-	text := fmt.Sprintf("If broker %d fails (the worst case), broker %d leads %s.", f.Broker, b.ID, units.Plural(b.Leaders, "partition"))
+	text := fmt.Sprintf("If broker %d fails (the worst case), broker %d leads %s.", f.Broker, b.ID, units.Plural(b.Leaders,
+		"partition"))
 	switch {
 	case b.NetworkOut > 0:
 		text += fmt.Sprintf(" It then sends %s.", units.Rate{PerSecond: b.NetworkOut, Bytes: r.Bytes}.InWords())

@@ -124,7 +124,8 @@ func hotKeyReason(r *placement.Balance, hot, top float64) string {
 		cause = fmt.Sprintf("%s alone sends %s, so no hash can balance the load.", key, shareOfLoad(r, hot))
 	}
 	if top*n > 1 {
-		return words.Paragraph(cause, fmt.Sprintf("Any %s that gets the largest key has at least %s the mean.", r.Unit, units.FormatRatio(top*n)))
+		return words.Paragraph(cause, fmt.Sprintf("Any %s that gets the largest key has at least %s the mean.", r.Unit,
+			units.FormatRatio(top*n)))
 	}
 	return words.Paragraph(cause, chance(r))
 }
@@ -151,8 +152,9 @@ func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
 	if p >= placement.Significance {
 		return words.Paragraph(cause, fmt.Sprintf("One %s gets %d of the keys, which is normal for hashing.", r.Unit, o.KeysMax))
 	}
-	return words.Paragraph(cause, fmt.Sprintf("The keys are spread less evenly than chance explains: the fullest %s gets %d of them, "+
-		"where %.1f is typical.", r.Unit, o.KeysMax, o.KeysMaxExpected))
+	return words.Paragraph(cause,
+		fmt.Sprintf("The keys are spread less evenly than chance explains: the fullest %s gets %d of them, "+
+			"where %.1f is typical.", r.Unit, o.KeysMax, o.KeysMaxExpected))
 }
 
 // chance returns a sentence on whether chance explains the imbalance, or "" if that is unknown or would mislead.
@@ -167,7 +169,8 @@ func chance(r *placement.Balance) string {
 	case p < placement.Significance:
 		return "The load is unusually uneven for hashing these keys."
 	case p >= placement.Significance:
-		return fmt.Sprintf("The hash function is not at fault: %s of all hash functions would be at least this uneven.", units.FormatPercent(p))
+		return fmt.Sprintf("The hash function is not at fault: %s of all hash functions would be at least this uneven.",
+			units.FormatPercent(p))
 	case r.PValue != nil:
 		return fmt.Sprintf("The number of keys on each %s is normal for hashing.", r.Unit)
 	}

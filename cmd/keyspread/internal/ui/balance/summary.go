@@ -40,7 +40,8 @@ func namer(results []*placement.Balance) func(*placement.Balance) string {
 
 func summarizeOne(d *document.Document, r *placement.Balance) (headline string) {
 	ratio, load := units.FormatRatio(*r.Imbalance), loadName(r.By)
-	headline = fmt.Sprintf("%s %d is the busiest of %s, with %s the mean %s", words.Capitalise(r.Unit), BusiestFirst(r)[0].Partition,
+	headline = fmt.Sprintf("%s %d is the busiest of %s, with %s the mean %s", words.Capitalise(r.Unit),
+		BusiestFirst(r)[0].Partition,
 		units.FormatCount(int64(r.Partitions)), ratio, load)
 	if r.Intervals != nil || *r.Imbalance == 1 { // No partition in particular is the busiest.
 		headline = fmt.Sprintf("The busiest of %s has %s the mean %s", units.Plural(r.Partitions, r.Unit), ratio, load)
@@ -113,9 +114,11 @@ func summarizeBytes(d *document.Document, results []*placement.Balance) {
 	case !found:
 		return
 	case len(results) > 1:
-		d.Summarize("The bytes are less even than the records: one %s has up to %s the mean.", results[0].Unit, units.FormatRatio(f.Value))
+		d.Summarize("The bytes are less even than the records: one %s has up to %s the mean.", results[0].Unit,
+			units.FormatRatio(f.Value))
 	default:
-		d.Summarize("The bytes are less even than the records: one %s has %s the mean.", results[0].Unit, units.FormatRatio(f.Value))
+		d.Summarize("The bytes are less even than the records: one %s has %s the mean.", results[0].Unit,
+			units.FormatRatio(f.Value))
 	}
 	if share := words.Fraction(f.Count, f.Total); share*float64(f.Partitions) > 1 && !f.Name.IsZero() {
 		d.Summarize("%s sends %s of the bytes.", words.Capitalise(words.TheKey(f.Name)), units.FormatPercent(share))
