@@ -293,7 +293,7 @@ func (o *outline) addChart(c *document.Chart) {
 	place := c.Name + " chart"
 	o.add(place, c.Title, c.Subtitle, fmt.Sprintf("%s by %s, limit %.3g", c.Y.Label, c.X.Label, c.Limit))
 	for _, l := range c.Lines {
-		o.add(place, paragraph("line", l.Name, string(l.Tone), "to", cmdtest.Dump(l.Points[len(l.Points)-1])))
+		o.add(place, words.Paragraph("line", l.Name, string(l.Tone), "to", cmdtest.Dump(l.Points[len(l.Points)-1])))
 	}
 	for _, l := range c.Loads {
 		o.add(place, cmdtest.Dump(l))
@@ -303,10 +303,10 @@ func (o *outline) addChart(c *document.Chart) {
 	}
 	var marks []string
 	for _, m := range slices.Concat(c.Marks, c.Levels) {
-		marks = append(marks, paragraph(m.Name, fmt.Sprintf("(%.3g, %.3g)", m.X, m.Y), string(m.Tone)))
+		marks = append(marks, words.Paragraph(m.Name, fmt.Sprintf("(%.3g, %.3g)", m.X, m.Y), string(m.Tone)))
 	}
 	for _, d := range c.Dots {
-		marks = append(marks, paragraph(d.Name, fmt.Sprintf("(%.3g)", d.Value), string(d.Tone)))
+		marks = append(marks, words.Paragraph(d.Name, fmt.Sprintf("(%.3g)", d.Value), string(d.Tone)))
 	}
 	o.add(place, strings.Join(marks, "; "))
 }

@@ -98,11 +98,11 @@ func (v review) opening() *document.Document {
 		d.Facts = append(d.Facts, document.Fact{Label: "Tenants", Text: summary})
 	}
 	d.Charts, _ = charts{v.planView}.all()
-	d.Basis = paragraph("The figures are simulated.", d.Basis, "Producers write records to partitions, and consumers are the workers that "+
+	d.Basis = words.Paragraph("The figures are simulated.", d.Basis, "Producers write records to partitions, and consumers are the workers that "+
 		"process them. Records with one key, such as a customer, share a partition and so stay in order. A hot key has much of the traffic. "+
 		"The target leaves room for bursts and outages.")
 	if v.HotKeyDecides {
-		d.Basis = paragraph(d.Basis, "A salted key is spread over several partitions, and an isolated key has one of its own. "+
+		d.Basis = words.Paragraph(d.Basis, "A salted key is spread over several partitions, and an isolated key has one of its own. "+
 			"With overflow, any key may leave its partition while that is too busy.")
 	}
 	return d

@@ -17,7 +17,7 @@ import (
 type decision struct{ planView }
 
 func (v decision) decide() *document.Decision {
-	d := &document.Decision{Action: paragraph(answer{v.planView}.sentences()...)}
+	d := &document.Decision{Action: words.Paragraph(answer{v.planView}.sentences()...)}
 	d.Status, d.Problem = v.status()
 	w := warnings{v.planView}
 	var cautions []string
@@ -27,7 +27,7 @@ func (v decision) decide() *document.Decision {
 	if v.AssumedKeys {
 		cautions = append(cautions, "This assumes that no key is hot.")
 	}
-	d.Caution = paragraph(append(cautions, v.findings()...)...)
+	d.Caution = words.Paragraph(append(cautions, v.findings()...)...)
 	return d
 }
 
@@ -56,7 +56,7 @@ func (v decision) status() (document.Tone, string) {
 	}
 	load, backlog := v.peakLoad(p), groups{v.planView}.backlogs()
 	atRisk := func(reasons ...string) (document.Tone, string) {
-		return document.AtRisk, paragraph(append([]string{backlog, load}, reasons...)...)
+		return document.AtRisk, words.Paragraph(append([]string{backlog, load}, reasons...)...)
 	}
 	// An overload that only growth brings has not happened yet.
 	overload := func(utilisation float64) document.Tone {
@@ -64,12 +64,12 @@ func (v decision) status() (document.Tone, string) {
 	}
 	switch {
 	case v.writesDecide(p):
-		return overload(written(p)), paragraph(load, fmt.Sprintf("One partition gets %s of the %s that it accepts.",
+		return overload(written(p)), words.Paragraph(load, fmt.Sprintf("One partition gets %s of the %s that it accepts.",
 			units.FormatUtilisation(written(p), v.Demand.Utilisation), v.partitionRate()))
 	case v.Find(p.Choice).LetsBurstsWait() && backlog == "":
-		return document.Fine, paragraph(load, "That is only in bursts, which drain within the latency target.")
+		return document.Fine, words.Paragraph(load, "That is only in bursts, which drain within the latency target.")
 	case v.toneOf(p) == document.Overloaded:
-		return overload(p.Utilisation), paragraph(backlog, load, "So records pile up.", v.whyBusy(p))
+		return overload(p.Utilisation), words.Paragraph(backlog, load, "So records pile up.", v.whyBusy(p))
 	case v.toneOf(p) == document.AtRisk:
 		return atRisk(fmt.Sprintf("That is above %s.", v.target()), v.whyBusy(p))
 	case recoversTooSlowly(v.Find(p.Choice)):
@@ -89,7 +89,7 @@ func (v decision) status() (document.Tone, string) {
 	case v.Today == nil && !v.best.Feasible:
 		return atRisk("But no plan meets all requirements.")
 	}
-	return document.Fine, paragraph(load, fmt.Sprintf("That is within %s.", v.target()))
+	return document.Fine, words.Paragraph(load, fmt.Sprintf("That is within %s.", v.target()))
 }
 
 func (v decision) peakLoad(p *plan.Proposal) string {
@@ -120,7 +120,7 @@ func (v decision) whyBusy(p *plan.Proposal) string {
 		causes = append(causes, fmt.Sprintf("One hot key%s alone needs %s of a %s.",
 			aside(keys[0]), v.utilisation(keys[0].Rate/throughput), v.worker()))
 	}
-	return cmp.Or(paragraph(causes...),
+	return cmp.Or(words.Paragraph(causes...),
 		fmt.Sprintf("The work is uneven: the average consumer gets only %s.", v.utilisation(mean)))
 }
 

@@ -57,9 +57,9 @@ func (v surge) premise() string {
 			units.FormatNumber(roundDown(s.OverloadFactor)))
 	}
 	if s.Factor == 1 {
-		return paragraph(room, "Suppose that this tenant stays at its peak.")
+		return words.Paragraph(room, "Suppose that this tenant stays at its peak.")
 	}
-	return paragraph(room, fmt.Sprintf("Suppose a lasting surge to %s times its peak.", units.FormatNumber(s.Factor)))
+	return words.Paragraph(room, fmt.Sprintf("Suppose a lasting surge to %s times its peak.", units.FormatNumber(s.Factor)))
 }
 
 func (v surge) topic() string {
@@ -73,7 +73,7 @@ func (v surge) answer() string {
 		return ""
 	}
 	c, _ := v.compare()
-	return v.premise() + " " + paragraph(c.Summary...)
+	return v.premise() + " " + words.Paragraph(c.Summary...)
 }
 
 // summary is like answer in one sentence, which leaves the protections to the section.
@@ -103,7 +103,7 @@ func (v surge) quotaRates() string {
 	if loose := s.Quotas.Uncontained(); loose != nil {
 		list = append(list, fmt.Sprintf("At another time, a surge of %s can still overload a consumer.", words.Tenants(loose)))
 	}
-	return paragraph(append(list, v.savingQuotas(), quotaLimits)...)
+	return words.Paragraph(append(list, v.savingQuotas(), quotaLimits)...)
 }
 
 // savingQuotas points to the choice quota, which keeps the topic and the group that it is given.
@@ -125,7 +125,7 @@ func (v surge) savingQuotas() string {
 func (v surge) add(d *document.Document) {
 	c, _ := v.compare()
 	c.AddTable()
-	d.Summary = words.NonEmpty([]string{v.premise(), paragraph(c.Summary...), v.quotaRates()})
+	d.Summary = words.NonEmpty([]string{v.premise(), words.Paragraph(c.Summary...), v.quotaRates()})
 	d.AddChart(charts{v.planView}.ofTopic(v.chart()))
 	c.Tables[0].Title = ""  // The figure right above names the group.
 	d.Tables = c.Tables[:1] // Nobody switches during the surge, so the cost of that is left out.

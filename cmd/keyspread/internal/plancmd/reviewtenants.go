@@ -27,7 +27,7 @@ func (v tenants) verdicts() []string {
 		return nil
 	}
 	choice, reason := v.keyChoice()
-	return words.NonEmpty([]string{paragraph(choice, reason), surge{v.planView}.answer(), surge{v.planView}.quotaRates()})
+	return words.NonEmpty([]string{words.Paragraph(choice, reason), surge{v.planView}.answer(), surge{v.planView}.quotaRates()})
 }
 
 // summary is like verdicts in two lines, so that the first screen of a review keeps its chart.
@@ -37,7 +37,7 @@ func (v tenants) summary() string {
 		return ""
 	}
 	key, _ := v.keyChoice()
-	return paragraph(key, surge{v.planView}.summary())
+	return words.Paragraph(key, surge{v.planView}.summary())
 }
 
 // keyChoice compares keying by user with keying by tenant. Both sentences can be empty.
@@ -55,18 +55,18 @@ func (v tenants) keyChoice() (choice, reason string) {
 	}
 	switch {
 	case user == nil && tenant == nil:
-		return "", paragraph("Keying by tenant would not help.", needs)
+		return "", words.Paragraph("Keying by tenant would not help.", needs)
 	case tenant == nil && r.ByTenant.Largest.Rate <= v.Demand.ConsumerRate: // Another count might work.
 		return byUser, fmt.Sprintf("Keying by tenant does not work on %s.", charts{v.planView}.countName(user.Partitions))
 	case tenant == nil:
-		return byUser, paragraph("Keying by tenant does not work.", needs)
+		return byUser, words.Paragraph("Keying by tenant does not work.", needs)
 	case user == nil:
 		return "Only the tenant works as the key.", ""
 	case r.NoTenantShare >= 0.001: // Less would be shown as <0.1%, and can be a rounding error.
 		return byUser, fmt.Sprintf("Keyed by tenant, the %s of the traffic that has no tenant would lose its order.",
 			units.FormatPercent(r.NoTenantShare))
 	case tenant.Choice.Reorders():
-		return byUser, paragraph("Keying by tenant would not keep a large tenant in order.", needs)
+		return byUser, words.Paragraph("Keying by tenant would not keep a large tenant in order.", needs)
 	case tenant.Cost > user.Cost+1: // Less than a consumer is no reason to prefer a key.
 		return unless, fmt.Sprintf("Keying by tenant takes %s.", planWords(tenant))
 	}
@@ -86,7 +86,7 @@ func (v tenants) section() *document.Document {
 	choice, reason := v.keyChoice()
 	largest := fmt.Sprintf("The largest of %s%s has %s of the traffic at its peak.",
 		units.Plural(r.Tenants, "tenant"), aside(r.Largest), units.FormatPercent(r.Largest.Share))
-	s.Notes = append(s.Notes, paragraph(largest, choice, reason))
+	s.Notes = append(s.Notes, words.Paragraph(largest, choice, reason))
 	if r.ByUser != nil {
 		keys := s.VerboseTable("") // The note has the verdict, and a review must print on four sheets.
 		finer := "user"

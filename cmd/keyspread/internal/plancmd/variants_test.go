@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -229,14 +230,10 @@ func TestDecisionVariants(t *testing.T) {
 		{"later", "change that can wait", func(v planView) { v.best.ConsumersToday = 3 }},
 		{"described", "notable risk", func(v planView) { v.best.Risk = 0.3 }},
 		{"threads", "Spring", func(v planView) { v.Site.Spring = true }},
-		{"threads", "all threads", func(v planView) {
-			v.Demand.MaxThreads = v.best.Threads
-			v.Faster = nil
-		}},
 		{"threads", "very many handlers", func(v planView) { v.best.Threads = 200 / v.best.Consumers }},
 		{"grow", "no order is needed", func(v planView) { v.Demand.Unordered = true }},
-		{"grow", "more threads would do", func(v planView) { v.Faster.Threads = 40 }},
-		{"grow", "threads would do", func(v planView) { v.Faster.Threads = 32 }},
+		{"grow", "more threads would do", func(v planView) { v.Faster.Consumers, v.Faster.Threads = 2, 40 }},
+		{"grow", "threads would do", func(v planView) { v.Faster.Consumers, v.Faster.Threads = 2, 32 }},
 		{"grow", "threads and a faster handler", func(v planView) {
 			v.Demand.PerThread = true
 			v.Faster.KeyUtilisation = 1.2
@@ -536,14 +533,14 @@ func TestLatencyAndClientRefusals(t *testing.T) {
 	tooSlow(0, 0)(v)
 	v.Faster = &plan.Faster{Factor: 2}
 	tone, status := decision{v}.status()
-	text := fmt.Sprintf("%s: %s\n%s\n\n", tone, status, paragraph(refusal{v}.sentences()...))
+	text := fmt.Sprintf("%s: %s\n%s\n\n", tone, status, words.Paragraph(refusal{v}.sentences()...))
 	for _, choice := range []plan.Choice{plan.NoKey, plan.ShareGroup, plan.Overflow} {
 		v := pageOf(t, "limited").view()
 		v.best.Obstacle = plan.OtherClient
 		v.Hashing.Client, _ = partition.Lookup("librdkafka")
 		v.best.Choice = choice
 		v.Demand.ConsumerClient = "sarama"
-		text += fmt.Sprintf("%s\n\n", paragraph(refusal{v}.sentences()...))
+		text += fmt.Sprintf("%s\n\n", words.Paragraph(refusal{v}.sentences()...))
 	}
 	cmdtest.Golden(t, "latency-and-client", text)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // alternatives are the ways that the planner does not rank, because only the team knows whether they are open to it: to let
@@ -24,13 +25,13 @@ func (a alternatives) text() string {
 	case !p.Feasible && p.Obstacle == plan.TooSlow:
 		return a.waitInstead()
 	case !p.Feasible:
-		return paragraph(a.faster(), a.withMoreConsumers(), a.waitInstead())
+		return words.Paragraph(a.faster(), a.withMoreConsumers(), a.waitInstead())
 	case a.grows(p) && answer{a.planView}.whatWouldDo(p) != "":
 		return a.waitInstead()
 	case a.grows(p):
-		return paragraph(a.insteadOfGrowth(), a.waitInstead())
+		return words.Paragraph(a.insteadOfGrowth(), a.waitInstead())
 	case p.Choice.Routes():
-		return paragraph(a.otherGroup(), a.waitInstead())
+		return words.Paragraph(a.otherGroup(), a.waitInstead())
 	}
 	return a.otherGroup()
 }
@@ -43,10 +44,10 @@ func (a alternatives) insteadOfGrowth() string {
 	case b == nil || a.moves():
 		return a.faster()
 	case b.Limit == plan.MaxThreadsLimit:
-		return paragraph(fmt.Sprintf("Keep today's partitions, and run %s.", groupOf(b.Plan)), routingOf(b.Plan),
+		return words.Paragraph(fmt.Sprintf("Keep today's partitions, and run %s.", groupOf(b.Plan)), routingOf(b.Plan),
 			a.hint("For that plan, add %s.", a.liftingFlag()))
 	}
-	return paragraph(fmt.Sprintf("Keep today's partitions, if the brokers sustain %s of writes per partition.", a.neededPartitionRate().InWords()),
+	return words.Paragraph(fmt.Sprintf("Keep today's partitions, if the brokers sustain %s of writes per partition.", a.neededPartitionRate().InWords()),
 		a.hint("For that plan, add %s.", a.liftingFlag()))
 }
 
@@ -69,7 +70,7 @@ func (a alternatives) faster() string {
 	if text == "" || !a.hasHorizon() {
 		return text
 	}
-	return paragraph(text, fmt.Sprintf("That is for the traffic %s.", a.horizon()))
+	return words.Paragraph(text, fmt.Sprintf("That is for the traffic %s.", a.horizon()))
 }
 
 func (a alternatives) speedUp() string {
@@ -84,7 +85,7 @@ func (a alternatives) speedUp() string {
 	threaded := fmt.Sprintf("Keep today's partitions, and run %s.", groupOf(&plan.Proposal{Consumers: f.Consumers, Threads: f.Threads}))
 	switch {
 	case f.Threads > d.MaxThreads:
-		return paragraph(threaded, a.hint("For that plan, add --max-threads %d.", f.Threads))
+		return words.Paragraph(threaded, a.hint("For that plan, add --max-threads %d.", f.Threads))
 	case f.Threads > 0:
 		return threaded
 	case d.PerThread && f.KeyUtilisation > a.limit() && d.MaxThreads > 1 && d.LatencyP99Seconds == 0:
@@ -128,7 +129,7 @@ func (a alternatives) waitInstead() string {
 	if target.Seconds() <= d.LatencyP99Seconds { // Something other than the target rules today out.
 		return ""
 	}
-	return paragraph(fmt.Sprintf("Nothing has to change if the records of a burst may wait up to %s.", units.FormatSeconds(today.Wait.LongestSeconds)),
+	return words.Paragraph(fmt.Sprintf("Nothing has to change if the records of a burst may wait up to %s.", units.FormatSeconds(today.Wait.LongestSeconds)),
 		a.hint("To accept that, add --latency-p99 %v.", units.Duration(target)))
 }
 

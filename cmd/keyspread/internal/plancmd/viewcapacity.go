@@ -24,15 +24,15 @@ func (c capacity) whyCount() string {
 	isLast := p.Partitions+max(1, d.Partitions) > d.MaxPartitions // A topic grows in multiples of today's count.
 	switch {
 	case d.To > 0 && short:
-		return paragraph("You have proposed this count.", c.roomLeft(), fmt.Sprintf("A count that lasts would handle %s.", c.roughRate(n.RequiredRate)))
+		return words.Paragraph("You have proposed this count.", c.roomLeft(), fmt.Sprintf("A count that lasts would handle %s.", c.roughRate(n.RequiredRate)))
 	case d.To > 0:
 		return ""
 	case n.UnevenKeys:
 		return "The keys are too few or too uneven for more partitions to help much."
 	case short && (isLast || p.Consumers == d.MaxConsumers):
-		return paragraph(c.aim(), "The maximum number of partitions or consumers does not allow that.", c.roomLeft())
+		return words.Paragraph(c.aim(), "The maximum number of partitions or consumers does not allow that.", c.roomLeft())
 	}
-	return paragraph(c.aim(), c.whyNotFewer())
+	return words.Paragraph(c.aim(), c.whyNotFewer())
 }
 
 // aim gives the rate that the count is sized for.
@@ -59,7 +59,7 @@ func (c capacity) whyNotFewer() string {
 	case n.Smaller == 0:
 		return fmt.Sprintf("%d is the smallest of the usual counts, which divide evenly among consumers and brokers.", p.Partitions)
 	case n.SmallerRate < n.RequiredRate:
-		return paragraph(c.bottleneck(), c.nextCount())
+		return words.Paragraph(c.bottleneck(), c.nextCount())
 	case d.Consumers > n.Smaller:
 		return fmt.Sprintf("%d partitions would handle that, but would leave some of your %d consumers idle.", n.Smaller, d.Consumers)
 	case p.DecidedBy == plan.LatencyLimit:
@@ -85,9 +85,9 @@ func (c capacity) bottleneck() string {
 		limit = fmt.Sprintf("The consumers decide: only one of them can read a partition, and it should get at most %s.", c.rate(c.Need.ConsumerRate))
 	}
 	if c.roughRate(n.SmallerRate) == c.roughRate(n.RequiredRate) {
-		return paragraph(limit, fmt.Sprintf("As keys do not spread perfectly, %d partitions narrowly miss that rate.", n.Smaller))
+		return words.Paragraph(limit, fmt.Sprintf("As keys do not spread perfectly, %d partitions narrowly miss that rate.", n.Smaller))
 	}
-	return paragraph(limit, fmt.Sprintf("As keys do not spread perfectly, %d partitions handle only %s.", n.Smaller, c.roughRate(n.SmallerRate)))
+	return words.Paragraph(limit, fmt.Sprintf("As keys do not spread perfectly, %d partitions handle only %s.", n.Smaller, c.roughRate(n.SmallerRate)))
 }
 
 func (c capacity) nextCount() string {
@@ -96,7 +96,7 @@ func (c capacity) nextCount() string {
 		next = fmt.Sprintf("%d is the next of the usual multiples of today's count.", c.best.Partitions)
 	}
 	if n := c.Count.ForConsumers; n > 0 {
-		return paragraph(next, fmt.Sprintf("For the consumers alone, %d would be enough.", n))
+		return words.Paragraph(next, fmt.Sprintf("For the consumers alone, %d would be enough.", n))
 	}
 	return next
 }
@@ -134,13 +134,13 @@ func (c capacity) headroom() string {
 	case isAbove:
 		return fmt.Sprintf("There is none within %s. Plan again if the peak rises.", c.target())
 	case c.countLastsTo(p) > rate && len(p.HotKeys) > 0: // The table is for one group and one rate.
-		return paragraph(reached, fmt.Sprintf("Plan again before that. With more consumers and a new plan, the %d partitions handle %s.",
+		return words.Paragraph(reached, fmt.Sprintf("Plan again before that. With more consumers and a new plan, the %d partitions handle %s.",
 			p.Partitions, c.rate(c.countLastsTo(p))))
 	case c.countLastsTo(p) > rate:
-		return paragraph(reached, fmt.Sprintf("With more consumers, the %d partitions handle %s. Plan again before that.",
+		return words.Paragraph(reached, fmt.Sprintf("With more consumers, the %d partitions handle %s. Plan again before that.",
 			p.Partitions, c.rate(c.countLastsTo(p))))
 	}
-	return paragraph(reached, "Plan again before that.")
+	return words.Paragraph(reached, "Plan again before that.")
 }
 
 // countLastsTo returns the rounded rate up to which a plan needs only more consumers. The carried rate allows for
@@ -172,7 +172,7 @@ func (c capacity) largestKey() string {
 	case roundDown(m.Overload) > units.Round(m.Assumed, 2):
 		margin = fmt.Sprintf("A key with over %s of the traffic would overload a consumer %s.", shareAtMost(m.Overload), c.when())
 	}
-	return paragraph(size, margin)
+	return words.Paragraph(size, margin)
 }
 
 // withoutThreads tells a new topic how to do without a pool, and from which rate a group that starts without one needs it.
@@ -192,7 +192,7 @@ func (c capacity) withoutThreads() string {
 		flag = c.hint("For that plan, add --max-threads 1.")
 	}
 	size := sizeOf(&plan.Proposal{Partitions: plain.Partitions, Consumers: plain.Consumers})
-	return paragraph(later, fmt.Sprintf("Without threads, it takes %s, of which the busiest runs at %s %s.",
+	return words.Paragraph(later, fmt.Sprintf("Without threads, it takes %s, of which the busiest runs at %s %s.",
 		size, c.utilisation(plain.Utilisation), c.when()), flag)
 }
 

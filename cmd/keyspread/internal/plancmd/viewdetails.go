@@ -242,8 +242,8 @@ func (v details) reserves() string {
 		traffic = "the other keys"
 	}
 	if h.CatchUpSeconds == nil {
-		return paragraph(newKey, fmt.Sprintf("After a one-hour outage at the peak, the consumers never catch up with %s.", traffic))
+		return words.Paragraph(newKey, fmt.Sprintf("After a one-hour outage at the peak, the consumers never catch up with %s.", traffic))
 	}
-	return paragraph(newKey, fmt.Sprintf("After a one-hour outage at the peak, the consumers need %s to catch up with %s.",
+	return words.Paragraph(newKey, fmt.Sprintf("After a one-hour outage at the peak, the consumers need %s to catch up with %s.",
 		units.FormatSeconds(*h.CatchUpSeconds), traffic))
 }

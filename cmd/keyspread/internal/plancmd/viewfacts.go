@@ -50,9 +50,9 @@ func (f facts) ofPlan() []document.Fact {
 		{Label: "Threads", Text: capacity{v}.withoutThreads()},
 		{Label: "Latency", Text: f.latency()},
 		{Label: "Quotas", Text: quotas{v}.fact()},
-		{Label: "Order", Text: paragraph(f.order(), change.Reordering())},
+		{Label: "Order", Text: words.Paragraph(f.order(), change.Reordering())},
 		{Label: "Salts", Text: f.salts()},
-		{Label: "Rollout", Text: paragraph(f.churn(), change.Downtime())},
+		{Label: "Rollout", Text: words.Paragraph(f.churn(), change.Downtime())},
 		{Label: "Catch-up", Text: change.Recovery()},
 		{Label: "Joins", Text: f.joins()},
 		{Label: "Brokers", Text: f.brokers()},
@@ -104,9 +104,9 @@ func (f facts) today() string {
 		text = fmt.Sprintf("%s runs at %s of its capacity %s.", busiest, load, when)
 	}
 	if rate := p.Headroom.Rate; f.Demand.PeakRate < rate && rate < f.Need.Rate { // Only growth calls for the change.
-		return paragraph(text, f.writes(p), fmt.Sprintf("Today's setup stays within %s up to %s.", f.target(), f.roughRate(rate)))
+		return words.Paragraph(text, f.writes(p), fmt.Sprintf("Today's setup stays within %s up to %s.", f.target(), f.roughRate(rate)))
 	}
-	return paragraph(text, f.writes(p))
+	return words.Paragraph(text, f.writes(p))
 }
 
 // load is that of the group with which the plan starts.
@@ -119,7 +119,7 @@ func (f facts) load() string {
 	var oneDown string
 	switch down := p.UtilisationOneDown; {
 	case down == nil:
-		return paragraph(fmt.Sprintf("The only consumer runs at %s of its capacity %s. Nothing is processed while it is down.", load, when), f.writes(p))
+		return words.Paragraph(fmt.Sprintf("The only consumer runs at %s of its capacity %s. Nothing is processed while it is down.", load, when), f.writes(p))
 	case document.ToneOf(*down, f.limit()) == document.Overloaded:
 		oneDown = fmt.Sprintf("While one consumer is down, the busiest is overloaded at %s, and its lag grows.", f.utilisation(*down))
 	case document.ToneOf(*down, f.limit()) == document.AtRisk:
@@ -127,7 +127,7 @@ func (f facts) load() string {
 	default:
 		oneDown = fmt.Sprintf("While one consumer is down, the busiest runs at %s.", f.utilisation(*down))
 	}
-	return paragraph(fmt.Sprintf("The busiest consumer runs at %s of its capacity %s.", load, when), oneDown, f.writes(p))
+	return words.Paragraph(fmt.Sprintf("The busiest consumer runs at %s of its capacity %s.", load, when), oneDown, f.writes(p))
 }
 
 // otherKeys gives the load and the latency by which a plan is judged if it only contains an overload.
@@ -140,7 +140,7 @@ func (f facts) otherKeys() string {
 	if f.Today != nil && f.Today.Consumers < f.best.Partitions {
 		list = append(list, "A separate topic for the hot keys may need fewer consumers; see keyspread guide hot-key.")
 	}
-	return paragraph(list...)
+	return words.Paragraph(list...)
 }
 
 // writes is empty unless a partition is nearer to its limit than the consumers are.
@@ -160,10 +160,10 @@ func (f facts) afterGrowth() string {
 	case p.Headroom.TodayRate == 0: // The other facts are for the horizon too.
 		return fmt.Sprintf("The peak will be %s.", f.rate(f.Need.Rate))
 	case p.ConsumersToday > 0:
-		return paragraph(fmt.Sprintf("The peak will be %s, and the group must grow to %s. The busiest will then run at %s.",
+		return words.Paragraph(fmt.Sprintf("The peak will be %s, and the group must grow to %s. The busiest will then run at %s.",
 			f.rate(f.Need.Rate), groupOf(p), f.utilisation(p.Utilisation)), f.writes(p))
 	}
-	return paragraph(fmt.Sprintf("The peak will be %s. With the same group, the busiest consumer will then run at %s.",
+	return words.Paragraph(fmt.Sprintf("The peak will be %s. With the same group, the busiest consumer will then run at %s.",
 		f.rate(f.Need.Rate), f.utilisation(p.Utilisation)), f.writes(p))
 }
 
@@ -200,7 +200,7 @@ func (f facts) oversizedKey() string {
 	if k.Limit != plan.ConsumerLimit || k.WaitSeconds == 0 || f.Today == nil {
 		return size
 	}
-	return paragraph(size, fmt.Sprintf("Without a change, just %s of that peak leave its consumer %s behind.",
+	return words.Paragraph(size, fmt.Sprintf("Without a change, just %s of that peak leave its consumer %s behind.",
 		units.FormatSeconds(k.PeakSeconds), units.FormatSeconds(k.WaitSeconds)))
 }
 
@@ -254,9 +254,9 @@ func (f facts) salts() string {
 	case s == nil:
 		return "One of the keys cannot take a suffix, so the producers must name its partitions instead."
 	case len(s.Keys) > 1 || len(s.Keys[0].Salts) > listed:
-		return paragraph("The steps list the suffixes to append to each key.", s.Validity())
+		return words.Paragraph("The steps list the suffixes to append to each key.", s.Validity())
 	default:
-		return paragraph(fmt.Sprintf("Append these suffixes to the key in turn: %s.", s.Keys[0].Suffixes()), s.Validity())
+		return words.Paragraph(fmt.Sprintf("Append these suffixes to the key in turn: %s.", s.Keys[0].Suffixes()), s.Validity())
 	}
 }
 

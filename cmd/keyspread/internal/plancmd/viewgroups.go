@@ -39,7 +39,7 @@ func UnplannedView(u *Unplanned) *document.Document {
 		worst := u.All[0]
 		d.Summary = []string{worst.Verdict(), request}
 		if len(worst.Causes) > 0 {
-			d.Summary = []string{paragraph(worst.Verdict(), worst.Remedy(worst.Causes[0])), request}
+			d.Summary = []string{words.Paragraph(worst.Verdict(), worst.Remedy(worst.Causes[0])), request}
 		}
 	})
 	d.Title, d.Result, d.Rows = "Consumer lag: "+u.Topic, u, lag.CSV(diagnosed).Each
@@ -82,7 +82,7 @@ func (u *Unplanned) request() string {
 		reason = fmt.Sprintf("A member of group %s can process at least %s, but that is only a lower bound.",
 			g.Name, lag.FormatRate(g.ConsumerRateAtLeast))
 	}
-	return paragraph(reason, "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one "+
+	return words.Paragraph(reason, "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one "+
 		"record with --processing-time.", which)
 }
 
@@ -90,7 +90,7 @@ func (u *Unplanned) request() string {
 type groups struct{ planView }
 
 // verdicts is the fact "Measured".
-func (v groups) verdicts() string { return paragraph(v.diagnosis()...) }
+func (v groups) verdicts() string { return words.Paragraph(v.diagnosis()...) }
 
 // diagnosis gives the verdict on the worst group, and on the one that the plan is for.
 func (v groups) diagnosis() (lines []string) {
@@ -100,7 +100,7 @@ func (v groups) diagnosis() (lines []string) {
 		case g.Samples == 1 && len(g.Members) > 0: // The user has skipped the watch.
 			lines = append(lines, g.Figures())
 		case g.NeedsRepair():
-			lines = append(lines, paragraph(g.Verdict(), g.Remedy(g.Causes[0])))
+			lines = append(lines, words.Paragraph(g.Verdict(), g.Remedy(g.Causes[0])))
 		default:
 			lines = append(lines, g.Verdict())
 		}
@@ -151,7 +151,7 @@ func scope(all steps.Groups) string {
 	if unsized != nil {
 		list = append(list, fmt.Sprintf("It does not size %s.", words.List(unsized, 8)))
 	}
-	return paragraph(list...)
+	return words.Paragraph(list...)
 }
 
 // others gives each of the other groups its consumer count.
@@ -166,7 +166,7 @@ func (v groups) others() string {
 			list = append(list, fmt.Sprintf("Group %s keeps its %s, because its capacity is unknown.", g.Name, consumers))
 		}
 	}
-	return paragraph(list...)
+	return words.Paragraph(list...)
 }
 
 // nameWithLag is a phrase such as "share group jobs (lag 19,000)".

@@ -74,7 +74,7 @@ func keyNames(keys ...plan.HotKey) string {
 	case len(named) == 0:
 		return "the " + units.Plural(len(keys), "largest key")
 	case len(keys) == 1:
-		return "key " + words.Name(keys[0].Key)
+		return words.TheKey(keys[0].Key)
 	case len(keys) == 2 && len(named) == 2:
 		return words.Name(keys[0].Key) + " and " + words.Name(keys[1].Key)
 	}

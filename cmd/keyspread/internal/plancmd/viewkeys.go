@@ -97,7 +97,7 @@ func (k *KeyChoice) document() *document.Document {
 	var csv document.Table
 	d := &document.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k.refusal(), Rows: csv.Each}
 	table := comparison.NewView(d, k.Comparison)
-	d.Basis = paragraph(d.Basis, periodsRead(k.Source))
+	d.Basis = words.Paragraph(d.Basis, periodsRead(k.Source))
 	table.NewTopic = k.Demand.Partitions == 0
 	table.AddTable()
 	d.Assumptions = words.Assumptions(k.Assumptions)

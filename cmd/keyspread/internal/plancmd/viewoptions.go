@@ -303,7 +303,7 @@ func (o options) conditions(rows []*plan.Proposal) string {
 	overflows := func(p *plan.Proposal) bool { return p.Choice == plan.Overflow }
 	listsKeys := func(p *plan.Proposal) bool { return p.Choice.Routes() && !overflows(p) }
 	needsSameKeys := func(p *plan.Proposal) bool { return p.NeedsSameHotKeys }
-	return paragraph(
+	return words.Paragraph(
 		o.about(rows, listsKeys, "For %s, every producer must change."),
 		o.about(rows, overflows, "For %s, every producer needs keyspread's own partitioner."),
 		o.about(rows, (*plan.Proposal).ListsInventedKeys, "To deploy %s, you must plan from the real keys."),

@@ -37,7 +37,7 @@ func (q quotas) whoIsHeldBack() string {
 		loose = fmt.Sprintf("A surge of %s can still overload a consumer, because a quota must admit the tenant's own peak at any time.",
 			words.Tenants(list))
 	}
-	return paragraph(held, loose)
+	return words.Paragraph(held, loose)
 }
 
 // quotaLimits says what quotas can and cannot do.
@@ -60,7 +60,7 @@ func (q quotas) fact() string {
 	if p.Choice == plan.Quota && (q.toneOf(q.Find(plan.Today)) != document.Fine || p.Quotas.HeldBack() != nil) {
 		list = append(list, "They add no capacity, which is why the default is so low.", q.alternative())
 	}
-	return paragraph(list...)
+	return words.Paragraph(list...)
 }
 
 // rates gives the default and the largest quotas.
@@ -84,13 +84,13 @@ func (q quotas) alternative() string {
 	p := q.Find(q.WithoutQuotas)
 	switch reordering := q.reorderingWayOut(); {
 	case q.WithoutQuotas == "" && reordering == nil:
-		return paragraph("No other plan works.", q.hint("To see why, plan without --choice."))
+		return words.Paragraph("No other plan works.", q.hint("To see why, plan without --choice."))
 	case q.WithoutQuotas == "":
-		return paragraph("To hold nobody back, some keys must lose their order.", q.hint("For that plan, use --choice %s.", reordering.Choice))
+		return words.Paragraph("To hold nobody back, some keys must lose their order.", q.hint("For that plan, use --choice %s.", reordering.Choice))
 	case p.Choice == plan.Today:
-		return paragraph("Today's setup works without holding anybody back.", q.hint("For that plan, use --choice today."))
+		return words.Paragraph("Today's setup works without holding anybody back.", q.hint("For that plan, use --choice today."))
 	}
-	return paragraph(fmt.Sprintf("To hold nobody back, use %s.", sizeOf(p)), routingOf(p), q.hint("For that plan, use --choice %s.", p.Choice))
+	return words.Paragraph(fmt.Sprintf("To hold nobody back, use %s.", sizeOf(p)), routingOf(p), q.hint("For that plan, use --choice %s.", p.Choice))
 }
 
 // obstacle says why quotas do not meet the demand.

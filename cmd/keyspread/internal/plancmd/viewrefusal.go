@@ -44,9 +44,9 @@ func (r refusal) cause() string {
 	tooSlowToRecover := func(p *plan.Proposal) bool { return recoversTooSlowly(p) && (d.Choice == "" || d.Choice == p.Choice) }
 	switch {
 	case p.Choice == plan.Quota && (p.Obstacle != plan.TooSlow || p.Quotas.HeldBack() != nil):
-		return paragraph(fmt.Sprintf("%s handles %s.", subject, rate), quotas{r.planView}.obstacle())
+		return words.Paragraph(fmt.Sprintf("%s handles %s.", subject, rate), quotas{r.planView}.obstacle())
 	case p.Obstacle == plan.TooSlow:
-		return paragraph(fmt.Sprintf("%s keeps the p99 latency safely below %s.", subject, units.FormatSeconds(d.LatencyP99Seconds)), r.latency())
+		return words.Paragraph(fmt.Sprintf("%s keeps the p99 latency safely below %s.", subject, units.FormatSeconds(d.LatencyP99Seconds)), r.latency())
 	case p.Obstacle == plan.OtherClient:
 		return r.cannotRun(p.Choice)
 	case r.Binding != nil && r.Binding.Limit == plan.PartitionLimit && p.Obstacle == plan.KeyTooLarge:
@@ -56,7 +56,7 @@ func (r refusal) cause() string {
 	case p.Obstacle == plan.KeyTooLarge:
 		return r.oversizedKey()
 	case r.keysMustStay() || r.moves():
-		return paragraph(fmt.Sprintf("%s handles %s without moving keys.", subject, rate), r.whyKeysMustStay())
+		return words.Paragraph(fmt.Sprintf("%s handles %s without moving keys.", subject, rate), r.whyKeysMustStay())
 	case groups{r.planView}.withheldAbove() > 0:
 		return fmt.Sprintf("%s handles %s on %s.", subject, rate, units.Plural(groups{r.planView}.withheldAbove(), "partition"))
 	case slices.ContainsFunc(r.Plans, tooSlowToRecover):
@@ -85,7 +85,7 @@ func (r refusal) oversizedKey() string {
 	if r.keysMustStay() {
 		list = append(list, r.whyKeysMustStay())
 	}
-	return paragraph(list...)
+	return words.Paragraph(list...)
 }
 
 // finerKey is the way out that costs nothing in the end. A key that is probably a mistake has a warning instead.
@@ -109,7 +109,7 @@ func (r refusal) keysMustStay() bool {
 func (r refusal) whyKeysMustStay() string {
 	streams := slices.ContainsFunc(r.All, func(g *steps.Group) bool { return g.Streams })
 	if d := r.Demand; !d.Compacted && (streams || d.Consumer() == clientlib.KafkaStreams) {
-		return paragraph("Kafka Streams keeps its state by partition.", r.hint("If the application has no state or join, add --joined=false."))
+		return words.Paragraph("Kafka Streams keeps its state by partition.", r.hint("If the application has no state or join, add --joined=false."))
 	}
 	return steps.WhyKeysMustStay(r.Demand.Compacted)
 }
@@ -144,7 +144,7 @@ func (r refusal) lifted() string {
 	if r.grows(p) {
 		list = append(list, "Adding partitions cannot be undone.")
 	}
-	return paragraph(append(list, r.hint("For that plan, use %s.", alternatives{r.planView}.liftingFlag()))...)
+	return words.Paragraph(append(list, r.hint("For that plan, use %s.", alternatives{r.planView}.liftingFlag()))...)
 }
 
 // otherChoice names a feasible plan, if only the user's choice has none.
@@ -154,7 +154,7 @@ func (r refusal) otherChoice() string {
 	case p == nil:
 		return ""
 	case r.forReview:
-		return paragraph(append([]string{"Another option would work."}, answer{r.planView}.changes(p)...)...)
+		return words.Paragraph(append([]string{"Another option would work."}, answer{r.planView}.changes(p)...)...)
 	}
 	return fmt.Sprintf("For a plan that works, use --choice %s instead.", p.Choice)
 }
@@ -175,9 +175,9 @@ func (r refusal) latency() string {
 			"%s each way. Lower those, or relax the latency target.", units.FormatSeconds(r.Need.IdleP99Seconds),
 			time.Duration(k.Linger).Milliseconds(), units.FormatSeconds(time.Duration(k.Delay).Seconds()))
 	case 2*processing > r.Demand.LatencyP99Seconds:
-		return paragraph(fmt.Sprintf("The processing times alone have a p99 of %s.", units.FormatSeconds(processing)), faster)
+		return words.Paragraph(fmt.Sprintf("The processing times alone have a p99 of %s.", units.FormatSeconds(processing)), faster)
 	case r.Window != nil && r.Window.Replayed && r.Window.Seconds > 1:
-		return paragraph(faster, r.hint("To size the plan for short bursts, add --peak-window 1s."))
+		return words.Paragraph(faster, r.hint("To size the plan for short bursts, add --peak-window 1s."))
 	}
 	return faster
 }
@@ -198,7 +198,7 @@ func (r refusal) cannotRun(choice plan.Choice) string {
 			able = append(able, flag+" "+l.Name)
 		}
 	}
-	return paragraph(fmt.Sprintf("The %s use %s, which does not support %s.", side, name, optionNoun(choice)),
+	return words.Paragraph(fmt.Sprintf("The %s use %s, which does not support %s.", side, name, optionNoun(choice)),
 		r.hint("If they use another library, or can switch, plan with %s.", strings.Join(able, " or ")))
 }
 
@@ -209,13 +209,13 @@ func (r refusal) whyNoIsolation() string {
 	case plan.MovesKeys:
 		return "Isolation cannot protect the other keys, because they must stay on their partitions."
 	case plan.NeedsSameCount:
-		return paragraph("Isolation protects the other keys only on today's partitions, because adding any would stop the producers.",
+		return words.Paragraph("Isolation protects the other keys only on today's partitions, because adding any would stop the producers.",
 			without("--to"))
 	case plan.NeedsConsumers:
-		return paragraph("To protect the other keys, isolation needs a consumer for each partition, or a separate topic.",
+		return words.Paragraph("To protect the other keys, isolation needs a consumer for each partition, or a separate topic.",
 			without("--max-consumers"))
 	case plan.NeedsSameCountAndConsumers:
-		return paragraph("To protect the other keys, isolation needs today's partitions, with a consumer for each.",
+		return words.Paragraph("To protect the other keys, isolation needs today's partitions, with a consumer for each.",
 			without("--to and --max-consumers"))
 	case plan.AboveWriteLimit:
 		return fmt.Sprintf("Isolation cannot protect the other keys, because a key sends more than the %s that a partition accepts.",

@@ -83,7 +83,7 @@ func (v planView) basis() string {
 	if v.limit() < v.Demand.Utilisation && v.Demand.OutageSeconds > 0 {
 		list = append(list, fmt.Sprintf("To recover from an outage in time, the target is %s of capacity.", units.FormatLimit(v.limit())))
 	}
-	return paragraph(append(list, groups{v}.measurement(), periodsRead(v.Source))...)
+	return words.Paragraph(append(list, groups{v}.measurement(), periodsRead(v.Source))...)
 }
 
 // next says what to run next.
@@ -106,5 +106,5 @@ func (s *PlanScreen) next() string {
 	case !s.Verbose:
 		next = "Next: --verbose shows all figures."
 	}
-	return paragraph(saved, next)
+	return words.Paragraph(saved, next)
 }

@@ -39,7 +39,7 @@ func (r rollout) springGroup() string {
 	if each > 1 {
 		list = append(list, fmt.Sprintf("Restarting an instance then stops %d consumers at once.", each))
 	}
-	return paragraph(list...)
+	return words.Paragraph(list...)
 }
 
 // batches names the alternative to very many handlers. It is usually empty.
@@ -87,7 +87,7 @@ func (r rollout) floodLimit(p *plan.Proposal) string {
 	if threads > most { // On each partition, one thread processes all records of a key.
 		list = append(list, fmt.Sprintf("The same happens if one key sends over %s.", r.rate(float64(p.Partitions)*r.Demand.ConsumerRate)))
 	}
-	return paragraph(append(list, "A quota at the producers, or isolation, contains such a flood.")...)
+	return words.Paragraph(append(list, "A quota at the producers, or isolation, contains such a flood.")...)
 }
 
 // procedure returns the steps of the best plan, or those to a new topic. It has none for any other refusal.
@@ -116,7 +116,7 @@ func (r rollout) to(p *plan.Proposal) steps.Change {
 	c.Later = r.laterGroup(p)
 	c.Consumer = cmp.Or(r.Demand.Consumer(), clientlib.Of(c.Client))
 	c.Findings = r.Findings
-	c.OverflowLimits = paragraph(r.fleetLimit(), r.floodLimit(c.To))
+	c.OverflowLimits = words.Paragraph(r.fleetLimit(), r.floodLimit(c.To))
 	if r.LostOrder != "" {
 		c.LostOrder = comparison.Entity(r.LostOrder)
 	}
@@ -171,5 +171,5 @@ func (r rollout) planAgain() []document.Step {
 	if r.Site.HasProperties {
 		text = "If the consumers are simply too few, plan with their throughput, and add your -X properties:"
 	}
-	return []document.Step{{Action: "plan-again", Text: paragraph(words.SharedLimitCheck(f), text), Command: r.Site.Stated}}
+	return []document.Step{{Action: "plan-again", Text: words.Paragraph(words.SharedLimitCheck(f), text), Command: r.Site.Stated}}
 }

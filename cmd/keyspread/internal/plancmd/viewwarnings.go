@@ -67,7 +67,7 @@ func (w warnings) lagging() string {
 	if finding.Has(w.Findings, finding.HotKeysChange) {
 		grows = fmt.Sprintf("The lag of %s keeps growing while the peak lasts.", keys)
 	}
-	return paragraph(grows, "Unless that traffic falls, retention will delete records that were never read.")
+	return words.Paragraph(grows, "Unless that traffic falls, retention will delete records that were never read.")
 }
 
 // ofOptions says what the other options can lose.
@@ -93,7 +93,7 @@ func (w warnings) doubts() []document.Finding {
 			units.Plural(n, "consumer")))
 	}
 	if w.IgnoresKeys {
-		list = append(list, paragraph(fmt.Sprintf("By default, %s ignores keys, and the plan assumes that default.", w.Hashing.Client.Name),
+		list = append(list, words.Paragraph(fmt.Sprintf("By default, %s ignores keys, and the plan assumes that default.", w.Hashing.Client.Name),
 			w.hint("If the producers hash their keys, name that partitioner with --client; see keyspread map --clients.")))
 	}
 	if w.Demand.LimitsCount() && w.best.Feasible && w.best.Consumers > w.Today.Consumers && !finding.Has(w.Findings, finding.SharedLimit) {
@@ -136,7 +136,7 @@ func (w warnings) pastPeak() string {
 	if latest == 0 || latest > quiet*w.Demand.PeakRate || w.best.Choice == plan.Today || !w.best.Feasible {
 		return ""
 	}
-	return paragraph(fmt.Sprintf("This plan is for a past peak of %s, and the topic now gets only %s.", w.rate(w.Demand.PeakRate),
+	return words.Paragraph(fmt.Sprintf("This plan is for a past peak of %s, and the topic now gets only %s.", w.rate(w.Demand.PeakRate),
 		units.Rate{PerSecond: latest}.InWords()), w.hint("If that peak will not return, add --rate %.0f/s.", math.Ceil(latest)))
 }
 
@@ -161,7 +161,7 @@ func (w warnings) savedRate() string {
 	case quotas{w.planView}.areDeployed():
 		format = "The input has no rate, so this assumes that the tenants that were not held back have their saved rate. That gives a peak of %s."
 	}
-	return paragraph(fmt.Sprintf(format, w.rate(w.Demand.PeakRate)), w.hint("If a new key has raised it, give --rate."))
+	return words.Paragraph(fmt.Sprintf(format, w.rate(w.Demand.PeakRate)), w.hint("If a new key has raised it, give --rate."))
 }
 
 // unknownHashing is for a topic whose producers may not hash the planned key today.
@@ -170,8 +170,8 @@ func (w warnings) unknownHashing() string {
 	case !w.Site.Switches || w.Today == nil || w.hasOldKey() || !w.best.Feasible:
 		return ""
 	case w.Site.KeyField != "":
-		return paragraph("Today's figures are already for the new key.", w.hint("For the true pause and churn, list today's key first in --key."))
+		return words.Paragraph("Today's figures are already for the new key.", w.hint("For the true pause and churn, list today's key first in --key."))
 	}
-	return paragraph("Today's figures and the churn assume key hashing, which the producers may not use.",
+	return words.Paragraph("Today's figures and the churn assume key hashing, which the producers may not use.",
 		w.hint("If they follow a saved plan, give that with --base."))
 }
