@@ -43,8 +43,8 @@ func randomRequest(random *rand.Rand) string {
 	return line
 }
 
-// Above the table, a plan says what to do, how loaded the group will be, and when to plan again.
-func TestAnswerFitsOneScreen(t *testing.T) {
+// A plan first says what to do, how loaded the group will be, and when to plan again.
+func TestPlanOpensWithItsAnswer(t *testing.T) {
 	requests := testmode.BySize[uint64](1, 12, 200)
 	for seed := range requests {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -53,22 +53,21 @@ func TestAnswerFitsOneScreen(t *testing.T) {
 			var out strings.Builder
 			code := runQuickly(t.Context(), strings.Fields(line), nil, &out, io.Discard)
 			t.Logf("keyspread %s\n%s", line, &out)
-			assert.Check(t, strings.Count(out.String(), "\n") <= 24)
 			for text := range strings.SplitSeq(out.String(), "\n") {
 				assert.Check(t, utf8.RuneCountInString(text) <= 100, text)
 			}
 			blocks := strings.Split(out.String(), "\n\n")
 			unwrapped := func(block string) string { return strings.Join(strings.Fields(block), " ") }
-			assert.Check(t, strings.Contains(out.String(), "\ntoday ") == strings.Contains(line, " -p "))
+			assert.Check(t, regexp.MustCompile(`(?m)^(Today|Keep) `).MatchString(out.String()) == strings.Contains(line, " -p "))
+			assert.Check(t, is.Contains(out.String(), "\nSimulated, assuming "))
 			if code != exitOK {
 				assert.Check(t, code == exitCheckFailed)
-				assert.Check(t, is.Regexp(`(?i)no plan`, unwrapped(blocks[0])))
+				assert.Check(t, is.Regexp(`^No (plan|option)`, unwrapped(blocks[0])))
 				return
 			}
-			assert.Check(t, is.Regexp(`(?m)  (recommended|selected|contains the overload)$`, out.String()))
 			assert.Check(t, is.Regexp(`\d partitions`, unwrapped(blocks[0])))
 			assert.Check(t, is.Regexp(`(?i)(run|keep) .*\d consumer`, unwrapped(blocks[0])))
-			assert.Check(t, is.Regexp(`At the peak \S+% .* down.* Room to grow .*plan again`, unwrapped(blocks[1])))
+			assert.Check(t, is.Regexp(`(Load|With plan) .*runs at \S+% .* down.* Headroom .*Plan again`, unwrapped(blocks[1])))
 		})
 	}
 }

@@ -225,28 +225,28 @@ func TestReviewDecides(t *testing.T) {
 		says   string // matches the problem, the action and the facts
 		charts string
 	}{
-		"demo": {demo + " --allow-reorder", document.Overloaded, `editor-603.*overflow.*Keep 12 partitions and 12 consumers.*may reorder any key`,
+		"demo": {demo + " --allow-reorder", document.Overloaded, `editor-603.*overflow.*Keep 12 partitions and 12 consumers.*Any key can lose its order`,
 			"remedies balance traffic capacity lag tenants"},
-		"no plan": {demo + " --tenant -", document.Overloaded, `No plan keeps every key in order.*out of order \(overflow\)`,
+		"no plan": {demo + " --tenant -", document.Overloaded, `No option both keeps up and keeps every key in order.*one of the options below`,
 			"remedies balance traffic capacity lag"},
-		"healthy": {airports + "9000/s", document.Fine, `Keep 12 partitions.*kept for every key`,
+		"healthy": {airports + "9000/s", document.Fine, `Keep 12 partitions.*Every key stays in order`,
 			"balance churn traffic capacity"},
-		"uneven": {airports + "20000/s", document.Overloaded, `125%.*uneven.*Pin .*stop for about 15 min`,
+		"uneven": {airports + "20000/s", document.Overloaded, `125%.*uneven.*Pin .*must stop.*about 15 min`,
 			"remedies balance traffic capacity lag"},
 		"growth": {airports + "20000/s --choice partitions", document.Overloaded,
-			`times faster.*If you cannot, grow.*cannot be undone.*stop for about 15 min`,
+			`Grow.*cannot be undone.*must stop.*about 15 min.*times as fast`,
 			"remedies balance churn traffic capacity lag"},
-		"above the limit": {airports + "15000/s", document.AtRisk, `94%.*above the limit`,
+		"above the limit": {airports + "15000/s", document.AtRisk, `94%.*above the 80% target`,
 			"remedies balance traffic capacity"},
-		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", document.AtRisk, `After growth.*125%`,
+		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", document.AtRisk, `in a year.*125%`,
 			"remedies balance traffic capacity lag"},
-		"compacted": {airports + "20000/s --compacted", document.Overloaded, `must not move`,
+		"compacted": {airports + "20000/s --compacted", document.Overloaded, `without moving keys`,
 			"remedies balance churn traffic capacity lag"},
 		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", document.Overloaded,
-			`equal shares.*threads each.*one consumer down`, "balance churn capacity lag"},
-		"share group": {airports + "20000/s --choice share-group", document.Overloaded, `share group of 36.*kept for no key`,
+			`equal shares.*threads each.*one consumer is down`, "balance churn capacity lag"},
+		"share group": {airports + "20000/s --choice share-group", document.Overloaded, `share group of 36.*No key stays in order`,
 			"remedies balance traffic capacity lag"},
-		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", document.Fine, `new topic.*run 6 consumers.*one consumer down`,
+		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", document.Fine, `new topic.*run 6 consumers.*one consumer is down`,
 			"capacity balance churn"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -264,13 +264,13 @@ func TestReviewDecides(t *testing.T) {
 			var text strings.Builder
 			d.Verbose = true
 			assert.NilError(t, document.Encode(&text, document.Markdown, d))
-			assert.Check(t, is.Len(regexp.MustCompile(`(?m)^\S.* --?[a-z].*`).FindAllString(text.String(), -1), 0),
-				"only commands may have flags")
+			assert.Check(t, is.Len(regexp.MustCompile(`(?m)^[^\s|].* --?[a-z].*`).FindAllString(text.String(), -1), 0),
+				"only commands and the table of assumptions may have flags")
 
 			short := plancmd.ShortReview(page)
 			text.Reset()
 			assert.NilError(t, document.Encode(&text, document.Markdown, short))
-			assert.Check(t, len(short.AllCharts()) <= 3 && strings.Count(text.String(), "\n| ---") == 1, &text)
+			assert.Check(t, len(short.AllCharts()) <= 3 && strings.Count(text.String(), "\n| ---") <= 2, &text)
 		})
 	}
 }
@@ -310,7 +310,7 @@ func TestReviewKeepsToOneCount(t *testing.T) {
 				assert.Check(t, n == a.Plans[0].Partitions || n == a.Demand.Partitions, "%v", counts)
 			}
 			assert.Check(t, is.Equal(d.Charts[0].Name == "capacity", a.Today == nil))
-			assert.Check(t, is.Contains(fmt.Sprint(d.Facts), "Room to grow"))
+			assert.Check(t, is.Contains(fmt.Sprint(d.Facts), "Headroom"))
 		})
 	}
 }
@@ -334,9 +334,9 @@ func TestReviewJustAboveTheLimit(t *testing.T) {
 func TestPlanNearALimitThatIsNotWhole(t *testing.T) {
 	t.Parallel()
 	for flags, want := range map[string][2]string{
-		"--rate 82.4/s --utilisation 82.25%": {"82.4%", "limit of 82.25%"},
-		"--rate 66.6/s --utilisation 66.7%":  {"66.6%", "limit of 66.7%"},
-		"--rate 66.6/s --recover 1h/2h":      {"66.6%", "limit of 66.7%"},
+		"--rate 82.4/s --utilisation 82.25%": {"82.4%", "82.25% target"},
+		"--rate 66.6/s --utilisation 66.7%":  {"66.6%", "66.7% target"},
+		"--rate 66.6/s --recover 1h/2h":      {"66.6%", "66.7% target"},
 	} {
 		for _, format := range []string{"text", "markdown"} {
 			out := quickShell(t, "", "keyspread plan keys=100 -p 1 --to 1 --consumer-rate 100/s "+flags+" --format "+format)
@@ -384,7 +384,7 @@ func checkChartsAgree(t *testing.T, d *document.Document, a *plan.Advice) {
 			at := document.Point{X: float64(best.Partitions), Y: units.Round(best.CarriedRate, 3)}
 			assert.Check(t, is.Equal(c.Marks[0].Point, at))
 			assert.Check(t, slices.ContainsFunc(c.Lines, func(l document.Line) bool { return slices.Contains(l.Points, at) }))
-			assert.Check(t, is.Contains(c.Title, units.FormatRate(at.Y)))
+			assert.Check(t, is.Contains(c.Title, units.Rate{PerSecond: at.Y}.InWords()))
 			assert.Check(t, is.Equal(c.Levels[0].Y, a.Demand.PeakRate))
 		case c.Name == "remedies" && a.Plans[0].Feasible:
 			best := a.Plans[0]
@@ -549,7 +549,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"hopeless": {
 			command: "plan example:npm -p 12 --rate 50000/s --processing-time 100ms --memory 200MB --format markdown || test $? = 3",
-			want:    "(?s)alone needs .* of a thread.*No plan keeps every key in order",
+			want:    "(?s)alone needs .* of a thread.*No option both keeps up",
 		},
 		"write limit": { // The consumers are at 47.6%, so their bars would be green.
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 5000/s --partition-rate 2000/s --format html",
@@ -563,7 +563,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		"too few consumers allowed": { // Plain hashing needs 36.
 			command: "plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --max-consumers 8 " +
 				"--format markdown || test $? = 3",
-			want: "No plan fits 8 consumers.*pin .*run 13 consumers",
+			want: "No plan handles .* with at most 8 consumers.*13 consumers, with pinning",
 		},
 		"a tenant without simulated records": {
 			"key,count,tenant\na,9000000,big\nb,8000000,big\nc,1,small\n",

@@ -27,7 +27,9 @@ func aboutTenants(f *plancmd.File) string {
 func TestReviewHasARateForEachLargeTenant(t *testing.T) {
 	t.Parallel()
 	f := reviewOnTwelve(t, "accounts.csv --rate 7k/s")
-	for _, want := range []string{"12 listed tenants, with 3,890/s for org0", "default of 247/s", "plan with the choice quota"} {
+	for _, want := range []string{
+		"12 tenants have their own, such as: 3,890 records/s for org0", "default quota is 247 records/s", "A plan with only quotas saves these rates",
+	} {
 		assert.Check(t, is.Contains(aboutTenants(f), want))
 	}
 	s := f.Evidence.Tenants.Surge
@@ -47,7 +49,7 @@ func TestReviewBlamesTheNoisyTenantAndNotTheLargest(t *testing.T) {
 	t.Parallel()
 	importer := aboutTenants(reviewOnTwelve(t, "importer.csv --rate 6k/s"))
 	assert.Check(t, is.Contains(importer, "The load of org40 delays 36 other tenants."))
-	assert.Check(t, is.Contains(importer, "422/s for org40"))
+	assert.Check(t, is.Contains(importer, "422 records/s for org40"))
 
 	// The plan removes this overload, so the rates are for another topic than today's.
 	customer := aboutTenants(reviewOnTwelve(t, "customer.csv --rate 7650/s"))

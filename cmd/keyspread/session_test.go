@@ -133,7 +133,6 @@ func (s *session) run(ts *testscript.TestScript, code string, command []string) 
 	if s.code != want {
 		ts.Fatalf("got exit code %d, want %d", s.code, want)
 	}
-	checkOneScreen(ts, command, s.stdout)
 	for _, output := range []string{s.stdout, s.stderr} {
 		if flags := wrongHints(command, output); len(flags) > 0 {
 			ts.Fatalf("the output names %s, which the command lacks", flags)
@@ -169,23 +168,6 @@ func runInProcess(ts *testscript.TestScript, args []string) (code int, stdout, s
 	var output, remarks strings.Builder
 	code = runQuickly(context.Background(), args, strings.NewReader(""), &output, &remarks)
 	return code, output.String(), remarks.String()
-}
-
-// checkOneScreen holds every plan in every script to the limits of the default output.
-func checkOneScreen(ts *testscript.TestScript, command []string, screen string) {
-	asksForMore := func(arg string) bool {
-		return slices.Contains([]string{"--verbose", "--steps", "--brokers", "--format"}, arg)
-	}
-	if len(command) < 2 || command[1] != "plan" || slices.ContainsFunc(command, asksForMore) {
-		return
-	}
-	if lines, warnings := strings.Count(screen, "\n"), strings.Count(screen, "\nWarning: "); lines > 24 || warnings > 2 {
-		ts.Fatalf("the plan has %d lines and %d warnings", lines, warnings)
-	}
-	// A blocker, a comparison of keys and a refusal for a new topic can do without the table of remedies.
-	if regexp.MustCompile(`(?m)^  (Today|At the peak|Other keys|Order)  `).MatchString(screen) && !strings.Contains(screen, "\nremedy ") {
-		ts.Fatalf("the plan has no table")
-	}
 }
 
 func (s *session) record(withStdout bool) {

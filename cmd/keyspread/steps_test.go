@@ -65,7 +65,8 @@ func TestGroupInTheTermsOfTheTeam(t *testing.T) {
 	} {
 		for _, format := range testmode.FirstIfQuick([]string{"text", "markdown"}) {
 			out := runHere(t, exitOK, "plan keys=20k "+flags+" --format "+format)
-			for i, text := range []string{"instances times concurrency, such as 8 times 4", "adds plain consumers", "in batches"} {
+			out = strings.Join(strings.Fields(out), " ")
+			for i, text := range []string{"8 instances with a concurrency of 4", "adds plain consumers", "Processing batches"} {
 				assert.Check(t, strings.Contains(out, text) == want[i], "%s: %q in\n%s", flags, text, out)
 			}
 		}

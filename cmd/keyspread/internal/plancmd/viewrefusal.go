@@ -88,11 +88,13 @@ func (r refusal) oversizedKey() string {
 	return words.Paragraph(list...)
 }
 
-// finerKey is the way out that costs nothing in the end. A key that is probably a mistake has a warning instead.
+// finerKey is the way out that costs nothing in the end.
 func (r refusal) finerKey() string {
 	switch {
-	case r.best.Obstacle != plan.KeyTooLarge || finding.Has(r.Findings, finding.SuspectKey):
+	case r.best.Obstacle != plan.KeyTooLarge:
 		return ""
+	case finding.Has(r.Findings, finding.SuspectKey): // Its warning says what to do.
+		return "That key is probably a mistake in the producers."
 	case r.Oversized.Key.IsZero():
 		return "Give these records distinct keys."
 	case slices.ContainsFunc(options{r.planView}.rows(), canBeChosen):

@@ -2,6 +2,7 @@ package plancmd
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
@@ -68,6 +69,10 @@ func (v planView) basis() string {
 	var list []string
 	if key := v.Premise.Key; key != "" {
 		list = append(list, fmt.Sprintf("The records are keyed by %s.", key))
+	}
+	assumesWindow := slices.ContainsFunc(v.Assumptions, func(a finding.Assumption) bool { return a.Setting == finding.PeakWindow })
+	if v.Premise.WindowSeconds > 0 && !assumesWindow {
+		list = append(list, fmt.Sprintf("The peak is the busiest window of %s.", units.FormatSeconds(v.Premise.WindowSeconds)))
 	}
 	if v.hasOldKey() {
 		list = append(list, fmt.Sprintf("Today's figures are for the key %s, and all others for the new key.", v.Keys.Candidates[0].Key))
