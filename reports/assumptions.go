@@ -36,8 +36,14 @@ func assumptionText(a finding.Assumption) string {
 	case finding.KeyCount:
 		return fmt.Sprintf("%s distinct keys", value)
 	case finding.OtherKeys:
+		if a.Values == nil {
+			return "the next largest keys fall off by Zipf's law"
+		}
 		return fmt.Sprintf("the next largest keys send %s", quantities(a.Values, a.Unit))
 	case finding.OtherTenants:
+		if a.Values == nil {
+			return "the next largest tenants fall off by Zipf's law"
+		}
 		return fmt.Sprintf("the next largest tenants send %s", quantities(a.Values, a.Unit))
 	case finding.EvenTenants:
 		return fmt.Sprintf("no large tenant: %s tenants of equal size", value)
@@ -73,6 +79,20 @@ func assumptionText(a finding.Assumption) string {
 		return fmt.Sprintf("a consumer processes %s", value)
 	case finding.Assignor:
 		return fmt.Sprintf("the %s assignor", a.Name)
+
+	// A simulation
+	case finding.Threads:
+		return fmt.Sprintf("%s in each consumer", units.Plural(int(a.Value), "thread"))
+	case finding.Producers:
+		return fmt.Sprintf("%s for each key, unless a strategy needs more", units.Plural(int(a.Value), "producer"))
+	case finding.ProcessingTimes:
+		return fmt.Sprintf("%s processing times", a.Name)
+	case finding.KafkaProperties:
+		return "Kafka's defaults for other client properties"
+	case finding.Duration:
+		return fmt.Sprintf("%s of simulated traffic", value)
+	case finding.Seed:
+		return fmt.Sprintf("the random seed %.0f", a.Value)
 
 	// A plan
 	case finding.Target:

@@ -38,7 +38,7 @@ const (
 // The settings of an input. If that is a description, Name has its text, also for [EvenKeys].
 const (
 	KeyCount      Setting = "keys"           // Value: the number of generated keys
-	OtherKeys     Setting = "other-keys"     // Values: the shares of the records that the keys after the largest have
+	OtherKeys     Setting = "other-keys"     // Values: the shares of the records that the keys after the largest have, or nil if those vary
 	OtherTenants  Setting = "other-tenants"  // Values: the same for the tenants
 	EvenTenants   Setting = "even-tenants"   // Value: the number of equally large tenants
 	DrawnRecords  Setting = "drawn-records"  // Value: the number of records from which generated keys get their counts
@@ -66,6 +66,16 @@ const (
 	Consumers    Setting = "consumers"     // Value: the size of today's group, which has one consumer for each partition
 	ConsumerRate Setting = "consumer-rate" // Value: what one consumer processes
 	Assignor     Setting = "assignor"      // Name: the group's assignor
+)
+
+// The settings of a simulation.
+const (
+	Threads         Setting = "threads"          // Value: the threads of each consumer
+	Producers       Setting = "producers"        // Value: the producers that send each key
+	ProcessingTimes Setting = "processing-times" // Name: their distribution
+	KafkaProperties Setting = "kafka-properties" // no value: the properties of the clients that are not stated have their defaults
+	Duration        Setting = "duration"         // Value: the length of the simulated traffic
+	Seed            Setting = "seed"             // Value: the seed of all random choices
 )
 
 // The settings of a plan.

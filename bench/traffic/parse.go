@@ -187,6 +187,21 @@ func (p token) share(text, option string) (float64, error) {
 	return x, nil
 }
 
+// WithOption returns a description in which an option of [ParseKeySpace], such as top-key, has another value. It validates neither.
+func WithOption(description, option, value string) string {
+	same := []string{option}
+	if option == keysOption || option == usersOption {
+		same = []string{keysOption, usersOption}
+	}
+	var parts []string
+	for _, part := range splitDistribution(description) {
+		if name, _, _ := part.cut("="); !slices.Contains(same, name.text) {
+			parts = append(parts, part.text)
+		}
+	}
+	return strings.Join(append(parts, option+"="+value), ",")
+}
+
 // ParseDistribution parses a distribution without options, such as zipf:1.05. The error is a
 // [*finding.FieldError].
 func ParseDistribution(text string) (Distribution, error) {

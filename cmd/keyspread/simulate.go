@@ -2,7 +2,10 @@ package main
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
@@ -45,7 +48,7 @@ func defineSimulate(r *runner) action {
 	r.comparesKeys = true
 	bind(r, &o.OrderedBy, nonEmpty, "ordered-by FIELD", "field whose records must stay in order, or none (default: the first key)")
 	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field of the scenario, such as workload.rate=8000/s")
-	bindRepeated(r, &o.Sweeps, scenario.ParseSweep, "sweep PATH=VALUE,...", "run once per value, such as salts=1..8")
+	r.sweepFlag(&o)
 	bind(r, &o.Runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
 	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
 	r.warnOnlyFlag()
@@ -85,17 +88,55 @@ func defineSimulate(r *runner) action {
 			return nil, err
 		}
 		r.findings = o.InputFindings
-		if outcome.Assumed != nil && (r.out.Format == document.CSV || r.out.Format == document.Bench) { // These have no first line.
-			r.out.Console.Notef("assuming that %s; give their speed with --consumer-rate", outcome.Condition())
-		}
 		view := withFlags(r, simulatecmd.View)
-		if r.out.Format == document.Text && !r.out.Verbose {
-			view = func(outcome *scenario.Outcome) *document.Document {
-				return simulatecmd.Screen(r.flags(), outcome, o.Standard, r.inputFindings())
-			}
+		if (r.out.Format == document.Text || r.out.Format == document.Markdown) && !r.out.Verbose {
+			view = withFlags(r, simulatecmd.Screen)
 		}
 		return show(r, view, outcome), nil
 	}
+}
+
+// sweepFlag must come before the traffic flags. A sweep over one of those gives that flag its first value, so that the flag
+// counts as given when the others are checked.
+func (r *runner) sweepFlag(o *simulatecmd.Request) {
+	const usage = "run once per value, such as top-key=1%..30%, rate=2k/s,4k/s or salts=1..8 (repeatable)"
+	r.flag("sweep NAME=VALUE,...", usage, func(text string) error {
+		s, err := scenario.ParseSweep(text)
+		isTraffic := slices.ContainsFunc(r.options, func(f *option) bool { return f.group == trafficGroup && f.names[0] == s.Path })
+		switch {
+		case err != nil:
+		case scenario.HasParameter(o.Strategies, s.Path), !isTraffic && s.Path != "partitions":
+			o.Sweeps = append(o.Sweeps, s)
+		case isTraffic:
+			o.FlagSweep.Sweeps = append(o.FlagSweep.Sweeps, s)
+			err = r.cli.Set(s.Path, s.Values[0])
+		default:
+			o.Partitions, err = partitionCounts(strings.Join(s.Values, ","))
+		}
+		return err
+	}).repeatable = true
+	o.FlagSweep.Question = func(values []scenario.Setting) (demand.Question, error) { return r.questionWith(&o.Question, values) }
+}
+
+// questionWith returns the question of a command line with other values for some traffic flags. Those flags are bound to q,
+// which stays as it is.
+func (r *runner) questionWith(q *demand.Question, values []scenario.Setting) (demand.Question, error) {
+	defer func(original demand.Question) { *q = original }(*q)
+	*q = demand.Question{Demand: plan.Demand{MaxSimulatedRecords: r.maxRecords, MaxNamings: r.maxNamings}}
+	flags := map[string]string{} // One flag can scale another, so all are applied again.
+	for _, f := range r.options {
+		if name := f.names[0]; f.group == trafficGroup && r.isSet(name) {
+			flags[name] = r.cli.String(name)
+		}
+	}
+	for _, v := range values {
+		flags[v.Path] = v.Value
+	}
+	if _, err := r.setFlags(r.source, flags); err != nil {
+		return demand.Question{}, err
+	}
+	err := r.describeQuestion(q)
+	return *q, err
 }
 
 // describePlanInput says which input a saved plan runs on, and whether the flags of the plan apply to that input.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/reports"
 )
 
 // This file says who is delayed. As in simulate, that shows only where some records have to wait.
@@ -54,7 +55,7 @@ func delayedBy(entries []entry, unit string) string {
 	entries = where(entries, func(e entry) bool { return e.median(unit) >= 0 })
 	slices.SortStableFunc(entries, func(a, b entry) int { return cmp.Compare(a.median(unit), b.median(unit)) })
 	tenants := unit == delayedTenantsUnit
-	whom := func(e entry) string { return layout.Delayed(e.median(unit), tenants) }
+	whom := func(e entry) string { return reports.Others(e.median(unit), tenants) }
 	var parts []string
 	hasNoun := false // After the first number, the reader knows what is counted.
 	for _, same := range layout.GroupBy(entries, whom) {

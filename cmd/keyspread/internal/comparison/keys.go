@@ -87,17 +87,20 @@ func (o Request) runKey(ctx context.Context, s *Survey, k *Key, simulator bench.
 	for _, r := range outcome.Results {
 		r.Key = k.String()
 		r.Today = r.Today && k == s.Keys[0]
-		r.Title = words.Join(", ", r.Key, string(r.Migration))
-		r.Label, r.Kind, r.Curve = r.Title, r.Key, r.Key
+		r.Title, r.Curve = r.Key, r.Key
+		if r.Migration != "" {
+			r.Title += ", " + r.Migration
+		}
+		r.Label = r.Title
 		r.Findings = finding.Merge(o.InputFindings, r.Findings)
 		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == scenario.AssertionSkipped })
 	}
 	return &keyRun{outcome, rows}, nil
 }
 
-// switchFrom gives the rows the cost of a switch from today's key.
+// switchFrom gives the rows the cost of a change from today's key.
 func (run *keyRun) switchFrom(today *keyRun, simulator bench.Runner) error {
-	if run.Scenario.Changes != nil { // The run shows a switch of its own.
+	if run.Scenario.Changes != nil { // The run shows a rollout of its own.
 		return nil
 	}
 	change := bench.KeyChange{Today: today.Scenario.Cases()[0].Experiment}
@@ -135,6 +138,9 @@ func (s *Survey) join(runs []*scenario.Outcome) *scenario.Outcome {
 	all.Premise.Key = "" // Each row names its key.
 	if slices.ContainsFunc(runs, func(run *scenario.Outcome) bool { return run.Premise.Load != all.Premise.Load }) {
 		all.Premise.Load = words.BusiestWindow
+	}
+	for _, run := range runs { // The sizes of the users do not matter for every key.
+		all.Assumptions = finding.MergeAssumptions(all.Assumptions, run.Assumptions)
 	}
 	all.Results = nil
 	all.Violations = []scenario.Violation{}

@@ -1,7 +1,7 @@
 // Package comparison makes the central table, which has balance, ordering loss and churn for each row. The command simulate
 // shows that table for strategies or for keys, and plan shows it for keys.
 //
-// A [Request] turns flags and an INPUT into scenarios. A [View] words their outcome as the first lines, the table and its figure.
+// A [Request] turns flags and an INPUT into scenarios. A [View] adds their outcome to a document, with package reports, and draws its figure.
 // For several keys, make a [Survey] first, and pass it to [Request.CompareKeys].
 package comparison
 
@@ -36,9 +36,12 @@ type Request struct {
 	HasKeys bool // Path is an INPUT and not a scenario, so Demand has any rates
 	Sweeps  []scenario.Sweep
 
-	Standard bool                 // set by loading if nobody has named the strategies, so that they are those of [scenario.Standard]
-	Assumed  *scenario.Assumption // set by loading if Demand has no ConsumerRate for an INPUT
-	Input    *input.Result        // set by loading an INPUT
+	Standard bool                   // set by loading if nobody has named the strategies, so that they are those of [scenario.Standard]
+	Assumed  *scenario.AssumedRates // set by loading if Demand has no ConsumerRate for an INPUT
+	Input    *input.Result          // set by loading an INPUT
+
+	// Assumptions are the defaults that loading has applied to make a scenario of an INPUT.
+	Assumptions []finding.Assumption
 }
 
 // Load returns one scenario for each combination of swept values.
@@ -54,6 +57,13 @@ func (o *Request) Describe(outcome *scenario.Outcome) {
 	if outcome.Scenario.Workload.Users == nil && o.Input != nil {
 		outcome.Premise.Key = cmp.Or(outcome.Premise.Key, o.Input.Premise.Key)
 	}
+	outcome.Assumptions = o.allAssumptions(outcome.Assumptions)
+	for i, a := range outcome.Assumptions {
+		if a.Setting == finding.PeakWindow { // A sparse input needs a longer one.
+			outcome.Assumptions[i].Value = cmp.Or(outcome.Premise.WindowSeconds, a.Value)
+		}
+	}
+	outcome.OfInput = o.HasKeys
 	outcome.Grown = o.Demand.HorizonYears > 0
 	if o.Assumed != nil {
 		outcome.Assume(o.Assumed)
@@ -202,6 +212,7 @@ func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *traffic.Traff
 	}
 	s.Workload.Warmup = units.Duration(e.Warmup)
 	s.Workload.Peak = units.Duration(e.Peak)
+	o.assumeRun(e, in)
 	if !o.startsFromStandard() { // A strategy that --strategy names has its defaults, as in any scenario.
 		return s, e.Traffic, nil
 	}
@@ -216,6 +227,19 @@ func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *traffic.Traff
 	return s, e.Traffic, err
 }
 
+// assumeRun records the defaults that the scenario for an INPUT states, although the user has not.
+func (o *Request) assumeRun(e *bench.Experiment, in *formats.Input) {
+	if o.Flags.Peak == "" && e.Peak > 0 && in.Traffic.Timeline != nil {
+		o.assume(finding.Assumption{Setting: finding.PeakWindow, Value: e.Peak.Seconds(), Unit: finding.Seconds})
+	}
+	if e.Traffic.Duration > 0 {
+		o.assume(finding.Assumption{Setting: finding.Duration, Value: e.Traffic.Duration.Seconds(), Unit: finding.Seconds, Minor: true})
+	}
+	if o.Seed == nil {
+		o.assume(finding.Assumption{Setting: finding.Seed, Value: 1, Minor: true})
+	}
+}
+
 func (o *Request) consumerRate() units.Rate {
 	return units.Rate{PerSecond: o.Demand.ConsumerRate, Bytes: o.Demand.By == placement.Bytes}
 }
@@ -228,7 +252,9 @@ func (o *Request) read(ctx context.Context) (*formats.Input, error) {
 		return nil, err
 	}
 	o.Input = in
-	o.Partitions, _ = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
+	counts, assumed := o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
+	o.Partitions = counts
+	o.assume(slices.Concat(assumed, in.Assumptions)...)
 	if o.Demand.ConsumerRate == 0 {
 		err = o.assumeRates(in.Input)
 	}

@@ -51,6 +51,9 @@ type copiedRecord struct {
 
 // Copy makes standard input, a pipe or the given fields of a topic readable more than once.
 func (r *Reader) Copy(ctx context.Context, path string, fields []*Field) error {
+	if r.shared.copies[path] != nil && !IsTopic(path) {
+		return nil
+	}
 	if IsTopic(path) && fields != nil {
 		return r.copyTopic(ctx, path, fields)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -86,7 +86,7 @@ func (v surge) summary() string {
 	if !v.isOnPlan() {
 		hashing = "With key hashing alone"
 	}
-	delayed := layout.Delayed(float64(*s.Results[0].DelayedTenants), true)
+	delayed := reports.Others(float64(*s.Results[0].DelayedTenants), true)
 	return fmt.Sprintf("%s, a surge of %s would delay %s.", hashing, words.Name(s.Tenant), delayed)
 }
 
@@ -98,10 +98,10 @@ func (v surge) quotaRates() string {
 	}
 	list := []string{quotas{v.planView}.rates(s.Quotas)}
 	if held := s.Quotas.HeldBack(); held != nil {
-		list = append(list, fmt.Sprintf("Even without a surge, that holds back %s.", words.Tenants(held)))
+		list = append(list, fmt.Sprintf("Even without a surge, that holds back %s.", reports.Tenants(held)))
 	}
 	if loose := s.Quotas.Uncontained(); loose != nil {
-		list = append(list, fmt.Sprintf("At another time, a surge of %s can still overload a consumer.", words.Tenants(loose)))
+		list = append(list, fmt.Sprintf("At another time, a surge of %s can still overload a consumer.", reports.Tenants(loose)))
 	}
 	return words.Paragraph(append(list, v.savingQuotas(), quotaLimits)...)
 }
@@ -131,7 +131,8 @@ func (v surge) add(d *document.Document) {
 	d.Tables = c.Tables[:1] // Nobody switches during the surge, so the cost of that is left out.
 	d.Explain("A quota holds a tenant's excess back at the producers. Dedicated consumers read a topic of that " +
 		"tenant's own. Per-tenant partitions are taken from this topic, and can be too few even before the surge.")
-	d.Basis = c.Legend
+	d.Legend = c.Legend
+	d.Notes = append(d.Notes, c.Notes...)
 	if v.limit() != metrics.UtilisationLimit {
 		d.Note("The comparison has the target of keyspread simulate, and not that of the plan.")
 	}

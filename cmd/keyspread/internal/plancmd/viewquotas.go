@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -31,11 +32,11 @@ func (q quotas) areDeployed() bool {
 func (q quotas) whoIsHeldBack() string {
 	var held, loose string
 	if q.best.Choice == plan.Quota {
-		held = cmp.Or(words.HeldBack(q.best.Quotas), "No tenant is held back at its peak.")
+		held = cmp.Or(reports.HeldBack(q.best.Quotas), "No tenant is held back at its peak.")
 	}
 	if list := q.best.Quotas.Uncontained(); list != nil {
 		loose = fmt.Sprintf("A surge of %s can still overload a consumer, because a quota must admit the tenant's own peak at any time.",
-			words.Tenants(list))
+			reports.Tenants(list))
 	}
 	return words.Paragraph(held, loose)
 }

@@ -7,13 +7,16 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
-// An Assumption takes the place of the consumers' speed, which the user has not stated.
-type Assumption struct {
-	Utilisation float64 `json:"utilisation"`        // the mean of all consumers at the peak, on the first count and before any growth
-	PeakRate    float64 `json:"peakRate,omitempty"` // in records per second; 0 if the topic's rate is stated or measured
-	Varies      bool    `json:"-"`                  // the traffic has quieter times, in which the consumers are less busy
+// AssumedRates take the place of the consumers' speed, which the user has not stated. They hold for the first partition count and
+// the first value of a sweep, before any growth.
+type AssumedRates struct {
+	PeakRate     units.Rate
+	KnownPeak    bool // the topic's rate is stated or measured
+	ConsumerRate units.Rate
+	Consumers    int // that have a partition
 }
 
 // timedMetrics are the times and the backlogs. With an assumed speed, they would be arbitrary.
@@ -23,8 +26,8 @@ var timedMetrics = []string{
 	"resequencerMax", "resequencerMeanSeconds", "resequencerMaxSeconds", "evictions", "duplicateRecords",
 }
 
-// Assume records an assumption, and takes the times and the backlogs out of the rows, so that no format can show them.
-func (o *Outcome) Assume(a *Assumption) {
+// Assume records the assumed rates, and takes the times and the backlogs out of the rows, so that no format can show them.
+func (o *Outcome) Assume(a *AssumedRates) {
 	o.Assumed = a
 	for _, r := range o.Results {
 		r.Untimed = true
@@ -34,18 +37,6 @@ func (o *Outcome) Assume(a *Assumption) {
 		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == finding.OverQuota })
 		maps.DeleteFunc(r.Intervals, func(metric string, _ [2]float64) bool { return r.Value(metric) == nil })
 	}
-}
-
-// Condition words the assumption of an outcome, which must have one.
-func (o *Outcome) Condition() string {
-	const condition = "the consumers are half busy on average"
-	switch {
-	case o.Grown:
-		return condition + " at today's peak"
-	case o.Assumed.Varies:
-		return condition + " at the peak"
-	}
-	return condition
 }
 
 // Value is like [bench.Result.Value], and is nil for the times and the backlogs of an untimed row.

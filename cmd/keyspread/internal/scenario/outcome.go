@@ -7,18 +7,17 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/reports"
 )
 
 // An Outcome holds a scenario, its results and any failed assertions.
@@ -33,7 +32,9 @@ type Outcome struct {
 	Premise words.Premise `json:"-"`
 
 	// Assumed is set if the speed of the consumers is unknown. See [Outcome.Assume].
-	Assumed *Assumption `json:"assumed,omitempty"`
+	Assumed *AssumedRates `json:"-"`
+	// Assumptions are the defaults of the scenario, and those that were applied to make it.
+	Assumptions []finding.Assumption `json:"-"`
 	// OrderedBy is the field or the template for which the ordering metrics are measured. It is empty for each row's own key.
 	OrderedBy string `json:"orderedBy,omitempty"`
 	// LostOrder is a field that the key splits, although the records no longer show its values.
@@ -44,6 +45,10 @@ type Outcome struct {
 	Grown bool `json:"grown,omitempty"`
 	// NoSuffixes is set if the rows with fixed salts are left out, because the keys cannot take a suffix.
 	NoSuffixes bool `json:"noSuffixes,omitempty"`
+	// NoHotKey is set if the usual strategies for hot keys are left out, because they would find none.
+	NoHotKey bool `json:"-"`
+	// OfInput is set if the scenario was made from an INPUT and flags, and not read from a file or a plan.
+	OfInput bool `json:"-"`
 }
 
 // A Bound holds what no routing can beat, for the rows with its partition count and its swept values.
@@ -54,44 +59,23 @@ type Bound struct {
 
 // A Row is the result of a [Case], with the names that identify it.
 type Row struct {
-	Key        string            `json:"key,omitempty"` // the template, if the rows compare keys
 	Strategy   string            `json:"strategy"`
-	Label      string            `json:"label"`               // the name with other than default parameters, and swept values
-	Title      string            `json:"title"`               // the same in plain words and with the size
-	Kind       string            `json:"-"`                   // the start of Title, such as "salted"
-	Details    []string          `json:"-"`                   // what Title has after Kind, apart from the swept values of the scenario
-	Parameters strategy.Strategy `json:"parameters"`          // with the sizes that follow from the traffic
-	Curve      string            `json:"-"`                   // like Title, without any size that changes along a sweep
-	Migration  Migration         `json:"migration,omitempty"` // empty means at-once
+	Label      string            `json:"label"`      // the name with other than default parameters, and swept values
+	Title      string            `json:"title"`      // the same in plain words and with the size
+	Parameters strategy.Strategy `json:"parameters"` // with the sizes that follow from the traffic
+	Curve      string            `json:"-"`          // like Title, without any size that changes along a sweep
 	Sweep      []Setting         `json:"sweep,omitempty"`
-
-	// These describe the clients, which a sweep can change.
-	Producers    int           `json:"-"`
-	Kafka        *sim.Kafka    `json:"-"`
-	UsualRefresh time.Duration `json:"-"` // the default of the producers' library; 0 if unknown
-
-	// Situation has the swept values that are no choice of a row or a count, such as "workload.rate=8k/s". It may be empty.
-	Situation string `json:"-"`
-	// Today is set for key hashing on today's partition count, with today's key.
-	Today bool `json:"today,omitempty"`
-	// Hindsight is set if the strategy has made its list from this very traffic, although the hot keys change.
-	Hindsight bool `json:"hindsight,omitempty"`
-	// UnableClient is the client of the producers, if that cannot run the strategy. The row then shows what another would gain.
-	UnableClient string `json:"unableClient,omitempty"`
-	// Untimed is set by [Outcome.Assume].
-	Untimed bool `json:"-"`
 	// Reordered takes the place of Result.ReorderedShare in JSON, so that an unknown share is null.
 	Reordered *float64 `json:"reorderedShare"`
-	*bench.Result
+	reports.Row
 }
 
 // Row names a result of the variant, as far as that is possible without its experiment.
 func (r Variant) Row(result *bench.Result) *Row {
-	parts := r.titleParts(result.Strategy)
 	return &Row{
-		Strategy: r.Name, Label: r.FullLabel(), Title: strings.Join(parts, ", "), Kind: parts[0], Details: parts[1:],
-		Parameters: result.Strategy, Curve: r.curve(), Migration: r.Migration, Sweep: r.Settings(),
-		Reordered: result.Value("reorderedShare"), Result: result,
+		Strategy: r.Name, Label: r.FullLabel(), Title: r.title(result.Strategy), Parameters: result.Strategy, Curve: r.curve(),
+		Sweep: r.Settings(), Reordered: result.Value("reorderedShare"),
+		Row: reports.Row{Migration: string(r.Migration), Variant: r.strategyLabel(), Result: result},
 	}
 }
 
@@ -106,10 +90,9 @@ func (c Case) Row(result *bench.Result) *Row {
 		r.UnableClient = client.Name
 	}
 	for _, s := range c.scenarioSweep {
-		setting := shortPath(s.Path) + "=" + s.Value
-		r.Title += ", " + setting
+		r.Title += ", " + shortPath(s.Path) + "=" + s.Value
 		if s.Path != "topic.partitions" {
-			r.Situation = words.Join(", ", r.Situation, setting)
+			r.Situation = append(r.Situation, reports.Setting{Name: shortPath(s.Path), Heading: Heading(s.Path), Value: s.Value})
 		}
 	}
 	r.Today = r.Hashes() && r.Partitions == cmp.Or(c.PartitionsToday, r.Partitions)
@@ -117,15 +100,6 @@ func (c Case) Row(result *bench.Result) *Row {
 	r.Hindsight = keysChange && strategy.MakesList(c.Value)
 	return r
 }
-
-// Hashes reports whether the row has plain key hashing.
-func (r *Row) Hashes() bool {
-	_, plain := r.Parameters.(*strategy.KeyHash)
-	return plain
-}
-
-// GrowsAtOnce reports whether the producers keep running while partitions are added, if any are.
-func (r *Row) GrowsAtOnce() bool { return r.Migration.mode() == sim.AtOnce }
 
 // Experiments returns the experiment of each case.
 func Experiments(cases []Case) (list []*bench.Experiment) {
@@ -163,7 +137,7 @@ func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Out
 		for i, r := range rows {
 			// A default can turn out to have the size that another variant states. Only the label tells those apart.
 			if slices.ContainsFunc(rows[:i], func(other *Row) bool { return other.Title == r.Title && other.Partitions == r.Partitions }) {
-				r.Title, r.Kind, r.Details = r.Label, r.Label, nil
+				r.Title = r.Label
 			}
 		}
 		for ofCount := range slices.Chunk(rows, len(s.Variants)) {
@@ -173,6 +147,7 @@ func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Out
 		o.Violations = append(o.Violations, s.Violations(rows)...)
 	}
 	o.NameWindows()
+	o.Assumptions = slices.Concat(first.assumptions, first.assumedWindow(o.Results[0]))
 	return o, nil
 }
 
@@ -272,27 +247,6 @@ func (l limit) failsIfIncomplete(r *Row) bool {
 
 // ComparesKeys reports whether the rows differ in their key, and not in their strategy.
 func (o *Outcome) ComparesKeys() bool { return o.Results[0].Key != "" }
-
-// HoldsBack returns the share of the traffic that a quota keeps from the consumers.
-func (r *Row) HoldsBack() float64 {
-	if r.QuotaHeld == nil {
-		return 0
-	}
-	if r.Quotas.HeldBack() != nil {
-		return r.Quotas.HeldBackShare
-	}
-	kept := *r.QuotaRejected
-	if r.Quotas == nil { // Otherwise every tenant is within its quota, and records wait at the end of the run only by chance.
-		kept += *r.QuotaHeld
-	}
-	return float64(kept) / max(1, float64(kept)+float64(r.Records))
-}
-
-// WithinLimit reports whether the consumers process all of the traffic within the usual limit on utilisation.
-func (r *Row) WithinLimit() bool {
-	const rounding = 1e-9 // A load of exactly the limit is within it.
-	return r.Utilisation <= metrics.UtilisationLimit+rounding && r.ClearsBacklog() && r.HoldsBack() == 0
-}
 
 // BenchmarkNames names results as Go names sub-benchmarks, so that benchstat can compare them.
 type BenchmarkNames struct {

@@ -182,6 +182,7 @@ func (s *Scenario) resolve(d *config.Document, o Options, swept bool) error {
 		variants = append(variants, Variant{Spec: spec})
 	}
 	s.setVariants(variants)
+	s.assumptions = s.assumed(d)
 	return nil
 }
 

@@ -40,10 +40,11 @@ type Scenario struct {
 	// SplitPeriod is as in [bench.Experiment]. Only the scenario of a saved plan has one, which the caller sets.
 	SplitPeriod time.Duration `json:"-"`
 
-	limits  []limit
-	keyedBy string           // of the trace or profile; see formats.Input
-	topic   partition.Topic  // without the partition count
-	traffic *traffic.Traffic // with the findings about the scenario
+	limits      []limit
+	assumptions []finding.Assumption
+	keyedBy     string           // of the trace or profile; see formats.Input
+	topic       partition.Topic  // without the partition count
+	traffic     *traffic.Traffic // with the findings about the scenario
 }
 
 // Findings about a scenario file.

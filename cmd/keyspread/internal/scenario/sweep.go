@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 )
 
@@ -25,6 +26,7 @@ func (s Sweep) IsParameter() bool { return !strings.ContainsAny(s.Path, ".[") &&
 
 // ParseSweep parses a sweep such as salts=1,2,4,8. Commas inside brackets, quotes or a distribution's parameters do
 // not separate values. A range expands in steps of its last decimal place: 1 for 1..8, and 0.1 for zipf:0.1..2.0.
+// Its start may repeat the unit of its end, as in 1%..30%.
 func ParseSweep(text string) (Sweep, error) {
 	const fix = "use a form such as salts=1,2,4,8"
 	path, list, found := strings.Cut(text, "=")
@@ -51,9 +53,8 @@ func ParseSweep(text string) (Sweep, error) {
 	return s, nil
 }
 
-// rangeRE captures the prefix, the start and its decimals, the end and its decimals, and the
-// suffix.
-var rangeRE = regexp.MustCompile(`^(.*?)([0-9]{1,9}(?:\.([0-9]{1,6}))?)\.\.([0-9]{1,9}(?:\.([0-9]{1,6}))?)([^0-9.]*)$`)
+// rangeRE captures the prefix, and then the number, its decimals and its unit for both the start and the end.
+var rangeRE = regexp.MustCompile(`^(.*?)([0-9]{1,9}(?:\.([0-9]{1,6}))?)([^0-9.]*)\.\.([0-9]{1,9}(?:\.([0-9]{1,6}))?)([^0-9.]*)$`)
 
 // expandRange lists the values in a range. It returns any other value unchanged.
 func expandRange(value string) ([]string, error) {
@@ -61,22 +62,25 @@ func expandRange(value string) ([]string, error) {
 	if m == nil {
 		return []string{value}, nil
 	}
-	places := max(len(m[3]), len(m[5]))
+	prefix, start, end, suffix := m[1], m[2], m[5], m[7]
+	places := max(len(m[3]), len(m[6]))
 	unit := math.Pow10(places)
 	whole := func(number string) int {
 		x, _ := strconv.ParseFloat(number, 64)
 		return int(math.Round(x * unit))
 	}
-	from, to := whole(m[2]), whole(m[4])
+	from, to := whole(start), whole(end)
 	switch {
+	case m[4] != "" && m[4] != suffix:
+		return nil, finding.Invalid("", "use one unit, as in 1k/s..5k/s, or list the values", "%s has two units", config.Quote(value))
 	case to < from:
-		return nil, finding.Invalid("", "use "+m[1]+m[4]+".."+m[2]+m[6], "%s is a descending range", config.Quote(value))
+		return nil, finding.Invalid("", "use "+prefix+end+".."+start+suffix, "%s is a descending range", config.Quote(value))
 	case to-from >= maxSweep:
 		return nil, finding.Invalid("", "sweep fewer values", "%s has more than %d values", config.Quote(value), maxSweep)
 	}
 	var list []string
 	for i := from; i <= to; i++ {
-		list = append(list, m[1]+strconv.FormatFloat(float64(i)/unit, 'f', places, 64)+m[6])
+		list = append(list, prefix+strconv.FormatFloat(float64(i)/unit, 'f', places, 64)+suffix)
 	}
 	return list, nil
 }
@@ -139,17 +143,17 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 	}
 	o.Note = nil // Do not repeat remarks for each combination.
 	var scenarioSweeps, parameterSweeps []Sweep
-	for i, s := range sweeps {
-		if slices.ContainsFunc(sweeps[:i], func(other Sweep) bool { return other.Path == s.Path }) {
-			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "is listed twice", Fix: "list all values in one flag"}
-		}
+	if err := checkDistinct(sweeps); err != nil {
+		return nil, err
+	}
+	for _, s := range sweeps {
 		if !s.IsParameter() {
 			scenarioSweeps = append(scenarioSweeps, s)
 			continue
 		}
 		if names := plain.parameterNames(); !slices.Contains(names, s.Path) {
 			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "no strategy in the scenario has this parameter",
-				Fix: config.Suggest(s.Path, names) + " (other settings need a path, such as workload.rate)"}
+				Fix: config.Suggest(s.Path, names) + " (you can also sweep a traffic flag such as rate, a word such as top-key, or a path such as workload.rate)"}
 		}
 		parameterSweeps = append(parameterSweeps, s)
 	}
@@ -203,6 +207,30 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 		}
 	}
 	return scenarios, nil
+}
+
+func checkDistinct(sweeps []Sweep) error {
+	for i, s := range sweeps {
+		if slices.ContainsFunc(sweeps[:i], func(other Sweep) bool { return other.Path == s.Path }) {
+			return &config.Error{Name: "--sweep " + s.Path, Problem: "is listed twice", Fix: "list all values in one flag"}
+		}
+	}
+	return nil
+}
+
+// Combinations returns every choice of one value from each sweep. The last sweep varies fastest. The error is a [*config.Error].
+func Combinations(sweeps []Sweep) ([][]Setting, error) {
+	if product(sweeps) > maxSweep {
+		return nil, tooManyRows()
+	}
+	return combinations(sweeps), checkDistinct(sweeps)
+}
+
+// HasParameter reports whether any of the named strategies has a parameter, such as the rate of a quota.
+func HasParameter(strategies []string, parameter string) bool {
+	return slices.ContainsFunc(slices.Concat(strategy.Kinds(), strategy.Forms()), func(k strategy.Kind) bool {
+		return slices.Contains(strategies, k.Name) && slices.Contains(config.Fields(k.Default), parameter)
+	})
 }
 
 func tooManyRows() error {

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -63,14 +64,7 @@ type Setting struct {
 
 // FullLabel returns a label that is unique within a sweep.
 func (r Variant) FullLabel() string {
-	named := slices.Clone(r.distinguishing)
-	for _, s := range r.parameterSweep {
-		named = append(named, s.Path)
-	}
-	label := r.Label(named...)
-	if r.ordinal > 0 {
-		label += fmt.Sprintf(" #%d", r.ordinal)
-	}
+	label := r.strategyLabel()
 	if r.Migration != "" {
 		label += " " + string(r.Migration)
 	}
@@ -80,9 +74,21 @@ func (r Variant) FullLabel() string {
 	return label
 }
 
-// titleParts is like FullLabel in plain words, for the strategy with its sizes, and without the swept values of the
-// scenario. The first part is the kind of strategy.
-func (r Variant) titleParts(sized strategy.Strategy) []string {
+// strategyLabel is the part of FullLabel that tells the strategy from the others of its scenario.
+func (r Variant) strategyLabel() string {
+	named := slices.Clone(r.distinguishing)
+	for _, s := range r.parameterSweep {
+		named = append(named, s.Path)
+	}
+	label := r.Label(named...)
+	if r.ordinal > 0 {
+		label += fmt.Sprintf(" #%d", r.ordinal)
+	}
+	return label
+}
+
+// title is like FullLabel in plain words, for the strategy with its sizes, and without the swept values of the scenario.
+func (r Variant) title(sized strategy.Strategy) string {
 	parts := strategy.LabelParts(sized)
 	for name, value := range jsonFields(r.Parameters()) {
 		if slices.Contains(r.beyondTitle, name) {
@@ -95,7 +101,7 @@ func (r Variant) titleParts(sized strategy.Strategy) []string {
 	if r.Migration != "" {
 		parts = append(parts, string(r.Migration))
 	}
-	return parts
+	return strings.Join(parts, ", ")
 }
 
 // curve names the strategy by what all values of a sweep have in common.
@@ -117,6 +123,29 @@ func shortPath(path string) string {
 		return strings.Join(names[2:], ".")
 	}
 	return strings.Join(names[max(0, len(names)-2):], ".")
+}
+
+// Heading names a swept path, flag or word of a description for people.
+func Heading(path string) string {
+	return cmp.Or(headings[path], shortPath(path))
+}
+
+var headings = map[string]string{
+	"keys": "Keys", "users": "Users", "workload.users.count": "Users", "records": "Records",
+	"tenants": "Tenants", "workload.tenants.count": "Tenants",
+	"top-key": "Largest key", "workload.topKey": "Largest key", "top-tenant": "Largest tenant", "workload.topTenant": "Largest tenant",
+	"others": "The others", "workload.others": "The others",
+	"rate": "Topic rate", "workload.rate": "Base rate", "peak-factor": "Peak factor", "peak-window": "Peak window",
+	"consumer-rate": "Consumer rate", "consumers.service.rate": "Consumer rate", "processing-time": "Processing time",
+	"consumers": "Consumers", "consumers.count": "Consumers", "growth": "Growth", "horizon": "Horizon",
+	"record-size": "Record size", "client": "Client", "key-encoding": "Key encoding",
+}
+
+// MarkSwept says for which values of a sweep the scenario was built, so that its labels and results show them.
+func (s *Scenario) MarkSwept(settings []Setting) {
+	for i := range s.Variants {
+		s.Variants[i].scenarioSweep = slices.Concat(settings, s.Variants[i].scenarioSweep)
+	}
 }
 
 // Settings returns all swept values of the variant.

@@ -39,7 +39,8 @@ type Request struct {
 	Keys                   []string // the templates of --key; several give a row each
 	OrderedBy              string   // as in [comparison.NewSurvey]
 	Runs                   int      // each with its own seed
-	MaxTimings, MaxNamings int      // as in [bench.Runner]
+	FlagSweep              FlagSweep
+	MaxTimings, MaxNamings int // as in [bench.Runner]
 
 	// SetFlags, if not nil, receives the flags with which a saved plan has read its input, before that is read again.
 	// It returns a Reader that also has those flags.
@@ -136,8 +137,34 @@ func (o *Request) readPlanned(ctx context.Context, saved *contract.Contract) (pa
 	}
 	err = in.CheckPlanMeasures(ctx, saved.Advice())
 	o.Input = in
+	o.Assumptions = in.Assumptions
 	o.InputFindings = in.AllFindings
 	return path, in.Traffic, err
+}
+
+// loadAll returns the scenarios for one key, and the survey if the order of another field matters.
+func (o *Request) loadAll(ctx context.Context) ([]*scenario.Scenario, *comparison.Survey, error) {
+	ofWords, err := o.takeWordSweeps()
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case ofWords != nil || o.FlagSweep.Sweeps != nil:
+		return o.loadSwept(ctx, ofWords)
+	}
+	return o.loadOne(ctx)
+}
+
+// loadOne is like loadAll, but sweeps only the fields of the scenario.
+func (o *Request) loadOne(ctx context.Context) (scenarios []*scenario.Scenario, survey *comparison.Survey, err error) {
+	survey, err = o.survey(ctx)
+	switch {
+	case err != nil:
+	case survey == nil:
+		scenarios, err = o.load(ctx)
+	default:
+		scenarios, err = o.LoadKey(ctx, survey, survey.Keys[0])
+	}
+	return scenarios, survey, err
 }
 
 // Run loads the scenarios and simulates them. The redactor applies to the swept values in the labels.
@@ -146,17 +173,14 @@ func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Ou
 	simulator.Runs = o.Runs
 	simulator.MaxTimings, simulator.MaxNamings = o.MaxTimings, o.MaxNamings
 	defer o.Source.RemoveCopies()
-	survey, err := o.survey(ctx)
-	var scenarios []*scenario.Scenario
-	switch {
-	case err != nil:
-	case survey == nil:
-		scenarios, err = o.load(ctx)
-	case len(survey.Keys) == 1:
-		scenarios, err = o.LoadKey(ctx, survey, survey.Keys[0])
-	default:
+	if len(o.Keys) > 1 {
+		survey, err := o.survey(ctx)
+		if err != nil {
+			return nil, err
+		}
 		return o.CompareKeys(ctx, survey, simulator)
 	}
+	scenarios, survey, err := o.loadAll(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -198,6 +222,8 @@ func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Ou
 	for _, r := range outcome.Results { // Nobody has set the parameters of a standard strategy.
 		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return o.Standard && f.Code == finding.NoEffect })
 	}
+	treatsHotKeys := slices.ContainsFunc(outcome.Results, func(r *scenario.Row) bool { return r.HotKeys != nil })
+	outcome.NoHotKey = o.Standard && !treatsHotKeys && !finding.Has(o.InputFindings, finding.UnevenBytes)
 	o.dropGeneralWarning(outcome.Results)
 	return outcome, nil
 }
@@ -205,6 +231,9 @@ func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Ou
 // markPlan corrects the marks of a saved plan's rows. A plan can change the group and keep the count, so no row is today's.
 // And its list has hindsight on the input from which it was made.
 func (o *Request) markPlan(outcome *scenario.Outcome) {
+	outcome.Assumptions = slices.DeleteFunc(outcome.Assumptions, func(a finding.Assumption) bool { // The plan has chosen these.
+		return a.Setting == finding.Consumers || a.Setting == finding.Threads
+	})
 	for _, r := range outcome.Results {
 		r.Today = false
 		lists := slices.Contains([]plan.Choice{plan.Pinned, plan.Isolated, plan.Salted}, plan.Choice(r.Strategy)) && !r.SplitsAnyKey
@@ -235,7 +264,7 @@ func (o *Request) survey(ctx context.Context) (*comparison.Survey, error) {
 	asked := several || o.OrderedBy != ""
 	hasFields := len(o.Inputs) == 0 && !input.IsPlan(o.Path) && (o.HasKeys || input.IsScenario(o.Path))
 	switch {
-	case several && (o.Strategies != nil || o.Sweeps != nil):
+	case several && (o.Strategies != nil || o.Sweeps != nil || o.FlagSweep.Sweeps != nil):
 		return nil, exit.Usagef("several keys are compared with key hashing alone; remove --strategy and --sweep, or give one key, "+
 			"as in --key %s", words.ShellQuote(o.Keys[0]))
 	case asked && !hasFields:

@@ -7,12 +7,12 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -54,9 +54,9 @@ func VerifyView(flags remedy.Flags, v *verify.Report) *document.Document {
 			x := cell.OrNaN(c.Measured.Value(metric))
 			exact, median := metric == "duplicateRecords" || metric == "lostRecords", cell.OrNaN(c.Simulated.Value(metric))
 			agrees := x == median || ranged && simulated[0] <= x && x <= simulated[1] ||
-				!exact && comparison.WithinAccuracy(m.Unit, median, x)
-			table.Add(cell.Text("metric", m.Label), comparison.MetricCell("simulated", m, c.Simulated),
-				comparison.MetricCell("measured", m, c.Measured), cell.Bool("agrees", agrees))
+				!exact && reports.WithinAccuracy(m.Unit, median, x)
+			table.Add(cell.Text("metric", m.Label), metricCell("simulated", m, c.Simulated),
+				metricCell("measured", m, c.Measured), cell.Bool("agrees", agrees))
 			csv.Add(cell.Text("strategy", c.Label), cell.Count("partitions", c.Partitions), cell.Text("metric", metric),
 				cell.Number("simulated", c.Simulated.Value(metric)), cell.Number("simulatedLow", simulated[0]).If(ranged),
 				cell.Number("simulatedHigh", simulated[1]).If(ranged), cell.Number("measured", c.Measured.Value(metric)))
@@ -69,7 +69,7 @@ func VerifyView(flags remedy.Flags, v *verify.Report) *document.Document {
 		lag.Name = fmt.Sprintf("verify-lag-%d-%s-%d", i+1, c.Simulated.Strategy, c.Partitions)
 		measuredLag := layout.AddLag(lag, "measured", c.Measured.Result, "")
 		simulatedLag := layout.AddLag(lag, "simulated", c.Simulated.Result, "")
-		lag.Title = fmt.Sprintf("With %s, the lag of this run reaches %s, against %s in its simulation",
+		lag.Title = fmt.Sprintf("With %s, the measured lag reaches %s, against %s in the simulation",
 			c.Simulated.Title, units.Plural(measuredLag, "record"), units.FormatCount(simulatedLag))
 		d.AddChart(lag)
 	}
@@ -77,11 +77,13 @@ func VerifyView(flags remedy.Flags, v *verify.Report) *document.Document {
 		d.Summarize("Nothing was measured.")
 		return d
 	}
-	d.Note("Values agree if they are within the simulated range, 10%%, 25 ms, a lag of 15 or one percentage point.")
+	d.Legend = []document.Term{{
+		Name: "agrees", Meaning: "the measured value is within the simulated range, or within 10%, 25 ms, a lag of 15 records or one percentage point",
+	}}
 	d.Findings = words.RowFindings(flags, measured, func(c *verify.Comparison) (string, []finding.Finding) {
 		return name(c), c.Measured.Findings
 	})
-	d.Basis = fmt.Sprintf("Simulated: Java clients, seed %d. Measured: franz-go clients on %s.", v.Seed, broker)
+	d.Basis = fmt.Sprintf("The simulation models Java clients, with the random seed %d. The measurement used franz-go clients on %s.", v.Seed, broker)
 	return d
 }
 
@@ -103,7 +105,7 @@ func DryRunView(v *verify.Report) *document.Document {
 	d.Result = map[string]any{"comparisons": v.Comparisons}
 	d.Summarize("Dry run: nothing was written. The measurement on %s would take about %s.", cmp.Or(v.Broker, "kfake"),
 		units.FormatSeconds(total))
-	d.Note("Each run creates and deletes topics and groups whose names start with %s.", verify.Prefix)
+	d.Note("Each measurement creates and deletes topics and groups whose names start with %s.", verify.Prefix)
 	d.Basis = "Durations are simulated."
 	return d
 }

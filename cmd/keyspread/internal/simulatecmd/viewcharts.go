@@ -19,10 +19,9 @@ import (
 
 // charts adds all charts. The first one has the title.
 func (v simulation) charts(title string) {
-	if v.Grows {
+	if v.Grows() {
 		v.AddChart(v.GrowthFigure(title))
-		utilisation, _ := metrics.Lookup("utilisation")
-		title = v.sweepTitle(utilisation)
+		title = v.sweepTitle(busiestConsumer())
 	}
 	before := len(v.Charts)
 	var settings []scenario.Setting
@@ -45,7 +44,7 @@ func (v simulation) charts(title string) {
 	if hasCurves { // The curves show a sweep better than a chart of each value would.
 		return
 	}
-	if v.WithTenants && v.Assumed == nil {
+	if v.WithTenants() && v.Assumed == nil {
 		v.AddChart(v.tenantChart())
 	}
 	// More panels or lines than these could not be told apart. The charts then keep the rows that the summary states.
@@ -63,13 +62,19 @@ func (v simulation) charts(title string) {
 	}
 }
 
+func busiestConsumer() metrics.Metric {
+	m, _ := metrics.Lookup("utilisation")
+	m.Label = "load of the busiest consumer"
+	return m
+}
+
 // contrast gives a figure for each of the stated rows.
 func (v simulation) contrast(subject string, figure func(*scenario.Row) string) string {
-	var parts words.Clauses
+	var figures []string
 	for _, r := range v.Stated {
-		parts = append(parts, figure(r)+" with "+v.Name(r))
+		figures = append(figures, figure(r)+" with "+v.Name(r))
 	}
-	return subject + " " + parts.String()
+	return subject + " " + strings.Join(figures, ", ")
 }
 
 // partitionAxis explains the numbers of the partitions if a strategy has a second topic.
@@ -86,7 +91,7 @@ func (v simulation) loadChart(results []*scenario.Row) *document.Chart {
 	title := v.contrast("The imbalance is", func(r *scenario.Row) string { return units.FormatRatio(cell.OrNaN(r.Imbalance)) })
 	c := v.NewChart("load", title, partitionAxis(results...), document.CountAxis("record"))
 	if results[0].Namings > 0 {
-		c.Subtitle += " The bars are for key names near the median."
+		c.Subtitle += " The bars are for a typical set of generated keys."
 	}
 	for _, r := range results {
 		bars := &document.Bars{Name: v.Name(r), Imbalance: *cmp.Or(r.Imbalance, new(0.0))}
@@ -123,7 +128,7 @@ func (v simulation) tenantChart() *document.Chart {
 			name += " (at least)"
 		}
 		if r.Hindsight {
-			name += ", with hindsight"
+			name += ", given the hot keys in advance"
 		}
 		if r.Partitions == v.Results[0].Partitions || slices.Contains(v.Stated, r) {
 			layout.AddTenantLatency(c, name, r.Result, "")
@@ -151,7 +156,10 @@ func lastField(path string) string { return path[strings.LastIndexByte(path, '.'
 
 // sweptName names the line of a row: by its strategy and its swept values, apart from that of one path.
 func (v simulation) sweptName(r *scenario.Row, except string) string {
-	name := words.Join(", ", r.Curve, string(r.Migration))
+	name := r.Curve
+	if r.Migration != "" {
+		name += ", " + r.Migration
+	}
 	twins := slices.DeleteFunc(slices.Clone(v.Results), func(other *scenario.Row) bool {
 		return !slices.Equal(other.Sweep, r.Sweep) || other.Partitions != r.Partitions ||
 			other.Migration != r.Migration || other.Curve != r.Curve
@@ -164,11 +172,11 @@ func (v simulation) sweptName(r *scenario.Row, except string) string {
 			name += ", " + lastField(s.Path) + " " + s.Value
 		}
 	}
-	if v.SeveralCounts {
+	if v.SeveralCounts() {
 		name += fmt.Sprint(" on ", r.Partitions)
 	}
 	if r.Hindsight {
-		name += ", with hindsight"
+		name += ", given the hot keys in advance"
 	}
 	return name
 }
@@ -203,7 +211,7 @@ func (v simulation) sweepTitle(m metrics.Metric) string {
 
 // sweepCharts plots every row against one swept parameter, if that is numeric. The title is that of the utilisation.
 func (v simulation) sweepCharts(path, title string) {
-	name, x := lastField(path), layout.Axis(path, units.KindNumber)
+	name, x := lastField(path), layout.Axis(scenario.Heading(path), units.KindNumber)
 	if name == "distribution" {
 		name, x.Label = "skew", "Zipf exponent of "+path
 	}
@@ -218,8 +226,8 @@ func (v simulation) sweepCharts(path, title string) {
 	ends := slices.Sorted(maps.Values(positions))
 	imbalance, _ := metrics.Lookup("imbalance")
 	reordered, _ := metrics.Lookup("reorderedShare")
-	reordered.Label = "share of reordered records"
-	utilisation, _ := metrics.Lookup("utilisation")
+	reordered.Label = "share of the records out of order"
+	utilisation := busiestConsumer()
 	latency, _ := metrics.Lookup("latencyP99Seconds")
 	if slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return delayed(r) > 0 || r.QuotaHeld != nil }) {
 		latency, _ = metrics.Lookup(tenantLatency)
@@ -244,7 +252,7 @@ func (v simulation) sweepCharts(path, title string) {
 				c.AddPoint(v.sweptName(r, path), ends[0], *y)
 				c.AddPoint(v.sweptName(r, path), ends[len(ends)-1], *y)
 			}
-			if m == imbalance && name == "skew" && len(r.Sweep) == 1 && !v.SeveralCounts &&
+			if m == imbalance && name == "skew" && len(r.Sweep) == 1 && !v.SeveralCounts() &&
 				r.Strategy == "key-hash" && r.ImbalanceFloor != nil {
 				c.AddPoint("lower bound without salting", positions[r], *r.ImbalanceFloor).Reference = true
 			}
@@ -269,6 +277,12 @@ func sweepValue(s string) (float64, units.Kind) {
 		return r.PerSecond, units.KindBytes
 	} else if err == nil {
 		return r.PerSecond, units.KindRate
+	}
+	if n, err := units.ParseQuantity(s); err == nil {
+		return n, units.KindCount
+	}
+	if size, err := units.ParseSize(s); err == nil {
+		return float64(size), units.KindBytes
 	}
 	return math.NaN(), units.KindNumber
 }

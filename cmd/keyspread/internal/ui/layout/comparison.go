@@ -10,12 +10,12 @@ import (
 // This file has the central table of a simulation, and its figures: balance, ordering loss and churn for each strategy.
 
 // BoundName labels the row of the bound.
-const BoundName = "best with order kept"
+const BoundName = "best with every key in order"
 
 // AnyKeyMeaning explains the mark of a router that decides at run time.
-const AnyKeyMeaning = "* This run split that much, but any key can be split."
+const AnyKeyMeaning = "* That is what the simulation gave, but any key can lose its order."
 
-// Backlogs are adverbials for the moment of a switch.
+// Backlogs are adverbials for the moment of a rollout.
 var Backlogs = map[metrics.Backlog]string{
 	metrics.MeanLag:      "at the mean lag",
 	metrics.MinuteAtPeak: "after a minute at the peak",
@@ -64,14 +64,14 @@ func RecoveryCell(s *metrics.Switch) document.Cell {
 	return cell.Seconds(column, s.RecoverySeconds)
 }
 
-// ComparisonColumns has the utilisation, the split traffic and the traffic moved. The scales reach at least full capacity,
+// ComparisonColumns has the utilisation, the ordering loss and the churn. The scales reach at least full capacity,
 // and a quarter of the traffic.
 func ComparisonColumns(today string) []document.BarColumn {
-	split := Axis("split traffic", units.KindShare).WithRemark("whose keys have no order")
+	split := Axis("records without an order guarantee", units.KindShare)
 	return []document.BarColumn{
-		{Title: "Balance", Axis: Axis("utilisation of the busiest consumer", units.KindShare), AtLeast: 1, Bound: BoundName},
-		{Title: "Ordering loss", Axis: split, AtLeast: 0.25, Bound: "least split within the limit"},
-		{Title: "Churn", Axis: Axis("traffic moved from "+today, units.KindShare), AtLeast: 0.25},
+		{Title: "Balance", Axis: Axis("busiest consumer, against its capacity", units.KindShare), AtLeast: 1, Bound: BoundName},
+		{Title: "Ordering loss", Axis: split, AtLeast: 0.25, Bound: "least loss that meets the target"},
+		{Title: "Churn", Axis: Axis("records moved from "+today, units.KindShare), AtLeast: 0.25},
 	}
 }
 
@@ -105,23 +105,10 @@ func DelayBar(value float64) document.BarCell {
 	return bar
 }
 
-// Delayed words a value of [DelayColumn], as "9.0% of the other keys" or "36 other tenants".
-func Delayed(value float64, tenants bool) string {
-	switch {
-	case tenants && value == 0:
-		return "no other tenant"
-	case tenants:
-		return units.Plural(int(value), "other tenant")
-	case value == 0:
-		return "no other key"
-	}
-	return units.FormatPercent(value) + " of the other keys"
-}
-
 // ReorderedNote is empty if nothing was reordered.
 func ReorderedNote(share float64) string {
 	if !(share > 0) {
 		return ""
 	}
-	return units.FormatPercent(share) + " reordered"
+	return units.FormatPercent(share) + " out of order"
 }

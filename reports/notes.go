@@ -1,0 +1,127 @@
+package reports
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
+)
+
+// notes returns the sentences below the table.
+func (c *Comparison) notes() []string {
+	notes := slices.Concat([]string{c.saltedShare(), c.fallback()}, c.needs(), c.DelayRemarks(), []string{strings.Join(c.ClientRemarks(), " ")})
+	if !c.has(func(r *Row) bool { return finding.Has(r.Findings, finding.HotKeysChange) }) { // Otherwise that warning has it.
+		notes = append(notes, c.hindsight())
+	}
+	if c.MovesKeys() && !c.changes() {
+		notes = append(notes, "During a rollout, the records of a key that moves can be processed out of order.")
+	}
+	if !c.NewTopic && (c.Grows() || c.has(func(r *Row) bool { return r.Partitions > c.PartitionsToday })) {
+		notes = append(notes, "Adding partitions to a topic cannot be undone.")
+	}
+	return distinct(append(notes, c.ranges()))
+}
+
+// saltedShare says why salting affects more records than the largest key has. It is empty if no row does that.
+func (c *Comparison) saltedShare() string {
+	for _, r := range c.Results {
+		_, salts := r.Strategy.(*strategy.Salted)
+		severalKeys := salts && r.HotKeys != nil && *r.HotKeys > 1 && !r.SplitsAnyKey
+		if severalKeys && c.OrderedBy == "" && r.LargestKey != nil && r.SplitShare > r.LargestKey.Share {
+			return fmt.Sprintf("With %s, the %s salted keys together send %s of the records.",
+				c.Name(r), units.FormatCount(int64(*r.HotKeys)), units.FormatPercent(r.SplitShare))
+		}
+	}
+	return ""
+}
+
+// fallback says whom the rows delay that contain an overload, unless the answer does. A sweep would need it for every value.
+func (c *Comparison) fallback() string {
+	if c.Results[0].Situation != nil || !c.has((*Row).holds) || c.OnlyMigrations() {
+		return ""
+	}
+	return c.containment(c.Results, "")
+}
+
+// needs says what the rows take beyond the setup, so that none looks good unnoticed by having more.
+func (c *Comparison) needs() (sentences []string) {
+	extra := map[*Row]int{}
+	for _, setup := range c.Setups() {
+		for _, r := range setup {
+			extra[r] = r.ExtraConsumers + max(0, r.Consumers-smallestGroup(setup).Consumers)
+		}
+	}
+	larger := where(c.Results, func(r *Row) bool { return extra[r] > 0 })
+	for _, rows := range groupBy(larger, func(a, b *Row) bool { return c.Noun(a) == c.Noun(b) }) {
+		n := span(rows, units.KindCount.Format, func(r *Row) float64 { return float64(extra[r]) })
+		if n == "1" {
+			sentences = append(sentences, fmt.Sprintf("You need 1 more consumer for %s.", c.Noun(rows[0])))
+		} else {
+			sentences = append(sentences, fmt.Sprintf("You need %s more consumers for %s.", n, c.Noun(rows[0])))
+		}
+	}
+	if rows := where(c.Results, needsPartitioner); len(rows) > 0 {
+		sentences = append(sentences, fmt.Sprintf("The producers need keyspread's partitioner for %s.", c.nouns(rows)))
+	}
+	return sentences
+}
+
+// ranges gives the utilisation over other names of generated keys: for today, and where the names could change the mark.
+func (c *Comparison) ranges() string {
+	if c.OnlyMigrations() {
+		return ""
+	}
+	const most = 4 // A sweep can have hundreds.
+	var ranges []string
+	for _, r := range where(c.Results, func(r *Row) bool { return r.RangesOverNames("utilisation") }) {
+		low, high := r.Intervals["utilisation"][0], r.Intervals["utilisation"][1]
+		decides := document.ToneOf(low, metrics.UtilisationLimit) != document.ToneOf(high, metrics.UtilisationLimit)
+		if percent(low) != percent(high) && (decides || r == c.Today()[0]) {
+			ranges = append(ranges, fmt.Sprintf("%s to %s with %s", percent(low), percent(high), c.Name(r)))
+		}
+	}
+	if ranges == nil {
+		return ""
+	}
+	sentence := fmt.Sprintf("Depending on where your real keys hash, expect the busiest consumer at %s.", series(ranges[:min(len(ranges), most)]))
+	if len(ranges) > most {
+		sentence += fmt.Sprintf(" That could also change the mark of %s.", units.Plural(len(ranges)-most, "other result"))
+	}
+	return sentence
+}
+
+// explanations returns the details of the table, for verbose output.
+func (c *Comparison) explanations() (sentences []string) {
+	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
+	add("Ordering loss counts all records of the keys that may use several partitions or a share group. Out of order counts only " +
+		"the records that really were processed after a later one, on healthy consumers. Both shares are of the whole input, but a " +
+		"partitioner that decides at run time has those of the simulated period.")
+	if c.MovesKeys() {
+		add("Keys moved is the share of the keys that go to another partition than today. Churn is the share of their records.")
+	}
+	if c.ShowsDelay() {
+		add("A key is delayed if it goes to an overloaded consumer, or if its tenant exceeds a quota. Ordinary keys are those that "+
+			"alone are within %s. A tenant is delayed if it has a delayed key, and is not the noisy tenant.", target)
+	}
+	if c.Results[0].Namings > 0 {
+		add("Generated keys hash to arbitrary partitions. So the load is the median over many sets of keys, and its range is from " +
+			"the 10th to the 90th percentile.")
+	}
+	for _, r := range c.Results {
+		if r.ReorderedUnknown {
+			add("With %s, only a replay at the trace's own rate can show what a time bucket reorders.", c.Name(r))
+		}
+		if len(r.TenantDelays) > 0 {
+			add("With %s, %s must wait and %s are rejected. That affects %s most.", c.Name(r),
+				units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"), units.FormatCount(int64(*r.QuotaRejected)),
+				wording.Name(r.TenantDelays[0].Tenant))
+		}
+	}
+	return sentences
+}
