@@ -262,6 +262,8 @@ func columnsOf(rows []Row, verbose bool, escape func(string) string) []column {
 			switch cell.Value.(type) {
 			case int64, float64, Interval:
 				c.numeric = true
+			case string: // A word with a unit, such as "none", stands for a number.
+				c.numeric = c.numeric || cell.Unit != ""
 			}
 			if cell.signed && cell.Tone.Sign() != "" {
 				c.signed = append(c.signed, 1+i)

@@ -227,6 +227,9 @@ func groupLine(line string, columns []column) string {
 			end++
 		}
 		start := tableWidth(columns[:end]) - (tableWidth(columns[first:end])+len(group))/2
+		if end == first+1 && columns[first].numeric { // The two lines are one heading, which is aligned as its numbers are.
+			start = tableWidth(columns[:end]) - len(group)
+		}
 		if group != "" {
 			line = text.Pad(line+columnGap, start, ' ') + EscapeText(group)
 		}
