@@ -7,7 +7,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -29,16 +28,4 @@ func TestTrafficFlagsOverrideAScenario(t *testing.T) {
 		"consumers.service.rate=1B/s", "consumers.count=1", "workload.peak=5s", "workload.sizes={fixed: 1kB}",
 		`topic.client="sarama"`, `topic.keyEncoding="int64"`,
 	})
-}
-
-func TestWithinAccuracy(t *testing.T) {
-	for _, c := range []struct {
-		unit                       units.Kind
-		reference, inside, outside float64
-	}{
-		{units.KindSeconds, 0, 0.025, 0.026}, {units.KindCount, 20, 5, 4}, {units.KindShare, 0, 0.01, 0.011}, {units.KindRatio,
-			10, 11, 11.1},
-	} {
-		assert.Check(t, WithinAccuracy(c.unit, c.inside, c.reference) && !WithinAccuracy(c.unit, c.outside, c.reference), c)
-	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -102,7 +103,7 @@ func TestMissingFieldNamesItsFlag(t *testing.T) {
 func choiceOf(candidates []*KeyCandidate, splits ...float64) *KeyChoice {
 	k := &KeyChoice{Candidates: candidates, Comparison: new(scenario.Outcome)}
 	for _, split := range splits {
-		r := &scenario.Row{Result: new(bench.Result)}
+		r := &scenario.Row{Row: reports.Row{Result: new(bench.Result)}}
 		r.SplitShare = split
 		k.Comparison.Results = append(k.Comparison.Results, r)
 	}

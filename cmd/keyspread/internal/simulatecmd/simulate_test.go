@@ -28,6 +28,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -194,7 +195,7 @@ func TestASpecificWarningReplacesTheGeneralOne(t *testing.T) {
 	for specific, want := range map[finding.Code]int{finding.ReordersSharedKeys: 1, finding.NoEffect: 2} {
 		o := newRequest("", "")
 		o.InputFindings = []finding.Finding{{Code: finding.SharedKeys}, {Code: finding.Coverage}}
-		row := &scenario.Row{Result: &bench.Result{Findings: []finding.Finding{{Code: finding.SharedKeys}, {Code: specific}}}}
+		row := &scenario.Row{Row: reports.Row{Result: &bench.Result{Findings: []finding.Finding{{Code: finding.SharedKeys}, {Code: specific}}}}}
 		o.dropGeneralWarning([]*scenario.Row{row})
 		assert.Check(t, len(o.InputFindings) == want && len(row.Findings) == want && finding.Has(row.Findings, specific),
 			specific)

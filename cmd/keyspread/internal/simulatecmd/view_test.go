@@ -14,7 +14,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -192,51 +191,25 @@ func TestTheLoadChartHighlightsOnlyTheLargestKey(t *testing.T) {
 	assert.Equal(t, len(bars.Highlighted), len(bars.Values))
 }
 
-func TestColumnsGiveWayInTurn(t *testing.T) {
-	o := simulate(t, with(botScenario, "strategies=[key-hash, salted: {top: 1, salts: 4}]").request(t))
-	o.Results[0].Utilisation, o.Results[0].DelayedKeyShare = 0.9, new(0.0) // The delayed keys would leave the p99 no room.
-	var steps []string
-	for width := 2; width <= 60; width += 2 {
-		o.Results[1].Kind = strings.Repeat("x", width)
-		var omitted []string
-		rows := View(remedy.All, o).Tables[0].Rows
-		for _, c := range slices.Concat(rows[1][2:], rows[2]) { // the salted row and the bound
-			if c.Value == nil && c.Column != "delayed keys" {
-				omitted = append(omitted, c.Column)
-			}
-		}
-		steps = append(steps, strings.Join(omitted, ", "))
-	}
-	assert.DeepEqual(t, slices.Compact(steps), []string{
-		"", "p99 latency", "keys moved, p99 latency", "imbalance, keys moved, p99 latency, imbalance",
-	})
-}
-
 func TestScreen(t *testing.T) {
 	var text strings.Builder
 	add := func(name string, d *document.Document) {
 		fmt.Fprintf(&text, "=== %s\n%s", name, cmdtest.Encode(t, document.Text, d))
 	}
 	hot := simulate(t, with(botScenario).request(t))
-	add("standard strategies", Screen(remedy.All, hot, true, nil))
-	add("named strategies", Screen(remedy.All, hot, false, nil))
-	add("no hot key", Screen(remedy.All, simulate(t, with(botScenario, "workload.hot=[]").request(t)), true, nil))
-	add("two counts", Screen(remedy.All, simulate(t, with(botScenario, "topic.partitions=[4,6]").request(t)), true, nil))
+	add("standard strategies", Screen(remedy.All, hot))
+	add("no hot key", Screen(remedy.All, simulate(t, with(botScenario, "workload.hot=[]").request(t))))
+	add("two counts", Screen(remedy.All, simulate(t, with(botScenario, "topic.partitions=[4,6]").request(t))))
 	cmdtest.Golden(t, "screen", text.String())
 }
 
-func TestWarningsGiveWayOnAFullScreen(t *testing.T) {
+func TestTheScreenHasEveryWarning(t *testing.T) {
 	o := simulate(t, with(botScenario, "strategies=[key-hash]").request(t))
 	o.Results[0].Findings = nil
 	for i := range 30 {
 		o.Results[0].Findings = append(o.Results[0].Findings, finding.Finding{Code: finding.Code(fmt.Sprint("code-", i))})
 	}
-	all := Screen(remedy.All, o, false, nil).Findings
-	ofInput := all[len(all)-1:]
-	d := Screen(remedy.All, o, true, ofInput)
-	assert.Check(t, layout.LineCount(d) <= layout.ScreenLines && layout.LineCount(d) >= layout.ScreenLines-1, layout.LineCount(d))
-	assert.DeepEqual(t, d.Findings, slices.Concat(ofInput, all[:len(d.Findings)-1]))
-	assert.Check(t, strings.HasSuffix(d.Next, fmt.Sprintf(" for %d more warnings.", len(all)-len(d.Findings))), d.Next)
+	assert.Equal(t, len(Screen(remedy.All, o).Page().Warnings), 30)
 }
 
 func TestSweepValue(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -96,7 +97,7 @@ strategies: [key-hash, round-robin]
 
 func TestSweepChartHasEveryRow(t *testing.T) {
 	row := func(s strategy.Strategy, latency float64, sweep ...scenario.Setting) *scenario.Row {
-		r := &scenario.Row{Parameters: s, Curve: strategy.Label(s), Sweep: sweep, Result: new(bench.Result)}
+		r := &scenario.Row{Parameters: s, Curve: strategy.Label(s), Sweep: sweep, Row: reports.Row{Result: &bench.Result{Strategy: s}}}
 		r.LatencyP99Seconds = &latency
 		return r
 	}
@@ -106,6 +107,9 @@ func TestSweepChartHasEveryRow(t *testing.T) {
 			row(new(strategy.Salted), 9, scenario.Setting{Path: "salts", Value: first}),
 			row(new(strategy.Salted), 2, scenario.Setting{Path: "salts", Value: second}),
 		}}}
+		for _, r := range v.Results {
+			v.Comparison.Results = append(v.Comparison.Results, &r.Row)
+		}
 		v.Stated = v.Results
 		v.charts("")
 		return v.Charts

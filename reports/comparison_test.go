@@ -1,0 +1,124 @@
+package reports
+
+import (
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports/document"
+)
+
+// resultOf returns a result on 12 partitions, whose largest key needs 30% of a consumer.
+func resultOf(s strategy.Strategy, utilisation float64) *bench.Result {
+	return &bench.Result{
+		Strategy: s, Label: strategy.Label(s), Partitions: 12, Consumers: 12, Threads: 1, Runs: 1, HotKeys: new(4),
+		LargestKey: &bench.KeyPeak{Key: partition.KeyName("bot"), Share: 0.05, Utilisation: 0.3},
+		Bound:      metrics.Bound{EvenUtilisation: 0.5},
+		Summary:    metrics.Summary{Utilisation: utilisation, MeanUtilisation: utilisation, KeysMovedShare: new(0.0)},
+	}
+}
+
+// textOf returns the text output with single spaces.
+func textOf(t *testing.T, d *document.Document) string {
+	t.Helper()
+	var text strings.Builder
+	assert.NilError(t, document.Encode(&text, document.Text, d))
+	return strings.Join(strings.Fields(text.String()), " ")
+}
+
+func TestEveryBuiltInStrategyHasAName(t *testing.T) {
+	named := map[string]bool{}
+	for _, kind := range append(strategy.Kinds(), strategy.Forms()...) {
+		r := resultOf(kind.Default, 0.5)
+		name := StrategyName(r)
+		assert.Check(t, name != r.Label && !named[name], "%s: %s", kind.Name, name)
+		named[name] = true
+	}
+	assert.Equal(t, StrategyName(resultOf(&strategy.Salted{Salts: 8}, 0.5)), "Salt the 4 largest keys, with 8 salts each")
+}
+
+func TestRowsOfOneNameAreToldApart(t *testing.T) {
+	c := NewComparison(resultOf(&strategy.Overflow{}, 0.5), resultOf(&strategy.Overflow{}, 0.6))
+	c.Results[0].Variant, c.Results[1].Variant = "decay=1s", "decay=9s"
+	assert.Equal(t, c.Name(c.Results[1]), "overflow (decay=9s)")
+	assert.Check(t, c.RowName(c.Results[0]) != c.RowName(c.Results[1]))
+}
+
+func TestTheAnswerSaysWhetherMorePartitionsHelp(t *testing.T) {
+	for want, change := range map[string]func(*bench.Result){
+		"More partitions and consumers could help.":                 func(*bench.Result) {},
+		"needs 90% of a consumer, so more partitions cannot fix":    func(r *bench.Result) { r.LargestKey.Utilisation = 0.9 },
+		"every consumer to 110%, so the group needs more capacity.": func(r *bench.Result) { r.Bound.EvenUtilisation = 1.1 },
+	} {
+		r := resultOf(&strategy.KeyHash{}, 1.2)
+		change(r)
+		assert.Check(t, is.Contains(textOf(t, Compare(r)), want))
+	}
+}
+
+func TestAGroupThatCannotClearABacklogIsMarked(t *testing.T) {
+	shared := resultOf(&strategy.ShareGroup{}, 0.4)
+	shared.BacklogGrows = true
+	text := textOf(t, Compare(resultOf(&strategy.KeyHash{}, 0.9), shared))
+	for _, want := range []string{"12 consumers ✗ 40%", "✗ below 100%", "No option both meets the 80% target and can clear a backlog."} {
+		assert.Check(t, is.Contains(text, want))
+	}
+}
+
+func TestChangingHotKeysGiveOneWarning(t *testing.T) {
+	results := []*bench.Result{resultOf(&strategy.KeyHash{}, 1.2), resultOf(&strategy.Salted{Salts: 8}, 0.7), resultOf(&strategy.Isolated{}, 0.9)}
+	for _, r := range results {
+		r.Findings = []finding.Finding{{Code: finding.HotKeysChange, Severity: finding.Warning, Value: 1}}
+	}
+	d := Compare(results...)
+	assert.Assert(t, is.Len(d.Findings, 1))
+	assert.Check(t, is.Contains(d.Findings[0].Text, "given in advance to salting and isolation"))
+	assert.Check(t, is.Contains(d.Summary, "No option meets the 80% target, unless it is given the hot keys in advance."))
+}
+
+func TestASweepHasOneVerdictForNeighbouringValues(t *testing.T) {
+	c := &Comparison{PartitionsToday: 12}
+	for i, share := range []string{"1%", "2%", "3%", "4%"} {
+		c.Results = append(c.Results, &Row{
+			Today: true, Situation: []Setting{{"top-key", "Largest key", share}},
+			Result: resultOf(&strategy.KeyHash{}, 0.65+0.1*float64(i)),
+		})
+	}
+	sentences := c.Answer().Sentences
+	assert.DeepEqual(t, sentences[len(sentences)-2:], []string{
+		"The 80% target at top-key=1% to 2% is met with key hashing.", "No option meets the 80% target at top-key=3% to 4%.",
+	})
+}
+
+func TestTheLatencyGivesWayInAWideTable(t *testing.T) {
+	r := resultOf(&strategy.KeyHash{}, 0.5)
+	r.LatencyP99Seconds = new(0.02)
+	for key, shown := range map[string]bool{"user": true, strings.Repeat("x", 60): false} {
+		c, d := NewComparison(r), new(document.Document)
+		c.Results[0].Key = key
+		c.AddTable(d)
+		assert.Check(t, strings.Contains(textOf(t, d), "20 ms") == shown, key)
+		d.Verbose = true
+		assert.Check(t, is.Contains(textOf(t, d), "20 ms"))
+	}
+}
+
+func TestWithinAccuracy(t *testing.T) {
+	for _, c := range []struct {
+		unit                       units.Kind
+		reference, inside, outside float64
+	}{
+		{units.KindSeconds, 0, 0.025, 0.026}, {units.KindCount, 20, 5, 4}, {units.KindShare, 0, 0.01, 0.011}, {units.KindRatio,
+			10, 11, 11.1},
+	} {
+		assert.Check(t, WithinAccuracy(c.unit, c.inside, c.reference) && !WithinAccuracy(c.unit, c.outside, c.reference), c)
+	}
+}
