@@ -554,5 +554,5 @@ func (l *typedLine) text() string {
 	if slices.ContainsFunc(l.args, isFlag) {
 		rest = slices.Concat(flags, []string{"--"}, args)
 	}
-	return words.Join(" ", l.runner.path, strings.Join(rest, " "))
+	return strings.Join(slices.Insert(rest, 0, l.runner.path), " ")
 }
