@@ -86,6 +86,11 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	if results.Brokers, err = brokerShares(assignment, in, results.Results); err != nil {
 		return nil, err
 	}
+	if b := results.Brokers; b != nil && b.Assumed == b.Partitions && !o.StatedReplication {
+		// The factor decides what a failure does, which only detailed output shows for such brokers.
+		replication := finding.Assumption{Setting: finding.Replication, Value: float64(o.Replication), Minor: true}
+		results.Assumptions = append(results.Assumptions, replication)
+	}
 	for _, s := range results.Results {
 		s.Input = cmp.Or(s.Input, input.Name(path))
 	}
