@@ -1,6 +1,8 @@
 package scancmd
 
 import (
+	"fmt"
+
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
@@ -16,7 +18,7 @@ func View(flags remedy.Flags, result *Result) *document.Document {
 	results := []*placement.Balance{r}
 	d := &document.Document{
 		Title: "Topic " + s.Topic, Result: result, Findings: balance.Findings(flags, results),
-		Basis: balance.Basis(results, s.KeyField), Rows: balance.Rows(results, false),
+		Basis: basis(results, s.KeyField), Rows: balance.Rows(results, false),
 	}
 	if result.File != nil {
 		d.Result = result.File
@@ -42,4 +44,13 @@ func View(flags remedy.Flags, result *Result) *document.Document {
 	tenantTable(d.Table(""), p, max(5, len(r.TopKeys)))
 	profileDetails(d, p)
 	return d
+}
+
+// basis says where the figures come from, and which period they are for.
+func basis(results []*placement.Balance, key string) string {
+	premise := words.Premise{Key: key, Load: balance.Load(results)}
+	if premise.Load == words.Averaged {
+		premise.Load = words.WholePeriod
+	}
+	return fmt.Sprintf("%s, %s.", balance.Origin(results), premise)
 }

@@ -103,12 +103,6 @@ func loadAxis(by placement.Weight) document.Axis {
 	return document.CountAxis("record")
 }
 
-// Basis says whether the results are measured or calculated, from how much input, and for which period. The key is that of
-// [words.Premise].
-func Basis(results []*placement.Balance, key string) string {
-	return fmt.Sprintf("%s, %s.", Origin(results), words.Premise{Key: key, Load: Load(results)})
-}
-
 // Load says which period the results are for.
 func Load(results []*placement.Balance) words.Load {
 	switch {
@@ -120,7 +114,7 @@ func Load(results []*placement.Balance) words.Load {
 	return words.Averaged
 }
 
-// Origin is the start of [Basis], without a full stop. It suits a chart, which shows no window.
+// Origin says whether the results were measured or calculated, and for which input. It has no full stop.
 func Origin(results []*placement.Balance) string {
 	r := results[0]
 	input := words.RecordsRead(r.Records, r.Findings)

@@ -21,9 +21,11 @@ type Premise struct {
 // A Load says which period the figures of an answer are for.
 type Load string
 
-// An answer is Averaged if it uses no times, even though its input may have some.
+// An answer is Averaged if it uses no times, even though its input may have some. WholePeriod is for a measurement, which
+// makes no assumption about bursts.
 const (
 	Averaged       Load = "steady traffic, without bursts"
+	WholePeriod    Load = "averaged over the whole period"
 	BusiestWindow  Load = "busiest window"
 	WholeAndWindow Load = "whole period and busiest window"
 )
