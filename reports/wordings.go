@@ -327,8 +327,8 @@ var wordings = map[finding.Code]wording.Wording{
 		Advice: "{{if not (blocks .)}}Use about {{number .Total}} records.{{end}}",
 	},
 	finding.ShortTrace: {
-		Risk: "{{if .Value}}The trace covers only {{seconds .Duration}}. Its peak is " +
-			`{{printf "%.3g" .Value}} times its mean rate, and the peak of a whole day may be far higher.` +
+		Risk: "{{if .Value}}The trace covers only {{seconds .Duration}}, so its peak factor may be far too low for a day. " +
+			`Its peak is {{printf "%.3g" .Value}} times its mean rate.` +
 			"{{else}}The trace covers only {{seconds .Duration}}, so it may miss the peak.{{end}}",
 		Advice: "Use a longer trace.",
 	},

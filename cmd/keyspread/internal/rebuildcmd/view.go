@@ -108,8 +108,8 @@ func addComparison(d *document.Document, s *Scenario, cdc Coverage) {
 	add("processes", "projection workers and a message bus", "a connector tied to the log's format")
 	add("schema change", "event versions and upcasters",
 		"a rename or new type breaks "+units.Plural(s.ReadModels.Count, "consumer"))
-	d.Explain("Current state is the share of rows that a rebuild finds, and history the share of their changes.")
-	d.Explain("Intent is the share of events whose reason is recorded, or is the commonest for their row change.")
+	d.Note("Current state is the share of rows that a rebuild finds, and history the share of their changes.")
+	d.Note("Intent is the share of events whose reason is recorded, or is the commonest for their row change.")
 }
 
 // addTimes shows the time at other partition counts.
