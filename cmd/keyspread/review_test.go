@@ -326,7 +326,7 @@ func TestWhatIfNeedsAPlanThatScales(t *testing.T) {
 func TestReviewJustAboveTheLimit(t *testing.T) {
 	t.Parallel()
 	page := quickShell(t, "", "keyspread plan keys=100 -p 1 --to 1 --rate 80.02/s --consumer-rate 100/s --format html")
-	assert.Check(t, strings.Contains(page, "gets 80.02% of the work") && strings.Contains(page, "80.02%, above the limit"))
+	assert.Check(t, strings.Contains(page, "gets 80.02% of the work") && strings.Contains(page, "80.02%, above the target"))
 	assert.Check(t, !strings.Contains(page, "80%, above"))
 }
 

@@ -89,7 +89,7 @@ func (c *canvas) lines(chart *document.Chart) error {
 	}
 	if 0 < chart.Limit && chart.Limit < 1 {
 		rule(chart.Limit, referenceLine)
-		legend = append(legend, legendEntry{label: format(chart.Y, chart.Limit) + " limit", line: referenceLine})
+		legend = append(legend, legendEntry{label: format(chart.Y, chart.Limit) + " target", line: referenceLine})
 	}
 	if chart.Y.Unit == units.KindShare && p.Y.Max <= 1 { // The room for labels must not suggest a share above 100%.
 		p.Y.Tick.Marker = plot.TickerFunc(func(low, high float64) []plot.Tick {

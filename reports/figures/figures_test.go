@@ -286,7 +286,7 @@ func TestUtilisationsStayOnTheirSideOfTheLimit(t *testing.T) {
 		c.Limit, c.Y.Unit = 0.82125, units.KindShare
 		svg, err := Inline(c, 900)
 		assert.NilError(t, err)
-		for _, want := range []string{"82.125% limit", " 82.5%", " 50%"} {
+		for _, want := range []string{"82.125% target", " 82.5%", " 50%"} {
 			assert.Check(t, strings.Contains(string(svg), want), want)
 		}
 	}

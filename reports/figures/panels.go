@@ -60,7 +60,7 @@ func (c *canvas) linePanels(panels []*document.Chart) error {
 			}
 		}
 		if panel.Limit > 0 {
-			limits = append(limits, legendEntry{label: format(panel.Y, panel.Limit) + " limit", line: referenceLine})
+			limits = append(limits, legendEntry{label: format(panel.Y, panel.Limit) + " target", line: referenceLine})
 		}
 	}
 	strategies, bounds := looksOf(truncate(c, distinct, maxLines))

@@ -143,7 +143,7 @@ func (c *canvas) barTable(chart *document.Chart) error {
 	columns[0].limit = chart.Limit
 	var legend []legendEntry
 	if chart.Limit > 0 {
-		legend = append(toneLegend(), legendEntry{label: format(chart.Table.Columns[0].Axis, chart.Limit) + " limit", line: referenceLine})
+		legend = append(toneLegend(), legendEntry{label: format(chart.Table.Columns[0].Axis, chart.Limit) + " target", line: referenceLine})
 	}
 	spare := c.Size().X // what the columns leave for the names if they stand side by side
 	for i := range columns {

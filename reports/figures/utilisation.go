@@ -23,7 +23,7 @@ const (
 )
 
 var toneLabels = map[document.Tone]string{
-	document.Fine: "within the limit", document.AtRisk: "above the limit", document.Overloaded: "overloaded",
+	document.Fine: "within the target", document.AtRisk: "above the target", document.Overloaded: "overloaded",
 }
 
 func toneLegend() (legend []legendEntry) {
@@ -105,7 +105,7 @@ func (c *canvas) loadPanel(chart *document.Chart, l *document.Loads, top float64
 	}
 	line(1, capacityLine, " full", draw.YBottom)
 	if chart.Limit < 1 {
-		line(chart.Limit, referenceLine, " limit", draw.YTop)
+		line(chart.Limit, referenceLine, " target", draw.YTop)
 	}
 	for _, column := range columnsOf(f, l.Values, l.First, maxColumns) {
 		text := fmt.Sprintf("%s %d: %s", chart.X.Label, column.position, units.FormatUtilisation(column.value, chart.Limit))

@@ -9,7 +9,7 @@ function addWhatIf(form) {
   const originals = [...cells, ...charts].map(element => ({ element, copy: element.cloneNode(true) }));
 
   const needsRun = "needs a new run";
-  const labels = { "fine": "within the limit", "at-risk": "above the limit", "overloaded": "overloaded" };
+  const labels = { "fine": "within the target", "at-risk": "above the target", "overloaded": "overloaded" };
   const verdicts = { "fine": "fits", "at-risk": "above limit", "overloaded": "overloaded" };
   const rounding = 1e-9;
   const toneOf = (x, highest = limit) => x > 1 + rounding ? "overloaded" : x > highest + rounding ? "at-risk" : "fine";
@@ -143,7 +143,7 @@ function addWhatIf(form) {
     cells.forEach(cell => rescaleCell(cell, factor));
     charts.forEach(svg => rescaleChart(svg, factor, title));
     const [fitting, unknown] = [remediesWith("fine"), remediesWith("stale")];
-    const none = `No ${unknown && "other "}allowed plan is within the limit at ${inUnit(rate.valueAsNumber, 6)}, as sized below.`;
+    const none = `No ${unknown && "other "}allowed plan is within the target at ${inUnit(rate.valueAsNumber, 6)}, as sized below.`;
     output.textContent = unknown && `Unknown without a new run: ${unknown}. `;
     output.textContent += fitting ? `Remedies that fit as sized: ${fitting}.` : none;
   }
