@@ -109,7 +109,7 @@ func TestOneChartHasStrategiesAgainstWorkloads(t *testing.T) {
 		"spray () orders:0.5 [100% unordered] clicks:0.85 [100% unordered]",
 		"ring () more:0.5 more:0.2",
 		"apart () loud:0.7 [+2 consumers] loud:0",
-		"bound (best with order kept) orders:1.2 [or 25% unordered]",
+		"bound (best with every key in order) orders:1.2 [or 25% unordered]",
 	})
 }
 
