@@ -1,8 +1,8 @@
-// Package layout has the columns and charts that several features share, and the limits of the default screen.
+// Package layout has the columns and charts that several features share.
 package layout
 
 import (
-	"bytes"
+	"fmt"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -28,36 +28,15 @@ var BenchName = strings.NewReplacer(" ", "_", "/", "_", "=", "_", "*", "_", `\`,
 
 // MentionSkipped adds the number of skipped checks to the first line.
 func MentionSkipped(d *document.Document) {
-	if clause := SkippedClause(d.Checks); clause != "" {
-		d.Summary[0] += " " + clause + "."
-	}
-}
-
-// SkippedClause says how many checks were skipped, without a full stop. It is empty if none was.
-func SkippedClause(checks []document.Check) string {
 	skipped := 0
-	for _, c := range checks {
+	for _, c := range d.Checks {
 		if c.Status == document.Skipped {
 			skipped++
 		}
 	}
-	if skipped == 0 {
-		return ""
+	if skipped > 0 {
+		d.Summary[0] += fmt.Sprintf(" %s could not be made.", units.Plural(skipped, "check"))
 	}
-	return units.Plural(skipped, "check") + " could not be made"
-}
-
-// The limits of the default output. The classic terminal has 24 lines, and people read two warnings, but not five.
-const (
-	ScreenLines    = 24
-	ScreenWarnings = 2
-)
-
-// LineCount returns the number of lines that a document takes on the screen.
-func LineCount(d *document.Document) int {
-	var text bytes.Buffer
-	_ = document.Encode(&text, document.Text, d) // A buffer cannot fail, and no table is streamed.
-	return bytes.Count(text.Bytes(), []byte("\n"))
 }
 
 // Schema names the JSON output of a command, as in keyspread/lag/v1.

@@ -43,8 +43,5 @@ func NameInCell(n partition.Name) string {
 	return text
 }
 
-// RangeMeaning explains the range of a figure that is taken over the names of invented keys.
-const RangeMeaning = "The range shows how much depends on where your keys happen to land."
-
 // UnnamedTopic stands in for the name of a topic whose input suggests none.
 const UnnamedTopic = "topic"

@@ -7,9 +7,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// AssumesEvenKeys follows an answer without an INPUT, which is for plan.AssumedKeyCount keys.
-const AssumesEvenKeys = "This assumes a million equally busy keys. For skew, give an INPUT such as keys=1M,top-key=1%."
-
 // A Premise is what an answer has taken its input to be. The zero value is for an answer without an input.
 type Premise struct {
 	Key           string // a field or a template; empty if the input leaves no choice, or if the answer compares keys

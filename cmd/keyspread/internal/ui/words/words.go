@@ -40,31 +40,6 @@ func Series(names []string, conjunction string) string {
 	return fmt.Sprintf("%s %s %s", strings.Join(names[:last], ", "), conjunction, names[last])
 }
 
-// Join joins the parts that are not empty.
-func Join(separator string, parts ...string) string {
-	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
-}
-
-// Clauses are the parts of an enumeration.
-type Clauses []string
-
-// Add appends a clause if that clause applies.
-func (c *Clauses) Add(applies bool, format string, args ...any) {
-	if applies {
-		*c = append(*c, fmt.Sprintf(format, args...))
-	}
-}
-
-func (c Clauses) String() string { return c.joinedBy("and") }
-
-// Either joins the clauses as alternatives, whereas String joins them with "and". Both need at least one clause.
-func (c Clauses) Either() string { return c.joinedBy("or") }
-
-func (c Clauses) joinedBy(conjunction string) string {
-	last := len(c) - 1
-	return Join(", "+conjunction+" ", strings.Join(c[:last], ", "), c[last])
-}
-
 // Capitalise needs a text that starts with an ASCII character.
 func Capitalise(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
