@@ -109,7 +109,7 @@ func (c *Comparison) causes(rows []*Row) (sentences []string) {
 		add("Even a perfect balance would load every consumer to %s, so the group needs more capacity.", evenLoad)
 	case every(rows, largeKey):
 		return sentences
-	case every(rows, func(r *Row) bool { return r.Utilisation > metrics.UtilisationLimit && !largeKey(r) }):
+	case !c.SeveralCounts() && every(rows, func(r *Row) bool { return r.Utilisation > metrics.UtilisationLimit && !largeKey(r) }):
 		add("A perfect balance would load every consumer to %s. More partitions and consumers could help.", evenLoad)
 	default:
 		add("A perfect balance would load every consumer to %s.", evenLoad)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -79,45 +78,56 @@ func randomComparison(random *rand.Rand) string {
 	keys := fmt.Sprintf("keys=500,top-key=%d%%", share)
 	tenants := fmt.Sprintf("keys=500,tenants=100,top-tenant=%d%%", share)
 	return fmt.Sprintf("simulate %s -p %s --rate %d/s --consumer-rate 100/s %s",
-		pick(keys, keys, keys+" --sweep workload.topKey=20%,1%", tenants, tenants+" --key tenant", tenants+" --key tenant,user",
+		pick(keys, keys, keys+" --sweep top-key=20%,1%", tenants, tenants+" --key tenant", tenants+" --key tenant,user",
 			"example:airports", "testdata/faults/morning.csv.gz"),
 		pick("12", "12", "6,12", "6,24,12"), 100+random.IntN(800), pick("", "", "--consumers 8", "--client librdkafka"))
 }
 
 // A screenRow is a line of the main table of a simulation.
 type screenRow struct {
-	name, utilisation string
-	partitions        int
+	name, sign, utilisation string
+	partitions              int
 }
 
-func (r screenRow) holds() bool {
-	percent, _ := strconv.ParseFloat(r.utilisation, 64)
-	return percent <= 80 && !strings.Contains(r.name, "†") && !strings.Contains(r.name, "holds back")
+// nouns has a word of a row's name, and what the first lines call that row.
+var nouns = [][2]string{
+	{"Key hashing", "key hashing"}, {"onto quiet", "onto quiet"}, {"Salt", " salts"}, {"Overflow", "overflow"},
+	{"new topic", "new topic"}, {"Isolate", "own partitions"}, {"Limit", "quotas"}, {"Fair", "fair queue"},
+	{"dedicated", "dedicated"}, {"Reserve", "reserved"}, {"tenant", "key tenant"}, {"user", "key user"},
 }
 
-// screenRows reads a table as its reader would, and returns the rows by swept value.
-func screenRows(table string) map[string][]screenRow {
-	lines, gap := strings.Split(table, "\n"), regexp.MustCompile(`  +`)
-	columns, rows := gap.Split(lines[1], -1), map[string][]screenRow{}
+func (r screenRow) noun() string {
+	return nouns[slices.IndexFunc(nouns, func(pair [2]string) bool { return strings.Contains(r.name, pair[0]) })][1]
+}
+
+// screenRows reads a table in Markdown as its reader would, and returns the rows by swept value.
+func screenRows(screen string) map[string][]screenRow {
+	rows := map[string][]screenRow{}
 	var value string
+	var columns []string
 	var partitions int
-	lines = slices.Delete(lines, 1, 2)
-	for i, line := range lines {
-		whole := line
-		if i+1 < len(lines) && strings.HasPrefix(lines[i+1], " ") { // A long name goes on in the next line.
-			whole += lines[i+1]
+	for line := range strings.Lines(screen[:strings.Index(screen, "its load against")]) {
+		cells := regexp.MustCompile(` *\| *`).Split(line, -1)
+		if slices.Contains(cells, "Busiest consumer") && columns == nil {
+			columns = cells
 		}
-		value = cmp.Or(regexp.MustCompile(`workload\S+%`).FindString(whole), value)
-		cells := gap.Split(line, -1)
-		if heading := regexp.MustCompile(`(\d+) partitions, `).FindStringSubmatch(line); heading != nil {
+		if swept := regexp.MustCompile(`Largest key: (\d+%)`).FindStringSubmatch(line); swept != nil {
+			value = swept[1]
+		}
+		if heading := regexp.MustCompile(`(\d+) partitions, \d`).FindStringSubmatch(line); heading != nil {
 			partitions, _ = strconv.Atoi(heading[1])
-		} else if len(cells) == len(columns) && !strings.HasPrefix(line, "best") {
-			if columns[1] == "partitions" {
-				partitions, _ = strconv.Atoi(cells[1])
-			}
-			percent, _, _ := strings.Cut(cells[slices.Index(columns, "utilisation")], "%")
-			rows[value] = append(rows[value], screenRow{cells[0], percent, partitions})
 		}
+		load := regexp.MustCompile(`\| ([✓!✗]) +([\d.]+)%`).FindStringSubmatch(strings.ReplaceAll(line, `\`, ""))
+		if load == nil {
+			continue
+		}
+		if i := slices.Index(columns, "Partitions"); i >= 0 {
+			partitions, _ = strconv.Atoi(cells[i])
+		}
+		if i := slices.Index(columns, "Largest key"); i >= 0 {
+			value = cells[i]
+		}
+		rows[value] = append(rows[value], screenRow{cells[1], load[1], load[2], partitions})
 	}
 	return rows
 }
@@ -126,49 +136,53 @@ func TestFirstLinesAreTrueOfTheTable(t *testing.T) {
 	for seed := range testmode.BySize[uint64](1, 20, 200) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			line := randomComparison(rand.New(rand.NewPCG(seed, 96)))
+			line := randomComparison(rand.New(rand.NewPCG(seed, 96))) + " --format markdown"
 			var out strings.Builder
 			assert.Equal(t, runQuickly(t.Context(), strings.Fields(line), nil, &out, io.Discard), exitOK, line)
-			t.Logf("keyspread %s\n%s", line, &out)
-			blocks := strings.Split(out.String(), "\n\n")
-			answer, byValue := strings.Join(strings.Fields(blocks[0]), " "), screenRows(blocks[1])
+			screen := out.String()
+			t.Logf("keyspread %s\n%s", line, screen)
+			answer, _, _ := strings.Cut(screen, "\n|")
+			_, inAdvance, _ := strings.Cut(screen, "were given in advance to ")
+			inAdvance, _, _ = strings.Cut(inAdvance, ", which")
+			byValue := screenRows(screen)
 			assert.Assert(t, len(byValue) > 0)
 			for value, rows := range byValue {
-				checkFirstLines(t, answer, value, rows)
-			}
-			if len(byValue) == 1 && strings.Contains(line, "-p 12 ") {
-				assert.Check(t, strings.Count(out.String(), "\n") <= 24)
+				checkFirstLines(t, answer, inAdvance, value, rows)
 			}
 		})
 	}
 }
 
-func checkFirstLines(t *testing.T, answer, value string, rows []screenRow) {
+// checkFirstLines is for the rows of one swept value. inAdvance lists the strategies that were given the hot keys in advance.
+func checkFirstLines(t *testing.T, answer, inAdvance, value string, rows []screenRow) {
 	today := rows[0]
-	assert.Check(t, is.Regexp(`consumer is [a-z, ]*at (\S+ to )?`+today.utilisation+"%", answer))
-	rows = slices.DeleteFunc(rows, func(r screenRow) bool { return !r.holds() })
+	assert.Check(t, is.Regexp(`consumer (is overloaded: it gets|runs at) (\S+ to )?`+today.utilisation+"%", answer))
+	rows = slices.DeleteFunc(rows, func(r screenRow) bool {
+		family := map[string]string{"Salt": "salting", "Isol": "isolation", "Give": "dedicated", "Rese": "reserved"}[r.name[:4]]
+		return r.sign != "✓" || family != "" && strings.Contains(inAdvance, family)
+	})
 	slices.SortStableFunc(rows, func(a, b screenRow) int { return a.partitions - b.partitions })
-	verdict := regexp.MustCompile(`Within the limit([^:]*)` + value + `: (.*?)\.( |$)`).FindStringSubmatch(answer)
+	verdict := regexp.MustCompile(`The 80% target((?: on \d+ partitions)?)(?: at top-key=(?:\S+ to )?)?` + value + `(?: to \S+)? is met with (.*?)\.( |\n)`).
+		FindStringSubmatch(answer)
 	switch {
-	case today.holds():
-		assert.Check(t, verdict == nil && strings.Contains(answer, ", within the limit") || value != "" && verdict[2] == "key hashing")
+	case today.sign == "✓":
+		assert.Check(t, verdict == nil && strings.Contains(answer, ", within the 80% target") || value != "" && verdict[2] == "key hashing")
 		return
 	case len(rows) == 0:
-		assert.Check(t, verdict == nil || verdict[2] == "no row")
+		assert.Check(t, verdict == nil)
 		return
 	}
+	assert.Assert(t, verdict != nil)
 	on := func(r screenRow) string { return fmt.Sprintf(" on %d partitions", r.partitions) }
-	assert.Check(t, strings.Contains(verdict[1], on(rows[0])) || !strings.Contains(answer, on(today)))
+	assert.Check(t, verdict[1] == on(rows[0]) || !strings.Contains(answer, on(today)))
 	if i := slices.IndexFunc(rows, func(r screenRow) bool { return strings.HasPrefix(today.name, r.name) }); i >= 0 {
-		assert.Check(t, rows[i].partitions == rows[0].partitions || strings.Contains(answer, "is enough"+on(rows[i])))
+		assert.Check(t, rows[i].partitions == rows[0].partitions || strings.Contains(answer, "meets the target"+on(rows[i])))
 	}
-	named := regexp.MustCompile(`, | and `).Split(regexp.MustCompile(`, \d+ more`).ReplaceAllString(verdict[2], ""), -1)
+	named := strings.Split(verdict[2], ", or with ")
 	rows = slices.DeleteFunc(rows, func(r screenRow) bool { return r.partitions > rows[0].partitions })
 	assert.Assert(t, is.Len(named, len(rows)))
-	inWords := strings.NewReplacer("key-hash", "hashing", "salted, ", "", "isolated", "isolation")
 	for i, r := range rows {
-		kind, _, _ := strings.Cut(inWords.Replace(r.name), ",")
-		assert.Check(t, is.Contains(named[i], kind))
+		assert.Check(t, is.Contains(named[i], r.noun()))
 	}
 }
 

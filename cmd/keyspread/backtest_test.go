@@ -110,7 +110,7 @@ func (c backtestCase) checkNamedRows() {
 	screen, err := exec.CommandContext(c.Context(), "keyspread", "simulate", c.firstFile, "-p", n, "--consumer-rate", rate).Output()
 	assert.NilError(c, err)
 	answer, _, _ := strings.Cut(string(screen), "\n\n")
-	named := regexp.MustCompile(`Within the limit[^.]*`).FindString(answer) // Other sentences name rows that do badly.
+	named := regexp.MustCompile(`target\s+is\s+met\s+with[^.]*`).FindString(answer) // Other sentences name rows that do badly.
 	check := func(row string, routing func() *planFile) {
 		if regexp.MustCompile(row).MatchString(named) {
 			busiest, _ := routing().measure(c.second, 1, c.weight)
@@ -120,8 +120,8 @@ func (c backtestCase) checkNamedRows() {
 	}
 	check("overflow", func() *planFile { return c.plan([]string{"-p", n, "--to", n, "--choice", "overflow"}) })
 	for row, s := range map[string]strategy.Strategy{
-		`8\s+salts`: &strategy.Salted{}, "chosen": &strategy.Salted{Chosen: true},
-		`isolation\s+\(\d`: &strategy.Isolated{}, "separate": &strategy.Isolated{Topic: "hot"},
+		`8\s+salts`: &strategy.Salted{}, "quiet": &strategy.Salted{Chosen: true},
+		`own\s+partitions`: &strategy.Isolated{}, `new\s+topic`: &strategy.Isolated{Topic: "hot"},
 	} {
 		check(row, func() *planFile { return c.listOf(s) })
 	}

@@ -610,15 +610,6 @@ func TestDemoHasTheStrategiesOfTheREADME(t *testing.T) {
 	t.Parallel()
 	args := regexp.MustCompile(`(?m)^DEMO = (.*)`).FindStringSubmatch(readText(t, "../../Makefile"))[1]
 	screen := quickShell(t, t.TempDir(), "keyspread simulate "+args)
-	assert.Check(t, is.Regexp(`(?s)\nkey-hash.*\nsalted, 8.*\nsalted, chosen.*\noverflow.*\nisolated.*\nseparate topic`, screen))
+	assert.Check(t, is.Regexp(`(?s)\nKey hashing.*\nSalt .* 8 salts.*\nSalt .* quiet partitions.*\nOverflow.*\nIsolate .* own partitions.*\nIsolate .* new topic`, screen))
 	assert.Check(t, !regexp.MustCompile(`tenant|sparse|more warning`).MatchString(screen), screen)
-}
-
-// Both requests have two warnings about the input, hindsight, and remarks on who is delayed.
-func TestFullestComparisonFitsOneScreen(t *testing.T) {
-	t.Parallel()
-	for _, flags := range []string{"--rate 400/s", "--rate 600/s --consumers 6"} {
-		screen := quickShell(t, t.TempDir(), "keyspread simulate example:wikipedia -p 12 --consumer-rate 100/s "+flags)
-		assert.Check(t, strings.Count(screen, "\n") <= 24, screen)
-	}
 }

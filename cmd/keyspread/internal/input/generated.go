@@ -203,9 +203,9 @@ func (r *Reader) describedKeys(spec string, stated formats.Settings) (*Result, e
 	case err != nil:
 		return nil, exit.UsageError(err)
 	case r.options.NeedsColumns:
-		return nil, exit.Usagef("synthetic keys have no columns; remove --tenant and --columns, and use --key user or --key tenant")
+		return nil, exit.Usagef("generated keys have no columns; remove --tenant and --columns, and use --key user or --key tenant")
 	case topic.Encoding != partition.Raw:
-		return nil, exit.Usagef("synthetic keys are strings such as user-0; remove the key encoding %v", topic.Encoding)
+		return nil, exit.Usagef("generated keys are strings such as user-0; remove the key encoding %v", topic.Encoding)
 	case space.KeyCount > maxKeys:
 		return nil, exit.Usagef("%s has too many keys; use at most keys=%d", spec, maxKeys)
 	}

@@ -106,10 +106,10 @@ func (s *Scenario) checkConsumerChanges() *finding.FieldError {
 				"the consumer's partitions would never be read again")
 		case m.At >= run:
 			return finding.Invalid(path+".at", "use a time before "+run.String(),
-				"%s is outside the run, which lasts %s", m.At, run)
+				"%s is outside the simulation, which lasts %s", m.At, run)
 		case m.Until != nil && *m.Until > run:
 			return finding.Invalid(path+".until", "use at most "+run.String()+", or remove the field",
-				"%s is after the run, which lasts %s", *m.Until, run)
+				"%s is after the simulation, which lasts %s", *m.Until, run)
 		case m.Until != nil && *m.Until <= m.At:
 			return finding.Invalid(path+".until", "use a later time", "%s is not after %s", *m.Until, m.At)
 		}

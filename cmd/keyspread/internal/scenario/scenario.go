@@ -102,7 +102,7 @@ func (w *Workload) Check() error {
 	case w.Keys > 0 && w.Users != nil:
 		return finding.Invalid("keys", "remove one", "cannot be combined with users")
 	case w.TopKey > 0 && w.Keys == 0 && w.Users == nil:
-		return finding.Invalid("topKey", "add keys: 1M", "applies only to synthetic users")
+		return finding.Invalid("topKey", "add keys: 1M", "applies only to generated users")
 	case w.Coverage > 0 && w.Profile == "":
 		return finding.Invalid("coverage", "remove it", "applies only to a profile")
 	case w.TopTenant > 0 && w.Tenants == nil:

@@ -3,8 +3,12 @@ package simulatecmd
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -35,10 +39,11 @@ func (o *Generation) Run(ctx context.Context, out *ui.Writer) error {
 	if err != nil {
 		return err
 	}
+	out.PrintAssumptions(words.Assumptions(slices.DeleteFunc(o.Assumptions, leavesRecordsAlone)))
 	cases := loaded[0].Cases()
 	first := cases[0]
 	if keys := first.Traffic.Keys; keys != nil && keys.HasRemainder() && first.Topic.Encoding != partition.Raw {
-		return exit.Usagef("the unlisted keys get invented names, which are not valid %v keys; "+
+		return exit.Usagef("the unlisted keys get generated names, which are not valid %v keys; "+
 			"add --set topic.keyEncoding=raw, or --coverage 100%% for only the listed keys", first.Topic.Encoding)
 	}
 	if len(cases) > 1 {
@@ -57,6 +62,11 @@ func (o *Generation) Run(ctx context.Context, out *ui.Writer) error {
 		return nil
 	}
 	return o.produce(ctx, w)
+}
+
+// leavesRecordsAlone reports whether an assumption says nothing about the generated records that the user could want to correct.
+func leavesRecordsAlone(a finding.Assumption) bool {
+	return !slices.Contains([]finding.Setting{finding.Partitions, finding.KeyCount, finding.OtherKeys, finding.OtherTenants}, a.Setting)
 }
 
 // splitURL takes the address and the name of the topic from a URL.
@@ -98,7 +108,8 @@ func (o *Generation) loadWorkload(ctx context.Context) ([]*scenario.Scenario, er
 		t.Duration = max(1, time.Duration(float64(space.Records)/rate*float64(time.Second))) // 0 would count as missing.
 	}
 	topic := formats.Settings{}.Topic()
-	counts, _ := o.Source.PartitionsOrDefault(o.Partitions, topic)
+	counts, assumed := o.Source.PartitionsOrDefault(o.Partitions, topic)
+	o.Assumptions = slices.Concat(assumed, traffic.Assumptions(path, t.Key))
 	partitions := counts[0]
 	s := &scenario.Scenario{
 		Name: "generated", Seed: 1, Workload: scenario.WorkloadOf(path, t), Topic: scenario.TopicOf(topic, partitions),

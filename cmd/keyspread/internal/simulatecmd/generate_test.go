@@ -153,7 +153,7 @@ func TestGenerateAndVerifyOnCluster(t *testing.T) {
 		assert.Equal(t, o.HandlesInterrupt.Load(), c.records > 0)
 		wantRecords(c.records)
 	}
-	for broker, basis := range map[string]string{address: "Measured: franz-go clients on " + address, "": "not a real broker"} {
+	for broker, basis := range map[string]string{address: "The measurement used franz-go clients on " + address, "": "not a real broker"} {
 		live, stderr := newLive(t)
 		live.Address = broker
 		report, err := (&Verification{live}).Run(t.Context())

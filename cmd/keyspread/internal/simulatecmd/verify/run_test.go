@@ -24,7 +24,7 @@ func TestLimitsOnRecords(t *testing.T) {
 	c := prepareTiny(t)
 	for records, want := range map[int]string{
 		0: "the workload has no records", 1: "", maxRecords: "",
-		maxRecords + 1: "the limit is 50,000,000 records; add --set workload.duration=1m",
+		maxRecords + 1: "a measurement can have at most 50,000,000 records; add --set workload.duration=1m",
 	} {
 		c.Records = int64(records)
 		assert.Equal(t, c.unsupported(), want)

@@ -124,7 +124,7 @@ func (c *Comparison) unsupported() string {
 	case c.Records == 0:
 		return "the workload has no records"
 	case c.Records > maxRecords:
-		return fmt.Sprintf("the limit is %s records; add --set workload.duration=1m", units.FormatCount(maxRecords))
+		return fmt.Sprintf("a measurement can have at most %s records; add --set workload.duration=1m", units.FormatCount(maxRecords))
 	}
 	return ""
 }
