@@ -36,11 +36,12 @@ func (c *Comparison) Answer() Answer {
 func (c *Comparison) answerLoad(a *Answer) {
 	today := c.Today()
 	a.Title = c.load(today)
-	a.Sentences = slices.Concat([]string{a.Title}, c.causes(today), []string{c.blame(today)})
+	causes := append(c.causes(today), c.blame(today))
 	if every(today, (*Row).holds) || len(c.Results) == 1 {
-		a.Sentences = append(a.Sentences, c.orderOf(today))
+		a.Sentences = append([]string{a.Title, c.orderOf(today)}, causes...)
 		return
 	}
+	a.Sentences = append([]string{a.Title}, causes...)
 	verdicts := c.verdicts()
 	for _, v := range verdicts {
 		a.Sentences = append(a.Sentences, v.sentences()...)
@@ -80,7 +81,7 @@ func (c *Comparison) load(rows []*Row) string {
 func (c *Comparison) causes(rows []*Row) (sentences []string) {
 	switch {
 	case !slices.ContainsFunc(rows, (*Row).Hashes):
-		return []string{"Plain key hashing is not among these options."}
+		return []string{"Plain key hashing was not simulated for comparison."}
 	case c.changes(), !every(rows, func(r *Row) bool { return r.LargestKey != nil }): // The figures are for one group.
 		return nil
 	}
@@ -223,9 +224,9 @@ func (v verdict) main() string {
 	if len(v.holding) > 0 {
 		var nouns []string
 		for _, r := range v.holding {
-			nouns = append(nouns, v.Noun(r))
+			nouns = append(nouns, "with "+v.Noun(r))
 		}
-		return fmt.Sprintf("%s is met with %s.", capitalise(target)+v.on(v.holding[0])+v.situations, strings.Join(nouns, ", or with "))
+		return fmt.Sprintf("%s is met %s.", capitalise(target)+v.on(v.holding[0])+v.situations, joined(nouns, "or"))
 	}
 	goal := target + v.situations
 	low := where(v.rows, func(r *Row) bool { return r.Utilisation <= metrics.UtilisationLimit })

@@ -149,12 +149,14 @@ func quantities(values []float64, unit finding.Unit) string {
 }
 
 // series lists names as "a, b and c".
-func series(names []string) string {
+func series(names []string) string { return joined(names, "and") }
+
+func joined(names []string, conjunction string) string {
 	last := len(names) - 1
 	if last < 1 {
 		return strings.Join(names, "")
 	}
-	return strings.Join(names[:last], ", ") + " and " + names[last]
+	return strings.Join(names[:last], ", ") + " " + conjunction + " " + names[last]
 }
 
 // Partitioner names the partitioner of a client, such as "sarama". For "java", it returns "the Java

@@ -60,7 +60,7 @@ type Row struct {
 	Key string `json:"key,omitempty"`
 	// Migration is the name of the way in which the run adds partitions, as in [sim.AtOnce], which is the default.
 	Migration string `json:"migration,omitempty"`
-	// Variant tells the row from others of the same name, as in "overflow(decay=5s)".
+	// Variant tells the row from others of the same name, as in "decay=5s".
 	Variant string `json:"-"`
 	// Situation has the values of a sweep that are no choice of a strategy or a partition count.
 	Situation []Setting `json:"-"`

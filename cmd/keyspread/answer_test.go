@@ -178,7 +178,7 @@ func checkFirstLines(t *testing.T, answer, inAdvance, value string, rows []scree
 	if i := slices.IndexFunc(rows, func(r screenRow) bool { return strings.HasPrefix(today.name, r.name) }); i >= 0 {
 		assert.Check(t, rows[i].partitions == rows[0].partitions || strings.Contains(answer, "meets the target"+on(rows[i])))
 	}
-	named := strings.Split(verdict[2], ", or with ")
+	named := regexp.MustCompile(`(,| or) with `).Split(verdict[2], -1)
 	rows = slices.DeleteFunc(rows, func(r screenRow) bool { return r.partitions > rows[0].partitions })
 	assert.Assert(t, is.Len(named, len(rows)))
 	for i, r := range rows {

@@ -75,7 +75,7 @@ func (r Variant) Row(result *bench.Result) *Row {
 	return &Row{
 		Strategy: r.Name, Label: r.FullLabel(), Title: r.title(result.Strategy), Parameters: result.Strategy, Curve: r.curve(),
 		Sweep: r.Settings(), Reordered: result.Value("reorderedShare"),
-		Row: reports.Row{Migration: string(r.Migration), Variant: r.strategyLabel(), Result: result},
+		Row: reports.Row{Migration: string(r.Migration), Variant: r.parameters(), Result: result},
 	}
 }
 

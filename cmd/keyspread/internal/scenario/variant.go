@@ -87,6 +87,12 @@ func (r Variant) strategyLabel() string {
 	return label
 }
 
+// parameters is like strategyLabel without the name of the strategy, as in "decay=5s".
+func (r Variant) parameters() string {
+	parameters := strings.NewReplacer(r.Name+"(", "", r.Name, "", ")", "").Replace(r.strategyLabel())
+	return cmp.Or(strings.TrimSpace(parameters), "defaults")
+}
+
 // title is like FullLabel in plain words, for the strategy with its sizes, and without the swept values of the scenario.
 func (r Variant) title(sized strategy.Strategy) string {
 	parts := strategy.LabelParts(sized)
