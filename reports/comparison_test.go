@@ -43,6 +43,8 @@ func TestEveryBuiltInStrategyHasAName(t *testing.T) {
 		named[name] = true
 	}
 	assert.Equal(t, StrategyName(resultOf(&strategy.Salted{Salts: 8}, 0.5)), "Salt the 4 largest keys, with 8 salts each")
+	top := &strategy.Salted{HotSelection: strategy.HotSelection{Top: 1}, Salts: 8} // Four keys have been the largest in turn.
+	assert.Equal(t, StrategyName(resultOf(top, 0.5)), "Salt the largest key, with 8 salts")
 }
 
 func TestRowsOfOneNameAreToldApart(t *testing.T) {

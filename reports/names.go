@@ -95,10 +95,15 @@ func hotKeys(r *bench.Result, s strategy.HotSelection, hasTable bool) string {
 		return units.Plural(*r.HotKeys, "given key")
 	case s.Above != nil, hasTable:
 		return units.Plural(*r.HotKeys, "hot key")
-	case *r.HotKeys == 1:
+	}
+	n := *r.HotKeys
+	if s.Top > 0 { // HotKeys also counts the keys that were among the largest only at another time.
+		n = min(n, s.Top)
+	}
+	if n == 1 {
 		return "the largest key"
 	}
-	return fmt.Sprintf("the %s largest keys", units.FormatCount(int64(*r.HotKeys)))
+	return fmt.Sprintf("the %s largest keys", units.FormatCount(int64(n)))
 }
 
 func saltedNames(s *strategy.Salted, keys string) (title, noun string) {

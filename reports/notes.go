@@ -28,11 +28,12 @@ func (c *Comparison) notes() []string {
 	return distinct(append(notes, c.ranges()))
 }
 
-// saltedShare says why salting affects more records than the largest key has. It is empty if no row does that.
+// saltedShare says why salting affects more records than the largest key has. It is empty if no row does that
+// with a number of keys that it has chosen itself.
 func (c *Comparison) saltedShare() string {
 	for _, r := range c.Results {
-		_, salts := r.Strategy.(*strategy.Salted)
-		severalKeys := salts && r.HotKeys != nil && *r.HotKeys > 1 && !r.SplitsAnyKey
+		s, salts := r.Strategy.(*strategy.Salted)
+		severalKeys := salts && s.Top == 0 && r.HotKeys != nil && *r.HotKeys > 1 && !r.SplitsAnyKey
 		if severalKeys && c.OrderedBy == "" && r.LargestKey != nil && r.SplitShare > r.LargestKey.Share {
 			return fmt.Sprintf("With %s, the %s salted keys together send %s of the records.",
 				c.Name(r), units.FormatCount(int64(*r.HotKeys)), units.FormatPercent(r.SplitShare))
