@@ -30,7 +30,7 @@ func assumptionText(a finding.Assumption) string {
 	case finding.RecordSize:
 		return fmt.Sprintf("records of %s", value)
 	case finding.PeakWindow:
-		return fmt.Sprintf("the peak is the busiest %s of the input", value)
+		return fmt.Sprintf("the peak is the busiest window of %s", value)
 
 	// An input
 	case finding.KeyCount:

@@ -535,7 +535,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"latency limit": {
 			command: "plan example:airports -p 12 --rate 2000/s --consumer-rate 2500/s --latency-p99 8ms " +
-				"--format markdown || test $? = 3",
+				"--format html || test $? = 3",
 			want: "At risk.*the p99 latency is not safely below 8 ms",
 		},
 		"small group": {
@@ -544,26 +544,26 @@ func TestReviewFindsOverloads(t *testing.T) {
 			want: `is at [1-7]\d%`,
 		},
 		"barely overloaded": {
-			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format markdown",
-			want:    `overloaded \| 101% .* grows`,
+			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format html",
+			want:    `>overloaded<.*>101%<.*>grows<`,
 		},
 		"hopeless": {
 			command: "plan example:npm -p 12 --rate 50000/s --processing-time 100ms --memory 200MB --format markdown || test $? = 3",
-			want:    "(?s)alone needs .* of a thread.*No option both keeps up",
+			want:    "No option both keeps up.*one thread can process only",
 		},
 		"write limit": { // The consumers are at 47.6%, so their bars would be green.
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 5000/s --partition-rate 2000/s --format html",
-			want:    `(?s)>Overloaded<.*The busiest partition runs at 119% today.*today&#39;s count alone: 1\d,\d00/s on 24`,
+			want:    `(?s)>Overloaded<.*The busiest partition runs at 119% today.*today&#39;s count alone: 1\d,\d00 records/s on 24`,
 		},
 		"write limit and growth": {
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 2500/s --partition-rate 2000/s " +
-				"--growth 10%/y --horizon 1y --format markdown",
-			want: `Overloaded.*One partition receives 131%`,
+				"--growth 10%/y --horizon 1y --format html",
+			want: `Overloaded.*One partition gets 131%`,
 		},
 		"too few consumers allowed": { // Plain hashing needs 36.
 			command: "plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --max-consumers 8 " +
 				"--format markdown || test $? = 3",
-			want: "No plan handles .* with at most 8 consumers.*13 consumers, with pinning",
+			want: "(?s)No plan handles .* with at most 8 consumers.*13 consumers, with pinning",
 		},
 		"a tenant without simulated records": {
 			"key,count,tenant\na,9000000,big\nb,8000000,big\nc,1,small\n",
