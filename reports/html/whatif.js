@@ -10,7 +10,7 @@ function addWhatIf(form) {
 
   const needsRun = "needs a new run";
   const labels = { "fine": "within the target", "at-risk": "above the target", "overloaded": "overloaded" };
-  const verdicts = { "fine": "fits", "at-risk": "above limit", "overloaded": "overloaded" };
+  const verdicts = { "fine": "works", "at-risk": "above the target", "overloaded": "overloaded" };
   const rounding = 1e-9;
   const toneOf = (x, highest = limit) => x > 1 + rounding ? "overloaded" : x > highest + rounding ? "at-risk" : "fine";
   const round = (x, digits) => Number(x.toPrecision(digits));
@@ -47,10 +47,10 @@ function addWhatIf(form) {
     let text = verdicts[tone];
     if (toneOf(write, writeLimit) !== "fine" && write > consumer) {
       tone = toneOf(write, writeLimit);
-      text = "write limit";
+      text = "above the write limit";
     }
     if (tone === "fine" && unconfirmed) return { text: needsRun };
-    if (tone === "fine" && caveat) return { text: `fits, but ${caveat}`, tone: "" };
+    if (tone === "fine" && caveat) return { text: `keeps up; ${caveat}`, tone: "" };
     return { text, tone };
   }
 
@@ -112,12 +112,12 @@ function addWhatIf(form) {
     svg.ariaLabel = title;
   }
 
-  // The table after the controls starts with the name of each remedy, and its verdict.
-  function remediesWith(tone) {
+  // The table after the controls starts with the name of each option, and its verdict.
+  function optionsWith(tone) {
     return all("tbody tr", form.nextElementSibling)
       .filter(row => row.cells[1].dataset.tone === tone)
       .map(row => row.cells[0].firstChild.textContent)
-      .join(", ");
+      .join("; ");
   }
 
   function restore() {
@@ -142,10 +142,10 @@ function addWhatIf(form) {
     const title = `What if: ${inUnit(rate.valueAsNumber, 6)}, throughput ${inUnit(throughput.valueAsNumber, 6)}`;
     cells.forEach(cell => rescaleCell(cell, factor));
     charts.forEach(svg => rescaleChart(svg, factor, title));
-    const [fitting, unknown] = [remediesWith("fine"), remediesWith("stale")];
+    const [fitting, unknown] = [optionsWith("fine"), optionsWith("stale")];
     const none = `No ${unknown && "other "}allowed plan is within the target at ${inUnit(rate.valueAsNumber, 6)}, as sized below.`;
     output.textContent = unknown && `Unknown without a new run: ${unknown}. `;
-    output.textContent += fitting ? `Remedies that fit as sized: ${fitting}.` : none;
+    output.textContent += fitting ? `Options that work as sized: ${fitting}.` : none;
   }
 
   form.addEventListener("input", update);

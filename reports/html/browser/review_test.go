@@ -62,10 +62,10 @@ func (b tab) enter(rate, throughput float64) {
 	}
 }
 
-// remedy returns the texts in a row of the first table, by column.
-func (b tab) remedy(name string) map[string]string {
+// option returns the texts in a row of the first table, by column. The row is the first whose name starts with the given text.
+func (b tab) option(name string) map[string]string {
 	return value[map[string]string](b, `const [header, ...rows] = all("table")[0].rows;
-		const row = rows.find(r => r.cells[0].firstChild.textContent === %q);
+		const row = rows.find(r => r.cells[0].firstChild.textContent.startsWith(%q));
 		Object.fromEntries([...row.cells].map((c, i) => [header.cells[i].textContent, c.textContent]))`, name)
 }
 
@@ -77,15 +77,15 @@ func (b tab) drawnUtilisation() float64 {
 }
 
 func testWhatIf(t *testing.T, chromium context.Context) {
-	verdicts := map[document.Tone]string{document.Fine: "fits", document.AtRisk: "above limit", document.Overloaded: "overloaded"}
+	verdicts := map[document.Tone]string{document.Fine: "works", document.AtRisk: "above the target", document.Overloaded: "overloaded"}
 	for _, c := range []struct {
-		choice, input, flags string
+		choice, row, input, flags string
 		rate, throughput     float64
 	}{
-		{"partitions", "example:airports", "--consumer-rate 2500/s", 20000, 2500},
-		{"pinned", "example:airports", "--consumer-rate 2500/s", 20000, 2500},
-		{"salted", "example:wikipedia", "--consumer-rate 1000/s", 6000, 1000},
-		{"threads", "example:npm", "--processing-time 50ms --consumers 5", 2000, 20},
+		{"partitions", "Grow to", "example:airports", "--consumer-rate 2500/s", 20000, 2500},
+		{"pinned", "Pin ", "example:airports", "--consumer-rate 2500/s", 20000, 2500},
+		{"salted", "Salt ", "example:wikipedia", "--consumer-rate 1000/s", 6000, 1000},
+		{"threads", "Give each consumer", "example:npm", "--processing-time 50ms --consumers 5", 2000, 20},
 	} {
 		t.Run(c.choice, func(t *testing.T) {
 			path := filepath.Join(cmp.Or(*screenshots, t.TempDir()), "what-if-"+c.choice+".html")
@@ -94,28 +94,28 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 			mustExit(t, command+"plan.json", 0)
 			b := openTab(t, chromium, path, true)
 			original := value[string](b, `all("main")[0].innerHTML`)
-			reviewed := b.remedy(c.choice)
+			reviewed := b.option(c.row)
 			for _, factor := range [][2]float64{{0.5, 1}, {1.5, 0.75}, {1, 2}, {1.25, 1}} {
 				rate, throughput := c.rate*factor[0], c.throughput*factor[1]
 				want := engineUtilisation(t, c.input, rate, throughput)
 				b.enter(rate, throughput)
-				row := b.remedy(c.choice)
-				assert.Check(t, is.Equal(row["utilisation"], units.FormatUtilisation(want, 0.8)))
-				assert.Check(t, is.Equal(row["verdict"], verdicts[document.ToneOf(want, 0.8)]))
-				assert.Check(t, is.Equal(row["limit reached at"], units.FormatRate(units.Round(0.8*rate/want, 3))))
+				row := b.option(c.row)
+				assert.Check(t, is.Equal(row["Busiest consumer"], units.FormatUtilisation(want, 0.8)))
+				assert.Check(t, is.Equal(row["Verdict"], verdicts[document.ToneOf(want, 0.8)]))
+				assert.Check(t, is.Equal(row["Reaches the target at"], units.FormatRate(units.Round(0.8*rate/want, 3))))
 				assert.Check(t, scalar.EqualWithinAbs(b.drawnUtilisation(), want, 0.01), "drawn: %g, want %g", b.drawnUtilisation(), want)
-				listed := strings.Contains(value[string](b, `all("output")[0].textContent`), c.choice)
+				listed := strings.Contains(value[string](b, `all("output")[0].textContent`), c.row)
 				assert.Check(t, is.Equal(listed, want <= 0.8))
 				assert.Check(t, is.Equal(row["p99 latency"], "was "+reviewed["p99 latency"]))
-				assert.Check(t, is.Equal(row["split"], "was "+reviewed["split"]))
-				assert.Check(t, is.Regexp("^was ", b.remedy("overflow")["utilisation"]))
-				assert.Check(t, is.Equal(b.remedy("overflow")["verdict"], "needs a new run"))
+				assert.Check(t, is.Equal(row["Ordering loss"], "was "+reviewed["Ordering loss"]))
+				assert.Check(t, is.Regexp("^was ", b.option("Overflow")["Busiest consumer"]))
+				assert.Check(t, is.Equal(b.option("Overflow")["Verdict"], "needs a new run"))
 			}
 			if *screenshots != "" {
 				b.saveScreenshots(path)
 			}
 			b.enter(c.rate*0.8002/engineUtilisation(t, c.input, c.rate, c.throughput), c.throughput)
-			assert.Check(t, is.Equal(b.remedy(c.choice)["utilisation"], "80.02%"))
+			assert.Check(t, is.Equal(b.option(c.row)["Busiest consumer"], "80.02%"))
 			b.enter(c.rate, 0)
 			assert.Check(t, b.count(".rescaled") == 0 && b.count("output:not(:empty)") == 1, "0 is not rejected")
 			b.enter(1, 1)
@@ -137,7 +137,7 @@ func testWhatIfPercentages(t *testing.T, chromium context.Context) {
 			0.996 * limit, 0.9999 * limit, limit, limit + 1e-10, limit + 1e-8, limit + 1e-4, limit + 0.004,
 		} {
 			half := &document.Rescale{Shows: document.Utilisation, Consumer: x / 2}
-			table.Add(document.Cell{Column: "remedy", Value: "any"}, document.Cell{Column: "load", Value: x / 2, Rescale: half})
+			table.Add(document.Cell{Column: "Option", Value: "any"}, document.Cell{Column: "load", Value: x / 2, Rescale: half})
 			want = append(want, units.FormatUtilisation(x, limit))
 		}
 		b := openDocument(t, chromium, &d)
@@ -153,8 +153,8 @@ func testWhatIfWrites(t *testing.T, chromium context.Context) {
 	mustExit(t, "plan example:flights --tenant - -p 12 --to 24 --rate 100MB/s --consumer-rate 20MB/s -o "+path, 0)
 	b := openTab(t, chromium, path, true)
 	b.enter(150, 200)
-	row := b.remedy("today")
-	assert.Check(t, is.Equal(row["verdict"], "write limit"))
-	assert.Check(t, is.Equal(row["limit reached at, per second"], "83 MB/s"))
+	row := b.option("Today")
+	assert.Check(t, is.Equal(row["Verdict"], "above the write limit"))
+	assert.Check(t, is.Equal(row["Reaches the target at, per second"], "83 MB/s"))
 	assert.Check(t, scalar.EqualWithinAbs(b.drawnUtilisation(), 1.5*0.511, 0.01), "drawn: %g", b.drawnUtilisation())
 }

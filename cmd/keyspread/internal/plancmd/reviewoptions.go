@@ -78,7 +78,7 @@ func (v optionTable) whatIf() *document.WhatIf {
 	if verdict.Shows == document.NeedsRun || verdict.Unconfirmed {
 		return nil
 	}
-	unit, size := "records/s", 1.0
+	unit, size := "/s", 1.0
 	if v.Demand.By == placement.Bytes {
 		unit, size = "MB/s", 1e6
 	}
