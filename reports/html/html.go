@@ -82,8 +82,11 @@ func newSection(d *document.Page, id string, level int, verbose bool) (*section,
 			return nil, err
 		}
 	}
-	assumptions := d.AssumptionTable(true) // A page has room for all.
-	s.Assumed = newTables("", assumptions.Rows, assumptions.SplitColumns(assumptions.Rows, true))
+	shown, all := d.AssumptionTable(verbose), d.AssumptionTable(true)
+	s.Assumed = newTables("", shown.Rows, shown.SplitColumns(shown.Rows, true))
+	if len(all.Rows) > len(shown.Rows) {
+		s.MoreTables = append(s.MoreTables, newTables("All assumptions", all.Rows, all.SplitColumns(all.Rows, true))...)
+	}
 	var err error
 	if s.Figures, err = newFigures(d.Charts, level); err != nil {
 		return nil, err

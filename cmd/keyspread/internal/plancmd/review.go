@@ -93,7 +93,7 @@ func (v review) opening() *document.Document {
 		return d
 	}
 	d.Decision = decision{v.planView}.decide()
-	d.Facts = slices.DeleteFunc(facts{v.planView}.list(), func(f document.Fact) bool { return slices.Contains(statedElsewhere, f.Label) })
+	d.Facts = slices.DeleteFunc(facts{v.planView}.list(), v.statesElsewhere)
 	if summary := (tenants{v.planView}).summary(); summary != "" {
 		d.Facts = append(d.Facts, document.Fact{Label: "Tenants", Text: summary})
 	}
@@ -108,8 +108,19 @@ func (v review) opening() *document.Document {
 	return d
 }
 
-// statedElsewhere has the labels of the facts that the status and the evidence of a review give.
-var statedElsewhere = []string{"Measured", "Peak"}
+// statesElsewhere reports whether the status, the table of options or the evidence has a fact. With growth, the status is for
+// the horizon, and not for today.
+func (v review) statesElsewhere(f document.Fact) bool {
+	switch f.Label {
+	case "Measured", "Peak":
+		return true
+	case "Today":
+		return !v.hasHorizon()
+	case "Latency":
+		return !v.best.LetsBurstsWait()
+	}
+	return false
+}
 
 func (v review) evidenceSection() *document.Document {
 	s := &document.Document{Title: "Evidence"}
@@ -151,7 +162,7 @@ func (v review) assumptionSection() *document.Document {
 			words.RecordsRead(v.page.Records, v.Findings), words.KeysRead(v.page.Keys, v.Findings))
 	}
 	s.Note("The topic gets %s %s, and one %s processes %s.", v.rate(v.Need.Rate), v.when(), v.worker(), v.rate(v.Demand.ConsumerRate))
-	s.Note("The producers use %s, and the consumers the %s assignor.", reports.Partitioner(v.Hashing.Client.Name), v.Demand.Assignor)
+	s.Note("The producers use %s.", reports.Partitioner(v.Hashing.Client.Name))
 	s.Note("Lag and latency are simulated for Java clients. Brokers are never a bottleneck.")
 	v.addAssumptions(s)
 	costs := details{v.planView}.costTable()

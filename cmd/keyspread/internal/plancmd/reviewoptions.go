@@ -59,6 +59,7 @@ func isOverloaded(p *plan.Proposal) bool { return p.Utilisation > 1 }
 // delayTable says who waits under each plan that has an overload. The other plans delay nobody.
 func (v optionTable) delayTable(plans []*plan.Proposal) *document.Table {
 	t := &document.Table{Title: "Who is delayed " + v.when() + ", apart from any key that is too large by itself"}
+	t.Folded = v.Oversized != nil // The first chart then has these figures.
 	for _, p := range plans {
 		if !isOverloaded(p) {
 			continue
@@ -139,11 +140,12 @@ func (v optionTable) figures(p *plan.Proposal) document.Row {
 	}
 	lasts = lasts.If(p.Quotas.HeldBack() == nil)
 	group := cell.Count("Consumers", p.Consumers)
+	group.Gloss = "on " + units.Plural(p.Partitions, "partition")
 	if p.Threads > 1 {
-		group.Gloss = fmt.Sprintf("%d threads each", p.Threads)
+		group.Gloss = fmt.Sprintf("%d threads each, on %s", p.Threads, units.Plural(p.Partitions, "partition"))
 	}
 	return document.Row{
-		follows(document.Utilisation, busiest), cell.Count("Partitions", p.Partitions), group,
+		follows(document.Utilisation, busiest), group,
 		follows(document.HighestRate, lasts), follows(document.NeedsRun, chanceCell(p)),
 		follows(document.NeedsRun, latencyCell(p)),
 		follows(document.NeedsRun, orderingLossCell(p)),

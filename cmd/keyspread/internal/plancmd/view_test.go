@@ -57,7 +57,7 @@ func TestReviewHasTheFactsOfTheScreen(t *testing.T) {
 		page := pageOf(t, name)
 		var want []document.Fact
 		for _, f := range Screen(&PlanScreen{File: page.File}).Facts {
-			if !slices.Contains(statedElsewhere, f.Label) {
+			if !(review{planView: page.view()}).statesElsewhere(f) {
 				want = append(want, document.Fact{Label: f.Label, Text: flag.ReplaceAllString(f.Text, "$1")})
 			}
 		}
