@@ -31,7 +31,7 @@ func AddBrokers(d *document.Document, r *cluster.Report) {
 	const maxRows, busiest = 9, 5
 	note := d.Note
 	if rows := brokerRows(r); r.Assumed == r.Partitions {
-		d.Note("Brokers (simulated): %s.", BrokerSummary(r))
+		d.Note("%s", BrokerSummary(r))
 		d.VerboseTable("").Rows = rows
 		note = d.Explain
 	} else if len(rows) <= maxRows {
@@ -71,38 +71,36 @@ func AddBrokers(d *document.Document, r *cluster.Report) {
 		units.FormatRatio(r.LeaderImbalance))
 }
 
-// BrokerSummary returns the highest load on any broker as a phrase, such as "17.4 MB/s in, 17.4 MB/s out and 3.5 TB of
-// disk on the busiest of 3". The phrase has about 78 characters at most, unless it adds the live data of a compacted
-// topic. A nil report gives an empty string.
+// BrokerSummary gives the highest simulated load on any broker, in whole sentences. A nil report gives an empty string.
 func BrokerSummary(r *cluster.Report) string {
 	if r == nil {
 		return ""
 	}
 	b := highest(r)
-	in := units.Rate{PerSecond: b.NetworkIn, Bytes: r.Bytes}.Format()
-	out := units.Rate{PerSecond: b.NetworkOut, Bytes: r.Bytes}.Format()
+	in := units.Rate{PerSecond: b.NetworkIn, Bytes: r.Bytes}.InWords()
+	out := units.Rate{PerSecond: b.NetworkOut, Bytes: r.Bytes}.InWords()
 	disk := units.FormatBytes(b.Disk) + " of disk"
 	if !r.Bytes {
-		disk = units.FormatNumber(b.Disk) + " records"
+		disk = "room for " + units.FormatNumber(b.Disk) + " records"
 	}
 	if b.DiskAtMost {
 		disk = "at most " + disk
 	}
-	where := fmt.Sprint("on the busiest of ", len(r.Brokers))
+	broker := fmt.Sprintf("The busiest of %d brokers", len(r.Brokers))
 	if len(r.Brokers) == 1 {
-		where = "on the only broker"
+		broker = "The only broker"
 	}
 	switch {
 	case b.Live > 0:
-		return fmt.Sprintf("%s in, %s out and %s %s, including %s of live data", in, out, disk, where, units.FormatBytes(b.Live))
+		return fmt.Sprintf("%s would receive %s, send %s and need %s, including %s of live data.", broker, in, out, disk, units.FormatBytes(b.Live))
 	case b.Disk > 0:
-		return fmt.Sprintf("%s in, %s out and %s %s", in, out, disk, where)
+		return fmt.Sprintf("%s would receive %s, send %s and need %s.", broker, in, out, disk)
 	case b.NetworkOut > 0:
-		return fmt.Sprintf("%s in and %s out %s", in, out, where)
+		return fmt.Sprintf("%s would receive %s and send %s.", broker, in, out)
 	case b.LeaderShare > 0:
-		return fmt.Sprintf("%s of the leader load %s", units.FormatPercent(b.LeaderShare), where)
+		return fmt.Sprintf("%s would lead the partitions of %s of the load.", broker, units.FormatPercent(b.LeaderShare))
 	}
-	return units.Plural(b.Leaders, "leader") + " " + where
+	return fmt.Sprintf("%s would lead %s.", broker, units.Plural(b.Leaders, "partition"))
 }
 
 // highest returns the busiest broker, with the highest input and disk of any. The one that sends most may not hold most.

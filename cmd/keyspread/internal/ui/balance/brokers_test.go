@@ -19,7 +19,7 @@ func TestBrokerUnits(t *testing.T) {
 		traffic := cluster.Traffic{Peak: [][]float64{rates}, Mean: rates, Bytes: bytes, RetentionSeconds: 3600}
 		d := new(document.Document)
 		AddBrokers(d, l.Grow(3).Load(traffic))
-		assert.Equal(t, strings.Count(strings.TrimSpace(text(t, d)), "\n"), 0)
+		assert.Check(t, len(d.Notes) == 1 && !strings.Contains(strings.TrimSpace(text(t, d)), "\n\n"), "the default output is one sentence")
 		d.Verbose = true
 		got += text(t, d)
 	}
@@ -28,12 +28,12 @@ func TestBrokerUnits(t *testing.T) {
 
 func TestBrokerSummary(t *testing.T) {
 	for want, second := range map[string]cluster.Broker{
-		"2 MB/s in and 3 MB/s out on the busiest of 2":                                              {NetworkIn: 2e6},
-		"1 MB/s in, 3 MB/s out and at most 7 GB of disk on the busiest of 2":                        {Disk: 7e9, DiskAtMost: true},
-		"1 MB/s in, 3 MB/s out and 7 GB of disk on the busiest of 2, including 400 MB of live data": {Disk: 7e9, Live: 4e8},
+		"2 MB/s and send 3 MB/s.":                                                   {NetworkIn: 2e6},
+		"1 MB/s, send 3 MB/s and need at most 7 GB of disk.":                        {Disk: 7e9, DiskAtMost: true},
+		"1 MB/s, send 3 MB/s and need 7 GB of disk, including 400 MB of live data.": {Disk: 7e9, Live: 4e8},
 	} {
 		r := &cluster.Report{Bytes: true, Brokers: []cluster.Broker{{NetworkIn: 1e6, NetworkOut: 3e6}, second}}
-		assert.Equal(t, BrokerSummary(r), want)
+		assert.Equal(t, BrokerSummary(r), "The busiest of 2 brokers would receive "+want)
 	}
 }
 
