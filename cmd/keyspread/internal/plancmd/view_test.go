@@ -3,7 +3,6 @@ package plancmd
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"

@@ -3,7 +3,6 @@ package plancmd
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -91,8 +90,7 @@ func everyKeyName(keys []plan.HotKey) string {
 	for _, k := range keys {
 		names = append(names, words.Name(k.Key))
 	}
-	last := len(names) - 1
-	return strings.Join(names[:last], ", ") + " and " + names[last]
+	return words.Series(names, "and")
 }
 
 // keyCount is like keyNames, but only counts real keys.

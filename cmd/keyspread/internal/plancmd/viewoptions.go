@@ -174,10 +174,10 @@ func (o options) nouns(rows []*plan.Proposal, matches func(*plan.Proposal) bool)
 			names = append(names, optionNoun(p.Choice))
 		}
 	}
-	if last := len(names) - 1; last > 0 {
-		return strings.Join(names[:last], ", ") + " or " + names[last]
+	if names == nil {
+		return ""
 	}
-	return strings.Join(names, "")
+	return words.Series(names, "or")
 }
 
 // cost lists what speaks against an option, the gravest first.

@@ -73,6 +73,8 @@ func (v planView) basis() string {
 	assumesWindow := slices.ContainsFunc(v.Assumptions, func(a finding.Assumption) bool { return a.Setting == finding.PeakWindow })
 	if v.Premise.WindowSeconds > 0 && !assumesWindow {
 		list = append(list, fmt.Sprintf("The peak is the busiest window of %s.", units.FormatSeconds(v.Premise.WindowSeconds)))
+	} else if v.Premise.Load == words.BusiestWindow && !assumesWindow {
+		list = append(list, "The peak is the busiest window of the traffic.")
 	}
 	if v.hasOldKey() {
 		list = append(list, fmt.Sprintf("Today's figures are for the key %s, and all others for the new key.", v.Keys.Candidates[0].Key))
