@@ -15,7 +15,7 @@ import (
 
 // assumptions returns Advice.Assumptions. The given demand is the caller's, in which a zero asks for the default.
 func (p *planner) assumptions(given Demand, a *Advice) []finding.Assumption {
-	return slices.Concat(p.assumedOfTopic(given, a), p.assumedOfGroup(given, a), p.assumedOfTraffic(given, a))
+	return slices.Concat(p.assumedOfTopic(given, a), p.assumedOfGroup(given, a), p.assumedOfTraffic(given, a), p.assumedOfModel())
 }
 
 func (p *planner) assumedOfTopic(given Demand, a *Advice) (list []finding.Assumption) {
@@ -94,4 +94,14 @@ func (p *planner) assumedOfTraffic(given Demand, a *Advice) (list []finding.Assu
 		list = append(list, finding.Assumption{Setting: finding.RecordSize, Value: d.recordBytes(), Unit: finding.Bytes, Minor: !decides})
 	}
 	return list
+}
+
+// assumedOfModel returns the settings of the simulations. They change no load, and so decide only under a latency target.
+func (p *planner) assumedOfModel() (list []finding.Assumption) {
+	d := p.demand
+	minor := d.LatencyP99Seconds == 0
+	if !d.ConstantTimes {
+		list = append(list, finding.Assumption{Setting: finding.ProcessingTimes, Name: d.Distribution().String(), Minor: minor})
+	}
+	return append(list, finding.Assumption{Setting: finding.KafkaProperties, Minor: minor})
 }

@@ -1,0 +1,48 @@
+package plan_test
+
+import (
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+func adviseForBytes(t *testing.T, d plan.Demand) (_ *plan.Advice, shown []finding.Setting) {
+	t.Helper()
+	d.By, d.ConsumerRate, d.AssumeEvenLoad = placement.Bytes, 40e6, true
+	d.MaxSimulatedRecords, d.MaxNamings = 2000, 5
+	a, err := plan.Advise(t.Context(), nil, partition.Topic{}, d)
+	assert.NilError(t, err)
+	for _, assumption := range a.Assumptions {
+		if !assumption.Minor {
+			shown = append(shown, assumption.Setting)
+		}
+	}
+	return a, shown
+}
+
+func TestAdviceRecordsOnlyTheDefaults(t *testing.T) {
+	_, shown := adviseForBytes(t, plan.Demand{PeakRate: 200e6})
+	assert.DeepEqual(t, shown, []finding.Setting{finding.PartitionRate, finding.RoomToGrow, finding.Target, finding.EvenKeys})
+
+	_, shown = adviseForBytes(t, plan.Demand{PeakRate: 200e6, PartitionRate: plan.DefaultPartitionRate(), Utilisation: 0.8, To: 48})
+	assert.DeepEqual(t, shown, []finding.Setting{finding.NoGrowth, finding.EvenKeys})
+
+	// The whole topic fits one partition many times over.
+	_, shown = adviseForBytes(t, plan.Demand{PeakRate: 1e6})
+	assert.DeepEqual(t, shown, []finding.Setting{finding.RoomToGrow, finding.Target, finding.EvenKeys})
+}
+
+// The count for the consumers alone is the one that a plan has if the write limit is out of the way.
+func TestCountForConsumersAlone(t *testing.T) {
+	limited, _ := adviseForBytes(t, plan.Demand{PeakRate: 200e6})
+	free, _ := adviseForBytes(t, plan.Demand{PeakRate: 200e6, PartitionRate: units.Rate{PerSecond: 1e9, Bytes: true}})
+	assert.Equal(t, limited.Plans[0].Partitions, 96)
+	assert.Equal(t, limited.Count.ForConsumers, free.Plans[0].Partitions)
+	assert.Equal(t, free.Count.ForConsumers, 0)
+}
