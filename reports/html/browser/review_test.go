@@ -80,7 +80,7 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 	verdicts := map[document.Tone]string{document.Fine: "works", document.AtRisk: "above the target", document.Overloaded: "overloaded"}
 	for _, c := range []struct {
 		choice, row, input, flags string
-		rate, throughput     float64
+		rate, throughput          float64
 	}{
 		{"partitions", "Grow to", "example:airports", "--consumer-rate 2500/s", 20000, 2500},
 		{"pinned", "Pin ", "example:airports", "--consumer-rate 2500/s", 20000, 2500},

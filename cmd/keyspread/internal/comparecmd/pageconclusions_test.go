@@ -73,9 +73,9 @@ func TestConclusionsFollowTheFigures(t *testing.T) {
 func TestASubsetGetsOnlyItsOwnConclusions(t *testing.T) {
 	for want, removed := range map[string][]string{
 		"On orders, the same keys are hot all the time. These strategies always meet the target there: none.": {"key-hash", "table", "wasteful", "spray", "clicks", "more", "loud"},
-		"With key hashing, every consumer is within the 80% target on more.":                                         {"orders", "clicks", "loud", "about"},
-		"When the topic grows, ring moves 20% of the keys.":                                                            {"orders", "clicks", "loud", "key-hash"},
-		"An operation takes 5 ns in Mine/workload=more/strategy=ring.":                                                 {"orders", "clicks", "loud", "key-hash", "about"},
+		"With key hashing, every consumer is within the 80% target on more.":                                  {"orders", "clicks", "loud", "about"},
+		"When the topic grows, ring moves 20% of the keys.":                                                   {"orders", "clicks", "loud", "key-hash"},
+		"An operation takes 5 ns in Mine/workload=more/strategy=ring.":                                        {"orders", "clicks", "loud", "key-hash", "about"},
 	} {
 		assert.Check(t, is.DeepEqual(conclusionsOf(t, withoutRuns(ownSuite, removed...)), []string{want}))
 	}
