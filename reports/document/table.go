@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
 )
@@ -36,7 +37,7 @@ type RowSource func(add func(cells ...Cell) bool) error
 // A Cell is one value in a table.
 type Cell struct {
 	Column string // the heading of the column that the cell belongs to
-	// Value is a string, bool, int64, float64, [Interval] or [Key]. It is nil if the value is unknown.
+	// Value is a string, bool, int64, float64, [Interval], [List] or [Key]. It is nil if the value is unknown.
 	Value any
 	// Unit selects the formatting of a number.
 	Unit units.Kind
@@ -68,6 +69,11 @@ func (r Row) IsHeading() bool { return len(r) == 1 && r[0].heading }
 type Interval struct {
 	Median, Low, High float64 // in the unit of the cell
 }
+
+// A List is several phrases in one cell. Text output starts a line for each, and other formats put semicolons between them.
+type List []string
+
+func (l List) String() string { return strings.Join(l, "; ") }
 
 // A Key is a string that CSV output does not protect against spreadsheet formulas, so that scripts
 // can join the output with their input.
@@ -217,6 +223,13 @@ type column struct {
 	group, short string // see [Cell.Under]
 	headings     []int  // the indices of the cells that are a [Heading]
 	signed       []int  // the indices of the cells that start with the sign of [Cell.Judged]
+	lists        []listAt
+}
+
+// A listAt is a [List] with the index of its cell.
+type listAt struct {
+	index int
+	items List
 }
 
 // pageRows bounds the memory that a streamed table needs.
@@ -264,6 +277,9 @@ func columnsOf(rows []Row, verbose bool, escape func(string) string) []column {
 				c.numeric = true
 			case string: // A word with a unit, such as "none", stands for a number.
 				c.numeric = c.numeric || cell.Unit != ""
+			}
+			if list, isList := cell.Value.(List); isList {
+				c.lists = append(c.lists, listAt{1 + i, list})
 			}
 			if cell.signed && cell.Tone.Sign() != "" {
 				c.signed = append(c.signed, 1+i)

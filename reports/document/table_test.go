@@ -36,3 +36,10 @@ func TestColumnsShareAHeading(t *testing.T) {
 	assert.NilError(t, Encode(&text, Text, d))
 	assert.Check(t, !table.Fits() && strings.Contains(text.String(), "keys moved"))
 }
+
+func TestListHasALineForEachItem(t *testing.T) {
+	var d Document
+	d.Table("").Add(Cell{Column: "Option", Value: "Grow"}, Cell{Column: "Cost", Value: List{"a pause", "more\x1bdisk"}})
+	assert.Equal(t, encode(t, Text, &d), "Option  Cost\nGrow    a pause\n        more\\x1bdisk\n")
+	assert.Check(t, strings.Contains(encode(t, Markdown, &d), "| Grow | a pause; more"))
+}

@@ -163,6 +163,7 @@ func (t *textWriter) table(table *Table) error {
 	title := table.Title
 	return table.eachPage(t.verbose, EscapeText, func(columns []column) {
 		alignSigns(columns)
+		breakLists(columns)
 		if short, fits := underGroups(title, columns); fits {
 			t.block(groupLine(EscapeText(title), short), alignColumns(short))
 			return
@@ -186,6 +187,19 @@ func alignSigns(columns []column) {
 		for _, i := range c.signed {
 			padding := strings.Repeat(" ", width-text.StringWidth(c.cells[i]))
 			c.cells[i] = strings.Replace(c.cells[i], " ", " "+padding, 1)
+		}
+	}
+}
+
+// breakLists gives each item of a [List] a line of its own.
+func breakLists(columns []column) {
+	for _, c := range columns {
+		for _, list := range c.lists {
+			var lines []string
+			for _, item := range list.items {
+				lines = append(lines, EscapeText(item))
+			}
+			c.cells[list.index] = strings.Join(lines, "\n")
 		}
 	}
 }
@@ -269,7 +283,11 @@ func wrapColumns(columns []column) {
 		}
 		width := max(maxWidth(c.cells)-excess, minWrapWidth)
 		for i := 1; i < len(c.cells); i++ {
-			c.cells[i] = Wrap(c.cells[i], width, " ")
+			lines := strings.Split(c.cells[i], "\n")
+			for j, line := range lines {
+				lines[j] = Wrap(line, width, " ")
+			}
+			c.cells[i] = strings.Join(lines, "\n")
 		}
 	}
 }
