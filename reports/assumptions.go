@@ -115,7 +115,7 @@ func assumptionText(a finding.Assumption) string {
 	case finding.MaxThreads:
 		return fmt.Sprintf("at most %s threads in a consumer", value)
 	case finding.WaitingHandler:
-		return "threads add capacity, because the handler mostly waits"
+		return "the handler mostly waits for I/O, so threads help"
 	case finding.ConsumerClient:
 		return fmt.Sprintf("the consumers use %s, with its default settings", a.Name)
 	}

@@ -90,7 +90,8 @@ func (a alternatives) speedUp() string {
 		return threaded
 	case d.PerThread && f.KeyUtilisation > a.limit() && d.MaxThreads > 1 && d.LatencyP99Seconds == 0:
 		// Threads can do the rest, so only the largest key sets the factor.
-		return fmt.Sprintf("Process each record %s as fast, and add threads to the consumers.", times(f.KeyUtilisation/a.limit()))
+		return fmt.Sprintf("To reach %s with every key in order, process each record %s as fast, and add threads to the consumers.",
+			a.target(), times(f.KeyUtilisation/a.limit()))
 	case !plan.Threads.RunsOn(a.Hashing.Client, d.Consumer()): // A stream thread takes one record at a time.
 		return fmt.Sprintf("Keep %s, and process each record %s as fast.", size, times(f.Factor))
 	case f.KeyUtilisation > a.limit() || d.PerThread: // One key cannot use several threads, or the user has limited them.

@@ -36,18 +36,26 @@ func (a answer) sentences() []string {
 
 // changes returns the instructions that lead to a plan. A step that cannot be undone comes first.
 func (a answer) changes(p *plan.Proposal) []string {
-	const lasting = "Adding partitions cannot be undone, and can lose records unless you follow the steps."
-	needless := a.whatWouldDo(p)
-	switch {
-	case !a.grows(p):
-		return words.NonEmpty([]string{a.hashing(p), routingOf(p), a.size(p), spare(p)})
-	case needless != "":
-		grow := fmt.Sprintf("If you still want them, grow the topic from %d to %d partitions, and run %s.",
-			a.Today.Partitions, p.Partitions, groupOf(p))
-		return words.NonEmpty([]string{needless, grow, lasting, a.hashing(p), routingOf(p), spare(p)})
+	var pause, later string
+	if (rollout{a.planView}).to(p).Pauses() {
+		pause = "The producers must stop during the rollout."
 	}
-	grow := fmt.Sprintf("Grow the topic from %d to %d partitions, and run %s.", a.Today.Partitions, p.Partitions, groupOf(p))
-	return words.NonEmpty([]string{grow, lasting, a.hashing(p), routingOf(p), spare(p)})
+	if p.ConsumersToday > 0 {
+		later = "That group is for today's peak, and must grow later."
+	}
+	if !a.grows(p) {
+		return words.NonEmpty([]string{a.hashing(p), routingOf(p), words.Paragraph(a.size(p), spare(p), later), pause})
+	}
+	format := "Grow the topic from %d to %d partitions, and run %s."
+	needless := a.whatWouldDo(p)
+	if needless != "" {
+		format = "If you still want them, grow the topic from %d to %d partitions, and run %s."
+	}
+	return words.NonEmpty([]string{
+		needless, fmt.Sprintf(format, a.Today.Partitions, p.Partitions, groupOf(p)),
+		words.Paragraph("Adding partitions cannot be undone, and can lose records unless you follow the steps.", pause),
+		a.hashing(p), routingOf(p), words.Paragraph(spare(p), later),
+	})
 }
 
 // size gives the topic and the group of a plan that adds no partitions to an existing topic.
@@ -71,7 +79,7 @@ func spare(p *plan.Proposal) string {
 	if p.Consumers <= p.Partitions || p.Remedy() == plan.ShareGroup {
 		return ""
 	}
-	return "Each partition then has a consumer of its own, and an idle one takes over in a restart."
+	return "One consumer is a standby, which takes over if another stops."
 }
 
 // hashing is for producers that must change their key, or go back to their own partitioner.
@@ -90,9 +98,9 @@ func routingOf(p *plan.Proposal) string {
 	salted := steps.SaltedKeys(p)
 	switch {
 	case p.Choice == plan.Overflow:
-		return "Use keyspread's overflow partitioner in every producer. It diverts records from busy partitions."
+		return "Use keyspread's overflow partitioner in every producer. It diverts records from busy partitions, so any key can lose its order."
 	case len(p.Pools) == 1 || p.Choice == plan.Quota:
-		return "Give every tenant a quota in the producers."
+		return "Give every tenant a quota, with a rate limiter in the producers, so that one tenant's surge cannot delay the others."
 	case len(p.Pools) > 1:
 		return fmt.Sprintf("Dedicate partitions to %s, and give every tenant a quota in the producers.",
 			units.Plural(len(p.Pools)-1, "large tenant"))
@@ -103,10 +111,10 @@ func routingOf(p *plan.Proposal) string {
 	case p.Choice == plan.NoKey:
 		return "Send a null key from every producer."
 	case p.Choice == plan.Salted && len(salted) < len(p.HotKeys):
-		return fmt.Sprintf("Salt %s onto several quiet partitions, and pin %d more to one partition each.",
+		return fmt.Sprintf("Salt %s onto quiet partitions, which gives up their order, and pin %d more to one partition each.",
 			keyCount(salted), len(p.HotKeys)-len(salted))
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("Salt %s onto several quiet partitions.", keyCount(salted))
+		return fmt.Sprintf("Salt %s onto quiet partitions. Those records then lose their order.", keyCount(salted))
 	case p.Choice == plan.Pinned: // Pins also move small keys, to make room for a hot neighbour.
 		return fmt.Sprintf("Pin %s to quieter partitions, with a custom partitioner in every producer.", units.Plural(len(p.HotKeys), "key"))
 	}

@@ -40,9 +40,9 @@ func (c capacity) aim() string {
 	n, rate := c.Count, c.roughRate(c.Count.RequiredRate)
 	switch {
 	case c.hasHorizon() && n.RequiredRate == c.Need.Rate:
-		return fmt.Sprintf("The topic is sized for the peak %s: %s.", c.horizon(), rate)
+		return fmt.Sprintf("The topic is sized for the peak %s: %s.", c.horizon(), c.rate(c.Need.Rate))
 	case n.RequiredRate == 2*c.Demand.PeakRate:
-		return fmt.Sprintf("Adding partitions later moves keys, so the topic is sized for twice today's peak: %s.", rate)
+		return fmt.Sprintf("Adding partitions later moves keys, so the topic is sized for twice the peak: %s.", rate)
 	case n.KeyCeiling > 0:
 		return fmt.Sprintf("The topic is sized for %s. No count handles more than %s, at which the largest key alone reaches %s.",
 			rate, c.roughRate(n.KeyCeiling), c.target())
@@ -75,28 +75,30 @@ func (c capacity) bottleneck() string {
 	n, d := c.Count, c.Demand
 	var limit string
 	switch {
+	case n.ForConsumers > 0 && d.PartitionRate.PerSecond == 0:
+		limit = fmt.Sprintf("The write limit decides: a partition should get at most %s of the assumed %s.", units.FormatLimit(d.Utilisation), c.partitionRate())
 	case n.ForConsumers > 0:
 		limit = fmt.Sprintf("The write limit decides: a partition should get at most %s of its %s.", units.FormatLimit(d.Utilisation), c.partitionRate())
 	case c.best.Remedy() == plan.ShareGroup:
-		limit = "The members of a share group that one partition can keep busy decide."
+		limit = "The share group decides: one partition can keep only so many of its members busy."
 	case c.best.Threads > 1:
-		limit = fmt.Sprintf("The consumers decide: only one of them can read a partition, with at most %s.", units.Plural(c.best.Threads, "thread"))
+		limit = fmt.Sprintf("The speed of the consumers decides: a partition has only one consumer, with at most %s.", units.Plural(c.best.Threads, "thread"))
 	default:
-		limit = fmt.Sprintf("The consumers decide: only one of them can read a partition, and it should get at most %s.", c.rate(c.Need.ConsumerRate))
+		limit = fmt.Sprintf("The speed of the consumers decides: a partition has only one consumer, which should get at most %s.", c.rate(c.Need.ConsumerRate))
 	}
 	if c.roughRate(n.SmallerRate) == c.roughRate(n.RequiredRate) {
-		return words.Paragraph(limit, fmt.Sprintf("As keys do not spread perfectly, %d partitions narrowly miss that rate.", n.Smaller))
+		return words.Paragraph(limit, fmt.Sprintf("Allowing for uneven hashing, %d partitions narrowly miss that rate.", n.Smaller))
 	}
-	return words.Paragraph(limit, fmt.Sprintf("As keys do not spread perfectly, %d partitions handle only %s.", n.Smaller, c.roughRate(n.SmallerRate)))
+	return words.Paragraph(limit, fmt.Sprintf("Allowing for uneven hashing, %d partitions handle only %s.", n.Smaller, c.roughRate(n.SmallerRate)))
 }
 
 func (c capacity) nextCount() string {
-	next := fmt.Sprintf("%d is the next of the usual counts.", c.best.Partitions)
+	next := fmt.Sprintf("%d is the next of the usual counts, which divide evenly among consumers and brokers.", c.best.Partitions)
 	if c.Today != nil {
-		next = fmt.Sprintf("%d is the next of the usual multiples of today's count.", c.best.Partitions)
+		next = fmt.Sprintf("%d is the next of the usual multiples of today's count, and a multiple moves the fewest keys.", c.best.Partitions)
 	}
 	if n := c.Count.ForConsumers; n > 0 {
-		return words.Paragraph(next, fmt.Sprintf("For the consumers alone, %d would be enough.", n))
+		return words.Paragraph(next, fmt.Sprintf("For the consumers alone, %d partitions would be enough.", n))
 	}
 	return next
 }
@@ -121,6 +123,9 @@ func (c capacity) headroom() string {
 	if p.DecidedBy == plan.PartitionLimit {
 		reached = fmt.Sprintf("The busiest partition reaches %s of its write limit at %s.", units.FormatLimit(d.Utilisation), c.rate(rate))
 	}
+	if p.Remedy() == plan.Overflow {
+		reached = words.Paragraph("The partitioner diverts more as the traffic grows.", reached)
+	}
 	switch isAbove := rate <= units.Round(min(d.PeakRate, c.Need.Rate), 3); {
 	case p.Choice == plan.Quota:
 		return ""
@@ -137,7 +142,7 @@ func (c capacity) headroom() string {
 		return words.Paragraph(reached, fmt.Sprintf("Plan again before that. With more consumers and a new plan, the %d partitions handle %s.",
 			p.Partitions, c.rate(c.countLastsTo(p))))
 	case c.countLastsTo(p) > rate:
-		return words.Paragraph(reached, fmt.Sprintf("With more consumers, the %d partitions handle %s. Plan again before that.",
+		return words.Paragraph(reached, fmt.Sprintf("With more consumers, the %d partitions reach it at %s. Plan again before they do.",
 			p.Partitions, c.rate(c.countLastsTo(p))))
 	}
 	return words.Paragraph(reached, "Plan again before that.")
@@ -161,7 +166,11 @@ func (c capacity) countLastsTo(p *plan.Proposal) float64 {
 func (c capacity) largestKey() string {
 	var size, margin string
 	if k := c.LargestKey; k != nil {
-		size = fmt.Sprintf("%s sends %s of the traffic, which needs %s of one %s %s.", words.Capitalise(keyNames(*k)),
+		format := "%s sends %s of the traffic, which needs %s of one %s %s."
+		if c.Window != nil {
+			format = "%s sends %s of the traffic when it is busiest, which needs %s of one %s %s."
+		}
+		size = fmt.Sprintf(format, words.Capitalise(keyNames(*k)),
 			shareOfKey(k.Share), c.utilisation(k.Rate/c.Demand.ConsumerRate), c.worker(), c.when())
 	}
 	switch m := c.KeyMargin; {

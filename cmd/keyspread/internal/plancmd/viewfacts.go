@@ -2,6 +2,7 @@ package plancmd
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -26,12 +27,14 @@ func (f facts) list() []document.Fact {
 		{Label: "Peak", Text: f.peak()},
 		{Label: "Today", Text: f.today()},
 	}
+	alternative := "Or"
 	if f.best.Feasible {
 		list = append(list, f.ofPlan()...)
 	} else {
+		alternative = "Way out"
 		list = append(list, document.Fact{Label: "Hot key", Text: f.oversizedKey()})
 	}
-	list = append(list, document.Fact{Label: "Groups", Text: groups{v}.others()}, document.Fact{Label: "Or", Text: alternatives{v}.text()})
+	list = append(list, document.Fact{Label: "Groups", Text: groups{v}.others()}, document.Fact{Label: alternative, Text: alternatives{v}.text()})
 	return slices.DeleteFunc(list, func(fact document.Fact) bool { return fact.Text == "" })
 }
 
@@ -104,7 +107,8 @@ func (f facts) today() string {
 		text = fmt.Sprintf("%s runs at %s of its capacity %s.", busiest, load, when)
 	}
 	if rate := p.Headroom.Rate; f.Demand.PeakRate < rate && rate < f.Need.Rate { // Only growth calls for the change.
-		return words.Paragraph(text, f.writes(p), fmt.Sprintf("Today's setup stays within %s up to %s.", f.target(), f.roughRate(rate)))
+		years := math.Log(rate/f.Demand.PeakRate) / math.Log1p(f.Demand.GrowthPerYear)
+		return words.Paragraph(text, f.writes(p), fmt.Sprintf("Without a change, it reaches %s %s, at %s.", f.target(), in(years), f.roughRate(rate)))
 	}
 	return words.Paragraph(text, f.writes(p))
 }
@@ -195,7 +199,7 @@ func (f facts) oversizedKey() string {
 	if k == nil {
 		return capacity{f.planView}.largestKey()
 	}
-	size := fmt.Sprintf("%s sends %s of the traffic. To be processed in order %s, it would have to send under %s.",
+	size := fmt.Sprintf("%s sends %s of the traffic. To keep up in order %s, a key must send under %s.",
 		words.Capitalise(keyNames(k.HotKey)), shareOfKey(k.Share), f.when(), shareAtMost(units.Round(k.Share/k.Utilisation, 3)))
 	if k.Limit != plan.ConsumerLimit || k.WaitSeconds == 0 || f.Today == nil {
 		return size

@@ -190,13 +190,13 @@ func (k *KeyChoice) recommend(d *document.Document, best *KeyCandidate) {
 	case k.OrderedBy == "":
 		d.Summarize("Use %s as the key.", key)
 	case best.Order.Lost || best.Reorders:
-		d.Summarize("If the order of each %s may be lost, use %s as the key.", entity, key)
+		d.Summarize("If you do not need the records of each %s in order, use %s as the key.", entity, key)
 	case best.Order.Untested():
 		d.Summarize("If each %s has only one %s, which this input cannot show, use %s as the key.", entity, best.Key, key)
 	default:
 		d.Summarize("To keep the order of each %s, use %s as the key.", entity, key)
 	}
-	d.Summarize("That takes %s.", planWords(best.Plan))
+	d.Summarize("You then need %s.", planWords(best.Plan))
 	if best.Plan.ConsumersToday > 0 {
 		d.Summarize("Until the traffic grows, you need only %s.", groupOf(startingPlan(best.Plan)))
 	}

@@ -3,14 +3,12 @@ package plancmd
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -40,13 +38,17 @@ func (o options) add(d *document.Document) {
 	}
 	table := d.Table(title)
 	for _, p := range rows {
+		load := cell.Utilisation(loadColumn, p.Utilisation, o.limit())
+		if tone := o.toneOf(p); tone != document.Fine || canBeChosen(p) || p.Choice == plan.Today { // A tick would invite a choice.
+			load = load.Judged(tone)
+		}
 		table.Add(
-			cell.Text(optionColumn, o.name(p)), cell.Utilisation(loadColumn, p.Utilisation, o.limit()).Judged(o.toneOf(p)),
+			cell.Text(optionColumn, o.name(p)), load,
 			chanceCell(p).If(withChance), latencyCell(p).If(o.Demand.LatencyP99Seconds > 0),
-			cell.Text("Cost", o.cost(p)), document.Cell{Column: "To plan it", Value: o.flag(p)}.If(withFlags),
+			document.Cell{Column: "Cost", Value: o.cost(p)}, document.Cell{Column: "To plan it", Value: o.flag(p)}.If(withFlags),
 		)
 	}
-	d.Notes = slices.Concat(d.Notes, o.sizes(rows), words.NonEmpty([]string{o.conditions(rows), refusal{o.planView}.whyNoIsolation(), o.withoutOrder()}))
+	d.Notes = words.NonEmpty(append(d.Notes, o.conditions(rows), refusal{o.planView}.whyNoIsolation(), o.withoutOrder()))
 	d.Legend = []document.Term{o.loadTerm()}
 	if withChance {
 		d.Legend = append(d.Legend, o.chanceTerm())
@@ -90,7 +92,9 @@ func (o options) hasAdvantage(p *plan.Proposal) bool {
 		return p.Choice == o.WithoutQuotas
 	case p.Obstacle == plan.TooSlow: // A reader who needs no order would ask why the records still have a key.
 		return p.Choice == plan.NoKey && o.Demand.Unordered
-	case p.Obstacle == plan.Contradicted, p.Obstacle == plan.NotRanked, ignoresNeededOrder(p): // The last has a note.
+	case p.Obstacle == plan.Contradicted, p.Obstacle == plan.NotRanked:
+		return false
+	case p.Choice.IgnoresOrder() && !p.Feasible: // A note names the flag that allows these.
 		return false
 	case slices.Contains(o.Unfit, p):
 		return !best.Feasible || best.Choice.Routes()
@@ -162,50 +166,66 @@ var optionNouns = map[plan.Choice]string{
 
 func optionNoun(c plan.Choice) string { return optionNouns[c] }
 
-// nouns names the rows that match, as in "isolation or salting". It is empty if none does.
-func (o options) nouns(rows []*plan.Proposal, matches func(*plan.Proposal) bool) string {
-	var names []string
-	for _, p := range rows {
-		switch {
-		case !matches(p):
-		case p.Choice == plan.Partitions && o.Today != nil:
-			names = append(names, "more partitions")
-		default:
-			names = append(names, optionNoun(p.Choice))
-		}
+// cost lists what speaks against an option, the gravest first.
+func (o options) cost(p *plan.Proposal) document.List {
+	switch {
+	case p.Choice == plan.Today || p.Choice == plan.NewKey:
+		return document.List{o.costOfStaying(p)}
+	case isRuledOut(p):
+		return document.List{"ruled out: " + obstacleOf(p)}
 	}
-	if names == nil {
-		return ""
+	list := []string{o.shortfall(p), o.lostOrder(p)}
+	if o.grows(p) {
+		list = append(list, "cannot be undone")
 	}
-	return words.Series(names, "or")
+	if canBeChosen(p) || p.Obstacle == plan.NotRanked {
+		list = append(list, o.effort(p), o.needs(p))
+	}
+	if list = words.NonEmpty(list); len(list) == 0 {
+		return document.List{"none"}
+	}
+	return list
 }
 
-// cost lists what speaks against an option, the gravest first.
-func (o options) cost(p *plan.Proposal) string {
-	if p.Choice == plan.Today || p.Choice == plan.NewKey {
-		return o.costOfStaying(p)
-	}
-	list := words.NonEmpty([]string{o.shortfall(p), o.lostOrder(p)})
+// isRuledOut reports whether the topic, the clients or the user forbid an option, whatever its load.
+func isRuledOut(p *plan.Proposal) bool {
+	return p.Obstacle == plan.KeysMustStay || p.Obstacle == plan.OtherClient
+}
+
+// effort names the hardest part of the rollout.
+func (o options) effort(p *plan.Proposal) string {
 	switch moved := cell.OrNaN(p.RecordsMovedShare); {
-	case o.grows(p) && p.Choice == plan.Partitions && len(list) == 0 && moved > 0:
-		list = append(list, fmt.Sprintf("cannot be undone; moves %s of the records", units.FormatPercent(moved)))
-	case o.grows(p) && p.Choice == plan.Partitions:
-		list = append(list, "cannot be undone")
-	case o.grows(p):
-		list = append(list, "adds partitions, which cannot be undone")
-	case len(list) > 0:
 	case p.Choice == plan.Quota:
-		list = append(list, fmt.Sprintf("holds back %s of the records", units.FormatPercent(p.Quotas.HeldBackShare)))
+		return fmt.Sprintf("holds back %s of the records", units.FormatPercent(p.Quotas.HeldBackShare))
+	case rollout{o.planView}.to(p).Pauses():
+		return "the producers must stop"
+	case p.Remedy().Reorders() || p.Containment != nil: // That is the graver cost.
 	case moved > 0:
-		list = append(list, fmt.Sprintf("moves %s of the records", units.FormatPercent(moved)))
-	case p.Choice.Routes() || p.Choice == plan.NoKey:
-		list = append(list, "changes every producer")
-	case o.addsThreads(p) || p.Choice == plan.ShareGroup:
-		list = append(list, "changes the consumers' code")
-	default:
-		list = append(list, "runs "+units.Plural(p.Consumers, "consumer"))
+		return fmt.Sprintf("moves %s of the records", units.FormatPercent(moved))
+	case p.Choice.Routes():
+		return "changes every producer"
+	case o.addsThreads(p):
+		return "changes the consumers' code"
 	}
-	return strings.Join(list, "; ")
+	return ""
+}
+
+// needs names the sizes that neither today's topic nor the name of the option has.
+func (o options) needs(p *plan.Proposal) string {
+	today := o.Find(plan.Today)
+	switch {
+	case p.Choice == plan.Consumers:
+		return units.Plural(p.Consumers-today.Consumers, "more consumer")
+	case p.Partitions != today.Partitions && p.Choice != plan.Partitions:
+		return "needs " + sizeOf(p)
+	case p.Choice == plan.Threads && p.Consumers != today.Consumers:
+		return "needs " + units.Plural(p.Consumers, "consumer")
+	case p.Consumers != today.Consumers:
+		return "needs " + groupOf(p)
+	case p.Threads != today.Threads && p.Choice != plan.Threads:
+		return fmt.Sprintf("needs %d threads per consumer", p.Threads)
+	}
+	return ""
 }
 
 func (o options) costOfStaying(p *plan.Proposal) string {
@@ -230,9 +250,9 @@ func (o options) costOfStaying(p *plan.Proposal) string {
 func (o options) shortfall(p *plan.Proposal) string {
 	switch {
 	case p.Containment != nil && p.Containment.Lagging == 1:
-		return "the largest key still falls behind"
+		return "only the largest key falls behind"
 	case p.Containment != nil:
-		return fmt.Sprintf("the %d largest keys still fall behind", p.Containment.Lagging)
+		return fmt.Sprintf("only the %d largest keys fall behind", p.Containment.Lagging)
 	case canBeChosen(p), p.Obstacle == plan.NotRanked && o.worstTone(p) != document.Overloaded:
 		return ""
 	case p.Obstacle == plan.KeyTooLarge && p.Choice == plan.Isolated:
@@ -275,27 +295,18 @@ func (o options) flag(p *plan.Proposal) string {
 	return "--choice " + string(p.Choice)
 }
 
-// sizes gives the topic and the group of those options whose names do not tell all that changes.
-func (o options) sizes(rows []*plan.Proposal) (notes []string) {
-	today := o.Find(plan.Today)
-	differs := func(p *plan.Proposal) bool {
-		sameGroup := p.Consumers == today.Consumers && (p.Threads == today.Threads || p.Choice == plan.Threads)
-		isTold := p.Choice == plan.Consumers || p.Choice == plan.Today || p.Partitions == today.Partitions && sameGroup
-		return !isTold && !(p == o.best && p.Feasible && p.ConsumersToday == 0)
-	}
-	for _, alike := range layout.GroupBy(slices.DeleteFunc(slices.Clone(rows), func(p *plan.Proposal) bool { return !differs(p) }), sizeOf) {
-		notes = append(notes, fmt.Sprintf("With %s, you would have %s.", o.nouns(alike, differs), sizeOf(alike[0])))
-	}
-	return notes
-}
-
 // about fills a sentence with the names of the other options that match, and that could be chosen. It is empty without any.
 func (o options) about(rows []*plan.Proposal, matches func(*plan.Proposal) bool, sentence string) string {
-	names := o.nouns(rows, func(p *plan.Proposal) bool { return p != o.best && canBeChosen(p) && matches(p) })
-	if names == "" {
+	var names []string
+	for _, p := range rows {
+		if p != o.best && canBeChosen(p) && matches(p) {
+			names = append(names, optionNoun(p.Choice))
+		}
+	}
+	if names == nil {
 		return ""
 	}
-	return fmt.Sprintf(sentence, names)
+	return fmt.Sprintf(sentence, words.Series(names, "or"))
 }
 
 // conditions says what else the other options take.
@@ -305,8 +316,8 @@ func (o options) conditions(rows []*plan.Proposal) string {
 	needsSameKeys := func(p *plan.Proposal) bool { return p.NeedsSameHotKeys }
 	return words.Paragraph(
 		o.about(rows, listsKeys, "For %s, every producer must change."),
-		o.about(rows, overflows, "For %s, every producer needs keyspread's own partitioner."),
-		o.about(rows, (*plan.Proposal).ListsInventedKeys, "To deploy %s, you must plan from the real keys."),
+		o.about(rows, overflows, "For %s, every producer needs keyspread's own partitioner, which diverts records from busy partitions."),
+		o.about(rows, (*plan.Proposal).ListsInventedKeys, "To deploy %s, plan again from a sample of your real keys."),
 		o.about(rows, needsSameKeys, "The figures for %s hold only while the same keys stay hot."),
 	)
 }
@@ -365,5 +376,5 @@ func (o options) chanceTerm() document.Term {
 	if o.Today == nil {
 		return document.Term{Name: chanceColumn, Meaning: "the chance of that once other keys are the hot ones, while one consumer is down"}
 	}
-	return document.Term{Name: chanceColumn, Meaning: "the chance that a consumer is overloaded once other keys are the hot ones"}
+	return document.Term{Name: chanceColumn, Meaning: "the chance of that once other keys are the hot ones, with all consumers running"}
 }

@@ -42,7 +42,7 @@ func (q quotas) whoIsHeldBack() string {
 }
 
 // quotaLimits says what quotas can and cannot do.
-const quotaLimits = "Quotas contain the surge of one tenant at a time, and do not contain a hot key inside a large tenant."
+const quotaLimits = "Quotas protect against the surge of one tenant at a time, and not against a hot key inside a large tenant."
 
 // fact gives the first few rates, and the price of quotas that stand in for capacity.
 func (q quotas) fact() string {
@@ -59,7 +59,7 @@ func (q quotas) fact() string {
 		list = append(list, "A surge can still exceed the write limit of a partition.")
 	}
 	if p.Choice == plan.Quota && (q.toneOf(q.Find(plan.Today)) != document.Fine || p.Quotas.HeldBack() != nil) {
-		list = append(list, "They add no capacity, which is why the default is so low.", q.alternative())
+		list = append(list, "They only divide what today's consumers can process, and add no capacity.", q.alternative())
 	}
 	return words.Paragraph(list...)
 }
@@ -89,7 +89,7 @@ func (q quotas) alternative() string {
 	case q.WithoutQuotas == "":
 		return words.Paragraph("To hold nobody back, some keys must lose their order.", q.hint("For that plan, use --choice %s.", reordering.Choice))
 	case p.Choice == plan.Today:
-		return words.Paragraph("Today's setup works without holding anybody back.", q.hint("For that plan, use --choice today."))
+		return words.Paragraph("Without quotas, today's setup holds nobody back.", q.hint("To change nothing, use --choice today."))
 	}
 	return words.Paragraph(fmt.Sprintf("To hold nobody back, use %s.", sizeOf(p)), routingOf(p), q.hint("For that plan, use --choice %s.", p.Choice))
 }

@@ -56,7 +56,7 @@ func (r refusal) cause() string {
 	case p.Obstacle == plan.KeyTooLarge:
 		return r.oversizedKey()
 	case r.keysMustStay() || r.moves():
-		return words.Paragraph(fmt.Sprintf("%s handles %s without moving keys.", subject, rate), r.whyKeysMustStay())
+		return words.Paragraph(fmt.Sprintf("%s handles %s on this topic without moving keys.", subject, rate), r.whyKeysMustStay())
 	case groups{r.planView}.withheldAbove() > 0:
 		return fmt.Sprintf("%s handles %s on %s.", subject, rate, units.Plural(groups{r.planView}.withheldAbove(), "partition"))
 	case slices.ContainsFunc(r.Plans, tooSlowToRecover):

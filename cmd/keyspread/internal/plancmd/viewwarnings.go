@@ -72,17 +72,12 @@ func (w warnings) lagging() string {
 
 // ofOptions says what the other options can lose.
 func (w warnings) ofOptions() []document.Finding {
-	o, r := options{w.planView}, rollout{w.planView}
-	rows := o.rows()
+	o := options{w.planView}
 	contains := func(p *plan.Proposal) bool { return p.Containment != nil }
-	skipsDrain := func(p *plan.Proposal) bool { return r.to(p).SkipsDrain() }
-	pauses := func(p *plan.Proposal) bool { return r.to(p).Pauses() }
-	return slices.Concat(
-		warn(document.Loss, o.about(rows, contains, "With %s, retention will delete the unread records of the keys that fall behind.")),
-		warn(document.Disruption,
-			o.about(rows, skipsDrain, "With %s, the keys that move are out of order until their old records are processed."),
-			o.about(rows, pauses, "With %s, the producers must stop during the rollout, or the keys that move can be reordered.")),
-	)
+	skipsDrain := func(p *plan.Proposal) bool { return rollout{w.planView}.to(p).SkipsDrain() }
+	const retention = "With %s, as in any lasting overload, retention will delete the unread records of the keys that fall behind."
+	const order = "With %s, the keys that move are out of order until their old records are processed."
+	return slices.Concat(warn(document.Loss, o.about(o.rows(), contains, retention)), warn(document.Disruption, o.about(o.rows(), skipsDrain, order)))
 }
 
 // doubts are about the input, and are usually none.

@@ -57,7 +57,7 @@ func CatchUp(s *metrics.Switch) string {
 	case s.RecoverySeconds == nil:
 		return "While the producers run at the peak rate, the lag never clears."
 	case s.PerHour:
-		return fmt.Sprintf("While the producers run, the lag from each hour of today's overload takes about %s to clear.",
+		return fmt.Sprintf("Each hour of today's overload leaves a backlog. After the change, that takes about %s to clear while the producers run.",
 			roughly(*s.RecoverySeconds))
 	}
 	return fmt.Sprintf("While the producers run, today's lag takes about %s to clear.", roughly(*s.RecoverySeconds))

@@ -84,7 +84,7 @@ func wayToChange(a finding.Assumption) string {
 	case finding.Replication:
 		return "--replication"
 	case finding.ThreadsToday:
-		return "--consumer-rate, for all threads"
+		return "--consumer-rate of a whole consumer"
 	case finding.MaxThreads:
 		return "--max-threads"
 	case finding.WaitingHandler:
