@@ -101,9 +101,9 @@ func (c *Comparison) causes(rows []*Row) (sentences []string) {
 
 	switch {
 	case every(rows, largeKey):
-		add("%s alone needs %s of %s, so more partitions cannot fix that.", capitalise(key), keyLoad, worker)
+		add("%s alone needs %s of %s, so more partitions cannot fix that.", wording.Capitalise(key), keyLoad, worker)
 	case !every(rows, func(r *Row) bool { return r.LargestKey.Utilisation < notable*r.Utilisation }):
-		add("%s alone needs %s of %s.", capitalise(key), keyLoad, worker)
+		add("%s alone needs %s of %s.", wording.Capitalise(key), keyLoad, worker)
 	}
 	switch {
 	case every(rows, smallGroup):
@@ -226,7 +226,7 @@ func (v verdict) main() string {
 		for _, r := range v.holding {
 			nouns = append(nouns, "with "+v.Noun(r))
 		}
-		return fmt.Sprintf("%s is met %s.", capitalise(target)+v.on(v.holding[0])+v.situations, joined(nouns, "or"))
+		return fmt.Sprintf("%s is met %s.", wording.Capitalise(target)+v.on(v.holding[0])+v.situations, wording.Series(nouns, "or"))
 	}
 	goal := target + v.situations
 	low := where(v.rows, func(r *Row) bool { return r.Utilisation <= metrics.UtilisationLimit })
@@ -248,7 +248,7 @@ func (v verdict) main() string {
 // withHindsight names the rows beside the holding ones that the table also shows within the target.
 func (v verdict) withHindsight() string {
 	first := v.holding[0]
-	rows := where(v.rows, func(r *Row) bool { return r.Hindsight && r.WithinLimit() && r.Partitions == first.Partitions })
+	rows := where(v.rows, func(r *Row) bool { return r.Hindsight && r.withinTarget() && r.Partitions == first.Partitions })
 	if len(rows) == 0 || first.Today {
 		return ""
 	}
@@ -262,7 +262,7 @@ func (v verdict) hashingEnough() string {
 	if !v.SeveralCounts() || len(hashing) == 0 || slices.ContainsFunc(v.holding, unchanged) {
 		return ""
 	}
-	name := capitalise(v.Noun(hashing[0])) + v.situations
+	name := wording.Capitalise(v.Noun(hashing[0])) + v.situations
 	if enough := v.onBestCount(where(hashing, (*Row).holds)); len(enough) > 0 {
 		return fmt.Sprintf("%s meets the target on %s.", name, units.Plural(enough[0].Partitions, "partition"))
 	}

@@ -2,11 +2,11 @@ package reports
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // Assumptions words the assumptions in the lists, once for each setting. The result is for [document.Document.Assumptions].
@@ -145,18 +145,7 @@ func quantities(values []float64, unit finding.Unit) string {
 	for _, x := range values {
 		texts = append(texts, quantity(x, unit))
 	}
-	return series(texts)
-}
-
-// series lists names as "a, b and c".
-func series(names []string) string { return joined(names, "and") }
-
-func joined(names []string, conjunction string) string {
-	last := len(names) - 1
-	if last < 1 {
-		return strings.Join(names, "")
-	}
-	return strings.Join(names[:last], ", ") + " " + conjunction + " " + names[last]
+	return wording.Series(texts, "and")
 }
 
 // Partitioner names the partitioner of a client, such as "sarama". For "java", it returns "the Java

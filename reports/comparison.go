@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // Compare returns a document with the answer, the table of balance, ordering loss and churn, and the findings as sentences.
@@ -113,8 +114,8 @@ func (r *Row) HoldsBack() float64 {
 	return float64(kept) / max(1, float64(kept)+float64(r.Records))
 }
 
-// WithinLimit reports whether the consumers process all of the traffic within [metrics.UtilisationLimit].
-func (r *Row) WithinLimit() bool {
+// withinTarget reports whether the consumers process all of the traffic within [metrics.UtilisationLimit].
+func (r *Row) withinTarget() bool {
 	return r.tone() == document.Fine && r.ClearsBacklog() && r.HoldsBack() == 0
 }
 
@@ -122,7 +123,7 @@ func (r *Row) WithinLimit() bool {
 func (r *Row) tone() document.Tone { return document.ToneOf(r.Utilisation, metrics.UtilisationLimit) }
 
 // holds reports whether a row is within the target with today's client, and can be expected to stay there.
-func (r *Row) holds() bool { return r.WithinLimit() && !r.Hindsight && r.UnableClient == "" }
+func (r *Row) holds() bool { return r.withinTarget() && !r.Hindsight && r.UnableClient == "" }
 
 // stalls reports whether the group cannot clear a backlog, although no consumer is overloaded.
 func (r *Row) stalls() bool { return !r.ClearsBacklog() && r.Utilisation <= 1 }
@@ -212,7 +213,7 @@ func (c *Comparison) hindsight() string {
 	if families == nil {
 		return ""
 	}
-	return fmt.Sprintf("The hot keys were given in advance to %s, which would do worse on new traffic.", series(distinct(families)))
+	return fmt.Sprintf("The hot keys were given in advance to %s, which would do worse on new traffic.", wording.Series(distinct(families), "and"))
 }
 
 // target is the same in every sentence.

@@ -26,6 +26,11 @@ func resultOf(s strategy.Strategy, utilisation float64) *bench.Result {
 	}
 }
 
+func titleOf(r *bench.Result) string {
+	title, _ := namesOf(r)
+	return title
+}
+
 // textOf returns the text output with single spaces.
 func textOf(t *testing.T, d *document.Document) string {
 	t.Helper()
@@ -38,13 +43,13 @@ func TestEveryBuiltInStrategyHasAName(t *testing.T) {
 	named := map[string]bool{}
 	for _, kind := range append(strategy.Kinds(), strategy.Forms()...) {
 		r := resultOf(kind.Default, 0.5)
-		name := StrategyName(r)
+		name := titleOf(r)
 		assert.Check(t, name != r.Label && !named[name], "%s: %s", kind.Name, name)
 		named[name] = true
 	}
-	assert.Equal(t, StrategyName(resultOf(&strategy.Salted{Salts: 8}, 0.5)), "Salt the 4 largest keys, with 8 salts each")
+	assert.Equal(t, titleOf(resultOf(&strategy.Salted{Salts: 8}, 0.5)), "Salt the 4 largest keys, with 8 salts each")
 	top := &strategy.Salted{HotSelection: strategy.HotSelection{Top: 1}, Salts: 8} // Four keys have been the largest in turn.
-	assert.Equal(t, StrategyName(resultOf(top, 0.5)), "Salt the largest key, with 8 salts")
+	assert.Equal(t, titleOf(resultOf(top, 0.5)), "Salt the largest key, with 8 salts")
 }
 
 func TestRowsOfOneNameAreToldApart(t *testing.T) {

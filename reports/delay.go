@@ -124,7 +124,7 @@ func (c *Comparison) briefNames(rows, named []*Row) string {
 			names = append(names, c.Noun(r))
 		}
 	}
-	return series(distinct(names))
+	return wording.Series(distinct(names), "and")
 }
 
 // keysBehind names the keys that alone overload a consumer.
@@ -231,5 +231,5 @@ func Tenants(list []metrics.TenantQuota) string {
 	if len(list) > named {
 		names = append(names, units.Plural(len(list)-named, "other tenant"))
 	}
-	return series(names)
+	return wording.Series(names, "and")
 }

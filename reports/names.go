@@ -10,17 +10,12 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // A row has two names. Its title says what is done, for a table or a chart. Its noun is shorter, for a sentence.
 
-// StrategyName says what the strategy of a result does, with its numbers, as in "Salt the 4 largest keys, with 8 salts each".
-// The name holds no key or tenant. A strategy of the caller has its [strategy.Label].
-func StrategyName(r *bench.Result) string {
-	title, _ := namesOf(r)
-	return title
-}
-
+// namesOf returns the names of a strategy, which hold no key or tenant. A strategy of the caller has its [strategy.Label].
 func namesOf(r *bench.Result) (title, noun string) {
 	switch s := r.Strategy.(type) {
 	case *strategy.KeyHash:
@@ -151,7 +146,7 @@ func withAdditions(title, noun string, s strategy.Sharing) (string, string) {
 	if additions == nil {
 		return title, noun
 	}
-	return title + ", with " + series(additions), noun + " with " + series(additions)
+	return title + ", with " + wording.Series(additions, "and"), noun + " with " + wording.Series(additions, "and")
 }
 
 // family is like the noun of a result, but is the same for all forms of salting, and of isolation.
@@ -221,8 +216,8 @@ func (c *Comparison) names(r *Row) (title, noun string) {
 	return title, noun
 }
 
-// RowName names a row within its setup, for a table or a chart. It is [StrategyName] or the key, with what else tells the row
-// from the others.
+// RowName names a row within its setup, for a table or a chart. It says what the strategy does, as in "Salt the 4 largest
+// keys, with 8 salts each", or is the key. It adds what else tells the row from the others.
 func (c *Comparison) RowName(r *Row) string {
 	title, _ := c.names(r)
 	switch {
@@ -251,7 +246,7 @@ func (c *Comparison) nouns(rows []*Row) string {
 	for _, r := range rows {
 		nouns = append(nouns, c.Noun(r))
 	}
-	return series(distinct(nouns))
+	return wording.Series(distinct(nouns), "and")
 }
 
 // fullNames lists some rows with their counts and situations.
@@ -264,7 +259,7 @@ func (c *Comparison) fullNames(rows []*Row) string {
 	if len(rows) > most {
 		names = append(names, fmt.Sprintf("%d more", len(rows)-most))
 	}
-	return series(names)
+	return wording.Series(names, "and")
 }
 
 // on continues a name with the count of a row, if the table has several.
@@ -287,7 +282,7 @@ func situationsOf(first, last *Row) string {
 	if settings == nil {
 		return ""
 	}
-	return " at " + series(settings)
+	return " at " + wording.Series(settings, "and")
 }
 
 // SetupName names what the rows of one of [Comparison.Setups] share, as in "Largest key: 5%; 12 partitions, 6 consumers".
@@ -332,6 +327,3 @@ func situationName(r *Row) string {
 func smallestGroup(rows []*Row) *Row {
 	return slices.MinFunc(rows, func(a, b *Row) int { return cmp.Or(a.Threads-b.Threads, a.Consumers-b.Consumers) })
 }
-
-// capitalise needs a text that starts with an ASCII character.
-func capitalise(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

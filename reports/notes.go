@@ -90,7 +90,7 @@ func (c *Comparison) ranges() string {
 	if ranges == nil {
 		return ""
 	}
-	sentence := fmt.Sprintf("Depending on where your real keys hash, expect the busiest consumer at %s.", series(ranges[:min(len(ranges), most)]))
+	sentence := fmt.Sprintf("Depending on where your real keys hash, expect the busiest consumer at %s.", wording.Series(ranges[:min(len(ranges), most)], "and"))
 	if len(ranges) > most {
 		sentence += fmt.Sprintf(" That could also change the mark of %s.", units.Plural(len(ranges)-most, "other result"))
 	}

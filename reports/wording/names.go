@@ -2,6 +2,7 @@ package wording
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -36,3 +37,15 @@ func ByRank(rank int, noun string) string {
 	}
 	return fmt.Sprintf("%s of rank %d", noun, rank)
 }
+
+// Series joins names with a conjunction, as in "a, b and c".
+func Series(names []string, conjunction string) string {
+	last := len(names) - 1
+	if last < 1 {
+		return strings.Join(names, "")
+	}
+	return fmt.Sprintf("%s %s %s", strings.Join(names[:last], ", "), conjunction, names[last])
+}
+
+// Capitalise needs a text that starts with an ASCII character.
+func Capitalise(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // Fraction returns the share that a part has of a whole.
@@ -31,17 +33,11 @@ func Paragraph(sentences ...string) string {
 	return strings.Join(NonEmpty(slices.Clone(sentences)), " ")
 }
 
-// Series joins one name or more with a conjunction, as in "a, b and c".
-func Series(names []string, conjunction string) string {
-	last := len(names) - 1
-	if last == 0 {
-		return names[0]
-	}
-	return fmt.Sprintf("%s %s %s", strings.Join(names[:last], ", "), conjunction, names[last])
-}
+// Series is [wording.Series].
+func Series(names []string, conjunction string) string { return wording.Series(names, conjunction) }
 
-// Capitalise needs a text that starts with an ASCII character.
-func Capitalise(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+// Capitalise is [wording.Capitalise].
+func Capitalise(s string) string { return wording.Capitalise(s) }
 
 // NonEmpty removes the empty lines from a list, in place.
 func NonEmpty(lines []string) []string {
