@@ -68,7 +68,7 @@ func (c *Comparison) load(rows []*Row) string {
 	case every(rows, func(r *Row) bool { return r.Utilisation > metrics.UtilisationLimit }):
 		return fmt.Sprintf("With %s, the busiest consumer runs at %s of its capacity, above %s.", name, load, target)
 	case every(rows, func(r *Row) bool { return r.Hindsight }):
-		return fmt.Sprintf("With %s, the busiest consumer runs at %s of its capacity, given the hot keys in advance.", name, load)
+		return fmt.Sprintf("With %s, the busiest consumer runs at %s of its capacity, if the hot keys are known in advance.", name, load)
 	case every(rows, func(r *Row) bool { return r.HoldsBack() > 0 }):
 		return fmt.Sprintf("With %s, the busiest consumer runs at %s of its capacity, while records are held back.", name, load)
 	case every(rows, (*Row).stalls):
@@ -125,14 +125,16 @@ func (c *Comparison) causes(rows []*Row) (sentences []string) {
 func (c *Comparison) orderOf(rows []*Row) string {
 	entity := Entity(c.OrderedBy)
 	keep := where(rows, func(r *Row) bool { return r.SplitShare == 0 && !r.SplitsAnyKey })
-	losesAll := every(rows, func(r *Row) bool { return r.SplitShare == 1 })
+	unpredictable := where(rows, func(r *Row) bool { return r.SplitsAnyKey })
 	switch {
 	case len(keep) == len(rows):
 		return ""
 	case len(keep) > 0:
-		return fmt.Sprintf("Every %s stays in order only with %s.", entity, c.nouns(keep))
-	case losesAll:
+		return fmt.Sprintf("Of those, every %s stays in order only with %s.", entity, c.nouns(keep))
+	case every(rows, func(r *Row) bool { return r.SplitShare == 1 || r.SplitsAnyKey }):
 		return fmt.Sprintf("No %s then has an order guarantee.", entity)
+	case len(unpredictable) > 0:
+		return fmt.Sprintf("Some %ss then lose their order, and with %s any %[1]s can.", entity, c.nouns(unpredictable))
 	}
 	return fmt.Sprintf("Some %ss then lose their order.", entity)
 }
@@ -199,7 +201,7 @@ func (c *Comparison) onBestCount(rows []*Row) []*Row {
 
 func (v verdict) sentences() []string {
 	if len(v.holding) > 0 {
-		return []string{strings.TrimSpace(v.main() + " " + v.orderOf(v.holding)), v.withHindsight(), v.hashingEnough()}
+		return []string{strings.TrimSpace(v.main() + " " + v.orderOf(v.holding)), v.hashingEnough()}
 	}
 	return []string{v.main(), v.containment(v.rows, v.situations), v.spreading(v.rows, v.situations)}
 }
@@ -234,7 +236,7 @@ func (v verdict) main() string {
 	case len(low) == 0:
 		return fmt.Sprintf("No option meets %s.", goal)
 	case every(low, func(r *Row) bool { return r.Hindsight }):
-		return fmt.Sprintf("No option meets %s, unless it is given the hot keys in advance.", goal)
+		return fmt.Sprintf("No option meets %s, unless the hot keys are known in advance.", goal)
 	case every(low, func(r *Row) bool { return r.HoldsBack() > 0 }):
 		return fmt.Sprintf("No option meets %s without holding back records.", goal)
 	case every(low, (*Row).stalls):
@@ -243,16 +245,6 @@ func (v verdict) main() string {
 		return fmt.Sprintf("No option meets %s with the producers' client.", goal)
 	}
 	return fmt.Sprintf("No option can be relied on to meet %s with all of the traffic.", goal)
-}
-
-// withHindsight names the rows beside the holding ones that the table also shows within the target.
-func (v verdict) withHindsight() string {
-	first := v.holding[0]
-	rows := where(v.rows, func(r *Row) bool { return r.Hindsight && r.withinTarget() && r.Partitions == first.Partitions })
-	if len(rows) == 0 || first.Today {
-		return ""
-	}
-	return fmt.Sprintf("With %s, the target is met only because the hot keys were given in advance.", v.briefNames(v.rows, rows)+v.situations)
 }
 
 // hashingEnough names the lowest count on which today's routing holds, unless the main sentence shows that already.

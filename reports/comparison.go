@@ -128,6 +128,11 @@ func (r *Row) holds() bool { return r.withinTarget() && !r.Hindsight && r.Unable
 // stalls reports whether the group cannot clear a backlog, although no consumer is overloaded.
 func (r *Row) stalls() bool { return !r.ClearsBacklog() && r.Utilisation <= 1 }
 
+// starves reports whether a quota holds back a tenant that never catches up.
+func (r *Row) starves() bool {
+	return r.Quotas != nil && slices.ContainsFunc(r.Quotas.HeldBack(), func(q metrics.TenantQuota) bool { return !q.CatchesUp() })
+}
+
 // leavesBacklog reports whether some records have to wait, at a consumer or for a quota.
 func (r *Row) leavesBacklog() bool { return r.Utilisation > 1 || r.HoldsBack() > 0 || r.Delays() }
 
@@ -170,23 +175,31 @@ type Worder func(...[]finding.Finding) []document.Finding
 
 // AllFindings words the findings of all rows. One that does not apply to every row names those to which it does.
 func (c *Comparison) AllFindings(word Worder) []document.Finding {
-	return c.findings(word, func(*Row, finding.Finding) bool { return false })
+	return c.findings(word, func(r *Row) []finding.Finding { return r.Findings })
 }
 
-// Warnings is like [Comparison.AllFindings], but leaves out the overloads that the table or the answer shows.
+// Warnings is like [Comparison.AllFindings], but leaves out the overloads that the table or the answer shows. A doubt about
+// the latencies is only a note, unless the table has them.
 func (c *Comparison) Warnings(word Worder) []document.Finding {
-	onlyMigrations := c.OnlyMigrations()
-	return c.findings(word, func(r *Row, f finding.Finding) bool {
-		overload := f.Code == finding.FallsBehind || f.Code == finding.TemporaryOverload
-		return overload && (r.Utilisation > 1 || onlyMigrations)
+	onlyMigrations, withLatency := c.OnlyMigrations(), latencyColumn.isIn(c.table().build())
+	return c.findings(word, func(r *Row) (kept []finding.Finding) {
+		for _, f := range r.Findings {
+			if f.Code == finding.OverQuota && f.Variant != finding.Rejected && !withLatency {
+				f.Severity = finding.Note
+			}
+			overload := f.Code == finding.FallsBehind || f.Code == finding.TemporaryOverload
+			if shown := overload && (r.Utilisation > 1 || onlyMigrations); !shown {
+				kept = append(kept, f)
+			}
+		}
+		return kept
 	})
 }
 
-func (c *Comparison) findings(word Worder, omit func(*Row, finding.Finding) bool) (list []document.Finding) {
+func (c *Comparison) findings(word Worder, of func(*Row) []finding.Finding) (list []document.Finding) {
 	rows := map[document.Finding][]*Row{}
 	for _, r := range c.Results {
-		kept := slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool { return omit(r, f) })
-		for _, f := range word(kept) {
+		for _, f := range word(of(r)) {
 			if rows[f] == nil {
 				list = append(list, f)
 			}
@@ -213,7 +226,8 @@ func (c *Comparison) hindsight() string {
 	if families == nil {
 		return ""
 	}
-	return fmt.Sprintf("The hot keys were given in advance to %s, which would do worse on new traffic.", wording.Series(distinct(families), "and"))
+	return fmt.Sprintf("The figures for %s assume that the hot keys are known in advance, so expect worse on new traffic.",
+		wording.Series(distinct(families), "and"))
 }
 
 // target is the same in every sentence.

@@ -15,7 +15,7 @@ import (
 // This file says who is delayed. In a flood, the row with the lowest utilisation delays every user, so the answer goes on:
 //
 //	With isolation, no other key is delayed, but the lag of bot-a keeps growing.
-//	More keys are delayed with salting and overflow than with key hashing.
+//	More keys are delayed with salting or overflow than with key hashing.
 
 // WithTenants reports whether the comparison counts the delayed tenants, and not the delayed keys.
 func (c *Comparison) WithTenants() bool {
@@ -82,13 +82,15 @@ func noisyName(r *Row) string {
 	return units.Plural(len(r.NoisyTenants), "noisy tenant")
 }
 
-// containing returns the rows of one situation that leave a backlog, but keep it from everybody else. They are on today's
-// count if possible. There are none if today's overload delays nobody else either.
+// containing returns the rows of one situation that leave a backlog, but can be expected to keep it from everybody else.
+// They are on today's count if possible. There are none if today's overload delays nobody else either.
 func (c *Comparison) containing(rows []*Row) []*Row {
 	if slices.ContainsFunc(rows, func(r *Row) bool { return r.Today && c.Delayed(r) == 0 }) {
 		return nil
 	}
-	return c.onBestCount(where(rows, func(r *Row) bool { return r.leavesBacklog() && r.DelayedKeyShare != nil && c.Delayed(r) == 0 }))
+	return c.onBestCount(where(rows, func(r *Row) bool {
+		return r.leavesBacklog() && r.DelayedKeyShare != nil && c.Delayed(r) == 0 && !r.Hindsight
+	}))
 }
 
 // containment words the result of containing for the rows of a situation. It is empty if there is none.
@@ -99,9 +101,6 @@ func (c *Comparison) containment(rows []*Row, situation string) string {
 	}
 	r := containing[0]
 	names := c.briefNames(rows, containing) + c.on(r) + situation
-	if slices.ContainsFunc(containing, func(r *Row) bool { return r.Hindsight }) {
-		names += " (given the hot keys in advance)"
-	}
 	switch {
 	case r.NoisyTenants != nil && slices.ContainsFunc(containing, func(r *Row) bool { return r.Delays() || r.HoldsBack() > 0 }):
 		return fmt.Sprintf("With %s, %s is delayed, but the records of %s still wait.", names, c.others(r), noisyName(r))
@@ -124,7 +123,7 @@ func (c *Comparison) briefNames(rows, named []*Row) string {
 			names = append(names, c.Noun(r))
 		}
 	}
-	return wording.Series(distinct(names), "and")
+	return wording.Series(distinct(names), "or")
 }
 
 // keysBehind names the keys that alone overload a consumer.

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/wording"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // A row has two names. Its title says what is done, for a table or a chart. Its noun is shorter, for a sentence.
@@ -27,7 +28,10 @@ func namesOf(r *bench.Result) (title, noun string) {
 	case *strategy.Sticky:
 		return "Ignore the keys, and fill one batch at a time", "sticky batches"
 	case *strategy.Salted:
-		return saltedNames(s, hotKeys(r, s.HotSelection, s.Table != nil))
+		if onlyMoves(r) {
+			return "Move whole keys to quiet partitions", "moving whole keys"
+		}
+		return saltedNames(s, saltedKeys(r, s))
 	case *strategy.Pinned:
 		return fmt.Sprintf("Pin %s to quiet partitions", hotKeys(r, strategy.HotSelection{}, s.Table != nil)), "pinning"
 	case *strategy.Isolated:
@@ -77,8 +81,9 @@ func namesOf(r *bench.Result) (title, noun string) {
 	return r.Label, r.Label
 }
 
-// hotKeys names the keys that a strategy treats, as in "the 4 largest keys". A table is from a plan.
-func hotKeys(r *bench.Result, s strategy.HotSelection, hasTable bool) string {
+// hotKeys names the keys that a strategy treats, as in "the 4 largest keys". They are unranked if they need not be the
+// largest, as in the table of a plan.
+func hotKeys(r *bench.Result, s strategy.HotSelection, unranked bool) string {
 	switch {
 	case s.Detect == "online":
 		return "keys as they get hot"
@@ -88,7 +93,7 @@ func hotKeys(r *bench.Result, s strategy.HotSelection, hasTable bool) string {
 		return "no key"
 	case s.Keys != nil:
 		return units.Plural(*r.HotKeys, "given key")
-	case s.Above != nil, hasTable:
+	case s.Above != nil, unranked:
 		return units.Plural(*r.HotKeys, "hot key")
 	}
 	n := *r.HotKeys
@@ -99,6 +104,27 @@ func hotKeys(r *bench.Result, s strategy.HotSelection, hasTable bool) string {
 		return "the largest key"
 	}
 	return fmt.Sprintf("the %s largest keys", units.FormatCount(int64(n)))
+}
+
+// onlyMoves reports whether chosen salts split no key, because a single salt for each is enough to move it.
+func onlyMoves(r *bench.Result) bool {
+	s, salts := r.Strategy.(*strategy.Salted)
+	chosen := salts && (s.Chosen || s.Table != nil)
+	return chosen && r.SplitShare == 0 && !r.SplitsAnyKey && valueOf(&Row{Result: r}, "keysMovedShare") > 0
+}
+
+// saltedKeys is like hotKeys, but leaves out the keys that chosen salts only move.
+func saltedKeys(r *bench.Result, s *strategy.Salted) string {
+	if s.Table != nil {
+		split := slices.DeleteFunc(slices.Clone(s.Table), func(route salting.Route) bool { return len(route.Partitions) < 2 })
+		return units.Plural(len(split), "hot key")
+	}
+	skipsLargeKey := false
+	if s.Chosen && r.HotKeys != nil {
+		largest := r.HeavyKeys[:min(*r.HotKeys, len(r.HeavyKeys))]
+		skipsLargeKey = slices.ContainsFunc(largest, func(k bench.HeavyKey) bool { return len(k.Salting) == 0 })
+	}
+	return hotKeys(r, s.HotSelection, skipsLargeKey)
 }
 
 func saltedNames(s *strategy.Salted, keys string) (title, noun string) {
@@ -126,9 +152,9 @@ func isolatedNames(s *strategy.Isolated, keys string) (title, noun string) {
 	case s.Topic != "":
 		return fmt.Sprintf("Isolate %s in a new topic", keys), "isolation in a new topic"
 	case strings.HasSuffix(keys, "key"):
-		return fmt.Sprintf("Isolate %s on its own partition", keys), "isolation on own partitions"
+		return fmt.Sprintf("Isolate %s on its own partition", keys), "isolation within the topic"
 	}
-	return fmt.Sprintf("Isolate %s on own partitions", keys), "isolation on own partitions"
+	return fmt.Sprintf("Isolate %s on own partitions", keys), "isolation within the topic"
 }
 
 // withAdditions names what a protection for tenants is combined with.
@@ -153,7 +179,9 @@ func withAdditions(title, noun string, s strategy.Sharing) (string, string) {
 func family(r *bench.Result) string {
 	switch r.Strategy.(type) {
 	case *strategy.Salted:
-		return "salting"
+		if !onlyMoves(r) {
+			return "salting"
+		}
 	case *strategy.Isolated:
 		return "isolation"
 	}
@@ -240,13 +268,13 @@ func (c *Comparison) Noun(r *Row) string {
 	return noun
 }
 
-// nouns lists the strategies or keys of some rows, once each.
+// nouns lists the strategies or keys of some rows as alternatives, once each.
 func (c *Comparison) nouns(rows []*Row) string {
 	var nouns []string
 	for _, r := range rows {
 		nouns = append(nouns, c.Noun(r))
 	}
-	return wording.Series(distinct(nouns), "and")
+	return wording.Series(distinct(nouns), "or")
 }
 
 // fullNames lists some rows with their counts and situations.
@@ -259,7 +287,7 @@ func (c *Comparison) fullNames(rows []*Row) string {
 	if len(rows) > most {
 		names = append(names, fmt.Sprintf("%d more", len(rows)-most))
 	}
-	return wording.Series(names, "and")
+	return wording.Series(names, "or")
 }
 
 // on continues a name with the count of a row, if the table has several.

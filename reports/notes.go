@@ -9,13 +9,13 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // notes returns the sentences below the table.
 func (c *Comparison) notes() []string {
-	notes := slices.Concat([]string{c.saltedShare(), c.fallback()}, c.needs(), c.DelayRemarks(), []string{strings.Join(c.ClientRemarks(), " ")})
+	notes := slices.Concat(c.mechanisms(), []string{c.saltedShare(), c.anyKey(), c.fallback()}, c.needs(), c.DelayRemarks())
+	notes = append(notes, strings.Join(c.ClientRemarks(), " "))
 	if !c.has(func(r *Row) bool { return finding.Has(r.Findings, finding.HotKeysChange) }) { // Otherwise that warning has it.
 		notes = append(notes, c.hindsight())
 	}
@@ -26,6 +26,40 @@ func (c *Comparison) notes() []string {
 		notes = append(notes, "Adding partitions to a topic cannot be undone.")
 	}
 	return distinct(append(notes, c.ranges()))
+}
+
+// mechanisms explains the strategies whose names do not say how they work.
+func (c *Comparison) mechanisms() (sentences []string) {
+	for _, r := range c.Results {
+		switch s := r.Strategy.(type) {
+		case *strategy.Salted:
+			if s.Chosen || s.Table != nil {
+				sentences = append(sentences, "Plain salts land wherever they hash. Others are chosen to land on quiet (lightly loaded) partitions.")
+			}
+			if onlyMoves(r.Result) {
+				sentences = append(sentences, "A single chosen salt moves a key whole.")
+			}
+		case *strategy.Overflow:
+			sentences = append(sentences, "Overflow is keyspread's own partitioner, which sends a busy partition's excess elsewhere.")
+		}
+		if r.Quotas != nil {
+			sentences = append(sentences, "A quota is a rate limiter in the producers.")
+		}
+	}
+	return sentences
+}
+
+// anyKey gives the ordering loss of the routers that decide at run time. It is empty if there are none.
+func (c *Comparison) anyKey() string {
+	rows := where(c.Results, func(r *Row) bool { return r.SplitsAnyKey })
+	if len(rows) == 0 {
+		return ""
+	}
+	format := "With %s, any %s can lose its order. Here, those affected sent %s of the records."
+	if c.OrderedBy == "" && rows[0].OwnWindow { // The other rows have the shares of the whole input.
+		format = "With %s, any %s can lose its order. The churn is then that of the peak, where those affected sent %s of the records."
+	}
+	return fmt.Sprintf(format, c.nouns(rows), Entity(c.OrderedBy), span(rows, units.FormatPercent, func(r *Row) float64 { return r.SplitShare }))
 }
 
 // saltedShare says why salting affects more records than the largest key has. It is empty if no row does that
@@ -73,28 +107,31 @@ func (c *Comparison) needs() (sentences []string) {
 	return sentences
 }
 
-// ranges gives the utilisation over other names of generated keys: for today, and where the names could change the mark.
+// ranges gives the utilisation over other names of generated keys: for today, and for one row whose range crosses the target.
+// A row that seems to meet the target comes first, because a reader would rely on it.
 func (c *Comparison) ranges() string {
 	if c.OnlyMigrations() {
 		return ""
 	}
-	const most = 4 // A sweep can have hundreds.
-	var ranges []string
-	for _, r := range where(c.Results, func(r *Row) bool { return r.RangesOverNames("utilisation") }) {
-		low, high := r.Intervals["utilisation"][0], r.Intervals["utilisation"][1]
-		decides := document.ToneOf(low, metrics.UtilisationLimit) != document.ToneOf(high, metrics.UtilisationLimit)
-		if percent(low) != percent(high) && (decides || r == c.Today()[0]) {
-			ranges = append(ranges, fmt.Sprintf("%s to %s with %s", percent(low), percent(high), c.Name(r)))
-		}
-	}
-	if ranges == nil {
+	ends := func(r *Row) [2]float64 { return r.Intervals["utilisation"] }
+	text := func(r *Row) string { return fromTo(percent(ends(r)[0]), percent(ends(r)[1])) }
+	ranged := where(c.Results, func(r *Row) bool {
+		return r.RangesOverNames("utilisation") && percent(ends(r)[0]) != percent(ends(r)[1])
+	})
+	today := where(ranged, func(r *Row) bool { return r == c.Today()[0] })
+	crossing := where(ranged, func(r *Row) bool {
+		return r != c.Today()[0] && ends(r)[0] <= metrics.UtilisationLimit && metrics.UtilisationLimit < ends(r)[1]
+	})
+	crossing = append(where(crossing, (*Row).holds), crossing...)
+	rows := append(today, crossing[:min(1, len(crossing))]...)
+	if len(rows) == 0 {
 		return ""
 	}
-	sentence := fmt.Sprintf("Depending on where your real keys hash, expect the busiest consumer at %s.", wording.Series(ranges[:min(len(ranges), most)], "and"))
-	if len(ranges) > most {
-		sentence += fmt.Sprintf(" That could also change the mark of %s.", units.Plural(len(ranges)-most, "other result"))
+	first := fmt.Sprintf("Depending on where your real keys hash, expect the busiest consumer at %s with %s.", text(rows[0]), c.Name(rows[0]))
+	if len(rows) == 1 {
+		return first
 	}
-	return sentence
+	return fmt.Sprintf("%s With %s, expect %s.", first, c.Name(rows[1]), text(rows[1]))
 }
 
 // explanations returns the details of the table, for verbose output.

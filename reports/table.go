@@ -25,7 +25,7 @@ var (
 	orderingColumn      = column{"Ordering", "loss", "the share of the records whose key is no longer guaranteed to stay in order"}
 	churnColumn         = column{"", "Churn", "the share of the records whose key goes to another partition than today"}
 	latencyColumn       = column{"p99", "latency", "99% of the records are processed within this time of being sent"}
-	largestColumn       = column{"Largest", "value", "the share of the records that the key's most frequent value has"}
+	largestColumn       = column{"Share of", "top value", "the share of the records that have the key's most frequent value"}
 
 	reorderedColumn  = column{"Records", "reordered", "the records that are processed after a later record of their key"}
 	lostColumn       = column{"Lost", "records", "the acknowledged records that the consumers skip"}
@@ -46,15 +46,19 @@ func (c column) of(cell document.Cell) document.Cell {
 	return cell.Under(c.upper, c.lower)
 }
 
+func (c column) isIn(t *document.Table) bool {
+	return hasCell(t, func(cell document.Cell) bool { return cell.Column == c.name() && cell.Value != nil })
+}
+
+func hasCell(t *document.Table, meets func(document.Cell) bool) bool {
+	return slices.ContainsFunc(slices.Concat(t.Rows...), meets)
+}
+
 // AddTable adds the table with its notes and its legend to a document. Verbose output also gets the ranges, the records that
 // were out of order, the keys that move, and the bounds.
 func (c *Comparison) AddTable(d *document.Document) {
-	t := &table{Comparison: c, withLatency: true}
+	t := c.table()
 	main := t.build()
-	if !main.Fits() { // It would be printed in two parts. Verbose output has the latency anyway.
-		t.withLatency = false
-		main = t.build()
-	}
 	d.Tables = append(d.Tables, main, t.details(), c.bounds())
 	d.Legend = append(d.Legend, t.legend(main)...)
 	d.Notes = append(d.Notes, c.notes()...)
@@ -65,6 +69,13 @@ func (c *Comparison) AddTable(d *document.Document) {
 type table struct {
 	*Comparison
 	withLatency bool
+}
+
+// table leaves out the latency if it would then be printed in two parts. Verbose output has the latency anyway.
+func (c *Comparison) table() *table {
+	t := &table{Comparison: c, withLatency: true}
+	t.withLatency = t.build().Fits()
+	return t
 }
 
 func (t *table) build() *document.Table {
@@ -148,7 +159,7 @@ func (t *table) busiest(r *Row) document.Cell {
 // sign is the tone of the row's mark. No row may look fine by doing less work.
 func (r *Row) sign() document.Tone {
 	switch {
-	case r.stalls():
+	case r.stalls(), r.starves():
 		return document.Overloaded
 	case r.tone() == document.Fine && r.HoldsBack() > 0:
 		return document.AtRisk
@@ -166,13 +177,10 @@ func (t *table) delayed(r *Row) document.Cell {
 
 func (t *table) orderingLoss(r *Row) document.Cell {
 	if r.SplitsAnyKey {
-		return orderingColumn.of(document.Cell{Value: t.anyKey(), Unit: units.KindShare})
+		return orderingColumn.of(document.Cell{Value: "any " + Entity(t.OrderedBy), Unit: units.KindShare})
 	}
 	return orderingColumn.of(noneForZero(document.Cell{Value: r.SplitShare, Unit: units.KindShare}))
 }
-
-// anyKey is the ordering loss of a router that decides at run time.
-func (c *Comparison) anyKey() string { return "any " + Entity(c.OrderedBy) }
 
 func (t *table) latency(r *Row) document.Cell {
 	cell := t.metric(r, "latencyP99Seconds")
@@ -236,32 +244,16 @@ func (c *Comparison) MovesKeys() bool {
 // legend explains the columns and the marks that the table has.
 func (t *table) legend(main *document.Table) (terms []document.Term) {
 	add := func(name, meaning string) { terms = append(terms, document.Term{Name: name, Meaning: meaning}) }
-	shows := func(meets func(document.Cell) bool) bool {
-		return slices.ContainsFunc(slices.Concat(main.Rows...), meets)
-	}
 	for _, c := range columns {
-		if !shows(func(cell document.Cell) bool { return cell.Column == c.name() && cell.Value != nil }) {
+		if !c.isIn(main) {
 			continue
 		}
-		switch {
-		case c == orderingColumn && t.OrderedBy != "":
-			add(c.name(), fmt.Sprintf("the share of the records whose %s is not guaranteed to stay in order", Entity(t.OrderedBy)))
-		case c == imbalanceColumn && t.hasBursts():
-			add(c.name(), "the busiest partition's load over the whole period, divided by the mean")
-		default:
-			add(c.name(), c.meaning)
-		}
-		switch c {
-		case busiestColumn:
+		add(c.name(), t.meaning(c))
+		if c == busiestColumn {
 			terms = append(terms, t.unusualSigns()...)
-		case orderingColumn:
-			terms = append(terms, t.anyKeyTerm()...)
 		}
 	}
-	if shows(func(cell document.Cell) bool { return cell.Value == "grows" }) {
-		add("grows", "the group cannot keep up, so the latency has no limit")
-	}
-	if shows(func(cell document.Cell) bool { _, ranged := cell.Value.(document.Interval); return ranged }) {
+	if hasCell(main, func(cell document.Cell) bool { _, ranged := cell.Value.(document.Interval); return ranged }) {
 		if r := t.Results[0]; r.Timings > 1 {
 			add("(low-high)", fmt.Sprintf("the range over %d simulations, in which the clients' timers start at other moments", r.Runs*r.Timings))
 		} else {
@@ -271,28 +263,33 @@ func (t *table) legend(main *document.Table) (terms []document.Term) {
 	return terms
 }
 
+// meaning explains a column as this table has it.
+func (t *table) meaning(c column) string {
+	unlikePeak := t.hasBursts() || t.has(func(r *Row) bool { return r.OwnWindow })
+	switch {
+	case c == orderingColumn && unlikePeak:
+		return fmt.Sprintf("the share of the whole input, not of the peak, whose %s is not guaranteed to stay in order", Entity(t.OrderedBy))
+	case c == orderingColumn && t.OrderedBy != "":
+		return fmt.Sprintf("the share of the records whose %s is not guaranteed to stay in order", Entity(t.OrderedBy))
+	case c == churnColumn && unlikePeak:
+		return "the share of the whole input whose key goes to another partition than today"
+	case c == imbalanceColumn && t.hasBursts():
+		return "the busiest partition's load over the whole period, divided by the mean"
+	case c == latencyColumn && t.has(func(r *Row) bool { return !r.KeepsUp() }):
+		return "99% of the records are processed within this time; it grows under an overload"
+	}
+	return c.meaning
+}
+
 // unusualSigns explains the marks that the load alone does not account for.
 func (t *table) unusualSigns() (terms []document.Term) {
-	if t.has((*Row).stalls) {
-		terms = append(terms, document.Term{Name: "✗ below 100%", Meaning: "the group has spare capacity, and still cannot clear a backlog"})
+	if t.has(func(r *Row) bool { return r.sign() == document.Overloaded && r.tone() != document.Overloaded }) {
+		terms = append(terms, document.Term{Name: "✗ below 100%", Meaning: "the consumers have spare capacity, but a backlog never clears"})
 	}
 	if t.has(func(r *Row) bool { return r.sign() == document.AtRisk && r.tone() == document.Fine }) {
 		terms = append(terms, document.Term{Name: "! within target", Meaning: "the load is that low only because a quota holds back records"})
 	}
 	return terms
-}
-
-func (t *table) anyKeyTerm() []document.Term {
-	rows := where(t.Results, func(r *Row) bool { return r.SplitsAnyKey })
-	if len(rows) == 0 {
-		return nil
-	}
-	meaning := "none has a guarantee; in this simulation, those affected sent %s of the records"
-	if t.OrderedBy == "" && rows[0].OwnWindow { // The other rows have the shares of the whole input.
-		meaning = "none has a guarantee; at the peak, those affected sent %s of the records"
-	}
-	share := span(rows, units.FormatPercent, func(r *Row) float64 { return r.SplitShare })
-	return []document.Term{{Name: t.anyKey(), Meaning: fmt.Sprintf(meaning, share)}}
 }
 
 // hasBursts reports whether the busiest window, which gives the utilisation, is unlike the whole run, which gives the

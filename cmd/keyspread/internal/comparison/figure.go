@@ -124,6 +124,9 @@ func (v View) addPanels(c *document.Chart, columns []document.BarColumn) {
 // lineName names the strategy of a row by what stays the same from count to count. A count lacks the rows that change nothing.
 func (v View) lineName(row *scenario.Row) string {
 	rows := slices.DeleteFunc(slices.Clone(v.Results), func(r *scenario.Row) bool { return r.Label != row.Label })
+	if slices.ContainsFunc(rows, func(r *scenario.Row) bool { return r.SplitShare > 0 }) { // On some counts, salts only move keys.
+		rows = slices.DeleteFunc(rows, func(r *scenario.Row) bool { return r.SplitShare == 0 })
+	}
 	r := rows[0]
 	name := v.Noun(&r.Row)
 	if slices.ContainsFunc(rows, func(other *scenario.Row) bool { return v.Noun(&other.Row) != name }) {
@@ -171,7 +174,7 @@ func (v View) marks() (sentences []string) {
 		sentences = append(sentences, fmt.Sprintf("Order is measured per %s.", entity))
 	}
 	if has(func(r *scenario.Row) bool { return r.Hindsight }) {
-		sentences = append(sentences, hindsightMark+" Given the hot keys in advance.")
+		sentences = append(sentences, hindsightMark+" Assumes that the hot keys are known in advance.")
 	}
 	if has(func(r *scenario.Row) bool { return r.SplitsAnyKey }) {
 		sentences = append(sentences, fmt.Sprintf("* Any %s can lose its order.", entity))

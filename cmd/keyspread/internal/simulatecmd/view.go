@@ -96,8 +96,7 @@ func (v simulation) remarks(o *scenario.Outcome) {
 		v.Explain("The figures are medians of %d simulations, in which the clients' timers start at other moments.", r.Timings)
 	}
 	if slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return r.Strategy == "salted" }) {
-		v.Explain("Salts are the key suffixes #0, #1 and so on, which can hash to the same partition. Salting onto quiet partitions " +
-			"chooses suffixes that each reach a different one. To get yours, use keyspread plan --choice salted.")
+		v.Explain("Plain salts are the key suffixes #0, #1 and so on. To choose yours for quiet partitions, use keyspread plan --choice salted.")
 	}
 	v.Explain(`"keyspread guide metrics" defines every metric.`)
 }
