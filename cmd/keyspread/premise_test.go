@@ -48,7 +48,7 @@ func TestEveryAnswerStatesItsPremise(t *testing.T) {
 		"simulate TRACE --key shop -s key-hash RATES":                  "keyed by shop, busiest window",
 		"simulate COUNTS -s key-hash RATES":                            "keyed by shop_id, steady traffic, without bursts",
 		"spread PLAIN":                                                 "steady traffic, without bursts",
-		"spread TENANTS":                                               "keyed by column key, steady traffic, without bursts",
+		"spread TENANTS":                                               `keyed by the column "key", steady traffic, without bursts`,
 		"spread COUNTS --redact":                                       "steady traffic, without bursts",
 		"spread TRACE --key {shop}-{time/1m}":                          "keyed by {shop}-{time/1m}, busiest window",
 		"churn TRACE --key 3 -p 2 --to 4":                              "keyed by user, steady traffic, without bursts",

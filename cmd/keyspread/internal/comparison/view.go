@@ -45,9 +45,14 @@ func NewView(d *document.Document, o *scenario.Outcome) View {
 	d.Method = document.Simulated
 	d.Assumptions = words.Assumptions(o.Assumptions)
 	d.Basis = strings.Join(basis(o), " ")
-	v.Subtitle = d.Basis
-	if o.Assumed != nil { // A slide must say for which load it holds.
-		v.Subtitle = strings.TrimSpace("Simulated. " + v.AssumedRates() + " " + d.Basis)
+	method := "Simulated."
+	if sharesRates(o) {
+		method = fmt.Sprintf("Simulated for %s.", units.FormatSeconds(o.Results[0].DurationSeconds))
+		d.Explain("%s", method)
+	}
+	v.Subtitle = words.Paragraph(method, v.AssumedRates(), d.Basis)                                // A slide must say for which load it holds.
+	if !slices.ContainsFunc(d.Assumptions, func(a document.Assumption) bool { return !a.Minor }) { // No list names the method.
+		d.Basis = words.Paragraph("The figures are simulated.", d.Basis)
 	}
 	return v
 }
@@ -75,17 +80,18 @@ func viewOf(d *document.Document, rows []*scenario.Row) View {
 	return v
 }
 
+// sharesRates reports whether all rows have the same rates, and those were given.
+func sharesRates(o *scenario.Outcome) bool {
+	return o.Assumed == nil && o.Results[0].Situation == nil && o.Scenario.Consumers.Service.Rate != nil && !o.WorstWindows
+}
+
 // basis returns sentences on what was simulated, apart from the assumptions.
 func basis(o *scenario.Outcome) (sentences []string) {
 	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
-	r, speed := o.Results[0], o.Scenario.Consumers.Service.Rate
-	rate := units.Rate{PerSecond: units.Round(float64(r.Records)/r.DurationSeconds, 2)}
-	switch {
-	case o.Assumed != nil:
-	case r.Situation != nil || speed == nil || o.WorstWindows: // The rows have no rate in common.
-		add("The figures are simulated.")
-	default:
-		add("Simulated for %s at about %s, with %s per consumer thread.", units.FormatSeconds(r.DurationSeconds), rate.InWords(), speed.InWords())
+	r := o.Results[0]
+	if sharesRates(o) {
+		rate := units.Rate{PerSecond: units.Round(float64(r.Records)/r.DurationSeconds, 2)}
+		add("The traffic is about %s, and a consumer thread processes %s.", rate.InWords(), o.Scenario.Consumers.Service.Rate.InWords())
 	}
 	if o.Premise.Key != "" {
 		add("The records are keyed by %s.", o.Premise.Key)
