@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/wording"
@@ -26,7 +27,7 @@ func assumptionText(a finding.Assumption) string {
 	case finding.PeakRate:
 		return fmt.Sprintf("the topic gets %s at its peak", value)
 	case finding.EvenKeys:
-		return fmt.Sprintf("no hot key: %s equally busy keys", value)
+		return fmt.Sprintf("no hot %s: %s equally busy %[1]ss", member(a), value)
 	case finding.RecordSize:
 		return fmt.Sprintf("records of %s", value)
 	case finding.PeakWindow:
@@ -39,7 +40,7 @@ func assumptionText(a finding.Assumption) string {
 		if a.Values == nil {
 			return "the next largest keys fall off by Zipf's law"
 		}
-		return fmt.Sprintf("the next largest keys send %s", quantities(a.Values, a.Unit))
+		return fmt.Sprintf("the next largest %ss send %s", member(a), quantities(a.Values, a.Unit))
 	case finding.OtherTenants:
 		if a.Values == nil {
 			return "the next largest tenants fall off by Zipf's law"
@@ -120,6 +121,14 @@ func assumptionText(a finding.Assumption) string {
 		return fmt.Sprintf("the consumers use %s, with its default settings", a.Name)
 	}
 	return a.String()
+}
+
+// member is what the keys of a description are called. If it has tenants, those can be the keys as well.
+func member(a finding.Assumption) string {
+	if space, err := traffic.ParseKeySpace(a.Name); err == nil && space.Tenants.Count > 0 {
+		return traffic.ByUser
+	}
+	return "key"
 }
 
 // quantity returns a number with its unit, as in "6,000 records/s".

@@ -1,7 +1,11 @@
 package words
 
 import (
+	"cmp"
+	"fmt"
+
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -10,7 +14,7 @@ import (
 func Assumptions(lists ...[]finding.Assumption) []document.Assumption {
 	worded := reports.Assumptions(lists...)
 	for i, a := range worded {
-		worded[i].Change = wayToChange(a.Assumption)
+		worded[i].Change = cmp.Or(otherDescription(a.Assumption), wayToChange(a.Assumption))
 	}
 	return worded
 }
@@ -22,9 +26,6 @@ func wayToChange(a finding.Assumption) string {
 	case finding.PeakRate:
 		return "--rate"
 	case finding.EvenKeys:
-		if a.Name != "" {
-			return a.Name + ",top-key=" + largeShare(a.Value)
-		}
 		return "an input such as keys=1M,top-key=1%"
 	case finding.RecordSize:
 		return "--record-size"
@@ -32,17 +33,8 @@ func wayToChange(a finding.Assumption) string {
 		return "--peak-window"
 
 	// An input
-	case finding.KeyCount:
-		return a.Name + ",keys=50k"
 	case finding.OtherKeys, finding.OtherTenants:
-		if a.Name != "" {
-			return a.Name + ",others=equal"
-		}
 		return "workload.others in the scenario"
-	case finding.EvenTenants:
-		return a.Name + ",top-tenant=" + largeShare(a.Value)
-	case finding.DrawnRecords:
-		return a.Name + ",records=10M"
 	case finding.SteadyTraffic:
 		return "an input with timestamps"
 	case finding.KeyEncoding:
@@ -95,13 +87,55 @@ func wayToChange(a finding.Assumption) string {
 	return ""
 }
 
+// otherDescription returns a description that replaces one of its defaults, or "" if the assumption is not of a description.
+// If the keys may be too coarse to give the tenants other shares, it only names the way to try.
+func otherDescription(a finding.Assumption) string {
+	space, err := traffic.ParseKeySpace(a.Name)
+	if err != nil {
+		return ""
+	}
+	with := func(option string, share float64) string {
+		return fmt.Sprintf("%s,%s=%.10g%%", a.Name, option, 100*share)
+	}
+	const enoughKeys = 20 // for each tenant
+	_, even := space.Distribution.(traffic.Uniform)
+	skewed := space.Distribution != nil && !even
+	coarse := space.Tenants.Count > 0 && (skewed || space.Key != traffic.ByTenant && space.KeyCount < enoughKeys*space.Tenants.Count)
+	switch a.Setting {
+	case finding.EvenKeys:
+		if coarse && space.Tenants.Top > 0 {
+			return "top-key in the description"
+		}
+		return with("top-key", min(largeShare(a.Value), cmp.Or(space.Tenants.Top, 1)))
+	case finding.EvenTenants:
+		if coarse {
+			return "top-tenant in the description"
+		}
+		return with("top-tenant", max(largeShare(a.Value), space.TopKey))
+	case finding.OtherKeys, finding.OtherTenants:
+		if coarse && space.Tenants.Top > 0 {
+			return "workload.tenants in a scenario"
+		}
+		return a.Name + ",others=equal"
+	case finding.KeyCount:
+		const fewer = 50_000
+		if space.Tenants.Count*enoughKeys > fewer || space.TopKey > 0 && space.TopKey < 1.0/fewer {
+			return a.Name + ",keys=5M"
+		}
+		return a.Name + ",keys=50k"
+	case finding.DrawnRecords:
+		return a.Name + ",records=10M"
+	}
+	return ""
+}
+
 // largeShare returns a share that makes one of n keys or tenants stand out. A description refuses one below 1/n.
-func largeShare(n float64) string {
+func largeShare(n float64) float64 {
 	switch {
 	case n >= 1000:
-		return "1%"
+		return 0.01
 	case n >= 10:
-		return "20%"
+		return 0.2
 	}
-	return "60%"
+	return 0.6
 }
