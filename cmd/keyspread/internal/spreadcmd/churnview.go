@@ -61,6 +61,7 @@ var churnTerms = []document.Term{
 	{Name: "Keys moved", Meaning: "the share of the keys that go to another partition than today"},
 	{Name: "Churn", Meaning: "the share of the records whose key goes to another partition than today"},
 	{Name: "In bytes", Meaning: "the same share of the bytes"},
+	{Name: "Records at risk", Meaning: "the most records that the moved keys send while they can be reordered"},
 	{Name: "Clean split", Meaning: "each new partition gets its keys from only one old partition"},
 	{Name: "Expected", Meaning: "the share of the keys that this partitioner moves on average"},
 	{Name: "Ideal", Meaning: "the share of the keys that a consistent hash would move"},
@@ -146,6 +147,9 @@ func (s *ChurnResults) addChanges(flags remedy.Flags, d *document.Document) {
 	default:
 		d.Summarize("Going from %s moves %s of the keys, which send %s of the records.", name, keys, records)
 	}
+	if least.KeysMoved > 0 && keepsMapping(least) && slices.ContainsFunc(changes, func(r *placement.Movement) bool { return !r.CleanSplit }) {
+		explainMultiple(d, least.From.Partitions, least.To.Partitions, least.CleanSplit)
+	}
 	d.Findings = words.RowFindings(flags, changes, func(r *placement.Movement) (string, []finding.Finding) {
 		return "From " + s.changeName(r), r.Findings
 	})
@@ -155,6 +159,7 @@ func (s *ChurnResults) addChanges(flags remedy.Flags, d *document.Document) {
 		name := s.changeName(r)
 		t.Add(slices.Concat(document.Row{cell.Text("Change", name)}, movedCells(r.Moved, r.Findings), document.Row{
 			cell.Share("In bytes", words.Fraction(r.BytesMoved, r.Bytes)),
+			cell.Count("Records at risk", s.recordsAtRisk(r)).If(s.recordsAtRisk(r) > 0),
 			cell.Count("Tenants affected", r.TenantsTouched).If(r.Tenants > 0),
 			cell.Share("Expected", r.ExpectedShare).Verbose(), cell.Share("Ideal", r.OptimumShare).Verbose(),
 		})...)
@@ -179,9 +184,24 @@ func (s *ChurnResults) addChanges(flags remedy.Flags, d *document.Document) {
 	s.addConsequences(d)
 }
 
+// explainMultiple says why a count moves the fewest keys, if that is because it is a multiple of today's.
+func explainMultiple(d *document.Document, from, to int, cleanSplit bool) {
+	if cleanSplit && from > 1 && to%from == 0 {
+		d.Summarize("A multiple of %d only splits each partition. Other counts also move keys between the old ones.", from)
+	}
+}
+
+// recordsAtRisk is 0 unless the table has the figure. For a single change, a sentence has it.
+func (s *ChurnResults) recordsAtRisk(r *placement.Movement) int64 {
+	if len(s.Changes) == 1 || s.change(r).Reordering() == "" {
+		return 0
+	}
+	return int64(units.Round(float64(r.Effects.AtRisk.Records), 2))
+}
+
 func movedCells(m placement.Moved, findings []finding.Finding) document.Row {
 	return document.Row{
-		cell.Share("Keys moved", m.KeysMovedShare), cell.Count("Number of keys", m.KeysMoved).If(!words.HasRemainder(findings)),
+		cell.Share("Keys moved", m.KeysMovedShare), cell.Count("Number moved", m.KeysMoved).If(!words.HasRemainder(findings)),
 		cell.Share("Churn", m.RecordsMovedShare),
 	}
 }
@@ -223,8 +243,12 @@ var overtaken = map[metrics.Backlog]string{
 }
 
 func (s *ChurnResults) reordering(r *placement.Movement) string {
-	text := cmp.Or(s.change(r).Reordering(),
-		"The moved keys can be reordered until every producer has changed and the backlog is done.")
+	c := s.change(r)
+	if s.recordsAtRisk(r) > 0 {
+		c.To.AtRisk = new(*c.To.AtRisk)
+		c.To.AtRisk.Records = 0
+	}
+	text := cmp.Or(c.Reordering(), "The moved keys can be reordered until every producer has changed and the backlog is done.")
 	if e := r.Effects; e != nil && e.OvertakenRecords != nil {
 		records := int64(units.Round(float64(*e.OvertakenRecords), 3)) // The backlog is an estimate.
 		text += " " + fmt.Sprintf(overtaken[e.Switch.Backlog], units.Plural(records, "record"))
@@ -298,6 +322,7 @@ func churnSweep(flags remedy.Flags, d *document.Document, s *placement.ChurnSwee
 	}
 	if d.Rows == nil { // There is only the sweep.
 		d.Rows = csv.Each
+		explainMultiple(d, s.From.Partitions, s.Counts[0].Partitions, s.Counts[0].CleanSplit)
 		d.Note("The moved keys can be reordered, unless the producers stop until the backlog is done.")
 		d.Note("%s", keysLeaveState)
 	}

@@ -67,7 +67,7 @@ func TestMeasuredTopicsHaveTheirOwnNames(t *testing.T) {
 	got, err := newRequest("stock:0:500\nstock:1:500\nmail:0:100\nmail:1:300\n").Run(t.Context(), "-")
 	assert.NilError(t, err)
 	assert.Equal(t, SpreadView(remedy.All, got).Summary[0],
-		"The busiest partition has 1.00× the mean load at best (stock), and 1.50× at worst (mail).")
+		"The busiest partition has from 1.00× the mean load (stock) to 1.50× (mail).")
 }
 
 func TestOffsetsOfAGrownTopic(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
@@ -81,12 +80,11 @@ var balanceTerms = []document.Term{
 	{Name: "Imbalance", Meaning: "the busiest partition's load, divided by the mean"},
 	{Name: "At the peak", Meaning: "the same in the busiest window, against the mean load at the topic's peak"},
 	{Name: "In bytes", Meaning: "the imbalance in bytes instead of records"},
+	{Name: "Busiest share", Meaning: "the busiest partition's share of the load"},
 	{Name: "Busiest", Meaning: "the number of the busiest partition"},
 	{Name: "Largest key", Meaning: "its share of the topic's load"},
 	{Name: "Empty", Meaning: "the partitions that get no records"},
 	{Name: "Lower bound", Meaning: "the imbalance that the largest key causes by itself, with any hash"},
-	{Name: "Assessment", Meaning: fmt.Sprintf("even (up to %s), uneven, hot key (one key is the cause), or too few keys (the "+
-		"balance is down to luck)", units.FormatRatio(metrics.UnevenImbalance))},
 	{Name: "CV", Meaning: "the standard deviation of the loads, divided by their mean"},
 	{Name: "Expected CV", Meaning: "the CV that a random hash would give"},
 	{Name: "p-value", Meaning: "the probability that a random hash gives at least this imbalance for these keys"},
@@ -95,6 +93,7 @@ var balanceTerms = []document.Term{
 // balanceTable adds a row for each result to t.
 func balanceTable(d *document.Document, t *document.Table, results []*placement.Balance) {
 	severalClients := len(balance.ByClient(results)) > 1
+	anyEmpty := slices.ContainsFunc(results, func(r *placement.Balance) bool { return r.Idle > 0 })
 	for _, r := range results {
 		known := r.Imbalance != nil
 		t.Add(
@@ -102,8 +101,9 @@ func balanceTable(d *document.Document, t *document.Table, results []*placement.
 			cell.Count("Partitions", r.Partitions), cell.WithRange(cell.Ratio("Imbalance", r.Imbalance), r.Intervals["imbalance"]),
 			cell.Ratio("At the peak", cmp.Or(r.BusiestWindow, new(placement.Window)).Imbalance).If(r.BusiestWindow != nil),
 			cell.Ratio("In bytes", r.BytesImbalance).If(r.By != placement.Bytes),
-			cell.Count("Busiest", balance.BusiestFirst(r)[0].Partition).If(known && r.Intervals == nil),
-			cell.Share("Largest key", balance.TopShare(r)).Verbose(), cell.Count("Empty", r.Idle).If(known),
+			cell.Share("Busiest share", balance.BusiestShare(r)),
+			cell.Count("Busiest", balance.BusiestFirst(r)[0].Partition).If(known && r.Intervals == nil).Verbose(),
+			cell.Share("Largest key", balance.TopShare(r)).Verbose(), cell.Count("Empty", r.Idle).If(known && anyEmpty),
 			balance.AssessmentCell(r),
 			cell.Ratio("Lower bound", r.Floor).Verbose(), cell.Number("CV", r.CV).Verbose(),
 			cell.Number("Expected CV", r.CVExpected).Verbose(), cell.Number("p-value", r.ImbalancePValue).Verbose(),
@@ -115,7 +115,7 @@ func balanceTable(d *document.Document, t *document.Table, results []*placement.
 	if results[0].Intervals != nil && !t.Verbose {
 		d.Note("The keys are generated. The ranges in brackets show what to expect, depending on where your real keys hash.")
 	}
-	define(d, t, balanceTerms)
+	define(d, t, append(slices.Clone(balanceTerms), balance.AssessmentTerm(t)))
 }
 
 // sweepTable groups many partition counts into ranges that double in size.
@@ -139,7 +139,7 @@ func sweepTable(d *document.Document, results []*placement.Balance) {
 		d.Note("The keys are generated, so each imbalance is a typical one. Yours depends on where your real keys hash.")
 	}
 	d.Note("--format csv lists all %s.", units.Plural(len(results), "result"))
-	define(d, t, balanceTerms)
+	define(d, t, append(slices.Clone(balanceTerms), balance.AssessmentTerm(t)))
 }
 
 func topKeyTables(d *document.Document, results []*placement.Balance) {

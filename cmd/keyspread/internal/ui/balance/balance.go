@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -165,6 +166,11 @@ func TopShare(r *placement.Balance) float64 {
 	return math.NaN()
 }
 
+// BusiestShare returns the busiest partition's share of the load, or NaN if that is unknown.
+func BusiestShare(r *placement.Balance) float64 {
+	return cell.OrNaN(r.Imbalance) / float64(r.Partitions)
+}
+
 // BusiestFirst returns the partitions in order of decreasing load.
 func BusiestFirst(r *placement.Balance) []traffic.Load {
 	return slices.SortedStableFunc(slices.Values(r.Load), func(a, b traffic.Load) int {
@@ -177,13 +183,30 @@ func verdictCell(r *placement.Balance) document.Cell {
 	return cell.Text("verdict", *cmp.Or(r.Verdict, new(placement.Verdict)))
 }
 
-var assessments = map[placement.Verdict]string{
-	placement.Fair: "even", placement.Uneven: "uneven", placement.Hot: "hot key", placement.FewKeys: "too few keys",
+var assessments = map[placement.Verdict]document.Term{
+	placement.Fair:    {Name: "even", Meaning: "an imbalance of up to " + units.FormatRatio(metrics.UnevenImbalance)},
+	placement.Uneven:  {Name: "uneven", Meaning: "an imbalance above " + units.FormatRatio(metrics.UnevenImbalance)},
+	placement.Hot:     {Name: "hot key", Meaning: "one key causes the imbalance"},
+	placement.FewKeys: {Name: "too few keys", Meaning: "the balance is down to luck"},
 }
+
+const assessmentColumn = "Assessment"
 
 // AssessmentCell has the verdict in words. It is empty if the result has none.
 func AssessmentCell(r *placement.Balance) document.Cell {
-	return cell.Text("Assessment", assessments[*cmp.Or(r.Verdict, new(placement.Verdict))])
+	return cell.Text(assessmentColumn, assessments[*cmp.Or(r.Verdict, new(placement.Verdict))].Name)
+}
+
+// AssessmentTerm defines the assessments that a table has.
+func AssessmentTerm(t *document.Table) document.Term {
+	var meanings []string
+	for _, verdict := range []placement.Verdict{placement.Fair, placement.Uneven, placement.Hot, placement.FewKeys} {
+		a := assessments[verdict]
+		if slices.ContainsFunc(slices.Concat(t.Rows...), func(c document.Cell) bool { return c.Column == assessmentColumn && c.Value == a.Name }) {
+			meanings = append(meanings, fmt.Sprintf("%s (%s)", a.Name, a.Meaning))
+		}
+	}
+	return document.Term{Name: assessmentColumn, Meaning: words.Series(meanings, "or")}
 }
 
 // AddLoadTable adds the load of each partition to the verbose output, or only that of the busiest if there are many.

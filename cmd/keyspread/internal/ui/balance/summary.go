@@ -69,13 +69,17 @@ func summarizeOne(d *document.Document, r *placement.Balance) (headline string) 
 // summarizeSeveral needs results that all have an imbalance.
 func summarizeSeveral(d *document.Document, results []*placement.Balance, name func(*placement.Balance) string) (headline string) {
 	best, worst := slices.MinFunc(results, ByImbalance), slices.MaxFunc(results, ByImbalance)
-	headline = fmt.Sprintf("The busiest %s has %s the mean %s at best (%s), and %s at worst (%s)", best.Unit,
+	headline = fmt.Sprintf("The busiest %s has from %s the mean %s (%s) to %s (%s)", best.Unit,
 		units.FormatRatio(*best.Imbalance), loadName(best.By), name(best), units.FormatRatio(*worst.Imbalance), name(worst))
 	if best == worst {
 		headline = fmt.Sprintf("The busiest %s has %s the mean %s in each case", best.Unit, units.FormatRatio(*best.Imbalance),
 			loadName(best.By))
 	}
 	d.Summarize("%s.", headline)
+	low, high := units.FormatPercent(BusiestShare(worst)), units.FormatPercent(BusiestShare(best))
+	if best.Input == worst.Input && BusiestShare(worst) < BusiestShare(best) && low != high {
+		d.Summarize("With %s, it still gets less of the %s: %s, against %s.", name(worst), loadName(worst.By), low, high)
+	}
 	if worst.WorstBucket != nil {
 		d.Summarize("The key changes with time, so each figure is for its worst window.")
 	}
