@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // resultOf returns a result on 12 partitions, whose largest key needs 30% of a consumer.
@@ -52,6 +53,29 @@ func TestEveryBuiltInStrategyHasAName(t *testing.T) {
 	assert.Equal(t, titleOf(resultOf(top, 0.5)), "Salt the largest key, with 8 salts")
 }
 
+func TestChosenSaltsNameOnlyTheKeysThatTheySplit(t *testing.T) {
+	r := resultOf(&strategy.Salted{Chosen: true}, 0.5)
+	r.KeysMovedShare = new(0.01)
+	assert.Equal(t, titleOf(r), "Move whole keys to quiet partitions")
+
+	r.SplitShare = 0.2
+	assert.Equal(t, titleOf(r), "Salt the 4 largest keys onto quiet partitions")
+
+	r.HeavyKeys = []bench.HeavyKey{{}, {Salting: []bench.KeySalting{{Parts: 2}}}} // The largest key stays whole.
+	assert.Equal(t, titleOf(r), "Salt 4 hot keys onto quiet partitions")
+
+	r.Strategy = &strategy.Salted{Table: salting.Table{{Partitions: []int{0, 1}}, {Partitions: []int{2}}}}
+	assert.Equal(t, titleOf(r), "Salt 1 hot key onto quiet partitions")
+}
+
+func TestADoubtAboutLatenciesIsAWarningOnlyBesideThem(t *testing.T) {
+	r := resultOf(&strategy.Quota{}, 0.5)
+	r.Findings = []finding.Finding{{Code: finding.OverQuota, Severity: finding.Warning, Count: 9}}
+	assert.Equal(t, Compare(r).Findings[0].Severity, finding.Note)
+	r.LatencyP99Seconds = new(0.02)
+	assert.Equal(t, Compare(r).Findings[0].Severity, finding.Warning)
+}
+
 func TestRowsOfOneNameAreToldApart(t *testing.T) {
 	c := NewComparison(resultOf(&strategy.Overflow{}, 0.5), resultOf(&strategy.Overflow{}, 0.6))
 	c.Results[0].Variant, c.Results[1].Variant = "decay=1s", "decay=9s"
@@ -87,8 +111,8 @@ func TestChangingHotKeysGiveOneWarning(t *testing.T) {
 	}
 	d := Compare(results...)
 	assert.Assert(t, is.Len(d.Findings, 1))
-	assert.Check(t, is.Contains(d.Findings[0].Text, "given in advance to salting and isolation"))
-	assert.Check(t, is.Contains(d.Summary, "No option meets the 80% target, unless it is given the hot keys in advance."))
+	assert.Check(t, is.Contains(d.Findings[0].Text, "salting and isolation assume that the hot keys are known in advance"))
+	assert.Check(t, is.Contains(d.Summary, "No option meets the 80% target, unless the hot keys are known in advance."))
 }
 
 func TestASweepHasOneVerdictForNeighbouringValues(t *testing.T) {

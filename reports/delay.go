@@ -82,15 +82,13 @@ func noisyName(r *Row) string {
 	return units.Plural(len(r.NoisyTenants), "noisy tenant")
 }
 
-// containing returns the rows of one situation that leave a backlog, but can be expected to keep it from everybody else.
-// They are on today's count if possible. There are none if today's overload delays nobody else either.
+// containing returns the rows of one situation that leave a backlog, but keep it from everybody else. They are on today's
+// count if possible. There are none if today's overload delays nobody else either.
 func (c *Comparison) containing(rows []*Row) []*Row {
 	if slices.ContainsFunc(rows, func(r *Row) bool { return r.Today && c.Delayed(r) == 0 }) {
 		return nil
 	}
-	return c.onBestCount(where(rows, func(r *Row) bool {
-		return r.leavesBacklog() && r.DelayedKeyShare != nil && c.Delayed(r) == 0 && !r.Hindsight
-	}))
+	return c.onBestCount(where(rows, func(r *Row) bool { return r.leavesBacklog() && r.DelayedKeyShare != nil && c.Delayed(r) == 0 }))
 }
 
 // containment words the result of containing for the rows of a situation. It is empty if there is none.
@@ -101,6 +99,9 @@ func (c *Comparison) containment(rows []*Row, situation string) string {
 	}
 	r := containing[0]
 	names := c.briefNames(rows, containing) + c.on(r) + situation
+	if slices.ContainsFunc(containing, func(r *Row) bool { return r.Hindsight }) {
+		names += " (if the hot keys are known in advance)"
+	}
 	switch {
 	case r.NoisyTenants != nil && slices.ContainsFunc(containing, func(r *Row) bool { return r.Delays() || r.HoldsBack() > 0 }):
 		return fmt.Sprintf("With %s, %s is delayed, but the records of %s still wait.", names, c.others(r), noisyName(r))

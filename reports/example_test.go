@@ -45,8 +45,9 @@ func ExampleCompare() {
 	// Salt the largest key onto quiet partitions      ✓  44%      1.05×     none       50%    50%    18 ms
 	// Isolate the largest key on its own partition    ✗ 125%      3.00×     none      none   8.5%    grows
 	//
+	// Plain salts land wherever they hash. Others are chosen to land on quiet (lightly loaded) partitions.
 	// With isolation, no other key is delayed, but the lag of bot keeps growing.
-	// The producers need keyspread's partitioner for isolation on own partitions.
+	// The producers need keyspread's partitioner for isolation within the topic.
 	// During a rollout, the records of a key that moves can be processed out of order.
 	// Depending on where your real keys hash, expect the busiest consumer at 144% to 148% with key
 	//   hashing.
@@ -56,6 +57,5 @@ func ExampleCompare() {
 	// Keys delayed      the share of the ordinary keys that queue behind an overload
 	// Ordering loss     the share of the records whose key is no longer guaranteed to stay in order
 	// Churn             the share of the records whose key goes to another partition than today
-	// p99 latency       99% of the records are processed within this time of being sent
-	// grows             the group cannot keep up, so the latency has no limit
+	// p99 latency       99% of the records are processed within this time; it grows under an overload
 }

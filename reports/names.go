@@ -110,7 +110,7 @@ func hotKeys(r *bench.Result, s strategy.HotSelection, unranked bool) string {
 func onlyMoves(r *bench.Result) bool {
 	s, salts := r.Strategy.(*strategy.Salted)
 	chosen := salts && (s.Chosen || s.Table != nil)
-	return chosen && r.SplitShare == 0 && !r.SplitsAnyKey && valueOf(&Row{Result: r}, "keysMovedShare") > 0
+	return chosen && r.SplitShare == 0 && !r.SplitsAnyKey && r.Highest("keysMovedShare") > 0
 }
 
 // saltedKeys is like hotKeys, but leaves out the keys that chosen salts only move.

@@ -81,7 +81,7 @@ func (c *Comparison) fallback() string {
 	if c.Results[0].Situation != nil || !c.has((*Row).holds) || c.OnlyMigrations() {
 		return ""
 	}
-	return c.containment(c.Results, "")
+	return c.containment(where(c.Results, func(r *Row) bool { return !r.Hindsight }), "")
 }
 
 // needs says what the rows take beyond the setup, so that none looks good unnoticed by having more.

@@ -92,7 +92,7 @@ type screenRow struct {
 // nouns has a word of a row's name, and what the first lines call that row.
 var nouns = [][2]string{
 	{"Key hashing", "key hashing"}, {"onto quiet", "onto quiet"}, {"Salt", " salts"}, {"Overflow", "overflow"},
-	{"new topic", "new topic"}, {"Isolate", "own partitions"}, {"Limit", "quotas"}, {"Fair", "fair queue"},
+	{"new topic", "new topic"}, {"Isolate", "within the topic"}, {"Move", "whole keys"}, {"Limit", "quotas"}, {"Fair", "fair queue"},
 	{"dedicated", "dedicated"}, {"Reserve", "reserved"}, {"tenant", "key tenant"}, {"user", "key user"},
 }
 
@@ -142,8 +142,8 @@ func TestFirstLinesAreTrueOfTheTable(t *testing.T) {
 			screen := out.String()
 			t.Logf("keyspread %s\n%s", line, screen)
 			answer, _, _ := strings.Cut(screen, "\n|")
-			_, inAdvance, _ := strings.Cut(screen, "were given in advance to ")
-			inAdvance, _, _ = strings.Cut(inAdvance, ", which")
+			_, inAdvance, _ := strings.Cut(screen, "The figures for ")
+			inAdvance, _, _ = strings.Cut(inAdvance, " assume that the hot keys are known")
 			byValue := screenRows(screen)
 			assert.Assert(t, len(byValue) > 0)
 			for value, rows := range byValue {

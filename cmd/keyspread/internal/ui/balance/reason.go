@@ -124,8 +124,8 @@ func hotKeyReason(r *placement.Balance, hot, top float64) string {
 		cause = fmt.Sprintf("%s alone sends %s, so no hash can balance the load.", key, shareOfLoad(r, hot))
 	}
 	if top*n > 1 {
-		return words.Paragraph(cause, fmt.Sprintf("The largest key by itself is %s the mean load of a %s.",
-			units.FormatRatio(top*n), r.Unit))
+		return words.Paragraph(cause, fmt.Sprintf("By itself, the largest key gives its %s %s the mean load.", r.Unit,
+			units.FormatRatio(top*n)))
 	}
 	return words.Paragraph(cause, chance(r))
 }

@@ -45,7 +45,7 @@ func TestReason(t *testing.T) {
 		},
 		// The bound comes from the largest key, which is on another partition.
 		`Key "user 7" sends 4.7% of the records, and causes most of the imbalance. ` +
-			"The largest key by itself is 1.08× the mean load of a partition.": func(b *placement.Balance) {
+			"By itself, the largest key gives its partition 1.08× the mean load.": func(b *placement.Balance) {
 			b.Verdict = new(placement.Hot)
 		},
 		"119 keys are too few to ensure an even spread. One partition gets 15 of the keys, which is normal for hashing.": func(b *placement.Balance) {
