@@ -81,6 +81,9 @@ func (s *Scenario) Premise() words.Premise { return PremiseOf(s.traffic, s.keyed
 // [formats.Input.KeyedBy].
 func PremiseOf(t *traffic.Traffic, keyedBy string) words.Premise {
 	p := words.Premise{Key: keyedBy, Load: words.Averaged, Durations: finding.Has(t.Findings, finding.CountedDurations)}
+	if keyedBy == "column key" { // That is how a profile saves it, but in a sentence it reads like a typo.
+		p.Key = `the column "key"`
+	}
 	hasOtherFields := t.Keys == nil && (t.HasTenants() || t.Groups.Count > 0)
 	if hasOtherFields || t.KeyedBy() != traffic.ByUser {
 		p.Key = t.KeyedBy()

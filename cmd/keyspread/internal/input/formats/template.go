@@ -162,7 +162,7 @@ func (in *collector) keyedBy(stated string) string {
 	case columnNumber(name) > 0:
 		return "column " + name
 	case in.Columns.Key == "" && findName(in.fieldNames, keyColumn) >= 0 && slices.ContainsFunc(in.fieldNames, couldBeKey):
-		return "the column " + quote(keyColumn)
+		return "column " + keyColumn
 	}
 	return name
 }
