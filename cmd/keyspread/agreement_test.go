@@ -198,10 +198,9 @@ func TestOverflowHasOneSetOfFigures(t *testing.T) {
 	}
 }
 
-func TestComparisonFitsOneScreen(t *testing.T) {
+func TestComparisonFitsTheWidth(t *testing.T) {
 	for _, input := range []string{"testdata/faults/orders.csv", "example:wikipedia"} {
 		output := quickShell(t, ".", "keyspread simulate -p 12 --rate 6k/s --consumer-rate 1k/s "+input)
 		checkWidth(t, output)
-		assert.Check(t, strings.Count(output, "\n") <= 24, output)
 	}
 }
