@@ -67,7 +67,7 @@ func TestEveryAnswerStatesItsPremise(t *testing.T) {
 		}
 		var out, errs strings.Builder
 		shortened(rootCommand, fewestRecords).run(t.Context(), args, nil, &out, &errs)
-		basis := regexp.MustCompile(`(?s)\n(The records are keyed|The figures are|The traffic is|The peak is|Simulated|Calculated|\| Simulated).*`).FindString(out.String()) // with the assumptions
+		basis := regexp.MustCompile(`(?s)\n(The records are keyed|The figures are|The traffic is|The load is|The peak is|Simulated|Calculated|\| Simulated).*`).FindString(out.String()) // with the assumptions
 		basis = strings.Join(strings.Fields(basis), " ")
 		for fact := range strings.SplitSeq(want, ", ") {
 			assert.Check(t, is.Contains(basis, fact), "%s\n%s", line, &errs)
