@@ -162,6 +162,8 @@ type Count struct {
 	// UnevenKeys is true if the keys are so few or so uneven that even eight times Need.Partitions do not carry that rate.
 	UnevenKeys bool `json:"unevenKeys,omitempty"`
 
+	// Irregular is true for a count outside that series.
+	Irregular bool `json:"irregular,omitempty"`
 	// ForConsumers is the count that the plan would have without a write limit. It is set only if that count is lower.
 	ForConsumers int `json:"forConsumers,omitempty"`
 

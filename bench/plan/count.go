@@ -396,6 +396,7 @@ func (p *planner) explainCount(ctx context.Context, c *candidate) (*Count, error
 		count.Smaller = slices.Max(smaller)
 		count.SmallerRate = p.capacityOf(c, count.Smaller)
 	}
+	count.Irregular = !slices.Contains(d.listedCounts(), c.partitions)
 	count.ForConsumers = p.countWithoutWriteLimit(c)
 	if !p.isNew || !c.hasThreads() {
 		return count, nil

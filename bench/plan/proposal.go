@@ -35,7 +35,7 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 		}
 	}
 	if a.HotKeyDecides = p.hotKeyDecides(best); a.HotKeyDecides {
-		a.Unfit = p.unfit(a, best)
+		a.Unfit = p.unfit(ctx, a, best)
 	}
 	p.describeTraffic(a)
 	if err := p.addOldKey(ctx, a); err != nil {

@@ -87,7 +87,7 @@ const (
 	TooSlow      Obstacle = "too-slow"       // it misses the latency target
 	Contradicted Obstacle = "contradicted"   // the simulation fails, although the arithmetic fits
 	Outgrown     Obstacle = "outgrown"       // it keeps deployed quotas that now hold a tenant back
-	NotRanked    Obstacle = "not-ranked"     // only in Advice.Unfit: the recommendation makes it needless, or it cannot last
+	NotRanked    Obstacle = "not-ranked"     // only in Advice.Unfit: it has a size only if Demand.Choice selects it
 	Blocked      Obstacle = "blocked"        // Advice.Findings has a blocker
 )
 

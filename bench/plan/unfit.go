@@ -1,7 +1,8 @@
 package plan
 
 import (
-	"cmp"
+	"context"
+	"math"
 	"slices"
 )
 
@@ -20,28 +21,54 @@ func (p *planner) hotKeyDecides(best *remedy) bool {
 	if p.Top[0].Peak >= largeShare*d.partitionLimit() || best.choice.treatsHotKeys() {
 		return true
 	}
-	// Smaller keys decide if the topic must grow although it would be large enough for even load.
+	// Smaller keys decide if a topic must grow although it would be large enough for even load, or if a new one needs many
+	// times the partitions of even load.
+	if p.isNew {
+		return best.obstacle == "" && best.partitions >= d.countCap() && d.To == 0
+	}
 	needsMore := best.obstacle != "" || p.grows(best.candidate)
 	return needsMore && d.throughputBound() <= d.Partitions
 }
 
 // unfit returns Advice.Unfit.
-func (p *planner) unfit(a *Advice, best *remedy) (list []*Proposal) {
+func (p *planner) unfit(ctx context.Context, a *Advice, best *remedy) (list []*Proposal) {
 	setup := p.setupForTables(best)
 	for _, choice := range []Choice{Threads, Partitions, Isolated, Salted} {
 		ranked := a.Find(choice)
-		if ranked.Consumers > 0 {
+		if ranked.Consumers > 0 || !p.demand.canFollow(choice) {
 			continue
 		}
-		r := p.bestEffort(choice, setup)
+		obstacle := ranked.Obstacle
+		var r *remedy
+		if obstacle == "" && choice != Threads {
+			r, obstacle = p.ifSelected(ctx, choice, a.Demand.MaxPartitions)
+		}
+		if r == nil {
+			r = p.bestEffort(choice, setup)
+		}
 		if r == nil {
 			continue
 		}
-		r.ceiling = p.ceiling
-		r.obstacle = cmp.Or(p.forbids(choice), ranked.Obstacle, NotRanked)
+		// No permission to reorder would make such a size work, so only the other constraints come before its own obstacle.
+		if forbidden := p.forbids(choice); forbidden != "" && (forbidden != BreaksOrder || obstacle == NotRanked) {
+			obstacle = forbidden
+		}
+		r.ceiling, r.obstacle = p.ceiling, obstacle
 		list = append(list, p.proposal(r))
 	}
 	return list
+}
+
+// ifSelected sizes a remedy that the ranking has left out, as if the demand had selected it. The remedy is nil if it has no size.
+func (p *planner) ifSelected(ctx context.Context, choice Choice, maxPartitions int) (*remedy, Obstacle) {
+	if choice == Partitions && p.demand.To == p.demand.Partitions && !p.isNew {
+		return nil, OtherCount
+	}
+	selected := p.with(func(d *Demand) { d.Choice, d.MaxPartitions = choice, maxPartitions })
+	if c := selected.cheapest(ctx, choice, math.Inf(1)); c != nil && !c.isIdle() {
+		return &remedy{choice: choice, candidate: c}, NotRanked
+	}
+	return nil, p.whyNoSize(choice)
 }
 
 // bestEffort returns a typical size of a remedy, or nil if the remedy does not apply. Any table of keys is for the setup.

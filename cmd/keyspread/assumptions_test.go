@@ -21,7 +21,7 @@ import (
 var numericDefaults = map[string][]string{
 	"-p":               {"6", "24"},
 	"--consumers":      {"6", "24"},
-	"--rate":           {"3000/s", "12000/s"},
+	"--rate":           {"3000/s --consumer-rate 1000/s", "12000/s --consumer-rate 1000/s"}, // Alone, it scales the consumers too.
 	"--consumer-rate":  {"500/s", "2000/s"},
 	"--peak-window":    {"30s", "2m"},
 	"--record-size":    {"500B", "2kB"},
@@ -115,7 +115,7 @@ func TestScreensNameTheDefaultsThatDecide(t *testing.T) {
 						continue
 					}
 					for _, value := range numericDefaults[flag] {
-						if other := answerOf(t, append(args, flag, value)); other != "" && other != answer {
+						if other := answerOf(t, append(args, strings.Fields(flag+" "+value)...)); other != "" && other != answer {
 							decided.Store(flag, true)
 							assert.Check(t, regexp.MustCompile(` `+flag+`\b`).MatchString(assumptions),
 								"keyspread %s\nhas the answer %s, but %s with %s %s, and assumes only\n%s", request, answer, other, flag, value, assumptions)

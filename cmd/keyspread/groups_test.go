@@ -112,7 +112,7 @@ func TestSeveralGroups(t *testing.T) {
 		steps[s.Action] = s.Text + s.Command
 	}
 	assert.Check(t, cmp.Contains(steps["drain"], "--group fast --group idle --group slow --group stopped"))
-	assert.Check(t, cmp.Contains(steps["run-consumers"], fmt.Sprint(fast.Consumers, " in fast")))
+	assert.Check(t, cmp.Contains(steps["run-consumers"], fmt.Sprint(fast.Consumers, " consumers in group fast")))
 
 	output, _ = plan("--group", "stopped")
 	assert.Check(t, strings.HasPrefix(output, "Group stopped lags by 1") && strings.Contains(output, "has no members"), output)

@@ -421,7 +421,7 @@ func TestReviewHasTheFigureOfASimulation(t *testing.T) {
 	var simulated struct{ Results []metrics.Summary }
 	assert.NilError(t, json.Unmarshal([]byte(shell(t, "", "keyspread simulate "+demo+" --format json 2>/dev/null")), &simulated))
 	figure := shell(t, t.TempDir(), "keyspread plan "+demo+" --allow-reorder -o x.svg >/dev/null && cat x.svg")
-	for i, name := range []string{"today", "chosen salts", "overflow", "isolated keys"} {
+	for i, name := range []string{"today", "salting", "overflow", "isolation"} {
 		r := simulated.Results[i]
 		for _, share := range []float64{r.Utilisation, r.SplitShare, *r.RecordsMovedShare} {
 			assert.Check(t, regexp.MustCompile(name+"[^<]*: "+units.FormatPercent(share)).MatchString(figure), "%s: %g", name, share)
@@ -516,18 +516,18 @@ func TestReviewFindsOverloads(t *testing.T) {
 	for name, c := range map[string]struct{ trace, command, want string }{
 		"short burst": { // The partition gets 1,000 extra records, and has 33/s to spare.
 			burstTrace(burst{"bot", 30, 35, 200}), "plan trace.csv -p 6 --consumer-rate 50/s --format markdown",
-			`\| today .* \| \d\d s \|`,
+			`processed within \d\d s `,
 		},
 		"peak without the hot key": { // 700/s exceed the 660/s of 12 consumers.
-			twoPeaks, "plan trace.csv -p 12 --consumer-rate 55/s --allow-reorder --format markdown",
+			twoPeaks, "plan trace.csv -p 12 --consumer-rate 55/s --allow-reorder --format html",
 			`equal shares, each would get 106%`,
 		},
 		"scaled peak without the hot key": {
-			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `(?s)overloaded.* 7.2% +[2-6]\.\d%`,
+			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted --verbose", `(?s)overloaded.* 7.2% .* [2-6]\.\d%`,
 		},
 		"overload in another window than that of hashing": { // Key hashing and isolation are worst in the first minute.
 			burstTrace(burst{"bot", 0, 60, 200}, burst{"", 120, 180, 600}),
-			"simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `overloaded, at 1[2-4]\d%`,
+			"simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `overloaded: it gets\s+1[2-4]\d%`,
 		},
 		"hot keys in turn": { // Salting only one of them is not enough.
 			burstTrace(burst{"a", 0, 60, 60}, burst{"b", 60, 120, 60}, burst{"c", 120, 180, 60}),
@@ -541,7 +541,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		"small group": {
 			command: "keyspread plan example:airports -p 24 --consumers 16 --max-consumers 16 --rate 2000/s --consumer-rate 250/s " +
 				"--choice salted --format json > p.json; keyspread simulate p.json",
-			want: `is at [1-7]\d%`,
+			want: `runs at [1-7]\d%`,
 		},
 		"barely overloaded": {
 			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format html",

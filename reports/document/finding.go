@@ -12,7 +12,7 @@ type Finding struct {
 	Severity finding.Severity // decides whether and where the text is shown
 	Harm     Harm             // orders the findings of one severity on a page
 	Text     string           // what could go wrong, and what to do
-	Leads    bool             // every figure depends on the warning, so text has it before the answer, and a page beside it
+	Leads    bool             // every figure depends on the warning, so it stands right below the answer
 }
 
 // A Harm is the worst that can follow if a reader ignores a finding.

@@ -84,12 +84,12 @@ B.
 `)
 }
 
-func TestFactsFollowALeadingWarningAndTheSummary(t *testing.T) {
+func TestFactsFollowTheSummaryAndALeadingWarning(t *testing.T) {
 	d := &Document{Summary: []string{"Go."}, Findings: []Finding{{Text: "Doubt.", Leads: true}}}
 	long := strings.Repeat("x", 88)
 	d.Facts = []Fact{{"Order", "kept"}, {"Why 24", long + " more"}}
 	assert.Equal(t, encode(t, Text, d),
-		"Doubt.\nGo.\n\nOrder       kept\nWhy 24      "+long+"\n            more\n")
+		"Go.\n\nCaution: Doubt.\n\nOrder       kept\nWhy 24      "+long+"\n            more\n")
 	assert.Equal(t, encode(t, Markdown, d), "Go.\n\n**Caution:** Doubt.\n\n- **Order:** kept\n- **Why 24:** "+long+" more\n")
 }
 

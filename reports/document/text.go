@@ -66,7 +66,8 @@ func encodeText(w io.Writer, d *Document) error {
 }
 
 func (t *textWriter) document(d *Page) error {
-	t.sentences("", slices.Concat(d.Cautions, d.Summary)...)
+	t.sentences("", d.Summary...)
+	t.sentences("Caution: ", d.Cautions...)
 	t.facts(d.Facts)
 	for _, table := range d.Tables {
 		if table.visible(t.verbose) {

@@ -24,13 +24,19 @@ func (c capacity) whyCount() string {
 	isLast := p.Partitions+max(1, d.Partitions) > d.MaxPartitions // A topic grows in multiples of today's count.
 	switch {
 	case d.To > 0 && short:
-		return words.Paragraph("You have proposed this count.", c.roomLeft(), fmt.Sprintf("A count that lasts would handle %s.", c.roughRate(n.RequiredRate)))
+		return words.Paragraph("You have proposed this count.", c.roomLeft(), fmt.Sprintf("To leave the usual room for growth, it would have to handle %s.", c.roughRate(n.RequiredRate)))
 	case d.To > 0:
 		return ""
 	case n.UnevenKeys:
-		return "The keys are too few or too uneven for more partitions to help much."
+		return words.Paragraph(c.aim(), fmt.Sprintf("But the keys are so few or so uneven that some always share a partition. %d partitions "+
+			"handle only %s, and more would hardly help.", p.Partitions, c.roughRate(p.CarriedRate)))
+	case n.Irregular && p.Choice == plan.Pinned && p.Partitions <= len(p.HotKeys)+1:
+		return "Each key can then have a partition of its own, and any further partitions would stay empty."
 	case short && (isLast || p.Consumers == d.MaxConsumers):
 		return words.Paragraph(c.aim(), "The maximum number of partitions or consumers does not allow that.", c.roomLeft())
+	}
+	if short && p.Threads > 1 && p.Threads < d.MaxThreads {
+		return words.Paragraph(c.aim(), c.whyNotFewer(), "For the whole rate, the consumers will need more threads.")
 	}
 	return words.Paragraph(c.aim(), c.whyNotFewer())
 }
@@ -54,6 +60,10 @@ func (c capacity) aim() string {
 func (c capacity) whyNotFewer() string {
 	n, d, p := c.Count, c.Demand, c.best
 	switch {
+	case n.Irregular && n.SmallerRate < n.RequiredRate && n.Smaller > 0:
+		return words.Paragraph(c.bottleneck(), fmt.Sprintf("%d is the nearest count on which the allowed consumers meet the target.", p.Partitions))
+	case n.Irregular:
+		return fmt.Sprintf("%d is the nearest count on which the allowed consumers meet the target.", p.Partitions)
 	case n.Smaller == 0 && c.Today != nil:
 		return fmt.Sprintf("%d is the smallest multiple of today's count, and a multiple moves the fewest keys.", p.Partitions)
 	case n.Smaller == 0:
@@ -67,7 +77,7 @@ func (c capacity) whyNotFewer() string {
 	case p.Threads > 1:
 		return "With threads, fewer partitions would handle that, but you would then always depend on the threads."
 	}
-	return fmt.Sprintf("%d partitions would handle that, but no group that your limits allow would stay within %s on them.", n.Smaller, c.target())
+	return fmt.Sprintf("%d partitions would handle that, but no allowed group would stay within %s on them.", n.Smaller, c.target())
 }
 
 // bottleneck says what limits one partition, and what the next smaller count therefore handles.
@@ -82,7 +92,7 @@ func (c capacity) bottleneck() string {
 	case c.best.Remedy() == plan.ShareGroup:
 		limit = "The share group decides: one partition can keep only so many of its members busy."
 	case c.best.Threads > 1:
-		limit = fmt.Sprintf("The speed of the consumers decides: a partition has only one consumer, with at most %s.", units.Plural(c.best.Threads, "thread"))
+		limit = fmt.Sprintf("The speed of the consumers decides: a partition has only one consumer, which has %s.", units.Plural(c.best.Threads, "thread"))
 	default:
 		limit = fmt.Sprintf("The speed of the consumers decides: a partition has only one consumer, which should get at most %s.", c.rate(c.Need.ConsumerRate))
 	}
@@ -195,7 +205,7 @@ func (c capacity) withoutThreads() string {
 	}
 	plain := c.Count.WithoutThreads
 	if plain == nil {
-		return cmp.Or(later, "The consumers need threads, because no group without them meets your limits.")
+		return cmp.Or(later, "The consumers need threads, because no group without them would work.")
 	}
 	if c.Demand.Choice != plan.Threads { // The flag would contradict that choice.
 		flag = c.hint("For that plan, add --max-threads 1.")

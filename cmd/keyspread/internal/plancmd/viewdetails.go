@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/salting"
@@ -20,7 +20,7 @@ import (
 type details struct{ planView }
 
 func (v details) add(d *document.Document) {
-	figures := d.Table("Every option that has a size, " + v.when() + ":")
+	figures := d.Table("All options, " + v.when() + ":")
 	for _, p := range v.sized(v.Unfit...) {
 		figures.Add(
 			cell.Text(optionColumn, p.Choice), cell.Count("Partitions", p.Partitions), cell.Count("Consumers", p.Consumers),
@@ -34,11 +34,16 @@ func (v details) add(d *document.Document) {
 			cell.Text(optionColumn, p.Choice), cell.Ratio("Imbalance", p.Imbalance), latencyCell(p), cell.Rate("Throughput", p.Throughput),
 			orderingLossCell(p), cell.Share("Out of order", p.ReorderedShare),
 			cell.Share("Churn", p.RecordsMovedShare), cell.Share("Keys that move", p.KeysMovedShare),
-			layout.OvertakenCell(p.OvertakenRecords), layout.AtRiskCell(p.AtRisk), layout.RecoveryCell(p.Switch), v.backtestCell(p),
+			atRiskCell(p), catchUpCell(p.Switch), v.backtestCell(p),
 		)
 	}
 	d.Tables = append(d.Tables, v.costTable())
-	d.Legend = v.legend()
+	d.Legend = append(v.legend(), document.Term{Name: "Out of order", Meaning: "the share of the records that the simulation processed out of order"})
+	if v.Today != nil {
+		d.Legend = append(d.Legend,
+			document.Term{Name: "At risk", Meaning: "the records that can be reordered if the producers keep running during the rollout"},
+			document.Term{Name: "Catch-up", Meaning: "the time to clear the measured lag, or else the backlog of one hour of today's overload"})
+	}
 	v.addRouting(d, true)
 	v.addCalculation(d)
 }
@@ -59,6 +64,27 @@ func (v details) legend() []document.Term {
 	return terms
 }
 
+// atRiskCell has two digits, because the backlog is an estimate.
+func atRiskCell(p *plan.Proposal) document.Cell {
+	records := float64(*cmp.Or(p.OvertakenRecords, new(0)))
+	if p.AtRisk != nil {
+		records = float64(p.AtRisk.Records)
+	}
+	return cell.Count("At risk", units.Round(records, 2)).If(p.AtRisk != nil || p.OvertakenRecords != nil)
+}
+
+// catchUpCell is empty unless a consumer is overloaded today, or its lag was measured. s may be nil.
+func catchUpCell(s *metrics.Switch) document.Cell {
+	const column = "Catch-up"
+	switch {
+	case s == nil || !s.PerHour && s.Backlog != metrics.MeasuredLag:
+		return cell.Text(column, "")
+	case s.RecoverySeconds == nil:
+		return cell.Text(column, "never")
+	}
+	return cell.Seconds(column, s.RecoverySeconds)
+}
+
 func orderingLossCell(p *plan.Proposal) document.Cell {
 	if p.SplitsAnyKey {
 		return cell.Text("Ordering loss", "any key")
@@ -74,7 +100,7 @@ var obstacles = map[plan.Obstacle]string{
 	plan.KeyTooLarge: "one key is too large", plan.Overloaded: "overloaded", plan.OtherCount: "not the proposed count",
 	plan.KeysMustStay: "keys must not move", plan.OtherClient: "not with this client", plan.BreaksOrder: "gives up order",
 	plan.TooSlow: "latency too high", plan.Contradicted: "fails in simulation", plan.Outgrown: "a quota is too low",
-	plan.NotRanked: "no lasting gain",
+	plan.NotRanked: "only on request",
 }
 
 // obstacleOf says in a few words why a plan is not feasible.
@@ -197,9 +223,6 @@ func (v details) addRouting(d *document.Document, listKeys bool) {
 func (v details) addCalculation(d *document.Document) {
 	if v.best.Feasible {
 		d.Explain("%s", v.reserves())
-	}
-	if v.UnkeyedShare > 0 && !v.IgnoresKeys {
-		d.Explain("%s of the load is not partitioned by key, and is taken to spread evenly.", units.FormatPercent(v.UnkeyedShare))
 	}
 	if w := v.Window; w != nil {
 		d.Explain("The busiest %s of the input start at %s.", units.FormatSeconds(w.Seconds), w.Start.Format(time.RFC3339))

@@ -199,8 +199,12 @@ func (f facts) oversizedKey() string {
 	if k == nil {
 		return capacity{f.planView}.largestKey()
 	}
-	size := fmt.Sprintf("%s sends %s of the traffic. To keep up in order %s, a key must send under %s.",
-		words.Capitalise(keyNames(k.HotKey)), shareOfKey(k.Share), f.when(), shareAtMost(units.Round(k.Share/k.Utilisation, 3)))
+	needed := f.utilisation(k.Utilisation) + " of one " + f.worker()
+	if k.Limit == plan.PartitionLimit {
+		needed = units.FormatUtilisation(k.Utilisation, f.Demand.Utilisation) + " of one partition"
+	}
+	size := fmt.Sprintf("%s sends %s of the traffic, which needs %s %s. To keep up in order, a key must send under %s.",
+		words.Capitalise(keyNames(k.HotKey)), shareOfKey(k.Share), needed, f.when(), shareAtMost(units.Round(k.Share/k.Utilisation, 3)))
 	if k.Limit != plan.ConsumerLimit || k.WaitSeconds == 0 || f.Today == nil {
 		return size
 	}

@@ -20,6 +20,7 @@ type options struct{ planView }
 const (
 	optionColumn = "Option"
 	loadColumn   = "Busiest consumer"
+	writesColumn = "Busiest partition"
 	chanceColumn = "Chance of overload"
 )
 
@@ -30,7 +31,7 @@ func (o options) add(d *document.Document) {
 		d.Notes = words.NonEmpty(append(d.Notes, refusal{o.planView}.whyNoIsolation()))
 		return
 	}
-	withChance := chanceDecides(rows)
+	withChance, withWrites := chanceDecides(rows), slices.ContainsFunc(rows, o.writesDecide)
 	withFlags := slices.ContainsFunc(rows, canBeChosen)
 	var title string
 	if o.hasHorizon() {
@@ -42,14 +43,18 @@ func (o options) add(d *document.Document) {
 		if tone := o.toneOf(p); tone != document.Fine || canBeChosen(p) || p.Choice == plan.Today { // A tick would invite a choice.
 			load = load.Judged(tone)
 		}
+		writes := cell.Utilisation(writesColumn, written(p), o.Demand.Utilisation).Judged(document.ToneOf(written(p), o.Demand.Utilisation))
 		table.Add(
-			cell.Text(optionColumn, o.name(p)), load,
+			cell.Text(optionColumn, o.name(p)), load, writes.If(withWrites),
 			chanceCell(p).If(withChance), latencyCell(p).If(o.Demand.LatencyP99Seconds > 0),
 			document.Cell{Column: "Cost", Value: o.cost(p)}, document.Cell{Column: "To plan it", Value: o.flag(p)}.If(withFlags),
 		)
 	}
 	d.Notes = words.NonEmpty(append(d.Notes, o.conditions(rows), refusal{o.planView}.whyNoIsolation(), o.withoutOrder()))
 	d.Legend = []document.Term{o.loadTerm()}
+	if withWrites {
+		d.Legend = append(d.Legend, document.Term{Name: writesColumn, Meaning: fmt.Sprintf("its writes against the %s that it accepts", o.partitionRate())})
+	}
 	if withChance {
 		d.Legend = append(d.Legend, o.chanceTerm())
 	}
@@ -92,7 +97,7 @@ func (o options) hasAdvantage(p *plan.Proposal) bool {
 		return p.Choice == o.WithoutQuotas
 	case p.Obstacle == plan.TooSlow: // A reader who needs no order would ask why the records still have a key.
 		return p.Choice == plan.NoKey && o.Demand.Unordered
-	case p.Obstacle == plan.Contradicted, p.Obstacle == plan.NotRanked:
+	case p.Obstacle == plan.Contradicted:
 		return false
 	case p.Choice.IgnoresOrder() && !p.Feasible: // A note names the flag that allows these.
 		return false
@@ -116,7 +121,7 @@ func ignoresNeededOrder(p *plan.Proposal) bool {
 
 // canBeChosen reports whether --choice would give a plan.
 func canBeChosen(p *plan.Proposal) bool {
-	return p.Feasible || p.Obstacle == plan.BreaksOrder || p.Containment != nil
+	return p.Feasible || p.Obstacle == plan.BreaksOrder || p.Obstacle == plan.NotRanked || p.Containment != nil
 }
 
 // name says what an option does.
@@ -175,10 +180,13 @@ func (o options) cost(p *plan.Proposal) document.List {
 		return document.List{"ruled out: " + obstacleOf(p)}
 	}
 	list := []string{o.shortfall(p), o.lostOrder(p)}
+	if p.Choice == plan.Isolated && cell.OrNaN(p.DelayedKeyShare) > 0 { // It is meant to prevent just that.
+		list = append(list, o.delayed(p))
+	}
 	if o.grows(p) {
 		list = append(list, "cannot be undone")
 	}
-	if canBeChosen(p) || p.Obstacle == plan.NotRanked {
+	if canBeChosen(p) {
 		list = append(list, o.effort(p), o.needs(p))
 	}
 	if list = words.NonEmpty(list); len(list) == 0 {
@@ -195,14 +203,14 @@ func isRuledOut(p *plan.Proposal) bool {
 // effort names the hardest part of the rollout.
 func (o options) effort(p *plan.Proposal) string {
 	switch moved := cell.OrNaN(p.RecordsMovedShare); {
-	case p.Choice == plan.Quota:
+	case p.Choice == plan.Quota && p.Quotas.HeldBack() != nil:
 		return fmt.Sprintf("holds back %s of the records", units.FormatPercent(p.Quotas.HeldBackShare))
 	case rollout{o.planView}.to(p).Pauses():
 		return "the producers must stop"
 	case p.Remedy().Reorders() || p.Containment != nil: // That is the graver cost.
 	case moved > 0:
 		return fmt.Sprintf("moves %s of the records", units.FormatPercent(moved))
-	case p.Choice.Routes():
+	case p.Choice.Routes() || p.Choice == plan.Quota:
 		return "changes every producer"
 	case o.addsThreads(p):
 		return "changes the consumers' code"
@@ -228,16 +236,25 @@ func (o options) needs(p *plan.Proposal) string {
 	return ""
 }
 
+// delayed says how many keys wait behind an overload, apart from any that is too large by itself.
+func (o options) delayed(p *plan.Proposal) string {
+	switch share := cell.OrNaN(p.DelayedKeyShare); {
+	case share > 0 && o.Oversized != nil:
+		return fmt.Sprintf("%s of the other keys are delayed", units.FormatPercent(share))
+	case share > 0:
+		return fmt.Sprintf("%s of the keys are delayed", units.FormatPercent(share))
+	}
+	return "the lag grows"
+}
+
 func (o options) costOfStaying(p *plan.Proposal) string {
-	switch delayed := cell.OrNaN(p.DelayedKeyShare); {
+	switch {
 	case p.LetsBurstsWait():
 		return "bursts wait up to " + units.FormatSeconds(p.Wait.LongestSeconds)
-	case o.toneOf(p) == document.Overloaded && delayed > 0 && o.Oversized != nil:
-		return fmt.Sprintf("%s of the other keys are delayed", units.FormatPercent(delayed))
-	case o.toneOf(p) == document.Overloaded && delayed > 0:
-		return fmt.Sprintf("%s of the keys are delayed", units.FormatPercent(delayed))
 	case o.toneOf(p) == document.Overloaded:
-		return "the lag grows"
+		return o.delayed(p)
+	case o.writesDecide(p) && written(p) <= 1:
+		return "close to the write limit"
 	case !p.Feasible && p.Obstacle != plan.OtherCount:
 		return obstacleOf(p)
 	case o.worstTone(p) != document.Fine:
@@ -253,15 +270,17 @@ func (o options) shortfall(p *plan.Proposal) string {
 		return "only the largest key falls behind"
 	case p.Containment != nil:
 		return fmt.Sprintf("only the %d largest keys fall behind", p.Containment.Lagging)
-	case canBeChosen(p), p.Obstacle == plan.NotRanked && o.worstTone(p) != document.Overloaded:
+	case p.Obstacle == plan.NotRanked && o.grows(p) && o.Demand.LimitsCount():
+		return "may not help, if the consumers share a bottleneck"
+	case canBeChosen(p):
 		return ""
 	case p.Obstacle == plan.KeyTooLarge && p.Choice == plan.Isolated:
-		return "the largest key still falls behind"
+		return "the hottest keys still fall behind"
 	case p.Obstacle == plan.KeyTooLarge:
 		return "does not help the largest key"
-	case p.Obstacle == plan.Overloaded && o.worstTone(p) != document.Overloaded && slices.Contains(o.Unfit, p):
-		return "outside your limits"
-	case p.Obstacle == plan.NotRanked, obstacleOf(p) == obstacles[plan.Overloaded]:
+	case p.Obstacle == plan.Overloaded && o.worstTone(p) == document.Fine && slices.Contains(o.Unfit, p):
+		return "too many partitions or consumers"
+	case obstacleOf(p) == obstacles[plan.Overloaded], p.Obstacle == plan.Overloaded && p.Utilisation >= 1:
 		return "is not enough"
 	}
 	return obstacleOf(p)

@@ -76,8 +76,8 @@ func (r refusal) oversizedKey() string {
 	k := r.Oversized
 	list := []string{"No option both keeps up and keeps every key in order."}
 	if k.Limit == plan.PartitionLimit {
-		list = append(list, fmt.Sprintf("%s alone needs %s of the %s that one partition accepts, %s.", words.Capitalise(keyNames(k.HotKey)),
-			units.FormatUtilisation(k.Utilisation, r.Demand.Utilisation), r.partitionRate(), r.when()))
+		list = append(list, fmt.Sprintf("%s alone sends more %s than the %s that one partition accepts.", words.Capitalise(keyNames(k.HotKey)),
+			r.when(), r.partitionRate()))
 	} else {
 		list = append(list, fmt.Sprintf("%s sends %s %s, and one %s can process only %s.", words.Capitalise(keyNames(k.HotKey)),
 			r.roughRate(k.Rate), r.when(), r.worker(), r.rate(r.Demand.ConsumerRate)))
@@ -142,11 +142,16 @@ func (r refusal) lifted() string {
 	if r.moves() {
 		return fmt.Sprintf("Move to a new topic with %s, of which the busiest would run at %s.", sizeOf(p), r.utilisation(p.Utilisation))
 	}
+	flag := alternatives{r.planView}.liftingFlag()
+	if r.Binding.Limit == plan.PartitionLimit { // The count of that plan depends on the new limit.
+		return words.Paragraph(fmt.Sprintf("There is a plan if the brokers sustain %s of writes per partition.",
+			alternatives{r.planView}.neededPartitionRate().InWords()), r.hint("To see it, use %s.", flag))
+	}
 	list := []string{fmt.Sprintf("Without that limit, the plan would be %s.", planWords(p))}
 	if r.grows(p) {
 		list = append(list, "Adding partitions cannot be undone.")
 	}
-	return words.Paragraph(append(list, r.hint("For that plan, use %s.", alternatives{r.planView}.liftingFlag()))...)
+	return words.Paragraph(append(list, r.hint("For that plan, use %s.", flag))...)
 }
 
 // otherChoice names a feasible plan, if only the user's choice has none.

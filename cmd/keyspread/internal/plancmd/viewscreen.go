@@ -79,6 +79,9 @@ func (v planView) basis() string {
 	if v.hasOldKey() {
 		list = append(list, fmt.Sprintf("Today's figures are for the key %s, and all others for the new key.", v.Keys.Candidates[0].Key))
 	}
+	if v.UnkeyedShare > 0 && !v.IgnoresKeys {
+		list = append(list, fmt.Sprintf("%s of the traffic has no key, and is taken to spread evenly.", units.FormatPercent(v.UnkeyedShare)))
+	}
 	if v.Premise.Durations {
 		list = append(list, "The records are weighted by their durations.")
 	}
@@ -88,7 +91,7 @@ func (v planView) basis() string {
 		list = append(list, "Today's figures are without the deployed quotas.")
 	}
 	if v.limit() < v.Demand.Utilisation && v.Demand.OutageSeconds > 0 {
-		list = append(list, fmt.Sprintf("To recover from an outage in time, the target is %s of capacity.", units.FormatLimit(v.limit())))
+		list = append(list, fmt.Sprintf("To recover from the outage in time, the consumers get a lower target: %s of capacity.", units.FormatLimit(v.limit())))
 	}
 	return words.Paragraph(append(list, groups{v}.measurement(), periodsRead(v.Source))...)
 }

@@ -77,7 +77,12 @@ func (w warnings) ofOptions() []document.Finding {
 	skipsDrain := func(p *plan.Proposal) bool { return rollout{w.planView}.to(p).SkipsDrain() }
 	const retention = "With %s, as in any lasting overload, retention will delete the unread records of the keys that fall behind."
 	const order = "With %s, the keys that move are out of order until their old records are processed."
-	return slices.Concat(warn(document.Loss, o.about(o.rows(), contains, retention)), warn(document.Disruption, o.about(o.rows(), skipsDrain, order)))
+	var growth string
+	rows := o.rows()
+	if !(w.best.Feasible && w.grows(w.best)) && slices.ContainsFunc(rows, func(p *plan.Proposal) bool { return canBeChosen(p) && w.grows(p) }) {
+		growth = "An option that adds partitions can lose records, unless you follow the steps of its plan."
+	}
+	return slices.Concat(warn(document.Loss, o.about(rows, contains, retention), growth), warn(document.Disruption, o.about(rows, skipsDrain, order)))
 }
 
 // doubts are about the input, and are usually none.

@@ -66,7 +66,7 @@ func wayToChange(a finding.Assumption) string {
 	case finding.Target:
 		return "--utilisation"
 	case finding.RoomToGrow:
-		return "--growth, or --to for an exact count"
+		return "--growth and --horizon, or --to"
 	case finding.NoGrowth:
 		return "--growth and --horizon"
 	case finding.SmallRecords:
@@ -76,7 +76,7 @@ func wayToChange(a finding.Assumption) string {
 	case finding.Replication:
 		return "--replication"
 	case finding.ThreadsToday:
-		return "--consumer-rate of a whole consumer"
+		return "--consumer-rate in place of the time"
 	case finding.MaxThreads:
 		return "--max-threads"
 	case finding.WaitingHandler:
