@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // Result is the JSON output of the check command. The view fills in all fields but Verdicts.
@@ -54,7 +55,7 @@ func View(flags remedy.Flags, s *Result) *document.Document {
 		}
 		var failed []string
 		for i := range v.Rules {
-			v.Rules[i].CompleteMessage(words.Name)
+			v.Rules[i].CompleteMessage(wording.Name)
 			r := v.Rules[i]
 			if v.Resource != "" { // Topics on several clusters can have the same name.
 				r.Message = v.Resource + ": " + r.Message

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // This file words what benchmarks show. Every name and number in a conclusion comes from the file, and a conclusion is
@@ -111,7 +111,7 @@ func (s suite) limitFinding(problem, situation string) string {
 		strategies = []string{"none"}
 	}
 	return fmt.Sprintf("On %s, %s. These strategies always meet the target there: %s.",
-		words.Series(workloads, "and"), situation, words.Series(strategies, "and"))
+		wording.Series(workloads, "and"), situation, wording.Series(strategies, "and"))
 }
 
 // priceOf says what one strategy gives up on some workloads.
@@ -136,7 +136,7 @@ func (c contest) backtestFinding() string {
 		return ""
 	}
 	return fmt.Sprintf("On %s, some strategies were given the hot keys in advance. "+
-		"Given only those of the first half, the busiest consumer of the second half is at %s.", c.name, words.Series(figures, "and"))
+		"Given only those of the first half, the busiest consumer of the second half is at %s.", c.name, wording.Series(figures, "and"))
 }
 
 func (c contest) growthFinding() string {
@@ -175,7 +175,7 @@ func strategiesOf(entries []entry) string {
 	for _, e := range entries {
 		names = append(names, e.strategy)
 	}
-	return words.Series(names, "or")
+	return wording.Series(names, "or")
 }
 
 // spanFinding gives the lowest and the highest value of any benchmarks, for the time or else for their first metric.

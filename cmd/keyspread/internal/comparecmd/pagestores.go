@@ -8,8 +8,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // This file answers "which store for my rate?" from the results of package storetest.
@@ -85,7 +85,7 @@ func (all stores) names(conjunction string) string {
 	for _, s := range all {
 		names = append(names, s.name)
 	}
-	return words.Series(names, conjunction)
+	return wording.Series(names, conjunction)
 }
 
 // conclusions returns what the stores show, with the main finding first.
@@ -113,7 +113,7 @@ func (all stores) rateFinding() string {
 	for _, s := range all {
 		limits = append(limits, units.FormatRate(rough(s.best()))+" with "+s.name)
 	}
-	return "With up to 16 callers, whole records reach " + words.Series(limits, "and") + "."
+	return "With up to 16 callers, whole records reach " + wording.Series(limits, "and") + "."
 }
 
 func (all stores) callersFinding() string {
@@ -129,7 +129,7 @@ func (all stores) callersFinding() string {
 	if gains == nil {
 		return "16 callers bring no clear gain over one caller in " + others.names("or") + "."
 	}
-	finding := "16 callers handle more records than one caller in " + words.Series(gains, "and") + "."
+	finding := "16 callers handle more records than one caller in " + wording.Series(gains, "and") + "."
 	if others != nil {
 		finding += " They bring no clear gain in " + others.names("or") + "."
 	}

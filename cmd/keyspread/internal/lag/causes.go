@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // Backlog gives the lag in records, and in time if that is known.
@@ -218,7 +219,7 @@ func (g *Group) evidence(c Cause) string {
 			"busiest member to %s of its capacity.", c.Fewest, most, g.overload(c), units.FormatPercent(c.EvenUtilisation))
 	case HotKey:
 		return fmt.Sprintf("Key %s on %s is hot. %s The key has %s of those records.",
-			words.Name(c.Key), partitionName(c.Partitions[0]), g.overload(c), units.FormatPercent(c.KeyShare))
+			wording.Name(c.Key), partitionName(c.Partitions[0]), g.overload(c), units.FormatPercent(c.KeyShare))
 	case HotPartition:
 		name := partitionName(c.Partitions[0])
 		hot := fmt.Sprintf("Partition %s is hot: most other partitions receive nothing.", name)
@@ -295,7 +296,7 @@ func (g *Group) doubt(c Cause) string {
 	for _, kind := range c.Candidates {
 		candidates = append(candidates, CauseNames[kind])
 	}
-	return words.Paragraph(seen, fmt.Sprintf("The cause is unclear: it could be %s.", words.Series(candidates, "or")))
+	return words.Paragraph(seen, fmt.Sprintf("The cause is unclear: it could be %s.", wording.Series(candidates, "or")))
 }
 
 // Remedy says what to do now about a cause.
@@ -383,7 +384,7 @@ func (g *Group) leaveRange(today assignor.Assignor) string {
 
 // rangeLibraries returns the libraries whose settings the members need. The two most common ones stand in for any other.
 func (g *Group) rangeLibraries() (libraries []*clientlib.Library) {
-	unknown := len(g.Clients) == 0 || slices.ContainsFunc(g.Clients, func(name string) bool { return words.Library(name).RoundRobin == "" })
+	unknown := len(g.Clients) == 0 || slices.ContainsFunc(g.Clients, func(name string) bool { return wording.Library(name).RoundRobin == "" })
 	for _, l := range clientlib.All() {
 		standsIn := unknown && (l == clientlib.Java || l == clientlib.Librdkafka)
 		if standsIn || l.RoundRobin != "" && slices.Contains(g.Clients, l.Name) {
@@ -473,7 +474,7 @@ func topKey(c Cause) string {
 	if c.KeyShare < 0.02 { // Among a few hundred records, some key has that much by chance.
 		return ""
 	}
-	return fmt.Sprintf("Its largest key, %s, has %s of its records.", words.Name(c.Key), units.FormatPercent(c.KeyShare))
+	return fmt.Sprintf("Its largest key, %s, has %s of its records.", wording.Name(c.Key), units.FormatPercent(c.KeyShare))
 }
 
 func transactionName(t *Transaction) string {

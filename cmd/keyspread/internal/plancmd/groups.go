@@ -13,9 +13,9 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // watchGroups diagnoses the groups of a live topic, and completes the demand with the slowest. It leaves the throughput
@@ -70,7 +70,7 @@ func (o *Draft) watchGroups(ctx context.Context) error {
 		d.ConsumerClient = clientlib.KafkaStreams.Name
 	}
 	if o.Stated.ConsumerClient {
-		o.planned.Clients = []string{words.Library(d.ConsumerClient).Name}
+		o.planned.Clients = []string{wording.Library(d.ConsumerClient).Name}
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // charts draws the evidence of a review.
@@ -122,7 +123,7 @@ func (v charts) balanceChart() *document.Chart {
 		if p.Remedy() == plan.Overflow || p.Choice == plan.Quota {
 			l.Follows = ""
 		}
-		l.Name = words.Capitalise(name) + ": " + l.Name
+		l.Name = wording.Capitalise(name) + ": " + l.Name
 		c.Loads = append(c.Loads, l)
 		peaks = append(peaks, units.FormatUtilisation(l.Values[0], c.Limit)+" "+name)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // A surge shows what one tenant can do to the others. The protections are judged as for simulate.
@@ -37,7 +38,7 @@ func (v surge) compare() (_ comparison.View, title string) {
 	c.InBytes = v.Demand.By == placement.Bytes
 	c.NewTopic = v.Today == nil
 	c.Subtitle = fmt.Sprintf("Simulated for %s, while %s sends %s. Each protection is sized for the traffic before the surge.",
-		units.FormatSeconds(s.Results[0].DurationSeconds), words.Name(s.Tenant), v.rate(units.Round(s.Rate, 2)))
+		units.FormatSeconds(s.Results[0].DurationSeconds), wording.Name(s.Tenant), v.rate(units.Round(s.Rate, 2)))
 	title = c.AddAnswer()
 	return c, title
 }
@@ -45,7 +46,7 @@ func (v surge) compare() (_ comparison.View, title string) {
 // premise says which tenant surges, on which topic, and how far.
 func (v surge) premise() string {
 	s := v.result()
-	name := words.Name(s.Tenant)
+	name := wording.Name(s.Tenant)
 	var room string
 	switch {
 	case s.OverloadFactor == 0:
@@ -87,7 +88,7 @@ func (v surge) summary() string {
 		hashing = "With key hashing alone"
 	}
 	delayed := reports.Others(float64(*s.Results[0].DelayedTenants), true)
-	return fmt.Sprintf("%s, a surge of %s would delay %s.", hashing, words.Name(s.Tenant), delayed)
+	return fmt.Sprintf("%s, a surge of %s would delay %s.", hashing, wording.Name(s.Tenant), delayed)
 }
 
 // quotaRates gives the rates of the row "quota", how to get them, and their limits. It is empty without a surge.

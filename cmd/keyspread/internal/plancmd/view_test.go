@@ -19,9 +19,9 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // The views of two cases are kept whole, as a user reads them.
@@ -273,7 +273,7 @@ func TestNamesOfKeys(t *testing.T) {
 	}
 	ranking := []plan.HotKey{a, invented}
 	assert.Equal(t, keyLabel(a.Key, ranking), "a")
-	assert.Equal(t, keyLabel(invented.Key, ranking), words.ByRank(2, "key"))
+	assert.Equal(t, keyLabel(invented.Key, ranking), wording.ByRank(2, "key"))
 	assert.Equal(t, keyLabel(c.Key, ranking), "a hot key")
 	assert.Equal(t, keyLabel(c.Key, ranking[:1]), "c")
 }
@@ -285,7 +285,7 @@ func TestInventedTenantsAreRanked(t *testing.T) {
 		v.best.Pools = append(v.best.Pools, plan.Pool{Tenant: partition.KeyName("acme"), Rate: rate})
 	}
 	for i, want := range []string{
-		"3 other tenants together", words.ByRank(3, "tenant"), words.ByRank(1, "tenant"), "acme", words.ByRank(4, "tenant"),
+		"3 other tenants together", wording.ByRank(3, "tenant"), wording.ByRank(1, "tenant"), "acme", wording.ByRank(4, "tenant"),
 	} {
 		assert.Check(t, is.Equal(details{v}.poolLabel(i), want))
 	}

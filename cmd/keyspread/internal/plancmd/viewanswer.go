@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // An answer says what to do, in the first lines of a view.
@@ -26,7 +27,7 @@ func (a answer) sentences() []string {
 	}
 	list = append(list, a.changes(change.To)...)
 	if f, slow := finding.Find(a.Findings, finding.PollTooSlow); slow {
-		list = append(list, fmt.Sprintf("In the consumers, set %s.", words.PollRemedy(f)))
+		list = append(list, fmt.Sprintf("In the consumers, set %s.", wording.PollRemedy(f)))
 	}
 	if a.best.Containment != nil {
 		list = append(list, "That protects the other keys, but does not remove the overload.")

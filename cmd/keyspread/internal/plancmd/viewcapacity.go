@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // capacity says why a plan has its size, and how much more it can take.
@@ -180,7 +181,7 @@ func (c capacity) largestKey() string {
 		if c.Window != nil {
 			format = "%s sends %s of the traffic when it is busiest, which needs %s of one %s %s."
 		}
-		size = fmt.Sprintf(format, words.Capitalise(keyNames(*k)),
+		size = fmt.Sprintf(format, wording.Capitalise(keyNames(*k)),
 			shareOfKey(k.Share), c.utilisation(k.Rate/c.Demand.ConsumerRate), c.worker(), c.when())
 	}
 	switch m := c.KeyMargin; {

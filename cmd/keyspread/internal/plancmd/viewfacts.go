@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // facts are the labelled paragraphs that follow the answer, in the terminal and in a review alike.
@@ -47,7 +48,7 @@ func (f facts) ofPlan() []document.Fact {
 	return []document.Fact{
 		{Label: "Why " + units.FormatCount(int64(f.best.Partitions)), Text: capacity{v}.whyCount()},
 		{Label: load, Text: f.load()},
-		{Label: words.Capitalise(f.horizon()), Text: f.afterGrowth()},
+		{Label: wording.Capitalise(f.horizon()), Text: f.afterGrowth()},
 		{Label: "Headroom", Text: capacity{v}.headroom()},
 		{Label: "Hot key", Text: capacity{v}.largestKey()},
 		{Label: "Threads", Text: capacity{v}.withoutThreads()},
@@ -204,7 +205,7 @@ func (f facts) oversizedKey() string {
 		needed = units.FormatUtilisation(k.Utilisation, f.Demand.Utilisation) + " of one partition"
 	}
 	size := fmt.Sprintf("%s sends %s of the traffic, which needs %s %s. To keep up in order, a key must send under %s.",
-		words.Capitalise(keyNames(k.HotKey)), shareOfKey(k.Share), needed, f.when(), shareAtMost(units.Round(k.Share/k.Utilisation, 3)))
+		wording.Capitalise(keyNames(k.HotKey)), shareOfKey(k.Share), needed, f.when(), shareAtMost(units.Round(k.Share/k.Utilisation, 3)))
 	if k.Limit != plan.ConsumerLimit || k.WaitSeconds == 0 || f.Today == nil {
 		return size
 	}

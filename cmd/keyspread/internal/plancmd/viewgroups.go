@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // This file words what was measured on live consumer groups, and what a plan makes of a measured throughput.
@@ -129,7 +130,7 @@ func (v groups) backlogs() string {
 	}
 	cause := lag.CauseNames[g.Causes[0].Kind]
 	if g.Causes[0].Kind == lag.HotKey {
-		cause = "the hot key " + words.Name(g.Causes[0].Key)
+		cause = "the hot key " + wording.Name(g.Causes[0].Key)
 	}
 	return fmt.Sprintf("Group %s is %s behind, because of %s (measured).", g.Name, units.Plural(g.Lag, "record"), cause)
 }

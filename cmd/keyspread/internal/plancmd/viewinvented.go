@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // This file words keys and tenants that may be invented. A reader would look for user-0 in vain, so such a key is
@@ -73,11 +74,11 @@ func keyNames(keys ...plan.HotKey) string {
 	case len(named) == 0:
 		return "the " + units.Plural(len(keys), "largest key")
 	case len(keys) == 1:
-		return words.TheKey(keys[0].Key)
+		return wording.TheKey(keys[0].Key)
 	case len(keys) == 2 && len(named) == 2:
-		return words.Name(keys[0].Key) + " and " + words.Name(keys[1].Key)
+		return wording.Name(keys[0].Key) + " and " + wording.Name(keys[1].Key)
 	}
-	return words.Name(named[0].Key) + " and " + units.Plural(len(keys)-1, "other key")
+	return wording.Name(named[0].Key) + " and " + units.Plural(len(keys)-1, "other key")
 }
 
 // everyKeyName is like keyNames, but names as many real keys as fit a line or two.
@@ -88,9 +89,9 @@ func everyKeyName(keys []plan.HotKey) string {
 	}
 	var names []string
 	for _, k := range keys {
-		names = append(names, words.Name(k.Key))
+		names = append(names, wording.Name(k.Key))
 	}
-	return words.Series(names, "and")
+	return wording.Series(names, "and")
 }
 
 // keyCount is like keyNames, but only counts real keys.
@@ -106,21 +107,21 @@ func aside(k plan.HotKey) string {
 	if k.Invented {
 		return ""
 	}
-	return ", " + words.Name(k.Key) + ","
+	return ", " + wording.Name(k.Key) + ","
 }
 
 func largestTenant(r *plan.TenantReview) string {
 	if r.Largest.Invented {
 		return "The largest tenant"
 	}
-	return "Tenant " + words.Name(r.Largest.Key)
+	return "Tenant " + wording.Name(r.Largest.Key)
 }
 
 // keyLabel names a key in a table or a chart. The ranking has the largest keys, in order.
 func keyLabel(key partition.Name, ranking []plan.HotKey) string {
 	switch i := slices.IndexFunc(ranking, func(k plan.HotKey) bool { return k.Key == key }); {
 	case i >= 0 && ranking[i].Invented:
-		return words.ByRank(i+1, "key")
+		return wording.ByRank(i+1, "key")
 	case i < 0 && slices.ContainsFunc(ranking, func(k plan.HotKey) bool { return k.Invented }):
 		return "a hot key"
 	}
@@ -142,5 +143,5 @@ func (v details) poolLabel(i int) string {
 			rank++
 		}
 	}
-	return words.ByRank(rank, "tenant")
+	return wording.ByRank(rank, "tenant")
 }

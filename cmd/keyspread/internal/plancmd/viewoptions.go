@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // options are the table that compares what a team could do, with its notes and its legend.
@@ -325,7 +326,7 @@ func (o options) about(rows []*plan.Proposal, matches func(*plan.Proposal) bool,
 	if names == nil {
 		return ""
 	}
-	return fmt.Sprintf(sentence, words.Series(names, "or"))
+	return fmt.Sprintf(sentence, wording.Series(names, "or"))
 }
 
 // conditions says what else the other options take.

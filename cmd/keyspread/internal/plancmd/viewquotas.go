@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // quotas has the sentences for a plan that gives each tenant a quota.
@@ -72,7 +73,7 @@ func (q quotas) rates(all *metrics.Quotas) string {
 	const shown = 3 // The others are in a verbose table.
 	var examples []string
 	for _, t := range layout.First(all.Tenants, shown) {
-		examples = append(examples, q.rate(t.Rate)+" for "+words.Name(t.Tenant))
+		examples = append(examples, q.rate(t.Rate)+" for "+wording.Name(t.Tenant))
 	}
 	if len(all.Tenants) <= shown {
 		return fmt.Sprintf("The default quota is %s. The others are: %s.", q.rate(all.Default), strings.Join(examples, "; "))

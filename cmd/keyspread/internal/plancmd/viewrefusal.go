@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // A refusal says why there is no plan, and what would give one.
@@ -76,10 +77,10 @@ func (r refusal) oversizedKey() string {
 	k := r.Oversized
 	list := []string{"No option both keeps up and keeps every key in order."}
 	if k.Limit == plan.PartitionLimit {
-		list = append(list, fmt.Sprintf("%s alone sends more %s than the %s that one partition accepts.", words.Capitalise(keyNames(k.HotKey)),
+		list = append(list, fmt.Sprintf("%s alone sends more %s than the %s that one partition accepts.", wording.Capitalise(keyNames(k.HotKey)),
 			r.when(), r.partitionRate()))
 	} else {
-		list = append(list, fmt.Sprintf("%s sends %s %s, and one %s can process only %s.", words.Capitalise(keyNames(k.HotKey)),
+		list = append(list, fmt.Sprintf("%s sends %s %s, and one %s can process only %s.", wording.Capitalise(keyNames(k.HotKey)),
 			r.roughRate(k.Rate), r.when(), r.worker(), r.rate(r.Demand.ConsumerRate)))
 	}
 	if r.keysMustStay() {

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // View compares the strategies of a simulation. Each violated assertion becomes a failed check.
@@ -220,7 +221,7 @@ func (v simulation) keys() {
 					report = v.Note
 				}
 				if s.Reached < s.Possible && k.Key.Rank() == 0 { // For an invented key, that is the luck of one name.
-					report("With %s, the %d parts of %s hash to only %d of %d partitions.", v.Name(r), s.Parts, words.TheKey(k.Key),
+					report("With %s, the %d parts of %s hash to only %d of %d partitions.", v.Name(r), s.Parts, wording.TheKey(k.Key),
 						s.Reached, s.Partitions)
 				}
 			}

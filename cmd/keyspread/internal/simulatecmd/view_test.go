@@ -16,9 +16,9 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // The scenarios have about a thousand records each. Most use ideal queues, which need no timings.
@@ -187,7 +187,7 @@ func TestTheLoadChartHighlightsOnlyTheLargestKey(t *testing.T) {
 	r.HeavyKeys = append(r.HeavyKeys, bench.HeavyKey{Key: partition.KeyName("second"), Records: largest.Records})
 	charts := View(remedy.All, o).Charts
 	bars := charts[slices.IndexFunc(charts, func(c *document.Chart) bool { return c.Name == "load" })].Bars[0]
-	assert.Equal(t, bars.Highlight, words.TheKey(largest.Key))
+	assert.Equal(t, bars.Highlight, wording.TheKey(largest.Key))
 	assert.Equal(t, len(bars.Highlighted), len(bars.Values))
 }
 

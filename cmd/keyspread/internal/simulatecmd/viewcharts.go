@@ -13,8 +13,8 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // charts adds all charts. The first one has the title.
@@ -101,7 +101,7 @@ func (v simulation) loadChart(results []*scenario.Row) *document.Chart {
 		}
 		for _, k := range layout.First(r.HeavyKeys, 1) {
 			for _, records := range k.Records {
-				bars.Highlight = words.TheKey(k.Key)
+				bars.Highlight = wording.TheKey(k.Key)
 				bars.Highlighted = append(bars.Highlighted, float64(records))
 			}
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // barTable draws the load of each partition, or that of the busiest if there are many.
@@ -28,11 +28,11 @@ func barTable(d *document.Document, r *placement.Balance) {
 		loads = sorted[:mostRows]
 		d.Note("The quietest %s has %s of the %s.", r.Unit, units.FormatPercent(share(sorted[len(sorted)-1])), r.By)
 	}
-	heading, keys := words.Capitalise(string(r.By)), largeKeys(r)
+	heading, keys := wording.Capitalise(string(r.By)), largeKeys(r)
 	for _, l := range loads {
 		bar := strings.Repeat("█", int(math.Round(longestBar*share(l)/share(sorted[0]))))
 		t.Add(
-			cell.Count(words.Capitalise(r.Unit), l.Partition),
+			cell.Count(wording.Capitalise(r.Unit), l.Partition),
 			cell.Share(heading, share(l)), document.Cell{Value: bar},
 			document.Cell{Column: "Largest key", Value: keys[l.Partition]}.If(len(keys) > 0),
 		)
@@ -46,7 +46,7 @@ func barTable(d *document.Document, r *placement.Balance) {
 	}
 	for _, largest := range layout.First(r.Tenants, 1) {
 		d.Note("The largest of %s is %s. It sends %s of the %s, and uses %s.", units.Plural(r.TenantCount, "tenant"),
-			words.Name(largest.Name), units.FormatPercent(largest.Share), r.By, units.Plural(largest.Partitions, r.Unit))
+			wording.Name(largest.Name), units.FormatPercent(largest.Share), r.By, units.Plural(largest.Partitions, r.Unit))
 	}
 	if ends, generated := r.Intervals["imbalance"]; generated {
 		d.Note("The bars are for generated keys. Depending on where your real keys hash, expect %s to %s the mean.",
@@ -65,7 +65,7 @@ func largeKeys(r *placement.Balance) map[int]string {
 	keys := map[int]string{}
 	for _, k := range slices.Backward(r.TopKeys) {
 		if k.Partition != nil && k.Share*float64(r.Partitions) >= ofMeanLoad && k.Records >= r.ReliableCount {
-			keys[*k.Partition] = fmt.Sprintf("%s (%s)", words.Name(k.Key), units.FormatPercent(k.Share))
+			keys[*k.Partition] = fmt.Sprintf("%s (%s)", wording.Name(k.Key), units.FormatPercent(k.Share))
 		}
 	}
 	return keys

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // This file has the steps that hand records over: across a pause, to a share group, and to a new topic.
@@ -93,7 +94,7 @@ func (c Change) Reordering() string {
 		return ""
 	}
 	records := func(n int64) string { return units.Plural(int64(units.Round(float64(n), 2)), "record") }
-	refresh := words.InWords(time.Duration(r.RefreshSeconds) * time.Second)
+	refresh := wording.InWords(time.Duration(r.RefreshSeconds) * time.Second)
 	list := []string{fmt.Sprintf("If the producers keep running, the moved keys can be reordered for up to %s, until every "+
 		"client has refreshed its metadata.", refresh)}
 	if !clientlib.Of(c.Client).Known() {

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // ChosenSalts are the suffixes with which a stock partitioner follows the table of a salted plan.
@@ -44,7 +45,7 @@ func (c Change) prepareSalts() document.Step {
 	list := []string{"Build and test producers that append these salts to their key in turn, one to each record, but do not " +
 		"deploy them yet."}
 	for _, k := range c.Salts.Keys {
-		list = append(list, fmt.Sprintf("Key %s: %s.", words.Name(k.Key), k.Suffixes()))
+		list = append(list, fmt.Sprintf("Key %s: %s.", wording.Name(k.Key), k.Suffixes()))
 	}
 	if len(SaltedKeys(c.To)) < len(c.To.HotKeys) {
 		list = append(list, "A key with one salt only moves to another partition, and keeps its order.")

@@ -5,13 +5,13 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // settings returns the library whose settings the steps give to the consumers.
-func (c Change) settings() *clientlib.Library { return words.Library(c.Consumer.Name) }
+func (c Change) settings() *clientlib.Library { return wording.Library(c.Consumer.Name) }
 
 // withSettings adds settings to a step. Descriptions go into its text, because nobody can paste them.
 func (c Change) withSettings(s document.Step, settings ...string) document.Step {
@@ -33,7 +33,7 @@ func (c Change) staleCount() string {
 	old := units.Plural(c.Today.Partitions, "partition")
 	if l := clientlib.Of(c.Client); l.Known() {
 		return fmt.Sprintf("Otherwise they keep hashing to %s for up to %s, which reorders records.", old,
-			words.InWords(l.MetadataAge))
+			wording.InWords(l.MetadataAge))
 	}
 	return fmt.Sprintf("Otherwise they keep hashing to %s until they refresh their metadata, which reorders records.", old)
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // A Site holds the names that the commands in the steps need.
@@ -554,7 +555,7 @@ func (c Change) setKey() document.Step {
 // keyAdvice follows the sentence that names the key. It may be empty.
 func (c Change) keyAdvice() (text string) {
 	if !c.KeyExample.IsZero() {
-		text = fmt.Sprintf(" One such key is %s.", words.Name(c.KeyExample))
+		text = fmt.Sprintf(" One such key is %s.", wording.Name(c.KeyExample))
 	}
 	if key, err := keytemplate.Parse(c.KeyField); err != nil || key.Field() != "" {
 		return text

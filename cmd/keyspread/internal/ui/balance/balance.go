@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // Name tells a result from the others, as in "java on 12 partitions". The measured loads of a topic have the name of that topic.
@@ -206,7 +207,7 @@ func AssessmentTerm(t *document.Table) document.Term {
 			meanings = append(meanings, fmt.Sprintf("%s (%s)", a.Name, a.Meaning))
 		}
 	}
-	return document.Term{Name: assessmentColumn, Meaning: words.Series(meanings, "or")}
+	return document.Term{Name: assessmentColumn, Meaning: wording.Series(meanings, "or")}
 }
 
 // AddLoadTable adds the load of each partition to the verbose output, or only that of the busiest if there are many.
@@ -275,7 +276,7 @@ func Chart(r *placement.Balance) *document.Chart {
 	}
 	for _, k := range keys {
 		if k.Partition != nil {
-			bars.Highlight = fmt.Sprintf("%s (%s)", words.TheKey(k.Key), units.FormatPercent(k.Share))
+			bars.Highlight = fmt.Sprintf("%s (%s)", wording.TheKey(k.Key), units.FormatPercent(k.Share))
 			bars.Highlighted = make([]float64, len(bars.Values))
 			bars.Highlighted[*k.Partition] = float64(r.Of(k.Records, k.Bytes))
 			break

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // Reason gives the cause of an imbalance, and says whether chance explains it. It follows a sentence that states the
@@ -95,7 +96,7 @@ func keysReason(r *placement.Balance) string {
 	if i := slices.IndexFunc(r.TopKeys, func(k placement.TopKey) bool { return !k.Key.IsZero() }); r.SplitKeys > 0 &&
 		i >= 0 && r.TopKeys[i].Partition == nil {
 		return fmt.Sprintf("%s sends %s, and is on several partitions.",
-			words.Capitalise(words.TheKey(r.TopKeys[i].Key)), shareOfLoad(r, top))
+			wording.Capitalise(wording.TheKey(r.TopKeys[i].Key)), shareOfLoad(r, top))
 	}
 	keys := 0
 	for _, l := range r.Load {
@@ -118,7 +119,7 @@ func shareOfLoad(r *placement.Balance, share float64) string {
 
 // hotKeyReason takes the shares of the hot key and of the largest key, which can be on another partition.
 func hotKeyReason(r *placement.Balance, hot, top float64) string {
-	n, key := float64(r.Partitions), words.Capitalise(words.TheKey(r.HotKey.Key))
+	n, key := float64(r.Partitions), wording.Capitalise(wording.TheKey(r.HotKey.Key))
 	cause := fmt.Sprintf("%s sends %s, and causes most of the imbalance.", key, shareOfLoad(r, hot))
 	if hot > metrics.UnevenImbalance/n+1e-12 { // A share of exactly 20% on 6 partitions must not count.
 		cause = fmt.Sprintf("%s alone sends %s, so no hash can balance the load.", key, shareOfLoad(r, hot))
@@ -139,7 +140,7 @@ func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
 	// Blame a single key only if it is clearly larger than the average key.
 	if r.HasHotKey() && hot*float64(keys) > metrics.UnevenImbalance {
 		cause = fmt.Sprintf("%s, one of only %s, sends %s.",
-			words.Capitalise(words.TheKey(r.HotKey.Key)), counted, shareOfLoad(r, hot))
+			wording.Capitalise(wording.TheKey(r.HotKey.Key)), counted, shareOfLoad(r, hot))
 	}
 	o := r.Occupancy
 	if o == nil {

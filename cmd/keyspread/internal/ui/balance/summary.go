@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // Summarize adds the answer to a document: how uneven the results are, and why. It returns the first sentence without its
@@ -40,7 +41,7 @@ func namer(results []*placement.Balance) func(*placement.Balance) string {
 
 func summarizeOne(d *document.Document, r *placement.Balance) (headline string) {
 	ratio, load := units.FormatRatio(*r.Imbalance), loadName(r.By)
-	headline = fmt.Sprintf("%s %d is the busiest of %s, with %s the mean %s", words.Capitalise(r.Unit),
+	headline = fmt.Sprintf("%s %d is the busiest of %s, with %s the mean %s", wording.Capitalise(r.Unit),
 		BusiestFirst(r)[0].Partition,
 		units.FormatCount(int64(r.Partitions)), ratio, load)
 	if r.Intervals != nil || *r.Imbalance == 1 { // No partition in particular is the busiest.
@@ -125,6 +126,6 @@ func summarizeBytes(d *document.Document, results []*placement.Balance) {
 			units.FormatRatio(f.Value))
 	}
 	if share := words.Fraction(f.Count, f.Total); share*float64(f.Partitions) > 1 && !f.Name.IsZero() {
-		d.Summarize("%s sends %s of the bytes.", words.Capitalise(words.TheKey(f.Name)), units.FormatPercent(share))
+		d.Summarize("%s sends %s of the bytes.", wording.Capitalise(wording.TheKey(f.Name)), units.FormatPercent(share))
 	}
 }

@@ -59,7 +59,7 @@ func All() iter.Seq2[finding.Code, Wording] { return maps.All(wordings) }
 // templateFuncs are the functions that only the command's templates call.
 var templateFuncs = template.FuncMap{
 	"shell":    ShellQuote,
-	"series":   func(names string) string { return Series(strings.Split(names, ", "), "and") },
+	"series":   func(names string) string { return wording.Series(strings.Split(names, ", "), "and") },
 	"totals":   totalsValue,
 	"coverage": coverageValue,
 }

@@ -1,9 +1,6 @@
 package words
 
 import (
-	"time"
-
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports/wording"
@@ -16,12 +13,3 @@ func PollSettings(l *clientlib.Library, shared bool, p *plan.Poll) []string {
 	}
 	return wording.PollSettings(l, shared, p.Records, p.IntervalMS)
 }
-
-// Library is [wording.Library].
-func Library(name string) *clientlib.Library { return wording.Library(name) }
-
-// PollRemedy is [wording.PollRemedy].
-func PollRemedy(f finding.Finding) string { return wording.PollRemedy(f) }
-
-// InWords is [wording.InWords].
-func InWords(d time.Duration) string { return wording.InWords(d) }

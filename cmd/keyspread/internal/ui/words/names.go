@@ -17,15 +17,6 @@ func TopicName(s partition.Topic) string {
 	return name
 }
 
-// Name is [wording.Name].
-func Name(n partition.Name) string { return wording.Name(n) }
-
-// TheKey is [wording.TheKey].
-func TheKey(n partition.Name) string { return wording.TheKey(n) }
-
-// ByRank is [wording.ByRank].
-func ByRank(rank int, noun string) string { return wording.ByRank(rank, noun) }
-
 // NameInCell formats a name for a table. It spells out the null key and the empty key, and quotes keys that could be
 // mistaken for them.
 func NameInCell(n partition.Name) string {
@@ -34,7 +25,7 @@ func NameInCell(n partition.Name) string {
 	case n.IsZero():
 		return "(null)"
 	case n.Rank() > 0:
-		return ByRank(n.Rank(), n.Kind())
+		return wording.ByRank(n.Rank(), n.Kind())
 	case text == "":
 		return "(empty)"
 	case unquoted == "(null)" || unquoted == "(empty)":

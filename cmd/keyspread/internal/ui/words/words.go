@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // Fraction returns the share that a part has of a whole.
@@ -32,12 +30,6 @@ func List[T any](items []T, limit int) string {
 func Paragraph(sentences ...string) string {
 	return strings.Join(NonEmpty(slices.Clone(sentences)), " ")
 }
-
-// Series is [wording.Series].
-func Series(names []string, conjunction string) string { return wording.Series(names, conjunction) }
-
-// Capitalise is [wording.Capitalise].
-func Capitalise(s string) string { return wording.Capitalise(s) }
 
 // NonEmpty removes the empty lines from a list, in place.
 func NonEmpty(lines []string) []string {
