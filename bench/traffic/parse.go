@@ -187,8 +187,15 @@ func (p token) share(text, option string) (float64, error) {
 	return x, nil
 }
 
-// WithOption returns a description in which an option of [ParseKeySpace], such as top-key, has another value. It validates neither.
+// WithOption returns a description in which an option of [ParseKeySpace], such as top-key, has another value. The option
+// "zipf" is the exponent of that distribution. WithOption validates neither the description nor the value.
 func WithOption(description, option, value string) string {
+	if option == "zipf" {
+		if strings.HasPrefix(description, option) {
+			_, description, _ = strings.Cut(description, ",")
+		}
+		return strings.TrimSuffix(option+":"+value+","+description, ",")
+	}
 	same := []string{option}
 	if option == keysOption || option == usersOption {
 		same = []string{keysOption, usersOption}

@@ -137,7 +137,7 @@ func Heading(path string) string {
 }
 
 var headings = map[string]string{
-	"keys": "Keys", "users": "Users", "workload.users.count": "Users", "records": "Records",
+	"keys": "Keys", "users": "Users", "workload.users.count": "Users", "records": "Records", "zipf": "Zipf exponent",
 	"tenants": "Tenants", "workload.tenants.count": "Tenants",
 	"top-key": "Largest key", "workload.topKey": "Largest key", "top-tenant": "Largest tenant", "workload.topTenant": "Largest tenant",
 	"others": "The others", "workload.others": "The others",

@@ -24,10 +24,10 @@ type FlagSweep struct {
 	Question func([]scenario.Setting) (demand.Question, error)
 }
 
-// wordPaths has the field of a scenario for each word of a description. A scenario has none for the records.
+// wordPaths has the field of a scenario for each word of a description. A scenario has none for the records, or for the exponent alone.
 var wordPaths = map[string]string{
 	"keys": "workload.users.count", "users": "workload.users.count", "top-key": "workload.topKey", "others": "workload.others",
-	"tenants": "workload.tenants.count", "top-tenant": "workload.topTenant", "records": "",
+	"tenants": "workload.tenants.count", "top-tenant": "workload.topTenant", "records": "", "zipf": "",
 }
 
 // takeWordSweeps removes the sweeps over the words of a description from o.Sweeps, and returns them. For a scenario, it gives
