@@ -232,6 +232,9 @@ func (o *Request) assumeRun(e *bench.Experiment, in *formats.Input) {
 	if o.Flags.Peak == "" && e.Peak > 0 && in.Traffic.Timeline != nil {
 		o.assume(finding.Assumption{Setting: finding.PeakWindow, Value: e.Peak.Seconds(), Unit: finding.Seconds})
 	}
+	if d := o.Demand; d.By == placement.Bytes && d.RecordBytes == 0 && !in.Traffic.HasSizes() { // It decides the latency.
+		o.assume(finding.Assumption{Setting: finding.RecordSize, Value: e.Traffic.MeanSize(), Unit: finding.Bytes})
+	}
 	if e.Traffic.Duration > 0 {
 		o.assume(finding.Assumption{Setting: finding.Duration, Value: e.Traffic.Duration.Seconds(), Unit: finding.Seconds, Minor: true})
 	}
