@@ -65,6 +65,8 @@ func (c *Comparison) load(rows []*Row) string {
 		return fmt.Sprintf("With %s, the busiest consumer is overloaded: it gets %s of what it can process.", name, load)
 	case every(rows, (*Row).holds):
 		return fmt.Sprintf("With %s, the busiest consumer runs at %s of its capacity, within %s.", name, load, target)
+	case slices.ContainsFunc(rows, func(r *Row) bool { return r.Utilisation > 1 }):
+		return fmt.Sprintf("With %s, the busiest consumer gets %s of what it can process, and so can be overloaded.", name, load)
 	case every(rows, func(r *Row) bool { return r.Utilisation > metrics.UtilisationLimit }):
 		return fmt.Sprintf("With %s, the busiest consumer runs at %s of its capacity, above %s.", name, load, target)
 	case every(rows, func(r *Row) bool { return r.Hindsight }):

@@ -23,7 +23,7 @@ func (c *Comparison) notes() []string {
 		notes = append(notes, "During a rollout, the records of a key that moves can be processed out of order.")
 	}
 	if !c.NewTopic && (c.Grows() || c.has(func(r *Row) bool { return r.Partitions > c.PartitionsToday })) {
-		notes = append(notes, "Adding partitions to a topic cannot be undone.")
+		notes = append(notes, "Adding partitions to a topic cannot be undone, and consumers can skip records that reach a new partition too early.")
 	}
 	return distinct(append(notes, c.ranges()))
 }

@@ -282,9 +282,9 @@ func (in *collector) explain(input *Input, f fit) {
 		}
 	}
 	if f.detected && in.serialized {
-		in.note(fmt.Sprintf("%s: detected client %s on %s", in.name, f.Client.Name, units.Plural(o.Partitions, "partition")))
+		in.note(fmt.Sprintf("%s: detected the partitioner of %s, on %s", in.name, f.Client.Name, units.Plural(o.Partitions, "partition")))
 	} else if f.detected {
-		in.note(fmt.Sprintf("%s: detected client %s, key encoding %v and %s", in.name, f.Client.Name, f.Encoding,
+		in.note(fmt.Sprintf("%s: detected the partitioner of %s, the key encoding %v and %s", in.name, f.Client.Name, f.Encoding,
 			units.Plural(o.Partitions, "partition")))
 	}
 

@@ -144,7 +144,7 @@ func Origin(results []*placement.Balance) string {
 	case len(measured) < len(results):
 		return fmt.Sprintf("Measured for %s, and otherwise calculated: %s", words.List(measured, 4), input)
 	case !OneInput(results):
-		return "Measured"
+		return "These loads were measured"
 	}
 	return "Measured: " + input
 }
