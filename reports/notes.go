@@ -34,10 +34,10 @@ func (c *Comparison) mechanisms() (sentences []string) {
 		switch s := r.Strategy.(type) {
 		case *strategy.Salted:
 			if s.Chosen || s.Table != nil {
-				sentences = append(sentences, "Plain salts land wherever they hash. Others are chosen to land on quiet (lightly loaded) partitions.")
+				sentences = append(sentences, "Salts normally land wherever they hash, but keyspread can choose salts that land on quiet (lightly loaded) partitions.")
 			}
 			if onlyMoves(r.Result) {
-				sentences = append(sentences, "A single chosen salt moves a key whole.")
+				sentences = append(sentences, "A key that gets only one such salt moves as a whole, and keeps its order.")
 			}
 		case *strategy.Overflow:
 			sentences = append(sentences, "Overflow is keyspread's own partitioner, which sends a busy partition's excess elsewhere.")

@@ -42,7 +42,7 @@ func (a answer) changes(p *plan.Proposal) []string {
 		pause = "The producers must stop during the rollout."
 	}
 	if p.ConsumersToday > 0 {
-		later = "That group is for today's peak, and must grow later."
+		later = "That number of consumers is for today's peak, and must grow later."
 	}
 	if !a.grows(p) {
 		return words.NonEmpty([]string{a.hashing(p), routingOf(p), words.Paragraph(a.size(p), spare(p), later), pause})
@@ -101,7 +101,7 @@ func routingOf(p *plan.Proposal) string {
 	case p.Choice == plan.Overflow:
 		return "Use keyspread's overflow partitioner in every producer. It diverts records from busy partitions, so any key can lose its order."
 	case len(p.Pools) == 1 || p.Choice == plan.Quota:
-		return "Give every tenant a quota, with a rate limiter in the producers, so that one tenant's surge cannot delay the others."
+		return "Give every tenant a quota, with a rate limiter in the producers, to protect the others from one tenant's surge."
 	case len(p.Pools) > 1:
 		return fmt.Sprintf("Dedicate partitions to %s, and give every tenant a quota in the producers.",
 			units.Plural(len(p.Pools)-1, "large tenant"))
@@ -115,7 +115,7 @@ func routingOf(p *plan.Proposal) string {
 		return fmt.Sprintf("Salt %s onto quiet partitions, which gives up their order, and pin %d more to one partition each.",
 			keyCount(salted), len(p.HotKeys)-len(salted))
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("Salt %s onto quiet partitions. Those records then lose their order.", keyCount(salted))
+		return fmt.Sprintf("Salt %s onto quiet partitions. The salted records lose their order.", keyCount(salted))
 	case p.Choice == plan.Pinned: // Pins also move small keys, to make room for a hot neighbour.
 		return fmt.Sprintf("Pin %s to quieter partitions, with a custom partitioner in every producer.", units.Plural(len(p.HotKeys), "key"))
 	}

@@ -68,7 +68,7 @@ func (c capacity) whyNotFewer() string {
 	case n.Smaller == 0 && c.Today != nil:
 		return fmt.Sprintf("%d is the smallest multiple of today's count, and a multiple moves the fewest keys.", p.Partitions)
 	case n.Smaller == 0:
-		return fmt.Sprintf("%d is the smallest of the usual counts, which divide evenly among consumers and brokers.", p.Partitions)
+		return fmt.Sprintf("%d is the smallest count that a plan gives a new topic.", p.Partitions)
 	case n.SmallerRate < n.RequiredRate:
 		return words.Paragraph(c.bottleneck(), c.nextCount())
 	case d.Consumers > n.Smaller:
@@ -104,9 +104,9 @@ func (c capacity) bottleneck() string {
 }
 
 func (c capacity) nextCount() string {
-	next := fmt.Sprintf("%d is the next of the usual counts, which divide evenly among consumers and brokers.", c.best.Partitions)
+	next := fmt.Sprintf("%d is the next of the usual counts (6, 12, 24, 48, 96, 144 and so on).", c.best.Partitions)
 	if c.Today != nil {
-		next = fmt.Sprintf("%d is the next of the usual multiples of today's count, and a multiple moves the fewest keys.", c.best.Partitions)
+		next = fmt.Sprintf("%d is the next of the usual multiples of today's count (2, 3, 4, 6, 8 and so on).", c.best.Partitions)
 	}
 	if n := c.Count.ForConsumers; n > 0 {
 		return words.Paragraph(next, fmt.Sprintf("For the consumers alone, %d partitions would be enough.", n))

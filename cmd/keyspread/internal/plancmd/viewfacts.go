@@ -29,10 +29,12 @@ func (f facts) list() []document.Fact {
 		{Label: "Today", Text: f.today()},
 	}
 	alternative := "Or"
+	if !f.best.Feasible && f.Binding == nil { // The answer has offered no plan.
+		alternative = "Way out"
+	}
 	if f.best.Feasible {
 		list = append(list, f.ofPlan()...)
 	} else {
-		alternative = "Way out"
 		list = append(list, document.Fact{Label: "Hot key", Text: f.oversizedKey()})
 	}
 	list = append(list, document.Fact{Label: "Groups", Text: groups{v}.others()}, document.Fact{Label: alternative, Text: alternatives{v}.text()})
@@ -57,7 +59,7 @@ func (f facts) ofPlan() []document.Fact {
 		{Label: "Order", Text: words.Paragraph(f.order(), change.Reordering())},
 		{Label: "Salts", Text: f.salts()},
 		{Label: "Rollout", Text: words.Paragraph(f.churn(), change.Downtime())},
-		{Label: "Catch-up", Text: change.Recovery()},
+		{Label: "Catch-up", Text: f.catchUp()},
 		{Label: "Joins", Text: f.joins()},
 		{Label: "Brokers", Text: f.brokers()},
 	}
@@ -275,6 +277,14 @@ func (f facts) churn() string {
 	known := (f.best.Remedy() != plan.Overflow || f.grows(f.best)) && !f.Site.Switches || f.hasOldKey()
 	if share := cell.OrNaN(f.best.RecordsMovedShare); share > 0 && known && !finding.Has(f.Findings, finding.PlanMovesKeys) {
 		return fmt.Sprintf("The keys of %s of the records go to another partition than today.", units.FormatPercent(share))
+	}
+	return ""
+}
+
+// catchUp is empty if the rollout drains the backlog anyway.
+func (f facts) catchUp() string {
+	if change := (rollout{f.planView}).to(f.best); !change.Pauses() {
+		return change.Recovery()
 	}
 	return ""
 }

@@ -53,6 +53,9 @@ func (o options) add(d *document.Document) {
 	}
 	d.Notes = words.NonEmpty(append(d.Notes, o.conditions(rows), refusal{o.planView}.whyNoIsolation(), o.withoutOrder()))
 	d.Legend = []document.Term{o.loadTerm()}
+	if slices.ContainsFunc(rows, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
+		d.Legend[0].Meaning += ". A key runs on one thread, so with threads this is the busiest thread."
+	}
 	if withWrites {
 		d.Legend = append(d.Legend, document.Term{Name: writesColumn, Meaning: fmt.Sprintf("its writes against the %s that it accepts", o.partitionRate())})
 	}
@@ -149,7 +152,11 @@ func (o options) name(p *plan.Proposal) string {
 	case plan.Isolated:
 		return "Isolate " + keyCount(p.HotKeys)
 	case plan.Salted:
-		return "Salt " + keyCount(steps.SaltedKeys(p))
+		salted := steps.SaltedKeys(p)
+		if pinned := len(p.HotKeys) - len(salted); pinned > 0 {
+			return fmt.Sprintf("Salt %s, and pin %d", keyCount(salted), pinned)
+		}
+		return "Salt " + keyCount(salted)
 	case plan.Overflow:
 		return "Overflow: divert excess load"
 	case plan.NoKey:
@@ -345,7 +352,7 @@ func (o options) conditions(rows []*plan.Proposal) string {
 // withoutOrder names the flag for the options that keep no order, if one of those would be better.
 func (o options) withoutOrder() string {
 	p := o.cheapest(ignoresNeededOrder)
-	if p == nil || o.best.Feasible && p.Cost >= o.best.Cost || finding.Has(o.Findings, finding.SuspectKey) { // That warning has the flag.
+	if p == nil || o.moves() || o.best.Feasible && p.Cost >= o.best.Cost || finding.Has(o.Findings, finding.SuspectKey) { // That warning has the flag.
 		return ""
 	}
 	if o.Demand.Choice != "" {

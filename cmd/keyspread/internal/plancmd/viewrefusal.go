@@ -141,7 +141,8 @@ func (r refusal) lifted() string {
 	}
 	p := r.Binding.Plan
 	if r.moves() {
-		return fmt.Sprintf("Move to a new topic with %s, of which the busiest would run at %s.", sizeOf(p), r.utilisation(p.Utilisation))
+		return fmt.Sprintf("Move to a new topic with %s, of which the busiest would run at %s. For that, you must copy the records, "+
+			"and stop the producers once.", sizeOf(p), r.utilisation(p.Utilisation))
 	}
 	flag := alternatives{r.planView}.liftingFlag()
 	if r.Binding.Limit == plan.PartitionLimit { // The count of that plan depends on the new limit.

@@ -58,7 +58,7 @@ func CatchUp(s *metrics.Switch) string {
 	case s.RecoverySeconds == nil:
 		return "While the producers run at the peak rate, the lag never clears."
 	case s.PerHour:
-		return fmt.Sprintf("Each hour of today's overload leaves a backlog. After the change, that takes about %s to clear while the producers run.",
+		return fmt.Sprintf("Each hour of today's overload leaves a backlog that takes about %s to clear after the change, with the producers running.",
 			roughly(*s.RecoverySeconds))
 	}
 	return fmt.Sprintf("While the producers run, today's lag takes about %s to clear.", roughly(*s.RecoverySeconds))
@@ -122,8 +122,7 @@ func (c Change) pauseProducers() document.Step {
 	if c.Drain != nil && c.Drain.SecondsPerHour > 0 {
 		stop = "Stop every producer, at a quiet time if you can, because the consumers fall behind at the peak."
 	}
-	return document.Step{Text: words.Paragraph(stop, c.drainTime(), "The pause lasts until every producer has restarted.",
-		c.Recovery())}
+	return document.Step{Text: words.Paragraph(stop, c.drainTime(), "The pause lasts until every producer has restarted.")}
 }
 
 // groupID names the group that the plan is for, or is a placeholder if the input has not shown any.

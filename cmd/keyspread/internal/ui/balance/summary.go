@@ -79,7 +79,8 @@ func summarizeSeveral(d *document.Document, results []*placement.Balance, name f
 	d.Summarize("%s.", headline)
 	low, high := units.FormatPercent(BusiestShare(worst)), units.FormatPercent(BusiestShare(best))
 	if best.Input == worst.Input && BusiestShare(worst) < BusiestShare(best) && low != high {
-		d.Summarize("With %s, it still gets less of the %s: %s, against %s.", name(worst), loadName(worst.By), low, high)
+		d.Summarize("But the busiest gets a smaller share of the %s with %s: %s, against %s with %s.", loadName(worst.By), name(worst),
+			low, high, name(best))
 	}
 	if worst.WorstBucket != nil {
 		d.Summarize("The key changes with time, so each figure is for its worst window.")
