@@ -45,7 +45,8 @@ func ExampleCompare() {
 	// Salt the largest key onto quiet partitions      ✓  44%      1.05×     none       50%    50%    18 ms
 	// Isolate the largest key on its own partition    ✗ 125%      3.00×     none      none   8.5%    grows
 	//
-	// Plain salts land wherever they hash. Others are chosen to land on quiet (lightly loaded) partitions.
+	// Salts normally land wherever they hash, but keyspread can choose salts that land on quiet (lightly
+	//   loaded) partitions.
 	// With isolation, no other key is delayed, but the lag of bot keeps growing.
 	// The producers need keyspread's partitioner for isolation within the topic.
 	// During a rollout, the records of a key that moves can be processed out of order.
