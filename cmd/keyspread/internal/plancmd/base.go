@@ -31,7 +31,7 @@ func (o *Draft) readBase(ctx context.Context) error {
 		return fmt.Errorf("%s: %w", o.BasePath, err)
 	}
 	if base.Base.Routing.InventedNames && !input.IsGenerated(o.Path) {
-		return exit.Usagef("--base: %s lists invented keys or tenants, so no producer follows it; remove --base, and give "+
+		return exit.Usagef("--base: %s was made for generated keys or tenants, so no producer follows it; remove --base, and give "+
 			"the flags of that plan", o.BasePath)
 	}
 	o.Base = &Base{saved, base}

@@ -38,11 +38,16 @@ func (v details) add(d *document.Document) {
 		)
 	}
 	d.Tables = append(d.Tables, v.costTable())
-	d.Legend = append(v.legend(), document.Term{Name: "Out of order", Meaning: "the share of the records that the simulation processed out of order"})
+	terms := append(v.legend(), document.Term{Name: "Out of order", Meaning: "the share of the records that the simulation processed out of order"})
 	if v.Today != nil {
-		d.Legend = append(d.Legend,
+		terms = append(terms,
 			document.Term{Name: "At risk", Meaning: "the records that can be reordered if the producers keep running during the rollout"},
 			document.Term{Name: "Catch-up", Meaning: "the time to clear the measured lag, or else the backlog of one hour of today's overload"})
+	}
+	for _, term := range terms {
+		if !slices.ContainsFunc(d.Legend, func(shown document.Term) bool { return shown.Name == term.Name }) {
+			d.Legend = append(d.Legend, term)
+		}
 	}
 	v.addRouting(d, true)
 	v.addCalculation(d)
