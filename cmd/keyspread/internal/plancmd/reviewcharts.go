@@ -33,7 +33,7 @@ func (v charts) all() (main, evidence []*document.Chart) {
 	if v.Today == nil { // The count leads, because it lasts for years, unlike the group.
 		return list(capacityChart{v}.draw(), v.balanceChart()), list(comparison, churn, v.trafficChart(), v.lagChart())
 	}
-	if p := (decision{v.planView}).proposed(); comparison != nil && (p == nil || !v.grows(p)) { // The comparison has all churn that is in question.
+	if p := decision(v).proposed(); comparison != nil && (p == nil || !v.grows(p)) { // The comparison has all churn that is in question.
 		churn = nil
 	}
 	return list(comparison, v.balanceChart()), list(churn, v.trafficChart(), capacityChart{v}.draw(), v.lagChart())
@@ -44,7 +44,7 @@ func (v charts) few() []*document.Chart {
 	const most = 3
 	var d document.Document
 	d.Charts, _ = v.all()
-	surge := surge{v.planView}.chart()
+	surge := surge(v).chart()
 	switch {
 	case v.best.Choice.LimitsTenants():
 		d.AddChart(v.ofTopic(surge))
@@ -133,7 +133,7 @@ func (v charts) balanceChart() *document.Chart {
 	if v.Today != nil || !v.best.Feasible && !v.isBaseline(e.Formula) {
 		add(v.baselineName(), e.Hashing)
 	}
-	if other := (decision{v.planView}).alternative(); other != nil && !v.isBaseline(other) {
+	if other := decision(v).alternative(); other != nil && !v.isBaseline(other) {
 		add("with "+optionNoun(other.Choice), other)
 	} else if v.best.Feasible && (v.Today == nil || !v.isBaseline(v.best)) {
 		add("with the plan", v.best)
@@ -147,7 +147,7 @@ func (v charts) balanceChart() *document.Chart {
 		c.Subtitle += fmt.Sprintf(" The formula assumes even load, and divides %s by %s for each partition.",
 			v.rate(v.Need.Rate), v.rate(v.Need.PartitionRate))
 	}
-	if p := (decision{v.planView}).proposed(); p != nil && p.Threads > 1 && e.Keys != nil && !v.writesAreCharted() {
+	if p := decision(v).proposed(); p != nil && p.Threads > 1 && e.Keys != nil && !v.writesAreCharted() {
 		c.Subtitle += " A key has one thread, and a bar shows that thread if it is busier."
 	}
 	c.X = layout.Axis(subject, units.KindCount).WithRemark("busiest first")
@@ -285,8 +285,8 @@ func (v charts) lagChart() *document.Chart {
 // comparisonChart shows the balance, the ordering loss and the churn of each remedy, as a simulation does for its
 // strategies. It is nil unless a remedy treats a hot key, and the topic is above its limit or the plan is such a remedy.
 func (v charts) comparisonChart() *document.Chart {
-	e, stated := v.Evidence, (decision{v.planView}).proposed()
-	plans := optionTable{v.planView}.plans()
+	e, stated := v.Evidence, decision(v).proposed()
+	plans := optionTable(v).plans()
 	treatable := e.Keys != nil && slices.ContainsFunc(plans, func(p *plan.Proposal) bool { return p.Remedy().Routes() })
 	if !treatable || v.worstTone(e.Hashing) == document.Fine && !v.best.Choice.Routes() {
 		return nil
@@ -350,7 +350,7 @@ func (v charts) comparisonTitle(name, subject string, p *plan.Proposal, load str
 
 // addDelays shows what each plan does for the other keys or tenants. Beside a key that is too large, the balance cannot.
 func (v charts) addDelays(t *document.BarTable, plans []*plan.Proposal) {
-	withTenants := tenants{v.planView}.review() != nil
+	withTenants := tenants(v).review() != nil
 	t.Columns = slices.Insert(t.Columns, 1, layout.DelayColumn(withTenants))
 	for i, p := range plans {
 		delayed := cell.OrNaN(p.DelayedKeyShare)
@@ -385,7 +385,7 @@ func (v charts) comparisonRow(p *plan.Proposal) document.BarRow {
 	if v.writesAreCharted() {
 		load = written(p)
 	}
-	return document.BarRow{Name: strings.Join(name, ", "), Remark: details{v.planView}.verdict(p), Cells: []document.BarCell{
+	return document.BarRow{Name: strings.Join(name, ", "), Remark: details(v).verdict(p), Cells: []document.BarCell{
 		{Value: load},
 		{Value: cell.OrNaN(p.SplitShare), Suffix: layout.SplitCell(p.SplitShare, p.SplitsAnyKey).Mark},
 		{Value: cell.OrNaN(p.RecordsMovedShare)},

@@ -17,9 +17,9 @@ import (
 type decision struct{ planView }
 
 func (v decision) decide() *document.Decision {
-	d := &document.Decision{Action: words.Paragraph(answer{v.planView}.sentences()...)}
+	d := &document.Decision{Action: words.Paragraph(answer(v).sentences()...)}
 	d.Status, d.Problem = v.status()
-	w := warnings{v.planView}
+	w := warnings(v)
 	var cautions []string
 	for _, f := range slices.Concat(w.ofPlan(), w.doubts()) {
 		cautions = append(cautions, f.Text)
@@ -54,7 +54,7 @@ func (v decision) status() (document.Tone, string) {
 	if v.Today == nil && v.best.Feasible {
 		p = v.best
 	}
-	load, backlog := v.peakLoad(p), groups{v.planView}.backlogs()
+	load, backlog := v.peakLoad(p), groups(v).backlogs()
 	atRisk := func(reasons ...string) (document.Tone, string) {
 		return document.AtRisk, words.Paragraph(append([]string{backlog, load}, reasons...)...)
 	}
@@ -83,7 +83,7 @@ func (v decision) status() (document.Tone, string) {
 	case finding.Has(v.Findings, finding.HotKeysChange):
 		return atRisk("But the hot keys change, and the next one could overload a consumer.")
 	case p.Risk > highRisk || v.best.Feasible && v.best.Choice != plan.Quota && p.Costs.Risk > 0 && v.best.Cost < p.Cost:
-		return atRisk(warnings{v.planView}.chanceOf(p))
+		return atRisk(warnings(v).chanceOf(p))
 	case v.LatencyUnconfirmed && v.best.Feasible:
 		return atRisk("But bursts could miss the latency target.")
 	case v.Today == nil && !v.best.Feasible:

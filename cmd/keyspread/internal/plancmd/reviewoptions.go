@@ -20,7 +20,7 @@ type optionTable struct{ planView }
 // plans returns the rows.
 func (v optionTable) plans() []*plan.Proposal {
 	plans := slices.DeleteFunc(v.sized(v.Unfit...), func(p *plan.Proposal) bool {
-		return p.Simulation == nil && !slices.Contains(options{v.planView}.rows(), p)
+		return p.Simulation == nil && !slices.Contains(options(v).rows(), p)
 	})
 	hashes := func(p *plan.Proposal) bool { return p.Choice == plan.Partitions }
 	if v.Today == nil && !slices.ContainsFunc(plans, hashes) { // The page judges the count for even load instead.
@@ -30,13 +30,13 @@ func (v optionTable) plans() []*plan.Proposal {
 }
 
 func (v optionTable) section() *document.Document {
-	o, plans := options{v.planView}, v.plans()
+	o, plans := options(v), v.plans()
 	s := &document.Document{
 		Title: "Options", WhatIf: v.whatIf(),
 		Findings: words.FindingsWithoutFlags(without(v.Findings, append([]finding.Code{finding.SharedKeys}, migrationCodes...))),
-		Legend:   details{v.planView}.legend(),
+		Legend:   details(v).legend(),
 	}
-	s.Findings = append(s.Findings, warnings{v.planView}.ofOptions()...)
+	s.Findings = append(s.Findings, warnings(v).ofOptions()...)
 	table := s.Table("")
 	table.Whole = true
 	for _, p := range plans {
@@ -49,7 +49,7 @@ func (v optionTable) section() *document.Document {
 	if slices.ContainsFunc(plans, isOverloaded) {
 		s.Tables = append(s.Tables, v.delayTable(plans))
 	}
-	s.Notes = words.NonEmpty(append(rollout{v.planView}.remarks(), o.conditions(plans), refusal{v.planView}.whyNoIsolation()))
+	s.Notes = words.NonEmpty(append(rollout(v).remarks(), o.conditions(plans), refusal(v).whyNoIsolation()))
 	s.Basis = fmt.Sprintf("The loads are those %s, and the latency is simulated %s.", v.when(), v.simulatedPeriod())
 	return s
 }
@@ -65,7 +65,7 @@ func (v optionTable) delayTable(plans []*plan.Proposal) *document.Table {
 			continue
 		}
 		t.Add(
-			cell.Text(optionColumn, options{v.planView}.name(p)),
+			cell.Text(optionColumn, options(v).name(p)),
 			cell.Share("Other keys delayed", p.DelayedKeyShare), cell.Count("Other tenants delayed", p.DelayedTenants),
 			cell.Utilisation("Busiest consumer with other keys", cell.OrNaN(p.OtherUtilisation), v.limit()).If(p.OtherUtilisation != nil),
 		)
@@ -75,7 +75,7 @@ func (v optionTable) delayTable(plans []*plan.Proposal) *document.Table {
 
 // whatIf returns nil if the page could not judge its own proposal at other rates.
 func (v optionTable) whatIf() *document.WhatIf {
-	verdict := v.verdictCell(cmp.Or(decision{v.planView}.proposed(), v.Evidence.Hashing)).Rescale
+	verdict := v.verdictCell(cmp.Or(decision(v).proposed(), v.Evidence.Hashing)).Rescale
 	if verdict.Shows == document.NeedsRun || verdict.Unconfirmed {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (v optionTable) whatIf() *document.WhatIf {
 }
 
 func (v optionTable) verdictCell(p *plan.Proposal) document.Cell {
-	c := cell.Text("Verdict", details{v.planView}.verdict(p))
+	c := cell.Text("Verdict", details(v).verdict(p))
 	c.Rescale = rescale(p, document.Verdict)
 	c.Rescale.Unconfirmed = v.Demand.LatencyP99Seconds > 0 || p.Obstacle == plan.Contradicted ||
 		p.Backtest != nil && p.Backtest.Outcome == plan.Failed
@@ -104,7 +104,7 @@ func (v optionTable) verdictCell(p *plan.Proposal) document.Cell {
 	case p.Obstacle == plan.KeyTooLarge || p.Obstacle == plan.Overloaded:
 		c.Tone = v.worstTone(p)
 	case !p.Feasible && !c.Rescale.Unconfirmed:
-		c.Rescale.Caveat = details{v.planView}.verdict(p)
+		c.Rescale.Caveat = details(v).verdict(p)
 	}
 	return c
 }
@@ -126,7 +126,7 @@ func (v optionTable) figures(p *plan.Proposal) document.Row {
 	}
 	busiest := cell.Utilisation(loadColumn, p.Utilisation, v.limit())
 	busiest.Tone = v.toneOf(p)
-	backtest := details{v.planView}.backtestCell(p)
+	backtest := details(v).backtestCell(p)
 	if p.Backtest != nil {
 		backtest.Tone = document.ToneOf(p.Backtest.Utilisation, v.limit())
 		backtest.Gloss = string(p.Backtest.Outcome)

@@ -20,7 +20,7 @@ type surge struct{ planView }
 
 // result returns nil unless the review has simulated one.
 func (v surge) result() *plan.Surge {
-	if r := (tenants{v.planView}).review(); r != nil {
+	if r := tenants(v).review(); r != nil {
 		return r.Surge
 	}
 	return nil
@@ -65,7 +65,7 @@ func (v surge) premise() string {
 
 func (v surge) topic() string {
 	s := v.result()
-	return charts{v.planView}.countName(s.Partitions) + " and " + groupOf(&plan.Proposal{Consumers: s.Consumers, Threads: s.Threads})
+	return charts(v).countName(s.Partitions) + " and " + groupOf(&plan.Proposal{Consumers: s.Consumers, Threads: s.Threads})
 }
 
 // answer returns the premise and the first lines of the comparison. It is empty without a surge.
@@ -97,7 +97,7 @@ func (v surge) quotaRates() string {
 	if s == nil || v.best.Choice == plan.Quota && v.isOnPlan() { // The plan itself has said all of that.
 		return ""
 	}
-	list := []string{quotas{v.planView}.rates(s.Quotas)}
+	list := []string{quotas(v).rates(s.Quotas)}
 	if held := s.Quotas.HeldBack(); held != nil {
 		list = append(list, fmt.Sprintf("Even without a surge, that holds back %s.", reports.Tenants(held)))
 	}
@@ -127,7 +127,7 @@ func (v surge) add(d *document.Document) {
 	c, _ := v.compare()
 	c.AddTable()
 	d.Summary = words.NonEmpty([]string{v.premise(), words.Paragraph(c.Summary...), v.quotaRates()})
-	d.AddChart(charts{v.planView}.ofTopic(v.chart()))
+	d.AddChart(charts(v).ofTopic(v.chart()))
 	c.Tables[0].Title = ""  // The figure right above names the group.
 	d.Tables = c.Tables[:1] // Nobody switches during the surge, so the cost of that is left out.
 	d.Explain("A quota holds a tenant's excess back at the producers. Dedicated consumers read a topic of that " +

@@ -27,7 +27,7 @@ func (v tenants) verdicts() []string {
 		return nil
 	}
 	choice, reason := v.keyChoice()
-	return words.NonEmpty([]string{words.Paragraph(choice, reason), surge{v.planView}.answer(), surge{v.planView}.quotaRates()})
+	return words.NonEmpty([]string{words.Paragraph(choice, reason), surge(v).answer(), surge(v).quotaRates()})
 }
 
 // summary is like verdicts in two lines, so that the first screen of a review keeps its chart.
@@ -37,7 +37,7 @@ func (v tenants) summary() string {
 		return ""
 	}
 	key, _ := v.keyChoice()
-	return words.Paragraph(key, surge{v.planView}.summary())
+	return words.Paragraph(key, surge(v).summary())
 }
 
 // keyChoice compares keying by user with keying by tenant. Both sentences can be empty.
@@ -57,7 +57,7 @@ func (v tenants) keyChoice() (choice, reason string) {
 	case user == nil && tenant == nil:
 		return "", words.Paragraph("Keying by tenant would not help.", needs)
 	case tenant == nil && r.ByTenant.Largest.Rate <= v.Demand.ConsumerRate: // Another count might work.
-		return byUser, fmt.Sprintf("Keying by tenant does not work on %s.", charts{v.planView}.countName(user.Partitions))
+		return byUser, fmt.Sprintf("Keying by tenant does not work on %s.", charts(v).countName(user.Partitions))
 	case tenant == nil:
 		return byUser, words.Paragraph("Keying by tenant does not work.", needs)
 	case user == nil:
@@ -81,7 +81,7 @@ func (v tenants) section() *document.Document {
 	}
 	s := &document.Document{Title: "Tenants"}
 	if r.Surge != nil {
-		surge{v.planView}.add(s)
+		surge(v).add(s)
 	}
 	choice, reason := v.keyChoice()
 	largest := fmt.Sprintf("The largest of %s%s has %s of the traffic at its peak.",

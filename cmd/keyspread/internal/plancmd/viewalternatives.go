@@ -26,7 +26,7 @@ func (a alternatives) text() string {
 		return a.waitInstead()
 	case !p.Feasible:
 		return words.Paragraph(a.faster(), a.withMoreConsumers(), a.waitInstead())
-	case a.grows(p) && answer{a.planView}.whatWouldDo(p) != "":
+	case a.grows(p) && answer(a).whatWouldDo(p) != "":
 		return a.waitInstead()
 	case a.grows(p):
 		return words.Paragraph(a.insteadOfGrowth(), a.waitInstead())

@@ -18,9 +18,9 @@ type answer struct{ planView }
 // sentences starts with the recommendation or, without a feasible plan, with the reason for that.
 func (a answer) sentences() []string {
 	if !a.best.Feasible {
-		return refusal{a.planView}.sentences()
+		return refusal(a).sentences()
 	}
-	change := rollout{a.planView}.to(a.best)
+	change := rollout(a).to(a.best)
 	var list []string
 	if a.NeedsRepair() {
 		list = append(list, "First repair the consumer group.")
@@ -32,13 +32,13 @@ func (a answer) sentences() []string {
 	if a.best.Containment != nil {
 		list = append(list, "That protects the other keys, but does not remove the overload.")
 	}
-	return words.NonEmpty(append(list, quotas{a.planView}.whoIsHeldBack()))
+	return words.NonEmpty(append(list, quotas(a).whoIsHeldBack()))
 }
 
 // changes returns the instructions that lead to a plan. A step that cannot be undone comes first.
 func (a answer) changes(p *plan.Proposal) []string {
 	var pause, later string
-	if (rollout{a.planView}).to(p).Pauses() {
+	if rollout(a).to(p).Pauses() {
 		pause = "The producers must stop during the rollout."
 	}
 	if p.ConsumersToday > 0 {
@@ -67,7 +67,7 @@ func (a answer) size(p *plan.Proposal) string {
 		return fmt.Sprintf("Create %s, and run %s.", partitions, group)
 	case p.Choice == plan.Today && p.Keeps.Routes():
 		return fmt.Sprintf("Keep the deployed plan, with %s, %s and %s.", optionNoun(p.Keeps), partitions, group)
-	case p.Consumers == today.Consumers && !a.addsThreads(p) && !rollout{a.planView}.to(p).Shares():
+	case p.Consumers == today.Consumers && !a.addsThreads(p) && !rollout(a).to(p).Shares():
 		return fmt.Sprintf("Keep %s and %s.", partitions, group)
 	case p.Keeps.Routes():
 		return fmt.Sprintf("Run %s, and keep the %s and the deployed %s.", group, partitions, optionNoun(p.Keeps))
@@ -85,7 +85,7 @@ func spare(p *plan.Proposal) string {
 
 // hashing is for producers that must change their key, or go back to their own partitioner.
 func (a answer) hashing(p *plan.Proposal) string {
-	switch change := (rollout{a.planView}).to(p); {
+	switch change := rollout(a).to(p); {
 	case change.SwitchesHashing() && !p.Choice.Routes():
 		return fmt.Sprintf("Make every producer hash %s with its default partitioner.", cmp.Or(a.Site.KeyField, "the key"))
 	case change.ChangesKey():

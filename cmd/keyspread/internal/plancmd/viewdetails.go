@@ -55,7 +55,7 @@ func (v details) add(d *document.Document) {
 
 // legend explains the columns that a reader cannot guess.
 func (v details) legend() []document.Term {
-	o := options{v.planView}
+	o := options(v)
 	terms := []document.Term{
 		o.loadTerm(), o.chanceTerm(),
 		{Name: "Ordering loss", Meaning: "the share of the records whose key is no longer guaranteed to stay in order"},
@@ -153,7 +153,7 @@ func (v details) drawback(p *plan.Proposal) string {
 		return "cannot be undone"
 	case v.worstTone(p) != document.Fine && (p.Headroom.Rate < best.Headroom.Rate || p.Cost < best.Cost):
 		return "above the target"
-	case (p.Choice.Routes() || p.Choice == plan.NoKey || rollout{v.planView}.to(p).RemovesRouting()) && !best.Choice.Routes():
+	case (p.Choice.Routes() || p.Choice == plan.NoKey || rollout(v).to(p).RemovesRouting()) && !best.Choice.Routes():
 		return "changes every producer"
 	// For 192 partitions and 17 consumers against 16 of each, the partitions are the reason. Up to twice as many can be
 	// just the next usual count, and twice the consumers usually cost more than the partitions do.
@@ -214,7 +214,7 @@ func (v details) addRouting(d *document.Document, listKeys bool) {
 	for i, p := range v.best.Pools {
 		pools.Add(cell.Text("Tenant", v.poolLabel(i)), cell.Count("Partitions", p.Partitions), cell.Text("Peak rate", v.rate(p.Rate)))
 	}
-	quotas{v.planView}.addTable(d)
+	quotas(v).addTable(d)
 	if v.Plan != nil && v.Overflow != nil {
 		o := v.Overflow
 		rule := salting.Overflow{KeyRate: o.KeyRate, PartitionRate: o.PartitionRate}

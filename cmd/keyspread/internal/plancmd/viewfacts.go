@@ -90,7 +90,7 @@ func (f facts) startsAt(p *plan.Proposal) string {
 // today is empty if the plan starts with today's setup.
 func (f facts) today() string {
 	today := f.Find(plan.Today)
-	if today.Headroom == nil || f.best.Feasible && (f.best.Choice == plan.Today || rollout{f.planView}.to(f.best).IsEmpty()) {
+	if today.Headroom == nil || f.best.Feasible && (f.best.Choice == plan.Today || rollout(f).to(f.best).IsEmpty()) {
 		return ""
 	}
 	p := startingPlan(today)
@@ -200,7 +200,7 @@ func (v planView) simulatedPeriod() string {
 func (f facts) oversizedKey() string {
 	k := f.Oversized
 	if k == nil {
-		return capacity{f.planView}.largestKey()
+		return capacity(f).largestKey()
 	}
 	needed := f.utilisation(k.Utilisation) + " of one " + f.worker()
 	if k.Limit == plan.PartitionLimit {
@@ -217,7 +217,7 @@ func (f facts) oversizedKey() string {
 
 // order is empty if the user needs none.
 func (f facts) order() string {
-	p, change := f.best, rollout{f.planView}.to(f.best)
+	p, change := f.best, rollout(f).to(f.best)
 	switch {
 	case f.IgnoresKeys || p.Remedy().IgnoresOrder():
 		return "No key stays in order."
@@ -283,7 +283,7 @@ func (f facts) churn() string {
 
 // catchUp is empty if the rollout drains the backlog anyway.
 func (f facts) catchUp() string {
-	if change := (rollout{f.planView}).to(f.best); !change.Pauses() {
+	if change := rollout(f).to(f.best); !change.Pauses() {
 		return change.Recovery()
 	}
 	return ""

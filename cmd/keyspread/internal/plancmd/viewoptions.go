@@ -29,7 +29,7 @@ const (
 func (o options) add(d *document.Document) {
 	rows := o.rows()
 	if rows == nil {
-		d.Notes = words.NonEmpty(append(d.Notes, refusal{o.planView}.whyNoIsolation()))
+		d.Notes = words.NonEmpty(append(d.Notes, refusal(o).whyNoIsolation()))
 		return
 	}
 	withChance, withWrites := chanceDecides(rows), slices.ContainsFunc(rows, o.writesDecide)
@@ -51,7 +51,7 @@ func (o options) add(d *document.Document) {
 			document.Cell{Column: "Cost", Value: o.cost(p)}, document.Cell{Column: "To plan it", Value: o.flag(p)}.If(withFlags),
 		)
 	}
-	d.Notes = words.NonEmpty(append(d.Notes, o.conditions(rows), refusal{o.planView}.whyNoIsolation(), o.withoutOrder()))
+	d.Notes = words.NonEmpty(append(d.Notes, o.conditions(rows), refusal(o).whyNoIsolation(), o.withoutOrder()))
 	d.Legend = []document.Term{o.loadTerm()}
 	if slices.ContainsFunc(rows, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
 		d.Legend[0].Meaning += ". A key runs on one thread, so with threads this is the busiest thread."
@@ -213,7 +213,7 @@ func (o options) effort(p *plan.Proposal) string {
 	switch moved := cell.OrNaN(p.RecordsMovedShare); {
 	case p.Choice == plan.Quota && p.Quotas.HeldBack() != nil:
 		return fmt.Sprintf("holds back %s of the records", units.FormatPercent(p.Quotas.HeldBackShare))
-	case rollout{o.planView}.to(p).Pauses():
+	case rollout(o).to(p).Pauses():
 		return "the producers must stop"
 	case p.Remedy().Reorders() || p.Containment != nil: // That is the graver cost.
 	case moved > 0:

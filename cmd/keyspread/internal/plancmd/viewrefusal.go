@@ -26,7 +26,7 @@ func (r refusal) sentences() []string {
 	case r.best.Obstacle == plan.OtherClient: // No faster consumer or higher limit would change that.
 		return words.NonEmpty([]string{r.cause(), r.otherChoice()})
 	case r.best.Choice == plan.Quota:
-		return []string{r.cause(), quotas{r.planView}.alternative()}
+		return []string{r.cause(), quotas(r).alternative()}
 	}
 	return words.NonEmpty([]string{r.cause(), r.finerKey(), r.lifted(), r.otherChoice()})
 }
@@ -45,7 +45,7 @@ func (r refusal) cause() string {
 	tooSlowToRecover := func(p *plan.Proposal) bool { return recoversTooSlowly(p) && (d.Choice == "" || d.Choice == p.Choice) }
 	switch {
 	case p.Choice == plan.Quota && (p.Obstacle != plan.TooSlow || p.Quotas.HeldBack() != nil):
-		return words.Paragraph(fmt.Sprintf("%s handles %s.", subject, rate), quotas{r.planView}.obstacle())
+		return words.Paragraph(fmt.Sprintf("%s handles %s.", subject, rate), quotas(r).obstacle())
 	case p.Obstacle == plan.TooSlow:
 		return words.Paragraph(fmt.Sprintf("%s keeps the p99 latency safely below %s.", subject, units.FormatSeconds(d.LatencyP99Seconds)), r.latency())
 	case p.Obstacle == plan.OtherClient:
@@ -58,8 +58,8 @@ func (r refusal) cause() string {
 		return r.oversizedKey()
 	case r.keysMustStay() || r.moves():
 		return words.Paragraph(fmt.Sprintf("%s handles %s on this topic without moving keys.", subject, rate), r.whyKeysMustStay())
-	case groups{r.planView}.withheldAbove() > 0:
-		return fmt.Sprintf("%s handles %s on %s.", subject, rate, units.Plural(groups{r.planView}.withheldAbove(), "partition"))
+	case groups(r).withheldAbove() > 0:
+		return fmt.Sprintf("%s handles %s on %s.", subject, rate, units.Plural(groups(r).withheldAbove(), "partition"))
 	case slices.ContainsFunc(r.Plans, tooSlowToRecover):
 		return fmt.Sprintf("%s handles %s. The consumers would keep up, but could not clear a backlog in time.", subject, rate)
 	case d.Choice != "":
@@ -98,7 +98,7 @@ func (r refusal) finerKey() string {
 		return "That key is probably a mistake in the producers."
 	case r.Oversized.Key.IsZero():
 		return "Give these records distinct keys."
-	case slices.ContainsFunc(options{r.planView}.rows(), canBeChosen):
+	case slices.ContainsFunc(options(r).rows(), canBeChosen):
 		return "Choose a key that divides those records, or accept the cost of one of the options below."
 	}
 	return "Choose a key that divides those records."
@@ -144,10 +144,10 @@ func (r refusal) lifted() string {
 		return fmt.Sprintf("Move to a new topic with %s, of which the busiest would run at %s. For that, you must copy the records, "+
 			"and stop the producers once.", sizeOf(p), r.utilisation(p.Utilisation))
 	}
-	flag := alternatives{r.planView}.liftingFlag()
+	flag := alternatives(r).liftingFlag()
 	if r.Binding.Limit == plan.PartitionLimit { // The count of that plan depends on the new limit.
 		return words.Paragraph(fmt.Sprintf("There is a plan if the brokers sustain %s of writes per partition.",
-			alternatives{r.planView}.neededPartitionRate().InWords()), r.hint("To see it, use %s.", flag))
+			alternatives(r).neededPartitionRate().InWords()), r.hint("To see it, use %s.", flag))
 	}
 	list := []string{fmt.Sprintf("Without that limit, the plan would be %s.", planWords(p))}
 	if r.grows(p) {
@@ -163,7 +163,7 @@ func (r refusal) otherChoice() string {
 	case p == nil:
 		return ""
 	case r.forReview:
-		return words.Paragraph(append([]string{"Another option would work."}, answer{r.planView}.changes(p)...)...)
+		return words.Paragraph(append([]string{"Another option would work."}, answer(r).changes(p)...)...)
 	}
 	return fmt.Sprintf("For a plan that works, use --choice %s instead.", p.Choice)
 }

@@ -122,7 +122,7 @@ func (r rollout) to(p *plan.Proposal) steps.Change {
 	}
 	c.ForReview = r.forReview
 	r.forReview = true // The first lines have already named the flags.
-	c.Instead = alternatives{r.planView}.insteadOfGrowth()
+	c.Instead = alternatives(r).insteadOfGrowth()
 	if p.Choice == plan.Salted {
 		c.Salts = r.Salts
 	}
@@ -159,7 +159,7 @@ func (r rollout) laterGroup(p *plan.Proposal) string {
 
 // planAgain is the step that leads to the withheld partitions, or to other settings of the clients. It is usually nil.
 func (r rollout) planAgain() []document.Step {
-	if (refusal{r.planView}).clientsTooSlow() {
+	if refusal(r).clientsTooSlow() {
 		text := "Set linger.ms=0 in the producers, and simulate that with the delay of your network:"
 		return []document.Step{{Action: "plan-again", Text: text, Command: r.Site.QuickerClients}}
 	}

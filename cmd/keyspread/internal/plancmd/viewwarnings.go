@@ -37,7 +37,7 @@ func (w warnings) ofPlan() []document.Finding {
 	if !w.best.Feasible {
 		return nil
 	}
-	change := rollout{w.planView}.to(w.best)
+	change := rollout(w).to(w.best)
 	var shares, reorders, names, accept string
 	if !change.Grows() && change.Shares() && !change.IsNew() {
 		shares = "The change to a share group can lose records unless you follow the steps."
@@ -72,9 +72,9 @@ func (w warnings) lagging() string {
 
 // ofOptions says what the other options can lose.
 func (w warnings) ofOptions() []document.Finding {
-	o := options{w.planView}
+	o := options(w)
 	contains := func(p *plan.Proposal) bool { return p.Containment != nil }
-	skipsDrain := func(p *plan.Proposal) bool { return rollout{w.planView}.to(p).SkipsDrain() }
+	skipsDrain := func(p *plan.Proposal) bool { return rollout(w).to(p).SkipsDrain() }
 	const retention = "With %s, as in any lasting overload, retention will delete the unread records of the keys that fall behind."
 	const order = "With %s, the keys that move are out of order until their old records are processed."
 	var growth string
@@ -158,7 +158,7 @@ func (w warnings) savedRate() string {
 		return ""
 	case base != nil && base.Contained != nil:
 		format = "The input has no rate, so this assumes that the keys that are not isolated have their saved rate. That gives a peak of %s."
-	case quotas{w.planView}.areDeployed():
+	case quotas(w).areDeployed():
 		format = "The input has no rate, so this assumes that the tenants that were not held back have their saved rate. That gives a peak of %s."
 	}
 	return words.Paragraph(fmt.Sprintf(format, w.rate(w.Demand.PeakRate)), w.hint("If a new key has raised it, give --rate."))
