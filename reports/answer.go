@@ -203,9 +203,21 @@ func (c *Comparison) onBestCount(rows []*Row) []*Row {
 
 func (v verdict) sentences() []string {
 	if len(v.holding) > 0 {
-		return []string{strings.TrimSpace(v.main() + " " + v.orderOf(v.holding)), v.hashingEnough()}
+		return []string{strings.TrimSpace(v.main() + " " + v.orderOf(v.holding)), v.hashingEnough(), v.onlyWithHindsight()}
 	}
 	return []string{v.main(), v.containment(v.rows, v.situations), v.spreading(v.rows, v.situations)}
+}
+
+// onlyWithHindsight says why the answer passes over a kind of strategy that the table shows within the target.
+func (v verdict) onlyWithHindsight() string {
+	passedOver := where(v.rows, func(r *Row) bool {
+		named := slices.ContainsFunc(v.holding, func(other *Row) bool { return v.Noun(other) == v.Noun(r) })
+		return r.Hindsight && r.withinTarget() && r.Partitions == v.holding[0].Partitions && !named
+	})
+	if len(passedOver) == 0 || v.situations != "" {
+		return ""
+	}
+	return fmt.Sprintf("With %s, the target is met only if the hot keys are known in advance.", v.nouns(passedOver))
 }
 
 // stated returns the rows that the sentences name. If an overload cannot be removed, the question is whom it delays.

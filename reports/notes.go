@@ -57,7 +57,7 @@ func (c *Comparison) anyKey() string {
 	}
 	format := "With %s, any %s can lose its order. Here, those affected sent %s of the records."
 	if c.OrderedBy == "" && rows[0].OwnWindow { // The other rows have the shares of the whole input.
-		format = "With %s, any %s can lose its order. The churn is then that of the peak, where those affected sent %s of the records."
+		format = "With %s, any %s can lose its order. At the peak, those affected sent %s of the records, and the churn is also that of the peak."
 	}
 	return fmt.Sprintf(format, c.nouns(rows), Entity(c.OrderedBy), span(rows, units.FormatPercent, func(r *Row) float64 { return r.SplitShare }))
 }

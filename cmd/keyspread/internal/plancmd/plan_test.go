@@ -94,7 +94,7 @@ func TestUsageErrors(t *testing.T) {
 		{evenKeys, "is for one key", func(o *Request) { o.BasePath, o.Keys = saved, []string{"a", "b"} }},
 		{evenKeys, "only to even", func(o *Request) { o.BasePath, o.Name = saved, "other" }},
 		{evenKeys, "--key-encoding with --base", func(o *Request) { o.BasePath, o.Settings.Encoding = saved, &int64Keys }},
-		{evenKeys, "lists invented keys", func(o *Request) { o.BasePath = savedPlan(t, "invented") }},
+		{evenKeys, "was made for generated keys", func(o *Request) { o.BasePath = savedPlan(t, "invented") }},
 		{evenKeys, "needed in records", func(o *Request) {
 			o.BasePath = saved
 			o.Demand = plan.Demand{By: placement.Bytes}

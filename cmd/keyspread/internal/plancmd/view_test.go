@@ -147,7 +147,7 @@ func TestHotKeyAlwaysHasItsThreeOptions(t *testing.T) {
 		for _, path := range []string{hotKey, "keys=60,top-key=43%"} {
 			screen := Screen(&PlanScreen{File: run(t, ask(t, path, d)).Plan})
 			text := cmdtest.Encode(t, document.Text, screen)
-			for _, row := range []string{"(Grow to|Key hashing on) \\d+ partitions", "Isolate .*? keys?", "Salt .*? keys?(, and pin \\d+)?"} {
+			for _, row := range []string{"(Grow to|Key hashing on) \\d+ partitions", "Isolate .*? keys?", "Salt .*? keys?(, and move \\d+ more)?"} {
 				assert.Check(t, is.Regexp(`(?m)^`+row+` +[✓!✗ ] +[\d,.]+%.* [a-z]+`, text), "%s, for %s", name, path)
 			}
 		}

@@ -153,7 +153,7 @@ func (c capacity) headroom() string {
 		return words.Paragraph(reached, fmt.Sprintf("Plan again before that. With more consumers and a new plan, the %d partitions handle %s.",
 			p.Partitions, c.rate(c.countLastsTo(p))))
 	case c.countLastsTo(p) > rate:
-		return words.Paragraph(reached, fmt.Sprintf("With more consumers, the %d partitions reach it at %s. Plan again before they do.",
+		return words.Paragraph(reached, fmt.Sprintf("With more consumers, the %d partitions reach it at %s. Plan again before that rate.",
 			p.Partitions, c.rate(c.countLastsTo(p))))
 	}
 	return words.Paragraph(reached, "Plan again before that.")

@@ -154,7 +154,7 @@ func (o options) name(p *plan.Proposal) string {
 	case plan.Salted:
 		salted := steps.SaltedKeys(p)
 		if pinned := len(p.HotKeys) - len(salted); pinned > 0 {
-			return fmt.Sprintf("Salt %s, and pin %d", keyCount(salted), pinned)
+			return fmt.Sprintf("Salt %s, and move %d more", keyCount(salted), pinned)
 		}
 		return "Salt " + keyCount(salted)
 	case plan.Overflow:
@@ -401,7 +401,7 @@ func (o options) loadTerm() document.Term {
 
 func (o options) chanceTerm() document.Term {
 	if o.Today == nil {
-		return document.Term{Name: chanceColumn, Meaning: "the chance of that once other keys are the hot ones, while one consumer is down"}
+		return document.Term{Name: chanceColumn, Meaning: "how likely a ✗ is once other keys are the hot ones, while one consumer is down"}
 	}
-	return document.Term{Name: chanceColumn, Meaning: "the chance of that once other keys are the hot ones, with all consumers running"}
+	return document.Term{Name: chanceColumn, Meaning: "how likely a ✗ is once other keys are the hot ones, with all consumers running"}
 }

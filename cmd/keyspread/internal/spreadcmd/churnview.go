@@ -46,8 +46,8 @@ func ChurnView(flags remedy.Flags, s *ChurnResults) *document.Document {
 		d.Summarize("Adding partitions cannot be undone.")
 	}
 	if s.Generated {
-		d.Note("The keys are generated, so these are averages. Depending on where your real keys hash, a hot key moves " +
-			"whole or not at all.")
+		d.Note("The keys are generated, so these are averages. If one of your real keys is hot, the churn depends on " +
+			"whether that key moves.")
 	}
 	if c := s.comparisonChart(); c != nil {
 		c.Subtitle = d.Basis

@@ -76,7 +76,7 @@ func wayToChange(a finding.Assumption) string {
 	case finding.Replication:
 		return "--replication"
 	case finding.ThreadsToday:
-		return "--consumer-rate in place of the time"
+		return "--consumer-rate, not --processing-time"
 	case finding.MaxThreads:
 		return "--max-threads"
 	case finding.WaitingHandler:
