@@ -81,29 +81,41 @@ func namesOf(r *bench.Result) (title, noun string) {
 	return r.Label, r.Label
 }
 
+// A keyPhrase names some keys within the name of a strategy.
+type keyPhrase struct {
+	text     string
+	singular bool
+}
+
+func (k keyPhrase) String() string { return k.text }
+
+func countedKeys(n int, noun string) keyPhrase {
+	return keyPhrase{text: units.Plural(n, noun), singular: n == 1}
+}
+
 // hotKeys names the keys that a strategy treats, as in "the 4 largest keys". They are unranked if they need not be the
 // largest, as in the table of a plan.
-func hotKeys(r *bench.Result, s strategy.HotSelection, unranked bool) string {
+func hotKeys(r *bench.Result, s strategy.HotSelection, unranked bool) keyPhrase {
 	switch {
 	case s.Detect == "online":
-		return "keys as they get hot"
+		return keyPhrase{text: "keys as they get hot"}
 	case r.HotKeys == nil:
-		return "the hot keys"
+		return keyPhrase{text: "the hot keys"}
 	case *r.HotKeys == 0:
-		return "no key"
+		return keyPhrase{text: "no key", singular: true}
 	case s.Keys != nil:
-		return units.Plural(*r.HotKeys, "given key")
+		return countedKeys(*r.HotKeys, "given key")
 	case s.Above != nil, unranked:
-		return units.Plural(*r.HotKeys, "hot key")
+		return countedKeys(*r.HotKeys, "hot key")
 	}
 	n := *r.HotKeys
 	if s.Top > 0 { // HotKeys also counts the keys that were among the largest only at another time.
 		n = min(n, s.Top)
 	}
 	if n == 1 {
-		return "the largest key"
+		return keyPhrase{text: "the largest key", singular: true}
 	}
-	return fmt.Sprintf("the %s largest keys", units.FormatCount(int64(n)))
+	return keyPhrase{text: fmt.Sprintf("the %s largest keys", units.FormatCount(int64(n)))}
 }
 
 // onlyMoves reports whether chosen salts split no key, because a single salt for each is enough to move it.
@@ -114,10 +126,10 @@ func onlyMoves(r *bench.Result) bool {
 }
 
 // saltedKeys is like hotKeys, but leaves out the keys that chosen salts only move.
-func saltedKeys(r *bench.Result, s *strategy.Salted) string {
+func saltedKeys(r *bench.Result, s *strategy.Salted) keyPhrase {
 	if s.Table != nil {
 		split := slices.DeleteFunc(slices.Clone(s.Table), func(route salting.Route) bool { return len(route.Partitions) < 2 })
-		return units.Plural(len(split), "hot key")
+		return countedKeys(len(split), "hot key")
 	}
 	skipsLargeKey := false
 	if s.Chosen && r.HotKeys != nil {
@@ -127,11 +139,11 @@ func saltedKeys(r *bench.Result, s *strategy.Salted) string {
 	return hotKeys(r, s.HotSelection, skipsLargeKey)
 }
 
-func saltedNames(s *strategy.Salted, keys string) (title, noun string) {
+func saltedNames(s *strategy.Salted, keys keyPhrase) (title, noun string) {
 	salts := units.Plural(s.Salts, "salt")
 	switch {
 	case s.Chosen && s.Detect == "online":
-		return fmt.Sprintf("Salt %s onto quiet partitions", keys), "salting " + keys
+		return fmt.Sprintf("Salt %s onto quiet partitions", keys), "salting " + keys.text
 	case s.Chosen && s.Salts == 0, s.Table != nil:
 		return fmt.Sprintf("Salt %s onto quiet partitions", keys), "salting onto quiet partitions"
 	case s.Chosen:
@@ -139,19 +151,19 @@ func saltedNames(s *strategy.Salted, keys string) (title, noun string) {
 		return fmt.Sprintf("Salt %s onto %s", keys, quiet), "salting onto " + quiet
 	case s.Detect == "online":
 		return fmt.Sprintf("Salt %s, with %s each", keys, salts), salts + " for keys as they get hot"
-	case strings.HasSuffix(keys, "key"):
+	case keys.singular:
 		return fmt.Sprintf("Salt %s, with %s", keys, salts), salts
 	}
 	return fmt.Sprintf("Salt %s, with %s each", keys, salts), salts + " per hot key"
 }
 
-func isolatedNames(s *strategy.Isolated, keys string) (title, noun string) {
+func isolatedNames(s *strategy.Isolated, keys keyPhrase) (title, noun string) {
 	switch {
 	case s.Topic != "" && s.TopicSalts > 1:
 		return fmt.Sprintf("Isolate and salt %s in a new topic", keys), "salted isolation in a new topic"
 	case s.Topic != "":
 		return fmt.Sprintf("Isolate %s in a new topic", keys), "isolation in a new topic"
-	case strings.HasSuffix(keys, "key"):
+	case keys.singular:
 		return fmt.Sprintf("Isolate %s on its own partition", keys), "isolation within the topic"
 	}
 	return fmt.Sprintf("Isolate %s on own partitions", keys), "isolation within the topic"
