@@ -41,7 +41,7 @@ func (v optionTable) section() *document.Document {
 	table.Whole = true
 	for _, p := range plans {
 		name := cell.Text(optionColumn, o.name(p))
-		if cost := o.cost(p).String(); cost != "none" {
+		if cost := o.cost(p).String(); cost != noCost {
 			name.Gloss = cost
 		}
 		table.Add(slices.Concat(document.Row{name, v.verdictCell(p)}, v.figures(p))...)

@@ -179,6 +179,9 @@ var optionNouns = map[plan.Choice]string{
 
 func optionNoun(c plan.Choice) string { return optionNouns[c] }
 
+// noCost is the cost of an option against which nothing speaks.
+const noCost = "none"
+
 // cost lists what speaks against an option, the gravest first.
 func (o options) cost(p *plan.Proposal) document.List {
 	switch {
@@ -198,7 +201,7 @@ func (o options) cost(p *plan.Proposal) document.List {
 		list = append(list, o.effort(p), o.needs(p))
 	}
 	if list = words.NonEmpty(list); len(list) == 0 {
-		return document.List{"none"}
+		return document.List{noCost}
 	}
 	return list
 }
@@ -268,7 +271,7 @@ func (o options) costOfStaying(p *plan.Proposal) string {
 	case o.worstTone(p) != document.Fine:
 		return "little room for bursts"
 	}
-	return "none"
+	return noCost
 }
 
 // shortfall says why an option does not meet the demand, whatever the user allows.
