@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -90,6 +91,16 @@ type Result struct {
 	LargestKey *KeyPeak `json:"largestKey"`
 	// TooLarge has the keys that alone exceed the limit of a thread, largest first, and at most [strategy.MaxListed].
 	TooLarge []KeyPeak `json:"tooLargeKeys,omitempty"`
+
+	// These are for charts.
+	ConsumerLoads  []metrics.ConsumerLoad `json:"-"` // by consumer, without the idle ones; the highest is Utilisation
+	LargestKeys    []KeyPeak              `json:"-"` // by their peak, largest first, and at most ten
+	LargestTenants []KeyPeak              `json:"-"` // the same for the tenants; nil with fewer than two
+	HotKeyCount    int                    `json:"-"` // the keys that count for [metrics.ConsumerLoad.HotUtilisation]
+	DistinctKeys   int                    `json:"-"` // of the traffic, whether or not the run has sent them
+	GeneratedKeys  bool                   `json:"-"` // the keys stand for real ones, whose partitions are unknown
+	PeakRate       units.Rate             `json:"-"` // of the topic, in its busiest window
+	ThreadRate     units.Rate             `json:"-"` // what one thread of a consumer processes
 
 	// Livelock is true if, in at least one run, the group never recovered from evictions.
 	Livelock bool `json:"livelock,omitempty"`

@@ -2,6 +2,7 @@ package document
 
 import (
 	"slices"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/units"
 )
@@ -13,7 +14,16 @@ type Chart struct {
 	Name string
 	// Title states the finding. Subtitle says what is shown, and whether it is simulated or measured.
 	Title, Subtitle string
-	X, Y            Axis // horizontal and vertical
+	// Notes are sentences below the plot, which explain a band or state a doubt.
+	Notes []string
+	X, Y  Axis // horizontal and vertical
+
+	// LoadPanels are drawn side by side on one scale, of which up to four fit a slide. Highlight then names the coloured
+	// part of their bars, such as "the 4 hot keys".
+	LoadPanels []*LoadPanel
+	Highlight  string
+	Timeline   *Timeline // utilisations over time, as a heat map
+	Cursors    []Mark    // vertical lines through these points of a line chart, such as the value that the user has given
 
 	Lines   []Line    // the series of a line chart
 	Marks   []Mark    // the points of a scatter plot, or points that stand out on Lines
@@ -53,6 +63,8 @@ type Axis struct {
 	Unit     units.Kind // formats the numbers at the ticks
 	Log      bool       // logarithmic scale; all values must be positive
 	TicksAt  []float64  // in ascending order; nil selects round numbers
+	// Max, if positive, is the end of the Y axis of a line chart. A line that passes it is cut there.
+	Max float64
 }
 
 // CountAxis returns an axis that counts things, such as "partitions" for the noun "partition". The plural of the noun
@@ -85,6 +97,72 @@ type Line struct {
 	Reference bool
 	Tone      Tone // colours the line; the zero value leaves the choice to the figure
 	Join      Join // the zero value is Ascending
+
+	Colour Colour   // takes the place of Tone
+	Dashed bool     // tells two lines of one colour apart
+	Labels []string // by point, a text beside it, such as "86%"; may be nil, and a text may be empty
+}
+
+// A Colour tells the strategies apart, and is the same for a strategy in every chart. The colours differ for colour-blind
+// readers too. The zero value leaves the choice to the figure.
+type Colour int
+
+// The colours.
+const (
+	Charcoal Colour = iota + 1
+	Silver          // for what is only there for comparison
+	Blue
+	SkyBlue
+	Teal
+	Orange
+	Pink
+	Brown
+)
+
+// A LoadPanel has a bar for each partition or consumer. With a Chart.Limit, the values are utilisations, in which 1 is full
+// capacity. Otherwise they are shares of the traffic.
+type LoadPanel struct {
+	Name   string // heads the panel
+	Detail string // stands below the name, as in "24 partitions, 6 consumers"; may be empty
+	Colour Colour // of the name
+	X      string // says what a bar is, as in "partition" or "consumers, busiest first"
+
+	Bars     []LoadBar
+	Numbered bool    // the axis counts the bars from 0
+	Even     float64 // if positive, the even share, which is drawn as a line
+	// Figures form a table below the panels. All panels of a chart have the same names, in the same order.
+	Figures []PanelFigure
+	Follows Scaling // how the values change with the controls of a [WhatIf]
+}
+
+// A LoadBar is one bar of a [LoadPanel].
+type LoadBar struct {
+	Value       float64
+	Highlighted float64 // the part of Value that Chart.Highlight names
+	Name        string  // for a tooltip, such as "partition 3"
+	Label       string  // stands beside the bar, such as the name of its hot key; may be empty
+}
+
+// A PanelFigure is one cell of the table below a [LoadPanel].
+type PanelFigure struct {
+	Name string // heads the row, such as "Ordering loss"
+	Text string // such as "46% of the records"
+	Tone Tone   // colours the text; may be empty
+}
+
+// A Timeline has the utilisation of each partition or consumer over time. The Y axis of its chart names the rows, which count
+// from 0, and Chart.Limit is the target.
+type Timeline struct {
+	Start  time.Time     // of the first column; if it is zero, the axis shows the time since the start
+	Step   time.Duration // the length of a column
+	Values [][]float64   // by row and column; NaN if unknown
+	Spots  []Spot        // the most important first; those for which there is no room are left out
+}
+
+// A Spot labels one cell of a [Timeline].
+type Spot struct {
+	Row, Column int
+	Label       string // such as "editor-603: 222%"
 }
 
 // A Join says how the points of a line are connected.
@@ -105,7 +183,8 @@ type Point struct {
 type Mark struct {
 	Name string // stands beside the point
 	Point
-	Tone Tone // colours the point
+	Tone   Tone   // colours the point
+	Colour Colour // takes the place of Tone
 }
 
 // Loads is a series of utilisations, in which 1 is full capacity. Each bar has the colour of [ToneOf].
@@ -154,7 +233,9 @@ type BarColumn struct {
 	Title string // heads the panel
 	Axis
 	AtLeast float64 // the lowest end of the scale, so that a negligible value does not fill the panel
-	Bound   string  // names the lines of this column's bounds in the legend; if empty, the bound's row does
+	// TextOnly leaves out the bars, for cells that have only a Text, such as the cost of a strategy.
+	TextOnly bool
+	Bound    string // names the lines of this column's bounds in the legend; if empty, the bound's row does
 }
 
 // A BarRow is one row of a [BarTable].
@@ -163,6 +244,7 @@ type BarRow struct {
 	Name   string // stands to the left of the bars
 	Remark string // follows the name, and gets parentheses; may be empty
 	Stated bool   // the title is about this row
+	Colour Colour // of a mark before the name; the zero value has no mark
 	// Bound marks what a strategy can reach at best. Each positive value is also a line through the rows of the group.
 	Bound bool
 	Cells []BarCell // by column
@@ -172,6 +254,7 @@ type BarRow struct {
 type BarCell struct {
 	Value     float64 // in the unit of the column; NaN if unknown or not applicable
 	Low, High float64 // a range in the same unit, which is drawn as a whisker; both are 0 if there is none
+	Text      string  // takes the place of the formatted value, such as "none" or "any key"; may be empty
 	Suffix    string  // directly follows the value, such as "*"; may be empty
 	Note      string  // a secondary figure, such as "25% reordered"; may be empty
 	Tone      Tone    // colours the value and its bar; may be empty, and a utilisation has that of the chart's limit
@@ -245,7 +328,7 @@ func (d *Document) AddChart(c *Chart) {
 			heights[p.Y] = true
 		}
 	}
-	if len(c.Marks)+len(c.Loads)+len(c.Bars)+len(c.Panels) > 0 || c.Table != nil || c.Grid != nil || len(heights) > 1 ||
+	if len(c.Marks)+len(c.Loads)+len(c.LoadPanels)+len(c.Bars)+len(c.Panels) > 0 || c.Timeline != nil || c.Table != nil || c.Grid != nil || len(heights) > 1 ||
 		slices.ContainsFunc(c.Dots, func(dot Dot) bool { return dot.Value != 0 }) ||
 		c.HeatMap != nil && slices.ContainsFunc(c.HeatMap.Cells, func(cell HeatCell) bool { return cell.Row != cell.Column }) {
 		d.Charts = append(d.Charts, c)
