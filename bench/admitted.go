@@ -25,14 +25,25 @@ func (t *tryout) defaultQuotas(s strategy.Strategy) (*metrics.Quotas, error) {
 	})
 }
 
+// admitted describes what passes the quotas of a tryout.
+type admitted struct {
+	keyload.Admitted
+	calculation *calculation // nil unless a tenant is held back
+}
+
 // admit calculates what passes the tryout's quotas.
 func (t *tryout) admit() (err error) {
-	t.admitted, err = onceOrError(t.stream, [3]any{"admitted", t.spec.Experiment, t.spec.strategy}, func() (*keyload.Admitted, error) {
+	t.admitted, err = onceOrError(t.stream, [3]any{"admitted", t.spec.Experiment, t.spec.strategy}, func() (*admitted, error) {
 		loads, err := t.loadsUnder(t.strategy)
 		if err != nil {
 			return nil, err
 		}
-		a := loads.Admit(t.quotas)
+		a := admitted{Admitted: loads.Admit(t.quotas)}
+		if slices.Contains(a.HeldBack, true) {
+			load := t.stream.load(t.spec.Experiment, nil)
+			usages := loads.Usages(t.quotas, inModel(load, t.stream.hotKeys(t.spec.Experiment)))
+			a.calculation = &calculation{load, keyload.Setup{Group: t.group(0)}, usages}
+		}
 		t.stream.rankInvented(a.Quotas.Tenants)
 		return &a, nil
 	})
@@ -63,6 +74,7 @@ func (t *tryout) calculateAdmitted(r *Result, load *keyload.Traffic) (done bool)
 	if !t.hasStableGroup() || t.routing(t.producers.last(), load) == nil || dropsKeys(t.strategy) {
 		return false
 	}
+	t.calculation = t.admitted.calculation
 	b := t.admitted.Balance
 	if t.stream.rates.Steady() { // The run stands for the worst window, as in calculateBalance.
 		b.MeanUtilisation = b.Utilisation

@@ -267,11 +267,13 @@ func (t *tryout) fillCalculated(r *Result) {
 func (t *tryout) calculateBalance(r *Result, load *keyload.Traffic, s keyload.Setup) (done bool) {
 	switch e := t.spec.Experiment; {
 	case e.Traffic.Replays() && load.Whole && e.Warmup == 0:
+		t.calculation = t.stream.calculate(e, load, s)
 		b := load.Balance(s.Routing, s.Group)
-		b.Utilisation = load.Utilisation(s)
+		b.Utilisation = keyload.Highest(t.calculation.usages)
 		t.setBalance(r, b)
 	case t.stream.rates.Steady():
-		worst := load.Utilisation(s)
+		t.calculation = t.stream.calculate(e, load, s)
+		worst := keyload.Highest(t.calculation.usages)
 		t.setBalance(r, keyload.Balance{Utilisation: worst, MeanUtilisation: worst, Imbalance: load.Imbalance(s.Routing)})
 	default:
 		return false
@@ -316,11 +318,15 @@ func (t *tryout) largestKey(load *keyload.Traffic) *KeyPeak {
 }
 
 func (t *tryout) keyPeak(load *keyload.Traffic, key int, peak float64) KeyPeak {
-	p := KeyPeak{Share: min(1, peak/load.PeakRate()), Utilisation: peak / t.spec.threadRate()}
-	if key != load.Null {
-		p.Key = t.stream.keyName(streamKey(load, key))
+	if key == load.Null {
+		return t.peakOf(partition.Name{}, load, peak)
 	}
-	return p
+	return t.peakOf(t.stream.keyName(streamKey(load, key)), load, peak)
+}
+
+// peakOf describes the peak rate of a key or a tenant.
+func (t *tryout) peakOf(name partition.Name, load *keyload.Traffic, peak float64) KeyPeak {
+	return KeyPeak{Key: name, Share: min(1, peak/load.PeakRate()), Utilisation: peak / t.spec.threadRate()}
 }
 
 // bound returns what no strategy can beat with the experiment's own group.

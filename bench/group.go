@@ -234,10 +234,12 @@ func (c groupCollector) fillUtilisation(r *Result, threads []engine.ServerLoad) 
 // raiseToMean keeps the worst window from being below the mean of the whole run. Only the mean knows of stopped
 // consumers and small fetches. But it includes the warm-up, in which a router may still be learning the traffic.
 func (c groupCollector) raiseToMean(r *Result) {
-	if c.config.MeteredFrom() == 0 || r.MeanUtilisation > 1 {
+	if meanCounts(c.config, r.MeanUtilisation) {
 		r.Utilisation = max(r.Utilisation, r.MeanUtilisation)
 	}
 }
+
+func meanCounts(c *engine.Config, mean float64) bool { return c.MeteredFrom() == 0 || mean > 1 }
 
 func (c groupCollector) fillDelivery(r *Result, stats *engine.KafkaStats) {
 	r.DuplicateRecords = new(int(stats.Duplicates))

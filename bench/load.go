@@ -149,13 +149,18 @@ func (s *sharedStream) hashing(load *keyload.Traffic, client *partition.Client, 
 	})
 }
 
+// loadForTables returns the model from which hot keys are listed.
+func (s *sharedStream) loadForTables(e *Experiment) *keyload.Traffic {
+	if e.hasOtherWindows() { // A table must know all bursts, even if a field such as NullShare changes the run.
+		return e.recording()
+	}
+	return s.load(e, nil)
+}
+
 // peaks returns the largest keys of the stream under its names.
 func (s *sharedStream) peaks(e *Experiment) *traffic.Peaks {
 	return once(s, e.loadKey(), func() *traffic.Peaks {
-		load := s.load(e, nil)
-		if e.hasOtherWindows() { // A table must know all bursts, even if a field such as NullShare changes the run.
-			load = e.recording()
-		}
+		load := s.loadForTables(e)
 		return load.Peaks(inStream(load, s.keys.Key), func(n int) *keyload.Routing { return s.hashing(load, e.Topic.Client, n) })
 	})
 }

@@ -24,6 +24,11 @@ func median(runs []*Result, timings int) *Result {
 	}
 	if len(runs) > 1 {
 		m.combine(runs)
+		// The loads must show the median utilisation, from which the first seed can be far.
+		distance := func(r *Result) float64 { return math.Abs(r.Utilisation - m.Utilisation) }
+		nearest := slices.MinFunc(runs, func(a, b *Result) int { return cmp.Compare(distance(a), distance(b)) })
+		m.ConsumerLoads = nearest.ConsumerLoads
+		m.fitConsumerLoads()
 	}
 	if m.Intervals == nil && m.overNames != nil {
 		m.Intervals = map[string][2]float64{}

@@ -36,6 +36,7 @@ type medians struct {
 
 	balance   *naming.Summary // nil if the run gives the utilisation
 	delay     metrics.Delay   // set with the balance, and without the tenants
+	median    *calculation    // set with the balance, for the naming that has the median utilisation
 	imbalance *float64        // for such a run; nil if it gives the imbalance too
 	cost      *keyload.Cost   // nil if partitions are added, because the run then shows its own switch
 	split     *float64        // nil unless the router decides at run time which keys it splits
@@ -57,6 +58,7 @@ func (m *medians) fill(t *tryout, r *Result) {
 		t.setImbalance(r, *m.imbalance)
 	}
 	if s := m.balance; s != nil {
+		t.calculation = m.median
 		t.setBalance(r, keyload.Balance{
 			Utilisation: s.Utilisation.Median, MeanUtilisation: s.MeanUtilisation.Median, Imbalance: s.Imbalance.Median,
 		})
@@ -251,6 +253,8 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 	m.stream, m.namings = st.under(typical), len(summary.Nearest)
 	if t.hasStableGroup() {
 		m.balance = &summary
+		median := keyload.Setup{Routing: routings.Routing(summary.Nearest[0]), Group: group}
+		m.median = t.stream.calculate(st.spec.Experiment, st.Traffic, median)
 		m.delay = routings.Delay(t.stream.others(st.spec.Experiment, st.Traffic), group)
 	}
 	return m, st.confirm(m.stream, summary)

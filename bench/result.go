@@ -13,7 +13,7 @@ import (
 
 // A Result holds the metrics of one strategy at one partition count. With several seeds or timings
 // (see sim.Timing), the Summary holds medians. The other fields come from the first seed, and from its
-// timing with the median p99 latency.
+// timing with the median p99 latency. Only ConsumerLoads comes from the run that is nearest to the median utilisation.
 type Result struct {
 	// Strategy is the strategy with the sizes that it had in the run. See [strategy.Sizer].
 	Strategy strategy.Strategy `json:"-"`
@@ -92,7 +92,9 @@ type Result struct {
 	// TooLarge has the keys that alone exceed the limit of a thread, largest first, and at most [strategy.MaxListed].
 	TooLarge []KeyPeak `json:"tooLargeKeys,omitempty"`
 
-	// These are for charts.
+	// These are for charts. A key is hot if its peak is above half the mean load of a partition, or above the limit of a
+	// thread. At most [strategy.MaxListed] keys count. Generated keys have the loads of the names with the median utilisation.
+	// If OwnWindow is true and the keys do not decide the partitions, all consumers have their loads in that one window.
 	ConsumerLoads  []metrics.ConsumerLoad `json:"-"` // by consumer, without the idle ones; the highest is Utilisation
 	LargestKeys    []KeyPeak              `json:"-"` // by their peak, largest first, and at most ten
 	LargestTenants []KeyPeak              `json:"-"` // the same for the tenants; nil with fewer than two

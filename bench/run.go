@@ -69,8 +69,7 @@ func HasHotKey(e *Experiment) (_ bool, err error) {
 		return false, err
 	}
 	peaks := stream.peaks(e)
-	hot := sizing.HotLoad * peaks.Total / float64(e.maxPartitions())
-	if len(peaks.Keys) > 0 && peaks.Keys[0].Rate > min(hot, e.loadKey().limit) {
+	if len(peaks.Keys) > 0 && peaks.Keys[0].Rate > sizing.HotRate(peaks.Total, e.maxPartitions(), e.loadKey().limit) {
 		return true, nil
 	}
 	// Several smaller keys can overload a consumer together.

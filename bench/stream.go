@@ -129,7 +129,8 @@ func (s *sharedStream) keyName(key int) partition.Name {
 	if s.invented == nil || !s.invented(key) || statedByStrategy {
 		return name
 	}
-	return name.Invented(rankOf(key, s.mean()))
+	// Every result names the same few keys, and a rank takes a pass over all of them.
+	return name.Invented(once(s.generated, [2]any{"rank", key}, func() int { return rankOf(key, s.mean()) }))
 }
 
 // tenantName is like keyName for a tenant.

@@ -40,9 +40,11 @@ type tryout struct {
 	producers *producers
 	throttled *quotaStats // nil without a quota
 	quotas    keyload.QuotaRates
-	admitted  *keyload.Admitted // nil without a quota at the producers
+	admitted  *admitted // nil without a quota at the producers
 	sim       *engine.Sim
 	medians   *medians // nil if the keys keep their names
+
+	calculation *calculation // nil if the meter of the simulator gives the utilisation
 
 	collectors  collectors
 	noisy       []string             // caches noisyTenants
@@ -102,6 +104,9 @@ func (t *tryout) connect() (err error) {
 		return err
 	}
 	t.collectors = newCollectors(t)
+	if t.medians == nil || t.medians.balance == nil || t.throttled != nil { // Otherwise the meter gives no load.
+		t.config.HotKeys = t.stream.hotKeys(t.spec.Experiment)
+	}
 	if t.sim, err = engine.New(t.config, t.collectors.observers()...); err != nil {
 		return t.spec.fromEngine(err)
 	}
@@ -191,6 +196,7 @@ func (t *tryout) result() (*Result, error) {
 	t.fillCalculated(r)
 	t.checkBacklog(r)
 	t.fillDoubts(r)
+	t.fillForCharts(r)
 	return r, nil
 }
 

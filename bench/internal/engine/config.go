@@ -41,6 +41,8 @@ type Config struct {
 	// Window is the period in ns over which [ServerLoad.Utilisation] is averaged. It is rounded up to whole seconds,
 	// and 0 means [DefaultWindow]. Records that arrive during the first Warmup ns do not count.
 	Window, Warmup int64
+	// HotKeys are those whose part of the utilisation [Sim.Usages] reports. There can be up to 255.
+	HotKeys []int
 
 	Seed     uint64 // seed for service times
 	Duration int64  // length of the traffic, above 0; any remaining backlog is processed afterwards

@@ -29,7 +29,8 @@ type Sim struct {
 	server   []int32 // index of the server that reads each slot
 	servers  []server
 	meters   []serverMeter // one per server
-	slotDone []int64       // latest known completion time by slot; nil if slots never change servers
+	hotRanks hotRanks
+	slotDone []int64 // latest known completion time by slot; nil if slots never change servers
 
 	lastOverload Peak // see OverloadedUntil
 

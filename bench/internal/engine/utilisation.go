@@ -194,6 +194,8 @@ type peakMeter struct {
 	levels  []peakLevel // intervals of level i last 2^i seconds
 	peak    Peak
 	window  slidingWindow
+	isLane  bool
+	key     int32 // of a lane
 }
 
 // A slidingWindow holds the arrivals of the latest [Config.Window], by second.
@@ -203,6 +205,8 @@ type slidingWindow struct {
 	sum     float64    // of the sizes from there on
 	highest float64    // utilisation of the busiest window so far
 	initial float64    // sum of the sizes in the run's first window, before that window has ended
+
+	initialMix keyload.Usage // of that window; see Sim.mix
 
 	overloads  []overload
 	overloaded bool // in the latest window
@@ -222,6 +226,10 @@ type serverMeter struct {
 	lanes     map[lane]*peakMeter   // only those that have been busier than the server
 	sparse    map[lane][]laneSecond // such lanes while they have no meter; see addSparse
 	ofLanes   slidingWindow         // the highest utilisation and the overloads of all lanes, once they are closed
+
+	hot       hotWindow
+	busiest   keyload.Usage // of the server and all of its lanes
+	busiestAt int64         // the end of that window, in ns
 }
 
 type laneSecond struct {
@@ -232,11 +240,16 @@ type laneSecond struct {
 // addMeters gives each server a meter.
 func (s *Sim) addMeters() {
 	s.meters = make([]serverMeter, len(s.servers))
+	s.hotRanks = newHotRanks(s.config.HotKeys)
 	for i := range s.meters {
 		m := &s.meters[i]
 		m.peakMeter = peakMeter{server: i, threads: s.threads()}
 		// Room for two windows means that the used-up front is removed only about once per window.
 		m.window.seconds = make([]arrivals, 0, min(2*DefaultWindow, wholeSeconds(s.config.Duration))/second)
+		if s.hotRanks != nil {
+			m.hot.open = make([]float64, 1+len(s.config.HotKeys))
+			m.hot.sums = make([]float64, len(m.hot.open))
+		}
 		// A key uses only one of several threads, so it can overload that thread while the server has room.
 		if m.threads > 1 && !s.kafka.NullKeys {
 			m.openLanes = map[lane]tally{}
@@ -261,6 +274,7 @@ type peakLevel struct {
 // records it only adds to the current second, and the windows are updated once per second.
 func (s *Sim) meter(b *routers.Batch, slots []int32) {
 	meters, serverOf, perByte := s.meters, s.server, s.config.Service.PerByte
+	hotRanks := s.hotRanks
 	for i, now := range b.Time {
 		m := &meters[serverOf[slots[i]]]
 		if now >= m.end {
@@ -273,6 +287,9 @@ func (s *Sim) meter(b *routers.Batch, slots []int32) {
 		}
 		record := tally{size, size * size}
 		m.open = m.open.plus(record)
+		if hotRanks != nil {
+			m.hot.open[hotRanks.of(b.Key[i])] += size
+		}
 		if m.openLanes != nil && b.Key[i] >= 0 {
 			l := lane{slot: slots[i], key: b.Key[i]}
 			m.openLanes[l] = m.openLanes[l].plus(record)
@@ -285,6 +302,8 @@ func (s *Sim) closeSecond(m *serverMeter) {
 	if m.open.sum == 0 {
 		return
 	}
+	m.hot.drop(m.end - s.config.windowLength())
+	m.hot.closeSecond(m.end, m.end > s.config.MeteredFrom())
 	s.addSecond(&m.peakMeter, m.end, m.open)
 	for l, arrivals := range m.openLanes {
 		// A meter for every lane would take too much memory, and only a lane that is busier than its server matters.
@@ -311,7 +330,7 @@ func (s *Sim) addSparse(m *serverMeter, l lane, t tally) {
 		return
 	}
 	delete(m.sparse, l)
-	m.lanes[l] = &peakMeter{server: m.server, threads: 1}
+	m.lanes[l] = &peakMeter{server: m.server, threads: 1, isLane: true, key: l.key}
 	for _, each := range seconds {
 		s.addSecond(m.lanes[l], each.end, each.tally)
 	}
@@ -357,9 +376,10 @@ func (s *Sim) slide(m *peakMeter, latest arrivals) {
 		// The first window reaches into the future, where the Kafka model has yet to decide who owns a partition. The
 		// capacity is thus unknown, and closeWindows judges this window at the end of the run.
 		w.initial = w.sum
+		w.initialMix = s.mix(m)
 		return
 	}
-	w.noteWindow(to, s.utilisation(m, from, to, w.sum))
+	s.noteWindow(m, to, s.utilisation(m, from, to, w.sum), func() keyload.Usage { return s.mix(m) })
 }
 
 // windowLength returns the length of a sliding window in ns.
@@ -430,8 +450,8 @@ func (s *Sim) closeMeter(server int) {
 	for _, meter := range m.lanes {
 		s.closeLane(meter)
 	}
-	for _, seconds := range m.sparse {
-		meter := peakMeter{server: server, threads: 1}
+	for l, seconds := range m.sparse {
+		meter := peakMeter{server: server, threads: 1, isLane: true, key: l.key}
 		for _, each := range seconds {
 			s.slide(&meter, arrivals{each.end, each.sum})
 		}
@@ -465,7 +485,7 @@ func (s *Sim) closeWindows(m *peakMeter) {
 	if w := &m.window; w.initial > 0 {
 		from, to := s.config.windowUntil(0)
 		w.overloaded = false // This window does not follow the latest one.
-		w.noteWindow(to, s.utilisation(m, from, to, w.initial))
+		s.noteWindow(m, to, s.utilisation(m, from, to, w.initial), func() keyload.Usage { return w.initialMix })
 	}
 	// No interval has the index -1, so it ends the current one. Lower levels go first, because they feed the higher ones.
 	for level := range m.levels {

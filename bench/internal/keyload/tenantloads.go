@@ -30,6 +30,8 @@ type TenantLoads struct {
 type period struct {
 	flows   []flow   // sorted by tenant
 	workers []worker // first the consumers, and then the threads
+
+	ratesOf func(keys []int) []float64 // before any quota
 }
 
 // A worker is a consumer, or the one thread that a key can use.
@@ -37,6 +39,7 @@ type worker struct {
 	consumer int
 	capacity float64
 	shared   bool // several tenants can send to it
+	key      int  // of a thread
 }
 
 // A flow is the rate that a tenant sends to a worker.
@@ -173,7 +176,7 @@ func scale(flows []flow, factor float64) {
 	}
 }
 
-func (p period) clone() period { return period{slices.Clone(p.flows), p.workers} }
+func (p period) clone() period { return period{slices.Clone(p.flows), p.workers, p.ratesOf} }
 
 // utilisations returns that of each worker.
 func (p period) utilisations() []float64 {
@@ -216,16 +219,20 @@ func (l *TenantLoads) newCounter() counter {
 	return c
 }
 
-// add counts the rate that a tenant sends with a key for the key's consumers, and optionally for its thread.
-func (c counter) add(rates map[path]float64, key, tenant int, rate float64, withThread bool) {
-	t, owners := c.traffic, c.setup.Owners
-	parts := c.consumersOf(key)
-	if c.slotsFor != nil && (c.owners[key] < 0 || !t.Hashed(key)) {
+// partsOf divides what a tenant sends with a key among the consumers, which it gives as slots.
+func (c counter) partsOf(key, tenant int) []Part {
+	if c.slotsFor != nil && (c.owners[key] < 0 || !c.traffic.Hashed(key)) {
 		if slots := c.slotsFor(key, tenant); slots != nil {
-			parts = partsFrom(ByOwner(Even(len(owners), slots), owners))
+			return partsFrom(ByOwner(Even(len(c.setup.Owners), slots), c.setup.Owners))
 		}
 	}
-	for _, p := range parts {
+	return c.consumersOf(key)
+}
+
+// add counts the rate that a tenant sends with a key for the key's consumers, and optionally for its thread.
+func (c counter) add(rates map[path]float64, key, tenant int, rate float64, withThread bool) {
+	t := c.traffic
+	for _, p := range c.partsOf(key, tenant) {
 		rates[path{int32(tenant), int32(p.Slot), wholeConsumer}] += p.Share * rate
 		if withThread && c.setup.limitsKeys() && t.Hashed(key) {
 			rates[path{int32(tenant), int32(p.Slot), int32(key)}] += p.Share * rate / float64(t.Table.Represents(key))
@@ -253,7 +260,9 @@ func (c counter) period(rates map[path]float64) (p period, paths []path) {
 		thread := [2]int32{at.key, at.consumer}
 		if _, known := threads[thread]; !known {
 			threads[thread] = int32(len(p.workers))
-			p.workers = append(p.workers, worker{consumer: int(at.consumer), capacity: c.setup.Rate, shared: c.owners[at.key] < 0})
+			p.workers = append(p.workers, worker{
+				consumer: int(at.consumer), capacity: c.setup.Rate, shared: c.owners[at.key] < 0, key: int(at.key),
+			})
 		}
 		p.flows[i].worker = threads[thread]
 	}
@@ -271,6 +280,15 @@ func (c counter) countRows(at Span) period {
 		}
 	}
 	p, _ := c.period(rates)
+	p.ratesOf = func(keys []int) []float64 {
+		rates := make([]float64, len(keys))
+		for _, row := range t.Rows[at.from:at.to] {
+			if i := slices.Index(keys, int(row.Key)); i >= 0 {
+				rates[i] += t.Scale * t.amount(row)
+			}
+		}
+		return rates
+	}
 	return p
 }
 
@@ -289,6 +307,12 @@ func (c counter) estimate(windows []*Window) (periods []func() period) {
 		}
 		periods = append(periods, func() period {
 			p := steady.clone()
+			p.ratesOf = func(keys []int) (rates []float64) {
+				for _, key := range keys {
+					rates = append(rates, t.LoadOf(key, w).Rate)
+				}
+				return rates
+			}
 			scale(p.flows, w.Steady.Rate)
 			for at, rate := range bursts {
 				i, _ := slices.BinarySearchFunc(paths, at, comparePaths) // Every key has its paths, even without a steady rate.

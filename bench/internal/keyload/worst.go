@@ -127,17 +127,29 @@ func (t *Traffic) keyPeaks() []TopKey {
 
 // KeyRates returns the highest rate that one key sends to each of so many slots, where the key has one thread.
 func (t *Traffic) KeyRates(slots int, slotsOf func(key int) []int) []float64 {
-	rates, parts := make([]float64, slots), make([]float64, slots)
+	rates := make([]float64, slots)
+	for slot, k := range t.largestBySlot(slots, slotsOf) {
+		rates[slot] = k.Rate
+	}
+	return rates
+}
+
+// largestBySlot is like [Traffic.KeyRates], and also has those keys.
+func (t *Traffic) largestBySlot(slots int, slotsOf func(key int) []int) []KeyLoad {
+	largest, parts := make([]KeyLoad, slots), make([]float64, slots)
 	for _, k := range t.keyPeaks() {
 		own := slotsOf(k.Key)
 		for _, slot := range own { // Salts that collide share a thread.
 			parts[slot] += k.Peak / float64(len(own))
 		}
 		for _, slot := range own {
-			rates[slot], parts[slot] = max(rates[slot], parts[slot]), 0
+			if parts[slot] > largest[slot].Rate {
+				largest[slot] = KeyLoad{k.Key, Load{Rate: parts[slot]}}
+			}
+			parts[slot] = 0
 		}
 	}
-	return rates
+	return largest
 }
 
 // Utilisation returns that of the busiest consumer, or of the one thread that a key can use, in the worst of all windows.

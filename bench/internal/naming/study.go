@@ -131,6 +131,9 @@ func (n *Namings) count(s Setup, r Routing) int {
 	return min(count, cmp.Or(n.Limit, Most)) | 1
 }
 
+// Routing returns the routing under one of the namings.
+func (s *Study) Routing(naming int) *keyload.Routing { return s.routings[naming].Routing }
+
 // Balances returns the balance of a group under each naming.
 func (s *Study) Balances(g keyload.Group) []keyload.Balance {
 	balances := make([]keyload.Balance, len(s.routings))

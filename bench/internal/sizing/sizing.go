@@ -8,6 +8,7 @@ package sizing
 import (
 	"sort"
 
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -32,6 +33,18 @@ func above(p *traffic.Peaks, load float64, n int) int {
 // Hot returns the number of keys that get fixed salts, if the topic has n partitions. The
 // largest key counts in any case, so that a strategy shows what it would do even where no key is hot.
 func Hot(p *traffic.Peaks, n int) int { return min(max(1, above(p, HotLoad, n)), len(p.Keys)) }
+
+// HotRate returns the rate above which a key is hot, if a topic with a peak rate has n partitions. The limit is the rate
+// that one thread may receive.
+func HotRate(peak float64, n int, limit float64) float64 { return min(HotLoad*peak/float64(n), limit) }
+
+// HotKeys returns the keys above the [HotRate], largest first, and at most [MaxListed].
+func HotKeys(t *keyload.Traffic, n int, limit float64) (keys []int) {
+	for _, k := range t.Top[:min(t.KeysAbove(HotRate(t.PeakRate(), n, limit)), MaxListed)] {
+		keys = append(keys, k.Key)
+	}
+	return keys
+}
 
 // Large is like [Hot] for the keys that a [Fit] places one by one, whether or not they move.
 func Large(p *traffic.Peaks, n int) int { return min(max(1, above(p, largeLoad, n)), len(p.Keys)) }
