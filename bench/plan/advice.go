@@ -252,8 +252,9 @@ type Proposal struct {
 	UtilisationOneDown *float64 `json:"utilisationOneDown"`
 	// Delay says who waits behind an overload. Its fields are nil for a plan without a size.
 	metrics.Delay
-	// Loads holds the utilisation for every consumer, busiest first.
-	Loads []ConsumerLoad `json:"-"`
+	// Loads has every consumer, busiest first. A spare one comes last, and has no partitions. The hot keys are the same for all
+	// plans: those of [bench.Result.HotKeyCount] on today's partitions or, for a new topic, on the count for even load.
+	Loads []metrics.ConsumerLoad `json:"-"`
 	// UtilisationLimit is the limit for [Advice.Apply]: Demand.Utilisation, or the plan's own if that is higher.
 	UtilisationLimit float64 `json:"utilisationLimit"`
 	// WriteUtilisation is that of the busiest partition, relative to Demand.PartitionRate. It is nil without that limit.
@@ -364,13 +365,6 @@ func (p *Proposal) UnmarshalJSON(data []byte) error {
 func (p *Proposal) ListsInventedKeys() bool {
 	fitted := p.Fit != nil && len(p.HotKeys) > 0
 	return fitted || slices.ContainsFunc(p.HotKeys, func(k HotKey) bool { return k.Invented })
-}
-
-// A ConsumerLoad is the utilisation of one consumer, with what its largest hot key needs of one thread.
-type ConsumerLoad struct {
-	Utilisation    float64        // in the consumer's own worst window; 1 is full
-	Key            partition.Name // the largest hot key; zero if KeyUtilisation is 0
-	KeyUtilisation float64        // 0 without a hot key, and if the routing gives no key a fixed part of a consumer
 }
 
 // A Limit is a part of a [Demand] that can decide the size of a plan.

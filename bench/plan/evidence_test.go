@@ -63,8 +63,8 @@ func TestRemediesForOneHotKey(t *testing.T) {
 			loads := a.Find(plan.Today).Loads
 			assert.Equal(t, loads[0].Utilisation, a.Today.Utilisation)
 			assert.Equal(t, loads[0].Key.Reveal(), "whale")
-			assert.Check(t, scalar.EqualWithinRel(loads[0].KeyUtilisation, whale, 1e-6), "%+v", loads[0])
-			assert.Equal(t, loads[1].KeyUtilisation, 0.0)
+			assert.Check(t, scalar.EqualWithinRel(loads[0].HotUtilisation, whale, 1e-6), "%+v", loads[0])
+			assert.Equal(t, loads[1].HotUtilisation, 0.0)
 
 			// The other keys are even, so chosen salts take all partitions. Only the whale loses its order.
 			salted := a.Find(plan.Salted)

@@ -6,6 +6,9 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // This file turns the rates of partitions into the utilisations of consumers. A consumer has two limits: its threads
@@ -92,39 +95,71 @@ func (r ranker) consumerLoads(a allocation) []float64 {
 	return loads
 }
 
-// describeLoads returns the load of each member of the group, busiest first.
-func (p *planner) describeLoads(a allocation) []ConsumerLoad {
-	var loads []ConsumerLoad
-	for _, utilisation := range p.consumerLoads(a) {
-		loads = append(loads, ConsumerLoad{Utilisation: utilisation})
+// hotKeys returns the keys of [metrics.ConsumerLoad.HotUtilisation], which are the same for all plans. They are those that a
+// simulation has on today's partitions or, for a new topic, on the count for even load.
+func (p *planner) hotKeys() []int {
+	d := p.demand
+	return sizing.HotKeys(p.Traffic, cmp.Or(d.Partitions, p.evenCount()), metrics.UtilisationLimit*d.ConsumerRate)
+}
+
+// usages returns the usage of each consumer, with the utilisations of consumerLoads.
+func (p *planner) usages(a allocation) []keyload.Usage {
+	hot, g := p.hotKeys(), p.group(a)
+	g.Rate = 1 // The division comes last, so that it rounds as in utilisationOf.
+	usages := p.Usages(keyload.Setup{Routing: p.routing(a), Group: g}, hot)
+	for i, u := range usages {
+		usages[i] = u.At(u.Utilisation / p.demand.ConsumerRate)
 	}
-	if !a.keyless && !a.shared && a.overflow == nil { // Otherwise no key has a fixed part of a consumer.
-		owners, partitionsOf := p.owners(a), a.router(p.Digests)
-		for _, k := range p.HotKeys() {
-			// parts holds what the key needs of one thread, by consumer. A consumer without threads that reads several
-			// partitions of a salted key gets the sum of their parts.
-			partitions, parts := partitionsOf(k.Key), map[int]float64{}
-			for _, at := range partitions {
-				if a.hasThreads() { // Each partition of a salted key has its own thread.
-					parts[owners[at]] = 0
-				}
-				parts[owners[at]] += k.Peak / float64(len(partitions)) / p.demand.ConsumerRate
-			}
-			for consumer, part := range parts {
-				if l := &loads[consumer]; part > l.KeyUtilisation {
-					l.Key = p.Table.Name(k.Key, p.Encoding)
-					l.KeyUtilisation = min(part, l.Utilisation) // The estimated windows can miss a little of a burst.
-				}
-			}
+	if a.overflow == nil && a.named == nil { // The utilisations are the same, so this saves a pass over the rows.
+		return usages
+	}
+	for i, utilisation := range p.consumerLoads(a) {
+		u := &usages[i]
+		if a.overflow == nil || hot == nil {
+			*u = u.At(utilisation)
+			continue
 		}
+		// The router moves the records of the largest keys, and leaves the other keys where they are.
+		others := u.Utilisation - u.Hot
+		if u.OfKey == 0 {
+			u.Key = hot[0]
+		}
+		*u = keyload.Usage{Utilisation: utilisation, Hot: max(0, utilisation-others), Key: u.Key}
+		u.OfKey = u.Hot
+	}
+	return usages
+}
+
+// describeLoads returns the load of each member of the group, busiest first. The usages are by consumer of the allocation.
+func (p *planner) describeLoads(a allocation, usages []keyload.Usage) []metrics.ConsumerLoad {
+	var loads []metrics.ConsumerLoad
+	for consumer, partitions := range p.group(a).SlotsByConsumer() {
+		l := usages[consumer].Load(p.nameOf)
+		l.Partitions = partitions
+		loads = append(loads, l)
 	}
 	// In a share group, the members of a partition divide its load equally, so each has the same utilisation.
 	loads = slices.Repeat(loads, a.threads/a.threadsEach())
 	if p.groupSize(a) > len(loads) {
-		loads = append(loads, ConsumerLoad{})
+		loads = append(loads, metrics.ConsumerLoad{})
 	}
-	slices.SortStableFunc(loads, func(a, b ConsumerLoad) int { return cmp.Compare(b.Utilisation, a.Utilisation) })
+	slices.SortStableFunc(loads, func(a, b metrics.ConsumerLoad) int { return cmp.Compare(b.Utilisation, a.Utilisation) })
 	return loads
+}
+
+// nameOf returns the name of a top key. An invented key has its rank by the mean rate, as in a simulation.
+func (p *planner) nameOf(key int) partition.Name {
+	name := p.Table.Name(key, p.Encoding)
+	if !p.isInvented(key) {
+		return name
+	}
+	rank := 0
+	for _, k := range p.Top {
+		if cmp.Or(cmp.Compare(p.Rate(k.Key), p.Rate(key)), key-k.Key) >= 0 {
+			rank++
+		}
+	}
+	return name.Invented(rank)
 }
 
 // busiestKey returns the highest rate that one key sends to one partition, where it has one thread.

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/metrics"
 )
 
 func TestSizesOfAGroup(t *testing.T) {
@@ -46,12 +48,23 @@ func TestUtilisationOfConsumers(t *testing.T) {
 func TestLoadsNameTheirLargestKey(t *testing.T) {
 	p := withRates(t, Demand{}, 90, 20, 5, 4)
 	salted := route{0, []int{0, 1, 3}}
-	assert.DeepEqual(t, p.describeLoads(setup(4, 2, 1)), []ConsumerLoad{{1.1, nameAt(0), 0.9}, {Utilisation: 0.09}}, rounding)
-	assert.DeepEqual(t, p.describeLoads(setup(4, 2, 1, salted)), []ConsumerLoad{{0.8, nameAt(0), 0.6}, {0.39, nameAt(0), 0.3}}, rounding)
-	assert.DeepEqual(t, p.describeLoads(setup(4, 2, 2, salted))[0], ConsumerLoad{0.4, nameAt(0), 0.3}, rounding)
-	assert.DeepEqual(t, p.describeLoads(setup(1, 2, 1)), []ConsumerLoad{{1.19, nameAt(0), 0.9}, {}}, rounding)
-	assert.DeepEqual(t, p.describeLoads(shareGroup(1, 2)), []ConsumerLoad{{Utilisation: 0.595}, {Utilisation: 0.595}}, rounding)
-	assert.DeepEqual(t, p.describeLoads(withoutKeys(1)), []ConsumerLoad{{Utilisation: 1.19}}, rounding)
+	check := func(a allocation, want ...metrics.ConsumerLoad) {
+		t.Helper()
+		assert.DeepEqual(t, p.describeLoads(a, p.usages(a)), want, rounding)
+	}
+	load := func(utilisation, hot float64, partitions ...int) metrics.ConsumerLoad {
+		l := metrics.ConsumerLoad{Utilisation: utilisation, HotUtilisation: hot, Partitions: partitions}
+		if hot > 0 {
+			l.Key = nameAt(0)
+		}
+		return l
+	}
+	check(setup(4, 2, 1), load(1.1, 0.9, 0, 1), load(0.09, 0, 2, 3))
+	check(setup(4, 2, 1, salted), load(0.8, 0.6, 0, 1), load(0.39, 0.3, 2, 3))
+	check(setup(4, 2, 2, salted), load(0.4, 0.3, 0, 1), load(0.3, 0.3, 2, 3)) // The key's thread decides for the second.
+	check(setup(1, 2, 1), load(1.19, 0.9, 0), load(0, 0))
+	check(shareGroup(1, 2), load(0.595, 0.45, 0), load(0.595, 0.45, 0))
+	check(withoutKeys(1), load(1.19, 0.9, 0))
 }
 
 func TestHashedNullKeyCanBeTheLargest(t *testing.T) {

@@ -99,10 +99,7 @@ func (t *throttled) relieved() (highest float64) {
 // describeThrottled replaces the loads of a plan with those that its quotas admit.
 func (p *planner) describeThrottled(out *Proposal, a allocation, t *throttled) {
 	out.Quotas = t.Quotas
-	out.Loads = make([]ConsumerLoad, len(out.Loads))
-	for i, utilisation := range descending(t.Overload.Utilisations) {
-		out.Loads[i].Utilisation = utilisation
-	}
+	out.Loads = p.describeLoads(a, t.tenants.Under(t.setup, nil).Usages(t.rates, p.hotKeys()))
 	if out.UtilisationOneDown != nil {
 		a.spare = p.demand.Consumers > a.partitions
 		out.UtilisationOneDown = new(t.with(p.group(a.oneDown())).Utilisation)

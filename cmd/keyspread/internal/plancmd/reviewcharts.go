@@ -159,8 +159,8 @@ func consumerBars(p *plan.Proposal, ranking []plan.HotKey) *document.Loads {
 	l := &document.Loads{Name: groupOf(p), First: 1, Follows: document.AsConsumer}
 	for i, load := range p.Loads {
 		l.Values = append(l.Values, load.Utilisation)
-		if load.KeyUtilisation > 0 {
-			at := document.Point{X: float64(l.First + i), Y: load.KeyUtilisation}
+		if load.HotUtilisation > 0 {
+			at := document.Point{X: float64(l.First + i), Y: load.HotUtilisation}
 			l.Keys = append(l.Keys, document.Mark{Name: keyLabel(load.Key, ranking), Point: at})
 		}
 	}

@@ -324,9 +324,9 @@ func TestInstructionsForProducers(t *testing.T) {
 
 func TestBarsNameTheLargestKeys(t *testing.T) {
 	names := func(bars int, keys ...string) (list []string) {
-		p := &plan.Proposal{Consumers: bars, Loads: make([]plan.ConsumerLoad, bars)}
+		p := &plan.Proposal{Consumers: bars, Loads: make([]metrics.ConsumerLoad, bars)}
 		for i, key := range keys {
-			p.Loads[i] = plan.ConsumerLoad{Key: partition.KeyName(key), KeyUtilisation: float64(i + 1)}
+			p.Loads[i] = metrics.ConsumerLoad{Key: partition.KeyName(key), HotUtilisation: float64(i + 1)}
 		}
 		for _, m := range consumerBars(p, nil).Keys {
 			list = append(list, fmt.Sprint(m.Name, m.X))

@@ -119,7 +119,7 @@ func largestTenant(r *plan.TenantReview) string {
 
 // keyLabel names a key in a table or a chart. The ranking has the largest keys, in order.
 func keyLabel(key partition.Name, ranking []plan.HotKey) string {
-	switch i := slices.IndexFunc(ranking, func(k plan.HotKey) bool { return k.Key == key }); {
+	switch i := slices.IndexFunc(ranking, func(k plan.HotKey) bool { return k.Key.Equal(key) }); {
 	case i >= 0 && ranking[i].Invented:
 		return wording.ByRank(i+1, "key")
 	case i < 0 && slices.ContainsFunc(ranking, func(k plan.HotKey) bool { return k.Invented }):
