@@ -260,9 +260,9 @@ func worst(rows []*Row, metric string) *Row {
 	return slices.MaxFunc(rows, func(a, b *Row) int { return cmp.Compare(a.Highest(metric), b.Highest(metric)) })
 }
 
-// where returns the rows that meet a condition.
-func where(rows []*Row, meets func(*Row) bool) []*Row {
-	return slices.DeleteFunc(slices.Clone(rows), func(r *Row) bool { return !meets(r) })
+// where returns the items that meet a condition.
+func where[T any](items []T, meets func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !meets(item) })
 }
 
 func every(rows []*Row, meets func(*Row) bool) bool {

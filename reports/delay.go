@@ -198,10 +198,10 @@ func HeldBack(q *metrics.Quotas) string {
 		return ""
 	case 1:
 		rate := units.Rate{PerSecond: held[0].Rate, Bytes: q.Bytes}
-		return fmt.Sprintf("The quotas hold back only %s, to %s, so %s of the traffic waits. %s", Tenants(held), rate.InWords(),
+		return fmt.Sprintf("The quotas hold back only %s, to %s, so %s of the traffic waits. %s", TenantNames(held), rate.InWords(),
 			units.FormatPercent(q.HeldBackShare), catchingUp(held))
 	}
-	return fmt.Sprintf("The quotas hold back %s, so %s of the traffic waits. %s", Tenants(held), units.FormatPercent(q.HeldBackShare),
+	return fmt.Sprintf("The quotas hold back %s, so %s of the traffic waits. %s", TenantNames(held), units.FormatPercent(q.HeldBackShare),
 		catchingUp(held))
 }
 
@@ -211,15 +211,15 @@ func catchingUp(held []metrics.TenantQuota) string {
 	case 0:
 		return "If all of those records can wait, the backlog drains after the peak."
 	case 1:
-		return fmt.Sprintf("At this rate, %s never catches up.", Tenants(behind))
+		return fmt.Sprintf("At this rate, %s never catches up.", TenantNames(behind))
 	case len(held):
 		return "At this rate, those tenants never catch up."
 	}
-	return fmt.Sprintf("At this rate, %s never catch up.", Tenants(behind))
+	return fmt.Sprintf("At this rate, %s never catch up.", TenantNames(behind))
 }
 
-// Tenants names one tenant or more, as in "org0 and org7", or "org0, org7 and 3 other tenants".
-func Tenants(list []metrics.TenantQuota) string {
+// TenantNames names one tenant or more, as in "org0 and org7", or "org0, org7 and 3 other tenants".
+func TenantNames(list []metrics.TenantQuota) string {
 	named := 2
 	if list[0].Tenant.Rank() > 0 { // A rank takes several words.
 		named = 1

@@ -30,7 +30,7 @@ func (c *Comparison) answerGrowth(a *Answer) {
 	var title []string
 	today := c.Today()
 	if rows := where(today, (*Row).GrowsAtOnce); len(rows) > 0 {
-		if slices.ContainsFunc(rows, func(r *Row) bool { return finding.Has(r.Findings, finding.LossNotSimulated) }) {
+		if slices.ContainsFunc(rows, simulatesPartOfLoss) {
 			title = append(title, "This simulation shows only a part of the harm.") // A chart travels without its warnings.
 		}
 		atOnce := harmOf("Adding partitions while the producers run", rows)
@@ -52,6 +52,8 @@ func (c *Comparison) answerGrowth(a *Answer) {
 	}
 	a.Title = strings.Join(title, " ")
 }
+
+func simulatesPartOfLoss(r *Row) bool { return finding.Has(r.Findings, finding.LossNotSimulated) }
 
 // harmOf says what a migration reorders and loses in some rows. It leaves out a loss that is not simulated.
 func harmOf(migration string, rows []*Row) string {

@@ -99,10 +99,10 @@ func (v surge) quotaRates() string {
 	}
 	list := []string{quotas(v).rates(s.Quotas)}
 	if held := s.Quotas.HeldBack(); held != nil {
-		list = append(list, fmt.Sprintf("Even without a surge, that holds back %s.", reports.Tenants(held)))
+		list = append(list, fmt.Sprintf("Even without a surge, that holds back %s.", reports.TenantNames(held)))
 	}
 	if loose := s.Quotas.Uncontained(); loose != nil {
-		list = append(list, fmt.Sprintf("At another time, a surge of %s can still overload a consumer.", reports.Tenants(loose)))
+		list = append(list, fmt.Sprintf("At another time, a surge of %s can still overload a consumer.", reports.TenantNames(loose)))
 	}
 	return words.Paragraph(append(list, v.savingQuotas(), quotaLimits)...)
 }

@@ -37,7 +37,7 @@ func (q quotas) whoIsHeldBack() string {
 	}
 	if list := q.best.Quotas.Uncontained(); list != nil {
 		loose = fmt.Sprintf("A surge of %s can still overload a consumer, because a quota must admit the tenant's own peak at any time.",
-			reports.Tenants(list))
+			reports.TenantNames(list))
 	}
 	return words.Paragraph(held, loose)
 }

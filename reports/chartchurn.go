@@ -1,0 +1,65 @@
+package reports
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports/document"
+)
+
+// ChurnMultiples is how far the chart "churn" looks, as a multiple of today's count. Three multiples show the pattern: with
+// hash modulo count, doubling moves half of the keys, and most other counts move far more.
+const ChurnMultiples = 4
+
+// Churn shows the share of the keys that move under key hashing, against each new partition count. The resizes start from the
+// count "from", and are in ascending order. The counts to name get a label, as do the first multiples. Without resizes, the
+// result is nil.
+func (c *Charts) Churn(from int, resizes []metrics.Resize, named ...int) *document.Chart {
+	if len(resizes) == 0 {
+		return nil
+	}
+	setup := fmt.Sprintf("Key hashing, starting from %s%s.", units.Plural(from, "partition"), c.assumed(finding.Partitions))
+	keys := ""
+	if c.DistinctKeys > 0 {
+		keys = c.keyCount() + "."
+	}
+	chart := c.newChart(Churn, churnTitle(from, resizes, named), keys, setup, calculated)
+	chart.X = document.Axis{Label: "new partition count", Unit: units.KindCount}
+	chart.Y = shareAxis("keys that move to another partition")
+	line := document.Line{Name: "key hashing", Colour: document.Charcoal}
+	for _, r := range resizes {
+		point := document.Point{X: float64(r.Partitions), Y: r.KeysMovedShare}
+		line.Points = append(line.Points, point)
+		if r.Partitions%from == 0 && r.Partitions <= ChurnMultiples*from || slices.Contains(named, r.Partitions) {
+			name := fmt.Sprintf("%s: %s", units.Plural(r.Partitions, "partition"), units.FormatPercent(r.KeysMovedShare))
+			chart.Marks = append(chart.Marks, document.Mark{Name: name, Point: point, Colour: document.Charcoal})
+		}
+	}
+	chart.Lines = []document.Line{line}
+	addNotes(chart, "While the partitions are added, the records of a key that moves can be processed out of order.")
+	return chart
+}
+
+// churnTitle is about the one count that is named, or else about the count that moves the fewest keys.
+func churnTitle(from int, resizes []metrics.Resize, named []int) string {
+	var shares []float64
+	for _, r := range resizes {
+		shares = append(shares, r.KeysMovedShare)
+	}
+	stated := resizes[slices.Index(shares, slices.Min(shares))]
+	if i := slices.IndexFunc(resizes, func(r metrics.Resize) bool { return slices.Equal(named, []int{r.Partitions}) }); i >= 0 {
+		stated = resizes[i]
+	}
+	title := fmt.Sprintf("Going from %s to %s moves %s of the keys", units.FormatCount(int64(from)),
+		units.Plural(stated.Partitions, "partition"), units.FormatPercent(stated.KeysMovedShare))
+	slices.Sort(shares)
+	most := math.Floor(100*shares[len(shares)/3]) / 100 // Two thirds of the counts move at least this share.
+	if most <= stated.KeysMovedShare {
+		return title
+	}
+	return firstThatFits(fmt.Sprintf("%s; most counts move %s or more", title, units.FormatPercent(most)), title)
+}

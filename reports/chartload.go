@@ -1,0 +1,251 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports/document"
+)
+
+// MaxPanels is the number of options that [Charts.Load] can show on a slide.
+const MaxPanels = 4
+
+// Load shows the load of each partition or consumer, in a panel for each option, with the hot keys in colour. The first
+// option is the one with which the others are compared. There must be at least one, and at most [MaxPanels] are shown.
+func (c *Charts) Load(options ...Option) *document.Chart {
+	shown := options[:min(len(options), MaxPanels)]
+	chart := c.newChart(Load, c.loadTitle(shown), c.setup(simulated, shown...)...)
+	chart.Limit = c.target()
+	chart.Y = document.Axis{Label: fmt.Sprintf("load, as a share of one %s's capacity", c.worker()), Unit: units.KindShare}
+	chart.Highlight = c.hotKeysName()
+	for _, o := range shown {
+		panel := c.loadPanel(o)
+		panel.Figures = c.loadFigures(o, shown)
+		if !sameTopic(shown) {
+			panel.Detail = o.topic()
+		}
+		chart.LoadPanels = append(chart.LoadPanels, panel)
+	}
+	addNotes(chart, slices.Concat(c.loadNotes(shown), c.doubts(shown))...)
+	if len(options) > len(shown) {
+		addNotes(chart, fmt.Sprintf("Only the first %d of %d strategies are shown.", len(shown), len(options)))
+	}
+	return chart
+}
+
+func (c *Charts) hotKeysName() string {
+	if c.HotKeys > 1 {
+		return fmt.Sprintf("the %d hot keys", c.HotKeys)
+	}
+	return "the hot key"
+}
+
+// isPartition reports whether each bar of an option is one partition.
+func (c *Charts) isPartition(o Option) bool {
+	several := slices.ContainsFunc(o.Loads, func(l metrics.ConsumerLoad) bool { return len(l.Partitions) != 1 })
+	return c.WriteLimit.PerSecond > 0 || !several && o.Threads <= 1 && o.Consumers <= o.Partitions+1
+}
+
+// loadPanel keeps the numbers of the partitions for real keys. Generated keys hash differently for each option, so their
+// numbers would suggest moves that mean nothing.
+func (c *Charts) loadPanel(o Option) *document.LoadPanel {
+	panel := &document.LoadPanel{Name: o.Name, Colour: o.Colour, X: "consumer"}
+	loads := slices.Clone(o.Loads)
+	if c.isPartition(o) {
+		panel.X = "partition"
+	}
+	noun := panel.X
+	withPartitions := !slices.ContainsFunc(loads, func(l metrics.ConsumerLoad) bool { return len(l.Partitions) == 0 })
+	panel.Numbered = !c.GeneratedKeys && c.isPartition(o) && withPartitions
+	if panel.Numbered {
+		slices.SortStableFunc(loads, byPartition)
+	} else {
+		slices.SortStableFunc(loads, func(a, b metrics.ConsumerLoad) int { return cmp.Compare(b.Utilisation, a.Utilisation) })
+		panel.X = units.Plural(len(loads), noun) + ", busiest first"
+	}
+	if first := slices.IndexFunc(loads, func(l metrics.ConsumerLoad) bool { return l.OtherTopic }); first >= 0 && panel.Numbered {
+		panel.X = fmt.Sprintf("partition; the new topic from %d", first)
+	}
+	busiest := 0
+	for i, l := range loads {
+		bar := document.LoadBar{Value: l.Utilisation, Highlighted: l.HotUtilisation, Name: fmt.Sprintf("%s of rank %d", noun, i+1)}
+		if panel.Numbered {
+			bar.Name = "partition " + strconv.Itoa(l.Partitions[0])
+		}
+		if l.Utilisation > loads[busiest].Utilisation {
+			busiest = i
+		}
+		panel.Bars = append(panel.Bars, bar)
+	}
+	// A generated key has no name worth showing, and a part of a salted key would not explain its bar.
+	if len(loads) > 0 && !loads[busiest].Key.IsZero() && loads[busiest].Key.Rank() == 0 && o.keepsOrder() {
+		panel.Bars[busiest].Label = keyName(bench.KeyPeak{Key: loads[busiest].Key})
+	}
+	return panel
+}
+
+func byPartition(a, b metrics.ConsumerLoad) int {
+	switch {
+	case a.OtherTopic == b.OtherTopic:
+		return a.Partitions[0] - b.Partitions[0]
+	case a.OtherTopic:
+		return 1
+	}
+	return -1
+}
+
+// loadFigures returns the table below the panel of one of some options. It has no row that is unknown for all of them.
+func (c *Charts) loadFigures(o Option, all []Option) []document.PanelFigure {
+	figures := []document.PanelFigure{{Name: "Busiest " + c.worker(), Text: c.verdict(o), Tone: o.tone(c.target())}}
+	tenants := withTenants(all)
+	if slices.ContainsFunc(all, func(o Option) bool { return !math.IsNaN(o.delayed(tenants)) }) {
+		cell := delayCell(o, tenants)
+		figures = append(figures, document.PanelFigure{Name: delayHeading(tenants), Text: cell.Text, Tone: cell.Tone})
+	}
+	loss := c.lossCell(o)
+	if o.OrderingLoss > 0 && !o.AnyKey {
+		loss.Text += " of the records"
+	}
+	figures = append(figures, document.PanelFigure{Name: "Ordering loss", Text: loss.Text, Tone: loss.Tone})
+	if hasChurn(all) {
+		churn := shareCell(o.Churn).Text
+		if o.Churn > 0 {
+			churn += " of the records move"
+		}
+		figures = append(figures, document.PanelFigure{Name: "Churn", Text: churn})
+	}
+	return figures
+}
+
+// verdict is a utilisation with what it means, so that no reader depends on its colour.
+func (c *Charts) verdict(o Option) string {
+	load := c.percent(o.Utilisation)
+	switch tone := document.ToneOf(o.Utilisation, c.target()); {
+	case tone == document.Overloaded:
+		return load + ", overloaded"
+	case o.HeldBack > 0:
+		return load + ", with records held back"
+	case o.Stalls:
+		return load + ", but never catches up"
+	case tone == document.AtRisk:
+		return load + ", above the target"
+	}
+	return load + ", within the target"
+}
+
+func (c *Charts) loadNotes(options []Option) (notes []string) {
+	if c.WindowSeconds > 0 {
+		notes = append(notes, "Each bar is from its own busiest time.")
+	}
+	if slices.ContainsFunc(options, func(o Option) bool { return o.Threads > 1 }) && c.HotKeys > 0 {
+		notes = append(notes, "A key uses only one thread, and a bar shows that thread if it is busier than the whole consumer.")
+	}
+	if first := options[0]; first.Range[0] < first.Range[1] && c.percent(first.Range[0]) != c.percent(first.Range[1]) {
+		notes = append(notes, fmt.Sprintf("The bars are typical. Depending on where your real keys hash, expect %s to %s with %s.",
+			c.percent(first.Range[0]), c.percent(first.Range[1]), first.Noun))
+	}
+	return notes
+}
+
+// loadTitle says what the best of the other options does about the load of the first.
+func (c *Charts) loadTitle(options []Option) string {
+	first, others := options[0], options[1:]
+	before := c.percent(first.Utilisation)
+	if len(others) == 0 || first.meets(c.target()) && !slices.ContainsFunc(others, func(o Option) bool { return o.Chosen }) {
+		return c.stateOf(first)
+	}
+	best := c.best(others)
+	name, after := capitalise(best.Noun), c.percent(best.Utilisation)
+	containing := containing(options)
+	switch {
+	case best.Utilisation > 1 && len(containing) > 0:
+		return firstThatFits(
+			fmt.Sprintf("The overload remains, but with %s it delays no other %s", nounsOf(containing, "or"), delayedNoun(options)),
+			fmt.Sprintf("The overload remains, but with %s it delays no other %s", containing[0].Noun, delayedNoun(options)))
+	case best.Utilisation >= first.Utilisation && !best.Chosen || after == before:
+		return firstThatFits(
+			fmt.Sprintf("With %s, the busiest %s is at %s, and no option does better", first.Noun, c.worker(), before),
+			c.stateOf(first))
+	case best.Utilisation > 1:
+		return firstThatFits(
+			fmt.Sprintf("%s takes the busiest %s from %s to %s, which is still an overload", name, c.worker(), before, after),
+			fmt.Sprintf("Every option overloads a %s: the best goes from %s to %s", c.worker(), before, after))
+	}
+	plain := fmt.Sprintf("%s takes the busiest %s from %s to %s", name, c.worker(), before, after)
+	switch {
+	case best.Hindsight:
+		return firstThatFits(fmt.Sprintf("If the hot keys are known, %s takes the busiest %s from %s to %s", best.Noun, c.worker(), before, after), plain)
+	case best.HeldBack > 0:
+		return firstThatFits(fmt.Sprintf("%s takes the busiest %s from %s to %s by holding records back", name, c.worker(), before, after), plain)
+	case len(containing) > 0:
+		return firstThatFits(
+			fmt.Sprintf("%s cuts the highest load from %s to %s, and %s protects the other %ss", name, before, after, containing[0].Noun,
+				delayedNoun(options)),
+			plain)
+	case !best.keepsOrder():
+		return firstThatFits(fmt.Sprintf("%s takes the busiest %s from %s to %s, at the cost of order", name, c.worker(), before, after), plain)
+	}
+	return plain
+}
+
+// stateOf is a title about one option.
+func (c *Charts) stateOf(o Option) string {
+	load := c.percent(o.Utilisation)
+	plain := fmt.Sprintf("The busiest %s is at %s of its capacity", c.worker(), load)
+	switch tone := document.ToneOf(o.Utilisation, c.target()); {
+	case tone == document.Overloaded:
+		return firstThatFits(fmt.Sprintf("With %s, the busiest %s is overloaded, at %s of its capacity", o.Noun, c.worker(), load), plain)
+	case o.Stalls || o.HeldBack > 0:
+		return firstThatFits(fmt.Sprintf("With %s, the busiest %s is at %s, but records still wait", o.Noun, c.worker(), load), plain)
+	case tone == document.AtRisk:
+		return firstThatFits(fmt.Sprintf("With %s, the busiest %s is at %s, above %s", o.Noun, c.worker(), load, c.theTarget()), plain)
+	}
+	return firstThatFits(fmt.Sprintf("With %s, the busiest %s is at %s, within %s", o.Noun, c.worker(), load, c.theTarget()), plain)
+}
+
+// best returns the option that a title is about. Of those that meet the target, one that keeps the order is worth more than
+// a lower load, because spare capacity beyond the target buys little.
+func (c *Charts) best(options []Option) Option {
+	for _, preferred := range []func(Option) bool{
+		func(o Option) bool { return o.Chosen },
+		func(o Option) bool { return o.meets(c.target()) },
+		func(o Option) bool { return o.meets(c.target()) && !o.Hindsight },
+		func(o Option) bool { return o.meets(c.target()) && o.keepsOrder() },
+	} {
+		if slices.ContainsFunc(options, preferred) {
+			options = where(options, preferred)
+		}
+	}
+	return slices.MinFunc(options, byUtilisation)
+}
+
+// containing returns the options that leave an overload but keep it from everybody else, if the first option does not.
+func containing(options []Option) []Option {
+	tenants := withTenants(options)
+	if !(options[0].delayed(tenants) > 0) {
+		return nil
+	}
+	return where(options, func(o Option) bool { return o.Utilisation > 1 && o.delayed(tenants) == 0 })
+}
+
+// withTenants is like [Comparison.WithTenants].
+func withTenants(options []Option) bool {
+	return !slices.ContainsFunc(options, func(o Option) bool { return o.DelayedTenants == nil })
+}
+
+func delayedNoun(options []Option) string {
+	if withTenants(options) {
+		return "tenant"
+	}
+	return "key"
+}
+
+func hasChurn(options []Option) bool {
+	return slices.ContainsFunc(options, func(o Option) bool { return !math.IsNaN(o.Churn) })
+}

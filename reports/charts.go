@@ -1,0 +1,303 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
+)
+
+// A ChartName identifies one of the charts for a design review, and is the base of its file name.
+type ChartName string
+
+// The charts. [ChartName.Question] says what each is for.
+const (
+	Load       ChartName = "load"
+	Strategies ChartName = "strategies"
+	Partitions ChartName = "partitions"
+	Salts      ChartName = "salts"
+	Skew       ChartName = "skew"
+	Growth     ChartName = "growth"
+	Timeline   ChartName = "timeline"
+	Churn      ChartName = "churn"
+	Keys       ChartName = "keys"
+	Tenants    ChartName = "tenants"
+	Lag        ChartName = "lag"
+	Sweep      ChartName = "sweep"     // has the form of Salts, for any other setting
+	Migration  ChartName = "migration" // for a simulation that adds partitions while it runs
+)
+
+// ChartNames lists the charts, in the order of a presentation.
+func ChartNames() []ChartName {
+	return []ChartName{Load, Strategies, Keys, Timeline, Partitions, Salts, Skew, Sweep, Growth, Churn, Migration, Tenants, Lag}
+}
+
+// Question returns the question of a design review that the chart answers.
+func (n ChartName) Question() string {
+	return map[ChartName]string{
+		Load:       "What does the hot key do, and what does each fix change?",
+		Strategies: "How do all the strategies compare?",
+		Partitions: "How many partitions do we need?",
+		Salts:      "How many salts, and at what cost?",
+		Skew:       "What if the largest key or tenant grows?",
+		Growth:     "When do we run out?",
+		Timeline:   "Is it always the same partition?",
+		Churn:      "What moves if we add partitions?",
+		Keys:       "How skewed is our traffic?",
+		Tenants:    "Who suffers from the noisy tenant?",
+		Lag:        "How fast does the backlog grow and clear?",
+		Sweep:      "What does the swept setting change?",
+		Migration:  "What is reordered or lost while we add partitions?",
+	}[n]
+}
+
+// Charts makes the charts for one traffic, with a method for each. Its fields are what the subtitles state, so that a chart
+// needs nothing beside it on a slide. [ChartsOf] fills them in, and package figures draws the result.
+type Charts struct {
+	Source string // names the input, such as "orders.csv"; may be empty
+
+	DistinctKeys   int             // 0 if unknown
+	GeneratedKeys  bool            // the keys stand for real ones, whose partitions are unknown
+	LargestKeys    []bench.KeyPeak // largest first
+	HotKeys        int             // how many keys count as hot in the loads
+	Tenants        int             // 0 without any
+	LargestTenants []bench.KeyPeak // largest first
+
+	PeakRate   units.Rate // of the topic
+	ThreadRate units.Rate // what one thread of a consumer processes
+	// WriteLimit, if it is set, is what a partition accepts. Each utilisation is then that of a partition's writes.
+	WriteLimit    units.Rate
+	WindowSeconds float64 // of the peak of a recording; 0 if it has no times
+	When          string  // such as "in 2 years"; empty for today's traffic
+	Target        float64 // the highest healthy utilisation; 0 means [metrics.UtilisationLimit]
+	OrderedBy     string  // as in a [Comparison]
+
+	// Assumptions are marked as such where a subtitle states their values.
+	Assumptions []finding.Assumption
+	Notes       []string // sentences for every chart
+}
+
+// ChartsOf returns the charts for the traffic of the first row of a comparison.
+func ChartsOf(c *Comparison) *Charts {
+	r := c.Results[0]
+	return &Charts{
+		DistinctKeys: r.DistinctKeys, GeneratedKeys: r.GeneratedKeys, LargestKeys: r.LargestKeys, HotKeys: r.HotKeyCount,
+		Tenants: r.Tenants, LargestTenants: r.LargestTenants,
+		PeakRate: r.PeakRate, ThreadRate: r.ThreadRate, WindowSeconds: r.WindowSeconds, When: c.When, OrderedBy: c.OrderedBy,
+	}
+}
+
+// newChart returns a chart whose subtitle has the given sentences, apart from empty ones.
+func (c *Charts) newChart(name ChartName, title string, subtitle ...string) *document.Chart {
+	if c.Source != "" {
+		subtitle = slices.Concat([]string{c.Source + ":"}, subtitle)
+	}
+	return &document.Chart{
+		Name: string(name), Title: title, Subtitle: strings.Join(distinct(subtitle), " "), Notes: slices.Clone(c.Notes), Wide: true,
+	}
+}
+
+// How the figures of a chart came about.
+const (
+	simulated  = "Simulated."
+	calculated = "Calculated."
+)
+
+func (c *Charts) target() float64 { return cmp.Or(c.Target, metrics.UtilisationLimit) }
+
+// theTarget is "the 80% target".
+func (c *Charts) theTarget() string {
+	return fmt.Sprintf("the %s target", units.FormatLimit(c.target()))
+}
+
+func (c *Charts) percent(utilisation float64) string {
+	return units.FormatUtilisation(utilisation, c.target())
+}
+
+// worker is what a utilisation belongs to.
+func (c *Charts) worker() string {
+	if c.WriteLimit.PerSecond > 0 {
+		return "partition"
+	}
+	return "consumer"
+}
+
+// busiestAxis is the Y axis of a utilisation. Above four times the capacity, a linear one would squeeze the capacity line.
+func (c *Charts) busiestAxis(highest float64) document.Axis {
+	axis := document.Axis{Label: fmt.Sprintf("load of the busiest %s", c.worker()), Unit: units.KindShare}
+	if highest > 4 {
+		axis.Log, axis.Remark = true, "log scale"
+	}
+	return axis
+}
+
+// assumed follows a value that the user has not given.
+func (c *Charts) assumed(setting finding.Setting) string {
+	if slices.ContainsFunc(c.Assumptions, func(a finding.Assumption) bool { return a.Setting == setting }) {
+		return " (assumed)"
+	}
+	return ""
+}
+
+// keyCount is "5,000 keys", with any tenants.
+func (c *Charts) keyCount() string {
+	keys := units.Plural(c.DistinctKeys, "key")
+	if c.GeneratedKeys {
+		keys = units.Plural(c.DistinctKeys, "generated key")
+	}
+	keys += c.assumed(finding.KeyCount)
+	if c.Tenants > 1 && c.Tenants != c.DistinctKeys {
+		return fmt.Sprintf("%s of %s", keys, units.Plural(c.Tenants, "tenant"))
+	}
+	return keys
+}
+
+// traffic is a sentence on the keys and their skew.
+func (c *Charts) traffic() string {
+	switch {
+	case c.assumed(finding.EvenKeys) != "":
+		return fmt.Sprintf("%s, all equally busy (assumed).", c.keyCount())
+	case c.DistinctKeys == 0:
+		return ""
+	case len(c.LargestKeys) == 0:
+		return c.keyCount() + "."
+	}
+	largest := units.FormatPercent(c.LargestKeys[0].Share)
+	switch {
+	case c.WindowSeconds > 0:
+		return fmt.Sprintf("%s; the largest reaches %s of the peak rate.", c.keyCount(), largest)
+	case c.assumed(finding.OtherKeys) != "" && len(c.LargestKeys) > 1:
+		return fmt.Sprintf("%s; the largest sends %s, and the next %s (assumed).", c.keyCount(), largest,
+			units.FormatPercent(c.LargestKeys[1].Share))
+	}
+	return fmt.Sprintf("%s; the largest sends %s.", c.keyCount(), largest)
+}
+
+// peak is a sentence on the rate of the topic.
+func (c *Charts) peak() string {
+	if c.PeakRate.PerSecond == 0 {
+		return ""
+	}
+	rate := strings.TrimSpace(inWords(c.PeakRate) + c.assumed(finding.PeakRate) + " " + c.When)
+	if c.WindowSeconds > 0 {
+		return fmt.Sprintf("Peak: %s, over %s.", rate, units.FormatSeconds(c.WindowSeconds))
+	}
+	return fmt.Sprintf("Peak: %s.", rate)
+}
+
+func inWords(r units.Rate) string {
+	r.PerSecond = units.Round(r.PerSecond, 3)
+	return r.InWords()
+}
+
+// capacity is a sentence on what 100% stands for.
+func (c *Charts) capacity(options ...Option) string {
+	switch {
+	case c.WriteLimit.PerSecond > 0:
+		return fmt.Sprintf("A partition accepts %s%s.", inWords(c.WriteLimit), c.assumed(finding.PartitionRate))
+	case c.ThreadRate.PerSecond == 0:
+		return ""
+	case slices.ContainsFunc(options, func(o Option) bool { return o.Threads > 1 }):
+		return fmt.Sprintf("A thread processes %s%s.", inWords(c.ThreadRate), c.assumed(finding.ConsumerRate))
+	}
+	return fmt.Sprintf("A consumer processes %s%s.", inWords(c.ThreadRate), c.assumed(finding.ConsumerRate))
+}
+
+// topic is a sentence on the topic and the group of some options. It is empty unless they agree.
+func (c *Charts) topic(options ...Option) string {
+	if !sameTopic(options) {
+		return ""
+	}
+	o := options[0]
+	return fmt.Sprintf("%s%s, %s.", units.Plural(o.Partitions, "partition"), c.assumed(finding.Partitions), o.group())
+}
+
+func sameTopic(options []Option) bool {
+	return !slices.ContainsFunc(options, func(o Option) bool { return o.topic() != options[0].topic() })
+}
+
+// setup is the usual subtitle.
+func (c *Charts) setup(method string, options ...Option) []string {
+	return []string{c.traffic(), c.peak(), c.topic(options...), c.capacity(options...), method}
+}
+
+// doubts returns the notes that some options need wherever they appear.
+func (c *Charts) doubts(options []Option) (notes []string) {
+	if flattered := where(options, func(o Option) bool { return o.Hindsight }); len(flattered) > 0 {
+		names := nounsOf(flattered, "and")
+		if len(distinctBy(flattered, func(o Option) string { return o.Noun })) > 2 {
+			names = "salting and isolation"
+		}
+		notes = append(notes, fmt.Sprintf("The hot keys change. The figures for %s assume that they are known in advance, so expect worse.", names))
+	}
+	if c.OrderedBy != "" {
+		notes = append(notes, fmt.Sprintf("Order is measured per %s.", Entity(c.OrderedBy)))
+	}
+	return notes
+}
+
+// bandNote explains the ranges of some options. It is empty if they have none.
+func bandNote(options []Option) string {
+	if !slices.ContainsFunc(options, func(o Option) bool { return o.Range[0] < o.Range[1] }) {
+		return ""
+	}
+	return "Shaded: the range in 8 of 10 cases, depending on where your real keys hash."
+}
+
+// addNotes puts notes before those that every chart has.
+func addNotes(chart *document.Chart, notes ...string) {
+	chart.Notes = distinct(slices.Concat(notes, chart.Notes))
+}
+
+// keyName names a key or a tenant in a label, which has less room than a sentence.
+func keyName(k bench.KeyPeak) string {
+	if rank := k.Key.Rank(); rank > 0 {
+		return wording.ByRank(rank, k.Key.Kind())
+	}
+	return wording.Name(k.Key)
+}
+
+// distinctBy returns the first item for each key.
+func distinctBy[T any, K comparable](items []T, key func(T) K) (firsts []T) {
+	for _, group := range groupsBy(items, key) {
+		firsts = append(firsts, group[0])
+	}
+	return firsts
+}
+
+// groupsBy keeps groups and items in their order of first appearance.
+func groupsBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
+	index := map[K]int{}
+	for _, item := range items {
+		i, seen := index[key(item)]
+		if !seen {
+			i = len(groups)
+			index[key(item)] = i
+			groups = append(groups, nil)
+		}
+		groups[i] = append(groups[i], item)
+	}
+	return groups
+}
+
+func byUtilisation(a, b Option) int { return cmp.Compare(a.Utilisation, b.Utilisation) }
+
+// maxTitle is the number of characters that fit one line of a slide.
+const maxTitle = 88
+
+// firstThatFits returns the first of some titles that fits one line, or else the last.
+func firstThatFits(titles ...string) string {
+	for _, title := range titles {
+		if len([]rune(title)) <= maxTitle {
+			return title
+		}
+	}
+	return titles[len(titles)-1]
+}

@@ -1,0 +1,290 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports/document"
+)
+
+// This file has the charts in which one setting varies: partitions, salts, skew and any other sweep.
+
+// A Point is an option at one value of the setting that a chart varies. The points with the same [Option.Line] form a line,
+// and the first of those lines is the one that the title is about.
+type Point struct {
+	X float64
+	Option
+}
+
+// A curve is the points of one line, from left to right.
+type curve []Point
+
+// maxLines is the number of lines in a panel that can be told apart.
+const maxLines = 4
+
+// curvesOf returns at most so many curves, and a note if there are more.
+func curvesOf(points []Point, most int) (curves []curve, note string) {
+	for _, group := range groupsBy(points, Point.line) {
+		slices.SortStableFunc(group, func(a, b Point) int { return cmp.Compare(a.X, b.X) })
+		curves = append(curves, distinctBy(group, func(p Point) float64 { return p.X }))
+	}
+	if len(curves) > most {
+		return curves[:most], fmt.Sprintf("Only the first %d of %d lines are shown.", most, len(curves))
+	}
+	return curves, ""
+}
+
+func (c curve) last() Point { return c[len(c)-1] }
+
+// firstMeeting returns the index of the first point that meets a target, or -1.
+func (c curve) firstMeeting(target float64) int {
+	return slices.IndexFunc(c, func(p Point) bool { return p.meets(target) })
+}
+
+// line draws one figure of the points that have it.
+func (c curve) line(name string, figure func(Option) float64) document.Line {
+	line := document.Line{Name: name, Colour: c[0].Colour}
+	for _, p := range c {
+		if y := figure(p.Option); !math.IsNaN(y) {
+			line.Points = append(line.Points, document.Point{X: p.X, Y: y})
+		}
+	}
+	return line
+}
+
+func optionsOf(curves ...curve) (options []Option) {
+	for _, p := range slices.Concat(curves...) {
+		options = append(options, p.Option)
+	}
+	return options
+}
+
+// balance draws the busiest consumer for each curve, with its range. Only the first curve has its values written out.
+func (c *Charts) balance(x document.Axis, curves []curve) *document.Chart {
+	chart := &document.Chart{Title: "Balance", X: x, Limit: c.target()}
+	highest := 0.0
+	for i, points := range curves {
+		line := points.line(points[0].line(), func(o Option) float64 { return o.Utilisation })
+		for _, p := range points {
+			highest = max(highest, p.Utilisation, p.Range[1])
+			line.Ranges = append(line.Ranges, p.Range)
+			if i == 0 {
+				line.Labels = append(line.Labels, c.percent(p.Utilisation))
+			}
+		}
+		if i > 0 {
+			line.Name += ": " + c.percent(points.last().Utilisation)
+		}
+		chart.Lines = append(chart.Lines, line)
+	}
+	dashRepeats(chart.Lines)
+	chart.Y = c.busiestAxis(highest)
+	return chart
+}
+
+// dashRepeats dashes a line whose colour an earlier one has.
+func dashRepeats(lines []document.Line) {
+	for i, line := range lines {
+		lines[i].Dashed = line.Colour != 0 && slices.ContainsFunc(lines[:i], func(l document.Line) bool { return l.Colour == line.Colour })
+	}
+}
+
+// orderingLoss draws the records without an order guarantee for each curve. A single curve also gets those that were out of order.
+func (c *Charts) orderingLoss(x document.Axis, curves []curve) *document.Chart {
+	chart := &document.Chart{Title: "Ordering loss", X: x, Y: shareAxis("records with no order guarantee")}
+	loss := func(o Option) float64 { return c.lossCell(o).Value }
+	for _, points := range curves {
+		chart.Lines = append(chart.Lines, points.line(points[0].line()+": "+c.lossCell(points.last().Option).Text, loss))
+	}
+	dashRepeats(chart.Lines)
+	if last := curves[0].last(); len(curves) == 1 && last.OutOfOrder > 0 {
+		observed := curves[0].line("actually out of order: "+units.FormatPercent(last.OutOfOrder), func(o Option) float64 { return o.OutOfOrder })
+		observed.Dashed = true
+		chart.Y.Label = "share of all records"
+		chart.Lines[0].Name = "no order guarantee: " + c.lossCell(last.Option).Text
+		chart.Lines = append(chart.Lines, observed)
+	}
+	return chart
+}
+
+// doubling returns the axis with a tick at each value of the points. It is logarithmic if the values are better spread that way.
+func doubling(axis document.Axis, points []Point) document.Axis {
+	for _, p := range points {
+		axis.TicksAt = append(axis.TicksAt, p.X)
+	}
+	slices.Sort(axis.TicksAt)
+	xs := slices.Compact(axis.TicksAt)
+	axis.TicksAt = xs
+	if len(xs) > 2 && xs[0] > 0 {
+		low, middle, high := xs[0], xs[(len(xs)-1)/2], xs[len(xs)-1]
+		place := float64((len(xs)-1)/2) / float64(len(xs)-1)
+		axis.Log = math.Abs(math.Log(middle/low)/math.Log(high/low)-place) < math.Abs((middle-low)/(high-low)-place)
+	}
+	return axis
+}
+
+// Partitions shows the busiest consumer against the partition count, beside even load. The rate is the same for all options.
+// The marks name counts, such as today's; their Y is ignored. There must be at least one option.
+func (c *Charts) Partitions(marks []document.Mark, options ...Option) *document.Chart {
+	var points []Point
+	for _, o := range options {
+		points = append(points, Point{float64(o.Partitions), o})
+	}
+	curves, omitted := curvesOf(points, maxLines-1)
+	first, shown := curves[0], optionsOf(curves...)
+	chart := c.newChart(Partitions, c.partitionsTitle(first), c.traffic(), c.peak(), c.groupAlong(first), c.capacity(shown...), simulated)
+	plot := c.balance(doubling(document.CountAxis("partition"), points), curves)
+	even := first.line("if the load were even", func(o Option) float64 { return o.Even })
+	even.Reference, even.Colour = true, 0
+	chart.X, chart.Y, chart.Limit, chart.Lines, chart.Cursors = plot.X, plot.Y, plot.Limit, append(plot.Lines, even), marks
+	addNotes(chart, append(c.doubts(shown), omitted)...)
+	addNotes(chart, bandNote(shown), c.orderNote(curves))
+	return chart
+}
+
+// orderNote keeps a low line from looking free. It is empty if every curve keeps the order.
+func (c *Charts) orderNote(curves []curve) string {
+	reordering := where(optionsOf(curves...), func(o Option) bool { return !o.keepsOrder() })
+	if len(reordering) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("With %s, some %ss lose their order.", nounsOf(reordering, "or"), Entity(c.OrderedBy))
+}
+
+// groupAlong is a sentence on the consumers for each count of a curve.
+func (c *Charts) groupAlong(points curve) string {
+	last := points.last()
+	switch {
+	case c.WriteLimit.PerSecond > 0:
+		return ""
+	case last.Consumers < last.Partitions || len(points) > 1 && last.Consumers == points[0].Consumers:
+		return fmt.Sprintf("The group has %s.", last.group())
+	case last.Threads > 1:
+		return fmt.Sprintf("Each partition has its own consumer, with %d threads.", last.Threads)
+	}
+	return "Each partition has its own consumer."
+}
+
+func (c *Charts) partitionsTitle(points curve) string {
+	last := points.last()
+	name := capitalise(last.Noun)
+	// A larger count that misses the target would make a smaller one look like luck, which it is.
+	enough := len(points)
+	for enough > 0 && points[enough-1].meets(c.target()) {
+		enough--
+	}
+	worker := "a consumer"
+	if last.Threads > 1 {
+		worker = "a thread"
+	}
+	switch {
+	case enough == 0:
+		return fmt.Sprintf("%s meets %s even with %s", name, c.theTarget(), units.Plural(points[0].Partitions, "partition"))
+	case enough < len(points):
+		return fmt.Sprintf("%s meets %s with %s, but not with %s", name, c.theTarget(),
+			units.Plural(points[enough].Partitions, "partition"), units.FormatCount(int64(points[enough-1].Partitions)))
+	case last.keepsOrder() && len(c.LargestKeys) > 0 && c.LargestKeys[0].Utilisation > c.target() && c.WriteLimit.PerSecond == 0:
+		return fmt.Sprintf("More partitions alone do not help: the largest key needs %s of %s", c.percent(c.LargestKeys[0].Utilisation), worker)
+	case last.Even > c.target() && last.Consumers < last.Partitions:
+		return fmt.Sprintf("More partitions alone do not help: even load would take %s to %s", units.Plural(last.Consumers, "consumer"),
+			c.percent(last.Even))
+	}
+	return fmt.Sprintf("%s misses %s with %s, at %s", name, c.theTarget(), units.Plural(last.Partitions, "partition"), c.percent(last.Utilisation))
+}
+
+// sweepChart draws balance and ordering loss side by side.
+func (c *Charts) sweepChart(chart *document.Chart, x document.Axis, marks []document.Mark, curves []curve) *document.Chart {
+	chart.Panels = []*document.Chart{c.balance(x, curves), c.orderingLoss(x, curves)}
+	for _, panel := range chart.Panels {
+		panel.Cursors = marks
+	}
+	shown := optionsOf(curves...)
+	addNotes(chart, c.doubts(shown)...)
+	addNotes(chart, bandNote(shown))
+	return chart
+}
+
+// Salts shows balance and ordering loss against the number of salts, which is the X of each point. The marks are as for
+// [Charts.Partitions]. There must be at least one point.
+func (c *Charts) Salts(marks []document.Mark, points ...Point) *document.Chart {
+	curves, omitted := curvesOf(points, maxLines)
+	chart := c.newChart(Salts, c.saltsTitle(curves[0]), c.setup(simulated, optionsOf(curves...)...)...)
+	x := doubling(document.Axis{Label: "salts per hot key", Unit: units.KindCount}, points)
+	if x.TicksAt[0] == 1 {
+		x.Label += " (1 is no salting)"
+	}
+	addNotes(chart, omitted)
+	return c.sweepChart(chart, x, marks, curves)
+}
+
+func (c *Charts) saltsTitle(points curve) string {
+	enough := points.firstMeeting(c.target())
+	if enough < 0 {
+		best := slices.MinFunc(points, func(a, b Point) int { return byUtilisation(a.Option, b.Option) })
+		return fmt.Sprintf("Salting misses %s: at best, with %s, the busiest consumer is at %s", c.theTarget(),
+			units.Plural(int(best.X), "salt"), c.percent(best.Utilisation))
+	}
+	p := points[enough]
+	if p.keepsOrder() {
+		return fmt.Sprintf("%s is met without salting, which would only cost order", capitalise(c.theTarget()))
+	}
+	return fmt.Sprintf("%s reach %s, and cost %s of the records their order", units.Plural(int(p.X), "salt"), c.theTarget(),
+		units.FormatPercent(p.OrderingLoss))
+}
+
+// Skew shows balance and ordering loss against the share of the largest key or tenant, as the noun says. That share is the X
+// of each point, and the total rate stays the same. The marks are as for [Charts.Partitions]. There must be at least one point.
+func (c *Charts) Skew(noun string, marks []document.Mark, points ...Point) *document.Chart {
+	curves, omitted := curvesOf(points, maxLines)
+	shown := optionsOf(curves...)
+	traffic := fmt.Sprintf("%s; the largest %s is scaled, at the same total rate.", c.keyCount(), noun)
+	if c.assumed(finding.OtherKeys) != "" && noun == "key" || c.assumed(finding.OtherTenants) != "" && noun == "tenant" {
+		traffic = fmt.Sprintf("%s; the next largest %ss grow too, by Zipf's law (assumed).", c.keyCount(), noun)
+	}
+	title, overload := c.skewTitle(noun, curves[0])
+	chart := c.newChart(Skew, title, traffic, c.peak(), c.topic(shown...), c.capacity(shown...), simulated)
+	addNotes(chart, omitted)
+	c.sweepChart(chart, shareAxis("share of the largest "+noun), marks, curves)
+	if overload != nil {
+		chart.Panels[0].Marks = []document.Mark{*overload}
+		chart.Panels[0].Lines[0].Labels = nil // They would compete with the mark.
+		chart.Panels[0].Lines[0].Name += ": " + c.percent(curves[0].last().Utilisation)
+	}
+	return chart
+}
+
+// skewTitle also returns the point at which the line reaches the capacity, if it does so between two of its points.
+func (c *Charts) skewTitle(noun string, points curve) (string, *document.Mark) {
+	name := capitalise(points[0].Noun)
+	i := slices.IndexFunc(points, func(p Point) bool { return p.Utilisation > 1 })
+	switch i {
+	case -1:
+		return fmt.Sprintf("%s overloads no consumer, even if the largest %s sends %s", name, noun, units.FormatPercent(points.last().X)), nil
+	case 0:
+		return fmt.Sprintf("%s overloads a consumer, even if the largest %s sends only %s", name, noun, units.FormatPercent(points[0].X)), nil
+	}
+	a, b := points[i-1], points[i]
+	share := a.X + (b.X-a.X)*(1-a.Utilisation)/(b.Utilisation-a.Utilisation)
+	about := units.FormatPercent(share)
+	mark := &document.Mark{Name: "overloaded from " + about, Point: document.Point{X: share, Y: 1}, Tone: document.Overloaded}
+	return fmt.Sprintf("%s overloads a consumer once the largest %s sends about %s", name, noun, about), mark
+}
+
+// Sweep is like [Charts.Salts] for any other setting, which the axis names. The subtitle leaves out what the setting changes:
+// set such fields of c to zero.
+func (c *Charts) Sweep(x document.Axis, marks []document.Mark, points ...Point) *document.Chart {
+	curves, omitted := curvesOf(points, maxLines)
+	first, last := curves[0][0], curves[0].last()
+	from, to := c.percent(first.Utilisation), c.percent(last.Utilisation)
+	low, high := x.Unit.Format(first.X), x.Unit.Format(last.X)
+	title := firstThatFits(
+		fmt.Sprintf("With %s, the busiest consumer goes from %s at %s to %s at %s", first.Noun, from, low, to, high),
+		fmt.Sprintf("The busiest consumer goes from %s at %s to %s at %s", from, low, to, high))
+	chart := c.newChart(Sweep, title, c.setup(simulated, optionsOf(curves...)...)...)
+	addNotes(chart, omitted)
+	return c.sweepChart(chart, doubling(x, points), marks, curves)
+}

@@ -1,0 +1,351 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
+)
+
+// This file has the charts that are tables of bars: strategies, tenants, keys and migration.
+
+// Strategies shows the table of a comparison as bars. The first option is the one with which the others are compared.
+// There must be at least one.
+func (c *Charts) Strategies(options ...Option) *document.Chart {
+	subtitle := c.setup(simulated, options...)
+	if options[0].Group == "" && !sameTopic(options) {
+		subtitle[2] = fmt.Sprintf("%s, unless a row differs.", options[0].topic())
+	}
+	chart := c.newChart(Strategies, c.strategiesTitle(options), subtitle...)
+	chart.Limit = c.target()
+	chart.Table = new(document.BarTable)
+	for _, o := range options {
+		row := document.BarRow{Group: o.Group, Name: o.Name, Colour: o.Colour, Stated: o.Chosen}
+		if o.ExtraConsumers > 0 {
+			row.Remark = units.Plural(o.ExtraConsumers, "more consumer")
+		}
+		chart.Table.Rows = append(chart.Table.Rows, row)
+	}
+	table := optionTable{chart.Table, options}
+
+	// A scale that ends at the largest value would make a negligible share look large.
+	const leastShare = 0.25
+	table.add(document.BarColumn{Title: "Busiest " + c.worker(), Axis: shareAxis("load against its capacity"), AtLeast: 1}, c.busiestCell)
+	table.add(document.BarColumn{Title: "Imbalance", Axis: document.Axis{Label: "busiest partition against the mean", Unit: units.KindRatio}},
+		func(o Option) document.BarCell { return document.BarCell{Value: o.Imbalance} })
+	if tenants := withTenants(options); slices.ContainsFunc(options, func(o Option) bool { return o.Utilisation > 1 || o.Delays() }) {
+		table.add(delayColumn(tenants), func(o Option) document.BarCell { return delayCell(o, tenants) })
+	}
+	table.add(document.BarColumn{Title: "Ordering loss", Axis: shareAxis("records with no order guarantee"), AtLeast: leastShare}, c.lossCell)
+	table.add(document.BarColumn{Title: "Churn", Axis: shareAxis("records that change partition"), AtLeast: leastShare},
+		func(o Option) document.BarCell { return shareCell(o.Churn) })
+
+	addNotes(chart, c.doubts(options)...)
+	if bandNote(options) != "" {
+		addNotes(chart, "In brackets, and as a whisker: the range in 8 of 10 cases, depending on where your real keys hash.")
+	}
+	return chart
+}
+
+// An optionTable has a row for each option.
+type optionTable struct {
+	*document.BarTable
+	options []Option
+}
+
+// add appends a column, unless it is unknown for every option.
+func (t optionTable) add(column document.BarColumn, cell func(Option) document.BarCell) {
+	if !column.TextOnly && !slices.ContainsFunc(t.options, func(o Option) bool { return !math.IsNaN(cell(o).Value) }) {
+		return
+	}
+	t.Columns = append(t.Columns, column)
+	for i, o := range t.options {
+		t.Rows[i].Cells = append(t.Rows[i].Cells, cell(o))
+	}
+}
+
+func shareAxis(label string) document.Axis { return document.Axis{Label: label, Unit: units.KindShare} }
+
+func (c *Charts) busiestCell(o Option) document.BarCell {
+	return document.BarCell{Value: o.Utilisation, Text: c.percent(o.Utilisation), Low: o.Range[0], High: o.Range[1], Tone: o.tone(c.target())}
+}
+
+// shareCell writes a share as the table of a comparison does.
+func shareCell(share float64) document.BarCell {
+	cell := document.BarCell{Value: share, Text: units.FormatPercent(share)}
+	if share == 0 {
+		cell.Text = "none"
+	} else if math.IsNaN(share) {
+		cell.Text = "–"
+	}
+	return cell
+}
+
+// lossCell gives a full bar to an option under which any key can lose its order, because no record then has a guarantee.
+func (c *Charts) lossCell(o Option) document.BarCell {
+	cell := shareCell(o.OrderingLoss)
+	if o.AnyKey {
+		cell = document.BarCell{Value: 1, Text: "any " + Entity(c.OrderedBy)}
+	}
+	if cell.Value > 0 {
+		cell.Tone = document.AtRisk
+	}
+	return cell
+}
+
+func delayHeading(tenants bool) string {
+	if tenants {
+		return "Other tenants delayed"
+	}
+	return "Other keys delayed"
+}
+
+func delayColumn(tenants bool) document.BarColumn {
+	if tenants {
+		return document.BarColumn{Title: tenantsColumn.name(), Axis: document.Axis{Label: "others that wait", Unit: units.KindCount}, AtLeast: 1}
+	}
+	return document.BarColumn{Title: keysColumn.name(), Axis: shareAxis("other keys that wait"), AtLeast: 0.25}
+}
+
+func delayCell(o Option, tenants bool) document.BarCell {
+	cell := shareCell(o.delayed(tenants))
+	if cell.Value > 0 {
+		cell.Tone = document.Overloaded
+	}
+	if cell.Value > 0 && tenants {
+		cell.Text = units.FormatCount(int64(cell.Value))
+	}
+	return cell
+}
+
+// strategiesTitle says which options meet the target, and whether that costs order.
+func (c *Charts) strategiesTitle(options []Option) string {
+	first, best := options[0], c.best(options)
+	meeting := where(options, func(o Option) bool { return o.meets(c.target()) })
+	reliable := where(meeting, func(o Option) bool { return !o.Hindsight })
+	inOrder := where(reliable, Option.keepsOrder)
+	switch {
+	case len(options) == 1:
+		return c.stateOf(first)
+	case best.Chosen && best.meets(c.target()) && best.keepsOrder():
+		return fmt.Sprintf("The plan meets %s, and keeps every %s in order", c.theTarget(), Entity(c.OrderedBy))
+	case best.Chosen && best.meets(c.target()):
+		return fmt.Sprintf("The plan meets %s, at the cost of order", c.theTarget())
+	case first.meets(c.target()) && first.keepsOrder() && !first.Hindsight && first.Group == "":
+		return firstThatFits(
+			fmt.Sprintf("%s already meets %s, with the busiest %s at %s", capitalise(first.Noun), c.theTarget(), c.worker(), c.percent(first.Utilisation)),
+			c.stateOf(first))
+	case len(inOrder) > 0:
+		counted := fmt.Sprintf("Both %s and the order are kept in %d of %d options", c.theTarget(), len(inOrder), len(options))
+		if first.Group != "" {
+			return counted
+		}
+		return firstThatFits(fmt.Sprintf("%s is met in order with %s", capitalise(c.theTarget()), nounsOf(inOrder, "or")), counted)
+	case len(meeting) > 0 && !slices.ContainsFunc(meeting, Option.keepsOrder):
+		return fmt.Sprintf("Every option that meets %s gives up the order of some %ss", c.theTarget(), Entity(c.OrderedBy))
+	case len(meeting) > 0:
+		return fmt.Sprintf("%s is met in order only if the hot keys are known in advance", capitalise(c.theTarget()))
+	case len(containing(options)) > 0:
+		return firstThatFits(
+			fmt.Sprintf("No option meets %s, but %s protects the other %ss", c.theTarget(), containing(options)[0].Noun, delayedNoun(options)),
+			fmt.Sprintf("No option meets %s, but the other %ss can be protected", c.theTarget(), delayedNoun(options)))
+	case best.Utilisation <= c.target():
+		return fmt.Sprintf("No option meets %s without leaving records to wait", c.theTarget())
+	}
+	return fmt.Sprintf("No option meets %s: at best, the busiest %s is at %s", c.theTarget(), c.worker(), c.percent(best.Utilisation))
+}
+
+// Protections is the chart "tenants". It shows how many other tenants are delayed under each option, and what the option
+// costs. The first option has no protection. The noisy tenant is named as in a sentence, and the premise is a sentence that
+// says what it sends.
+func (c *Charts) Protections(noisy, premise string, options ...Option) *document.Chart {
+	chart := c.newChart(Tenants, protectionsTitle(noisy, options), premise, c.peak(), c.topic(options...), c.capacity(options...), simulated)
+	chart.Table = new(document.BarTable)
+	for _, o := range options {
+		chart.Table.Rows = append(chart.Table.Rows, document.BarRow{Name: o.Name, Colour: o.Colour, Stated: o.Chosen})
+	}
+	table, delay := optionTable{chart.Table, options}, delayColumn(true)
+	if c.Tenants > 1 {
+		delay.Label = fmt.Sprintf("of the %s others", units.FormatCount(int64(c.Tenants-1)))
+	}
+	table.add(delay, func(o Option) document.BarCell { return delayCell(o, true) })
+	table.add(document.BarColumn{Title: "Busiest consumer", Axis: shareAxis("load against its capacity"), AtLeast: 1},
+		func(o Option) document.BarCell {
+			return document.BarCell{Value: o.Utilisation, Text: c.percent(o.Utilisation), Tone: document.ToneOf(o.Utilisation, c.target())}
+		})
+	table.add(document.BarColumn{Title: "Cost", TextOnly: true}, func(o Option) document.BarCell {
+		return document.BarCell{Value: math.NaN(), Text: c.costOf(o)}
+	})
+	addNotes(chart, c.doubts(options)...)
+	addNotes(chart, "A tenant is delayed if any of its records queue behind an overloaded consumer, or exceed a quota.")
+	return chart
+}
+
+// costOf lists all that an option takes.
+func (c *Charts) costOf(o Option) string {
+	costs := slices.Clone(o.Costs)
+	if o.AnyKey {
+		costs = append(costs, fmt.Sprintf("any %s can lose its order", Entity(c.OrderedBy)))
+	} else if o.OrderingLoss > 0 {
+		costs = append(costs, fmt.Sprintf("%s of the records lose their order", units.FormatPercent(o.OrderingLoss)))
+	}
+	if o.Churn > 0 {
+		costs = append(costs, fmt.Sprintf("%s of the records move", units.FormatPercent(o.Churn)))
+	}
+	return cmp.Or(strings.Join(costs, "; "), "none")
+}
+
+func protectionsTitle(noisy string, options []Option) string {
+	delayed := options[0].delayed(true)
+	if !(delayed > 0) {
+		return firstThatFits(
+			fmt.Sprintf("With %s, %s delays no other tenant", options[0].Noun, noisy), "The noisy tenant delays no other tenant")
+	}
+	others := Others(delayed, true)
+	best := slices.MinFunc(options, func(a, b Option) int { return cmp.Compare(a.delayed(true), b.delayed(true)) })
+	protecting := where(options, func(o Option) bool { return o.delayed(true) == 0 })
+	plain := fmt.Sprintf("The noisy tenant delays %s", others)
+	switch {
+	case len(protecting) > 0:
+		return firstThatFits(
+			fmt.Sprintf("The noisy tenant delays %s, but none with %s", others, nounsOf(protecting, "or")),
+			fmt.Sprintf("The noisy tenant delays %s, and %d of %d options prevent that", others, len(protecting), len(options)-1))
+	case best.delayed(true) < delayed:
+		return firstThatFits(
+			fmt.Sprintf("The noisy tenant delays %s, and still %.0f with %s", others, best.delayed(true), best.Noun), plain)
+	case len(options) > 1:
+		return fmt.Sprintf("The noisy tenant delays %s, and no option delays fewer", others)
+	}
+	return plain
+}
+
+// Keys shows the largest keys against what one consumer can process. If no key is hot, it shows the largest tenants instead,
+// if there are any. The threads are those of each consumer. The result is nil if the largest keys are unknown.
+func (c *Charts) Keys(threads int) *document.Chart {
+	peaks, noun, worker := c.LargestKeys, "key", "consumer"
+	if threads > 1 {
+		worker = "thread"
+	}
+	note := fmt.Sprintf("A key stays in order only on one %s, so more partitions cannot help a key above the capacity.", worker)
+	if c.HotKeys == 0 && len(c.LargestTenants) > 0 {
+		peaks, noun = c.LargestTenants, "tenant"
+		note = fmt.Sprintf("No single key is hot. A tenant's load would fall on one %s only if the records were keyed by tenant.", worker)
+	}
+	if len(peaks) == 0 {
+		return nil
+	}
+	chart := c.newChart(Keys, c.keysTitle(peaks, noun, worker), c.traffic(), c.peak(), c.capacity(Option{Threads: threads}), calculated)
+	chart.Limit = c.target()
+	chart.Table = &document.BarTable{Columns: []document.BarColumn{
+		{Title: "Load", Axis: shareAxis(fmt.Sprintf("as a share of what one %s can process", worker)), AtLeast: 1},
+	}}
+	for _, k := range peaks {
+		rate := units.Rate{PerSecond: k.Utilisation * c.ThreadRate.PerSecond, Bytes: c.ThreadRate.Bytes}
+		cell := document.BarCell{
+			Value: k.Utilisation, Note: fmt.Sprintf("%s, or %s of the topic's peak", inWords(rate), units.FormatPercent(k.Share)),
+		}
+		chart.Table.Rows = append(chart.Table.Rows, document.BarRow{Name: keyName(k), Cells: []document.BarCell{cell}})
+	}
+	if c.WindowSeconds > 0 {
+		addNotes(chart, fmt.Sprintf("Each %s is shown at its own busiest time.", noun))
+	}
+	addNotes(chart, note)
+	return chart
+}
+
+func (c *Charts) keysTitle(peaks []bench.KeyPeak, noun, worker string) string {
+	largest := c.percent(peaks[0].Utilisation)
+	tooLarge := len(where(peaks, func(k bench.KeyPeak) bool { return k.Utilisation > 1 }))
+	switch {
+	case tooLarge > 1 && tooLarge == len(peaks):
+		return fmt.Sprintf("At least %d %ss each need more than one %s, and the largest needs %s", tooLarge, noun, worker, largest)
+	case tooLarge > 1:
+		return fmt.Sprintf("%d %ss each need more than one %s, and the largest needs %s", tooLarge, noun, worker, largest)
+	case c.HotKeys == 0 && noun == "key" && peaks[0].Utilisation <= c.target():
+		return fmt.Sprintf("No key is hot: the largest needs %s of what one %s can process", largest, worker)
+	}
+	return fmt.Sprintf("The largest %s needs %s of what one %s can process", noun, largest, worker)
+}
+
+// migration shows what each way to add partitions reorders and loses, and how long it pauses the producers.
+func (c *Comparison) migration(charts *Charts) *document.Chart {
+	chart := charts.newChart(Migration, c.migrationTitle(), charts.traffic(), charts.peak(), groupName(c.Results)+".", charts.capacity(), simulated)
+	records := document.Axis{Label: "records", Unit: units.KindCount}
+	chart.Table = &document.BarTable{Columns: []document.BarColumn{
+		{Title: "Reordered", Axis: records, AtLeast: 1},
+		{Title: "Lost", Axis: records, AtLeast: 1},
+		{Title: "Pause", Axis: document.Axis{Label: "wait for the backlog", Unit: units.KindSeconds}, AtLeast: 1},
+	}}
+	for i, o := range c.Options(c.Results...) {
+		r := c.Results[i]
+		chart.Table.Rows = append(chart.Table.Rows, document.BarRow{
+			Group: o.Group, Name: o.Name,
+			Cells: []document.BarCell{rangeCell(r, "reorderedRecords"), rangeCell(r, "lostRecords"), pauseCell(r)},
+		})
+	}
+	addNotes(chart, append(c.ClientRemarks(), "In brackets: the range, depending on the timing of the clients.")...)
+	if c.has(simulatesPartOfLoss) {
+		addNotes(chart, "This simulation shows only a part of the harm.")
+	}
+	return chart
+}
+
+func (c *Comparison) migrationTitle() string {
+	atOnce := where(c.Today(), (*Row).GrowsAtOnce)
+	if len(atOnce) == 0 {
+		return fmt.Sprintf("Draining the backlog first pauses the producers for %s, plus a restart", span(c.Today(), units.FormatSeconds, (*Row).Pause))
+	}
+	most := func(metric string) string { return units.FormatCount(int64(worst(atOnce, metric).Highest(metric))) }
+	switch {
+	case worst(atOnce, "lostRecords").Highest("lostRecords") > 0:
+		return fmt.Sprintf("Adding partitions without a pause can lose %s records, and reorder %s", most("lostRecords"), most("reorderedRecords"))
+	case worst(atOnce, "reorderedRecords").Highest("reorderedRecords") > 0:
+		return fmt.Sprintf("Adding partitions without a pause can reorder %s records", most("reorderedRecords"))
+	}
+	return "This simulation shows no harm from adding partitions without a pause"
+}
+
+// rangeCell returns the median and the range of a metric.
+func rangeCell(r *Row, metric string) document.BarCell {
+	cell := document.BarCell{Value: valueOf(r, metric)}
+	if ends := r.Intervals[metric]; ends[0] < ends[1] {
+		cell.Low, cell.High = ends[0], ends[1]
+	}
+	return cell
+}
+
+// pauseCell returns [Row.Pause] with its range.
+func pauseCell(r *Row) document.BarCell {
+	if r.GrowsAtOnce() {
+		return document.BarCell{Text: "none"}
+	}
+	cell, drain := document.BarCell{Value: r.Pause(), Note: "+ restart"}, rangeCell(r, "pauseSeconds")
+	if low, high := max(1, math.Round(drain.Low)), max(1, math.Round(drain.High)); low < high {
+		cell.Low, cell.High = low, high
+	}
+	return cell
+}
+
+// noisyPremise says who the noisy tenant of a row is, and what it sends.
+func (c *Charts) noisyPremise(r *Row) (name, premise string) {
+	tenants := units.Plural(c.Tenants, "tenant")
+	if r.NoisyTenants == nil {
+		return "the largest tenant", tenants + "."
+	}
+	name = noisyName(r)
+	i := slices.IndexFunc(c.LargestTenants, func(k bench.KeyPeak) bool { return k.Key.Equal(r.NoisyTenants[0]) })
+	switch {
+	case len(r.NoisyTenants) > 1:
+		return "the noisy tenant", fmt.Sprintf("%s, of which %d are noisy.", tenants, len(r.NoisyTenants))
+	case i < 0:
+		return name, fmt.Sprintf("%s; the noisy one is %s.", tenants, name)
+	}
+	return name, fmt.Sprintf("%s; the noisy one is %s, with %s of the peak rate.", tenants, wording.Name(r.NoisyTenants[0]),
+		units.FormatPercent(c.LargestTenants[i].Share))
+}

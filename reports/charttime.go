@@ -1,0 +1,348 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports/document"
+)
+
+// This file has the charts over time: growth, timeline and lag.
+
+// An Outlook says how a topic fares if all of its keys grow alike. Its options have their figures for today's traffic.
+type Outlook struct {
+	PerYear float64 // the growth, such as 0.5 for 50%
+	Years   float64 // how far ahead the chart looks
+	// Counts have a consumer for each partition. The first is the count in question, and up to two others are its neighbours.
+	Counts []Option
+	// Group is today's or the recommended group, if that differs from the first of Counts. Its Noun names it, as in "today's
+	// 8 consumers". It may be nil.
+	Group *Option
+}
+
+// after returns the utilisation of an option after some months.
+func (o Outlook) after(option Option, months float64) float64 {
+	return option.Utilisation * math.Pow(1+o.PerYear, months/12)
+}
+
+// monthsWithin returns how long an option stays within a target. That is negative if it is above the target today, and
+// infinite if it stays within it for the whole outlook.
+func (o Outlook) monthsWithin(option Option, target float64) float64 {
+	switch {
+	case document.ToneOf(option.Utilisation, target) != document.Fine:
+		return -1
+	case document.ToneOf(o.after(option, 12*o.Years), target) == document.Fine:
+		return math.Inf(1)
+	}
+	return max(0, 12*math.Log(target/option.Utilisation)/math.Log(1+o.PerYear))
+}
+
+// Growth shows the busiest consumer by month, and marks when each line reaches the target. PeakRate must be today's.
+func (c *Charts) Growth(o Outlook) *document.Chart {
+	first := o.Counts[0]
+	growth := fmt.Sprintf("Peak: %s%s today, growing by %s a year.", inWords(c.PeakRate), c.assumed(finding.PeakRate), units.FormatPercent(o.PerYear))
+	chart := c.newChart(Growth, c.growthTitle(o), c.traffic(), growth, c.capacity(o.Counts...), calculated)
+	chart.Limit = c.target()
+	chart.X = document.Axis{Label: "months from now", Unit: units.KindCount, TicksAt: monthTicks(12 * o.Years)}
+	for i, count := range o.Counts {
+		colour := document.Silver
+		if i == 0 {
+			colour = cmp.Or(count.Colour, document.Charcoal)
+		}
+		c.addGrowthLine(chart, o, count, document.Line{Name: units.Plural(count.Partitions, "partition"), Colour: colour})
+	}
+	chart.Lines[0].Tone = document.Recommended
+	note := fmt.Sprintf("With %s. %s", first.line(), c.groupAlong(curve{{Option: first}}))
+	if g := o.Group; g != nil {
+		name := fmt.Sprintf("%s on %s", g.Noun, units.Plural(g.Partitions, "partition"))
+		c.addGrowthLine(chart, o, *g, document.Line{Name: name, Colour: cmp.Or(g.Colour, document.Charcoal), Dashed: true})
+		note = fmt.Sprintf("With %s. On the solid lines, each partition has its own consumer.", first.line())
+		if first.Threads > 1 {
+			note = fmt.Sprintf("With %s. On the solid lines, each partition has its own consumer with %d threads.", first.line(), first.Threads)
+		}
+	}
+	addNotes(chart, append([]string{strings.TrimSpace(note)}, c.doubts(o.Counts)...)...)
+
+	// What happens far above the capacity matters less than when the target is reached.
+	const usualTop = 1.4
+	start := 0.0
+	for _, line := range chart.Lines {
+		start = max(start, line.Points[0].Y)
+	}
+	chart.Y = c.busiestAxis(start * usualTop)
+	if !chart.Y.Log {
+		chart.Y.Max = usualTop * max(1, start)
+	}
+	chart.Y.Label += " at the peak"
+	return chart
+}
+
+func (c *Charts) addGrowthLine(chart *document.Chart, o Outlook, option Option, line document.Line) {
+	const steps = 72 // A line then looks smooth, and has no markers.
+	for i := range steps + 1 {
+		months := 12 * o.Years * float64(i) / steps
+		line.Points = append(line.Points, document.Point{X: months, Y: o.after(option, months)})
+	}
+	chart.Lines = append(chart.Lines, line)
+	if months := o.monthsWithin(option, c.target()); months >= 0 && !math.IsInf(months, 1) {
+		chart.Marks = append(chart.Marks, document.Mark{
+			Name: "after " + wholeMonths(months), Point: document.Point{X: months, Y: c.target()}, Colour: line.Colour,
+		})
+	}
+}
+
+// wholeMonths rounds down, so that no promise is too long.
+func wholeMonths(months float64) string {
+	if months < 1 {
+		return "under a month"
+	}
+	return units.Plural(int(months), "month")
+}
+
+func monthTicks(months float64) (ticks []float64) {
+	const most = 10
+	for _, step := range []float64{1, 3, 6, 12, 24, 60, 120} {
+		if months <= most*step {
+			for month := 0.0; month <= months; month += step {
+				ticks = append(ticks, month)
+			}
+			break
+		}
+	}
+	return ticks
+}
+
+func (c *Charts) growthTitle(o Outlook) string {
+	count := units.Plural(o.Counts[0].Partitions, "partition")
+	lasts := o.monthsWithin(o.Counts[0], c.target())
+	if lasts < 0 {
+		return fmt.Sprintf("With %s, the busiest %s is above %s already, at %s", count, c.worker(), c.theTarget(), c.percent(o.Counts[0].Utilisation))
+	}
+	period := wholeMonths(lasts)
+	if math.IsInf(lasts, 1) {
+		period = "over " + wholeMonths(math.Round(12*o.Years))
+	}
+	plain := fmt.Sprintf("With %s, %s holds for %s", count, c.theTarget(), period)
+	if o.Group == nil {
+		return plain
+	}
+	switch group := o.monthsWithin(*o.Group, c.target()); {
+	case group < 0:
+		return firstThatFits(fmt.Sprintf("The target holds for %s with %s, but not with %s", period, count, o.Group.Noun), plain)
+	case !math.IsInf(group, 1):
+		return firstThatFits(
+			fmt.Sprintf("The target holds for %s with %s, and for %s with %s", period, count, wholeMonths(group), o.Group.Noun),
+			fmt.Sprintf("%s last %s, and %s %s", count, period, units.Plural(o.Group.Consumers, "consumer"), wholeMonths(group)),
+			plain)
+	}
+	return plain
+}
+
+// Timeline shows the load of each partition or consumer over time under one option, and names the key of each hot spot.
+func (c *Charts) Timeline(t *metrics.Timeline, o Option) *document.Chart {
+	row := "consumer"
+	if c.rowsArePartitions(t, o) {
+		row = "partition"
+	}
+	chart := c.newChart(Timeline, c.timelineTitle(t, row), c.setup(calculated, o)...)
+	chart.Limit = c.target()
+	chart.X = document.Axis{Label: "time (UTC)"}
+	if t.Start.IsZero() {
+		chart.X.Label = "time"
+	}
+	chart.Y = document.Axis{Label: row, Unit: units.KindCount}
+	chart.Timeline = &document.Timeline{Start: t.Start, Step: t.Step, Spots: c.hotSpots(t)}
+	for _, cells := range t.Cells {
+		var values []float64
+		for _, cell := range cells {
+			values = append(values, cell.Utilisation)
+		}
+		chart.Timeline.Values = append(chart.Timeline.Values, values)
+	}
+	addNotes(chart, fmt.Sprintf("Colour: the load with %s, as a share of one consumer's capacity, in the busiest %s that ends in the cell.",
+		o.Noun, units.FormatSeconds(t.Window.Seconds())), "A label names the largest key of a hot spot.")
+	return chart
+}
+
+// rowsArePartitions reports whether each consumer has one thread and the partition with its own number.
+func (c *Charts) rowsArePartitions(t *metrics.Timeline, o Option) bool {
+	for consumer, partitions := range t.Partitions {
+		if !slices.Equal(partitions, []int{consumer}) {
+			return false
+		}
+	}
+	return o.Threads <= 1
+}
+
+// hotSpots returns the worst cell of each key on each row that is above the target, the worst first. The hottest cell is
+// always among them, because the title states it.
+func (c *Charts) hotSpots(t *metrics.Timeline) []document.Spot {
+	const most = 6 // More labels would hide the map.
+	type hotCell struct {
+		document.Spot
+		metrics.TimelineCell
+	}
+	var cells []hotCell
+	for row := range t.Cells {
+		for column, cell := range t.Cells[row] {
+			if !math.IsNaN(cell.Utilisation) {
+				cells = append(cells, hotCell{document.Spot{Row: row, Column: column}, cell})
+			}
+		}
+	}
+	slices.SortStableFunc(cells, func(a, b hotCell) int { return cmp.Compare(b.Utilisation, a.Utilisation) })
+	var spots []document.Spot
+	named := map[string]bool{}
+	for _, cell := range cells {
+		if len(spots) == most || len(spots) > 0 && cell.Utilisation <= c.target() {
+			break
+		}
+		key := ""
+		if !cell.Key.IsZero() {
+			key = keyName(bench.KeyPeak{Key: cell.Key})
+		}
+		if id := fmt.Sprint(cell.Row, " ", key); !named[id] {
+			named[id] = true
+			cell.Label = c.percent(cell.Utilisation)
+			if key != "" {
+				cell.Label = fmt.Sprintf("%s (%s)", cell.Label, key)
+			}
+			spots = append(spots, cell.Spot)
+		}
+	}
+	return spots
+}
+
+func (c *Charts) timelineTitle(t *metrics.Timeline, row string) string {
+	highest, hottest := 0.0, 0
+	for i, cells := range t.Cells {
+		for _, cell := range cells {
+			if cell.Utilisation > highest {
+				highest, hottest = cell.Utilisation, i
+			}
+		}
+	}
+	level, state := 1.0, "overloaded"
+	switch document.ToneOf(highest, c.target()) {
+	case document.Fine:
+		return fmt.Sprintf("No %s exceeds %s at any time: the highest load is %s", row, c.theTarget(), c.percent(highest))
+	case document.AtRisk:
+		level, state = c.target(), "above the target"
+	}
+	isHot := func(cell metrics.TimelineCell) bool { return cell.Utilisation > level }
+	hot := len(where(t.Cells, func(cells []metrics.TimelineCell) bool { return slices.ContainsFunc(cells, isHot) }))
+	if hot == 1 {
+		return fmt.Sprintf("Only %s %d is ever %s, at up to %s", row, hottest, state, c.percent(highest))
+	}
+	for column, worst := range t.Cells[hottest] { // Is any other row hot while the hottest is not?
+		if !isHot(worst) && slices.ContainsFunc(t.Cells, func(cells []metrics.TimelineCell) bool { return isHot(cells[column]) }) {
+			return fmt.Sprintf("The hot spot moves: %s of %s are %s at some time", units.FormatCount(int64(hot)), units.Plural(len(t.Cells), row), state)
+		}
+	}
+	return fmt.Sprintf("%s of %s are %s together, and %s %d is the worst, at %s", units.FormatCount(int64(hot)),
+		units.Plural(len(t.Cells), row), state, row, hottest, c.percent(highest))
+}
+
+// Lag shows the backlog of the worst partition over time, for the options that have a Run. It returns nil unless one of those
+// has more lag than the noise of short queues.
+func (c *Charts) Lag(options ...Option) *document.Chart {
+	options = where(options, func(o Option) bool { return o.Run != nil && len(o.Run.Series) > 0 })
+	options = options[:min(len(options), maxLines)]
+	if !slices.ContainsFunc(options, func(o Option) bool { return o.Run.LagEpisodes > 0 || fallsBehind(o.Run) }) {
+		return nil
+	}
+	var backlogs []backlog
+	for _, o := range options {
+		backlogs = append(backlogs, backlogOf(o))
+	}
+	chart := c.newChart(Lag, lagTitle(backlogs), c.setup(simulated, options...)...)
+	chart.X = document.Axis{Label: "time", Unit: units.KindSeconds}
+	chart.Y = document.Axis{Label: "records waiting on the worst partition", Unit: units.KindCount}
+	for _, b := range backlogs {
+		chart.Lines = append(chart.Lines, document.Line{Name: b.Noun + ": " + b.trend(), Colour: b.Colour, Points: b.points})
+	}
+	dashRepeats(chart.Lines)
+	addNotes(chart, c.doubts(options)...)
+	if slices.ContainsFunc(options, func(o Option) bool { return o.HeldBack > 0 }) {
+		addNotes(chart, "The records that a quota holds back wait at the producers, and are not shown.")
+	}
+	if slices.ContainsFunc(options, func(o Option) bool { return o.Run.OwnWindow }) {
+		addNotes(chart, "Each line shows the traffic of its worst window, kept up for the whole time.")
+	}
+	addNotes(chart, "The simulation starts without a backlog.")
+	return chart
+}
+
+func fallsBehind(r *bench.Result) bool { return r.Utilisation > 1 || !r.KeepsUp() }
+
+// A backlog is the lag of one option while the traffic lasts. After that, lag falls only because the producers have stopped.
+type backlog struct {
+	Option
+	points []document.Point // records by seconds
+	peak   document.Point
+	growth float64 // in records per second, if the lag still grows at the end; its height then only reflects the length of the run
+	clears float64 // the seconds from the peak until the backlog is gone, or 0 if that is not within the run
+}
+
+func backlogOf(o Option) backlog {
+	b, end := backlog{Option: o}, o.Run.DurationSeconds
+	for _, p := range o.Run.Series {
+		point := document.Point{X: min(p.Seconds, end), Y: float64(p.LagMax)}
+		b.points = append(b.points, point)
+		if point.Y >= b.peak.Y {
+			b.peak = point
+		}
+		if p.Seconds >= end {
+			break
+		}
+	}
+	// The lag of a consumer's partitions rises in turns, so the highest point need not be the last. With a lower share of the
+	// run, a burst that is already draining would count as growth.
+	const late = 0.8
+	if fallsBehind(o.Run) && b.peak.X >= late*end {
+		var half document.Point // The overload may have begun late, so the rate is that of the upper half of the rise.
+		for _, p := range b.points {
+			if p.X < b.peak.X && p.Y <= b.peak.Y/2 {
+				half = p
+			}
+		}
+		b.growth = units.Round((b.peak.Y-half.Y)/(b.peak.X-half.X), 2)
+		return b
+	}
+	const gone = 0.05 // A queue is never quite empty, and so little of the peak looks like zero on the chart.
+	if i := slices.IndexFunc(b.points, func(p document.Point) bool { return p.X > b.peak.X && p.Y <= gone*b.peak.Y }); i >= 0 && o.Run.LagEpisodes > 0 {
+		b.clears = units.Round(b.points[i].X-b.peak.X, 2)
+	}
+	return b
+}
+
+// trend continues "the lag".
+func (b backlog) trend() string {
+	peak := units.Plural(int64(b.peak.Y), "record")
+	switch {
+	case b.growth > 0:
+		return "grows by " + units.Rate{PerSecond: b.growth}.InWords()
+	case b.clears > 0:
+		return fmt.Sprintf("peaks at %s, and clears in %s", peak, units.FormatSeconds(b.clears))
+	}
+	return "peaks at " + peak
+}
+
+func lagTitle(backlogs []backlog) string {
+	first := backlogs[0]
+	best := slices.MinFunc(backlogs, func(a, b backlog) int {
+		return cmp.Or(cmp.Compare(a.growth, b.growth), cmp.Compare(a.peak.Y, b.peak.Y))
+	})
+	titles := []string{fmt.Sprintf("With %s, the lag %s", first.Noun, first.trend()), "The lag " + first.trend()}
+	if first.growth > 0 && best.growth == 0 && best.HeldBack == 0 {
+		titles = slices.Insert(titles, 0, fmt.Sprintf("With %s, the lag %s; with %s, it does not", first.Noun, first.trend(), best.Noun))
+	}
+	return firstThatFits(titles...)
+}

@@ -1,0 +1,148 @@
+package reports
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/figures"
+)
+
+// PrintTable writes the document of [Compare] as text. Its errors are those of w.
+func PrintTable(w io.Writer, results ...*bench.Result) error {
+	return document.Encode(w, document.Text, Compare(results...))
+}
+
+// SaveChart draws a chart of the results of [bench.Run], as [Comparison.Chart] does, and writes it to a file. The path ends in
+// .png, .svg or .pdf. The file is not touched unless the chart can be drawn.
+func SaveChart(path string, name ChartName, results ...*bench.Result) error {
+	if len(results) == 0 {
+		return &NotApplicable{name, "at least one result"}
+	}
+	c := NewComparison(results...)
+	chart, err := c.Chart(name, ChartsOf(c))
+	if err != nil {
+		return err
+	}
+	format := document.Format(strings.ToLower(strings.TrimPrefix(filepath.Ext(path), ".")))
+	image, err := figures.Render(chart, format)
+	if err != nil {
+		return fmt.Errorf("save %s: %w", path, err)
+	}
+	return os.WriteFile(path, image, 0o644)
+}
+
+// NotApplicable is the error for a chart that cannot be drawn from the given results.
+type NotApplicable struct {
+	Chart ChartName
+	Needs string // what is missing, such as "results for several partition counts"
+}
+
+// Error returns a sentence such as "the chart partitions needs results for several partition counts".
+func (e *NotApplicable) Error() string { return fmt.Sprintf("the chart %s needs %s", e.Chart, e.Needs) }
+
+// Chart returns one of the charts that follow from the rows alone, with the subtitles of charts:
+//
+//   - [Load], [Keys], [Tenants] and [Lag] show the rows that have the partition count and the situation of the first.
+//   - [Strategies] and [Migration] show all rows.
+//   - [Partitions], [Salts] and [Skew] need rows that differ in their partition count, in their number of salts, or in the share
+//     of their largest key.
+//
+// The error is a [*NotApplicable] if the rows do not have what the chart needs. The other charts need more than results, and
+// are methods of [Charts].
+func (c *Comparison) Chart(name ChartName, charts *Charts) (*document.Chart, error) {
+	first := c.Setups()[0]
+	var chart *document.Chart
+	var needs string
+	switch name {
+	case Load:
+		chart = charts.Load(c.Options(first...)...)
+	case Strategies:
+		chart = charts.Strategies(c.Options(c.Results...)...)
+	case Keys:
+		chart, needs = charts.Keys(smallestGroup(first).Threads), "records that the client places by their key"
+	case Tenants:
+		chart, needs = c.protections(charts, first), "traffic with several tenants"
+	case Lag:
+		chart, needs = charts.Lag(c.Options(first...)...), "a backlog, and these consumers keep up"
+	case Migration:
+		if needs = "a simulation that adds partitions"; c.Grows() {
+			chart = c.migration(charts)
+		}
+	case Partitions:
+		if needs = "results for several partition counts"; c.SeveralCounts() {
+			today := document.Mark{Name: "today", Point: document.Point{X: float64(c.PartitionsToday)}}
+			chart = charts.Partitions([]document.Mark{today}, c.Options(c.Results...)...)
+		}
+	case Salts:
+		if points := c.saltPoints(first); len(points) > 1 {
+			chart = charts.Salts(nil, points...)
+		}
+		needs = "results for several numbers of salts"
+	case Skew:
+		if points := c.skewPoints(); len(distinctBy(points, func(p Point) float64 { return p.X })) > 1 {
+			chart = charts.Skew("key", nil, points...)
+		}
+		needs = "results for several shares of the largest key"
+	case Growth, Timeline, Churn, Sweep:
+		needs = "more than results; see the method of reports.Charts with that name"
+	default:
+		return nil, errors.New("there is no chart " + string(name) + "; see reports.ChartNames")
+	}
+	if chart == nil {
+		return nil, &NotApplicable{name, needs}
+	}
+	return chart, nil
+}
+
+// protections returns the chart "tenants" for the rows of one setup, or nil without tenants.
+func (c *Comparison) protections(charts *Charts, rows []*Row) *document.Chart {
+	if !c.WithTenants() {
+		return nil
+	}
+	noisy, premise := charts.noisyPremise(rows[0])
+	return charts.Protections(noisy, premise, c.Options(rows...)...)
+}
+
+// saltPoints returns the salted rows of one setup that state their number of salts. Key hashing stands for a single salt.
+func (c *Comparison) saltPoints(rows []*Row) (points []Point) {
+	for _, r := range rows {
+		s, salts := r.Strategy.(*strategy.Salted)
+		if !salts || s.Salts == 0 {
+			continue
+		}
+		p := Point{X: float64(s.Salts), Option: c.Options(r)[0]}
+		p.Noun = "salting"
+		if !s.Chosen {
+			p.Line = "salting"
+		}
+		points = append(points, p)
+	}
+	hashing := slices.IndexFunc(rows, (*Row).Hashes)
+	if hashing < 0 || len(points) == 0 {
+		return points
+	}
+	for _, p := range distinctBy(points, Point.line) {
+		unsalted := Point{X: 1, Option: c.Options(rows[hashing])[0]}
+		unsalted.Noun, unsalted.Line, unsalted.Colour = p.Noun, p.Line, p.Colour
+		points = append(points, unsalted)
+	}
+	return points
+}
+
+// skewPoints returns the rows on the first count by the share of their largest key.
+func (c *Comparison) skewPoints() (points []Point) {
+	for _, r := range c.Results {
+		if r.LargestKey != nil && r.Partitions == c.Results[0].Partitions {
+			points = append(points, Point{X: r.LargestKey.Share, Option: c.Options(r)[0]})
+		}
+	}
+	return points
+}
