@@ -54,8 +54,8 @@ GATE_PATTERN = $$(awk '/^Benchmark/ {gsub("/", "$$/^", $$1); print "^" $$1 "$$"}
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-# The day of edits is scaled up to a busy topic. A minute has too few edits for that, and the wikis would count as tenants.
-DEMO = example:wikipedia -p 12 --rate 6k/s --consumer-rate 1k/s --peak-window 1h --tenant -
+# The day of edits is scaled up to a busy topic.
+DEMO = example:wikipedia -p 12 --rate 6k/s --consumer-rate 1k/s
 
 demo: build ## compare the strategies on a real day of Wikipedia edits, plan, and write out/review.html
 	@mkdir -p out

@@ -130,14 +130,14 @@ func PeakOf(recorded *traffic.Traffic, topic partition.Topic, o WindowOptions, o
 }
 
 // BusiestWindow returns the window in which a partition has its highest load, as a plan for a sample finds it. A nil routing
-// hashes all keys. Windows last a minute, or longer if the traffic is sparse, and the doubts then say so. The result is nil
+// hashes all keys. Windows last longer than o says if the traffic is sparse, and the doubts then say so. The result is nil
 // without usable times, and if one window covers all of the traffic. It fails for invalid traffic or an invalid routing.
 // A faulty partitioner gives a [*partition.Fault].
 func BusiestWindow(
-	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, by Weight,
+	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, o WindowOptions,
 ) (_ *Window, doubts []finding.Finding, err error) {
 	defer fault.Recover(&err)
-	in, err := WindowOptions{By: by}.read(recorded, topic)
+	in, err := o.read(recorded, topic)
 	if err != nil {
 		return nil, nil, err
 	}

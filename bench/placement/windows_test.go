@@ -23,7 +23,7 @@ var (
 )
 
 func busiestOn(t *testing.T, partitions int, routing *deploy.Plan, minutes ...[]float64) *Window {
-	w, _, err := BusiestWindow(byMinute(t, minutes...), partition.Topic{Partitions: partitions}, routing, Records)
+	w, _, err := BusiestWindow(byMinute(t, minutes...), partition.Topic{Partitions: partitions}, routing, WindowOptions{By: Records})
 	assert.NilError(t, err)
 	return w
 }

@@ -87,7 +87,7 @@ func TestOtherGroupHasPlainConsumers(t *testing.T) {
 
 func TestBurstInATimeline(t *testing.T) {
 	topic := topicWith(t, "java").Resized(4)
-	ofPartition, _, err := placement.BusiestWindow(bucketed(t, 60), topic, nil, placement.Records)
+	ofPartition, _, err := placement.BusiestWindow(bucketed(t, 60), topic, nil, placement.WindowOptions{By: placement.Records})
 	assert.NilError(t, err)
 	assert.DeepEqual(t, []any{ofPartition.Partition, ofPartition.Start},
 		[]any{int(topic.Client.Place([]byte("0"), 4)), time.Unix(180, 0)}, rounding)

@@ -115,7 +115,7 @@ func TestBursts(t *testing.T) {
 		"a short session at night":    {[]stream{busy, {"owl", 1, 3000, 3030, 1, 1}}, 0},
 		"a session in sparse traffic": {[]stream{{"u", 500, 0, 3600, 6, 1}, {"owl", 1, 3000, 3010, 1, 1}}, 0},
 	} {
-		partition, doubts, err := placement.BusiestWindow(trace(t, 0, c.streams...), java(t).Resized(4), nil, placement.Records)
+		partition, doubts, err := placement.BusiestWindow(trace(t, 0, c.streams...), java(t).Resized(4), nil, placement.WindowOptions{By: placement.Records})
 		assert.NilError(t, err)
 		partition = cmp.Or(partition, &placement.Window{Seconds: 3600}) // One window covers all of the sparse traffic.
 		key := partition.Burst
@@ -195,7 +195,7 @@ func TestCoarseTimesHideBursts(t *testing.T) {
 			assert.Check(t, f.Duration > 0, "%+v", load)
 			assert.Check(t, finding.Blocked(load.Findings) == blocked && load.Fits != blocked, "%+v", load)
 		}
-		_, doubts, err := placement.BusiestWindow(coarse, java(t).Resized(4), nil, placement.Records)
+		_, doubts, err := placement.BusiestWindow(coarse, java(t).Resized(4), nil, placement.WindowOptions{By: placement.Records})
 		assert.NilError(t, err)
 		f, _ := finding.Find(doubts, finding.HiddenBursts)
 		assert.Check(t, f.Duration > 0, doubts)
@@ -214,7 +214,7 @@ func TestMissingTimesHideNoBurst(t *testing.T) {
 		assert.NilError(t, err)
 		load, err := deployed.Apply(recorded, java(t))
 		assert.NilError(t, err)
-		_, doubts, err := placement.BusiestWindow(recorded, java(t).Resized(4), nil, placement.Records)
+		_, doubts, err := placement.BusiestWindow(recorded, java(t).Resized(4), nil, placement.WindowOptions{By: placement.Records})
 		assert.NilError(t, err)
 		e := bench.Experiment{Traffic: recorded, Topic: java(t).Resized(4), Group: bench.Group{Service: sim.Service{Rate: d.ConsumerRate}}}
 		compared, err := bench.AtPeak(e, bench.PeakOptions{PeakRate: d.PeakRate})
@@ -239,7 +239,7 @@ func TestBurstOfManyKeys(t *testing.T) {
 	}
 	recorded, err := traffic.FromRecords(slices.Values(records))
 	assert.NilError(t, err)
-	partition, _, err := placement.BusiestWindow(recorded, topic, nil, placement.Records)
+	partition, _, err := placement.BusiestWindow(recorded, topic, nil, placement.WindowOptions{By: placement.Records})
 	assert.NilError(t, err)
 	assert.Check(t, partition.Burst.Share == 0 && partition.Partition == 2 && scalar.EqualWithinAbs(partition.Imbalance/4, 0.625, 0.03), "%+v", partition)
 }

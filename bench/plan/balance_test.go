@@ -42,7 +42,7 @@ func TestNullKeysCountInEveryWindow(t *testing.T) {
 	recorded, err := traffic.FromRecords(slices.Values(records))
 	assert.NilError(t, err)
 
-	window, _, err := placement.BusiestWindow(recorded, topic, nil, placement.Records)
+	window, _, err := placement.BusiestWindow(recorded, topic, nil, placement.WindowOptions{By: placement.Records})
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinAbs(window.Imbalance, 2.5, 0.01), window.Imbalance)
 	assert.Check(t, window.Start.Unix() == 120 && window.Seconds == 60, "%+v", window)

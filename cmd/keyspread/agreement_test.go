@@ -198,7 +198,7 @@ func TestOverflowHasOneSetOfFigures(t *testing.T) {
 }
 
 func TestComparisonFitsTheWidth(t *testing.T) {
-	for _, input := range []string{"testdata/faults/orders.csv", "example:wikipedia"} {
+	for _, input := range []string{"testdata/faults/orders.csv", "example:wikipedia --tenant tenant"} {
 		output := quickShell(t, ".", "keyspread simulate -p 12 --rate 6k/s --consumer-rate 1k/s "+input)
 		checkWidth(t, output)
 	}

@@ -176,6 +176,9 @@ func checkAgainstSimulate(t *testing.T, output string) map[string][]*benchfmt.Re
 			continue
 		}
 		command := "keyspread simulate workloads/" + workload + ".yaml --format bench"
+		if workload == "wikipedia" { // The standard workload has the wikis as tenants.
+			command += " --tenant tenant"
+		}
 		simulated := readResults(t, shell(t, resultsDirectory, command))
 		// In a scenario, a hash is the client of the topic, and not a strategy.
 		if i := slices.IndexFunc(results, isOfStrategy("jump")); i >= 0 {

@@ -225,9 +225,9 @@ func TestReviewDecides(t *testing.T) {
 		says   string // matches the problem, the action and the facts
 		charts string
 	}{
-		"demo": {demo + " --allow-reorder", document.Overloaded, `editor-603.*overflow.*Keep 12 partitions and 12 consumers.*Any key can lose its order`,
+		"demo": {demo + " --tenant tenant --allow-reorder", document.Overloaded, `editor-603.*overflow.*Keep 12 partitions and 12 consumers.*Any key can lose its order`,
 			"remedies balance traffic capacity lag tenants"},
-		"no plan": {demo + " --tenant -", document.Overloaded, `No option both keeps up and keeps every key in order.*one of the options below`,
+		"no plan": {demo, document.Overloaded, `No option both keeps up and keeps every key in order.*one of the options below`,
 			"remedies balance traffic capacity lag"},
 		"healthy": {airports + "9000/s", document.Fine, `Keep 12 partitions.*Every key stays in order`,
 			"balance churn traffic capacity"},

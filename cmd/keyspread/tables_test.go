@@ -27,7 +27,7 @@ func TestPlanAndSimulateShowOneTable(t *testing.T) {
 		input, planFlags, choice, strategy string
 		highest                            float64
 	}{
-		{"example:wikipedia -p 12 --consumer-rate 0.3/s", "--to 12 --choice salted", "salted", "{salted: {chosen: true}}", 0.8},
+		{"example:wikipedia --peak-window 1m -p 12 --consumer-rate 0.3/s", "--to 12 --choice salted", "salted", "{salted: {chosen: true}}", 0.8},
 		{"tenants.csv -p 16 --rate 4k/s --processing-time 2ms", "--allow-reorder", "salted", "{salted: {chosen: true}}", 0.69},
 		{"zipf:0.99,keys=100k -p 12 --rate 6k/s --consumer-rate 1k/s", "", "isolated", "isolated", 0.72},
 		{"feeds.csv -p 6 --rate 4200/s --consumer-rate 1k/s", "", "pinned", "pinned", 0.78},

@@ -49,8 +49,8 @@ type testPage struct {
 const wikipedia = "plan example:wikipedia -p 12 --rate 6000/s --consumer-rate 1000/s"
 
 var testPages = []testPage{
-	{name: "review", charts: true, status: "Overloaded", command: wikipedia + " --allow-reorder"},
-	{name: "no-plan", charts: true, status: "Overloaded", exit: exitCheckFailed, command: wikipedia + " --tenant -"},
+	{name: "review", charts: true, status: "Overloaded", command: wikipedia + " --tenant tenant --allow-reorder"},
+	{name: "no-plan", charts: true, status: "Overloaded", exit: exitCheckFailed, command: wikipedia},
 	{name: "healthy", charts: true, status: "Fine",
 		command: "plan example:airports -p 12 --rate 9000/s --consumer-rate 2500/s"},
 	{name: "described", charts: true, status: "Fine",

@@ -101,6 +101,7 @@ type checker struct {
 	window  time.Duration    // in which the utilisation was judged; 0 without one
 
 	traffic        *traffic.Traffic // has the keys
+	inputWindow    time.Duration    // as in formats.Input.Window
 	scan           *profile.Scan    // nil unless they come from a topic
 	newest         []formats.Placed
 	missalted      partition.Name
@@ -114,6 +115,7 @@ func newChecker(c *Contract, keys *keytable.Table, o Options) *checker {
 	k.traffic = &traffic.Traffic{Keys: k.keys}
 	if o.Input != nil {
 		k.traffic = o.Input.Traffic
+		k.inputWindow = o.Input.Window()
 		k.scan = o.Input.Scan
 		k.newest = o.Input.Newest
 		k.missalted = o.Input.Missalted

@@ -85,7 +85,8 @@ func (k *checker) findBursts() {
 	}
 	routing := k.routing(k.checked.Partitions)
 	// The only error is a routing that cannot be applied, which maxImbalance reports.
-	busiest, doubts, _ := placement.BusiestWindow(k.traffic, k.checked, routing, cmp.Or(k.By, placement.Records))
+	windows := placement.WindowOptions{By: cmp.Or(k.By, placement.Records), Window: k.inputWindow}
+	busiest, doubts, _ := placement.BusiestWindow(k.traffic, k.checked, routing, windows)
 	k.warn(doubts...)
 	k.busiest = *cmp.Or(busiest, new(placement.Window))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
@@ -66,7 +67,10 @@ func (q *Question) ReadKeys(ctx context.Context) (*input.Result, error) {
 		if q.Demand.By != placement.Bytes && q.Mean == "" {
 			options.Files.Rate = q.Demand.PeakRate
 		}
+		options.Files = scenario.InputOptions(q.Path, options.Files)
 	})
+	window := q.Source.Options().Files.Windows.Window
+	q.Demand.WindowSeconds = cmp.Or(q.Demand.WindowSeconds, window.Seconds())
 	in, err := q.Source.ReadKeys(ctx, q.Path, q.Settings, formats.Rows)
 	if err != nil {
 		return nil, err
@@ -79,7 +83,6 @@ func (q *Question) ReadKeys(ctx context.Context) (*input.Result, error) {
 		return nil, err
 	}
 	q.Mean = ""
-	window := q.Source.Options().Files.Windows.Window
 	in.Traffic.Findings = finding.Merge(in.Traffic.Findings, in.Traffic.BucketFindings(window))
 	q.Demand.LiveBytes = q.liveBytes(in.Input)
 	return in, nil

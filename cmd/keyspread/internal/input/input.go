@@ -193,12 +193,11 @@ func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings,
 		return r.scenarioKeys(ctx, path, stated)
 	}
 	return ReadFile(ctx, r, path, func(file io.Reader, name string) (*Result, error) {
-		options := r.options.Files
+		options := scenario.InputOptions(path, r.options.Files)
 		options.Stated = stated
 		options.Times = times
 		if strings.HasPrefix(path, scenario.ExamplePrefix) {
 			options.Note = nil // The format of an example is not in doubt.
-			options.Complete = true
 		}
 		if r.IsRepeatable(path) {
 			options.Reopen = func() (io.ReadCloser, error) {

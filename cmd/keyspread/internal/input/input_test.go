@@ -160,3 +160,24 @@ func TestCopyOfATopicServesTemplates(t *testing.T) {
 		assert.Equal(t, fields[i].Today, today, fields[i].Name)
 	}
 }
+
+func TestDefaultsOfAnExample(t *testing.T) {
+	read := func(path string, files formats.Options) *Result {
+		in, err := testReader(t, "", Options{Files: files}).ReadKeys(t.Context(), path, formats.Settings{}, formats.NoTimes)
+		assert.NilError(t, err)
+		return in
+	}
+	edits := read("example:wikipedia", formats.Options{})
+	assert.Equal(t, edits.Window(), time.Hour)
+	assert.Equal(t, edits.Traffic.Keys.Tenant(0), "")
+
+	stated := formats.Options{Columns: formats.Columns{Tenant: "tenant"}}
+	stated.Windows.Window = 5 * time.Minute
+	edits = read("example:wikipedia", stated)
+	assert.Equal(t, edits.Window(), 5*time.Minute)
+	assert.Check(t, edits.Traffic.Keys.Tenant(0) != "")
+
+	flights := read("example:flights", formats.Options{})
+	assert.Equal(t, flights.Window(), time.Duration(0))
+	assert.Check(t, flights.Traffic.Keys.Tenant(0) != "")
+}

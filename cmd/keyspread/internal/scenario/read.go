@@ -307,7 +307,7 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 	o.Files.Stated = s.stated(d)
 	o.Files.Note = o.Note
 	o.Files.Coverage = cmp.Or(o.Files.Coverage, float64(s.Workload.Coverage))
-	o.Files.Complete = strings.HasPrefix(name, ExamplePrefix)
+	o.Files = InputOptions(name, o.Files)
 	o.Files.Rate = float64(s.Workload.Rate)
 	if path == tracePath {
 		o.Files.Times = formats.Replay

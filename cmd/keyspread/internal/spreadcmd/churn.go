@@ -162,7 +162,7 @@ func (o *ChurnRequest) read(ctx context.Context, path string, stated formats.Set
 	if err != nil {
 		return nil, err
 	}
-	d := plan.Demand{PeakRate: o.Effects.Rate}
+	d := plan.Demand{PeakRate: o.Effects.Rate, WindowSeconds: in.Window().Seconds()}
 	err = o.Mean.RaiseToPeak(&d, in.Traffic)
 	o.Effects.Rate = d.PeakRate
 	return in, err

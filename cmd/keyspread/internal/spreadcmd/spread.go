@@ -180,7 +180,8 @@ func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *
 			continue
 		}
 		var doubts []finding.Finding
-		if b.BusiestWindow, doubts, err = placement.BusiestWindow(t, topic, nil, b.By); err != nil {
+		windows := placement.WindowOptions{By: b.By, Window: in.Window()}
+		if b.BusiestWindow, doubts, err = placement.BusiestWindow(t, topic, nil, windows); err != nil {
 			return err
 		}
 		if b.BusiestWindow != nil {

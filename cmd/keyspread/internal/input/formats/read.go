@@ -170,6 +170,9 @@ type Input struct {
 	Findings []finding.Finding
 }
 
+// Window returns the length of the windows for which the input was read. Zero stands for the usual minute.
+func (in *Input) Window() time.Duration { return in.given.Windows.Window }
+
 // Load reads keys with their counts, or the loads of partitions. The input must be uncompressed; see [Open]. The name
 // is used for messages and format detection, and "-" means standard input.
 //
