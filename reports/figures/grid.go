@@ -1,15 +1,13 @@
 package figures
 
 import (
-	"errors"
 	"fmt"
 	"image/color"
 	"math"
 	"slices"
 
-	xfont "golang.org/x/image/font"
-	"gonum.org/v1/plot/text"
 	"gonum.org/v1/plot/vg"
+	"gonum.org/v1/plot/vg/draw"
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
@@ -17,17 +15,18 @@ import (
 
 // The layout of a grid.
 const (
-	minCell, maxCell = 66, 150 // The narrowest cell holds a note such as "+12 consumers".
+	minCell, maxCell = 88, 190 // The narrowest cell holds a note such as "+12 consumers".
 	cellGap          = 2
-	cellPadding      = 2
-	valueLine        = 15
-	noteLine         = 11
+	cellPadding      = 1.5
+	valueLine        = 16
+	noteLine         = 14
+	maxStretch       = 30 // what a row may grow by to fill a slide
 )
 
-var (
-	cellStyle     = style(13, ink, xfont.WeightBold)
-	cellNoteStyle = style(10, ink, xfont.WeightNormal)
-)
+// tints lie behind text. Red is dark, so that an overload stands out in greyscale too.
+var tints = map[document.Tone]color.NRGBA{
+	"": pale, document.Fine: rgb(0xd3ece5), document.AtRisk: rgb(0xf8d583), document.Overloaded: red,
+}
 
 // A gridPart is the columns of a grid that stand side by side, with the rows that have a value in any of them.
 type gridPart struct {
@@ -42,22 +41,19 @@ func (c *canvas) grid(chart *document.Chart) error {
 	if err := checkGrid(g); err != nil {
 		return err
 	}
-	legend := toneLegend()
-	for i, tone := range []document.Tone{document.Fine, document.AtRisk, document.Overloaded} {
-		legend[i].line.Color = toneTints[tone]
-	}
-	c.legend(legend...)
+	c.legend(swatch("within the target", tints[document.Fine]), swatch("above the target", tints[document.AtRisk]),
+		swatch("overloaded", tints[document.Overloaded]))
 
 	var names vg.Length
 	for _, row := range g.Rows {
-		names = max(names, legendStyle.Width(c.escape(row.Name)), cellNoteStyle.Width(c.escape(row.Remark)))
+		names = max(names, labelStyle.width(c.escape(row.Name)), smallStyle.width(c.escape(row.Remark)))
 	}
-	names = min(names+barGap, 0.4*c.Size().X)
+	names = min(names+tickGap, 0.4*c.Size().X)
 	room := c.Size().X - names
 	fitting := min(len(g.Columns), max(1, int(room/minCell)))
 	for from := 0; from < len(g.Columns); {
 		to := partEnd(g.Columns, from, fitting)
-		c.gridPart(gridPart{partOf(g, from, to), chart.Limit, names, min(room/vg.Length(fitting), maxCell)})
+		c.gridPart(gridPart{partOf(g, from, to), chart.Limit, names, min(room/vg.Length(fitting), maxCell)}, fitting == len(g.Columns))
 		from = to
 	}
 	return nil
@@ -65,7 +61,7 @@ func (c *canvas) grid(chart *document.Chart) error {
 
 func checkGrid(g document.Grid) error {
 	if len(g.Rows) == 0 || len(g.Columns) == 0 {
-		return errors.New("the chart has no data")
+		return errNoData
 	}
 	for _, row := range g.Rows {
 		if len(row.Cells) != len(g.Columns) {
@@ -104,29 +100,41 @@ func partOf(g document.Grid, from, to int) document.Grid {
 	return part
 }
 
-func (c *canvas) gridPart(p gridPart) {
+func gridRowHeight(row document.GridRow) vg.Length {
+	notes := min(1, len(row.Remark))
+	for _, cell := range row.Cells {
+		notes = max(notes, len(cell.Notes))
+	}
+	return valueLine + noteLine*vg.Length(notes) + 2*cellPadding + cellGap
+}
+
+// gridPart draws a part. If it is the only one, it fills the slide.
+func (c *canvas) gridPart(p gridPart, only bool) {
 	c.gridHeadings(p)
-	for _, row := range p.Rows {
-		notes := min(1, len(row.Remark))
-		for _, cell := range row.Cells {
-			notes = max(notes, len(cell.Notes))
+	var stretch vg.Length
+	if c.slide && only {
+		spare := c.Size().Y - captionGap
+		for _, row := range p.Rows {
+			spare -= gridRowHeight(row)
 		}
+		stretch = clamp(spare/vg.Length(len(p.Rows)), 0, maxStretch)
+	}
+	for _, row := range p.Rows {
 		top := c.Max.Y
-		c.Max.Y -= valueLine + noteLine*vg.Length(notes) + 2*cellPadding + cellGap
+		c.Max.Y -= gridRowHeight(row) + stretch
 		c.StrokeLine2(gridLine, c.Min.X, c.Max.Y, c.cellLeft(p, len(p.Columns)), c.Max.Y)
 
-		y := top - cellPadding - valueLine/2 - 1
-		name, remark := rowStyle(document.BarRow{Bound: row.Bound}), cellNoteStyle
-		remark.Color = muted
-		c.write(name, c.Min.X, y, fit(c.escape(row.Name), name, p.names-wordGap))
-		c.write(remark, c.Min.X, y-noteLine, fit(c.escape(row.Remark), remark, p.names-wordGap))
+		y := (top + c.Max.Y + noteLine*vg.Length(min(1, len(row.Remark)))) / 2
+		name := rowStyle(document.BarRow{Bound: row.Bound}, labelStyle.size)
+		c.write(name, c.Min.X, y, draw.XLeft, name.fit(c.escape(row.Name), p.names-wordGap))
+		c.write(smallStyle, c.Min.X, y-noteLine, draw.XLeft, smallStyle.fit(c.escape(row.Remark), p.names-wordGap))
 		for i, cell := range row.Cells {
 			if hasValue(cell) {
 				c.gridCell(p, row, i, rectangle(c.cellLeft(p, i), c.Max.Y+cellGap/2, c.cellLeft(p, i+1)-cellGap, top-cellGap/2))
 			}
 		}
 	}
-	c.Max.Y -= 2 * captionGap
+	c.Max.Y -= captionGap
 }
 
 func (c *canvas) cellLeft(p gridPart, column int) vg.Length {
@@ -135,17 +143,15 @@ func (c *canvas) cellLeft(p gridPart, column int) vg.Length {
 
 // gridHeadings writes each title once above its columns, and each label above its own column.
 func (c *canvas) gridHeadings(p gridPart) {
-	label := cellNoteStyle
-	label.Color = muted
 	y := c.Max.Y - valueLine/2
 	c.Max.Y -= valueLine + noteLine + captionGap
 	first := 0
 	for i, column := range p.Columns {
 		right := c.cellLeft(p, i+1) - cellGap
-		c.centre(label, c.cellLeft(p, i), right, y-noteLine-1, column.Caption())
+		c.centre(smallStyle, c.cellLeft(p, i), right, y-noteLine-1, column.Caption())
 		if i+1 == len(p.Columns) || p.Columns[i+1].Title != column.Title {
-			c.centre(noteStyle, c.cellLeft(p, first), right, y, column.Title)
-			c.StrokeLine2(leaderLine, c.cellLeft(p, first), c.Max.Y+1, right, c.Max.Y+1)
+			c.centre(headingStyle, c.cellLeft(p, first), right, y, column.Title)
+			c.StrokeLine2(axisLine, c.cellLeft(p, first), c.Max.Y+1, right, c.Max.Y+1)
 			first = i + 1
 		}
 	}
@@ -157,32 +163,29 @@ func (c *canvas) gridCell(p gridPart, row document.GridRow, i int, area vg.Recta
 	if column.Utilisations {
 		value, tone = units.FormatUtilisation(cell.Value, p.limit), document.ToneOf(cell.Value, p.limit)
 	}
-	fill, pen := toneTints[tone], color.Color(ink)
+	fill, pen := tints[tone], ink
 	switch {
 	case row.Bound:
-		fill, pen = lilac, keyColour
+		fill, pen = mix(purple, white, 0.78), mix(purple, ink, 0.6)
 	case tone == document.Overloaded:
-		pen = color.White
+		pen = white
 	}
-	c.SetColor(fill)
-	c.Fill(area.Path())
+	c.fill(area, fill)
 
-	valueStyle, noteStyle := cellStyle, cellNoteStyle
-	valueStyle.Color, noteStyle.Color = pen, pen
 	y := (area.Min.Y+area.Max.Y)/2 + noteLine*vg.Length(len(cell.Notes))/2
-	c.centre(valueStyle, area.Min.X, area.Max.X, y, value)
+	c.centre(headingStyle.in(pen), area.Min.X, area.Max.X, y, value)
 	for _, note := range cell.Notes {
 		y -= noteLine
-		c.centre(noteStyle, area.Min.X, area.Max.X, y, note)
+		c.centre(smallStyle.in(pen), area.Min.X, area.Max.X, y, note)
 	}
 	c.hover(area, append([]string{row.Name + ", " + column.Title, column.Label + " " + value}, cell.Notes...)...)
 }
 
-// centre is like [canvas.write] for text that stands midway between two edges.
-func (c *canvas) centre(style text.Style, left, right, y vg.Length, s string) {
-	const smallest = 0.85 // A slightly smaller text reads better than a truncated one.
-	s = c.escape(s)
-	style.Font.Size *= max(smallest, min(1, (right-left-2*cellPadding)/style.Width(s)))
-	s = fit(s, style, right-left)
-	c.write(style, (left+right-style.Width(s))/2, y, s)
+// centre writes a line midway between two edges. Slightly smaller type reads better than a shortened text.
+func (c *canvas) centre(style style, left, right, y vg.Length, text string) {
+	text = c.escape(text)
+	if style.width(text) > right-left {
+		style.size = minType
+	}
+	c.write(style, (left+right)/2, y, draw.XCenter, style.fit(text, right-left))
 }

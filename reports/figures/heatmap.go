@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"image/color"
-	"math"
 
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/mat"
@@ -81,13 +80,11 @@ type heatPlot struct {
 	*document.HeatMap
 }
 
-// bounds returns the area of the bins from column j up to but excluding end. It has whole coordinates, which
-// avoids seams between bins.
-func (h heatPlot) bounds(g heatGrid, i, j, end int) vg.Rectangle {
-	whole := func(x vg.Length) vg.Length { return vg.Length(math.Round(float64(x))) }
-	x := func(j int) vg.Length { return whole(h.X(min(1, float64(j*g.columnBin)/float64(h.Columns)))) }
-	y := func(i int) vg.Length { return whole(max(h.Min.Y, h.y(0.5-float64(i*g.rowBin)))) }
-	return rectangle(x(j), y(i), x(end), y(i+1))
+// bounds returns the area of a bin.
+func (h heatPlot) bounds(g heatGrid, i, j int) vg.Rectangle {
+	x := func(j int) vg.Length { return onPixel(h.x.at(float64(min(j*g.columnBin, h.Columns)) - 0.5)) }
+	y := func(i int) vg.Length { return onPixel(h.y.at(float64(min(i*g.rowBin, h.Rows)) - 0.5)) }
+	return rectangle(x(j), y(i), x(j+1), y(i+1))
 }
 
 func (c *canvas) heatMap(chart *document.Chart) error {
@@ -107,18 +104,6 @@ func (c *canvas) heatMap(chart *document.Chart) error {
 	if g.used() > 2000 { // Such detail is noise, and makes the file large.
 		g = binCells(m, ceilDiv(m.Rows, 40), ceilDiv(m.Columns, 50))
 	}
-	p := newPlot(chart.X, chart.Y)
-	p.X.Min = -0.5
-	p.X.Max = float64(m.Columns) - 0.5
-	p.X.Tick.Marker = indexTicks(0, m.Columns)
-	downwards := indexTicks(0, m.Rows)
-	for i := range downwards {
-		downwards[i].Value *= -1
-	}
-	p.Y.Min = 0.5 - float64(m.Rows)
-	p.Y.Max = 0.5
-	p.Y.Tick.Marker = downwards
-
 	colour, legend := heatColours(g)
 	c.legend(legend...)
 	label := chart.Y.Caption()
@@ -126,55 +111,64 @@ func (c *canvas) heatMap(chart *document.Chart) error {
 		label += fmt.Sprintf(" (each cell is the sum of %d × %d)", g.rowBin, g.columnBin)
 	}
 	c.caption(label, axisStyle)
-	h := heatPlot{c.plot(p, min(c.plotHeight(), rowsHeight(m.Rows)), chart.X.Caption()), m}
-	c.fillCells(h, g, colour)
+	xLabel := c.block(chart.X.Caption(), axisStyle, c.Size().X, 2)
+	left := c.Min.X + axisStyle.width(units.FormatCount(int64(m.Rows))) + tickGap
+	h := heatPlot{HeatMap: m}
+	h.Rectangle = rectangle(left, c.Max.Y-c.plotHeight(axisHeight(xLabel)), c.Max.X, c.Max.Y)
+	h.x, h.y = indexScale(m.Columns, h.Min.X, h.Max.X), indexScale(m.Rows, h.Max.Y, h.Min.Y)
+	c.fill(h.Rectangle, pale)
+	rows, columns := g.Dims()
+	c.fillCells(rows, columns, func(i, j int) (vg.Rectangle, color.Color) { return h.bounds(g, i, j), colour(i, j) })
+	c.yTicks(h.frame, h.y.indexTicks(axisStyle.size))
+	c.xAxis(h.frame, h.x.indexTicks(axisStyle.width(units.FormatCount(int64(m.Columns)))+sectionGap))
 	c.labelCells(h, g)
 	c.hoverCells(chart, h, g)
+	c.xLabel(h.frame, xLabel)
 	return nil
 }
 
-// fillCells draws one path per colour, and joins equal neighbours in a row.
-func (c *canvas) fillCells(h heatPlot, g heatGrid, colour func(i, j int) color.Color) {
-	rows, columns := g.Dims()
-	order, paths := []color.Color{pale}, map[color.Color]vg.Path{pale: h.Rectangle.Path()}
+// fillCells draws one path per colour, and joins equal neighbours in a row. A cell without a colour stays empty.
+func (c *canvas) fillCells(rows, columns int, cell func(i, j int) (vg.Rectangle, color.Color)) {
+	var order []color.Color
+	paths := map[color.Color]vg.Path{}
 	for i := range rows {
-		for j, end := 0, 0; j < columns; j = end {
-			fill := colour(i, j)
-			for end < columns && colour(i, end) == fill {
-				end++
+		for j := 0; j < columns; {
+			area, fill := cell(i, j)
+			for j++; j < columns; j++ {
+				next, nextFill := cell(i, j)
+				if nextFill != fill {
+					break
+				}
+				area.Max.X = next.Max.X
 			}
 			if fill == nil {
 				continue
-			} else if paths[fill] == nil {
+			}
+			if paths[fill] == nil {
 				order = append(order, fill)
 			}
-			paths[fill] = append(paths[fill], h.bounds(g, i, j, end).Path()...)
+			paths[fill] = append(paths[fill], area.Path()...)
 		}
 	}
 	for _, fill := range order {
-		c.SetColor(fill)
-		c.Fill(paths[fill])
+		c.fillPath(paths[fill], fill)
 	}
 }
 
 // labelCells writes the value into each cell if there is room.
 func (c *canvas) labelCells(h heatPlot, g heatGrid) {
-	style, peak := tickStyle, mat.Max(g.Dense)
-	style.Font.Size = 10
-	style.XAlign = draw.XCenter
-	style.YAlign = draw.YCenter
-	room := h.bounds(g, 0, 0, 1).Size()
-	if room.Y < 13 || room.X < style.Width(units.KindCount.Format(peak))+6 || g.used() > maxRegions {
+	peak := mat.Max(g.Dense)
+	room := h.bounds(g, 0, 0).Size()
+	if room.Y < smallStyle.leading() || room.X < smallStyle.width(units.KindCount.Format(peak))+wordGap || g.used() > maxRegions {
 		return
 	}
 	for n, value := range g.RawMatrix().Data {
-		i, j := n/g.RawMatrix().Cols, n%g.RawMatrix().Cols
-		style.Color = ink
+		style := smallStyle.in(ink)
 		if value >= 0.6*peak {
-			style.Color = color.White
+			style.colour = white
 		}
-		if r := h.bounds(g, i, j, j+1); value > 0 {
-			c.FillText(style, r.Min.Add(r.Size().Scale(0.5)), units.KindCount.Format(value))
+		if at := middle(h.bounds(g, n/g.RawMatrix().Cols, n%g.RawMatrix().Cols)); value > 0 {
+			c.write(style, at.X, at.Y, draw.XCenter, units.KindCount.Format(value))
 		}
 	}
 }
@@ -198,6 +192,6 @@ func (c *canvas) hoverCells(chart *document.Chart, h heatPlot, g heatGrid) {
 		left, right := j*g.columnBin, min((j+1)*g.columnBin, h.Columns)
 		row, column := span(chart.Y, top, bottom), span(chart.X, left, right)
 		amount := quantity(document.CountAxis("key"), value)
-		c.hover(h.bounds(g, i, j, j+1), row+", "+column+": "+amount)
+		c.hover(h.bounds(g, i, j), row+", "+column+": "+amount)
 	}
 }

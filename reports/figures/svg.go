@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"html"
+	"math"
 	"strings"
 
 	"gonum.org/v1/plot/font"
@@ -45,7 +46,7 @@ func (c *svgCanvas) markup(tag string) {
 // Embedding the font would add 400 kB per weight.
 func (c *svgCanvas) FillString(face font.Face, at vg.Point, s string) {
 	width := face.Width(s)
-	if len(s) <= 10 || strings.ContainsFunc(s, func(r rune) bool { return !drawable(face, r) }) {
+	if len(s) <= 10 || strings.ContainsFunc(s, missing) {
 		width = 0
 	}
 	c.widths = append(c.widths, width)
@@ -62,8 +63,8 @@ func (c *svgCanvas) region(r vg.Rectangle, title string) {
 var inheritedStyle = strings.NewReplacer("\n\t"+`style="font-family:Liberation Sans;font-variant:normal;`, ` style="`,
 	"font-weight:normal;", "", "font-style:normal;", "")
 
-// element returns the svg element. Screen readers announce the name.
-func (c *svgCanvas) element(width, height vg.Length, name string) []byte {
+// element returns the svg element, in which a point of the drawing has zoom pixels. Screen readers announce the name.
+func (c *svgCanvas) element(width, height, zoom vg.Length, name string) []byte {
 	c.markup("")
 	// Drawn text is escaped, so these patterns match only markup.
 	texts := strings.Split(c.body.String(), "<text ")
@@ -78,7 +79,8 @@ func (c *svgCanvas) element(width, height vg.Length, name string) []byte {
 		`viewBox="0 0 %[1]g %[2]g" role="img" aria-label="%[3]s" stroke-linejoin="round" `+
 		`font-family="Liberation Sans,Arial,Helvetica,sans-serif">
 <rect width="%[1]g" height="%[2]g" fill="#fff"/>
+<g transform="scale(%.5[6]g)">
 %[4]s<g fill="none" pointer-events="all">
-%[5]s</g></svg>
-`, width, height, html.EscapeString(name), strings.Join(texts, "<text "), &c.regions)
+%[5]s</g></g></svg>
+`, width, math.Ceil(float64(height)), html.EscapeString(name), strings.Join(texts, "<text "), &c.regions, zoom)
 }

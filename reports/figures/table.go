@@ -2,15 +2,11 @@ package figures
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"image/color"
 	"math"
 	"slices"
 	"strings"
 
-	xfont "golang.org/x/image/font"
-	"gonum.org/v1/plot/text"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 
@@ -20,190 +16,340 @@ import (
 
 // The layout of a bar table.
 const (
-	columnGap = 20 // A bar is further from the next column's values than from its own.
-	wordGap   = 4
-	barGap    = 7
-	maxTitle  = 100 // A longer title of a column is wrapped.
-	// With less room for the names or for a column's bars, the columns go below each other.
-	minNames, minBars = 150, 30
+	columnGap = 14 // A bar is further from the next column's values than from its own.
+	// With less room for the names, for a column or for its bars, the columns go below each other.
+	minNames, minColumn, minTextColumn, minBars = 150, 88, 210, 24
 	// The bars of utilisations are this many times as long as the others, because they have the limit and ranges.
-	firstBars = 2.5
-	// Rows grow to fill a slide, but lower rows would crowd the text, and higher ones would look like a list.
-	minRow, maxRow = 15, 28
-	nameLine       = 14 // the height of each further line of a name
-	groupHeading   = 23
+	firstBars = 3.5
+	// Rows get padding to fill a slide. With less, the text would be crowded, and with more, the rows would fall apart.
+	minPadding, compactPadding, maxPadding = 1, 6, 44
+	markWidth                              = 16 // of the colour before a name
+	groupHeading                           = 22
+	limitLabels                            = 19 // the height of the labels of capacity and the target
 )
 
-// A tableColumn is a column with its measures. From left to right, a column has values, remarks and bars. No text
+// A table is a bar table with its measures.
+type table struct {
+	rows      []document.BarRow
+	columns   []*tableColumn
+	size      vg.Length // of the type
+	nameLines int       // the most that a name may take
+	indent    vg.Length // of the names, after their colours
+	names     vg.Length // their width, with the indent
+}
+
+// A tableColumn is a column with its measures. From left to right, a column has values, ranges, bars and notes. No text
 // stands among the bars, so no line can cross a value, or seem to be labelled by one.
 type tableColumn struct {
 	document.BarColumn
-	index                     int
-	limit                     float64   // 0 unless the column holds utilisations
-	scale                     float64   // the value at the right end
-	values, suffixes, remarks vg.Length // the widths of the texts
-	left, right               vg.Length
+	index                           int
+	limit                           float64   // 0 unless the column holds utilisations
+	end                             float64   // of the scale
+	values, suffixes, ranges, notes vg.Length // the widths of the texts, with the gaps before them
+	left, right                     vg.Length
 }
 
 func (col *tableColumn) textWidth() vg.Length {
-	return col.values + col.suffixes + col.remarks + barGap
+	return col.values + col.suffixes + col.ranges + tickGap + col.notes
 }
 
 func (col *tableColumn) x(value float64) vg.Length {
-	zero := col.left + col.textWidth()
-	return zero + vg.Length(value/cmp.Or(col.scale, 1))*max(0, col.right-zero)
+	zero := col.left + col.textWidth() - col.notes
+	if col.cuts(value) {
+		value = col.end
+	}
+	return scale{high: col.end, start: zero, end: max(zero, col.right-col.notes)}.at(min(value, col.end))
 }
 
-// weight is the length of the column's bars, relative to those of other columns.
+func (col *tableColumn) cuts(value float64) bool { return col.limit > 0 && value > cutAbove }
+
+// weight is the column's part of the spare width.
 func (col *tableColumn) weight() vg.Length {
-	if col.limit > 0 {
+	switch {
+	case col.limit > 0:
 		return firstBars
+	case col.TextOnly:
+		return 0.2
 	}
 	return 1
 }
 
-// boundLine differs between the first column and the others, because the legend must tell their bounds apart.
-func (col *tableColumn) boundLine() draw.LineStyle {
-	return boundLines[min(col.index, len(boundLines)-1)]
-}
-
-// texts returns the value of a cell, and what follows the suffix, such as "180%" and "(166–226)".
-func (col *tableColumn) texts(cell document.BarCell) (value, remark string) {
-	switch {
-	case math.IsNaN(cell.Value):
-		return "–", cell.Note
-	case col.limit > 0:
-		value = units.FormatUtilisation(cell.Value, col.limit)
-	default:
-		value = col.Unit.Format(cell.Value)
+func (col *tableColumn) leastWidth() vg.Length {
+	if col.TextOnly {
+		return max(minColumn, min(col.values, minTextColumn))
 	}
-	end := col.Unit.Format
-	if col.Unit == units.KindShare {
-		end = func(x float64) string { return units.BarePercent(x, col.limit) }
-	}
-	low, high := end(cell.Low), end(cell.High)
-	if low == high {
-		return value, cell.Note
-	}
-	return value, strings.TrimSpace(fmt.Sprintf("(%s–%s) %s", low, high, cell.Note))
-}
-
-// checkRange rejects a range that an axis cannot show. Two zeros mean that there is no range.
-func checkRange(axis document.Axis, low, high float64) error {
-	if low == 0 && high == 0 {
-		return nil
-	}
-	if low > high {
-		return fmt.Errorf("the axis %q cannot show the range from %g to %g", axis.Caption(), low, high)
-	}
-	return checkValues(axis, low, high)
-}
-
-// measure checks the cells of a column, and finds its scale and the widths of its texts.
-func (c *canvas) measure(col *tableColumn, rows []document.BarRow) error {
-	col.scale = max(col.AtLeast, col.limit)
-	for _, row := range rows {
-		cell := row.Cells[col.index]
-		if !math.IsNaN(cell.Value) {
-			if err := cmp.Or(checkValues(col.Axis, cell.Value), checkRange(col.Axis, cell.Low, cell.High)); err != nil {
-				return err
-			}
-			col.scale = max(col.scale, cell.Value, cell.High)
-		}
-		value, remark := col.texts(cell)
-		col.values = max(col.values, rowStyle(row).Width(value))
-		col.suffixes = max(col.suffixes, rowStyle(row).Width(c.suffix(cell)))
-		if remark != "" {
-			col.remarks = max(col.remarks, min(wordGap+remarkStyle.Width(c.escape(remark))+1, c.Size().X/3))
-		}
-	}
-	// A column of small counts would be narrower than its title.
-	title := min(panelStyle.Width(c.escape(col.Title))+1, maxTitle)
-	col.values += max(0, title-col.textWidth()-minBars*col.weight())
-	return nil
-}
-
-func (c *canvas) suffix(cell document.BarCell) string { return shorten(c.escape(cell.Suffix), 3) }
-
-// barTable draws one panel of horizontal bars for each column, beside the names of the rows.
-func (c *canvas) barTable(chart *document.Chart) error {
-	rows := truncate(c, chart.Table.Rows, document.MaxRows)
-	columns := make([]tableColumn, len(chart.Table.Columns))
-	if len(rows) == 0 || len(columns) == 0 {
-		return errors.New("the chart has no data")
-	}
-	var names vg.Length
-	for _, row := range rows {
-		if len(row.Cells) != len(columns) {
-			return fmt.Errorf("a row has %d cells for %d columns", len(row.Cells), len(columns))
-		}
-		// A long heading of a group can extend above the bars, and so need not take room from them.
-		names = max(names, c.nameWidth(row), min(noteStyle.Width(c.escape(row.Group)), 1.2*minNames))
-	}
-	columns[0].limit = chart.Limit
-	var legend []legendEntry
-	if chart.Limit > 0 {
-		legend = append(toneLegend(), legendEntry{label: format(chart.Table.Columns[0].Axis, chart.Limit) + " target", line: referenceLine})
-	}
-	spare := c.Size().X // what the columns leave for the names if they stand side by side
-	for i := range columns {
-		col := &columns[i]
-		col.index, col.BarColumn = i, chart.Table.Columns[i]
-		if err := c.measure(col, rows); err != nil {
-			return err
-		}
-		spare -= columnGap + col.textWidth() + minBars*col.weight()
-		if first := slices.IndexFunc(rows, col.hasBound); first >= 0 {
-			legend = append(legend, legendEntry{label: cmp.Or(col.Bound, rows[first].Name), line: col.boundLine()})
-		}
-	}
-	c.legend(legend...)
-	names = min(names, 0.36*c.Size().X)
-	if spare >= min(names, minNames) {
-		c.tablePanels(rows, columns, min(names, spare))
-		return nil
-	}
-	for i := range columns {
-		c.tablePanels(rows, columns[i:i+1], names)
-	}
-	return nil
+	return max(minColumn, col.textWidth()+minBars*col.weight())
 }
 
 func (col *tableColumn) hasBound(row document.BarRow) bool {
 	return row.Bound && row.Cells[col.index].Value > 0
 }
 
-func rowStyle(row document.BarRow) text.Style {
-	style := legendStyle
-	if row.Stated {
-		style.Font.Weight = xfont.WeightBold
+// boundLine differs between the first column and the others, because the legend must tell their bounds apart.
+func (col *tableColumn) boundLine() draw.LineStyle {
+	line := draw.LineStyle{Color: purple, Width: 1.4}
+	if col.index > 0 {
+		line.Dashes = []vg.Length{2, 1.5}
 	}
+	return line
+}
+
+// texts returns the value of a cell and its range, such as "180%" and "(166–226)".
+func (col *tableColumn) texts(cell document.BarCell) (value, interval string) {
+	if col.TextOnly {
+		return cell.Text, ""
+	}
+	if math.IsNaN(cell.Value) {
+		return cmp.Or(cell.Text, "–"), ""
+	}
+	value, end := col.Unit.Format(cell.Value), col.Unit.Format
+	if col.limit > 0 {
+		value = units.FormatUtilisation(cell.Value, col.limit)
+	}
+	if col.Unit == units.KindShare {
+		end = func(x float64) string { return units.BarePercent(x, col.limit) }
+	}
+	if low, high := end(cell.Low), end(cell.High); low != high {
+		interval = fmt.Sprintf("(%s–%s)", low, high)
+	}
+	return cmp.Or(cell.Text, value), interval
+}
+
+// findScale checks the cells of a column, and sets the end of its scale.
+func (col *tableColumn) findScale(rows []document.BarRow) error {
+	values := []float64{col.AtLeast, smallest}
+	for _, row := range rows {
+		cell := row.Cells[col.index]
+		if math.IsNaN(cell.Value) || col.TextOnly {
+			continue
+		}
+		if err := cmp.Or(checkValues(col.Axis, cell.Value), checkRange(col.Axis, cell.Low, cell.High)); err != nil {
+			return err
+		}
+		values = append(values, cell.Value)
+		if !col.cuts(cell.High) { // A range alone is no reason for a scale with cut bars.
+			values = append(values, cell.High)
+		}
+	}
+	col.end = slices.Max(values)
+	if col.limit > 0 {
+		col.end, _ = scaleEnd(values)
+	}
+	return nil
+}
+
+func rowStyle(row document.BarRow, size vg.Length) style {
+	style := style{size: size, colour: ink, bold: row.Stated}
 	if row.Bound {
-		style.Font.Style = xfont.StyleItalic
-		style.Color = levelLine.Color
+		style.italic, style.colour = true, purple
 	}
 	return style
 }
 
-// remark returns what follows the name of a row.
-func (c *canvas) remark(row document.BarRow) string {
+func (c *canvas) suffix(cell document.BarCell) string { return shorten(c.escape(cell.Suffix), 3) }
+
+// fullName returns the name of a row with its remark. They are wrapped as one text.
+func fullName(row document.BarRow) string {
 	if row.Remark == "" {
-		return ""
+		return row.Name
 	}
-	return " (" + c.escape(row.Remark) + ")"
+	return row.Name + " (" + row.Remark + ")"
 }
 
-func (c *canvas) nameWidth(row document.BarRow) vg.Length {
-	return rowStyle(row).Width(c.escape(row.Name)) + remarkStyle.Width(c.remark(row)) + 1
+// barTable draws one panel of horizontal bars for each column, beside the names of the rows.
+func (c *canvas) barTable(chart *document.Chart) error {
+	t := table{rows: truncate(c, chart.Table.Rows, document.MaxRows)}
+	if len(t.rows) == 0 || len(chart.Table.Columns) == 0 {
+		return errNoData
+	}
+	for _, row := range t.rows {
+		if len(row.Cells) != len(chart.Table.Columns) {
+			return fmt.Errorf("a row has %d cells for %d columns", len(row.Cells), len(chart.Table.Columns))
+		}
+		if row.Colour != 0 {
+			t.indent = markWidth
+		}
+	}
+	var legend []legendEntry
+	for i, column := range chart.Table.Columns {
+		col := &tableColumn{BarColumn: column, index: i}
+		if i == 0 && !col.TextOnly {
+			col.limit = chart.Limit
+		}
+		if err := col.findScale(t.rows); err != nil {
+			return err
+		}
+		if first := slices.IndexFunc(t.rows, col.hasBound); first >= 0 {
+			legend = append(legend, legendEntry{cmp.Or(col.Bound, t.rows[first].Name), col.boundLine()})
+		}
+		t.columns = append(t.columns, col)
+	}
+	c.legend(legend...)
+	if c.fitTable(&t) {
+		c.tablePanels(t, c.slide)
+		return nil
+	}
+	for _, col := range t.columns {
+		part := t
+		part.columns = []*tableColumn{col}
+		c.arrange(&part)
+		c.tablePanels(part, false)
+	}
+	return nil
 }
 
-// nameLines wraps the name and the remark as one text, so that the remark continues the line of the name.
-func (c *canvas) nameLines(row document.BarRow, width vg.Length) []string {
-	whole := c.escape(row.Name) + c.remark(row)
-	if c.nameWidth(row) <= width {
-		return []string{whole}
+// fitTable chooses the most generous type with which the table fits the slide, or else the smallest with whole names.
+// It reports whether the columns can stand side by side.
+func (c *canvas) fitTable(t *table) bool {
+	const wholeName = 4
+	for _, try := range []struct {
+		size      vg.Length
+		nameLines int
+		padding   vg.Length // the least of a row
+		bars      vg.Length // the least by which bars are longer than they must be
+	}{{16, 1, 12, 30}, {14.5, 2, 4, 0}, {minType, 2, minPadding, 0}, {minType, 1, minPadding, 0}} {
+		t.size, t.nameLines = try.size, try.nameLines
+		shortens := func(row document.BarRow) bool {
+			return t.size > minType && t.nameWidth(c, row) > t.names*vg.Length(t.nameLines)
+		}
+		if !c.slide || !c.arrange(t) || slices.ContainsFunc(t.rows, shortens) {
+			continue
+		}
+		short := func(col *tableColumn) bool {
+			return !col.TextOnly && col.right-col.left+1 < col.leastWidth()+try.bars*col.weight()
+		}
+		if c.spareHeight(*t) >= try.padding*vg.Length(len(t.rows)) && !slices.ContainsFunc(t.columns, short) {
+			return true
+		}
 	}
-	return wrap(whole, rowStyle(row), width)
+	t.nameLines = wholeName
+	return c.arrange(t)
+}
+
+func (t *table) nameWidth(c *canvas, row document.BarRow) vg.Length {
+	return t.indent + rowStyle(row, t.size).width(c.escape(fullName(row)))
+}
+
+// arrange divides the width among the names and the columns, and reports whether each has enough.
+func (c *canvas) arrange(t *table) bool {
+	spare, weights := c.Size().X, vg.Length(0)
+	for _, col := range t.columns {
+		c.measure(*t, col)
+		spare -= columnGap + col.leastWidth()
+		weights += col.weight()
+	}
+	var names vg.Length
+	for _, row := range t.rows {
+		names = max(names, t.nameWidth(c, row))
+	}
+	enough := spare >= min(names, minNames)
+	t.names = min(names, 0.38*c.Size().X, max(spare, 0.25*c.Size().X))
+	if enough {
+		t.names = min(t.names, spare)
+	}
+	spare -= t.names
+	x := c.Min.X + t.names
+	// A sentence gets its width first, up to half of what is spare.
+	extra := func(col *tableColumn, spare vg.Length) vg.Length {
+		if !col.TextOnly {
+			return 0
+		}
+		return clamp(col.values-col.leastWidth(), 0, spare/2)
+	}
+	widths := make([]vg.Length, len(t.columns))
+	for i, col := range t.columns {
+		widths[i] = col.leastWidth() + extra(col, spare)
+		spare -= extra(col, spare)
+	}
+	for i, col := range t.columns {
+		col.left = x + columnGap
+		col.right = col.left + widths[i] + spare*col.weight()/weights
+		x = col.right
+	}
+	return enough
+}
+
+// measure finds the widths of the texts of a column.
+func (c *canvas) measure(t table, col *tableColumn) {
+	const longestValue = 130
+	width := func(text string, most vg.Length) vg.Length {
+		if text == "" {
+			return 0
+		}
+		return min(tickGap+smallStyle.width(c.escape(text)), most)
+	}
+	col.values, col.suffixes, col.ranges, col.notes = 0, 0, 0, 0
+	for _, row := range t.rows {
+		cell := row.Cells[col.index]
+		value, interval := col.texts(cell)
+		style := col.valueStyle(row, t.size)
+		col.values = max(col.values, style.width(c.escape(value)))
+		col.suffixes = max(col.suffixes, style.width(c.suffix(cell)))
+		col.ranges = max(col.ranges, width(interval, c.Size().X/4))
+		col.notes = max(col.notes, width(cell.Note, c.Size().X*0.36))
+	}
+	if !col.TextOnly {
+		col.values = min(col.values, longestValue)
+	}
+}
+
+// tone returns the tone of a cell, which for a utilisation follows from the limit unless the cell has one.
+func (col *tableColumn) tone(row document.BarRow) document.Tone {
+	cell := row.Cells[col.index]
+	if cell.Tone == "" && col.limit > 0 && !row.Bound && !math.IsNaN(cell.Value) {
+		return document.ToneOf(cell.Value, col.limit)
+	}
+	return cell.Tone
+}
+
+func (col *tableColumn) valueStyle(row document.BarRow, size vg.Length) style {
+	style := rowStyle(row, size)
+	switch tone := col.tone(row); {
+	case tone != "":
+		style.colour, style.bold = tones[tone].ink, !col.TextOnly
+	case col.TextOnly:
+		style.size, style.bold = min(size, labelStyle.size), false
+	case !(row.Cells[col.index].Value > 0):
+		style.colour = muted
+	}
+	return style
+}
+
+func (c *canvas) nameOf(t table, row document.BarRow) block {
+	return c.block(fullName(row), rowStyle(row, t.size), t.names-t.indent, t.nameLines)
+}
+
+func (c *canvas) sentenceOf(t table, col *tableColumn, row document.BarRow) block {
+	return c.block(row.Cells[col.index].Text, col.valueStyle(row, t.size), col.right-col.left, t.nameLines+2)
+}
+
+func (c *canvas) noteOf(t table, col *tableColumn, row document.BarRow) block {
+	return c.block(row.Cells[col.index].Note, smallStyle, col.notes-tickGap, t.nameLines)
+}
+
+// textHeight returns the height of a row without its padding.
+func (c *canvas) textHeight(t table, row document.BarRow) vg.Length {
+	height := max(rowStyle(row, t.size).leading(), c.nameOf(t, row).height())
+	for _, col := range t.columns {
+		height = max(height, c.noteOf(t, col, row).height())
+		if col.TextOnly {
+			height = max(height, c.sentenceOf(t, col, row).height())
+		}
+	}
+	return height
+}
+
+// columnHeadings returns the title and the caption of each column, and the height of the tallest.
+func (c *canvas) columnHeadings(t table) (headings [][2]block, height vg.Length) {
+	for _, col := range t.columns {
+		style := headingStyle
+		style.size = clamp(t.size, labelStyle.size, style.size)
+		width := min(col.right+wordGap, c.Max.X) - col.left
+		title, caption := c.block(col.Title, style, width, 3), c.block(col.Caption(), smallStyle, width, 4)
+		headings = append(headings, [2]block{title, caption})
+		height = max(height, title.height()+caption.height()+wordGap)
+	}
+	return headings, height
 }
 
 // groupsOf divides rows wherever the group changes.
@@ -219,166 +365,187 @@ func groupsOf(rows []document.BarRow) (groups [][]document.BarRow) {
 
 func headingHeight(group []document.BarRow) vg.Length {
 	if group[0].Group == "" {
-		return captionGap
+		return 0
 	}
 	return groupHeading
 }
 
-// tablePanels draws the names of the rows within the given width, and the columns beside them.
-func (c *canvas) tablePanels(rows []document.BarRow, columns []tableColumn, names vg.Length) {
-	c.tableHeadings(columns, names)
-	groups, room := groupsOf(rows), c.Max.Y-c.slideEnd
-	for _, group := range groups {
-		room -= headingHeight(group) + captionGap
+func (t table) footHeight() vg.Length {
+	if t.columns[0].limit > 0 {
+		return limitLabels + wordGap
 	}
-	for _, row := range rows {
-		room -= nameLine * vg.Length(len(c.nameLines(row, names))-1)
+	return sectionGap
+}
+
+// spareHeight returns what a slide has left for the padding of the rows.
+func (c *canvas) spareHeight(t table) vg.Length {
+	_, headings := c.columnHeadings(t)
+	spare := c.Size().Y - headings - t.footHeight()
+	for _, group := range groupsOf(t.rows) {
+		spare -= headingHeight(group)
 	}
-	height := min(max(room/vg.Length(len(rows)), minRow), maxRow)
-	for _, group := range groups {
-		c.tableGroup(group, columns, names, height)
+	for _, row := range t.rows {
+		spare -= c.textHeight(t, row)
+	}
+	return spare
+}
+
+// tablePanels draws the names of the rows and the columns beside them, which may fill the slide.
+func (c *canvas) tablePanels(t table, fill bool) {
+	padding := vg.Length(compactPadding)
+	if spare, rows := c.spareHeight(t), vg.Length(len(t.rows)); fill && spare >= rows*minPadding {
+		padding = min(spare/rows, maxPadding)
+		c.Max.Y -= (spare - rows*padding) / 3
+	}
+	headings, height := c.columnHeadings(t)
+	for i, col := range t.columns {
+		title, caption := headings[i][0], headings[i][1]
+		c.put(title, col.left, c.Max.Y, draw.XLeft)
+		c.put(caption, col.left, c.Max.Y-title.height(), draw.XLeft)
+	}
+	c.Max.Y -= height
+	for _, group := range groupsOf(t.rows) {
+		c.tableGroup(t, group, padding)
+	}
+	c.labelLimits(t.columns[0])
+	c.Max.Y -= t.footHeight()
+}
+
+// labelLimits names the lines below the rows. Each label extends away from the other line.
+func (c *canvas) labelLimits(col *tableColumn) {
+	end := c.Max.X
+	for i, r := range limitRules(col.limit) {
+		style, x := smallStyle.in(r.style.colour), col.x(r.value)
+		left := x - wordGap
+		if i > 0 {
+			left = x + wordGap - style.width(r.name)
+		}
+		left = min(left, end-style.width(r.name))
+		c.StrokeLine2(r.line, x, c.Max.Y, x, c.Max.Y-tickLength)
+		c.write(style, left, c.Max.Y-limitLabels+style.size/2, draw.XLeft, r.name)
+		end = left - tickGap
 	}
 }
 
-// tableHeadings divides the width that the names leave among the columns, and writes their headings.
-func (c *canvas) tableHeadings(columns []tableColumn, names vg.Length) {
-	bars, weights := c.Size().X-names, vg.Length(0)
-	for _, col := range columns {
-		bars -= columnGap + col.textWidth()
-		weights += col.weight()
+func (c *canvas) tableGroup(t table, rows []document.BarRow, padding vg.Length) {
+	c.StrokeLine2(axisLine, c.Min.X, c.Max.Y, c.Min.X+t.names, c.Max.Y)
+	for _, col := range t.columns { // The breaks in the rule show which values belong to which bars.
+		c.StrokeLine2(axisLine, col.left, c.Max.Y, col.right, c.Max.Y)
 	}
-	above := *c
-	above.Max.X = c.Min.X + names
-	top := c.Max.Y - 2
-	for i := range columns {
-		col := &columns[i]
-		col.left = above.Max.X + columnGap
-		col.right = col.left + col.textWidth() + bars*col.weight()/weights
-		above.Min.X, above.Max = col.left, vg.Point{X: col.right, Y: top}
-		above.heading(col.Title, col.Caption())
-		c.Max.Y = min(c.Max.Y, above.Max.Y)
-	}
-}
-
-// tableGroup draws rows of the given height, to which a name of several lines adds.
-func (c *canvas) tableGroup(rows []document.BarRow, columns []tableColumn, names, height vg.Length) {
-	c.StrokeLine2(leaderLine, c.Min.X, c.Max.Y, c.Min.X+names, c.Max.Y)
-	for _, col := range columns { // The breaks in the rule show which values belong to which bars.
-		c.StrokeLine2(leaderLine, col.left, c.Max.Y, col.right, c.Max.Y)
-	}
-	c.write(noteStyle, c.Min.X, c.Max.Y-groupHeading/2-1, fit(c.escape(rows[0].Group), noteStyle, c.Size().X))
+	c.write(headingStyle, c.Min.X, c.Max.Y-groupHeading/2-1, draw.XLeft, headingStyle.fit(c.escape(rows[0].Group), c.Size().X))
 	c.Max.Y -= headingHeight(rows)
 	top := c.Max.Y
+	half := min(0.33*(rowStyle(rows[0], t.size).leading()+padding), 13)
 	var middles []vg.Length
 	for i, row := range rows {
-		lines := c.nameLines(row, names)
-		above := c.Max.Y
-		c.Max.Y -= height + nameLine*vg.Length(len(lines)-1)
-		if i%2 == 0 { // Stripes lead the eye along a row, and hold a name of several lines together.
-			c.SetColor(pale)
-			c.Fill(rectangle(c.Min.X-wordGap, c.Max.Y, c.Max.X+wordGap, above).Path())
+		area := rectangle(c.Min.X-wordGap, c.Max.Y-c.textHeight(t, row)-padding, c.Max.X+wordGap, c.Max.Y)
+		c.Max.Y = area.Min.Y
+		if i%2 == 1 { // Stripes lead the eye along a row, and hold a name of several lines together.
+			c.fill(area, pale)
 		}
-		c.rowName(row, lines, above-height/2)
-		middles = append(middles, (above+c.Max.Y)/2)
-		for _, col := range columns {
-			c.tableCell(&col, row, rectangle(col.left, c.Max.Y, col.right, above), 0.34*height)
+		middles = append(middles, middle(area).Y)
+		c.rowName(t, row, middles[i])
+		for _, col := range t.columns {
+			area.Min.X, area.Max.X = col.left, col.right
+			c.tableCell(t, col, row, area, half)
 		}
 	}
-	for _, col := range columns {
-		c.StrokeLine2(leaderLine, col.x(0), top, col.x(0), c.Max.Y)
-		for _, row := range rows {
-			if col.hasBound(row) {
-				x := col.x(row.Cells[col.index].Value)
-				c.StrokeLine2(col.boundLine(), x, top, x, c.Max.Y)
-			}
+	for _, col := range t.columns {
+		if col.TextOnly {
+			continue
 		}
-		if col.limit > 0 {
-			c.StrokeLine2(referenceLine, col.x(col.limit), top, col.x(col.limit), c.Max.Y)
+		vertical := func(line draw.LineStyle, value float64) {
+			c.StrokeLine2(line, col.x(value), top, col.x(value), c.Max.Y)
+		}
+		vertical(cursorLine, 0)
+		for _, r := range limitRules(col.limit) {
+			vertical(r.line, r.value)
 		}
 		for i, row := range rows {
-			if cell := row.Cells[col.index]; cell.Low < cell.High && !math.IsNaN(cell.Value) {
-				c.whisker(col.x(cell.Low), col.x(cell.High), middles[i])
+			cell := row.Cells[col.index]
+			if col.hasBound(row) && !col.cuts(cell.Value) {
+				vertical(col.boundLine(), cell.Value)
+			}
+			if cell.Low < cell.High && cell.Value >= 0 && !col.cuts(cell.Value) {
+				c.whisker(col.x(cell.Low), col.x(cell.High), middles[i], col.cuts(cell.High))
 			}
 		}
 	}
-	c.Max.Y -= captionGap
 }
 
-// write puts text on a line whose middle is at y. Texts of different sizes share their baseline.
-func (c *canvas) write(style text.Style, x, y vg.Length, s string) {
-	const belowMiddle = 4.2
-	c.SetColor(style.Color)
-	if s != "" {
-		c.FillString(style.Handler.Cache().Lookup(style.Font, style.Font.Size), vg.Point{X: x, Y: y - belowMiddle}, s)
+// rowName writes the name of a row around y, with the remark in its own colour.
+func (c *canvas) rowName(t table, row document.BarRow, y vg.Length) {
+	name, x := c.nameOf(t, row), c.Min.X+t.indent
+	if row.Colour != 0 {
+		c.dot(vg.Point{X: c.Min.X + wordGap, Y: y}, wordGap, colours[row.Colour].fill)
 	}
-}
-
-// rowName writes the lines of [canvas.nameLines] from y downwards, with the remark in its own style.
-func (c *canvas) rowName(row document.BarRow, lines []string, y vg.Length) {
-	style, unwritten := rowStyle(row), c.escape(row.Name)
-	for _, line := range lines {
-		name := line
+	y += (name.height() - name.style.leading()) / 2
+	unwritten := strings.TrimSpace(c.escape(row.Name))
+	for _, line := range name.lines {
+		own := line
 		if strings.HasPrefix(line, unwritten) {
-			name = unwritten
+			own = unwritten
 		}
-		unwritten = strings.TrimLeft(strings.TrimPrefix(unwritten, name), " ")
-		c.write(style, c.Min.X, y, name)
-		remark := strings.TrimLeft(line[len(name):], " ") // SVG would drop a leading space.
-		c.write(remarkStyle, c.Min.X+style.Width(strings.TrimSuffix(line, remark)), y, remark)
-		y -= nameLine
+		unwritten = strings.TrimLeft(strings.TrimPrefix(unwritten, own), " ")
+		c.write(name.style, x, y, draw.XLeft, own)
+		remark := strings.TrimLeft(line[len(own):], " ") // SVG would drop a leading space.
+		c.write(style{size: t.size, colour: muted}, x+name.style.width(strings.TrimSuffix(line, remark)), y, draw.XLeft, remark)
+		y -= name.style.leading()
 	}
 }
 
 // tableCell draws the texts and the bar of a cell. The bar extends by half above and below the middle of the area.
-func (c *canvas) tableCell(col *tableColumn, row document.BarRow, area vg.Rectangle, half vg.Length) {
-	cell, y := row.Cells[col.index], (area.Min.Y+area.Max.Y)/2
-	value, remark := col.texts(cell)
-	style, fill := rowStyle(row), color.Color(silver)
-	if col.limit > 0 && !row.Bound {
-		cell.Tone = document.ToneOf(cell.Value, col.limit)
+func (c *canvas) tableCell(t table, col *tableColumn, row document.BarRow, area vg.Rectangle, half vg.Length) {
+	cell, y := row.Cells[col.index], middle(area).Y
+	value, interval := col.texts(cell)
+	c.hover(area, strings.Join(strings.Fields(row.Name+": "+value+cell.Suffix+" "+interval+" "+cell.Note), " "), col.Caption())
+	if col.TextOnly {
+		sentence := c.sentenceOf(t, col, row)
+		c.put(sentence, col.left, y+sentence.height()/2, draw.XLeft)
+		return
 	}
-	if cell.Tone != "" {
-		style.Color, fill = toneInks[cell.Tone], toneColours[cell.Tone]
+	style, end := col.valueStyle(row, t.size), col.left+col.values
+	value = style.fit(c.escape(value), col.values)
+	c.write(style, end-style.width(value), y, draw.XLeft, value+c.suffix(cell))
+	if interval != "" {
+		c.write(smallStyle, end+col.suffixes+wordGap, y, draw.XLeft, smallStyle.fit(interval, col.ranges-wordGap))
 	}
-	bar := rectangle(col.x(0), y-half, col.x(cell.Value), y+half).Path()
+	note := c.noteOf(t, col, row)
+	c.put(note, col.right-col.notes+tickGap, y+note.height()/2, draw.XLeft)
+	if cell.Value > 0 {
+		c.tableBar(col, row, y, half)
+	}
+}
+
+func (c *canvas) tableBar(col *tableColumn, row document.BarRow, y, half vg.Length) {
+	cell, fill := row.Cells[col.index], silver
+	if tone := col.tone(row); tone != "" {
+		fill = tones[tone].fill
+	}
+	upTo := func(value float64) vg.Rectangle { return rectangle(col.x(0), y-half, col.x(value), y+half) }
 	switch {
-	case col.hasBound(row):
+	case row.Bound:
 		c.SetLineStyle(levelLine)
-		c.Stroke(bar)
+		c.Stroke(upTo(cell.Value).Path())
 	case 0 < cell.Part && cell.Part < cell.Value:
-		c.SetColor(faded(fill))
-		c.Fill(bar)
-		c.SetColor(toneColours[document.ToneOf(cell.Part, col.limit)])
-		c.Fill(rectangle(col.x(0), y-half, col.x(cell.Part), y+half).Path())
-	case cell.Value > 0:
-		c.SetColor(fill)
-		c.Fill(bar)
-	case cell.Tone == "" || math.IsNaN(cell.Value):
-		style.Color = muted
+		c.fill(upTo(cell.Value), mix(fill, white, 0.75))
+		c.fill(upTo(cell.Part), tones[document.ToneOf(cell.Part, col.limit)].fill)
+	default:
+		c.fill(upTo(cell.Value), fill)
 	}
-	end := col.left + col.values
-	c.write(style, end-style.Width(value), y, value+c.suffix(cell))
-	if remark != "" {
-		c.write(remarkStyle, end+col.suffixes+wordGap, y, fit(c.escape(remark), remarkStyle, col.remarks-wordGap))
+	if col.cuts(cell.Value) {
+		x := col.x(0) + breakAt*(col.x(cell.Value)-col.x(0))
+		c.fillPath(breakMark(vg.Point{X: x - 2, Y: y - half - 1}, vg.Point{X: x + 2, Y: y + half + 1}, vg.Point{X: 2}), white)
 	}
-	c.hover(area, strings.TrimSpace(row.Name+": "+value+cell.Suffix+" "+remark), col.Caption())
 }
 
-// faded mixes one part of a colour with three parts of white.
-func faded(c color.Color) color.Color {
-	r, g, b, _ := c.RGBA()
-	mix := func(x uint32) uint16 { return uint16((x + 3*math.MaxUint16) / 4) }
-	return color.RGBA64{R: mix(r), G: mix(g), B: mix(b), A: math.MaxUint16}
-}
-
-// whisker draws a range with a white edge, without which the range would vanish on a dark bar.
-func (c *canvas) whisker(left, right, y vg.Length) {
-	const tip = 2.5
-	lines := [][]vg.Point{
-		{{X: left, Y: y}, {X: right, Y: y}},
-		{{X: left, Y: y - tip}, {X: left, Y: y + tip}},
-		{{X: right, Y: y - tip}, {X: right, Y: y + tip}},
+// whisker draws a range with a white edge, without which the range would vanish on a dark bar. An open one has no right tip.
+func (c *canvas) whisker(left, right, y vg.Length, open bool) {
+	const tip = 3
+	lines := [][]vg.Point{{{X: left, Y: y}, {X: right, Y: y}}, {{X: left, Y: y - tip}, {X: left, Y: y + tip}}}
+	if !open {
+		lines = append(lines, []vg.Point{{X: right, Y: y - tip}, {X: right, Y: y + tip}})
 	}
-	c.StrokeLines(draw.LineStyle{Color: color.White, Width: 2}, lines...)
+	c.StrokeLines(draw.LineStyle{Color: white, Width: 2.2}, lines...)
 	c.StrokeLines(draw.LineStyle{Color: ink, Width: 1}, lines...)
 }

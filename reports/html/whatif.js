@@ -78,37 +78,80 @@ function addWhatIf(form) {
     Object.assign(cell.dataset, { value, tone });
   }
 
-  function relabel(group, text, fill) {
+  function relabel(group, text) {
     const [first, ...others] = all("text", group);
     others.forEach(line => line.remove());
-    first.textContent = text;
-    first.removeAttribute("textLength");
-    first.style.fill = fill;
+    first?.replaceChildren(text);
+    first?.removeAttribute("textLength");
   }
 
-  // The scale zooms so that the highest bar and the line at 100% stay within the plot.
+  function addShape(group, name, attributes, style, text = "") {
+    const shape = document.createElementNS(group.namespaceURI, name);
+    Object.entries(attributes).forEach(([attribute, value]) => shape.setAttribute(attribute, value));
+    Object.assign(shape.style, style);
+    shape.textContent = text;
+    group.append(shape);
+  }
+
+  // These rules for a scale and for its cut bars are those of figures/loads.go, which explains them.
+  const [cutAbove, breakAt, highestWhole] = [4, 0.9, 0.8];
+  function scaleEnd(values) {
+    const end = Math.max(1, ...values.filter(value => value <= cutAbove));
+    return values.some(value => value > cutAbove) ? Math.max(2, end / highestWhole) : 1.02 * end;
+  }
+  const heightOf = (value, end, { bottom, top }) => Number(bottom) + Math.min(1, value / end) * (top - bottom);
+
+  function drawBars(panel, end) {
+    const y = value => -heightOf(value, end, panel);
+    const box = (left, right, from, to, slant = 0) => `M${left},${from - slant}L${right},${from + slant}V${to + slant}L${left},${to - slant}Z`;
+    let [others, highlighted, breaks] = ["", "", ""];
+    for (const [left, right, value, part] of panel.bars) {
+      const isCut = value > cutAbove;
+      const rest = part > 0 && isCut ? Math.min(value - part, breakAt * end) : value - part;
+      others += box(left, right, y(0), y(isCut && part === 0 ? end : Math.max(0, rest)));
+      if (part > 0) highlighted += box(left, right, y(Math.max(0, rest)), y(isCut ? end : value));
+      if (isCut) breaks += box(left - 0.3, right + 0.3, y(breakAt * end) - 2, y(breakAt * end) + 2, -2);
+    }
+    panel.group.replaceChildren();
+    addShape(panel.group, "path", { d: others }, { fill: colour("bar") });
+    addShape(panel.group, "path", { d: highlighted }, { fill: colour("hot-key") });
+    addShape(panel.group, "path", { d: breaks }, { fill: "#fff" });
+  }
+
+  // The highest value takes the place of the figures, which need a new run.
+  function writePeak({ group, bars, follows, free: [x, y] }) {
+    const highest = follows === "write" ? writeLimit : limit;
+    const peak = Math.max(...bars.map(bar => bar[2]));
+    const tone = toneOf(peak, highest);
+    const [text, ink] = follows ? [`${percent(peak, highest)}, ${labels[tone]}`, tone + "-ink"] : [needsRun, "muted"];
+    const style = { fill: colour(ink), fontSize: "14px", fontWeight: "bold", textAnchor: "middle", dominantBaseline: "central" };
+    addShape(group.parentNode, "text", { x, y: -y, class: "peak" }, style, text);
+  }
+
+  // The label of capacity moves up, and that of the target down, as far as they would otherwise overlap.
+  function moveRule(rule, end, gap) {
+    const [value, line, label] = [Number(rule.dataset.value), rule.querySelector("path"), rule.querySelector("text")];
+    const y = heightOf(value, end, rule.dataset);
+    const nudge = Math.max(0, 8 - (heightOf(1, end, rule.dataset) - heightOf(1 - gap, end, rule.dataset)) / 2);
+    line.setAttribute("d", line.getAttribute("d").replace(/,[^ML]+/g, "," + y));
+    label?.setAttribute("y", 5 - y + (value === 1 ? -nudge : nudge));
+  }
+
   function rescaleChart(svg, factor, title) {
     const panels = all(".bars", svg).map(group => {
-      const growth = { consumer: factor, write: factorOf(rate) }[group.dataset.follows] ?? 0;
-      const highest = group.dataset.follows === "write" ? writeLimit : limit;
-      const values = group.dataset.values.split(" ").map(Number);
-      return { group, highest, values, peak: Math.max(...values), growth };
+      const panel = JSON.parse(group.dataset.panel);
+      const growth = { consumer: factor, write: factorOf(rate) }[panel.follows] ?? 0;
+      return { ...panel, group, bars: panel.bars.map(([left, right, value, part]) => [left, right, value * growth, part * growth]) };
     });
-    const zoom = Math.max(1, ...panels.map(p => p.peak)) / Math.max(1, ...panels.map(p => p.peak * p.growth));
-    panels.forEach(({ group, highest, values, peak, growth }, i) => {
-      const scale = growth * zoom;
-      all("path", group).forEach((bar, j) => {
-        bar.setAttribute("transform", `translate(0 ${group.dataset.zero * (1 - scale)}) scale(1 ${scale})`);
-        bar.style.fill = colour(toneOf(values[j] * growth, highest));
-      });
-      const heading = all(".peak", svg)[i];
-      const tone = toneOf(peak * growth, highest);
-      if (heading && growth > 0) relabel(heading, `${percent(peak * growth, highest)}, ${labels[tone]}`, colour(tone + "-ink"));
-      if (heading && growth === 0) relabel(heading, needsRun, colour("muted"));
-    });
-    all(".rule", svg).forEach(rule => rule.setAttribute("transform", `translate(0 ${rule.dataset.height * (1 - zoom)})`));
-    all(".ticks, .keys, .value", svg).forEach(outdated => outdated.remove());
-    relabel(svg.querySelector(".title"), title, colour("text"));
+    const end = scaleEnd(panels.flatMap(panel => panel.bars.map(bar => bar[2])));
+    panels.forEach(panel => drawBars(panel, end));
+    panels.forEach(writePeak);
+    const rules = all(".rule", svg);
+    const gap = 1 - Math.min(...rules.map(rule => rule.dataset.value));
+    rules.forEach(rule => moveRule(rule, end, gap));
+    all(".reviewed, .value", svg).forEach(outdated => outdated.remove());
+    relabel(svg.querySelector(".title"), title);
+    relabel(svg.querySelector(".subtitle"), "Rescaled. The other figures need a new run.");
     svg.ariaLabel = title;
   }
 
