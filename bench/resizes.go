@@ -1,0 +1,51 @@
+package bench
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/partition/fault"
+)
+
+// Resizes returns the share of the keys that move if the topic of an experiment grows from PartitionsToday to each larger
+// count up to last, with key hashing. The result is nil if the client hashes no key, or if there is no such count.
+//
+// At Topic.Partitions and at the first three multiples of today's count, the share is that of a run. For very many keys, the
+// other shares come from a sample, and have a standard error of up to 1.1 points. The errors are those of [Run], and a
+// [*finding.FieldError] if the client does not allow the last count.
+func Resizes(ctx context.Context, e *Experiment, last int) ([]metrics.Resize, error) {
+	return Runner{}.Resizes(ctx, e, last)
+}
+
+// Resizes is like the function [Resizes], for the figures of [Runner.Run].
+func (o Runner) Resizes(ctx context.Context, e *Experiment, last int) (_ []metrics.Resize, err error) {
+	defer fault.Recover(&err)
+	if err := e.Validate(); err != nil {
+		return nil, err
+	}
+	e = e.withDefaults()
+	if err := e.Topic.Client.Allows(last); err != nil {
+		return nil, finding.Invalid("", "", "the last count: %v", err)
+	}
+	stream, err := openStream(e, e.Seed, e.maxPartitions())
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	stream.maxNamings = o.MaxNamings
+	load := stream.load(e, nil)
+	renames := stream.renames(tryoutSpec{Experiment: e, keepNames: o.KeepNames}) && len(load.Large) > 0
+	g := naming.Growth{From: e.PartitionsToday, Last: last, Planned: e.Topic.Partitions, Namings: func(n int) *naming.Namings {
+		if !renames || !stream.namings(e, nil).Accepted(n) {
+			return nil
+		}
+		return stream.namings(e, nil)
+	}}
+	resizes := naming.Resizes(load, g)
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return resizes, nil
+}
