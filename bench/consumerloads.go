@@ -106,6 +106,9 @@ func (t *tryout) fillForCharts(r *Result) {
 		r.ConsumerLoads = append(r.ConsumerLoads, l)
 	}
 	r.fitConsumerLoads()
+	if e.followsTime { // Otherwise a result must not keep its tryout in memory.
+		r.timeline = t.timeline
+	}
 
 	for _, k := range load.LargestKeys(largestListed) {
 		r.LargestKeys = append(r.LargestKeys, t.keyPeak(load, k.Key, k.Peak))

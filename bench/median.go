@@ -28,6 +28,7 @@ func median(runs []*Result, timings int) *Result {
 		distance := func(r *Result) float64 { return math.Abs(r.Utilisation - m.Utilisation) }
 		nearest := slices.MinFunc(runs, func(a, b *Result) int { return cmp.Compare(distance(a), distance(b)) })
 		m.ConsumerLoads = nearest.ConsumerLoads
+		m.timeline = nearest.timeline
 		m.fitConsumerLoads()
 	}
 	if m.Intervals == nil && m.overNames != nil {

@@ -104,6 +104,8 @@ type Result struct {
 	PeakRate       units.Rate             `json:"-"` // of the topic, in its busiest window
 	ThreadRate     units.Rate             `json:"-"` // what one thread of a consumer processes
 
+	timeline func(loads []metrics.ConsumerLoad) (*metrics.Timeline, error) // of the run of ConsumerLoads; see Runner.Timeline
+
 	// Livelock is true if, in at least one run, the group never recovered from evictions.
 	Livelock bool `json:"livelock,omitempty"`
 	// BacklogGrows is true if the backlog grew throughout the second half of the run, although no overload explains that.

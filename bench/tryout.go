@@ -44,7 +44,8 @@ type tryout struct {
 	sim       *engine.Sim
 	medians   *medians // nil if the keys keep their names
 
-	calculation *calculation // nil if the meter of the simulator gives the utilisation
+	steps       keyload.Steps // of config.StepEnds
+	calculation *calculation  // nil if the meter of the simulator gives the utilisation
 
 	collectors  collectors
 	noisy       []string             // caches noisyTenants
@@ -106,6 +107,11 @@ func (t *tryout) connect() (err error) {
 	t.collectors = newCollectors(t)
 	if t.medians == nil || t.medians.balance == nil || t.throttled != nil { // Otherwise the meter gives no load.
 		t.config.HotKeys = t.stream.hotKeys(t.spec.Experiment)
+	}
+	if t.spec.followsTime {
+		if err := t.meterSteps(); err != nil {
+			return err
+		}
 	}
 	if t.sim, err = engine.New(t.config, t.collectors.observers()...); err != nil {
 		return t.spec.fromEngine(err)

@@ -30,8 +30,8 @@ type Timeline struct {
 
 // A TimelineCell is the worst window of one consumer that ends within one step.
 type TimelineCell struct {
-	Utilisation    float64        // 1 is full capacity
-	Key            partition.Name // the largest key in that window; zero if none stands out
+	Utilisation    float64        // 1 is full capacity; NaN if no full window ends in the step
+	Key            partition.Name // the hot key that contributes most to that window; zero if none does
 	KeyUtilisation float64        // that key's part of Utilisation
 }
 

@@ -3,12 +3,12 @@ package plan
 import (
 	"cmp"
 	"context"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -26,6 +26,10 @@ type Evidence struct {
 	Keys     []HotKey  // today's largest, in order; only those that are hot
 	Timeline *Timeline // nil unless the traffic covers several windows
 
+	// Loads follows the consumers of Hashing over time, in the order of the assignor, and with today's traffic, before any
+	// growth. It is nil unless the traffic has times that cover two windows, and the keys decide the loads.
+	Loads *metrics.Timeline
+
 	// Capacity has the plan's count and its neighbours, in ascending order. An existing topic starts at today's count.
 	// Capacity and KeyCeiling are not set for a plan with a [Containment], whose traffic no count carries.
 	Capacity []Capacity
@@ -35,8 +39,9 @@ type Evidence struct {
 
 	// Resizes has every count above ResizedFrom, up to four times the first plan's, in ascending order. ResizedFrom is
 	// today's count or, for a new topic, the plan's. Without a plan, the way out that reorders takes its place, or else
-	// the baseline. Resizes is nil if the client hashes no key.
-	Resizes     []Resize
+	// the baseline. Resizes is nil if the client hashes no key. For a large table, the shares come from a sample of the keys,
+	// except at the plan's count and at the first three multiples.
+	Resizes     []metrics.Resize
 	ResizedFrom int
 
 	// Before and After send the same records through the baseline, with Kafka's default settings, and through the first
@@ -56,13 +61,6 @@ type Capacity struct {
 	// Planned is for the routing and the threads of the first plan, or of the way out of a refusal. It is 0 if those are
 	// the same as for Hashing, and for pools of tenants.
 	Planned float64
-}
-
-// A Resize is the share of the keys that move if a topic grows, with unchanged producers. For a large table, it comes
-// from a sample of the keys, except at the plan's count and at the first three multiples.
-type Resize struct {
-	Partitions     int     // the count after growing from Evidence.ResizedFrom
-	KeysMovedShare float64 // of the keys that the client hashes, from 0 to 1
 }
 
 // shownKeys is the highest length of Evidence.Keys. It only keeps the charts readable.
@@ -108,6 +106,7 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	}
 	proposal := proposed(best, remedies)
 	e.Timeline = present.timeline(hot)
+	e.Loads = present.loadsOverTime(baseline)
 	if best.flood == nil {
 		p.addCapacity(ctx, e, proposal)
 	}
@@ -197,54 +196,17 @@ func (p *planner) addCapacity(ctx context.Context, e *Evidence, proposal *remedy
 	e.KeyCeiling = p.keyCeiling(Partitions)
 }
 
-// The size of the sample for Evidence.Resizes.
-const (
-	resizeWork       = 4_000_000 // keys that are placed for all counts together, which takes about 50 ms
-	fewestResizeKeys = 2000      // A share then has a standard error of at most 1.1 points, which a chart hardly shows.
-)
-
 // addResizes covers the counts up to four times the planned one.
 func (p *planner) addResizes(e *Evidence, planned int) {
-	// With hash modulo count, doubling moves half of the keys, and most other counts move far more. Up to four times
-	// the count, the chart has three multiples, which is enough to show that pattern.
-	const multiples = 4
-	from, last := cmp.Or(p.demand.Partitions, planned), multiples*planned
-	e.ResizedFrom = from
-	var sample, all []int
-	random := rand.New(rand.NewPCG(searchSeed, 0))
-	// Every n-th key would not do: consecutive numbers and a weak hash would put the whole sample on few partitions.
-	chance := float64(max(fewestResizeKeys, resizeWork/(last-from))) / float64(p.Keys)
-	before := slices.Clone(p.place(from))
-	for key := range before {
-		if !p.Hashed(key) {
-			continue
+	e.ResizedFrom = cmp.Or(p.demand.Partitions, planned)
+	namings := func(n int) *naming.Namings {
+		if n > max(MaxPartitions, e.ResizedFrom) || !p.dependsOnLuck(keyHash(n)) {
+			return nil
 		}
-		all = append(all, key)
-		if random.Float64() < chance {
-			sample = append(sample, key)
-		}
+		return p.namings().Namings
 	}
-	for to := from + 1; to <= last && sample != nil; to++ {
-		keys := sample
-		if to == planned || to%from == 0 && to <= multiples*from {
-			keys = all // The chart labels these counts with a number, which must agree with other commands.
-			if p.dependsOnLuck(keyHash(from)) && to <= MaxPartitions && p.dependsOnLuck(keyHash(to)) {
-				e.Resizes = append(e.Resizes, Resize{to, p.meanKeysMoved(from, to)})
-				continue
-			}
-		}
-		var moved keyload.Moved
-		for _, key := range keys {
-			moved.Add(float64(p.Table.Represents(key)), 0, keyload.Chance(p.Digests.PlaceKey(key, to) != before[key]))
-		}
-		e.Resizes = append(e.Resizes, Resize{to, moved.KeyShare()})
-	}
-}
-
-// meanKeysMoved returns the share of the invented keys that move between two counts, over their names.
-func (p *planner) meanKeysMoved(from, to int) float64 {
-	today := p.namings().StudyHashed(p.Digests, from, naming.Most).Today(keyload.EachAlone(from), keyload.Change{})
-	return today.Switch(p.namings().StudyHashed(p.Digests, to, naming.Most), keyload.EachAlone(to)).KeysMoved
+	g := naming.Growth{From: e.ResizedFrom, Last: naming.Multiples * planned, Planned: planned, Namings: namings}
+	e.Resizes = naming.Resizes(p.Traffic, g)
 }
 
 // comparedTraffic returns the records for Evidence.Before and Evidence.After.

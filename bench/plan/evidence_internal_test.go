@@ -6,6 +6,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -37,7 +38,9 @@ func TestCountsOfTheCapacityChart(t *testing.T) {
 func TestResizesOfFourKeys(t *testing.T) {
 	var e Evidence
 	withRates(t, Demand{Partitions: 1}, 1, 1, 1, 1).addResizes(&e, 1)
-	assert.DeepEqual(t, e.Resizes, []Resize{{2, 0.5}, {3, 0.5}, {4, 0.75}}, rounding)
+	assert.DeepEqual(t, e.Resizes, []metrics.Resize{
+		{Partitions: 2, KeysMovedShare: 0.5}, {Partitions: 3, KeysMovedShare: 0.5}, {Partitions: 4, KeysMovedShare: 0.75},
+	}, rounding)
 }
 
 func TestRunsBeforeAndAfter(t *testing.T) {

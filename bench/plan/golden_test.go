@@ -14,6 +14,7 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -91,6 +92,10 @@ func abridge(a *Advice) {
 	e.Resizes = e.Resizes[len(e.Resizes)-1:]
 	if e.Timeline != nil {
 		e.Timeline.Steps = e.Timeline.Steps[:1]
+	}
+	if e.Loads != nil {
+		last := len(e.Loads.Cells[0]) - 1
+		e.Loads.Cells = [][]metrics.TimelineCell{e.Loads.Cells[0][last:]}
 	}
 	if e.Tenants != nil {
 		e.Tenants.ByUser.Plan = short(e.Tenants.ByUser.Plan)

@@ -103,17 +103,17 @@ func (p *planner) hotKeys() []int {
 }
 
 // usages returns the usage of each consumer, with the utilisations of consumerLoads.
-func (p *planner) usages(a allocation) []keyload.Usage {
-	hot, g := p.hotKeys(), p.group(a)
+func (r ranker) usages(a allocation, hot []int) []keyload.Usage {
+	g := r.group(a)
 	g.Rate = 1 // The division comes last, so that it rounds as in utilisationOf.
-	usages := p.Usages(keyload.Setup{Routing: p.routing(a), Group: g}, hot)
+	usages := r.Usages(keyload.Setup{Routing: r.routing(a), Group: g}, hot)
 	for i, u := range usages {
-		usages[i] = u.At(u.Utilisation / p.demand.ConsumerRate)
+		usages[i] = u.At(u.Utilisation / r.demand.ConsumerRate)
 	}
 	if a.overflow == nil && a.named == nil { // The utilisations are the same, so this saves a pass over the rows.
 		return usages
 	}
-	for i, utilisation := range p.consumerLoads(a) {
+	for i, utilisation := range r.consumerLoads(a) {
 		u := &usages[i]
 		if a.overflow == nil || hot == nil {
 			*u = u.At(utilisation)
@@ -130,16 +130,38 @@ func (p *planner) usages(a allocation) []keyload.Usage {
 	return usages
 }
 
-// describeLoads returns the load of each member of the group, busiest first. The usages are by consumer of the allocation.
-func (p *planner) describeLoads(a allocation, usages []keyload.Usage) []metrics.ConsumerLoad {
-	var loads []metrics.ConsumerLoad
+// memberLoads returns the load of each member of the group that has partitions, and the index of its usage.
+func (p *planner) memberLoads(a allocation, usages []keyload.Usage) (loads []metrics.ConsumerLoad, sources []int) {
 	for consumer, partitions := range p.group(a).SlotsByConsumer() {
 		l := usages[consumer].Load(p.nameOf)
 		l.Partitions = partitions
-		loads = append(loads, l)
+		// In a share group, the members of a partition divide its load equally, so each has the same utilisation.
+		for range a.threads / a.threadsEach() {
+			loads = append(loads, l)
+			sources = append(sources, consumer)
+		}
 	}
-	// In a share group, the members of a partition divide its load equally, so each has the same utilisation.
-	loads = slices.Repeat(loads, a.threads/a.threadsEach())
+	return loads, sources
+}
+
+// loadsOverTime returns [Evidence.Loads] for an allocation.
+func (p *planner) loadsOverTime(a allocation) *metrics.Timeline {
+	if !p.Timed() || a.keyless || a.overflow != nil || a.quotas != nil {
+		return nil
+	}
+	now, hot := p.beforeGrowth(), p.hotKeys()
+	a = now.typical(a)
+	timeline, err := now.Timeline(keyload.Setup{Routing: now.routing(a), Group: now.group(a)}, hot)
+	if err != nil { // The traffic is too short.
+		return nil
+	}
+	loads, sources := p.memberLoads(a, now.usages(a, hot))
+	return timeline.Describe(sources, loads, p.nameOf)
+}
+
+// describeLoads returns the load of each member of the group, busiest first. The usages are by consumer of the allocation.
+func (p *planner) describeLoads(a allocation, usages []keyload.Usage) []metrics.ConsumerLoad {
+	loads, _ := p.memberLoads(a, usages)
 	if p.groupSize(a) > len(loads) {
 		loads = append(loads, metrics.ConsumerLoad{})
 	}

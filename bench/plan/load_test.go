@@ -1,12 +1,15 @@
 package plan
 
 import (
+	"cmp"
+	"math"
 	"slices"
 	"testing"
 
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 func TestSizesOfAGroup(t *testing.T) {
@@ -50,7 +53,7 @@ func TestLoadsNameTheirLargestKey(t *testing.T) {
 	salted := route{0, []int{0, 1, 3}}
 	check := func(a allocation, want ...metrics.ConsumerLoad) {
 		t.Helper()
-		assert.DeepEqual(t, p.describeLoads(a, p.usages(a)), want, rounding)
+		assert.DeepEqual(t, p.describeLoads(a, p.usages(a, p.hotKeys())), want, rounding)
 	}
 	load := func(utilisation, hot float64, partitions ...int) metrics.ConsumerLoad {
 		l := metrics.ConsumerLoad{Utilisation: utilisation, HotUtilisation: hot, Partitions: partitions}
@@ -77,4 +80,25 @@ func TestHashedNullKeyCanBeTheLargest(t *testing.T) {
 	assert.Check(t, !slices.Contains(p.trials().keepsName[1], false))
 	_, rate = plannerOf(t, Demand{PeakRate: 200}, input).largestKey()
 	assert.DeepEqual(t, rate, 50.0, rounding)
+}
+
+func TestLoadsOverTimeHaveTodaysUtilisation(t *testing.T) {
+	for name, input := range map[string]*traffic.Traffic{"counts by minute": withBurst(t), "trace": singly(withBurst(t))} {
+		for _, d := range []Demand{{}, {PeakRate: 900}, {Consumers: 2}, {Threads: 2, PerThread: true}} {
+			d.Partitions, d.ConsumerRate = 4, 10
+			today := plannerOf(t, d, input)
+			d.GrowthPerYear, d.HorizonYears = 1, 1
+			grown := plannerOf(t, d, input)
+			var highest []float64
+			for _, row := range grown.loadsOverTime(grown.today()).Cells {
+				row = slices.DeleteFunc(row, func(c metrics.TimelineCell) bool { return math.IsNaN(c.Utilisation) })
+				highest = append(highest, slices.MaxFunc(row, func(a, b metrics.TimelineCell) int {
+					return cmp.Compare(a.Utilisation, b.Utilisation)
+				}).Utilisation)
+			}
+			assert.Check(t, slices.Equal(highest, today.consumerLoads(today.today())), "%s, %+v: %v", name, d, highest)
+		}
+	}
+	steady := withRates(t, Demand{Partitions: 2}, 1, 1)
+	assert.Check(t, steady.loadsOverTime(steady.today()) == nil)
 }

@@ -168,7 +168,7 @@ func (p *planner) proposal(r *remedy) *Proposal {
 		}
 		out.WriteUtilisation = &out.WriteLoads[0]
 	}
-	out.Loads = p.describeLoads(a, p.usages(a))
+	out.Loads = p.describeLoads(a, p.usages(a, p.hotKeys()))
 	out.UtilisationOneDown = p.utilisationOneDown(a)
 	if r.throttled != nil {
 		p.describeThrottled(out, a, r.throttled)

@@ -43,6 +43,8 @@ type Config struct {
 	Window, Warmup int64
 	// HotKeys are those whose part of the utilisation [Sim.Usages] reports. There can be up to 255.
 	HotKeys []int
+	// StepEnds, if set, divide the run into the steps of [ServerUsage.Steps]. The times are in ns, and ascend.
+	StepEnds []int64
 
 	Seed     uint64 // seed for service times
 	Duration int64  // length of the traffic, above 0; any remaining backlog is processed afterwards

@@ -33,7 +33,7 @@ func (s *Sim) followOverload(m *peakMeter, until int64) {
 		if end > until {
 			return
 		}
-		w.add(arrivals{end: end}, s.config.windowLength())
+		w.add(arrivals{end: end}, s.config.WindowLength())
 		from, to := s.config.windowUntil(end)
 		w.overloaded = s.utilisation(m, from, to, w.sum) > 1
 		if w.overloaded {
@@ -46,7 +46,7 @@ func (s *Sim) followOverload(m *peakMeter, until int64) {
 // slots are those of the final layout, and have the servers that read them at the end of that period.
 func (s *Sim) Overload(from, to int64) keyload.Overload {
 	o := keyload.Overload{Owners: s.serversBefore(to), Utilisations: make([]float64, len(s.servers))}
-	period := overload{from + 1, to - 1 + s.config.windowLength()}
+	period := overload{from + 1, to - 1 + s.config.WindowLength()}
 	byServer := make([][]overload, len(s.servers))
 	var starts []int64
 	for i, m := range s.meters {

@@ -88,12 +88,46 @@ func (s *Sim) noteWindow(m *peakMeter, end int64, utilisation float64, mix func(
 		}
 		v.busiest.Raise(mix().At(utilisation))
 	}
+	s.noteStep(m, end, utilisation, mix)
+}
+
+// noteStep is like noteWindow for the step in which the window ends.
+func (s *Sim) noteStep(m *peakMeter, end int64, utilisation float64, mix func() keyload.Usage) {
+	if steps := s.meters[m.server].steps; len(steps) > 0 {
+		step, _ := slices.BinarySearch(s.config.StepEnds, end)
+		steps[min(step, len(steps)-1)].Raise(mix().At(utilisation))
+	}
+}
+
+// noteIdleSteps notes the first window of each step that starts between the latest arrivals of a meter and the second before a
+// time. Such a window still has earlier records.
+func (s *Sim) noteIdleSteps(m *peakMeter, until int64) {
+	w := &m.window
+	if s.config.StepEnds == nil || len(w.seconds) == 0 {
+		return
+	}
+	step, _ := slices.BinarySearch(s.config.StepEnds, w.seconds[len(w.seconds)-1].end)
+	for _, start := range s.config.StepEnds[step:] {
+		end := wholeSeconds(start + 1)
+		if end >= until || w.sum == 0 {
+			return
+		}
+		s.followOverload(m, end)
+		w.add(arrivals{end: end}, s.config.WindowLength())
+		if !m.isLane {
+			s.meters[m.server].hot.drop(end - s.config.WindowLength())
+		}
+		if from, to := s.config.windowUntil(end); to == end {
+			s.noteStep(m, end, s.utilisation(m, from, to, w.sum), func() keyload.Usage { return s.mix(m) })
+		}
+	}
 }
 
 // A ServerUsage describes the busiest window of a server, or of the thread of one of its keys.
 type ServerUsage struct {
 	keyload.Usage
-	Slots []int // that the server reads in that window, numbered as in the final layout
+	Slots []int           // that the server reads in that window, numbered as in the final layout
+	Steps []keyload.Usage // the same for the windows that end in each of [Config.StepEnds]
 }
 
 // Usages returns the usage of each of [Sim.Servers], once the run is finished.
@@ -111,7 +145,7 @@ func (s *Sim) Usages() (usages []ServerUsage) {
 		if byPhase[phase] == nil {
 			byPhase[phase] = s.slotsByServer(phase)
 		}
-		usages = append(usages, ServerUsage{Usage: m.busiest, Slots: byPhase[phase][i]})
+		usages = append(usages, ServerUsage{Usage: m.busiest, Slots: byPhase[phase][i], Steps: m.steps})
 	}
 	return usages
 }

@@ -228,8 +228,9 @@ type serverMeter struct {
 	ofLanes   slidingWindow         // the highest utilisation and the overloads of all lanes, once they are closed
 
 	hot       hotWindow
-	busiest   keyload.Usage // of the server and all of its lanes
-	busiestAt int64         // the end of that window, in ns
+	busiest   keyload.Usage   // of the server and all of its lanes
+	busiestAt int64           // the end of that window, in ns
+	steps     []keyload.Usage // like busiest for each of Config.StepEnds
 }
 
 type laneSecond struct {
@@ -246,6 +247,7 @@ func (s *Sim) addMeters() {
 		m.peakMeter = peakMeter{server: i, threads: s.threads()}
 		// Room for two windows means that the used-up front is removed only about once per window.
 		m.window.seconds = make([]arrivals, 0, min(2*DefaultWindow, wholeSeconds(s.config.Duration))/second)
+		m.steps = make([]keyload.Usage, len(s.config.StepEnds))
 		if s.hotRanks != nil {
 			m.hot.open = make([]float64, 1+len(s.config.HotKeys))
 			m.hot.sums = make([]float64, len(m.hot.open))
@@ -302,7 +304,8 @@ func (s *Sim) closeSecond(m *serverMeter) {
 	if m.open.sum == 0 {
 		return
 	}
-	m.hot.drop(m.end - s.config.windowLength())
+	s.noteIdleSteps(&m.peakMeter, m.end)
+	m.hot.drop(m.end - s.config.WindowLength())
 	m.hot.closeSecond(m.end, m.end > s.config.MeteredFrom())
 	s.addSecond(&m.peakMeter, m.end, m.open)
 	for l, arrivals := range m.openLanes {
@@ -369,8 +372,11 @@ func (s *Sim) slide(m *peakMeter, latest arrivals) {
 		return
 	}
 	w := &m.window
+	if m.isLane { // A server has done that before its hot keys entered the window.
+		s.noteIdleSteps(m, latest.end)
+	}
 	s.followOverload(m, latest.end-second)
-	w.add(latest, s.config.windowLength())
+	w.add(latest, s.config.WindowLength())
 	from, to := s.config.windowUntil(latest.end)
 	if to > latest.end {
 		// The first window reaches into the future, where the Kafka model has yet to decide who owns a partition. The
@@ -382,13 +388,13 @@ func (s *Sim) slide(m *peakMeter, latest arrivals) {
 	s.noteWindow(m, to, s.utilisation(m, from, to, w.sum), func() keyload.Usage { return s.mix(m) })
 }
 
-// windowLength returns the length of a sliding window in ns.
-func (c *Config) windowLength() int64 { return wholeSeconds(cmp.Or(c.Window, DefaultWindow)) }
+// WindowLength returns the length of a sliding window in ns.
+func (c *Config) WindowLength() int64 { return wholeSeconds(cmp.Or(c.Window, DefaultWindow)) }
 
 // windowUntil returns the sliding window [from, to) that ends at a time. At either end of the run, the window moves
 // inwards to keep its full length, because a part of a window would exaggerate a few records.
 func (c *Config) windowUntil(end int64) (from, to int64) {
-	length := c.windowLength()
+	length := c.WindowLength()
 	from = max(c.MeteredFrom(), min(end, c.Duration)-length)
 	return from, min(from+length, c.Duration)
 }
@@ -481,6 +487,7 @@ func (p Peak) above(q Peak) bool {
 // closeWindows checks the windows that have had to wait: the first sliding window, and those that are still open, which
 // would otherwise hide a burst at the end of the run.
 func (s *Sim) closeWindows(m *peakMeter) {
+	s.noteIdleSteps(m, s.config.Duration+1)
 	s.followOverload(m, s.config.Duration)
 	if w := &m.window; w.initial > 0 {
 		from, to := s.config.windowUntil(0)

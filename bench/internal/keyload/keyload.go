@@ -5,7 +5,7 @@
 //	rows → the busiest windows       [New] (windows.go), or [OfStream] for generated records (stream.go)
 //	windows and a routing → loads    [Traffic.Balance] and [Traffic.Bound] (this file)
 //	the same in the worst window     [Traffic.Utilisation] and [Traffic.Imbalance] (worst.go)
-//	the hot keys' part of each load  [Traffic.Usages] (usage.go)
+//	the hot keys' part of each load  [Traffic.Usages] (usage.go), and over time: [Traffic.Timeline] (timeline.go)
 //	who is delayed by those loads    [Others.Delay] (delay.go, overload.go), and by whom: [Tenants.Noisy] (noisy.go)
 //	the tenants' loads → quotas      [Tenants.Under] (tenantloads.go, quotas.go, surges.go, admit.go)
 //	two routings → what moves        [Traffic.Switch] (switch.go)

@@ -92,7 +92,7 @@ func (t *Traffic) useFormula(rates *traffic.Rates, size func(key int) float64) {
 		return rate * size(key)
 	}
 	between := func(from, to int64) *Window {
-		w := &Window{Steady: Load{Rate: rates.Level(from, to)}}
+		w := &Window{Steady: Load{Rate: rates.Level(from, to)}, end: to}
 		w.Sum = t.SteadySum.times(w.Steady)
 		for _, key := range hot {
 			if l := (Load{Rate: extra(key, from, to)}); l.Rate > 0 {
@@ -101,6 +101,10 @@ func (t *Traffic) useFormula(rates *traffic.Rates, size func(key int) float64) {
 			}
 		}
 		return w
+	}
+
+	if !rates.Steady() {
+		t.formula = &formula{rates.Duration, between}
 	}
 
 	busiest := rates.BusiestStart(t.Width)

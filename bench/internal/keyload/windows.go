@@ -74,6 +74,8 @@ type Traffic struct {
 
 	recordsOf func(key int) float64 // in any one scale; they give the shares of the traffic
 
+	formula *formula // nil unless the traffic is a stream without rows whose rates change
+
 	limit       float64 // the rate that one partition may receive
 	steadyParts Window  // the amounts of Steady that are small, and that are not hashed
 	records     Window  // recordsOf in the place of rates
@@ -98,6 +100,8 @@ type Window struct {
 	Large          []float64 // by position
 	Small, Unkeyed float64
 	smallBursts    []KeyLoad // a part of Small
+
+	end int64 // in ns, for a window of a formula
 }
 
 // Total returns the rate of all records.

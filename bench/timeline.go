@@ -1,0 +1,115 @@
+package bench
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
+)
+
+var (
+	// ErrNoTimes means that traffic shows no change over time: it has only counts or constant rates, or it covers less than
+	// two windows.
+	ErrNoTimes = keyload.ErrNoTimes
+	// ErrNoTimeline means that traffic has times, but that the utilisation does not come from its windows. That is so for a
+	// consumer that is stopped, for a quota that holds records back, and for a run that sends only one window of a recording,
+	// unless the keys alone decide the loads.
+	ErrNoTimeline = errors.New("the utilisation does not follow from the traffic of each window")
+)
+
+// Timeline runs the first strategy of an experiment, and returns the utilisation of its consumers over time. The rows are those
+// of [Result.ConsumerLoads], and the highest cell of each has that load. The errors are [ErrNoTimes], [ErrNoTimeline], and
+// those of [Run].
+func Timeline(ctx context.Context, e *Experiment) (*metrics.Timeline, error) {
+	return Runner{}.Timeline(ctx, e)
+}
+
+// Timeline is like the function [Timeline], for the figures of [Runner.Run].
+func (o Runner) Timeline(ctx context.Context, e *Experiment) (_ *metrics.Timeline, err error) {
+	defer fault.Recover(&err)
+	if err := e.Validate(); err != nil {
+		return nil, err
+	}
+	first := *e
+	first.Strategies = e.Strategies[:min(1, len(e.Strategies))]
+	first.followsTime = true
+	results, err := o.Run(ctx, &first)
+	if errors.Is(err, ErrNoTimes) { // That is no fault of the strategy.
+		return nil, ErrNoTimes
+	} else if err != nil {
+		return nil, err
+	}
+	return results[0].timeline(results[0].ConsumerLoads)
+}
+
+// meterSteps has the simulator follow its meters over time, if the run has the times of the traffic. It returns [ErrNoTimes]
+// before the run, unless the recording has times that the run lacks.
+func (t *tryout) meterSteps() (err error) {
+	e := t.spec.Experiment
+	if e.ofPeak > 0 && e.recording().Timed() {
+		return nil
+	} else if t.stream.rates.Steady() {
+		return ErrNoTimes
+	}
+	start, speed := int64(0), 1.0
+	if e.Traffic.Replays() {
+		start, speed = e.Traffic.Trace[0].Time, cmp.Or(e.Traffic.Speed, 1)
+	}
+	recorded := func(ns int64) int64 { return int64(math.Round(float64(ns) * speed)) }
+	c := &t.config
+	t.steps, err = keyload.NewSteps(start, start+recorded(c.MeteredFrom()), start+recorded(c.Duration),
+		recorded(c.WindowLength()), recorded(int64(time.Second)))
+	t.steps.Dated = e.Traffic.Replays()
+	for step := range t.steps.Count {
+		c.StepEnds = append(c.StepEnds, int64(float64(t.steps.End(step)-start)/speed))
+	}
+	return err
+}
+
+// timeline returns the result of [Timeline], once the run is over. The loads are those of the consumers in a result.
+func (t *tryout) timeline(loads []metrics.ConsumerLoad) (*metrics.Timeline, error) {
+	consumers, _ := t.consumerUsages()
+	var sources []int
+	for _, u := range consumers {
+		sources = append(sources, u.source)
+	}
+	c := t.calculation
+	if c == nil {
+		return t.meteredTimeline(consumers, sources, loads)
+	} else if c.setup.Routing == nil {
+		return nil, ErrNoTimeline
+	}
+	l, err := c.load.Timeline(c.setup, inModel(c.load, t.stream.hotKeys(t.spec.Experiment)))
+	if err != nil {
+		if t.spec.ofPeak > 0 && t.spec.recorded() == nil { // The model has only the window of the run.
+			return nil, ErrNoTimeline
+		}
+		return nil, err
+	}
+	return l.Describe(sources, loads, func(key int) partition.Name { return t.stream.keyName(streamKey(c.load, key)) }), nil
+}
+
+func (t *tryout) meteredTimeline(consumers []consumerUsage, sources []int, loads []metrics.ConsumerLoad) (*metrics.Timeline, error) {
+	if t.config.StepEnds == nil {
+		return nil, ErrNoTimeline
+	}
+	l := &keyload.Timeline{Steps: t.steps}
+	for _, u := range t.sim.Usages() {
+		l.Usages = append(l.Usages, u.Steps)
+	}
+	// The mean of a consumer that is stopped for half of the run is twice its busiest window.
+	aboveAllWindows := func(u consumerUsage) bool {
+		return u.Utilisation > keyload.WindowError*keyload.Highest(l.Usages[u.source])
+	}
+	if slices.ContainsFunc(consumers, aboveAllWindows) {
+		return nil, ErrNoTimeline
+	}
+	return l.Describe(sources, loads, t.stream.keyName), nil
+}
