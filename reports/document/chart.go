@@ -7,8 +7,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Chart is the data of a figure. Set exactly one of Lines, Marks, Loads, Bars, Dots, HeatMap, Table, Grid and Panels.
-// Lines can also have Marks and Levels.
+// A Chart is the data of a figure. Set exactly one of LoadPanels, Timeline, Lines, Marks, Loads, Bars, Dots, HeatMap,
+// Table, Grid and Panels. Lines can also have Marks, Levels and Cursors.
 type Chart struct {
 	// Name identifies the chart, and is the base of its file name, such as "spread-java-12".
 	Name string
@@ -34,13 +34,11 @@ type Chart struct {
 	HeatMap *HeatMap  // the moves between partitions
 	Table   *BarTable // several metrics for each row, as bars
 	Grid    *Grid     // values for each row and column, as tinted cells
-	// Panels are line charts side by side, of which up to four fit a 16:9 slide. Each has a Title, X, Y, Lines and
-	// optionally a Limit. Lines of the same name share their look and one legend entry. The Y axes start at zero.
-	// X should have a few distinct values, such as partition counts. Each of them and of X.TicksAt gets a stripe of the
-	// same width, whatever X.Log says. Within a stripe, the points stand side by side.
+	// Panels are line charts side by side, of which up to four fit a slide. Each is headed by its Title and the label of
+	// its Y axis. Lines of the same name share their colour.
 	Panels []*Chart
-	// Limit, if positive, is a value of Loads or Dots, or a utilisation on the Y axis of Lines and Marks,
-	// that is marked with a dashed line.
+	// Limit, if positive, is the target of the utilisations that the chart shows. It is marked with a dashed line, and
+	// full capacity with a red one. For Dots, it can be any value, and there is no line for capacity.
 	Limit float64
 
 	// Wide gives the chart the full width of a page, also in a section.
@@ -91,16 +89,16 @@ func (a Axis) Caption() string {
 type Line struct {
 	Name   string  // labels the series
 	Points []Point // the data, which Join connects
-	// Ranges has the low and the high Y for each point, or two zeros. It may be nil. Only Chart.Panels draw ranges.
+	// Ranges has the low and the high Y for each point, or two zeros. It may be nil. They are drawn as a pale band.
 	Ranges [][2]float64
-	// Reference marks a limit, a bound or an expectation, which is drawn dashed. In Chart.Panels, it is a pale band.
+	// Reference marks a limit, a bound or an expectation, which is drawn dotted.
 	Reference bool
-	Tone      Tone // colours the line; the zero value leaves the choice to the figure
+	Tone      Tone // colours the line, which is thicker if it is Recommended; may be empty
 	Join      Join // the zero value is Ascending
 
-	Colour Colour   // takes the place of Tone
+	Colour Colour   // takes the place of the colour of Tone
 	Dashed bool     // tells two lines of one colour apart
-	Labels []string // by point, a text beside it, such as "86%"; may be nil, and a text may be empty
+	Labels []string // by point, a text beside it, such as "86%", if there is room; may be nil, and a text may be empty
 }
 
 // A Colour tells the strategies apart, and is the same for a strategy in every chart. The colours differ for colour-blind
@@ -221,8 +219,7 @@ type Dot struct {
 }
 
 // A BarTable is a table in which each column is a panel of horizontal bars. With a Chart.Limit, the first column holds
-// utilisations, in the colours of [ToneOf]. As a file, a table of four columns fits a 16:9 slide with two groups
-// of eight rows, or with one group of 17.
+// utilisations, in the colours of [ToneOf], whose bars are cut above 400%. A slide holds five columns and about 16 rows.
 type BarTable struct {
 	Columns []BarColumn // from left to right
 	Rows    []BarRow    // from top to bottom; see MaxRows

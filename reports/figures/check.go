@@ -3,6 +3,7 @@ package figures
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"gonum.org/v1/plot/font"
 	"gonum.org/v1/plot/vg"
@@ -15,25 +16,35 @@ import (
 // width of a README, a title on more than one line, and a picture that is not 16:9. It is meant for tests.
 // Check also fails in the same cases as [Render].
 func Check(chart *document.Chart) error {
-	// An SVG can have other texts than a PNG or a PDF, because the viewer supplies the glyphs that our fonts lack.
-	for _, c := range []*canvas{{svg: newSVGCanvas()}, {}} {
-		var drawing recorder.Canvas
-		height, err := c.draw(&drawing, chart, slideWidth)
-		if err != nil {
-			return err
-		}
-		faults := textFaults(textsOf(&drawing), slideWidth, height)
-		if height != slideHeight {
-			faults = append(faults, fmt.Errorf("the picture has %d × %g points, which is not 16:9", slideWidth, height))
-		}
-		if lines := len(c.title(chart.Title).lines); lines > 1 {
-			faults = append(faults, fmt.Errorf("the title %q takes %d lines", chart.Title, lines))
-		}
-		if err := errors.Join(faults...); err != nil {
-			return fmt.Errorf("chart %s: %w", chart.Name, err)
-		}
+	// An SVG can have other texts than a PNG or a PDF, because its viewer supplies the glyphs that our font lacks.
+	c, asSVG := &canvas{svg: newSVGCanvas()}, new(recorder.Canvas)
+	height, err := c.draw(asSVG, chart, slideWidth)
+	if err != nil {
+		return err
+	}
+	if err := checkSlide(asSVG, height, c.title(chart.Title)); err != nil {
+		return fmt.Errorf("chart %s: %w", chart.Name, err)
+	}
+	asPNG, height, err := record(chart)
+	if err != nil {
+		return err
+	}
+	c.svg = nil // The title now has the escapes of a PNG.
+	if err := checkSlide(asPNG, height, c.title(chart.Title)); err != nil {
+		return fmt.Errorf("chart %s, as PNG or PDF: %w", chart.Name, err)
 	}
 	return nil
+}
+
+func checkSlide(drawing *recorder.Canvas, height vg.Length, title block) error {
+	faults := textFaults(textsOf(drawing), slideWidth, height)
+	if height != slideHeight {
+		faults = append(faults, fmt.Errorf("the picture has %d × %g points, which is not 16:9", slideWidth, height))
+	}
+	if len(title.lines) > 1 {
+		faults = append(faults, fmt.Errorf("the title %q takes %d lines", strings.Join(title.lines, " "), len(title.lines)))
+	}
+	return errors.Join(faults...)
 }
 
 // A placedText is a text that was drawn.

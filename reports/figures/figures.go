@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"gonum.org/v1/plot/vg"
@@ -32,6 +33,7 @@ const (
 
 // Render draws a chart as a 16:9 slide in SVG, PNG or PDF. The slide has 960 × 540 points, and a PNG has twice as many
 // pixels each way. Only a chart with more rows or panels than a slide can hold is taller.
+// PNG and PDF have Latin, Greek and Cyrillic letters, and write other characters as escapes.
 //
 // Render returns an error if the chart is empty or has a value that its axes cannot show.
 func Render(chart *document.Chart, format document.Format) ([]byte, error) {
@@ -128,7 +130,14 @@ func renderPNG(chart *document.Chart) ([]byte, error) {
 
 // record draws a slide for PNG or PDF, which need the height in advance.
 func record(chart *document.Chart) (drawing *recorder.Canvas, height vg.Length, err error) {
+	var c canvas
 	drawing = new(recorder.Canvas)
-	height, err = new(canvas).draw(drawing, chart, slideWidth)
+	if height, err = c.draw(drawing, chart, slideWidth); err != nil || !*c.escaped {
+		return drawing, height, err
+	}
+	explained := *chart
+	explained.Notes = append(slices.Clip(chart.Notes), `Characters that this font lacks are written as \u and their code. An SVG shows them.`)
+	drawing.Reset()
+	height, err = c.draw(drawing, &explained, slideWidth)
 	return drawing, height, err
 }

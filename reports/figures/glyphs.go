@@ -17,20 +17,29 @@ import (
 )
 
 // escape replaces control characters with escapes. Outside SVG, it also replaces the characters that the font lacks.
+// A font for all scripts would be a very large dependency.
 func (c *canvas) escape(text string) string {
 	text = document.EscapeText(text)
 	if c.svg != nil {
 		return text
 	}
+	*c.escaped = *c.escaped || strings.ContainsFunc(text, missing)
 	var b strings.Builder
-	for _, r := range text {
-		if drawable(r) {
-			b.WriteRune(r)
-		} else {
-			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
-		}
+	for text != "" {
+		rest := strings.TrimLeftFunc(text, drawable)
+		b.WriteString(text[:len(text)-len(rest)])
+		text = strings.TrimLeftFunc(rest, missing)
+		b.WriteString(escapeWord([]rune(rest[:len(rest)-len(text)])))
 	}
 	return b.String()
+}
+
+// escapeWord returns the escapes of characters. Each is six times as long as its character, so a longer word loses its middle.
+func escapeWord(word []rune) string {
+	if len(word) > 2 {
+		return escapeWord(word[:1]) + "…" + escapeWord(word[len(word)-1:])
+	}
+	return strings.Trim(strconv.QuoteToASCII(string(word)), `"`)
 }
 
 var character = regexp.MustCompile(`(?s)\\u[0-9a-f]{4}|\\U[0-9a-f]{8}|.`)
@@ -43,13 +52,13 @@ func characters(text string) []string {
 	return character.FindAllString(text, -1)
 }
 
-// drawable reports whether the font has a glyph for r.
+// drawable reports whether the font has a glyph for r. Hebrew does not count, because it would be drawn from left to right.
 func drawable(r rune) bool {
 	if r <= unicode.MaxASCII {
 		return true
 	}
 	glyph, err := labelStyle.face().Face.GlyphIndex(nil, r)
-	return err == nil && glyph != 0
+	return err == nil && glyph != 0 && !unicode.Is(unicode.Hebrew, r)
 }
 
 func missing(r rune) bool { return !drawable(r) }

@@ -14,6 +14,9 @@ import (
 const (
 	maxLines   = 14 // A chart with more lines is illegible, so the rest are left out.
 	maxMarkers = 25 // More points form a curve, on which markers would be noise.
+	// A line with more points is thinner by this factor, or it would blur the detail.
+	densePoints, denseWidth = 300, 0.75
+	bandOpacity             = 0x24 // The grid and other bands show through.
 )
 
 // A series is a line with its look. Its points are in ascending order.
@@ -101,8 +104,8 @@ func (p *palette) series(chart *document.Chart, line document.Line) (series, err
 		s.radius = 3.8
 	case !s.joined:
 		s.radius = 2.2
-	case len(s.points) > 300 && !s.passive: // A thick line would blur the detail.
-		s.line.Width *= 0.75
+	case len(s.points) > densePoints && !s.passive:
+		s.line.Width *= denseWidth
 	}
 	return s, nil
 }
@@ -171,7 +174,7 @@ func (c *canvas) band(f frame, s series) {
 		return
 	}
 	tint := s.paint.fill
-	tint.A = 0x24
+	tint.A = bandOpacity
 	if !s.joined {
 		for i := range upper {
 			c.StrokeLines(draw.LineStyle{Color: tint, Width: 12}, c.clipper(f).ClipLinesY([]vg.Point{lower[i], upper[i]})...)
