@@ -63,6 +63,7 @@ type Experiment struct {
 	recording      func() *keyload.Traffic // caches readRecording; set by withDefaults
 	ofPeak         float64                 // if Traffic is one window of the recording, its rate as a share of the peak; otherwise 0
 	followsTime    bool                    // the results get a timeline; see Runner.Timeline
+	weighted       keyWeights              // see WithLargestKey
 }
 
 // A Group is a consumer group.

@@ -59,6 +59,9 @@ func (e *Experiment) readRecording() *keyload.Traffic {
 	if t.Replays() { // The caller has asked for these very times, however short or coarse they are.
 		in.PeakRate = speed * in.RecordedRate()
 	}
+	if weights := e.weights(); weights != nil {
+		in.Sample = in.Weighted(weights)
+	}
 	return keyload.New(in.Sample, in.PeakRate/in.Peak(), e.loadKey().limit)
 }
 

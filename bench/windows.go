@@ -23,9 +23,12 @@ import (
 // as the topic's do. So each strategy is sized for all windows and judged in all windows, as a deployed one would be, and
 // the rates of its worst window are then sent for the whole run.
 
-// inWindows reports whether the experiment has such traffic.
+// inWindows reports whether the experiment has such traffic. Weighted keys count too, because only a window has their rates.
 func (e *Experiment) inWindows() bool {
 	t := e.Traffic
+	if e.weights() != nil {
+		return e.recording() != nil
+	}
 	return (t.Trace != nil || t.Timeline != nil) && !t.Replays() && e.recording() != nil && e.recording().Timed()
 }
 

@@ -60,7 +60,7 @@ func (t *Traffic) AtPeak() *traffic.Traffic {
 // During returns constant traffic with the rates of a window, and without a duration. Its keys have the same indexes.
 func (t *Traffic) During(w *Window) (_ *traffic.Traffic, err error) {
 	run := &traffic.Traffic{Keys: t.Table, Sizes: t.sizes}
-	if t.Bursty || t.Partial { // Otherwise every window has the shares of the input's own table.
+	if t.Bursty || t.Partial || t.weights != nil { // Otherwise every window has the shares of the input's own table.
 		const precision = 1e9 // A table holds whole records. With so many, rounding changes no share that matters.
 		run.Keys, err = Scaled(t.Table, func(key int, _ string) float64 {
 			share := t.LoadOf(key, w).Rate / w.Total()

@@ -58,6 +58,8 @@ type Sample struct {
 	part      float64                   // fraction of OtherKeys that belongs to the sample
 	capped    bool                      // some bucket lists the maximum number of hot keys
 
+	weights []float64 // by key; nil unless the sample is [Sample.Weighted]
+
 	requested int64 // the window that was asked for, in ns
 
 	// Counted is the traffic of the rows, with only the times that are usable. It is nil for a stream.
@@ -365,7 +367,7 @@ func (s *Sample) amount(r traffic.Row) float64 {
 	if r.Key == OtherKeys {
 		return s.part * s.of(r.Records, r.Bytes)
 	}
-	return s.of(r.Records, r.Bytes)
+	return s.Weight(int(r.Key)) * s.of(r.Records, r.Bytes)
 }
 
 // of returns the records or the bytes, whichever the amounts are.
@@ -388,7 +390,7 @@ func (s *Sample) load(r traffic.Row) Load {
 	if s.Sampled != nil {
 		// A sampled key carries the load of omitted keys, which really goes to other partitions. The added variance
 		// also makes the key rare, which keeps it out of routing tables.
-		l.Variance += x * s.of(s.Sampled.Extra[r.Key].Records, s.Sampled.Extra[r.Key].Bytes)
+		l.Variance += x * s.Weight(int(r.Key)) * s.of(s.Sampled.Extra[r.Key].Records, s.Sampled.Extra[r.Key].Bytes)
 	}
 	return l
 }
@@ -405,7 +407,7 @@ func (s Sample) Totals() (byKey []Load, sum Load) {
 		byKey[r.Key].add(s.load(r), 1)
 		sum.add(s.load(r), 1)
 	}
-	fraction := ratio(others, s.amount(s.allOthers))
+	fraction := ratio(others, s.of(s.allOthers.Records, s.allOthers.Bytes))
 	for key := 0; key < s.Keys && fraction > 0; key++ {
 		l := s.load(s.others(key))
 		byKey[key].add(l, fraction)

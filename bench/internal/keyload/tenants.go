@@ -3,7 +3,6 @@ package keyload
 import (
 	"cmp"
 	"iter"
-	"slices"
 
 	"gonum.org/v1/gonum/floats"
 
@@ -78,11 +77,20 @@ func (n *Tenants) findPeakSpans() []Span {
 	if !n.inRows {
 		return nil
 	}
-	rows := slices.Clone(n.traffic.Rows)
-	for i, row := range rows {
-		rows[i].Key = row.Tenant
+	t, from := n.traffic, 0
+	peaks, now := make([]Span, len(n.Names)), make([]float64, len(n.Names))
+	for w, rows := range t.Slide(func(int, float64) {}) { // That function would get only the keys.
+		for ; from < w.from; from++ {
+			now[t.Rows[from].Tenant] -= t.amount(t.Rows[from])
+		}
+		for _, row := range rows {
+			now[row.Tenant] += t.amount(row)
+			if now[row.Tenant] > peaks[row.Tenant].Amount {
+				peaks[row.Tenant] = Span{w.from, w.to, now[row.Tenant]}
+			}
+		}
 	}
-	return n.traffic.Rekeyed(len(n.Names), rows).keySpans()
+	return peaks
 }
 
 // ratesIn returns the rate of every tenant in a window.

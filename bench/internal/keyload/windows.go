@@ -128,7 +128,7 @@ const nearlyAll = 0.99
 // and the limit is the rate that one partition may receive.
 func New(s Sample, scale, limit float64) *Traffic {
 	t := &Traffic{Sample: s, Scale: scale, limit: limit}
-	t.recordsOf = func(key int) float64 { return float64(s.Table.Records(key)) }
+	t.recordsOf = func(key int) float64 { return s.Weight(key) * float64(s.Table.Records(key)) }
 	t.chooseWindows()
 	return t.WithLarge(nil)
 }
