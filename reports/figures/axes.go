@@ -168,6 +168,15 @@ func (s scale) ticks(a document.Axis, spacing vg.Length) (ticks []plot.Tick) {
 	return ticks
 }
 
+// xTicks returns the ticks of a horizontal axis, which are further apart if their labels are long.
+func (s scale) xTicks(a document.Axis) []plot.Tick {
+	spacing := ticksWidth(s.ticks(a, xTickSpacing))
+	if s.log { // Its ticks can be closer than a step.
+		spacing *= 1.5
+	}
+	return s.ticks(a, max(xTickSpacing, spacing))
+}
+
 // logTicks returns 1, 2 and 5 times each power of ten, or only some powers if there is no room for so many steps.
 func logTicks(low, high, steps float64) (values []float64) {
 	perDecade := max(steps, 2) / math.Log10(high/low)

@@ -64,7 +64,7 @@ func (c *canvas) dots(chart *document.Chart) error {
 	}
 	x.start, x.end = c.Min.X+names+panelGap, c.Max.X-values-sectionGap
 	f := frame{Rectangle: rectangle(x.start, c.Max.Y-rows*height, c.Max.X, c.Max.Y), x: x}
-	c.xAxis(f, x.ticks(chart.X, xTickSpacing))
+	c.xAxis(f, x.xTicks(chart.X))
 	for i, dot := range dots {
 		if startsGroup(dots, i) {
 			c.write(headingStyle, c.Min.X, c.Max.Y-height/2, draw.XLeft, headingStyle.fit(c.escape(dot.Group), c.Size().X))

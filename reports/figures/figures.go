@@ -7,6 +7,7 @@ package figures
 import (
 	"bytes"
 	"fmt"
+	"image/color"
 	"regexp"
 	"slices"
 	"strings"
@@ -100,7 +101,7 @@ func Slides(charts ...*document.Chart) ([]byte, error) {
 		zoom := slideHeight / height
 		pdf.Translate(vg.Point{X: slideWidth * (1 - zoom) / 2, Y: slideHeight})
 		pdf.Scale(float64(zoom), float64(zoom))
-		if err := drawing.ReplayOn(outlined{pdf}); err != nil {
+		if err := drawing.ReplayOn(outlined{pdfCanvas{pdf}}); err != nil {
 			return nil, err
 		}
 	}
@@ -109,6 +110,14 @@ func Slides(charts ...*document.Chart) ([]byte, error) {
 		return nil, err
 	}
 	return pdfDate.ReplaceAll(b.Bytes(), []byte("Date (D:20000101000000)")), nil
+}
+
+// A pdfCanvas corrects vgpdf of gonum/plot v0.17.0, which multiplies a translucent colour by its opacity twice.
+type pdfCanvas struct{ vg.Canvas }
+
+// SetColor implements vg.Canvas.
+func (c pdfCanvas) SetColor(colour color.Color) {
+	c.Canvas.SetColor(color.RGBA(color.NRGBAModel.Convert(colour).(color.NRGBA)))
 }
 
 var pdfDate = regexp.MustCompile(`Date \(D:[0-9]{14}\)`)

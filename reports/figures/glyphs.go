@@ -1,6 +1,7 @@
 package figures
 
 import (
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -124,7 +125,7 @@ func (c outlined) FillString(face font.Face, at vg.Point, text string) {
 // outline converts a glyph to a path. Its curves are all cubic, because vgpdf distorts quadratic ones.
 func outline(segments sfnt.Segments, at vg.Point, scale vg.Length) (path vg.Path) {
 	point := func(p fixed.Point26_6) vg.Point { // The font's Y grows downwards.
-		return vg.Point{X: at.X + vg.Length(p.X)*scale, Y: at.Y - vg.Length(p.Y)*scale}
+		return rounded(vg.Point{X: at.X + vg.Length(p.X)*scale, Y: at.Y - vg.Length(p.Y)*scale})
 	}
 	for _, s := range segments {
 		switch s.Op {
@@ -134,10 +135,16 @@ func outline(segments sfnt.Segments, at vg.Point, scale vg.Length) (path vg.Path
 			path.Line(point(s.Args[0]))
 		case sfnt.SegmentOpQuadTo:
 			from, control, to := path[len(path)-1].Pos, point(s.Args[0]).Scale(2), point(s.Args[1])
-			path.CubeTo(from.Add(control).Scale(1.0/3), to.Add(control).Scale(1.0/3), to)
+			path.CubeTo(rounded(from.Add(control).Scale(1.0/3)), rounded(to.Add(control).Scale(1.0/3)), to)
 		case sfnt.SegmentOpCubeTo:
 			path.CubeTo(point(s.Args[0]), point(s.Args[1]), point(s.Args[2]))
 		}
 	}
 	return path
+}
+
+// rounded drops digits that nobody could see, which makes a PDF much smaller.
+func rounded(p vg.Point) vg.Point {
+	const steps = 20 // per point
+	return vg.Point{X: vg.Length(math.Round(float64(p.X)*steps)) / steps, Y: vg.Length(math.Round(float64(p.Y)*steps)) / steps}
 }

@@ -241,7 +241,7 @@ func (c *canvas) linePlot(p *linePanel, bottom, top vg.Length) {
 
 	c.gridLines(p.frame, ticks)
 	c.yTicks(p.frame, ticks)
-	c.xAxis(p.frame, p.x.ticks(p.X, xTickSpacing))
+	c.xAxis(p.frame, p.x.xTicks(p.X))
 	l := &labeller{canvas: c, area: p.Rectangle}
 	c.lineData(p, l)
 	c.margin(p.Rectangle, labels)
@@ -263,10 +263,7 @@ func (c *canvas) lineData(p *linePanel, l *labeller) {
 		c.StrokeLines(r.line, ends)
 		l.avoid(ends...)
 	}
-	widenHidden(p.series, p.frame)
-	for _, s := range p.series {
-		c.trace(p.frame, s, l)
-	}
+	c.trace(p.frame, p.series, l)
 	for _, m := range p.visibleMarks() {
 		c.dot(p.at(m.Point), markRadius+1.2, white)
 		c.dot(p.at(m.Point), markRadius, paintOf(m.Colour, m.Tone).fill)

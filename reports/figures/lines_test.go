@@ -42,13 +42,13 @@ func TestABandCoversTheRanges(t *testing.T) {
 	checkNear(t, d.utilisationAt(d.fills[tint][0].Min.Y), 0.9*(1.5+3.6/192), 1e-6)
 }
 
-func TestAHiddenLineShowsAroundTheOther(t *testing.T) {
+func TestLinesThatCoincideTakeTurns(t *testing.T) {
 	c := skewChart()
 	c.Panels = c.Panels[1:]
-	d := drawingOf(t, c, slideWidth)
-	below, above := d.fills[colours[document.Charcoal].fill][0], d.fills[colours[document.Teal].fill][0]
-	checkNear(t, distance(middle(below), middle(above)), 0, 1e-6)
-	assert.Check(t, below.Size().X > above.Size().X+2)
+	dashes := draw.LineStyle{Color: colours[document.Charcoal].fill, Width: 2.4, Dashes: []vg.Length{11, 11}}
+	assert.Check(t, is.Len(drawingOf(t, c, slideWidth).lines(dashes), 8))
+	c.Panels[0].Lines[2].Points[8].Y = 0.1
+	assert.Check(t, is.Len(drawingOf(t, c, slideWidth).lines(dashes), 7))
 }
 
 func TestCrowdedPointsKeepTheirMostImportantLabels(t *testing.T) {

@@ -123,32 +123,48 @@ func (s series) path(f frame) (path []vg.Point) {
 	return path
 }
 
-// hides reports whether s lies on most of the other series.
-func (s series) hides(other series, f frame) bool {
-	const near = 1.5
-	hidden := 0
-	for _, p := range other.points {
-		i, found := slices.BinarySearchFunc(s.points, p.X, func(q seriesPoint, x float64) int { return cmp.Compare(q.X, x) })
-		if found && distance(f.at(p.Point), f.at(s.points[i].Point)) < near {
-			hidden++
-		}
-	}
-	return !s.passive && !other.passive && 3*hidden > 2*len(other.points)
+// passes reports whether s has a point where another series has p.
+func (s series) passes(p document.Point, f frame) bool {
+	const near = 1.2 // half the width of a line
+	i, found := slices.BinarySearchFunc(s.points, p.X, func(q seriesPoint, x float64) int { return cmp.Compare(q.X, x) })
+	return found && distance(f.at(p), f.at(s.points[i].Point)) < near
 }
 
-// widenHidden makes each series wider than the later ones that hide it, so that it shows on both sides of them.
-func widenHidden(all []series, f frame) {
-	const edge, widest = 1.6, 10
-	for i := len(all) - 1; i >= 0; i-- {
-		s := &all[i]
-		for _, later := range all[i+1:] {
-			if !later.hides(*s, f) {
+// An overlay is the place of a segment among those that lie on each other. The last of them hides the others.
+type overlay struct{ index, count int }
+
+// overlayOf returns the overlay of the segment that ends at a point of the series with the given index.
+func overlayOf(all []series, index, point int, f frame) (o overlay) {
+	from, to := all[index].points[point-1].Point, all[index].points[point].Point
+	for i, s := range all {
+		if i == index {
+			o.index = o.count
+		}
+		if s.passes(from, f) && s.passes(to, f) {
+			o.count++
+		}
+	}
+	return o
+}
+
+// revealHidden draws lines anew where later ones hide them, in dashes, so that their colours take turns.
+func (c *canvas) revealHidden(f frame, all []series) {
+	const dash = 11
+	all = slices.DeleteFunc(slices.Clone(all), func(s series) bool { return s.passive || !s.joined })
+	for index, s := range all {
+		path := s.path(f)
+		for start, end := 0, 0; start < len(path)-1; start = end {
+			o := overlayOf(all, index, start+1, f)
+			for end < len(path)-1 && overlayOf(all, index, end+1, f) == o {
+				end++
+			}
+			if o.index == o.count-1 || path[end].X-path[start].X < 2*dash {
 				continue
 			}
-			s.line.Width = clamp(later.line.Width+2*edge, s.line.Width, widest)
-			if s.radius > 0 {
-				s.radius = clamp(later.radius+edge, s.radius, widest)
-			}
+			line := s.line
+			line.Dashes = []vg.Length{dash, dash * vg.Length(o.count-1)}
+			line.DashOffs = dash * vg.Length(o.count-1-o.index)
+			c.StrokeLines(line, c.clipper(f).ClipLinesY(simplified(path[start:end+1]))...)
 		}
 	}
 }
@@ -185,19 +201,24 @@ func (c *canvas) band(f frame, s series) {
 	c.FillPolygon(tint, c.clipper(f).ClipPolygonY(append(upper, lower...)))
 }
 
-// trace draws the line and the markers of a series, and tells the labeller of them.
-func (c *canvas) trace(f frame, s series, l *labeller) {
-	path := s.path(f)
-	if s.joined {
-		for _, part := range c.clipper(f).ClipLinesY(simplified(path)) {
+// trace draws the lines and then their markers, and tells the labeller of them.
+func (c *canvas) trace(f frame, all []series, l *labeller) {
+	for _, s := range all {
+		if !s.joined {
+			continue
+		}
+		for _, part := range c.clipper(f).ClipLinesY(simplified(s.path(f))) {
 			c.StrokeLines(s.line, part)
 			l.avoid(part...)
 		}
 	}
-	for _, at := range path {
-		if s.radius > 0 && c.clipper(f).Contains(at) {
-			c.dot(at, s.radius, s.paint.fill)
-			l.solid = append(l.solid, around(at, s.radius))
+	c.revealHidden(f, all)
+	for _, s := range all {
+		for _, at := range s.path(f) {
+			if s.radius > 0 && c.clipper(f).Contains(at) {
+				c.dot(at, s.radius, s.paint.fill)
+				l.solid = append(l.solid, around(at, s.radius))
+			}
 		}
 	}
 }
