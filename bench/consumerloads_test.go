@@ -78,6 +78,8 @@ func inputs(t *testing.T) (list []input) {
 	atPeak("replay", base(trace, 25), 0, true)
 	atPeak("faster replay", base(trace, 40), 80, true)
 	atPeak("sample", base(trace, 400), 1000, true)
+	whole := base(&traffic.Traffic{Keys: trace.Keys, Trace: trace.Trace, PeakRate: 54, Duration: time.Minute}, 25)
+	list = append(list, input{"whole trace that is not replayed", &whole, 54, true})
 	atPeak("null keys", base(withBots(t, 5), 400), 1000, true)
 
 	hashedNull := base(withBots(t, 40), 400)

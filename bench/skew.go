@@ -117,6 +117,9 @@ func (e *Experiment) withLargest(kind senderKind, share float64) (_ *Experiment,
 			return nil, err
 		}
 	}
+	if kind == ofKey && m.stream == nil && m.load.Whole && !e.Traffic.Replays() && !m.load.HashesNull() {
+		return m.solveByCounting(share)
+	}
 	return m.solve(kind, share)
 }
 
@@ -284,7 +287,7 @@ func (m *skewModel) solve(kind senderKind, share float64) (*Experiment, error) {
 		sender := m.sender(kind, index)
 		factor, before := m.load.FactorFor(sender, share), sender.Peak/m.load.PeakRate()
 		if factor == 0 {
-			return nil, fmt.Errorf("%w: the traffic has only one %s", ErrImpossibleShare, kind)
+			return nil, errAlone(kind)
 		}
 		scaled, err := m.scaled(kind, index, factor)
 		if err != nil {
@@ -301,7 +304,7 @@ func (m *skewModel) solve(kind senderKind, share float64) (*Experiment, error) {
 			continue
 		}
 		if _, largest := m.largest(kind); largest > own*(1+tolerance) {
-			return nil, fmt.Errorf("%w: another %s would be larger", ErrImpossibleShare, kind)
+			return nil, errOvertaken(kind)
 		}
 		if m.stream != nil { // A recording has its peak rate anyway.
 			scaleRates(scaled.Traffic, peak/m.load.PeakRate())
@@ -312,6 +315,27 @@ func (m *skewModel) solve(kind senderKind, share float64) (*Experiment, error) {
 		return scaled, nil
 	}
 	return nil, fmt.Errorf("%w: no single rate of the traffic decides the share of that %s", ErrCannotScale, kind)
+}
+
+// solveByCounting is like solve for a key of a whole trace. It takes one pass over the rows, where each model takes ten.
+func (m *skewModel) solveByCounting(share float64) (*Experiment, error) {
+	keys := m.load.LargestKeys(2)
+	factor := m.load.CountedFactorFor(m.sender(ofKey, keys[0].Key), share)
+	switch {
+	case factor == 0:
+		return nil, errAlone(ofKey)
+	case len(keys) > 1 && keys[1].Peak > factor*keys[0].Peak:
+		return nil, errOvertaken(ofKey)
+	}
+	return m.scaled(ofKey, keys[0].Key, factor)
+}
+
+func errAlone(kind senderKind) error {
+	return fmt.Errorf("%w: the traffic has only one %s", ErrImpossibleShare, kind)
+}
+
+func errOvertaken(kind senderKind) error {
+	return fmt.Errorf("%w: another %s would be larger", ErrImpossibleShare, kind)
 }
 
 // scaled returns the experiment in which a key or a tenant sends so many times as much, relative to the others.

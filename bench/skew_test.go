@@ -129,21 +129,23 @@ func TestSharesThatCannotBeHad(t *testing.T) {
 	}
 	sharing := scripted(t, 2, burst{key: "a0", tenant: "big", records: 9}, burst{key: "a0", tenant: "small", records: 5})
 	sharing.Traffic.Duration = 0
+	cut := scripted(t, 2, burst{key: "a0", records: 9}, burst{key: "b1", records: 5})
 	for name, c := range map[string]struct {
 		change func(float64) (*Experiment, error)
 		share  float64
 		want   error
 	}{
-		"none":                 {named("counts").WithLargestKey, 0, ErrImpossibleShare},
-		"all":                  {named("counts").WithLargestKey, 1, ErrImpossibleShare},
-		"below even":           {named("description").WithLargestKey, 0.001, ErrImpossibleShare},
-		"above its tenant":     {named("description").WithLargestKey, 0.6, ErrImpossibleShare},
-		"below its key":        {named("description").WithLargestTenant, 0.25, ErrImpossibleShare},
-		"below the next key":   {named("sample").WithLargestKey, 0.1, ErrImpossibleShare},
-		"below a base user":    {named("scenario").WithLargestKey, 0.05, ErrImpossibleShare},
-		"no tenants":           {healthy().WithLargestTenant, 0.5, ErrCannotScale},
-		"tenants of one key":   {sharing.WithLargestTenant, 0.9, ErrCannotScale},
-		"a replay that is cut": {scripted(t, 2, burst{key: "a0", records: 9}, burst{key: "b1", records: 5}).WithLargestKey, 0.9, ErrCannotScale},
+		"none":                    {named("counts").WithLargestKey, 0, ErrImpossibleShare},
+		"all":                     {named("counts").WithLargestKey, 1, ErrImpossibleShare},
+		"below even":              {named("description").WithLargestKey, 0.001, ErrImpossibleShare},
+		"above its tenant":        {named("description").WithLargestKey, 0.6, ErrImpossibleShare},
+		"below its key":           {named("description").WithLargestTenant, 0.25, ErrImpossibleShare},
+		"below the next key":      {named("sample").WithLargestKey, 0.1, ErrImpossibleShare},
+		"below the next, counted": {named("whole trace that is not replayed").WithLargestKey, 0.3, ErrImpossibleShare},
+		"below a base user":       {named("scenario").WithLargestKey, 0.05, ErrImpossibleShare},
+		"no tenants":              {healthy().WithLargestTenant, 0.5, ErrCannotScale},
+		"tenants of one key":      {sharing.WithLargestTenant, 0.9, ErrCannotScale},
+		"a replay that is cut":    {cut.WithLargestKey, 0.9, ErrCannotScale},
 	} {
 		e, err := c.change(c.share)
 		assert.Check(t, e == nil && errors.Is(err, c.want), "%s: %v", name, err)

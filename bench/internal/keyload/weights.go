@@ -55,14 +55,33 @@ func (n *Tenants) Sender(tenant int) Sender {
 // FactorFor returns the factor by which a sender must grow, so that its peak is a share below 1 of the topic's peak. It is
 // exact if the topic then has its peak in one of the chosen windows. The result is 0 if nobody else sends.
 func (t *Traffic) FactorFor(s Sender, share float64) (factor float64) {
-	// In each window, factor × peak ≤ share × (others + factor × own) is allowed. The busiest window makes that an equation.
 	for i, w := range t.Windows {
-		own := min(s.Rates[i], s.Peak)
-		if others := w.Total() - own; others > roundingSlack*w.Total() {
-			factor = max(factor, share*others/(s.Peak-share*own))
-		}
+		factor = max(factor, s.factorIn(w.Total(), s.Rates[i], share))
 	}
 	return factor
+}
+
+// CountedFactorFor is like [Traffic.FactorFor] for a key of a whole trace. It searches all windows, and so is exact.
+func (t *Traffic) CountedFactorFor(s Sender, share float64) (factor float64) {
+	var own float64
+	for w := range t.Slide(func(key int, amount float64) {
+		if key == s.Index {
+			own += amount
+		}
+	}) {
+		factor = max(factor, s.factorIn(t.Scale*w.Amount, t.Scale*own, share))
+	}
+	return factor
+}
+
+// factorIn returns the factor at which the sender's peak is a share of one window's total rate, of which it has a part now.
+// That solves factor × peak = share × (others + factor × own). The busiest window needs the highest factor.
+func (s Sender) factorIn(total, own, share float64) float64 {
+	own = min(own, s.Peak)
+	if others := total - own; others > roundingSlack*total {
+		return share * others / (s.Peak - share*own)
+	}
+	return 0
 }
 
 // KeysOf returns the keys of which a tenant has most. It returns false if those have more than a negligible part of other
