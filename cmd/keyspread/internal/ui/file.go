@@ -2,6 +2,7 @@ package ui
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -26,16 +27,82 @@ func WriteFile(path string, write func(io.Writer) error) error {
 }
 
 func writeFile(path string, write func(io.Writer) error) error {
+	staged, err := stage(path, write)
+	if err != nil {
+		return err
+	}
+	defer staged.discard()
+	return staged.commit()
+}
+
+// A File is a path with its new content.
+type File struct {
+	Path    string
+	Content []byte
+}
+
+// WriteFiles is like [WriteFile] for files that belong together. It replaces none before all are on the disk, so a full disk
+// cannot leave a mix of old and new ones.
+func WriteFiles(files ...File) error {
+	var all []stagedFile
+	for _, f := range files {
+		staged, err := stage(f.Path, CopyFrom(bytes.NewReader(f.Content)))
+		if err != nil {
+			return fmt.Errorf("write %s: %w", f.Path, err)
+		}
+		defer staged.discard()
+		all = append(all, staged)
+	}
+	for i, staged := range all {
+		if err := staged.commit(); err != nil {
+			return fmt.Errorf("write %s: %w", files[i].Path, err)
+		}
+	}
+	return nil
+}
+
+// CheckWritable returns an error unless a file can be created in an existing directory.
+func CheckWritable(dir string) error {
+	staged, err := stage(filepath.Join(dir, temporaryName()), func(io.Writer) error { return nil })
+	staged.discard()
+	return err
+}
+
+// A stagedFile is complete, but still has a temporary name. The zero value stands for content that was written directly.
+type stagedFile struct{ temporary, target string }
+
+func (s stagedFile) commit() error {
+	if s.temporary == "" {
+		return nil
+	}
+	if err := os.Rename(s.temporary, s.target); err != nil {
+		return fmt.Errorf("cannot replace it: %w", withoutPath(err))
+	}
+	return nil
+}
+
+// discard removes the temporary file. After a commit, there is nothing to remove.
+func (s stagedFile) discard() {
+	if s.temporary != "" {
+		os.Remove(s.temporary)
+		unfinished.Delete(s.temporary)
+	}
+}
+
+func temporaryName() string { return fmt.Sprintf(".keyspread-%016x.tmp", rand.Uint64()) }
+
+// stage writes the temporary file for a path. If it fails or panics, there is none.
+func stage(path string, write func(io.Writer) error) (stagedFile, error) {
 	target, mode := path, fs.FileMode(0)
 	switch info, err := os.Stat(path); {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return withoutPath(err)
+		return stagedFile{}, withoutPath(err)
 	case err != nil:
 		target = linkTarget(path)
 	case info.IsDir():
-		return errors.New("is a directory; give a file name")
+		return stagedFile{}, errors.New("is a directory; give a file name")
 	case !info.Mode().IsRegular():
-		return writeDirect(path, write)
+		return stagedFile{}, writeDirect(path, write)
 	default:
 		mode = info.Mode().Perm()
 		if resolved, err := filepath.EvalSymlinks(path); err == nil {
@@ -43,34 +110,36 @@ func writeFile(path string, write func(io.Writer) error) error {
 		}
 	}
 
-	name := filepath.Join(filepath.Dir(target), fmt.Sprintf(".keyspread-%016x.tmp", rand.Uint64()))
-	temp, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) // os.CreateTemp would use 0600.
+	staged := stagedFile{filepath.Join(filepath.Dir(target), temporaryName()), target}
+	temp, err := os.OpenFile(staged.temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) // os.CreateTemp would use 0600.
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("directory %s does not exist; create it first", filepath.Dir(target))
+		return stagedFile{}, fmt.Errorf("directory %s does not exist; create it first", filepath.Dir(target))
 	}
 	if err != nil {
-		return fmt.Errorf("cannot create a file in %s: %w", filepath.Dir(target), withoutPath(err))
+		return stagedFile{}, fmt.Errorf("cannot create a file in %s: %w", filepath.Dir(target), withoutPath(err))
 	}
-	unfinished.Store(temp.Name(), true)
-	defer unfinished.Delete(temp.Name())
-	defer os.Remove(temp.Name()) // After the rename, there is nothing to remove.
-	defer temp.Close()
+	unfinished.Store(staged.temporary, true)
+	complete := false
+	defer func() {
+		temp.Close()
+		if !complete {
+			staged.discard()
+		}
+	}()
 	if mode != 0 {
 		if err := temp.Chmod(mode); err != nil {
-			return fmt.Errorf("cannot keep its permissions: %w", withoutPath(err))
+			return stagedFile{}, fmt.Errorf("cannot keep its permissions: %w", withoutPath(err))
 		}
 	}
 	if err := writeBuffered(temp, write); err != nil {
-		return err
+		return stagedFile{}, err
 	}
 	// Without the sync a crash after the rename could leave an empty file.
 	if err := errors.Join(temp.Sync(), temp.Close()); err != nil {
-		return withoutPath(err)
+		return stagedFile{}, withoutPath(err)
 	}
-	if err := os.Rename(temp.Name(), target); err != nil {
-		return fmt.Errorf("cannot replace it: %w", withoutPath(err))
-	}
-	return nil
+	complete = true
+	return staged, nil
 }
 
 // linkTarget follows symbolic links. Unlike filepath.EvalSymlinks, it accepts a target that does
