@@ -2,7 +2,6 @@ package reports
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -29,6 +28,11 @@ func (c *Charts) Churn(from int, resizes []metrics.Resize, named ...int) *docume
 	}
 	chart := c.newChart(Churn, churnTitle(from, resizes, named), keys, setup, calculated)
 	chart.X = document.Axis{Label: "new partition count", Unit: units.KindCount}
+	if last := resizes[len(resizes)-1].Partitions; last/from <= 2*ChurnMultiples {
+		for n := from; n <= last; n += from {
+			chart.X.TicksAt = append(chart.X.TicksAt, float64(n))
+		}
+	}
 	chart.Y = shareAxis("keys that move to another partition")
 	line := document.Line{Name: "key hashing", Colour: document.Charcoal}
 	for _, r := range resizes {
@@ -56,10 +60,8 @@ func churnTitle(from int, resizes []metrics.Resize, named []int) string {
 	}
 	title := fmt.Sprintf("Going from %s to %s moves %s of the keys", units.FormatCount(int64(from)),
 		units.Plural(stated.Partitions, "partition"), units.FormatPercent(stated.KeysMovedShare))
-	slices.Sort(shares)
-	most := math.Floor(100*shares[len(shares)/3]) / 100 // Two thirds of the counts move at least this share.
-	if most <= stated.KeysMovedShare {
-		return title
+	if len(resizes) > 1 && stated.KeysMovedShare == slices.Min(shares) {
+		return firstThatFits(title+", and no other count moves fewer", title)
 	}
-	return firstThatFits(fmt.Sprintf("%s; most counts move %s or more", title, units.FormatPercent(most)), title)
+	return title
 }

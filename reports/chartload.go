@@ -19,31 +19,49 @@ const MaxPanels = 4
 // Load shows the load of each partition or consumer, in a panel for each option, with the hot keys in colour. The first
 // option is the one with which the others are compared. There must be at least one, and at most [MaxPanels] are shown.
 func (c *Charts) Load(options ...Option) *document.Chart {
-	shown := options[:min(len(options), MaxPanels)]
+	shown := fewest(options, MaxPanels)
 	chart := c.newChart(Load, c.loadTitle(shown), c.setup(simulated, shown...)...)
 	chart.Limit = c.target()
 	chart.Y = document.Axis{Label: fmt.Sprintf("load, as a share of one %s's capacity", c.worker()), Unit: units.KindShare}
-	chart.Highlight = c.hotKeysName()
 	for _, o := range shown {
 		panel := c.loadPanel(o)
 		panel.Figures = c.loadFigures(o, shown)
 		if !sameTopic(shown) {
 			panel.Detail = o.topic()
+		} else if o.ExtraConsumers > 0 {
+			panel.Detail = "with " + units.Plural(o.ExtraConsumers, "more consumer")
+		}
+		if slices.ContainsFunc(panel.Bars, func(bar document.LoadBar) bool { return bar.Highlighted > 0 }) {
+			chart.Highlight = c.hotKeysName()
 		}
 		chart.LoadPanels = append(chart.LoadPanels, panel)
 	}
 	addNotes(chart, slices.Concat(c.loadNotes(shown), c.doubts(shown))...)
 	if len(options) > len(shown) {
-		addNotes(chart, fmt.Sprintf("Only the first %d of %d strategies are shown.", len(shown), len(options)))
+		addNotes(chart, fmt.Sprintf("This shows %d of the %d strategies that were simulated.", len(shown), len(options)))
 	}
 	return chart
 }
 
-func (c *Charts) hotKeysName() string {
-	if c.HotKeys > 1 {
-		return fmt.Sprintf("the %d hot keys", c.HotKeys)
+// fewest returns at most n options. If there are more, it leaves out the later forms of a strategy first.
+func fewest(options []Option, n int) []Option {
+	options = slices.Clone(options)
+	for i := len(options) - 1; i > 0 && len(options) > n; i-- {
+		if colour := options[i].Colour; colour != 0 && slices.ContainsFunc(options[:i], func(o Option) bool { return o.Colour == colour }) {
+			options = slices.Delete(options, i, i+1)
+		}
 	}
-	return "the hot key"
+	return options[:min(len(options), n)]
+}
+
+func (c *Charts) hotKeysName() string {
+	switch c.HotKeys {
+	case 0:
+		return "the hot keys"
+	case 1:
+		return "the hot key"
+	}
+	return fmt.Sprintf("the %d hot keys", c.HotKeys)
 }
 
 // isPartition reports whether each bar of an option is one partition.
@@ -146,11 +164,16 @@ func (c *Charts) loadNotes(options []Option) (notes []string) {
 	if slices.ContainsFunc(options, func(o Option) bool { return o.Threads > 1 }) && c.HotKeys > 0 {
 		notes = append(notes, "A key uses only one thread, and a bar shows that thread if it is busier than the whole consumer.")
 	}
-	if first := options[0]; first.Range[0] < first.Range[1] && c.percent(first.Range[0]) != c.percent(first.Range[1]) {
-		notes = append(notes, fmt.Sprintf("The bars are typical. Depending on where your real keys hash, expect %s to %s with %s.",
-			c.percent(first.Range[0]), c.percent(first.Range[1]), first.Noun))
+	return append(notes, c.rangeNote(options[0]))
+}
+
+// rangeNote says how far the load of an option depends on the real keys. It is empty if it hardly does.
+func (c *Charts) rangeNote(o Option) string {
+	low, high := c.percent(o.Range[0]), c.percent(o.Range[1])
+	if low == high {
+		return ""
 	}
-	return notes
+	return fmt.Sprintf("These figures are typical. Depending on where your real keys hash, expect %s to %s with %s.", low, high, o.Noun)
 }
 
 // loadTitle says what the best of the other options does about the load of the first.

@@ -3,6 +3,7 @@ package reports
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -84,14 +85,40 @@ type Charts struct {
 	Notes       []string // sentences for every chart
 }
 
-// ChartsOf returns the charts for the traffic of the first row of a comparison.
+// ChartsOf returns the charts for the traffic of a comparison. What differs between its rows is left out.
 func ChartsOf(c *Comparison) *Charts {
-	r := c.Results[0]
-	return &Charts{
-		DistinctKeys: r.DistinctKeys, GeneratedKeys: r.GeneratedKeys, LargestKeys: r.LargestKeys, HotKeys: r.HotKeyCount,
-		Tenants: r.Tenants, LargestTenants: r.LargestTenants,
-		PeakRate: r.PeakRate, ThreadRate: r.ThreadRate, WindowSeconds: r.WindowSeconds, When: c.When, OrderedBy: c.OrderedBy,
+	first := c.Results[0]
+	charts := &Charts{
+		DistinctKeys: shared(c, func(r *Row) int { return r.DistinctKeys }), GeneratedKeys: first.GeneratedKeys,
+		HotKeys: shared(c, func(r *Row) int { return r.HotKeyCount }), Tenants: shared(c, func(r *Row) int { return r.Tenants }),
+		ThreadRate:    shared(c, func(r *Row) units.Rate { return r.ThreadRate }),
+		WindowSeconds: shared(c, func(r *Row) float64 { return r.WindowSeconds }),
+		When:          c.When, OrderedBy: c.OrderedBy,
 	}
+	if len(distinctBy(c.Results, func(r *Row) units.Rate { return rounded(r.PeakRate) })) == 1 {
+		charts.PeakRate = first.PeakRate
+	}
+	sameTraffic := func(r *Row) bool { return sameSituation(r, first) && r.Key == first.Key }
+	if every(c.Results, sameTraffic) {
+		charts.LargestKeys, charts.LargestTenants = first.LargestKeys, first.LargestTenants
+	}
+	return charts
+}
+
+// shared returns the value that all rows have, or else zero.
+func shared[T comparable](c *Comparison, value func(*Row) T) (zero T) {
+	if len(distinctBy(c.Results, value)) > 1 {
+		return zero
+	}
+	return value(c.Results[0])
+}
+
+// InYears returns a phrase for [Charts.When], such as "in 2 years" or "in 18 months".
+func InYears(years float64) string {
+	if years == math.Trunc(years) {
+		return "in " + units.Plural(int(years), "year")
+	}
+	return "in " + wholeMonths(math.Round(12*years))
 }
 
 // newChart returns a chart whose subtitle has the given sentences, apart from empty ones.
@@ -162,7 +189,10 @@ func (c *Charts) keyCount() string {
 // traffic is a sentence on the keys and their skew.
 func (c *Charts) traffic() string {
 	switch {
-	case c.assumed(finding.EvenKeys) != "":
+	case c.HotKeys == 0 && len(c.LargestTenants) > 0 && c.DistinctKeys > 0:
+		return fmt.Sprintf("%s; no key is hot%s, and the largest tenant sends %s.", c.keyCount(), c.assumed(finding.EvenKeys),
+			units.FormatPercent(c.LargestTenants[0].Share))
+	case c.HotKeys == 0 && c.assumed(finding.EvenKeys) != "" && c.DistinctKeys > 0:
 		return fmt.Sprintf("%s, all equally busy (assumed).", c.keyCount())
 	case c.DistinctKeys == 0:
 		return ""
@@ -185,29 +215,29 @@ func (c *Charts) peak() string {
 	if c.PeakRate.PerSecond == 0 {
 		return ""
 	}
-	rate := strings.TrimSpace(inWords(c.PeakRate) + c.assumed(finding.PeakRate) + " " + c.When)
+	rate := strings.TrimSpace(c.PeakRate.InWords() + c.assumed(finding.PeakRate) + " " + c.When)
 	if c.WindowSeconds > 0 {
-		return fmt.Sprintf("Peak: %s, over %s.", rate, units.FormatSeconds(c.WindowSeconds))
+		return fmt.Sprintf("Peak: %s, averaged over %s.", rate, units.FormatSeconds(c.WindowSeconds))
 	}
 	return fmt.Sprintf("Peak: %s.", rate)
 }
 
-func inWords(r units.Rate) string {
-	r.PerSecond = units.Round(r.PerSecond, 3)
-	return r.InWords()
+// rounded leaves out the digits that are only the noise of a recording.
+func rounded(r units.Rate) units.Rate {
+	return units.Rate{PerSecond: units.Round(r.PerSecond, 3), Bytes: r.Bytes}
 }
 
 // capacity is a sentence on what 100% stands for.
 func (c *Charts) capacity(options ...Option) string {
 	switch {
 	case c.WriteLimit.PerSecond > 0:
-		return fmt.Sprintf("A partition accepts %s%s.", inWords(c.WriteLimit), c.assumed(finding.PartitionRate))
+		return fmt.Sprintf("A partition accepts %s%s.", c.WriteLimit.InWords(), c.assumed(finding.PartitionRate))
 	case c.ThreadRate.PerSecond == 0:
 		return ""
 	case slices.ContainsFunc(options, func(o Option) bool { return o.Threads > 1 }):
-		return fmt.Sprintf("A thread processes %s%s.", inWords(c.ThreadRate), c.assumed(finding.ConsumerRate))
+		return fmt.Sprintf("A thread processes %s%s.", c.ThreadRate.InWords(), c.assumed(finding.ConsumerRate))
 	}
-	return fmt.Sprintf("A consumer processes %s%s.", inWords(c.ThreadRate), c.assumed(finding.ConsumerRate))
+	return fmt.Sprintf("A consumer processes %s%s.", c.ThreadRate.InWords(), c.assumed(finding.ConsumerRate))
 }
 
 // topic is a sentence on the topic and the group of some options. It is empty unless they agree.
@@ -236,6 +266,9 @@ func (c *Charts) doubts(options []Option) (notes []string) {
 			names = "salting and isolation"
 		}
 		notes = append(notes, fmt.Sprintf("The hot keys change. The figures for %s assume that they are known in advance, so expect worse.", names))
+	}
+	if stalling := where(options, func(o Option) bool { return o.Stalls && o.Utilisation <= 1 }); len(stalling) > 0 {
+		notes = append(notes, fmt.Sprintf("With %s, no consumer is overloaded, but a backlog never clears.", nounsOf(stalling, "or")))
 	}
 	if c.OrderedBy != "" {
 		notes = append(notes, fmt.Sprintf("Order is measured per %s.", Entity(c.OrderedBy)))

@@ -141,9 +141,18 @@ func (c *Charts) Partitions(marks []document.Mark, options ...Option) *document.
 	even := first.line("if the load were even", func(o Option) float64 { return o.Even })
 	even.Reference, even.Colour = true, 0
 	chart.X, chart.Y, chart.Limit, chart.Lines, chart.Cursors = plot.X, plot.Y, plot.Limit, append(plot.Lines, even), marks
+	if c.keyDecides(first) {
+		floor := document.Point{X: first[0].X, Y: c.LargestKeys[0].Utilisation}
+		chart.Levels = []document.Mark{{Name: "the largest key alone: " + c.percent(floor.Y), Point: floor}}
+	}
 	addNotes(chart, append(c.doubts(shown), omitted)...)
 	addNotes(chart, bandNote(shown), c.orderNote(curves))
 	return chart
+}
+
+// TodayMark marks today's partition count in [Charts.Partitions], and says so if that count is only assumed.
+func (c *Charts) TodayMark(partitions int) document.Mark {
+	return document.Mark{Name: "today" + c.assumed(finding.Partitions), Point: document.Point{X: float64(partitions)}}
 }
 
 // orderNote keeps a low line from looking free. It is empty if every curve keeps the order.
@@ -169,6 +178,12 @@ func (c *Charts) groupAlong(points curve) string {
 	return "Each partition has its own consumer."
 }
 
+// keyDecides reports whether the largest key alone keeps a curve above the target, on any count.
+func (c *Charts) keyDecides(points curve) bool {
+	tooLarge := len(c.LargestKeys) > 0 && c.LargestKeys[0].Utilisation > c.target()
+	return tooLarge && points.last().keepsOrder() && points.last().HeldBack == 0 && c.WriteLimit.PerSecond == 0
+}
+
 func (c *Charts) partitionsTitle(points curve) string {
 	last := points.last()
 	name := capitalise(last.Noun)
@@ -187,7 +202,7 @@ func (c *Charts) partitionsTitle(points curve) string {
 	case enough < len(points):
 		return fmt.Sprintf("%s meets %s with %s, but not with %s", name, c.theTarget(),
 			units.Plural(points[enough].Partitions, "partition"), units.FormatCount(int64(points[enough-1].Partitions)))
-	case last.keepsOrder() && len(c.LargestKeys) > 0 && c.LargestKeys[0].Utilisation > c.target() && c.WriteLimit.PerSecond == 0:
+	case c.keyDecides(points):
 		return fmt.Sprintf("More partitions alone do not help: the largest key needs %s of %s", c.percent(c.LargestKeys[0].Utilisation), worker)
 	case last.Even > c.target() && last.Consumers < last.Partitions:
 		return fmt.Sprintf("More partitions alone do not help: even load would take %s to %s", units.Plural(last.Consumers, "consumer"),
@@ -218,6 +233,9 @@ func (c *Charts) Salts(marks []document.Mark, points ...Point) *document.Chart {
 		x.Label += " (1 is no salting)"
 	}
 	addNotes(chart, omitted)
+	if keys := curves[0].last().Salted; keys != "" {
+		addNotes(chart, fmt.Sprintf("The salts are the suffixes #0, #1 and so on for %s, and land wherever they hash.", keys))
+	}
 	return c.sweepChart(chart, x, marks, curves)
 }
 
@@ -225,8 +243,8 @@ func (c *Charts) saltsTitle(points curve) string {
 	enough := points.firstMeeting(c.target())
 	if enough < 0 {
 		best := slices.MinFunc(points, func(a, b Point) int { return byUtilisation(a.Option, b.Option) })
-		return fmt.Sprintf("Salting misses %s: at best, with %s, the busiest consumer is at %s", c.theTarget(),
-			units.Plural(int(best.X), "salt"), c.percent(best.Utilisation))
+		return fmt.Sprintf("Up to %s miss %s: at best, the busiest consumer is at %s", units.Plural(int(points.last().X), "salt"),
+			c.theTarget(), c.percent(best.Utilisation))
 	}
 	p := points[enough]
 	if p.keepsOrder() {
@@ -265,6 +283,9 @@ func (c *Charts) skewTitle(noun string, points curve) (string, *document.Mark) {
 	case -1:
 		return fmt.Sprintf("%s overloads no consumer, even if the largest %s sends %s", name, noun, units.FormatPercent(points.last().X)), nil
 	case 0:
+		if points[0].Even > 1 {
+			return fmt.Sprintf("The group is too small for this rate, whatever the largest %s sends", noun), nil
+		}
 		return fmt.Sprintf("%s overloads a consumer, even if the largest %s sends only %s", name, noun, units.FormatPercent(points[0].X)), nil
 	}
 	a, b := points[i-1], points[i]

@@ -34,22 +34,18 @@ func (c *Charts) Strategies(options ...Option) *document.Chart {
 	}
 	table := optionTable{chart.Table, options}
 
-	// A scale that ends at the largest value would make a negligible share look large.
-	const leastShare = 0.25
 	table.add(document.BarColumn{Title: "Busiest " + c.worker(), Axis: shareAxis("load against its capacity"), AtLeast: 1}, c.busiestCell)
-	table.add(document.BarColumn{Title: "Imbalance", Axis: document.Axis{Label: "busiest partition against the mean", Unit: units.KindRatio}},
+	table.add(document.BarColumn{Title: "Imbalance", Axis: document.Axis{Label: "busiest partition ÷ mean", Unit: units.KindRatio}},
 		func(o Option) document.BarCell { return document.BarCell{Value: o.Imbalance} })
 	if tenants := withTenants(options); slices.ContainsFunc(options, func(o Option) bool { return o.Utilisation > 1 || o.Delays() }) {
 		table.add(delayColumn(tenants), func(o Option) document.BarCell { return delayCell(o, tenants) })
 	}
-	table.add(document.BarColumn{Title: "Ordering loss", Axis: shareAxis("records with no order guarantee"), AtLeast: leastShare}, c.lossCell)
-	table.add(document.BarColumn{Title: "Churn", Axis: shareAxis("records that change partition"), AtLeast: leastShare},
+	table.add(document.BarColumn{Title: "Ordering loss", Axis: shareAxis("records with no order guarantee"), AtLeast: 1}, c.lossCell)
+	table.add(document.BarColumn{Title: "Churn", Axis: shareAxis("records that change partition"), AtLeast: 1},
 		func(o Option) document.BarCell { return shareCell(o.Churn) })
 
 	addNotes(chart, c.doubts(options)...)
-	if bandNote(options) != "" {
-		addNotes(chart, "In brackets, and as a whisker: the range in 8 of 10 cases, depending on where your real keys hash.")
-	}
+	addNotes(chart, c.rangeNote(options[0]))
 	return chart
 }
 
@@ -73,7 +69,7 @@ func (t optionTable) add(column document.BarColumn, cell func(Option) document.B
 func shareAxis(label string) document.Axis { return document.Axis{Label: label, Unit: units.KindShare} }
 
 func (c *Charts) busiestCell(o Option) document.BarCell {
-	return document.BarCell{Value: o.Utilisation, Text: c.percent(o.Utilisation), Low: o.Range[0], High: o.Range[1], Tone: o.tone(c.target())}
+	return document.BarCell{Value: o.Utilisation, Text: c.percent(o.Utilisation), Tone: o.tone(c.target())}
 }
 
 // shareCell writes a share as the table of a comparison does.
@@ -110,7 +106,7 @@ func delayColumn(tenants bool) document.BarColumn {
 	if tenants {
 		return document.BarColumn{Title: tenantsColumn.name(), Axis: document.Axis{Label: "others that wait", Unit: units.KindCount}, AtLeast: 1}
 	}
-	return document.BarColumn{Title: keysColumn.name(), Axis: shareAxis("other keys that wait"), AtLeast: 0.25}
+	return document.BarColumn{Title: keysColumn.name(), Axis: shareAxis("other keys that wait"), AtLeast: 1}
 }
 
 func delayCell(o Option, tenants bool) document.BarCell {
@@ -175,10 +171,7 @@ func (c *Charts) Protections(noisy, premise string, options ...Option) *document
 		delay.Label = fmt.Sprintf("of the %s others", units.FormatCount(int64(c.Tenants-1)))
 	}
 	table.add(delay, func(o Option) document.BarCell { return delayCell(o, true) })
-	table.add(document.BarColumn{Title: "Busiest consumer", Axis: shareAxis("load against its capacity"), AtLeast: 1},
-		func(o Option) document.BarCell {
-			return document.BarCell{Value: o.Utilisation, Text: c.percent(o.Utilisation), Tone: document.ToneOf(o.Utilisation, c.target())}
-		})
+	table.add(document.BarColumn{Title: "Busiest consumer", Axis: shareAxis("load against its capacity"), AtLeast: 1}, c.busiestCell)
 	table.add(document.BarColumn{Title: "Cost", TextOnly: true}, func(o Option) document.BarCell {
 		return document.BarCell{Value: math.NaN(), Text: c.costOf(o)}
 	})
@@ -248,7 +241,7 @@ func (c *Charts) Keys(threads int) *document.Chart {
 	for _, k := range peaks {
 		rate := units.Rate{PerSecond: k.Utilisation * c.ThreadRate.PerSecond, Bytes: c.ThreadRate.Bytes}
 		cell := document.BarCell{
-			Value: k.Utilisation, Note: fmt.Sprintf("%s, or %s of the topic's peak", inWords(rate), units.FormatPercent(k.Share)),
+			Value: k.Utilisation, Note: fmt.Sprintf("%s, or %s of the topic's peak", rounded(rate).InWords(), units.FormatPercent(k.Share)),
 		}
 		chart.Table.Rows = append(chart.Table.Rows, document.BarRow{Name: keyName(k), Cells: []document.BarCell{cell}})
 	}
@@ -264,9 +257,9 @@ func (c *Charts) keysTitle(peaks []bench.KeyPeak, noun, worker string) string {
 	tooLarge := len(where(peaks, func(k bench.KeyPeak) bool { return k.Utilisation > 1 }))
 	switch {
 	case tooLarge > 1 && tooLarge == len(peaks):
-		return fmt.Sprintf("At least %d %ss each need more than one %s, and the largest needs %s", tooLarge, noun, worker, largest)
+		return fmt.Sprintf("At least %d %ss are each too large for one %s: the largest needs %s", tooLarge, noun, worker, largest)
 	case tooLarge > 1:
-		return fmt.Sprintf("%d %ss each need more than one %s, and the largest needs %s", tooLarge, noun, worker, largest)
+		return fmt.Sprintf("%d %ss are each too large for one %s: the largest needs %s", tooLarge, noun, worker, largest)
 	case c.HotKeys == 0 && noun == "key" && peaks[0].Utilisation <= c.target():
 		return fmt.Sprintf("No key is hot: the largest needs %s of what one %s can process", largest, worker)
 	}

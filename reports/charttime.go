@@ -47,7 +47,7 @@ func (o Outlook) monthsWithin(option Option, target float64) float64 {
 // Growth shows the busiest consumer by month, and marks when each line reaches the target. PeakRate must be today's.
 func (c *Charts) Growth(o Outlook) *document.Chart {
 	first := o.Counts[0]
-	growth := fmt.Sprintf("Peak: %s%s today, growing by %s a year.", inWords(c.PeakRate), c.assumed(finding.PeakRate), units.FormatPercent(o.PerYear))
+	growth := fmt.Sprintf("Peak: %s%s today, growing by %s a year.", c.PeakRate.InWords(), c.assumed(finding.PeakRate), units.FormatPercent(o.PerYear))
 	chart := c.newChart(Growth, c.growthTitle(o), c.traffic(), growth, c.capacity(o.Counts...), calculated)
 	chart.Limit = c.target()
 	chart.X = document.Axis{Label: "months from now", Unit: units.KindCount, TicksAt: monthTicks(12 * o.Years)}
@@ -59,6 +59,10 @@ func (c *Charts) Growth(o Outlook) *document.Chart {
 		c.addGrowthLine(chart, o, count, document.Line{Name: units.Plural(count.Partitions, "partition"), Colour: colour})
 	}
 	chart.Lines[0].Tone = document.Recommended
+	if o.monthsWithin(first, c.target()) < 0 {
+		today := chart.Lines[0].Points[0]
+		chart.Marks = append(chart.Marks, document.Mark{Name: "today: " + c.percent(today.Y), Point: today, Colour: chart.Lines[0].Colour})
+	}
 	note := fmt.Sprintf("With %s. %s", first.line(), c.groupAlong(curve{{Option: first}}))
 	if g := o.Group; g != nil {
 		name := fmt.Sprintf("%s on %s", g.Noun, units.Plural(g.Partitions, "partition"))
@@ -70,15 +74,15 @@ func (c *Charts) Growth(o Outlook) *document.Chart {
 	}
 	addNotes(chart, append([]string{strings.TrimSpace(note)}, c.doubts(o.Counts)...)...)
 
-	// What happens far above the capacity matters less than when the target is reached.
-	const usualTop = 1.4
-	start := 0.0
+	highest := 0.0
 	for _, line := range chart.Lines {
-		start = max(start, line.Points[0].Y)
+		highest = max(highest, line.Points[0].Y, line.Points[len(line.Points)-1].Y)
 	}
-	chart.Y = c.busiestAxis(start * usualTop)
-	if !chart.Y.Log {
-		chart.Y.Max = usualTop * max(1, start)
+	chart.Y = c.busiestAxis(highest)
+	const top = 1.4 // What happens far above the capacity matters less than when the target is reached.
+	if first.Utilisation <= 1 && !slices.ContainsFunc(chart.Lines, func(l document.Line) bool { return l.Points[0].Y >= top }) {
+		chart.Y = c.busiestAxis(top)
+		chart.Y.Max = top
 	}
 	chart.Y.Label += " at the peak"
 	return chart
@@ -136,11 +140,8 @@ func (c *Charts) growthTitle(o Outlook) string {
 	switch group := o.monthsWithin(*o.Group, c.target()); {
 	case group < 0:
 		return firstThatFits(fmt.Sprintf("The target holds for %s with %s, but not with %s", period, count, o.Group.Noun), plain)
-	case !math.IsInf(group, 1):
-		return firstThatFits(
-			fmt.Sprintf("The target holds for %s with %s, and for %s with %s", period, count, wholeMonths(group), o.Group.Noun),
-			fmt.Sprintf("%s last %s, and %s %s", count, period, units.Plural(o.Group.Consumers, "consumer"), wholeMonths(group)),
-			plain)
+	case group < lasts:
+		return firstThatFits(fmt.Sprintf("%s last %s, but %s only %s", count, period, o.Group.Noun, wholeMonths(group)), plain)
 	}
 	return plain
 }
@@ -181,8 +182,8 @@ func (c *Charts) rowsArePartitions(t *metrics.Timeline, o Option) bool {
 	return o.Threads <= 1
 }
 
-// hotSpots returns the worst cell of each key on each row that is above the target, the worst first. The hottest cell is
-// always among them, because the title states it.
+// hotSpots returns the worst cell of each key on each row that the title counts, the worst first. Without any such row, it
+// returns the hottest cell.
 func (c *Charts) hotSpots(t *metrics.Timeline) []document.Spot {
 	const most = 6 // More labels would hide the map.
 	type hotCell struct {
@@ -201,7 +202,8 @@ func (c *Charts) hotSpots(t *metrics.Timeline) []document.Spot {
 	var spots []document.Spot
 	named := map[string]bool{}
 	for _, cell := range cells {
-		if len(spots) == most || len(spots) > 0 && cell.Utilisation <= c.target() {
+		tone := document.ToneOf(cell.Utilisation, c.target())
+		if len(spots) == most || len(spots) > 0 && (tone == document.Fine || tone != document.ToneOf(cells[0].Utilisation, c.target())) {
 			break
 		}
 		key := ""
@@ -254,7 +256,7 @@ func (c *Charts) timelineTitle(t *metrics.Timeline, row string) string {
 // has more lag than the noise of short queues.
 func (c *Charts) Lag(options ...Option) *document.Chart {
 	options = where(options, func(o Option) bool { return o.Run != nil && len(o.Run.Series) > 0 })
-	options = options[:min(len(options), maxLines)]
+	options = fewest(options, maxLines)
 	if !slices.ContainsFunc(options, func(o Option) bool { return o.Run.LagEpisodes > 0 || fallsBehind(o.Run) }) {
 		return nil
 	}
@@ -270,6 +272,9 @@ func (c *Charts) Lag(options ...Option) *document.Chart {
 	}
 	dashRepeats(chart.Lines)
 	addNotes(chart, c.doubts(options)...)
+	if contained := containing(options); len(contained) > 0 {
+		addNotes(chart, fmt.Sprintf("With %s, no other %s waits in that backlog.", nounsOf(contained, "or"), delayedNoun(options)))
+	}
 	if slices.ContainsFunc(options, func(o Option) bool { return o.HeldBack > 0 }) {
 		addNotes(chart, "The records that a quota holds back wait at the producers, and are not shown.")
 	}
@@ -292,7 +297,7 @@ type backlog struct {
 }
 
 func backlogOf(o Option) backlog {
-	b, end := backlog{Option: o}, o.Run.DurationSeconds
+	b, end := backlog{Option: o, points: []document.Point{{X: 0, Y: 0}}}, o.Run.DurationSeconds
 	for _, p := range o.Run.Series {
 		point := document.Point{X: min(p.Seconds, end), Y: float64(p.LagMax)}
 		b.points = append(b.points, point)

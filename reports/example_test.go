@@ -4,6 +4,7 @@ import (
 	"context"
 	"log"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
@@ -12,11 +13,11 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/document"
 )
 
-// This example compares three strategies for a topic in which one key sends half of the records.
-func ExampleCompare() {
+// This example compares three strategies for a topic in which one key sends half of the records. It prints the table, and
+// saves the chart of the load.
+func Example() {
 	results, err := bench.Run(context.Background(), &bench.Experiment{
 		Traffic: &traffic.Traffic{
 			Duration: 10 * time.Second,
@@ -31,7 +32,10 @@ func ExampleCompare() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	if err := document.Encode(os.Stdout, document.Text, reports.Compare(results...)); err != nil {
+	if err := reports.PrintTable(os.Stdout, results...); err != nil {
+		log.Fatal(err)
+	}
+	if err := reports.SaveChart(filepath.Join(os.TempDir(), "load.png"), reports.Load, results...); err != nil {
 		log.Fatal(err)
 	}
 	// Output:

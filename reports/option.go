@@ -39,6 +39,8 @@ type Option struct {
 	OutOfOrder   float64 // the share of the records that were processed after a later one
 	Churn        float64 // the share of the records whose key goes to another partition than today
 
+	Salted string // names the keys that get plain suffixes, such as "the 4 largest keys"; empty for any other option
+
 	Hindsight bool     // the option was given the hot keys in advance, although they change
 	HeldBack  float64  // the share of the traffic that a quota keeps from the consumers
 	Stalls    bool     // a backlog never clears, although no consumer is overloaded
@@ -61,6 +63,9 @@ func (c *Comparison) Options(rows ...*Row) (options []Option) {
 		}
 		if len(groupBy(rows, sameSetup)) > 1 {
 			o.Group = SetupName(where(rows, func(other *Row) bool { return sameSetup(r, other) }))
+		}
+		if s, salts := r.Strategy.(*strategy.Salted); salts && !s.Chosen && s.Table == nil {
+			o.Salted = saltedKeys(r.Result, s).text
 		}
 		if r.Key != "" {
 			o.Colour = 0
@@ -137,13 +142,15 @@ func ColourOf(s strategy.Strategy) document.Colour {
 		return document.Charcoal
 	case *strategy.Salted:
 		return document.Blue
-	case *strategy.Isolated, *strategy.Pinned:
+	case *strategy.Isolated, *strategy.Pinned, *strategy.PerTenant, *strategy.ShuffleShard:
 		return document.Teal
-	case *strategy.Threads, *strategy.ShareGroup:
+	case *strategy.Threads, *strategy.ShareGroup, *strategy.FairQueue:
 		return document.SkyBlue
 	case *strategy.NoKey, *strategy.RoundRobin, *strategy.Sticky:
+		return document.Silver
+	case *strategy.Dedicated:
 		return document.Brown
-	case strategy.TenantPolicy:
+	case *strategy.Quota:
 		return document.Pink
 	}
 	return document.Orange // Overflow, the other routers that decide at run time, and a caller's own.

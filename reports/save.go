@@ -78,11 +78,10 @@ func (c *Comparison) Chart(name ChartName, charts *Charts) (*document.Chart, err
 		}
 	case Partitions:
 		if needs = "results for several partition counts"; c.SeveralCounts() {
-			today := document.Mark{Name: "today", Point: document.Point{X: float64(c.PartitionsToday)}}
-			chart = charts.Partitions([]document.Mark{today}, c.Options(c.Results...)...)
+			chart = charts.Partitions([]document.Mark{charts.TodayMark(c.PartitionsToday)}, c.lineOptions()...)
 		}
 	case Salts:
-		if points := c.saltPoints(first); len(points) > 1 {
+		if points := c.SaltPoints(); len(points) > 1 {
 			chart = charts.Salts(nil, points...)
 		}
 		needs = "results for several numbers of salts"
@@ -102,6 +101,14 @@ func (c *Comparison) Chart(name ChartName, charts *Charts) (*document.Chart, err
 	return chart, nil
 }
 
+// lineOptions returns the option of each row by itself, so that its noun is the same on every count.
+func (c *Comparison) lineOptions() (options []Option) {
+	for _, r := range c.Results {
+		options = append(options, c.Options(r)...)
+	}
+	return options
+}
+
 // protections returns the chart "tenants" for the rows of one setup, or nil without tenants.
 func (c *Comparison) protections(charts *Charts, rows []*Row) *document.Chart {
 	if !c.WithTenants() {
@@ -111,8 +118,9 @@ func (c *Comparison) protections(charts *Charts, rows []*Row) *document.Chart {
 	return charts.Protections(noisy, premise, c.Options(rows...)...)
 }
 
-// saltPoints returns the salted rows of one setup that state their number of salts. Key hashing stands for a single salt.
-func (c *Comparison) saltPoints(rows []*Row) (points []Point) {
+// SaltPoints returns the salted rows of the first setup that state their number of salts. Key hashing stands for a single salt.
+func (c *Comparison) SaltPoints() (points []Point) {
+	rows := c.Setups()[0]
 	for _, r := range rows {
 		s, salts := r.Strategy.(*strategy.Salted)
 		if !salts || s.Salts == 0 {

@@ -5,6 +5,7 @@ package html
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	_ "embed"
@@ -55,6 +56,11 @@ func Encode(w io.Writer, d *document.Document) error {
 		"ScriptHash": base64.StdEncoding.EncodeToString(hash[:]),
 	})
 	return cmp.Or(err, b.Flush())
+}
+
+// IsOurs reports whether a page was written by [Encode], so that a program can replace its own pages and no others.
+func IsOurs(page []byte) bool {
+	return bytes.Contains(page, []byte(`<meta name="generator" content="keyspread">`))
 }
 
 // A section is a document as the template needs it. The template escapes all strings.
