@@ -27,6 +27,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // A Request says what to compare.
@@ -64,7 +65,10 @@ func (o *Request) Describe(outcome *scenario.Outcome) {
 		}
 	}
 	outcome.OfInput = o.HasKeys
-	outcome.Grown = o.Demand.HorizonYears > 0
+	outcome.Grown, outcome.Horizon = o.Demand.HorizonYears > 0, o.Demand.HorizonYears
+	if name := outcome.Scenario.Name; name != words.UnnamedTopic {
+		outcome.Source = name
+	}
 	if o.Assumed != nil {
 		outcome.Assume(o.Assumed)
 	}

@@ -25,7 +25,8 @@ type View struct {
 	Stated   []*scenario.Row // the rows that the first lines name, and that the charts are about
 	Subtitle string          // of the charts
 	Assumed  *scenario.AssumedRates
-	origin   string // the routing from which keys move
+	outcome  *scenario.Outcome // nil for a surge
+	origin   string            // the routing from which keys move
 }
 
 // NewView sets the basis and the assumptions of a document.
@@ -36,6 +37,7 @@ func NewView(d *document.Document, o *scenario.Outcome) View {
 	v.InBytes = o.Scenario.Consumers.Service.Model().PerByte
 	v.NoBound = len(o.Bounds) == 0
 	v.Assumed = o.Assumed
+	v.outcome = o
 	if o.Grown {
 		v.When = "after the growth"
 	}

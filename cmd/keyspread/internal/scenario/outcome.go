@@ -47,6 +47,12 @@ type Outcome struct {
 	NoSuffixes bool `json:"noSuffixes,omitempty"`
 	// NoHotKey is set if the usual strategies for hot keys are left out, because they would find none.
 	NoHotKey bool `json:"-"`
+	// Standard is set if nobody has named the strategies, so that they are those of [Standard].
+	Standard bool `json:"-"`
+	// Source names a recorded input or a scenario for a chart. It is empty for a description, which the chart spells out.
+	Source string `json:"-"`
+	// Horizon is the length of the growth in years, if Grown is set.
+	Horizon float64 `json:"-"`
 	// OfInput is set if the scenario was made from an INPUT and flags, and not read from a file or a plan.
 	OfInput bool `json:"-"`
 }

@@ -1,10 +1,9 @@
-// Package simulatecmd answers the commands simulate, generate and verify. It turns a scenario file, an INPUT or a saved
-// plan into scenarios. [Request.Run] simulates them for [View] or [Screen], [Generation.Run] writes their records, and
-// [Verification.Run] runs them on a broker for [VerifyView].
+// Package simulatecmd answers the commands simulate, plot, generate and verify. It turns a scenario file, an INPUT or a saved
+// plan into scenarios. [Request.Run] simulates them for [View] or [Screen], [Plotting.Run] adds the simulations that only
+// charts need, [Generation.Run] writes their records, and [Verification.Run] runs them on a broker for [VerifyView].
 //
-// The loading that all three share is in simulate.go. The words of a simulation are in view.go, and its charts in
-// viewcharts.go. Package comparison has the first lines, the main table and its figure, and package verify has the Kafka
-// clients.
+// The loading that all share is in simulate.go. The words of a simulation are in view.go, and viewcharts.go selects the rows
+// for its charts. Package comparison has the first lines and the main table, and package verify has the Kafka clients.
 package simulatecmd
 
 import (
@@ -47,8 +46,9 @@ type Request struct {
 	SetFlags func(*input.Reader, map[string]string) (*input.Reader, error)
 
 	// Loading sets these.
-	isPlan    bool
-	keepNames bool // as in [bench.Runner]
+	saved     *plan.Advice    // nil unless Path is a plan
+	keepNames bool            // as in [bench.Runner]
+	cases     []scenario.Case // nil for a comparison of keys
 }
 
 // load returns one scenario for each combination of swept values.
@@ -85,8 +85,8 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 			return nil, err
 		}
 	}
-	o.isPlan = true
 	advice := saved.Advice()
+	o.saved = advice
 	topic := partition.Topic{Client: saved.Client, Encoding: saved.KeyEncoding}
 	path, t, err := o.readPlanned(ctx, saved)
 	if err != nil {
@@ -169,10 +169,20 @@ func (o *Request) loadOne(ctx context.Context) (scenarios []*scenario.Scenario, 
 
 // Run loads the scenarios and simulates them. The redactor applies to the swept values in the labels.
 func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Outcome, error) {
+	defer o.Source.RemoveCopies()
+	return o.simulate(ctx, names)
+}
+
+func (o *Request) runner() bench.Runner {
 	simulator := scenario.Runner(o.Source.Options().Files.Memory)
 	simulator.Runs = o.Runs
 	simulator.MaxTimings, simulator.MaxNamings = o.MaxTimings, o.MaxNamings
-	defer o.Source.RemoveCopies()
+	return simulator
+}
+
+// simulate is like Run, but leaves the input readable.
+func (o *Request) simulate(ctx context.Context, names *redact.Redactor) (*scenario.Outcome, error) {
+	simulator := o.runner()
 	if len(o.Keys) > 1 {
 		survey, err := o.survey(ctx)
 		if err != nil {
@@ -185,7 +195,7 @@ func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Ou
 		return nil, err
 	}
 	simulator.KeepNames = simulator.KeepNames || o.keepNames
-	if o.isPlan && o.Set == nil && o.Sweeps == nil { // A median of several timings would differ a little from the plan.
+	if o.saved != nil && o.Set == nil && o.Sweeps == nil { // A median of several timings would differ a little from the plan.
 		simulator.MaxTimings = plan.Runner().MaxTimings
 	}
 	var cases []scenario.Case
@@ -199,6 +209,7 @@ func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Ou
 		}
 		cases = append(cases, s.Cases()...)
 	}
+	o.cases = cases
 	work := simulator.Estimate(scenario.Experiments(cases)...)
 	announce(o.Source.Console, work)
 	bar := o.Source.Console.Progress(scenarios[0].Name, work.Steps)
@@ -211,7 +222,8 @@ func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Ou
 	}
 	o.Describe(outcome)
 	outcome.NoSuffixes = noSuffixes
-	if o.isPlan {
+	outcome.Standard = o.Standard
+	if o.saved != nil {
 		o.markPlan(outcome)
 	}
 	o.markOrder(outcome, survey, cases[0].Traffic)

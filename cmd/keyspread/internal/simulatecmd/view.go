@@ -65,7 +65,7 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	if o.Grown {
 		v.Summarize("All figures are for the traffic at the end of the growth, and not for today's.")
 	}
-	title := v.AddAnswer()
+	v.AddAnswer()
 	v.AddTable()
 	v.remarks(o)
 	v.waysToChange(o)
@@ -74,7 +74,7 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	v.changes()
 	v.keys()
 	v.tenants()
-	v.charts(title)
+	v.Charts = outcomeCharts{v.View, o}.all()
 	return v
 }
 
@@ -248,7 +248,7 @@ func (v simulation) tenants() {
 				cell.Rate("fair share", l.EntitledRate), cell.Count("partitions", l.Partitions),
 				cell.Seconds("p99 latency", l.LatencyP99Seconds))
 		}
-		if delayed(r) > 0 && r.Strategy == "per-tenant" {
+		if v.Delayed(&r.Row) > 0 && r.Strategy == "per-tenant" {
 			v.Explain("With %s, a tenant is not isolated if its consumers also read other partitions.", v.Name(r))
 		}
 	}

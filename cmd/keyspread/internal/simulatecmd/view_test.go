@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
@@ -18,7 +19,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports/document"
-	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // The scenarios have about a thousand records each. Most use ideal queues, which need no timings.
@@ -180,15 +180,13 @@ func TestRareResults(t *testing.T) {
 	cmdtest.Golden(t, "rare", text.String())
 }
 
-func TestTheLoadChartHighlightsOnlyTheLargestKey(t *testing.T) {
+func TestTheLoadChartHighlightsTheHotKey(t *testing.T) {
 	o := simulate(t, with(botScenario, "strategies=[key-hash]").request(t))
-	r := o.Results[0]
-	largest := r.HeavyKeys[0]
-	r.HeavyKeys = append(r.HeavyKeys, bench.HeavyKey{Key: partition.KeyName("second"), Records: largest.Records})
-	charts := View(remedy.All, o).Charts
-	bars := charts[slices.IndexFunc(charts, func(c *document.Chart) bool { return c.Name == "load" })].Bars[0]
-	assert.Equal(t, bars.Highlight, wording.TheKey(largest.Key))
-	assert.Equal(t, len(bars.Highlighted), len(bars.Values))
+	load := View(remedy.All, o).Charts[0]
+	assert.Equal(t, load.Highlight, "the hot key")
+	bars := load.LoadPanels[0].Bars
+	assert.Assert(t, scalar.EqualWithinRel(bars[0].Highlighted, o.Results[0].LargestKey.Utilisation, 0.01), bars[0])
+	assert.Assert(t, !slices.ContainsFunc(bars[1:], func(bar document.LoadBar) bool { return bar.Highlighted > 0 }))
 }
 
 func TestScreen(t *testing.T) {

@@ -2,263 +2,234 @@ package simulatecmd
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
-	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// charts adds all charts. The first one has the title.
-func (v simulation) charts(title string) {
-	if v.Grows() {
-		v.AddChart(v.GrowthFigure(title))
-		title = v.sweepTitle(busiestConsumer())
+// outcomeCharts selects the rows of an outcome for each chart that needs no further simulation. Package reports makes the charts.
+type outcomeCharts struct {
+	comparison.View
+	outcome *scenario.Outcome
+}
+
+func chartsOf(o *scenario.Outcome) outcomeCharts {
+	return outcomeCharts{comparison.NewView(new(document.Document), o), o}
+}
+
+// all returns the charts of the command simulate. The first answers what the command line asks.
+func (v outcomeCharts) all() (charts []*document.Chart) {
+	charts = append(charts, v.chart(reports.Migration), v.sweep(), v.chart(reports.Partitions))
+	if v.outcome.ComparesKeys() || len(v.Setups()[0]) > reports.MaxPanels && !v.outcome.Standard {
+		charts = append(charts, v.chart(reports.Strategies), v.chart(reports.Load))
+	} else {
+		charts = append(charts, v.chart(reports.Load), v.chart(reports.Strategies))
 	}
-	before := len(v.Charts)
+	charts = append(charts, v.chart(reports.Keys), v.chart(reports.Tenants), v.chart(reports.Lag))
+	return slices.DeleteFunc(charts, func(c *document.Chart) bool { return c == nil })
+}
+
+// chart returns nil if the chart does not apply to the rows.
+func (v outcomeCharts) chart(name reports.ChartName) *document.Chart {
+	rows, first := v.Comparison.Results, v.Setups()[0]
+	switch name {
+	case reports.Load, reports.Lag:
+		rows = v.featured(first)
+	case reports.Partitions:
+		rows = v.featured(slices.DeleteFunc(slices.Clone(rows), func(r *reports.Row) bool { return !slices.Equal(r.Situation, first[0].Situation) }))
+	case reports.Keys:
+		rows = rows[:1]
+	case reports.Tenants:
+		rows = first
+	}
+	repeats := name == reports.Strategies && (len(rows) == 1 || v.OnlyMigrations())
+	if repeats || name == reports.Keys && v.outcome.ComparesKeys() {
+		return nil
+	}
+	c := v.Only(rows)
+	chart, err := c.Chart(name, v.ChartsFor(c))
+	if _, missing := errors.AsType[*reports.NotApplicable](err); missing {
+		return nil
+	}
+	return chart
+}
+
+// featured returns the rows for a chart that has room for only a few strategies. Of the usual strategies, those are key
+// hashing, one form of salting and one of isolation. A selection by the user stays as it is.
+func (v outcomeCharts) featured(rows []*reports.Row) []*reports.Row {
+	if !v.outcome.Standard {
+		return rows
+	}
+	salting := slices.IndexFunc(rows, func(r *reports.Row) bool { return isA[*strategy.Salted](r.Strategy) })
+	isolation := slices.IndexFunc(rows, func(r *reports.Row) bool { return isA[*strategy.Isolated](r.Strategy) })
+	if salting < 0 && isolation < 0 {
+		return rows
+	}
+	return slices.DeleteFunc(slices.Clone(rows), func(r *reports.Row) bool {
+		return !r.Hashes() && !(salting >= 0 && sameForm(r, rows[salting])) && !(isolation >= 0 && sameForm(r, rows[isolation]))
+	})
+}
+
+func isA[T strategy.Strategy](s strategy.Strategy) bool {
+	_, is := s.(T)
+	return is
+}
+
+// sameForm reports whether two rows have the same form of salting or of isolation, whatever their sizes are.
+func sameForm(a, b *reports.Row) bool {
+	switch s := a.Strategy.(type) {
+	case *strategy.Salted:
+		other, salts := b.Strategy.(*strategy.Salted)
+		return salts && s.Chosen == other.Chosen
+	case *strategy.Isolated:
+		other, isolates := b.Strategy.(*strategy.Isolated)
+		return isolates && s.Topic == other.Topic
+	}
+	return false
+}
+
+// sweptPath returns the setting with the most values, because its chart needs the fewest lines. It is empty unless the
+// values of some setting are quantities.
+func (v outcomeCharts) sweptPath() (path string) {
 	var settings []scenario.Setting
 	for _, r := range v.Results {
 		settings = append(settings, r.Sweep...)
 	}
-	// The parameter with the most values comes first, because its charts need the fewest lines.
-	sweeps := layout.GroupBy(settings, func(s scenario.Setting) string { return s.Path })
-	values := func(same []scenario.Setting) int {
-		return len(layout.GroupBy(same, func(s scenario.Setting) string { return s.Value }))
-	}
-	slices.SortStableFunc(sweeps, func(a, b []scenario.Setting) int { return values(b) - values(a) })
-	for _, same := range sweeps {
-		v.sweepCharts(same[0].Path, title)
-	}
-	hasCurves := len(v.Charts) > before
-	if !v.OnlyMigrations() {
-		v.AddChart(v.Figure(title))
-	}
-	if hasCurves { // The curves show a sweep better than a chart of each value would.
-		return
-	}
-	if v.WithTenants() && v.Assumed == nil {
-		v.AddChart(v.tenantChart())
-	}
-	// More panels or lines than these could not be told apart. The charts then keep the rows that the summary states.
-	const legible = 4
-	v.Stated = layout.First(v.Stated, legible)
-	rows := v.Results
-	if len(rows) > legible {
-		rows = v.Stated
-	}
-	if !v.InBytes { // The chart counts records, and would contradict the table.
-		v.AddChart(v.loadChart(rows))
-	}
-	if v.Assumed == nil {
-		v.AddChart(v.lagChart(rows))
-	}
-}
-
-func busiestConsumer() metrics.Metric {
-	m, _ := metrics.Lookup("utilisation")
-	m.Label = "load of the busiest consumer"
-	return m
-}
-
-// contrast gives a figure for each of the stated rows.
-func (v simulation) contrast(subject string, figure func(*scenario.Row) string) string {
-	var figures []string
-	for _, r := range v.Stated {
-		figures = append(figures, figure(r)+" with "+v.Name(r))
-	}
-	return subject + " " + strings.Join(figures, ", ")
-}
-
-// partitionAxis explains the numbers of the partitions if a strategy has a second topic.
-func partitionAxis(results ...*scenario.Row) document.Axis {
-	for _, r := range results {
-		if n := len(r.Load); n > 0 && !r.Load[n-1].Topic.IsZero() {
-			return layout.Axis("partition", units.KindCount).WithRemark("with the separate topic last")
+	most := 1
+	for _, same := range layout.GroupBy(settings, func(s scenario.Setting) string { return s.Path }) {
+		values := len(layout.GroupBy(same, func(s scenario.Setting) string { return s.Value }))
+		isWord := func(s scenario.Setting) bool { x, _ := sweepValue(s.Value); return math.IsNaN(x) }
+		if values > most && !slices.ContainsFunc(same, isWord) && same[0].Path != "topic.partitions" {
+			most, path = values, same[0].Path
 		}
 	}
-	return layout.Axis("partition", units.KindCount)
+	return path
 }
 
-func (v simulation) loadChart(results []*scenario.Row) *document.Chart {
-	title := v.contrast("The imbalance is", func(r *scenario.Row) string { return units.FormatRatio(cell.OrNaN(r.Imbalance)) })
-	c := v.NewChart("load", title, partitionAxis(results...), document.CountAxis("record"))
-	if results[0].Namings > 0 {
-		c.Subtitle += " The bars are for a typical set of generated keys."
+// sweepName returns the name of the chart of --sweep, or "" if there is none.
+func (v outcomeCharts) sweepName() reports.ChartName {
+	switch scenario.Heading(v.sweptPath()) {
+	case "":
+		return ""
+	case "salts":
+		return reports.Salts
+	case scenario.Heading("top-key"), scenario.Heading("top-tenant"):
+		return reports.Skew
 	}
-	for _, r := range results {
-		bars := &document.Bars{Name: v.Name(r), Imbalance: *cmp.Or(r.Imbalance, new(0.0))}
-		for _, l := range r.Load {
-			bars.Values = append(bars.Values, float64(l.Records))
-			bars.Even = append(bars.Even, l.Even)
+	return reports.Sweep
+}
+
+// sweptNoun says whose share the chart "skew" of a sweep varies.
+func (v outcomeCharts) sweptNoun() string {
+	if scenario.Heading(v.sweptPath()) == scenario.Heading("top-tenant") {
+		return "tenant"
+	}
+	return "key"
+}
+
+// sweep returns the chart of --sweep, or nil without one. The marks are values of the swept setting.
+func (v outcomeCharts) sweep(marks ...document.Mark) *document.Chart {
+	path := v.sweptPath()
+	if path == "" {
+		return nil
+	}
+	featured := v.featured(v.Comparison.Results)
+	rows := slices.DeleteFunc(slices.Clone(v.Results), func(r *scenario.Row) bool { return !slices.Contains(featured, &r.Row) })
+	if !slices.ContainsFunc(rows, func(r *scenario.Row) bool { return settingOf(r, path) != "" }) {
+		rows = v.Results // The parameter belongs to another of the usual strategies.
+	}
+	points, unit := v.sweepPoints(rows, path)
+	charts := v.ChartsFor(&v.Comparison)
+	switch v.sweepName() {
+	case reports.Salts:
+		return charts.Salts(marks, points...)
+	case reports.Skew:
+		return charts.Skew(v.sweptNoun(), marks, points...)
+	}
+	return charts.Sweep(document.Axis{Label: axisLabel(path), Unit: unit}, marks, points...)
+}
+
+// settingOf returns the value of a swept path in a row, or "".
+func settingOf(r *scenario.Row, path string) string {
+	if i := slices.IndexFunc(r.Sweep, func(s scenario.Setting) bool { return s.Path == path }); i >= 0 {
+		return r.Sweep[i].Value
+	}
+	return ""
+}
+
+// sweepPoints returns a point for each row that has the swept path. Any other row is the same for all values, and so
+// becomes a level line, after the others.
+func (v outcomeCharts) sweepPoints(rows []*scenario.Row, path string) (points []reports.Point, unit units.Kind) {
+	var level []reports.Option
+	for _, r := range rows {
+		option := v.Options(&r.Row)[0]
+		option.Line = v.lineName(r, rows, path)
+		if settingOf(r, path) == "" {
+			level = append(level, option)
+			continue
 		}
-		for _, k := range layout.First(r.HeavyKeys, 1) {
-			for _, records := range k.Records {
-				bars.Highlight = wording.TheKey(k.Key)
-				bars.Highlighted = append(bars.Highlighted, float64(records))
+		point := reports.Point{Option: option}
+		point.X, unit = sweepValue(settingOf(r, path))
+		points = append(points, point)
+	}
+	byX := func(a, b reports.Point) int { return cmp.Compare(a.X, b.X) }
+	low, high := slices.MinFunc(points, byX).X, slices.MaxFunc(points, byX).X
+	for _, option := range level {
+		points = append(points, reports.Point{X: low, Option: option}, reports.Point{X: high, Option: option})
+	}
+	return points, unit
+}
+
+// lineName names the line of one of some rows: by its strategy, and by its swept values apart from that of the path.
+func (v outcomeCharts) lineName(row *scenario.Row, rows []*scenario.Row, path string) string {
+	name := v.Options(&row.Row)[0].Line
+	for _, r := range rows {
+		if r.Curve == row.Curve && v.Options(&r.Row)[0].Line != name { // The name has the swept value.
+			name, _, _ = strings.Cut(name, ",")
+			if !isA[*strategy.Salted](row.Result.Strategy) {
+				name = strategy.Name(row.Result.Strategy)
 			}
-		}
-		c.Bars = append(c.Bars, bars)
-	}
-	return c
-}
-
-// tenantLatency is the metric of the tenants that are not noisy.
-const tenantLatency = "tenantP99MaxSeconds"
-
-func delayed(r *scenario.Row) float64 { return cell.OrNaN(r.Value("delayedTenants")) }
-
-// tenantChart is for the first count, because a row for each strategy at each count would be too many.
-func (v simulation) tenantChart() *document.Chart {
-	if !slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return delayed(r) > 0 }) {
-		return nil
-	}
-	title := v.contrast("The number of delayed tenants is", func(r *scenario.Row) string { return units.FormatNumber(delayed(r)) })
-	c := layout.NewTenantChart(title, v.Subtitle)
-	for _, r := range v.Results {
-		name := v.Name(r)
-		if slices.Contains(r.IncompleteLatencies, tenantLatency) {
-			name += " (at least)"
-		}
-		if r.Hindsight {
-			name += ", given the hot keys in advance"
-		}
-		if r.Partitions == v.Results[0].Partitions || slices.Contains(v.Stated, r) {
-			layout.AddTenantLatency(c, name, r.Result, "")
+			break
 		}
 	}
-	return c
-}
-
-func (v simulation) lagChart(results []*scenario.Row) *document.Chart {
-	if !slices.ContainsFunc(results, func(r *scenario.Row) bool { return layout.Lags(r.Result) }) {
-		return nil
-	}
-	title := v.contrast("The lag", func(r *scenario.Row) string { return layout.LagTrend(r.Result) })
-	c := layout.NewLagChart(title, v.Subtitle)
-	for _, r := range results {
-		layout.AddLag(c, v.Name(r), r.Result, "")
-	}
-	if results[0].Runs > 1 || results[0].Timings > 1 {
-		c.Subtitle += " A peak in the title is the median of several runs, and the lines show one of them."
-	}
-	return c
-}
-
-func lastField(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
-
-// sweptName names the line of a row: by its strategy and its swept values, apart from that of one path.
-func (v simulation) sweptName(r *scenario.Row, except string) string {
-	name := r.Curve
-	if r.Migration != "" {
-		name += ", " + r.Migration
-	}
-	twins := slices.DeleteFunc(slices.Clone(v.Results), func(other *scenario.Row) bool {
-		return !slices.Equal(other.Sweep, r.Sweep) || other.Partitions != r.Partitions ||
-			other.Migration != r.Migration || other.Curve != r.Curve
-	})
-	if len(twins) > 1 { // The scenario lists the strategy several times, with other parameters.
-		name += fmt.Sprintf(" #%d", slices.Index(twins, r)+1)
-	}
-	for _, s := range r.Sweep {
-		if s.Path != except {
-			name += ", " + lastField(s.Path) + " " + s.Value
+	for _, s := range row.Sweep {
+		if s.Path != path && s.Path != "topic.partitions" {
+			name += fmt.Sprintf(", %s %s", axisLabel(s.Path), s.Value)
 		}
 	}
 	if v.SeveralCounts() {
-		name += fmt.Sprint(" on ", r.Partitions)
-	}
-	if r.Hindsight {
-		name += ", given the hot keys in advance"
+		name += ", " + units.Plural(row.Partitions, "partition")
 	}
 	return name
 }
 
-// sweepTitle states the range of a metric over all rows.
-func (v simulation) sweepTitle(m metrics.Metric) string {
-	rows := slices.DeleteFunc(slices.Clone(v.Results), func(r *scenario.Row) bool { return r.Value(m.Name) == nil })
-	if len(rows) == 0 {
-		return ""
-	}
-	byValue := func(a, b *scenario.Row) int { return cmp.Compare(*a.Value(m.Name), *b.Value(m.Name)) }
-	// The latency of an overloaded row only reflects the length of the run, unless the other tenants are protected.
-	grows := func(r *scenario.Row) bool {
-		return m.Unit == units.KindSeconds && !r.KeepsUp() && (m.Name != tenantLatency || delayed(r) != 0)
-	}
-	lowest, highest := slices.MinFunc(rows, byValue), slices.MaxFunc(rows, byValue)
-	with := func(r *scenario.Row) string {
-		text := fmt.Sprintf("%s (%s)", m.Unit.Format(*r.Value(m.Name)), v.sweptName(r, ""))
-		if slices.Contains(r.IncompleteLatencies, m.Name) {
-			return "at least " + text
-		}
-		return text
-	}
-	switch {
-	case grows(lowest):
-		return fmt.Sprintf("The %s keeps growing, even at best (%s)", m.Label, v.sweptName(lowest, ""))
-	case grows(highest):
-		return fmt.Sprintf("The %s is %s at best, and keeps growing at worst (%s)", m.Label, with(lowest), v.sweptName(highest, ""))
-	}
-	return fmt.Sprintf("The %s ranges from %s to %s", m.Label, with(lowest), with(highest))
-}
+var (
+	listIndex = regexp.MustCompile(`\[\d+\]`)
+	wordStart = regexp.MustCompile(`([a-z])([A-Z])`)
+)
 
-// sweepCharts plots every row against one swept parameter, if that is numeric. The title is that of the utilisation.
-func (v simulation) sweepCharts(path, title string) {
-	name, x := lastField(path), layout.Axis(scenario.Heading(path), units.KindNumber)
-	if name == "distribution" {
-		name, x.Label = "skew", "Zipf exponent of "+path
+// axisLabel turns a swept path into words, such as "null share" for workload.nullShare. A Kafka property keeps its name.
+func axisLabel(path string) string {
+	heading := scenario.Heading(path)
+	switch {
+	case strings.HasPrefix(path, "kafka."), strings.HasPrefix(heading, "Zipf"):
+		return heading
+	case strings.HasSuffix(path, ".distribution"):
+		return "Zipf exponent"
 	}
-	positions := map[*scenario.Row]float64{}
-	for _, r := range v.Results {
-		if i := slices.IndexFunc(r.Sweep, func(s scenario.Setting) bool { return s.Path == path }); i >= 0 {
-			if positions[r], x.Unit = sweepValue(r.Sweep[i].Value); math.IsNaN(positions[r]) {
-				return
-			}
-		}
-	}
-	ends := slices.Sorted(maps.Values(positions))
-	imbalance, _ := metrics.Lookup("imbalance")
-	reordered, _ := metrics.Lookup("reorderedShare")
-	reordered.Label = "share of the records out of order"
-	utilisation := busiestConsumer()
-	latency, _ := metrics.Lookup("latencyP99Seconds")
-	if slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return delayed(r) > 0 || r.QuotaHeld != nil }) {
-		latency, _ = metrics.Lookup(tenantLatency)
-	}
-	suffixes := []string{"utilisation", "latency", "imbalance", "reordered"}
-	for i, m := range []metrics.Metric{utilisation, latency, imbalance, reordered} {
-		c := v.NewChart("sweep-"+name+"-"+suffixes[i], v.sweepTitle(m), x, layout.Axis(m.Label, m.Unit))
-		switch m {
-		case utilisation:
-			c.Title, c.Limit = title, metrics.UtilisationLimit
-		case latency:
-			c.Y = layout.LogAxis(m.Label, m.Unit)
-		}
-		for _, r := range v.Results {
-			y := r.Value(m.Name)
-			if y == nil || c.Y.Log && *y == 0 {
-				continue
-			}
-			if position, swept := positions[r]; swept {
-				c.AddPoint(v.sweptName(r, path), position, *y)
-			} else { // The strategy lacks the parameter, and is the same for all its values.
-				c.AddPoint(v.sweptName(r, path), ends[0], *y)
-				c.AddPoint(v.sweptName(r, path), ends[len(ends)-1], *y)
-			}
-			if m == imbalance && name == "skew" && len(r.Sweep) == 1 && !v.SeveralCounts() &&
-				r.Strategy == "key-hash" && r.ImbalanceFloor != nil {
-				c.AddPoint("lower bound without salting", positions[r], *r.ImbalanceFloor).Reference = true
-			}
-		}
-		v.AddChart(c)
-	}
+	heading = strings.TrimPrefix(listIndex.ReplaceAllString(heading, ""), "workload.")
+	return strings.ToLower(strings.ReplaceAll(wordStart.ReplaceAllString(heading, "$1 $2"), ".", " "))
 }
 
 // sweepValue converts a swept value to its base unit, so that 90s sorts before 2m. It returns NaN

@@ -1,45 +1,21 @@
 package simulatecmd
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"gotest.tools/v3/assert"
+	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/figures"
 )
-
-// wantChart checks that a chart contains the given texts at the smallest and the largest width.
-func wantChart(t *testing.T, d *document.Document, name string, texts ...string) *document.Chart {
-	t.Helper()
-	i := slices.IndexFunc(d.Charts, func(c *document.Chart) bool { return c.Name == name })
-	if i < 0 {
-		t.Fatalf("there is no chart %s", name)
-	}
-	for _, width := range []int{340, 960} {
-		svg, err := figures.Inline(d.Charts[i], width)
-		if err != nil || len(svg) > 100<<10 {
-			t.Fatalf("%s: %d bytes, error %v", name, len(svg), err)
-		}
-		for _, text := range texts {
-			if !strings.Contains(string(svg), text) {
-				t.Errorf("%s lacks %q at width %d", name, text, width)
-			}
-		}
-	}
-	return d.Charts[i]
-}
 
 func TestSimulateCharts(t *testing.T) {
 	s, err := scenario.Read(strings.NewReader(`
@@ -60,66 +36,62 @@ strategies: [key-hash, round-robin]
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := View(remedy.All, o)
-	assert.Equal(t, d.Charts[0].Name, "comparison")
-	for i, r := range o.Results {
-		heaviest := r.Load[r.Heaviest.Slot]
-		bars := wantChart(t, d, "load", fmt.Sprintf("partition %d: %s", r.Heaviest.Slot, units.Plural(heaviest.Records, "record")),
-			">"+units.FormatRatio(*r.Imbalance)+"<").Bars
-		assert.Equal(t, bars[i].Imbalance, *r.Imbalance) // The table has the same.
-		ends := r.Intervals["utilisation"]
-		want := []document.BarCell{
-			{Value: r.Utilisation, Low: ends[0], High: ends[1]}, {Value: *r.DelayedKeyShare}, {Value: r.SplitShare}, {Value: *r.RecordsMovedShare},
+	charts := map[string]*document.Chart{}
+	var names []string
+	for _, chart := range View(remedy.All, o).Charts {
+		assert.Check(t, figures.Check(chart), chart.Name)
+		charts[chart.Name], names = chart, append(names, chart.Name)
+	}
+	assert.DeepEqual(t, names, []string{"partitions", "load", "strategies", "keys", "lag"})
+	for i, r := range o.Results { // Both strategies on 12 partitions, and then on 1,000.
+		var values []float64
+		for _, cell := range charts["strategies"].Table.Rows[i].Cells[:4] {
+			values = append(values, cell.Value)
 		}
-		for _, cell := range want {
-			wantChart(t, d, "comparison", d.Charts[0].Table.Rows[i+i/2].Name+": "+units.FormatPercent(cell.Value))
-		}
-		row := d.Charts[0].Table.Rows[i+i/2] // Each count ends with its bounds.
-		assert.DeepEqual(t, row.Cells, want, cmpopts.IgnoreFields(document.BarCell{}, "Note", "Tone"))
-		assert.Equal(t, row.Cells[1].Tone == document.Overloaded, r.Delays())
-		bounds := d.Charts[0].Table.Rows[3*(i/2)+2]
-		assert.Check(t, bounds.Bound && bounds.Cells[0].Value == r.Bound.Utilisation)
-		var peak int64
-		for _, p := range r.Series {
-			if p.Seconds <= 10 {
-				peak = max(peak, p.LagMax)
-			}
-		}
-		lag := units.Plural(peak, "record")
-		if r.Strategy == "key-hash" { // The lag of the hot partition grows until the traffic ends.
-			points := wantChart(t, d, "lag", " partitions: "+lag+" at time 10 s").Lines[i].Points
-			if last := points[len(points)-1]; last != (document.Point{X: 10, Y: float64(peak)}) {
-				t.Errorf("the lag ends at %v, want its peak when the producers stop", last)
-			}
+		assert.DeepEqual(t, values, []float64{r.Utilisation, *r.Imbalance, *r.DelayedKeyShare, r.SplitShare})
+		assert.Equal(t, charts["partitions"].Lines[i%2].Points[i/2], document.Point{X: float64(r.Partitions), Y: r.Utilisation})
+	}
+	var peak int64
+	for _, p := range o.Results[0].Series {
+		if p.Seconds <= 10 {
+			peak = max(peak, p.LagMax)
 		}
 	}
+	points := charts["lag"].Lines[0].Points // The lag of the hot partition grows until the producers stop.
+	assert.Equal(t, points[len(points)-1], document.Point{X: 10, Y: float64(peak)})
 }
 
 func TestSweepChartHasEveryRow(t *testing.T) {
-	row := func(s strategy.Strategy, latency float64, sweep ...scenario.Setting) *scenario.Row {
-		r := &scenario.Row{Parameters: s, Curve: strategy.Label(s), Sweep: sweep, Row: reports.Row{Result: &bench.Result{Strategy: s}}}
-		r.LatencyP99Seconds = &latency
+	row := func(s strategy.Strategy, utilisation float64, sweep ...scenario.Setting) *scenario.Row {
+		r := &scenario.Row{Parameters: s, Curve: strategy.Name(s), Sweep: sweep, Row: reports.Row{Result: &bench.Result{Strategy: s}}}
+		r.Utilisation = utilisation
 		return r
 	}
-	chartsOf := func(first, second string) []*document.Chart {
-		v := simulation{comparison.View{Document: new(document.Document), Results: []*scenario.Row{
-			row(new(strategy.KeyHash), 30), // It has no salts.
-			row(new(strategy.Salted), 9, scenario.Setting{Path: "salts", Value: first}),
-			row(new(strategy.Salted), 2, scenario.Setting{Path: "salts", Value: second}),
-		}}}
+	sweepOf := func(first, second string) *document.Chart {
+		v := outcomeCharts{outcome: new(scenario.Outcome)}
+		v.Results = []*scenario.Row{
+			row(new(strategy.KeyHash), 3), // It has no salts.
+			row(&strategy.Salted{Salts: 2}, 0.9, scenario.Setting{Path: "salts", Value: first}),
+			row(&strategy.Salted{Salts: 8}, 0.2, scenario.Setting{Path: "salts", Value: second}),
+		}
 		for _, r := range v.Results {
 			v.Comparison.Results = append(v.Comparison.Results, &r.Row)
 		}
-		v.Stated = v.Results
-		v.charts("")
-		return v.Charts
+		return v.sweep()
 	}
-	c := chartsOf("2", "8")[0] // The utilisation is flat, and so has no chart.
-	assert.DeepEqual(t, c.Lines, []document.Line{
-		{Name: "key-hash", Points: []document.Point{{X: 2, Y: 30}, {X: 8, Y: 30}}},
-		{Name: "salted", Points: []document.Point{{X: 2, Y: 9}, {X: 8, Y: 2}}},
-	})
-	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(2)), c.Title)
-	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(30)))
-	assert.Equal(t, len(chartsOf("few", "many")[0].Table.Rows), 3)
+	lines := sweepOf("2", "8").Panels[0].Lines
+	assert.DeepEqual(t, lines, []document.Line{
+		{Name: "salting", Points: []document.Point{{X: 2, Y: 0.9}, {X: 8, Y: 0.2}}},
+		{Name: "key hashing: 300%", Points: []document.Point{{X: 2, Y: 3}, {X: 8, Y: 3}}},
+	}, cmpopts.IgnoreFields(document.Line{}, "Ranges", "Labels", "Colour"))
+	assert.Assert(t, sweepOf("few", "many") == nil)
+}
+
+func TestAxesHaveWords(t *testing.T) {
+	for path, want := range map[string]string{
+		"rate": "topic rate", "workload.nullShare": "null share", "workload.hot[0].rate": "hot rate",
+		"workload.users.distribution": "Zipf exponent", "kafka.consumer.max.poll.records": "max.poll.records",
+	} {
+		assert.Check(t, cmp.Equal(axisLabel(path), want))
+	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -38,7 +39,11 @@ func (o *Writer) writeImage(d *document.Document) error {
 	names := FigureNames(charts)
 	i := slices.Index(names, cmp.Or(o.Chart, names[0]))
 	if i < 0 {
-		return exit.Usagef("--chart: this result has no chart %q; use one of %s", o.Chart, strings.Join(names, ", "))
+		others := ""
+		if slices.Contains(reports.ChartNames(), reports.ChartName(o.Chart)) {
+			others = fmt.Sprintf(", or run keyspread plot INPUT --chart %s", o.Chart)
+		}
+		return exit.Usagef("--chart: this result has no chart %q; use one of %s%s", o.Chart, strings.Join(names, ", "), others)
 	}
 	if err := saveFigure(o.Path, charts[i], o.Format); err != nil {
 		return err
