@@ -22,7 +22,7 @@ var guideSections = []struct {
 }{
 	{"How-to guides", "", []string{"new-topic", "choose-key", "hot-key", "noisy-tenant", "lag", "ci", "consume", "replay", "repair"}},
 	{"Reference", "reference", []string{
-		"glossary", "worked-examples", "inputs", "large-inputs", "scan", "connect", "clients", "plan", "add-partitions",
+		"glossary", "worked-examples", "inputs", "large-inputs", "scan", "connect", "clients", "plan", "plot", "add-partitions",
 		"deploy", "lag-causes", "contracts", "benchmarks", "scenarios", "metrics", "kafka-model", "dedup-sizing",
 		"redrive", "rebuild",
 	}},

@@ -30,10 +30,12 @@ var rootCommand = command{
   keyspread simulate users=5000,top-key=25%
 To choose the number of partitions and consumers:
   keyspread plan --rate 5k/s --consumer-rate 1k/s
+To draw the charts for a design review:
+  keyspread plot users=5000,top-key=25%
 
 Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check or no answer.`,
 	subcommands: slices.Concat(
-		under("Start here", simulateCommand, planCommand, scanCommand, lagCommand, checkCommand),
+		under("Start here", simulateCommand, planCommand, plotCommand, scanCommand, lagCommand, checkCommand),
 		under("Details", spreadCommand, mapCommand, churnCommand, assignCommand, generateCommand, verifyCommand,
 			mergeCommand),
 		under("Consumers", dedupCommand, redriveCommand, rebuildCommand),

@@ -141,16 +141,41 @@ assert: ["imbalance <= 1"]`,
 	}
 }
 
-// outputs runs a command and returns its standard output, standard error and SVG figures.
+// The same holds for every file of plot, which has no formats.
+func TestRedactedPlots(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	testmode.Sequential(t)
+	t.Chdir(t.TempDir())
+	trace := "time,key,tenant\n"
+	for i := range int64(3000) {
+		key := max(0, i%10-6) // The last secret is not text.
+		trace += fmt.Sprintf("%d,\"%s\",%s%d\n", 1_700_000_000_000+100*i, strings.ReplaceAll(secrets[key], `"`, `""`), secretTenant, key%3)
+	}
+	writeFile(t, "trace.csv", trace)
+	leak, args := leakPattern(t), strings.Fields("plot trace.csv -p 3 --consumer-rate 5/s --growth 10%/y -o figures")
+	for _, chart := range []string{"load", "keys", "timeline", "tenants"} {
+		if !leak.MatchString(outputs(t, append(args, "--chart", chart), "")) {
+			t.Errorf("the chart %s must show a secret without --redact", chart)
+		}
+	}
+	if out := outputs(t, append(args, "--redact"), ""); leak.MatchString(out) || !strings.Contains(out, "<html") {
+		t.Errorf("keyspread plot --redact shows %q, or has no page:\n%.2000s", leak.FindString(out), out)
+	}
+}
+
+// outputs runs a command and returns its standard output, standard error, SVG figures and pages.
 func outputs(t *testing.T, args []string, stdin string) string {
 	t.Helper()
 	var out bytes.Buffer
 	shortened(rootCommand, fewestRecords).run(t.Context(), args, strings.NewReader(stdin), &out, &out)
-	paths, err := filepath.Glob("figures/*.svg")
+	paths, err := filepath.Glob("figures/*")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, path := range paths {
+		if filepath.Ext(path) == ".png" {
+			continue
+		}
 		svg, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

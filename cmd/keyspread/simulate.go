@@ -42,22 +42,7 @@ Examples:
 func defineSimulate(r *runner) action {
 	o := simulatecmd.Request{MaxTimings: r.maxTimings, MaxNamings: r.maxNamings}
 	var list, showFile, schema bool
-	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
-		"strategies to compare; --list describes them (default: the scenario's, or the usual ones)")
-	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "partition counts, today's first (default: the input's, or 12)")
-	r.comparesKeys = true
-	bind(r, &o.OrderedBy, nonEmpty, "ordered-by FIELD", "field whose records must stay in order, or none (default: the first key)")
-	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field of the scenario, such as workload.rate=8000/s")
-	r.sweepFlag(&o)
-	bind(r, &o.Runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
-	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
-	r.warnOnlyFlag()
-	r.group = trafficGroup
-	trafficFlags(r, &o.Demand)
-	bind(r, &o.Demand.Consumers, consumerCount, "consumers N",
-		"number of consumers today (default: one per partition)")
-	r.clientFlag(&o.Settings)
-	r.encodingFlag(&o.Settings)
+	r.simulationFlags(&o, r.warnOnlyFlag)
 	r.group = "Scenario files"
 	r.boolFlag(&list, "list", "list the built-in scenarios and strategies")
 	r.boolFlag(&showFile, "show", "print the scenario file, or the equivalent scenario for an INPUT")
@@ -94,6 +79,26 @@ func defineSimulate(r *runner) action {
 		}
 		return show(r, view, outcome), nil
 	}
+}
+
+// simulationFlags declares what simulate and plot share. The function declares the command's own options.
+func (r *runner) simulationFlags(o *simulatecmd.Request, own func()) {
+	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
+		"strategies to compare; simulate --list describes them (default: the scenario's, or the usual ones)")
+	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "partition counts, today's first (default: the input's, or 12)")
+	r.comparesKeys = true
+	bind(r, &o.OrderedBy, nonEmpty, "ordered-by FIELD", "field whose records must stay in order, or none (default: the first key)")
+	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field of the scenario, such as workload.rate=8000/s")
+	r.sweepFlag(o)
+	bind(r, &o.Runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
+	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
+	own()
+	r.group = trafficGroup
+	trafficFlags(r, &o.Demand)
+	bind(r, &o.Demand.Consumers, consumerCount, "consumers N",
+		"number of consumers today (default: one per partition)")
+	r.clientFlag(&o.Settings)
+	r.encodingFlag(&o.Settings)
 }
 
 // sweepFlag must come before the traffic flags. A sweep over one of those gives that flag its first value, so that the flag
@@ -156,7 +161,7 @@ func describeSimulation(r *runner, o *simulatecmd.Request) error {
 	o.SetsTraffic = slices.ContainsFunc(r.options, func(f *option) bool { return f.group == trafficGroup && r.isSet(f.names[0]) })
 	o.Keys = r.keys
 	if o.Path == "" {
-		return exit.Usagef("give an INPUT, as in keyspread simulate users=5000,top-key=25%%, or a scenario from keyspread simulate --list")
+		return exit.Usagef("give an INPUT, as in %s users=5000,top-key=25%%, or a scenario from keyspread simulate --list", r.path)
 	}
 	if input.IsPlan(o.Path) {
 		return nil

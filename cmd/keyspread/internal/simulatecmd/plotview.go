@@ -1,0 +1,269 @@
+package simulatecmd
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
+)
+
+// A Gallery has the charts of the command plot, and what a reader of any of them must know.
+type Gallery struct {
+	Title       string
+	Charts      []*document.Chart
+	LeftOut     []LeftOut
+	Premises    []string // sentences on values that the user has not given
+	Findings    []document.Finding
+	Assumptions []document.Assumption
+}
+
+// LeftOut says why a chart does not apply, and what would give it.
+type LeftOut struct {
+	Chart  reports.ChartName
+	Reason string // complete sentences
+}
+
+// NewGallery makes the charts that were asked for, or else all that apply. With a blocker, there are none.
+func NewGallery(flags remedy.Flags, p *Plots) *Gallery {
+	screen := Screen(flags, p.Outcome)
+	screen.Findings = append(words.Findings(flags, p.Findings), screen.Findings...)
+	v := plotView{chartsOf(p.Outcome), p}
+	g := &Gallery{Title: "Charts for a design review", Findings: screen.Findings, Assumptions: screen.Assumptions}
+	if p.Outcome.Source != "" {
+		g.Title += ": " + p.Outcome.Source
+	}
+	g.Premises = words.NonEmpty([]string{v.AssumedRates(), v.plannedCount()})
+	if screen.Blockers() != nil {
+		return g
+	}
+	names := p.Asked
+	if names == nil {
+		names = reports.ChartNames()
+	}
+	for _, name := range names {
+		chart := v.chart(name)
+		usual := name != reports.Sweep && name != reports.Migration // Few inputs have these two, so nobody misses them.
+		switch {
+		case chart != nil:
+			g.Charts = append(g.Charts, chart)
+		case usual || p.Asked != nil:
+			g.LeftOut = append(g.LeftOut, LeftOut{name, v.whyNot(name)})
+		}
+	}
+	return g
+}
+
+type plotView struct {
+	outcomeCharts
+	plots *Plots
+}
+
+func (v plotView) plannedCount() string {
+	if !v.plots.Planned {
+		return ""
+	}
+	return fmt.Sprintf("No partition count was given, so the planner chose %s for this growth. Use -p for another count.",
+		units.FormatCount(int64(v.Results[0].Partitions)))
+}
+
+// chart returns nil if the chart does not apply.
+func (v plotView) chart(name reports.ChartName) *document.Chart {
+	p := v.plots
+	if p.Swept != nil && chartsOf(p.Swept).sweepName() == name {
+		return chartsOf(p.Swept).sweep(v.ownValue(name)...)
+	}
+	switch {
+	case name == reports.Strategies && p.Swept != nil && chartsOf(p.Swept).sweepName() == "":
+		return chartsOf(p.Swept).chart(name) // The swept values are words, and so have no axis.
+	case p.Plan != nil && (name == reports.Load || name == reports.Lag || name == reports.Strategies):
+		return v.ofPlan(name)
+	case name == reports.Partitions && p.Counts != nil:
+		return v.partitions()
+	case name == reports.Salts:
+		return v.salts()
+	case name == reports.Skew:
+		return v.skew()
+	case name == reports.Growth:
+		return v.growth()
+	case name == reports.Timeline && p.Timeline != nil:
+		return v.charts().Timeline(p.Timeline, v.optionsOf(p.Hashing)[0])
+	case name == reports.Churn:
+		return v.charts().Churn(v.PartitionsToday, p.Resizes, v.newCounts()...)
+	}
+	return v.outcomeCharts.chart(name)
+}
+
+// charts has the subtitles for the input as it was given.
+func (v plotView) charts() *reports.Charts { return v.ChartsFor(v.Only(v.Setups()[0])) }
+
+// compare returns a comparison of further results for the same input.
+func (v plotView) compare(results ...*bench.Result) *reports.Comparison {
+	return v.Only(reports.NewComparison(results...).Results)
+}
+
+// optionsOf names each result by itself, so that a name is the same along a line.
+func (v plotView) optionsOf(results ...*bench.Result) (options []reports.Option) {
+	for _, r := range results {
+		c := v.compare(r)
+		options = append(options, c.Options(c.Results...)...)
+	}
+	return options
+}
+
+// newCounts returns the counts above today's that the user has named.
+func (v plotView) newCounts() []int {
+	return slices.DeleteFunc(slices.Clone(v.outcome.Scenario.Topic.Partitions), func(n int) bool { return n <= v.PartitionsToday })
+}
+
+// ofPlan compares a saved plan with what would happen without it.
+func (v plotView) ofPlan(name reports.ChartName) *document.Chart {
+	saved, charts := v.plots.Plan, v.charts()
+	c := v.Only(v.Comparison.Results[:1])
+	c.NewTopic = saved.NewTopic
+	planned := c.Options(c.Results...)[0]
+	planned.Name, planned.Noun, planned.Chosen = "The plan: "+planned.Line, "the plan", true
+	options := []reports.Option{planned}
+	if saved.Before != nil {
+		before := v.optionsOf(saved.Before)[0]
+		before.Name = "Key hashing on today's topic"
+		if saved.IsToday {
+			before.Name = "Today: key hashing"
+		}
+		options = slices.Insert(options, 0, before)
+	}
+	switch name {
+	case reports.Load:
+		return charts.Load(options...)
+	case reports.Lag:
+		return charts.Lag(options...)
+	}
+	return nil
+}
+
+func (v plotView) partitions() *document.Chart {
+	charts := v.charts()
+	own := v.Results[0].Partitions
+	marks := []document.Mark{charts.TodayMark(v.PartitionsToday)}
+	planned := document.Mark{Name: "the plan", Point: document.Point{X: float64(own)}}
+	switch saved := v.plots.Plan; {
+	case v.plots.Planned, saved != nil && saved.NewTopic:
+		marks = []document.Mark{planned}
+	case saved != nil && own != v.PartitionsToday:
+		marks = append(marks, planned)
+	}
+	return charts.Partitions(marks, v.optionsOf(v.plots.Counts...)...)
+}
+
+// ownValue marks the value that the input has for the setting of a chart, if it has one.
+func (v plotView) ownValue(name reports.ChartName) []document.Mark {
+	if skew := v.plots.Skew; name == reports.Skew && skew != nil {
+		return []document.Mark{{Name: "your input: " + units.FormatPercent(skew.Own), Point: document.Point{X: skew.Own}}}
+	}
+	for _, r := range v.Results {
+		if s, salts := r.Result.Strategy.(*strategy.Salted); salts && s.Salts > 0 && name == reports.Salts {
+			mark := document.Mark{Name: "your input", Point: document.Point{X: float64(s.Salts)}}
+			if v.outcome.Standard {
+				mark.Name = "the default"
+			}
+			return []document.Mark{mark}
+		}
+	}
+	return nil
+}
+
+func (v plotView) salts() *document.Chart {
+	if v.plots.Salts == nil {
+		return nil
+	}
+	points := v.compare(v.plots.Salts...).SaltPoints()
+	if len(points) < 2 {
+		return nil
+	}
+	return v.charts().Salts(v.ownValue(reports.Salts), points...)
+}
+
+func (v plotView) skew() *document.Chart {
+	skew := v.plots.Skew
+	if skew == nil || len(slices.Compact(slices.Clone(skew.Shares))) < 2 {
+		return nil
+	}
+	var points []reports.Point
+	for i, option := range v.optionsOf(skew.Results...) {
+		points = append(points, reports.Point{X: skew.Shares[i], Option: option})
+	}
+	return v.charts().Skew(skew.Noun, v.ownValue(reports.Skew), points...)
+}
+
+// growth scales the results back to today's traffic. With key hashing, every load is proportional to the rate.
+func (v plotView) growth() *document.Chart {
+	g := v.plots.Growth
+	if g == nil {
+		return nil
+	}
+	today := func(results ...*bench.Result) []reports.Option {
+		options := v.optionsOf(results...)
+		for i := range options {
+			options[i].Utilisation /= g.Factor
+		}
+		return options
+	}
+	outlook := reports.Outlook{PerYear: g.PerYear, Years: g.Years, Counts: today(g.Counts...)}
+	if g.Group != nil {
+		outlook.Group = &today(g.Group)[0]
+		outlook.Group.Noun = "today's " + units.Plural(g.Group.Consumers, "consumer")
+		if g.Recommended {
+			outlook.Group.Noun = "the plan's " + units.Plural(g.Group.Consumers, "consumer")
+		}
+	}
+	charts := v.charts()
+	charts.PeakRate.PerSecond /= g.Factor
+	return charts.Growth(outlook)
+}
+
+// whyNot says why a chart does not apply, and which flag or input would give it.
+func (v plotView) whyNot(name reports.ChartName) string {
+	p, first := v.plots, v.Results[0]
+	varies := slices.Contains([]reports.ChartName{reports.Partitions, reports.Salts, reports.Skew, reports.Growth}, name)
+	switch {
+	case v.outcome.ComparesKeys() && (varies || name == reports.Timeline || name == reports.Churn || name == reports.Keys):
+		return fmt.Sprintf("It is for one key at a time. Give only one, as in --key %s.", words.ShellQuote(first.Key))
+	case varies && !p.Unchanged:
+		return "The scenario changes the topic or the group while it runs. Add --set 'changes=[]'."
+	case first.LargestKey == nil && (name == reports.Skew || name == reports.Keys || name == reports.Churn || name == reports.Salts):
+		return "The producers' client places no record by its key. Use another, as in --client java."
+	case name == reports.Strategies && p.Plan != nil:
+		return "A plan has only one strategy. Give its input instead of the plan."
+	case name == reports.Strategies && v.OnlyMigrations():
+		return "The scenario has only one strategy. Name several, as in --strategy key-hash,salted."
+	case name == reports.Strategies && v.outcome.NoHotKey:
+		return "No key is hot, so only key hashing was simulated. To compare anyway, add --strategy all."
+	case name == reports.Growth && p.Plan != nil:
+		return "The plan expects no growth. Plan again with --growth 50%/y --horizon 2y."
+	case name == reports.Lag && v.Assumed != nil:
+		return "A backlog depends on the real rates. Add yours, as in --rate 6k/s --consumer-rate 1k/s."
+	case name == reports.Timeline && first.WindowSeconds > 0:
+		return "The traffic does not change over several windows. Give a longer trace, or a shorter --peak-window."
+	}
+	return cmp.Or(usualReasons[name], "This input does not have what it shows.")
+}
+
+var usualReasons = map[reports.ChartName]string{
+	reports.Strategies: "Only one strategy was simulated. Name several, as in --strategy key-hash,salted.",
+	reports.Partitions: "The strategy fits no other partition count. Add --strategy key-hash.",
+	reports.Salts:      "No key is hot, so there is nothing to salt. It needs an input such as users=5000,top-key=25%.",
+	reports.Skew:       "The largest key of this traffic cannot be scaled. It needs an input such as users=5000,top-key=25%.",
+	reports.Growth:     "It needs the growth of the traffic. Add yours, as in --growth 50%/y.",
+	reports.Timeline:   "It needs an input with timestamps, such as example:wikipedia.",
+	reports.Churn:      "The producers' client places no record by its key. Use another, as in --client java.",
+	reports.Tenants:    "It needs tenants. Name their field with --tenant, or describe them, as in users=5000,tenants=50,top-tenant=30%.",
+	reports.Lag:        "The consumers keep up, so there is no backlog. A higher --rate would show one.",
+	reports.Sweep:      "It needs a setting to vary. Add one, as in --sweep consumers=4,6,12.",
+	reports.Migration:  "It needs a scenario that adds partitions, such as growing-topic.",
+}
