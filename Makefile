@@ -57,11 +57,13 @@ help: ## list the targets
 # The day of edits is scaled up to a busy topic.
 DEMO = example:wikipedia -p 12 --rate 6k/s --consumer-rate 1k/s
 
-demo: build ## compare the strategies on a real day of Wikipedia edits, plan, and write out/review.html
+demo: build ## compare the strategies on a real day of Wikipedia edits, plan, and write a review and the charts to out/
 	@mkdir -p out
 	bin/keyspread simulate $(DEMO)
 	@echo
 	bin/keyspread plan $(DEMO) --allow-reorder -o out/review.html
+	@echo
+	bin/keyspread plot $(DEMO) -o out/plots
 
 build: ## build bin/keyspread
 	$(GO) build -o bin/keyspread ./cmd/keyspread
