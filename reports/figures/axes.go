@@ -109,7 +109,7 @@ func span(a document.Axis, first, end int) string {
 // roundStep returns the distance between the ticks of a linear axis that has room for so many steps. The default ticks of
 // gonum/plot can be as odd as 13, 33 and 53.
 func roundStep(unit units.Kind, extent float64, steps vg.Length) float64 {
-	const mostSteps = 9
+	const mostSteps = 8 // A ninth step of 15 min would be 2.25 h, which has too many digits for a label.
 	least := extent / float64(clamp(steps, 2, mostSteps))
 	base := 1.0
 	if unit == units.KindCount {

@@ -39,7 +39,7 @@ func dotScale(chart *document.Chart, dots []document.Dot) (scale, error) {
 
 // dots draws a row for each dot, and one for the heading of each group.
 func (c *canvas) dots(chart *document.Chart) error {
-	const lowestRow, compactRow, highestRow = 17, 24, 64
+	const lowestRow, compactRow, highestRow = 16.5, 24, 64
 	dots := truncate(c, chart.Dots, document.MaxRows)
 	x, err := dotScale(chart, dots)
 	if err != nil {
@@ -71,7 +71,7 @@ func (c *canvas) dots(chart *document.Chart) error {
 			c.Max.Y -= height
 		}
 		row := rectangle(c.Min.X, c.Max.Y-height, c.Max.X, c.Max.Y)
-		name := c.block(dot.Name, labelStyle, names, int(min(2, height/labelStyle.leading())))
+		name := c.block(dot.Name, labelStyle, names, int(clamp(height/labelStyle.leading(), 1, 2)))
 		c.put(name, c.Min.X, middle(row).Y+name.height()/2, draw.XLeft)
 		c.dotRow(chart, dot, x, row)
 		c.Max.Y -= height

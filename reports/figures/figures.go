@@ -56,7 +56,7 @@ func Render(chart *document.Chart, format document.Format) ([]byte, error) {
 //
 // A script can rescale the utilisations of a [document.LoadPanel] through groups with these classes:
 //
-//   - "bars" has a panel's paths. Its data-panel is JSON, with the fields of the type panelData in loads.go.
+//   - "bars" has a panel's paths. Its data-panel is JSON, with the fields of the type panelData in loadbars.go.
 //   - "rule" has the line and the label of the utilisation data-value, in a plot from data-bottom to data-top.
 //   - "title" and "subtitle" have those texts, and "reviewed" has all else that holds only for the given values.
 //
@@ -144,8 +144,9 @@ func record(chart *document.Chart) (drawing *recorder.Canvas, height vg.Length, 
 	if height, err = c.draw(drawing, chart, slideWidth); err != nil || !*c.escaped {
 		return drawing, height, err
 	}
+	const note = `Characters that this font lacks are written as \u and their code. An SVG shows them.`
 	explained := *chart
-	explained.Notes = append(slices.Clip(chart.Notes), `Characters that this font lacks are written as \u and their code. An SVG shows them.`)
+	explained.Notes = append(slices.Clip(chart.Notes), note)
 	drawing.Reset()
 	height, err = c.draw(drawing, &explained, slideWidth)
 	return drawing, height, err

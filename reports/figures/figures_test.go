@@ -31,7 +31,9 @@ func kinds(s string, x float64) []*document.Chart {
 		{Name: "marks", Marks: marks, Levels: marks},
 		{Name: "panels", Panels: []*document.Chart{panel, panel}},
 		{Name: "dots", Dots: []document.Dot{{Group: s, Name: s, Value: x, Low: x / 2, High: x}}},
-		{Name: "heatmap", HeatMap: &document.HeatMap{Rows: 1, Columns: 2, Cells: []document.HeatCell{{Value: x}, {Column: 1, Value: x / 2}}}},
+		{Name: "heatmap", HeatMap: &document.HeatMap{
+			Rows: 1, Columns: 2, Cells: []document.HeatCell{{Value: x}, {Column: 1, Value: x / 2}},
+		}},
 		{Name: "loads", Limit: 0.8, Highlight: s, LoadPanels: []*document.LoadPanel{{
 			Name: s, Detail: s, X: s, Follows: document.Scaling(s), Figures: []document.PanelFigure{{Name: s, Text: s}},
 			Bars: []document.LoadBar{{Value: x, Highlighted: x / 2, Name: s, Label: s}, {Value: 0.9}},
@@ -49,7 +51,9 @@ func kinds(s string, x float64) []*document.Chart {
 		{Name: "table", Limit: 0.8, Table: &document.BarTable{
 			Columns: []document.BarColumn{{Title: s, Axis: shares(s), Bound: s}, {Title: s, Axis: axis}},
 			Rows: []document.BarRow{
-				{Group: s, Name: s, Remark: s, Cells: []document.BarCell{{Value: 1, High: 2, Text: s}, {Value: 2, High: x, Suffix: s, Note: s}}},
+				{Group: s, Name: s, Remark: s, Cells: []document.BarCell{
+					{Value: 1, High: 2, Text: s}, {Value: 2, High: x, Suffix: s, Note: s},
+				}},
 				{Group: s, Name: s, Bound: true, Cells: []document.BarCell{{Value: 0.9}, {Value: x}}},
 			},
 		}},

@@ -15,7 +15,7 @@ import (
 
 // The layout of a grid.
 const (
-	minCell, maxCell = 88, 190 // The narrowest cell holds a note such as "+12 consumers".
+	minCell, maxCell = 66, 190
 	cellGap          = 2
 	cellPadding      = 1.5
 	valueLine        = 16
@@ -50,13 +50,29 @@ func (c *canvas) grid(chart *document.Chart) error {
 	}
 	names = min(names+tickGap, 0.4*c.Size().X)
 	room := c.Size().X - names
-	fitting := min(len(g.Columns), max(1, int(room/minCell)))
+	fitting := min(len(g.Columns), max(1, int(room/c.cellWidth(g))))
 	for from := 0; from < len(g.Columns); {
 		to := partEnd(g.Columns, from, fitting)
 		c.gridPart(gridPart{partOf(g, from, to), chart.Limit, names, min(room/vg.Length(fitting), maxCell)}, fitting == len(g.Columns))
 		from = to
 	}
 	return nil
+}
+
+// cellWidth returns the width that the labels and the notes need.
+func (c *canvas) cellWidth(g document.Grid) vg.Length {
+	var texts []string
+	for i, column := range g.Columns {
+		texts = append(texts, column.Caption())
+		for _, row := range g.Rows {
+			texts = append(texts, row.Cells[i].Notes...)
+		}
+	}
+	var width vg.Length
+	for _, text := range texts {
+		width = max(width, smallStyle.width(c.escape(text)))
+	}
+	return clamp(width+cellGap+2*cellPadding, minCell, maxCell)
 }
 
 func checkGrid(g document.Grid) error {

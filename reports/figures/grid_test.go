@@ -12,7 +12,7 @@ import (
 )
 
 func TestAGridShowsEveryValueAtAnyWidth(t *testing.T) {
-	const titles = 4
+	const titles = 3
 	for width, parts := range map[vg.Length]int{400: titles, 600: 2, slideWidth: 1} {
 		d := drawingOf(t, gridChart(titles), width)
 		assert.Check(t, is.Len(textFaults(d.texts, width, d.height), 0))

@@ -21,7 +21,7 @@ type labeller struct {
 // How far a label may be from what it names.
 const (
 	adjacent vg.Length = 9  // It clearly belongs there, without a leader line.
-	nearby   vg.Length = 45 // A short leader line is easy to follow.
+	nearby   vg.Length = 30 // A short leader line is easy to follow.
 	anywhere vg.Length = slideWidth
 )
 
@@ -125,8 +125,8 @@ func (l *labeller) label(text block, subject vg.Rectangle, reach vg.Length) (box
 			continue
 		}
 		covered, crossed := overlaps(l.soft, p.box), vg.Length(0)
-		if leader := along(p.from, p.to); len(leader) > 2 {
-			crossed = overlaps(l.solid, leader[2:]...) // Its start touches the subject.
+		if leader := along(p.from, p.to); len(leader) > 1 {
+			crossed = overlaps(l.solid, leader[1:]...) // Its start touches the subject.
 		}
 		if covered+crossed > 0 && reach != anywhere && !l.backed {
 			continue
@@ -162,6 +162,7 @@ func (l *labeller) writeAt(p place, text block, padding vg.Point) {
 type marginLabel struct {
 	text block
 	end  vg.Point
+	firm bool // The others give way, because it could be mistaken for the label of the next line.
 }
 
 const marginGap = 14 // between a plot and the labels in its margin; leader lines cross it
@@ -191,21 +192,27 @@ func (c *canvas) margin(plot vg.Rectangle, labels []marginLabel) {
 // stack returns the tops of labels that are sorted from top to bottom. Labels that would overlap form a pile, which
 // stands where it displaces them least on average.
 func stack(labels []marginLabel, floor, ceiling vg.Length) (tops []vg.Length) {
-	const gap = 2
+	const gap, firmWeight = 2, 8
 	type pile struct {
-		count        int
-		wish, height vg.Length // wish is the sum of the tops that its labels would give the pile
+		count          int
+		weight, height vg.Length
+		wish           vg.Length // the weighted sum of the tops that its labels would give the pile
 	}
-	top := func(p pile) vg.Length { return min(ceiling, max(p.wish/vg.Length(p.count), floor+p.height-gap)) }
+	top := func(p pile) vg.Length { return min(ceiling, max(p.wish/p.weight, floor+p.height-gap)) }
 	var piles []pile
 	for _, label := range labels {
-		p := pile{1, label.end.Y + label.text.height()/2, label.text.height() + gap}
+		p := pile{count: 1, weight: 1, height: label.text.height() + gap}
+		if label.firm {
+			p.weight = firmWeight
+		}
+		p.wish = p.weight * (label.end.Y + label.text.height()/2)
 		for len(piles) > 0 {
 			above := piles[len(piles)-1]
 			if top(above)-above.height >= top(p) {
 				break
 			}
-			p = pile{above.count + p.count, above.wish + p.wish + vg.Length(p.count)*above.height, above.height + p.height}
+			wish := above.wish + p.wish + p.weight*above.height
+			p = pile{above.count + p.count, above.weight + p.weight, above.height + p.height, wish}
 			piles = piles[:len(piles)-1]
 		}
 		piles = append(piles, p)

@@ -293,18 +293,18 @@ func (c *canvas) marginLabels(p *linePanel) (labels []marginLabel) {
 	rules := p.rules()
 	// Each label may have its share of the height.
 	lines := int(clamp((p.y.end-p.y.start)/vg.Length(len(p.series)+len(rules))/(labelStyle.leading()+2), 1, maxLines))
-	add := func(name string, style style, value float64) {
+	add := func(name string, style style, value float64, firm bool) {
 		if text := c.balanced(name, style, min(widest, 0.29*c.Size().X), lines); len(text.lines) > 0 {
-			labels = append(labels, marginLabel{text, vg.Point{Y: p.y.at(value)}})
+			labels = append(labels, marginLabel{text, vg.Point{Y: p.y.at(value)}, firm})
 		}
 	}
 	for _, s := range p.series {
 		if !p.legend && p.endsAtMargin(s) {
-			add(s.name, s.nameStyle(), s.last().Y)
+			add(s.name, s.nameStyle(), s.last().Y, false)
 		}
 	}
 	for _, r := range rules {
-		add(r.name, r.style, r.value)
+		add(r.name, r.style, r.value, true)
 	}
 	return labels
 }
@@ -371,12 +371,13 @@ func (p *linePanel) exit(s series) vg.Point {
 
 // hoverLines divides the plot into vertical strips. Each names the highest point of every line within it.
 func (c *canvas) hoverLines(p *linePanel) {
-	width := p.Size().X / vg.Length(min(60, 180/max(1, len(p.series))))
+	count := min(60, 180/max(1, len(p.series)))
+	width := p.Size().X / vg.Length(count)
 	strips := map[int][]string{}
 	for _, s := range p.series {
 		highest := map[int]document.Point{}
 		for _, point := range s.points {
-			i := int((p.x.at(point.X) - p.Min.X) / width)
+			i := min(int((p.x.at(point.X)-p.Min.X)/width), count-1)
 			if other, ok := highest[i]; !ok || point.Y > other.Y {
 				highest[i] = point.Point
 			}

@@ -242,7 +242,8 @@ func dotsChart(rows int, name string) *document.Chart {
 
 func movesChart(from, to int) *document.Chart {
 	c := slide("moves")
-	c.X, c.Y, c.HeatMap = document.Axis{Label: "new partition"}, document.Axis{Label: "old partition"}, &document.HeatMap{Rows: from, Columns: to}
+	c.X, c.Y = document.Axis{Label: "new partition"}, document.Axis{Label: "old partition"}
+	c.HeatMap = &document.HeatMap{Rows: from, Columns: to}
 	for key := range 3000 {
 		c.HeatMap.Cells = append(c.HeatMap.Cells, document.HeatCell{Row: key % from, Column: key % to, Value: 1})
 	}
@@ -253,7 +254,8 @@ func movesChart(from, to int) *document.Chart {
 func gridChart(titles int) *document.Chart {
 	g := &document.Grid{Rows: []document.GridRow{{Name: "salted", Remark: "no list, stock partitioner"}, {Name: "quota"}}}
 	for i := range 2 * titles {
-		g.Columns = append(g.Columns, document.GridColumn{Title: fmt.Sprint("workload ", i/2), Axis: shares("utilisation"), Utilisations: true})
+		column := document.GridColumn{Title: fmt.Sprint("workload ", i/2), Axis: shares("utilisation"), Utilisations: true}
+		g.Columns = append(g.Columns, column)
 		g.Rows[0].Cells = append(g.Rows[0].Cells, document.GridCell{Value: 0.804, Notes: []string{"25% split", "+15 consumers"}})
 		g.Rows[1].Cells = append(g.Rows[1].Cells, document.GridCell{Value: math.NaN()})
 	}

@@ -150,7 +150,6 @@ func overlayOf(all []series, index, point int, f frame) (o overlay) {
 // revealHidden draws lines anew where later ones hide them, in dashes, so that their colours take turns.
 func (c *canvas) revealHidden(f frame, all []series) {
 	const dash = 11
-	all = slices.DeleteFunc(slices.Clone(all), func(s series) bool { return s.passive || !s.joined })
 	for index, s := range all {
 		path := s.path(f)
 		for start, end := 0, 0; start < len(path)-1; start = end {
@@ -162,6 +161,7 @@ func (c *canvas) revealHidden(f frame, all []series) {
 				continue
 			}
 			line := s.line
+			line.Width = max(line.Width, all[len(all)-1].line.Width)
 			line.Dashes = []vg.Length{dash, dash * vg.Length(o.count-1)}
 			line.DashOffs = dash * vg.Length(o.count-1-o.index)
 			c.StrokeLines(line, c.clipper(f).ClipLinesY(simplified(path[start:end+1]))...)
@@ -203,16 +203,22 @@ func (c *canvas) band(f frame, s series) {
 
 // trace draws the lines and then their markers, and tells the labeller of them.
 func (c *canvas) trace(f frame, all []series, l *labeller) {
+	var references, others []series
 	for _, s := range all {
-		if !s.joined {
-			continue
+		if s.joined && s.passive {
+			references = append(references, s)
+		} else if s.joined {
+			others = append(others, s)
 		}
+	}
+	lines := append(references, others...) // from the bottom upwards
+	for _, s := range lines {
 		for _, part := range c.clipper(f).ClipLinesY(simplified(s.path(f))) {
 			c.StrokeLines(s.line, part)
 			l.avoid(part...)
 		}
 	}
-	c.revealHidden(f, all)
+	c.revealHidden(f, lines)
 	for _, s := range all {
 		for _, at := range s.path(f) {
 			if s.radius > 0 && c.clipper(f).Contains(at) {

@@ -201,7 +201,8 @@ func (c *canvas) colourBar(p timePlot) {
 	var labels []marginLabel
 	add := func(value float64, text string, style style) {
 		c.StrokeLine2(axisLine, bar.Min.X, y(value), bar.Max.X+tickLength, y(value))
-		labels = append(labels, marginLabel{c.block(text, style, c.Max.X-bar.Max.X-marginGap, 2), vg.Point{X: bar.Max.X, Y: y(value)}})
+		label := c.block(text, style, c.Max.X-bar.Max.X-marginGap, 2)
+		labels = append(labels, marginLabel{text: label, end: vg.Point{X: bar.Max.X, Y: y(value)}})
 	}
 	add(p.heat.peak, units.FormatUtilisation(p.heat.peak, p.heat.limit), axisStyle)
 	add(1, "100% of capacity", axisStyle.in(red))
@@ -233,7 +234,7 @@ func (c *canvas) labelSpots(p timePlot, bins [][]bin, perRow, perColumn int) {
 			continue
 		}
 		text := c.block(spot.Label, style{size: minType, colour: ink, bold: true}, min(230, 0.7*p.Size().X), 1)
-		if _, ok := l.label(text, cell(spot), 3*nearby); ok {
+		if _, ok := l.label(text, cell(spot), 4*nearby); ok {
 			c.SetLineStyle(draw.LineStyle{Color: ink, Width: 1.4})
 			c.Stroke(grown(cell(spot), 0.2).Path())
 			labelled = append(labelled, cell(spot))
@@ -255,6 +256,7 @@ func (c *canvas) hoverTimes(chart *document.Chart, p timePlot) {
 		if !p.Start.IsZero() {
 			when = p.Start.Add(since).UTC().Format("2 Jan 15:04:05")
 		}
-		c.hover(b.Rectangle, fmt.Sprintf("%s, from %s: %s", span(chart.Y, b.row, b.row+1), when, units.FormatUtilisation(b.value, chart.Limit)))
+		value := units.FormatUtilisation(b.value, chart.Limit)
+		c.hover(b.Rectangle, fmt.Sprintf("%s, from %s: %s", span(chart.Y, b.row, b.row+1), when, value))
 	}
 }

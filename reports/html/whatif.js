@@ -103,7 +103,8 @@ function addWhatIf(form) {
 
   function drawBars(panel, end) {
     const y = value => -heightOf(value, end, panel);
-    const box = (left, right, from, to, slant = 0) => `M${left},${from - slant}L${right},${from + slant}V${to + slant}L${left},${to - slant}Z`;
+    const box = (left, right, from, to, slant = 0) =>
+      `M${left},${from - slant}L${right},${from + slant}V${to + slant}L${left},${to - slant}Z`;
     let [others, highlighted, breaks] = ["", "", ""];
     for (const [left, right, value, part] of panel.bars) {
       const isCut = value > cutAbove;

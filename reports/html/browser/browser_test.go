@@ -162,6 +162,7 @@ func TestBrowser(t *testing.T) {
 
 	t.Run("what-if", func(t *testing.T) { testWhatIf(t, chromium) })
 	t.Run("what-if-writes", func(t *testing.T) { testWhatIfWrites(t, chromium) })
+	t.Run("what-if-flood", func(t *testing.T) { testWhatIfFlood(t, chromium) })
 	t.Run("what-if-percentages", func(t *testing.T) { testWhatIfPercentages(t, chromium) })
 
 	// The text of these cells is rounded and has several units, so it sorts in another order.

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
@@ -122,6 +123,34 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 			b.eval(`all(".what-if button")[0].click()`)
 			assert.Check(t, value[string](b, `all("main")[0].innerHTML`) == original, "Reset does not restore the page")
 		})
+	}
+}
+
+// The script has its own copy of the rules for cut bars, and must leave no figure of the reviewed rates in a chart.
+func testWhatIfFlood(t *testing.T, chromium context.Context) {
+	control := document.Control{Label: "rate", Value: 1, Unit: "/s"}
+	d := document.Document{WhatIf: &document.WhatIf{Rate: control, Throughput: control, Limit: 0.8, WriteLimit: 0.8}}
+	d.Table("").Add(document.Cell{Column: "Option", Value: "any"}, document.Cell{Column: "load", Value: 1})
+	chart := &document.Chart{Title: "stale", Subtitle: "stale", Notes: []string{"stale"}, Limit: 0.8}
+	for _, peak := range []float64{3, 0.6} {
+		chart.LoadPanels = append(chart.LoadPanels, &document.LoadPanel{
+			Follows: document.AsConsumer, Figures: []document.PanelFigure{{Name: "figure", Text: "stale"}},
+			Bars: []document.LoadBar{{Value: peak, Highlighted: peak / 2, Label: "stale"}, {Value: 0.2}},
+		})
+	}
+	d.AddChart(chart)
+	b := openDocument(t, chromium, &d)
+	b.enter(2, 1)
+	texts := value[[]string](b, `visible("figure text").map(text => text.textContent)`)
+	assert.Check(t, !slices.Contains(texts, "stale"), texts)
+	assert.Check(t, is.Contains(texts, "600%, overloaded"))
+	assert.Check(t, is.Contains(texts, "120%, overloaded"))
+	heights := value[[]float64](b, `const zero = visible(".bars")[0].getBoundingClientRect().bottom;
+		const full = visible(".rule path")[0].getBoundingClientRect();
+		visible(".bars").map(bars => bars.getBoundingClientRect().height / (zero - (full.top + full.bottom) / 2))`)
+	assert.Check(t, floats.EqualApprox(heights, []float64{2, 1.2}, 0.02), "the first bar is cut at 200%%, but the heights are %v", heights)
+	if *screenshots != "" {
+		b.saveScreenshots(filepath.Join(*screenshots, "what-if-flood.html"))
 	}
 }
 
