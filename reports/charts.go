@@ -98,11 +98,27 @@ func ChartsOf(c *Comparison) *Charts {
 	if len(distinctBy(c.Results, func(r *Row) units.Rate { return rounded(r.PeakRate) })) == 1 {
 		charts.PeakRate = first.PeakRate
 	}
+	charts.Notes = Cautions(first.Findings)
 	sameTraffic := func(r *Row) bool { return sameSituation(r, first) && r.Key == first.Key }
 	if every(c.Results, sameTraffic) {
 		charts.LargestKeys, charts.LargestTenants = first.LargestKeys, first.LargestTenants
 	}
 	return charts
+}
+
+// Cautions returns a note for [Charts.Notes] if a finding warns that the figures may not describe the real topic. A chart
+// travels without the warnings of its screen, but has room only for the first sentence of the most important.
+func Cautions(findings []finding.Finding) []string {
+	doubts := where(Findings(findings), func(f document.Finding) bool {
+		_, worded := wordings[f.Code]
+		return worded && f.Severity == finding.Warning && f.Harm == document.Doubt && f.Code != finding.HotKeysChange // See Charts.doubts.
+	})
+	if len(doubts) == 0 {
+		return nil
+	}
+	first := max(0, slices.IndexFunc(doubts, func(f document.Finding) bool { return f.Leads }))
+	sentence, _, _ := strings.Cut(doubts[first].Text, ". ")
+	return []string{"Caution: " + strings.TrimSuffix(sentence, ".") + "."}
 }
 
 // shared returns the value that all rows have, or else zero.

@@ -197,6 +197,9 @@ func (c *Charts) partitionsTitle(points curve) string {
 		worker = "a thread"
 	}
 	switch {
+	case enough < len(points) && points[enough].Range[1] > c.target():
+		return fmt.Sprintf("%s meets %s with %s, unless the keys hash badly", name, c.theTarget(),
+			units.Plural(points[enough].Partitions, "partition"))
 	case enough == 0:
 		return fmt.Sprintf("%s meets %s even with %s", name, c.theTarget(), units.Plural(points[0].Partitions, "partition"))
 	case enough < len(points):
@@ -250,6 +253,10 @@ func (c *Charts) saltsTitle(points curve) string {
 	if p.keepsOrder() {
 		return fmt.Sprintf("%s is met without salting, which would only cost order", capitalise(c.theTarget()))
 	}
+	if p.Range[1] > c.target() { // Unlucky keys would need more.
+		return fmt.Sprintf("%s usually reach %s, and cost %s of the records their order", units.Plural(int(p.X), "salt"), c.theTarget(),
+			units.FormatPercent(p.OrderingLoss))
+	}
 	return fmt.Sprintf("%s reach %s, and cost %s of the records their order", units.Plural(int(p.X), "salt"), c.theTarget(),
 		units.FormatPercent(p.OrderingLoss))
 }
@@ -290,7 +297,7 @@ func (c *Charts) skewTitle(noun string, points curve) (string, *document.Mark) {
 	}
 	a, b := points[i-1], points[i]
 	share := a.X + (b.X-a.X)*(1-a.Utilisation)/(b.Utilisation-a.Utilisation)
-	about := units.FormatPercent(share)
+	about := units.FormatLimit(units.Round(share, 2))
 	mark := &document.Mark{Name: "overloaded from " + about, Point: document.Point{X: share, Y: 1}, Tone: document.Overloaded}
 	return fmt.Sprintf("%s overloads a consumer once the largest %s sends about %s", name, noun, about), mark
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/partition"
@@ -458,19 +459,35 @@ func (p *plotter) addSkew(ctx context.Context) error {
 	bar := p.Source.Console.Progress("chart "+string(reports.Skew), len(shares))
 	defer bar.Close()
 	for _, share := range shares { // Each has its own table of keys, so they are made in turn.
-		e := p.vary(lines...)
-		if share != key {
-			if e, err = e.WithLargestKey(share); err != nil {
-				continue // A population has a lowest share.
-			}
-		}
-		results, err := p.run(ctx, e)
-		if err != nil && !isImpossible(err) {
+		if err := p.addShare(ctx, share, lines); err != nil {
 			return err
 		}
-		p.Skew.Results = append(p.Skew.Results, results...)
-		p.Skew.Shares = append(p.Skew.Shares, slices.Repeat([]float64{share}, len(results))...)
 		bar.Step()
 	}
+	// The title states where the first line passes the capacity. That line can bend, so the place gets a point of its own.
+	for i := len(lines); i < len(p.Skew.Results); i += len(lines) {
+		from, to := p.Skew.Results[i-len(lines)].Utilisation, p.Skew.Results[i].Utilisation
+		if low, high := p.Skew.Shares[i-len(lines)], p.Skew.Shares[i]; from <= 1 && to > 1 {
+			return p.addShare(ctx, units.Round(low+(high-low)*(1-from)/(to-from), 2), lines)
+		}
+	}
+	return nil
+}
+
+// addShare adds a result for each strategy, unless the traffic cannot have that share. For example, the largest of 10 keys sends
+// at least 10%.
+func (p *plotter) addShare(ctx context.Context, share float64, strategies []strategy.Strategy) (err error) {
+	e := p.vary(strategies...)
+	if share != p.Skew.Own {
+		if e, err = e.WithLargestKey(share); err != nil {
+			return ctx.Err()
+		}
+	}
+	results, err := p.run(ctx, e)
+	if err != nil && !isImpossible(err) {
+		return err
+	}
+	p.Skew.Results = append(p.Skew.Results, results...)
+	p.Skew.Shares = append(p.Skew.Shares, slices.Repeat([]float64{share}, len(results))...)
 	return nil
 }

@@ -35,7 +35,7 @@ func NewGallery(flags remedy.Flags, p *Plots) *Gallery {
 	screen := Screen(flags, p.Outcome)
 	screen.Findings = append(words.Findings(flags, p.Findings), screen.Findings...)
 	v := plotView{chartsOf(p.Outcome), p}
-	g := &Gallery{Title: "Charts for a design review", Findings: screen.Findings, Assumptions: screen.Assumptions}
+	g := &Gallery{Title: "Charts for a design review", Findings: screen.AllFindings(), Assumptions: screen.Assumptions}
 	if p.Outcome.Source != "" {
 		g.Title += ": " + p.Outcome.Source
 	}
