@@ -268,7 +268,7 @@ func (c *Charts) Skew(noun string, marks []document.Mark, points ...Point) *docu
 	shown := optionsOf(curves...)
 	traffic := fmt.Sprintf("%s; the largest %s is scaled, at the same total rate.", c.keyCount(), noun)
 	if c.assumed(finding.OtherKeys) != "" && noun == "key" || c.assumed(finding.OtherTenants) != "" && noun == "tenant" {
-		traffic = fmt.Sprintf("%s; the next largest %ss grow too, by Zipf's law (assumed).", c.keyCount(), noun)
+		traffic = fmt.Sprintf("%s; the next largest %ss follow Zipf's law (assumed), at the same total rate.", c.keyCount(), noun)
 	}
 	title, overload := c.skewTitle(noun, curves[0])
 	chart := c.newChart(Skew, title, traffic, c.peak(), c.topic(shown...), c.capacity(shown...), simulated)

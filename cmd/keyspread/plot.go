@@ -25,7 +25,7 @@ It takes the inputs and the traffic flags of simulate, and its figures are those
   timeline    Is it always the same partition? This needs timestamps.
   partitions  How many partitions do we need? -p 12,24,48 sets the counts.
   salts       How many salts, and at what cost? --sweep salts=2,4,8 sets the numbers.
-  skew        What if the largest key grows? --sweep top-tenant=10%..50% varies a tenant instead.
+  skew        What if the largest key or tenant grows? --sweep top-key=1%..30% sets the shares.
   growth      When do we run out? This needs --growth. Without -p, the planner chooses the count.
   churn       What moves if we add partitions?
   tenants     Who suffers from the noisy tenant? This needs tenants.

@@ -14,8 +14,6 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/partition"
@@ -23,7 +21,7 @@ import (
 )
 
 // This file runs what the command plot needs: the simulation that simulate would run, and variations of its first experiment.
-// plotvalues.go chooses the values, plotview.go makes the charts, and plotfiles.go writes them.
+// plotskew.go does that for the largest key, plotvalues.go chooses the values, plotview.go makes the charts, and plotfiles.go writes them.
 
 // A Plotting says what to draw.
 type Plotting struct {
@@ -55,14 +53,6 @@ type SavedPlan struct {
 	Before   *bench.Result // key hashing on today's topic, for the traffic of the plan; nil for a new topic
 	IsToday  bool          // that is what runs today, with today's traffic
 	NewTopic bool
-}
-
-// Skew has results for several shares of the largest key or tenant.
-type Skew struct {
-	Noun    string // "key" or "tenant"
-	Own     float64
-	Shares  []float64 // by result
-	Results []*bench.Result
 }
 
 // Growth has key hashing on a count and its neighbours, for the traffic of the outcome.
@@ -315,14 +305,10 @@ func (p *plotter) salting() *strategy.Salted {
 	return nil
 }
 
-// lines returns the strategies for a chart with a line for each. Those are the user's or else key hashing, with salting if
-// that is in question.
-func (p *plotter) lines(salting *strategy.Salted) []strategy.Strategy {
+// lines returns the strategies for a chart with a line for each. Those are the user's, or else key hashing and the usual fix.
+func (p *plotter) lines(fix ...strategy.Strategy) []strategy.Strategy {
 	if p.Strategies == nil || p.SelectsAll() || p.saved != nil {
-		if salting == nil {
-			return []strategy.Strategy{new(strategy.KeyHash)}
-		}
-		return []strategy.Strategy{new(strategy.KeyHash), salting}
+		return append([]strategy.Strategy{new(strategy.KeyHash)}, fix...)
 	}
 	var list []strategy.Strategy
 	for _, c := range p.cases {
@@ -348,9 +334,13 @@ func (p *plotter) addCounts(ctx context.Context) error {
 	if today := p.today().Topic.Partitions; !slices.Contains(counts, today) {
 		counts = append(counts, today)
 	}
+	strategies := p.lines()
+	if salting := p.salting(); salting != nil {
+		strategies = p.lines(salting)
+	}
 	var experiments []*bench.Experiment
 	for _, n := range counts {
-		for _, s := range p.lines(p.salting()) { // One strategy may be impossible on a count, and the others not.
+		for _, s := range strategies { // One strategy may be impossible on a count, and the others not.
 			experiments = append(experiments, p.onCount(n, s))
 		}
 	}
@@ -428,66 +418,4 @@ func (p *plotter) addSalts(ctx context.Context) error {
 // sweeps reports whether --sweep gives a chart its values.
 func (p *plotter) sweeps(name reports.ChartName) bool {
 	return p.Swept != nil && chartsOf(p.Swept).sweepName() == name
-}
-
-// addSkew varies the share of the largest key.
-func (p *plotter) addSkew(ctx context.Context) error {
-	first := p.Outcome.Results[0]
-	if !p.wants(reports.Skew) && p.Swept == nil || first.LargestKey == nil {
-		return nil
-	}
-	key, tenant, err := p.base.LargestShares()
-	if err != nil {
-		return ctx.Err() // The traffic cannot be scaled, and the chart is left out.
-	}
-	if p.sweeps(reports.Skew) {
-		p.Skew = &Skew{Noun: "key", Own: key}
-		if chartsOf(p.Swept).sweptNoun() == "tenant" {
-			p.Skew = &Skew{Noun: "tenant", Own: tenant}
-		}
-		return nil
-	}
-	if !p.wants(reports.Skew) {
-		return nil
-	}
-	p.Skew = &Skew{Noun: "key", Own: key}
-	if p.Outcome.Premise.Key == traffic.ByTenant {
-		p.Skew.Noun = "tenant"
-	}
-	lines := p.lines(p.anySalting())
-	shares := largestShares(key, first.ThreadRate.PerSecond/first.PeakRate.PerSecond)
-	bar := p.Source.Console.Progress("chart "+string(reports.Skew), len(shares))
-	defer bar.Close()
-	for _, share := range shares { // Each has its own table of keys, so they are made in turn.
-		if err := p.addShare(ctx, share, lines); err != nil {
-			return err
-		}
-		bar.Step()
-	}
-	// The title states where the first line passes the capacity. That line can bend, so the place gets a point of its own.
-	for i := len(lines); i < len(p.Skew.Results); i += len(lines) {
-		from, to := p.Skew.Results[i-len(lines)].Utilisation, p.Skew.Results[i].Utilisation
-		if low, high := p.Skew.Shares[i-len(lines)], p.Skew.Shares[i]; from <= 1 && to > 1 {
-			return p.addShare(ctx, units.Round(low+(high-low)*(1-from)/(to-from), 2), lines)
-		}
-	}
-	return nil
-}
-
-// addShare adds a result for each strategy, unless the traffic cannot have that share. For example, the largest of 10 keys sends
-// at least 10%.
-func (p *plotter) addShare(ctx context.Context, share float64, strategies []strategy.Strategy) (err error) {
-	e := p.vary(strategies...)
-	if share != p.Skew.Own {
-		if e, err = e.WithLargestKey(share); err != nil {
-			return ctx.Err()
-		}
-	}
-	results, err := p.run(ctx, e)
-	if err != nil && !isImpossible(err) {
-		return err
-	}
-	p.Skew.Results = append(p.Skew.Results, results...)
-	p.Skew.Shares = append(p.Skew.Shares, slices.Repeat([]float64{share}, len(results))...)
-	return nil
 }

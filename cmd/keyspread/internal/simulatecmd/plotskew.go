@@ -1,0 +1,101 @@
+package simulatecmd
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// Skew has results for several shares of the largest key or tenant.
+type Skew struct {
+	Noun    string    // "key" or "tenant"
+	Own     float64   // the share in the input
+	Shares  []float64 // by result
+	Results []*bench.Result
+}
+
+// A skewing varies the share of the largest key or tenant.
+type skewing struct {
+	*plotter
+	strategies []strategy.Strategy
+	withShare  func(*bench.Experiment, float64) (*bench.Experiment, error)
+}
+
+// addSkew varies the largest key or, if only the tenants are skewed, the largest tenant.
+func (p *plotter) addSkew(ctx context.Context) error {
+	first := p.Outcome.Results[0]
+	if !p.wants(reports.Skew) || first.LargestKey == nil {
+		return nil
+	}
+	key, tenant, err := p.base.LargestShares()
+	if errors.Is(err, bench.ErrCannotScale) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	ofTenant := tenant > 0 && first.HotKeyCount == 0 && p.Outcome.Premise.Key != traffic.ByTenant
+	if p.sweeps(reports.Skew) {
+		ofTenant = chartsOf(p.Swept).sweptNoun() == "tenant"
+	}
+	s := skewing{p, p.lines(p.anySalting()), (*bench.Experiment).WithLargestKey}
+	p.Skew = &Skew{Noun: "key", Own: key}
+	shares := largestShares(key, first.ThreadRate.PerSecond/first.PeakRate.PerSecond)
+	switch {
+	case ofTenant:
+		s = skewing{p, p.lines(new(strategy.Dedicated)), (*bench.Experiment).WithLargestTenant}
+		p.Skew = &Skew{Noun: "tenant", Own: tenant}
+		const large = 0.25 // No share of a tenant fills one thread, so the chart goes on until the tenant has most of the traffic.
+		shares = largestShares(tenant, large)
+	case p.Outcome.Premise.Key == traffic.ByTenant:
+		p.Skew.Noun = "tenant"
+	}
+	if p.sweeps(reports.Skew) { // The sweep has the results, and needs only the mark.
+		return nil
+	}
+	return s.addShares(ctx, shares)
+}
+
+func (s skewing) addShares(ctx context.Context, shares []float64) error {
+	bar := s.Source.Console.Progress("chart "+string(reports.Skew), len(shares))
+	defer bar.Close()
+	for _, share := range shares { // Each has its own table of keys, so they are made in turn.
+		if err := s.addShare(ctx, share); err != nil {
+			return err
+		}
+		bar.Step()
+	}
+	// The title states where the first line passes the capacity. That line can bend, so the place gets a point of its own.
+	skew, lines := s.Skew, len(s.strategies)
+	for i := lines; i < len(skew.Results); i += lines {
+		low, high := skew.Shares[i-lines], skew.Shares[i]
+		if from, to := skew.Results[i-lines].Utilisation, skew.Results[i].Utilisation; from <= 1 && to > 1 {
+			return s.addShare(ctx, units.Round(low+(high-low)*(1-from)/(to-from), 2))
+		}
+	}
+	return nil
+}
+
+// addShare adds a result for each strategy, unless the traffic cannot have that share. For example, the largest of 10 keys sends
+// at least 10%.
+func (s skewing) addShare(ctx context.Context, share float64) (err error) {
+	e := s.vary(s.strategies...)
+	if share != s.Skew.Own {
+		e, err = s.withShare(e, share)
+	}
+	var results []*bench.Result
+	if err == nil {
+		results, err = s.run(ctx, e)
+	}
+	if errors.Is(err, bench.ErrImpossibleShare) || errors.Is(err, bench.ErrCannotScale) || isImpossible(err) {
+		return nil
+	}
+	s.Skew.Results = append(s.Skew.Results, results...)
+	s.Skew.Shares = append(s.Skew.Shares, slices.Repeat([]float64{share}, len(results))...)
+	return err
+}
