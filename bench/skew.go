@@ -104,7 +104,7 @@ func (e *Experiment) withLargest(kind senderKind, share float64) (_ *Experiment,
 		return new(*e), nil
 	}
 	description := e.description()
-	if p := population(description, kind); p != nil && followsTop(*p, kind) {
+	if p := population(description, kind); p != nil && followsTop(description, p) {
 		// A description has one word for the others among both the keys and the tenants.
 		*p = traffic.Population{Count: p.Count, Top: share, EqualOthers: description.Users.EqualOthers || description.Tenants.EqualOthers}
 		return e.describedAs(description)
@@ -150,14 +150,14 @@ func population(t *traffic.Traffic, kind senderKind) *traffic.Population {
 	return nil
 }
 
-// followsTop reports whether a Top gives a population the kind of shape that it has. The distribution of tenants only divides the
+// followsTop reports whether a Top gives one of the populations the kind of shape that it has. The distribution of tenants only divides the
 // users, so no other way would scale the largest tenant.
-func followsTop(p traffic.Population, kind senderKind) bool {
+func followsTop(t *traffic.Traffic, p *traffic.Population) bool {
 	switch p.Distribution.(type) {
 	case nil, traffic.Zipf, traffic.Uniform:
 		return true
 	}
-	return kind == ofTenant
+	return p == &t.Tenants
 }
 
 // describedAs returns the experiment for other populations.
@@ -296,6 +296,9 @@ func (m *skewModel) solve(kind senderKind, share float64) (*Experiment, error) {
 		if m, err = newSkewModel(scaled); err != nil {
 			return nil, err
 		}
+		if m.stream != nil { // This changes no share. A recording has its peak rate anyway.
+			scaleRates(scaled.Traffic, peak/m.load.PeakRate())
+		}
 		own := m.sender(kind, index).Peak
 		if after := own / m.load.PeakRate(); !scalar.EqualWithinRel(after, share, tolerance) {
 			if (after > before) != (factor > 1) { // The rate that was scaled is not that of this sender.
@@ -305,9 +308,6 @@ func (m *skewModel) solve(kind senderKind, share float64) (*Experiment, error) {
 		}
 		if _, largest := m.largest(kind); largest > own*(1+tolerance) {
 			return nil, errOvertaken(kind)
-		}
-		if m.stream != nil { // A recording has its peak rate anyway.
-			scaleRates(scaled.Traffic, peak/m.load.PeakRate())
 		}
 		if err := scaled.Validate(); err != nil {
 			return nil, impossibleShare(err)
@@ -347,6 +347,9 @@ func (m *skewModel) scaled(kind senderKind, index int, factor float64) (*Experim
 	}
 	if t.Replays() {
 		return nil, fmt.Errorf("%w: other fields of the traffic change its replay", ErrCannotScale)
+	}
+	if kind == ofKey && (t.UsesSessions() || t.Bucket() > 0) {
+		return nil, fmt.Errorf("%w: each key lasts only for a session or a time bucket", ErrCannotScale)
 	}
 	names := m.namesOf(kind, index)
 	isHot := func(h traffic.HotKey) bool { return slices.Contains(names, h.Key) }
@@ -389,7 +392,7 @@ func (m *skewModel) namesOf(kind senderKind, index int) (names []string) {
 // scaleTop lets the largest user or tenant of synthetic traffic send so many times as much. The others keep their total.
 func (m *skewModel) scaleTop(t *traffic.Traffic, kind senderKind, factor float64) error {
 	p := cmp.Or(population(t, kind), &t.Users) // A key such as {tenant}:{user} is as large as its user.
-	if t.Keys != nil || !followsTop(*p, kind) {
+	if t.Keys != nil || !followsTop(t, p) {
 		return fmt.Errorf("%w: the largest %s is neither a hot key nor the top of a population", ErrCannotScale, kind)
 	}
 	top := p.Top
@@ -404,7 +407,9 @@ func (m *skewModel) scaleTop(t *traffic.Traffic, kind senderKind, factor float64
 	}
 	growth := 1 - top + factor*top
 	p.Distribution, p.Top = nil, factor*top/growth
-	t.Rate *= growth
+	rate := t.Rate
+	scaleRates(t, 1/growth) // A higher base rate would give the same shares, but could take very long to count.
+	t.Rate = rate
 	return nil
 }
 

@@ -92,6 +92,12 @@ func TestDescriptionGetsAnotherTop(t *testing.T) {
 		assert.Equal(t, asJSON(t, briefly(t, changed)), asJSON(t, briefly(t, describe(c.to))), c.from)
 	}
 
+	byTenant := crowded()
+	byTenant.Traffic.Key, byTenant.Traffic.Hot, byTenant.Traffic.NullShare = traffic.ByTenant, nil, 0
+	byTenant, err := byTenant.WithLargestKey(0.7)
+	assert.NilError(t, err)
+	assert.Check(t, scalar.EqualWithinRel(briefly(t, byTenant)[0].LargestKey.Share, 0.7, 0.02))
+
 	// Another shape is kept for the other keys.
 	e := describe("lognormal:0,2,keys=500")
 	changed, err := e.WithLargestKey(0.6)
@@ -143,6 +149,7 @@ func TestSharesThatCannotBeHad(t *testing.T) {
 		"below the next key":      {named("sample").WithLargestKey, 0.1, ErrImpossibleShare},
 		"below the next, counted": {named("whole trace that is not replayed").WithLargestKey, 0.3, ErrImpossibleShare},
 		"below a base user":       {named("scenario").WithLargestKey, 0.05, ErrImpossibleShare},
+		"sessions":                {named("scenario with sessions").WithLargestKey, 0.9, ErrCannotScale},
 		"no tenants":              {healthy().WithLargestTenant, 0.5, ErrCannotScale},
 		"tenants of one key":      {sharing.WithLargestTenant, 0.9, ErrCannotScale},
 		"a replay that is cut":    {cut.WithLargestKey, 0.9, ErrCannotScale},
