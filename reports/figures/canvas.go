@@ -112,7 +112,8 @@ const maxCaptionLines = 8
 
 // caption writes wrapped text at the top of the free area.
 func (c *canvas) caption(text string, style style) {
-	c.putAtTop(c.block(text, style, c.Size().X, maxCaptionLines))
+	sentences, _ := c.block(text, style, c.Size().X, maxCaptionLines).brokenAt(". ", c.Size().X)
+	c.putAtTop(sentences)
 }
 
 func (c *canvas) putAtTop(text block) {

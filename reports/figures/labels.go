@@ -142,6 +142,23 @@ func (l *labeller) label(text block, subject vg.Rectangle, reach vg.Length) (box
 	return best.box, ok
 }
 
+// labelVertical writes a text beside a vertical line. That is at the top, or else as low as there is room, away from the
+// data that took the top.
+func (l *labeller) labelVertical(text block, x vg.Length) {
+	at := func(y vg.Length) vg.Rectangle { return around(vg.Point{X: x, Y: y}, 2) }
+	inset := text.height()/2 + 3
+	heights := []vg.Length{l.area.Max.Y - inset}
+	for y := l.area.Min.Y + inset; y < heights[0]; y += labelStyle.leading() {
+		heights = append(heights, y)
+	}
+	for _, y := range heights {
+		if _, ok := l.label(text, at(y), adjacent); ok {
+			return
+		}
+	}
+	l.label(text, at(heights[0]), anywhere)
+}
+
 func (l *labeller) writeAt(p place, text block, padding vg.Point) {
 	leader := draw.LineStyle{Color: text.style.colour, Width: 0.8}
 	if l.backed {

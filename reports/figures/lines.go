@@ -219,6 +219,12 @@ func (p *linePanel) xScale(values []float64) scale {
 	case len(p.series) == 0 || s.low < nearZero*s.high && p.X.TicksAt == nil:
 		s.low = 0
 	}
+	reach := (s.high - s.low) / 20 // A tick just beyond the data is worth a slightly longer axis.
+	for _, tick := range p.X.TicksAt {
+		if !s.log && tick >= s.low-reach && tick <= s.high+reach {
+			s.low, s.high = min(s.low, tick), max(s.high, tick)
+		}
+	}
 	return s
 }
 
@@ -332,8 +338,7 @@ func (c *canvas) labelPoints(p *linePanel, l *labeller) {
 		c.hover(around(p.at(m.Point), markRadius), here...)
 	}
 	for _, cursor := range p.Cursors {
-		name := text(cursor.Name, axisStyle)
-		l.label(name, around(vg.Point{X: p.x.at(cursor.X), Y: p.Max.Y - name.height()/2 - 3}, 1), anywhere)
+		l.labelVertical(text(cursor.Name, axisStyle), p.x.at(cursor.X))
 	}
 	for _, reach := range []vg.Length{nearby, adjacent} {
 		for _, s := range p.series {

@@ -83,6 +83,7 @@ func (c *canvas) loads(chart *document.Chart) error {
 		c.loadKey(l)
 	}
 	l.width = (c.Max.X-lineLabels-l.left+panelGap)/vg.Length(columns) - panelGap
+	l.fitScale()
 	for row := range slices.Chunk(panels, columns) {
 		c.loadRow(l, row, len(panels) <= columns)
 		l.sideKey = false
@@ -95,7 +96,6 @@ func newLoadChart(chart *document.Chart) (*loadChart, error) {
 	if chart.Limit > 0 || l.axis.Unit == "" {
 		l.axis.Unit = units.KindShare
 	}
-	var values []float64
 	for _, panel := range chart.LoadPanels {
 		if len(panel.Bars) == 0 {
 			return nil, errNoData
@@ -107,15 +107,28 @@ func newLoadChart(chart *document.Chart) (*loadChart, error) {
 			if err := checkValues(chart.Y, bar.Value, bar.Highlighted, panel.Even); err != nil {
 				return nil, err
 			}
+		}
+	}
+	l.width = slideWidth // The real width depends on the ticks, and so on the scale.
+	l.fitScale()
+	return l, nil
+}
+
+// fitScale chooses the end of the scale for the bars that are drawn, without those that a higher one stands for.
+func (l *loadChart) fitScale() {
+	var values []float64
+	var even float64
+	for _, panel := range l.LoadPanels {
+		p := l.place(panel, 0)
+		for _, bar := range p.columns(p.perBar) {
 			values = append(values, bar.Value)
 		}
-		l.end = max(l.end, panel.Even)
+		even = max(even, panel.Even)
 	}
-	l.end = spareScale * max(l.end, slices.Max(values))
-	if chart.Limit > 0 {
+	l.end = spareScale * max(even, slices.Max(values))
+	if l.Limit > 0 {
 		l.end, l.cut = scaleEnd(values)
 	}
-	return l, nil
 }
 
 // ticksWidth returns the room for the ticks of a plot of any height.

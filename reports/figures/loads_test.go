@@ -71,6 +71,13 @@ func TestManyBarsKeepThePeak(t *testing.T) {
 	assert.Check(t, is.Contains(inline(t, c, slideWidth).Values, "partition 2500: 300%"))
 }
 
+func TestABarThatIsNotDrawnDoesNotStretchTheScale(t *testing.T) {
+	c := loadChartOf(3, 500, 1, 20, "")
+	c.LoadPanels[0].Bars[124].Value = 3.9 // beside the flood
+	d := drawingOf(t, c, slideWidth)
+	checkNear(t, d.utilisationAt(d.fills[purple][0].Max.Y), 2, 1e-6)
+}
+
 func TestSharesHaveTheEvenLineAndNoCapacity(t *testing.T) {
 	d := drawingOf(t, shareChart(), slideWidth)
 	assert.Check(t, is.Len(d.lines(capacityLine), 0))

@@ -239,6 +239,10 @@ func (c *canvas) arrange(t *table) bool {
 	}
 	var names vg.Length
 	for _, row := range t.rows {
+		if t.nameLines > 1 && t.nameWidth(c, row) > 0.3*c.Size().X { // The remark had better take a line than shorten all bars.
+			names = max(names, t.nameWidth(c, document.BarRow{Remark: row.Remark, Stated: row.Stated}))
+			row.Remark = ""
+		}
 		names = max(names, t.nameWidth(c, row))
 	}
 	enough := spare >= min(names, minNames)
@@ -315,7 +319,8 @@ func (col *tableColumn) valueStyle(row document.BarRow, size vg.Length) style {
 }
 
 func (c *canvas) nameOf(t table, row document.BarRow) block {
-	return c.block(fullName(row), rowStyle(row, t.size), t.names-t.indent, t.nameLines)
+	name, _ := c.block(fullName(row), rowStyle(row, t.size), t.names-t.indent, t.nameLines).brokenAt(" (", t.names-t.indent)
+	return name
 }
 
 func (c *canvas) sentenceOf(t table, col *tableColumn, row document.BarRow) block {

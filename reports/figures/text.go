@@ -68,13 +68,16 @@ func shorten(text string, limit int) string {
 
 var finalValue = regexp.MustCompile(`: [<>]?[0-9][^:]{0,15}$`)
 
+var finalNumber = regexp.MustCompile(` [0-9]([0-9,.]*[0-9])?$`)
+
 // firstLine returns as much of a text as fits the width, up to a space if there is one, or else up to a separator in a key.
+// A number stays with its unit.
 func (s style) firstLine(text string, width vg.Length) string {
 	all := characters(text)
 	fitting := sort.Search(len(all), func(n int) bool { return s.width(strings.Join(all[:n+1], "")) > width })
 	line := strings.Join(all[:max(1, fitting)], "")
 	if i := strings.LastIndexByte(text[:min(len(text), len(line)+1)], ' '); i > 0 {
-		return text[:i]
+		return finalNumber.ReplaceAllString(text[:i], "")
 	}
 	if i := strings.LastIndexAny(line, "-_/"); i > len(line)/2 {
 		return line[:i+1]
@@ -110,10 +113,8 @@ func (c *canvas) balanced(text string, style style, width vg.Length, maxLines in
 	b := c.block(text, style, width, maxLines)
 	whole := strings.Join(b.lines, " ")
 	for _, mark := range []string{", ", ": "} {
-		if first, second, ok := strings.Cut(whole, mark); ok && len(b.lines) == 2 {
-			if phrases := (block{[]string{first + mark[:1], second}, style}); phrases.width() <= width {
-				return phrases
-			}
+		if phrases, ok := b.brokenAt(mark, width); ok {
+			return phrases
 		}
 	}
 	for len(b.lines) > 1 {
@@ -124,6 +125,24 @@ func (c *canvas) balanced(text string, style style, width vg.Length, maxLines in
 		b = narrower
 	}
 	return b
+}
+
+// brokenAt moves the break of two lines back to the space in the last such mark, if both lines then fit the width.
+func (b block) brokenAt(mark string, width vg.Length) (_ block, ok bool) {
+	if len(b.lines) != 2 {
+		return b, false
+	}
+	whole := strings.Join(b.lines, " ")
+	i := strings.LastIndex(whole[:min(len(whole), len(b.lines[0])+len(mark)-strings.Index(mark, " "))], mark)
+	if i < 0 {
+		return b, false
+	}
+	i += strings.Index(mark, " ")
+	broken := block{[]string{whole[:i], whole[i+1:]}, b.style}
+	if broken.width() > width {
+		return b, false
+	}
+	return broken, true
 }
 
 func (b block) width() (width vg.Length) {

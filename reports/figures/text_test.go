@@ -29,6 +29,7 @@ func TestLineBreaks(t *testing.T) {
 	c := &canvas{svg: newSVGCanvas()}
 	assert.DeepEqual(t, c.balanced("salting, 8 salts: 25%", labelStyle, 110, 3).lines, []string{"salting,", "8 salts: 25%"})
 	assert.DeepEqual(t, c.balanced("one two three four five", labelStyle, 130, 3).lines, []string{"one two three", "four five"})
+	assert.DeepEqual(t, c.block("a peak of 6,000 records/s", labelStyle, 120, 3).lines, []string{"a peak of", "6,000 records/s"})
 	assert.DeepEqual(t, c.block("tenant-1234/orders", labelStyle, 100, 3).lines, []string{"tenant-1234/", "orders"})
 }
 
