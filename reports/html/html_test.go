@@ -24,7 +24,8 @@ func encode(t *testing.T, d *document.Document) string {
 }
 
 func chart(title string) *document.Chart {
-	return &document.Chart{Name: title, Title: title, Bars: []*document.Bars{{Values: []float64{1, 2}}}}
+	panel := &document.LoadPanel{Bars: []document.LoadBar{{Value: 1}, {Value: 2}}}
+	return &document.Chart{Name: title, Title: title, LoadPanels: []*document.LoadPanel{panel}}
 }
 
 func TestEveryStringIsEscaped(t *testing.T) {
