@@ -129,12 +129,19 @@ func shared[T comparable](c *Comparison, value func(*Row) T) (zero T) {
 	return value(c.Results[0])
 }
 
-// InYears returns a phrase for [Charts.When], such as "in 2 years" or "in 18 months".
+// InYears returns a phrase for [Charts.When], such as "in 2 years" or "in 7 months".
 func InYears(years float64) string {
-	if years == math.Trunc(years) {
-		return "in " + units.Plural(int(years), "year")
+	const monthsPerYear = 12
+	switch {
+	case years == 1:
+		return "in a year"
+	case years > 1:
+		return fmt.Sprintf("in %v years", units.Round(years, 2))
+	case years*monthsPerYear >= 2:
+		return fmt.Sprintf("in %.0f months", years*monthsPerYear)
+	default:
+		return "in " + units.Plural(int(math.Ceil(years*365)), "day")
 	}
-	return "in " + wholeMonths(math.Round(12*years))
 }
 
 // newChart returns a chart whose subtitle has the given sentences, apart from empty ones.

@@ -29,7 +29,14 @@ type Outlook struct {
 
 // after returns the utilisation of an option after some months.
 func (o Outlook) after(option Option, months float64) float64 {
-	return option.Utilisation * math.Pow(1+o.PerYear, months/12)
+	factor, from := math.Pow(1+o.PerYear, months/12), document.Point{X: 1, Y: option.Utilisation}
+	for _, to := range option.Course {
+		if factor < to.X {
+			return from.Y + (to.Y-from.Y)*(factor-from.X)/(to.X-from.X)
+		}
+		from = to
+	}
+	return from.Y * factor / from.X
 }
 
 // monthsWithin returns how long an option stays within a target. That is negative if it is above the target today, and
@@ -41,7 +48,11 @@ func (o Outlook) monthsWithin(option Option, target float64) float64 {
 	case document.ToneOf(o.after(option, 12*o.Years), target) == document.Fine:
 		return math.Inf(1)
 	}
-	return max(0, 12*math.Log(target/option.Utilisation)/math.Log(1+o.PerYear))
+	factor := target / option.Utilisation
+	if last := len(option.Course) - 1; last > 0 {
+		factor = option.Course[last].X
+	}
+	return max(0, 12*math.Log(factor)/math.Log(1+o.PerYear))
 }
 
 // Growth shows the busiest consumer by month, and marks when each line reaches the target. PeakRate must be today's.

@@ -46,6 +46,10 @@ type Option struct {
 	Stalls    bool     // a backlog never clears, although no consumer is overloaded
 	Costs     []string // what else the option takes, as phrases such as "3 more consumers"
 
+	// Course is set if Utilisation is not proportional to the rate. It has utilisations by the factor on the rate, in ascending
+	// order from 1. Its last point is where the target is reached, or else the only one. Beyond that, the load is proportional.
+	Course []document.Point
+
 	Run *bench.Result // has the lag over time; nil if that is unknown
 }
 

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"math"
 	"slices"
@@ -82,6 +83,54 @@ func (a *Advice) Find(c Choice) *Proposal {
 		}
 	}
 	return &Proposal{Utilisation: math.Inf(1)}
+}
+
+// Cheapest returns the cheapest of the plans that match, or nil.
+func (a *Advice) Cheapest(matches func(*Proposal) bool) (best *Proposal) {
+	for _, p := range a.Plans {
+		if matches(p) && (best == nil || p.Cost < best.Cost) {
+			best = p
+		}
+	}
+	return best
+}
+
+// ReorderingWayOut returns the cheapest plan that only the order of hot keys rules out, or nil.
+func (a *Advice) ReorderingWayOut() *Proposal {
+	return a.Cheapest(func(p *Proposal) bool { return p.Obstacle == BreaksOrder && !p.Choice.IgnoresOrder() })
+}
+
+// Proposed returns the first plan if that is feasible, and else the plan that is nearest to being allowed. It may be nil.
+func (a *Advice) Proposed() *Proposal {
+	switch {
+	case a.Plans[0].Feasible:
+		return a.Plans[0]
+	case a.Binding != nil:
+		return a.Binding.Plan
+	}
+	return cmp.Or(a.Cheapest(func(p *Proposal) bool { return p.Feasible }), a.ReorderingWayOut())
+}
+
+// WritesDecide reports whether a partition of a plan is above the target for its writes, and fuller than any consumer.
+func (a *Advice) WritesDecide(p *Proposal) bool {
+	return p.Written() > a.Demand.Utilisation+roundingSlack && p.Written() > p.Utilisation
+}
+
+// CountLastsTo returns the rate of the topic up to which the first plan needs only more consumers. The argument is that plan,
+// or its [Proposal.AtStart].
+func (a *Advice) CountLastsTo(p *Proposal) float64 {
+	rate := p.Headroom.Rate
+	mayAddConsumers := p.Consumers < p.Partitions && cmp.Or(a.Demand.MaxConsumers, p.Partitions) >= p.Partitions
+	if !mayAddConsumers {
+		return rate
+	}
+	// The carried rate allows for unlucky keys, and so can be below what a planned group reaches. The two would then seem
+	// to contradict each other.
+	rate = max(rate, p.CarriedRate)
+	if first := a.Plans[0]; p.Threads == first.Threads {
+		rate = max(rate, first.Headroom.Rate)
+	}
+	return rate
 }
 
 // AddFindings adds findings to a. A blocker withdraws every plan.
@@ -313,6 +362,30 @@ type Proposal struct {
 	Quotas *metrics.Quotas `json:"quotas,omitempty"`
 	// UnthrottledRate is the peak of the other tenants together, if some are held back.
 	UnthrottledRate float64 `json:"unthrottledRate,omitempty"`
+}
+
+// Written returns WriteUtilisation, or 0 without a write limit.
+func (p *Proposal) Written() float64 { return *cmp.Or(p.WriteUtilisation, new(0.0)) }
+
+// AtStart returns a copy of p with the group for today's rate, and with that group's utilisations, carried rate and
+// Headroom.Rate. The other fields stay those of the horizon.
+func (p *Proposal) AtStart() *Proposal {
+	first := *p
+	first.Consumers = cmp.Or(p.ConsumersToday, p.Consumers)
+	first.Threads = cmp.Or(p.ThreadsToday, p.Threads)
+	h := p.Headroom
+	if h == nil || h.TodayRate == 0 {
+		return &first
+	}
+	first.Utilisation = h.TodayUtilisation
+	first.UtilisationOneDown = h.TodayUtilisationOneDown
+	first.CarriedRate = h.TodayCarriedRate
+	first.WriteUtilisation = &h.TodayWriteUtilisation
+	first.Headroom = &Headroom{Rate: h.TodayRate}
+	if p.ConsumersToday == 0 { // One group has one such rate, although two searches for that of overflow end apart.
+		first.Headroom.Rate = h.Rate
+	}
+	return &first
 }
 
 // proposalFields is a Proposal without its methods for JSON.

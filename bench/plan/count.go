@@ -326,7 +326,7 @@ func (r ranker) keyCeiling(choice Choice) float64 {
 func (r ranker) carriedBy(choice Choice, n, threads int) float64 {
 	a := r.routed(choice, r.layout(choice, n))[0]
 	a.threads = threads
-	if choice.listsKeys() {
+	if choice.ListsKeys() {
 		f := r.fittingFor(choice, a)
 		f.LimitShare = sizing.LowestAim / float64(n*threads) * (1 + roundingSlack)
 		f.AtLeast, f.capacityShare = 1, 0
@@ -378,7 +378,7 @@ func (r ranker) capacityOf(c *candidate, n int) (highest float64) {
 	if n == c.partitions {
 		highest = r.carried(c.allocation)
 	}
-	if n != c.partitions || c.choice.listsKeys() {
+	if n != c.partitions || c.choice.ListsKeys() {
 		highest = max(highest, r.carriedBy(cmp.Or(r.demand.remedyOf(c.choice), Partitions), n, c.threads))
 	}
 	return highest

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
@@ -10,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // This file collects the figures for the charts of a review. They reuse the planner's allocations and simulations, so
@@ -23,21 +25,24 @@ type Evidence struct {
 	// Formula is plain hashing on the count for even load, Need.Partitions. It is nil for an existing topic.
 	Formula *Proposal
 
-	Keys     []HotKey  // today's largest, in order; only those that are hot
-	Timeline *Timeline // nil unless the traffic covers several windows
+	// BeforeGrowth is Hashing at today's rate, with only its size, its loads and its delay. It is nil for a new topic, and
+	// without growth.
+	BeforeGrowth *Proposal
 
 	// Loads follows the consumers of Hashing over time, in the order of the assignor, and with today's traffic, before any
 	// growth. It is nil unless the traffic has times that cover two windows, and the keys decide the loads.
 	Loads *metrics.Timeline
 
-	// Capacity has the plan's count and its neighbours, in ascending order. An existing topic starts at today's count.
-	// Capacity and KeyCeiling are not set for a plan with a [Containment], whose traffic no count carries.
-	Capacity []Capacity
-	// KeyCeiling is the rate at which the largest key reaches the limit by itself, on its thread or its partition. No
-	// count carries more while that key stays in order. It is infinite if the client hashes no frequent key.
-	KeyCeiling float64
+	// Keys describes today's traffic. PlannedKeys is the same, unless the plans have a new key.
+	Keys, PlannedKeys Skew
 
-	// Resizes has every count above ResizedFrom, up to four times the first plan's, in ascending order. ResizedFrom is
+	// Counts has the plan's count and its neighbours, in ascending order. An existing topic starts at today's count. Counts is
+	// nil for a plan with a [Containment], whose traffic no count carries.
+	Counts []CountEvidence
+	// Course is like [Capacity.Course], for the group with which the first plan starts.
+	Course []LoadAt
+
+	// Resizes has every count above ResizedFrom, up to four times that or up to the first plan's. ResizedFrom is
 	// today's count or, for a new topic, the plan's. Without a plan, the way out that reorders takes its place, or else
 	// the baseline. Resizes is nil if the client hashes no key. For a large table, the shares come from a sample of the keys,
 	// except at the plan's count and at the first three multiples.
@@ -53,18 +58,43 @@ type Evidence struct {
 	Tenants *TenantReview // nil with fewer than two tenants
 }
 
-// A Capacity holds the rates that one partition count carries, as in Proposal.CarriedRate.
-type Capacity struct {
-	Partitions int     // of the whole topic
-	Formula    float64 // what the usual formula promises, which assumes even load
-	Hashing    float64 // with plain hashing and plain consumers
-	// Planned is for the routing and the threads of the first plan, or of the way out of a refusal. It is 0 if those are
-	// the same as for Hashing, and for pools of tenants.
-	Planned float64
+// A Skew describes the largest keys and tenants of some traffic.
+type Skew struct {
+	Distinct  int      // the number of keys
+	Hot       int      // the keys that count for [metrics.ConsumerLoad.HotUtilisation]
+	Generated bool     // the keys stand for real ones, whose partitions are unknown
+	Largest   []HotKey // by their peak, largest first, and at most ten
+	Tenants   []HotKey // the same for the tenants; nil with fewer than two
 }
 
-// shownKeys is the highest length of Evidence.Keys. It only keeps the charts readable.
-const shownKeys = 6
+// A CountEvidence says how one partition count fares.
+type CountEvidence struct {
+	Hashing Capacity // with plain hashing, and with today's threads
+	// Planned is for the routing and the threads of the first plan, or of the way out of a refusal. It is nil if those are the
+	// same as for Hashing, and for pools of tenants.
+	Planned *Capacity
+}
+
+// A Capacity is the load of a topic in which each partition has a consumer of its own.
+type Capacity struct {
+	Partitions int
+	Remedy     Choice // empty for plain hashing
+	// Threads are those of each consumer or, in a share group, the members for each partition. The count for the overflow
+	// router is judged with one thread, because a partition's budget is for one.
+	Threads int
+
+	// These are as in a [Proposal]. WriteUtilisation is 0 without a write limit.
+	Utilisation, WriteUtilisation, CarriedRate float64
+	// Course is nil if the loads are proportional to the rate, as they are without the overflow router. Otherwise it starts
+	// at today's peak, and ends where a limit is reached.
+	Course []LoadAt
+}
+
+// A LoadAt holds the utilisations of the busiest consumer and of the busiest partition, at one rate of the topic.
+type LoadAt struct{ Rate, Utilisation, WriteUtilisation float64 }
+
+// shownKeys is the highest length of the lists in a Skew. It only keeps the charts readable.
+const shownKeys = 10
 
 // evidence computes what the charts of a review show, by comparing the best remedy with a baseline. It is separate from
 // the advice, because its further simulations take time that only a review needs. The advice must not be blocked.
@@ -100,15 +130,20 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	}
 
 	present := p.present()
-	hot := present.Top[:min(shownKeys, len(present.HotKeys()))]
-	for _, k := range hot {
-		e.Keys = append(e.Keys, present.hotKey(k.Key, k.Peak, nil))
+	e.Keys, e.PlannedKeys = present.skew(), p.skew()
+	if a.Today != nil && p.demand.growth() != 1 {
+		e.BeforeGrowth = present.todayBeforeGrowth(e.Hashing)
 	}
 	proposal := proposed(best, remedies)
-	e.Timeline = present.timeline(hot)
 	e.Loads = present.loadsOverTime(baseline)
 	if best.flood == nil {
-		p.addCapacity(ctx, e, proposal)
+		p.addCounts(ctx, e, proposal)
+	}
+	if best.obstacle == "" {
+		first := a.Plans[0].AtStart()
+		group := best.resized(first.Consumers)
+		group.threads = first.Threads
+		e.Course = p.course(group, first.Headroom.Rate)
 	}
 	if proposal != nil {
 		p.addResizes(e, proposal.partitions)
@@ -170,8 +205,50 @@ func (p *planner) formula(a allocation) *remedy {
 	return &remedy{choice: Partitions, candidate: p.judge(Partitions, a), ceiling: p.ceiling, obstacle: Overloaded}
 }
 
-// addCapacity sets Evidence.Capacity. The proposal may be nil.
-func (p *planner) addCapacity(ctx context.Context, e *Evidence, proposal *remedy) {
+// skew describes the keys of the planner's traffic.
+func (p *planner) skew() Skew {
+	s := Skew{Distinct: p.Table.Distinct(), Hot: len(p.hotKeys()), Generated: p.Origin.InventsKeys()}
+	for _, k := range p.LargestKeys(shownKeys) {
+		key := p.hotKey(k.Key, k.Peak, nil)
+		key.Key = p.nameOf(k.Key)
+		s.Largest = append(s.Largest, key)
+	}
+	tenants := p.Tenants()
+	if tenants == nil || len(tenants.Names) < 2 {
+		return s
+	}
+	peaks := tenants.Peaks()
+	for rank, i := range traffic.Largest(shownKeys, len(peaks), func(i int) float64 { return peaks[i] }) {
+		tenant := HotKey{Key: partition.TenantName(tenants.Names[i]), Rate: peaks[i], Share: peaks[i] / p.PeakRate()}
+		if tenant.Invented = p.Origin != nil && p.Origin.Traffic.Tenants.Count > 0; tenant.Invented {
+			tenant.Key = tenant.Key.Invented(rank + 1)
+		}
+		s.Tenants = append(s.Tenants, tenant)
+	}
+	return s
+}
+
+// todayBeforeGrowth returns Evidence.BeforeGrowth, given today's topic after the growth.
+func (p *planner) todayBeforeGrowth(grown *Proposal) *Proposal {
+	d := *p.demand
+	d.GrowthPerYear = 0
+	now, a := p.forSample(p.Sample, d), p.today()
+	usages := p.usages(a, p.hotKeys()) // The same keys must count as hot at both times.
+	for i, utilisation := range now.consumerLoads(a) {
+		usages[i] = usages[i].At(utilisation)
+	}
+	c := now.judge(Today, a)
+	out := &Proposal{
+		Choice: Today, Keeps: grown.Keeps, Partitions: grown.Partitions, Consumers: grown.Consumers, Threads: grown.Threads,
+		Utilisation: c.utilisation, Loads: p.describeLoads(a, usages), Delay: now.delay(c),
+		Imbalance: grown.Imbalance, KeepsOrder: grown.KeepsOrder, SplitShare: grown.SplitShare, SplitsAnyKey: grown.SplitsAnyKey,
+	}
+	now.addWrites(out, a)
+	return out
+}
+
+// addCounts sets Evidence.Counts. The proposal may be nil.
+func (p *planner) addCounts(ctx context.Context, e *Evidence, proposal *remedy) {
 	d := p.demand
 	planned := p.evenCount()
 	if proposal != nil {
@@ -185,18 +262,65 @@ func (p *planner) addCapacity(ctx context.Context, e *Evidence, proposal *remedy
 		counts = counts[1:]
 	}
 
-	differs := proposal != nil && !proposal.hasPools() && (proposal.threads > 1 || d.remedyOf(proposal.choice) != "")
+	differs := proposal != nil && !proposal.hasPools() && (proposal.threads > d.threadsToday() || d.remedyOf(proposal.choice) != "")
 	for _, n := range counts {
-		c := Capacity{Partitions: n, Formula: float64(n) * d.partitionLimit(), Hashing: p.carried(keyHash(n))}
-		if differs && ctx.Err() == nil {
-			c.Planned = p.capacityOf(proposal.candidate, n)
+		if ctx.Err() != nil {
+			return
 		}
-		e.Capacity = append(e.Capacity, c)
+		hashed := keyHash(n)
+		hashed.threads = d.threadsToday()
+		c := CountEvidence{Hashing: p.describeCount("", p.typical(hashed), p.carried(hashed))}
+		if differs {
+			c.Planned = new(p.describeCount(d.remedyOf(proposal.choice), p.onCount(proposal.candidate, n), p.capacityOf(proposal.candidate, n)))
+		}
+		e.Counts = append(e.Counts, c)
 	}
-	e.KeyCeiling = p.keyCeiling(Partitions)
 }
 
-// addResizes covers the counts up to four times the planned one.
+// onCount returns the remedy and the threads of a candidate on n partitions, each of which has a consumer of its own.
+func (p *planner) onCount(c *candidate, n int) allocation {
+	if c.partitions == n && c.consumers == n && (c.overflow == nil || c.threads == 1) {
+		return c.allocation
+	}
+	remedy := cmp.Or(p.demand.remedyOf(c.choice), Partitions)
+	a := p.layout(remedy, n)
+	if remedy == Overflow {
+		return p.typical(p.withOverflow(a))
+	}
+	a.threads = c.threads
+	if remedy.ListsKeys() && n > 1 { // A list needs a second partition.
+		return p.withTable(a, p.fittingFor(remedy, a))
+	}
+	return p.typical(a)
+}
+
+func (p *planner) describeCount(remedy Choice, a allocation, carried float64) Capacity {
+	return Capacity{
+		Partitions: a.partitions, Remedy: remedy, Threads: a.threads,
+		Utilisation: p.utilisation(a), WriteUtilisation: p.writeUtilisation(a), CarriedRate: carried, Course: p.course(a, carried),
+	}
+}
+
+// course returns Capacity.Course for an allocation that reaches a limit at the given rate. Only a chart of the growth needs it.
+func (p *planner) course(a allocation, last float64) (loads []LoadAt) {
+	d := p.demand
+	if a.overflow == nil || d.growth() == 1 {
+		return nil
+	}
+	const steps = 12 // The load is level, and then rises steadily, so a few points show its shape.
+	for i := range steps {
+		rate := d.PeakRate * math.Pow(last/d.PeakRate, float64(i)/steps)
+		growth := rate / d.designRate()
+		grown := a.afterGrowth(growth)
+		loads = append(loads, LoadAt{rate, growth * p.utilisation(grown), growth * p.writeUtilisation(grown)})
+		if last <= d.PeakRate {
+			return loads
+		}
+	}
+	return append(loads, LoadAt{last, d.consumerLimit() / d.ConsumerRate, d.Utilisation})
+}
+
+// addResizes sets Evidence.Resizes.
 func (p *planner) addResizes(e *Evidence, planned int) {
 	e.ResizedFrom = cmp.Or(p.demand.Partitions, planned)
 	namings := func(n int) *naming.Namings {
@@ -205,7 +329,7 @@ func (p *planner) addResizes(e *Evidence, planned int) {
 		}
 		return p.namings().Namings
 	}
-	g := naming.Growth{From: e.ResizedFrom, Last: naming.Multiples * planned, Planned: planned, Namings: namings}
+	g := naming.Growth{From: e.ResizedFrom, Last: max(naming.Multiples*e.ResizedFrom, planned), Planned: planned, Namings: namings}
 	e.Resizes = naming.Resizes(p.Traffic, g)
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-func TestCountsOfTheCapacityChart(t *testing.T) {
+func TestCountsOfAReview(t *testing.T) {
 	for _, c := range []struct {
 		d       Demand
 		planned int
@@ -23,13 +23,15 @@ func TestCountsOfTheCapacityChart(t *testing.T) {
 		{Demand{PeakRate: 8000, Partitions: 1}, 16, []int{1, 2, 3, 4, 6, 8, 12, 16, 24, 32}},
 	} {
 		p, e := evenLoad(t, c.d), new(Evidence)
-		p.addCapacity(t.Context(), e, remedyWith(p, Threads, setup(c.planned, 2, 2)))
+		p.addCounts(t.Context(), e, remedyWith(p, Threads, setup(c.planned, 2, 2)))
 		var counts []int
-		for _, capacity := range e.Capacity {
-			counts = append(counts, capacity.Partitions)
-			assert.DeepEqual(t, capacity.Formula, 80*float64(capacity.Partitions), rounding)
-			assert.Check(t, scalar.EqualWithinRel(capacity.Hashing, capacity.Formula, 1e-4), capacity.Hashing)
-			assert.Check(t, scalar.EqualWithinRel(capacity.Planned, 2*capacity.Formula, 1e-4), capacity.Planned)
+		for _, at := range e.Counts {
+			counts = append(counts, at.Hashing.Partitions)
+			formula := 80 * float64(at.Hashing.Partitions)
+			assert.Check(t, scalar.EqualWithinRel(at.Hashing.CarriedRate, formula, 1e-4), at.Hashing)
+			assert.Check(t, scalar.EqualWithinRel(at.Hashing.Utilisation, 0.8*c.d.PeakRate/formula, 1e-4), at.Hashing)
+			assert.Check(t, scalar.EqualWithinRel(at.Planned.CarriedRate, 2*formula, 1e-4), at.Planned)
+			assert.Check(t, scalar.EqualWithinRel(at.Planned.Utilisation, at.Hashing.Utilisation/2, 1e-4), at.Planned)
 		}
 		assert.DeepEqual(t, counts, c.want)
 	}

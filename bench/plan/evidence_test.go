@@ -42,12 +42,28 @@ func TestResizesFollowTheory(t *testing.T) {
 // The busiest of n partitions has the whale's 5%, and about 1/n of the rest.
 func TestCapacityFollowsTheory(t *testing.T) {
 	e := review(t, withWhale(t, 30_000, 0.05), plan.Demand{PeakRate: 300, ConsumerRate: 100}).Evidence
-	assert.Check(t, scalar.EqualWithinRel(e.KeyCeiling, 80/0.05, 0.001), e.KeyCeiling)
-	assert.Assert(t, len(e.Capacity) > 3)
-	for _, c := range e.Capacity {
-		n := float64(c.Partitions)
-		assert.Check(t, scalar.EqualWithinRel(c.Formula, 80*n, 1e-9) && scalar.EqualWithinRel(c.Hashing, 80/(0.05+0.95/n), 0.03), "%+v", c)
+	assert.Check(t, e.Keys.Largest[0].Key.Reveal() == "whale" && scalar.EqualWithinRel(e.Keys.Largest[0].Rate, 15, 0.001), e.Keys)
+	assert.Assert(t, len(e.Counts) > 3)
+	for _, c := range e.Counts {
+		share := 0.05 + 0.95/float64(c.Hashing.Partitions)
+		assert.Check(t, scalar.EqualWithinRel(c.Hashing.CarriedRate, 80/share, 0.03), "%+v", c)
+		assert.Check(t, scalar.EqualWithinRel(c.Hashing.Utilisation, 3*share, 0.03), "%+v", c)
 	}
+}
+
+// The router holds the whale's partition at its budget of 72%, until even load is higher than that.
+func TestLoadsBeforeTheGrowth(t *testing.T) {
+	d := plan.Demand{PeakRate: 300, ConsumerRate: 100, Partitions: 12, To: 12, GrowthPerYear: 1, HorizonYears: 1, Choice: plan.Overflow}
+	a := review(t, withWhale(t, 10_000, 1.0/3), d)
+	e := a.Evidence
+	assert.Equal(t, e.BeforeGrowth.Utilisation, a.Find(plan.Today).Headroom.TodayUtilisation)
+	for i, l := range e.BeforeGrowth.Loads {
+		assert.Check(t, scalar.EqualWithinRel(2*l.Utilisation, e.Hashing.Loads[i].Utilisation, 1e-9), i)
+	}
+	first, last := e.Course[0], e.Course[len(e.Course)-1]
+	start := a.Plans[0].AtStart()
+	assert.Check(t, first.Rate == 300 && scalar.EqualWithinRel(first.Utilisation, start.Utilisation, 1e-6), first)
+	assert.Check(t, last.Rate == start.Headroom.Rate && last.Utilisation == 0.8, last)
 }
 
 // The whale needs 200% of a consumer, and the other keys need a third of each of the 12 consumers.

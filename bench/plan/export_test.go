@@ -53,7 +53,7 @@ func (p *planner) CheapestOfAll() (cost float64, found bool) {
 					fewest, most := p.threadRange(choice, a)
 					for a.threads = fewest; a.threads <= most; a.threads++ {
 						c := &candidate{choice: choice, allocation: a}
-						if choice.listsKeys() {
+						if choice.ListsKeys() {
 							c = p.judge(choice, p.withTable(a, p.fittingFor(choice, a)))
 						} else {
 							f.complete(c)

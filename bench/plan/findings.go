@@ -60,13 +60,14 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	}
 	if d.Partitions > 0 {
 		list = append(list, placement.GrowthFindings(p.client, d.Consumer(), d.Partitions, a.partitions)...)
-		// The switch to overflow moves no key by itself, although the plan counts those that the router diverts later.
-		moved := *plan.RecordsMovedShare
+		// The switch to overflow moves no key by itself. If the count changes too, the finding has the churn of the whole plan,
+		// which includes the keys that the router diverts.
+		moves := *plan.RecordsMovedShare > 0
 		if a.overflow != nil {
-			moved = p.switchCost(a.withPlainHashing(), nil).RecordsMoved
+			moves = p.switchCost(a.withPlainHashing(), nil).RecordsMoved > 0
 		}
-		if moved > 0 && !d.Unordered && !a.keyless && r.flood == nil { // The finding calls for a drain.
-			add(finding.Finding{Code: finding.PlanMovesKeys, Value: moved})
+		if moves && !d.Unordered && !a.keyless && r.flood == nil { // The finding calls for a drain.
+			add(finding.Finding{Code: finding.PlanMovesKeys, Value: *plan.RecordsMovedShare})
 		}
 	}
 	return list

@@ -66,7 +66,7 @@ func TestPlanSeesEveryBurstOfAScenario(t *testing.T) {
 	assert.Check(t, a.Oversized.Key.Reveal() == "late" && scalar.EqualWithinRel(a.Oversized.Utilisation, 1.5, 0.001), "%+v", a.Oversized)
 
 	// Generated traffic has no dates, and is no evidence about itself.
-	assert.Check(t, a.Window == nil && a.Evidence.Timeline == nil)
+	assert.Check(t, a.Window == nil)
 	for _, p := range a.Plans {
 		assert.Check(t, p.Backtest == nil, p.Choice)
 	}

@@ -90,9 +90,8 @@ func abridge(a *Advice) {
 	}
 	e.Hashing, e.Formula = short(e.Hashing), short(e.Formula)
 	e.Resizes = e.Resizes[len(e.Resizes)-1:]
-	if e.Timeline != nil {
-		e.Timeline.Steps = e.Timeline.Steps[:1]
-	}
+	e.BeforeGrowth = short(e.BeforeGrowth)
+	e.Keys.Largest, e.PlannedKeys = e.Keys.Largest[:1], Skew{}
 	if e.Loads != nil {
 		last := len(e.Loads.Cells[0]) - 1
 		e.Loads.Cells = [][]metrics.TimelineCell{e.Loads.Cells[0][last:]}

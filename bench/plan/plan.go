@@ -33,7 +33,7 @@
 //     None of this changes the ranking.
 //
 // The other files ask further questions of the same estimate: what a review shows (evidence.go,
-// timeline.go, surge.go), and what happens to a saved plan (apply.go, base.go).
+// surge.go), and what happens to a saved plan (apply.go, base.go).
 //
 // The weights and thresholds of the ranking are in the variable weights, in cost.go, with their reasons. README.md
 // shows how well the advice holds on real and on generated traffic.

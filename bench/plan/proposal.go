@@ -149,7 +149,7 @@ func (p *planner) proposal(r *remedy) *Proposal {
 		out.Risk = atPeak.risk
 	}
 	// A risk of 0 or 1 is the same whether or not the hot keys stay.
-	out.NeedsSameHotKeys = out.Remedy().listsKeys() && p.trials().stable == nil && 0 < r.risk && r.risk < 1
+	out.NeedsSameHotKeys = out.Remedy().ListsKeys() && p.trials().stable == nil && 0 < r.risk && r.risk < 1
 	out.Costs = r.terms
 	out.Cost = r.cost
 	out.Partitions = a.partitions
@@ -162,12 +162,7 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	out.Threads = a.threadsEach()
 	out.Poll = p.safePoll(a)
 	out.DecidedBy = p.decidedBy(r)
-	if !math.IsInf(d.writeRate(), 1) {
-		for _, rate := range descending(p.writeRates(a)) {
-			out.WriteLoads = append(out.WriteLoads, rate/d.writeRate())
-		}
-		out.WriteUtilisation = &out.WriteLoads[0]
-	}
+	p.addWrites(out, a)
 	out.Loads = p.describeLoads(a, p.usages(a, p.hotKeys()))
 	out.UtilisationOneDown = p.utilisationOneDown(a)
 	if r.throttled != nil {
@@ -208,6 +203,18 @@ func (p *planner) proposal(r *remedy) *Proposal {
 		r.flood.describe(out, r.others)
 	}
 	return out
+}
+
+// addWrites sets the loads of the partitions, if they have a write limit.
+func (p *planner) addWrites(out *Proposal, a allocation) {
+	limit := p.demand.writeRate()
+	if math.IsInf(limit, 1) {
+		return
+	}
+	for _, rate := range descending(p.writeRates(a)) {
+		out.WriteLoads = append(out.WriteLoads, rate/limit)
+	}
+	out.WriteUtilisation = &out.WriteLoads[0]
 }
 
 // evenCount returns the partition count for even load, within what the topic allows.

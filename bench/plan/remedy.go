@@ -62,9 +62,10 @@ func checkDurations(t *traffic.Traffic, remedies ...Choice) error {
 	return nil
 }
 
-func (c Choice) treatsHotKeys() bool { return c.listsKeys() || c == Overflow }
+func (c Choice) treatsHotKeys() bool { return c.ListsKeys() || c == Overflow }
 
-func (c Choice) listsKeys() bool { return c == Pinned || c == Isolated || c == Salted }
+// ListsKeys reports whether c routes a list of hot keys, which must be known in advance.
+func (c Choice) ListsKeys() bool { return c == Pinned || c == Isolated || c == Salted }
 
 // Reorders reports whether c gives up the order of some keys, whatever the traffic.
 func (c Choice) Reorders() bool { return c == Salted || c == Overflow || c.IgnoresOrder() }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	stdcmp "cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -24,6 +25,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/figures"
 )
 
 // jsonResult runs a command in dir and decodes its JSON output.
@@ -225,29 +227,29 @@ func TestReviewDecides(t *testing.T) {
 		says   string // matches the problem, the action and the facts
 		charts string
 	}{
-		"demo": {demo + " --tenant tenant --allow-reorder", document.Overloaded, `editor-603.*overflow.*Keep 12 partitions and 12 consumers.*Any key can lose its order`,
-			"remedies balance traffic capacity lag tenants"},
+		"demo": {demo + " --tenant tenant --allow-reorder", document.Overloaded, `editor-603.*overflow, and keep 12 partitions and 12 consumers.*Any key can lose its order`,
+			"load strategies partitions timeline keys churn lag tenants"},
 		"no plan": {demo, document.Overloaded, `No option both keeps up and keeps every key in order.*one of the options below`,
-			"remedies balance traffic capacity lag"},
+			"load strategies partitions timeline keys churn lag"},
 		"healthy": {airports + "9000/s", document.Fine, `Keep 12 partitions.*Every key stays in order`,
-			"balance churn traffic capacity"},
-		"uneven": {airports + "20000/s", document.Overloaded, `125%.*uneven.*Pin .*must stop.*about 15 min`,
-			"remedies balance traffic capacity lag"},
+			"load partitions keys churn"},
+		"uneven": {airports + "20000/s", document.Overloaded, `125%.*uneven.*pinning.*must stop.*Pin .*about 15 min`,
+			"load strategies partitions keys churn lag"},
 		"growth": {airports + "20000/s --choice partitions", document.Overloaded,
 			`Grow.*cannot be undone.*must stop.*about 15 min.*times as fast`,
-			"remedies balance churn traffic capacity lag"},
+			"load strategies partitions keys churn lag"},
 		"above the limit": {airports + "15000/s", document.AtRisk, `94%.*above the 80% target`,
-			"remedies balance traffic capacity"},
-		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", document.AtRisk, `in a year.*125%`,
-			"remedies balance traffic capacity lag"},
+			"load strategies partitions keys churn"},
+		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", document.AtRisk, `62% .* today.* 125% in a year`,
+			"load strategies partitions growth keys churn lag"},
 		"compacted": {airports + "20000/s --compacted", document.Overloaded, `without moving keys`,
-			"remedies balance churn traffic capacity lag"},
+			"load strategies partitions keys churn lag"},
 		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", document.Overloaded,
-			`equal shares.*threads each.*one consumer is down`, "balance churn capacity lag"},
+			`equal shares.*threads each.*one consumer is down`, "load partitions churn lag"},
 		"share group": {airports + "20000/s --choice share-group", document.Overloaded, `share group of 36.*No key stays in order`,
-			"remedies balance traffic capacity lag"},
+			"load strategies partitions keys churn lag"},
 		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", document.Fine, `new topic.*run 6 consumers.*one consumer is down`,
-			"capacity balance churn"},
+			"load partitions churn"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "uneven" {
@@ -257,7 +259,7 @@ func TestReviewDecides(t *testing.T) {
 			page := &plancmd.ReviewPage{File: reviewOf(t, "%s", c.args)}
 			d := plancmd.Review(page)
 			assert.Check(t, is.Equal(d.Decision.Status, c.status))
-			assert.Check(t, is.Regexp(c.says, d.Decision.Problem+d.Decision.Action+fmt.Sprint(d.Facts)))
+			assert.Check(t, is.Regexp(c.says, d.Decision.Problem+d.Decision.Action+d.Decision.Caution+fmt.Sprint(d.Facts, d.Sections[1].Facts)))
 			assert.Check(t, is.Equal(strings.Join(ui.FigureNames(d.AllCharts()), " "), c.charts))
 			checkChartsAgree(t, d, page.Advice)
 
@@ -272,6 +274,40 @@ func TestReviewDecides(t *testing.T) {
 			assert.NilError(t, document.Encode(&text, document.Markdown, short))
 			assert.Check(t, len(short.AllCharts()) <= 3 && strings.Count(text.String(), "\n| ---") <= 2, &text)
 		})
+	}
+}
+
+// Today's group is at 744% with 9,000 records/s, and so at 744% × 1.6² = 1,906% after two years. Adding the partitions moves
+// 83% of the keys, and the plan's churn is higher because overflow moves further records.
+func TestReviewWithGrowthLabelsBothTimes(t *testing.T) {
+	t.Parallel()
+	page := &plancmd.ReviewPage{File: reviewWith(t, fullLength, "%s",
+		"keys=3000,top-key=18% -p 24 --rate 9k/s --processing-time 4ms --growth 60%/y --horizon 2y --allow-reorder")}
+	d := plancmd.Review(page)
+	assert.Check(t, is.Regexp(`744% .* today, at 9,000 records/s, .* 1,906% in 2 years, at 23,040 records/s`, d.Decision.Problem))
+	var panels []string
+	for _, panel := range d.Charts[0].LoadPanels {
+		panels = append(panels, panel.Name+" = "+panel.Figures[0].Text)
+	}
+	assert.DeepEqual(t, panels, []string{
+		"Today: 9,000 records/s = 744%, overloaded",
+		"Unchanged, in 2 years: 23,040 records/s = 1,906%, overloaded",
+		"The plan, in 2 years: 23,040 records/s = 72%, within the target",
+	})
+	for _, c := range d.AllCharts() {
+		assert.Check(t, figures.Check(c), c.Name)
+		for _, row := range stdcmp.Or(c.Table, new(document.BarTable)).Rows {
+			assert.Check(t, !strings.Contains(strings.ToLower(row.Name), "today"), "%s is for the horizon", row.Name)
+		}
+	}
+	for _, view := range []*document.Document{d, plancmd.Screen(&plancmd.PlanScreen{File: page.File, Verbose: true})} {
+		var b strings.Builder
+		view.Verbose = true
+		assert.NilError(t, document.Encode(&b, document.Text, view))
+		text := strings.Join(strings.Fields(b.String()), " ")
+		assert.Check(t, is.Contains(text, "moves keys with 94% of the traffic"))
+		assert.Check(t, is.Contains(text, "This group reaches the 80% target at 28,700 records/s."))
+		assert.Check(t, !strings.Contains(text, "83%") && !strings.Contains(text, "28,500"), text)
 	}
 }
 
@@ -299,7 +335,7 @@ func TestReviewKeepsToOneCount(t *testing.T) {
 				counts = append(counts, len(e.After.Load))
 				assert.Check(t, is.Len(e.Before.Load, a.Need.Partitions))
 				lag := d.AllCharts()[slices.Index(ui.FigureNames(d.AllCharts()), "lag")]
-				assert.Check(t, is.Contains(lag.Lines[0].Name, "formula"))
+				assert.Check(t, is.Contains(lag.Lines[0].Name, "the count for even load"))
 			} else {
 				counts = append(counts, e.Tenants.Surge.Partitions)
 			}
@@ -309,8 +345,7 @@ func TestReviewKeepsToOneCount(t *testing.T) {
 			for _, n := range counts {
 				assert.Check(t, n == a.Plans[0].Partitions || n == a.Demand.Partitions, "%v", counts)
 			}
-			assert.Check(t, is.Equal(d.Charts[0].Name == "capacity", a.Today == nil))
-			assert.Check(t, is.Contains(fmt.Sprint(d.Facts), "Headroom"))
+			assert.Check(t, is.Contains(fmt.Sprint(d.Sections[1].Facts), "Headroom"))
 		})
 	}
 }
@@ -351,59 +386,72 @@ func TestPlanNearALimitThatIsNotWhole(t *testing.T) {
 // checkChartsAgree compares the charts of a review with its sentences and with the plans in its table.
 func checkChartsAgree(t *testing.T, d *document.Document, a *plan.Advice) {
 	t.Helper()
-	balance := d.Charts[len(d.Charts)-1]
-	panels := balance.Loads
+	load, best := d.Charts[0], a.Plans[0]
+	highest := func(panel *document.LoadPanel) float64 {
+		return slices.MaxFunc(panel.Bars, func(a, b document.LoadBar) int { return stdcmp.Compare(a.Value, b.Value) }).Value
+	}
+	panels := load.LoadPanels
 	for _, panel := range panels {
-		assert.Check(t, is.Contains(balance.Title, units.FormatUtilisation(slices.Max(panel.Values), balance.Limit)))
+		assert.Check(t, is.Contains(load.Title, units.FormatUtilisation(highest(panel), load.Limit)))
 	}
 	judged := panels[0]
 	if a.Today == nil {
 		judged = panels[1]
-		assert.Check(t, is.Len(panels[0].Values, a.Need.Partitions))
+		assert.Check(t, is.Len(panels[0].Bars, a.Need.Partitions))
 	}
-	assert.Check(t, is.Contains(d.Decision.Problem, units.FormatUtilisation(slices.Max(judged.Values), balance.Limit)))
+	assert.Check(t, is.Contains(d.Decision.Problem, units.FormatUtilisation(highest(judged), load.Limit)))
 	if a.Today != nil {
-		assert.Check(t, is.Len(panels[0].Values, a.Today.Consumers))
-		assertClose(t, "today's highest bar", slices.Max(panels[0].Values), a.Today.Utilisation)
+		unchanged := panels[0]
+		if a.Demand.GrowthPerYear > 0 {
+			unchanged = panels[1]
+		}
+		assert.Check(t, is.Len(unchanged.Bars, a.Today.Consumers))
+		assertClose(t, "the highest bar without a change", highest(unchanged), a.Today.Utilisation)
 	}
-	if best, bars := a.Plans[0], panels[len(panels)-1].Values; best.Feasible {
-		assert.Check(t, is.Len(bars, best.Consumers))
-		assertClose(t, "the plan's highest bar", slices.Max(bars), best.Utilisation)
+	if planned := panels[len(panels)-1]; best.Feasible {
+		assert.Check(t, is.Len(planned.Bars, best.Consumers))
+		assertClose(t, "the plan's highest bar", highest(planned), best.Utilisation)
 	}
 	for _, c := range d.AllCharts() {
+		assert.Check(t, figures.Check(c), c.Name)
 		switch {
-		case c.Name == "traffic" && c.Lines != nil:
-			assertClose(t, "the marked peak", c.Marks[0].Y, a.Need.Rate)
-			highest := 0.0
-			for _, p := range c.Lines[1].Points {
-				highest = max(highest, p.Y)
+		case c.Name == "timeline":
+			hottest := 0.0
+			for _, value := range slices.Concat(c.Timeline.Values...) {
+				if value > hottest { // Unlike max, this skips NaN.
+					hottest = value
+				}
 			}
-			assertClose(t, "the hot key's peak", highest, a.Oversized.Rate)
-		case c.Name == "capacity" && a.Plans[0].Feasible:
-			best := a.Plans[0]
-			at := document.Point{X: float64(best.Partitions), Y: units.Round(best.CarriedRate, 3)}
-			assert.Check(t, is.Equal(c.Marks[0].Point, at))
-			assert.Check(t, slices.ContainsFunc(c.Lines, func(l document.Line) bool { return slices.Contains(l.Points, at) }))
-			assert.Check(t, is.Contains(c.Title, units.Rate{PerSecond: at.Y}.InWords()))
-			assert.Check(t, is.Equal(c.Levels[0].Y, a.Demand.PeakRate))
-		case c.Name == "remedies" && a.Plans[0].Feasible:
-			best := a.Plans[0]
+			assertClose(t, "the hottest cell", hottest, a.Today.Utilisation)
+		case c.Name == "keys" && a.Oversized != nil:
+			assertClose(t, "the hot key's peak", c.Table.Rows[0].Cells[0].Value, a.Oversized.Utilisation)
+		case c.Name == "partitions" && best.Feasible:
+			drawn := slices.Clone(c.Lines[0].Points)
+			for _, m := range c.Marks {
+				drawn = append(drawn, m.Point)
+			}
+			assert.Check(t, slices.ContainsFunc(drawn, func(p document.Point) bool {
+				return p.X == float64(best.Partitions) && scalar.EqualWithinAbs(p.Y, best.Utilisation, 0.005)
+			}), "the plan is not among %v", drawn)
+			assert.Check(t, is.Equal(c.Cursors[len(c.Cursors)-1].X, float64(best.Partitions)))
+		case c.Name == "strategies" && best.Feasible:
 			cells := c.Table.Rows[slices.IndexFunc(c.Table.Rows, func(r document.BarRow) bool { return r.Stated })].Cells
-			figures := []float64{best.Utilisation, *best.SplitShare, *best.RecordsMovedShare}
-			if a.Oversized != nil {
-				figures = slices.Insert(figures, 1, *best.DelayedKeyShare)
+			lost := *best.SplitShare
+			if best.SplitsAnyKey {
+				lost = 1
 			}
-			for i, want := range figures {
-				assert.Check(t, is.Equal(cells[i].Value, want))
+			want := map[string]float64{
+				"Busiest consumer": best.Utilisation, "Imbalance": best.Imbalance, "Keys delayed": *best.DelayedKeyShare,
+				"Ordering loss": lost, "Churn": *best.RecordsMovedShare,
 			}
-			assert.Check(t, is.Contains(c.Title, units.FormatUtilisation(best.Utilisation, c.Limit)))
+			for i, column := range c.Table.Columns { // The plans of these cases delay no tenant.
+				assert.Check(t, is.Equal(cells[i].Value, want[column.Title]), column.Title)
+			}
 		case c.Name == "churn":
-			best, points := a.Plans[0], c.Lines[0].Points
-			stated := points[a.Evidence.ResizedFrom-1].Y // doubling
-			if best.Feasible {
-				assert.Check(t, is.Equal(points[len(points)-1].X, float64(4*best.Partitions)))
-			}
-			if best.Feasible && a.Today != nil && *best.KeysMovedShare > 0 {
+			from, points := a.Evidence.ResizedFrom, c.Lines[0].Points
+			stated := points[from-1].Y // doubling
+			assert.Check(t, is.Equal(points[len(points)-1].X, float64(max(4*from, best.Partitions))))
+			if best.Feasible && best.Partitions > from {
 				stated = *best.KeysMovedShare
 			}
 			assert.Check(t, is.Contains(c.Title, units.FormatPercent(stated)))
@@ -420,8 +468,8 @@ func TestReviewHasTheFigureOfASimulation(t *testing.T) {
 	t.Parallel()
 	var simulated struct{ Results []metrics.Summary }
 	assert.NilError(t, json.Unmarshal([]byte(shell(t, "", "keyspread simulate "+demo+" --format json 2>/dev/null")), &simulated))
-	figure := shell(t, t.TempDir(), "keyspread plan "+demo+" --allow-reorder -o x.svg >/dev/null && cat x.svg")
-	for i, name := range []string{"today", "salting", "overflow", "isolation"} {
+	figure := shell(t, t.TempDir(), "keyspread plan "+demo+" --allow-reorder --chart strategies -o x.svg >/dev/null && cat x.svg")
+	for i, name := range []string{"Today", "Salt", "Overflow", "Isolate"} {
 		r := simulated.Results[i]
 		for _, share := range []float64{r.Utilisation, r.SplitShare, *r.RecordsMovedShare} {
 			assert.Check(t, regexp.MustCompile(name+"[^<]*: "+units.FormatPercent(share)).MatchString(figure), "%s: %g", name, share)
@@ -553,7 +601,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"write limit": { // The consumers are at 47.6%, so their bars would be green.
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 5000/s --partition-rate 2000/s --format html",
-			want:    `(?s)>Overloaded<.*The busiest partition runs at 119% today.*today&#39;s count alone: 1\d,\d00 records/s on 24`,
+			want:    `(?s)>Overloaded<.*the busiest partition from 119% to.*load of the busiest partition`,
 		},
 		"write limit and growth": {
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 2500/s --partition-rate 2000/s " +
@@ -571,7 +619,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"stray timestamp": {
 			burstTrace() + "1600000000000,old\n", "plan trace.csv -p 2 --consumer-rate 40/s --format html",
-			"The run has the worst traffic",
+			"The simulation has the traffic of the worst window",
 		},
 		"counts in an unused column": {
 			"id,events\nuser-1,1\n" + strings.Join(strings.Fields(shell(t, "", "seq -f user-%g,7 2000")), "\n"),

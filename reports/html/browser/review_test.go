@@ -72,8 +72,8 @@ func (b tab) option(name string) map[string]string {
 
 // drawnUtilisation measures the highest bar of the plan against the line at 100%.
 func (b tab) drawnUtilisation() float64 {
-	return value[float64](b, `const bars = visible("[data-name=balance] .bars").at(-1).getBoundingClientRect();
-		const full = visible("[data-name=balance] .rule path").at(-2).getBoundingClientRect();
+	return value[float64](b, `const bars = visible("[data-name=load] .bars").at(-1).getBoundingClientRect();
+		const full = visible("[data-name=load] .rule path").at(-2).getBoundingClientRect();
 		bars.height / (bars.bottom - (full.top + full.bottom) / 2)`)
 }
 

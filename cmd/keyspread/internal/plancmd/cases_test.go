@@ -79,10 +79,13 @@ var cases = map[string]struct {
 	"later": {evenKeys, plan.Demand{
 		Partitions: 6, Consumers: 2, PeakRate: 100, ConsumerRate: 100, GrowthPerYear: 0.5, HorizonYears: 2,
 	}},
-	"writes":     {evenKeys, plan.Demand{Partitions: 2, By: placement.Bytes, PeakRate: 25e6, ConsumerRate: 50e6}},
-	"hot-key":    {hotKey, plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100}},
-	"salted":     {hotKey, plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100, Choice: plan.Salted}},
-	"overflow":   {hotKey, plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100, Choice: plan.Overflow}},
+	"writes":   {evenKeys, plan.Demand{Partitions: 2, By: placement.Bytes, PeakRate: 25e6, ConsumerRate: 50e6}},
+	"hot-key":  {hotKey, plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100}},
+	"salted":   {hotKey, plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100, Choice: plan.Salted}},
+	"overflow": {hotKey, plan.Demand{Partitions: 6, PeakRate: 300, ConsumerRate: 100, Choice: plan.Overflow}},
+	"overflow-later": {hotKey, plan.Demand{
+		Partitions: 6, PeakRate: 200, ConsumerRate: 100, GrowthPerYear: 0.5, HorizonYears: 2, Choice: plan.Overflow,
+	}},
 	"isolated":   {hotKey, plan.Demand{Partitions: 4, PeakRate: 170, ConsumerRate: 100, Choice: plan.Isolated}},
 	"contained":  {hotKey, plan.Demand{Partitions: 6, Consumers: 3, PeakRate: 300, ConsumerRate: 100, Choice: plan.Isolated}},
 	"burst":      {minutes, plan.Demand{Partitions: 3, Consumers: 1, ConsumerRate: 15}},
@@ -96,6 +99,7 @@ var cases = map[string]struct {
 	"new-later": {evenKeys, plan.Demand{
 		PeakRate: 200, ConsumerRate: 100, GrowthPerYear: 0.4, HorizonYears: 2, OutageSeconds: 1800, DrainSeconds: 3600,
 	}},
+	"new-growing": {evenKeys, plan.Demand{PeakRate: 170, ConsumerRate: 100, GrowthPerYear: 0.5, HorizonYears: 2}},
 	"new-threads": {"keys=200", plan.Demand{PeakRate: 400, ConsumerRate: 50, PerThread: true, Choice: plan.Threads}},
 	"new-hot-key": {"keys=60,top-key=40%", plan.Demand{PeakRate: 300, ConsumerRate: 100}},
 	"new-tenants": {"keys=60,tenants=5,top-tenant=50%", plan.Demand{PeakRate: 100, ConsumerRate: 80, Choice: plan.PerTenant}},
@@ -147,7 +151,9 @@ func copyOf(original *File) *File {
 	}
 	e := clone(f.Evidence)
 	e.Hashing = clone(e.Hashing)
-	e.Timeline = clone(e.Timeline)
+	if original.Evidence.Formula == original.Evidence.Hashing {
+		e.Formula = e.Hashing
+	}
 	if e.Tenants = clone(e.Tenants); e.Tenants != nil {
 		e.Tenants.ByUser = clone(e.Tenants.ByUser)
 		e.Tenants.ByTenant = clone(e.Tenants.ByTenant)
@@ -222,7 +228,7 @@ func (o *outline) addDocument(place string, d *document.Document) {
 	}
 	o.add(place, d.Summary...)
 	for _, f := range d.Facts {
-		if place == "screen" || f.Label == "Tenants" { // TestReviewHasTheFactsOfTheScreen covers the others.
+		if place == "screen" || f.Label == "Tenants" || f.Label == "Details" { // TestReviewHasTheFactsOfTheScreen covers the others.
 			o.add(f.Label, f.Text)
 		}
 	}
@@ -291,22 +297,24 @@ func (o *outline) addTable(place string, table *document.Table) {
 
 func (o *outline) addChart(c *document.Chart) {
 	place := c.Name + " chart"
+	o.add(place, c.Notes...)
 	o.add(place, c.Title, c.Subtitle, fmt.Sprintf("%s by %s, limit %.3g", c.Y.Label, c.X.Label, c.Limit))
 	for _, l := range c.Lines {
 		o.add(place, words.Paragraph("line", l.Name, string(l.Tone), "to", cmdtest.Dump(l.Points[len(l.Points)-1])))
 	}
-	for _, l := range c.Loads {
-		o.add(place, cmdtest.Dump(l))
+	for _, panel := range c.LoadPanels {
+		var bars []string
+		for _, bar := range panel.Bars {
+			bars = append(bars, fmt.Sprintf("%.3g", bar.Value))
+		}
+		o.add(place, fmt.Sprintf("%s (%s), by %s %s, %v", panel.Name, panel.Detail, panel.X, bars, panel.Figures))
 	}
 	for _, row := range cmp.Or(c.Table, new(document.BarTable)).Rows {
 		o.add(place, cmdtest.Dump(row))
 	}
 	var marks []string
-	for _, m := range slices.Concat(c.Marks, c.Levels) {
+	for _, m := range slices.Concat(c.Marks, c.Cursors) {
 		marks = append(marks, words.Paragraph(m.Name, fmt.Sprintf("(%.3g, %.3g)", m.X, m.Y), string(m.Tone)))
-	}
-	for _, d := range c.Dots {
-		marks = append(marks, words.Paragraph(d.Name, fmt.Sprintf("(%.3g)", d.Value), string(d.Tone)))
 	}
 	o.add(place, strings.Join(marks, "; "))
 }

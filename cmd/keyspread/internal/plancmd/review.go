@@ -24,15 +24,16 @@ type ReviewPage struct {
 	Version string
 }
 
-// Review presents a plan to the people who approve it: the decision, the options, the evidence, the steps and the
-// assumptions. It has a failed check if no plan is feasible.
+// Review presents a plan to the people who approve it: the problem, the recommendation, the loads, the options, the evidence,
+// the assumptions and the steps. It has a failed check if no plan is feasible.
 func Review(page *ReviewPage) *document.Document {
 	v := review{page.view(), page}
 	v.forReview = true
 	d := v.opening()
 	if d.Decision != nil {
 		d.Sections = []*document.Document{
-			optionTable{v.planView}.section(), v.evidenceSection(), tenants{v.planView}.section(), v.stepSection(), v.assumptionSection(),
+			optionTable{v.planView}.section(), v.factSection(), v.evidenceSection(), tenants{v.planView}.section(),
+			v.assumptionSection(), v.stepSection(),
 		}
 	}
 	d.Sections = slices.DeleteFunc(d.Sections, func(s *document.Document) bool { return s == nil })
@@ -92,12 +93,8 @@ func (v review) opening() *document.Document {
 		v.addAssumptions(d)
 		return d
 	}
-	d.Decision = decision{v.planView}.decide()
-	d.Facts = slices.DeleteFunc(facts{v.planView}.list(), v.statesElsewhere)
-	if summary := (tenants{v.planView}).summary(); summary != "" {
-		d.Facts = append(d.Facts, document.Fact{Label: "Tenants", Text: summary})
-	}
-	d.Charts, _ = charts{v.planView}.all()
+	d.Decision, d.Facts = decision{v.planView}.decide()
+	d.Charts = charts{v.planView}.named(reports.Load)
 	d.Basis = words.Paragraph("The figures are simulated.", d.Basis, "Producers write records to partitions, and consumers are the workers that "+
 		"process them. Records with one key, such as a customer, share a partition and so stay in order. A hot key has much of the traffic. "+
 		"The target leaves room for bursts and outages.")
@@ -108,8 +105,20 @@ func (v review) opening() *document.Document {
 	return d
 }
 
-// statesElsewhere reports whether the status, the table of options or the evidence has a fact. With growth, the status is for
-// the horizon, and not for today.
+// factSection has the reasons for the answer, and what else follows from it.
+func (v review) factSection() *document.Document {
+	s := &document.Document{Title: "The answer in detail", Facts: slices.DeleteFunc(facts{v.planView}.list(), v.statesElsewhere)}
+	if summary := (tenants{v.planView}).summary(); summary != "" {
+		s.Facts = append(s.Facts, document.Fact{Label: "Tenants", Text: summary})
+	}
+	if s.Facts == nil {
+		return nil
+	}
+	return s
+}
+
+// statesElsewhere reports whether the status, the table of options or the evidence has a fact. With growth, only the fact
+// says when today's group reaches the target.
 func (v review) statesElsewhere(f document.Fact) bool {
 	switch f.Label {
 	case "Measured", "Peak":
@@ -124,13 +133,16 @@ func (v review) statesElsewhere(f document.Fact) bool {
 
 func (v review) evidenceSection() *document.Document {
 	s := &document.Document{Title: "Evidence"}
-	_, s.Charts = charts{v.planView}.all()
+	s.Charts = charts{v.planView}.named(evidenceCharts...)
 	s.Findings = words.FindingsWithoutFlags(without(v.Findings, migrationCodes))
 	s.Notes = groups{v.planView}.diagnosis()
 	groups{v.planView}.addEvidence(s)
 	balance.AddBrokers(s, v.Brokers)
 	if s.Charts == nil && s.Notes == nil {
 		return nil
+	}
+	if v.Evidence.Keys.Hot > 0 {
+		s.Basis = "The command keyspread plot also draws how many salts the hot keys need, and what happens if the largest key grows."
 	}
 	return s
 }
@@ -151,20 +163,42 @@ func (v review) madeWith() string {
 	return fmt.Sprintf("This command reproduces the review, with %s.", strings.TrimSpace("keyspread "+v.page.Version))
 }
 
-func (v review) assumptionSection() *document.Document {
-	s := &document.Document{Title: "Assumptions", Command: v.page.Command, Basis: v.madeWith()}
+// assumptions lists what the user has stated, and then the defaults.
+func (v review) assumptions() (list []document.Assumption) {
+	add := func(change, format string, args ...any) {
+		list = append(list, document.Assumption{Text: fmt.Sprintf(format, args...), Change: change})
+	}
 	switch {
 	case v.AssumedKeys:
 	case v.Generated != nil:
-		s.Note("The traffic is generated from %s, and not measured.", v.Input)
+		add("another input", "the traffic is generated from %s, and not measured", v.Input)
 	default:
-		s.Note("Future traffic is like %s, which has %s and %s.", cmp.Or(v.Input, "standard input"),
+		add("another input", "future traffic is like %s, which has %s and %s", cmp.Or(v.Input, "standard input"),
 			words.RecordsRead(v.page.Records, v.Findings), words.KeysRead(v.page.Keys, v.Findings))
 	}
-	s.Note("The topic gets %s %s, and one %s processes %s.", v.rate(v.Need.Rate), v.when(), v.worker(), v.rate(v.Demand.ConsumerRate))
-	s.Note("The producers use %s.", reports.Partitioner(v.Hashing.Client.Name))
-	s.Note("Lag and latency are simulated for Java clients. Brokers are never a bottleneck.")
-	v.addAssumptions(s)
+	if v.hasHorizon() {
+		add("--rate and --growth", "the topic gets %s at today's peak, and %s %s", v.rate(v.Demand.PeakRate), v.rate(v.Need.Rate), v.horizon())
+	} else {
+		add("--rate", "the topic gets %s at the peak", v.rate(v.Need.Rate))
+	}
+	if v.Demand.PerThread {
+		add("--processing-time", "one thread processes %s", v.rate(v.Demand.ConsumerRate))
+	} else {
+		add("--consumer-rate", "one consumer processes %s", v.rate(v.Demand.ConsumerRate))
+	}
+	if !slices.ContainsFunc(v.Assumptions, func(a finding.Assumption) bool { return a.Setting == finding.Client }) {
+		add("--client", "the producers use %s", reports.Partitioner(v.Hashing.Client.Name))
+	}
+	list = append(list, words.Assumptions(v.Assumptions)...)
+	add("", "lag and latency are those of Java clients, and brokers are never a bottleneck")
+	return list
+}
+
+func (v review) assumptionSection() *document.Document {
+	s := &document.Document{Title: "Assumptions", Command: v.page.Command, Basis: v.madeWith()}
+	// As a table of the section, the list comes first, and is complete. A page would otherwise repeat it with the minor ones.
+	all := document.Document{Method: document.Simulated, Assumptions: v.assumptions()}
+	s.Tables = append(s.Tables, all.AssumptionTable(true))
 	costs := details{v.planView}.costTable()
 	costs.Verbose = true
 	s.Tables = append(s.Tables, costs)

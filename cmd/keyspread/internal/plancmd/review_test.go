@@ -1,12 +1,18 @@
 package plancmd
 
 import (
+	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/figures"
 )
 
 func TestTitleDescribesAnUnnamedTopic(t *testing.T) {
@@ -14,5 +20,60 @@ func TestTitleDescribesAnUnnamedTopic(t *testing.T) {
 		advice := &plan.Advice{Demand: plan.Demand{Partitions: partitions}}
 		v := planView{File: &File{Topic: words.UnnamedTopic, Advice: advice}}
 		assert.Equal(t, review{planView: v}.title(), "Partitioning review: "+want)
+	}
+}
+
+func TestChartsOfAllCasesAreGoodSlides(t *testing.T) {
+	for name := range cases {
+		for _, chart := range Review(pageOf(t, name)).AllCharts() {
+			assert.Check(t, figures.Check(chart), "%s of the case %s", chart.Name, name)
+		}
+	}
+}
+
+func TestReviewTellsOneStory(t *testing.T) {
+	for name, want := range map[string]string{
+		"salted":    "load; Options; The answer in detail; Evidence strategies partitions keys churn lag; Assumptions; Steps",
+		"new-later": "load; Options; The answer in detail; Evidence partitions growth keys churn; Assumptions; Steps",
+		"quota":     "load; Options; The answer in detail; Evidence partitions keys churn lag; Tenants tenants; Assumptions; Steps",
+	} {
+		d := Review(pageOf(t, name))
+		parts := []string{strings.Join(ui.FigureNames(d.Charts), " ")}
+		for _, s := range d.Sections {
+			parts = append(parts, strings.Join(append([]string{s.Title}, ui.FigureNames(s.Charts)...), " "))
+		}
+		assert.Check(t, is.Equal(strings.Join(parts, "; "), want))
+	}
+}
+
+// Wherever the chart of the counts has the setup of an option, it has the figure of the table.
+func TestPartitionsChartHasTheFiguresOfThePlans(t *testing.T) {
+	compared := 0
+	for name := range cases {
+		v := pageOf(t, name).view()
+		for _, at := range v.Evidence.Counts {
+			for _, p := range (optionTable{v}).plans() {
+				for _, c := range []*plan.Capacity{&at.Hashing, at.Planned} {
+					sameGroup := c != nil && p.Partitions == c.Partitions && p.Consumers >= c.Partitions && p.Threads == c.Threads
+					if sameGroup && p.Remedy() == c.Remedy && p.Choice != plan.Quota {
+						assert.Check(t, is.Equal(v.utilisation(c.Utilisation), v.utilisation(p.Utilisation)), "%s in the case %s", p.Choice, name)
+						compared++
+					}
+				}
+			}
+		}
+	}
+	assert.Check(t, compared >= len(cases), compared)
+}
+
+// The lines reach the target at the rates that the fact Headroom states.
+func TestGrowthChartAgreesWithTheHeadroom(t *testing.T) {
+	for _, name := range []string{"later", "new-growing"} {
+		v := pageOf(t, name).view()
+		lines := charts{v}.named(reports.Growth)[0].Lines
+		for _, line := range []document.Line{lines[0], lines[len(lines)-1]} {
+			reached := v.roughRate(v.Demand.PeakRate * v.limit() / line.Points[0].Y)
+			assert.Check(t, is.Contains(capacity{v}.headroom(), "at "+reached), "%s in the case %s", line.Name, name)
+		}
 	}
 }

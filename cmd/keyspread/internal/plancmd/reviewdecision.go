@@ -10,17 +10,36 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A decision opens a review, for a reader who knows neither Kafka nor the flags of this command.
 type decision struct{ planView }
 
-func (v decision) decide() *document.Decision {
-	d := &document.Decision{Action: words.Paragraph(answer(v).sentences()...)}
+// decide also returns the fact that says how to follow the recommendation, if its one sentence leaves that open.
+func (v decision) decide() (*document.Decision, []document.Fact) {
+	d := new(document.Decision)
 	d.Status, d.Problem = v.status()
-	w := warnings(v)
+	var how []document.Fact
 	var cautions []string
+	if v.best.Feasible {
+		change := rollout(v).to(v.best)
+		a, p := answer(v), change.To
+		d.Action = words.Paragraph(a.repair(), a.hashing(p), v.recommendation(p))
+		if text := words.Paragraph(append([]string{routingOf(p), spare(p), growsLater(p)}, a.conditions()...)...); text != "" {
+			how = []document.Fact{{Label: "Details", Text: text}}
+		}
+		if v.grows(p) {
+			cautions = append(cautions, growthLoses)
+		}
+		if change.Pauses() {
+			cautions = append(cautions, "The producers must stop during the rollout, or the keys that move can lose their order.")
+		}
+	} else {
+		d.Action = words.Paragraph(answer(v).sentences()...)
+	}
+	w := warnings(v)
 	for _, f := range slices.Concat(w.ofPlan(), w.doubts()) {
 		cautions = append(cautions, f.Text)
 	}
@@ -28,7 +47,25 @@ func (v decision) decide() *document.Decision {
 		cautions = append(cautions, "This assumes that no key is hot.")
 	}
 	d.Caution = words.Paragraph(append(cautions, v.findings()...)...)
-	return d
+	return d, how
+}
+
+// recommendation gives the routing, the topic and the group with which a plan starts.
+func (v decision) recommendation(p *plan.Proposal) string {
+	a, routing, partitions := answer(v), reports.ChoiceNoun(p.Choice), units.Plural(p.Partitions, "partition")
+	switch needless := a.whatWouldDo(p); {
+	case v.grows(p) && (routingOf(p) == "" || needless != ""):
+		return words.Paragraph(needless, a.growth(p))
+	case routingOf(p) == "":
+		return a.size(p)
+	case v.grows(p):
+		return fmt.Sprintf("Use %s, grow the topic from %d to %s, and run %s.", routing, v.Today.Partitions, partitions, groupOf(p))
+	case v.Today == nil:
+		return fmt.Sprintf("Use %s, create %s, and run %s.", routing, partitions, groupOf(p))
+	case p.Consumers == v.Today.Consumers && !v.addsThreads(p):
+		return fmt.Sprintf("Use %s, and keep %s and %s.", routing, partitions, groupOf(p))
+	}
+	return fmt.Sprintf("Use %s, run %s, and keep the %s.", routing, groupOf(p), partitions)
 }
 
 // findings gives the warnings that decide the answer, and the first of the others. The sections have them all.
@@ -63,13 +100,13 @@ func (v decision) status() (document.Tone, string) {
 		return document.ToneOf(utilisation/max(1, v.Need.Rate/v.Demand.PeakRate), 0)
 	}
 	switch {
-	case v.writesDecide(p):
-		return overload(written(p)), words.Paragraph(load, fmt.Sprintf("One partition gets %s of the %s that it accepts.",
-			units.FormatUtilisation(written(p), v.Demand.Utilisation), v.partitionRate()))
+	case v.WritesDecide(p):
+		return overload(p.Written()), words.Paragraph(load, fmt.Sprintf("One partition gets %s of the %s that it accepts%s.",
+			units.FormatUtilisation(p.Written(), v.Demand.Utilisation), v.partitionRate(), v.later()))
 	case v.Find(p.Choice).LetsBurstsWait() && backlog == "":
 		return document.Fine, words.Paragraph(load, "That is only in bursts, which drain within the latency target.")
 	case v.toneOf(p) == document.Overloaded:
-		return overload(p.Utilisation), words.Paragraph(backlog, load, "So records pile up.", v.whyBusy(p))
+		return overload(p.Utilisation), words.Paragraph(backlog, load, v.whyBusy(p))
 	case v.toneOf(p) == document.AtRisk:
 		return atRisk(fmt.Sprintf("That is above %s.", v.target()), v.whyBusy(p))
 	case recoversTooSlowly(v.Find(p.Choice)):
@@ -96,49 +133,38 @@ func (v decision) peakLoad(p *plan.Proposal) string {
 	rate, load := v.rate(v.Need.Rate), v.utilisation(p.Utilisation)
 	switch {
 	case v.Today == nil:
-		return fmt.Sprintf("This is a new topic. With %s %s, the busiest consumer would get %s of the work that it can do.", rate, v.when(), load)
+		return fmt.Sprintf("In this new topic, with %s %s, the busiest consumer would get %s of the work that it can do.", rate, v.when(), load)
 	case v.hasHorizon():
-		return fmt.Sprintf("The peak will be %s %s. Without a change, the busiest consumer will then get %s of the work that it can do.",
-			rate, v.horizon(), load)
+		return fmt.Sprintf("The busiest consumer gets %s of the work that it can do today, at %s, and without a change %s %s, at %s.",
+			v.utilisation(v.Evidence.BeforeGrowth.Utilisation), v.rate(v.Demand.PeakRate), load, v.horizon(), rate)
 	}
 	return fmt.Sprintf("At the peak of %s, today's busiest consumer gets %s of the work that it can do.", rate, load)
+}
+
+// later follows a figure for the horizon, as in " in 2 years". It is empty without growth.
+func (v planView) later() string {
+	if !v.hasHorizon() {
+		return ""
+	}
+	return " " + v.horizon()
 }
 
 // whyBusy names a key only if that key alone is above the target.
 func (v decision) whyBusy(p *plan.Proposal) string {
 	throughput := v.Demand.ConsumerRate
 	mean := v.Need.Rate / throughput / float64(p.Consumers*p.Threads)
-	keys := v.Evidence.Keys
+	keys := v.Evidence.Keys.Largest
 	if v.Oversized != nil {
 		keys = []plan.HotKey{v.Oversized.HotKey}
 	}
 	var causes []string
 	if mean > v.limit() {
-		causes = append(causes, fmt.Sprintf("Even with equal shares, each would get %s.", v.utilisation(mean)))
+		causes = append(causes, fmt.Sprintf("Even with equal shares, each would get %s%s.", v.utilisation(mean), v.later()))
 	}
 	if len(keys) > 0 && keys[0].Rate/throughput > v.limit() && p.KeepsOrder {
-		causes = append(causes, fmt.Sprintf("One hot key%s alone needs %s of a %s.",
-			aside(keys[0]), v.utilisation(keys[0].Rate/throughput), v.worker()))
+		causes = append(causes, fmt.Sprintf("One hot key%s alone needs %s of a %s%s.",
+			aside(keys[0]), v.utilisation(keys[0].Rate/throughput), v.worker(), v.later()))
 	}
 	return cmp.Or(words.Paragraph(causes...),
-		fmt.Sprintf("The work is uneven: the average consumer gets only %s.", v.utilisation(mean)))
-}
-
-// alternative returns the plan that is nearest to being allowed if the first is infeasible. It may be nil.
-func (v decision) alternative() *plan.Proposal {
-	if v.best.Feasible {
-		return nil
-	}
-	if v.Binding != nil {
-		return v.Binding.Plan
-	}
-	return cmp.Or(v.cheapest(func(p *plan.Proposal) bool { return p.Feasible }), v.reorderingWayOut())
-}
-
-// proposed returns the plan or, without one, the alternative. That may be nil.
-func (v decision) proposed() *plan.Proposal {
-	if v.best.Feasible {
-		return v.best
-	}
-	return v.alternative()
+		fmt.Sprintf("The work is uneven: the average consumer gets only %s%s.", v.utilisation(mean), v.later()))
 }

@@ -59,7 +59,7 @@ func isOverloaded(p *plan.Proposal) bool { return p.Utilisation > 1 }
 // delayTable says who waits under each plan that has an overload. The other plans delay nobody.
 func (v optionTable) delayTable(plans []*plan.Proposal) *document.Table {
 	t := &document.Table{Title: "Who is delayed " + v.when() + ", apart from any key that is too large by itself"}
-	t.Folded = v.Oversized != nil // The first chart then has these figures.
+	t.Folded = v.Oversized != nil // The charts then have these figures.
 	for _, p := range plans {
 		if !isOverloaded(p) {
 			continue
@@ -75,7 +75,7 @@ func (v optionTable) delayTable(plans []*plan.Proposal) *document.Table {
 
 // whatIf returns nil if the page could not judge its own proposal at other rates.
 func (v optionTable) whatIf() *document.WhatIf {
-	verdict := v.verdictCell(cmp.Or(decision(v).proposed(), v.Evidence.Hashing)).Rescale
+	verdict := v.verdictCell(cmp.Or(v.Proposed(), v.Evidence.Hashing)).Rescale
 	if verdict.Shows == document.NeedsRun || verdict.Unconfirmed {
 		return nil
 	}
@@ -95,8 +95,8 @@ func (v optionTable) verdictCell(p *plan.Proposal) document.Cell {
 	c.Rescale = rescale(p, document.Verdict)
 	c.Rescale.Unconfirmed = v.Demand.LatencyP99Seconds > 0 || p.Obstacle == plan.Contradicted ||
 		p.Backtest != nil && p.Backtest.Outcome == plan.Failed
-	if v.writesDecide(p) {
-		c.Gloss = "writes at " + units.FormatUtilisation(written(p), v.Demand.Utilisation)
+	if v.WritesDecide(p) {
+		c.Gloss = "writes at " + units.FormatUtilisation(p.Written(), v.Demand.Utilisation)
 	}
 	switch {
 	case p.Feasible && p.Choice == v.best.Choice:
@@ -115,7 +115,7 @@ func rescale(p *plan.Proposal, figure document.Figure) *document.Rescale {
 	if p.Consumers == 0 || p.Remedy() == plan.Overflow || p.Containment != nil || p.Choice == plan.Quota || figure == document.NeedsRun {
 		return &document.Rescale{Shows: document.NeedsRun}
 	}
-	return &document.Rescale{Shows: figure, Consumer: p.Utilisation, Write: written(p)}
+	return &document.Rescale{Shows: figure, Consumer: p.Utilisation, Write: p.Written()}
 }
 
 // figures returns the numbers of a plan that has a size.
@@ -124,8 +124,15 @@ func (v optionTable) figures(p *plan.Proposal) document.Row {
 		c.Rescale = rescale(p, figure)
 		return c
 	}
-	busiest := cell.Utilisation(loadColumn, p.Utilisation, v.limit())
+	busiest := cell.Utilisation(loadColumn+v.later(), p.Utilisation, v.limit())
 	busiest.Tone = v.toneOf(p)
+	switch start := p.AtStart(); {
+	case p.Headroom.TodayRate == 0:
+	case p.ConsumersToday > 0:
+		busiest.Gloss = fmt.Sprintf("%s today, with %s", v.utilisation(start.Utilisation), groupOf(start))
+	default:
+		busiest.Gloss = v.utilisation(start.Utilisation) + " today"
+	}
 	backtest := details(v).backtestCell(p)
 	if p.Backtest != nil {
 		backtest.Tone = document.ToneOf(p.Backtest.Utilisation, v.limit())

@@ -31,16 +31,13 @@ func (v surge) isOnPlan() bool {
 	return v.best.Feasible && v.best.Remedy() == ""
 }
 
-// compare returns the comparison with its first lines, in a document of its own, and the title for its figure.
-func (v surge) compare() (_ comparison.View, title string) {
-	s := v.result()
-	c := comparison.OfSurge(new(document.Document), s)
+// compare returns the comparison with its first lines, in a document of its own.
+func (v surge) compare() comparison.View {
+	c := comparison.OfSurge(new(document.Document), v.result())
 	c.InBytes = v.Demand.By == placement.Bytes
 	c.NewTopic = v.Today == nil
-	c.Subtitle = fmt.Sprintf("Simulated for %s, while %s sends %s. Each protection is sized for the traffic before the surge.",
-		units.FormatSeconds(s.Results[0].DurationSeconds), wording.Name(s.Tenant), v.rate(units.Round(s.Rate, 2)))
-	title = c.AddAnswer()
-	return c, title
+	c.AddAnswer()
+	return c
 }
 
 // premise says which tenant surges, on which topic, and how far.
@@ -65,7 +62,7 @@ func (v surge) premise() string {
 
 func (v surge) topic() string {
 	s := v.result()
-	return charts(v).countName(s.Partitions) + " and " + groupOf(&plan.Proposal{Consumers: s.Consumers, Threads: s.Threads})
+	return v.countName(s.Partitions) + " and " + groupOf(&plan.Proposal{Consumers: s.Consumers, Threads: s.Threads})
 }
 
 // answer returns the premise and the first lines of the comparison. It is empty without a surge.
@@ -73,7 +70,7 @@ func (v surge) answer() string {
 	if v.result() == nil {
 		return ""
 	}
-	c, _ := v.compare()
+	c := v.compare()
 	return v.premise() + " " + words.Paragraph(c.Summary...)
 }
 
@@ -124,10 +121,10 @@ func (v surge) savingQuotas() string {
 
 // add writes the first lines, the figure and the table of the comparison.
 func (v surge) add(d *document.Document) {
-	c, _ := v.compare()
+	c := v.compare()
 	c.AddTable()
 	d.Summary = words.NonEmpty([]string{v.premise(), words.Paragraph(c.Summary...), v.quotaRates()})
-	d.AddChart(charts(v).ofTopic(v.chart()))
+	d.Charts = charts(v).named(reports.Tenants)
 	c.Tables[0].Title = ""  // The figure right above names the group.
 	d.Tables = c.Tables[:1] // Nobody switches during the surge, so the cost of that is left out.
 	d.Explain("A quota holds a tenant's excess back at the producers. Dedicated consumers read a topic of that " +
@@ -137,15 +134,4 @@ func (v surge) add(d *document.Document) {
 	if v.limit() != metrics.UtilisationLimit {
 		d.Note("The comparison has the target of keyspread simulate, and not that of the plan.")
 	}
-}
-
-// chart is nil without a surge.
-func (v surge) chart() *document.Chart {
-	if v.result() == nil {
-		return nil
-	}
-	c, title := v.compare()
-	chart := c.Figure(title)
-	chart.Name = "tenants"
-	return chart
 }

@@ -30,7 +30,7 @@ func (v tenants) verdicts() []string {
 	return words.NonEmpty([]string{words.Paragraph(choice, reason), surge(v).answer(), surge(v).quotaRates()})
 }
 
-// summary is like verdicts in two lines, so that the first screen of a review keeps its chart.
+// summary is like verdicts in two lines, for the facts of a review.
 func (v tenants) summary() string {
 	r := v.review()
 	if r == nil {
@@ -57,7 +57,7 @@ func (v tenants) keyChoice() (choice, reason string) {
 	case user == nil && tenant == nil:
 		return "", words.Paragraph("Keying by tenant would not help.", needs)
 	case tenant == nil && r.ByTenant.Largest.Rate <= v.Demand.ConsumerRate: // Another count might work.
-		return byUser, fmt.Sprintf("Keying by tenant does not work on %s.", charts(v).countName(user.Partitions))
+		return byUser, fmt.Sprintf("Keying by tenant does not work on %s.", v.countName(user.Partitions))
 	case tenant == nil:
 		return byUser, words.Paragraph("Keying by tenant does not work.", needs)
 	case user == nil:
@@ -88,7 +88,7 @@ func (v tenants) section() *document.Document {
 		units.Plural(r.Tenants, "tenant"), aside(r.Largest), units.FormatPercent(r.Largest.Share))
 	s.Notes = append(s.Notes, words.Paragraph(largest, choice, reason))
 	if r.ByUser != nil {
-		keys := s.VerboseTable("") // The note has the verdict, and a review must print on four sheets.
+		keys := s.VerboseTable("") // The note has the verdict.
 		finer := "user"
 		if v.Generated == nil {
 			finer = "present key"

@@ -388,29 +388,21 @@ func TestNewTopicVariants(t *testing.T) {
 		{"described", "no input", func(v planView) {
 			v.AssumedKeys = true
 			v.Input = ""
-			v.Evidence.KeyCeiling = 1e6
 		}},
 		{"described", "no margin", func(v planView) { v.KeyMargin = &plan.KeyMargin{Assumed: 0.1, Limit: 0.1, Overload: 0.2} }},
 		{"described", "one margin", func(v planView) { v.KeyMargin = &plan.KeyMargin{Limit: 0.2, Overload: 0.201} }},
-		{"described", "ceiling far above", func(v planView) {
-			v.Evidence.KeyCeiling = 1e6
-		}},
 	})
 }
 
 func TestEvidenceVariants(t *testing.T) {
 	checkVariants(t, "evidence", []variant{
-		{"burst", "no hot key", func(v planView) { v.Evidence.Keys = nil }},
-		{"burst", "scaled, with changing hot keys", func(v planView) {
-			v.Evidence.Timeline.HotKeysChange = true
-			v.Window.Rate = 8
-		}},
+		{"burst", "no hot key", func(v planView) { v.Evidence.Keys.Hot = 0 }},
 		{"fine", "replayed lag", func(v planView) {
 			v.Evidence.Before = pageOf(t, "grow").Evidence.Before
 			v.Evidence.Replayed = true
 		}},
 		{"fine", "no other counts", func(v planView) { v.Evidence.Resizes = nil }},
-		{"limited", "no count is enough", func(v planView) { v.Evidence.Capacity = v.Evidence.Capacity[:1] }},
+		{"limited", "no count is enough", func(v planView) { v.Evidence.Counts = v.Evidence.Counts[:2] }},
 		{"tenants", "no surge", func(v planView) { tenants{v}.review().Surge = nil }},
 		{"tenants", "no comparison", func(v planView) { tenants{v}.review().ByUser = nil }},
 		{"tenants", "neither key works", func(v planView) {

@@ -40,7 +40,7 @@ func TestCases(t *testing.T) {
 		"later": "consumers", "writes": "grow", "hot-key": "salted", "overflow": "salted", "isolated": "salted",
 		"invented": "salted", "burst": "consumers", "tenants": "fine", "per-tenant": "tenants", "fine": "salted",
 		"new": "new-later", "new-threads": "new", "new-hot-key": "new", "new-tenants": "new", "described": "new", "live": "burst",
-		"contained": "isolated", "quota": "tenants",
+		"contained": "isolated", "quota": "tenants", "overflow-later": "overflow",
 	}
 	for name, other := range similar {
 		t.Run(name, func(t *testing.T) {
@@ -61,7 +61,7 @@ func TestReviewHasTheFactsOfTheScreen(t *testing.T) {
 			}
 		}
 		assert.Assert(t, want != nil, name)
-		assert.DeepEqual(t, Review(page).Facts[:len(want)], want)
+		assert.DeepEqual(t, Review(page).Sections[1].Facts[:len(want)], want)
 	}
 }
 
@@ -69,7 +69,7 @@ func TestViewForPrograms(t *testing.T) {
 	f := pageOf(t, "salted").File
 	d := View(f)
 	assert.Check(t, d.Result == f && d.Checks == nil && f.Steps != nil)
-	assert.Equal(t, strings.Join(ui.FigureNames(d.Charts), " "), "remedies balance traffic capacity lag")
+	assert.Equal(t, strings.Join(ui.FigureNames(d.Charts), " "), "load strategies partitions keys churn lag")
 	threads := pageOf(t, "threads").File
 	threads.view().best.Poll = &plan.Poll{Records: 7, IntervalMS: 900_000}
 	threads.view().best.Backtest = &plan.Backtest{Utilisation: 0.5, Outcome: plan.Passed}
@@ -320,22 +320,6 @@ func TestInstructionsForProducers(t *testing.T) {
 		text += fmt.Sprintf("%s: %s\n", p.Choice, routingOf(p))
 	}
 	cmdtest.Golden(t, "producers", text)
-}
-
-func TestBarsNameTheLargestKeys(t *testing.T) {
-	names := func(bars int, keys ...string) (list []string) {
-		p := &plan.Proposal{Consumers: bars, Loads: make([]metrics.ConsumerLoad, bars)}
-		for i, key := range keys {
-			p.Loads[i] = metrics.ConsumerLoad{Key: partition.KeyName(key), HotUtilisation: float64(i + 1)}
-		}
-		for _, m := range consumerBars(p, nil).Keys {
-			list = append(list, fmt.Sprint(m.Name, m.X))
-		}
-		return list
-	}
-	assert.DeepEqual(t, names(12, "a", "b", "c"), []string{"c3", "b2", "1"})
-	assert.DeepEqual(t, names(13, "a", "b", "c"), []string{"c3", "2", "1"})
-	assert.DeepEqual(t, names(12, "a", "a"), []string{"a2", "1"})
 }
 
 func TestPeriodsRead(t *testing.T) {

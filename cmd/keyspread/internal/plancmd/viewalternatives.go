@@ -114,7 +114,7 @@ func (a alternatives) withMoreConsumers() string {
 func (a alternatives) waitInstead() string {
 	today, d := a.Find(plan.Today), a.Demand
 	wantsMore := d.OutageSeconds > 0 || d.Choice != "" || d.To > 0 || a.hasOldKey()
-	if today.Wait == nil || today.Wait.MeanUtilisation > a.limit() || written(today) > d.Utilisation || wantsMore {
+	if today.Wait == nil || today.Wait.MeanUtilisation > a.limit() || today.Written() > d.Utilisation || wantsMore {
 		return ""
 	}
 	// Few teams would wait for hours, so only a step that cannot be undone is worth a line about that.
@@ -160,7 +160,7 @@ func (a alternatives) liftingFlag() string {
 func (a alternatives) neededPartitionRate() units.Rate {
 	// The write utilisation of the plan refers to the lifted limit, in the unit of the user's.
 	needed := cmp.Or(a.Demand.PartitionRate, plan.DefaultPartitionRate())
-	needed.PerSecond = roundUp(written(a.Binding.Plan) * plan.UnlimitedRate / a.Demand.Utilisation)
+	needed.PerSecond = roundUp(a.Binding.Plan.Written() * plan.UnlimitedRate / a.Demand.Utilisation)
 	return needed
 }
 

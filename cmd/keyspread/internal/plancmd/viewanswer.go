@@ -3,12 +3,14 @@ package plancmd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
@@ -20,43 +22,60 @@ func (a answer) sentences() []string {
 	if !a.best.Feasible {
 		return refusal(a).sentences()
 	}
-	change := rollout(a).to(a.best)
-	var list []string
+	return words.NonEmpty(slices.Concat([]string{a.repair()}, a.changes(rollout(a).to(a.best).To), a.conditions()))
+}
+
+// repair comes before any change. It is usually empty.
+func (a answer) repair() string {
 	if a.NeedsRepair() {
-		list = append(list, "First repair the consumer group.")
+		return "First repair the consumer group."
 	}
-	list = append(list, a.changes(change.To)...)
+	return ""
+}
+
+// conditions follow the instructions of a feasible plan.
+func (a answer) conditions() (list []string) {
 	if f, slow := finding.Find(a.Findings, finding.PollTooSlow); slow {
 		list = append(list, fmt.Sprintf("In the consumers, set %s.", wording.PollRemedy(f)))
 	}
 	if a.best.Containment != nil {
 		list = append(list, "That protects the other keys, but does not remove the overload.")
 	}
-	return words.NonEmpty(append(list, quotas(a).whoIsHeldBack()))
+	return append(list, quotas(a).whoIsHeldBack())
 }
+
+// growthLoses is the warning for a plan that adds partitions.
+const growthLoses = "Adding partitions cannot be undone, and can lose records unless you follow the steps."
 
 // changes returns the instructions that lead to a plan. A step that cannot be undone comes first.
 func (a answer) changes(p *plan.Proposal) []string {
-	var pause, later string
+	var pause string
 	if rollout(a).to(p).Pauses() {
 		pause = "The producers must stop during the rollout."
 	}
-	if p.ConsumersToday > 0 {
-		later = "That number of consumers is for today's peak, and must grow later."
-	}
 	if !a.grows(p) {
-		return words.NonEmpty([]string{a.hashing(p), routingOf(p), words.Paragraph(a.size(p), spare(p), later), pause})
-	}
-	format := "Grow the topic from %d to %d partitions, and run %s."
-	needless := a.whatWouldDo(p)
-	if needless != "" {
-		format = "If you still want them, grow the topic from %d to %d partitions, and run %s."
+		return words.NonEmpty([]string{a.hashing(p), routingOf(p), words.Paragraph(a.size(p), spare(p), growsLater(p)), pause})
 	}
 	return words.NonEmpty([]string{
-		needless, fmt.Sprintf(format, a.Today.Partitions, p.Partitions, groupOf(p)),
-		words.Paragraph("Adding partitions cannot be undone, and can lose records unless you follow the steps.", pause),
-		a.hashing(p), routingOf(p), words.Paragraph(spare(p), later),
+		a.whatWouldDo(p), a.growth(p), words.Paragraph(growthLoses, pause), a.hashing(p), routingOf(p), words.Paragraph(spare(p), growsLater(p)),
 	})
+}
+
+// growth is like size for a plan that adds partitions.
+func (a answer) growth(p *plan.Proposal) string {
+	format := "Grow the topic from %d to %d partitions, and run %s."
+	if a.whatWouldDo(p) != "" {
+		format = "If you still want them, grow the topic from %d to %d partitions, and run %s."
+	}
+	return fmt.Sprintf(format, a.Today.Partitions, p.Partitions, groupOf(p))
+}
+
+// growsLater is empty unless the plan starts with another group than that for the horizon.
+func growsLater(p *plan.Proposal) string {
+	if p.ConsumersToday == 0 {
+		return ""
+	}
+	return "That number of consumers is for today's peak, and must grow later."
 }
 
 // size gives the topic and the group of a plan that adds no partitions to an existing topic.
@@ -66,11 +85,11 @@ func (a answer) size(p *plan.Proposal) string {
 	case today == nil:
 		return fmt.Sprintf("Create %s, and run %s.", partitions, group)
 	case p.Choice == plan.Today && p.Keeps.Routes():
-		return fmt.Sprintf("Keep the deployed plan, with %s, %s and %s.", optionNoun(p.Keeps), partitions, group)
+		return fmt.Sprintf("Keep the deployed plan, with %s, %s and %s.", reports.ChoiceNoun(p.Keeps), partitions, group)
 	case p.Consumers == today.Consumers && !a.addsThreads(p) && !rollout(a).to(p).Shares():
 		return fmt.Sprintf("Keep %s and %s.", partitions, group)
 	case p.Keeps.Routes():
-		return fmt.Sprintf("Run %s, and keep the %s and the deployed %s.", group, partitions, optionNoun(p.Keeps))
+		return fmt.Sprintf("Run %s, and keep the %s and the deployed %s.", group, partitions, reports.ChoiceNoun(p.Keeps))
 	}
 	return fmt.Sprintf("Run %s, and keep the %s.", group, partitions)
 }

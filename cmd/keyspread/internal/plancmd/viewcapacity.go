@@ -128,7 +128,7 @@ func (c capacity) roomLeft() string {
 
 // headroom says up to which peak the starting group is within the target, and so when to plan again.
 func (c capacity) headroom() string {
-	p, d := startingPlan(c.best), c.Demand
+	p, d := c.best.AtStart(), c.Demand
 	rate := units.Round(p.Headroom.Rate, 3)
 	reached := fmt.Sprintf("This group reaches %s at %s.", c.target(), c.rate(rate))
 	if p.DecidedBy == plan.PartitionLimit {
@@ -159,19 +159,8 @@ func (c capacity) headroom() string {
 	return words.Paragraph(reached, "Plan again before that.")
 }
 
-// countLastsTo returns the rounded rate up to which a plan needs only more consumers. The carried rate allows for
-// unlucky keys, and so can be below what a planned group reaches. The two would then seem to contradict each other.
-func (c capacity) countLastsTo(p *plan.Proposal) float64 {
-	rate := p.Headroom.Rate
-	mayAddConsumers := p.Consumers < p.Partitions && cmp.Or(c.Demand.MaxConsumers, p.Partitions) >= p.Partitions
-	if mayAddConsumers {
-		rate = max(rate, p.CarriedRate)
-		if p.Threads == c.best.Threads {
-			rate = max(rate, c.best.Headroom.Rate)
-		}
-	}
-	return units.Round(rate, 3)
-}
+// countLastsTo rounds [plan.Advice.CountLastsTo].
+func (c capacity) countLastsTo(p *plan.Proposal) float64 { return units.Round(c.CountLastsTo(p), 3) }
 
 // largestKey says how much the largest key needs, and how wrong a guess of its size may be.
 func (c capacity) largestKey() string {
@@ -201,7 +190,7 @@ func (c capacity) withoutThreads() string {
 		return ""
 	}
 	var later, flag string
-	if first := startingPlan(c.best); first.Threads == 1 { // The user's maximum for the group can bring that moment forward.
+	if first := c.best.AtStart(); first.Threads == 1 { // The user's maximum for the group can bring that moment forward.
 		later = fmt.Sprintf("The consumers need threads from %s at the latest.", c.roughRate(max(first.CarriedRate, c.countLastsTo(first))))
 	}
 	plain := c.Count.WithoutThreads

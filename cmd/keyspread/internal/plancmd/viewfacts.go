@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/wording"
 )
@@ -79,7 +80,7 @@ func (f facts) peak() string {
 	return ""
 }
 
-// startsAt names the time that the figures of [startingPlan] are for.
+// startsAt names the time that the figures of [plan.Proposal.AtStart] are for.
 func (f facts) startsAt(p *plan.Proposal) string {
 	if p.Headroom.TodayRate > 0 {
 		return "at today's peak"
@@ -93,7 +94,7 @@ func (f facts) today() string {
 	if today.Headroom == nil || f.best.Feasible && (f.best.Choice == plan.Today || rollout(f).to(f.best).IsEmpty()) {
 		return ""
 	}
-	p := startingPlan(today)
+	p := today.AtStart()
 	busiest, load, when := "The busiest of "+groupOf(p), f.utilisation(p.Utilisation), f.startsAt(today)
 	if p.Consumers == 1 {
 		busiest = "The only consumer"
@@ -111,7 +112,7 @@ func (f facts) today() string {
 	}
 	if rate := p.Headroom.Rate; f.Demand.PeakRate < rate && rate < f.Need.Rate { // Only growth calls for the change.
 		years := math.Log(rate/f.Demand.PeakRate) / math.Log1p(f.Demand.GrowthPerYear)
-		return words.Paragraph(text, f.writes(p), fmt.Sprintf("Without a change, it reaches %s %s, at %s.", f.target(), in(years), f.roughRate(rate)))
+		return words.Paragraph(text, f.writes(p), fmt.Sprintf("Without a change, it reaches %s %s, at %s.", f.target(), reports.InYears(years), f.roughRate(rate)))
 	}
 	return words.Paragraph(text, f.writes(p))
 }
@@ -121,7 +122,7 @@ func (f facts) load() string {
 	if f.best.Containment != nil {
 		return f.otherKeys()
 	}
-	p := startingPlan(f.best)
+	p := f.best.AtStart()
 	load, when := f.utilisation(p.Utilisation), f.startsAt(f.best)
 	var oneDown string
 	switch down := p.UtilisationOneDown; {
@@ -156,7 +157,7 @@ func (f facts) writes(p *plan.Proposal) string {
 		return ""
 	}
 	return fmt.Sprintf("The busiest partition gets %s of the %s that it accepts.",
-		units.FormatUtilisation(written(p), f.Demand.Utilisation), f.partitionRate())
+		units.FormatUtilisation(p.Written(), f.Demand.Utilisation), f.partitionRate())
 }
 
 func (f facts) afterGrowth() string {

@@ -117,7 +117,7 @@ func largestTenant(r *plan.TenantReview) string {
 	return "Tenant " + wording.Name(r.Largest.Key)
 }
 
-// keyLabel names a key in a table or a chart. The ranking has the largest keys, in order.
+// keyLabel names a key in a table. The ranking has the largest keys, in order.
 func keyLabel(key partition.Name, ranking []plan.HotKey) string {
 	switch i := slices.IndexFunc(ranking, func(k plan.HotKey) bool { return k.Key.Equal(key) }); {
 	case i >= 0 && ranking[i].Invented:

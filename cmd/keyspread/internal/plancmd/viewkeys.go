@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -62,7 +63,7 @@ type KeyCandidate struct {
 // planWords names the sizes and the routing of a feasible plan, at the horizon.
 func planWords(p *plan.Proposal) string {
 	if p.Choice.Routes() || p.Choice == plan.NoKey {
-		return fmt.Sprintf("%s, with %s", sizeOf(p), optionNoun(p.Choice))
+		return fmt.Sprintf("%s, with %s", sizeOf(p), reports.ChoiceNoun(p.Choice))
 	}
 	return sizeOf(p)
 }
@@ -198,7 +199,7 @@ func (k *KeyChoice) recommend(d *document.Document, best *KeyCandidate) {
 	}
 	d.Summarize("You then need %s.", planWords(best.Plan))
 	if best.Plan.ConsumersToday > 0 {
-		d.Summarize("Until the traffic grows, you need only %s.", groupOf(startingPlan(best.Plan)))
+		d.Summarize("Until the traffic grows, you need only %s.", groupOf(best.Plan.AtStart()))
 	}
 	if best.Plan.Partitions > k.Demand.Partitions && k.Demand.Partitions > 0 {
 		d.Summarize("Adding partitions cannot be undone.")

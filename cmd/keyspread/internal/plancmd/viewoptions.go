@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/wording"
 )
@@ -32,7 +33,7 @@ func (o options) add(d *document.Document) {
 		d.Notes = words.NonEmpty(append(d.Notes, refusal(o).whyNoIsolation()))
 		return
 	}
-	withChance, withWrites := chanceDecides(rows), slices.ContainsFunc(rows, o.writesDecide)
+	withChance, withWrites := chanceDecides(rows), slices.ContainsFunc(rows, o.WritesDecide)
 	withFlags := slices.ContainsFunc(rows, canBeChosen)
 	var title string
 	if o.hasHorizon() {
@@ -44,7 +45,7 @@ func (o options) add(d *document.Document) {
 		if tone := o.toneOf(p); tone != document.Fine || canBeChosen(p) || p.Choice == plan.Today { // A tick would invite a choice.
 			load = load.Judged(tone)
 		}
-		writes := cell.Utilisation(writesColumn, written(p), o.Demand.Utilisation).Judged(document.ToneOf(written(p), o.Demand.Utilisation))
+		writes := cell.Utilisation(writesColumn, p.Written(), o.Demand.Utilisation).Judged(document.ToneOf(p.Written(), o.Demand.Utilisation))
 		table.Add(
 			cell.Text(optionColumn, o.name(p)), load, writes.If(withWrites),
 			chanceCell(p).If(withChance), latencyCell(p).If(o.Demand.LatencyP99Seconds > 0),
@@ -88,7 +89,7 @@ func (o options) bestWithHashing() *plan.Proposal {
 	if hashes(o.best) && o.Demand.Choice == "" {
 		return o.best
 	}
-	return o.cheapest(func(p *plan.Proposal) bool {
+	return o.Cheapest(func(p *plan.Proposal) bool {
 		return hashes(p) && (p.Choice != plan.Today || o.worstTone(p) == document.Fine)
 	})
 }
@@ -168,16 +169,6 @@ func (o options) name(p *plan.Proposal) string {
 	}
 	return "Give every tenant a quota"
 }
-
-// optionNouns name the options within a sentence, after a word such as "with".
-var optionNouns = map[plan.Choice]string{
-	plan.Today: "today's setup", plan.NewKey: "the new key alone", plan.Consumers: "more consumers", plan.Threads: "threads",
-	plan.Partitions: "key hashing", plan.Pinned: "pinning", plan.Isolated: "isolation", plan.Salted: "salting",
-	plan.Overflow: "overflow", plan.NoKey: "null keys", plan.ShareGroup: "a share group",
-	plan.PerTenant: "partitions for each large tenant", plan.Quota: "quotas",
-}
-
-func optionNoun(c plan.Choice) string { return optionNouns[c] }
 
 // noCost is the cost of an option against which nothing speaks.
 const noCost = "none"
@@ -264,7 +255,7 @@ func (o options) costOfStaying(p *plan.Proposal) string {
 		return "bursts wait up to " + units.FormatSeconds(p.Wait.LongestSeconds)
 	case o.toneOf(p) == document.Overloaded:
 		return o.delayed(p)
-	case o.writesDecide(p) && written(p) <= 1:
+	case o.WritesDecide(p) && p.Written() <= 1:
 		return "close to the write limit"
 	case !p.Feasible && p.Obstacle != plan.OtherCount:
 		return obstacleOf(p)
@@ -319,7 +310,7 @@ func (o options) flag(p *plan.Proposal) string {
 		return "(recommended)"
 	case !canBeChosen(p) || p.Choice == plan.NewKey:
 		return ""
-	case p.Choice == plan.Overflow && p == o.reorderingWayOut() && !o.best.Feasible && o.Demand.Choice == "":
+	case p.Choice == plan.Overflow && p == o.ReorderingWayOut() && !o.best.Feasible && o.Demand.Choice == "":
 		return "--allow-reorder"
 	}
 	return "--choice " + string(p.Choice)
@@ -330,7 +321,7 @@ func (o options) about(rows []*plan.Proposal, matches func(*plan.Proposal) bool,
 	var names []string
 	for _, p := range rows {
 		if p != o.best && canBeChosen(p) && matches(p) {
-			names = append(names, optionNoun(p.Choice))
+			names = append(names, reports.ChoiceNoun(p.Choice))
 		}
 	}
 	if names == nil {
@@ -354,7 +345,7 @@ func (o options) conditions(rows []*plan.Proposal) string {
 
 // withoutOrder names the flag for the options that keep no order, if one of those would be better.
 func (o options) withoutOrder() string {
-	p := o.cheapest(ignoresNeededOrder)
+	p := o.Cheapest(ignoresNeededOrder)
 	if p == nil || o.moves() || o.best.Feasible && p.Cost >= o.best.Cost || finding.Has(o.Findings, finding.SuspectKey) { // That warning has the flag.
 		return ""
 	}

@@ -84,7 +84,7 @@ func (q quotas) rates(all *metrics.Quotas) string {
 // alternative names the ordinary plan, which holds nobody back.
 func (q quotas) alternative() string {
 	p := q.Find(q.WithoutQuotas)
-	switch reordering := q.reorderingWayOut(); {
+	switch reordering := q.ReorderingWayOut(); {
 	case q.WithoutQuotas == "" && reordering == nil:
 		return words.Paragraph("No other plan works.", q.hint("To see why, plan without --choice."))
 	case q.WithoutQuotas == "":
@@ -102,7 +102,7 @@ func (q quotas) obstacle() string {
 		return "A tenant that is held back would miss the latency target."
 	case p.Utilisation > 1:
 		return fmt.Sprintf("Records without a tenant have no quota, and would keep a consumer at %s.", q.utilisation(p.Utilisation))
-	case written(p) > 1:
+	case p.Written() > 1:
 		return fmt.Sprintf("Quotas are sized for the consumers, and a partition would get more than the %s that it accepts.", q.partitionRate())
 	}
 	return fmt.Sprintf("Quotas only remove overloads, and a consumer at %s would recover from an outage too slowly.", q.utilisation(q.best.Utilisation))

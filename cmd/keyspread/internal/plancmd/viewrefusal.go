@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
@@ -36,7 +37,7 @@ func (r refusal) cause() string {
 	p, d := r.best, r.Demand
 	subject := "No plan"
 	if d.Choice != "" {
-		subject = "No plan with " + optionNoun(d.Choice)
+		subject = "No plan with " + reports.ChoiceNoun(d.Choice)
 	}
 	rate := r.rate(r.Need.Rate)
 	if r.hasHorizon() {
@@ -158,7 +159,7 @@ func (r refusal) lifted() string {
 
 // otherChoice names a feasible plan, if only the user's choice has none.
 func (r refusal) otherChoice() string {
-	p := r.cheapest(func(p *plan.Proposal) bool { return p.Feasible })
+	p := r.Cheapest(func(p *plan.Proposal) bool { return p.Feasible })
 	switch {
 	case p == nil:
 		return ""
@@ -207,7 +208,7 @@ func (r refusal) cannotRun(choice plan.Choice) string {
 			able = append(able, flag+" "+l.Name)
 		}
 	}
-	return words.Paragraph(fmt.Sprintf("The %s use %s, which does not support %s.", side, name, optionNoun(choice)),
+	return words.Paragraph(fmt.Sprintf("The %s use %s, which does not support %s.", side, name, reports.ChoiceNoun(choice)),
 		r.hint("If they use another library, or can switch, plan with %s.", strings.Join(able, " or ")))
 }
 

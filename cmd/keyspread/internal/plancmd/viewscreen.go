@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -86,7 +87,7 @@ func (v planView) basis() string {
 		list = append(list, "The records are weighted by their durations.")
 	}
 	if v.Today != nil && v.Today.Remedy != "" {
-		list = append(list, fmt.Sprintf("Today's figures are for the deployed plan, with %s.", optionNoun(v.Today.Remedy)))
+		list = append(list, fmt.Sprintf("Today's figures are for the deployed plan, with %s.", reports.ChoiceNoun(v.Today.Remedy)))
 	} else if (quotas{v}).areDeployed() {
 		list = append(list, "Today's figures are without the deployed quotas.")
 	}

@@ -24,7 +24,7 @@ func (r rollout) remarks() []string {
 
 // springGroup divides the group into instances, as the steps do at length. It is empty unless the user has named Spring.
 func (r rollout) springGroup() string {
-	p := startingPlan(r.best)
+	p := r.best.AtStart()
 	switch {
 	case !r.Site.Spring || !p.Feasible || p.Remedy() == plan.ShareGroup:
 		return ""
@@ -111,7 +111,7 @@ func (r rollout) hasSteps() bool {
 }
 
 func (r rollout) to(p *plan.Proposal) steps.Change {
-	c := steps.Change{Site: r.Site, Client: r.Hashing.Client, Today: r.Demand, To: startingPlan(p), LiveGroups: r.Groups}
+	c := steps.Change{Site: r.Site, Client: r.Hashing.Client, Today: r.Demand, To: p.AtStart(), LiveGroups: r.Groups}
 	c.Drain = r.Drain
 	c.Later = r.laterGroup(p)
 	c.Consumer = cmp.Or(r.Demand.Consumer(), clientlib.Of(c.Client))
@@ -131,21 +131,6 @@ func (r rollout) to(p *plan.Proposal) steps.Change {
 		c.Overloaded = r.Today.Utilisation > 1
 	}
 	return c
-}
-
-// startingPlan returns a plan with the group and the figures for today's rate.
-func startingPlan(p *plan.Proposal) *plan.Proposal {
-	first := *p
-	first.Consumers = cmp.Or(p.ConsumersToday, p.Consumers)
-	first.Threads = cmp.Or(p.ThreadsToday, p.Threads)
-	if h := p.Headroom; h != nil && h.TodayRate > 0 {
-		first.Utilisation = h.TodayUtilisation
-		first.UtilisationOneDown = h.TodayUtilisationOneDown
-		first.CarriedRate = h.TodayCarriedRate
-		first.Headroom = &plan.Headroom{Rate: h.TodayRate}
-		first.WriteUtilisation = &h.TodayWriteUtilisation
-	}
-	return &first
 }
 
 // laterGroup says when the group of startingPlan must grow. It is empty if the plan has only one size.

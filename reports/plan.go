@@ -1,0 +1,273 @@
+package reports
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
+)
+
+// This file turns the advice of a planner into the options of [Charts]. The file planchart.go has the charts themselves.
+
+// PlanCharts makes the charts for the advice of [plan.Review]. They draw the figures of its plans, and calculate none anew.
+type PlanCharts struct {
+	Source string   // names the input in every subtitle; may be empty
+	Notes  []string // sentences for every chart; at first, the [Cautions] of the advice
+	// Compared are the rows of the chart "strategies". At first, they are the baseline and all other plans that have a size.
+	Compared []*plan.Proposal
+	// LostOrder names the field whose order the planned key itself gives up, such as "ad" for {ad}:{random%16}. It may be empty.
+	LostOrder string
+
+	advice   *plan.Advice
+	evidence *plan.Evidence
+	best     *plan.Proposal
+}
+
+// ChartsOfPlan returns the charts for an advice. It fails unless the advice has Evidence, which a blocker removes.
+func ChartsOfPlan(a *plan.Advice) (*PlanCharts, error) {
+	if a.Evidence == nil {
+		return nil, errors.New("the advice has no evidence; get it from plan.Review, and resolve any blocker among its findings")
+	}
+	c := &PlanCharts{advice: a, evidence: a.Evidence, best: a.Plans[0], Compared: []*plan.Proposal{a.Evidence.Hashing}}
+	c.Notes = Cautions(a.Findings)
+	for _, p := range slices.Concat(a.Plans, a.Unfit) {
+		if p.Consumers > 0 && p != a.Evidence.Hashing {
+			c.Compared = append(c.Compared, p)
+		}
+	}
+	return c, nil
+}
+
+// Chart returns one chart. The error is a [*NotApplicable] if the advice does not have what the chart needs.
+func (c *PlanCharts) Chart(name ChartName) (*document.Chart, error) {
+	var chart *document.Chart
+	var needs string
+	switch name {
+	case Load:
+		chart = c.load()
+	case Strategies:
+		chart, needs = c.strategies(), "several options that have a size"
+	case Partitions:
+		chart, needs = c.partitions(), "traffic that some partition count can carry, and a stated throughput of the consumers"
+	case Growth:
+		chart, needs = c.growth(), "growing traffic that some partition count can carry"
+	case Timeline:
+		chart, needs = c.timeline(), "an input with times that span several windows"
+	case Keys:
+		chart, needs = c.keys(), "real keys, a hot key or tenants"
+	case Churn:
+		chart, needs = c.churn(), "records that the client places by their key"
+	case Tenants:
+		chart, needs = c.tenants(), "traffic with several tenants"
+	case Lag:
+		chart, needs = c.lag(), "a backlog, and these consumers keep up"
+	case Salts, Skew, Sweep, Migration:
+		needs = "simulations that a plan does not run"
+	default:
+		return nil, errors.New("there is no chart " + string(name) + "; see reports.ChartNames")
+	}
+	if chart == nil {
+		return nil, &NotApplicable{name, needs}
+	}
+	return chart, nil
+}
+
+// ChoiceNoun names a choice of the planner within a sentence, after a word such as "with".
+func ChoiceNoun(c plan.Choice) string {
+	return map[plan.Choice]string{
+		plan.Today: "today's setup", plan.NewKey: "the new key alone", plan.Consumers: "more consumers", plan.Threads: "threads",
+		plan.Partitions: "key hashing", plan.Pinned: "pinning", plan.Isolated: "isolation", plan.Salted: "salting",
+		plan.Overflow: "overflow", plan.NoKey: "null keys", plan.ShareGroup: "a share group",
+		plan.PerTenant: "partitions for each large tenant", plan.Quota: "quotas",
+	}[c]
+}
+
+// colourOfChoice returns the colour of the strategy that a choice runs.
+func colourOfChoice(c plan.Choice) document.Colour {
+	return ColourOf(cmp.Or(map[plan.Choice]strategy.Strategy{
+		plan.Threads: new(strategy.Threads), plan.Pinned: new(strategy.Pinned), plan.Isolated: new(strategy.Isolated),
+		plan.Salted: new(strategy.Salted), plan.Overflow: new(strategy.Overflow), plan.NoKey: new(strategy.NoKey),
+		plan.ShareGroup: new(strategy.ShareGroup), plan.PerTenant: new(strategy.PerTenant), plan.Quota: new(strategy.Quota),
+	}[c], strategy.Strategy(new(strategy.KeyHash))))
+}
+
+func (c *PlanCharts) rate(perSecond float64) units.Rate {
+	return units.Rate{PerSecond: perSecond, Bytes: c.advice.Demand.By == placement.Bytes}
+}
+
+// roughRate writes a calculated rate, whose further digits would be chance.
+func (c *PlanCharts) roughRate(perSecond float64) string { return rounded(c.rate(perSecond)).InWords() }
+
+func (c *PlanCharts) hasHorizon() bool { return c.advice.Need.Rate != c.advice.Demand.PeakRate }
+
+func (c *PlanCharts) hasOldKey() bool { return c.advice.Find(plan.NewKey).Choice != "" }
+
+// consumerTarget is lower than the stated target if the group must recover from an outage.
+func (c *PlanCharts) consumerTarget() float64 {
+	return c.advice.Need.ConsumerRate / c.advice.Demand.ConsumerRate
+}
+
+// chartsFor returns the charts for one key of the traffic, at the rate of the plans. They show either consumers or writes.
+func (c *PlanCharts) chartsFor(keys plan.Skew, writes bool) *Charts {
+	a := c.advice
+	charts := &Charts{
+		Source: c.Source, Notes: c.Notes, Assumptions: a.Assumptions, OrderedBy: c.LostOrder,
+		DistinctKeys: keys.Distinct, GeneratedKeys: keys.Generated, HotKeys: keys.Hot,
+		LargestKeys: c.peaksOf(keys.Largest), LargestTenants: c.peaksOf(keys.Tenants),
+		PeakRate: c.rate(a.Need.Rate), ThreadRate: c.rate(a.Demand.ConsumerRate), Target: c.consumerTarget(),
+	}
+	if a.Window != nil {
+		charts.WindowSeconds = a.Window.Seconds
+	}
+	if c.hasHorizon() {
+		charts.When = InYears(a.Demand.HorizonYears)
+	}
+	if t := c.evidence.Tenants; t != nil {
+		charts.Tenants = t.Tenants
+	}
+	if writes {
+		charts.WriteLimit = cmp.Or(a.Demand.PartitionRate, plan.DefaultPartitionRate())
+		charts.Target = a.Demand.Utilisation
+	}
+	return charts
+}
+
+// chartsForBothKeys is like chartsFor, for a chart that compares today with the plans.
+func (c *PlanCharts) chartsForBothKeys(writes bool) *Charts {
+	charts := c.chartsFor(c.evidence.Keys, writes)
+	if c.hasOldKey() {
+		charts.DistinctKeys = 0 // No one sentence describes both keys.
+		charts.Notes = append([]string{"Today's figures are for today's key, and all others for the new key."}, charts.Notes...)
+	}
+	return charts
+}
+
+func (c *PlanCharts) peaksOf(keys []plan.HotKey) (peaks []bench.KeyPeak) {
+	for _, k := range keys {
+		peaks = append(peaks, bench.KeyPeak{Key: k.Key, Share: k.Share, Utilisation: k.Rate / c.advice.Demand.ConsumerRate})
+	}
+	return peaks
+}
+
+// writesAreTheProblem reports whether a partition of the baseline is above its target, and fuller than any consumer.
+func (c *PlanCharts) writesAreTheProblem() bool {
+	return slices.ContainsFunc([]*plan.Proposal{c.evidence.Hashing, c.evidence.Formula}, func(p *plan.Proposal) bool {
+		return p != nil && c.advice.WritesDecide(p)
+	})
+}
+
+// evenLoad returns what each of some threads, or of some partitions, would get of a rate.
+func (c *PlanCharts) evenLoad(rate float64, partitions, threads int, writes bool) float64 {
+	a := c.advice
+	if !writes {
+		return rate / a.Demand.ConsumerRate / float64(threads)
+	}
+	// A plan has the write limit in the unit of its rates only through its busiest partition.
+	h := c.evidence.Hashing
+	return rate / float64(partitions) * h.Written() / h.HottestRate
+}
+
+// option returns the figures of a plan that has a size.
+func (c *PlanCharts) option(p *plan.Proposal, writes bool) Option {
+	a, noun := c.advice, ChoiceNoun(p.Choice)
+	if p.Choice == plan.Today && c.hasHorizon() { // The figures are not today's.
+		noun = "no change"
+	}
+	o := Option{
+		Name: wording.Capitalise(noun), Noun: noun, Colour: colourOfChoice(cmp.Or(p.Remedy(), p.Choice)), Chosen: p == c.best && p.Feasible,
+		Partitions: p.Partitions, Consumers: p.Consumers, Threads: p.Threads,
+		Utilisation: p.Utilisation, Loads: p.Loads, Imbalance: p.Imbalance, Delay: p.Delay,
+		Even:         c.evenLoad(a.Need.Rate, p.Partitions, p.Consumers*p.Threads, writes),
+		OrderingLoss: orNaN(p.SplitShare), AnyKey: p.SplitsAnyKey, OutOfOrder: orNaN(p.ReorderedShare), Churn: orNaN(p.RecordsMovedShare),
+		Hindsight: len(p.HotKeys) > 0 && finding.Has(a.Findings, finding.HotKeysChange),
+	}
+	switch p.Choice {
+	case plan.Today:
+		o.Churn = math.NaN()
+	case plan.Partitions:
+		o.Name = "Key hashing on " + units.Plural(p.Partitions, "partition")
+	case plan.Consumers:
+		o.Name = units.Plural(p.Consumers, "consumer")
+	case plan.Threads:
+		o.Name = units.Plural(p.Threads, "thread") + " per consumer"
+	case plan.Quota:
+		o.HeldBack = p.Quotas.HeldBackShare
+	}
+	if c.LostOrder != "" && (p.Choice != plan.Today || !c.hasOldKey()) {
+		o.AnyKey = true
+	}
+	if writes {
+		o.Utilisation, o.Loads, o.Delay = p.Written(), nil, metrics.Delay{}
+		for _, load := range p.WriteLoads {
+			o.Loads = append(o.Loads, metrics.ConsumerLoad{Utilisation: load})
+		}
+	}
+	return o
+}
+
+// baseline returns the option for Evidence.Hashing or Evidence.Formula.
+func (c *PlanCharts) baseline(p *plan.Proposal, writes bool) Option {
+	o := c.option(p, writes)
+	switch {
+	case p == c.evidence.Formula:
+		o.Name, o.Noun = "The count for even load", "the count for even load"
+	case p.Choice == plan.Today && !c.hasHorizon():
+		o.Name = "Today: " + ChoiceNoun(cmp.Or(p.Remedy(), plan.Partitions))
+	}
+	return o
+}
+
+// isBaseline reports whether a plan has the topic, the routing and the group of the baseline.
+func (c *PlanCharts) isBaseline(p *plan.Proposal) bool {
+	h := c.evidence.Hashing
+	plain := p.Choice == plan.Today || p.Choice == plan.Partitions && !c.hasOldKey()
+	return plain && p.Partitions == h.Partitions && p.Consumers == h.Consumers
+}
+
+// proposal returns the option for [plan.Advice.Proposed].
+func (c *PlanCharts) proposal(p *plan.Proposal, writes bool) Option {
+	o := c.option(p, writes)
+	if o.Chosen {
+		o.Name, o.Noun = "The plan: "+o.Noun, "the plan"
+	} else {
+		o.Name = "A way out: " + o.Noun
+	}
+	return o
+}
+
+// capacityOption returns the figures of one count.
+func (c *PlanCharts) capacityOption(at plan.Capacity, writes bool) Option {
+	choice := cmp.Or(at.Remedy, plan.Partitions)
+	o := Option{
+		Noun: ChoiceNoun(choice), Colour: colourOfChoice(choice), Partitions: at.Partitions, Consumers: at.Partitions, Threads: at.Threads,
+		Utilisation: at.Utilisation, Even: c.evenLoad(c.advice.Need.Rate, at.Partitions, at.Partitions*at.Threads, writes),
+		AnyKey: choice.Reorders(), Hindsight: choice.ListsKeys() && finding.Has(c.advice.Findings, finding.HotKeysChange),
+	}
+	switch {
+	case choice == plan.ShareGroup:
+		o.Line = fmt.Sprintf("a share group, %s per partition", units.Plural(at.Threads, "consumer"))
+		o.Consumers, o.Threads = at.Partitions*at.Threads, 1
+	case at.Threads > 1:
+		o.Line = fmt.Sprintf("%s, %d threads", o.Noun, at.Threads)
+	}
+	if at.Remedy == "" && at.Threads > c.evidence.Counts[0].Hashing.Threads {
+		o.Colour = colourOfChoice(plan.Threads)
+	}
+	if writes {
+		o.Utilisation = at.WriteUtilisation
+	}
+	return o
+}
+
+func orNaN(x *float64) float64 { return *cmp.Or(x, new(math.NaN())) }

@@ -1,0 +1,447 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
+)
+
+// This file has the charts of a plan. A method returns nil if its chart does not apply.
+
+// load shows what happens without the plan, and with it. With growth, today's load comes first.
+func (c *PlanCharts) load() *document.Chart {
+	e, writes := c.evidence, c.writesAreTheProblem()
+	var plans []*plan.Proposal
+	var options []Option
+	add := func(p *plan.Proposal, o Option) { plans, options = append(plans, p), append(options, o) }
+	if now := e.BeforeGrowth; now != nil {
+		o := c.option(now, writes)
+		o.Name = "Today"
+		add(now, o)
+	}
+	if f := e.Formula; f != nil && f != e.Hashing && !c.isBaseline(f) {
+		add(f, c.baseline(f, writes))
+	}
+	proposed := c.advice.Proposed()
+	if proposed == nil || !c.isBaseline(proposed) || c.advice.Today != nil {
+		add(e.Hashing, c.baseline(e.Hashing, writes))
+	}
+	if proposed != nil && (!c.isBaseline(proposed) || c.advice.Today == nil) {
+		add(proposed, c.proposal(proposed, writes))
+	}
+
+	charts := c.chartsForBothKeys(writes)
+	if e.BeforeGrowth != nil {
+		charts.PeakRate = units.Rate{} // Each panel has its own.
+	}
+	chart := charts.Load(options...)
+	for i, p := range plans {
+		chart.LoadPanels[i].Follows = scalingOf(p, writes)
+	}
+	switch last := options[len(options)-1]; {
+	case e.BeforeGrowth != nil:
+		c.labelGrowth(chart, charts, options)
+	case c.best.Feasible && c.best.LetsBurstsWait() && !writes:
+		chart.Title = fmt.Sprintf("The busiest consumer reaches %s in bursts, which drain within the latency target", charts.percent(last.Utilisation))
+	case len(options) > 1 && !c.best.Feasible && options[0].meets(charts.target()), last.Chosen && last.Utilisation >= options[0].Utilisation:
+		chart.Title = charts.stateOf(last)
+	}
+	if e.Formula != nil && plans[0] == e.Formula {
+		addNotes(chart, fmt.Sprintf("The count for even load is the usual formula: %s, divided by %s for each partition.",
+			c.rate(c.advice.Need.Rate).InWords(), c.rate(c.advice.Need.PartitionRate).InWords()))
+	}
+	return chart
+}
+
+// scalingOf says how the bars of a plan follow other rates. The overflow router reacts to those, and quotas hold for one rate.
+func scalingOf(p *plan.Proposal, writes bool) document.Scaling {
+	switch {
+	case p.Remedy() == plan.Overflow || p.Choice == plan.Quota:
+		return ""
+	case writes:
+		return document.AsWrite
+	}
+	return document.AsConsumer
+}
+
+// labelGrowth gives each panel its time and its rate. The options are today, the same after the growth, and any change.
+func (c *PlanCharts) labelGrowth(chart *document.Chart, charts *Charts, options []Option) {
+	a, panels := c.advice, chart.LoadPanels
+	later := c.rate(a.Need.Rate).InWords()
+	panels[0].Name = "Today: " + c.rate(a.Demand.PeakRate).InWords()
+	panels[0].Follows = "" // The controls of a page set the rate after the growth.
+	panels[1].Name = fmt.Sprintf("Unchanged, %s: %s", charts.When, later)
+	today, unchanged := charts.percent(options[0].Utilisation), charts.percent(options[1].Utilisation)
+	chart.Title = fmt.Sprintf("Without a change, the busiest %s goes from %s today to %s %s", charts.worker(), today, unchanged, charts.When)
+	if len(options) < 3 {
+		return
+	}
+	changed := options[2]
+	panels[2].Name = fmt.Sprintf("%s, %s: %s", wording.Capitalise(changed.Noun), charts.When, later)
+	if changed.Utilisation <= 1 {
+		after := charts.percent(changed.Utilisation)
+		chart.Title = firstThatFits(
+			fmt.Sprintf("The busiest %s is at %s today; %s, %s unchanged or %s with %s", charts.worker(), today, charts.When, unchanged, after, changed.Noun),
+			fmt.Sprintf("The highest load is %s today; %s, %s unchanged or %s with %s", today, charts.When, unchanged, after, changed.Noun),
+			chart.Title)
+	}
+}
+
+func (c *PlanCharts) strategies() *document.Chart {
+	if len(c.Compared) < 2 {
+		return nil
+	}
+	writes := c.writesAreTheProblem()
+	var options []Option
+	for _, p := range c.Compared {
+		options = append(options, c.option(p, writes))
+	}
+	charts := c.chartsForBothKeys(writes)
+	chart := charts.Strategies(options...)
+	for i, p := range c.Compared {
+		chart.Table.Rows[i].Remark = sizesBeyondName(p, c.Compared[0])
+	}
+	// A low bar does not make an option possible, because the topic or the user can rule it out.
+	looksFine := func(o Option) bool { return o.meets(charts.target()) && o.keepsOrder() }
+	if !c.best.Feasible && slices.ContainsFunc(options, looksFine) {
+		chart.Title = fmt.Sprintf("Some options meet %s, but there is no plan that meets all requirements", charts.theTarget())
+	}
+	return chart
+}
+
+// sizesBeyondName lists the sizes in which a plan differs from the baseline, apart from the one that its name gives.
+func sizesBeyondName(p, baseline *plan.Proposal) string {
+	var sizes []string
+	if p.Partitions != baseline.Partitions && p.Choice != plan.Partitions {
+		sizes = append(sizes, units.Plural(p.Partitions, "partition"))
+	}
+	if p.Consumers != baseline.Consumers && p.Choice != plan.Consumers {
+		sizes = append(sizes, units.Plural(p.Consumers, "consumer"))
+	}
+	if p.Threads != baseline.Threads && p.Choice != plan.Threads {
+		sizes = append(sizes, units.Plural(p.Threads, "thread"))
+	}
+	return strings.Join(sizes, ", ")
+}
+
+// capacities returns the counts with plain hashing, and with whatever the plan adds. The second list may be nil.
+func (c *PlanCharts) capacities() (hashing, planned []plan.Capacity) {
+	// Without a stated throughput, nothing shows that more consumers would process more.
+	limit, _ := finding.Find(c.advice.Findings, finding.SharedLimit)
+	if limit.Partitions > 0 || c.advice.Demand.LimitsCount() && !c.best.Feasible {
+		return nil, nil
+	}
+	for _, at := range c.evidence.Counts {
+		hashing = append(hashing, at.Hashing)
+		if at.Planned != nil {
+			planned = append(planned, *at.Planned)
+		}
+	}
+	return hashing, planned
+}
+
+// writesLimit reports whether a partition reaches its write limit before any consumer reaches the target.
+func (c *PlanCharts) writesLimit(utilisation, written float64) bool {
+	return written/c.advice.Demand.Utilisation > utilisation/c.consumerTarget()
+}
+
+// indexOfCount returns the position of a partition count, or else 0.
+func indexOfCount(counts []plan.Capacity, partitions int) int {
+	return max(0, slices.IndexFunc(counts, func(at plan.Capacity) bool { return at.Partitions == partitions }))
+}
+
+func (c *PlanCharts) partitions() *document.Chart {
+	hashing, planned := c.capacities()
+	if len(hashing) < 2 {
+		return nil
+	}
+	a, judged := c.advice, hashing // The title is about these.
+	if planned != nil && c.best.Feasible {
+		judged, planned = planned, hashing
+	}
+	own := judged[indexOfCount(judged, c.best.Partitions)]
+	writes := c.writesLimit(own.Utilisation, own.WriteUtilisation)
+	charts := c.chartsFor(c.evidence.PlannedKeys, writes)
+	var options []Option
+	for _, at := range slices.Concat(judged, planned) {
+		options = append(options, c.capacityOption(at, writes))
+	}
+	var marks []document.Mark
+	mark := func(name string, n int) {
+		marks = append(marks, document.Mark{Name: name, Point: document.Point{X: float64(n)}})
+	}
+	if a.Today != nil && (!c.best.Feasible || c.best.Partitions != a.Today.Partitions) {
+		mark("today's count", a.Today.Partitions)
+	}
+	if c.best.Feasible {
+		mark("the plan's count", c.best.Partitions)
+	}
+	chart := charts.Partitions(marks, options...)
+	if !c.best.Feasible {
+		if i := slices.IndexFunc(options[:len(judged)], func(o Option) bool { return o.meets(charts.target()) }); i >= 0 {
+			chart.Title = fmt.Sprintf("No plan meets all requirements, although %s would meet %s", units.Plural(options[i].Partitions, "partition"),
+				charts.theTarget())
+		}
+		return chart
+	}
+	c.markPlan(chart, charts, c.capacityOption(own, writes))
+	c.explainCount(chart, charts, judged)
+	return chart
+}
+
+// markPlan adds the plan's own group, unless the line has that, and makes it the title.
+func (c *PlanCharts) markPlan(chart *document.Chart, charts *Charts, onLine Option) {
+	o := c.option(c.best, charts.WriteLimit.PerSecond > 0)
+	load, count := charts.percent(o.Utilisation), units.Plural(o.Partitions, "partition")
+	if load != charts.percent(onLine.Utilisation) {
+		at := document.Point{X: float64(o.Partitions), Y: o.Utilisation}
+		chart.Marks = append(chart.Marks, document.Mark{Name: "the plan: " + load, Point: at, Tone: document.Recommended})
+		addNotes(chart, fmt.Sprintf("The plan runs %s.", o.group()))
+	}
+	format := "The plan takes %s, where the busiest %s is at %s"
+	if today := c.advice.Today; today != nil && today.Partitions == o.Partitions {
+		format = "The plan keeps %s, where the busiest %s is at %s"
+	}
+	chart.Title = fmt.Sprintf(format, count, charts.worker(), load)
+	if c.advice.Oversized != nil && c.best.Remedy() != "" && c.advice.Count == nil {
+		chart.Title = firstThatFits(
+			fmt.Sprintf("More partitions alone do not help, so the plan uses %s, and reaches %s", ChoiceNoun(c.best.Remedy()), load), chart.Title)
+	}
+}
+
+// explainCount says why a new or grown topic takes more partitions than a typical placement of the keys needs at the peak.
+func (c *PlanCharts) explainCount(chart *document.Chart, charts *Charts, counts []plan.Capacity) {
+	a, n := c.advice, c.advice.Count
+	if n == nil || a.Demand.To > 0 || n.Smaller == 0 {
+		return
+	}
+	if n.SmallerRate >= n.RequiredRate {
+		addNotes(chart, "Fewer partitions would handle this rate, but would not suit the plan's other requirements.")
+		return
+	}
+	required := c.rate(n.RequiredRate).InWords()
+	if n.RequiredRate != a.Need.Rate {
+		required = c.roughRate(n.RequiredRate)
+	}
+	if counts[0].Remedy == plan.Overflow { // Its load is not proportional to the rate, so no line follows from the carried rates.
+		addNotes(chart, fmt.Sprintf("The plan sizes the topic for %s. Allowing for uneven hashing, %s handle only %s.",
+			required, units.Plural(n.Smaller, "partition"), c.roughRate(n.SmallerRate)))
+		return
+	}
+	sizing := document.Line{Name: fmt.Sprintf("at %s, if keys hash badly", required), Colour: chart.Lines[0].Colour, Dashed: true}
+	if n.RequiredRate == a.Need.Rate {
+		sizing.Name = "if keys hash badly"
+	}
+	for _, at := range counts {
+		load, label := charts.target()*n.RequiredRate/at.CarriedRate, ""
+		if at.Partitions == n.Smaller {
+			label = charts.percent(load)
+			chart.Title = firstThatFits(fmt.Sprintf("The plan takes %s, because %s could reach %s at %s",
+				units.Plural(c.best.Partitions, "partition"), units.FormatCount(int64(n.Smaller)), label, required), chart.Title)
+		}
+		sizing.Points = append(sizing.Points, document.Point{X: float64(at.Partitions), Y: load})
+		sizing.Labels = append(sizing.Labels, label)
+		if axis := charts.busiestAxis(load); axis.Log {
+			chart.Y = axis
+		}
+	}
+	chart.Lines = append(chart.Lines, sizing)
+	note := "The plan sizes the topic for %s. In 9 of 10 cases, the load stays below the dashed line, depending on where the keys hash."
+	if n.RequiredRate > a.Need.Rate {
+		note = "To leave room for growth, the plan sizes the topic for %s. In 9 of 10 cases, the load then stays below the dashed line, " +
+			"depending on where the keys hash."
+	}
+	addNotes(chart, fmt.Sprintf(note, required))
+}
+
+// growth draws the rates of the plan's headroom: each line reaches the target at the rate that the advice states.
+func (c *PlanCharts) growth() *document.Chart {
+	a, p := c.advice, c.best
+	counts, planned := c.capacities()
+	if !p.Feasible {
+		p = c.evidence.Hashing
+	} else if planned != nil {
+		counts = planned
+	}
+	if a.Demand.GrowthPerYear <= 0 || !c.hasHorizon() || counts == nil || !p.Feasible && (p.Remedy() != "" || c.hasOldKey()) {
+		return nil
+	}
+	i, start := indexOfCount(counts, p.Partitions), p.AtStart()
+	own, neighbours := counts[i], slices.Concat(counts[max(0, i-1):i], counts[i+1:min(len(counts), i+2)])
+	if own.Partitions != p.Partitions || own.Remedy != p.Remedy() { // Pools of tenants are for one count.
+		own = plan.Capacity{Partitions: p.Partitions, Remedy: p.Remedy(), Threads: p.Threads, Utilisation: p.Utilisation, WriteUtilisation: p.Written()}
+		neighbours = nil
+	}
+	isWhole := start.Consumers >= p.Partitions && start.Threads == p.Threads // The group is that of the line.
+	switch {
+	case isWhole || p.Consumers >= p.Partitions && start.Threads != p.Threads:
+		own.CarriedRate = p.Headroom.Rate
+	case !p.Feasible:
+		own.CarriedRate = max(own.CarriedRate, p.Headroom.Rate)
+	case start.Threads == p.Threads:
+		own.CarriedRate = max(p.CarriedRate, a.CountLastsTo(start))
+	default:
+		own.CarriedRate = max(p.CarriedRate, a.CountLastsTo(p))
+	}
+	if isWhole {
+		own.Course, own.Threads = c.evidence.Course, max(own.Threads, p.Threads)
+	}
+
+	writes := c.writesLimit(own.Utilisation, own.WriteUtilisation)
+	charts := c.chartsFor(c.evidence.PlannedKeys, writes)
+	charts.PeakRate = c.rate(a.Demand.PeakRate)
+	outlook := Outlook{PerYear: a.Demand.GrowthPerYear, Years: a.Demand.HorizonYears}
+	for _, at := range append([]plan.Capacity{own}, neighbours...) {
+		outlook.Counts = append(outlook.Counts, c.beforeGrowth(c.capacityOption(at, writes), charts, at.CarriedRate, at.Course))
+	}
+	reached := fmt.Sprintf("With %s, the target is reached at %s.", units.Plural(own.Partitions, "partition"), c.roughRate(own.CarriedRate))
+	if !isWhole && units.Round(start.Headroom.Rate, 3) != units.Round(own.CarriedRate, 3) {
+		group := c.option(start, writes)
+		group.Noun = "the plan's " + units.Plural(start.Consumers, "consumer")
+		if p.Choice == plan.Today {
+			group.Noun = "today's " + units.Plural(start.Consumers, "consumer")
+		}
+		reached = fmt.Sprintf("The target is reached at %s with %s, and at %s with a consumer for each of the %s.",
+			c.roughRate(start.Headroom.Rate), group.group(), c.roughRate(own.CarriedRate), units.Plural(own.Partitions, "partition"))
+		if c.writesLimit(start.Utilisation, start.Written()) == writes { // Otherwise the axis is not that of the group's limit.
+			outlook.Group = new(c.beforeGrowth(group, charts, start.Headroom.Rate, c.evidence.Course))
+		}
+	}
+	chart := charts.Growth(outlook)
+	if !isWhole || neighbours != nil {
+		addNotes(chart, "A line for a count allows for where the keys hash, and holds in 9 of 10 cases.")
+	}
+	addNotes(chart, reached)
+	if a.Demand.LatencyP99Seconds > 0 {
+		addNotes(chart, "The latency target can be missed earlier.")
+	}
+	return chart
+}
+
+// beforeGrowth returns an option at today's rate, given the rate at which it reaches the target. The course may be nil.
+func (c *PlanCharts) beforeGrowth(o Option, charts *Charts, reachesTarget float64, course []plan.LoadAt) Option {
+	today := c.advice.Demand.PeakRate
+	o.Utilisation = charts.target() * today / reachesTarget
+	for _, at := range course {
+		point := document.Point{X: at.Rate / today, Y: at.Utilisation}
+		if charts.WriteLimit.PerSecond > 0 {
+			point.Y = at.WriteUtilisation
+		}
+		o.Course = append(o.Course, point)
+	}
+	if last := len(o.Course) - 1; last >= 0 {
+		o.Utilisation = o.Course[0].Y
+		if last > 0 {
+			o.Course[last].X = max(o.Course[last].X, reachesTarget/today)
+		}
+	}
+	return o
+}
+
+// timeline shows the baseline at today's rate, because a recording says nothing about the times of later traffic.
+func (c *PlanCharts) timeline() *document.Chart {
+	e := c.evidence
+	if e.Loads == nil {
+		return nil
+	}
+	charts := c.chartsFor(e.Keys, false)
+	if c.hasHorizon() {
+		charts.PeakRate, charts.When = c.rate(c.advice.Demand.PeakRate), "today"
+	}
+	o := c.option(e.Hashing, false)
+	o.Noun = ChoiceNoun(cmp.Or(e.Hashing.Remedy(), plan.Partitions))
+	return charts.Timeline(e.Loads, o)
+}
+
+func (c *PlanCharts) keys() *document.Chart {
+	keys := c.evidence.Keys
+	if keys.Generated && keys.Hot == 0 && keys.Tenants == nil { // The chart would only repeat the description.
+		return nil
+	}
+	chart := c.chartsFor(keys, false).Keys(cmp.Or(c.advice.Proposed(), c.evidence.Hashing).Threads)
+	if chart != nil && c.hasOldKey() {
+		addNotes(chart, "These are the values of today's key.")
+	}
+	return chart
+}
+
+// churn starts from today's count, because a change from there is what the reader must approve, or else from the plan's.
+func (c *PlanCharts) churn() *document.Chart {
+	e, p := c.evidence, c.best
+	charts := c.chartsFor(e.PlannedKeys, false)
+	if c.advice.Today == nil || !p.Feasible || p.Partitions == e.ResizedFrom {
+		return charts.Churn(e.ResizedFrom, e.Resizes)
+	}
+	chart := charts.Churn(e.ResizedFrom, e.Resizes, p.Partitions)
+	if chart == nil {
+		return nil
+	}
+	moved := units.FormatPercent(*p.RecordsMovedShare)
+	switch {
+	case c.hasOldKey():
+		addNotes(chart, fmt.Sprintf("This chart counts keys, and only adds partitions. With the new key too, the plan moves %s of the records.", moved))
+	case p.Remedy() != "":
+		addNotes(chart, fmt.Sprintf("This chart counts keys, and only adds partitions. With %s too, the plan moves %s of the records.",
+			ChoiceNoun(p.Remedy()), moved))
+	default:
+		addNotes(chart, fmt.Sprintf("This chart counts keys. Those that the plan moves send %s of the records, which is its churn.", moved))
+	}
+	return chart
+}
+
+// tenants shows the surge of [plan.TenantReview].
+func (c *PlanCharts) tenants() *document.Chart {
+	review := c.evidence.Tenants
+	if review == nil || review.Surge == nil {
+		return nil
+	}
+	s := review.Surge
+	comparison := NewComparison(s.Results...)
+	if !comparison.WithTenants() {
+		return nil
+	}
+	comparison.NewTopic = c.advice.Today == nil
+	charts := ChartsOf(comparison)
+	charts.Source, charts.Notes, charts.Tenants = c.Source, c.Notes, review.Tenants
+	charts.PeakRate = units.Rate{} // The premise has the rate that matters.
+	name := wording.Name(s.Tenant)
+	premise := fmt.Sprintf("%s, of which %s sends %s.", units.Plural(review.Tenants, "tenant"), name, c.rate(units.Round(s.Rate, 2)).InWords())
+	if s.Factor > 1 {
+		premise = fmt.Sprintf("%s, of which %s surges to %s times its peak: %s.", units.Plural(review.Tenants, "tenant"), name,
+			units.FormatNumber(s.Factor), c.rate(units.Round(s.Rate, 2)).InWords())
+	}
+	chart := charts.Protections(name, premise, comparison.Options(comparison.Results...)...)
+	addNotes(chart, "Each protection is sized for the traffic before the surge.")
+	return chart
+}
+
+func (c *PlanCharts) lag() *document.Chart {
+	e := c.evidence
+	if e.Before == nil {
+		return nil
+	}
+	before := c.baseline(e.Hashing, false)
+	before.Run = e.Before
+	options := []Option{before}
+	if e.After != nil && (!c.isBaseline(c.best) || c.best.Poll != nil) {
+		after := c.proposal(c.best, false)
+		after.Run = e.After
+		options = append(options, after)
+	}
+	chart := c.chartsForBothKeys(false).Lag(options...)
+	switch {
+	case chart == nil:
+	case e.Replayed:
+		addNotes(chart, "The simulation replays the input.")
+	case c.advice.Window != nil:
+		addNotes(chart, "The simulation has the traffic of the worst window throughout.")
+	}
+	return chart
+}
