@@ -24,7 +24,7 @@ func SimulateView(r *SimulateResult) *document.Document {
 		Basis: fmt.Sprintf("Simulated: %s at %s, %s redelivered (--delay %s), seed %d.", units.Plural(s.Messages, "message"),
 			units.Rate{PerSecond: s.Rate}.InWords(), units.FormatLimit(s.Redelivered), s.Delay, s.Seed),
 	}
-	headline := summarizeRuns(d, r)
+	summarizeRuns(d, r)
 
 	runs, tiers := d.Table(""), d.VerboseTable("The hot tier lowers latency, and the durable tier prevents duplicates")
 	for _, run := range r.Runs {
@@ -62,13 +62,12 @@ func SimulateView(r *SimulateResult) *document.Document {
 	if s.Outage != nil || len(s.Flushes) > 0 {
 		d.Explain("Few redeliveries are under way at the start, so place a failure after the typical --delay.")
 	}
-	addChart(d, r, headline)
+	addChart(d, r)
 	return d
 }
 
-// summarizeRuns adds the summary, and returns its first line without the full stop, as the title of a chart.
-func summarizeRuns(d *document.Document, r *SimulateResult) (headline string) {
-	best := slices.MaxFunc(r.Runs, func(a, b Run) int { return cmp.Compare(a.Once, b.Once) })
+func summarizeRuns(d *document.Document, r *SimulateResult) {
+	best := bestRun(r)
 	outcomes := layout.GroupBy(r.Runs, func(run Run) [2]int64 { return [2]int64{run.Duplicated, run.Lost} })
 	var choice string
 	if len(outcomes) > 1 {
@@ -76,13 +75,16 @@ func summarizeRuns(d *document.Document, r *SimulateResult) (headline string) {
 	} else if len(r.Runs) > 1 {
 		choice = "All setups have the same outcome."
 	}
-	headline = words.Paragraph(choice, fmt.Sprintf("Of %s, the consumer duplicated %s and lost %s",
+	headline := words.Paragraph(choice, fmt.Sprintf("Of %s, the consumer duplicated %s and lost %s",
 		units.Plural(r.Scenario.Messages, "message"), units.FormatCount(best.Duplicated), units.FormatCount(best.Lost)))
 	d.Summarize("%s.", headline)
 	if best.Setup.Tiers == BothTiers && best.Late > 0 && best.Duplicated+best.Lost == 0 {
 		d.Summarize("The durable tier catches the redeliveries that arrive after the TTL.")
 	}
-	return headline
+}
+
+func bestRun(r *SimulateResult) Run {
+	return slices.MaxFunc(r.Runs, func(a, b Run) int { return cmp.Compare(a.Once, b.Once) })
 }
 
 // runName lists the settings in which the runs differ, or the tiers if there is only one run.
@@ -102,7 +104,12 @@ func runName(r *SimulateResult, s Setup) string {
 }
 
 // addChart adds the chart. With several TTLs, it has a line for each choice of the other settings.
-func addChart(d *document.Document, r *SimulateResult, title string) {
+func addChart(d *document.Document, r *SimulateResult) {
+	best, format := bestRun(r), "The best setup duplicates %s, and loses %s"
+	if len(r.Runs) == 1 {
+		format = "The consumer duplicates %s, and loses %s"
+	}
+	title := fmt.Sprintf(format, units.Plural(best.Duplicated, "message"), units.FormatCount(best.Lost))
 	lines := layout.GroupBy(r.Runs, func(run Run) Setup {
 		run.Setup.TTL = 0
 		return run.Setup

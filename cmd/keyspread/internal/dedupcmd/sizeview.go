@@ -219,8 +219,9 @@ func sizeChart(r *SizeResult, keys string) *document.Chart {
 
 func speedChart(r *SizeResult) *document.Chart {
 	c := &document.Chart{
-		Name: "dedup-rate", Title: describeSpeed(r), X: layout.LogAxis("records", units.KindRate),
-		Subtitle: "Measured. Each line joins the rates with 1 and with 16 threads, and the dot is the higher one.",
+		Name: "dedup-rate", X: layout.LogAxis("records", units.KindRate),
+		Subtitle: fmt.Sprintf("Measured %s, against the %s that the topic needs.", r.measuredWhere(), units.Rate{PerSecond: r.Parameters.Rate}.InWords()),
+		Notes:    []string{"Each line joins the rates with 1 and with 16 threads, and the dot is the higher one."},
 	}
 	for _, s := range r.Stores {
 		low, high := min(s.OneCaller, s.SixteenCallers), max(s.OneCaller, s.SixteenCallers)
@@ -229,6 +230,11 @@ func speedChart(r *SizeResult) *document.Chart {
 		}
 	}
 	slices.SortStableFunc(c.Dots, func(a, b document.Dot) int { return cmp.Compare(b.Value, a.Value) })
+	if c.Dots == nil {
+		return nil
+	}
+	slowest, fastest := c.Dots[len(c.Dots)-1].Value, c.Dots[0].Value
+	c.Title = fmt.Sprintf("The stores handle from %s to %s", units.FormatNumber(slowest), units.Rate{PerSecond: fastest}.InWords())
 	return c
 }
 
