@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
@@ -441,4 +442,29 @@ func GrowthFindings(client *partition.Client, consumer *clientlib.Library, from,
 // hasTopics reports whether the client's system leaves existing records in place after a resize.
 func hasTopics(client *partition.Client) bool {
 	return client.System == "Kafka" || client.System == "Pulsar"
+}
+
+// Resizes returns the share of the keys that move if a topic grows to each larger count up to last, with unchanged producers.
+// It is quick enough for a chart of many counts: for very many keys, a share comes from a sample, unless its count is one of the
+// first multiples of today's. The result is nil if the client hashes no key. The errors are those of [SweepChurn].
+func Resizes(ctx context.Context, t *traffic.Traffic, today partition.Topic, last int) (_ []metrics.Resize, err error) {
+	defer fault.Recover(&err)
+	c, err := newChurner(t, partition.Change{From: today, To: today.Resized(last)}, ChurnOptions{})
+	if err != nil {
+		return nil, err
+	}
+	asNamed := func(int) *naming.Namings { return nil }
+	resizes := naming.Resizes(c.load(), naming.Growth{From: today.Partitions, Last: last, Namings: asNamed})
+	for multiple := 2; multiple <= naming.Multiples; multiple++ {
+		to := multiple * today.Partitions
+		if resizes == nil || to > last {
+			break
+		}
+		moves, err := Churns(ctx, t, partition.Change{From: today, To: today}, []int{to}, ChurnOptions{})
+		if err != nil || moves[0].KeysMovedShare == nil {
+			return nil, err
+		}
+		resizes[to-today.Partitions-1].KeysMovedShare = *moves[0].KeysMovedShare // For generated keys, a mean over their names.
+	}
+	return resizes, nil
 }

@@ -73,6 +73,7 @@ func defineChurn(r *runner) action {
 		o.StatedLag = r.isSet("lag")
 		o.Mean = r.meanRate()
 		o.Format = r.out.Format
+		o.Charts = r.out.IsImage() || r.out.Figures != "" || r.out.Format == document.HTML
 		o.Source = r.source
 		o.ConsumerClient = r.consumerClient()
 		if slices.Contains(r.args, "") { // An unset shell variable must not select even keys.

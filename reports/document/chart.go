@@ -10,7 +10,7 @@ import (
 // A Chart is the data of a figure. Set exactly one of LoadPanels, Timeline, Lines, Marks, Loads, Bars, Dots, HeatMap,
 // Table, Grid and Panels. Lines can also have Marks, Levels and Cursors.
 type Chart struct {
-	// Name identifies the chart, and is the base of its file name, such as "spread-java-12".
+	// Name identifies the chart, and is the base of its file name, such as "load".
 	Name string
 	// Title states the finding. Subtitle says what is shown, and whether it is simulated or measured.
 	Title, Subtitle string

@@ -29,7 +29,7 @@ func View(flags remedy.Flags, result *Result) *document.Document {
 	balance.Summarize(d, results)
 	if r.Imbalance != nil {
 		balance.AddLoadTable(d, r)
-		d.AddChart(balance.Chart(r))
+		d.Charts = reports.Spread(r)
 	}
 	summarizeProducer(d, p)
 	t := d.Table("")

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
@@ -18,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -37,6 +39,7 @@ type ChurnRequest struct {
 	StatedLag  bool        // Effects.Lag is given, even if it is 0
 
 	Format document.Format // of the output
+	Charts bool            // the output has charts
 }
 
 // ChurnResults is the JSON output of the churn command. It has changes, a sweep or both.
@@ -53,6 +56,9 @@ type ChurnResults struct {
 	Compacted, Joined bool          `json:"-"`
 	Generated         bool          `json:"-"` // the input describes the keys
 	Brief             bool          `json:"-"` // the steps do not fit the screen
+
+	// Resizes are for the chart of all larger counts. They are nil without charts, and unless only the count of one topic grows.
+	Resizes []metrics.Resize `json:"-"`
 
 	Consumer *clientlib.Library `json:"-"` // nil if the consumers use the library of the producers
 
@@ -190,8 +196,22 @@ func (o *ChurnRequest) compare(
 	if err == nil && o.Sweep > 0 {
 		results.Sweep, err = placement.SweepChurn(ctx, in.Traffic, change, options)
 	}
+	onlyGrows := from == to && !slices.ContainsFunc(counts, func(n int) bool { return n <= o.From })
+	if err == nil && o.Charts && onlyGrows && len(o.Current.Clients) <= 1 {
+		last := slices.Max(append([]int{o.Sweep, lastCharted(change.From)}, counts...))
+		results.Resizes, err = placement.Resizes(ctx, in.Traffic, change.From, last)
+	}
 	if err != nil && ctx.Err() == nil {
 		return fmt.Errorf("%s: %w; choose another key encoding", in.Name, err)
 	}
 	return err
+}
+
+// lastCharted returns the count up to which the chart looks, as far as the client allows that.
+func lastCharted(today partition.Topic) int {
+	last := min(reports.ChurnMultiples*today.Partitions, placement.MaxPartitions)
+	for last > today.Partitions && today.Client.Allows(last) != nil {
+		last--
+	}
+	return last
 }

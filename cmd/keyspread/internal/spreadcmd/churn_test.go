@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/figures"
 )
 
 func runChurn(t *testing.T, o ChurnRequest) (*ChurnResults, error) {
@@ -93,11 +94,29 @@ func TestManyChangesArePoints(t *testing.T) {
 	for changes, dots := range map[int]int{20: 20, 21: 0} {
 		results, err := runChurn(t, ChurnRequest{From: 2, To: counts(3, 2+changes)})
 		assert.NilError(t, err)
-		c := results.comparisonChart()
+		c := results.comparisonChart("")
 		assert.Equal(t, len(c.Dots), dots)
 		if dots == 0 {
 			cmdtest.Golden(t, "churn-points", cmdtest.Dump(c)+"\n")
 		}
+	}
+}
+
+func TestOneChangeHasTheChartOfAllCounts(t *testing.T) {
+	results, err := runChurn(t, ChurnRequest{From: 4, To: []int{6}, Charts: true})
+	assert.NilError(t, err)
+	charts := ChurnView(remedy.All, results).Charts
+	assert.Assert(t, len(charts) == 2 && charts[0].Name == "churn" && charts[1].HeatMap != nil)
+	points := charts[0].Lines[0].Points
+	assert.Equal(t, points[1], document.Point{X: 6, Y: *results.Changes[0].KeysMovedShare})
+	assert.Equal(t, points[len(points)-1].X, 16.0)
+
+	doubled, err := runChurn(t, ChurnRequest{From: 4, To: []int{8}})
+	assert.NilError(t, err)
+	assert.Equal(t, points[3], document.Point{X: 8, Y: *doubled.Changes[0].KeysMovedShare})
+	assert.Check(t, doubled.Resizes == nil, "only a chart needs the other counts")
+	for _, chart := range charts {
+		assert.NilError(t, figures.Check(chart))
 	}
 }
 

@@ -49,8 +49,7 @@ func ChurnView(flags remedy.Flags, s *ChurnResults) *document.Document {
 		d.Note("The keys are generated, so these are averages. If one of your real keys is hot, the churn depends on " +
 			"whether that key moves.")
 	}
-	if c := s.comparisonChart(); c != nil {
-		c.Subtitle = d.Basis
+	if c := s.mainChart(d.Basis); c != nil {
 		d.Charts = slices.Insert(d.Charts, 0, c)
 	}
 	s.addSteps(d)

@@ -233,7 +233,7 @@ func TestWhichResultsGetAWindow(t *testing.T) {
 		assert.Check(t, strings.Contains(stderr.String(), c.remark), "%+v: %s", c, stderr)
 		assert.Check(t, c.remark != "" || stderr.Len() == 0, stderr.String())
 		if c.path == "burst.csv" { // Many counts share one chart.
-			assert.Equal(t, len(SpreadView(remedy.All, got).Charts), map[int]int{1: 1, 16: 16, 17: 1}[c.counts])
+			assert.Equal(t, len(SpreadView(remedy.All, got).Charts), map[int]int{1: 1, 16: 4, 17: 1}[c.counts])
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -41,7 +42,7 @@ func SpreadView(flags remedy.Flags, s *SpreadResults) *document.Document {
 	if balance.OneInput(results) {
 		d.Title = title(d.Title, results[0].Input)
 	}
-	headline := balance.Summarize(d, results)
+	balance.Summarize(d, results)
 	switch {
 	case s.LoadsOmitted:
 		sweepTable(d, results)
@@ -64,13 +65,14 @@ func SpreadView(flags remedy.Flags, s *SpreadResults) *document.Document {
 	counts := layout.GroupBy(results, func(r *placement.Balance) int { return r.Partitions })
 	manyCounts := s.LoadsOmitted || len(counts) > chartedCounts
 	if manyCounts {
-		d.AddChart(imbalanceChart(results, headline))
+		d.AddChart(imbalanceChart(results))
+	} else {
+		d.Charts = reports.Spread(results...)
 	}
 	for _, r := range results {
 		d.Benchmarks = append(d.Benchmarks, spreadBenchmark(r))
 		if r.Imbalance != nil && !manyCounts {
 			balance.AddLoadTable(d, r)
-			d.AddChart(balance.Chart(r))
 		}
 	}
 	return d
@@ -191,23 +193,29 @@ func spreadBenchmark(r *placement.Balance) document.Benchmark {
 	return b
 }
 
-func imbalanceChart(results []*placement.Balance, title string) *document.Chart {
+func imbalanceChart(results []*placement.Balance) *document.Chart {
 	c := &document.Chart{
 		Name:     "imbalance" + balance.WeightSuffix(results[0].By),
-		Title:    title,
 		Subtitle: balance.Subtitle(results),
 		X:        layout.LogAxis(results[0].Unit+"s", units.KindCount),
 		Y:        layout.LogAxis("imbalance in "+string(results[0].By), units.KindRatio),
 	}
 	c.X.Singular = results[0].Unit
+	var imbalances []float64
 	for _, r := range results {
 		if r.Imbalance != nil {
+			imbalances = append(imbalances, *r.Imbalance)
 			c.AddPoint(cmp.Or(r.Topic, r.Client), float64(r.Partitions), *r.Imbalance)
 		}
 		if r.Floor != nil && r.Client == results[0].Client {
 			c.AddPoint("lower bound from the largest key", float64(r.Partitions), max(1, *r.Floor)).Reference = true
 		}
 	}
+	if imbalances == nil {
+		return nil
+	}
+	c.Title = fmt.Sprintf("The busiest %s gets from %s to %s an even share of the %s", results[0].Unit,
+		units.FormatRatio(slices.Min(imbalances)), units.FormatRatio(slices.Max(imbalances)), results[0].By)
 	return c
 }
 

@@ -98,13 +98,6 @@ func LoadUnit(by placement.Weight) units.Kind {
 	return units.KindCount
 }
 
-func loadAxis(by placement.Weight) document.Axis {
-	if by == placement.Bytes {
-		return document.Axis{Label: "bytes", Singular: "byte", Unit: units.KindBytes}
-	}
-	return document.CountAxis("record")
-}
-
 // Load says which period the results are for.
 func Load(results []*placement.Balance) words.Load {
 	switch {
@@ -262,33 +255,4 @@ func WeightSuffix(by placement.Weight) string {
 		return ""
 	}
 	return "-" + string(by)
-}
-
-// Chart has a bar for each partition, in which the hot key stands out. The result must have an imbalance.
-func Chart(r *placement.Balance) *document.Chart {
-	bars := new(document.Bars)
-	for _, l := range r.Load {
-		bars.Values = append(bars.Values, float64(r.Of(l.Records, l.Bytes)))
-	}
-	keys := r.TopKeys
-	if r.HasHotKey() && r.HotKey.Partition != nil { // The summary blames this key, which need not be the largest.
-		keys = []placement.TopKey{r.HotKey.TopKey}
-	}
-	for _, k := range keys {
-		if k.Partition != nil {
-			bars.Highlight = fmt.Sprintf("%s (%s)", wording.TheKey(k.Key), units.FormatPercent(k.Share))
-			bars.Highlighted = make([]float64, len(bars.Values))
-			bars.Highlighted[*k.Partition] = float64(r.Of(k.Records, k.Bytes))
-			break
-		}
-	}
-	return &document.Chart{
-		Name: "spread-" + cmp.Or(r.Topic, fmt.Sprintf("%s/%d", r.Client, r.Partitions)) + WeightSuffix(r.By),
-		Title: fmt.Sprintf("The busiest of %s has %s the mean %s (%s)", units.Plural(r.Partitions, r.Unit),
-			units.FormatRatio(*r.Imbalance), loadName(r.By), cmp.Or(r.Topic, r.Client)),
-		Subtitle: Subtitle([]*placement.Balance{r}),
-		X:        layout.Axis(r.Unit, units.KindCount),
-		Y:        loadAxis(r.By),
-		Bars:     []*document.Bars{bars},
-	}
 }

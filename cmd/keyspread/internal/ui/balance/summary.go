@@ -15,20 +15,17 @@ import (
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// Summarize adds the answer to a document: how uneven the results are, and why. It returns the first sentence without its
-// full stop, which suits the title of a chart.
-func Summarize(d *document.Document, results []*placement.Balance) (headline string) {
+// Summarize adds the answer to a document: how uneven the results are, and why.
+func Summarize(d *document.Document, results []*placement.Balance) {
 	placed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.Imbalance == nil })
 	switch {
 	case len(placed) == 0:
-		headline = "The balance is unknown, because the input has no load that the client accepts"
-		d.Summarize("%s.", headline)
+		d.Summarize("The balance is unknown, because the input has no load that the client accepts.")
 	case len(results) == 1 && !placed[0].Compact():
-		headline = summarizeOne(d, placed[0])
+		summarizeOne(d, placed[0])
 	default:
-		headline = summarizeSeveral(d, placed, namer(results))
+		summarizeSeveral(d, placed, namer(results))
 	}
-	return headline
 }
 
 // namer returns the shortest way to tell the results apart.
@@ -39,9 +36,9 @@ func namer(results []*placement.Balance) func(*placement.Balance) string {
 	return Name
 }
 
-func summarizeOne(d *document.Document, r *placement.Balance) (headline string) {
+func summarizeOne(d *document.Document, r *placement.Balance) {
 	ratio, load := units.FormatRatio(*r.Imbalance), loadName(r.By)
-	headline = fmt.Sprintf("%s %d is the busiest of %s, with %s the mean %s", wording.Capitalise(r.Unit),
+	headline := fmt.Sprintf("%s %d is the busiest of %s, with %s the mean %s", wording.Capitalise(r.Unit),
 		BusiestFirst(r)[0].Partition,
 		units.FormatCount(int64(r.Partitions)), ratio, load)
 	if r.Intervals != nil || *r.Imbalance == 1 { // No partition in particular is the busiest.
@@ -64,13 +61,12 @@ func summarizeOne(d *document.Document, r *placement.Balance) (headline string) 
 		d.Explain("The chi-squared test of the %s on each %s gives %s. Below %g, chance does not explain their differences.",
 			r.Counted, r.Unit, pValue(*r.PValue), placement.Significance)
 	}
-	return headline
 }
 
 // summarizeSeveral needs results that all have an imbalance.
-func summarizeSeveral(d *document.Document, results []*placement.Balance, name func(*placement.Balance) string) (headline string) {
+func summarizeSeveral(d *document.Document, results []*placement.Balance, name func(*placement.Balance) string) {
 	best, worst := slices.MinFunc(results, ByImbalance), slices.MaxFunc(results, ByImbalance)
-	headline = fmt.Sprintf("The busiest %s has from %s the mean %s (%s) to %s (%s)", best.Unit,
+	headline := fmt.Sprintf("The busiest %s has from %s the mean %s (%s) to %s (%s)", best.Unit,
 		units.FormatRatio(*best.Imbalance), loadName(best.By), name(best), units.FormatRatio(*worst.Imbalance), name(worst))
 	if best == worst {
 		headline = fmt.Sprintf("The busiest %s has %s the mean %s in each case", best.Unit, units.FormatRatio(*best.Imbalance),
@@ -102,7 +98,6 @@ func summarizeSeveral(d *document.Document, results []*placement.Balance, name f
 		d.Summarize("In the busiest %s, a %s has up to %s the mean load at the topic's peak (%s).", windowName(w), worst.Unit,
 			units.FormatRatio(w.Imbalance), name(worst))
 	}
-	return headline
 }
 
 // windowName returns a noun such as "60 s (from 2026-01-05T12:08:00Z)". Generated traffic has no times.

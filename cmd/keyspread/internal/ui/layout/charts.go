@@ -1,8 +1,6 @@
 package layout
 
 import (
-	"fmt"
-
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
@@ -17,26 +15,6 @@ func Axis(label string, unit units.Kind) document.Axis {
 // LogAxis returns a logarithmic axis, which says so.
 func LogAxis(label string, unit units.Kind) document.Axis {
 	return document.Axis{Label: label, Remark: "log scale", Unit: unit, Log: true}
-}
-
-// NewChurnChart draws the share of the keys that move, against every count above from. It marks the multiples.
-func NewChurnChart(from int, points []document.Point) *document.Chart {
-	c := &document.Chart{
-		Name: "churn", Lines: []document.Line{{Name: fmt.Sprintf("from %d to any count", from), Points: points}},
-		X: Axis("new partition count", units.KindCount), Y: Axis("keys that change their partition", units.KindShare),
-	}
-	for _, p := range points {
-		if int(p.X)%from != 0 {
-			continue
-		}
-		multiples := c.AddPoint(fmt.Sprintf("to a multiple of %d", from), p.X, p.Y)
-		multiples.Join, multiples.Tone = document.Unjoined, document.Fine
-		if int(p.X) <= 4*from { // Further multiples differ little, and their labels would hide the curve.
-			name := fmt.Sprintf("%.0f: %s", p.X, units.FormatPercent(p.Y))
-			c.Marks = append(c.Marks, document.Mark{Name: name, Point: p, Tone: document.Fine})
-		}
-	}
-	return c
 }
 
 // NewTenantChart returns a chart for [AddTenantLatency].
