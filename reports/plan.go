@@ -183,6 +183,8 @@ func (c *PlanCharts) option(p *plan.Proposal, writes bool) Option {
 	a, noun := c.advice, ChoiceNoun(p.Choice)
 	if p.Choice == plan.Today && c.hasHorizon() { // The figures are not today's.
 		noun = "no change"
+	} else if p.Choice == plan.Partitions && a.Today != nil { // Today's topic has key hashing too.
+		noun = "a larger topic"
 	}
 	o := Option{
 		Name: wording.Capitalise(noun), Noun: noun, Colour: colourOfChoice(cmp.Or(p.Remedy(), p.Choice)), Chosen: p == c.best && p.Feasible,

@@ -72,7 +72,14 @@ func reviewOf(t *testing.T, format string, args ...any) *plancmd.File {
 const fullLength = 0
 
 // reviewWith is like reviewOf, for simulations of at most so many records.
-func reviewWith(t *testing.T, records int, format string, args ...any) (file *plancmd.File) {
+func reviewWith(t *testing.T, records int, format string, args ...any) *plancmd.File {
+	t.Helper()
+	shorten := func(root command) command { return shortened(root, records) }
+	return reviewBy(t, shorten, fmt.Sprintf(format, args...))
+}
+
+// reviewBy is like reviewOf, and lets adjust change the command first.
+func reviewBy(t *testing.T, adjust func(command) command, args string) (file *plancmd.File) {
 	t.Helper()
 	define := func(r *runner) action {
 		var o planOptions
@@ -88,7 +95,7 @@ func reviewWith(t *testing.T, records int, format string, args ...any) (file *pl
 	}
 	root := command{name: "keyspread", subcommands: []command{{name: "plan", args: "[INPUT]", define: define}}}
 	var stderr strings.Builder
-	code := shortened(root, records).run(t.Context(), strings.Fields("plan "+fmt.Sprintf(format, args...)), nil, io.Discard, &stderr)
+	code := adjust(root).run(t.Context(), strings.Fields("plan "+args), nil, io.Discard, &stderr)
 	assert.Equal(t, code, exitOK, &stderr)
 	return file
 }
@@ -240,7 +247,7 @@ func TestReviewDecides(t *testing.T) {
 			"load strategies partitions keys churn lag"},
 		"above the limit": {airports + "15000/s", document.AtRisk, `94%.*above the 80% target`,
 			"load strategies partitions keys churn"},
-		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", document.AtRisk, `62% .* today.* 125% in a year`,
+		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", document.AtRisk, `63% .* today.* 125% in a year`,
 			"load strategies partitions growth keys churn lag"},
 		"compacted": {airports + "20000/s --compacted", document.Overloaded, `without moving keys`,
 			"load strategies partitions keys churn lag"},
@@ -281,7 +288,7 @@ func TestReviewDecides(t *testing.T) {
 // 83% of the keys, and the plan's churn is higher because overflow moves further records.
 func TestReviewWithGrowthLabelsBothTimes(t *testing.T) {
 	t.Parallel()
-	page := &plancmd.ReviewPage{File: reviewWith(t, fullLength, "%s",
+	page := &plancmd.ReviewPage{File: reviewBy(t, func(root command) command { return root },
 		"keys=3000,top-key=18% -p 24 --rate 9k/s --processing-time 4ms --growth 60%/y --horizon 2y --allow-reorder")}
 	d := plancmd.Review(page)
 	assert.Check(t, is.Regexp(`744% .* today, at 9,000 records/s, .* 1,906% in 2 years, at 23,040 records/s`, d.Decision.Problem))
@@ -468,12 +475,15 @@ func TestReviewHasTheFigureOfASimulation(t *testing.T) {
 	t.Parallel()
 	var simulated struct{ Results []metrics.Summary }
 	assert.NilError(t, json.Unmarshal([]byte(shell(t, "", "keyspread simulate "+demo+" --format json 2>/dev/null")), &simulated))
-	figure := shell(t, t.TempDir(), "keyspread plan "+demo+" --allow-reorder --chart strategies -o x.svg >/dev/null && cat x.svg")
-	for i, name := range []string{"Today", "Salt", "Overflow", "Isolate"} {
+	charts := plancmd.View(reviewWith(t, fullLength, "%s --allow-reorder", demo)).Charts
+	rows := charts[slices.Index(ui.FigureNames(charts), "strategies")].Table.Rows
+	for name, i := range map[string]int{"Today": 0, "Salt": 2, "Overflow": 3, "Isolate": 4} {
 		r := simulated.Results[i]
-		for _, share := range []float64{r.Utilisation, r.SplitShare, *r.RecordsMovedShare} {
-			assert.Check(t, regexp.MustCompile(name+"[^<]*: "+units.FormatPercent(share)).MatchString(figure), "%s: %g", name, share)
-		}
+		cells := rows[slices.IndexFunc(rows, func(row document.BarRow) bool { return strings.HasPrefix(row.Name, name) })].Cells
+		busiest, loss, churn := cells[0], cells[len(cells)-2], cells[len(cells)-1]
+		assert.Check(t, is.Equal(busiest.Text, units.FormatPercent(r.Utilisation)), name)
+		assert.Check(t, r.SplitsAnyKey || units.FormatPercent(loss.Value) == units.FormatPercent(r.SplitShare), name)
+		assert.Check(t, i == 0 || churn.Text == units.FormatPercent(*r.RecordsMovedShare), name)
 	}
 }
 

@@ -101,8 +101,8 @@ func (v decision) status() (document.Tone, string) {
 	}
 	switch {
 	case v.WritesDecide(p):
-		return overload(p.Written()), words.Paragraph(load, fmt.Sprintf("One partition gets %s of the %s that it accepts%s.",
-			units.FormatUtilisation(p.Written(), v.Demand.Utilisation), v.partitionRate(), v.later()))
+		return overload(p.Written()), words.Paragraph(fmt.Sprintf("One partition gets %s of the %s that it accepts%s.",
+			units.FormatUtilisation(p.Written(), v.Demand.Utilisation), v.partitionRate(), v.later()), load)
 	case v.Find(p.Choice).LetsBurstsWait() && backlog == "":
 		return document.Fine, words.Paragraph(load, "That is only in bursts, which drain within the latency target.")
 	case v.toneOf(p) == document.Overloaded:
