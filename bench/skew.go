@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -14,8 +13,10 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
+	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 // This file asks what happens if the largest key or tenant has another share of the same traffic.
@@ -352,8 +353,9 @@ func (m *skewModel) scaled(kind senderKind, index int, factor float64) (*Experim
 		return nil, fmt.Errorf("%w: each key lasts only for a session or a time bucket", ErrCannotScale)
 	}
 	names := m.namesOf(kind, index)
-	isHot := func(h traffic.HotKey) bool { return slices.Contains(names, h.Key) }
-	isTrend := func(name string) bool { return strings.HasPrefix(name, "trend-") }
+	isHot := func(h traffic.HotKey) bool {
+		return slices.ContainsFunc(names, partition.KeyName(h.Key).Equal) || slices.ContainsFunc(names, partition.TenantName(h.Key).Equal)
+	}
 	switch {
 	case slices.ContainsFunc(t.Hot, isHot):
 		t.Hot = slices.Clone(t.Hot)
@@ -362,7 +364,7 @@ func (m *skewModel) scaled(kind senderKind, index int, factor float64) (*Experim
 				t.Hot[i].Rate *= factor
 			}
 		}
-	case t.Trends != traffic.Trends{} && slices.ContainsFunc(names, isTrend): // All trends have one rate.
+	case t.Trends != traffic.Trends{} && m.hasSteps(kind, index): // All trends have one rate.
 		t.Trends.Rate *= factor
 	default:
 		if err := m.scaleTop(&t, kind, factor); err != nil {
@@ -372,21 +374,32 @@ func (m *skewModel) scaled(kind senderKind, index int, factor float64) (*Experim
 	return &e, impossibleShare(e.opens())
 }
 
+// hasSteps reports whether a key, or any key of a tenant, is among the hot keys and the trends of a stream.
+func (m *skewModel) hasSteps(kind senderKind, index int) bool {
+	return slices.ContainsFunc(m.stream.rates.Windows, func(w hotkeys.Window) bool {
+		if kind == ofKey {
+			return int(w.Key) == index
+		}
+		tenant, owned := m.stream.TenantOf(int(w.Key))
+		return owned && int(tenant) == index
+	})
+}
+
 // namesOf returns the names under which a key or a tenant of a stream can be hot. A tenant also has those of its hot keys.
-func (m *skewModel) namesOf(kind senderKind, index int) (names []string) {
+func (m *skewModel) namesOf(kind senderKind, index int) (names []partition.Name) {
 	s := m.stream
 	if kind == ofKey {
 		if index != m.load.Null {
-			names = append(names, s.keys.Name(index, s.encoding).Reveal())
+			names = append(names, s.keys.Name(index, s.encoding))
 		}
 		return names
 	}
 	for _, w := range s.rates.Windows {
 		if tenant, owned := s.TenantOf(int(w.Key)); owned && int(tenant) == index {
-			names = append(names, s.keys.Name(int(w.Key), s.encoding).Reveal())
+			names = append(names, s.keys.Name(int(w.Key), s.encoding))
 		}
 	}
-	return append(names, s.tenants.Names[index])
+	return append(names, partition.TenantName(s.tenants.Names[index]))
 }
 
 // scaleTop lets the largest user or tenant of synthetic traffic send so many times as much. The others keep their total.
