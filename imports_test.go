@@ -367,3 +367,14 @@ func TestMapsNameEveryPackage(t *testing.T) {
 		}
 	}
 }
+
+// A program that prints a table or saves a chart needs neither Prometheus nor protobuf.
+func TestReportsNeedNoPrometheus(t *testing.T) {
+	out, err := exec.Command("go", "list", "-deps", "./reports").Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	if found := regexp.MustCompile(`\S*(prometheus|protobuf)\S*`).Find(out); found != nil {
+		t.Errorf("package reports depends on %s", found)
+	}
+}

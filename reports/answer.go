@@ -10,46 +10,30 @@ import (
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// An Answer has the first lines of a comparison. They choose no winner, because a choice has to weigh effort and risk, and only
-// package plan does that.
-type Answer struct {
-	Sentences []string // for [document.Document.Summary]
-	Title     string   // the main ones, without a final full stop, for a chart
-	Stated    []*Row   // the rows that the sentences name
-}
-
-// Answer says how loaded the consumers are today, why, and which rows meet the target. If the run adds partitions, it says
-// what each way of doing so reorders and loses.
-func (c *Comparison) Answer() Answer {
-	a := Answer{Stated: slices.Clone(c.Today())}
+// Answer returns the first sentences of a comparison, for [document.Document.Summary]. They say how loaded the consumers are
+// today, why, and which rows meet the target. If the run adds partitions, they say what each way of doing so reorders and loses.
+// They choose no winner, because a choice has to weigh effort and risk, and only package plan does that.
+func (c *Comparison) Answer() (sentences []string) {
 	if !c.OnlyMigrations() {
-		c.answerLoad(&a)
+		sentences = c.answerLoad()
 	}
 	if c.Grows() {
-		c.answerGrowth(&a)
+		sentences = append(sentences, c.answerGrowth()...)
 	}
-	a.Sentences = distinct(append(a.Sentences, c.harms()...))
-	a.Title = strings.TrimSuffix(a.Title, ".")
-	return a
+	return distinct(append(sentences, c.harms()...))
 }
 
-func (c *Comparison) answerLoad(a *Answer) {
+func (c *Comparison) answerLoad() []string {
 	today := c.Today()
-	a.Title = c.load(today)
 	causes := append(c.causes(today), c.blame(today))
 	if every(today, (*Row).holds) || len(c.Results) == 1 {
-		a.Sentences = append([]string{a.Title, c.orderOf(today)}, causes...)
-		return
+		return append([]string{c.load(today), c.orderOf(today)}, causes...)
 	}
-	a.Sentences = append([]string{a.Title}, causes...)
-	verdicts := c.verdicts()
-	for _, v := range verdicts {
-		a.Sentences = append(a.Sentences, v.sentences()...)
-		a.Stated = append(a.Stated, where(v.stated(), func(r *Row) bool { return !slices.Contains(a.Stated, r) })...)
+	sentences := append([]string{c.load(today)}, causes...)
+	for _, v := range c.verdicts() {
+		sentences = append(sentences, v.sentences()...)
 	}
-	if len(verdicts) == 1 { // A title has no room for a sentence about each value of a sweep.
-		a.Title += " " + verdicts[0].title()
-	}
+	return sentences
 }
 
 // load says how loaded some rows are.
@@ -218,21 +202,6 @@ func (v verdict) onlyWithHindsight() string {
 		return ""
 	}
 	return fmt.Sprintf("With %s, the target is met only if the hot keys are known in advance.", v.nouns(passedOver))
-}
-
-// stated returns the rows that the sentences name. If an overload cannot be removed, the question is whom it delays.
-func (v verdict) stated() []*Row {
-	if len(v.holding) > 0 {
-		return v.holding
-	}
-	return v.containing(v.rows)
-}
-
-func (v verdict) title() string {
-	if len(v.holding) > 0 || len(v.containing(v.rows)) == 0 {
-		return v.main()
-	}
-	return strings.TrimSpace(v.containment(v.rows, v.situations) + " " + v.spreading(v.rows, v.situations))
 }
 
 // main must say why it passes over a row whose busiest consumer the table shows within the target.

@@ -184,37 +184,36 @@ func (c *Charts) loadTitle(options []Option) string {
 		return c.stateOf(first)
 	}
 	best := c.best(others)
-	name, after := capitalise(best.Noun), c.percent(best.Utilisation)
+	after := c.percent(best.Utilisation)
 	containing := containing(options)
+	withCost := func(template string) string { // A long name can leave no room for the cost, which the table below has too.
+		return firstThatFits(
+			fmt.Sprintf(template, best.Noun, c.worker(), before, after),
+			fmt.Sprintf("With %s, the busiest %s goes from %s to %s", best.Noun, c.worker(), before, after),
+			c.stateOf(first))
+	}
 	switch {
 	case best.Utilisation > 1 && len(containing) > 0:
 		return firstThatFits(
 			fmt.Sprintf("The overload remains, but with %s it delays no other %s", nounsOf(containing, "or"), delayedNoun(options)),
 			fmt.Sprintf("The overload remains, but with %s it delays no other %s", containing[0].Noun, delayedNoun(options)))
 	case best.Utilisation >= first.Utilisation && !best.Chosen || after == before:
-		return firstThatFits(
-			fmt.Sprintf("With %s, the busiest %s is at %s, and no option does better", first.Noun, c.worker(), before),
-			c.stateOf(first))
+		return c.stateOf(first)
 	case best.Utilisation > 1:
-		return firstThatFits(
-			fmt.Sprintf("%s takes the busiest %s from %s to %s, which is still an overload", name, c.worker(), before, after),
-			fmt.Sprintf("Every option overloads a %s: the best goes from %s to %s", c.worker(), before, after))
-	}
-	plain := fmt.Sprintf("%s takes the busiest %s from %s to %s", name, c.worker(), before, after)
-	switch {
+		return withCost("With %s, the busiest %s goes from %s to %s, and is still overloaded")
 	case best.Hindsight:
-		return firstThatFits(fmt.Sprintf("If the hot keys are known, %s takes the busiest %s from %s to %s", best.Noun, c.worker(), before, after), plain)
+		return withCost("Given the hot keys, %s would take the busiest %s from %s to %s")
 	case best.HeldBack > 0:
-		return firstThatFits(fmt.Sprintf("%s takes the busiest %s from %s to %s by holding records back", name, c.worker(), before, after), plain)
+		return withCost("With %s, the busiest %s goes from %s to %s, but records are held back")
 	case len(containing) > 0:
 		return firstThatFits(
-			fmt.Sprintf("%s cuts the highest load from %s to %s, and %s protects the other %ss", name, before, after, containing[0].Noun,
-				delayedNoun(options)),
-			plain)
+			fmt.Sprintf("With %s, the highest load falls from %s to %s; with %s, no other %s waits", best.Noun, before, after,
+				containing[0].Noun, delayedNoun(options)),
+			withCost("With %s, the busiest %s goes from %s to %s"))
 	case !best.keepsOrder():
-		return firstThatFits(fmt.Sprintf("%s takes the busiest %s from %s to %s, at the cost of order", name, c.worker(), before, after), plain)
+		return withCost("With %s, the busiest %s goes from %s to %s, at the cost of order")
 	}
-	return plain
+	return withCost("With %s, the busiest %s goes from %s to %s")
 }
 
 // stateOf is a title about one option.

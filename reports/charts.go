@@ -269,6 +269,9 @@ func (c *Charts) topic(options ...Option) string {
 		return ""
 	}
 	o := options[0]
+	if o.Changes != "" {
+		return o.Changes + "."
+	}
 	return fmt.Sprintf("%s%s, %s.", units.Plural(o.Partitions, "partition"), c.assumed(finding.Partitions), o.group())
 }
 
@@ -346,7 +349,7 @@ func groupsBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 func byUtilisation(a, b Option) int { return cmp.Compare(a.Utilisation, b.Utilisation) }
 
 // maxTitle is the number of characters that fit one line of a slide.
-const maxTitle = 88
+const maxTitle = 92
 
 // firstThatFits returns the first of some titles that fits one line, or else the last.
 func firstThatFits(titles ...string) string {

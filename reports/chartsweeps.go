@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // This file has the charts in which one setting varies: partitions, salts, skew and any other sweep.
@@ -140,6 +141,9 @@ func (c *Charts) Partitions(marks []document.Mark, options ...Option) *document.
 	plot := c.balance(doubling(document.CountAxis("partition"), points), curves)
 	even := first.line("if the load were even", func(o Option) float64 { return o.Even })
 	even.Reference, even.Colour = true, 0
+	if c.groupDecides(first) {
+		even.Name += ": " + c.percent(first.last().Even)
+	}
 	chart.X, chart.Y, chart.Limit, chart.Lines, chart.Cursors = plot.X, plot.Y, plot.Limit, append(plot.Lines, even), marks
 	if c.keyDecides(first) {
 		floor := document.Point{X: first[0].X, Y: c.LargestKeys[0].Utilisation}
@@ -178,6 +182,13 @@ func (c *Charts) groupAlong(points curve) string {
 	return "Each partition has its own consumer."
 }
 
+// groupDecides reports whether a group of a fixed size is too small for the target, and is a larger problem than any key.
+func (c *Charts) groupDecides(points curve) bool {
+	last := points.last()
+	keyIsWorse := c.keyDecides(points) && c.LargestKeys[0].Utilisation > last.Even
+	return last.Even > c.target() && last.Consumers < last.Partitions && !keyIsWorse
+}
+
 // keyDecides reports whether the largest key alone keeps a curve above the target, on any count.
 func (c *Charts) keyDecides(points curve) bool {
 	tooLarge := len(c.LargestKeys) > 0 && c.LargestKeys[0].Utilisation > c.target()
@@ -186,7 +197,6 @@ func (c *Charts) keyDecides(points curve) bool {
 
 func (c *Charts) partitionsTitle(points curve) string {
 	last := points.last()
-	name := capitalise(last.Noun)
 	// A larger count that misses the target would make a smaller one look like luck, which it is.
 	enough := len(points)
 	for enough > 0 && points[enough-1].meets(c.target()) {
@@ -196,22 +206,26 @@ func (c *Charts) partitionsTitle(points curve) string {
 	if last.Threads > 1 {
 		worker = "a thread"
 	}
-	switch {
-	case enough < len(points) && points[enough].Range[1] > c.target():
-		return fmt.Sprintf("%s meets %s with %s, unless the keys hash badly", name, c.theTarget(),
-			units.Plural(points[enough].Partitions, "partition"))
-	case enough == 0:
-		return fmt.Sprintf("%s meets %s even with %s", name, c.theTarget(), units.Plural(points[0].Partitions, "partition"))
-	case enough < len(points):
-		return fmt.Sprintf("%s meets %s with %s, but not with %s", name, c.theTarget(),
-			units.Plural(points[enough].Partitions, "partition"), units.FormatCount(int64(points[enough-1].Partitions)))
-	case c.keyDecides(points):
-		return fmt.Sprintf("More partitions alone do not help: the largest key needs %s of %s", c.percent(c.LargestKeys[0].Utilisation), worker)
-	case last.Even > c.target() && last.Consumers < last.Partitions:
-		return fmt.Sprintf("More partitions alone do not help: even load would take %s to %s", units.Plural(last.Consumers, "consumer"),
-			c.percent(last.Even))
+	if enough < len(points) {
+		count := units.Plural(points[enough].Partitions, "partition")
+		switch {
+		case points[enough].Range[1] > c.target():
+			return fmt.Sprintf("With %s, %s is met on %s, unless the keys hash badly", last.Noun, c.theTarget(), count)
+		case enough == 0:
+			return fmt.Sprintf("With %s, %s is met even on %s", last.Noun, c.theTarget(), count)
+		}
+		return fmt.Sprintf("With %s, %s is met on %s, but not on %s", last.Noun, c.theTarget(), count,
+			units.FormatCount(int64(points[enough-1].Partitions)))
 	}
-	return fmt.Sprintf("%s misses %s with %s, at %s", name, c.theTarget(), units.Plural(last.Partitions, "partition"), c.percent(last.Utilisation))
+	switch {
+	case c.groupDecides(points):
+		return fmt.Sprintf("More partitions alone are not enough: even load would take %s to %s", units.Plural(last.Consumers, "consumer"),
+			c.percent(last.Even))
+	case c.keyDecides(points):
+		return fmt.Sprintf("More partitions alone are not enough: the largest key needs %s of %s", c.percent(c.LargestKeys[0].Utilisation), worker)
+	}
+	return fmt.Sprintf("With %s, even %s miss %s, at %s", last.Noun, units.Plural(last.Partitions, "partition"), c.theTarget(),
+		c.percent(last.Utilisation))
 }
 
 // sweepChart draws balance and ordering loss side by side.
@@ -246,12 +260,12 @@ func (c *Charts) saltsTitle(points curve) string {
 	enough := points.firstMeeting(c.target())
 	if enough < 0 {
 		best := slices.MinFunc(points, func(a, b Point) int { return byUtilisation(a.Option, b.Option) })
-		return fmt.Sprintf("Up to %s miss %s: at best, the busiest consumer is at %s", units.Plural(int(points.last().X), "salt"),
+		return fmt.Sprintf("Even %s are not enough for %s: the busiest consumer is at %s at best", units.Plural(int(points.last().X), "salt"),
 			c.theTarget(), c.percent(best.Utilisation))
 	}
 	p := points[enough]
 	if p.keepsOrder() {
-		return fmt.Sprintf("%s is met without salting, which would only cost order", capitalise(c.theTarget()))
+		return fmt.Sprintf("%s is met without salting, which would only cost order", wording.Capitalise(c.theTarget()))
 	}
 	if p.Range[1] > c.target() { // Unlucky keys would need more.
 		return fmt.Sprintf("%s usually reach %s, and cost %s of the records their order", units.Plural(int(p.X), "salt"), c.theTarget(),
@@ -284,22 +298,22 @@ func (c *Charts) Skew(noun string, marks []document.Mark, points ...Point) *docu
 
 // skewTitle also returns the point at which the line reaches the capacity, if it does so between two of its points.
 func (c *Charts) skewTitle(noun string, points curve) (string, *document.Mark) {
-	name := capitalise(points[0].Noun)
+	name := points[0].Noun
 	i := slices.IndexFunc(points, func(p Point) bool { return p.Utilisation > 1 })
 	switch i {
 	case -1:
-		return fmt.Sprintf("%s overloads no consumer, even if the largest %s sends %s", name, noun, units.FormatPercent(points.last().X)), nil
+		return fmt.Sprintf("With %s, no consumer is overloaded, even if the largest %s sends %s", name, noun, units.FormatPercent(points.last().X)), nil
 	case 0:
 		if points[0].Even > 1 {
 			return fmt.Sprintf("The group is too small for this rate, whatever the largest %s sends", noun), nil
 		}
-		return fmt.Sprintf("%s overloads a consumer, even if the largest %s sends only %s", name, noun, units.FormatPercent(points[0].X)), nil
+		return fmt.Sprintf("With %s, a consumer is overloaded, even if the largest %s sends only %s", name, noun, units.FormatPercent(points[0].X)), nil
 	}
 	a, b := points[i-1], points[i]
 	share := a.X + (b.X-a.X)*(1-a.Utilisation)/(b.Utilisation-a.Utilisation)
 	about := units.FormatLimit(units.Round(share, 2))
 	mark := &document.Mark{Name: "overloaded from " + about, Point: document.Point{X: share, Y: 1}, Tone: document.Overloaded}
-	return fmt.Sprintf("%s overloads a consumer once the largest %s sends about %s", name, noun, about), mark
+	return fmt.Sprintf("With %s, a consumer is overloaded once the largest %s sends about %s", name, noun, about), mark
 }
 
 // Sweep is like [Charts.Salts] for any other setting, which the axis names. The subtitle leaves out what the setting changes:

@@ -134,24 +134,22 @@ func (c *Charts) strategiesTitle(options []Option) string {
 	case best.Chosen && best.meets(c.target()):
 		return fmt.Sprintf("The plan meets %s, at the cost of order", c.theTarget())
 	case first.meets(c.target()) && first.keepsOrder() && !first.Hindsight && first.Group == "":
-		return firstThatFits(
-			fmt.Sprintf("%s already meets %s, with the busiest %s at %s", capitalise(first.Noun), c.theTarget(), c.worker(), c.percent(first.Utilisation)),
-			c.stateOf(first))
+		return c.stateOf(first)
 	case len(inOrder) > 0:
-		counted := fmt.Sprintf("Both %s and the order are kept in %d of %d options", c.theTarget(), len(inOrder), len(options))
+		counted := fmt.Sprintf("Of these %d options, %d can meet %s with every %s in order", len(options), len(inOrder), c.theTarget(), Entity(c.OrderedBy))
 		if first.Group != "" {
 			return counted
 		}
-		return firstThatFits(fmt.Sprintf("%s is met in order with %s", capitalise(c.theTarget()), nounsOf(inOrder, "or")), counted)
+		return firstThatFits(fmt.Sprintf("With %s, %s is met and every %s stays in order", nounsOf(inOrder, "or"), c.theTarget(), Entity(c.OrderedBy)), counted)
 	case len(meeting) > 0 && !slices.ContainsFunc(meeting, Option.keepsOrder):
 		return fmt.Sprintf("Every option that meets %s gives up the order of some %ss", c.theTarget(), Entity(c.OrderedBy))
 	case len(meeting) > 0:
-		return fmt.Sprintf("%s is met in order only if the hot keys are known in advance", capitalise(c.theTarget()))
+		return fmt.Sprintf("%s is met in order only if the hot keys are known in advance", wording.Capitalise(c.theTarget()))
 	case len(containing(options)) > 0:
 		return firstThatFits(
-			fmt.Sprintf("No option meets %s, but %s protects the other %ss", c.theTarget(), containing(options)[0].Noun, delayedNoun(options)),
+			fmt.Sprintf("No option meets %s, but with %s no other %s waits", c.theTarget(), containing(options)[0].Noun, delayedNoun(options)),
 			fmt.Sprintf("No option meets %s, but the other %ss can be protected", c.theTarget(), delayedNoun(options)))
-	case best.Utilisation <= c.target():
+	case document.ToneOf(best.Utilisation, c.target()) == document.Fine:
 		return fmt.Sprintf("No option meets %s without leaving records to wait", c.theTarget())
 	}
 	return fmt.Sprintf("No option meets %s: at best, the busiest %s is at %s", c.theTarget(), c.worker(), c.percent(best.Utilisation))
@@ -208,7 +206,7 @@ func protectionsTitle(noisy string, options []Option) string {
 	case len(protecting) > 0:
 		return firstThatFits(
 			fmt.Sprintf("The noisy tenant delays %s, but none with %s", others, nounsOf(protecting, "or")),
-			fmt.Sprintf("The noisy tenant delays %s, and %d of %d options prevent that", others, len(protecting), len(options)-1))
+			fmt.Sprintf("The noisy tenant delays %s, but none with %d of the options below", others, len(protecting)))
 	case best.delayed(true) < delayed:
 		return firstThatFits(
 			fmt.Sprintf("The noisy tenant delays %s, and still %.0f with %s", others, best.delayed(true), best.Noun), plain)

@@ -179,7 +179,7 @@ func (c *Charts) Timeline(t *metrics.Timeline, o Option) *document.Chart {
 		chart.Timeline.Values = append(chart.Timeline.Values, values)
 	}
 	addNotes(chart, fmt.Sprintf("Colour: the load with %s, as a share of one consumer's capacity, in the busiest %s that ends in the cell.",
-		o.Noun, units.FormatSeconds(t.Window.Seconds())), "A label names the largest key of a hot spot.")
+		o.Noun, units.FormatSeconds(t.Window.Seconds())), "A label gives the highest load of a hot spot, and the largest key in it.")
 	return chart
 }
 
@@ -218,7 +218,8 @@ func (c *Charts) hotSpots(t *metrics.Timeline) []document.Spot {
 			break
 		}
 		key := ""
-		if !cell.Key.IsZero() {
+		const notable = 0.25 // A key with less of a load does not explain it.
+		if !cell.Key.IsZero() && cell.KeyUtilisation >= notable*cell.Utilisation {
 			key = keyName(bench.KeyPeak{Key: cell.Key})
 		}
 		if id := fmt.Sprint(cell.Row, " ", key); !named[id] {
@@ -309,20 +310,23 @@ type backlog struct {
 
 func backlogOf(o Option) backlog {
 	b, end := backlog{Option: o, points: []document.Point{{X: 0, Y: 0}}}, o.Run.DurationSeconds
+	var total, highestTotal int64
 	for _, p := range o.Run.Series {
 		point := document.Point{X: min(p.Seconds, end), Y: float64(p.LagMax)}
 		b.points = append(b.points, point)
 		if point.Y >= b.peak.Y {
 			b.peak = point
 		}
+		if p.Seconds <= end {
+			total, highestTotal = p.LagTotal, max(highestTotal, p.LagTotal)
+		}
 		if p.Seconds >= end {
 			break
 		}
 	}
-	// The lag of a consumer's partitions rises in turns, so the highest point need not be the last. With a lower share of the
-	// run, a burst that is already draining would count as growth.
-	const late = 0.8
-	if fallsBehind(o.Run) && b.peak.X >= late*end {
+	// The lag of a consumer's partitions rises in turns, so only their sum shows whether a backlog is already draining.
+	const nearPeak = 0.95
+	if fallsBehind(o.Run) && b.peak.X > 0 && float64(total) >= nearPeak*float64(highestTotal) {
 		var half document.Point // The overload may have begun late, so the rate is that of the upper half of the rise.
 		for _, p := range b.points {
 			if p.X < b.peak.X && p.Y <= b.peak.Y/2 {

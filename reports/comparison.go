@@ -25,7 +25,7 @@ func Compare(results ...*bench.Result) *document.Document {
 		return d
 	}
 	c := NewComparison(results...)
-	d.Summary = c.Answer().Sentences
+	d.Summary = c.Answer()
 	c.AddTable(d)
 	d.Findings = c.Warnings(Findings)
 	return d

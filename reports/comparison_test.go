@@ -123,7 +123,7 @@ func TestASweepHasOneVerdictForNeighbouringValues(t *testing.T) {
 			Result: resultOf(&strategy.KeyHash{}, 0.65+0.1*float64(i)),
 		})
 	}
-	sentences := c.Answer().Sentences
+	sentences := c.Answer()
 	assert.DeepEqual(t, sentences[len(sentences)-2:], []string{
 		"The 80% target at top-key=1% to 2% is met with key hashing.", "No option meets the 80% target at top-key=3% to 4%.",
 	})

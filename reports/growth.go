@@ -26,31 +26,23 @@ func (c *Comparison) OnlyMigrations() bool {
 	return c.Grows() && len(groupBy(c.Results, func(a, b *Row) bool { return a.Migration == b.Migration })) == len(c.Results)
 }
 
-func (c *Comparison) answerGrowth(a *Answer) {
-	var title []string
+func (c *Comparison) answerGrowth() (sentences []string) {
 	today := c.Today()
 	if rows := where(today, (*Row).GrowsAtOnce); len(rows) > 0 {
-		if slices.ContainsFunc(rows, simulatesPartOfLoss) {
-			title = append(title, "This simulation shows only a part of the harm.") // A chart travels without its warnings.
-		}
-		atOnce := harmOf("Adding partitions while the producers run", rows)
-		title = append(title, atOnce)
-		a.Sentences = append(a.Sentences, atOnce)
+		sentences = append(sentences, harmOf("Adding partitions while the producers run", rows))
 		if every(rows, func(r *Row) bool { return r.Producers == 1 }) {
-			a.Sentences = append(a.Sentences, "That is with one producer for each key. Producers that share keys reorder more.")
+			sentences = append(sentences, "That is with one producer for each key. Producers that share keys reorder more.")
 		}
 	}
 	if rows := where(today, func(r *Row) bool { return !r.GrowsAtOnce() }); len(rows) > 0 {
 		// The model takes a planned migration to skip nothing. With latest, restarted producers would lose the most.
 		const name = "With auto.offset.reset=earliest, a pause of %s plus a restart of every producer"
-		paused := harmOf(fmt.Sprintf(name, span(rows, units.FormatSeconds, (*Row).Pause)), rows)
-		title = append(title, paused)
-		a.Sentences = append(a.Sentences, paused)
+		sentences = append(sentences, harmOf(fmt.Sprintf(name, span(rows, units.FormatSeconds, (*Row).Pause)), rows))
 	}
 	if c.OnlyMigrations() {
-		a.Sentences = append(a.Sentences, strings.Join(c.circumstances(), " "))
+		sentences = append(sentences, strings.Join(c.circumstances(), " "))
 	}
-	a.Title = strings.Join(title, " ")
+	return sentences
 }
 
 func simulatesPartOfLoss(r *Row) bool { return finding.Has(r.Findings, finding.LossNotSimulated) }

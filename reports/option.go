@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -26,6 +25,8 @@ type Option struct {
 
 	Partitions, Consumers, Threads int
 	ExtraConsumers                 int // for a topic that the option adds
+	// Changes words the topic and the group if those change during the run, as in "12 partitions grow to 24, 12 consumers".
+	Changes string
 
 	Utilisation float64                // of the busiest consumer; 1 is full capacity
 	Range       [2]float64             // of Utilisation, over where the real keys hash; zeros if there is none
@@ -73,6 +74,9 @@ func (c *Comparison) Options(rows ...*Row) (options []Option) {
 		}
 		if r.Key != "" {
 			o.Colour = 0
+		}
+		if len(r.Changes) > 0 {
+			o.Changes = groupName([]*Row{r})
 		}
 		if r.RangesOverNames("utilisation") {
 			o.Range = r.Intervals["utilisation"]
@@ -198,7 +202,9 @@ func (o Option) group() string {
 }
 
 // topic names the topic and its group, as in "12 partitions, 6 consumers".
-func (o Option) topic() string { return units.Plural(o.Partitions, "partition") + ", " + o.group() }
+func (o Option) topic() string {
+	return cmp.Or(o.Changes, units.Plural(o.Partitions, "partition")+", "+o.group())
+}
 
 func (o Option) line() string { return cmp.Or(o.Line, o.Noun) }
 
@@ -209,12 +215,4 @@ func nounsOf(options []Option, conjunction string) string {
 		nouns = append(nouns, o.Noun)
 	}
 	return wording.Series(distinct(nouns), conjunction)
-}
-
-// capitalise is like [wording.Capitalise], but leaves a text alone unless it starts with a word of ours.
-func capitalise(s string) string {
-	if s == "" || !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz", rune(s[0])) {
-		return s
-	}
-	return wording.Capitalise(s)
 }

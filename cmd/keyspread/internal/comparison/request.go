@@ -1,7 +1,7 @@
 // Package comparison makes the central table, which has balance, ordering loss and churn for each row. The command simulate
 // shows that table for strategies or for keys, and plan shows it for keys.
 //
-// A [Request] turns flags and an INPUT into scenarios. A [View] adds their outcome to a document, with package reports, and draws its figure.
+// A [Request] turns flags and an INPUT into scenarios. A [View] adds their outcome to a document, with package reports.
 // For several keys, make a [Survey] first, and pass it to [Request.CompareKeys].
 package comparison
 

@@ -17,16 +17,14 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// A View adds an outcome to a document. Package reports has the table and its sentences, and the view adds the figure.
+// A View adds an outcome to a document. Package reports has the table and its sentences, and the view adds what only the command knows.
 type View struct {
 	*document.Document
 	reports.Comparison
-	Results  []*scenario.Row // the rows of the Comparison, with their labels
-	Stated   []*scenario.Row // the rows that the first lines name, and that the charts are about
-	Subtitle string          // of the charts
-	Assumed  *scenario.AssumedRates
-	outcome  *scenario.Outcome // nil for a surge
-	origin   string            // the routing from which keys move
+	Results []*scenario.Row // the rows of the Comparison, with their labels
+	Assumed *scenario.AssumedRates
+	outcome *scenario.Outcome // nil for a surge
+	origin  string            // the routing from which keys move
 }
 
 // NewView sets the basis and the assumptions of a document.
@@ -47,19 +45,16 @@ func NewView(d *document.Document, o *scenario.Outcome) View {
 	d.Method = document.Simulated
 	d.Assumptions = words.Assumptions(o.Assumptions)
 	d.Basis = strings.Join(basis(o), " ")
-	method := "Simulated."
 	if sharesRates(o) {
-		method = fmt.Sprintf("Simulated for %s.", units.FormatSeconds(o.Results[0].DurationSeconds))
-		d.Explain("%s", method)
+		d.Explain("Simulated for %s.", units.FormatSeconds(o.Results[0].DurationSeconds))
 	}
-	v.Subtitle = words.Paragraph(method, v.AssumedRates(), d.Basis)                                // A slide must say for which load it holds.
 	if !slices.ContainsFunc(d.Assumptions, func(a document.Assumption) bool { return !a.Minor }) { // No list names the method.
 		d.Basis = words.Paragraph("The figures are simulated.", d.Basis)
 	}
 	return v
 }
 
-// OfSurge returns the view of the surge in a review. The caller sets the basis and the subtitle.
+// OfSurge returns the view of the surge in a review. The caller sets the basis.
 func OfSurge(d *document.Document, s *plan.Surge) View {
 	var rows []*scenario.Row
 	for _, result := range s.Results {
@@ -131,16 +126,8 @@ func (v View) AssumedRates() string {
 	return fmt.Sprintf("No rate was given, so this assumes %s, which is half of the group's capacity.", a.PeakRate.InWords())
 }
 
-// AddAnswer writes the first lines, and sets v.Stated. It returns their main sentences, as the title of a figure.
-func (v *View) AddAnswer() (title string) {
-	answer := v.Answer()
-	v.Summary = append(v.Summary, answer.Sentences...)
-	v.Stated = nil
-	for _, r := range answer.Stated {
-		v.Stated = append(v.Stated, v.Results[slices.Index(v.Comparison.Results, r)])
-	}
-	return answer.Title
-}
+// AddAnswer writes the first lines.
+func (v *View) AddAnswer() { v.Summary = append(v.Summary, v.Answer()...) }
 
 // AddTable writes the main table with its notes and its legend, and the cost of each rollout for --verbose.
 func (v *View) AddTable() {
@@ -191,9 +178,6 @@ func FinerKey(o *scenario.Outcome) string {
 	return fmt.Sprintf("While each %s stays in order, no key gets the busiest consumer below %s. Make the consumers faster, or give up "+
 		"that order with a key such as %s.", Entity(o.OrderedBy), percent(r.Bound.Utilisation), finer)
 }
-
-// UtilisationOf formats the utilisation of a row.
-func UtilisationOf(r *scenario.Row) string { return percent(r.Utilisation) }
 
 func percent(utilisation float64) string {
 	return units.FormatUtilisation(utilisation, metrics.UtilisationLimit)

@@ -128,15 +128,15 @@ func (k *KeyChoice) document() *document.Document {
 		k.refuse(d)
 	} else {
 		k.recommend(d, best)
-		table.Stated = []*scenario.Row{k.row(best)}
 	}
 	d.Summary = words.NonEmpty(append(d.Summary, scope(k.Groups)))
-	figure := table.Figure(strings.TrimSuffix(d.Summary[0], "."))
-	if best != nil && !k.showsPlan(best) {
-		figure.Title = fmt.Sprintf("With %s and no further change, the busiest consumer runs at %s", table.Name(k.row(best)),
-			comparison.UtilisationOf(k.row(best)))
+	options := table.Options(table.Comparison.Results...)
+	for i, r := range table.Results {
+		options[i].Chosen = best != nil && r == k.row(best) && k.showsPlan(best)
 	}
-	d.AddChart(figure)
+	chart := table.ChartsFor(&table.Comparison).Strategies(options...)
+	chart.Notes = append(chart.Notes, "Each key is shown without any further change to the topic or the group.")
+	d.AddChart(chart)
 	return d
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"reflect"
+	"runtime"
 	"slices"
 	"strconv"
 
@@ -125,7 +126,6 @@ func (p *plotter) simulateInput(ctx context.Context, names *redact.Redactor) (er
 	}
 	if p.saved != nil {
 		p.advice = p.saved
-		p.Outcome.Horizon = p.saved.Demand.HorizonYears
 	}
 	return nil
 }
@@ -210,7 +210,10 @@ func (p *plotter) run(ctx context.Context, e *bench.Experiment) (results []*benc
 		results = append(results, p.known(e, s))
 	}
 	if slices.Contains(results, nil) {
-		results, err = p.runner.Run(ctx, e)
+		runner := p.runner
+		runner.KeepNames = p.keepNames && e.Strategies[0] == p.base.Strategies[0] // A plan's table is for those very names.
+		results, err = runner.Run(ctx, e)
+		runtime.GC() // Otherwise the next table of keys is built before this one is freed, which doubles the memory.
 	}
 	for _, r := range results {
 		if p.Outcome.LostOrder != "" {
@@ -274,7 +277,7 @@ func (p *plotter) addTimeline(ctx context.Context) (err error) {
 		return nil
 	}
 	e := p.today()
-	if p.Timeline, err = bench.Timeline(ctx, e); errors.Is(err, bench.ErrNoTimes) {
+	if p.Timeline, err = p.runner.Timeline(ctx, e); errors.Is(err, bench.ErrNoTimes) || errors.Is(err, bench.ErrNoTimeline) {
 		return nil
 	} else if err != nil {
 		return err
@@ -289,7 +292,7 @@ func (p *plotter) addTimeline(ctx context.Context) (err error) {
 func (p *plotter) addResizes(ctx context.Context) (err error) {
 	if p.wants(reports.Churn) {
 		from := cmp.Or(p.base.PartitionsToday, p.base.Topic.Partitions)
-		p.Resizes, err = bench.Resizes(ctx, p.base, max(reports.ChurnMultiples*from, slices.Max(p.Outcome.Scenario.Topic.Partitions)))
+		p.Resizes, err = p.runner.Resizes(ctx, p.base, max(reports.ChurnMultiples*from, slices.Max(p.Outcome.Scenario.Topic.Partitions)))
 	}
 	return err
 }
@@ -358,9 +361,18 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 		return nil
 	}
 	own := p.base.Topic.Partitions
+	routing, counts := strategy.Strategy(new(strategy.KeyHash)), slices.Compact([]int{own, max(1, own/2), 2 * own})
+	if p.saved != nil {
+		switch best := p.saved.Plans[0]; {
+		case best.Remedy() == plan.Overflow, best.Remedy() == plan.ShareGroup, best.Choice.LimitsTenants():
+			return nil // The load is not proportional to the rate, or not that of a consumer for each partition.
+		case best.Remedy() != "": // Its table fits only its own count.
+			routing, counts = p.base.Strategies[0], counts[:1]
+		}
+	}
 	var experiments []*bench.Experiment
-	for _, n := range slices.Compact([]int{own, max(1, own/2), 2 * own}) {
-		e := p.onCount(n, new(strategy.KeyHash))
+	for _, n := range counts {
+		e := p.onCount(n, routing)
 		e.Group.Consumers = 0
 		experiments = append(experiments, e)
 	}
@@ -372,7 +384,7 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 		PerYear: demand.GrowthPerYear, Years: cmp.Or(demand.HorizonYears, defaultYears),
 		Factor: math.Pow(1+demand.GrowthPerYear, demand.HorizonYears), Counts: slices.Concat(results...),
 	}
-	group := p.vary(new(strategy.KeyHash))
+	group := p.vary(routing)
 	if p.advice != nil && p.Demand.Consumers == 0 {
 		best := p.advice.Plans[0]
 		group.Group.Consumers, group.Group.Threads = cmp.Or(best.ConsumersToday, best.Consumers), cmp.Or(best.ThreadsToday, best.Threads)

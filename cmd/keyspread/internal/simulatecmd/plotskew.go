@@ -14,10 +14,11 @@ import (
 
 // Skew has results for several shares of the largest key or tenant.
 type Skew struct {
-	Noun    string    // "key" or "tenant"
-	Own     float64   // the share in the input
-	Shares  []float64 // by result
-	Results []*bench.Result
+	Noun     string    // "key" or "tenant"
+	Own      float64   // the share in the input
+	Shares   []float64 // by result
+	Results  []*bench.Result
+	HasFloor bool // a share below Own was impossible
 }
 
 // A skewing varies the share of the largest key or tenant.
@@ -92,6 +93,7 @@ func (s skewing) addShare(ctx context.Context, share float64) (err error) {
 	if err == nil {
 		results, err = s.run(ctx, e)
 	}
+	s.Skew.HasFloor = s.Skew.HasFloor || errors.Is(err, bench.ErrImpossibleShare) && share < s.Skew.Own
 	if errors.Is(err, bench.ErrImpossibleShare) || errors.Is(err, bench.ErrCannotScale) || isImpossible(err) {
 		return nil
 	}

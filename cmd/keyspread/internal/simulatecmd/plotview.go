@@ -198,7 +198,11 @@ func (v plotView) skew() *document.Chart {
 	for i, option := range v.optionsOf(skew.Results...) {
 		points = append(points, reports.Point{X: skew.Shares[i], Option: option})
 	}
-	return v.charts().Skew(skew.Noun, v.ownValue(reports.Skew), points...)
+	chart := v.charts().Skew(skew.Noun, v.ownValue(reports.Skew), points...)
+	if skew.HasFloor && !v.charts().GeneratedKeys {
+		chart.Notes = append(chart.Notes, fmt.Sprintf("With a much lower share, another %s would be the largest.", skew.Noun))
+	}
+	return chart
 }
 
 // growth scales the results back to today's traffic. With key hashing, every load is proportional to the rate.
@@ -244,10 +248,14 @@ func (v plotView) whyNot(name reports.ChartName) string {
 		return "The scenario has only one strategy. Name several, as in --strategy key-hash,salted."
 	case name == reports.Strategies && v.outcome.NoHotKey:
 		return "No key is hot, so only key hashing was simulated. To compare anyway, add --strategy all."
+	case name == reports.Growth && p.Plan != nil && v.outcome.Horizon > 0:
+		return "For this option, only the planner can tell. Plan again with -o review.html."
 	case name == reports.Growth && p.Plan != nil:
 		return "The plan expects no growth. Plan again with --growth 50%/y --horizon 2y."
 	case name == reports.Lag && v.Assumed != nil:
 		return "A backlog depends on the real rates. Add yours, as in --rate 6k/s --consumer-rate 1k/s."
+	case name == reports.Timeline && !v.outcome.OfInput && p.Plan == nil:
+		return "It needs traffic that changes over time, and consumers that keep running, as in the scenario flash-sale."
 	case name == reports.Timeline && first.WindowSeconds > 0:
 		return "The traffic does not change over several windows. Give a longer trace, or a shorter --peak-window."
 	}

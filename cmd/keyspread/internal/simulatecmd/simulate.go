@@ -243,6 +243,9 @@ func (o *Request) simulate(ctx context.Context, names *redact.Redactor) (*scenar
 // markPlan corrects the marks of a saved plan's rows. A plan can change the group and keep the count, so no row is today's.
 // And its list has hindsight on the input from which it was made.
 func (o *Request) markPlan(outcome *scenario.Outcome) {
+	if o.saved.Demand.GrowthPerYear != 0 {
+		outcome.Horizon = o.saved.Demand.HorizonYears
+	}
 	outcome.Assumptions = slices.DeleteFunc(outcome.Assumptions, func(a finding.Assumption) bool { // The plan has chosen these.
 		return a.Setting == finding.Consumers || a.Setting == finding.Threads
 	})

@@ -46,6 +46,9 @@ func (v outcomeCharts) chart(name reports.ChartName) *document.Chart {
 	switch name {
 	case reports.Load, reports.Lag:
 		rows = v.featured(first)
+		if name == reports.Load && v.OnlyMigrations() { // The loads differ only by the backlog of a pause.
+			rows = rows[:1]
+		}
 	case reports.Partitions:
 		rows = v.featured(slices.DeleteFunc(slices.Clone(rows), func(r *reports.Row) bool { return !slices.Equal(r.Situation, first[0].Situation) }))
 	case reports.Keys:

@@ -1,0 +1,172 @@
+package reports
+
+import (
+	"errors"
+	"math"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+	"gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/figures"
+)
+
+// option returns an option on 12 partitions that delays so many of the other keys, and gives up the order of so many records.
+func option(noun string, utilisation, delayed, orderingLoss float64) Option {
+	return Option{
+		Name: noun, Noun: noun, Partitions: 12, Consumers: 12, Threads: 1, Utilisation: utilisation, Even: 0.5, OrderingLoss: orderingLoss,
+		Delay: metrics.Delay{DelayedKeyShare: &delayed}, Loads: []metrics.ConsumerLoad{{Utilisation: utilisation}}, Churn: math.NaN(),
+	}
+}
+
+func checkTitle(t *testing.T, chart *document.Chart, want string) {
+	t.Helper()
+	assert.Check(t, cmp.Equal(chart.Title, want))
+	assert.Check(t, figures.Check(chart), want)
+}
+
+func TestTitlesOfLoadAndStrategies(t *testing.T) {
+	hashing := option("key hashing", 1.8, 0.09, 0)
+	foresight := option("salting", 0.7, 0, 0.3)
+	foresight.Hindsight = true
+	for _, c := range []struct {
+		options          []Option
+		load, strategies string
+	}{{
+		[]Option{option("key hashing", 0.5, 0, 0), option("salting", 0.4, 0, 0.3)},
+		"With key hashing, the busiest consumer is at 50%, within the 80% target",
+		"With key hashing, the busiest consumer is at 50%, within the 80% target",
+	}, {
+		[]Option{hashing, option("salting", 0.6, 0, 0.3)},
+		"With salting, the busiest consumer goes from 180% to 60%, at the cost of order",
+		"Every option that meets the 80% target gives up the order of some keys",
+	}, { // Order is worth more than spare capacity.
+		[]Option{hashing, option("salting", 0.6, 0, 0.3), option("pinning", 0.78, 0, 0)},
+		"With pinning, the busiest consumer goes from 180% to 78%",
+		"With pinning, the 80% target is met and every key stays in order",
+	}, { // In a flood, the lowest load delays everybody.
+		[]Option{option("key hashing", 20, 0.09, 0), option("salting", 1.9, 1, 0.8), option("isolation", 20, 0, 0)},
+		"The overload remains, but with isolation it delays no other key",
+		"No option meets the 80% target, but with isolation no other key waits",
+	}, {
+		[]Option{hashing, option("salting", 1.2, 0.2, 0.3)},
+		"With salting, the busiest consumer goes from 180% to 120%, and is still overloaded",
+		"No option meets the 80% target: at best, the busiest consumer is at 120%",
+	}, {
+		[]Option{hashing, foresight},
+		"Given the hot keys, salting would take the busiest consumer from 180% to 70%",
+		"Every option that meets the 80% target gives up the order of some keys",
+	}} {
+		checkTitle(t, new(Charts).Load(c.options...), c.load)
+		checkTitle(t, new(Charts).Strategies(c.options...), c.strategies)
+	}
+}
+
+func TestTitleOfPartitions(t *testing.T) {
+	for want, utilisations := range map[string][3]float64{
+		"With key hashing, the 80% target is met even on 6 partitions":           {0.7, 0.5, 0.3},
+		"With key hashing, the 80% target is met on 12 partitions, but not on 6": {0.9, 0.5, 0.3},
+		// A count that is enough only by luck is no answer.
+		"With key hashing, the 80% target is met on 24 partitions, but not on 12": {0.7, 0.9, 0.3},
+		"With key hashing, even 24 partitions miss the 80% target, at 90%":        {2, 1.2, 0.9},
+	} {
+		var options []Option
+		for i, u := range utilisations {
+			o := option("key hashing", u, 0, 0)
+			o.Partitions, o.Consumers = 6<<i, 6<<i
+			options = append(options, o)
+		}
+		checkTitle(t, new(Charts).Partitions(nil, options...), want)
+	}
+}
+
+func TestGrowthMarksWhenTheTargetIsReached(t *testing.T) {
+	group := option("today's 4 consumers", 0.4, 0, 0)
+	group.Consumers = 4
+	// At a doubling each year, 10% reaches 80% after exactly three years, and 40% after one.
+	chart := new(Charts).Growth(Outlook{PerYear: 1, Years: 4, Counts: []Option{option("key hashing", 0.0999, 0, 0)}, Group: &group})
+	checkTitle(t, chart, "12 partitions last 36 months, but today's 4 consumers only 12 months")
+	assert.Equal(t, math.Round(chart.Marks[0].X), 36.0)
+	assert.Equal(t, chart.Marks[1].Point, document.Point{X: 12, Y: 0.8})
+}
+
+func TestTitleOfTimeline(t *testing.T) {
+	for want, loads := range map[string][2][2]float64{
+		"No partition exceeds the 80% target at any time: the highest load is 70%":         {{0.7, 0.2}, {0.1, 0.3}},
+		"Only partition 1 is ever overloaded, at up to 150%":                               {{0.9, 0.2}, {1.5, 1.2}},
+		"The hot spot moves: 2 of 2 partitions are overloaded at some time":                {{1.2, 0.2}, {0.1, 1.5}},
+		"2 of 2 partitions are overloaded together, and partition 0 is the worst, at 150%": {{1.5, 0.2}, {1.1, 0.3}},
+	} {
+		timeline := &metrics.Timeline{Step: time.Hour, Window: time.Hour, Partitions: [][]int{{0}, {1}}}
+		for _, row := range loads {
+			timeline.Cells = append(timeline.Cells, []metrics.TimelineCell{{Utilisation: row[0]}, {Utilisation: row[1]}})
+		}
+		checkTitle(t, new(Charts).Timeline(timeline, option("key hashing", 0, 0, 0)), want)
+	}
+}
+
+func TestTitleOfLag(t *testing.T) {
+	for want, lags := range map[string][]int64{
+		"With key hashing, the lag grows by 100 records/s":                     {1000, 2000, 3000, 4000},
+		"With key hashing, the lag peaks at 3,000 records, and clears in 20 s": {1000, 3000, 900, 10},
+		"With key hashing, the lag peaks at 3,000 records":                     {1000, 2000, 3000, 2000},
+	} {
+		o := option("key hashing", 1.1, 0, 0)
+		o.Run = new(bench.Result)
+		o.Run.Utilisation, o.Run.DurationSeconds, o.Run.LagEpisodes = 1.1, 40, 1
+		for i, lag := range lags {
+			o.Run.Series = append(o.Run.Series, bench.SeriesPoint{Seconds: 10 * float64(i+1), LagMax: lag, LagTotal: lag})
+		}
+		checkTitle(t, new(Charts).Lag(o), want)
+	}
+}
+
+func TestAChartCarriesADoubtAboutItsInput(t *testing.T) {
+	assert.DeepEqual(t, Cautions([]finding.Finding{{Code: finding.NoisyPlan, Severity: finding.Warning, Count: 130, Total: 20000}}),
+		[]string{"Caution: The sample of 130 records is too small."})
+	assert.Check(t, cmp.Len(Cautions([]finding.Finding{{Code: finding.NoisyPlan, Severity: finding.Note}}), 0))
+}
+
+func TestSaveChart(t *testing.T) {
+	run := func(partitions int, strategies ...strategy.Strategy) []*bench.Result {
+		results, err := bench.Runner{MaxNamings: 3}.Run(t.Context(), &bench.Experiment{
+			Traffic: &traffic.Traffic{Duration: time.Second, Rate: 500, Users: traffic.Population{Count: 100, Top: 0.4}},
+			Topic:   partition.Topic{Partitions: partitions}, Group: bench.Group{Service: sim.Service{Rate: 150}}, Strategies: strategies,
+		})
+		assert.NilError(t, err)
+		return results
+	}
+	results, dir := run(6, new(strategy.KeyHash), &strategy.Salted{Salts: 2}, &strategy.Salted{Salts: 4}), t.TempDir()
+	for name, start := range map[string]string{"load.png": "\x89PNG", "load.SVG": "<svg", "load.pdf": "%PDF"} {
+		assert.NilError(t, SaveChart(filepath.Join(dir, name), Load, results...))
+		content, err := os.ReadFile(filepath.Join(dir, name))
+		assert.NilError(t, err)
+		assert.Equal(t, string(content[:4]), start)
+	}
+	for _, name := range []ChartName{Strategies, Keys, Salts, Lag} {
+		assert.Check(t, SaveChart(filepath.Join(dir, "other.svg"), name, results...), name)
+	}
+	assert.Check(t, SaveChart(filepath.Join(dir, "other.svg"), Partitions, append(run(6), run(12)...)...))
+
+	never := filepath.Join(dir, "never.svg")
+	for _, name := range []ChartName{Partitions, Skew, Tenants, Migration, Growth} {
+		_, missing := errors.AsType[*NotApplicable](SaveChart(never, name, results...))
+		assert.Check(t, missing, name)
+	}
+	assert.ErrorContains(t, SaveChart(never, Load), "needs at least one result")
+	assert.ErrorContains(t, SaveChart(never, "lod", results...), "no chart lod")
+	assert.ErrorContains(t, SaveChart(filepath.Join(dir, "never.jpg"), Load, results...), "use svg, png or pdf")
+	left, _ := filepath.Glob(filepath.Join(dir, "never*"))
+	assert.Check(t, cmp.Len(left, 0))
+}
