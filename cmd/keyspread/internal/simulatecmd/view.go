@@ -34,7 +34,7 @@ func Screen(flags remedy.Flags, o *scenario.Outcome) *document.Document {
 	case o.Assumed != nil:
 		v.Next = "Next: give your --rate and --consumer-rate, here or to keyspread plan. Add --verbose for details."
 	default:
-		v.Next = "Next: run keyspread plan for a recommendation. Add -o figure.png, or --verbose for details."
+		v.Next = "Next: run keyspread plan for a recommendation, or keyspread plot for charts. Add --verbose for more."
 	}
 	return v.Document
 }
