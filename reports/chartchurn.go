@@ -44,7 +44,7 @@ func (c *Charts) Churn(from int, resizes []metrics.Resize, named ...int) *docume
 		}
 	}
 	chart.Lines = []document.Line{line}
-	addNotes(chart, "While the partitions are added, the records of a key that moves can be processed out of order.")
+	addNotes(chart, "A key that moves can be processed out of order until its old partition has drained, and leaves any state of that partition behind.")
 	return chart
 }
 

@@ -23,6 +23,9 @@ func (c *Charts) Load(options ...Option) *document.Chart {
 	chart := c.newChart(Load, c.loadTitle(shown), c.setup(simulated, shown...)...)
 	chart.Limit = c.target()
 	chart.Y = document.Axis{Label: fmt.Sprintf("load, as a share of one %s's capacity", c.worker()), Unit: units.KindShare}
+	if slices.ContainsFunc(shown, func(o Option) bool { return o.Threads > 1 }) && c.WriteLimit.PerSecond == 0 {
+		chart.Y.Label = "load of a consumer, or of a hot key's thread"
+	}
 	for _, o := range shown {
 		panel := c.loadPanel(o)
 		panel.Figures = c.loadFigures(o, shown)
@@ -159,10 +162,13 @@ func (c *Charts) verdict(o Option) string {
 
 func (c *Charts) loadNotes(options []Option) (notes []string) {
 	if c.WindowSeconds > 0 {
-		notes = append(notes, "Each bar is from its own busiest time.")
+		notes = append(notes, "Each bar is from its own busiest time. Ordering loss and churn are shares of the whole input.")
 	}
 	if slices.ContainsFunc(options, func(o Option) bool { return o.Threads > 1 }) && c.HotKeys > 0 {
-		notes = append(notes, "A key uses only one thread, and a bar shows that thread if it is busier than the whole consumer.")
+		notes = append(notes, "A key has only one thread. If that is busier than its whole consumer, the bar shows that thread alone.")
+	}
+	if sameTopic(options) && !slices.ContainsFunc(options, func(o Option) bool { return o.Chosen }) {
+		notes = append(notes, c.capacityNote(options[0]))
 	}
 	return append(notes, c.rangeNote(options[0]))
 }
@@ -202,7 +208,7 @@ func (c *Charts) loadTitle(options []Option) string {
 	case best.Utilisation > 1:
 		return withCost("With %s, the busiest %s goes from %s to %s, and is still overloaded")
 	case best.Hindsight:
-		return withCost("Given the hot keys, %s would take the busiest %s from %s to %s")
+		return withCost("If hot keys were known in advance, %s would cut the busiest %s from %s to %s")
 	case best.HeldBack > 0:
 		return withCost("With %s, the busiest %s goes from %s to %s, but records are held back")
 	case len(containing) > 0:

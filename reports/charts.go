@@ -76,6 +76,7 @@ type Charts struct {
 	// WriteLimit, if it is set, is what a partition accepts. Each utilisation is then that of a partition's writes.
 	WriteLimit    units.Rate
 	WindowSeconds float64 // of the peak of a recording; 0 if it has no times
+	Scaled        bool    // PeakRate is not the recording's own
 	When          string  // such as "in 2 years"; empty for today's traffic
 	Target        float64 // the highest healthy utilisation; 0 means [metrics.UtilisationLimit]
 	OrderedBy     string  // as in a [Comparison]
@@ -227,7 +228,7 @@ func (c *Charts) traffic() string {
 	case c.WindowSeconds > 0:
 		return fmt.Sprintf("%s; the largest reaches %s of the peak rate.", c.keyCount(), largest)
 	case c.assumed(finding.OtherKeys) != "" && len(c.LargestKeys) > 1:
-		return fmt.Sprintf("%s; the largest sends %s, and the next %s (assumed).", c.keyCount(), largest,
+		return fmt.Sprintf("%s; the largest sends %s, and the second is assumed to send %s.", c.keyCount(), largest,
 			units.FormatPercent(c.LargestKeys[1].Share))
 	}
 	return fmt.Sprintf("%s; the largest sends %s.", c.keyCount(), largest)
@@ -239,8 +240,11 @@ func (c *Charts) peak() string {
 		return ""
 	}
 	rate := strings.TrimSpace(c.PeakRate.InWords() + c.assumed(finding.PeakRate) + " " + c.When)
-	if c.WindowSeconds > 0 {
-		return fmt.Sprintf("Peak: %s, averaged over %s.", rate, units.FormatSeconds(c.WindowSeconds))
+	switch window := units.FormatSeconds(c.WindowSeconds); {
+	case c.WindowSeconds > 0 && c.Scaled:
+		return fmt.Sprintf("Scaled to a peak of %s, in the busiest %s.", rate, window)
+	case c.WindowSeconds > 0:
+		return fmt.Sprintf("Peak: %s, in the busiest %s.", rate, window)
 	}
 	return fmt.Sprintf("Peak: %s.", rate)
 }
@@ -302,12 +306,26 @@ func (c *Charts) doubts(options []Option) (notes []string) {
 	return notes
 }
 
-// bandNote explains the ranges of some options. It is empty if they have none.
-func bandNote(options []Option) string {
-	if !slices.ContainsFunc(options, func(o Option) bool { return o.Range[0] < o.Range[1] }) {
+// capacityNote says that no routing can meet the target with the group of an option. It is empty if one could.
+func (c *Charts) capacityNote(o Option) string {
+	if document.ToneOf(o.Even, c.target()) == document.Fine {
 		return ""
 	}
-	return "Shaded: the range in 8 of 10 cases, depending on where your real keys hash."
+	count := min(o.Consumers, o.Partitions)
+	if c.WriteLimit.PerSecond > 0 {
+		count = o.Partitions
+	}
+	return fmt.Sprintf("Even a perfect balance would load each of %s to %s, so more capacity is needed.",
+		units.Plural(count, c.worker()), c.percent(o.Even))
+}
+
+// bandNote explains the ranges of some options. It is empty if they have none.
+func bandNote(options []Option) string {
+	const hiddenByLine = 0.03 // A narrower band cannot be seen.
+	if !slices.ContainsFunc(options, func(o Option) bool { return o.Range[1]-o.Range[0] > hiddenByLine*o.Utilisation }) {
+		return ""
+	}
+	return "Shaded: the likely range (10th to 90th percentile), which depends on where your real keys hash."
 }
 
 // addNotes puts notes before those that every chart has.

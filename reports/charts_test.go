@@ -65,7 +65,7 @@ func TestTitlesOfLoadAndStrategies(t *testing.T) {
 		"No option meets the 80% target: at best, the busiest consumer is at 120%",
 	}, {
 		[]Option{hashing, foresight},
-		"Given the hot keys, salting would take the busiest consumer from 180% to 70%",
+		"If hot keys were known in advance, salting would cut the busiest consumer from 180% to 70%",
 		"Every option that meets the 80% target gives up the order of some keys",
 	}} {
 		checkTitle(t, new(Charts).Load(c.options...), c.load)
@@ -96,7 +96,7 @@ func TestGrowthMarksWhenTheTargetIsReached(t *testing.T) {
 	group.Consumers = 4
 	// At a doubling each year, 10% reaches 80% after exactly three years, and 40% after one.
 	chart := new(Charts).Growth(Outlook{PerYear: 1, Years: 4, Counts: []Option{option("key hashing", 0.0999, 0, 0)}, Group: &group})
-	checkTitle(t, chart, "12 partitions last 36 months, but today's 4 consumers only 12 months")
+	checkTitle(t, chart, "On 12 partitions, today's 4 consumers meet the target for 12 months, and 12 for 36 months")
 	assert.Equal(t, math.Round(chart.Marks[0].X), 36.0)
 	assert.Equal(t, chart.Marks[1].Point, document.Point{X: 12, Y: 0.8})
 }

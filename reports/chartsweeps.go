@@ -64,20 +64,23 @@ func optionsOf(curves ...curve) (options []Option) {
 	return options
 }
 
-// balance draws the busiest consumer for each curve, with its range. Only the first curve has its values written out.
-func (c *Charts) balance(x document.Axis, curves []curve) *document.Chart {
+// balance draws the busiest consumer for each curve, with its range. The first curves, up to the given number, have a value
+// at each point, and the others only at their end.
+func (c *Charts) balance(x document.Axis, curves []curve, labelled int) *document.Chart {
 	chart := &document.Chart{Title: "Balance", X: x, Limit: c.target()}
 	highest := 0.0
 	for i, points := range curves {
 		line := points.line(points[0].line(), func(o Option) float64 { return o.Utilisation })
-		for _, p := range points {
+		for j, p := range points {
 			highest = max(highest, p.Utilisation, p.Range[1])
 			line.Ranges = append(line.Ranges, p.Range)
-			if i == 0 {
-				line.Labels = append(line.Labels, c.percent(p.Utilisation))
+			label := c.percent(p.Utilisation)
+			if repeats := j > 0 && label == c.percent(points[j-1].Utilisation); repeats || i >= labelled {
+				label = ""
 			}
+			line.Labels = append(line.Labels, label)
 		}
-		if i > 0 {
+		if i >= labelled {
 			line.Name += ": " + c.percent(points.last().Utilisation)
 		}
 		chart.Lines = append(chart.Lines, line)
@@ -138,7 +141,7 @@ func (c *Charts) Partitions(marks []document.Mark, options ...Option) *document.
 	curves, omitted := curvesOf(points, maxLines-1)
 	first, shown := curves[0], optionsOf(curves...)
 	chart := c.newChart(Partitions, c.partitionsTitle(first), c.traffic(), c.peak(), c.groupAlong(first), c.capacity(shown...), simulated)
-	plot := c.balance(doubling(document.CountAxis("partition"), points), curves)
+	plot := c.balance(doubling(document.CountAxis("partition"), points), curves, 2)
 	even := first.line("if the load were even", func(o Option) float64 { return o.Even })
 	even.Reference, even.Colour = true, 0
 	if c.groupDecides(first) {
@@ -228,13 +231,22 @@ func (c *Charts) partitionsTitle(points curve) string {
 		c.percent(last.Utilisation))
 }
 
-// sweepChart draws balance and ordering loss side by side.
+// sweepChart draws balance and ordering loss side by side. If no order is lost anywhere, a note takes the place of that panel.
 func (c *Charts) sweepChart(chart *document.Chart, x document.Axis, marks []document.Mark, curves []curve) *document.Chart {
-	chart.Panels = []*document.Chart{c.balance(x, curves), c.orderingLoss(x, curves)}
+	shown := optionsOf(curves...)
+	chart.Panels = []*document.Chart{c.balance(x, curves, 1)}
+	if slices.ContainsFunc(shown, func(o Option) bool { return !o.keepsOrder() }) {
+		loss := c.orderingLoss(x, curves)
+		chart.Panels = append(chart.Panels, loss)
+		if len(loss.Lines) > len(curves) {
+			addNotes(chart, "Actually out of order: the records that the simulation processed after a later record of their key.")
+		}
+	} else {
+		addNotes(chart, fmt.Sprintf("There is no ordering loss: every %s stays in order.", Entity(c.OrderedBy)))
+	}
 	for _, panel := range chart.Panels {
 		panel.Cursors = marks
 	}
-	shown := optionsOf(curves...)
 	addNotes(chart, c.doubts(shown)...)
 	addNotes(chart, bandNote(shown))
 	return chart
@@ -268,10 +280,10 @@ func (c *Charts) saltsTitle(points curve) string {
 		return fmt.Sprintf("%s is met without salting, which would only cost order", wording.Capitalise(c.theTarget()))
 	}
 	if p.Range[1] > c.target() { // Unlucky keys would need more.
-		return fmt.Sprintf("%s usually reach %s, and cost %s of the records their order", units.Plural(int(p.X), "salt"), c.theTarget(),
+		return fmt.Sprintf("With typical hashing, %s reach %s, and %s of the records lose their order", units.Plural(int(p.X), "salt"), c.theTarget(),
 			units.FormatPercent(p.OrderingLoss))
 	}
-	return fmt.Sprintf("%s reach %s, and cost %s of the records their order", units.Plural(int(p.X), "salt"), c.theTarget(),
+	return fmt.Sprintf("%s reach %s, and %s of the records lose their order", units.Plural(int(p.X), "salt"), c.theTarget(),
 		units.FormatPercent(p.OrderingLoss))
 }
 
@@ -282,11 +294,17 @@ func (c *Charts) Skew(noun string, marks []document.Mark, points ...Point) *docu
 	shown := optionsOf(curves...)
 	traffic := fmt.Sprintf("%s; the largest %s is scaled, at the same total rate.", c.keyCount(), noun)
 	if c.assumed(finding.OtherKeys) != "" && noun == "key" || c.assumed(finding.OtherTenants) != "" && noun == "tenant" {
-		traffic = fmt.Sprintf("%s; the next largest %ss follow Zipf's law (assumed), at the same total rate.", c.keyCount(), noun)
+		traffic = fmt.Sprintf("%s; the next largest %ss are assumed to grow too, at the same total rate.", c.keyCount(), noun)
 	}
 	title, overload := c.skewTitle(noun, curves[0])
 	chart := c.newChart(Skew, title, traffic, c.peak(), c.topic(shown...), c.capacity(shown...), simulated)
 	addNotes(chart, omitted)
+	if noun == "tenant" && c.HotKeys == 0 && c.Tenants != c.DistinctKeys {
+		addNotes(chart, "A tenant's many keys spread over all partitions. What matters is the total rate, which does not change here.")
+	}
+	if slices.ContainsFunc(shown, func(o Option) bool { return o.Salted != shown[len(shown)-1].Salted && o.Salted != "" }) {
+		addNotes(chart, "Salting treats the keys that are hot at each share, so their number changes along the line.")
+	}
 	c.sweepChart(chart, shareAxis("share of the largest "+noun), marks, curves)
 	if overload != nil {
 		chart.Panels[0].Marks = []document.Mark{*overload}

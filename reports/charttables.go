@@ -26,7 +26,7 @@ func (c *Charts) Strategies(options ...Option) *document.Chart {
 	chart.Limit = c.target()
 	chart.Table = new(document.BarTable)
 	for _, o := range options {
-		row := document.BarRow{Group: o.Group, Name: o.Name, Colour: o.Colour, Stated: o.Chosen}
+		row := document.BarRow{Group: o.Group, Name: o.Name, Stated: o.Chosen}
 		if o.ExtraConsumers > 0 {
 			row.Remark = units.Plural(o.ExtraConsumers, "more consumer")
 		}
@@ -46,6 +46,12 @@ func (c *Charts) Strategies(options ...Option) *document.Chart {
 
 	addNotes(chart, c.doubts(options)...)
 	addNotes(chart, c.rangeNote(options[0]))
+	if sameTopic(options) {
+		addNotes(chart, c.capacityNote(options[0]))
+	}
+	if slices.ContainsFunc(options, func(o Option) bool { return strings.Contains(o.Name, "quiet partition") }) {
+		addNotes(chart, "Quiet partitions are the least loaded ones. Plain salts land wherever they hash.")
+	}
 	return chart
 }
 
@@ -69,7 +75,11 @@ func (t optionTable) add(column document.BarColumn, cell func(Option) document.B
 func shareAxis(label string) document.Axis { return document.Axis{Label: label, Unit: units.KindShare} }
 
 func (c *Charts) busiestCell(o Option) document.BarCell {
-	return document.BarCell{Value: o.Utilisation, Text: c.percent(o.Utilisation), Tone: o.tone(c.target())}
+	cell := document.BarCell{Value: o.Utilisation, Text: c.percent(o.Utilisation), Tone: o.tone(c.target())}
+	if cell.Tone == document.Overloaded && o.Utilisation <= 1 { // The colour of an overload would contradict the bar. A note explains.
+		cell.Tone = document.AtRisk
+	}
+	return cell
 }
 
 // shareCell writes a share as the table of a comparison does.
@@ -162,7 +172,7 @@ func (c *Charts) Protections(noisy, premise string, options ...Option) *document
 	chart := c.newChart(Tenants, protectionsTitle(noisy, options), premise, c.peak(), c.topic(options...), c.capacity(options...), simulated)
 	chart.Table = new(document.BarTable)
 	for _, o := range options {
-		chart.Table.Rows = append(chart.Table.Rows, document.BarRow{Name: o.Name, Colour: o.Colour, Stated: o.Chosen})
+		chart.Table.Rows = append(chart.Table.Rows, document.BarRow{Name: o.Name, Stated: o.Chosen})
 	}
 	table, delay := optionTable{chart.Table, options}, delayColumn(true)
 	if c.Tenants > 1 {
@@ -181,6 +191,9 @@ func (c *Charts) Protections(noisy, premise string, options ...Option) *document
 // costOf lists all that an option takes.
 func (c *Charts) costOf(o Option) string {
 	costs := slices.Clone(o.Costs)
+	if o.Utilisation > 1 && o.delayed(true) == 0 {
+		costs = append(costs, "the noisy tenant stays overloaded")
+	}
 	if o.AnyKey {
 		costs = append(costs, fmt.Sprintf("any %s can lose its order", Entity(c.OrderedBy)))
 	} else if o.OrderingLoss > 0 {
@@ -206,7 +219,7 @@ func protectionsTitle(noisy string, options []Option) string {
 	case len(protecting) > 0:
 		return firstThatFits(
 			fmt.Sprintf("The noisy tenant delays %s, but none with %s", others, nounsOf(protecting, "or")),
-			fmt.Sprintf("The noisy tenant delays %s, but none with %d of the options below", others, len(protecting)))
+			fmt.Sprintf("The noisy tenant delays %s, and %d of these options protect them all", others, len(protecting)))
 	case best.delayed(true) < delayed:
 		return firstThatFits(
 			fmt.Sprintf("The noisy tenant delays %s, and still %.0f with %s", others, best.delayed(true), best.Noun), plain)

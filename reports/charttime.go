@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
@@ -67,7 +68,11 @@ func (c *Charts) Growth(o Outlook) *document.Chart {
 		if i == 0 {
 			colour = cmp.Or(count.Colour, document.Charcoal)
 		}
-		c.addGrowthLine(chart, o, count, document.Line{Name: units.Plural(count.Partitions, "partition"), Colour: colour})
+		name := units.Plural(count.Partitions, "partition")
+		if o.Group != nil { // Otherwise fewer partitions would seem to outlast that group's.
+			name += ", " + units.Plural(count.Consumers, "consumer")
+		}
+		c.addGrowthLine(chart, o, count, document.Line{Name: name, Colour: colour})
 	}
 	chart.Lines[0].Tone = document.Recommended
 	if o.monthsWithin(first, c.target()) < 0 {
@@ -152,7 +157,13 @@ func (c *Charts) growthTitle(o Outlook) string {
 	case group < 0:
 		return firstThatFits(fmt.Sprintf("The target holds for %s with %s, but not with %s", period, count, o.Group.Noun), plain)
 	case group < lasts:
-		return firstThatFits(fmt.Sprintf("%s last %s, but %s only %s", count, period, o.Group.Noun, wholeMonths(group)), plain)
+		titles := []string{fmt.Sprintf("%s stay within the target for %s, but %s only for %s", count, period, o.Group.Noun, wholeMonths(group)),
+			fmt.Sprintf("%s last %s, but %s only %s", count, period, o.Group.Noun, wholeMonths(group)), plain}
+		if whole := o.Counts[0]; whole.Consumers != o.Group.Consumers && whole.Threads == o.Group.Threads {
+			titles = slices.Insert(titles, 0, fmt.Sprintf("On %s, %s meet the target for %s, and %s for %s", count, o.Group.Noun,
+				wholeMonths(group), units.FormatCount(int64(whole.Consumers)), period))
+		}
+		return firstThatFits(titles...)
 	}
 	return plain
 }
@@ -165,7 +176,7 @@ func (c *Charts) Timeline(t *metrics.Timeline, o Option) *document.Chart {
 	}
 	chart := c.newChart(Timeline, c.timelineTitle(t, row), c.setup(calculated, o)...)
 	chart.Limit = c.target()
-	chart.X = document.Axis{Label: "time (UTC)"}
+	chart.X = document.Axis{Label: "time (UTC), from " + t.Start.UTC().Format(time.DateOnly)}
 	if t.Start.IsZero() {
 		chart.X.Label = "time"
 	}
@@ -178,8 +189,11 @@ func (c *Charts) Timeline(t *metrics.Timeline, o Option) *document.Chart {
 		}
 		chart.Timeline.Values = append(chart.Timeline.Values, values)
 	}
-	addNotes(chart, fmt.Sprintf("Colour: the load with %s, as a share of one consumer's capacity, in the busiest %s that ends in the cell.",
-		o.Noun, units.FormatSeconds(t.Window.Seconds())), "A label gives the highest load of a hot spot, and the largest key in it.")
+	window := units.FormatSeconds(t.Window.Seconds())
+	addNotes(chart,
+		fmt.Sprintf("Colour: the load with %s, averaged over %s, as a share of one consumer's capacity. A cell has the worst such load that ends in it.",
+			o.Noun, window),
+		fmt.Sprintf("A label gives the load of the whole %s, and the largest key in it.", row))
 	return chart
 }
 
@@ -285,7 +299,7 @@ func (c *Charts) Lag(options ...Option) *document.Chart {
 	dashRepeats(chart.Lines)
 	addNotes(chart, c.doubts(options)...)
 	if contained := containing(options); len(contained) > 0 {
-		addNotes(chart, fmt.Sprintf("With %s, no other %s waits in that backlog.", nounsOf(contained, "or"), delayedNoun(options)))
+		addNotes(chart, fmt.Sprintf("With %s, only the %ss that cause the overload wait.", nounsOf(contained, "or"), delayedNoun(options)))
 	}
 	if slices.ContainsFunc(options, func(o Option) bool { return o.HeldBack > 0 }) {
 		addNotes(chart, "The records that a quota holds back wait at the producers, and are not shown.")
@@ -293,7 +307,10 @@ func (c *Charts) Lag(options ...Option) *document.Chart {
 	if slices.ContainsFunc(options, func(o Option) bool { return o.Run.OwnWindow }) {
 		addNotes(chart, "Each line shows the traffic of its worst window, kept up for the whole time.")
 	}
-	addNotes(chart, "The simulation starts without a backlog.")
+	if first := backlogs[0]; first.growth > 0 && first.Run.DrainSeconds > 0 {
+		addNotes(chart, fmt.Sprintf("A growing backlog never clears at this rate. If the producers stopped at the end, it would clear in %s with %s.",
+			units.FormatSeconds(units.Round(first.Run.DrainSeconds, 2)), first.Noun))
+	}
 	return chart
 }
 

@@ -127,18 +127,21 @@ func (c *Comparison) lineName(r *Row) string {
 // costsOf lists what a row takes, apart from order and churn.
 func costsOf(r *Row) (costs []string) {
 	if r.HoldsBack() > 0 {
-		costs = append(costs, fmt.Sprintf("%s of the traffic is held back", units.FormatPercent(r.HoldsBack())))
+		costs = append(costs, fmt.Sprintf("the excess over the quotas waits, which is %s of the traffic", units.FormatPercent(r.HoldsBack())))
 	} else if r.Quotas != nil {
 		costs = append(costs, "a rate limiter in the producers")
 	}
 	if r.ExtraConsumers > 0 {
-		costs = append(costs, "a new topic with "+units.Plural(r.ExtraConsumers, "consumer"))
+		costs = append(costs, "a new topic with "+units.Plural(r.ExtraConsumers, "more consumer"))
 	}
 	if needsPartitioner(r) {
 		costs = append(costs, "a custom partitioner")
 	}
 	if _, queues := r.Strategy.(*strategy.FairQueue); queues {
 		costs = append(costs, "a queue in each consumer")
+	}
+	if r.BufferSeconds > 0 {
+		costs = append(costs, fmt.Sprintf("it protects only until its buffer is full, after about %s", units.FormatSeconds(units.Round(r.BufferSeconds, 2))))
 	}
 	return costs
 }

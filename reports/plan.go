@@ -129,6 +129,7 @@ func (c *PlanCharts) chartsFor(keys plan.Skew, writes bool) *Charts {
 	}
 	if a.Window != nil {
 		charts.WindowSeconds = a.Window.Seconds
+		charts.Scaled = rounded(c.rate(a.Window.Rate)) != rounded(charts.PeakRate)
 	}
 	if c.hasHorizon() {
 		charts.When = InYears(a.Demand.HorizonYears)

@@ -250,7 +250,7 @@ func TestGrowthEqualsPlan(t *testing.T) {
 	const arguments = "users=200k,top-key=2% --rate 1k/s --consumer-rate 200/s --growth 50%/y --horizon 2y"
 	best := reviewOf(t, "%s", arguments).Plans[0]
 	growth := galleryOf(t, arguments+" --chart growth").chart(reports.Growth)
-	assert.Equal(t, growth.Lines[0].Name, units.Plural(best.Partitions, "partition"))
+	assert.Check(t, is.Contains(growth.Lines[0].Name, units.Plural(best.Partitions, "partition")))
 	assert.Check(t, is.Equal(percent(growth.Lines[0].Points[len(growth.Lines[0].Points)-1].Y), percent(best.Utilisation)))
 	group := growth.Lines[len(growth.Lines)-1]
 	assert.Check(t, is.Contains(group.Name, units.Plural(best.ConsumersToday, "consumer")))

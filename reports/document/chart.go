@@ -241,7 +241,6 @@ type BarRow struct {
 	Name   string // stands to the left of the bars
 	Remark string // follows the name, and gets parentheses; may be empty
 	Stated bool   // the title is about this row
-	Colour Colour // of a mark before the name; the zero value has no mark
 	// Bound marks what a strategy can reach at best. Each positive value is also a line through the rows of the group.
 	Bound bool
 	Cells []BarCell // by column

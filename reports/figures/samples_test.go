@@ -196,7 +196,7 @@ func strategiesChart(rows int, peak float64, name string) *document.Chart {
 	}}
 	for i := range rows {
 		load := peak / float64(1+i*i)
-		row := document.BarRow{Name: name, Colour: document.Colour(1 + i%8), Stated: i == 1, Cells: []document.BarCell{
+		row := document.BarRow{Name: name, Stated: i == 1, Cells: []document.BarCell{
 			{Value: load, Low: 0.9 * load, High: 1.2 * load}, {Value: 2 * load}, {Text: "none"},
 			{Value: 1, Text: "any key", Tone: document.AtRisk}, {Value: 0.38},
 		}}

@@ -22,7 +22,6 @@ const (
 	firstBars = 3.5
 	// Rows get padding to fill a slide. With less, the text would be crowded, and with more, the rows would fall apart.
 	minPadding, compactPadding, maxPadding = 1, 6, 44
-	markWidth                              = 16 // of the colour before a name
 	groupHeading                           = 22
 	limitLabels                            = 19 // the height of the labels of capacity and the target
 )
@@ -33,8 +32,7 @@ type table struct {
 	columns   []*tableColumn
 	size      vg.Length // of the type
 	nameLines int       // the most that a name may take
-	indent    vg.Length // of the names, after their colours
-	names     vg.Length // their width, with the indent
+	names     vg.Length // the width of the names
 }
 
 // A tableColumn is a column with its measures. From left to right, a column has values, ranges, bars and notes. No text
@@ -165,9 +163,6 @@ func (c *canvas) barTable(chart *document.Chart) error {
 		if len(row.Cells) != len(chart.Table.Columns) {
 			return fmt.Errorf("a row has %d cells for %d columns", len(row.Cells), len(chart.Table.Columns))
 		}
-		if row.Colour != 0 {
-			t.indent = markWidth
-		}
 	}
 	var legend []legendEntry
 	for i, column := range chart.Table.Columns {
@@ -226,7 +221,7 @@ func (c *canvas) fitTable(t *table) bool {
 }
 
 func (t *table) nameWidth(c *canvas, row document.BarRow) vg.Length {
-	return t.indent + rowStyle(row, t.size).width(c.escape(fullName(row)))
+	return rowStyle(row, t.size).width(c.escape(fullName(row)))
 }
 
 // arrange divides the width among the names and the columns, and reports whether each has enough.
@@ -319,7 +314,7 @@ func (col *tableColumn) valueStyle(row document.BarRow, size vg.Length) style {
 }
 
 func (c *canvas) nameOf(t table, row document.BarRow) block {
-	name, _ := c.block(fullName(row), rowStyle(row, t.size), t.names-t.indent, t.nameLines).brokenAt(" (", t.names-t.indent)
+	name, _ := c.block(fullName(row), rowStyle(row, t.size), t.names, t.nameLines).brokenAt(" (", t.names)
 	return name
 }
 

@@ -44,7 +44,6 @@ func TestRemarkContinuesTheLineOfTheName(t *testing.T) {
 	d := drawingOf(t, strategiesChart(4, 1, "Salting"), slideWidth)
 	name, remark := d.only(t, "Isolation"), d.only(t, "(4 more consumers)")
 	assert.Check(t, remark.Min.X > name.Max.X && remark.Min.Y == name.Min.Y)
-	assert.Check(t, overlap(grown(d.fills[colours[document.Blue].fill][0], markWidth), name), "the colour precedes the name")
 }
 
 func TestASentenceWrapsAndStaysWhole(t *testing.T) {

@@ -94,10 +94,7 @@ func (c *canvas) tableGroup(t table, rows []document.BarRow, padding vg.Length) 
 
 // rowName writes the name of a row around y, with the remark in its own colour.
 func (c *canvas) rowName(t table, row document.BarRow, y vg.Length) {
-	name, x := c.nameOf(t, row), c.Min.X+t.indent
-	if row.Colour != 0 {
-		c.dot(vg.Point{X: c.Min.X + wordGap, Y: y}, wordGap, colours[row.Colour].fill)
-	}
+	name, x := c.nameOf(t, row), c.Min.X
 	y += (name.height() - name.style.leading()) / 2
 	unwritten := strings.TrimSpace(c.escape(row.Name))
 	for _, line := range name.lines {

@@ -66,7 +66,14 @@ func (o *Request) Describe(outcome *scenario.Outcome) {
 	}
 	outcome.OfInput = o.HasKeys
 	outcome.Grown, outcome.Horizon = o.Demand.HorizonYears > 0, o.Demand.HorizonYears
-	if name := outcome.Scenario.Name; name != words.UnnamedTopic {
+	outcome.Scaled = o.Demand.PeakRate > 0 || outcome.Grown
+	switch name := outcome.Scenario.Name; {
+	case name == words.UnnamedTopic:
+	case strings.HasPrefix(o.Path, "example:"):
+		outcome.Source = "The example " + name
+	case !o.HasKeys && !input.IsPlan(o.Path):
+		outcome.Source = "The scenario " + name
+	default:
 		outcome.Source = name
 	}
 	if o.Assumed != nil {

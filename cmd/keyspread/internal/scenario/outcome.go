@@ -51,6 +51,8 @@ type Outcome struct {
 	Standard bool `json:"-"`
 	// Source names a recorded input or a scenario for a chart. It is empty for a description, which the chart spells out.
 	Source string `json:"-"`
+	// Scaled is set if the peak rate is not the input's own.
+	Scaled bool `json:"-"`
 	// Horizon is the length of the growth in years, for Grown traffic or that of a saved plan.
 	Horizon float64 `json:"-"`
 	// OfInput is set if the scenario was made from an INPUT and flags, and not read from a file or a plan.

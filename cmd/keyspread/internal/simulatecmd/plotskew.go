@@ -49,7 +49,7 @@ func (p *plotter) addSkew(ctx context.Context) error {
 	shares := largestShares(key, first.ThreadRate.PerSecond/first.PeakRate.PerSecond)
 	switch {
 	case ofTenant:
-		s = skewing{p, p.lines(new(strategy.Dedicated)), (*bench.Experiment).WithLargestTenant}
+		s = skewing{p, p.lines(), (*bench.Experiment).WithLargestTenant}
 		p.Skew = &Skew{Noun: "tenant", Own: tenant}
 		const large = 0.25 // No share of a tenant fills one thread, so the chart goes on until the tenant has most of the traffic.
 		shares = largestShares(tenant, large)

@@ -37,7 +37,7 @@ func NewGallery(flags remedy.Flags, p *Plots) *Gallery {
 	v := plotView{chartsOf(p.Outcome), p}
 	g := &Gallery{Title: "Charts for a design review", Findings: screen.AllFindings(), Assumptions: screen.Assumptions}
 	if p.Outcome.Source != "" {
-		g.Title += ": " + p.Outcome.Source
+		g.Title += ": " + p.Outcome.Scenario.Name
 	}
 	g.Premises = words.NonEmpty([]string{v.AssumedRates(), v.plannedCount()})
 	if screen.Blockers() != nil {
@@ -170,7 +170,7 @@ func (v plotView) ownValue(name reports.ChartName) []document.Mark {
 		if s, salts := r.Result.Strategy.(*strategy.Salted); salts && s.Salts > 0 && name == reports.Salts {
 			mark := document.Mark{Name: "your input", Point: document.Point{X: float64(s.Salts)}}
 			if v.outcome.Standard {
-				mark.Name = "the default"
+				mark.Name = "keyspread's default"
 			}
 			return []document.Mark{mark}
 		}
