@@ -96,7 +96,7 @@ func TestGrowthMarksWhenTheTargetIsReached(t *testing.T) {
 	group.Consumers = 4
 	// At a doubling each year, 10% reaches 80% after exactly three years, and 40% after one.
 	chart := new(Charts).Growth(Outlook{PerYear: 1, Years: 4, Counts: []Option{option("key hashing", 0.0999, 0, 0)}, Group: &group})
-	checkTitle(t, chart, "On 12 partitions, today's 4 consumers meet the target for 12 months, and 12 for 36 months")
+	checkTitle(t, chart, "On 12 partitions, 4 consumers meet the target for 12 months, and 12 consumers for 36 months")
 	assert.Equal(t, math.Round(chart.Marks[0].X), 36.0)
 	assert.Equal(t, chart.Marks[1].Point, document.Point{X: 12, Y: 0.8})
 }

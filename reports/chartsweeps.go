@@ -325,7 +325,9 @@ func (c *Charts) skewTitle(noun string, points curve) (string, *document.Mark) {
 		if points[0].Even > 1 {
 			return fmt.Sprintf("The group is too small for this rate, whatever the largest %s sends", noun), nil
 		}
-		return fmt.Sprintf("With %s, a consumer is overloaded, even if the largest %s sends only %s", name, noun, units.FormatPercent(points[0].X)), nil
+		first, last := points[0], points.last()
+		return fmt.Sprintf("The busiest consumer goes from %s to %s as the largest %s grows from %s to %s", c.percent(first.Utilisation),
+			c.percent(last.Utilisation), noun, units.FormatPercent(first.X), units.FormatPercent(last.X)), nil
 	}
 	a, b := points[i-1], points[i]
 	share := a.X + (b.X-a.X)*(1-a.Utilisation)/(b.Utilisation-a.Utilisation)

@@ -160,8 +160,8 @@ func (c *Charts) growthTitle(o Outlook) string {
 		titles := []string{fmt.Sprintf("%s stay within the target for %s, but %s only for %s", count, period, o.Group.Noun, wholeMonths(group)),
 			fmt.Sprintf("%s last %s, but %s only %s", count, period, o.Group.Noun, wholeMonths(group)), plain}
 		if whole := o.Counts[0]; whole.Consumers != o.Group.Consumers && whole.Threads == o.Group.Threads {
-			titles = slices.Insert(titles, 0, fmt.Sprintf("On %s, %s meet the target for %s, and %s for %s", count, o.Group.Noun,
-				wholeMonths(group), units.FormatCount(int64(whole.Consumers)), period))
+			titles = slices.Insert(titles, 0, fmt.Sprintf("On %s, %s meet the target for %s, and %s for %s", count,
+				units.Plural(o.Group.Consumers, "consumer"), wholeMonths(group), units.Plural(whole.Consumers, "consumer"), period))
 		}
 		return firstThatFits(titles...)
 	}
@@ -293,8 +293,15 @@ func (c *Charts) Lag(options ...Option) *document.Chart {
 	chart := c.newChart(Lag, lagTitle(backlogs), c.setup(simulated, options...)...)
 	chart.X = document.Axis{Label: "time", Unit: units.KindSeconds}
 	chart.Y = document.Axis{Label: "records waiting on the worst partition", Unit: units.KindCount}
+	highest := slices.MaxFunc(backlogs, func(a, b backlog) int { return cmp.Compare(a.peak.Y, b.peak.Y) }).peak.Y
 	for _, b := range backlogs {
-		chart.Lines = append(chart.Lines, document.Line{Name: b.Noun + ": " + b.trend(), Colour: b.Colour, Points: b.points})
+		line := document.Line{Name: b.Noun + ": " + b.trend(), Colour: b.Colour, Points: b.points}
+		const visible = 0.1 // A lower peak is hardly above the axis, and has no room for a label.
+		if b.growth == 0 && b.peak.Y >= visible*highest {
+			line.Name = b.Noun
+			chart.Marks = append(chart.Marks, document.Mark{Name: b.trend(), Point: b.peak, Colour: b.Colour})
+		}
+		chart.Lines = append(chart.Lines, line)
 	}
 	dashRepeats(chart.Lines)
 	addNotes(chart, c.doubts(options)...)

@@ -47,6 +47,12 @@ func (p *plotter) addSkew(ctx context.Context) error {
 	s := skewing{p, p.lines(p.anySalting()), (*bench.Experiment).WithLargestKey}
 	p.Skew = &Skew{Noun: "key", Own: key}
 	shares := largestShares(key, first.ThreadRate.PerSecond/first.PeakRate.PerSecond)
+	if !first.GeneratedKeys && len(first.LargestKeys) > 1 { // A real key can shrink only until the second is as large.
+		const margin = 1.1 // The second key grows a little as the largest shrinks.
+		if lowest := units.Round(margin*first.LargestKeys[1].Share, 2); lowest > shares[0] && lowest < key/margin {
+			shares = slices.Compact(slices.Sorted(slices.Values(append(shares, lowest))))
+		}
+	}
 	switch {
 	case ofTenant:
 		s = skewing{p, p.lines(), (*bench.Experiment).WithLargestTenant}
