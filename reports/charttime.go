@@ -293,13 +293,15 @@ func (c *Charts) Lag(options ...Option) *document.Chart {
 	chart := c.newChart(Lag, lagTitle(backlogs), c.setup(simulated, options...)...)
 	chart.X = document.Axis{Label: "time", Unit: units.KindSeconds}
 	chart.Y = document.Axis{Label: "records waiting on the worst partition", Unit: units.KindCount}
-	highest := slices.MaxFunc(backlogs, func(a, b backlog) int { return cmp.Compare(a.peak.Y, b.peak.Y) }).peak.Y
-	for _, b := range backlogs {
+	for i, b := range backlogs {
 		line := document.Line{Name: b.Noun + ": " + b.trend(), Colour: b.Colour, Points: b.points}
-		const visible = 0.1 // A lower peak is hardly above the axis, and has no room for a label.
-		if b.growth == 0 && b.peak.Y >= visible*highest {
+		switch {
+		case b.growth > 0:
+		case i == 0: // The title is about this peak. More marks would cover the lines of repeated bursts.
 			line.Name = b.Noun
-			chart.Marks = append(chart.Marks, document.Mark{Name: b.trend(), Point: b.peak, Colour: b.Colour})
+			chart.Marks = []document.Mark{{Name: b.trend(), Point: b.peak, Colour: b.Colour}}
+		default:
+			line.Name = fmt.Sprintf("%s: up to %s", b.Noun, units.FormatCount(int64(b.peak.Y)))
 		}
 		chart.Lines = append(chart.Lines, line)
 	}

@@ -10,6 +10,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,8 +74,10 @@ func (o *Request) Describe(outcome *scenario.Outcome) {
 		outcome.Source = "The example " + name
 	case !o.HasKeys && !input.IsPlan(o.Path):
 		outcome.Source = "The scenario " + name
+	case input.IsTopic(o.Path), input.IsPlan(o.Path):
+		outcome.Source = "The topic " + name
 	default:
-		outcome.Source = name
+		outcome.Source = filepath.Base(o.Path)
 	}
 	if o.Assumed != nil {
 		outcome.Assume(o.Assumed)
