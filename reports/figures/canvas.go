@@ -184,7 +184,7 @@ func (c *canvas) hover(r vg.Rectangle, lines ...string) {
 	for i, line := range lines {
 		lines[i] = shorten(c.escape(line), 200)
 	}
-	c.svg.region(r, strings.Join(lines, "\n"))
+	c.svg.region(r, strings.TrimSpace(strings.Join(lines, "\n")))
 }
 
 type legendEntry struct {
