@@ -51,6 +51,8 @@ const wikipedia = "plan example:wikipedia -p 12 --rate 6000/s --consumer-rate 10
 var testPages = []testPage{
 	{name: "review", charts: true, status: "Overloaded", command: wikipedia + " --tenant tenant --allow-reorder"},
 	{name: "no-plan", charts: true, status: "Overloaded", exit: exitCheckFailed, command: wikipedia},
+	{name: "growth", charts: true, status: "Overloaded",
+		command: "plan keys=3000,top-key=18% -p 24 --rate 9k/s --processing-time 4ms --growth 60%/y --horizon 2y --allow-reorder"},
 	{name: "healthy", charts: true, status: "Fine",
 		command: "plan example:airports -p 12 --rate 9000/s --consumer-rate 2500/s"},
 	{name: "described", charts: true, status: "Fine",
@@ -385,7 +387,7 @@ func (b tab) checkValues() {
 	assert.Assert(b, b.count("figure") > 0)
 	for i := range b.count("figure") {
 		m := find(i)
-		assert.Check(b, strings.ContainsAny(m.Title, "0123456789"), "chart %d: %q", i, m.Title)
+		assert.Check(b, is.Regexp(`\d|: (none|a custom partitioner)`, m.Title), "chart %d", i) // Such cells have no number.
 		b.do(chromedp.MouseEvent(chromedp.MouseMoved, m.X, m.Y))
 		assert.Check(b, is.Equal(b.tooltip(), m.Title), "mouse, chart %d", i)
 		b.do(chromedp.MouseEvent(chromedp.MouseMoved, 1, 1))

@@ -30,10 +30,13 @@ func (b tab) checkDecision(status string) {
 		bottom := value[float64](b, `visible(%q)[0].getBoundingClientRect().bottom`, selector)
 		assert.Check(b, bottom <= 800, "%s ends at %.0f px", selector, bottom)
 	}
+	assert.Check(b, is.Equal(value[string](b, `all("figure")[0].dataset.name`), "load"))
+	assert.Check(b, is.Regexp("^Options,.*Evidence,.*Assumptions(,Steps)?$", value[string](b, `all("h2").map(h => h.textContent).join()`)))
 	assert.Check(b, is.Equal(value[int](b, `visible(".table").filter(e => e.scrollWidth > e.clientWidth).length`), 0))
 	pdf := result(b, chromedp.PrintToPDF(chromedp.PDFPaper(chromedp.PaperA4)))
 	sheets := len(regexp.MustCompile(`/Type /Page\b`).FindAll(pdf, -1))
-	assert.Check(b, sheets >= 1 && sheets <= 4, "the page prints on %d sheets", sheets)
+	const mostSheets = 7 // A sheet has room for two charts, and the longest of these reviews has eight beside its text.
+	assert.Check(b, sheets >= 1 && sheets <= mostSheets, "the page prints on %d sheets", sheets)
 }
 
 // engineUtilisation applies the plan in plan.json to its input at other rates.
@@ -85,7 +88,7 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 	}{
 		{"partitions", "Grow to", "example:airports", "--consumer-rate 2500/s", 20000, 2500},
 		{"pinned", "Pin ", "example:airports", "--consumer-rate 2500/s", 20000, 2500},
-		{"salted", "Salt ", "example:wikipedia", "--consumer-rate 1000/s", 6000, 1000},
+		{"salted", "Salt ", "example:wikipedia", "--consumer-rate 1000/s --peak-window 1m", 6000, 1000},
 		{"threads", "Give each consumer", "example:npm", "--processing-time 50ms --consumers 5", 2000, 20},
 	} {
 		t.Run(c.choice, func(t *testing.T) {
