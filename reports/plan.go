@@ -161,8 +161,12 @@ func (c *PlanCharts) peaksOf(keys []plan.HotKey) (peaks []bench.KeyPeak) {
 	return peaks
 }
 
-// writesAreTheProblem reports whether a partition of the baseline is above its target, and fuller than any consumer.
-func (c *PlanCharts) writesAreTheProblem() bool {
+// showsWrites reports whether the write limit of a partition matters more than the consumers, either because the baseline exceeds
+// it, or because both the baseline and the plan are nearer to it.
+func (c *PlanCharts) showsWrites() bool {
+	if h := c.evidence.Hashing; c.best.Feasible && c.best.DecidedBy == plan.PartitionLimit && c.writesLimit(h.Utilisation, h.Written()) {
+		return true
+	}
 	return slices.ContainsFunc([]*plan.Proposal{c.evidence.Hashing, c.evidence.Formula}, func(p *plan.Proposal) bool {
 		return p != nil && c.advice.WritesDecide(p)
 	})
@@ -231,11 +235,11 @@ func (c *PlanCharts) baseline(p *plan.Proposal, writes bool) Option {
 	return o
 }
 
-// isBaseline reports whether a plan has the topic, the routing and the group of the baseline.
+// isBaseline reports whether a plan has the topic, the routing and the group of the baseline, apart from a spare consumer.
 func (c *PlanCharts) isBaseline(p *plan.Proposal) bool {
 	h := c.evidence.Hashing
 	plain := p.Choice == plan.Today || p.Choice == plan.Partitions && !c.hasOldKey()
-	return plain && p.Partitions == h.Partitions && p.Consumers == h.Consumers
+	return plain && p.Partitions == h.Partitions && min(p.Consumers, p.Partitions) == min(h.Consumers, h.Partitions)
 }
 
 // proposal returns the option for [plan.Advice.Proposed].

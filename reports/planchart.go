@@ -17,7 +17,7 @@ import (
 
 // load shows what happens without the plan, and with it. With growth, today's load comes first.
 func (c *PlanCharts) load() *document.Chart {
-	e, writes := c.evidence, c.writesAreTheProblem()
+	e, writes := c.evidence, c.showsWrites()
 	var plans []*plan.Proposal
 	var options []Option
 	add := func(p *plan.Proposal, o Option) { plans, options = append(plans, p), append(options, o) }
@@ -52,6 +52,9 @@ func (c *PlanCharts) load() *document.Chart {
 		chart.Title = fmt.Sprintf("The busiest consumer reaches %s in bursts, which drain within the latency target", charts.percent(last.Utilisation))
 	case len(options) > 1 && !c.best.Feasible && options[0].meets(charts.target()), last.Chosen && last.Utilisation >= options[0].Utilisation:
 		chart.Title = charts.stateOf(last)
+	}
+	if proposed != nil && proposed.Containment != nil && !proposed.KeepsOrder {
+		addNotes(chart, "The keys that move lose their order during the rollout.")
 	}
 	if e.Formula != nil && plans[0] == e.Formula {
 		addNotes(chart, fmt.Sprintf("The count for even load is the usual formula: %s, divided by %s for each partition.",
@@ -98,7 +101,7 @@ func (c *PlanCharts) strategies() *document.Chart {
 	if len(c.Compared) < 2 {
 		return nil
 	}
-	writes := c.writesAreTheProblem()
+	writes := c.showsWrites()
 	var options []Option
 	for _, p := range c.Compared {
 		options = append(options, c.option(p, writes))
@@ -298,10 +301,16 @@ func (c *PlanCharts) growth() *document.Chart {
 	charts := c.chartsFor(c.evidence.PlannedKeys, writes)
 	charts.PeakRate = c.rate(a.Demand.PeakRate)
 	outlook := Outlook{PerYear: a.Demand.GrowthPerYear, Years: a.Demand.HorizonYears}
-	for _, at := range append([]plan.Capacity{own}, neighbours...) {
+	// The neighbours get the same kind of rate as the first line. Otherwise a larger count could look worse than a smaller one.
+	allowsForLuck := p.Consumers < p.Partitions || own.CarriedRate != p.Headroom.Rate || p.Remedy() == plan.Overflow
+	for i, at := range append([]plan.Capacity{own}, neighbours...) {
+		if i > 0 && !allowsForLuck {
+			at.CarriedRate = a.Need.Rate * charts.target() / c.capacityOption(at, writes).Utilisation
+		}
 		outlook.Counts = append(outlook.Counts, c.beforeGrowth(c.capacityOption(at, writes), charts, at.CarriedRate, at.Course))
 	}
 	reached := fmt.Sprintf("With %s, the target is reached at %s.", units.Plural(own.Partitions, "partition"), c.roughRate(own.CarriedRate))
+	twoLimits := false
 	if !isWhole && units.Round(start.Headroom.Rate, 3) != units.Round(own.CarriedRate, 3) {
 		group := c.option(start, writes)
 		group.Noun = "the plan's " + units.Plural(start.Consumers, "consumer")
@@ -310,12 +319,17 @@ func (c *PlanCharts) growth() *document.Chart {
 		}
 		reached = fmt.Sprintf("The target is reached at %s with %s, and at %s with a consumer for each of the %s.",
 			c.roughRate(start.Headroom.Rate), group.group(), c.roughRate(own.CarriedRate), units.Plural(own.Partitions, "partition"))
-		if c.writesLimit(start.Utilisation, start.Written()) == writes { // Otherwise the axis is not that of the group's limit.
+		// A small group can reach its target long before the partitions reach theirs, and one axis shows both if the targets are equal.
+		twoLimits = c.writesLimit(start.Utilisation, start.Written()) != writes
+		if !twoLimits || units.FormatLimit(c.consumerTarget()) == units.FormatLimit(a.Demand.Utilisation) {
 			outlook.Group = new(c.beforeGrowth(group, charts, start.Headroom.Rate, c.evidence.Course))
 		}
 	}
 	chart := charts.Growth(outlook)
-	if !isWhole || neighbours != nil {
+	if twoLimits && outlook.Group != nil {
+		chart.Y.Label = "load of the busiest partition or consumer at the peak, whichever is higher"
+	}
+	if allowsForLuck && (!isWhole || neighbours != nil) {
 		addNotes(chart, "A line for a count allows for where the keys hash, and holds in 9 of 10 cases.")
 	}
 	addNotes(chart, reached)

@@ -131,7 +131,7 @@ func (c capacity) headroom() string {
 	p, d := c.best.AtStart(), c.Demand
 	rate := units.Round(p.Headroom.Rate, 3)
 	reached := fmt.Sprintf("This group reaches %s at %s.", c.target(), c.rate(rate))
-	if p.DecidedBy == plan.PartitionLimit {
+	if p.Written()/d.Utilisation > p.Utilisation/c.limit() { // Unlike DecidedBy, this is about the starting group.
 		reached = fmt.Sprintf("The busiest partition reaches %s of its write limit at %s.", units.FormatLimit(d.Utilisation), c.rate(rate))
 	}
 	if p.Remedy() == plan.Overflow {
