@@ -482,7 +482,7 @@ func TestReviewHasTheFigureOfASimulation(t *testing.T) {
 		cells := rows[slices.IndexFunc(rows, func(row document.BarRow) bool { return strings.HasPrefix(row.Name, name) })].Cells
 		busiest, loss, churn := cells[0], cells[len(cells)-2], cells[len(cells)-1]
 		assert.Check(t, is.Equal(busiest.Text, units.FormatPercent(r.Utilisation)), name)
-		assert.Check(t, r.SplitsAnyKey || units.FormatPercent(loss.Value) == units.FormatPercent(r.SplitShare), name)
+		assert.Check(t, loss.Text == "any key" && name == "Overflow" || units.FormatPercent(loss.Value) == units.FormatPercent(r.SplitShare), name)
 		assert.Check(t, i == 0 || churn.Text == units.FormatPercent(*r.RecordsMovedShare), name)
 	}
 }
