@@ -611,7 +611,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"write limit": { // The consumers are at 47.6%, so their bars would be green.
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 5000/s --partition-rate 2000/s --format html",
-			want:    `(?s)>Overloaded<.*the busiest partition from 119% to.*load of the busiest partition`,
+			want:    `(?s)>Overloaded<.*the busiest partition goes from 119% to.*load of the busiest partition`,
 		},
 		"write limit and growth": {
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 2500/s --partition-rate 2000/s " +
