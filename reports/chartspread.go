@@ -28,17 +28,11 @@ func spreadChart(results []*placement.Balance) *document.Chart {
 	c := &Charts{Source: first.Input, Notes: Cautions(first.Findings)}
 	chart := c.newChart(Load, spreadTitle(results), spreadTraffic(first), spreadMethod(results))
 	chart.Y = shareAxis(fmt.Sprintf("share of the %s", first.By))
-	var keys []string
 	for _, r := range results {
-		panel := spreadPanel(r)
-		if k := blamedKey(r); k != nil {
-			keys = append(keys, fmt.Sprintf("%s (%s)", keyName(bench.KeyPeak{Key: k.Key}), units.FormatPercent(k.Share)))
-			chart.Highlight = keys[0]
+		chart.LoadPanels = append(chart.LoadPanels, spreadPanel(r))
+		if blamedKey(r) != nil {
+			chart.Highlight = "the named key"
 		}
-		chart.LoadPanels = append(chart.LoadPanels, panel)
-	}
-	if len(distinct(keys)) > 1 {
-		chart.Highlight = "the largest key of a busy partition"
 	}
 	switch {
 	case first.WorstBucket != nil:
@@ -110,6 +104,7 @@ func spreadPanel(r *placement.Balance) *document.LoadPanel {
 	if k := blamedKey(r); k != nil {
 		bar := &panel.Bars[*k.Partition]
 		bar.Highlighted = min(bar.Value, k.Share)
+		bar.Label = fmt.Sprintf("%s (%s)", keyName(bench.KeyPeak{Key: k.Key}), units.FormatPercent(k.Share))
 	}
 	byLoad := func(a, b document.LoadBar) int { return cmp.Compare(b.Value, a.Value) }
 	if !panel.Numbered { // The numbers of generated keys' partitions mean nothing.

@@ -25,10 +25,9 @@ func TestSpreadDrawsSharesOfTheRecords(t *testing.T) {
 
 	chart := charts[1]
 	assert.Equal(t, chart.Title, "The busiest of 2 partitions gets 1.50× an even share of the records")
-	assert.Equal(t, chart.Highlight, "whale (60%)")
 	assert.Equal(t, chart.LoadPanels[0].Even, 0.5)
 	assert.DeepEqual(t, chart.LoadPanels[0].Bars,
-		[]document.LoadBar{{Value: 0.25, Name: "partition 0"}, {Value: 0.75, Highlighted: 0.6, Name: "partition 1"}})
+		[]document.LoadBar{{Value: 0.25, Name: "partition 0"}, {Value: 0.75, Highlighted: 0.6, Name: "partition 1", Label: "whale (60%)"}})
 	for _, chart := range charts {
 		assert.NilError(t, figures.Check(chart))
 	}
