@@ -7,8 +7,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Chart is the data of a figure. Set exactly one of LoadPanels, Timeline, Lines, Marks, Loads, Bars, Dots, HeatMap,
-// Table, Grid and Panels. Lines can also have Marks, Levels and Cursors.
+// A Chart is the data of a figure. Set exactly one of LoadPanels, Timeline, Lines, Marks, Dots, HeatMap, Table, Grid
+// and Panels. Lines can also have Marks, Levels and Cursors.
 type Chart struct {
 	// Name identifies the chart, and is the base of its file name, such as "load".
 	Name string
@@ -28,8 +28,6 @@ type Chart struct {
 	Lines   []Line    // the series of a line chart
 	Marks   []Mark    // the points of a scatter plot, or points that stand out on Lines
 	Levels  []Mark    // horizontal lines through these points, beside which their names stand
-	Loads   []*Loads  // drawn side by side on one scale
-	Bars    []*Bars   // likewise
 	Dots    []Dot     // the rows of a dot plot, from top to bottom
 	HeatMap *HeatMap  // the moves between partitions
 	Table   *BarTable // several metrics for each row, as bars
@@ -185,31 +183,6 @@ type Mark struct {
 	Colour Colour // takes the place of Tone
 }
 
-// Loads is a series of utilisations, in which 1 is full capacity. Each bar has the colour of [ToneOf].
-type Loads struct {
-	Name    string    // title of a panel, which then also states its highest value
-	First   int       // position of the first value on the X axis
-	Values  []float64 // one per bar
-	Follows Scaling   // how the values change with the controls of a [WhatIf]
-	// Keys marks what a hot key contributes to some bars. X is the position of the bar, and the name may be empty.
-	Keys []Mark
-}
-
-// Bars is the load of each partition, where the capacity is unknown.
-type Bars struct {
-	Name   string    // title of a panel
-	Values []float64 // by partition, in the unit of the Y axis
-	// Even is the value of each bar under an even distribution. If it is nil, the mean is used.
-	Even []float64
-	// Imbalance labels the busiest bar, for bars that are one sample of a load whose imbalance is known. If it is 0, each
-	// bar states its own ratio to Even.
-	Imbalance float64
-	// Highlight names a part of the load, such as the largest key. Panels with the same name share a legend entry.
-	Highlight string
-	// Highlighted is the height of that part in each bar, in the unit of Values. It is nil if there is no such part.
-	Highlighted []float64
-}
-
 // A Dot is one row of a dot plot: a value on the X axis, with a line from Low to High.
 type Dot struct {
 	Group            string  // heads the consecutive rows that have it; may be empty
@@ -324,7 +297,7 @@ func (d *Document) AddChart(c *Chart) {
 			heights[p.Y] = true
 		}
 	}
-	if len(c.Marks)+len(c.Loads)+len(c.LoadPanels)+len(c.Bars)+len(c.Panels) > 0 || c.Timeline != nil || c.Table != nil || c.Grid != nil || len(heights) > 1 ||
+	if len(c.Marks)+len(c.LoadPanels)+len(c.Panels) > 0 || c.Timeline != nil || c.Table != nil || c.Grid != nil || len(heights) > 1 ||
 		slices.ContainsFunc(c.Dots, func(dot Dot) bool { return dot.Value != 0 }) ||
 		c.HeatMap != nil && slices.ContainsFunc(c.HeatMap.Cells, func(cell HeatCell) bool { return cell.Row != cell.Column }) {
 		d.Charts = append(d.Charts, c)

@@ -74,8 +74,6 @@ func (c *canvas) draw(target vg.Canvas, chart *document.Chart, width vg.Length) 
 
 func (c *canvas) content(chart *document.Chart) error {
 	switch {
-	case len(chart.Loads)+len(chart.Bars) > 0:
-		return c.loads(asLoadPanels(chart))
 	case len(chart.LoadPanels) > 0:
 		return c.loads(chart)
 	case len(chart.Lines)+len(chart.Marks) > 0:
