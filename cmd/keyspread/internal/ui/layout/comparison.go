@@ -40,15 +40,6 @@ func OvertakenCell(records *int) document.Cell {
 	return cell.Count("overtaken", int64(units.Round(float64(*records), 3)))
 }
 
-// AtRiskCell takes the place of [OvertakenCell] for a growth. It is empty if r is nil or has no records.
-func AtRiskCell(r *metrics.AtRisk) document.Cell {
-	const column = "sent at risk"
-	if r == nil || r.Records == 0 {
-		return cell.Text(column, "")
-	}
-	return cell.Count(column, int64(units.Round(float64(r.Records), 2)))
-}
-
 // RecoveryCell is empty unless a consumer is overloaded today, or its lag was measured. s may be nil.
 func RecoveryCell(s *metrics.Switch) document.Cell {
 	column := "recovery"
