@@ -35,7 +35,7 @@ It takes the inputs and the traffic flags of simulate, and its figures are those
 
 Examples:
   keyspread plot users=5000,top-key=25%
-  keyspread plot users=200k,top-key=2% --rate 1k/s --consumer-rate 200/s --growth 50%/y -o review.pdf
+  keyspread plot users=200k --rate 1k/s --consumer-rate 200/s --growth 50%/y -o review.pdf
   keyspread plot example:wikipedia --chart timeline -o timeline.png`,
 	define: definePlot,
 }
