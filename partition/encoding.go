@@ -352,7 +352,7 @@ func (k KeyText) Bytes() ([]byte, error) {
 const nameRunes = 64
 
 // Name formats the key for a message. It quotes ambiguous keys, shows binary keys in hexadecimal
-// and truncates long keys. The result is valid UTF-8, but is not escaped.
+// and leaves out the middle of long keys. The result is valid UTF-8, but is not escaped.
 func (k KeyText) Name() string {
 	switch {
 	case k.Key == nil:
@@ -365,9 +365,11 @@ func (k KeyText) Name() string {
 	return truncate(*k.Key)
 }
 
+// truncate removes the middle of a long key. Its end stays, because composite keys often differ only there.
 func truncate(text string) string {
-	if utf8.RuneCountInString(text) <= nameRunes {
+	runes := []rune(text)
+	if len(runes) <= nameRunes {
 		return text
 	}
-	return string([]rune(text)[:nameRunes]) + "…"
+	return string(runes[:nameRunes/2]) + "…" + string(runes[len(runes)-nameRunes/2:])
 }

@@ -245,7 +245,8 @@ func TestTextOfSerialisedKeys(t *testing.T) {
 func TestKeyText(t *testing.T) {
 	long := strings.Repeat("é", 64)
 	for text, name := range map[string]string{
-		"a": "a", "": `""`, "null": `"null"`, "a b": `"a b"`, "\xc3(": "0xc328", long: long, long + "x": long + "…",
+		"a": "a", "": `""`, "null": `"null"`, "a b": `"a b"`, "\xc3(": "0xc328", long: long,
+		long + "x": strings.Repeat("é", 32) + "…" + strings.Repeat("é", 31) + "x",
 	} {
 		assert.Equal(t, partition.TextOf(text).Name(), name)
 		key, err := partition.TextOf(text).Bytes()

@@ -37,8 +37,9 @@ func (c *canvas) escape(text string) string {
 
 // escapeWord returns the escapes of characters. Each is six times as long as its character, so a longer word loses its middle.
 func escapeWord(word []rune) string {
-	if len(word) > 2 {
-		return escapeWord(word[:1]) + "…" + escapeWord(word[len(word)-1:])
+	const ends = 2 // With one character at each end, the names of two cities or shops would often look the same.
+	if len(word) > 2*ends {
+		return escapeWord(word[:ends]) + "…" + escapeWord(word[len(word)-ends:])
 	}
 	return strings.Trim(strconv.QuoteToASCII(string(word)), `"`)
 }

@@ -63,7 +63,10 @@ func shorten(text string, limit int) string {
 	} else if value > 0 {
 		tail = value + (limit-1-value)/3
 	}
-	return strings.Join(all[:limit-1-tail], "") + "…" + strings.Join(all[len(all)-tail:], "")
+	// The text may have been shortened before. One gap then takes in the others.
+	start, _, _ := strings.Cut(strings.Join(all[:limit-1-tail], ""), "…")
+	ends := strings.Split(strings.Join(all[len(all)-tail:], ""), "…")
+	return start + "…" + ends[len(ends)-1]
 }
 
 var finalValue = regexp.MustCompile(`: [<>]?[0-9][^:]{0,15}$`)

@@ -17,6 +17,7 @@ func TestShorten(t *testing.T) {
 	}{
 		{"customer-123456", 15, "customer-123456"},
 		{"customer-123456", 11, "custom…3456"},
+		{"cust…mer-123…56", 11, "cust…56"},
 		{"customer-123456: 2,000%", 12, "cu…6: 2,000%"},
 		{"customer-123456: 2,000%", 6, "custo…"},
 		{`\u6771\u4eac\u90fd\U0001f525\u5ba2`, 4, `\u6771\u4eac…\u5ba2`},
@@ -45,7 +46,7 @@ func TestOnlySVGHasCharactersThatTheFontLacks(t *testing.T) {
 	recorded, _, err := record(c)
 	assert.NilError(t, err)
 	texts := textsOf(recorded)
-	assert.Check(t, is.Len(drawing{texts: texts}.find(`ключ-\u6771…\u5ba2-\U0001f525-0`), 1))
+	assert.Check(t, is.Len(drawing{texts: texts}.find(`ключ-\u6771\u4eac…\u9867\u5ba2-\U0001f525-0`), 1))
 	assert.Check(t, !slices.ContainsFunc(texts, func(p placedText) bool { return strings.ContainsFunc(p.text, missing) }))
 	assert.Check(t, is.Contains(texts[len(texts)-1].text, "An SVG shows them"))
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // Name formats a name for a sentence. It quotes ambiguous names, shows binary ones in hexadecimal and
-// truncates long ones.
+// leaves out the middle of long ones.
 func Name(n partition.Name) string {
 	if n.IsZero() {
 		return "null"

@@ -82,7 +82,7 @@ func TestReasonForLoads(t *testing.T) {
 
 func TestReasonShowsAnyKeyAsText(t *testing.T) {
 	for key, want := range map[string]string{
-		"": `""`, "null": `"null"`, "\xc3\x28": "0xc328", strings.Repeat("é", 100): strings.Repeat("é", 64) + "…",
+		"": `""`, "null": `"null"`, "\xc3\x28": "0xc328", strings.Repeat("é", 100): strings.Repeat("é", 32) + "…" + strings.Repeat("é", 32),
 	} {
 		b := unevenBalance()
 		b.Verdict = new(placement.Hot)
