@@ -119,6 +119,13 @@ func (t *tryout) fillForCharts(r *Result) {
 	r.GeneratedKeys = t.stream.invented != nil
 	r.PeakRate = units.Rate{PerSecond: t.peakRate(load), Bytes: e.Group.Service.PerByte}
 	r.ThreadRate = units.Rate{PerSecond: asStated(e.threadRate()), Bytes: e.Group.Service.PerByte}
+	if e.Group.Service.PerByte {
+		r.RecordBytes = e.Traffic.MeanSize()
+	}
+	if e.Traffic.Replays() {
+		r.ReplaySpeed = e.Traffic.Speed
+	}
+	r.Stops, r.Speeds = e.Group.Stops, e.Group.Speeds
 }
 
 const largestListed = 10 // the most entries of Result.LargestKeys and Result.LargestTenants; it changes no metric

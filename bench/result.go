@@ -5,6 +5,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -103,6 +104,10 @@ type Result struct {
 	GeneratedKeys  bool                   `json:"-"` // the keys stand for real ones, whose partitions are unknown
 	PeakRate       units.Rate             `json:"-"` // of the topic, in its busiest window
 	ThreadRate     units.Rate             `json:"-"` // what one thread of a consumer processes
+	RecordBytes    float64                `json:"-"` // the mean size of a record if the rates are in bytes, and otherwise 0
+	ReplaySpeed    float64                `json:"-"` // by which a replay is faster than its recording; 0 without a replay
+	Stops          []sim.Stop             `json:"-"` // those of the group
+	Speeds         []sim.SpeedChange      `json:"-"` // those of the group
 
 	timeline func(loads []metrics.ConsumerLoad) (*metrics.Timeline, error) // of the run of ConsumerLoads; see Runner.Timeline
 

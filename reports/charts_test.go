@@ -118,18 +118,44 @@ func TestTitleOfTimeline(t *testing.T) {
 
 func TestTitleOfLag(t *testing.T) {
 	for want, lags := range map[string][]int64{
-		"With key hashing, the lag grows by 100 records/s":                     {1000, 2000, 3000, 4000},
-		"With key hashing, the lag peaks at 3,000 records, and clears in 20 s": {1000, 3000, 900, 10},
-		"With key hashing, the lag peaks at 3,000 records":                     {1000, 2000, 3000, 2000},
+		"With key hashing, the lag grows by 100 records/s":                        {1000, 2000, 3000, 4000},
+		"With key hashing, the lag peaks at 3,000 records, and clears 20 s later": {1000, 3000, 900, 10},
+		"With key hashing, the lag peaks at 3,010 records":                        {1000, 2000, 3010, 3000}, // It has levelled off.
+		"With key hashing, the lag peaks at 3,000 records":                        {1000, 2000, 3000, 2000},
 	} {
-		o := option("key hashing", 1.1, 0, 0)
-		o.Run = new(bench.Result)
-		o.Run.Utilisation, o.Run.DurationSeconds, o.Run.LagEpisodes = 1.1, 40, 1
-		for i, lag := range lags {
-			o.Run.Series = append(o.Run.Series, bench.SeriesPoint{Seconds: 10 * float64(i+1), LagMax: lag, LagTotal: lag})
-		}
-		checkTitle(t, new(Charts).Lag(o), want)
+		checkTitle(t, new(Charts).Lag(lagging(lags...)), want)
 	}
+}
+
+// lagging returns an option whose run has the given lag after each 10 seconds.
+func lagging(lags ...int64) Option {
+	o := option("key hashing", 1.1, 0, 0)
+	o.Run = new(bench.Result)
+	o.Run.Utilisation, o.Run.DurationSeconds, o.Run.LagEpisodes = 1.1, 10*float64(len(lags)), 1
+	for i, lag := range lags {
+		o.Run.Series = append(o.Run.Series, bench.SeriesPoint{Seconds: 10 * float64(i+1), LagMax: lag, LagTotal: lag})
+	}
+	return o
+}
+
+// A faster replay has shorter bursts than the real traffic would have at that rate, and so a smaller backlog.
+func TestLagSaysThatAReplayIsFaster(t *testing.T) {
+	o := lagging(1000, 3000, 900, 10)
+	o.Run.ReplaySpeed = 2
+	chart := new(Charts).Lag(o)
+	checkTitle(t, chart, "Replayed at 2 times the speed, the lag peaks at 3,000 records, and clears 20 s later")
+	assert.Check(t, cmp.Contains(chart.Notes[0], "multiply each backlog and time by 2."))
+}
+
+func TestLagMarksWhatHappensToTheGroup(t *testing.T) {
+	o := lagging(0, 3000, 900, 10)
+	o.Run.Stops = []sim.Stop{{From: int64(10 * time.Second), To: int64(20 * time.Second)}, {From: int64(time.Hour)}}
+	o.Run.Changes = []bench.ChangeCost{{AtSeconds: 15, Consumers: 8}}
+	assert.DeepEqual(t, new(Charts).Lag(o).Cursors, []document.Mark{
+		{Name: "a consumer stops", Point: document.Point{X: 10}},
+		{Name: "now 8 consumers", Point: document.Point{X: 15}},
+		{Name: "it returns", Point: document.Point{X: 20}},
+	})
 }
 
 func TestAChartCarriesADoubtAboutItsInput(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// This file has the charts over time: growth, timeline and lag.
+// This file has the charts growth and timeline.
 
 // An Outlook says how a topic fares if all of its keys grow alike. Its options have their figures for today's traffic.
 type Outlook struct {
@@ -276,119 +276,4 @@ func (c *Charts) timelineTitle(t *metrics.Timeline, row string) string {
 	}
 	return fmt.Sprintf("%s of %s are %s together, and %s %d is the worst, at %s", units.FormatCount(int64(hot)),
 		units.Plural(len(t.Cells), row), state, row, hottest, c.percent(highest))
-}
-
-// Lag shows the backlog of the worst partition over time, for the options that have a Run. It returns nil unless one of those
-// has more lag than the noise of short queues.
-func (c *Charts) Lag(options ...Option) *document.Chart {
-	options = where(options, func(o Option) bool { return o.Run != nil && len(o.Run.Series) > 0 })
-	options = fewest(options, maxLines)
-	if !slices.ContainsFunc(options, func(o Option) bool { return o.Run.LagEpisodes > 0 || fallsBehind(o.Run) }) {
-		return nil
-	}
-	var backlogs []backlog
-	for _, o := range options {
-		backlogs = append(backlogs, backlogOf(o))
-	}
-	chart := c.newChart(Lag, lagTitle(backlogs), c.setup(simulated, options...)...)
-	chart.X = document.Axis{Label: "time", Unit: units.KindSeconds}
-	chart.Y = document.Axis{Label: "records waiting on the worst partition", Unit: units.KindCount}
-	for i, b := range backlogs {
-		line := document.Line{Name: b.Noun + ": " + b.trend(), Colour: b.Colour, Points: b.points}
-		switch {
-		case b.growth > 0:
-		case i == 0: // The title is about this peak. More marks would cover the lines of repeated bursts.
-			line.Name = b.Noun
-			chart.Marks = []document.Mark{{Name: b.trend(), Point: b.peak, Colour: b.Colour}}
-		default:
-			line.Name = fmt.Sprintf("%s: up to %s", b.Noun, units.FormatCount(int64(b.peak.Y)))
-		}
-		chart.Lines = append(chart.Lines, line)
-	}
-	dashRepeats(chart.Lines)
-	addNotes(chart, c.doubts(options)...)
-	if contained := containing(options); len(contained) > 0 {
-		addNotes(chart, fmt.Sprintf("With %s, only the %ss that cause the overload wait.", nounsOf(contained, "or"), delayedNoun(options)))
-	}
-	if slices.ContainsFunc(options, func(o Option) bool { return o.HeldBack > 0 }) {
-		addNotes(chart, "The records that a quota holds back wait at the producers, and are not shown.")
-	}
-	if slices.ContainsFunc(options, func(o Option) bool { return o.Run.OwnWindow }) {
-		addNotes(chart, "Each line shows the traffic of its worst window, kept up for the whole time.")
-	}
-	if first := backlogs[0]; first.growth > 0 && first.Run.DrainSeconds > 0 {
-		addNotes(chart, fmt.Sprintf("A growing backlog never clears at this rate. If the producers stopped at the end, it would clear in %s with %s.",
-			units.FormatSeconds(units.Round(first.Run.DrainSeconds, 2)), first.Noun))
-	}
-	return chart
-}
-
-func fallsBehind(r *bench.Result) bool { return r.Utilisation > 1 || !r.KeepsUp() }
-
-// A backlog is the lag of one option while the traffic lasts. After that, lag falls only because the producers have stopped.
-type backlog struct {
-	Option
-	points []document.Point // records by seconds
-	peak   document.Point
-	growth float64 // in records per second, if the lag still grows at the end; its height then only reflects the length of the run
-	clears float64 // the seconds from the peak until the backlog is gone, or 0 if that is not within the run
-}
-
-func backlogOf(o Option) backlog {
-	b, end := backlog{Option: o, points: []document.Point{{X: 0, Y: 0}}}, o.Run.DurationSeconds
-	var total, highestTotal int64
-	for _, p := range o.Run.Series {
-		point := document.Point{X: min(p.Seconds, end), Y: float64(p.LagMax)}
-		b.points = append(b.points, point)
-		if point.Y >= b.peak.Y {
-			b.peak = point
-		}
-		if p.Seconds <= end {
-			total, highestTotal = p.LagTotal, max(highestTotal, p.LagTotal)
-		}
-		if p.Seconds >= end {
-			break
-		}
-	}
-	// The lag of a consumer's partitions rises in turns, so only their sum shows whether a backlog is already draining.
-	const nearPeak = 0.95
-	if fallsBehind(o.Run) && b.peak.X > 0 && float64(total) >= nearPeak*float64(highestTotal) {
-		var half document.Point // The overload may have begun late, so the rate is that of the upper half of the rise.
-		for _, p := range b.points {
-			if p.X < b.peak.X && p.Y <= b.peak.Y/2 {
-				half = p
-			}
-		}
-		b.growth = units.Round((b.peak.Y-half.Y)/(b.peak.X-half.X), 2)
-		return b
-	}
-	const gone = 0.05 // A queue is never quite empty, and so little of the peak looks like zero on the chart.
-	if i := slices.IndexFunc(b.points, func(p document.Point) bool { return p.X > b.peak.X && p.Y <= gone*b.peak.Y }); i >= 0 && o.Run.LagEpisodes > 0 {
-		b.clears = units.Round(b.points[i].X-b.peak.X, 2)
-	}
-	return b
-}
-
-// trend continues "the lag".
-func (b backlog) trend() string {
-	peak := units.Plural(int64(b.peak.Y), "record")
-	switch {
-	case b.growth > 0:
-		return "grows by " + units.Rate{PerSecond: b.growth}.InWords()
-	case b.clears > 0:
-		return fmt.Sprintf("peaks at %s, and clears in %s", peak, units.FormatSeconds(b.clears))
-	}
-	return "peaks at " + peak
-}
-
-func lagTitle(backlogs []backlog) string {
-	first := backlogs[0]
-	best := slices.MinFunc(backlogs, func(a, b backlog) int {
-		return cmp.Or(cmp.Compare(a.growth, b.growth), cmp.Compare(a.peak.Y, b.peak.Y))
-	})
-	titles := []string{fmt.Sprintf("With %s, the lag %s", first.Noun, first.trend()), "The lag " + first.trend()}
-	if first.growth > 0 && best.growth == 0 && best.HeldBack == 0 {
-		titles = slices.Insert(titles, 0, fmt.Sprintf("With %s, the lag %s; with %s, it does not", first.Noun, first.trend(), best.Noun))
-	}
-	return firstThatFits(titles...)
 }

@@ -452,6 +452,7 @@ func (c *PlanCharts) lag() *document.Chart {
 	chart := c.chartsForBothKeys(false).Lag(options...)
 	switch {
 	case chart == nil:
+	case e.Replayed && isRetimed(e.Before): // The chart says so.
 	case e.Replayed:
 		addNotes(chart, "The simulation replays the input.")
 	case c.advice.Window != nil:
