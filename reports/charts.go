@@ -297,8 +297,11 @@ func (c *Charts) doubts(options []Option) (notes []string) {
 		}
 		notes = append(notes, fmt.Sprintf("The hot keys change. The figures for %s assume that they are known in advance, so expect worse.", names))
 	}
-	if stalling := where(options, func(o Option) bool { return o.Stalls && o.Utilisation <= 1 }); len(stalling) > 0 {
+	if stalling := where(options, func(o Option) bool { return o.Stalls && o.Utilisation <= 1 && o.HeldBack == 0 }); len(stalling) > 0 {
 		notes = append(notes, fmt.Sprintf("With %s, no consumer is overloaded, but a backlog never clears.", nounsOf(stalling, "or")))
+	}
+	if slices.ContainsFunc(options, func(o Option) bool { return o.Stalls && o.HeldBack > 0 }) {
+		notes = append(notes, "The records that exceed a quota wait at the producers, for as long as their tenant sends that much.")
 	}
 	if c.OrderedBy != "" {
 		notes = append(notes, fmt.Sprintf("Order is measured per %s.", Entity(c.OrderedBy)))

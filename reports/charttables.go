@@ -34,7 +34,7 @@ func (c *Charts) Strategies(options ...Option) *document.Chart {
 	}
 	table := optionTable{chart.Table, options}
 
-	table.add(document.BarColumn{Title: "Busiest " + c.worker(), Axis: shareAxis("load against its capacity"), AtLeast: 1}, c.busiestCell)
+	table.add(c.busiestColumn(), c.busiestCell)
 	table.add(document.BarColumn{Title: "Imbalance", Axis: document.Axis{Label: "busiest partition ÷ mean", Unit: units.KindRatio}},
 		func(o Option) document.BarCell { return document.BarCell{Value: o.Imbalance} })
 	if tenants := withTenants(options); slices.ContainsFunc(options, func(o Option) bool { return o.Utilisation > 1 || o.Delays() }) {
@@ -73,6 +73,10 @@ func (t optionTable) add(column document.BarColumn, cell func(Option) document.B
 }
 
 func shareAxis(label string) document.Axis { return document.Axis{Label: label, Unit: units.KindShare} }
+
+func (c *Charts) busiestColumn() document.BarColumn {
+	return document.BarColumn{Title: "Busiest " + c.worker(), Axis: shareAxis("load against its capacity"), AtLeast: 1, Utilisations: true}
+}
 
 func (c *Charts) busiestCell(o Option) document.BarCell {
 	cell := document.BarCell{Value: o.Utilisation, Text: c.percent(o.Utilisation), Tone: o.tone(c.target())}
@@ -152,7 +156,7 @@ func (c *Charts) strategiesTitle(options []Option) string {
 		}
 		return firstThatFits(fmt.Sprintf("With %s, %s is met and every %s stays in order", nounsOf(inOrder, "or"), c.theTarget(), Entity(c.OrderedBy)), counted)
 	case len(meeting) > 0 && !slices.ContainsFunc(meeting, Option.keepsOrder):
-		return fmt.Sprintf("Every option that meets %s gives up the order of some %ss", c.theTarget(), Entity(c.OrderedBy))
+		return c.costOfOrderTitle(meeting)
 	case len(meeting) > 0:
 		return fmt.Sprintf("%s is met in order only if the hot keys are known in advance", wording.Capitalise(c.theTarget()))
 	case len(containing(options)) > 0:
@@ -165,11 +169,22 @@ func (c *Charts) strategiesTitle(options []Option) string {
 	return fmt.Sprintf("No option meets %s: at best, the busiest %s is at %s", c.theTarget(), c.worker(), c.percent(best.Utilisation))
 }
 
+// costOfOrderTitle is for options that all meet the target and lose order. It names the one that loses the least, if that is certain.
+func (c *Charts) costOfOrderTitle(options []Option) string {
+	plain := fmt.Sprintf("Every option that meets %s gives up the order of some %ss", c.theTarget(), Entity(c.OrderedBy))
+	least := slices.MinFunc(options, func(a, b Option) int { return cmp.Compare(c.lossCell(a).Value, c.lossCell(b).Value) })
+	if len(options) == 1 || least.AnyKey || least.Hindsight || least.Group != "" {
+		return plain
+	}
+	return firstThatFits(fmt.Sprintf("Meeting %s costs order, and %s costs the least", c.theTarget(), least.Noun), plain)
+}
+
 // Protections is the chart "tenants". It shows how many other tenants are delayed under each option, and what the option
 // costs. The first option has no protection. The noisy tenant is named as in a sentence, and the premise is a sentence that
 // says what it sends.
 func (c *Charts) Protections(noisy, premise string, options ...Option) *document.Chart {
 	chart := c.newChart(Tenants, protectionsTitle(noisy, options), premise, c.peak(), c.topic(options...), c.capacity(options...), simulated)
+	chart.Limit = c.target()
 	chart.Table = new(document.BarTable)
 	for _, o := range options {
 		chart.Table.Rows = append(chart.Table.Rows, document.BarRow{Name: o.Name, Stated: o.Chosen})
@@ -179,11 +194,12 @@ func (c *Charts) Protections(noisy, premise string, options ...Option) *document
 		delay.Label = fmt.Sprintf("of the %s others", units.FormatCount(int64(c.Tenants-1)))
 	}
 	table.add(delay, func(o Option) document.BarCell { return delayCell(o, true) })
-	table.add(document.BarColumn{Title: "Busiest consumer", Axis: shareAxis("load against its capacity"), AtLeast: 1}, c.busiestCell)
+	table.add(c.busiestColumn(), c.busiestCell)
 	table.add(document.BarColumn{Title: "Cost", TextOnly: true}, func(o Option) document.BarCell {
 		return document.BarCell{Value: math.NaN(), Text: c.costOf(o)}
 	})
 	addNotes(chart, c.doubts(options)...)
+	addNotes(chart, c.capacityNote(options[0]))
 	addNotes(chart, "A tenant is delayed if any of its records queue behind an overloaded consumer, or exceed a quota.")
 	return chart
 }
@@ -247,7 +263,7 @@ func (c *Charts) Keys(threads int) *document.Chart {
 	chart := c.newChart(Keys, c.keysTitle(peaks, noun, worker), c.traffic(), c.peak(), c.capacity(Option{Threads: threads}), calculated)
 	chart.Limit = c.target()
 	chart.Table = &document.BarTable{Columns: []document.BarColumn{
-		{Title: "Load", Axis: shareAxis(fmt.Sprintf("as a share of what one %s can process", worker)), AtLeast: 1},
+		{Title: "Load", Axis: shareAxis(fmt.Sprintf("as a share of what one %s can process", worker)), AtLeast: 1, Utilisations: true},
 	}}
 	for _, k := range peaks {
 		rate := units.Rate{PerSecond: k.Utilisation * c.ThreadRate.PerSecond, Bytes: c.ThreadRate.Bytes}

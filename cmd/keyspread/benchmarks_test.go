@@ -72,7 +72,7 @@ func TestFigureOfTheTenantsNamesSalting(t *testing.T) {
 	figure := filepath.Join(t.TempDir(), "comparison.svg")
 	shell(t, resultsDirectory, "keyspread simulate workloads/tenants.yaml -o "+figure)
 	image := readText(t, figure)
-	assert.Check(t, regexp.MustCompile(`aria-label="[^"]*salting onto quiet partitions`).MatchString(image) && strings.Contains(image, "other tenants that wait"))
+	assert.Check(t, regexp.MustCompile(`aria-label="[^"]*salting onto quiet partitions`).MatchString(image) && strings.Contains(image, "others that wait"))
 }
 
 func TestThePageOfAFunctionSaysWhatItsTimeIncludes(t *testing.T) {

@@ -191,8 +191,7 @@ type Dot struct {
 	Tone             Tone    // colours the dot
 }
 
-// A BarTable is a table in which each column is a panel of horizontal bars. With a Chart.Limit, the first column holds
-// utilisations, in the colours of [ToneOf], whose bars are cut above 400%. A slide holds five columns and about 16 rows.
+// A BarTable is a table in which each column is a panel of horizontal bars. A slide holds five columns and about 16 rows.
 type BarTable struct {
 	Columns []BarColumn // from left to right
 	Rows    []BarRow    // from top to bottom; see MaxRows
@@ -203,6 +202,9 @@ type BarColumn struct {
 	Title string // heads the panel
 	Axis
 	AtLeast float64 // the lowest end of the scale, so that a negligible value does not fill the panel
+	// Utilisations gives the bars the colours of [ToneOf] for Chart.Limit, adds its lines, and cuts the bars above 400%.
+	// A table has at most one such column.
+	Utilisations bool
 	// TextOnly leaves out the bars, for cells that have only a Text, such as the cost of a strategy.
 	TextOnly bool
 	Bound    string // names the lines of this column's bounds in the legend; if empty, the bound's row does

@@ -49,7 +49,7 @@ func kinds(s string, x float64) []*document.Chart {
 			},
 		}},
 		{Name: "table", Limit: 0.8, Table: &document.BarTable{
-			Columns: []document.BarColumn{{Title: s, Axis: shares(s), Bound: s}, {Title: s, Axis: axis}},
+			Columns: []document.BarColumn{{Title: s, Axis: shares(s), Bound: s, Utilisations: true}, {Title: s, Axis: axis}},
 			Rows: []document.BarRow{
 				{Group: s, Name: s, Remark: s, Cells: []document.BarCell{
 					{Value: 1, High: 2, Text: s}, {Value: 2, High: x, Suffix: s, Note: s},

@@ -188,7 +188,7 @@ func timelineChart(rows, columns int, step time.Duration, peak float64, key stri
 func strategiesChart(rows int, peak float64, name string) *document.Chart {
 	c := slide("strategies")
 	c.Table = &document.BarTable{Columns: []document.BarColumn{
-		{Title: "Busiest consumer", Axis: shares("load against its capacity"), AtLeast: 1},
+		{Title: "Busiest consumer", Axis: shares("load against its capacity"), AtLeast: 1, Utilisations: true},
 		{Title: "Imbalance", Axis: document.Axis{Label: "busiest partition against the mean", Unit: units.KindRatio}},
 		{Title: "Keys delayed", Axis: shares("other keys that wait"), AtLeast: 0.25},
 		{Title: "Ordering loss", Axis: shares("records with no order guarantee"), AtLeast: 0.25},
@@ -210,7 +210,7 @@ func strategiesChart(rows int, peak float64, name string) *document.Chart {
 
 func keysChart(rows int, peak float64, name string) *document.Chart {
 	c := slide("keys")
-	c.Table = &document.BarTable{Columns: []document.BarColumn{{Title: "Load", Axis: shares("as a share of one consumer"), AtLeast: 1}}}
+	c.Table = &document.BarTable{Columns: []document.BarColumn{{Title: "Load", Axis: shares("as a share of one consumer"), AtLeast: 1, Utilisations: true}}}
 	for i := range rows {
 		cell := document.BarCell{Value: peak / float64(1+i), Note: "1,500 records/s, or 25% of the topic's peak"}
 		group := []string{"Keys", "Tenants"}[2*i/rows]

@@ -19,7 +19,7 @@ const (
 	// With less room for the names, for a column or for its bars, the columns go below each other.
 	minNames, minColumn, minTextColumn, minBars = 150, 88, 210, 24
 	// The bars of utilisations are this many times as long as the others, because they have the limit and ranges.
-	firstBars = 3.5
+	utilisationBars = 3.5
 	// Rows get padding to fill a slide. With less, the text would be crowded, and with more, the rows would fall apart.
 	minPadding, compactPadding, maxPadding = 1, 6, 44
 	groupHeading                           = 22
@@ -64,7 +64,7 @@ func (col *tableColumn) cuts(value float64) bool { return col.limit > 0 && value
 func (col *tableColumn) weight() vg.Length {
 	switch {
 	case col.limit > 0:
-		return firstBars
+		return utilisationBars
 	case col.TextOnly:
 		return 0.2
 	}
@@ -167,7 +167,7 @@ func (c *canvas) barTable(chart *document.Chart) error {
 	var legend []legendEntry
 	for i, column := range chart.Table.Columns {
 		col := &tableColumn{BarColumn: column, index: i}
-		if i == 0 && !col.TextOnly {
+		if col.Utilisations {
 			col.limit = chart.Limit
 		}
 		if err := col.findScale(t.rows); err != nil {
@@ -370,7 +370,7 @@ func headingHeight(group []document.BarRow) vg.Length {
 }
 
 func (t table) footHeight() vg.Length {
-	if t.columns[0].limit > 0 {
+	if slices.ContainsFunc(t.columns, func(col *tableColumn) bool { return col.limit > 0 }) {
 		return limitLabels + wordGap
 	}
 	return sectionGap

@@ -26,7 +26,9 @@ func (c *canvas) tablePanels(t table, fill bool) {
 	for _, group := range groupsOf(t.rows) {
 		c.tableGroup(t, group, padding)
 	}
-	c.labelLimits(t.columns[0])
+	for _, col := range t.columns {
+		c.labelLimits(col)
+	}
 	c.Max.Y -= t.footHeight()
 }
 

@@ -60,7 +60,7 @@ func RecoveryCell(s *metrics.Switch) document.Cell {
 func ComparisonColumns(today string) []document.BarColumn {
 	split := Axis("records without an order guarantee", units.KindShare)
 	return []document.BarColumn{
-		{Title: "Balance", Axis: Axis("busiest consumer, against its capacity", units.KindShare), AtLeast: 1, Bound: BoundName},
+		{Title: "Balance", Axis: Axis("busiest consumer, against its capacity", units.KindShare), AtLeast: 1, Utilisations: true, Bound: BoundName},
 		{Title: "Ordering loss", Axis: split, AtLeast: 0.25, Bound: "least loss that meets the target"},
 		{Title: "Churn", Axis: Axis("records moved from "+today, units.KindShare), AtLeast: 0.25},
 	}
