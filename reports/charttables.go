@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// This file has the charts that are tables of bars: strategies, tenants, keys and migration.
+// This file has the charts that are tables of bars: strategies, keys and migration.
 
 // Strategies shows the table of a comparison as bars. The first option is the one with which the others are compared.
 // There must be at least one.
@@ -179,72 +179,6 @@ func (c *Charts) costOfOrderTitle(options []Option) string {
 	return firstThatFits(fmt.Sprintf("Meeting %s costs order, and %s costs the least", c.theTarget(), least.Noun), plain)
 }
 
-// Protections is the chart "tenants". It shows how many other tenants are delayed under each option, and what the option
-// costs. The first option has no protection. The noisy tenant is named as in a sentence, and the premise is a sentence that
-// says what it sends.
-func (c *Charts) Protections(noisy, premise string, options ...Option) *document.Chart {
-	chart := c.newChart(Tenants, protectionsTitle(noisy, options), premise, c.peak(), c.topic(options...), c.capacity(options...), simulated)
-	chart.Limit = c.target()
-	chart.Table = new(document.BarTable)
-	for _, o := range options {
-		chart.Table.Rows = append(chart.Table.Rows, document.BarRow{Name: o.Name, Stated: o.Chosen})
-	}
-	table, delay := optionTable{chart.Table, options}, delayColumn(true)
-	if c.Tenants > 1 {
-		delay.Label = fmt.Sprintf("of the %s others", units.FormatCount(int64(c.Tenants-1)))
-	}
-	table.add(delay, func(o Option) document.BarCell { return delayCell(o, true) })
-	table.add(c.busiestColumn(), c.busiestCell)
-	table.add(document.BarColumn{Title: "Cost", TextOnly: true}, func(o Option) document.BarCell {
-		return document.BarCell{Value: math.NaN(), Text: c.costOf(o)}
-	})
-	addNotes(chart, c.doubts(options)...)
-	addNotes(chart, c.capacityNote(options[0]))
-	addNotes(chart, "A tenant is delayed if any of its records queue behind an overloaded consumer, or exceed a quota.")
-	return chart
-}
-
-// costOf lists all that an option takes.
-func (c *Charts) costOf(o Option) string {
-	costs := slices.Clone(o.Costs)
-	if o.Utilisation > 1 && o.delayed(true) == 0 {
-		costs = append(costs, "the noisy tenant stays overloaded")
-	}
-	if o.AnyKey {
-		costs = append(costs, fmt.Sprintf("any %s can lose its order", Entity(c.OrderedBy)))
-	} else if o.OrderingLoss > 0 {
-		costs = append(costs, fmt.Sprintf("%s of the records lose their order", units.FormatPercent(o.OrderingLoss)))
-	}
-	if o.Churn > 0 {
-		costs = append(costs, fmt.Sprintf("%s of the records move", units.FormatPercent(o.Churn)))
-	}
-	return cmp.Or(strings.Join(costs, "; "), "none")
-}
-
-func protectionsTitle(noisy string, options []Option) string {
-	delayed := options[0].delayed(true)
-	if !(delayed > 0) {
-		return firstThatFits(
-			fmt.Sprintf("With %s, %s delays no other tenant", options[0].Noun, noisy), "The noisy tenant delays no other tenant")
-	}
-	others := Others(delayed, true)
-	best := slices.MinFunc(options, func(a, b Option) int { return cmp.Compare(a.delayed(true), b.delayed(true)) })
-	protecting := where(options, func(o Option) bool { return o.delayed(true) == 0 })
-	plain := fmt.Sprintf("The noisy tenant delays %s", others)
-	switch {
-	case len(protecting) > 0:
-		return firstThatFits(
-			fmt.Sprintf("The noisy tenant delays %s, but none with %s", others, nounsOf(protecting, "or")),
-			fmt.Sprintf("The noisy tenant delays %s, and %d of these options protect them all", others, len(protecting)))
-	case best.delayed(true) < delayed:
-		return firstThatFits(
-			fmt.Sprintf("The noisy tenant delays %s, and still %.0f with %s", others, best.delayed(true), best.Noun), plain)
-	case len(options) > 1:
-		return fmt.Sprintf("The noisy tenant delays %s, and no option delays fewer", others)
-	}
-	return plain
-}
-
 // Keys shows the largest keys against what one consumer can process. If no key is hot, it shows the largest tenants instead,
 // if there are any. The threads are those of each consumer. The result is nil if the largest keys are unknown.
 func (c *Charts) Keys(threads int) *document.Chart {
@@ -350,22 +284,4 @@ func pauseCell(r *Row) document.BarCell {
 		cell.Low, cell.High = low, high
 	}
 	return cell
-}
-
-// noisyPremise says who the noisy tenant of a row is, and what it sends.
-func (c *Charts) noisyPremise(r *Row) (name, premise string) {
-	tenants := units.Plural(c.Tenants, "tenant")
-	if r.NoisyTenants == nil {
-		return "the largest tenant", tenants + "."
-	}
-	name = noisyName(r)
-	i := slices.IndexFunc(c.LargestTenants, func(k bench.KeyPeak) bool { return k.Key.Equal(r.NoisyTenants[0]) })
-	switch {
-	case len(r.NoisyTenants) > 1:
-		return "the noisy tenant", fmt.Sprintf("%s, of which %d are noisy.", tenants, len(r.NoisyTenants))
-	case i < 0:
-		return name, fmt.Sprintf("%s; the noisy one is %s.", tenants, name)
-	}
-	return name, fmt.Sprintf("%s; the noisy one is %s, with %s of the peak rate.", tenants, wording.Name(r.NoisyTenants[0]),
-		units.FormatPercent(c.LargestTenants[i].Share))
 }

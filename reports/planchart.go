@@ -416,24 +416,7 @@ func (c *PlanCharts) tenants() *document.Chart {
 	if review == nil || review.Surge == nil {
 		return nil
 	}
-	s := review.Surge
-	comparison := NewComparison(s.Results...)
-	if !comparison.WithTenants() {
-		return nil
-	}
-	comparison.NewTopic = c.advice.Today == nil
-	charts := ChartsOf(comparison)
-	charts.Source, charts.Notes, charts.Tenants = c.Source, c.Notes, review.Tenants
-	charts.PeakRate = units.Rate{} // The premise has the rate that matters.
-	name := wording.Name(s.Tenant)
-	premise := fmt.Sprintf("%s, of which %s sends %s.", units.Plural(review.Tenants, "tenant"), name, c.rate(units.Round(s.Rate, 2)).InWords())
-	if s.Factor > 1 {
-		premise = fmt.Sprintf("%s, of which %s surges to %s times its peak: %s.", units.Plural(review.Tenants, "tenant"), name,
-			units.FormatNumber(s.Factor), c.rate(units.Round(s.Rate, 2)).InWords())
-	}
-	chart := charts.Protections(name, premise, comparison.Options(comparison.Results...)...)
-	addNotes(chart, "Each protection is sized for the traffic before the surge.")
-	return chart
+	return c.chartsFor(c.evidence.PlannedKeys, false).Surge(review.Surge, c.advice.Today == nil)
 }
 
 func (c *PlanCharts) lag() *document.Chart {

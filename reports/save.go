@@ -114,7 +114,7 @@ func (c *Comparison) protections(charts *Charts, rows []*Row) *document.Chart {
 	if !c.WithTenants() {
 		return nil
 	}
-	noisy, premise := charts.noisyPremise(rows[0])
+	noisy, premise := charts.NoisyPremise(rows[0])
 	return charts.Protections(noisy, premise, c.Options(rows...)...)
 }
 

@@ -11,12 +11,14 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
@@ -52,6 +54,7 @@ type Surge struct {
 	// hot keys, so the surge uses plain hashing. Without a plan, it hits the count of Evidence.ResizedFrom.
 	Partitions, Consumers, Threads int
 
+	Tenants int // the number of distinct tenants
 	// Tenant is the noisy tenant if plain hashing overloads a consumer, on that topic or on today's, and else the largest.
 	Tenant partition.Name
 	Rate   float64 // of that tenant during the surge, in the unit of Demand.PeakRate
@@ -70,12 +73,36 @@ type Surge struct {
 // to tell from ordinary queueing.
 const surgeUtilisation = 1.5
 
-// reviewTenants returns nil with fewer than two tenants.
-func (p *planner) reviewTenants(ctx context.Context, a *Advice, hashed allocation) (r *TenantReview, err error) {
-	if !p.Table.HasTenants() {
+// SimulateSurge returns the surge of a [TenantReview] for today's topic and group, without making a plan. Its arguments and errors
+// are those of [Advise], but the traffic must not be nil, and the topic needs a partition count. The result is nil with fewer
+// than two tenants, and where TenantReview.Surge is.
+func SimulateSurge(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (_ *Surge, err error) {
+	defer fault.Recover(&err)
+	p, err := newPlanner(t, topic, d)
+	if err != nil {
+		return nil, err
+	}
+	if p.demand.Partitions == 0 {
+		return nil, finding.Invalid("Topic.Partitions", "give today's count", "a surge needs an existing topic")
+	}
+	largest := p.largestTenant()
+	if largest == nil {
 		return nil, nil
 	}
-	peak := p.LargestTenant()
+	return p.surge(ctx, p.typical(p.unchanged(p.demand.Partitions)), largest)
+}
+
+// largestTenant returns nil with fewer than two tenants.
+func (p *planner) largestTenant() *keyload.TenantPeak {
+	if !p.Table.HasTenants() {
+		return nil
+	}
+	return p.LargestTenant()
+}
+
+// reviewTenants returns nil with fewer than two tenants.
+func (p *planner) reviewTenants(ctx context.Context, a *Advice, hashed allocation) (r *TenantReview, err error) {
+	peak := p.largestTenant()
 	if peak == nil {
 		return nil, nil
 	}
@@ -88,10 +115,7 @@ func (p *planner) reviewTenants(ctx context.Context, a *Advice, hashed allocatio
 	if err := p.compareKeys(ctx, r, a.Plans[0], peak.Window); err != nil {
 		return nil, err
 	}
-	if checkDurations(p.Counted, Quota) != nil { // A surge is there to compare quotas with the other protections.
-		return r, nil
-	}
-	r.Surge, err = p.surge(ctx, hashed, cmp.Or(p.overloadingTenant(hashed), peak))
+	r.Surge, err = p.surge(ctx, hashed, peak)
 	return r, err
 }
 
@@ -231,12 +255,17 @@ func (p *planner) overloadingTenant(surged allocation) *keyload.TenantPeak {
 
 func (p *planner) overloads(a allocation) bool { return p.utilisation(a) > 1+roundingSlack }
 
-// surge simulates a surge of a tenant with plain hashing, and with each protection.
-func (p *planner) surge(ctx context.Context, a allocation, peak *keyload.TenantPeak) (*Surge, error) {
+// surge simulates a surge of the noisy or else the largest tenant with plain hashing, and with each protection.
+func (p *planner) surge(ctx context.Context, a allocation, largest *keyload.TenantPeak) (*Surge, error) {
+	if checkDurations(p.Counted, Quota) != nil { // A surge is there to compare quotas with the other protections.
+		return nil, nil
+	}
+	peak := cmp.Or(p.overloadingTenant(a), largest)
 	named := p.forSimulation(a) // The quotas fit only these names of invented keys.
 	factorFor := p.surgeFactors(named, peak)
 	s := &Surge{
-		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads, Tenant: partition.TenantName(peak.Tenant),
+		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads,
+		Tenants: len(largest.Rates), Tenant: partition.TenantName(peak.Tenant),
 		Factor: units.Round(max(1, factorFor(surgeUtilisation)), readableDigits), Quotas: p.quotasOn(a).Quotas,
 	}
 	s.Rate = s.Factor * peak.Rate

@@ -259,6 +259,26 @@ func TestGrowthEqualsPlan(t *testing.T) {
 	assert.Check(t, is.Contains(growth.Title, units.Plural(int(months), "month")))
 }
 
+// At the given rate, nobody is delayed, so every protection would look needless.
+func TestTenantsEqualsTheSurgeOfAReview(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	t.Parallel()
+	for _, arguments := range []string{
+		"keys=20k,tenants=50,top-tenant=20% -p 12 --rate 5k/s --consumer-rate 1k/s", "testdata/faults/accounts.csv -p 12 --rate 7k/s --consumer-rate 1k/s",
+	} {
+		surge := reviewOf(t, "%s", arguments).Evidence.Tenants.Surge
+		chart := galleryOf(t, arguments+" --chart tenants").chart(reports.Tenants)
+		assert.Check(t, figures.Check(chart))
+		assert.Check(t, *surge.Results[0].DelayedTenants > 0)
+		assert.Check(t, is.Contains(chart.Title, units.FormatNumber(surge.Factor)+" times"))
+		assert.Assert(t, is.Len(chart.Table.Rows, len(surge.Results)))
+		for i, r := range surge.Results {
+			assertClose(t, r.Label, chart.Table.Rows[i].Cells[0].Value, float64(*r.DelayedTenants))
+			assertClose(t, r.Label, chart.Table.Rows[i].Cells[1].Value, r.Utilisation)
+		}
+	}
+}
+
 func TestPlotOfASavedPlan(t *testing.T) {
 	testmode.SkipUnlessLong(t)
 	t.Parallel()

@@ -42,6 +42,7 @@ type Plots struct {
 	Salts     []*bench.Result // for several numbers of salts
 	Skew      *Skew
 	Growth    *Growth
+	Surge     *plan.Surge
 	Timeline  *metrics.Timeline
 	Resizes   []metrics.Resize
 	Hashing   *bench.Result // key hashing on the topic of the outcome, for the timeline
@@ -96,7 +97,7 @@ func (o *Plotting) Run(ctx context.Context, names *redact.Redactor) (*Plots, err
 	p.Unchanged = p.base.Changes == nil
 	steps := []func(context.Context) error{p.addPlan, p.addTimeline, p.addResizes}
 	if p.Unchanged {
-		steps = append(steps, p.addCounts, p.addGrowth, p.addSalts, p.addSkew)
+		steps = append(steps, p.addCounts, p.addGrowth, p.addSalts, p.addSkew, p.addSurge)
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -398,6 +399,22 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 		p.Growth.Group = ofGroup[0]
 	}
 	return err
+}
+
+// addSurge raises the largest tenant, as the review of a plan does, if no tenant is delayed at the given rate. Every protection
+// would otherwise look needless. The planner knows only an INPUT and its flags, and has its own choice of protections.
+func (p *plotter) addSurge(ctx context.Context) (err error) {
+	delayed := p.Outcome.Results[0].DelayedTenants
+	plain := p.HasKeys && p.Set == nil && p.Strategies == nil
+	if !p.wants(reports.Tenants) || !plain || delayed == nil || *delayed > 0 {
+		return nil
+	}
+	spinner := p.Source.Console.Progress("chart "+string(reports.Tenants), 0)
+	defer spinner.Close()
+	if p.Surge, err = plan.SimulateSurge(ctx, p.Input.Traffic, p.base.Topic, p.Demand); err != nil {
+		return p.Explain(err)
+	}
+	return nil
 }
 
 // anySalting is like salting, but falls back on the default form.

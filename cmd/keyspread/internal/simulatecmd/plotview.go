@@ -82,8 +82,10 @@ func (v plotView) chart(name reports.ChartName) *document.Chart {
 	switch {
 	case name == reports.Strategies && p.Swept != nil && chartsOf(p.Swept).sweepName() == "":
 		return chartsOf(p.Swept).chart(name) // The swept values are words, and so have no axis.
-	case p.Plan != nil && (name == reports.Load || name == reports.Lag || name == reports.Strategies):
+	case p.Plan != nil && slices.Contains([]reports.ChartName{reports.Load, reports.Lag, reports.Strategies, reports.Tenants}, name):
 		return v.ofPlan(name)
+	case name == reports.Tenants && p.Surge != nil:
+		return v.charts().Surge(p.Surge, p.Planned)
 	case name == reports.Partitions && p.Counts != nil:
 		return v.partitions()
 	case name == reports.Salts:
@@ -143,6 +145,11 @@ func (v plotView) ofPlan(name reports.ChartName) *document.Chart {
 		return charts.Load(options...)
 	case reports.Lag:
 		return charts.Lag(options...)
+	case reports.Tenants:
+		if c.WithTenants() {
+			noisy, premise := charts.NoisyPremise(c.Results[0])
+			return charts.Protections(noisy, premise, options...)
+		}
 	}
 	return nil
 }
