@@ -100,7 +100,11 @@ func ChartsOf(c *Comparison) *Charts {
 		charts.PeakRate = first.PeakRate
 	}
 	charts.Notes = Cautions(first.Findings)
-	sameTraffic := func(r *Row) bool { return sameSituation(r, first) && r.Key == first.Key }
+	sameShares := func(a, b bench.KeyPeak) bool { return units.FormatPercent(a.Share) == units.FormatPercent(b.Share) }
+	sameTraffic := func(r *Row) bool {
+		sameSkew := slices.EqualFunc(r.LargestKeys, first.LargestKeys, sameShares) && slices.EqualFunc(r.LargestTenants, first.LargestTenants, sameShares)
+		return r.Key == first.Key && (sameSituation(r, first) || sameSkew)
+	}
 	if every(c.Results, sameTraffic) {
 		charts.LargestKeys, charts.LargestTenants = first.LargestKeys, first.LargestTenants
 	}

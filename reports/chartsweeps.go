@@ -320,20 +320,27 @@ func (c *Charts) skewTitle(noun string, points curve) (string, *document.Mark) {
 	i := slices.IndexFunc(points, func(p Point) bool { return p.Utilisation > 1 })
 	switch i {
 	case -1:
-		return fmt.Sprintf("With %s, no consumer is overloaded, even if the largest %s sends %s", name, noun, units.FormatPercent(points.last().X)), nil
+		highest := units.FormatPercent(points.last().X)
+		return firstThatFits(
+			fmt.Sprintf("With %s, no consumer is overloaded, even if the largest %s sends %s", name, noun, highest),
+			fmt.Sprintf("With %s, even a %s with %s causes no overload", name, noun, highest)), nil
 	case 0:
 		if points[0].Even > 1 {
 			return fmt.Sprintf("The group is too small for this rate, whatever the largest %s sends", noun), nil
 		}
 		first, last := points[0], points.last()
-		return fmt.Sprintf("The busiest consumer goes from %s to %s as the largest %s grows from %s to %s", c.percent(first.Utilisation),
-			c.percent(last.Utilisation), noun, units.FormatPercent(first.X), units.FormatPercent(last.X)), nil
+		return firstThatFits(
+			fmt.Sprintf("With %s, the highest load goes from %s to %s as the largest %s grows", name, c.percent(first.Utilisation),
+				c.percent(last.Utilisation), noun),
+			fmt.Sprintf("With %s, a consumer is overloaded at every share", name)), nil
 	}
 	a, b := points[i-1], points[i]
 	share := a.X + (b.X-a.X)*(1-a.Utilisation)/(b.Utilisation-a.Utilisation)
 	about := units.FormatLimit(units.Round(share, 2))
 	mark := &document.Mark{Name: "overloaded from " + about, Point: document.Point{X: share, Y: 1}, Tone: document.Overloaded}
-	return fmt.Sprintf("With %s, a consumer is overloaded once the largest %s sends about %s", name, noun, about), mark
+	return firstThatFits(
+		fmt.Sprintf("With %s, a consumer is overloaded once the largest %s sends about %s", name, noun, about),
+		fmt.Sprintf("With %s, a %s with about %s causes an overload", name, noun, about)), mark
 }
 
 // Sweep is like [Charts.Salts] for any other setting, which the axis names. The subtitle leaves out what the setting changes:
@@ -344,8 +351,9 @@ func (c *Charts) Sweep(x document.Axis, marks []document.Mark, points ...Point) 
 	from, to := c.percent(first.Utilisation), c.percent(last.Utilisation)
 	low, high := x.Unit.Format(first.X), x.Unit.Format(last.X)
 	title := firstThatFits(
-		fmt.Sprintf("With %s, the busiest consumer goes from %s at %s to %s at %s", first.Noun, from, low, to, high),
-		fmt.Sprintf("The busiest consumer goes from %s at %s to %s at %s", from, low, to, high))
+		fmt.Sprintf("With %s, the busiest consumer goes from %s to %s (%s: %s to %s)", first.Noun, from, to, x.Label, low, high),
+		fmt.Sprintf("With %s, the highest load goes from %s to %s (%s: %s to %s)", first.Noun, from, to, x.Label, low, high),
+		fmt.Sprintf("With %s, the highest load goes from %s to %s", first.Noun, from, to))
 	chart := c.newChart(Sweep, title, c.setup(simulated, optionsOf(curves...)...)...)
 	addNotes(chart, omitted)
 	return c.sweepChart(chart, doubling(x, points), marks, curves)

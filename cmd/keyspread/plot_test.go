@@ -243,6 +243,23 @@ func TestSkewEqualsASweep(t *testing.T) {
 	}
 }
 
+func TestASweepChangesOnlyItsOwnChart(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	t.Parallel()
+	plain := galleryOf(t, hotUser+" --chart load")
+	g := galleryOf(t, hotUser+" --chart load,salts,skew,sweep --sweep rate=2k/s,8k/s --sweep salts=2,4 --sweep top-key=5%,25%")
+	assert.Equal(t, g.chart(reports.Load).Title, plain.chart(reports.Load).Title)
+	for name, want := range map[reports.ChartName][]float64{reports.Salts: {2, 4}, reports.Skew: {0.05, 0.25}, reports.Sweep: {2000, 8000}} {
+		var values []float64
+		for _, p := range g.chart(name).Panels[0].Lines[0].Points {
+			values = append(values, p.X)
+		}
+		assert.Check(t, is.DeepEqual(values, want), name)
+	}
+	assert.Check(t, is.Len(g.Premises, 0))
+	assert.Check(t, is.Contains(galleryOf(t, hotUser+" --chart load --sweep consumers=2,4").Premises[0], "--consumers 2"))
+}
+
 // The planner chooses the count and the group, and the marks are where it says that they reach the target.
 func TestGrowthEqualsPlan(t *testing.T) {
 	testmode.SkipUnlessLong(t)

@@ -101,8 +101,8 @@ func (r *runner) simulationFlags(o *simulatecmd.Request, own func()) {
 	r.encodingFlag(&o.Settings)
 }
 
-// sweepFlag must come before the traffic flags. A sweep over one of those gives that flag its first value, so that the flag
-// counts as given when the others are checked.
+// sweepFlag must come before the traffic flags. A sweep over one of those gives that flag its first value, unless it
+// has its own, so that the flag counts as given when the others are checked.
 func (r *runner) sweepFlag(o *simulatecmd.Request) {
 	const usage = "run once per value, such as top-key=1%..30%, rate=2k/s,4k/s or salts=1..8 (repeatable)"
 	r.flag("sweep NAME=VALUE,...", usage, func(text string) error {
@@ -114,7 +114,10 @@ func (r *runner) sweepFlag(o *simulatecmd.Request) {
 			o.Sweeps = append(o.Sweeps, s)
 		case isTraffic:
 			o.FlagSweep.Sweeps = append(o.FlagSweep.Sweeps, s)
-			err = r.cli.Set(s.Path, s.Values[0])
+			if !r.isGiven(s.Path) {
+				o.FlagSweep.Implied = append(o.FlagSweep.Implied, scenario.Setting{Path: s.Path, Value: s.Values[0]})
+				err = r.cli.Set(s.Path, s.Values[0])
+			}
 		default:
 			o.Partitions, err = partitionCounts(strings.Join(s.Values, ","))
 		}

@@ -32,8 +32,9 @@ type Plotting struct {
 
 // Plots has the results for all charts. A list is nil if its chart does not apply or was not asked for.
 type Plots struct {
-	Outcome  *scenario.Outcome // of the input as it was given
-	Swept    *scenario.Outcome // nil without --sweep
+	Outcome  *scenario.Outcome   // of the input as it was given
+	Swept    []*scenario.Outcome // one for each chart that --sweep gives its values
+	Implied  []scenario.Setting  // the flags that have only the first value of their sweep
 	Asked    []reports.ChartName
 	Findings []finding.Finding // about the input
 
@@ -107,21 +108,18 @@ func (o *Plotting) Run(ctx context.Context, names *redact.Redactor) (*Plots, err
 	return p.Plots, nil
 }
 
-// simulateInput runs the request without its sweeps, and again with them. Only the chart of a sweep is about the swept values.
+// simulateInput runs the request with its sweeps, and without them. Only the chart of a sweep is about the swept values.
 func (p *plotter) simulateInput(ctx context.Context, names *redact.Redactor) (err error) {
 	if err := p.chooseCount(ctx); err != nil {
 		return err
 	}
-	if p.Sweeps != nil || p.FlagSweep.Sweeps != nil {
-		if err := p.Source.Copy(ctx, p.Path, nil); err != nil {
+	for _, chart := range []reports.ChartName{reports.Salts, reports.Skew, reports.Sweep} {
+		if err := p.addSweep(ctx, names, chart); err != nil {
 			return err
 		}
-		swept := p.Request
-		if p.Swept, err = swept.simulate(ctx, names); err != nil {
-			return err
-		}
-		p.Sweeps, p.FlagSweep = nil, FlagSweep{}
 	}
+	p.Implied = p.FlagSweep.Implied
+	p.Sweeps, p.FlagSweep = nil, FlagSweep{}
 	if p.Outcome, err = p.simulate(ctx, names); err != nil {
 		return err
 	}
@@ -129,6 +127,24 @@ func (p *plotter) simulateInput(ctx context.Context, names *redact.Redactor) (er
 		p.advice = p.saved
 	}
 	return nil
+}
+
+// addSweep runs the sweeps that belong to one chart, if there are any.
+func (p *plotter) addSweep(ctx context.Context, names *redact.Redactor, chart reports.ChartName) error {
+	swept := p.Request
+	swept.Sweeps = slices.DeleteFunc(slices.Clone(p.Sweeps), func(s scenario.Sweep) bool { return chartOfSweep(s.Path) != chart })
+	if chart != reports.Sweep {
+		swept.FlagSweep = FlagSweep{}
+	}
+	if len(swept.Sweeps)+len(swept.FlagSweep.Sweeps) == 0 {
+		return nil
+	}
+	if err := p.Source.Copy(ctx, p.Path, nil); err != nil {
+		return err
+	}
+	outcome, err := swept.simulate(ctx, names)
+	p.Swept = append(p.Swept, outcome)
+	return err
 }
 
 // chooseCount lets the planner choose the partition count for a growth, unless the user or the input has one. Assumed rates
@@ -424,7 +440,7 @@ func (p *plotter) anySalting() *strategy.Salted {
 
 // addSalts varies the number of salts if a key is hot, unless the user sweeps that number.
 func (p *plotter) addSalts(ctx context.Context) error {
-	if !p.wants(reports.Salts) || p.Outcome.Results[0].HotKeyCount == 0 || p.sweeps(reports.Salts) {
+	if !p.wants(reports.Salts) || p.Outcome.Results[0].HotKeyCount == 0 || p.sweepOf(reports.Salts) != nil {
 		return nil
 	}
 	own := *p.anySalting()
@@ -444,7 +460,13 @@ func (p *plotter) addSalts(ctx context.Context) error {
 	return err
 }
 
-// sweeps reports whether --sweep gives a chart its values.
-func (p *plotter) sweeps(name reports.ChartName) bool {
-	return p.Swept != nil && chartsOf(p.Swept).sweepName() == name
+// sweepOf returns the outcome of the sweep that gives a chart its values, or nil. The empty name stands for a sweep whose values
+// are words, and so have no axis.
+func (p *Plots) sweepOf(name reports.ChartName) *scenario.Outcome {
+	for _, swept := range p.Swept {
+		if chartsOf(swept).sweepName() == name {
+			return swept
+		}
+	}
+	return nil
 }

@@ -41,8 +41,9 @@ func (p *plotter) addSkew(ctx context.Context) error {
 		return err
 	}
 	ofTenant := tenant > 0 && first.HotKeyCount == 0 && p.Outcome.Premise.Key != traffic.ByTenant
-	if p.sweeps(reports.Skew) {
-		ofTenant = chartsOf(p.Swept).sweptNoun() == "tenant"
+	swept := p.sweepOf(reports.Skew)
+	if swept != nil {
+		ofTenant = chartsOf(swept).sweptNoun() == "tenant"
 	}
 	s := skewing{p, p.lines(p.anySalting()), (*bench.Experiment).WithLargestKey}
 	p.Skew = &Skew{Noun: "key", Own: key}
@@ -62,7 +63,7 @@ func (p *plotter) addSkew(ctx context.Context) error {
 	case p.Outcome.Premise.Key == traffic.ByTenant:
 		p.Skew.Noun = "tenant"
 	}
-	if p.sweeps(reports.Skew) { // The sweep has the results, and needs only the mark.
+	if swept != nil { // The sweep has the results, and needs only the mark.
 		return nil
 	}
 	return s.addShares(ctx, shares)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -39,7 +40,7 @@ func NewGallery(flags remedy.Flags, p *Plots) *Gallery {
 	if p.Outcome.Source != "" {
 		g.Title += ": " + p.Outcome.Scenario.Name
 	}
-	g.Premises = words.NonEmpty([]string{v.AssumedRates(), v.plannedCount()})
+	g.Premises = words.NonEmpty([]string{v.AssumedRates(), v.plannedCount(), v.impliedFlags()})
 	if screen.Blockers() != nil {
 		return g
 	}
@@ -73,15 +74,27 @@ func (v plotView) plannedCount() string {
 		units.FormatCount(int64(v.Results[0].Partitions)))
 }
 
+func (v plotView) impliedFlags() string {
+	var flags []string
+	for _, s := range v.plots.Implied {
+		flags = append(flags, fmt.Sprintf("--%s %s", s.Path, words.ShellQuote(s.Value)))
+	}
+	if flags == nil {
+		return ""
+	}
+	return fmt.Sprintf("Apart from the sweep, the charts have its first value, as with %s. Add that with another value to change it.",
+		strings.Join(flags, " "))
+}
+
 // chart returns nil if the chart does not apply.
 func (v plotView) chart(name reports.ChartName) *document.Chart {
 	p := v.plots
-	if p.Swept != nil && chartsOf(p.Swept).sweepName() == name {
-		return chartsOf(p.Swept).sweep(v.ownValue(name)...)
+	if swept := p.sweepOf(name); swept != nil {
+		return chartsOf(swept).sweep(v.ownValue(name)...)
 	}
 	switch {
-	case name == reports.Strategies && p.Swept != nil && chartsOf(p.Swept).sweepName() == "":
-		return chartsOf(p.Swept).chart(name) // The swept values are words, and so have no axis.
+	case name == reports.Strategies && p.sweepOf("") != nil:
+		return chartsOf(p.sweepOf("")).chart(name)
 	case p.Plan != nil && slices.Contains([]reports.ChartName{reports.Load, reports.Lag, reports.Strategies, reports.Tenants}, name):
 		return v.ofPlan(name)
 	case name == reports.Tenants && p.Surge != nil:

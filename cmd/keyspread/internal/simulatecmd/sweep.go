@@ -20,6 +20,8 @@ import (
 // A FlagSweep varies traffic flags. Its zero value varies none.
 type FlagSweep struct {
 	Sweeps []scenario.Sweep // each Path is the name of a flag
+	// Implied has the first value of each swept flag that the user has not also given by itself.
+	Implied []scenario.Setting
 	// Question returns what the command line would ask with those values.
 	Question func([]scenario.Setting) (demand.Question, error)
 }

@@ -121,8 +121,11 @@ func (v outcomeCharts) sweptPath() (path string) {
 }
 
 // sweepName returns the name of the chart of --sweep, or "" if there is none.
-func (v outcomeCharts) sweepName() reports.ChartName {
-	switch scenario.Heading(v.sweptPath()) {
+func (v outcomeCharts) sweepName() reports.ChartName { return chartOfSweep(v.sweptPath()) }
+
+// chartOfSweep returns the chart that shows a swept path, or "" for the empty path.
+func chartOfSweep(path string) reports.ChartName {
+	switch scenario.Heading(path) {
 	case "":
 		return ""
 	case "salts":
@@ -141,7 +144,8 @@ func (v outcomeCharts) sweptNoun() string {
 	return "key"
 }
 
-// sweep returns the chart of --sweep, or nil without one. The marks are values of the swept setting.
+// sweep returns the chart of --sweep, or nil without one. The marks are values of the swept setting, and are left
+// out if the sweep does not reach them.
 func (v outcomeCharts) sweep(marks ...document.Mark) *document.Chart {
 	path := v.sweptPath()
 	if path == "" {
@@ -153,6 +157,8 @@ func (v outcomeCharts) sweep(marks ...document.Mark) *document.Chart {
 		rows = v.Results // The parameter belongs to another of the usual strategies.
 	}
 	points, unit := v.sweepPoints(rows, path)
+	low, high := slices.MinFunc(points, byX).X, slices.MaxFunc(points, byX).X
+	marks = slices.DeleteFunc(marks, func(m document.Mark) bool { return m.X < low || m.X > high })
 	charts := v.ChartsFor(&v.Comparison)
 	switch v.sweepName() {
 	case reports.Salts:
@@ -162,6 +168,8 @@ func (v outcomeCharts) sweep(marks ...document.Mark) *document.Chart {
 	}
 	return charts.Sweep(document.Axis{Label: axisLabel(path), Unit: unit}, marks, points...)
 }
+
+func byX(a, b reports.Point) int { return cmp.Compare(a.X, b.X) }
 
 // settingOf returns the value of a swept path in a row, or "".
 func settingOf(r *scenario.Row, path string) string {
@@ -178,6 +186,9 @@ func (v outcomeCharts) sweepPoints(rows []*scenario.Row, path string) (points []
 	for _, r := range rows {
 		option := v.Options(&r.Row)[0]
 		option.Line = v.lineName(r, rows, path)
+		if others := otherSettings(r, path); others != nil { // A title is about one line, and must not seem to hold for all.
+			option.Noun += " at " + strings.Join(others, " and ")
+		}
 		if settingOf(r, path) == "" {
 			level = append(level, option)
 			continue
@@ -186,7 +197,6 @@ func (v outcomeCharts) sweepPoints(rows []*scenario.Row, path string) (points []
 		point.X, unit = sweepValue(settingOf(r, path))
 		points = append(points, point)
 	}
-	byX := func(a, b reports.Point) int { return cmp.Compare(a.X, b.X) }
 	low, high := slices.MinFunc(points, byX).X, slices.MaxFunc(points, byX).X
 	for _, option := range level {
 		points = append(points, reports.Point{X: low, Option: option}, reports.Point{X: high, Option: option})
@@ -206,15 +216,21 @@ func (v outcomeCharts) lineName(row *scenario.Row, rows []*scenario.Row, path st
 			break
 		}
 	}
-	for _, s := range row.Sweep {
-		if s.Path != path && s.Path != "topic.partitions" {
-			name += fmt.Sprintf(", %s %s", axisLabel(s.Path), s.Value)
-		}
-	}
+	name = strings.Join(append(otherSettings(row, path), name), ", ") // A label that is too long keeps its start.
 	if v.SeveralCounts() {
 		name += ", " + units.Plural(row.Partitions, "partition")
 	}
 	return name
+}
+
+// otherSettings words the swept values of a row, apart from that of the path and the partition count.
+func otherSettings(row *scenario.Row, path string) (settings []string) {
+	for _, s := range row.Sweep {
+		if s.Path != path && s.Path != "topic.partitions" {
+			settings = append(settings, fmt.Sprintf("%s %s", axisLabel(s.Path), s.Value))
+		}
+	}
+	return settings
 }
 
 var (
