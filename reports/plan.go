@@ -113,11 +113,6 @@ func (c *PlanCharts) hasHorizon() bool { return c.advice.Need.Rate != c.advice.D
 
 func (c *PlanCharts) hasOldKey() bool { return c.advice.Find(plan.NewKey).Choice != "" }
 
-// consumerTarget is lower than the stated target if the group must recover from an outage.
-func (c *PlanCharts) consumerTarget() float64 {
-	return c.advice.Need.ConsumerRate / c.advice.Demand.ConsumerRate
-}
-
 // chartsFor returns the charts for one key of the traffic, at the rate of the plans. They show either consumers or writes.
 func (c *PlanCharts) chartsFor(keys plan.Skew, writes bool) *Charts {
 	a := c.advice
@@ -125,7 +120,7 @@ func (c *PlanCharts) chartsFor(keys plan.Skew, writes bool) *Charts {
 		Source: c.Source, Notes: c.Notes, Assumptions: a.Assumptions, OrderedBy: c.LostOrder,
 		DistinctKeys: keys.Distinct, GeneratedKeys: keys.Generated, HotKeys: keys.Hot,
 		LargestKeys: c.peaksOf(keys.Largest), LargestTenants: c.peaksOf(keys.Tenants),
-		PeakRate: c.rate(a.Need.Rate), ThreadRate: c.rate(a.Demand.ConsumerRate), Target: c.consumerTarget(),
+		PeakRate: c.rate(a.Need.Rate), ThreadRate: c.rate(a.Demand.ConsumerRate), Target: a.ConsumerTarget(),
 	}
 	if a.Window != nil {
 		charts.WindowSeconds = a.Window.Seconds

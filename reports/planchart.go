@@ -152,7 +152,7 @@ func (c *PlanCharts) capacities() (hashing, planned []plan.Capacity) {
 
 // writesLimit reports whether a partition reaches its write limit before any consumer reaches the target.
 func (c *PlanCharts) writesLimit(utilisation, written float64) bool {
-	return written/c.advice.Demand.Utilisation > utilisation/c.consumerTarget()
+	return written/c.advice.Demand.Utilisation > utilisation/c.advice.ConsumerTarget()
 }
 
 // indexOfCount returns the position of a partition count, or else 0.
@@ -321,7 +321,7 @@ func (c *PlanCharts) growth() *document.Chart {
 			c.roughRate(start.Headroom.Rate), group.group(), c.roughRate(own.CarriedRate), units.Plural(own.Partitions, "partition"))
 		// A small group can reach its target long before the partitions reach theirs, and one axis shows both if the targets are equal.
 		twoLimits = c.writesLimit(start.Utilisation, start.Written()) != writes
-		if !twoLimits || units.FormatLimit(c.consumerTarget()) == units.FormatLimit(a.Demand.Utilisation) {
+		if !twoLimits || units.FormatLimit(c.advice.ConsumerTarget()) == units.FormatLimit(a.Demand.Utilisation) {
 			outlook.Group = new(c.beforeGrowth(group, charts, start.Headroom.Rate, c.evidence.Course))
 		}
 	}

@@ -521,3 +521,7 @@ type Window struct {
 	Scaled   bool      `json:"scaled"`   // the trace was scaled to a stated rate
 	Replayed bool      `json:"replayed"` // the plans were confirmed by replaying the trace
 }
+
+// ConsumerTarget returns the highest utilisation that the advice allows a consumer, such as 0.8. It is lower than
+// Demand.Utilisation if the group must recover from an outage in time.
+func (a *Advice) ConsumerTarget() float64 { return a.Need.ConsumerRate / a.Demand.ConsumerRate }

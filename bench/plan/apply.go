@@ -161,7 +161,7 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	// The other group shares only the topic and its producers with the plan. It is taken to have plain consumers.
 	alloc.shared = false
 	alloc.threads = 1
-	best, allowed := a.Plans[0], a.Need.ConsumerRate/a.Demand.ConsumerRate
+	best, allowed := a.Plans[0], a.ConsumerTarget()
 	if best.Containment == nil {
 		allowed = max(allowed, best.Utilisation)
 	}

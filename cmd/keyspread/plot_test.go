@@ -313,6 +313,28 @@ func TestPlotOfASavedPlan(t *testing.T) {
 	}
 }
 
+func TestPlotHasTheTargetAndTheHeadroomOfASavedPlan(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	t.Parallel()
+	const arguments = "users=200k,top-key=2% --rate 1k/s --consumer-rate 200/s --growth 50%/y --horizon 1y --utilisation 70%"
+	path := filepath.Join(t.TempDir(), "plan.json")
+	quickShell(t, "", fmt.Sprintf("keyspread plan %s -o %s", arguments, path))
+	g := galleryOf(t, path+" --chart load,partitions,growth")
+	for _, chart := range g.Charts {
+		assertClose(t, chart.Name, chart.Limit, 0.7)
+	}
+	lines := g.chart(reports.Growth).Lines
+	assert.Equal(t, percent(lines[len(lines)-1].Points[0].Y), percent(reviewOf(t, "%s", arguments).Plans[0].Headroom.TodayUtilisation))
+}
+
+func TestPlotSaysIfNoCountHandlesTheGrowth(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	t.Parallel()
+	g := galleryOf(t, hotUser+" --growth 50%/y --chart load")
+	assert.Check(t, is.Contains(g.Premises[0], "the charts assume 12."))
+	assert.Check(t, is.Contains(g.chart(reports.Load).Subtitle, "12 partitions (assumed)"))
+}
+
 // TestGallery runs the commands of reports/README.md, and compares its pictures with what they draw.
 func TestGallery(t *testing.T) {
 	testmode.SkipUnlessLong(t)

@@ -281,6 +281,7 @@ func (c *Contract) readPlan(text []byte) error {
 	var file struct {
 		deploy.Plan
 		Parameters  plan.Demand
+		Need        plan.Need
 		Window      *plan.Window
 		Today       *plan.Baseline
 		AssumedKeys bool
@@ -326,7 +327,7 @@ func (c *Contract) readPlan(text []byte) error {
 		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads, ThreadsToday: saved.ThreadsToday,
 	}
 	c.advice = &plan.Advice{
-		Demand: file.Parameters, Window: file.Window, Today: file.Today, AssumedKeys: file.AssumedKeys,
+		Demand: file.Parameters, Need: file.Need, Window: file.Window, Today: file.Today, AssumedKeys: file.AssumedKeys,
 		Plans: []*plan.Proposal{best}, Routing: &file.Plan,
 	}
 	return nil

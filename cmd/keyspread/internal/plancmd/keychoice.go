@@ -144,7 +144,7 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 	}
 	c := &KeyCandidate{
 		Key: key.String(), detected: key.Today, Order: key.Order, Keys: balance.Keys, UnkeyedShare: advice.UnkeyedShare,
-		Plan: advice.Plans[0], Reorders: !advice.Plans[0].KeepsOrder, Limit: consumerLimit(advice), Oversized: advice.Oversized,
+		Plan: advice.Plans[0], Reorders: !advice.Plans[0].KeepsOrder, Limit: advice.ConsumerTarget(), Oversized: advice.Oversized,
 		Findings: advice.Findings, unchanged: advice.Today,
 		uniqueness: uniqueness(key.Template, balance.Keys, float64(balance.Records)*(1-advice.UnkeyedShare)),
 	}

@@ -114,7 +114,7 @@ func (a TimedAdvice) csvRow() document.Row {
 	row := document.Row{
 		cell.Text("processing time", units.FormatSeconds(a.ProcessingSeconds)), cell.Text("remedy", choice),
 		cell.Count("partitions", best.Partitions).If(best.Feasible), csvGroup(best).If(best.Feasible),
-		cell.Utilisation("utilisation", best.Utilisation, consumerLimit(a.Advice)).If(best.Feasible),
+		cell.Utilisation("utilisation", best.Utilisation, a.Advice.ConsumerTarget()).If(best.Feasible),
 	}
 	if plain := a.withoutThreads(); plain != "" {
 		row = append(row, cell.Text("without threads", plain))

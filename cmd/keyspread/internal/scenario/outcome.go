@@ -55,6 +55,8 @@ type Outcome struct {
 	Scaled bool `json:"-"`
 	// Horizon is the length of the growth in years, for Grown traffic or that of a saved plan.
 	Horizon float64 `json:"-"`
+	// Target is the highest healthy utilisation of a saved plan, for the charts. It is 0 for any other input.
+	Target float64 `json:"-"`
 	// OfInput is set if the scenario was made from an INPUT and flags, and not read from a file or a plan.
 	OfInput bool `json:"-"`
 }

@@ -48,6 +48,7 @@ type Plots struct {
 	Resizes   []metrics.Resize
 	Hashing   *bench.Result // key hashing on the topic of the outcome, for the timeline
 	Planned   bool          // the planner has chosen the partition count
+	NoPlan    bool          // the planner was to choose the count, but found none
 	Unchanged bool          // the topic and the group stay the same during the run, so that they can be varied
 }
 
@@ -170,13 +171,14 @@ func (p *plotter) chooseCount(ctx context.Context) error {
 	if err != nil {
 		return question.Explain(err)
 	}
-	p.Planned = true
-	p.Partitions = []int{min(advice.Need.Partitions, advice.Demand.MaxPartitions)} // Without a plan, that is the count for even load.
-	if best := advice.Plans[0]; best.Feasible {
-		p.advice, p.Partitions = advice, []int{best.Partitions}
-		if best.Threads > 1 {
-			p.Set = append([]string{"consumers.threads=" + strconv.Itoa(best.Threads)}, p.Set...)
-		}
+	best := advice.Plans[0]
+	p.Planned, p.NoPlan = best.Feasible, !best.Feasible
+	if p.NoPlan {
+		return nil
+	}
+	p.advice, p.Partitions = advice, []int{best.Partitions}
+	if best.Threads > 1 {
+		p.Set = append([]string{"consumers.threads=" + strconv.Itoa(best.Threads)}, p.Set...)
 	}
 	return nil
 }
@@ -228,7 +230,8 @@ func (p *plotter) run(ctx context.Context, e *bench.Experiment) (results []*benc
 	}
 	if slices.Contains(results, nil) {
 		runner := p.runner
-		runner.KeepNames = p.keepNames && e.Strategies[0] == p.base.Strategies[0] // A plan's table is for those very names.
+		// A plan's table is for those very names. Key hashing has no table, and other names are typical on another count or group.
+		runner.KeepNames = p.keepNames && e.Strategies[0] == p.base.Strategies[0] && !isA[*strategy.KeyHash](e.Strategies[0])
 		results, err = runner.Run(ctx, e)
 		runtime.GC() // Otherwise the next table of keys is built before this one is freed, which doubles the memory.
 	}
@@ -350,7 +353,7 @@ func (p *plotter) addCounts(ctx context.Context) error {
 		group = p.base.Group.Consumers
 	}
 	busy := first.PeakRate.PerSecond / first.ThreadRate.PerSecond / float64(max(1, p.base.Group.Threads))
-	counts := partitionCounts(own, group, busy)
+	counts := partitionCounts(own, group, busy/cmp.Or(p.Outcome.Target, metrics.UtilisationLimit))
 	if today := p.today().Topic.Partitions; !slices.Contains(counts, today) {
 		counts = append(counts, today)
 	}

@@ -1,10 +1,10 @@
 package simulatecmd
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 )
@@ -12,9 +12,9 @@ import (
 // This file chooses the values of the charts that vary one setting. Each value takes a simulation for each line.
 
 // partitionCounts returns doublings and halvings of a count, in ascending order. They reach from a count that is too small even
-// for even load, to one at which only skew can be the problem. A group of 0 has a consumer for each partition, and the traffic
-// keeps so many consumers fully busy.
-func partitionCounts(own, group int, busy float64) []int {
+// for even load, to one at which only skew can be the problem. A group of 0 has a consumer for each partition, and even
+// load needs so many consumers to stay within the target.
+func partitionCounts(own, group int, needed float64) []int {
 	const (
 		most = 7 // More would take longer, and crowd the labels.
 		// On this multiple of the count for even load, the other keys take only a tenth of a consumer.
@@ -22,7 +22,6 @@ func partitionCounts(own, group int, busy float64) []int {
 		// The time of a simulation grows with the count, and few topics have more. A larger topic still gets one doubling.
 		large = 2000
 	)
-	needed := busy / metrics.UtilisationLimit
 	counts := []int{own}
 	for n := own / 2; n >= max(1, group) && float64(2*n) > needed; n /= 2 {
 		counts = slices.Insert(counts, 0, n)
@@ -34,17 +33,15 @@ func partitionCounts(own, group int, busy float64) []int {
 	for n := 2 * own; float64(n) <= highest && n <= plan.MaxPartitions; n *= 2 {
 		counts = append(counts, n)
 	}
-	for len(counts) > most { // Every second count goes, apart from the user's own and the ends.
-		position, last := slices.Index(counts, own), len(counts)-1
-		var kept []int
-		for i, n := range counts {
-			if (i-position)%2 == 0 || i == 0 || i == last {
-				kept = append(kept, n)
-			}
+	// The answer lies somewhat above the count for even load, so the user's own count and those nearest to that answer stay.
+	distance := func(n int) float64 {
+		if n == own {
+			return 0
 		}
-		counts = kept
+		return math.Abs(math.Log(float64(n) / (2 * needed)))
 	}
-	return counts
+	slices.SortStableFunc(counts, func(a, b int) int { return cmp.Compare(distance(a), distance(b)) })
+	return slices.Sorted(slices.Values(counts[:min(len(counts), most)]))
 }
 
 // saltCounts returns the numbers of salts to compare with none, in ascending order. They include the user's own, unless that is 0.

@@ -14,13 +14,13 @@ func TestPartitionCounts(t *testing.T) {
 		want       []int
 	}{
 		"half busy":          {own: 12, busy: 6, want: []int{6, 12, 24, 48, 96}},
-		"far too few":        {own: 3, busy: 100, want: []int{3, 12, 48, 192, 768, 1536}},
-		"far too many":       {own: 1000, busy: 2, want: []int{3, 15, 62, 250, 1000, 2000}},
+		"far too few":        {own: 3, busy: 100, want: []int{3, 48, 96, 192, 384, 768, 1536}},
+		"far too many":       {own: 1000, busy: 2, want: []int{3, 7, 15, 31, 62, 125, 1000}},
 		"a fixed group":      {own: 12, group: 12, busy: 6, want: []int{12, 24, 48, 96}},
 		"one idle partition": {own: 1, busy: 0.01, want: []int{1, 2}},
 		"a large topic":      {own: 1000, busy: 500, want: []int{500, 1000, 2000}},
 	} {
-		assert.Check(t, cmp.DeepEqual(partitionCounts(c.own, c.group, c.busy), c.want), name)
+		assert.Check(t, cmp.DeepEqual(partitionCounts(c.own, c.group, c.busy/0.8), c.want), name)
 	}
 }
 

@@ -67,11 +67,14 @@ type plotView struct {
 }
 
 func (v plotView) plannedCount() string {
-	if !v.plots.Planned {
-		return ""
+	count := units.FormatCount(int64(v.Results[0].Partitions))
+	switch {
+	case v.plots.Planned:
+		return fmt.Sprintf("No partition count was given, so the planner chose %s for this growth. Use -p for another count.", count)
+	case v.plots.NoPlan:
+		return fmt.Sprintf("No partition count handles this growth with every key in order, so the charts assume %s. Use -p for another count.", count)
 	}
-	return fmt.Sprintf("No partition count was given, so the planner chose %s for this growth. Use -p for another count.",
-		units.FormatCount(int64(v.Results[0].Partitions)))
+	return ""
 }
 
 func (v plotView) impliedFlags() string {
@@ -173,7 +176,10 @@ func (v plotView) partitions() *document.Chart {
 	marks := []document.Mark{charts.TodayMark(v.PartitionsToday)}
 	planned := document.Mark{Name: "the plan", Point: document.Point{X: float64(own)}}
 	switch saved := v.plots.Plan; {
-	case v.plots.Planned, saved != nil && saved.NewTopic:
+	case v.plots.Planned: // Without a horizon, the line is for today's traffic, which needs fewer partitions.
+		planned.Name = "planned for the growth"
+		marks = []document.Mark{planned}
+	case saved != nil && saved.NewTopic:
 		marks = []document.Mark{planned}
 	case saved != nil && own != v.PartitionsToday:
 		marks = append(marks, planned)

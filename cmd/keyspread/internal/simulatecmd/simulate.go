@@ -63,7 +63,7 @@ func (o *Request) load(ctx context.Context) ([]*scenario.Scenario, error) {
 }
 
 func (o *Request) tooManyScenarios() error {
-	return exit.Usagef("give one scenario, not %d", 1+len(o.Inputs))
+	return exit.Usagef("give one INPUT or scenario, not %d", 1+len(o.Inputs))
 }
 
 // loadPlan returns the experiment of a saved plan as scenarios, so that overrides and sweeps apply to it. The first of
@@ -72,6 +72,8 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 	switch {
 	case len(o.Inputs) > 1:
 		return nil, exit.Usagef("give a plan and at most one INPUT, not %d", len(o.Inputs))
+	case o.Demand.GrowthPerYear != 0:
+		return nil, exit.Usagef("%s is a plan, which has its own growth; remove --growth, or plan again with it", o.Path)
 	case o.SetsTraffic || o.Demand.PeakRate > 0:
 		return nil, exit.Usagef("%s is a plan, which has its own rates and group; change them with --set, "+
 			"as in --set workload.rate=8000/s --set consumers.count=6", o.Path)
@@ -243,6 +245,7 @@ func (o *Request) simulate(ctx context.Context, names *redact.Redactor) (*scenar
 // markPlan corrects the marks of a saved plan's rows. A plan can change the group and keep the count, so no row is today's.
 // And its list has hindsight on the input from which it was made.
 func (o *Request) markPlan(outcome *scenario.Outcome) {
+	outcome.Target = o.saved.ConsumerTarget()
 	if o.saved.Demand.GrowthPerYear != 0 {
 		outcome.Horizon = o.saved.Demand.HorizonYears
 	}
