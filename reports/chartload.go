@@ -160,12 +160,26 @@ func (c *Charts) verdict(o Option) string {
 	return load + ", within the target"
 }
 
+// hotShareNote explains why a fix affects more records than the largest key has. It is empty for a recording with times, whose keys
+// have their peaks at different times.
+func (c *Charts) hotShareNote() string {
+	if c.WindowSeconds > 0 || c.HotKeys < 2 || c.HotKeys > len(c.LargestKeys) {
+		return ""
+	}
+	total := 0.0
+	for _, k := range c.LargestKeys[:c.HotKeys] {
+		total += k.Share
+	}
+	return fmt.Sprintf("The %d hot keys together send %s of the records.", c.HotKeys, units.FormatPercent(total))
+}
+
 func (c *Charts) loadNotes(options []Option) (notes []string) {
+	notes = append(notes, c.hotShareNote())
 	if c.WindowSeconds > 0 {
 		notes = append(notes, "Each bar is from its own busiest time. Ordering loss and churn are shares of the whole input.")
 	}
 	if slices.ContainsFunc(options, func(o Option) bool { return o.Threads > 1 }) && c.HotKeys > 0 {
-		notes = append(notes, "A key has only one thread. If that is busier than its whole consumer, the bar shows that thread alone.")
+		notes = append(notes, "One thread processes a key's records in a partition. If that thread is busier than its whole consumer, the bar shows the thread.")
 	}
 	if sameTopic(options) && !slices.ContainsFunc(options, func(o Option) bool { return o.Chosen }) {
 		notes = append(notes, c.capacityNote(options[0]))
@@ -198,6 +212,10 @@ func (c *Charts) loadTitle(options []Option) string {
 			fmt.Sprintf("With %s, the busiest %s goes from %s to %s", best.Noun, c.worker(), before, after),
 			c.stateOf(first))
 	}
+	improves := "With %s, the busiest %s goes from %s to %s"
+	if !best.keepsOrder() && !c.Unordered {
+		improves = "With %s, the busiest %s goes from %s to %s, at the cost of order"
+	}
 	switch {
 	case best.Utilisation > 1 && len(containing) > 0:
 		return firstThatFits(
@@ -215,11 +233,9 @@ func (c *Charts) loadTitle(options []Option) string {
 		return firstThatFits(
 			fmt.Sprintf("With %s, the highest load falls from %s to %s; with %s, no other %s waits", best.Noun, before, after,
 				containing[0].Noun, delayedNoun(options)),
-			withCost("With %s, the busiest %s goes from %s to %s"))
-	case !best.keepsOrder():
-		return withCost("With %s, the busiest %s goes from %s to %s, at the cost of order")
+			withCost(improves))
 	}
-	return withCost("With %s, the busiest %s goes from %s to %s")
+	return withCost(improves)
 }
 
 // stateOf is a title about one option.

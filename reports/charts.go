@@ -80,6 +80,7 @@ type Charts struct {
 	When          string  // such as "in 2 years"; empty for today's traffic
 	Target        float64 // the highest healthy utilisation; 0 means [metrics.UtilisationLimit]
 	OrderedBy     string  // as in a [Comparison]
+	Unordered     bool    // no key needs its order, so a title does not count its loss as a cost
 
 	// Assumptions are marked as such where a subtitle states their values.
 	Assumptions []finding.Assumption
@@ -208,11 +209,16 @@ func (c *Charts) keyCount() string {
 		keys = units.Plural(c.DistinctKeys, "generated key")
 	}
 	keys += c.assumed(finding.KeyCount)
-	if c.Tenants > 1 && c.Tenants != c.DistinctKeys {
+	switch {
+	case c.keysAreTenants():
+		return keys + ", one for each tenant"
+	case c.Tenants > 1:
 		return fmt.Sprintf("%s of %s", keys, units.Plural(c.Tenants, "tenant"))
 	}
 	return keys
 }
+
+func (c *Charts) keysAreTenants() bool { return c.Tenants > 1 && c.Tenants == c.DistinctKeys }
 
 // traffic is a sentence on the keys and their skew.
 func (c *Charts) traffic() string {
@@ -228,10 +234,14 @@ func (c *Charts) traffic() string {
 		return c.keyCount() + "."
 	}
 	largest := units.FormatPercent(c.LargestKeys[0].Share)
+	others := finding.OtherKeys
+	if c.keysAreTenants() {
+		others = finding.OtherTenants
+	}
 	switch {
 	case c.WindowSeconds > 0:
 		return fmt.Sprintf("%s; the largest reaches %s of the peak rate.", c.keyCount(), largest)
-	case c.assumed(finding.OtherKeys) != "" && len(c.LargestKeys) > 1:
+	case c.assumed(others) != "" && len(c.LargestKeys) > 1:
 		return fmt.Sprintf("%s; the largest sends %s, and the second is assumed to send %s.", c.keyCount(), largest,
 			units.FormatPercent(c.LargestKeys[1].Share))
 	}

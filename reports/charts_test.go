@@ -96,9 +96,16 @@ func TestGrowthMarksWhenTheTargetIsReached(t *testing.T) {
 	group.Consumers = 4
 	// At a doubling each year, 10% reaches 80% after exactly three years, and 40% after one.
 	chart := new(Charts).Growth(Outlook{PerYear: 1, Years: 4, Counts: []Option{option("key hashing", 0.0999, 0, 0)}, Group: &group})
-	checkTitle(t, chart, "On 12 partitions, 4 consumers meet the target for 12 months, and 12 consumers for 36 months")
+	checkTitle(t, chart, "12 partitions last for 36 months, but the group must grow after 12 months")
 	assert.Equal(t, math.Round(chart.Marks[0].X), 36.0)
 	assert.Equal(t, chart.Marks[1].Point, document.Point{X: 12, Y: 0.8})
+}
+
+func TestTitleOfGrowthNamesAnyRouter(t *testing.T) {
+	overflow := option("overflow", 0.2, 0, 0.3)
+	overflow.Colour = ColourOf(new(strategy.Overflow))
+	chart := new(Charts).Growth(Outlook{PerYear: 1, Years: 1, Counts: []Option{overflow}})
+	checkTitle(t, chart, "With overflow on 12 partitions, the 80% target holds for more than 12 months")
 }
 
 func TestTitleOfTimeline(t *testing.T) {

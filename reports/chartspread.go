@@ -26,7 +26,11 @@ func Spread(results ...*placement.Balance) (charts []*document.Chart) {
 func spreadChart(results []*placement.Balance) *document.Chart {
 	first := results[0]
 	c := &Charts{Source: first.Input, Notes: Cautions(first.Findings)}
-	chart := c.newChart(Load, spreadTitle(results), spreadTraffic(first), spreadMethod(results))
+	traffic := spreadTraffic(first)
+	if topics := len(distinctBy(results, func(r *placement.Balance) string { return r.Topic })); topics > 1 {
+		c.Source, traffic = "", units.Plural(topics, "topic")+", each with the shares of its own records."
+	}
+	chart := c.newChart(Load, spreadTitle(results), traffic, spreadMethod(results))
 	chart.Y = shareAxis(fmt.Sprintf("share of the %s", first.By))
 	for _, r := range results {
 		chart.LoadPanels = append(chart.LoadPanels, spreadPanel(r))

@@ -168,6 +168,9 @@ func (c *Charts) orderNote(curves []curve) string {
 	if len(reordering) == 0 {
 		return ""
 	}
+	if !slices.ContainsFunc(reordering, func(o Option) bool { return !o.AnyKey }) {
+		return fmt.Sprintf("With %s, any %s can lose its order.", nounsOf(reordering, "or"), Entity(c.OrderedBy))
+	}
 	return fmt.Sprintf("With %s, some %ss lose their order.", nounsOf(reordering, "or"), Entity(c.OrderedBy))
 }
 
@@ -265,7 +268,13 @@ func (c *Charts) Salts(marks []document.Mark, points ...Point) *document.Chart {
 	if keys := curves[0].last().Salted; keys != "" {
 		addNotes(chart, fmt.Sprintf("The salts are the suffixes #0, #1 and so on for %s, and land wherever they hash.", keys))
 	}
-	return c.sweepChart(chart, x, marks, curves)
+	c.sweepChart(chart, x, marks, curves)
+	if enough := curves[0].firstMeeting(c.target()); enough >= 0 && !curves[0][enough].keepsOrder() { // The title is about this point.
+		p, balance := curves[0][enough], chart.Panels[0]
+		balance.Marks = []document.Mark{{Name: c.percent(p.Utilisation), Point: document.Point{X: p.X, Y: p.Utilisation}, Colour: p.Colour}}
+		balance.Lines[0].Labels[enough] = ""
+	}
+	return chart
 }
 
 func (c *Charts) saltsTitle(points curve) string {
@@ -280,10 +289,10 @@ func (c *Charts) saltsTitle(points curve) string {
 		return fmt.Sprintf("%s is met without salting, which would only cost order", wording.Capitalise(c.theTarget()))
 	}
 	if p.Range[1] > c.target() { // Unlucky keys would need more.
-		return fmt.Sprintf("With typical hashing, %s reach %s, and %s of the records lose their order", units.Plural(int(p.X), "salt"), c.theTarget(),
+		return fmt.Sprintf("%s typically reach %s, and %s of the records lose their order guarantee", units.Plural(int(p.X), "salt"), c.theTarget(),
 			units.FormatPercent(p.OrderingLoss))
 	}
-	return fmt.Sprintf("%s reach %s, and %s of the records lose their order", units.Plural(int(p.X), "salt"), c.theTarget(),
+	return fmt.Sprintf("%s reach %s, and %s of the records lose their order guarantee", units.Plural(int(p.X), "salt"), c.theTarget(),
 		units.FormatPercent(p.OrderingLoss))
 }
 
@@ -292,18 +301,17 @@ func (c *Charts) saltsTitle(points curve) string {
 func (c *Charts) Skew(noun string, marks []document.Mark, points ...Point) *document.Chart {
 	curves, omitted := curvesOf(points, maxLines)
 	shown := optionsOf(curves...)
-	traffic := fmt.Sprintf("%s; the largest %s is scaled, at the same total rate.", c.keyCount(), noun)
-	if c.assumed(finding.OtherKeys) != "" && noun == "key" || c.assumed(finding.OtherTenants) != "" && noun == "tenant" {
-		traffic = fmt.Sprintf("%s; the next largest %ss are assumed to grow too, at the same total rate.", c.keyCount(), noun)
-	}
 	title, overload := c.skewTitle(noun, curves[0])
-	chart := c.newChart(Skew, title, traffic, c.peak(), c.topic(shown...), c.capacity(shown...), simulated)
+	chart := c.newChart(Skew, title, c.skewedTraffic(noun, curves[0].last()), c.peak(), c.topic(shown...), c.capacity(shown...), simulated)
 	addNotes(chart, omitted)
-	if noun == "tenant" && c.HotKeys == 0 && c.Tenants != c.DistinctKeys {
+	if noun == "tenant" && c.HotKeys == 0 && !c.keysAreTenants() {
 		addNotes(chart, "A tenant's many keys spread over all partitions. What matters is the total rate, which does not change here.")
 	}
 	if slices.ContainsFunc(shown, func(o Option) bool { return o.Salted != shown[len(shown)-1].Salted && o.Salted != "" }) {
-		addNotes(chart, "Salting treats the keys that are hot at each share, so their number changes along the line.")
+		addNotes(chart, "At each share, the keys that are then hot get salts, so their number changes along the line.")
+	}
+	if c.WindowSeconds > 0 {
+		addNotes(chart, fmt.Sprintf("The share is that of the %s's busiest time. Ordering loss is a share of the whole input, and so changes less.", noun))
 	}
 	c.sweepChart(chart, shareAxis("share of the largest "+noun), marks, curves)
 	if overload != nil {
@@ -312,6 +320,20 @@ func (c *Charts) Skew(noun string, marks []document.Mark, points ...Point) *docu
 		chart.Panels[0].Lines[0].Name += ": " + c.percent(curves[0].last().Utilisation)
 	}
 	return chart
+}
+
+// skewedTraffic says what the other keys or tenants send at one point, because several large ones are worse than one.
+func (c *Charts) skewedTraffic(noun string, p Point) string {
+	second := p.SecondKey
+	if noun == "tenant" {
+		second = p.SecondTenant
+	}
+	constant := c.keyCount() + ", at a constant total rate."
+	if !c.GeneratedKeys || second == 0 {
+		return constant
+	}
+	return fmt.Sprintf("%s If the largest %s sends %s, the second is assumed to send %s.", constant, noun, units.FormatPercent(p.X),
+		units.FormatPercent(second))
 }
 
 // skewTitle also returns the point at which the line reaches the capacity, if it does so between two of its points.

@@ -145,6 +145,8 @@ func (c *Charts) strategiesTitle(options []Option) string {
 		return c.stateOf(first)
 	case best.Chosen && best.meets(c.target()) && best.keepsOrder():
 		return fmt.Sprintf("The plan meets %s, and keeps every %s in order", c.theTarget(), Entity(c.OrderedBy))
+	case best.Chosen && best.meets(c.target()) && c.Unordered:
+		return fmt.Sprintf("The plan meets %s, and no key needs its order", c.theTarget())
 	case best.Chosen && best.meets(c.target()):
 		return fmt.Sprintf("The plan meets %s, at the cost of order", c.theTarget())
 	case first.meets(c.target()) && first.keepsOrder() && !first.Hindsight && first.Group == "":
@@ -187,9 +189,9 @@ func (c *Charts) Keys(threads int) *document.Chart {
 		worker = "thread"
 	}
 	note := fmt.Sprintf("A key stays in order only on one %s, so more partitions cannot help a key above the capacity.", worker)
-	if c.HotKeys == 0 && len(c.LargestTenants) > 0 {
+	if c.HotKeys == 0 && len(c.LargestTenants) > 0 && !c.keysAreTenants() {
 		peaks, noun = c.LargestTenants, "tenant"
-		note = fmt.Sprintf("No single key is hot. A tenant's load would fall on one %s only if the records were keyed by tenant.", worker)
+		note = fmt.Sprintf("With today's key, a tenant's load is spread over many %ss, so a long bar is not an overload.", worker)
 	}
 	if len(peaks) == 0 {
 		return nil
@@ -207,7 +209,7 @@ func (c *Charts) Keys(threads int) *document.Chart {
 		chart.Table.Rows = append(chart.Table.Rows, document.BarRow{Name: keyName(k), Cells: []document.BarCell{cell}})
 	}
 	if c.WindowSeconds > 0 {
-		addNotes(chart, fmt.Sprintf("Each %s is shown at its own busiest time.", noun))
+		addNotes(chart, fmt.Sprintf("Each %s is shown at its own busiest time, so the shares do not add up.", noun))
 	}
 	addNotes(chart, note)
 	return chart
@@ -217,11 +219,13 @@ func (c *Charts) keysTitle(peaks []bench.KeyPeak, noun, worker string) string {
 	largest := c.percent(peaks[0].Utilisation)
 	tooLarge := len(where(peaks, func(k bench.KeyPeak) bool { return k.Utilisation > 1 }))
 	switch {
+	case noun == "tenant":
+		return fmt.Sprintf("No key is hot, but if the tenant were the key, the largest would need %s of a %s", largest, worker)
 	case tooLarge > 1 && tooLarge == len(peaks):
 		return fmt.Sprintf("At least %d %ss are each too large for one %s: the largest needs %s", tooLarge, noun, worker, largest)
 	case tooLarge > 1:
 		return fmt.Sprintf("%d %ss are each too large for one %s: the largest needs %s", tooLarge, noun, worker, largest)
-	case c.HotKeys == 0 && noun == "key" && peaks[0].Utilisation <= c.target():
+	case c.HotKeys == 0 && peaks[0].Utilisation <= c.target():
 		return fmt.Sprintf("No key is hot: the largest needs %s of what one %s can process", largest, worker)
 	}
 	return fmt.Sprintf("The largest %s needs %s of what one %s can process", noun, largest, worker)

@@ -11,8 +11,10 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // This file has the charts growth and timeline.
@@ -118,12 +120,12 @@ func (c *Charts) addGrowthLine(chart *document.Chart, o Outlook, option Option, 
 	}
 }
 
-// wholeMonths rounds down, so that no promise is too long.
+// wholeMonths rounds to the nearest month, which is where a reader sees the mark.
 func wholeMonths(months float64) string {
 	if months < 1 {
 		return "under a month"
 	}
-	return units.Plural(int(months), "month")
+	return units.Plural(int(math.Round(months)), "month")
 }
 
 func monthTicks(months float64) (ticks []float64) {
@@ -140,14 +142,23 @@ func monthTicks(months float64) (ticks []float64) {
 }
 
 func (c *Charts) growthTitle(o Outlook) string {
-	count := units.Plural(o.Counts[0].Partitions, "partition")
-	lasts := o.monthsWithin(o.Counts[0], c.target())
+	first := o.Counts[0]
+	count := units.Plural(first.Partitions, "partition")
+	lastsFor := "%s last for %s"
+	if first.Colour != 0 && first.Colour != ColourOf(new(strategy.KeyHash)) { // The count would not last as long with plain key hashing.
+		count, lastsFor = first.Noun+" on "+count, "%s lasts for %s"
+	} else if first.Partitions == 1 {
+		lastsFor = "%s lasts for %s"
+	}
+	lasts := o.monthsWithin(first, c.target())
 	if lasts < 0 {
-		return fmt.Sprintf("With %s, the busiest %s is above %s already, at %s", count, c.worker(), c.theTarget(), c.percent(o.Counts[0].Utilisation))
+		return firstThatFits(
+			fmt.Sprintf("With %s, the busiest %s is above %s already, at %s", count, c.worker(), c.theTarget(), c.percent(first.Utilisation)),
+			fmt.Sprintf("With %s, %s is missed already, at %s", count, c.theTarget(), c.percent(first.Utilisation)))
 	}
 	period := wholeMonths(lasts)
 	if math.IsInf(lasts, 1) {
-		period = "over " + wholeMonths(math.Round(12*o.Years))
+		period = "more than " + wholeMonths(12*o.Years)
 	}
 	plain := fmt.Sprintf("With %s, %s holds for %s", count, c.theTarget(), period)
 	if o.Group == nil {
@@ -155,15 +166,13 @@ func (c *Charts) growthTitle(o Outlook) string {
 	}
 	switch group := o.monthsWithin(*o.Group, c.target()); {
 	case group < 0:
-		return firstThatFits(fmt.Sprintf("The target holds for %s with %s, but not with %s", period, count, o.Group.Noun), plain)
+		return firstThatFits(
+			wording.Capitalise(fmt.Sprintf(lastsFor, count, period))+", but the group is too small already",
+			fmt.Sprintf("With %s, the group is too small already", count))
 	case group < lasts:
-		titles := []string{fmt.Sprintf("%s stay within the target for %s, but %s only for %s", count, period, o.Group.Noun, wholeMonths(group)),
-			fmt.Sprintf("%s last %s, but %s only %s", count, period, o.Group.Noun, wholeMonths(group)), plain}
-		if whole := o.Counts[0]; whole.Consumers != o.Group.Consumers && whole.Threads == o.Group.Threads {
-			titles = slices.Insert(titles, 0, fmt.Sprintf("On %s, %s meet the target for %s, and %s for %s", count,
-				units.Plural(o.Group.Consumers, "consumer"), wholeMonths(group), units.Plural(whole.Consumers, "consumer"), period))
-		}
-		return firstThatFits(titles...)
+		return firstThatFits(
+			wording.Capitalise(fmt.Sprintf(lastsFor, count, period))+", but the group must grow after "+wholeMonths(group),
+			fmt.Sprintf("With %s, the group must grow after %s", count, wholeMonths(group)))
 	}
 	return plain
 }
@@ -191,9 +200,8 @@ func (c *Charts) Timeline(t *metrics.Timeline, o Option) *document.Chart {
 	}
 	window := units.FormatSeconds(t.Window.Seconds())
 	addNotes(chart,
-		fmt.Sprintf("Colour: the load with %s, averaged over %s, as a share of one consumer's capacity. A cell has the worst such load that ends in it.",
-			o.Noun, window),
-		fmt.Sprintf("A label gives the load of the whole %s, and the largest key in it.", row))
+		fmt.Sprintf("Colour: the load with %s, as a share of one consumer's capacity.", o.Noun),
+		fmt.Sprintf("The load is a moving average over the last %s, and a cell shows its highest value.", window))
 	return chart
 }
 
@@ -239,8 +247,10 @@ func (c *Charts) hotSpots(t *metrics.Timeline) []document.Spot {
 		if id := fmt.Sprint(cell.Row, " ", key); !named[id] {
 			named[id] = true
 			cell.Label = c.percent(cell.Utilisation)
-			if key != "" {
-				cell.Label = fmt.Sprintf("%s (%s)", cell.Label, key)
+			if key != "" && cell.KeyUtilisation > cell.Utilisation/2 {
+				cell.Label = fmt.Sprintf("%s, mostly %s", cell.Label, key)
+			} else if key != "" {
+				cell.Label = fmt.Sprintf("%s, partly %s", cell.Label, key)
 			}
 			spots = append(spots, cell.Spot)
 		}

@@ -42,6 +42,9 @@ type Option struct {
 
 	Salted string // names the keys that get plain suffixes, such as "the 4 largest keys"; empty for any other option
 
+	// These are the shares of the second largest key and tenant, or 0 if unknown. They show what a larger first one implies.
+	SecondKey, SecondTenant float64
+
 	Hindsight bool     // the option was given the hot keys in advance, although they change
 	HeldBack  float64  // the share of the traffic that a quota keeps from the consumers
 	Stalls    bool     // a backlog never clears, although no consumer is overloaded
@@ -64,6 +67,7 @@ func (c *Comparison) Options(rows ...*Row) (options []Option) {
 			Imbalance:    valueOf(r, "imbalance"),
 			OrderingLoss: r.SplitShare, AnyKey: r.SplitsAnyKey, OutOfOrder: valueOf(r, "reorderedShare"),
 			Churn:     valueOf(r, "recordsMovedShare"),
+			SecondKey: secondShare(r.LargestKeys), SecondTenant: secondShare(r.LargestTenants),
 			Hindsight: r.Hindsight, HeldBack: r.HoldsBack(), Stalls: r.stalls() || r.starves(), Costs: costsOf(r),
 		}
 		if len(groupBy(rows, sameSetup)) > 1 {
@@ -93,6 +97,13 @@ func (c *Comparison) Options(rows ...*Row) (options []Option) {
 		options = append(options, o)
 	}
 	return options
+}
+
+func secondShare(peaks []bench.KeyPeak) float64 {
+	if len(peaks) < 2 {
+		return 0
+	}
+	return peaks[1].Share
 }
 
 // shortNoun names the family of a strategy, unless that would not tell it from the others in its setup.

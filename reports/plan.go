@@ -117,7 +117,7 @@ func (c *PlanCharts) hasOldKey() bool { return c.advice.Find(plan.NewKey).Choice
 func (c *PlanCharts) chartsFor(keys plan.Skew, writes bool) *Charts {
 	a := c.advice
 	charts := &Charts{
-		Source: c.Source, Notes: c.Notes, Assumptions: a.Assumptions, OrderedBy: c.LostOrder,
+		Source: c.Source, Notes: c.Notes, Assumptions: a.Assumptions, OrderedBy: c.LostOrder, Unordered: a.Demand.Unordered,
 		DistinctKeys: keys.Distinct, GeneratedKeys: keys.Generated, HotKeys: keys.Hot,
 		LargestKeys: c.peaksOf(keys.Largest), LargestTenants: c.peaksOf(keys.Tenants),
 		PeakRate: c.rate(a.Need.Rate), ThreadRate: c.rate(a.Demand.ConsumerRate), Target: a.ConsumerTarget(),

@@ -273,7 +273,7 @@ func TestGrowthEqualsPlan(t *testing.T) {
 	assert.Check(t, is.Contains(group.Name, units.Plural(best.ConsumersToday, "consumer")))
 	assert.Check(t, is.Equal(percent(group.Points[0].Y), percent(best.Headroom.TodayUtilisation)))
 	months := 12 * math.Log(best.Headroom.TodayRate/1000) / math.Log(1.5)
-	assert.Check(t, is.Contains(growth.Title, units.Plural(int(months), "month")))
+	assert.Check(t, is.Contains(growth.Title, units.Plural(int(math.Round(months)), "month")))
 }
 
 // At the given rate, nobody is delayed, so every protection would look needless.

@@ -233,7 +233,7 @@ func (c *canvas) labelSpots(p timePlot, bins [][]bin, perRow, perColumn int) {
 		if slices.Contains(labelled, cell(spot)) { // The cell shows only the highest of its rows.
 			continue
 		}
-		text := c.block(spot.Label, style{size: minType, colour: ink, bold: true}, min(230, 0.7*p.Size().X), 1)
+		text := c.block(spot.Label, style{size: minType, colour: ink, bold: true}, min(340, 0.7*p.Size().X), 1)
 		if _, ok := l.label(text, cell(spot), 4*nearby); ok {
 			c.SetLineStyle(draw.LineStyle{Color: ink, Width: 1.4})
 			c.Stroke(grown(cell(spot), 0.2).Path())

@@ -83,7 +83,11 @@ func (s skewing) addShares(ctx context.Context, shares []float64) error {
 	for i := lines; i < len(skew.Results); i += lines {
 		low, high := skew.Shares[i-lines], skew.Shares[i]
 		if from, to := skew.Results[i-lines].Utilisation, skew.Results[i].Utilisation; from <= 1 && to > 1 {
-			return s.addShare(ctx, units.Round(low+(high-low)*(1-from)/(to-from), 2))
+			const near = 0.1 // So close to a point, the line has no room to bend, and a second marker would smudge the first.
+			if way := (1 - from) / (to - from); near < way && way < 1-near {
+				return s.addShare(ctx, units.Round(low+way*(high-low), 2))
+			}
+			break
 		}
 	}
 	return nil
