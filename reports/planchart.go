@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
@@ -56,11 +57,22 @@ func (c *PlanCharts) load() *document.Chart {
 	if proposed != nil && proposed.Containment != nil && !proposed.KeepsOrder {
 		addNotes(chart, "The keys that move lose their order during the rollout.")
 	}
+	if proposed != nil {
+		addNotes(chart, levelNote(proposed))
+	}
 	if e.Formula != nil && plans[0] == e.Formula {
 		addNotes(chart, fmt.Sprintf("The count for even load is the usual formula: %s, divided by %s for each partition.",
 			c.rate(c.advice.Need.Rate).InWords(), c.rate(c.advice.Need.PartitionRate).InWords()))
 	}
 	return chart
+}
+
+// levelNote explains why a load is the same at several rates. It is empty for a plan whose load follows the rate.
+func levelNote(p *plan.Proposal) string {
+	if p.Remedy() != plan.Overflow {
+		return ""
+	}
+	return "Overflow diverts the load above a set level to other partitions, so the highest load stays near that level until all are full."
 }
 
 // scalingOf says how the bars of a plan follow other rates. The overflow router reacts to those, and quotas hold for one rate.
@@ -188,35 +200,47 @@ func (c *PlanCharts) partitions() *document.Chart {
 	}
 	chart := charts.Partitions(marks, options...)
 	if !c.best.Feasible {
+		if way := a.Proposed(); way != nil && planned != nil {
+			c.markGroup(chart, charts, way, "the way out", c.capacityOption(planned[indexOfCount(planned, way.Partitions)], writes))
+		}
 		if i := slices.IndexFunc(options[:len(judged)], func(o Option) bool { return o.meets(charts.target()) }); i >= 0 {
 			chart.Title = fmt.Sprintf("No plan meets all requirements, although %s would meet %s", units.Plural(options[i].Partitions, "partition"),
 				charts.theTarget())
 		}
 		return chart
 	}
-	c.markPlan(chart, charts, c.capacityOption(own, writes))
+	c.markGroup(chart, charts, c.best, "the plan", c.capacityOption(own, writes))
+	chart.Title = c.plannedCountTitle(charts)
 	c.explainCount(chart, charts, judged)
 	return chart
 }
 
-// markPlan adds the plan's own group, unless the line has that, and makes it the title.
-func (c *PlanCharts) markPlan(chart *document.Chart, charts *Charts, onLine Option) {
+// markGroup says how the group of a plan differs from that of the line, and marks its load if that differs too.
+func (c *PlanCharts) markGroup(chart *document.Chart, charts *Charts, p *plan.Proposal, name string, onLine Option) {
+	o := c.option(p, charts.WriteLimit.PerSecond > 0)
+	load := charts.percent(o.Utilisation)
+	otherLoad := load != charts.percent(onLine.Utilisation)
+	if otherLoad {
+		at := document.Point{X: float64(o.Partitions), Y: o.Utilisation}
+		chart.Marks = append(chart.Marks, document.Mark{Name: name + ": " + load, Point: at, Tone: document.Recommended})
+	}
+	if otherLoad || o.Consumers < onLine.Consumers || o.Threads != onLine.Threads {
+		addNotes(chart, fmt.Sprintf("On the lines, each partition has its own consumer. %s runs %s.",
+			wording.Capitalise(name), o.group()))
+	}
+}
+
+func (c *PlanCharts) plannedCountTitle(charts *Charts) string {
 	o := c.option(c.best, charts.WriteLimit.PerSecond > 0)
 	load, count := charts.percent(o.Utilisation), units.Plural(o.Partitions, "partition")
-	if load != charts.percent(onLine.Utilisation) {
-		at := document.Point{X: float64(o.Partitions), Y: o.Utilisation}
-		chart.Marks = append(chart.Marks, document.Mark{Name: "the plan: " + load, Point: at, Tone: document.Recommended})
-		addNotes(chart, fmt.Sprintf("The plan runs %s.", o.group()))
-	}
-	format := "The plan takes %s, where the busiest %s is at %s"
+	title := fmt.Sprintf("The plan takes %s, where the busiest %s is at %s", count, charts.worker(), load)
 	if today := c.advice.Today; today != nil && today.Partitions == o.Partitions {
-		format = "The plan keeps %s, where the busiest %s is at %s"
+		title = fmt.Sprintf("The plan keeps %s, where the busiest %s is at %s", count, charts.worker(), load)
 	}
-	chart.Title = fmt.Sprintf(format, count, charts.worker(), load)
 	if c.advice.Oversized != nil && c.best.Remedy() != "" && c.advice.Count == nil {
-		chart.Title = firstThatFits(
-			fmt.Sprintf("More partitions alone do not help, so the plan uses %s, and reaches %s", ChoiceNoun(c.best.Remedy()), load), chart.Title)
+		return firstThatFits(fmt.Sprintf("More partitions alone do not help, so the plan uses %s, and reaches %s", ChoiceNoun(c.best.Remedy()), load), title)
 	}
+	return title
 }
 
 // explainCount says why a new or grown topic takes more partitions than a typical placement of the keys needs at the peak.
@@ -233,9 +257,20 @@ func (c *PlanCharts) explainCount(chart *document.Chart, charts *Charts, counts 
 	if n.RequiredRate != a.Need.Rate {
 		required = c.roughRate(n.RequiredRate)
 	}
-	if counts[0].Remedy == plan.Overflow { // Its load is not proportional to the rate, so no line follows from the carried rates.
+	sized := func(at plan.Capacity) float64 { return charts.target() * n.RequiredRate / at.CarriedRate }
+	// The carried rates are for other keys like those of the input. A few real keys can hash worse than that, and a line for bad
+	// hashing would then be lower than theirs. The load with overflow is not proportional to the rate, so it has no such line at all.
+	hashesWorse := slices.ContainsFunc(counts, func(at plan.Capacity) bool {
+		const noise = 1.1 // The trials of the planner differ from a median by a few percent.
+		return c.capacityOption(at, charts.WriteLimit.PerSecond > 0).Utilisation*n.RequiredRate/a.Need.Rate > noise*sized(at)
+	})
+	switch {
+	case counts[0].Remedy == plan.Overflow:
 		addNotes(chart, fmt.Sprintf("The plan sizes the topic for %s. Allowing for uneven hashing, %s handle only %s.",
 			required, units.Plural(n.Smaller, "partition"), c.roughRate(n.SmallerRate)))
+		return
+	case hashesWorse:
+		addNotes(chart, fmt.Sprintf("The plan sizes the topic for %s, with other keys like these. The line is for these very keys, which hash worse.", required))
 		return
 	}
 	sizing := document.Line{Name: fmt.Sprintf("at %s, if keys hash badly", required), Colour: chart.Lines[0].Colour, Dashed: true}
@@ -243,7 +278,7 @@ func (c *PlanCharts) explainCount(chart *document.Chart, charts *Charts, counts 
 		sizing.Name = "if keys hash badly"
 	}
 	for _, at := range counts {
-		load, label := charts.target()*n.RequiredRate/at.CarriedRate, ""
+		load, label := sized(at), ""
 		if at.Partitions == n.Smaller {
 			label = charts.percent(load)
 			chart.Title = firstThatFits(fmt.Sprintf("The plan takes %s, because %s could reach %s at %s",
@@ -330,8 +365,9 @@ func (c *PlanCharts) growth() *document.Chart {
 		chart.Y.Label = "load of the busiest partition or consumer at the peak, whichever is higher"
 	}
 	if allowsForLuck && (!isWhole || neighbours != nil) {
-		addNotes(chart, "A line for a count allows for where the keys hash, and holds in 9 of 10 cases.")
+		addNotes(chart, "The solid lines allow for unlucky hashing: in 9 of 10 cases, the load is lower.")
 	}
+	addNotes(chart, levelNote(p))
 	addNotes(chart, reached)
 	if a.Demand.LatencyP99Seconds > 0 {
 		addNotes(chart, "The latency target can be missed earlier.")
@@ -406,6 +442,11 @@ func (c *PlanCharts) churn() *document.Chart {
 			ChoiceNoun(p.Remedy()), moved))
 	default:
 		addNotes(chart, fmt.Sprintf("This chart counts keys. Those that the plan moves send %s of the records, which is its churn.", moved))
+		return chart
+	}
+	if i := slices.IndexFunc(e.Resizes, func(r metrics.Resize) bool { return r.Partitions == p.Partitions }); i >= 0 {
+		chart.Title = fmt.Sprintf("The new count alone moves %s of the keys, and the whole plan %s of the records",
+			units.FormatPercent(e.Resizes[i].KeysMovedShare), moved)
 	}
 	return chart
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -247,7 +248,7 @@ func TestReviewDecides(t *testing.T) {
 			"load strategies partitions keys churn lag"},
 		"above the limit": {airports + "15000/s", document.AtRisk, `94%.*above the 80% target`,
 			"load strategies partitions keys churn"},
-		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", document.AtRisk, `63% .* today.* 125% in a year`,
+		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", document.AtRisk, `Today, .* 63% .* 125% in a year`,
 			"load strategies partitions growth keys churn lag"},
 		"compacted": {airports + "20000/s --compacted", document.Overloaded, `without moving keys`,
 			"load strategies partitions keys churn lag"},
@@ -291,7 +292,7 @@ func TestReviewWithGrowthLabelsBothTimes(t *testing.T) {
 	page := &plancmd.ReviewPage{File: reviewBy(t, func(root command) command { return root },
 		"keys=3000,top-key=18% -p 24 --rate 9k/s --processing-time 4ms --growth 60%/y --horizon 2y --allow-reorder")}
 	d := plancmd.Review(page)
-	assert.Check(t, is.Regexp(`744% .* today, at 9,000 records/s, .* 1,906% in 2 years, at 23,040 records/s`, d.Decision.Problem))
+	assert.Check(t, is.Regexp(`Today, at 9,000 records/s, .* 744% .* 1,906% in 2 years, at 23,040 records/s`, d.Decision.Problem))
 	var panels []string
 	for _, panel := range d.Charts[0].LoadPanels {
 		panels = append(panels, panel.Name+" = "+panel.Figures[0].Text)
@@ -670,4 +671,22 @@ func TestDemoHasTheStrategiesOfTheREADME(t *testing.T) {
 	screen := quickShell(t, t.TempDir(), "keyspread simulate "+args)
 	assert.Check(t, is.Regexp(`(?s)\nKey hashing.*\nSalt .* 8 salts.*\nSalt .* quiet partitions.*\nOverflow.*\nIsolate .* own partitions.*\nIsolate .* new topic`, screen))
 	assert.Check(t, !regexp.MustCompile(`tenant|sparse|more warning`).MatchString(screen), screen)
+}
+
+// These 62 keys hash worse than the planner's trials, so a line for bad hashing at twice the rate would run below their own.
+func TestTheLineForBadHashingIsNeverTooLow(t *testing.T) {
+	t.Parallel()
+	var keys strings.Builder
+	for id := range 62 {
+		fmt.Fprintln(&keys, 72313+id)
+	}
+	path := filepath.Join(t.TempDir(), "keys.txt")
+	writeFile(t, path, keys.String())
+	for input, lines := range map[string]int{path + " -p 20": 2, "keys=100k -p 6": 3} {
+		charts, err := reports.ChartsOfPlan(reviewOf(t, "%s --rate 1k/s --consumer-rate 100/s", input).Advice)
+		assert.NilError(t, err)
+		chart, err := charts.Chart(reports.Partitions)
+		assert.NilError(t, err)
+		assert.Check(t, is.Len(chart.Lines, lines), input)
+	}
 }

@@ -135,8 +135,8 @@ func (v decision) peakLoad(p *plan.Proposal) string {
 	case v.Today == nil:
 		return fmt.Sprintf("In this new topic, with %s %s, the busiest consumer would get %s of the work that it can do.", rate, v.when(), load)
 	case v.hasHorizon():
-		return fmt.Sprintf("The busiest consumer gets %s of the work that it can do today, at %s, and without a change %s %s, at %s.",
-			v.utilisation(v.Evidence.BeforeGrowth.Utilisation), v.rate(v.Demand.PeakRate), load, v.horizon(), rate)
+		return fmt.Sprintf("Today, at %s, the busiest consumer gets %s of the work that it can do. Without a change, it will get %s %s, at %s.",
+			v.rate(v.Demand.PeakRate), v.utilisation(v.Evidence.BeforeGrowth.Utilisation), load, v.horizon(), rate)
 	}
 	return fmt.Sprintf("At the peak of %s, today's busiest consumer gets %s of the work that it can do.", rate, load)
 }
