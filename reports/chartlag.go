@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
@@ -36,7 +37,7 @@ func (c *Charts) Lag(options ...Option) *document.Chart {
 			line.Name = b.Noun
 			chart.Marks = []document.Mark{{Name: b.trend(), Point: b.peak, Colour: b.Colour}}
 		default:
-			line.Name = fmt.Sprintf("%s (peak: %s)", b.Noun, units.FormatCount(int64(b.peak.Y)))
+			line.Name = fmt.Sprintf("%s: at most %s", b.Noun, units.Plural(int64(b.peak.Y), "record"))
 		}
 		chart.Lines = append(chart.Lines, line)
 	}
@@ -52,8 +53,15 @@ func (c *Charts) Lag(options ...Option) *document.Chart {
 		addNotes(chart, "Each line shows the traffic of its worst window, kept up for the whole time.")
 	}
 	if first := backlogs[0]; first.growth > 0 && first.Run.DrainSeconds > 0 {
-		addNotes(chart, fmt.Sprintf("A growing backlog never clears at this rate. If the producers stopped at the end, it would clear in %s with %s.",
-			units.FormatSeconds(units.Round(first.Run.DrainSeconds, 2)), first.Noun))
+		addNotes(chart, fmt.Sprintf("With %s, the backlog never clears at this rate. If the producers stopped at the end, it would take %s.",
+			first.Noun, units.FormatSeconds(units.Round(first.Run.DrainSeconds, 2))))
+	}
+	if !sameTopic(options) {
+		var setups []string
+		for _, o := range options {
+			setups = append(setups, fmt.Sprintf("With %s: %s.", o.Noun, o.topic()))
+		}
+		addNotes(chart, strings.Join(setups, " "))
 	}
 	addNotes(chart, c.sizeNote(options[0].Run), speedNote(options[0].Run))
 	return chart
@@ -152,8 +160,8 @@ func backlogOf(o Option) backlog {
 func stillRises(r *bench.Result) bool {
 	const (
 		nearPeak = 0.95 // A backlog that has fallen further is draining.
-		// In the last tenth of the run, steady growth adds 10% to the backlog, and a hump that has levelled off adds almost nothing.
-		late, lateGain = 0.9, 0.02
+		// In the last 5% of the run, steady growth adds 5% to the backlog, and a hump that has levelled off adds almost nothing.
+		late, lateGain = 0.95, 0.01
 	)
 	var earlier, last, highest float64
 	for _, p := range r.Series {
@@ -192,6 +200,12 @@ func lagTitle(backlogs []backlog) string {
 	titles := []string{fmt.Sprintf("With %s, the lag %s", first.Noun, first.trend()), "The lag " + first.trend()}
 	if first.growth > 0 && best.growth == 0 && best.HeldBack == 0 {
 		titles = slices.Insert(titles, 0, fmt.Sprintf("With %s, the lag %s; with %s, it does not", first.Noun, first.trend(), best.Noun))
+	}
+	if worse := slices.IndexFunc(backlogs, func(b backlog) bool { return b.growth > 0 }); worse > 0 { // That line dominates the picture.
+		peak := units.Plural(int64(first.peak.Y), "record")
+		titles = slices.Insert(titles, 0,
+			fmt.Sprintf("With %s, the lag peaks at %s; with %s, it keeps growing", first.Noun, peak, backlogs[worse].Noun),
+			fmt.Sprintf("With %s, the lag peaks at %s; with another option, it keeps growing", first.Noun, peak))
 	}
 	return firstThatFits(titles...)
 }

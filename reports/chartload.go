@@ -184,7 +184,10 @@ func (c *Charts) loadNotes(options []Option) (notes []string) {
 	if sameTopic(options) && !slices.ContainsFunc(options, func(o Option) bool { return o.Chosen }) {
 		notes = append(notes, c.capacityNote(options[0]))
 	}
-	return append(notes, c.rangeNote(options[0]))
+	if note := c.rangeNote(options[0]); note != "" { // The bars need not have the median of every figure.
+		notes = append(notes, "The table has medians, and the bars are one typical case. "+note)
+	}
+	return notes
 }
 
 // rangeNote says how far the load of an option depends on the real keys. It is empty if it hardly does.
@@ -193,7 +196,7 @@ func (c *Charts) rangeNote(o Option) string {
 	if low == high {
 		return ""
 	}
-	return fmt.Sprintf("These figures are typical. Depending on where your real keys hash, expect %s to %s with %s.", low, high, o.Noun)
+	return fmt.Sprintf("Depending on where your real keys hash, expect %s to %s with %s.", low, high, o.Noun)
 }
 
 // loadTitle says what the best of the other options does about the load of the first.
@@ -249,6 +252,8 @@ func (c *Charts) stateOf(o Option) string {
 		return firstThatFits(fmt.Sprintf("With %s, the busiest %s is at %s, but records still wait", o.Noun, c.worker(), load), plain)
 	case tone == document.AtRisk:
 		return firstThatFits(fmt.Sprintf("With %s, the busiest %s is at %s, above %s", o.Noun, c.worker(), load, c.theTarget()), plain)
+	case o.Range[1] > c.target(): // Unlucky keys would miss the target.
+		return firstThatFits(fmt.Sprintf("With %s, the busiest %s is typically at %s, within %s", o.Noun, c.worker(), load, c.theTarget()), plain)
 	}
 	return firstThatFits(fmt.Sprintf("With %s, the busiest %s is at %s, within %s", o.Noun, c.worker(), load, c.theTarget()), plain)
 }

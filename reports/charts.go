@@ -101,15 +101,23 @@ func ChartsOf(c *Comparison) *Charts {
 		charts.PeakRate = first.PeakRate
 	}
 	charts.Notes = Cautions(first.Findings)
-	sameShares := func(a, b bench.KeyPeak) bool { return units.FormatPercent(a.Share) == units.FormatPercent(b.Share) }
-	sameTraffic := func(r *Row) bool {
-		sameSkew := slices.EqualFunc(r.LargestKeys, first.LargestKeys, sameShares) && slices.EqualFunc(r.LargestTenants, first.LargestTenants, sameShares)
-		return r.Key == first.Key && (sameSituation(r, first) || sameSkew)
-	}
-	if every(c.Results, sameTraffic) {
+	if every(c.Results, func(r *Row) bool { return r.Key == first.Key }) {
 		charts.LargestKeys, charts.LargestTenants = first.LargestKeys, first.LargestTenants
 	}
+	for _, r := range where(c.Results, func(r *Row) bool { return !sameSituation(r, first) }) {
+		charts.LargestKeys = withSameShares(charts.LargestKeys, r.LargestKeys)
+		charts.LargestTenants = withSameShares(charts.LargestTenants, r.LargestTenants)
+	}
 	return charts
+}
+
+// withSameShares returns the first of some keys, up to one whose share is different among the others.
+func withSameShares(peaks, others []bench.KeyPeak) []bench.KeyPeak {
+	n := 0
+	for n < min(len(peaks), len(others)) && units.FormatPercent(peaks[n].Share) == units.FormatPercent(others[n].Share) {
+		n++
+	}
+	return peaks[:n]
 }
 
 // Cautions returns a note for [Charts.Notes] if a finding warns that the figures may not describe the real topic. A chart
@@ -281,16 +289,19 @@ func (c *Charts) capacity(options ...Option) string {
 	return fmt.Sprintf("A consumer processes %s%s.", c.ThreadRate.InWords(), c.assumed(finding.ConsumerRate))
 }
 
-// topic is a sentence on the topic and the group of some options. It is empty unless they agree.
+// topic is a sentence on the topic and the group of some options, as far as they agree. It may be empty.
 func (c *Charts) topic(options ...Option) string {
-	if !sameTopic(options) {
-		return ""
-	}
 	o := options[0]
-	if o.Changes != "" {
+	partitions := units.Plural(o.Partitions, "partition") + c.assumed(finding.Partitions)
+	switch {
+	case sameTopic(options) && o.Changes != "":
 		return o.Changes + "."
+	case sameTopic(options):
+		return fmt.Sprintf("%s, %s.", partitions, o.group())
+	case !slices.ContainsFunc(options, func(other Option) bool { return other.Partitions != o.Partitions || other.Changes != "" }):
+		return partitions + "."
 	}
-	return fmt.Sprintf("%s%s, %s.", units.Plural(o.Partitions, "partition"), c.assumed(finding.Partitions), o.group())
+	return ""
 }
 
 func sameTopic(options []Option) bool {

@@ -91,6 +91,13 @@ func TestTitleOfPartitions(t *testing.T) {
 	}
 }
 
+func TestSaltsAreNotAdvisedIfKeyHashingMeetsTheTarget(t *testing.T) {
+	salted, hashed := option("salting", 0.5, 0, 0.4), option("key hashing", 0.6, 0, 0)
+	salted.Colour = ColourOf(new(strategy.Salted))
+	chart := new(Charts).Salts(nil, Point{2, salted}, Point{4, salted}, Point{2, hashed}, Point{4, hashed})
+	checkTitle(t, chart, "The 80% target is met without salting, which would only cost order")
+}
+
 func TestGrowthMarksWhenTheTargetIsReached(t *testing.T) {
 	group := option("today's 4 consumers", 0.4, 0, 0)
 	group.Consumers = 4

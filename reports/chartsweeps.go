@@ -259,7 +259,7 @@ func (c *Charts) sweepChart(chart *document.Chart, x document.Axis, marks []docu
 // [Charts.Partitions]. There must be at least one point.
 func (c *Charts) Salts(marks []document.Mark, points ...Point) *document.Chart {
 	curves, omitted := curvesOf(points, maxLines)
-	chart := c.newChart(Salts, c.saltsTitle(curves[0]), c.setup(simulated, optionsOf(curves...)...)...)
+	chart := c.newChart(Salts, c.saltsTitle(curves), c.setup(simulated, optionsOf(curves...)...)...)
 	x := doubling(document.Axis{Label: "salts per hot key", Unit: units.KindCount}, points)
 	if x.TicksAt[0] == 1 {
 		x.Label += " (1 is no salting)"
@@ -277,7 +277,12 @@ func (c *Charts) Salts(marks []document.Mark, points ...Point) *document.Chart {
 	return chart
 }
 
-func (c *Charts) saltsTitle(points curve) string {
+func (c *Charts) saltsTitle(curves []curve) string {
+	points := curves[0]
+	unsalted := func(o Option) bool { return o.hashes() || o.Colour == points[0].Colour && o.keepsOrder() }
+	if slices.ContainsFunc(optionsOf(curves...), func(o Option) bool { return unsalted(o) && o.meets(c.target()) }) {
+		return fmt.Sprintf("%s is met without salting, which would only cost order", wording.Capitalise(c.theTarget()))
+	}
 	enough := points.firstMeeting(c.target())
 	if enough < 0 {
 		best := slices.MinFunc(points, func(a, b Point) int { return byUtilisation(a.Option, b.Option) })
@@ -285,9 +290,6 @@ func (c *Charts) saltsTitle(points curve) string {
 			c.theTarget(), c.percent(best.Utilisation))
 	}
 	p := points[enough]
-	if p.keepsOrder() {
-		return fmt.Sprintf("%s is met without salting, which would only cost order", wording.Capitalise(c.theTarget()))
-	}
 	if p.Range[1] > c.target() { // Unlucky keys would need more.
 		return fmt.Sprintf("%s typically reach %s, and %s of the records lose their order guarantee", units.Plural(int(p.X), "salt"), c.theTarget(),
 			units.FormatPercent(p.OrderingLoss))

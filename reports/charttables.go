@@ -178,7 +178,7 @@ func (c *Charts) costOfOrderTitle(options []Option) string {
 	if len(options) == 1 || least.AnyKey || least.Hindsight || least.Group != "" {
 		return plain
 	}
-	return firstThatFits(fmt.Sprintf("Meeting %s costs order, and %s costs the least", c.theTarget(), least.Noun), plain)
+	return firstThatFits(fmt.Sprintf("Meeting %s needs ordering loss; it is lowest with %s", c.theTarget(), least.Noun), plain)
 }
 
 // Keys shows the largest keys against what one consumer can process. If no key is hot, it shows the largest tenants instead,
@@ -191,7 +191,7 @@ func (c *Charts) Keys(threads int) *document.Chart {
 	note := fmt.Sprintf("A key stays in order only on one %s, so more partitions cannot help a key above the capacity.", worker)
 	if c.HotKeys == 0 && len(c.LargestTenants) > 0 && !c.keysAreTenants() {
 		peaks, noun = c.LargestTenants, "tenant"
-		note = fmt.Sprintf("With today's key, a tenant's load is spread over many %ss, so a long bar is not an overload.", worker)
+		note = fmt.Sprintf("This is only a what-if. Each tenant has many keys, which spread its load over the %ss.", worker)
 	}
 	if len(peaks) == 0 {
 		return nil
@@ -220,7 +220,7 @@ func (c *Charts) keysTitle(peaks []bench.KeyPeak, noun, worker string) string {
 	tooLarge := len(where(peaks, func(k bench.KeyPeak) bool { return k.Utilisation > 1 }))
 	switch {
 	case noun == "tenant":
-		return fmt.Sprintf("No key is hot, but if the tenant were the key, the largest would need %s of a %s", largest, worker)
+		return fmt.Sprintf("If the records were keyed by tenant, the largest tenant would need %s of a %s", largest, worker)
 	case tooLarge > 1 && tooLarge == len(peaks):
 		return fmt.Sprintf("At least %d %ss are each too large for one %s: the largest needs %s", tooLarge, noun, worker, largest)
 	case tooLarge > 1:

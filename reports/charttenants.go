@@ -29,25 +29,38 @@ func (c *Charts) tenantsChart(title, premise string, options []Option) *document
 	chart.Limit = c.target()
 	chart.Table = new(document.BarTable)
 	for _, o := range options {
-		chart.Table.Rows = append(chart.Table.Rows, document.BarRow{Name: o.Name, Stated: o.Chosen})
+		row := document.BarRow{Name: o.Name, Stated: o.Chosen}
+		if !sameTopic(options) {
+			row.Remark = o.topic()
+		}
+		chart.Table.Rows = append(chart.Table.Rows, row)
 	}
 	table, delay := optionTable{chart.Table, options}, delayColumn(true)
-	if c.Tenants > 1 {
+	if c.Tenants > 2 {
 		delay.Label = fmt.Sprintf("of the %s others", units.FormatCount(int64(c.Tenants-1)))
 	}
 	table.add(delay, func(o Option) document.BarCell { return delayCell(o, true) })
 	table.add(c.busiestColumn(), c.busiestCell)
 	table.add(document.BarColumn{Title: "Cost", TextOnly: true}, func(o Option) document.BarCell {
-		return document.BarCell{Value: math.NaN(), Text: c.costOf(o)}
+		return document.BarCell{Value: math.NaN(), Text: c.costOf(o, options[0])}
 	})
 	addNotes(chart, c.doubts(options)...)
 	addNotes(chart, "A tenant is delayed if any of its records queue behind an overloaded consumer, or exceed a quota.")
 	return chart
 }
 
-// costOf lists all that an option takes.
-func (c *Charts) costOf(o Option) string {
+// costOf lists all that an option takes, beyond the topic and the group of the baseline.
+func (c *Charts) costOf(o, baseline Option) string {
 	costs := slices.Clone(o.Costs)
+	if more := o.Partitions - baseline.Partitions; more > 0 {
+		costs = append(costs, units.Plural(more, "more partition"))
+	}
+	if more := o.Consumers - baseline.Consumers; more > 0 {
+		costs = append(costs, units.Plural(more, "more consumer"))
+	}
+	if o.Threads > baseline.Threads {
+		costs = append(costs, fmt.Sprintf("%d threads in each consumer", o.Threads))
+	}
 	if o.Utilisation > 1 && o.delayed(true) == 0 {
 		costs = append(costs, "the noisy tenant stays overloaded")
 	}
@@ -77,6 +90,8 @@ func protectionsTitle(noisy string, options []Option) string {
 		return firstThatFits(
 			fmt.Sprintf("The noisy tenant delays %s, but none with %s", others, nounsOf(protecting, "or")),
 			fmt.Sprintf("The noisy tenant delays %s, and %d of these options protect them all", others, len(protecting)))
+	case options[0].Even > 1: // No protection helps, so one tenant is not the whole cause.
+		return fmt.Sprintf("The group is too small for this rate, which delays %s", others)
 	case best.delayed(true) < delayed:
 		return firstThatFits(
 			fmt.Sprintf("The noisy tenant delays %s, and still %.0f with %s", others, best.delayed(true), best.Noun), plain)

@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/wording"
@@ -62,7 +61,11 @@ func (o Outlook) monthsWithin(option Option, target float64) float64 {
 func (c *Charts) Growth(o Outlook) *document.Chart {
 	first := o.Counts[0]
 	growth := fmt.Sprintf("Peak: %s%s today, growing by %s a year.", c.PeakRate.InWords(), c.assumed(finding.PeakRate), units.FormatPercent(o.PerYear))
-	chart := c.newChart(Growth, c.growthTitle(o), c.traffic(), growth, c.capacity(o.Counts...), calculated)
+	assumedCount := ""
+	if c.assumed(finding.Partitions) != "" {
+		assumedCount = units.Plural(first.Partitions, "partition") + " today (assumed)."
+	}
+	chart := c.newChart(Growth, c.growthTitle(o), c.traffic(), growth, assumedCount, c.capacity(o.Counts...), calculated)
 	chart.Limit = c.target()
 	chart.X = document.Axis{Label: "months from now", Unit: units.KindCount, TicksAt: monthTicks(12 * o.Years)}
 	for i, count := range o.Counts {
@@ -88,6 +91,9 @@ func (c *Charts) Growth(o Outlook) *document.Chart {
 		note = fmt.Sprintf("With %s. On the solid lines, each partition has its own consumer.", first.line())
 		if first.Threads > 1 {
 			note = fmt.Sprintf("With %s. On the solid lines, each partition has its own consumer with %d threads.", first.line(), first.Threads)
+		}
+		if g.Threads != first.Threads {
+			note += fmt.Sprintf(" On the dashed line, a consumer has %s.", units.Plural(g.Threads, "thread"))
 		}
 	}
 	addNotes(chart, append([]string{strings.TrimSpace(note)}, c.doubts(o.Counts)...)...)
@@ -123,7 +129,7 @@ func (c *Charts) addGrowthLine(chart *document.Chart, o Outlook, option Option, 
 // wholeMonths rounds to the nearest month, which is where a reader sees the mark.
 func wholeMonths(months float64) string {
 	if months < 1 {
-		return "under a month"
+		return "less than a month"
 	}
 	return units.Plural(int(math.Round(months)), "month")
 }
@@ -145,7 +151,7 @@ func (c *Charts) growthTitle(o Outlook) string {
 	first := o.Counts[0]
 	count := units.Plural(first.Partitions, "partition")
 	lastsFor := "%s last for %s"
-	if first.Colour != 0 && first.Colour != ColourOf(new(strategy.KeyHash)) { // The count would not last as long with plain key hashing.
+	if !first.hashes() { // The count would not last as long with plain key hashing.
 		count, lastsFor = first.Noun+" on "+count, "%s lasts for %s"
 	} else if first.Partitions == 1 {
 		lastsFor = "%s lasts for %s"

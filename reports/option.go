@@ -178,6 +178,9 @@ func ColourOf(s strategy.Strategy) document.Colour {
 	return document.Orange // Overflow, the other routers that decide at run time, and a caller's own.
 }
 
+// hashes reports whether an option is plain key hashing. The rows that compare keys have no colour.
+func (o Option) hashes() bool { return o.Colour == 0 || o.Colour == ColourOf(new(strategy.KeyHash)) }
+
 func (o Option) keepsOrder() bool { return o.OrderingLoss == 0 && !o.AnyKey }
 
 // meets reports whether the consumers process all of the traffic within a target.

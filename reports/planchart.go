@@ -365,7 +365,7 @@ func (c *PlanCharts) growth() *document.Chart {
 		chart.Y.Label = "load of the busiest partition or consumer at the peak, whichever is higher"
 	}
 	if allowsForLuck && (!isWhole || neighbours != nil) {
-		addNotes(chart, "The solid lines allow for unlucky hashing: in 9 of 10 cases, the load is lower.")
+		addNotes(chart, "The line of each count allows for unlucky hashing: in 9 of 10 cases, the load is lower.")
 	}
 	addNotes(chart, levelNote(p))
 	addNotes(chart, reached)

@@ -249,7 +249,7 @@ func TestASweepChangesOnlyItsOwnChart(t *testing.T) {
 	plain := galleryOf(t, hotUser+" --chart load")
 	g := galleryOf(t, hotUser+" --chart load,salts,skew,sweep --sweep rate=2k/s,8k/s --sweep salts=2,4 --sweep top-key=5%,25%")
 	assert.Equal(t, g.chart(reports.Load).Title, plain.chart(reports.Load).Title)
-	for name, want := range map[reports.ChartName][]float64{reports.Salts: {2, 4}, reports.Skew: {0.05, 0.25}, reports.Sweep: {2000, 8000}} {
+	for name, want := range map[reports.ChartName][]float64{reports.Salts: {1, 2, 4}, reports.Skew: {0.05, 0.25}, reports.Sweep: {2000, 8000}} {
 		var values []float64
 		for _, p := range g.chart(name).Panels[0].Lines[0].Points {
 			values = append(values, p.X)
@@ -258,6 +258,28 @@ func TestASweepChangesOnlyItsOwnChart(t *testing.T) {
 	}
 	assert.Check(t, is.Len(g.Premises, 0))
 	assert.Check(t, is.Contains(galleryOf(t, hotUser+" --chart load --sweep consumers=2,4").Premises[0], "--consumers 2"))
+}
+
+func TestASweepSetsTheSharesOfARealKey(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	t.Parallel()
+	skew := galleryOf(t, "example:airports --rate 1k/s --consumer-rate 1k/s --chart skew --sweep top-key=30%,10%").chart(reports.Skew)
+	points := skew.Panels[0].Lines[0].Points
+	assert.Assert(t, is.Len(points, 2))
+	assert.Check(t, points[0].X == 0.1 && points[1].X == 0.3 && points[1].Y > 0.3, points)
+}
+
+// The threads that a plan needs in three years are not those of today's group.
+func TestOnlyGrowthHasThePlannersThreads(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	t.Parallel()
+	const arguments = "keys=1200,top-key=0.7% --rate 3k/s --processing-time 10ms"
+	g := galleryOf(t, arguments+" --growth 50%/y --chart load,growth")
+	assert.Assert(t, is.Contains(g.Premises[0], "threads"))
+	bars := g.chart(reports.Load).LoadPanels[0]
+	simulated := simulatedRows(t, fmt.Sprintf("%s -p %d", arguments, len(bars.Bars)))
+	assertClose(t, "key hashing", highestBar(bars), simulated[0].Utilisation)
+	assert.Check(t, is.Contains(g.chart(reports.Growth).Subtitle, "A thread processes"))
 }
 
 // The planner chooses the count and the group, and the marks are where it says that they reach the target.

@@ -119,7 +119,10 @@ func (r *runner) sweepFlag(o *simulatecmd.Request) {
 				err = r.cli.Set(s.Path, s.Values[0])
 			}
 		default:
-			o.Partitions, err = partitionCounts(strings.Join(s.Values, ","))
+			var swept []int
+			swept, err = partitionCounts(strings.Join(s.Values, ","))
+			swept = slices.DeleteFunc(swept, func(n int) bool { return slices.Contains(o.Partitions, n) })
+			o.Partitions = append(o.Partitions, swept...) // A count of -p stays today's.
 		}
 		return err
 	}).repeatable = true

@@ -106,7 +106,7 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 				row := b.option(c.row)
 				assert.Check(t, is.Equal(row["Busiest consumer"], units.FormatUtilisation(want, 0.8)))
 				assert.Check(t, is.Equal(row["Verdict"], verdicts[document.ToneOf(want, 0.8)]))
-				assert.Check(t, is.Equal(row["Reaches the target at"], units.FormatRate(units.Round(0.8*rate/want, 3))))
+				assert.Check(t, is.Equal(row["Within target up to"], units.FormatRate(units.Round(0.8*rate/want, 3))))
 				assert.Check(t, scalar.EqualWithinAbs(b.drawnUtilisation(), want, 0.01), "drawn: %g, want %g", b.drawnUtilisation(), want)
 				listed := strings.Contains(value[string](b, `all("output")[0].textContent`), c.row)
 				assert.Check(t, is.Equal(listed, want <= 0.8))
@@ -187,6 +187,6 @@ func testWhatIfWrites(t *testing.T, chromium context.Context) {
 	b.enter(150, 200)
 	row := b.option("Today")
 	assert.Check(t, is.Equal(row["Verdict"], "above the write limit"))
-	assert.Check(t, is.Equal(row["Reaches the target at, per second"], "83 MB/s"))
+	assert.Check(t, is.Equal(row["Within target up to, per second"], "83 MB/s"))
 	assert.Check(t, scalar.EqualWithinAbs(b.drawnUtilisation(), 1.5*0.511, 0.01), "drawn: %g", b.drawnUtilisation())
 }

@@ -138,9 +138,9 @@ func (v optionTable) figures(p *plan.Proposal) document.Row {
 		backtest.Tone = document.ToneOf(p.Backtest.Utilisation, v.limit())
 		backtest.Gloss = string(p.Backtest.Outcome)
 	}
-	lasts := cell.Rate("Reaches the target at", units.Round(p.Headroom.Rate, 3))
+	lasts := cell.Rate("Within target up to", units.Round(p.Headroom.Rate, 3))
 	if v.Demand.By == placement.Bytes {
-		lasts.Column, lasts.Unit = "Reaches the target at, per second", units.KindBytes
+		lasts.Column, lasts.Unit = "Within target up to, per second", units.KindBytes
 	}
 	if p.Containment != nil {
 		lasts.Gloss = "of the other keys"

@@ -15,6 +15,8 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/partition"
@@ -38,25 +40,27 @@ type Plots struct {
 	Asked    []reports.ChartName
 	Findings []finding.Finding // about the input
 
-	Plan      *SavedPlan      // nil unless the input is a plan
-	Counts    []*bench.Result // for several partition counts
-	Salts     []*bench.Result // for several numbers of salts
-	Skew      *Skew
-	Growth    *Growth
-	Surge     *plan.Surge
-	Timeline  *metrics.Timeline
-	Resizes   []metrics.Resize
-	Hashing   *bench.Result // key hashing on the topic of the outcome, for the timeline
-	Planned   bool          // the planner has chosen the partition count
-	NoPlan    bool          // the planner was to choose the count, but found none
-	Unchanged bool          // the topic and the group stay the same during the run, so that they can be varied
+	Plan           *SavedPlan      // nil unless the input is a plan
+	Counts         []*bench.Result // for several partition counts
+	Salts          []*bench.Result // for several numbers of salts
+	Skew           *Skew
+	Growth         *Growth
+	Surge          *plan.Surge
+	Timeline       *metrics.Timeline
+	Resizes        []metrics.Resize
+	Hashing        *bench.Result // key hashing on the topic of the outcome, for the timeline
+	Planned        bool          // the planner has chosen the partition count
+	NoPlan         bool          // the planner was to choose the count, but found none
+	PlannedThreads int           // that the planner counts on for that count; only the chart of growth has them
+	Unchanged      bool          // the topic and the group stay the same during the run, so that they can be varied
 }
 
 // A SavedPlan is what a plan adds to its outcome.
 type SavedPlan struct {
-	Before   *bench.Result // key hashing on today's topic, for the traffic of the plan; nil for a new topic
-	IsToday  bool          // that is what runs today, with today's traffic
-	NewTopic bool
+	Before    *bench.Result // key hashing on today's topic, for the traffic of the plan; nil for a new topic
+	IsToday   bool          // that is what runs today, with today's traffic
+	NewTopic  bool
+	Unordered bool // no key needs its order
 }
 
 // Growth has key hashing on a count and its neighbours, for the traffic of the outcome.
@@ -75,9 +79,12 @@ const defaultYears = 3
 type plotter struct {
 	*Plotting
 	*Plots
-	runner bench.Runner
-	base   *bench.Experiment // the first of the outcome
-	advice *plan.Advice      // saved, or made to choose the count; may be nil
+	runner   bench.Runner
+	base     *bench.Experiment // the first of the outcome
+	advice   *plan.Advice      // saved, or made to choose the count; may be nil
+	salts    []int             // from --sweep; nil if the chart chooses its own
+	shares   []float64         // likewise, for the largest key or tenant of a recording
+	ofTenant bool              // those shares are the tenant's
 }
 
 func (o *Plotting) wants(name reports.ChartName) bool {
@@ -114,6 +121,7 @@ func (p *plotter) simulateInput(ctx context.Context, names *redact.Redactor) (er
 	if err := p.chooseCount(ctx); err != nil {
 		return err
 	}
+	p.Sweeps = slices.DeleteFunc(p.Sweeps, p.takeValues)
 	for _, chart := range []reports.ChartName{reports.Salts, reports.Skew, reports.Sweep} {
 		if err := p.addSweep(ctx, names, chart); err != nil {
 			return err
@@ -128,6 +136,34 @@ func (p *plotter) simulateInput(ctx context.Context, names *redact.Redactor) (er
 		p.advice = p.saved
 	}
 	return nil
+}
+
+// takeValues reports whether a sweep only replaces the values that a chart would choose, and keeps those values. The chart then has
+// its usual form. It also works for recorded keys, whose shares a scenario cannot set.
+func (p *plotter) takeValues(s scenario.Sweep) bool {
+	const plausibleSalts = 1 << 10 // Salting accepts more, and says where its limit is.
+	recorded := p.HasKeys && !traffic.IsKeySpace(p.Path)
+	var salts []int
+	var shares []float64
+	for _, value := range s.Values {
+		n, err := strconv.Atoi(value)
+		if s.Path == "salts" && err == nil && 1 <= n && n <= plausibleSalts {
+			salts = append(salts, n)
+		}
+		share, err := units.ParseShare(value)
+		if (s.Path == "top-key" || s.Path == "top-tenant") && recorded && err == nil && 0 < share && share < 1 {
+			shares = append(shares, share)
+		}
+	}
+	switch len(s.Values) { // Any other sweep runs as in simulate, which also explains a bad value.
+	case len(salts):
+		p.salts = salts
+	case len(shares):
+		p.shares, p.ofTenant = slices.Sorted(slices.Values(shares)), s.Path == "top-tenant"
+	default:
+		return false
+	}
+	return true
 }
 
 // addSweep runs the sweeps that belong to one chart, if there are any.
@@ -177,9 +213,7 @@ func (p *plotter) chooseCount(ctx context.Context) error {
 		return nil
 	}
 	p.advice, p.Partitions = advice, []int{best.Partitions}
-	if best.Threads > 1 {
-		p.Set = append([]string{"consumers.threads=" + strconv.Itoa(best.Threads)}, p.Set...)
-	}
+	p.PlannedThreads = best.Threads
 	return nil
 }
 
@@ -268,7 +302,7 @@ func (p *plotter) addPlan(ctx context.Context) error {
 		return nil
 	}
 	today := p.saved.Today
-	p.Plan = &SavedPlan{NewTopic: today == nil}
+	p.Plan = &SavedPlan{NewTopic: today == nil, Unordered: p.saved.Demand.Unordered}
 	if today == nil {
 		return nil
 	}
@@ -358,8 +392,8 @@ func (p *plotter) addCounts(ctx context.Context) error {
 		counts = append(counts, today)
 	}
 	strategies := p.lines()
-	if salting := p.salting(); salting != nil {
-		strategies = p.lines(salting)
+	if salted := p.salting(); salted != nil {
+		strategies = p.lines(salted)
 	}
 	var experiments []*bench.Experiment
 	for _, n := range counts {
@@ -390,10 +424,14 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 			routing, counts = p.base.Strategies[0], counts[:1]
 		}
 	}
+	threads := max(1, p.base.Group.Threads, p.PlannedThreads)
 	var experiments []*bench.Experiment
 	for _, n := range counts {
 		e := p.onCount(n, routing)
 		e.Group.Consumers = 0
+		if p.PlannedThreads > 1 {
+			e.Group.Threads = threads
+		}
 		experiments = append(experiments, e)
 	}
 	results, err := p.runEach(ctx, reports.Growth, experiments...)
@@ -410,7 +448,7 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 		group.Group.Consumers, group.Group.Threads = cmp.Or(best.ConsumersToday, best.Consumers), cmp.Or(best.ThreadsToday, best.Threads)
 		p.Growth.Recommended = true
 	}
-	if n := group.Group.Consumers; (n == 0 || n >= own) && max(1, group.Group.Threads) == max(1, p.base.Group.Threads) {
+	if n := group.Group.Consumers; (n == 0 || n >= own) && max(1, group.Group.Threads) == threads {
 		return nil
 	}
 	ofGroup, err := p.run(ctx, group)
@@ -423,14 +461,25 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 // addSurge raises the largest tenant, as the review of a plan does, if no tenant is delayed at the given rate. Every protection
 // would otherwise look needless. The planner knows only an INPUT and its flags, and has its own choice of protections.
 func (p *plotter) addSurge(ctx context.Context) (err error) {
-	delayed := p.Outcome.Results[0].DelayedTenants
-	plain := p.HasKeys && p.Set == nil && p.Strategies == nil
-	if !p.wants(reports.Tenants) || !plain || delayed == nil || *delayed > 0 {
+	healthy := func(r *bench.Result) bool { return r.DelayedTenants != nil && *r.DelayedTenants == 0 }
+	plain := p.Input != nil && (p.HasKeys || p.saved != nil) && p.Set == nil && p.Strategies == nil
+	if !p.wants(reports.Tenants) || !plain || !healthy(p.Outcome.Results[0].Result) {
 		return nil
+	}
+	demand := p.Demand
+	if p.saved != nil {
+		best := p.saved.Plans[0]
+		routesKeys := best.Remedy() != "" && !best.Choice.LimitsTenants() // A protection cannot be combined with that router.
+		if routesKeys || p.Plan.Before != nil && !healthy(p.Plan.Before) {
+			return nil
+		}
+		demand = p.saved.Demand
+		demand.Partitions, demand.Consumers, demand.Threads = p.base.Topic.Partitions, best.Consumers, best.Threads
+		demand.To, demand.Choice = 0, ""
 	}
 	spinner := p.Source.Console.Progress("chart "+string(reports.Tenants), 0)
 	defer spinner.Close()
-	if p.Surge, err = plan.SimulateSurge(ctx, p.Input.Traffic, p.base.Topic, p.Demand); err != nil {
+	if p.Surge, err = plan.SimulateSurge(ctx, p.Input.Traffic, p.base.Topic, demand); err != nil {
 		return p.Explain(err)
 	}
 	return nil
@@ -441,7 +490,7 @@ func (p *plotter) anySalting() *strategy.Salted {
 	return cmp.Or(p.salting(), &strategy.Salted{Chosen: p.Outcome.NoSuffixes})
 }
 
-// addSalts varies the number of salts if a key is hot, unless the user sweeps that number.
+// addSalts varies the number of salts if a key is hot, unless a sweep has run already.
 func (p *plotter) addSalts(ctx context.Context) error {
 	if !p.wants(reports.Salts) || p.Outcome.Results[0].HotKeyCount == 0 || p.sweepOf(reports.Salts) != nil {
 		return nil
@@ -451,9 +500,16 @@ func (p *plotter) addSalts(ctx context.Context) error {
 		own.Chosen = false
 	}
 	experiments := []*bench.Experiment{p.vary(new(strategy.KeyHash))}
-	for _, n := range saltCounts(own.Salts) {
+	counts := p.salts
+	if counts == nil {
+		counts = saltCounts(own.Salts)
+	}
+	for _, n := range counts {
 		s := own
 		s.Salts = n
+		if n == 1 { // That is key hashing.
+			continue
+		}
 		if !s.Chosen || n <= p.base.Topic.Partitions { // Each chosen salt has a partition of its own.
 			experiments = append(experiments, p.vary(&s))
 		}

@@ -44,6 +44,8 @@ func (p *plotter) addSkew(ctx context.Context) error {
 	swept := p.sweepOf(reports.Skew)
 	if swept != nil {
 		ofTenant = chartsOf(swept).sweptNoun() == "tenant"
+	} else if p.shares != nil {
+		ofTenant = p.ofTenant
 	}
 	s := skewing{p, p.lines(p.anySalting()), (*bench.Experiment).WithLargestKey}
 	p.Skew = &Skew{Noun: "key", Own: key}
@@ -65,6 +67,9 @@ func (p *plotter) addSkew(ctx context.Context) error {
 	}
 	if swept != nil { // The sweep has the results, and needs only the mark.
 		return nil
+	}
+	if p.shares != nil {
+		shares = p.shares
 	}
 	return s.addShares(ctx, shares)
 }

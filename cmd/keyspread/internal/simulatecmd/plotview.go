@@ -69,6 +69,9 @@ type plotView struct {
 func (v plotView) plannedCount() string {
 	count := units.FormatCount(int64(v.Results[0].Partitions))
 	switch {
+	case v.plots.PlannedThreads > v.Results[0].Threads:
+		return fmt.Sprintf("No partition count was given, so the planner chose %s for this growth, with up to %d threads in each consumer. "+
+			"Only the chart growth has those threads, unless you add --set consumers.threads=%[2]d.", count, v.plots.PlannedThreads)
 	case v.plots.Planned:
 		return fmt.Sprintf("No partition count was given, so the planner chose %s for this growth. Use -p for another count.", count)
 	case v.plots.NoPlan:
@@ -98,10 +101,10 @@ func (v plotView) chart(name reports.ChartName) *document.Chart {
 	switch {
 	case name == reports.Strategies && p.sweepOf("") != nil:
 		return chartsOf(p.sweepOf("")).chart(name)
+	case name == reports.Tenants && p.Surge != nil:
+		return v.charts().Surge(p.Surge, p.Planned || p.Plan != nil && p.Plan.NewTopic)
 	case p.Plan != nil && slices.Contains([]reports.ChartName{reports.Load, reports.Lag, reports.Strategies, reports.Tenants}, name):
 		return v.ofPlan(name)
-	case name == reports.Tenants && p.Surge != nil:
-		return v.charts().Surge(p.Surge, p.Planned)
 	case name == reports.Partitions && p.Counts != nil:
 		return v.partitions()
 	case name == reports.Salts:
@@ -144,7 +147,7 @@ func (v plotView) newCounts() []int {
 func (v plotView) ofPlan(name reports.ChartName) *document.Chart {
 	saved, charts := v.plots.Plan, v.charts()
 	c := v.Only(v.Comparison.Results[:1])
-	c.NewTopic = saved.NewTopic
+	c.NewTopic, charts.Unordered = saved.NewTopic, saved.Unordered
 	planned := c.Options(c.Results...)[0]
 	planned.Name, planned.Noun, planned.Chosen = "The plan: "+planned.Line, "the plan", true
 	options := []reports.Option{planned}
@@ -162,8 +165,8 @@ func (v plotView) ofPlan(name reports.ChartName) *document.Chart {
 	case reports.Lag:
 		return charts.Lag(options...)
 	case reports.Tenants:
-		if c.WithTenants() {
-			noisy, premise := charts.NoisyPremise(c.Results[0])
+		if c.WithTenants() { // The noisy tenant is that of the first row.
+			noisy, premise := charts.NoisyPremise(&reports.Row{Result: cmp.Or(saved.Before, c.Results[0].Result)})
 			return charts.Protections(noisy, premise, options...)
 		}
 	}
@@ -196,7 +199,7 @@ func (v plotView) ownValue(name reports.ChartName) []document.Mark {
 		if s, salts := r.Result.Strategy.(*strategy.Salted); salts && s.Salts > 0 && name == reports.Salts {
 			mark := document.Mark{Name: "your input", Point: document.Point{X: float64(s.Salts)}}
 			if v.outcome.Standard {
-				mark.Name = "keyspread's default"
+				mark.Name = "the default"
 			}
 			return []document.Mark{mark}
 		}
@@ -212,7 +215,18 @@ func (v plotView) salts() *document.Chart {
 	if len(points) < 2 {
 		return nil
 	}
-	return v.charts().Salts(v.ownValue(reports.Salts), points...)
+	marks := slices.DeleteFunc(v.ownValue(reports.Salts), func(m document.Mark) bool {
+		return !slices.ContainsFunc(points, func(p reports.Point) bool { return p.X == m.X })
+	})
+	chart := v.charts().Salts(marks, points...)
+	for _, r := range v.Setups()[0] { // The chart alone would suggest that salting cannot do better.
+		if s, salts := r.Strategy.(*strategy.Salted); salts && (s.Chosen || s.Table != nil) && points[0].Salted != "" {
+			load := units.FormatUtilisation(r.Utilisation, chart.Panels[0].Limit)
+			chart.Notes = append(chart.Notes, fmt.Sprintf("With salts that are chosen to land on lightly loaded partitions, the busiest consumer is at %s.", load))
+			break
+		}
+	}
+	return chart
 }
 
 func (v plotView) skew() *document.Chart {
@@ -278,6 +292,10 @@ func (v plotView) whyNot(name reports.ChartName) string {
 		return "For this option, only the planner can tell. Plan again with -o review.html."
 	case name == reports.Growth && p.Plan != nil:
 		return "The plan expects no growth. Plan again with --growth 50%/y --horizon 2y."
+	case name == reports.Sweep && p.sweepOf("") != nil:
+		return "The swept values are not numbers, so the chart strategies shows them."
+	case name == reports.Skew && p.Skew != nil:
+		return fmt.Sprintf("The largest %s cannot have enough of these shares, because another would then be larger.", p.Skew.Noun)
 	case name == reports.Lag && v.Assumed != nil:
 		return "A backlog depends on the real rates. Add yours, as in --rate 6k/s --consumer-rate 1k/s."
 	case name == reports.Timeline && !v.outcome.OfInput && p.Plan == nil:
@@ -296,8 +314,9 @@ var usualReasons = map[reports.ChartName]string{
 	reports.Growth:     "It needs the growth of the traffic. Add yours, as in --growth 50%/y.",
 	reports.Timeline:   "It needs an input with timestamps, such as example:wikipedia.",
 	reports.Churn:      "The producers' client places no record by its key. Use another, as in --client java.",
-	reports.Tenants:    "It needs tenants. Name their field with --tenant, or describe them, as in users=5000,tenants=50,top-tenant=30%.",
-	reports.Lag:        "The consumers keep up, so there is no backlog. A higher --rate would show one.",
-	reports.Sweep:      "It needs a setting to vary. Add one, as in --sweep consumers=4,6,12.",
-	reports.Migration:  "It needs a scenario that adds partitions, such as growing-topic.",
+	reports.Tenants: "It needs several tenants. Name their field with --tenant, or describe them, as in users=5000,tenants=50,top-tenant=30%. " +
+		"If the key of a file is the tenant, the chart load shows who is delayed.",
+	reports.Lag:       "The consumers keep up, so there is no backlog. A higher --rate would show one.",
+	reports.Sweep:     "It needs a setting to vary. Add one, as in --sweep consumers=4,6,12.",
+	reports.Migration: "It needs a scenario that adds partitions, such as growing-topic.",
 }

@@ -164,12 +164,12 @@ func TestUsageErrors(t *testing.T) {
 	replay := fmt.Sprintf("{name: r, workload: {replay: {trace: %q}}, consumers: {service: {rate: 5/s}}}", trace)
 	for want, change := range map[string]func(o *Request){
 		"give one INPUT or scenario, not 2": func(o *Request) { o.Inputs = []string{"b"} },
-		"at most one INPUT, not 2": func(o *Request) { o.Path, o.Inputs = saved, []string{"a", "b"} },
-		"has its own rates":        func(o *Request) { o.Path, o.SetsTraffic = saved, true },
-		"cannot be read again":     func(o *Request) { o.Path = saved },
-		"needed in records":        func(o *Request) { o.Demand = plan.Demand{PeakRate: 1, By: placement.Bytes} },
-		"a replay has no rate":     func(o *Request) { o.Source, o.Demand.PeakRate = newRequest("-", replay).Source, 1 },
-		`"salty"`:                  func(o *Request) { o.Strategies = []string{"salty"} },
+		"at most one INPUT, not 2":          func(o *Request) { o.Path, o.Inputs = saved, []string{"a", "b"} },
+		"has its own rates":                 func(o *Request) { o.Path, o.SetsTraffic = saved, true },
+		"cannot be read again":              func(o *Request) { o.Path = saved },
+		"needed in records":                 func(o *Request) { o.Demand = plan.Demand{PeakRate: 1, By: placement.Bytes} },
+		"a replay has no rate":              func(o *Request) { o.Source, o.Demand.PeakRate = newRequest("-", replay).Source, 1 },
+		`"salty"`:                           func(o *Request) { o.Strategies = []string{"salty"} },
 	} {
 		o := newRequest("-", tenPerSecond)
 		change(o)
@@ -237,7 +237,7 @@ func TestShow(t *testing.T) {
 	})
 	for want, change := range map[string]func(*Request, *ui.Writer){
 		"use --format json":     func(o *Request, _ *ui.Writer) { o.Path = "testdata/plan.json" },
-		"one INPUT or scenario":          func(o *Request, _ *ui.Writer) { o.Inputs = []string{"b"} },
+		"one INPUT or scenario": func(o *Request, _ *ui.Writer) { o.Inputs = []string{"b"} },
 		"--redact":              func(_ *Request, out *ui.Writer) { out.Redacted = true },
 		"flags for the traffic": func(o *Request, _ *ui.Writer) { o.SetsTraffic = true },
 		`"hot-usr"`:             func(o *Request, _ *ui.Writer) { o.Path = "hot-usr" },

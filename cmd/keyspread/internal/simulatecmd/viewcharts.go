@@ -166,7 +166,17 @@ func (v outcomeCharts) sweep(marks ...document.Mark) *document.Chart {
 	case reports.Skew:
 		return charts.Skew(v.sweptNoun(), marks, points...)
 	}
-	return charts.Sweep(document.Axis{Label: axisLabel(path), Unit: unit}, marks, points...)
+	axis := document.Axis{Label: axisLabel(path), Unit: unit}
+	if rate, err := units.ParseRate(settingOf(rows[len(rows)-1], path)); err == nil && rate.Bytes {
+		axis.Label += " per second"
+	}
+	chart := charts.Sweep(axis, marks, points...)
+	if charts.PeakRate.PerSecond == 0 && path != "rate" { // The subtitle has no rate, because the setting changes it.
+		byRate := func(a, b *scenario.Row) int { return cmp.Compare(a.PeakRate.PerSecond, b.PeakRate.PerSecond) }
+		lowest, highest := slices.MinFunc(rows, byRate).PeakRate, slices.MaxFunc(rows, byRate).PeakRate
+		chart.Notes = append(chart.Notes, fmt.Sprintf("The peak of the topic ranges from %s to %s.", lowest.InWords(), highest.InWords()))
+	}
+	return chart
 }
 
 func byX(a, b reports.Point) int { return cmp.Compare(a.X, b.X) }
@@ -244,6 +254,8 @@ func axisLabel(path string) string {
 	switch {
 	case strings.HasPrefix(path, "kafka."), strings.HasPrefix(heading, "Zipf"):
 		return heading
+	case path == "growth":
+		return "growth per year"
 	case strings.HasSuffix(path, ".distribution"):
 		return "Zipf exponent"
 	}
@@ -254,6 +266,7 @@ func axisLabel(path string) string {
 // sweepValue converts a swept value to its base unit, so that 90s sorts before 2m. It returns NaN
 // for a value that is not a quantity.
 func sweepValue(s string) (float64, units.Kind) {
+	s = strings.TrimSuffix(s, "/y") // a yearly growth
 	if x, err := units.ParseShare(s); err == nil && strings.HasSuffix(s, "%") {
 		return x, units.KindShare
 	}

@@ -108,7 +108,7 @@ func (c Change) Reordering() string {
 	}
 	switch {
 	case r.SecondsPerHour > 0:
-		list = append(list, fmt.Sprintf("Each hour of overload adds about %s.", roughly(r.SecondsPerHour)))
+		list = append(list, fmt.Sprintf("Each hour of overload makes that time about %s longer.", roughly(r.SecondsPerHour)))
 	case r.WaitingRecords > 0:
 		list = append(list, fmt.Sprintf("The backlog already holds %s of those keys.", records(r.WaitingRecords)))
 	case c.To.Switch == nil:
