@@ -47,7 +47,7 @@ func (c *Charts) Lag(options ...Option) *document.Chart {
 		addNotes(chart, fmt.Sprintf("With %s, only the %ss that cause the overload wait.", nounsOf(contained, "or"), delayedNoun(options)))
 	}
 	if slices.ContainsFunc(options, func(o Option) bool { return o.HeldBack > 0 }) {
-		addNotes(chart, "The records that a quota holds back wait at the producers, and are not shown.")
+		addNotes(chart, "The lines leave out the records that a quota holds back.")
 	}
 	if slices.ContainsFunc(options, func(o Option) bool { return o.Run.OwnWindow }) {
 		addNotes(chart, "Each line shows the traffic of its worst window, kept up for the whole time.")
@@ -62,6 +62,9 @@ func (c *Charts) Lag(options ...Option) *document.Chart {
 			setups = append(setups, fmt.Sprintf("With %s: %s.", o.Noun, o.topic()))
 		}
 		addNotes(chart, strings.Join(setups, " "))
+	}
+	for _, o := range where(options, func(o Option) bool { return o.ExtraConsumers > 0 }) { // Its low line would otherwise look free.
+		addNotes(chart, fmt.Sprintf("The line for %s needs %s.", o.Noun, units.Plural(o.ExtraConsumers, "more consumer")))
 	}
 	addNotes(chart, c.sizeNote(options[0].Run), speedNote(options[0].Run))
 	return chart

@@ -185,7 +185,7 @@ func (c *Charts) loadNotes(options []Option) (notes []string) {
 		notes = append(notes, c.capacityNote(options[0]))
 	}
 	if note := c.rangeNote(options[0]); note != "" { // The bars need not have the median of every figure.
-		notes = append(notes, "The table has medians, and the bars are one typical case. "+note)
+		notes = append(notes, "The table has typical values, and the bars are one example. "+note)
 	}
 	return notes
 }

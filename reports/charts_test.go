@@ -25,7 +25,7 @@ import (
 // option returns an option on 12 partitions that delays so many of the other keys, and gives up the order of so many records.
 func option(noun string, utilisation, delayed, orderingLoss float64) Option {
 	return Option{
-		Name: noun, Noun: noun, Partitions: 12, Consumers: 12, Threads: 1, Utilisation: utilisation, Even: 0.5, OrderingLoss: orderingLoss,
+		Name: noun, Noun: noun, Hashes: noun == "key hashing", Partitions: 12, Consumers: 12, Threads: 1, Utilisation: utilisation, Even: 0.5, OrderingLoss: orderingLoss,
 		Delay: metrics.Delay{DelayedKeyShare: &delayed}, Loads: []metrics.ConsumerLoad{{Utilisation: utilisation}}, Churn: math.NaN(),
 	}
 }
@@ -93,7 +93,6 @@ func TestTitleOfPartitions(t *testing.T) {
 
 func TestSaltsAreNotAdvisedIfKeyHashingMeetsTheTarget(t *testing.T) {
 	salted, hashed := option("salting", 0.5, 0, 0.4), option("key hashing", 0.6, 0, 0)
-	salted.Colour = ColourOf(new(strategy.Salted))
 	chart := new(Charts).Salts(nil, Point{2, salted}, Point{4, salted}, Point{2, hashed}, Point{4, hashed})
 	checkTitle(t, chart, "The 80% target is met without salting, which would only cost order")
 }
@@ -110,7 +109,6 @@ func TestGrowthMarksWhenTheTargetIsReached(t *testing.T) {
 
 func TestTitleOfGrowthNamesAnyRouter(t *testing.T) {
 	overflow := option("overflow", 0.2, 0, 0.3)
-	overflow.Colour = ColourOf(new(strategy.Overflow))
 	chart := new(Charts).Growth(Outlook{PerYear: 1, Years: 1, Counts: []Option{overflow}})
 	checkTitle(t, chart, "With overflow on 12 partitions, the 80% target holds for more than 12 months")
 }

@@ -279,11 +279,11 @@ func (c *Charts) Salts(marks []document.Mark, points ...Point) *document.Chart {
 
 func (c *Charts) saltsTitle(curves []curve) string {
 	points := curves[0]
-	unsalted := func(o Option) bool { return o.hashes() || o.Colour == points[0].Colour && o.keepsOrder() }
-	if slices.ContainsFunc(optionsOf(curves...), func(o Option) bool { return unsalted(o) && o.meets(c.target()) }) {
+	enough := points.firstMeeting(c.target())
+	hashingIsEnough := slices.ContainsFunc(optionsOf(curves...), func(o Option) bool { return o.Hashes && o.meets(c.target()) })
+	if hashingIsEnough || enough >= 0 && points[enough].keepsOrder() {
 		return fmt.Sprintf("%s is met without salting, which would only cost order", wording.Capitalise(c.theTarget()))
 	}
-	enough := points.firstMeeting(c.target())
 	if enough < 0 {
 		best := slices.MinFunc(points, func(a, b Point) int { return byUtilisation(a.Option, b.Option) })
 		return fmt.Sprintf("Even %s are not enough for %s: the busiest consumer is at %s at best", units.Plural(int(points.last().X), "salt"),

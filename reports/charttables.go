@@ -178,7 +178,7 @@ func (c *Charts) costOfOrderTitle(options []Option) string {
 	if len(options) == 1 || least.AnyKey || least.Hindsight || least.Group != "" {
 		return plain
 	}
-	return firstThatFits(fmt.Sprintf("Meeting %s needs ordering loss; it is lowest with %s", c.theTarget(), least.Noun), plain)
+	return firstThatFits(fmt.Sprintf("%s needs ordering loss; that loss is lowest with %s", wording.Capitalise(c.theTarget()), least.Noun), plain)
 }
 
 // Keys shows the largest keys against what one consumer can process. If no key is hot, it shows the largest tenants instead,

@@ -36,7 +36,7 @@ func (c *Charts) tenantsChart(title, premise string, options []Option) *document
 		chart.Table.Rows = append(chart.Table.Rows, row)
 	}
 	table, delay := optionTable{chart.Table, options}, delayColumn(true)
-	if c.Tenants > 2 {
+	if c.Tenants > 2 { // The label is in the plural.
 		delay.Label = fmt.Sprintf("of the %s others", units.FormatCount(int64(c.Tenants-1)))
 	}
 	table.add(delay, func(o Option) document.BarCell { return delayCell(o, true) })

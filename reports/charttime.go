@@ -13,7 +13,6 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
-	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // This file has the charts growth and timeline.
@@ -150,11 +149,8 @@ func monthTicks(months float64) (ticks []float64) {
 func (c *Charts) growthTitle(o Outlook) string {
 	first := o.Counts[0]
 	count := units.Plural(first.Partitions, "partition")
-	lastsFor := "%s last for %s"
-	if !first.hashes() { // The count would not last as long with plain key hashing.
-		count, lastsFor = first.Noun+" on "+count, "%s lasts for %s"
-	} else if first.Partitions == 1 {
-		lastsFor = "%s lasts for %s"
+	if !first.Hashes { // The count would not last as long with plain key hashing.
+		count = first.Noun + " on " + count
 	}
 	lasts := o.monthsWithin(first, c.target())
 	if lasts < 0 {
@@ -170,15 +166,18 @@ func (c *Charts) growthTitle(o Outlook) string {
 	if o.Group == nil {
 		return plain
 	}
+	plural := first.Hashes && first.Partitions > 1 // Only such a count can be the subject of "last".
 	switch group := o.monthsWithin(*o.Group, c.target()); {
+	case group < 0 && plural:
+		return fmt.Sprintf("%s last for %s, but the group is too small already", count, period)
 	case group < 0:
+		return fmt.Sprintf("With %s, the group is too small already", count)
+	case group < lasts && plural:
 		return firstThatFits(
-			wording.Capitalise(fmt.Sprintf(lastsFor, count, period))+", but the group is too small already",
-			fmt.Sprintf("With %s, the group is too small already", count))
-	case group < lasts:
-		return firstThatFits(
-			wording.Capitalise(fmt.Sprintf(lastsFor, count, period))+", but the group must grow after "+wholeMonths(group),
+			fmt.Sprintf("%s last for %s, but the group must grow after %s", count, period, wholeMonths(group)),
 			fmt.Sprintf("With %s, the group must grow after %s", count, wholeMonths(group)))
+	case group < lasts:
+		return fmt.Sprintf("With %s, the group must grow after %s", count, wholeMonths(group))
 	}
 	return plain
 }

@@ -22,6 +22,7 @@ type Option struct {
 	Group  string // heads the option's block in a table with several setups; may be empty
 	Colour document.Colour
 	Chosen bool // a plan recommends this option
+	Hashes bool // the client's own partitioner places every key
 
 	Partitions, Consumers, Threads int
 	ExtraConsumers                 int // for a topic that the option adds
@@ -61,7 +62,7 @@ type Option struct {
 func (c *Comparison) Options(rows ...*Row) (options []Option) {
 	for _, r := range rows {
 		o := Option{
-			Name: c.RowName(r), Noun: c.shortNoun(r, rows), Line: c.lineName(r), Colour: ColourOf(r.Strategy),
+			Name: c.RowName(r), Noun: c.shortNoun(r, rows), Line: c.lineName(r), Colour: ColourOf(r.Strategy), Hashes: r.Hashes(),
 			Partitions: r.Partitions, Consumers: r.Consumers, Threads: r.Threads, ExtraConsumers: r.ExtraConsumers,
 			Utilisation: r.Utilisation, Even: r.Bound.EvenUtilisation, Loads: r.ConsumerLoads, Delay: r.Delay,
 			Imbalance:    valueOf(r, "imbalance"),
@@ -177,9 +178,6 @@ func ColourOf(s strategy.Strategy) document.Colour {
 	}
 	return document.Orange // Overflow, the other routers that decide at run time, and a caller's own.
 }
-
-// hashes reports whether an option is plain key hashing. The rows that compare keys have no colour.
-func (o Option) hashes() bool { return o.Colour == 0 || o.Colour == ColourOf(new(strategy.KeyHash)) }
 
 func (o Option) keepsOrder() bool { return o.OrderingLoss == 0 && !o.AnyKey }
 

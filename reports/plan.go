@@ -188,7 +188,7 @@ func (c *PlanCharts) option(p *plan.Proposal, writes bool) Option {
 	}
 	o := Option{
 		Name: wording.Capitalise(noun), Noun: noun, Colour: colourOfChoice(cmp.Or(p.Remedy(), p.Choice)), Chosen: p == c.best && p.Feasible,
-		Partitions: p.Partitions, Consumers: p.Consumers, Threads: p.Threads,
+		Hashes: p.Remedy() == "", Partitions: p.Partitions, Consumers: p.Consumers, Threads: p.Threads,
 		Utilisation: p.Utilisation, Loads: p.Loads, Imbalance: p.Imbalance, Delay: p.Delay,
 		Even:         c.evenLoad(a.Need.Rate, p.Partitions, p.Consumers*p.Threads, writes),
 		OrderingLoss: orNaN(p.SplitShare), AnyKey: p.SplitsAnyKey, OutOfOrder: orNaN(p.ReorderedShare), Churn: orNaN(p.RecordsMovedShare),
@@ -254,7 +254,7 @@ func (c *PlanCharts) capacityOption(at plan.Capacity, writes bool) Option {
 	o := Option{
 		Noun: ChoiceNoun(choice), Colour: colourOfChoice(choice), Partitions: at.Partitions, Consumers: at.Partitions, Threads: at.Threads,
 		Utilisation: at.Utilisation, Even: c.evenLoad(c.advice.Need.Rate, at.Partitions, at.Partitions*at.Threads, writes),
-		AnyKey: choice.Reorders(), Hindsight: choice.ListsKeys() && finding.Has(c.advice.Findings, finding.HotKeysChange),
+		Hashes: at.Remedy == "", AnyKey: choice.Reorders(), Hindsight: choice.ListsKeys() && finding.Has(c.advice.Findings, finding.HotKeysChange),
 	}
 	switch {
 	case choice == plan.ShareGroup:

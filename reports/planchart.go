@@ -261,7 +261,7 @@ func (c *PlanCharts) explainCount(chart *document.Chart, charts *Charts, counts 
 	// The carried rates are for other keys like those of the input. A few real keys can hash worse than that, and a line for bad
 	// hashing would then be lower than theirs. The load with overflow is not proportional to the rate, so it has no such line at all.
 	hashesWorse := slices.ContainsFunc(counts, func(at plan.Capacity) bool {
-		const noise = 1.1 // The trials of the planner differ from a median by a few percent.
+		const noise = 1.1 // With less slack, an ordinary input could lose the line by chance.
 		return c.capacityOption(at, charts.WriteLimit.PerSecond > 0).Utilisation*n.RequiredRate/a.Need.Rate > noise*sized(at)
 	})
 	switch {

@@ -260,6 +260,15 @@ func TestASweepChangesOnlyItsOwnChart(t *testing.T) {
 	assert.Check(t, is.Contains(galleryOf(t, hotUser+" --chart load --sweep consumers=2,4").Premises[0], "--consumers 2"))
 }
 
+func TestOnlyASweptRateIsPerSecond(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	t.Parallel()
+	const inBytes = "users=500 --rate 6MB/s --record-size 1kB --consumer-rate 1k/s --chart sweep --sweep "
+	for sweep, label := range map[string]string{"record-size=1kB,2kB": "record size", "rate=2MB/s,4MB/s": "topic rate per second"} {
+		assert.Check(t, is.Equal(galleryOf(t, inBytes+sweep).chart(reports.Sweep).Panels[0].X.Label, label))
+	}
+}
+
 func TestASweepSetsTheSharesOfARealKey(t *testing.T) {
 	testmode.SkipUnlessLong(t)
 	t.Parallel()

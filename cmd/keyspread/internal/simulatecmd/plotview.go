@@ -71,11 +71,11 @@ func (v plotView) plannedCount() string {
 	switch {
 	case v.plots.PlannedThreads > v.Results[0].Threads:
 		return fmt.Sprintf("No partition count was given, so the planner chose %s for this growth, with up to %d threads in each consumer. "+
-			"Only the chart growth has those threads, unless you add --set consumers.threads=%[2]d.", count, v.plots.PlannedThreads)
+			"Only the growth chart uses those threads, unless you add --set consumers.threads=%[2]d.", count, v.plots.PlannedThreads)
 	case v.plots.Planned:
 		return fmt.Sprintf("No partition count was given, so the planner chose %s for this growth. Use -p for another count.", count)
 	case v.plots.NoPlan:
-		return fmt.Sprintf("No partition count handles this growth with every key in order, so the charts assume %s. Use -p for another count.", count)
+		return fmt.Sprintf("The planner found no partition count for this growth, so the charts assume %s. Use -p for another count.", count)
 	}
 	return ""
 }
@@ -88,7 +88,7 @@ func (v plotView) impliedFlags() string {
 	if flags == nil {
 		return ""
 	}
-	return fmt.Sprintf("Apart from the sweep, the charts have its first value, as with %s. Add that with another value to change it.",
+	return fmt.Sprintf("The charts that do not show the sweep assume %s, its first value. Give that flag to change it.",
 		strings.Join(flags, " "))
 }
 
@@ -199,7 +199,7 @@ func (v plotView) ownValue(name reports.ChartName) []document.Mark {
 		if s, salts := r.Result.Strategy.(*strategy.Salted); salts && s.Salts > 0 && name == reports.Salts {
 			mark := document.Mark{Name: "your input", Point: document.Point{X: float64(s.Salts)}}
 			if v.outcome.Standard {
-				mark.Name = "the default"
+				mark.Name = "this tool's default"
 			}
 			return []document.Mark{mark}
 		}
@@ -220,7 +220,7 @@ func (v plotView) salts() *document.Chart {
 	})
 	chart := v.charts().Salts(marks, points...)
 	for _, r := range v.Setups()[0] { // The chart alone would suggest that salting cannot do better.
-		if s, salts := r.Strategy.(*strategy.Salted); salts && (s.Chosen || s.Table != nil) && points[0].Salted != "" {
+		if s, salts := r.Strategy.(*strategy.Salted); salts && (s.Chosen || s.Table != nil) && r.SplitShare > 0 && points[0].Salted != "" {
 			load := units.FormatUtilisation(r.Utilisation, chart.Panels[0].Limit)
 			chart.Notes = append(chart.Notes, fmt.Sprintf("With salts that are chosen to land on lightly loaded partitions, the busiest consumer is at %s.", load))
 			break
@@ -294,8 +294,8 @@ func (v plotView) whyNot(name reports.ChartName) string {
 		return "The plan expects no growth. Plan again with --growth 50%/y --horizon 2y."
 	case name == reports.Sweep && p.sweepOf("") != nil:
 		return "The swept values are not numbers, so the chart strategies shows them."
-	case name == reports.Skew && p.Skew != nil:
-		return fmt.Sprintf("The largest %s cannot have enough of these shares, because another would then be larger.", p.Skew.Noun)
+	case name == reports.Skew && p.Skew != nil && p.Skew.HasFloor:
+		return fmt.Sprintf("With such low shares, another %s would be the largest. Give higher ones with --sweep.", p.Skew.Noun)
 	case name == reports.Lag && v.Assumed != nil:
 		return "A backlog depends on the real rates. Add yours, as in --rate 6k/s --consumer-rate 1k/s."
 	case name == reports.Timeline && !v.outcome.OfInput && p.Plan == nil:
@@ -315,7 +315,7 @@ var usualReasons = map[reports.ChartName]string{
 	reports.Timeline:   "It needs an input with timestamps, such as example:wikipedia.",
 	reports.Churn:      "The producers' client places no record by its key. Use another, as in --client java.",
 	reports.Tenants: "It needs several tenants. Name their field with --tenant, or describe them, as in users=5000,tenants=50,top-tenant=30%. " +
-		"If the key of a file is the tenant, the chart load shows who is delayed.",
+		"If the key of a file is the tenant, the chart load shows how many are delayed.",
 	reports.Lag:       "The consumers keep up, so there is no backlog. A higher --rate would show one.",
 	reports.Sweep:     "It needs a setting to vary. Add one, as in --sweep consumers=4,6,12.",
 	reports.Migration: "It needs a scenario that adds partitions, such as growing-topic.",

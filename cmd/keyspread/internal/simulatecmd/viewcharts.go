@@ -167,7 +167,7 @@ func (v outcomeCharts) sweep(marks ...document.Mark) *document.Chart {
 		return charts.Skew(v.sweptNoun(), marks, points...)
 	}
 	axis := document.Axis{Label: axisLabel(path), Unit: unit}
-	if rate, err := units.ParseRate(settingOf(rows[len(rows)-1], path)); err == nil && rate.Bytes {
+	if isRate := strings.Contains(settingOf(rows[len(rows)-1], path), "/"); isRate && unit == units.KindBytes { // The ticks have only "MB".
 		axis.Label += " per second"
 	}
 	chart := charts.Sweep(axis, marks, points...)
