@@ -264,7 +264,12 @@ func TestOnlyASweptRateIsPerSecond(t *testing.T) {
 	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	const inBytes = "users=500 --rate 6MB/s --record-size 1kB --consumer-rate 1k/s --chart sweep --sweep "
-	for sweep, label := range map[string]string{"record-size=1kB,2kB": "record size", "rate=2MB/s,4MB/s": "topic rate per second"} {
+	for sweep, label := range map[string]string{
+		"record-size=1kB,2kB":   "record size",
+		"rate=2MB/s,4MB/s":      "topic rate per second",
+		"rate=2MB,4MB":          "topic rate per second",
+		"consumer-rate=1MB,2MB": "consumer rate per second",
+	} {
 		assert.Check(t, is.Equal(galleryOf(t, inBytes+sweep).chart(reports.Sweep).Panels[0].X.Label, label))
 	}
 }

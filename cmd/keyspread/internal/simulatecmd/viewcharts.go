@@ -167,8 +167,9 @@ func (v outcomeCharts) sweep(marks ...document.Mark) *document.Chart {
 		return charts.Skew(v.sweptNoun(), marks, points...)
 	}
 	axis := document.Axis{Label: axisLabel(path), Unit: unit}
-	if isRate := strings.Contains(settingOf(rows[len(rows)-1], path), "/"); isRate && unit == units.KindBytes { // The ticks have only "MB".
-		axis.Label += " per second"
+	isRate := strings.HasSuffix(path, "rate") // The value cannot tell, because 2MB is both a rate and a size.
+	if isRate && unit == units.KindBytes {
+		axis.Label += " per second" // The ticks have only "MB".
 	}
 	chart := charts.Sweep(axis, marks, points...)
 	if charts.PeakRate.PerSecond == 0 && path != "rate" { // The subtitle has no rate, because the setting changes it.
