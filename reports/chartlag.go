@@ -56,6 +56,9 @@ func (c *Charts) Lag(options ...Option) *document.Chart {
 		addNotes(chart, fmt.Sprintf("With %s, the backlog never clears at this rate. If the producers stopped at the end, it would take %s.",
 			first.Noun, units.FormatSeconds(units.Round(first.Run.DrainSeconds, 2))))
 	}
+	if first := backlogs[0]; first.clears > 0 {
+		addNotes(chart, first.riseNote())
+	}
 	if !sameTopic(options) {
 		var setups []string
 		for _, o := range options {
@@ -120,6 +123,9 @@ func events(r *bench.Result) (marks []document.Mark) {
 
 func fallsBehind(r *bench.Result) bool { return r.Utilisation > 1 || !r.KeepsUp() }
 
+// gone is the share of its peak at which a backlog counts as empty. A queue is never quite empty, and so little looks like zero on the chart.
+const gone = 0.05
+
 // A backlog is the lag of one option while the traffic lasts. After that, lag falls only because the producers have stopped.
 type backlog struct {
 	Option
@@ -151,7 +157,6 @@ func backlogOf(o Option) backlog {
 		b.growth = units.Round((b.peak.Y-half.Y)/(b.peak.X-half.X), 2)
 		return b
 	}
-	const gone = 0.05 // A queue is never quite empty, and so little of the peak looks like zero on the chart.
 	if i := slices.IndexFunc(b.points, func(p document.Point) bool { return p.X > b.peak.X && p.Y <= gone*b.peak.Y }); i >= 0 && o.Run.LagEpisodes > 0 {
 		b.clears = units.Round(b.points[i].X-b.peak.X, 2)
 	}
@@ -177,6 +182,20 @@ func stillRises(r *bench.Result) bool {
 		}
 	}
 	return last >= nearPeak*highest && last-earlier >= lateGain*highest
+}
+
+// riseNote says how fast the backlog grew, from the last time that it was empty until its peak.
+func (b backlog) riseNote() string {
+	var start document.Point
+	for _, p := range b.points {
+		if p.X < b.peak.X && p.Y <= gone*b.peak.Y {
+			start = p
+		}
+	}
+	seconds := b.peak.X - start.X
+	rate := units.Rate{PerSecond: units.Round((b.peak.Y-start.Y)/seconds, 2)}
+	return fmt.Sprintf("With %s, the lag grows for %s before its peak, by %s on average.",
+		b.Noun, units.FormatSeconds(units.Round(seconds, 2)), rate.InWords())
 }
 
 // trend continues "the lag".

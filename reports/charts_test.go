@@ -139,6 +139,11 @@ func TestTitleOfLag(t *testing.T) {
 	}
 }
 
+func TestLagSaysHowFastABacklogGrewBeforeItCleared(t *testing.T) {
+	chart := new(Charts).Lag(lagging(1000, 0, 1500, 3000, 900, 10)) // The first hump is not part of the rise.
+	assert.Check(t, cmp.Contains(chart.Notes, "With key hashing, the lag grows for 20 s before its peak, by 150 records/s on average."))
+}
+
 // lagging returns an option whose run has the given lag after each 10 seconds.
 func lagging(lags ...int64) Option {
 	o := option("key hashing", 1.1, 0, 0)
