@@ -1,7 +1,6 @@
 package partition_test
 
 import (
-	"math"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -40,10 +39,28 @@ func randomKeys(random *rand.Rand, count int, length func() int) *keySet {
 	return set
 }
 
-// BenchmarkMurmur2 measures hashing a key table. One operation is one key. The rate-ratio metric is the
-// speedup over calling franz-go's hash in a loop. To reduce noise, the two alternate and the fastest pass of each
-// is used.
+// BenchmarkMurmur2 times [partition.Murmur2]. One operation hashes one key. The metric x-franz-go is that time divided by
+// the time of franz-go's hash for the same keys.
 func BenchmarkMurmur2(b *testing.B) {
+	benchmarkHash(b, func(hashes []uint32, set *keySet) { hashEach(partition.Murmur2, hashes, set) })
+}
+
+// BenchmarkBulkHash is like [BenchmarkMurmur2], for the routine with which a key table hashes all of its keys at once.
+func BenchmarkBulkHash(b *testing.B) {
+	benchmarkHash(b, func(hashes []uint32, set *keySet) { bulkhash.Murmur2(hashes, set.arena, set.ends[:len(hashes)]) })
+}
+
+// hashEach is not inlined, so that our hash and the peer's are called in the same way.
+//
+//go:noinline
+func hashEach(hash func([]byte) uint32, hashes []uint32, set *keySet) {
+	for i := range hashes {
+		hashes[i] = hash(set.keys[i])
+	}
+}
+
+// benchmarkHash times a function that fills hashes with those of the first keys of a set.
+func benchmarkHash(b *testing.B, fill func(hashes []uint32, set *keySet)) {
 	const count = 1 << 14 // too many lengths for the branch predictor to learn
 	random := rand.New(rand.NewPCG(42, 0))
 	fixed := func(n int) func() int { return func() int { return n } }
@@ -55,28 +72,26 @@ func BenchmarkMurmur2(b *testing.B) {
 		{"bytes=36", fixed(36)},
 		{"bytes=8-40", func() int { return 8 + random.IntN(33) }},
 	} {
-		b.Run(c.name, func(b *testing.B) { benchmarkMurmur2(b, randomKeys(random, count, c.length)) })
-	}
-}
+		set := randomKeys(random, count, c.length)
+		hashes := make([]uint32, count)
+		b.Run(c.name, func(b *testing.B) {
+			b.ReportAllocs()
+			// The two hashes take turns, so that a change in the machine's speed affects both.
+			var ours, franz time.Duration
+			for done := 0; done < b.N; done += count {
+				batch := hashes[:min(count, b.N-done)]
+				start := time.Now()
+				fill(batch, set)
+				ours += time.Since(start)
 
-func benchmarkMurmur2(b *testing.B, set *keySet) {
-	hashes := make([]uint32, len(set.keys))
-	ours, franz := math.Inf(1), math.Inf(1) // fastest pass, in seconds
-	b.ReportAllocs()
-	for b.Loop() {
-		start := time.Now()
-		bulkhash.Murmur2(hashes, set.arena, set.ends)
-		ours = min(ours, time.Since(start).Seconds())
-
-		start = time.Now()
-		for i, key := range set.keys {
-			hashes[i] = franzMurmur2(key)
-		}
-		franz = min(franz, time.Since(start).Seconds())
+				start = time.Now()
+				hashEach(franzMurmur2, batch, set)
+				franz += time.Since(start)
+			}
+			b.ReportMetric(float64(ours.Nanoseconds())/float64(b.N), "ns/op")
+			b.ReportMetric(ours.Seconds()/franz.Seconds(), "x-franz-go")
+		})
 	}
-	b.ReportMetric(franz/ours, "rate-ratio")
-	b.ReportMetric(ours*1e9/float64(len(set.keys)), "ns/op")
-	b.ReportMetric(float64(len(set.arena))/ours/1e6, "MB/s")
 }
 
 // BenchmarkPlace places one key of 16 bytes at a time.

@@ -43,8 +43,10 @@ echo "versions: $(go env GOVERSION), $(version . github.com/twmb/franz-go)," \
 
 describe 'one claim in memory, among 1 M entries' x-otter=otter
 run bench/peers/claims ClaimRatio 2000000x -test.cpu 1
-describe 'murmur2 on a table of keys' rate-ratio=franz-go
+describe 'murmur2 of one key' x-franz-go=franz-go
 run partition 'Murmur2/bytes=16$' 1s
+describe 'murmur2 on a table of keys' x-franz-go=franz-go
+run partition 'BulkHash/bytes=16$' 1s
 describe 'the overflow partitioner' 'x-table=our table partitioner' 'total-MB=in all'
 run partition/deploy 'Overflow$' 1s
 describe 'the partitioner for isolation' 'x-table=our table partitioner'
