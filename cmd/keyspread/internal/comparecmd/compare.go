@@ -33,6 +33,10 @@ const (
 	// Lower shares would fail unchanged code, and higher shares would pass larger rises.
 	allocsNoise = 0.01
 	bytesNoise  = 0.05
+	// Fewer than MinRuns runs do not show a benchmark's noise. If they also differ in their iterations, only these larger
+	// rises count. In single runs of unchanged dedup stores, the allocations differed by up to 3%, and the bytes by 22%.
+	unknownAllocsNoise = 0.1
+	unknownBytesNoise  = 0.5
 	// B/op includes rare allocations, divided by a varying number of iterations. So a rise must reach wordBytes, or
 	// amortisedBytes if the typical operation does not allocate. The first is Go's smallest size class.
 	wordBytes      = 8
@@ -56,7 +60,8 @@ type Comparison struct {
 	Benchmarks []Change          `json:"benchmarks"`
 	Findings   []finding.Finding `json:"-"`
 
-	sameSetup bool // both sides have the same machine and core count
+	sameSetup    bool // both sides have the same machine and core count
+	unknownNoise bool // some allocations were judged by unknownAllocsNoise
 }
 
 // hasTimes reports whether the time of any benchmark was compared.
@@ -64,9 +69,19 @@ func (c *Comparison) hasTimes() bool {
 	return slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Time != nil })
 }
 
+// notTimed returns the benchmarks that have too few runs for their times to be compared.
+func (c *Comparison) notTimed() (untimed []Change) {
+	for _, b := range c.Benchmarks {
+		if b.NotTimed {
+			untimed = append(untimed, b)
+		}
+	}
+	return untimed
+}
+
 func (c *Comparison) warn(f finding.Finding) { c.Findings = append(c.Findings, f) }
 
-// A Change compares one benchmark. At least one of Time, Allocs and Exact is set.
+// A Change compares one benchmark.
 type Change struct {
 	Package string  `json:"package"`
 	Name    string  `json:"name"`
@@ -74,6 +89,80 @@ type Change struct {
 	Allocs  *Allocs `json:"allocs,omitempty"`
 	Bytes   *Allocs `json:"bytes,omitempty"` // nil unless both sides report B/op
 	Exact   []Exact `json:"exact,omitempty"` // sorted by unit
+	// NotTimed is true if both sides report a time, but there are too few runs to compare it.
+	NotTimed bool `json:"notTimed,omitempty"`
+}
+
+// The names of the measured metrics. An exact metric goes by its unit.
+const (
+	timeMetric   = "time"
+	allocsMetric = "allocs"
+	bytesMetric  = "bytes"
+)
+
+// A figure is one metric of one benchmark, on both sides.
+type figure struct {
+	metric     string
+	base, head float64
+	outcome    outcome
+}
+
+// An outcome says what a figure means for the gate. The worst has the highest value.
+type outcome int
+
+const (
+	passed outcome = iota
+	improved
+	suspected // It looks worse, but the runs cannot confirm that.
+	regressed
+)
+
+// figures returns all metrics that were compared.
+func (c Change) figures() (all []figure) {
+	if t := c.Time; t != nil {
+		outcomes := map[Verdict]outcome{Unchanged: passed, Faster: improved, Inconclusive: suspected, Slower: regressed}
+		all = append(all, figure{timeMetric, t.BaseSeconds, t.HeadSeconds, outcomes[t.Verdict]})
+	}
+	if c.Allocs != nil {
+		all = append(all, c.Allocs.figure(allocsMetric))
+	}
+	if c.Bytes != nil {
+		all = append(all, c.Bytes.figure(bytesMetric))
+	}
+	for _, e := range c.Exact {
+		all = append(all, e.figure())
+	}
+	return all
+}
+
+// outcome returns the worst outcome of any metric.
+func (c Change) outcome() (worst outcome) {
+	for _, f := range c.figures() {
+		worst = max(worst, f.outcome)
+	}
+	return worst
+}
+
+func (a *Allocs) figure(metric string) figure {
+	f := figure{metric, a.Base, a.Head, passed}
+	switch {
+	case a.Increased:
+		f.outcome = regressed
+	case a.Inconclusive:
+		f.outcome = suspected
+	}
+	return f
+}
+
+func (e Exact) figure() figure {
+	f := figure{e.Unit, e.Base, e.Head, passed}
+	switch {
+	case e.Worsened:
+		f.outcome = regressed
+	case math.Abs(e.Head-e.Base) > exactTolerance*math.Abs(e.Base):
+		f.outcome = improved
+	}
+	return f
 }
 
 // Exact compares a metric that has no noise, as a line such as "Unit imbalance assume=exact better=lower" declares.
@@ -123,18 +212,19 @@ type Allocs struct {
 }
 
 // compareResults compares the benchmarks of head with those of base. It fails if the two have different benchmarks or
-// metrics, if their times come from different machines, or if there are too few runs to detect a slowdown.
+// metrics, or if their times come from different machines. It compares a time only if each side has MinRuns runs.
 //
 // Paired results may have no benchmark in common, because a change can add the first ones. The comparison then has only
 // findings. Two such files are an error, because they more likely come from different commands.
 func compareResults(base, head *resultSet, o Options) (*Comparison, error) {
-	if base.machine != head.machine && !o.AllocsOnly && !o.paired {
+	needsTimes := !o.AllocsOnly && base.canBeTimed() && head.canBeTimed()
+	if base.machine != head.machine && needsTimes && !o.paired {
 		return nil, fmt.Errorf("%s is from %q, but %s is from %q; run both on one machine, or use --allocs-only",
 			base.name, base.machine, head.name, head.machine)
 	}
 	c := &Comparison{Options: o, Machine: head.machine, Benchmarks: []Change{}}
 	c.sameSetup = base.machine == head.machine && base.overlaps(head)
-	if o.AllocsOnly && !o.paired {
+	if !needsTimes && !o.paired {
 		base = cmp.Or(base.namedLike(head), base)
 	}
 	if !base.overlaps(head) && !o.paired {
@@ -167,63 +257,85 @@ func compareResults(base, head *resultSet, o Options) (*Comparison, error) {
 			return nil, err
 		}
 	}
-	if len(c.Benchmarks) == 0 {
+	if !slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.figures() != nil }) && !o.paired {
 		return nil, fmt.Errorf("%s has nothing to compare; write both files with: %s", head.name, goTest)
 	}
 	if c.hasTimes() && !slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Allocs != nil }) {
 		c.warn(finding.Finding{Code: MissingUnit, Other: "allocs/op"})
 	}
+	if untimed := c.notTimed(); untimed != nil && !o.paired {
+		c.warn(finding.Finding{Code: TooFewRuns, Value: float64(len(untimed)), Limit: MinRuns})
+	}
 	return c, nil
 }
 
 func (c *Comparison) add(b benchmark, base, head *resultSet) error {
+	change, err := c.compareBenchmark(b, base, head)
+	if err != nil {
+		return err
+	}
+	hasTime := change.Time != nil || change.NotTimed
+	if hasTime || change.figures() != nil {
+		c.Benchmarks = append(c.Benchmarks, change)
+	}
+	switch {
+	case change.Exact != nil && head.samples[b].seconds == nil: // A simulation or a bound has nothing to measure.
+	case !hasTime && !c.AllocsOnly:
+		c.warn(finding.Finding{Code: MissingUnit, Subject: b.String(), Other: "ns/op"})
+	case change.Allocs == nil && c.AllocsOnly:
+		c.warn(finding.Finding{Code: MissingUnit, Subject: b.String(), Other: "allocs/op"})
+	}
+	return nil
+}
+
+// compareBenchmark compares a benchmark that both sides have. It fails if only one side has its time or its allocations.
+func (c *Comparison) compareBenchmark(b benchmark, base, head *resultSet) (Change, error) {
 	before, after := base.samples[b], head.samples[b]
 	timed := !c.AllocsOnly && (before.seconds != nil || after.seconds != nil)
 	counted := before.allocs != nil || after.allocs != nil
 	for _, side := range []*resultSet{base, head} {
 		switch s := side.samples[b]; {
 		case counted && s.allocs == nil:
-			return fmt.Errorf("%s has no allocs/op for %s; run both sides with -benchmem", side.name, b)
-		case timed && len(s.seconds) < MinRuns:
-			return fmt.Errorf("%s has %d of the %d runs of %s that are needed to detect a slowdown; "+
-				"use -count 10, or --allocs-only to ignore times",
-				side.name, len(s.seconds), MinRuns, b)
+			return Change{}, fmt.Errorf("%s has no allocs/op for %s; run both sides with -benchmem", side.name, b)
+		case timed && s.seconds == nil:
+			return Change{}, fmt.Errorf("%s has no ns/op for %s; use --allocs-only to ignore times", side.name, b)
+		case timed && slices.Min(s.seconds) == 0:
+			return Change{}, fmt.Errorf("the time of %s is 0; make it do some work", b)
 		}
 	}
 	change := Change{Package: b.pkg, Name: b.name, Exact: compareExact(before, after, head.units)}
-	// If the head runs half as many iterations, whatever the setup allocates counts twice as much in each.
-	setupFactor := benchfile.Median(before.iterations) / benchfile.Median(after.iterations)
 	if counted {
-		noise := allocsNoise
-		if c.sameSetup && repeats(before.allocs) && repeats(after.allocs) {
-			noise = 0
-		}
-		change.Allocs = compareAllocs(before.allocs, after.allocs, noise, 0, setupFactor)
+		change.Allocs, change.Bytes = c.compareMemory(before, after)
 	}
-	if counted && before.bytes != nil && after.bytes != nil {
-		minRise := float64(wordBytes)
-		if change.Allocs.Head == 0 {
-			minRise = amortisedBytes
-		}
-		change.Bytes = compareAllocs(before.bytes, after.bytes, bytesNoise, minRise, setupFactor)
-	}
-	if timed {
-		if slices.Min(before.seconds) == 0 || slices.Min(after.seconds) == 0 {
-			return fmt.Errorf("the time of %s is 0; make it do some work", b)
-		}
+	change.NotTimed = timed && min(len(before.seconds), len(after.seconds)) < MinRuns
+	if timed && !change.NotTimed {
 		change.Time = c.compareTimes(before.seconds, after.seconds)
 	}
-	if timed || counted || change.Exact != nil {
-		c.Benchmarks = append(c.Benchmarks, change)
-	}
+	return change, nil
+}
+
+// compareMemory compares the allocations of a benchmark, and also its bytes if both sides report those.
+func (c *Comparison) compareMemory(before, after *samples) (allocs, bytes *Allocs) {
+	// If the head runs half as many iterations, whatever the setup allocates counts twice as much in each.
+	setupFactor := benchfile.Median(before.iterations) / benchfile.Median(after.iterations)
+	fewRuns := min(len(before.allocs), len(after.allocs)) < MinRuns
+	allocsShare, bytesShare := allocsNoise, bytesNoise
 	switch {
-	case change.Exact != nil && after.seconds == nil: // A simulation or a bound has nothing to measure.
-	case !timed && !c.AllocsOnly:
-		c.warn(finding.Finding{Code: MissingUnit, Subject: b.String(), Other: "ns/op"})
-	case !counted && c.AllocsOnly:
-		c.warn(finding.Finding{Code: MissingUnit, Subject: b.String(), Other: "allocs/op"})
+	case c.sameSetup && repeats(before.allocs) && repeats(after.allocs):
+		allocsShare = 0
+	case fewRuns && setupFactor != 1 && !c.paired:
+		allocsShare, bytesShare = unknownAllocsNoise, unknownBytesNoise
+		c.unknownNoise = true
 	}
-	return nil
+	allocs = compareAllocs(before.allocs, after.allocs, allocsShare, 0, setupFactor)
+	if before.bytes == nil || after.bytes == nil {
+		return allocs, nil
+	}
+	minRise := float64(wordBytes)
+	if allocs.Head == 0 {
+		minRise = amortisedBytes
+	}
+	return allocs, compareAllocs(before.bytes, after.bytes, bytesShare, minRise, setupFactor)
 }
 
 // compareExact compares the metrics that are declared exact, and that are better in one direction. A faster partitioner

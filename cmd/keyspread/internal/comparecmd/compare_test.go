@@ -77,7 +77,6 @@ func TestErrors(t *testing.T) {
 		{"printed", captured(t, "print")},
 		{"truncated", same[:strings.LastIndex(same, " ns/op")]},
 		{"killed", same[:strings.LastIndex(same, "PASS")] + same},
-		{"one run", same[:strings.Index(same, "ok  \texample.com/shop/store")]},
 		{"removed", without(same, `BenchmarkEncode.*\n`)},
 		{"added", same + "BenchmarkNew-2 1 5 ns/op\n"},
 		{"other -cpu", strings.ReplaceAll(same, "-2 ", "-8 ")},
@@ -116,6 +115,35 @@ func TestPartialComparisons(t *testing.T) {
 	assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: MissingUnit, Other: "allocs/op"}})
 	_, err = compare(base, same, Options{AllocsOnly: true})
 	assert.ErrorContains(t, err, "nothing to compare")
+}
+
+// These lines are from two runs of the README's go test -bench on the same code.
+func TestSingleRunsAreComparedWithoutTheirTimes(t *testing.T) {
+	const base = `Unit imbalance assume=exact better=lower
+BenchmarkPostgres 171 700000 ns/op 2515 B/op 42 allocs/op
+BenchmarkBolt 100 700000 ns/op 38257 B/op 181 allocs/op
+BenchmarkMemory 541028 270 ns/op 15 B/op 1 allocs/op
+BenchmarkSalted 40 2000000 ns/op 1.5 imbalance
+`
+	const same = `Unit imbalance assume=exact better=lower
+BenchmarkPostgres 15 7000000 ns/op 3076 B/op 42 allocs/op
+BenchmarkBolt 232 500000 ns/op 38178 B/op 183 allocs/op
+BenchmarkMemory 564780 260 ns/op 16 B/op 1 allocs/op
+BenchmarkSalted 44 1900000 ns/op 1.5 imbalance
+`
+	worse := strings.NewReplacer("16 B/op 1 allocs/op", "24 B/op 2 allocs/op", "1.5 imbalance", "2.2 imbalance").Replace(same)
+	for head, want := range map[string]string{
+		same: "[pass pass pass pass]", worse: "[pass pass FAIL FAIL]", "cpu: another\n" + same: "[pass pass pass pass]",
+	} {
+		c, err := compare(base, head, Options{Threshold: 0.1})
+		assert.NilError(t, err)
+		var got []outcome
+		for _, b := range c.Benchmarks {
+			got = append(got, b.outcome())
+		}
+		assert.Equal(t, fmt.Sprint(got), want)
+		assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: TooFewRuns, Value: 4, Limit: MinRuns}})
+	}
 }
 
 func TestAllocations(t *testing.T) {

@@ -13,4 +13,6 @@ const (
 	// NoisyBenchmark means that the benchmark Subject takes Value times as long, but the p-value Limit is too high to
 	// be sure.
 	NoisyBenchmark finding.Code = "noisy-benchmark"
+	// TooFewRuns means that the times of Value benchmarks were not compared, because a file has fewer than Limit runs.
+	TooFewRuns finding.Code = "too-few-runs"
 )

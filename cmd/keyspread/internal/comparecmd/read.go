@@ -146,3 +146,8 @@ func (s *resultSet) namedLike(other *resultSet) *resultSet {
 func (s *resultSet) overlaps(other *resultSet) bool {
 	return slices.ContainsFunc(s.benchmarks, func(b benchmark) bool { return other.samples[b] != nil })
 }
+
+// canBeTimed reports whether some benchmark has enough runs for a comparison of its time.
+func (s *resultSet) canBeTimed() bool {
+	return slices.ContainsFunc(s.benchmarks, func(b benchmark) bool { return len(s.samples[b].seconds) >= MinRuns })
+}

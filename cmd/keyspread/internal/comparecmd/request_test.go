@@ -56,7 +56,7 @@ func TestErrorsOfARequest(t *testing.T) {
 		assert.ErrorContains(t, err, c.want)
 		assert.Check(t, exit.Code(err) == c.code && !strings.Contains(stderr, "showing one file"), "%s: %v", c.files, err)
 	}
-	_, _, err := runOnFiles(t, Request{Args: []string{cmdtest.File(t, "other.txt", timed(1))}}, "base.txt")
+	_, _, err := runOnFiles(t, Request{Args: []string{cmdtest.File(t, "other.txt", timed(1, 2, 3, 4, 5))}}, "base.txt")
 	assert.ErrorContains(t, err, "run both on one machine")
 	assert.Equal(t, exit.Code(err), exit.Usage)
 }

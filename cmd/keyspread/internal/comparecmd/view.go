@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
@@ -25,110 +25,255 @@ type report struct {
 	*Comparison
 }
 
+// A row is a figure, with the name of its benchmark.
+type row struct {
+	figure
+	name   string
+	change Change
+}
+
 // view shows how benchmarks have changed. Each time, allocation count, byte count and exact metric becomes a check.
 func view(s *report) *document.Document {
-	var csv document.Table
 	s.Schema = layout.Schema("compare")
-	s.Basis = "measured"
 	d := &document.Document{
-		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: words.Findings(remedy.All, s.Findings),
-		Basis: "Measured.",
+		Title: "Benchmark comparison", Result: s, Rows: s.csv().Each, Findings: words.Findings(remedy.All, s.Findings),
 	}
-	if s.Machine != "" {
-		d.Basis = fmt.Sprintf("Measured on %s.", s.Machine)
-	}
-	isMeasured := func(b Change) bool { return b.Time != nil || b.Allocs != nil }
-	if s.Base == nil && !slices.ContainsFunc(s.Benchmarks, isMeasured) { // as in two outputs of simulate --format bench
-		s.Basis = "simulated"
-		d.Basis = "Simulated: the files have only exact metrics."
-	}
-	if s.Base != nil {
-		d.Basis = fmt.Sprintf("Measured against %s on %s.", s.Base, s.Machine)
-	}
-	chart := &document.Chart{
-		Name: "compare", X: layout.Axis("time relative to the base", units.KindRatio),
-		Subtitle: "Measured: the ratio, the middle half of the runs, and the limit (dashed)", Limit: 1 + s.Threshold,
-	}
-	table, names := d.Table(""), changeNames(s.Benchmarks)
-	var failed, inconclusive int
+	s.Basis, d.Basis = s.basis()
+	names := changeNames(s.Benchmarks)
+	var rows []row
 	for i, b := range s.Benchmarks {
-		result, checks := judgeChange(names[i], b)
-		if t := b.Time; t != nil && t.Verdict == Inconclusive {
-			noisy := finding.Finding{Code: NoisyBenchmark, Subject: names[i], Value: t.Ratio, Limit: t.P}
+		for _, f := range b.figures() {
+			rows = append(rows, row{f, names[i], b})
+		}
+	}
+	for _, r := range rows {
+		d.Checks = append(d.Checks, r.check())
+	}
+	for _, f := range d.Findings {
+		skipped := document.Check{Subject: "benchmarks", Rule: string(f.Code), Status: document.Skipped, Message: f.Text}
+		d.Checks = append(d.Checks, skipped)
+	}
+	for _, r := range rows {
+		if r.metric == timeMetric && r.outcome == suspected {
+			noisy := finding.Finding{Code: NoisyBenchmark, Subject: r.name, Value: r.change.Time.Ratio, Limit: r.change.Time.P}
 			d.Findings = append(d.Findings, words.Findings(remedy.All, []finding.Finding{noisy})...)
 		}
-		if slices.ContainsFunc(checks, func(f document.Check) bool { return f.Status == document.Skipped }) {
-			inconclusive++
+	}
+
+	verdict := s.verdict()
+	d.Summarize("%s.", verdict)
+	layout.MentionSkipped(d)
+	summarizeRegressions(d, rows)
+	addChanges(d, rows)
+	s.addBenchmarks(d, names)
+	s.addRules(d, rows)
+	d.AddChart(s.chart(verdict, names))
+	return d
+}
+
+// basis says where the results come from, as one word for JSON and as a sentence.
+func (s *report) basis() (word, sentence string) {
+	isMeasured := func(b Change) bool { return b.Time != nil || b.Allocs != nil }
+	switch {
+	case s.Base != nil:
+		return "measured", fmt.Sprintf("Measured against %s on %s.", s.Base, s.Machine)
+	case !slices.ContainsFunc(s.Benchmarks, isMeasured): // as in two outputs of simulate --format bench
+		return "simulated", "Simulated: the files have only exact metrics."
+	case s.Machine != "":
+		return "measured", fmt.Sprintf("Measured on %s.", s.Machine)
+	}
+	return "measured", "Measured."
+}
+
+// verdict answers whether any of the benchmarks has regressed.
+func (s *report) verdict() string {
+	count := map[outcome]int{}
+	for _, b := range s.Benchmarks {
+		count[b.outcome()]++
+	}
+	all := units.Plural(len(s.Benchmarks), "benchmark")
+	switch {
+	case len(s.Benchmarks) == 0:
+		return "Nothing was compared, because all benchmarks are new"
+	case count[regressed] > 0:
+		return fmt.Sprintf("%d of %s regressed", count[regressed], all)
+	case count[suspected] > 0:
+		return fmt.Sprintf("%d of %s may have regressed, but the runs cannot confirm it", count[suspected], all)
+	}
+	return "No regression was found in " + all
+}
+
+// summarizeRegressions names the metrics that have regressed, and the first few of their benchmarks.
+func summarizeRegressions(d *document.Document, rows []row) {
+	var labels, names []string
+	for _, r := range rows {
+		if r.outcome != regressed {
+			continue
 		}
-		if slices.ContainsFunc(checks, func(f document.Check) bool { return f.Status == document.Failed }) {
-			result, failed = "FAIL", failed+1
+		names = append(names, r.name)
+		if label, _ := describeMetric(r.metric); !slices.Contains(labels, label) {
+			labels = append(labels, label)
 		}
-		d.Checks = append(d.Checks, checks...)
-		timed, counted := b.Time != nil, b.Allocs != nil
-		t, a := cmp.Or(b.Time, new(Time)), cmp.Or(b.Allocs, new(Allocs))
-		sized, size := b.Bytes != nil, cmp.Or(b.Bytes, new(Allocs))
-		table.Add(cell.Text("benchmark", names[i]), cell.Seconds("base", t.BaseSeconds).If(timed),
-			cell.Seconds("head", t.HeadSeconds).If(timed), cell.Ratio("ratio", t.Ratio).If(timed),
-			cell.Number("p", t.P).If(timed).Verbose(), cell.Count("runs", t.Runs).If(timed).Verbose(),
-			cell.Text("allocs", allocsText(a)).If(counted), cell.Text("bytes", allocsText(size)).If(sized).Verbose(),
-			cell.Text("result", result))
-		csv.Add(cell.Text("package", b.Package), cell.Text("benchmark", b.Name),
+	}
+	if names != nil {
+		d.Summarize("What got worse: %s.", words.List(labels, len(labels)))
+		d.Summarize("Where: %s.", words.List(slices.Compact(names), 3))
+	}
+}
+
+// describeMetric returns the name of a metric for people, and the function that formats its values.
+func describeMetric(metric string) (label string, format func(float64) string) {
+	count := func(x float64) string { return units.FormatCount(int64(x)) }
+	switch metric {
+	case timeMetric:
+		return "time", units.FormatSeconds
+	case allocsMetric:
+		return "allocations", count
+	case bytesMetric:
+		return "allocated bytes", count
+	}
+	for _, m := range slices.Concat(metrics.Table, []metrics.Metric{metrics.Consumers, metrics.Backtest}) {
+		if m.BenchmarkUnit() == metric {
+			return m.Label, m.Unit.Format
+		}
+	}
+	return metric, formatExactly
+}
+
+func formatExactly(x float64) string { return fmt.Sprint(x) }
+
+// values formats both sides, with more digits if they would otherwise look equal.
+func (f figure) values() (base, head string) {
+	_, format := describeMetric(f.metric)
+	if f.base != f.head && format(f.base) == format(f.head) && f.metric != timeMetric {
+		format = formatExactly
+	}
+	return format(f.base), format(f.head)
+}
+
+func (o outcome) String() string {
+	return [...]string{passed: "pass", improved: "better", suspected: "inconclusive", regressed: "FAIL"}[o]
+}
+
+func (r row) check() document.Check {
+	c := document.Check{Subject: r.name, Rule: r.metric}
+	label, _ := describeMetric(r.metric)
+	base, head := r.values()
+	advice := " To confirm this, use more runs, and call b.ResetTimer after any setup."
+	switch r.metric {
+	case timeMetric:
+		c.Message = fmt.Sprintf("It takes %s the time (p = %.2g).", units.FormatRatio(r.change.Time.Ratio), r.change.Time.P)
+		advice = " To confirm this, use more runs or a quieter machine."
+	case allocsMetric, bytesMetric:
+		c.Message = fmt.Sprintf("The %s per operation went from %s to %s.", label, base, head)
+	default:
+		c.Message = fmt.Sprintf("The metric %q went from %s to %s.", label, base, head)
+	}
+	switch r.outcome {
+	case regressed:
+		c.Status = document.Failed
+	case suspected:
+		c.Status = document.Skipped
+		c.Message += advice
+	}
+	return c
+}
+
+// addChanges adds a table of the figures that have changed by more than noise, the worst first. An exact metric has no noise.
+func addChanges(d *document.Document, rows []row) {
+	rows = slices.DeleteFunc(slices.Clone(rows), func(r row) bool {
+		isExact := !slices.Contains([]string{timeMetric, allocsMetric, bytesMetric}, r.metric)
+		return r.outcome == passed && (!isExact || r.base == r.head)
+	})
+	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(b.outcome, a.outcome) })
+	table := d.Table("What changed")
+	for _, r := range rows {
+		label, _ := describeMetric(r.metric)
+		base, head := r.values()
+		table.Add(cell.Text("benchmark", r.name), cell.Text("metric", label), cell.Text("base → head", base+" → "+head),
+			cell.Text("result", r.outcome.String()))
+	}
+}
+
+// addBenchmarks adds a table of the timed benchmarks. The others can be hundreds, so only verbose output lists them.
+func (s *report) addBenchmarks(d *document.Document, names []string) {
+	timed := d.Table("Time and allocations per operation")
+	others := d.VerboseTable("Benchmarks that were not timed")
+	for i, b := range s.Benchmarks {
+		cells := []document.Cell{cell.Text("benchmark", names[i])}
+		table := others
+		if t := b.Time; t != nil {
+			table = timed
+			cells = append(cells, cell.Seconds("base", t.BaseSeconds), cell.Seconds("head", t.HeadSeconds),
+				cell.Ratio("ratio", t.Ratio), cell.Number("p", t.P).Verbose(), cell.Count("runs", t.Runs).Verbose())
+		}
+		if b.Allocs != nil {
+			cells = append(cells, cell.Text("allocs", allocsText(b.Allocs)))
+		}
+		if b.Bytes != nil {
+			cells = append(cells, cell.Text("bytes", allocsText(b.Bytes)).Verbose())
+		}
+		table.Add(append(cells, cell.Text("result", b.outcome().String()))...)
+	}
+}
+
+// addRules says what was compared, and what counts as a regression.
+func (s *report) addRules(d *document.Document, rows []row) {
+	if s.hasTimes() {
+		d.Note("A benchmark fails if it allocates more, or if it is over %s slower with p < %g.",
+			units.FormatLimit(s.Threshold), alpha)
+	} else if s.notTimed() == nil {
+		d.Note("Times were not compared.")
+	}
+	if s.unknownNoise {
+		d.Note("So few runs do not show their noise, so a benchmark fails only if its allocations rise by %s, or its "+
+			"allocated bytes by %s.", units.FormatLimit(unknownAllocsNoise), units.FormatLimit(unknownBytesNoise))
+	}
+	if slices.ContainsFunc(rows, func(r row) bool { return r.metric != timeMetric && r.outcome == suspected }) {
+		d.Note("To confirm an inconclusive rise in allocations, use more runs, and call b.ResetTimer after any setup.")
+	}
+	exact := 0
+	for _, b := range s.Benchmarks {
+		exact += len(b.Exact)
+	}
+	if exact > 0 {
+		d.Note("The comparison covers %s. Such a figure is the same in every run, as a simulated one is, and fails if it "+
+			"worsens by over %s.", units.Plural(exact, "exact figure"), units.FormatLimit(exactTolerance))
+	}
+	if slices.ContainsFunc(s.Benchmarks, func(b Change) bool { return b.Time != nil && b.Time.Paired }) {
+		d.Note("The times are medians. Base and head ran in turns, and the ratio comes from those pairs of runs.")
+	}
+}
+
+func (s *report) chart(title string, names []string) *document.Chart {
+	chart := &document.Chart{
+		Name: "compare", Title: title, X: layout.Axis("time relative to the base", units.KindRatio),
+		Subtitle: "Measured: the ratio, the middle half of the runs, and the limit (dashed)", Limit: 1 + s.Threshold,
+	}
+	for i, b := range s.Benchmarks {
+		if t := b.Time; t != nil {
+			chart.Dots = append(chart.Dots, document.Dot{Name: names[i], Value: t.Ratio, Low: t.LowRatio, High: t.HighRatio})
+		}
+	}
+	// A chart has a limited number of rows, so the slowest come first.
+	slices.SortStableFunc(chart.Dots, func(a, b document.Dot) int { return cmp.Compare(b.Value, a.Value) })
+	return chart
+}
+
+func (s *report) csv() *document.Table {
+	table := new(document.Table)
+	for _, b := range s.Benchmarks {
+		timed, counted, sized := b.Time != nil, b.Allocs != nil, b.Bytes != nil
+		t, a, size := cmp.Or(b.Time, new(Time)), cmp.Or(b.Allocs, new(Allocs)), cmp.Or(b.Bytes, new(Allocs))
+		table.Add(cell.Text("package", b.Package), cell.Text("benchmark", b.Name),
 			cell.Number("baseSeconds", t.BaseSeconds).If(timed),
 			cell.Number("headSeconds", t.HeadSeconds).If(timed), cell.Number("ratio", t.Ratio).If(timed),
 			cell.Number("p", t.P).If(timed), cell.Text("verdict", t.Verdict),
 			cell.Number("baseAllocs", a.Base).If(counted), cell.Number("headAllocs", a.Head).If(counted),
 			cell.Bool("allocsIncreased", a.Increased).If(counted), cell.Number("baseBytes", size.Base).If(sized),
 			cell.Number("headBytes", size.Head).If(sized), cell.Bool("bytesIncreased", size.Increased).If(sized))
-		if timed {
-			dot := document.Dot{Name: names[i], Value: t.Ratio, Low: t.LowRatio, High: t.HighRatio}
-			chart.Dots = append(chart.Dots, dot)
-		}
 	}
-	for _, f := range words.Findings(remedy.All, s.Findings) {
-		skipped := document.Check{Subject: "benchmarks", Rule: string(f.Code), Status: document.Skipped, Message: f.Text}
-		d.Checks = append(d.Checks, skipped)
-	}
-	d.Summarize("%s.", verdict(len(names), failed, inconclusive))
-	layout.MentionSkipped(d)
-	chart.Title = strings.TrimSuffix(d.Summary[0], ".")
-	for _, f := range d.Checks {
-		// An inconclusive time has a warning of its own.
-		inconclusiveMemory := f.Status == document.Skipped && (f.Rule == "allocs" || f.Rule == "bytes")
-		if f.Status == document.Failed || inconclusiveMemory {
-			d.Summarize("%s: %s", f.Subject, f.Message)
-		}
-	}
-	if s.hasTimes() {
-		d.Note("A benchmark fails if it allocates more, or if it is over %s slower with p < %g.",
-			units.FormatLimit(s.Threshold), alpha)
-	} else {
-		d.Note("Times were not compared.")
-	}
-	if slices.ContainsFunc(s.Benchmarks, func(b Change) bool { return b.Exact != nil }) {
-		d.Note("A benchmark fails if an exact metric, such as a simulated one, worsens by over %s.",
-			units.FormatLimit(exactTolerance))
-	}
-	if slices.ContainsFunc(s.Benchmarks, func(b Change) bool { return b.Time != nil && b.Time.Paired }) {
-		d.Note("The times are medians. Base and head ran in turns, and the ratio comes from those pairs of runs.")
-	}
-	// A chart has a limited number of rows, so the slowest come first.
-	slices.SortStableFunc(chart.Dots, func(a, b document.Dot) int { return cmp.Compare(b.Value, a.Value) })
-	d.AddChart(chart)
-	return d
-}
-
-// verdict answers whether any of the benchmarks has regressed.
-func verdict(benchmarks, failed, inconclusive int) string {
-	all := units.Plural(benchmarks, "benchmark")
-	switch {
-	case benchmarks == 0:
-		return "Nothing was compared, because all benchmarks are new"
-	case failed > 0:
-		return fmt.Sprintf("%d of %s regressed", failed, all)
-	case inconclusive > 0:
-		return fmt.Sprintf("%d of %s may have regressed, but the runs cannot confirm it", inconclusive, all)
-	}
-	return "No regression was found in " + all
+	return table
 }
 
 func allocsText(a *Allocs) string {
@@ -152,49 +297,4 @@ func changeNames(all []Change) (names []string) {
 		names = append(names, b.Name)
 	}
 	return names
-}
-
-// judgeChange returns the checks for a benchmark, and its result in case none of them has failed.
-func judgeChange(name string, b Change) (result string, checks []document.Check) {
-	result = "pass"
-	if t := b.Time; t != nil {
-		f := document.Check{Subject: name, Rule: "time", Message: fmt.Sprintf("It takes %s the time (p = %.2g).",
-			units.FormatRatio(t.Ratio), t.P)}
-		switch t.Verdict {
-		case Slower:
-			f.Status = document.Failed
-		case Inconclusive:
-			f.Status, result = document.Skipped, "inconclusive"
-			f.Message += " To confirm this, use more runs or a quieter machine."
-		case Faster:
-			result = "faster"
-		}
-		checks = append(checks, f)
-	}
-	judge := func(rule, noun string, a *Allocs) {
-		if a == nil {
-			return
-		}
-		f := document.Check{Subject: name, Rule: rule, Message: fmt.Sprintf(
-			"%s per operation went from %s to %s.", noun,
-			units.FormatCount(int64(a.Base)), units.FormatCount(int64(a.Head)))}
-		if a.Increased {
-			f.Status = document.Failed
-		} else if a.Inconclusive {
-			f.Status, result = document.Skipped, "inconclusive"
-			f.Message += " To confirm this, use more runs, and call b.ResetTimer after any setup."
-		}
-		checks = append(checks, f)
-	}
-	judge("allocs", "Allocations", b.Allocs)
-	judge("bytes", "Bytes", b.Bytes)
-	for _, e := range b.Exact {
-		f := document.Check{Subject: name, Rule: e.Unit}
-		f.Message = fmt.Sprintf("The exact metric %s went from %g to %g.", e.Unit, e.Base, e.Head)
-		if e.Worsened {
-			f.Status = document.Failed
-		}
-		checks = append(checks, f)
-	}
-	return result, checks
 }

@@ -27,4 +27,11 @@ var wordings = words.Table{
 			`"%.2g" .Limit}}).`,
 		Advice: "To confirm this, use more runs or a quieter machine.",
 	},
+	TooFewRuns: {
+		Risk: "Times were not compared for {{.Value}} of the benchmarks, because that takes at least {{.Limit}} runs in each file.",
+		Remedies: []remedy.Remedy{
+			{Text: "add -count 10 to go test", Flag: "count", Command: "go test"},
+			{Text: "let keyspread compare --base main run the benchmarks", Flag: "base", Or: true},
+		},
+	},
 }
