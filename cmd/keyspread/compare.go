@@ -33,11 +33,11 @@ For example:
 func defineCompare(r *runner) action {
 	o := comparecmd.Request{HandlesInterrupt: &handlesInterrupt}
 	o.Bench = "."
-	o.Count = comparecmd.DefaultRuns
 	o.Threshold = 0.1
 	bind(r, &o.Revision, nonEmpty, "base REVISION", "run the benchmarks of this git revision and of the work tree")
 	bind(r, &o.Bench, parseBenchPattern, "bench REGEXP", "run only these benchmarks, as in go test").requires("base")
-	bind(r, &o.Count, intRange(comparecmd.MinRuns, 10_000), "count N", "runs of each benchmark").requires("base")
+	bind(r, &o.Count, intRange(comparecmd.MinRuns, 10_000), "count N",
+		"time every benchmark N times, even if it is slow or its result is clear").requires("base")
 	bind(r, &o.Threshold, units.ParseShare, "threshold SHARE", "slowdown that is tolerated").def("10%")
 	r.boolFlag(&o.AllocsOnly, "allocs-only", "check everything but the times; files then need only one run")
 	r.boolFlag(&o.AllowMissing, "allow-missing", "skip benchmarks that only one file has; --base implies this")
@@ -51,7 +51,6 @@ func defineCompare(r *runner) action {
 			return nil, err
 		}
 		o.Args = r.args
-		o.StatedCount = r.isSet("count")
 		o.WantsVerdict = r.isSet("threshold", "allocs-only", "allow-missing", "warn-only", "github") ||
 			r.out.Format == document.JUnit
 		return o.Run(r.ctx)

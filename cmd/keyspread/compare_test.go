@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -104,12 +105,18 @@ type comparison struct {
 	stderr string
 }
 
-// compare runs the command, and checks its exit code. The command must leave nothing behind, however it ends.
-func (s shop) compare(wantCode int, args ...string) (c comparison) {
+// compare is like gate, but times every benchmark, however slow the machine is.
+func (s shop) compare(wantCode int, args ...string) comparison {
+	s.Helper()
+	return s.gate(wantCode, append([]string{"--count=10"}, args...)...)
+}
+
+// gate runs the command, and checks its exit code. The command must leave nothing behind, however it ends.
+func (s shop) gate(wantCode int, args ...string) (c comparison) {
 	s.Helper()
 	before, temp := s.snapshot(), s.TempDir()
 	var stderr strings.Builder
-	cmd := exec.CommandContext(s.Context(), "keyspread", append([]string{"compare", "--count=10", "--format=json"}, args...)...)
+	cmd := exec.CommandContext(s.Context(), "keyspread", append([]string{"compare", "--format=json"}, args...)...)
 	cmd.Dir = s.dir()
 	cmd.Env = append(cmd.Environ(), "TMPDIR="+temp, "GOMAXPROCS=2")
 	cmd.Stderr = &stderr
@@ -158,6 +165,39 @@ func TestCompareBaseFailsASlowdown(t *testing.T) {
 	s.commit()
 	c = s.compare(exitCheckFailed, "--base", "HEAD^", "--bench", "Total", "example.com/shop/...")
 	assert.Check(t, c.Benchmarks[0].Time.Paired)
+}
+
+// The names have what a pattern must escape, and what looks like a core count. Each run leaves a line in a log.
+func TestCompareBaseRepeatsOnlyWhatIsUnclear(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	log := filepath.Join(t.TempDir(), "log")
+	s.write("price/price_test.go", `package price
+
+import (
+	"fmt"
+	"os"
+	"testing"
+)
+
+func BenchmarkParse(b *testing.B) {
+	for name, allocs := range map[string]float64{"a|b (c)/bytes=8-40": Nanoseconds, "a": 1} {
+		b.Run(name, func(b *testing.B) {
+			b.ReportMetric(allocs, "allocs/op")
+			if b.N == 1 {
+				log, _ := os.OpenFile(`+strconv.Quote(log)+`, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+				fmt.Fprintln(log, name)
+				log.Close()
+			}
+		})
+	}
+}
+`)
+	s.commit()
+	s.setTime("125")
+	s.gate(exitCheckFailed, "--base", "main", "--allocs-only", "./price")
+	assert.Equal(t, strings.Count(readText(t, log), "bytes=8-40\n"), 2*10)
+	assert.Equal(t, strings.Count(readText(t, log), "a\n"), 2)
 }
 
 func TestCompareBaseFailsAWorseExactMetric(t *testing.T) {

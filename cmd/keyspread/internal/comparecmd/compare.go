@@ -69,7 +69,7 @@ func (c *Comparison) hasTimes() bool {
 	return slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Time != nil })
 }
 
-// notTimed returns the benchmarks that have too few runs for their times to be compared.
+// notTimed returns the benchmarks whose times were not compared, although they have some.
 func (c *Comparison) notTimed() (untimed []Change) {
 	for _, b := range c.Benchmarks {
 		if b.NotTimed {
@@ -89,7 +89,7 @@ type Change struct {
 	Allocs  *Allocs `json:"allocs,omitempty"`
 	Bytes   *Allocs `json:"bytes,omitempty"` // nil unless both sides report B/op
 	Exact   []Exact `json:"exact,omitempty"` // sorted by unit
-	// NotTimed is true if both sides report a time, but there are too few runs to compare it.
+	// NotTimed is true if both sides report a time, but the benchmark has too few runs, or is too slow to be timed.
 	NotTimed bool `json:"notTimed,omitempty"`
 }
 
@@ -105,6 +105,10 @@ type figure struct {
 	metric     string
 	base, head float64
 	outcome    outcome
+}
+
+func (f figure) isExact() bool {
+	return !slices.Contains([]string{timeMetric, allocsMetric, bytesMetric}, f.metric)
 }
 
 // An outcome says what a figure means for the gate. The worst has the highest value.
@@ -307,7 +311,7 @@ func (c *Comparison) compareBenchmark(b benchmark, base, head *resultSet) (Chang
 	if counted {
 		change.Allocs, change.Bytes = c.compareMemory(before, after)
 	}
-	change.NotTimed = timed && min(len(before.seconds), len(after.seconds)) < MinRuns
+	change.NotTimed = timed && (after.untimed || min(len(before.seconds), len(after.seconds)) < MinRuns)
 	if timed && !change.NotTimed {
 		change.Time = c.compareTimes(before.seconds, after.seconds)
 	}
@@ -327,7 +331,14 @@ func (c *Comparison) compareMemory(before, after *samples) (allocs, bytes *Alloc
 		allocsShare, bytesShare = unknownAllocsNoise, unknownBytesNoise
 		c.unknownNoise = true
 	}
-	allocs = compareAllocs(before.allocs, after.allocs, allocsShare, 0, setupFactor)
+	compare := func(base, head []float64, noise, minRise float64) *Allocs {
+		a := compareAllocs(base, head, noise, minRise, setupFactor)
+		if fewRuns && c.paired && a.Increased { // More runs are to be had, so noise must not fail the gate.
+			a.Increased, a.Inconclusive = false, true
+		}
+		return a
+	}
+	allocs = compare(before.allocs, after.allocs, allocsShare, 0)
 	if before.bytes == nil || after.bytes == nil {
 		return allocs, nil
 	}
@@ -335,7 +346,7 @@ func (c *Comparison) compareMemory(before, after *samples) (allocs, bytes *Alloc
 	if allocs.Head == 0 {
 		minRise = amortisedBytes
 	}
-	return allocs, compareAllocs(before.bytes, after.bytes, bytesShare, minRise, setupFactor)
+	return allocs, compare(before.bytes, after.bytes, bytesShare, minRise)
 }
 
 // compareExact compares the metrics that are declared exact, and that are better in one direction. A faster partitioner

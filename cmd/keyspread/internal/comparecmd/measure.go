@@ -1,18 +1,20 @@
 package comparecmd
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/git"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 )
 
 // A Base is the commit with which the work tree is compared.
@@ -61,17 +63,16 @@ func findBase(ctx context.Context, dir, revision string) (*Base, error) {
 type selection struct {
 	Packages []string // patterns as for go test, such as "./..."
 	Bench    string   // a pattern as for go test -bench
-	Count    int      // the runs of each benchmark on each side
+	Count    int      // as in Request
 }
 
 // measure builds the benchmarks of the base commit and of the work tree, with its uncommitted changes, and runs them in
-// turns. It calls progress with the share of the runs that is done, starting with 0 after the builds.
-// It writes only to a temporary directory, which it removes. A benchmark that only one side has is in the results of
+// turns. It writes only to a temporary directory, which it removes. A benchmark that only one side has is in the results of
 // that side alone.
 //
 // measure fails if either side does not build, with a buildError. It also fails if a benchmark fails, or if the
 // selection matches no benchmark of the work tree.
-func (b *Base) measure(ctx context.Context, s selection, progress func(float64)) (base, head *resultSet, err error) {
+func (b *Base) measure(ctx context.Context, s selection, o Options, console *ui.Console) (base, head *resultSet, err error) {
 	temp, err := os.MkdirTemp("", "keyspread-compare-")
 	if err != nil {
 		return nil, nil, err
@@ -81,13 +82,30 @@ func (b *Base) measure(ctx context.Context, s selection, progress func(float64))
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := buildSides(ctx, sides, s.Packages); err != nil {
+	console.Notef("building the benchmarks of %s and of the work tree", b)
+	bar := console.Progress("building", 0)
+	err = buildSides(ctx, sides, s.Packages)
+	bar.Close()
+	if err != nil {
 		return nil, nil, err
 	}
-	if err := alternate(ctx, sides, s, progress); err != nil {
+	plan := &schedule{
+		options: o, count: s.Count,
+		results: [2]*resultSet{newResults(sides[0].name), newResults(sides[1].name)},
+		run: func(ctx context.Context, side int, path, pattern string) (*resultSet, error) {
+			return sides[side].run(ctx, path, pattern)
+		},
+	}
+	jobs := jobsFor(sides, s.Bench)
+	if err := runJobs(ctx, plan, jobs, console); err != nil {
 		return nil, nil, err
 	}
-	return sides[baseSide].results, sides[headSide].results, nil
+	// A mistyped pattern would otherwise pass every change.
+	if !slices.ContainsFunc(jobs, func(j *job) bool { return j.found }) {
+		return nil, nil, fmt.Errorf("no benchmark in %s matches %q; check the packages, --bench and any b.Skip, "+
+			"and give build tags as in GOFLAGS=-tags=integration", strings.Join(s.Packages, " "), s.Bench)
+	}
+	return plan.results[baseSide], plan.results[headSide], nil
 }
 
 // The work tree is built first, so that a mistake in the arguments is not blamed on the base.
@@ -134,7 +152,7 @@ func newTree(name, root, prefix, temp string) (*tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &tree{name: name, root: root, dir: filepath.Join(root, prefix), temp: temp, results: newResults(name)}, nil
+	return &tree{name: name, root: root, dir: filepath.Join(root, prefix), temp: temp}, nil
 }
 
 func buildSides(ctx context.Context, sides [2]*tree, patterns []string) error {
@@ -173,61 +191,48 @@ func (t *tree) buildAll(ctx context.Context, patterns []string, lenient, align b
 	return nil
 }
 
-// alternate runs the benchmarks count times on each side. The sides take turns for each package, and a round takes
-// every package in turn, so that a disturbance of the machine spoils one run of many benchmarks, and not many runs of
-// one. A package runs as a whole, as in go test, because a benchmark such as "Get" often reads what "Put" has written.
-func alternate(ctx context.Context, sides [2]*tree, s selection, progress func(float64)) error {
-	progress(0)
-	var paths []string
+// longWait is the time from which a user would rather hear how to shorten a run than wait for it.
+const longWait = 2 * time.Minute
+
+// runJobs runs the jobs on both sides until every result is clear.
+func runJobs(ctx context.Context, s *schedule, jobs []*job, console *ui.Console) error {
+	console.Note("running each benchmark once on each side")
+	bar := console.Progress("first runs", 0) // Packages differ too much for an estimate.
+	for _, j := range jobs {
+		if err := s.start(ctx, j); err != nil {
+			bar.Close()
+			return err
+		}
+	}
+	bar.Close()
+	announceRest(s, console)
+	bar = console.Timer("further runs")
+	defer bar.Close()
+	return s.finish(ctx, bar.Reach)
+}
+
+// announceRest says how long the further runs take, and how to shorten them if that is long.
+func announceRest(s *schedule, console *ui.Console) {
+	rest := s.remaining()
+	if rest == 0 {
+		return
+	}
+	console.Notef("repeating the benchmarks takes about %s, or longer on a busy machine", units.FormatSeconds(rest.Seconds()))
+	if rest > longWait {
+		longest := slices.MaxFunc(s.jobs, func(a, b *job) int { return cmp.Compare(s.remainingIn(a), s.remainingIn(b)) })
+		console.Notef("%s takes %s of that; to shorten the run, name fewer packages, select benchmarks with --bench, "+
+			"or add --allocs-only", longest.path, units.FormatSeconds(s.remainingIn(longest).Seconds()))
+	}
+}
+
+// jobsFor returns a job for each package of either side.
+func jobsFor(sides [2]*tree, pattern string) (jobs []*job) {
 	for _, side := range sides {
 		for _, p := range side.packages {
-			if !slices.Contains(paths, p.ImportPath) {
-				paths = append(paths, p.ImportPath)
+			if !slices.ContainsFunc(jobs, func(j *job) bool { return j.path == p.ImportPath }) {
+				jobs = append(jobs, &job{path: p.ImportPath, pattern: pattern})
 			}
 		}
 	}
-	for round := range s.Count {
-		for i, path := range paths {
-			for turn := range sides {
-				side := sides[(round+turn)%len(sides)] // Neither side always finds the caches warm.
-				if err := side.sample(ctx, path, s.Bench); err != nil {
-					return err
-				}
-			}
-			progress((float64(round) + float64(i+1)/float64(len(paths))) / float64(s.Count))
-		}
-		// One run is enough to report the benchmarks that only one side has.
-		paths = slices.DeleteFunc(paths, func(path string) bool { return !shareBenchmarks(sides, path) })
-	}
-	// A mistyped pattern would otherwise pass every change.
-	if sides[headSide].results.benchmarks == nil {
-		return fmt.Errorf("no benchmark in %s matches %q; check the packages, --bench and any b.Skip, "+
-			"and give build tags as in GOFLAGS=-tags=integration", strings.Join(s.Packages, " "), s.Bench)
-	}
-	return nil
-}
-
-// gluedResult matches a result that follows, on the same line, what a benchmark has printed without a line break.
-var gluedResult = regexp.MustCompile(`Benchmark\S*[ ]*\t *\d+\t`)
-
-// sample adds one run of a package's benchmarks to the results, if this side has the package.
-func (t *tree) sample(ctx context.Context, path, pattern string) error {
-	i := slices.IndexFunc(t.packages, func(p *testPackage) bool { return p.ImportPath == path })
-	if i < 0 {
-		return nil
-	}
-	output, err := t.run(ctx, t.packages[i], pattern)
-	if err != nil {
-		return err
-	}
-	output = gluedResult.ReplaceAll(output, []byte("\n$0"))
-	_, err = t.results.read(bytes.NewReader(output), "the output of "+path+" in "+t.name)
-	return err
-}
-
-// shareBenchmarks reports whether both sides have results for some benchmark of a package.
-func shareBenchmarks(sides [2]*tree, path string) bool {
-	return slices.ContainsFunc(sides[headSide].results.benchmarks, func(b benchmark) bool {
-		return b.pkg == path && sides[baseSide].results.samples[b] != nil
-	})
+	return jobs
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"gotest.tools/v3/assert"
 
@@ -131,6 +132,20 @@ func TestCompareRevision(t *testing.T) {
 		_, _, err := runAgainst(t, "main")
 		assert.ErrorContains(t, err, "which is part of the work tree")
 	})
+}
+
+func TestStopwatch(t *testing.T) {
+	var clock time.Time
+	watch := newStopwatch(func() time.Time { return clock })
+	// A second passes before each piece of output.
+	for _, output := range []string{
+		"BenchmarkCart\n", "loading the cart... ", "BenchmarkCart/Put\n", "BenchmarkCart/Put-2 \t 1",
+		"00\t5 ns/op\nBenchmarkCart/Get\n", "connected\n", "ready\n", "BenchmarkCart/Get-2\t100\t5 ns/op\n",
+	} {
+		clock = clock.Add(time.Second)
+		fmt.Fprint(watch, output)
+	}
+	assert.DeepEqual(t, watch.elapsed, map[string]time.Duration{"Cart/Put-2": 2 * time.Second, "Cart/Get-2": 3 * time.Second})
 }
 
 func TestPadPath(t *testing.T) {

@@ -1,6 +1,7 @@
 package comparecmd
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/perf/benchfmt"
 
@@ -21,7 +23,8 @@ type resultSet struct {
 	benchmarks []benchmark
 	samples    map[benchmark]*samples
 	units      benchfmt.UnitMetadataMap
-	leftOut    []string // the sentences of lines such as "missing-redis: …"
+	leftOut    []string      // the sentences of lines such as "missing-redis: …"
+	elapsed    time.Duration // how long the process ran; 0 for a file
 }
 
 // A benchmark identifies the lines that are runs of the same code.
@@ -38,6 +41,20 @@ func (b benchmark) String() string {
 type samples struct {
 	iterations, seconds, allocs, bytes []float64
 	others                             map[string][]float64 // by unit
+
+	elapsed time.Duration // how long the first run took, with the benchmark's own setup; 0 for a file
+	untimed bool          // the benchmark is too slow for a fair comparison of its times
+}
+
+// add appends the runs of other.
+func (s *samples) add(other *samples) {
+	s.iterations = append(s.iterations, other.iterations...)
+	s.seconds = append(s.seconds, other.seconds...)
+	s.allocs = append(s.allocs, other.allocs...)
+	s.bytes = append(s.bytes, other.bytes...)
+	for unit, values := range other.others {
+		s.others[unit] = append(s.others[unit], values...)
+	}
 }
 
 // readResults parses the output of go test -bench. The name appears in errors. It fails if there is no result, if a result
@@ -120,6 +137,28 @@ func (s *resultSet) add(r *benchfmt.Result) error {
 		*list = append(*list, v.Value)
 	}
 	return nil
+}
+
+// addUnknown adds the benchmarks, units and remarks of other that s does not have yet.
+func (s *resultSet) addUnknown(other *resultSet) {
+	s.machine = cmp.Or(s.machine, other.machine)
+	maps.Copy(s.units, other.units)
+	for _, remark := range other.leftOut {
+		if !slices.Contains(s.leftOut, remark) {
+			s.leftOut = append(s.leftOut, remark)
+		}
+	}
+	for _, b := range other.benchmarks {
+		if s.samples[b] == nil {
+			s.samples[b] = other.samples[b]
+			s.benchmarks = append(s.benchmarks, b)
+		}
+	}
+}
+
+// hasExactMetrics reports whether a benchmark has a metric that compareExact would judge.
+func (s *resultSet) hasExactMetrics(b benchmark) bool {
+	return compareExact(s.samples[b], s.samples[b], s.units) != nil
 }
 
 var procsSuffix = regexp.MustCompile(`-[0-9]+$`)

@@ -4,8 +4,8 @@
 // The statistics are those of benchstat. A git commit and the work tree run in turns, so that changes in the machine's
 // speed affect both. Such runs are compared in pairs, which cancels most of those changes.
 //
-// The results come from read.go for a file, and from measure.go and tree.go for a commit. They are judged in compare.go
-// and paired.go, and worded in view.go. The files page*.go show a single output.
+// The results come from read.go for a file, and from measure.go and tree.go for a commit, whose runs schedule.go plans.
+// They are judged in compare.go and paired.go, and worded in view.go. The files page*.go show a single output.
 package comparecmd
 
 import (
@@ -17,14 +17,9 @@ import (
 	"sync/atomic"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports/document"
 )
-
-// DefaultRuns takes about 5 s per benchmark. With fewer runs, a busy CI machine often leaves a slowdown of 25%
-// inconclusive.
-const DefaultRuns = 30
 
 // A Request says which benchmarks to compare.
 type Request struct {
@@ -33,10 +28,9 @@ type Request struct {
 	Args         []string // packages if there is a Revision, and otherwise one or two files
 	WantsVerdict bool     // a flag or the format makes sense only for a comparison
 
-	Revision    string // of git; if not empty, the benchmarks of this commit and of the work tree are run
-	Bench       string // a pattern as for go test -bench
-	Count       int    // the runs of each benchmark on each side
-	StatedCount bool   // Count is not the default
+	Revision string // of git; if not empty, the benchmarks of this commit and of the work tree are run
+	Bench    string // a pattern as for go test -bench
+	Count    int    // if not 0, every benchmark gets so many runs on each side, and is timed
 
 	// HandlesInterrupt is set before the base is copied. From then on, the program must wait for Run after a signal, so
 	// that Run can remove the copy.
@@ -68,24 +62,14 @@ func (o *Request) compareRevision(ctx context.Context) (*document.Document, erro
 	if err != nil {
 		return nil, exit.Usagef("--base: %w", err)
 	}
-	s, console := o.selection(), o.Source.Console
+	// Both sides run the same selection, so a benchmark that one side lacks was added or removed by the change.
+	o.AllowMissing = true
+	o.paired = true
 	o.HandlesInterrupt.Store(true)
-	console.Notef("building %s and the work tree, to run each benchmark %d times", base, s.Count)
-	bar := console.Progress("building", 0)
-	before, after, err := base.measure(ctx, s, func(share float64) {
-		if share == 0 { // The time of the builds must not count towards the estimate for the runs.
-			bar.Close()
-			bar = console.Progress("benchmarks", ui.ShareSteps)
-		}
-		bar.Reach(share)
-	})
-	bar.Close()
+	before, after, err := base.measure(ctx, o.selection(), o.Options, o.Source.Console)
 	if err != nil {
 		return nil, err
 	}
-	// Both sides ran the same selection, so a benchmark that one side lacks was added or removed by the change.
-	o.AllowMissing = true
-	o.paired = true
 	c, err := compareResults(before, after, o.Options)
 	if err != nil {
 		return nil, err
@@ -97,9 +81,6 @@ func (o *Request) selection() selection {
 	s := selection{Packages: o.Args, Bench: o.Bench, Count: o.Count}
 	if len(s.Packages) == 0 {
 		s.Packages = []string{"."} // as in go test
-	}
-	if o.AllocsOnly && !o.StatedCount {
-		s.Count = MinRuns // Allocations hardly depend on the load of the machine.
 	}
 	return s
 }

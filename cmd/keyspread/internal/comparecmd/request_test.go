@@ -60,17 +60,3 @@ func TestErrorsOfARequest(t *testing.T) {
 	assert.ErrorContains(t, err, "run both on one machine")
 	assert.Equal(t, exit.Code(err), exit.Usage)
 }
-
-func TestSelection(t *testing.T) {
-	allocsOnly := Options{AllocsOnly: true}
-	for _, c := range []struct {
-		request Request
-		want    selection
-	}{
-		{Request{Bench: "A", Count: 30}, selection{[]string{"."}, "A", 30}},
-		{Request{Args: []string{"./..."}, Count: 30, Options: allocsOnly}, selection{[]string{"./..."}, "", MinRuns}},
-		{Request{Count: 7, StatedCount: true, Options: allocsOnly}, selection{[]string{"."}, "", 7}},
-	} {
-		assert.DeepEqual(t, c.request.selection(), c.want)
-	}
-}

@@ -2,14 +2,17 @@ package comparecmd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"go/version"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +26,6 @@ type tree struct {
 	temp string // holds the test binaries, and the temporary files of the go command
 
 	packages []*testPackage // only those that have benchmarks
-	results  *resultSet
 }
 
 // A testPackage has the fields of "go list -json" that are needed to build and run the benchmarks of a package.
@@ -146,25 +148,88 @@ func (e *buildError) Error() string { return e.Tree + " does not build:\n" + e.O
 // sides see the same load only if their turns are short. Many short runs then beat a few long ones.
 const runTime = "50ms"
 
-// run runs the benchmarks of a package that match a pattern, and returns the output. Like go test, it runs them in the
-// directory of the package.
-func (t *tree) run(ctx context.Context, p *testPackage, pattern string) ([]byte, error) {
+// run runs the benchmarks of a package that match a pattern, once. Like go test, it runs them in the directory of the
+// package. The results are empty if the tree lacks the package.
+func (t *tree) run(ctx context.Context, path, pattern string) (*resultSet, error) {
+	results := newResults(t.name)
+	p := t.find(path)
+	if p == nil {
+		return results, nil
+	}
 	// Without -test.v, whatever a benchmark prints comes between its name and its result, and breaks that line.
 	cmd := exec.CommandContext(ctx, p.binary, "-test.run=^$", "-test.bench="+pattern, "-test.benchtime="+runTime,
 		"-test.benchmem", "-test.v", "-test.paniconexit0")
 	cmd.Dir = p.Dir
+	watch := newStopwatch(time.Now)
+	cmd.Stdout = watch
 	stdout, stderr, err := capture(ctx, cmd)
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
 		return nil, fmt.Errorf("a benchmark of %s fails in %s (%w); correct it there, or select others with --bench:\n%s",
 			p.ImportPath, t.name, err, excerpt(fromFailure(stdout), stderr))
 	}
-	return stdout, err
+	if err != nil {
+		return nil, err
+	}
+	stdout = resultStart.ReplaceAll(stdout, []byte("\n$0"))
+	if _, err := results.read(bytes.NewReader(stdout), "the output of "+path+" in "+t.name); err != nil {
+		return nil, err
+	}
+	results.elapsed = time.Since(watch.started)
+	for b, runs := range results.samples {
+		runs.elapsed = watch.elapsed[b.name]
+	}
+	return results, nil
 }
 
-// capture runs a command, and returns its output. If ctx ends first, the error is that of ctx.
+// find returns the package with an import path, or nil.
+func (t *tree) find(path string) *testPackage {
+	if i := slices.IndexFunc(t.packages, func(p *testPackage) bool { return p.ImportPath == path }); i >= 0 {
+		return t.packages[i]
+	}
+	return nil
+}
+
+// Either of these can follow, on the same line, what a benchmark has printed without a line break.
+var (
+	announcement = regexp.MustCompile(`Benchmark\S*$`)
+	resultStart  = regexp.MustCompile(`Benchmark(\S*)[ ]*\t *\d+\t`)
+)
+
+// A stopwatch reads the output of a test binary while it runs, and finds how long each benchmark takes. The results do not
+// say that, because they leave out the setup. With -test.v, the binary prints a benchmark's name when it starts.
+type stopwatch struct {
+	now                func() time.Time
+	started, announced time.Time
+	pending            []byte                   // an incomplete line
+	elapsed            map[string]time.Duration // by the name in the result
+}
+
+func newStopwatch(now func() time.Time) *stopwatch {
+	start := now()
+	return &stopwatch{now: now, started: start, announced: start, elapsed: map[string]time.Duration{}}
+}
+
+func (w *stopwatch) Write(output []byte) (int, error) {
+	w.pending = append(w.pending, output...)
+	for {
+		line, rest, complete := bytes.Cut(w.pending, []byte("\n"))
+		if !complete {
+			return len(output), nil
+		}
+		w.pending = rest
+		if result := resultStart.FindSubmatch(line); result != nil {
+			w.elapsed[string(result[1])] = w.now().Sub(w.announced)
+		} else if announcement.Match(line) {
+			w.announced = w.now()
+		}
+	}
+}
+
+// capture runs a command, and returns its output. If cmd.Stdout is set, it also gets that output. If ctx ends first, the
+// error is that of ctx.
 func capture(ctx context.Context, cmd *exec.Cmd) (stdout, stderr []byte, err error) {
 	var out, errOut bytes.Buffer
-	cmd.Stdout = &out
+	cmd.Stdout = io.MultiWriter(&out, cmp.Or(cmd.Stdout, io.Discard))
 	cmd.Stderr = &errOut
 	// A child of the process can keep the pipes open, and Ctrl-C must stop keyspread within a second.
 	cmd.WaitDelay = 500 * time.Millisecond

@@ -182,8 +182,7 @@ func (r row) check() document.Check {
 // addChanges adds a table of the figures that have changed by more than noise, the worst first. An exact metric has no noise.
 func addChanges(d *document.Document, rows []row) {
 	rows = slices.DeleteFunc(slices.Clone(rows), func(r row) bool {
-		isExact := !slices.Contains([]string{timeMetric, allocsMetric, bytesMetric}, r.metric)
-		return r.outcome == passed && (!isExact || r.base == r.head)
+		return r.outcome == passed && (!r.isExact() || r.base == r.head)
 	})
 	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(b.outcome, a.outcome) })
 	table := d.Table("What changed")
@@ -225,6 +224,11 @@ func (s *report) addRules(d *document.Document, rows []row) {
 	} else if s.notTimed() == nil {
 		d.Note("Times were not compared.")
 	}
+	if untimed := s.notTimed(); untimed != nil && s.Base != nil {
+		d.Note("Too slow to be timed: %s. A slowdown of less than %s goes unnoticed there. To time such a benchmark, name "+
+			"its package, and add --bench and --count 10.",
+			words.List(s.namesOfUntimed(), len(untimed)), units.FormatLimit(max(muchSlower-1, s.Threshold)))
+	}
 	if s.unknownNoise {
 		d.Note("So few runs do not show their noise, so a benchmark fails only if its allocations rise by %s, or its "+
 			"allocated bytes by %s.", units.FormatLimit(unknownAllocsNoise), units.FormatLimit(unknownBytesNoise))
@@ -243,6 +247,24 @@ func (s *report) addRules(d *document.Document, rows []row) {
 	if slices.ContainsFunc(s.Benchmarks, func(b Change) bool { return b.Time != nil && b.Time.Paired }) {
 		d.Note("The times are medians. Base and head ran in turns, and the ratio comes from those pairs of runs.")
 	}
+}
+
+// namesOfUntimed names the benchmarks that were not timed. It names only the function if none of its benchmarks was timed.
+func (s *report) namesOfUntimed() (names []string) {
+	function := func(b Change) benchmark { return benchmark{b.Package, functionOf(b.Name)} }
+	for _, family := range layout.GroupBy(s.Benchmarks, function) {
+		var untimed []string
+		for _, b := range family {
+			if b.NotTimed {
+				untimed = append(untimed, b.Name)
+			}
+		}
+		if len(untimed) > 1 && !slices.ContainsFunc(family, func(b Change) bool { return b.Time != nil }) {
+			untimed = []string{fmt.Sprintf("all benchmarks of %s", functionOf(family[0].Name))}
+		}
+		names = append(names, untimed...)
+	}
+	return names
 }
 
 func (s *report) chart(title string, names []string) *document.Chart {

@@ -1,0 +1,325 @@
+package comparecmd
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/stat/distuv"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
+)
+
+const (
+	// maxRuns is for a benchmark whose result stays unclear, and takes about 5 s. With fewer runs, a busy CI machine often
+	// leaves a slowdown of 25% inconclusive.
+	maxRuns = 30
+	// A benchmark is slow if one run takes longer than slowRun in the base. Timing it could then take over a minute.
+	slowRun = time.Second
+	// A slow benchmark is timed after all for as long as it seems to take this many times as long. A lower factor would
+	// often repeat slow benchmarks because of noise, and a higher one would miss a doubling on a busy machine.
+	muchSlower = 1.5
+	// At most so many slow benchmarks are repeated at once. One change can affect a hundred, and one failure is enough.
+	maxSlowRepeats = 5
+	// A benchmark that is so many times as fast without its neighbours has probably lost the data that they prepare.
+	// Caches and noise rarely explain more than a factor of two.
+	suspiciousSpeedup = 3
+)
+
+// A schedule runs each benchmark as often as its result needs.
+//
+// Every benchmark runs once on each side, which settles its exact metrics. After that, a benchmark can pass early, but a
+// time can fail only after all of its runs. So looking at the results after each run adds no false alarms.
+type schedule struct {
+	options Options
+	count   int // if not 0, every benchmark gets so many runs, and is timed
+	results [2]*resultSet
+	// run runs the benchmarks of a package that match a pattern, on one side. The result is empty if the side lacks the
+	// package.
+	run func(ctx context.Context, side int, path, pattern string) (*resultSet, error)
+
+	jobs []*job
+}
+
+// A job is the benchmarks that a pattern selects in one package. They run in one process.
+type job struct {
+	path, pattern string
+	benchmarks    []*scheduled  // those that both sides have
+	found         bool          // the work tree has a benchmark that matches
+	setup         time.Duration // the part of the base's first run that belongs to no single benchmark
+	// inseparable is true if the benchmarks cannot run without each other, as when "Get" reads what "Put" has written.
+	inseparable bool
+}
+
+// A scheduled benchmark is one that both sides have.
+type scheduled struct {
+	benchmark
+	cost    time.Duration // of the base's first run; the head's would let a large slowdown escape the timing
+	slow    bool
+	runs    int
+	settled bool // it needs no more runs
+	failed  bool // it is known to fail the gate
+}
+
+// start runs all benchmarks of a job once on each side.
+func (s *schedule) start(ctx context.Context, j *job) error {
+	once, err := s.runBoth(ctx, j.path, j.pattern, 0)
+	if err != nil {
+		return err
+	}
+	base, head := once[baseSide], once[headSide]
+	j.found = head.benchmarks != nil
+	j.setup = base.elapsed
+	for _, b := range base.benchmarks {
+		j.setup -= base.samples[b].elapsed
+		// An earlier job has the benchmark if two patterns overlap.
+		if head.samples[b] != nil && s.results[headSide].samples[b] == nil {
+			j.benchmarks = append(j.benchmarks, &scheduled{benchmark: b, cost: base.samples[b].elapsed, runs: 1})
+		}
+	}
+	for side, results := range s.results {
+		results.addUnknown(once[side])
+	}
+	s.jobs = append(s.jobs, j)
+	if s.count == 0 {
+		s.findSlow(j)
+	}
+	return s.settle(j.benchmarks)
+}
+
+// findSlow marks the slow benchmarks of a job. Those with exact metrics count together for each function, because a suite
+// of simulations has many short cases, each of which would be simulated again for every run.
+func (s *schedule) findSlow(j *job) {
+	base := s.results[baseSide]
+	simulations := map[string]time.Duration{}
+	for _, b := range j.benchmarks {
+		if base.hasExactMetrics(b.benchmark) {
+			simulations[functionOf(b.name)] += b.cost
+		}
+	}
+	for _, b := range j.benchmarks {
+		b.slow = b.cost > slowRun || base.hasExactMetrics(b.benchmark) && simulations[functionOf(b.name)] > slowRun
+	}
+}
+
+func functionOf(name string) string {
+	function, _, _ := strings.Cut(name, "/")
+	return function
+}
+
+// finish repeats the benchmarks until all are settled, and calls progress with the share of the work that is done.
+// A round takes every job in turn, so that a disturbance of the machine spoils one run of many benchmarks, and not many
+// runs of one.
+func (s *schedule) finish(ctx context.Context, progress func(share float64)) error {
+	var done time.Duration
+	for round, busy := 1, true; busy; round++ {
+		busy = false
+		for _, j := range s.jobs {
+			due := s.due(j)
+			if due == nil {
+				continue
+			}
+			busy = true
+			if err := s.repeat(ctx, j, due, round); err != nil {
+				return err
+			}
+			done += j.costOf(due)
+			progress(float64(done) / float64(1+done+s.remaining()))
+		}
+	}
+	for _, j := range s.jobs {
+		for _, b := range j.benchmarks {
+			s.results[headSide].samples[b.benchmark].untimed = b.slow && !s.seemsMuchSlower(b)
+		}
+	}
+	return nil
+}
+
+// due returns the benchmarks of a job that run in the next round.
+func (s *schedule) due(j *job) (due []*scheduled) {
+	slowRepeats := maxSlowRepeats
+	if s.hasFailed() {
+		slowRepeats = 0
+	}
+	for _, b := range j.benchmarks {
+		if b.settled || b.slow && slowRepeats == 0 {
+			continue
+		}
+		if b.slow {
+			slowRepeats--
+		}
+		due = append(due, b)
+	}
+	return due
+}
+
+// hasFailed reports whether the gate fails, whatever further runs would show.
+func (s *schedule) hasFailed() bool {
+	for _, j := range s.jobs {
+		for _, b := range j.benchmarks {
+			if b.failed {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// repeat adds a pair of runs to some benchmarks of a job.
+func (s *schedule) repeat(ctx context.Context, j *job, due []*scheduled, round int) error {
+	pattern := j.pattern
+	separate := len(due) < len(j.benchmarks) && !j.inseparable
+	if separate {
+		pattern = patternFor(due)
+	}
+	once, err := s.runBoth(ctx, j.path, pattern, round)
+	if separate && (err != nil || s.missesNeighbours(due, once)) {
+		j.inseparable = true
+		once, err = s.runBoth(ctx, j.path, j.pattern, round)
+	}
+	if err != nil {
+		return err
+	}
+	for _, b := range due {
+		b.runs++
+		// If a benchmark skips itself on one side, the other side's run would shift all later pairs.
+		if once[baseSide].samples[b.benchmark] == nil || once[headSide].samples[b.benchmark] == nil {
+			continue
+		}
+		for side, results := range s.results {
+			results.samples[b.benchmark].add(once[side].samples[b.benchmark])
+		}
+	}
+	return s.settle(due)
+}
+
+// runBoth lets the sides take turns at going first, so that neither always finds the caches warm.
+func (s *schedule) runBoth(ctx context.Context, path, pattern string, round int) (once [2]*resultSet, err error) {
+	for turn := range once {
+		side := (round + turn) % len(once)
+		once[side], err = s.run(ctx, side, path, pattern)
+		if err != nil {
+			break
+		}
+	}
+	return once, err
+}
+
+// missesNeighbours reports whether some benchmark behaved differently when it ran without the rest of its job.
+func (s *schedule) missesNeighbours(due []*scheduled, once [2]*resultSet) bool {
+	for _, b := range due {
+		for side, results := range s.results {
+			now, before := once[side].samples[b.benchmark], results.samples[b.benchmark]
+			if now == nil {
+				return true
+			}
+			if now.seconds != nil && before.seconds != nil && suspiciousSpeedup*now.seconds[0] < slices.Min(before.seconds) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// patternFor returns a pattern for go test -bench that selects some benchmarks.
+func patternFor(benchmarks []*scheduled) string {
+	var alternatives []string
+	for _, b := range benchmarks {
+		// The number at the end is usually the core count, which a pattern does not see. On one core, it is part of the name.
+		suffix := procsSuffix.FindString(b.name)
+		parts := strings.Split("Benchmark"+strings.TrimSuffix(b.name, suffix), "/")
+		for i, part := range parts {
+			parts[i] = "^" + regexp.QuoteMeta(part)
+		}
+		alternatives = append(alternatives, strings.Join(parts, "$/")+"("+suffix+")?$")
+	}
+	return strings.Join(alternatives, "|")
+}
+
+// settle decides for each benchmark whether it has run often enough.
+func (s *schedule) settle(benchmarks []*scheduled) error {
+	base, head := s.results[baseSide], s.results[headSide]
+	judge := &Comparison{Options: s.options, sameSetup: true}
+	for _, b := range benchmarks {
+		change, err := judge.compareBenchmark(b.benchmark, base, head)
+		if err != nil {
+			return err
+		}
+		var memoryRose bool
+		for _, f := range change.figures() {
+			if f.isExact() {
+				b.failed = b.failed || f.outcome == regressed
+			} else if f.metric != timeMetric {
+				memoryRose = memoryRose || f.outcome >= suspected
+			}
+		}
+		hasTime := change.Time != nil || change.NotTimed
+		switch {
+		case s.count > 0:
+			b.settled = b.runs >= s.count
+		case b.slow || !hasTime:
+			looksWorse := memoryRose || hasTime && s.seemsMuchSlower(b)
+			b.settled = !looksWorse || b.runs >= minPairs
+			b.failed = b.failed || looksWorse && b.settled && change.outcome() == regressed
+		default:
+			looksWorse := memoryRose || !s.isClearlyInTime(b, change)
+			b.settled = !looksWorse || b.runs >= maxRuns
+		}
+	}
+	return nil
+}
+
+// ratios returns the head's time divided by the base's, for each pair of runs.
+func (s *schedule) ratios(b *scheduled) []float64 {
+	base, head := s.results[baseSide].samples[b.benchmark].seconds, s.results[headSide].samples[b.benchmark].seconds
+	pairs := min(len(base), len(head))
+	return floats.DivTo(make([]float64, pairs), head[:pairs], base[:pairs])
+}
+
+func (s *schedule) seemsMuchSlower(b *scheduled) bool {
+	return benchfile.Median(s.ratios(b)) > max(muchSlower, 1+s.options.Threshold)
+}
+
+// isClearlyInTime reports whether so few pairs exceed the threshold that more runs would hardly end in a failure.
+// It is a sign test, which needs no assumption about the noise.
+func (s *schedule) isClearlyInTime(b *scheduled, change Change) bool {
+	if change.Time == nil || change.Time.Verdict == Slower || change.Time.Verdict == Inconclusive {
+		return false
+	}
+	ratios := s.ratios(b)
+	exceeding := floats.Count(func(ratio float64) bool { return ratio > 1+s.options.Threshold }, ratios)
+	return distuv.Binomial{N: float64(len(ratios)), P: 0.5}.CDF(float64(exceeding)) < alpha
+}
+
+// fewestTimedRuns is the first number of pairs with which the sign test can reach alpha: 0.5^7 is 0.008.
+const fewestTimedRuns = 7
+
+// remaining estimates how long all jobs still take, if the machine is quiet and nothing has regressed.
+func (s *schedule) remaining() (total time.Duration) {
+	for _, j := range s.jobs {
+		total += s.remainingIn(j)
+	}
+	return total
+}
+
+func (s *schedule) remainingIn(j *job) time.Duration {
+	due := s.due(j)
+	if due == nil {
+		return 0
+	}
+	expected := cmp.Or(s.count, fewestTimedRuns)
+	return time.Duration(max(1, expected-due[0].runs)) * j.costOf(due)
+}
+
+// costOf estimates the time for one run of some benchmarks on both sides.
+func (j *job) costOf(due []*scheduled) time.Duration {
+	oneSide := j.setup
+	for _, b := range due {
+		oneSide += b.cost
+	}
+	return 2 * oneSide
+}
