@@ -172,7 +172,7 @@ bench: build ## benchmark the strategies and the dedup stores in ROUNDS of two m
 			./bench ./bench/consumer/dedup || { echo FAIL; break; }; \
 	done | tee -a out/bench.txt
 	bin/keyspread compare out/bench.txt -o out/bench.html
-	@echo 'Wrote out/bench.html.'; sed -n 's/^missing-[a-z]*: //p' out/bench.txt | sort -u
+	@echo 'Wrote out/bench.html.'; sed -n 's/^# missing-[a-z]*: //p' out/bench.txt | sort -u
 
 bench-ci: build ## fail if this tree is slower than the commit BASE, or allocates more; writes a chart to out/bench
 	bin/keyspread compare --base '$(or $(BASE),main)' --bench "$(GATE_PATTERN)" --figures out/bench \

@@ -82,6 +82,25 @@ func TestThePageOfAFunctionSaysWhatItsTimeIncludes(t *testing.T) {
 	d, err := comparecmd.Page(strings.NewReader(output), "the output")
 	assert.NilError(t, err)
 	assert.Equal(t, len(sectionOf(t, d, "Method", "Mine").Notes), 1)
+	checkBenchstatHeading(t, output)
+}
+
+func TestBenchstatIgnoresTheNotesOfTheResults(t *testing.T) {
+	t.Parallel()
+	checkBenchstatHeading(t, readText(t, resultsDirectory+"notes.txt")+readText(t, resultsDirectory+"bench.txt"))
+}
+
+// checkBenchstatHeading requires that only the lines of go test count as configuration, which benchstat prints above
+// its tables. Package benchfmt is the reader that benchstat uses.
+func checkBenchstatHeading(t *testing.T, output string) {
+	results := readResults(t, output)
+	assert.Assert(t, results != nil)
+	for _, r := range results {
+		for _, c := range r.Config {
+			isFromGoTest := slices.Contains([]string{"goos", "goarch", "pkg", "cpu"}, c.Key)
+			assert.Assert(t, isFromGoTest, "benchstat would head %s with %s: %s", r.Name, c.Key, c.Value)
+		}
+	}
 }
 
 // sectionOf follows titles down into a document.

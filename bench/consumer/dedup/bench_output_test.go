@@ -76,9 +76,9 @@ func TestBenchmarkWithoutServers(t *testing.T) {
 	results := benchResults(t, env, "Dedup/store=(memory|redis|postgres|two-tier-.*-postgres)|Filter/store=postgres", "1x")
 	assert.Equal(t, len(results), 6)
 	for _, result := range results {
-		assert.Equal(t, result.GetConfig("missing-redis"), `Redis is not installed, so it was not measured. `+
-			`Install it with "sudo apt-get install redis-server" (Debian/Ubuntu) or "brew install redis" (macOS).`)
-		assert.Check(t, cmp.Contains(result.GetConfig("missing-postgres"), "apt-get install postgresql"))
+		for _, c := range result.Config {
+			assert.Check(t, cmp.Contains([]string{"goos", "goarch", "pkg", "cpu"}, c.Key), "benchstat would print it above a table")
+		}
 	}
 
 	out, err := runSelf(env, "-test.bench=Dedup/store=memory", "-test.benchtime=1x")
@@ -88,6 +88,9 @@ func TestBenchmarkWithoutServers(t *testing.T) {
 	out, err = runSelf(env, "-test.bench=Dedup/store=two-tier-redis", "-test.benchtime=1x")
 	assert.NilError(t, err, out)
 	assert.Equal(t, strings.Count(out, "missing-"), 2, "the row needs both servers:\n%s", out)
+	assert.Check(t, cmp.Contains(out, `# missing-redis: Redis is not installed, so it was not measured. `+
+		`Install it with "sudo apt-get install redis-server" (Debian/Ubuntu) or "brew install redis" (macOS).`))
+	assert.Check(t, cmp.Regexp("(?m)^# missing-postgres: .*apt-get install postgresql", out))
 }
 
 func TestBenchmarkWithBrokenServer(t *testing.T) {

@@ -62,17 +62,18 @@ var (
 
 func (s *benchServer) installed() bool { return servertest.Installed(s.program) }
 
-// reportMissing prints a configuration line of the benchmark format, because go test shows a skip only with -v.
+// reportMissing prints a line for keyspread compare, because go test shows a skip only with -v. Without the "#",
+// benchstat would read the line as configuration, and start new tables for all later results in the file.
 func (s *benchServer) reportMissing() {
 	s.reported.Do(func() {
-		fmt.Printf("missing-%s: %s is not installed, so it was not measured. "+
+		fmt.Printf("# missing-%s: %s is not installed, so it was not measured. "+
 			"Install it with %q (Debian/Ubuntu) or %q (macOS).\n",
 			strings.ToLower(s.name), s.name, "sudo apt-get install "+s.debian, "brew install "+s.homebrew)
 	})
 }
 
-// runStores runs a sub-benchmark for each store that -bench selects. The missing servers come first, because a
-// configuration line applies only to the results after it, and would otherwise split the table of benchstat.
+// runStores runs a sub-benchmark for each store that -bench selects. The missing servers come first, so that the
+// reader learns of them before waiting for the rest.
 func runStores(b *testing.B, benchmark func(*testing.B, storetest.Subject), stores []benchStore) {
 	var installed []benchStore
 	for _, s := range stores {

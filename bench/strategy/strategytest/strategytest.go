@@ -127,9 +127,9 @@ func check(workloads []Workload, subjects []Subject) error {
 	return nil
 }
 
-// describe prints what keyspread compare and benchstat must know beyond the figures. All of it precedes the first result,
-// because benchstat would start a new table wherever a configuration line changes. It returns the problem that each
-// workload shows, by name.
+// describe prints what keyspread compare and benchstat must know beyond the figures. The lines for keyspread start with
+// "#", because benchstat would otherwise read them as configuration, and print the last one above every table. It returns
+// the problem that each workload shows, by name.
 func describe(b *testing.B, workloads []Workload, subjects []Subject) map[string]Problem {
 	// With these lines, benchstat needs only one run of a simulated metric, and keyspread compare fails if one worsens.
 	for _, m := range append(slices.Clip(reported), metrics.Consumers, metrics.Backtest) {
@@ -144,7 +144,7 @@ func describe(b *testing.B, workloads []Workload, subjects []Subject) map[string
 			b.Fatal(err)
 		}
 		problems[w.Name] = problem
-		fmt.Printf("about-%s: workload=%s problem=%s", function, nameInBenchmark(w.Name), problem)
+		fmt.Printf("# about-%s: workload=%s problem=%s", function, nameInBenchmark(w.Name), problem)
 		if w.Problem == Growth {
 			fmt.Printf(" from=%d to=%d", w.PartitionsToday, w.Topic.Partitions)
 		}
@@ -152,12 +152,12 @@ func describe(b *testing.B, workloads []Workload, subjects []Subject) map[string
 	}
 	for _, s := range subjects {
 		if s.Needs != nil {
-			fmt.Printf("about-%s: strategy=%s list=%t partitioner=%t\n", function, s.name(), s.Needs.List, s.Needs.Partitioner)
+			fmt.Printf("# about-%s: strategy=%s list=%t partitioner=%t\n", function, s.name(), s.Needs.List, s.Needs.Partitioner)
 		}
 	}
 	// Without this note, the page of keyspread compare would make any function look slow, and a good hash look bad.
 	if slices.ContainsFunc(subjects, Subject.isFunc) {
-		fmt.Printf("note-%s: %s\n", function, functionNote)
+		fmt.Printf("# note-%s: %s\n", function, functionNote)
 	}
 	return problems
 }

@@ -242,12 +242,12 @@ func measuredOn(results []benchmarkSummary) string {
 	return "measured on " + words.List(machines, 6)
 }
 
-// remarkLine matches the configuration lines that are meant for the reader. They are read from the text, because
-// package benchfmt keeps only the last line with a key, and none that follows the last result.
-var remarkLine = regexp.MustCompile(`(?m)^(blocker|missing|note|about)(?:-(\S+))?:[ \t]+(.*\S)`)
+// remarkLine matches the lines that are meant for the reader. Most start with "# ", which hides them from package
+// benchfmt and so from benchstat. Without that, such a line is also configuration, as a blocker should be.
+var remarkLine = regexp.MustCompile(`(?m)^(?:# )?(blocker|missing|note|about)(?:-(\S+))?:[ \t]+(.*\S)`)
 
-// addRemarks puts a line such as "missing-redis: …" in the summary, and returns the method. A line such as "note-dedup: …"
-// goes to the method of BenchmarkDedup, or to the top of the method if there is no such benchmark.
+// addRemarks puts a line such as "# missing-redis: …" in the summary, and returns the method. A line such as
+// "# note-dedup: …" goes to the method of BenchmarkDedup, or to the top of the method if there is no such benchmark.
 func addRemarks(d *document.Document, functions []string, content string) (method *document.Document) {
 	method = &document.Document{Title: "Method"}
 	for _, function := range functions {
@@ -274,7 +274,7 @@ func addRemarks(d *document.Document, functions []string, content string) (metho
 	return method
 }
 
-// descriptions holds the properties of parameters. The line "about-strategy: workload=zipf problem=hot-keys" gives
+// descriptions holds the properties of parameters. The line "# about-strategy: workload=zipf problem=hot-keys" gives
 // workload=zipf of BenchmarkStrategy the property "problem".
 type descriptions map[parameter]map[string]string
 
