@@ -203,19 +203,18 @@ func (all stores) batchFinding() string {
 
 // chart shows the records per second of each store, for both numbers of callers.
 func (all stores) chart(function, measured string) *document.Chart {
-	slowest, fastest := all[0], all[len(all)-1]
-	c := &document.Chart{
-		Name: "rates-" + strings.ToLower(function), Wide: true, X: layout.LogAxis("records", units.KindRate),
-		Title: fmt.Sprintf("The stores handle %s: those left of your peak rate are too slow",
-			rangeText(units.KindRate, rough(slowest.best()), rough(fastest.best()))),
-		Subtitle: "Whole records, claimed and completed. The median and the range of the runs, " + measured,
+	c := &document.Chart{Name: "rates-" + strings.ToLower(function), Wide: true, X: layout.LogAxis("records", units.KindRate)}
+	for _, s := range all {
+		c.Dots = append(c.Dots, s.oneCaller.dot("1 consumer thread", s.name))
 	}
 	for _, s := range all {
-		c.Dots = append(c.Dots, s.oneCaller.dot("1 caller", s.name))
+		c.Dots = append(c.Dots, s.manyCallers.dot("16 consumer threads", s.name))
 	}
-	for _, s := range all {
-		c.Dots = append(c.Dots, s.manyCallers.dot("16 callers", s.name))
-	}
+	rate := func(d document.Dot) float64 { return d.Value }
+	rates := rangeText(units.KindNumber, lowest(c.Dots, rate).Value, highest(c.Dots, rate).Value)
+	c.Title = fmt.Sprintf("The stores handle %s records/s: those left of your peak rate are too slow", rates)
+	c.Subtitle = fmt.Sprintf("For each record, a thread claims its ID in the store, and then marks the ID as done. "+
+		"A point is the median of the runs, and a line is their range. The rates were %s.", measured)
 	return c
 }
 

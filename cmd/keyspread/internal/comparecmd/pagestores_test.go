@@ -68,3 +68,14 @@ func TestOnlyWholeRecordsGiveARate(t *testing.T) {
 		assert.Check(t, is.Contains(conclusionsOf(t, output)[0], "An operation takes"))
 	}
 }
+
+// Both stores are faster with 16 threads, so the slowest point is not the best rate of any store.
+func TestTheTitleOfTheStoresSpansItsChart(t *testing.T) {
+	chart := showBenchmarks(t, storeRuns("disk 1 1000  disk 16 250  kv 1 500  kv 16 50")).AllCharts()[0]
+	var rates []float64
+	for _, dot := range chart.Dots {
+		rates = append(rates, dot.Value)
+	}
+	assert.DeepEqual(t, rates, []float64{1000, 2000, 4000, 20_000})
+	assert.Check(t, is.Contains(chart.Title, "handle 1,000 to 20,000 records/s"))
+}
