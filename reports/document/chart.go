@@ -261,6 +261,9 @@ type GridCell struct {
 	Value float64  // in the unit of the column; NaN leaves the cell empty
 	Notes []string // short lines below the value, such as "25% split"
 	Tone  Tone     // the colour, unless the column has utilisations; grey if empty
+	// OrderingLoss is the share of the records without an order guarantee, from 0 to 1. That share of a [Fine] cell's
+	// width is grey, so that a strategy does not look best because it gives up all order.
+	OrderingLoss float64
 }
 
 // A HeatMap is a sparse matrix of the keys that go from one partition (row) to another (column).

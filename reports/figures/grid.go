@@ -28,6 +28,9 @@ var tints = map[document.Tone]color.NRGBA{
 	"": pale, document.Fine: rgb(0xd3ece5), document.AtRisk: rgb(0xf8d583), document.Overloaded: red,
 }
 
+// unorderedTint is darker than a cell without a tone, and light enough for text.
+var unorderedTint = mix(silver, white, 0.2)
+
 // A gridPart is the columns of a grid that stand side by side, with the rows that have a value in any of them.
 type gridPart struct {
 	document.Grid
@@ -41,8 +44,7 @@ func (c *canvas) grid(chart *document.Chart) error {
 	if err := checkGrid(g); err != nil {
 		return err
 	}
-	c.legend(swatch("within the target", tints[document.Fine]), swatch("above the target", tints[document.AtRisk]),
-		swatch("overloaded", tints[document.Overloaded]))
+	c.legend(gridLegend(g)...)
 
 	var names vg.Length
 	for _, row := range g.Rows {
@@ -57,6 +59,15 @@ func (c *canvas) grid(chart *document.Chart) error {
 		from = to
 	}
 	return nil
+}
+
+func gridLegend(g document.Grid) []legendEntry {
+	entries := []legendEntry{swatch("within the target", tints[document.Fine])}
+	losesOrder := func(cell document.GridCell) bool { return cell.OrderingLoss > 0 }
+	if slices.ContainsFunc(g.Rows, func(row document.GridRow) bool { return slices.ContainsFunc(row.Cells, losesOrder) }) {
+		entries = append(entries, swatch("the grey share of such a cell is its ordering loss", unorderedTint))
+	}
+	return append(entries, swatch("above the target", tints[document.AtRisk]), swatch("overloaded", tints[document.Overloaded]))
 }
 
 // cellWidth returns the width that the labels and the notes need.
@@ -187,6 +198,11 @@ func (c *canvas) gridCell(p gridPart, row document.GridRow, i int, area vg.Recta
 		pen = white
 	}
 	c.fill(area, fill)
+	if tone == document.Fine && cell.OrderingLoss > 0 {
+		unordered := area
+		unordered.Min.X = area.Max.X - vg.Length(min(cell.OrderingLoss, 1))*area.Size().X
+		c.fill(unordered, unorderedTint)
+	}
 
 	y := (area.Min.Y+area.Max.Y)/2 + noteLine*vg.Length(len(cell.Notes))/2
 	c.centre(headingStyle.in(pen), area.Min.X, area.Max.X, y, value)

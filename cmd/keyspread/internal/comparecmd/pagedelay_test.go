@@ -41,7 +41,7 @@ func TestTheDelayStandsBesideTheBalance(t *testing.T) {
 	grid := showBenchmarks(t, floodSuite+calmSuite).AllCharts()[0].Grid
 	assert.Assert(t, is.Len(grid.Columns, 3))
 	assert.Equal(t, grid.Columns[1].Label, "keys delayed")
-	assert.DeepEqual(t, grid.Rows[1].Cells[1], document.GridCell{Value: 1, Tone: document.Overloaded})
+	assert.DeepEqual(t, grid.Rows[1].Cells[1], document.GridCell{Value: 1, Tone: document.Overloaded, OrderingLoss: 1})
 	assert.DeepEqual(t, grid.Rows[3].Cells[:2], []document.GridCell{{Value: 20, Notes: []string{"others 60%"}}, {Tone: document.Fine}})
 }
 

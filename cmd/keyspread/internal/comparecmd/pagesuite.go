@@ -202,6 +202,9 @@ func (c contest) columns() (columns []gridColumn) {
 // cell is empty for a result that is missing, because that has no values. The costs stand below the utilisation.
 func (c gridColumn) cell(b benchmarkSummary, costs []string) document.GridCell {
 	cell := document.GridCell{Value: b.median(c.unit)}
+	if loss := b.median("split-share"); loss > 0 && !b.isBound() { // The bound's load is that with every key in order.
+		cell.OrderingLoss = loss
+	}
 	switch {
 	case c.unit == "utilisation":
 		cell.Notes = costs
