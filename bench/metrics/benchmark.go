@@ -10,10 +10,14 @@ var benchmarkUnits = map[string]string{
 	"keysMovedShare": "keys-moved-share", "delayedTenants": "delayed-tenants", "consumers": "consumers",
 	"splitShare": "split-share", "recordsMovedShare": "records-moved-share", "overtakenRecords": "overtaken-records",
 	"backtest": "backtest-utilisation", "delayedKeyShare": "delayed-key-share", "otherUtilisation": "other-utilisation",
+	"threads": "threads",
 }
 
 // Consumers is no field of [Summary]. Benchmarks report it, because a strategy that adds consumers would otherwise look free.
 var Consumers = Metric{"consumers", "consumers", units.KindCount, LowerIsBetter, "Consumers, with those that the strategy adds."}
+
+// Threads is no field of [Summary] either. Benchmarks report it, for the same reason, if a consumer has several threads.
+var Threads = Metric{"threads", "threads", units.KindCount, LowerIsBetter, "Threads in each consumer, if it has more than one."}
 
 // Backtest is no field of [Summary] either. Benchmarks report it where the hot keys change, because a strategy is given
 // the hot keys in advance for all other figures.

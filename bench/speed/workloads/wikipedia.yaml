@@ -9,6 +9,7 @@ topic: {partitions: [12]}
 consumers: {service: {rate: 150/s}}
 strategies:
   - key-hash
+  - threads
   - pinned
   - isolated
   - isolated: {topic: hot}

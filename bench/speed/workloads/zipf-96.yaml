@@ -11,6 +11,7 @@ topic: {partitions: [96]}
 consumers: {service: {rate: 125/s}}
 strategies:
   - key-hash
+  - threads
   - pinned
   - isolated
   - isolated: {topic: hot}

@@ -11,6 +11,7 @@ topic: {partitions: [12]}
 consumers: {service: {rate: 1000/s}}
 strategies:
   - key-hash
+  - threads
   - pinned
   - isolated
   - isolated: {topic: hot}

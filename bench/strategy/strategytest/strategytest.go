@@ -61,6 +61,7 @@ func Benchmark(b *testing.B, subjects ...Subject) { BenchmarkOn(b, Workloads(), 
 //	records-moved-share  the share of the records that those keys have
 //	delayed-tenants      the tenants with a delayed key, without the noisy one, if the workload has tenants
 //	consumers            the size of the group, with the consumers that the strategy adds
+//	threads              the threads in each consumer, if there are several
 //
 // A list is made from the very traffic that it then routes. If a trace has [finding.HotKeysChange], that is hindsight, and
 // the output calls the problem [MovingKeys]. If the trace is replayed, a subject with [Needs].List then also reports
@@ -132,7 +133,7 @@ func check(workloads []Workload, subjects []Subject) error {
 // the problem that each workload shows, by name.
 func describe(b *testing.B, workloads []Workload, subjects []Subject) map[string]Problem {
 	// With these lines, benchstat needs only one run of a simulated metric, and keyspread compare fails if one worsens.
-	for _, m := range append(slices.Clip(reported), metrics.Consumers, metrics.Backtest) {
+	for _, m := range append(slices.Clip(reported), metrics.Consumers, metrics.Threads, metrics.Backtest) {
 		fmt.Printf("Unit %s assume=exact better=%s\n", m.BenchmarkUnit(), m.Better)
 	}
 	function, _, _ := strings.Cut(strings.TrimPrefix(b.Name(), "Benchmark"), "/")
@@ -188,6 +189,9 @@ func (s Subject) run(b *testing.B, w Workload, shown Problem, stream *recording)
 			}
 		}
 		b.ReportMetric(float64(result.Consumers+result.ExtraConsumers), metrics.Consumers.BenchmarkUnit())
+		if result.Threads > 1 {
+			b.ReportMetric(float64(result.Threads), metrics.Threads.BenchmarkUnit())
+		}
 		if result.SplitsAnyKey {
 			b.ReportMetric(1, metrics.SplitsAnyKeyUnit)
 		}

@@ -24,9 +24,8 @@ type Needs struct {
 	Partitioner bool // a partitioner of its own, in place of the stock one, in every producer
 }
 
-// Builtin returns key hashing, the jump hash, the usual ways to place hot keys, and the protections against a noisy
-// tenant. Each has its default sizes. Threads and share groups are left out, because they change the consumers and not
-// the placement.
+// Builtin returns key hashing, the jump hash, threads in the consumers, the usual ways to place hot keys, and the
+// protections against a noisy tenant. Each has its default sizes. Share groups are left out.
 func Builtin() []Subject {
 	// A strategy with a list runs only where there is something to list. The others cannot know that no key is hot.
 	listed := []Problem{HotKeys, Flood, Growth}
@@ -35,6 +34,8 @@ func Builtin() []Subject {
 	return []Subject{
 		{Strategy: &strategy.KeyHash{}, Needs: &Needs{}},
 		{Strategy: strategy.Partitioner{Client: partition.Jump()}, For: []Problem{Growth}, Needs: &Needs{Partitioner: true}},
+		// Threads keep the placement of key hashing. The workloads with hot keys show both where they help and where they cannot.
+		{Strategy: &strategy.Threads{}, For: []Problem{HotKeys}, Needs: &Needs{}},
 		{Strategy: &strategy.Pinned{}, For: listed, Needs: &Needs{List: true, Partitioner: true}},
 		{Strategy: &strategy.Isolated{}, For: listed, Needs: &Needs{List: true, Partitioner: true}},
 		form("isolated-topic", listed, Needs{List: true}),

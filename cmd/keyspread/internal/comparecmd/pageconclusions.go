@@ -121,6 +121,9 @@ func priceOf(record []entry) string {
 	if added := highest(record, func(e entry) float64 { return float64(e.added) }).added; added > 0 {
 		costs = append(costs, "up to "+units.Plural(added, "more consumer"))
 	}
+	if threads := highest(record, func(e entry) float64 { return float64(e.threads()) }).threads(); threads > 1 {
+		costs = append(costs, units.Plural(threads, "thread")+" in each consumer")
+	}
 	if slices.ContainsFunc(record, entry.splitsAnyKey) {
 		costs = append(costs, "any key can lose its order")
 	}

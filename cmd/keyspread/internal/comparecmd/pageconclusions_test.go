@@ -126,3 +126,13 @@ func TestOtherBenchmarksOpenWithTheirRange(t *testing.T) {
 		assert.Check(t, is.DeepEqual(showBenchmarks(t, output).Summary, []string{want}))
 	}
 }
+
+func TestThreadsAreStatedAsACost(t *testing.T) {
+	pool := ownSuite + simulatedLine("orders", "pool", 0.4, 0, "8 threads 0 records-moved-share")
+	assert.Check(t, is.Contains(conclusionsOf(t, pool)[1], "pool (0% ordering loss; 8 threads in each consumer)"))
+	rows := showBenchmarks(t, pool).AllCharts()[0].Grid.Rows
+	i := slices.IndexFunc(rows, func(r document.GridRow) bool { return r.Name == "pool" })
+	assert.DeepEqual(t, rows[i].Cells[0].Notes, []string{"8 threads"})
+	bars := showBenchmarks(t, withoutRuns(pool, "clicks", "more", "loud")).AllCharts()[0].Table.Rows
+	assert.Equal(t, bars[len(bars)-1].Remark, "8 threads")
+}

@@ -59,6 +59,14 @@ func (b benchmarkSummary) isSimulated() bool {
 	return b.isBound() || !math.IsNaN(b.median("reordered-share"))
 }
 
+// threads returns the threads in each consumer. A benchmark reports them only if there are several.
+func (b benchmarkSummary) threads() int {
+	if threads := b.median(metrics.Threads.BenchmarkUnit()); threads > 1 {
+		return int(threads)
+	}
+	return 1
+}
+
 func (b benchmarkSummary) splitMark() string {
 	return layout.SplitCell(new(0.0), b.median(metrics.SplitsAnyKeyUnit) > 0).Mark
 }
@@ -288,6 +296,9 @@ func (f family) comparisonChart(rows []familyRow) *document.Chart {
 		if consumers := r.median("consumers"); consumers > fewest {
 			row.Remark = label(", ", row.Remark, units.Plural(int(consumers), "consumer"))
 		}
+		if r.threads() > 1 {
+			row.Remark = label(", ", row.Remark, units.Plural(r.threads(), "thread"))
+		}
 		if f.hasHindsight(r.benchmarkSummary) {
 			row.Remark = label(", ", row.Remark, hindsightMark)
 		}
@@ -304,7 +315,7 @@ func (b benchmarkSummary) identifyMetrics() {
 	if !b.isSimulated() {
 		return
 	}
-	known := append(slices.Clone(metrics.Table), metrics.Consumers, metrics.Backtest)
+	known := append(slices.Clone(metrics.Table), metrics.Consumers, metrics.Threads, metrics.Backtest)
 	position := func(v benchmarkValue) int {
 		return slices.IndexFunc(known, func(m metrics.Metric) bool { return m.BenchmarkUnit() == v.Unit })
 	}

@@ -158,7 +158,7 @@ func (s suite) chart() *document.Chart {
 			"It uses the client's stock partitioner, or its own.")
 	}
 	if slices.ContainsFunc(s.rows, familyRow.isBound) {
-		legend = append(legend, "The bound is the lowest possible load with every key in order, "+
+		legend = append(legend, "The bound is the lowest possible load with one thread and every key in order, "+
 			"or the least ordering loss that meets the target.")
 	}
 	if c.Grid != nil && slices.ContainsFunc(s.workloads, contest.hasBacktest) {
@@ -258,6 +258,9 @@ func (e entry) costs() (notes []string) {
 	}
 	if e.added > 0 {
 		notes = append(notes, "+"+units.Plural(e.added, "consumer"))
+	}
+	if e.threads() > 1 {
+		notes = append(notes, units.Plural(e.threads(), "thread"))
 	}
 	if e.hindsight {
 		notes = append(notes, hindsightMark)
