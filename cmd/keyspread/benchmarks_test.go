@@ -54,7 +54,7 @@ func TestResultsPage(t *testing.T) {
 			sectionOf(t, simulated, "All figures", "Strategy").Tables, sectionOf(t, measured, "All figures", "Strategy").Charts),
 		"dedup":  pageSection(t, sectionOf(t, measured, "Dedup"), sectionOf(t, measured, "All figures", "Dedup").Tables, nil),
 		"filter": pageSection(t, filters, filters.Tables, nil),
-		"method": markdown(t, &document.Document{Sections: sectionOf(t, measured, "Method").Sections}),
+		"method": markdown(t, &document.Document{Tables: strategies.Tables, Sections: sectionOf(t, measured, "Method").Sections}),
 	}
 	blocks["peers"], blocks["memory"] = peerTables(t)
 	page := generatedBlock.ReplaceAllStringFunc(readText(t, resultsDirectory+"README.md"), func(block string) string {

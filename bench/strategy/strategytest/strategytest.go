@@ -149,6 +149,9 @@ func describe(b *testing.B, workloads []Workload, subjects []Subject) map[string
 		if w.Problem == Growth {
 			fmt.Printf(" from=%d to=%d", w.PartitionsToday, w.Topic.Partitions)
 		}
+		if w.Description != "" {
+			fmt.Printf(" -- %s", strings.Join(strings.Fields(w.Description), " ")) // A line break would end the remark.
+		}
 		fmt.Println()
 	}
 	for _, s := range subjects {

@@ -19,8 +19,9 @@ import (
 
 // A Workload is an experiment on which subjects compete. The subjects are its strategies, so it must have none itself.
 type Workload struct {
-	Name    string  // follows "workload=" in the name of a benchmark; required
-	Problem Problem // selects the subjects that run; the default is HotKeys
+	Name        string  // follows "workload=" in the name of a benchmark; required
+	Problem     Problem // selects the subjects that run; the default is HotKeys
+	Description string  // a sentence or two, which keyspread compare shows beside the name; may be empty
 	bench.Experiment
 }
 
@@ -54,19 +55,9 @@ const (
 
 // Workloads returns the standard workloads. Each call returns new values, which the caller may change.
 //
-// In every workload, 4 Java producers write for a minute, and each partition has one consumer. Unless the list says
-// otherwise, there are 12 partitions, and with a perfect balance the consumers would run at about 50%.
-//
-//	even       100,000 users send equally often
-//	zipf       their activity follows Zipf's law, and the largest sends 7.8% of the records
-//	zipf-96    the same records go to 96 partitions, whose consumers are 8 times slower
-//	hot-user   one user sends 25% of the records
-//	moving     every 10 s, a new key becomes that hot, and fades again
-//	tenants    records are keyed by tenant, and the largest of 200 tenants sends 17%
-//	wikipedia  a real day of Wikipedia edits, keyed by editor, with the wikis as tenants; its hot keys change
-//	flood      one bot needs 20 consumers, beside 2,000 users who take the group to 50%
-//	growth     the topic of zipf grows from 12 to 18 partitions, with a consumer for each
-//	noisy      records are keyed by user, and one of 100 tenants takes the group from 50% to 125%
+// They are named even, zipf, zipf-96, hot-user, moving, tenants, wikipedia, flood, growth and noisy. In each, 4 Java
+// producers write for a minute, and each partition has one consumer. Unless its Description says otherwise, there are 12
+// partitions, a consumer processes 1,000 records/s, and with a perfect balance the consumers would run at about 50%.
 //
 // Only the hot user, the bot and the editors are real keys. The figures of invented keys are medians over key names.
 func Workloads() []Workload {
@@ -102,7 +93,7 @@ func Workloads() []Workload {
 	wikipedia := standard("wikipedia", HotKeys, edits)
 	wikipedia.Group.Service.Rate = 150 // The replay peaks at 900 records/s, which is half of the capacity here too.
 
-	return []Workload{
+	all := []Workload{
 		synthetic("even", Even, traffic.Traffic{Rate: rate}),
 		synthetic("zipf", HotKeys, zipfUsers),
 		wide,
@@ -119,6 +110,24 @@ func Workloads() []Workload {
 		growth,
 		noisy,
 	}
+	for i, w := range all {
+		all[i].Description = descriptions[w.Name]
+	}
+	return all
+}
+
+var descriptions = map[string]string{
+	"even":     "100,000 users send equally often.",
+	"zipf":     "The largest of 100,000 users sends 7.8% of the records, by Zipf's law.",
+	"zipf-96":  "The records of zipf go to 96 partitions, whose consumers process 125 records/s each.",
+	"hot-user": "One user sends 25% of the records, which is 1.5 times what a consumer can process.",
+	"moving":   "Every 10 s, a new key becomes as hot as that of hot-user, and fades again.",
+	"tenants":  "The key is one of 200 tenants, of which the largest sends 17% of the records.",
+	"wikipedia": "A real day of Wikipedia edits is replayed in a minute, keyed by editor. " +
+		"The hot keys change, and a consumer processes 150 records/s.",
+	"flood":  "One bot sends enough for 20 consumers of 25 records/s, beside 2,000 users who take the 12 consumers to 50%.",
+	"growth": "The topic of zipf grows from 12 to 18 partitions, with a consumer for each.",
+	"noisy":  "The key is the user. One of 100 tenants takes the consumers, of 400 records/s each, from 50% to 125%.",
 }
 
 // flood returns a workload that no routing brings within the limit, so that only the delayed keys tell the strategies apart.
@@ -141,7 +150,7 @@ func flood() Workload {
 // standard returns a workload with the usual producers, topic and consumers.
 func standard(name string, problem Problem, t *traffic.Traffic) Workload {
 	t.Producers = producers
-	return Workload{name, problem, bench.Experiment{
+	return Workload{Name: name, Problem: problem, Experiment: bench.Experiment{
 		Traffic: t,
 		Topic:   partition.Topic{Partitions: partitions},
 		Group:   bench.Group{Service: sim.Service{Rate: consumerRate}},

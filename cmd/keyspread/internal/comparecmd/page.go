@@ -275,17 +275,18 @@ func addRemarks(d *document.Document, functions []string, content string) (metho
 }
 
 // descriptions holds the properties of parameters. The line "# about-strategy: workload=zipf problem=hot-keys" gives
-// workload=zipf of BenchmarkStrategy the property "problem".
+// workload=zipf of BenchmarkStrategy the property "problem". Any text after " -- " is the property "description".
 type descriptions map[parameter]map[string]string
 
 func describedIn(content, function string) descriptions {
 	all := descriptions{}
 	for _, match := range remarkLine.FindAllStringSubmatch(content, -1) {
-		parts := parametersOf("/" + strings.Join(strings.Fields(match[3]), "/"))
+		properties, description, _ := strings.Cut(match[3], " -- ")
+		parts := parametersOf("/" + strings.Join(strings.Fields(properties), "/"))
 		if match[1] != "about" || !strings.EqualFold(match[2], function) {
 			continue
 		}
-		all[parts[0]] = map[string]string{}
+		all[parts[0]] = map[string]string{"description": description}
 		for _, property := range parts[1:] {
 			all[parts[0]][property.name] = property.value
 		}

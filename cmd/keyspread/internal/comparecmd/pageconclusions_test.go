@@ -136,3 +136,9 @@ func TestThreadsAreStatedAsACost(t *testing.T) {
 	bars := showBenchmarks(t, withoutRuns(pool, "clicks", "more", "loud")).AllCharts()[0].Table.Rows
 	assert.Equal(t, bars[len(bars)-1].Remark, "8 threads")
 }
+
+func TestThePageDescribesTheWorkloads(t *testing.T) {
+	described := strings.Replace(ownSuite, "problem="+hotKeysProblem, "problem="+hotKeysProblem+" -- One shop sends 5/s: a=b.", 1)
+	assert.Equal(t, fmt.Sprint(showBenchmarks(t, described).Sections[0].Tables[0].Rows), "[[orders One shop sends 5/s: a=b.]]")
+	assert.DeepEqual(t, conclusionsOf(t, described), conclusionsOf(t, ownSuite))
+}

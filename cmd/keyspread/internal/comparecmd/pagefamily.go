@@ -154,6 +154,7 @@ func (f family) overview(measured string) *document.Document {
 	var conclusions []string
 	if s, ok := newSuite(f); ok {
 		conclusions = s.conclusions()
+		d.Tables = append(d.Tables, s.workloadTable())
 		d.AddChart(s.chart())
 	} else if all := newStores(f); all != nil {
 		conclusions = all.conclusions()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -21,11 +22,12 @@ type suite struct {
 
 // A contest is the results for one workload.
 type contest struct {
-	name     string
-	from, to string // the partition counts of a topic that grows; empty if the file does not say
-	problem  string // as strategytest.Problem has it; empty if the file does not say
-	entries  []entry
-	bound    benchmarkSummary // without values if the file has none
+	name        string
+	from, to    string // the partition counts of a topic that grows; empty if the file does not say
+	problem     string // as strategytest.Problem has it; empty if the file does not say
+	description string // of the traffic; empty if the file does not say
+	entries     []entry
+	bound       benchmarkSummary // without values if the file has none
 }
 
 // An entry is the result of one strategy on one workload.
@@ -72,6 +74,7 @@ func (s suite) newContest(entries []entry) contest {
 	c := contest{name: entries[0].workload}
 	about := s.about[parameter{"workload", entries[0].parameter("workload")}]
 	c.problem, c.from, c.to = about["problem"], about["from"], about["to"]
+	c.description = about["description"]
 	fewest := math.Inf(1)
 	for _, e := range entries {
 		if consumers := e.median("consumers"); consumers < fewest {
@@ -113,6 +116,15 @@ func (s suite) strategies() (names []string) {
 		}
 	}
 	return names
+}
+
+// workloadTable says what the names in the conclusions stand for. It has no rows if the file does not say.
+func (s suite) workloadTable() *document.Table {
+	table := new(document.Table)
+	for _, c := range where(s.workloads, func(c contest) bool { return c.description != "" }) {
+		table.Add(cell.Text("workload", c.name), cell.Text("traffic", c.description))
+	}
+	return table
 }
 
 // needs returns what a team must have to deploy a strategy, or "" if the file does not say.
