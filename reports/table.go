@@ -38,6 +38,15 @@ var (
 	}
 )
 
+// ColumnMeaning returns what the key below a table of strategies says about a column, such as "ordering loss". Case does
+// not matter. It returns "" for any other heading.
+func ColumnMeaning(heading string) string {
+	if i := slices.IndexFunc(columns, func(c column) bool { return strings.EqualFold(c.name(), heading) }); i >= 0 {
+		return columns[i].meaning
+	}
+	return ""
+}
+
 func (c column) name() string { return strings.TrimSpace(c.upper + " " + c.lower) }
 
 // of puts a cell into the column.

@@ -123,7 +123,7 @@ func pageSection(t *testing.T, section *document.Document, tables []*document.Ta
 		checkGolden(t, resultsDirectory+chart.Link, string(image))
 	}
 	return markdown(t, &document.Document{
-		Summary: section.Summary, Charts: section.Charts,
+		Summary: section.Summary, Charts: section.Charts, Verbose: true,
 		Sections: []*document.Document{
 			{Notes: section.Notes},
 			{Title: "All figures", Collapsed: true, Tables: tables, Charts: further},

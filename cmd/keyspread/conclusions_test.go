@@ -111,7 +111,7 @@ func checkDedupConclusions(t *testing.T, output string) {
 	assert.NilError(t, err)
 	section := sectionOf(t, d, "Dedup")
 	checkStated(t, append(section.Summary, section.Notes...),
-		"whole records reach", "They bring no clear gain in bbolt or memory",
+		"With up to 16 consumer threads, deduplication reaches", "They bring no clear gain in bbolt or memory",
 		"With memory in front, bbolt", "With memory in front, postgres", "With redis in front, postgres handles 0.",
 		"Without the sync to disk, redis", "as fast in bbolt, postgres, redis",
 	)

@@ -191,7 +191,11 @@ func benchmarks(s *benchmarkResults, content string) *document.Document {
 		}
 	}
 	d := &document.Document{Title: "Benchmarks", Result: s, Rows: csv.Each}
-	d.Basis = "Times are " + measuredOn(s.Results) + ". Values are medians, with the range of the runs in brackets."
+	d.Basis = fmt.Sprintf("Times are %s. Values are medians, with the range of the runs in brackets.", measuredOn(s.Results))
+	if !slices.ContainsFunc(s.Results, func(b benchmarkSummary) bool { return b.Runs > 1 }) {
+		d.Basis = fmt.Sprintf("Times are %s. Each comes from one run; add -count 5 to go test to see how much they vary.",
+			measuredOn(s.Results))
+	}
 	if slices.ContainsFunc(s.Results, benchmarkSummary.isSimulated) {
 		d.Basis = "Balance, delays, ordering loss and churn are simulated. " + d.Basis
 	}

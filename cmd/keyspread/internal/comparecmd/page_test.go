@@ -182,3 +182,24 @@ func TestBenchmarkErrors(t *testing.T) {
 		assert.ErrorContains(t, err, want)
 	}
 }
+
+// The widest table is that of a trace with tenants, whose hot keys change.
+func TestAWorkloadIsOneTableOnATerminal(t *testing.T) {
+	const figures = "1.5 imbalance 0.1 delayed-key-share 46 delayed-tenants 2 other-utilisation 5 p99-sec " +
+		"0.1 keys-moved-share 0.2 records-moved-share 12 consumers"
+	output := "# about-mine: workload=trace problem=moving-keys\n# about-mine: strategy=isolated-topic list=true\n" +
+		simulatedLine("trace", "threads", 20.5, 0, figures+" 16 threads") +
+		simulatedLine("trace", "isolated-topic", 0.5, 0.3, figures+" 1.2 backtest-utilisation 1 splits-any-key")
+	d := showBenchmarks(t, output)
+	assert.Equal(t, strings.Count(encode(t, document.Text, d), "\nisolated-topic†"), 2, "one table is simulated, and one is measured")
+	var explained []string
+	for _, term := range d.Sections[1].Sections[0].Legend {
+		explained = append(explained, term.Name)
+	}
+	assert.DeepEqual(t, explained, []string{
+		"imbalance", "busiest consumer", "tenants delayed", "ordering loss", "churn", "consumers", "threads", "on new traffic",
+		"strategy", "sec/op", "*", "†",
+	})
+	d.Verbose = true
+	assert.Check(t, is.Contains(encode(t, document.Markdown, d), "| p99 latency |"))
+}

@@ -186,13 +186,16 @@ func (f family) figures(overview *document.Document, measured string) *document.
 		// Both kinds of metrics would not fit one table, and a reader should not mistake one for the other.
 		simulatedTable := d.Table(label(", ", group[0].group, "simulated"))
 		measuredTable := d.Table(group[0].group)
-		showsDelay := delayUnit(group) != ""
+		if group[0].isSimulated() {
+			measuredTable.Title = label(", ", group[0].group, "measured")
+		}
+		delay := delayUnit(group)
 		for _, r := range group {
 			name := cell.Text(heading, r.label)
 			if f.hasHindsight(r.benchmarkSummary) {
-				name = cell.Text(heading, r.label+" ("+hindsightMark+")")
+				name.Mark = hindsightSign
 			}
-			simulatedCells, measuredCells := r.cells(showsDelay)
+			simulatedCells, measuredCells := r.cells(delay)
 			if simulatedCells != nil {
 				simulatedTable.Add(slices.Insert(simulatedCells, 0, name)...)
 			}
@@ -201,6 +204,7 @@ func (f family) figures(overview *document.Document, measured string) *document.
 			}
 		}
 	}
+	d.Legend = f.legend()
 	for _, t := range d.Tables {
 		t.Whole = true
 		t.Folded = len(f.rows) > unfoldedRows
@@ -219,7 +223,8 @@ func (f family) figures(overview *document.Document, measured string) *document.
 	return d
 }
 
-func (b benchmarkSummary) cells(showsDelay bool) (simulated, measured document.Row) {
+// cells returns the figures of a row. The delay is the result of delayUnit for the whole table.
+func (b benchmarkSummary) cells(delay string) (simulated, measured document.Row) {
 	for i, v := range b.Values {
 		// Beside the time, these ranges would only widen the table. CSV and JSON have them.
 		if i > 0 && (v.Unit == "B/op" || v.Unit == "allocs/op" || strings.HasSuffix(v.Unit, "/s")) {
@@ -230,7 +235,9 @@ func (b benchmarkSummary) cells(showsDelay bool) (simulated, measured document.R
 			c.Mark = b.splitMark()
 		}
 		switch {
-		case v.simulated != nil && isDelayUnit(v.Unit) && !showsDelay: // CSV and JSON have the value.
+		case v.simulated != nil && isDelayUnit(v.Unit) && delay == "": // CSV and JSON have the value.
+		case v.simulated != nil && isMinor(v.Unit, delay):
+			simulated = append(simulated, c.Verbose())
 		case v.simulated != nil:
 			simulated = append(simulated, c)
 		case v.Unit != metrics.SplitsAnyKeyUnit && !b.isBound(): // With -benchmem, even a bound reports allocations.
@@ -238,6 +245,15 @@ func (b benchmarkSummary) cells(showsDelay bool) (simulated, measured document.R
 		}
 	}
 	return simulated, measured
+}
+
+// isMinor reports whether only verbose output has a simulated unit. That leaves one column each for the delay, the
+// ordering loss and the churn, so that a table fits a terminal. Under an overload, the p99 depends on the length of the run.
+func isMinor(unit, delay string) bool {
+	if isDelayUnit(unit) {
+		return unit != delay
+	}
+	return unit == "p99-sec" || unit == "reordered-share" || unit == "keys-moved-share"
 }
 
 // dotChart shows the first metric of all rows on one axis. It returns nil if a value is negative.
@@ -311,19 +327,21 @@ func (f family) comparisonChart(rows []familyRow) *document.Chart {
 	return c
 }
 
+// knownMetrics are those that a simulated benchmark can report, in the order of the columns.
+var knownMetrics = append(slices.Clone(metrics.Table), metrics.Consumers, metrics.Threads, metrics.Backtest)
+
 // identifyMetrics marks the values that come from the simulator, and puts them last, in their usual order.
 func (b benchmarkSummary) identifyMetrics() {
 	if !b.isSimulated() {
 		return
 	}
-	known := append(slices.Clone(metrics.Table), metrics.Consumers, metrics.Threads, metrics.Backtest)
 	position := func(v benchmarkValue) int {
-		return slices.IndexFunc(known, func(m metrics.Metric) bool { return m.BenchmarkUnit() == v.Unit })
+		return slices.IndexFunc(knownMetrics, func(m metrics.Metric) bool { return m.BenchmarkUnit() == v.Unit })
 	}
 	slices.SortStableFunc(b.Values, func(x, y benchmarkValue) int { return position(x) - position(y) })
 	for i, v := range b.Values {
 		if at := position(v); at >= 0 {
-			b.Values[i].simulated = &known[at]
+			b.Values[i].simulated = &knownMetrics[at]
 		}
 	}
 }
@@ -333,11 +351,12 @@ func (v benchmarkValue) cell() document.Cell {
 	switch m := v.simulated; {
 	case m != nil && (m.Name == "utilisation" || m.Name == "otherUtilisation" || m.Name == metrics.Backtest.Name):
 		c = cell.Utilisation(m.Label, v.Median, metrics.UtilisationLimit)
+		c = c.Judged(document.ToneOf(v.Median, metrics.UtilisationLimit))
 	case m != nil:
 		c = cell.Of(m.Label, m.Unit, v.Median)
 	case strings.Contains(v.Unit, "sec/") || strings.HasSuffix(v.Unit, "-sec"):
 		c.Unit = units.KindSeconds
-	case strings.HasSuffix(v.Unit, "-B") || v.Unit == "B/op":
+	case strings.HasSuffix(v.Unit, "-B") || v.Unit == "B/op" || v.Unit == "B/s":
 		c.Unit = units.KindBytes
 	}
 	if v.Low != v.High {

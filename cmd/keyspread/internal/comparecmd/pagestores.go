@@ -111,9 +111,9 @@ func (all stores) conclusions() []string {
 func (all stores) rateFinding() string {
 	var limits []string
 	for _, s := range all {
-		limits = append(limits, units.FormatRate(rough(s.best()))+" with "+s.name)
+		limits = append(limits, fmt.Sprintf("%s records/s with %s", units.FormatNumber(rough(s.best())), s.name))
 	}
-	return "With up to 16 callers, whole records reach " + wording.Series(limits, "and") + "."
+	return fmt.Sprintf("With up to 16 consumer threads, deduplication reaches %s.", wording.Series(limits, "and"))
 }
 
 func (all stores) callersFinding() string {
@@ -127,9 +127,9 @@ func (all stores) callersFinding() string {
 		}
 	}
 	if gains == nil {
-		return "16 callers bring no clear gain over one caller in " + others.names("or") + "."
+		return "16 threads bring no clear gain over one thread in " + others.names("or") + "."
 	}
-	finding := "16 callers handle more records than one caller in " + wording.Series(gains, "and") + "."
+	finding := "16 threads handle more records than one thread in " + wording.Series(gains, "and") + "."
 	if others != nil {
 		finding += " They bring no clear gain in " + others.names("or") + "."
 	}
@@ -155,7 +155,7 @@ func tierFinding(front string, s, alone store) string {
 		return finding
 	}
 	if share, known := breakEven(s, alone); known {
-		return fmt.Sprintf("%s Calculated for one caller, that tier pays once about %s of the records are redeliveries.",
+		return fmt.Sprintf("%s Calculated for one thread, that tier pays once about %s of the records are redeliveries.",
 			finding, units.FormatPercent(units.Round(share, 1)))
 	}
 	return finding + " That tier pays only where many records are recent redeliveries."

@@ -28,13 +28,13 @@ func storeRuns(triples string) (output string) {
 
 func TestAStoreIsFasterOnlyIfEveryRunShowsIt(t *testing.T) {
 	const runs = "disk 1 1000  disk 16 250  disk 16 250  disk new 900  disk batch 100  disk batch 100"
-	const first = "With up to 16 callers, whole records reach 4,000/s with disk."
+	const first = "With up to 16 consumer threads, deduplication reaches 4,000 records/s with disk."
 	assert.DeepEqual(t, conclusionsOf(t, storeRuns(runs)), []string{
-		first, "16 callers handle more records than one caller in disk (4 times).",
+		first, "16 threads handle more records than one thread in disk (4 times).",
 		"Batches make a new claim 9 times as fast in disk. Each record still needs its own completion.",
 	})
 	assert.DeepEqual(t, conclusionsOf(t, storeRuns(runs+" disk 16 1100  disk batch 950")),
-		[]string{first, "16 callers bring no clear gain over one caller in disk."})
+		[]string{first, "16 threads bring no clear gain over one thread in disk."})
 }
 
 func TestWhenATierPays(t *testing.T) {
@@ -60,7 +60,7 @@ func TestWhenATierPays(t *testing.T) {
 
 func TestOnlyWholeRecordsGiveARate(t *testing.T) {
 	own := strings.ReplaceAll(storeRuns("x 1 1000  x 16 2000"), "Dedup/store=x", "Mine")
-	assert.Equal(t, conclusionsOf(t, own)[0], "With up to 16 callers, whole records reach 1,000/s with Mine.")
+	assert.Equal(t, conclusionsOf(t, own)[0], "With up to 16 consumer threads, deduplication reaches 1,000 records/s with Mine.")
 	for _, output := range []string{
 		storeRuns("sql new 900  sql batch 100"), storeRuns("sql 1 900"), strings.ReplaceAll(own, "records/s", "calls/s"),
 		strings.ReplaceAll(own, " 99999 ", " 1 "),

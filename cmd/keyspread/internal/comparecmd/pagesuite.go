@@ -135,6 +135,9 @@ func (f family) needs(strategy string) string {
 	return label(", ", list[about["list"]], partitioner[about["partitioner"]])
 }
 
+const boundMeaning = "the lowest possible load with one thread and every key in order, " +
+	"or the least ordering loss that meets the target"
+
 const hindsightMark = "knew hot keys"
 
 // hasHindsight reports whether a result rests on a list of hot keys that nobody could have made in advance.
@@ -170,8 +173,7 @@ func (s suite) chart() *document.Chart {
 			"It uses the client's stock partitioner, or its own.")
 	}
 	if slices.ContainsFunc(s.rows, familyRow.isBound) {
-		legend = append(legend, "The bound is the lowest possible load with one thread and every key in order, "+
-			"or the least ordering loss that meets the target.")
+		legend = append(legend, fmt.Sprintf("The bound is %s.", boundMeaning))
 	}
 	if c.Grid != nil && slices.ContainsFunc(s.workloads, contest.hasBacktest) {
 		legend = append(legend, `"On new traffic" is the load in the second half of a trace, given the hot keys of the first.`)
