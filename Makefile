@@ -191,7 +191,7 @@ speed: ## benchmark against peers, and then make results; needs a C compiler and
 	cp out/peers.txt bench/speed
 	$(MAKE) results
 
-results: bench ## also update bench/speed/README.md; needs Redis and Postgres
+results: bench ## also update the pages in bench/speed; needs Redis and Postgres
 	grep -vFxf bench/speed/notes.txt out/bench.txt > bench/speed/bench.txt
 	$(GO_TEST) ./cmd/keyspread -run '^TestResultsPage$$' -update
 

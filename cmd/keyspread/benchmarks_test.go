@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -29,8 +30,8 @@ const resultsDirectory = "../../bench/speed/"
 
 var measuredValue = regexp.MustCompile(`\s+\S+ (ns|B|allocs)/op`)
 
-// TestResultsPage keeps bench/speed/README.md and its charts current. The simulated half comes from a fresh run of the
-// benchmarks, and the measured half from the files that make speed has saved.
+// TestResultsPage keeps README.md and details.md of bench/speed and their charts current. The simulated half comes from a
+// fresh run of the benchmarks, and the measured half from the files that make speed has saved.
 func TestResultsPage(t *testing.T) {
 	testmode.SkipUnlessLong(t)
 	t.Parallel()
@@ -43,26 +44,42 @@ func TestResultsPage(t *testing.T) {
 	simulated, err := comparecmd.Page(strings.NewReader(notes+fresh), "the output")
 	assert.NilError(t, err)
 	checkStrategyConclusions(t, fresh)
-	measured, err := comparecmd.Page(strings.NewReader(notes+readText(t, resultsDirectory+"bench.txt")), "bench.txt")
+	recorded := readText(t, resultsDirectory+"bench.txt")
+	measured, err := comparecmd.Page(strings.NewReader(notes+recorded), "bench.txt")
 	assert.NilError(t, err)
 	assert.Equal(t, len(measured.Summary), 1, "a store was not measured: %s", measured.Summary)
 
 	strategies, filters := sectionOf(t, simulated, "Strategy"), sectionOf(t, measured, "Filter")
 	strategies.Summary = simulated.Summary
+	stores := sectionOf(t, measured, "Dedup")
 	blocks := map[string]string{
+		"advice":     strategyAdvice(t, fresh),
+		"stores":     storeAdvice(t, recorded),
+		"skew":       galleryChart(t, "skew", "With key hashing, a consumer is overloaded once the largest key sends"),
+		"partitions": galleryChart(t, "partitions", "More partitions alone are not enough"),
+		"salts":      galleryChart(t, "salts", "of the records lose their order guarantee"),
+		"rates":      markdown(t, &document.Document{Charts: drawn(t, stores.Charts)}),
+
+		"workloads": markdown(t, &document.Document{Tables: strategies.Tables}),
 		"strategy": pageSection(t, strategies,
-			sectionOf(t, simulated, "All figures", "Strategy").Tables, sectionOf(t, measured, "All figures", "Strategy").Charts),
-		"dedup":  pageSection(t, sectionOf(t, measured, "Dedup"), sectionOf(t, measured, "All figures", "Dedup").Tables, nil),
-		"filter": pageSection(t, filters, filters.Tables, nil),
-		"method": markdown(t, &document.Document{Tables: strategies.Tables, Sections: sectionOf(t, measured, "Method").Sections}),
+			sectionOf(t, simulated, "All figures", "Strategy"), sectionOf(t, measured, "All figures", "Strategy").Charts),
+		"dedup":  pageSection(t, stores, sectionOf(t, measured, "All figures", "Dedup"), nil),
+		"filter": pageSection(t, filters, filters, nil),
+		"method": markdown(t, &document.Document{Sections: sectionOf(t, measured, "Method").Sections}),
 	}
 	blocks["peers"], blocks["memory"] = peerTables(t)
-	page := generatedBlock.ReplaceAllStringFunc(readText(t, resultsDirectory+"README.md"), func(block string) string {
-		parts := generatedBlock.FindStringSubmatch(block)
-		assert.Check(t, blocks[parts[2]] != "", "there are no results for %s", parts[2])
-		return parts[1] + blocks[parts[2]] + parts[3]
-	})
-	checkGolden(t, resultsDirectory+"README.md", page)
+	for _, path := range []string{resultsDirectory + "README.md", resultsDirectory + "details.md"} {
+		page := generatedBlock.ReplaceAllStringFunc(readText(t, path), func(block string) string {
+			parts := generatedBlock.FindStringSubmatch(block)
+			assert.Check(t, blocks[parts[2]] != "", "there are no results for %s", parts[2])
+			return parts[1] + blocks[parts[2]] + parts[3]
+		})
+		checkGolden(t, path, page)
+		for _, link := range localLink.FindAllStringSubmatch(page, -1) {
+			_, err := os.Stat(resultsDirectory + link[1])
+			assert.Check(t, err, "%s has a broken link", path)
+		}
+	}
 }
 
 // Round robin has the lowest utilisation there, but gives up all order.
@@ -114,21 +131,27 @@ func sectionOf(t *testing.T, d *document.Document, titles ...string) *document.D
 	return d
 }
 
-// pageSection returns the finding, the chart and the conclusions of a section as Markdown. The rest is folded away.
-func pageSection(t *testing.T, section *document.Document, tables []*document.Table, further []*document.Chart) string {
-	for _, chart := range slices.Concat(section.Charts, further) {
+// pageSection returns the finding, the chart and the conclusions of a section as Markdown. The tables of another section,
+// with all their columns, and any further charts are folded away.
+func pageSection(t *testing.T, section, all *document.Document, further []*document.Chart) string {
+	return markdown(t, &document.Document{
+		Summary: section.Summary, Charts: drawn(t, section.Charts), Verbose: true,
+		Sections: []*document.Document{
+			{Notes: section.Notes},
+			{Title: "All figures", Collapsed: true, Tables: all.Tables, Legend: all.Legend, Charts: drawn(t, further)},
+		},
+	})
+}
+
+// drawn keeps the file of each chart current, and links the chart to it.
+func drawn(t *testing.T, charts []*document.Chart) []*document.Chart {
+	for _, chart := range charts {
 		image, err := figures.Render(chart, document.SVG)
 		assert.NilError(t, err)
 		chart.Link = chart.Name + ".svg"
 		checkGolden(t, resultsDirectory+chart.Link, string(image))
 	}
-	return markdown(t, &document.Document{
-		Summary: section.Summary, Charts: section.Charts, Verbose: true,
-		Sections: []*document.Document{
-			{Notes: section.Notes},
-			{Title: "All figures", Collapsed: true, Tables: tables, Charts: further},
-		},
-	})
+	return charts
 }
 
 func markdown(t *testing.T, d *document.Document) string {
