@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// publishedCommands reproduce the figures of the papers. The page calls them A, B and so on.
+// publishedCommands reproduce the published figures, from the root of the repository. The page calls them A, B and so on.
 var publishedCommands = []string{
 	"simulate keys=2.9M,top-key=9.32% -s key-hash,two-choices -p 5,10,50,100 --rate 1k/s --consumer-rate 1k/s",
 	"simulate keys=31M,top-key=2.67% -s key-hash,two-choices -p 5,10,50,100 --rate 1k/s --consumer-rate 1k/s",
@@ -24,6 +24,7 @@ var publishedCommands = []string{
 	"churn keys=1M --client jump -p 10 --to 12",
 	"churn keys=1M --client jump -p 1000 --to 1001",
 	"spread keys=1M --client jump -p 10,1000",
+	"simulate bench/speed/parallel-consumer.yaml --sweep workload.keys=1,2,5,10,20,50,100,1000,10000",
 }
 
 // A paperTrace is a data set of Nasir et al., ICDE 2015. Its length is from Table I. The maps are from Table II, and give
@@ -54,13 +55,14 @@ func (p paperTrace) imbalance(excess float64, workers int) float64 {
 
 // A reproduced holds what the page needs of a result of simulate or spread, or of a change of churn.
 type reproduced struct {
-	Strategy                  string
-	Partitions                int
-	Records                   float64
-	Imbalance, ImbalanceFloor float64
-	Intervals                 map[string][2]float64
-	CV, CVExpected            float64
-	KeysMovedShare            float64
+	Strategy                      string
+	Partitions                    int
+	Records                       float64
+	Imbalance, ImbalanceFloor     float64
+	Intervals                     map[string][2]float64
+	CV, CVExpected                float64
+	KeysMovedShare                float64
+	DurationSeconds, DrainSeconds float64
 }
 
 // excess returns the records above the mean on the busiest partition.
@@ -86,7 +88,7 @@ func TestPublishedResults(t *testing.T) {
 	for i, arguments := range publishedCommands {
 		letter, command := 'A'+rune(i), "keyspread "+arguments+" --format json"
 		var output struct{ Results, Changes []reproduced }
-		assert.NilError(t, json.Unmarshal([]byte(shell(t, "", command)), &output))
+		assert.NilError(t, json.Unmarshal([]byte(shell(t, "../..", command)), &output))
 		table.results[letter] = slices.Concat(output.Results, output.Changes)
 		commands += fmt.Sprintf("%s  # %c\n", command, letter)
 	}
@@ -94,6 +96,7 @@ func TestPublishedResults(t *testing.T) {
 	table.addTwoChoices(t)
 	table.addVariations(t)
 	table.addJump(t)
+	table.addParallelConsumer(t)
 
 	const path = resultsDirectory + "published.md"
 	block := "| Figure | Published | Ours, simulated | Command |\n|---|---|---|---|\n" + table.text + "\n```sh\n" + commands + "```\n"
@@ -171,6 +174,25 @@ func (p *publishedTable) addJump(t *testing.T) {
 		assert.Check(t, scalar.EqualWithinAbs(r.CV/r.CVExpected, 1, tolerance), r)
 		p.add(fmt.Sprintf("Jump hash, σ/μ of %s buckets", units.FormatCount(int64(r.Partitions))), "7.64e-9 (Figure 2)",
 			fmt.Sprintf("%.4f (chance gives %.4f)", r.CV, r.CVExpected), 'G')
+	}
+}
+
+// addParallelConsumer adds the runs in key order from the README of confluentinc/parallel-consumer, at commit f54e0d5.
+func (p *publishedTable) addParallelConsumer(t *testing.T) {
+	runs := []struct {
+		keys    int
+		seconds float64
+	}{{1, 26.743}, {2, 13.576}, {5, 5.916}, {10, 3.310}, {20, 2.242}, {50, 2.204}, {100, 2.178}, {1000, 2.056}, {10_000, 2.128}}
+	const threads, workSeconds = 16, 25 // The work is 10,000 records of 2.5 ms.
+	assert.Equal(t, len(p.results['H']), len(runs))
+	for i, run := range runs {
+		r := p.results['H'][i]
+		seconds := r.DurationSeconds + r.DrainSeconds
+		figure := fmt.Sprintf("16 threads, 10,000 records with %s", units.Plural(run.keys, "key"))
+		// The page states these bounds.
+		assert.Check(t, scalar.EqualWithinRel(seconds, workSeconds/float64(min(run.keys, threads)), 0.05), figure)
+		assert.Check(t, run.seconds-seconds > 0.4 && run.seconds-seconds < 2, figure)
+		p.add(figure, fmt.Sprintf("%.1f s", run.seconds), fmt.Sprintf("%.1f s", seconds), 'H')
 	}
 }
 
