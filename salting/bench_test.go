@@ -78,14 +78,23 @@ func BenchmarkRoute(b *testing.B) {
 			bytes := float64(heap() - before)
 			b.ReportAllocs()
 			detects := strings.HasSuffix(row.name, "detected") || row.name == "overflow"
-			for i := 0; b.Loop(); i++ {
-				batch := &stream[i%batches]
+			routed := 0
+			route := func() {
+				batch := &stream[routed%batches]
 				if detects { // A sliding window needs time to advance when the batches repeat.
 					for j := range batch.Time {
-						batch.Time[j] = int64(i*length+j) * 1000
+						batch.Time[j] = int64(routed*length+j) * 1000
 					}
 				}
 				r.Route(batch, slots)
+				routed++
+			}
+			// A detector's tables grow until its window of 25 batches is full. That would make B/op depend on the iterations.
+			for range 2 * batches {
+				route()
+			}
+			for b.Loop() {
+				route()
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/length, "ns/record")
 			b.ReportMetric(bytes/float64(all), "B/key")
