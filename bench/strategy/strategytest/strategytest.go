@@ -12,7 +12,9 @@ package strategytest
 
 import (
 	"cmp"
+	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -85,8 +87,9 @@ func BenchmarkOn(b *testing.B, workloads []Workload, subjects ...Subject) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			for _, s := range suited {
-				s.run(b, w, problems[w.Name], stream)
+			simulations := simulationsOf(b.Context(), w, suited)
+			for i, s := range suited {
+				s.run(b, w, problems[w.Name], stream, simulations[i])
 			}
 			b.Run("strategy="+metrics.BoundBenchmark, func(b *testing.B) { reportBound(b, stream.result.Bound, stream.result.Consumers) })
 		})
@@ -166,16 +169,50 @@ func describe(b *testing.B, workloads []Workload, subjects []Subject) map[string
 	return problems
 }
 
+// A simulation returns the result of one subject on one workload. It simulates only once, for any -count.
+type simulation func() (*bench.Result, error)
+
+// simulationsOf returns the simulation of each subject. If all subjects are going to run, it simulates them together at once,
+// which shares the records and uses all cores. Otherwise, a subject is simulated only when its benchmark asks.
+func simulationsOf(ctx context.Context, w Workload, subjects []Subject) (simulations []simulation) {
+	var experiments []*bench.Experiment
+	for _, s := range subjects {
+		experiments = append(experiments, s.on(w))
+	}
+	var together []*bench.Result
+	if !selectsSubBenchmarks() {
+		together, _ = bench.Runner{}.Run(ctx, experiments...) // An error recurs below, in the benchmark that causes it.
+	}
+	for i, e := range experiments {
+		simulations = append(simulations, sync.OnceValues(func() (*bench.Result, error) {
+			if len(together) == len(experiments) {
+				return together[i], nil
+			}
+			alone, err := bench.Run(ctx, e)
+			if err != nil {
+				return nil, err
+			}
+			return alone[0], nil
+		}))
+	}
+	return simulations
+}
+
+// selectsSubBenchmarks reports whether the flags of go test may leave out some benchmarks of a function.
+func selectsSubBenchmarks() bool {
+	return slices.ContainsFunc([]string{"test.bench", "test.skip"}, func(name string) bool {
+		f := flag.Lookup(name)
+		return f != nil && strings.Contains(f.Value.String(), "/")
+	})
+}
+
 // run adds the sub-benchmark for one workload.
-func (s Subject) run(b *testing.B, w Workload, shown Problem, stream *recording) {
-	// The simulation runs only if -bench selects the subject, and only once for any -count.
-	simulate := sync.OnceValues(func() ([]*bench.Result, error) { return bench.Run(b.Context(), s.on(w)) })
+func (s Subject) run(b *testing.B, w Workload, shown Problem, stream *recording, simulated simulation) {
 	b.Run("strategy="+s.name(), func(b *testing.B) {
-		results, err := simulate()
+		result, err := simulated()
 		if err != nil {
 			b.Fatal(err)
 		}
-		result := results[0]
 		// The first replay measures the stream's peaks, if the strategy asks for them. That is no work of a producer.
 		if err := stream.replay(result.Strategy); err != nil {
 			b.Fatal(err)

@@ -91,8 +91,8 @@ func (s *schedule) start(ctx context.Context, j *job) error {
 	return s.settle(j.benchmarks)
 }
 
-// findSlow marks the slow benchmarks of a job. Those with exact metrics count together for each function, because a suite
-// of simulations has many short cases, each of which would be simulated again for every run.
+// findSlow marks the slow benchmarks of a job. Those with exact metrics count together for each function, and with
+// the setup, because a suite of simulations has many short cases, all of which would be simulated again for every run.
 func (s *schedule) findSlow(j *job) {
 	base := s.results[baseSide]
 	simulations := map[string]time.Duration{}
@@ -102,7 +102,11 @@ func (s *schedule) findSlow(j *job) {
 		}
 	}
 	for _, b := range j.benchmarks {
-		b.slow = b.cost > slowRun || base.hasExactMetrics(b.benchmark) && simulations[functionOf(b.name)] > slowRun
+		cost := b.cost
+		if base.hasExactMetrics(b.benchmark) {
+			cost = j.setup + simulations[functionOf(b.name)]
+		}
+		b.slow = cost > slowRun
 	}
 }
 
