@@ -98,9 +98,10 @@ func (s shop) snapshot() map[string]string {
 
 // A comparison is the outcome of the compare command.
 type comparison struct {
-	Base       comparecmd.Base
-	Benchmarks []comparecmd.Change
-	Findings   []struct{ Code string }
+	Base              comparecmd.Base
+	Benchmarks        []comparecmd.Change
+	Findings          []struct{ Code string }
+	UnchangedPackages []string
 
 	stderr string
 }
@@ -183,6 +184,7 @@ import (
 func BenchmarkParse(b *testing.B) {
 	for name, allocs := range map[string]float64{"a|b (c)/bytes=8-40": Nanoseconds, "a": 1} {
 		b.Run(name, func(b *testing.B) {
+			b.ReportMetric(5, "ns/op")
 			b.ReportMetric(allocs, "allocs/op")
 			if b.N == 1 {
 				log, _ := os.OpenFile(`+strconv.Quote(log)+`, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
@@ -220,6 +222,86 @@ func BenchmarkBalance(b *testing.B) {
 	s.setTime("125")
 	c := s.compare(exitCheckFailed, "--base", "main", "./price")
 	assert.DeepEqual(t, c.Benchmarks[0].Exact, []comparecmd.Exact{{Unit: "imbalance", Base: 100, Head: 125, Worsened: true}})
+}
+
+// exactBenchmark returns a test file with a benchmark that reports the value of an expression as an exact metric.
+func exactBenchmark(pkg, name, imports, imbalance string) string {
+	return fmt.Sprintf(`package %s
+
+import (
+	"fmt"
+	"testing"
+	%s
+)
+
+func Benchmark%s(b *testing.B) {
+	fmt.Println("Unit imbalance assume=exact better=lower")
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(%s, "imbalance")
+}
+`, pkg, imports, name, imbalance)
+}
+
+// newExactShop has no times, so no verdict depends on how long a run takes. Package cart imports price, and tax stands alone.
+func newExactShop(t *testing.T) shop {
+	s := newShop(t)
+	s.write("price/price_test.go", exactBenchmark("price", "Price", "", "Nanoseconds"))
+	s.write("cart/cart_test.go", exactBenchmark("cart", "Cart", `"example.com/shop/price"`, "price.Nanoseconds"))
+	s.write("tax/tax_test.go", exactBenchmark("tax", "Tax", "", "1"))
+	s.commit()
+	return s
+}
+
+func (c comparison) names() string {
+	var names []string
+	for _, b := range c.Benchmarks {
+		names = append(names, strings.TrimSuffix(b.Name, "-2"))
+	}
+	return strings.Join(names, " ")
+}
+
+func TestCompareBaseSkipsWhatTheChangeCannotAffect(t *testing.T) {
+	t.Parallel()
+	s := newExactShop(t)
+	for _, c := range []struct{ file, text, want string }{
+		{"README.md", "# Shop", ""},
+		{"price/price.go", "package price\n\nconst Nanoseconds = 101\n", "Cart Price"},
+		{"price/new_test.go", "package price\n", "Price"},
+		{"tax/rates.md", "19%", "Tax"},
+		{"settings.json", "{}", "Cart Price Tax"},
+	} {
+		s.write(c.file, c.text)
+		got := s.gate(exitOK, "--base", "main")
+		assert.Equal(t, got.names(), c.want, c.file)
+		assert.Equal(t, len(got.UnchangedPackages), 3-len(got.Benchmarks), c.file)
+		shell(t, s.root, "git checkout -q . && git clean -qf")
+	}
+	assert.Equal(t, s.compare(exitOK, "--base", "main", "./tax").names(), "Tax")
+}
+
+func TestCompareBaseFollowsTheList(t *testing.T) {
+	t.Parallel()
+	s := newExactShop(t)
+	const list = "benchmarks:\n  - {package: ./price, bench: Price}\n  - {package: ./tax}\n"
+	s.write(comparecmd.ListName, list)
+	s.setTime("125")
+	assert.Equal(t, s.gate(exitCheckFailed, "--base", "main").names(), "Price Tax")
+	assert.Equal(t, s.gate(exitCheckFailed, "--base", "main", "./cart").names(), "Cart")
+	assert.Equal(t, s.gate(exitCheckFailed, "--base", "main", "--bench", "Cart").names(), "Cart")
+	inside := shell(t, filepath.Join(s.dir(), "cart"), "keyspread compare --base main --warn-only --format csv")
+	assert.Check(t, is.Regexp(`(?s)shop/price,Price.*shop/tax,Tax`, inside))
+
+	s.write(comparecmd.ListName, strings.Replace(list, "bench: Price", "bench: Renamed", 1))
+	assert.Check(t, is.Regexp(comparecmd.ListName+`:2.*"Renamed"`, s.gate(exitFailure, "--base", "main").stderr))
+
+	// An acceptance covers only what it names, and only the change that adds it.
+	const accepted = "accepted:\n  - {name: Price$, metrics: [imbalance], because: fewer salts}\n"
+	s.write(comparecmd.ListName, list+accepted)
+	assert.Equal(t, s.gate(exitOK, "--base", "main").Benchmarks[0].Accepted["imbalance"], "fewer salts")
+	s.gate(exitCheckFailed, "--base", "main", "./cart")
+	s.commit()
+	s.setTime("150")
+	s.gate(exitCheckFailed, "--base", "main")
 }
 
 func TestCompareBaseReportsAddedAndRemovedBenchmarks(t *testing.T) {

@@ -49,8 +49,9 @@ type Options struct {
 	AllocsOnly   bool    `json:"allocsOnly"` // ignore times, but not exact metrics; allows single runs and two machines
 	AllowMissing bool    `json:"-"`          // skip benchmarks that only one side has
 
-	// paired is for the results of Base.measure. Both sides ran the same selection, in turns.
-	paired bool
+	// paired is for the results of a measurement. Both sides ran the same selection, in turns.
+	paired   bool
+	accepted []acceptance
 }
 
 // A Comparison holds the changes of all benchmarks that both sides have.
@@ -91,6 +92,8 @@ type Change struct {
 	Exact   []Exact `json:"exact,omitempty"` // sorted by unit
 	// NotTimed is true if both sides report a time, but the benchmark has too few runs, or is too slow to be timed.
 	NotTimed bool `json:"notTimed,omitempty"`
+	// Accepted has the team's reason for each metric that has got worse on purpose, and so does not fail.
+	Accepted map[string]string `json:"accepted,omitempty"`
 }
 
 // The names of the measured metrics. An exact metric goes by its unit.
@@ -117,6 +120,7 @@ type outcome int
 const (
 	passed outcome = iota
 	improved
+	accepted  // It is worse on purpose.
 	suspected // It looks worse, but the runs cannot confirm that.
 	regressed
 )
@@ -135,6 +139,11 @@ func (c Change) figures() (all []figure) {
 	}
 	for _, e := range c.Exact {
 		all = append(all, e.figure())
+	}
+	for i, f := range all {
+		if c.Accepted[f.metric] != "" {
+			all[i].outcome = accepted
+		}
 	}
 	return all
 }
@@ -315,7 +324,23 @@ func (c *Comparison) compareBenchmark(b benchmark, base, head *resultSet) (Chang
 	if timed && !change.NotTimed {
 		change.Time = c.compareTimes(before.seconds, after.seconds)
 	}
+	change.Accepted = c.reasonsFor(change)
 	return change, nil
+}
+
+// reasonsFor returns the reasons for which the worse metrics of a benchmark are accepted, by metric.
+func (o Options) reasonsFor(change Change) (reasons map[string]string) {
+	for _, f := range change.figures() {
+		i := slices.IndexFunc(o.accepted, func(a acceptance) bool { return a.covers(change.Name, f.metric) })
+		if i < 0 || f.outcome < suspected {
+			continue
+		}
+		if reasons == nil {
+			reasons = map[string]string{}
+		}
+		reasons[f.metric] = o.accepted[i].Because
+	}
+	return reasons
 }
 
 // compareMemory compares the allocations of a benchmark, and also its bytes if both sides report those.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -59,53 +60,167 @@ func findBase(ctx context.Context, dir, revision string) (*Base, error) {
 	return nil, fmt.Errorf("%q is not a commit of this repository; in a shallow clone, fetch it first (fetch-depth: 0)", revision)
 }
 
-// A selection says which benchmarks Base.measure runs, and how often.
+// A selection is some benchmarks, as one call of go test -bench would select them.
 type selection struct {
-	Packages []string // patterns as for go test, such as "./..."
-	Bench    string   // a pattern as for go test -bench
-	Count    int      // as in Request
+	packages []string // patterns such as "./..."
+	pattern  string   // as for -bench
+	// unmatched is the error if the work tree has no such benchmark. A mistyped pattern would otherwise pass every change.
+	unmatched error
 }
 
-// measure builds the benchmarks of the base commit and of the work tree, with its uncommitted changes, and runs them in
-// turns. It writes only to a temporary directory, which it removes. A benchmark that only one side has is in the results of
-// that side alone.
+// A measurement compares the work tree, with its uncommitted changes, with the base. Call run.
+type measurement struct {
+	base       *Base
+	dir        string // from the top of the repository to where the go command runs
+	selections []selection
+	list       *gateList
+	schedule   schedule // needs only its options and its count
+	console    *ui.Console
+
+	sides     [2]*tree
+	jobs      [][]*job // for each selection
+	unchanged []string // the packages that were skipped
+}
+
+// run builds the benchmarks of both sides, and runs them in turns. It writes only to a temporary directory, which it
+// removes. The results are then in the schedule. A benchmark that only one side has is in the results of that side alone.
 //
-// measure fails if either side does not build, with a buildError. It also fails if a benchmark fails, or if the
-// selection matches no benchmark of the work tree.
-func (b *Base) measure(ctx context.Context, s selection, o Options, console *ui.Console) (base, head *resultSet, err error) {
-	temp, err := os.MkdirTemp("", "keyspread-compare-")
+// run fails if either side does not build, with a buildError. It also fails if a benchmark fails, or if a selection
+// matches no benchmark of the work tree.
+func (m *measurement) run(ctx context.Context) error {
+	temp, err := makeTemp(m.base.root)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	defer os.RemoveAll(temp)
-	sides, err := b.checkOut(ctx, temp)
+	if err := m.prepare(ctx, temp); err != nil {
+		return err
+	}
+	m.schedule.options.accepted = m.list.addedSince(m.sides[baseSide].root)
+	m.schedule.results = [2]*resultSet{newResults(m.sides[0].name), newResults(m.sides[1].name)}
+	m.schedule.run = func(ctx context.Context, side int, path, pattern string) (*resultSet, error) {
+		return m.sides[side].run(ctx, path, pattern)
+	}
+	if err := m.runOnce(ctx); err != nil {
+		return err
+	}
+	announceRest(&m.schedule, m.console)
+	bar := m.console.Timer("further runs")
+	defer bar.Close()
+	return m.schedule.finish(ctx, bar.Reach)
+}
+
+// makeTemp creates a temporary directory, whose path is the same each time for one repository unless that path is in use.
+// Go's build cache knows a package by its directory, so a random path would compile the whole base again in every run.
+func makeTemp(root string) (string, error) {
+	name := fmt.Sprintf("keyspread-compare-%08x", crc32.ChecksumIEEE([]byte(root)))
+	temp, err := filepath.Abs(filepath.Join(os.TempDir(), name))
+	if err != nil || os.Mkdir(temp, 0o700) == nil {
+		return temp, err
+	}
+	return os.MkdirTemp(filepath.Dir(temp), name+"-")
+}
+
+// prepare copies the base, finds the packages that the change can affect, and builds their benchmarks on both sides.
+func (m *measurement) prepare(ctx context.Context, temp string) error {
+	m.console.Notef("building the benchmarks of %s and of the work tree", m.base)
+	bar := m.console.Progress("building", 0)
+	defer bar.Close()
+	copied := padPath(filepath.Join(temp, "base"), len(m.base.root))
+	if err := m.checkOut(ctx, copied, temp); err != nil {
+		return err
+	}
+	head, base := m.sides[headSide], m.sides[baseSide]
+	// The copy of the base lacks a go.work that git ignores, or that is above the repository. The two sides would then
+	// have different dependencies, whose speed could fail unchanged code or hide a slowdown.
+	if file := head.workspace(ctx); file != "" && base.workspace(ctx) == "" {
+		return fmt.Errorf("the work tree uses %s, which is not part of %s; set GOWORK=off", file, base.name)
+	}
+	if err := m.findJobs(ctx); err != nil {
+		return err
+	}
+	if m.schedule.count == 0 {
+		if err := m.skipUnchanged(ctx, copied); err != nil {
+			return err
+		}
+	}
+	// Both sides are aligned, or neither is.
+	align := head.canAlign(ctx) && base.canAlign(ctx)
+	for i, side := range m.sides {
+		for _, p := range side.packages {
+			if err := side.build(ctx, p, align); err != nil {
+				return adviseOnBase(i, err)
+			}
+		}
+	}
+	return base.checkIndependent(ctx, head)
+}
+
+// findJobs makes a job of each package that a selection has on either side.
+func (m *measurement) findJobs(ctx context.Context) error {
+	for _, s := range m.selections {
+		if i := slices.IndexFunc(s.packages, filepath.IsAbs); i >= 0 {
+			return fmt.Errorf("the absolute path %s does not exist in the base; use ./... or another relative path", s.packages[i])
+		}
+		var jobs []*job
+		for i, side := range m.sides {
+			paths, err := side.list(ctx, s.packages, i == baseSide)
+			if err != nil {
+				return adviseOnBase(i, err)
+			}
+			for _, path := range paths {
+				if !slices.ContainsFunc(jobs, func(j *job) bool { return j.path == path }) {
+					jobs = append(jobs, &job{path: path, pattern: s.pattern})
+				}
+			}
+		}
+		m.jobs = append(m.jobs, jobs)
+	}
+	return nil
+}
+
+// skipUnchanged removes from both sides the packages that the change cannot affect.
+func (m *measurement) skipUnchanged(ctx context.Context, copied string) error {
+	changed, err := git.ChangedSinceExport(ctx, m.base.root, m.base.Commit, copied)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
-	console.Notef("building the benchmarks of %s and of the work tree", b)
-	bar := console.Progress("building", 0)
-	err = buildSides(ctx, sides, s.Packages)
-	bar.Close()
-	if err != nil {
-		return nil, nil, err
+	m.unchanged, err = m.sides[headSide].unaffected(ctx, changed)
+	for _, side := range m.sides {
+		side.packages = slices.DeleteFunc(side.packages, func(p *testPackage) bool { return slices.Contains(m.unchanged, p.ImportPath) })
 	}
-	plan := &schedule{
-		options: o, count: s.Count,
-		results: [2]*resultSet{newResults(sides[0].name), newResults(sides[1].name)},
-		run: func(ctx context.Context, side int, path, pattern string) (*resultSet, error) {
-			return sides[side].run(ctx, path, pattern)
-		},
+	return err
+}
+
+// adviseOnBase adds a way out to the error of a base that does not build.
+func adviseOnBase(side int, err error) error {
+	if _, ok := errors.AsType[*buildError](err); !ok || side != baseSide {
+		return err
 	}
-	jobs := jobsFor(sides, s.Bench)
-	if err := runJobs(ctx, plan, jobs, console); err != nil {
-		return nil, nil, err
+	return fmt.Errorf("%w\nchoose a --base that builds, or name only the packages that build there; "+
+		"the base has only the files that this repository has committed, without submodules", err)
+}
+
+// runOnce runs every benchmark once on each side.
+func (m *measurement) runOnce(ctx context.Context) error {
+	if packages := len(m.sides[headSide].packages); packages > 0 {
+		m.console.Notef("running the benchmarks of %s once on each side", units.Plural(packages, "package"))
 	}
-	// A mistyped pattern would otherwise pass every change.
-	if !slices.ContainsFunc(jobs, func(j *job) bool { return j.found }) {
-		return nil, nil, fmt.Errorf("no benchmark in %s matches %q; check the packages, --bench and any b.Skip, "+
-			"and give build tags as in GOFLAGS=-tags=integration", strings.Join(s.Packages, " "), s.Bench)
+	bar := m.console.Progress("first runs", 0) // Packages differ too much for an estimate.
+	defer bar.Close()
+	for i, jobs := range m.jobs {
+		matched := false
+		for _, j := range jobs {
+			if err := m.schedule.start(ctx, j); err != nil {
+				return err
+			}
+			matched = matched || j.found || slices.Contains(m.unchanged, j.path)
+		}
+		if !matched {
+			return m.selections[i].unmatched
+		}
 	}
-	return plan.results[baseSide], plan.results[headSide], nil
+	return nil
 }
 
 // The work tree is built first, so that a mistake in the arguments is not blamed on the base.
@@ -114,26 +229,22 @@ const (
 	baseSide
 )
 
-// checkOut copies the base commit into temp.
-func (b *Base) checkOut(ctx context.Context, temp string) (sides [2]*tree, err error) {
-	temp, err = filepath.Abs(temp)
-	if err != nil {
-		return sides, err
-	}
-	copied := padPath(filepath.Join(temp, "base"), len(b.root))
-	if err := git.Export(ctx, b.root, b.Commit, copied); err != nil {
-		return sides, fmt.Errorf("copy %s: %w", b, err)
+// checkOut writes the files of the base commit to the directory copied, and makes the two sides.
+func (m *measurement) checkOut(ctx context.Context, copied, temp string) error {
+	if err := git.Export(ctx, m.base.root, m.base.Commit, copied); err != nil {
+		return fmt.Errorf("copy %s: %w", m.base, err)
 	}
 	// If the change adds the working directory, the base has no packages there.
-	if err := os.MkdirAll(filepath.Join(copied, b.prefix), 0o755); err != nil {
-		return sides, err
-	}
-	sides[headSide], err = newTree("the work tree", b.root, b.prefix, temp)
+	err := os.MkdirAll(filepath.Join(copied, m.dir), 0o755)
 	if err != nil {
-		return sides, err
+		return err
 	}
-	sides[baseSide], err = newTree("the base "+b.String(), copied, b.prefix, temp)
-	return sides, err
+	m.sides[headSide], err = newTree("the work tree", m.base.root, m.dir, temp)
+	if err != nil {
+		return err
+	}
+	m.sides[baseSide], err = newTree("the base "+m.base.String(), copied, m.dir, temp)
+	return err
 }
 
 // padPath extends the last element of a path until the path has the given length. Loggers and errors often record the
@@ -155,61 +266,8 @@ func newTree(name, root, prefix, temp string) (*tree, error) {
 	return &tree{name: name, root: root, dir: filepath.Join(root, prefix), temp: temp}, nil
 }
 
-func buildSides(ctx context.Context, sides [2]*tree, patterns []string) error {
-	if i := slices.IndexFunc(patterns, filepath.IsAbs); i >= 0 {
-		return fmt.Errorf("the absolute path %s does not exist in the base; use ./... or another relative path", patterns[i])
-	}
-	// The copy of the base lacks a go.work that git ignores, or that is above the repository. The two sides would then
-	// have different dependencies, whose speed could fail unchanged code or hide a slowdown.
-	if file := sides[headSide].workspace(ctx); file != "" && sides[baseSide].workspace(ctx) == "" {
-		return fmt.Errorf("the work tree uses %s, which is not part of %s; set GOWORK=off", file, sides[baseSide].name)
-	}
-	// Both sides are aligned, or neither is.
-	align := sides[headSide].canAlign(ctx) && sides[baseSide].canAlign(ctx)
-	for i, side := range sides {
-		err := side.buildAll(ctx, patterns, i == baseSide, align)
-		if _, ok := errors.AsType[*buildError](err); ok && i == baseSide {
-			return fmt.Errorf("%w\nchoose a --base that builds, or name only the packages that build there; "+
-				"the base has only the files that this repository has committed, without submodules", err)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return sides[baseSide].checkIndependent(ctx, sides[headSide])
-}
-
-func (t *tree) buildAll(ctx context.Context, patterns []string, lenient, align bool) error {
-	if err := t.list(ctx, patterns, lenient); err != nil {
-		return err
-	}
-	for _, p := range t.packages {
-		if err := t.build(ctx, p, align); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // longWait is the time from which a user would rather hear how to shorten a run than wait for it.
 const longWait = 2 * time.Minute
-
-// runJobs runs the jobs on both sides until every result is clear.
-func runJobs(ctx context.Context, s *schedule, jobs []*job, console *ui.Console) error {
-	console.Note("running each benchmark once on each side")
-	bar := console.Progress("first runs", 0) // Packages differ too much for an estimate.
-	for _, j := range jobs {
-		if err := s.start(ctx, j); err != nil {
-			bar.Close()
-			return err
-		}
-	}
-	bar.Close()
-	announceRest(s, console)
-	bar = console.Timer("further runs")
-	defer bar.Close()
-	return s.finish(ctx, bar.Reach)
-}
 
 // announceRest says how long the further runs take, and how to shorten them if that is long.
 func announceRest(s *schedule, console *ui.Console) {
@@ -223,16 +281,4 @@ func announceRest(s *schedule, console *ui.Console) {
 		console.Notef("%s takes %s of that; to shorten the run, name fewer packages, select benchmarks with --bench, "+
 			"or add --allocs-only", longest.path, units.FormatSeconds(s.remainingIn(longest).Seconds()))
 	}
-}
-
-// jobsFor returns a job for each package of either side.
-func jobsFor(sides [2]*tree, pattern string) (jobs []*job) {
-	for _, side := range sides {
-		for _, p := range side.packages {
-			if !slices.ContainsFunc(jobs, func(j *job) bool { return j.path == p.ImportPath }) {
-				jobs = append(jobs, &job{path: p.ImportPath, pattern: pattern})
-			}
-		}
-	}
-	return jobs
 }

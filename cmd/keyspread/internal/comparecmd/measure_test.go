@@ -73,7 +73,7 @@ func runAgainst(t *testing.T, revision string, packages ...string) (d *document.
 	t.Setenv("LOG", logFile)
 	source, _ := cmdtest.Reader(t, "")
 	o := Request{
-		Source: source, Revision: revision, Args: packages, Bench: ".", Count: MinRuns, HandlesInterrupt: new(atomic.Bool),
+		Source: source, Revision: revision, Args: packages, Count: MinRuns, HandlesInterrupt: new(atomic.Bool),
 	}
 	d, err = o.Run(t.Context())
 	assert.Check(t, err != nil || o.HandlesInterrupt.Load())

@@ -5,12 +5,15 @@
 // speed affect both. Such runs are compared in pairs, which cancels most of those changes.
 //
 // The results come from read.go for a file, and from measure.go and tree.go for a commit, whose runs schedule.go plans.
-// They are judged in compare.go and paired.go, and worded in view.go. The files page*.go show a single output.
+// What runs is decided in list.go and unchanged.go. The results are judged in compare.go and paired.go, and worded in
+// view.go. The files page*.go show a single output.
 package comparecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -29,7 +32,7 @@ type Request struct {
 	WantsVerdict bool     // a flag or the format makes sense only for a comparison
 
 	Revision string // of git; if not empty, the benchmarks of this commit and of the work tree are run
-	Bench    string // a pattern as for go test -bench
+	Bench    string // a pattern as for go test -bench; with this or with packages, the list of the repository is not used
 	Count    int    // if not 0, every benchmark gets so many runs on each side, and is timed
 
 	// HandlesInterrupt is set before the base is copied. From then on, the program must wait for Run after a signal, so
@@ -62,27 +65,46 @@ func (o *Request) compareRevision(ctx context.Context) (*document.Document, erro
 	if err != nil {
 		return nil, exit.Usagef("--base: %w", err)
 	}
-	// Both sides run the same selection, so a benchmark that one side lacks was added or removed by the change.
+	list, err := findList(base.root, base.prefix)
+	if err != nil {
+		return nil, err
+	}
+	// Both sides run the same selections, so a benchmark that one side lacks was added or removed by the change.
 	o.AllowMissing = true
 	o.paired = true
+	m := &measurement{base: base, list: list, schedule: schedule{options: o.Options, count: o.Count}, console: o.Source.Console}
+	m.dir, m.selections = o.selections(base, list)
 	o.HandlesInterrupt.Store(true)
-	before, after, err := base.measure(ctx, o.selection(), o.Options, o.Source.Console)
+	if err := m.run(ctx); err != nil {
+		return nil, err
+	}
+	c, err := compareResults(m.schedule.results[baseSide], m.schedule.results[headSide], m.schedule.options)
 	if err != nil {
 		return nil, err
 	}
-	c, err := compareResults(before, after, o.Options)
-	if err != nil {
-		return nil, err
-	}
-	return view(&report{Base: base, Comparison: c}), nil
+	return view(&report{Base: base, Unchanged: m.unchanged, Comparison: c}), nil
 }
 
-func (o *Request) selection() selection {
-	s := selection{Packages: o.Args, Bench: o.Bench, Count: o.Count}
-	if len(s.Packages) == 0 {
-		s.Packages = []string{"."} // as in go test
+// selections returns the benchmarks that the user has named, or else those of the list, or else all. Their packages are
+// relative to dir, which is relative to the top of the repository.
+func (o *Request) selections(base *Base, list *gateList) (dir string, _ []selection) {
+	console := o.Source.Console
+	if len(o.Args) == 0 && o.Bench == "" && list.Benchmarks != nil {
+		console.Notef("comparing the benchmarks that %s lists", list.source.Name)
+		return list.dir, list.selections()
 	}
-	return s
+	s := selection{packages: o.Args, pattern: cmp.Or(o.Bench, ".")}
+	if len(s.packages) == 0 {
+		s.packages = []string{"./..."}
+	}
+	packages := strings.Join(s.packages, " ")
+	if o.Bench == "" && strings.Contains(packages, "...") {
+		console.Notef("comparing all benchmarks in %s; to shorten the run, name fewer packages, or name none and list "+
+			"the benchmarks in %s (see \"keyspread guide ci\")", packages, ListName)
+	}
+	s.unmatched = fmt.Errorf("no benchmark in %s matches %q; check the packages, --bench and any b.Skip, "+
+		"and give build tags as in GOFLAGS=-tags=integration", packages, s.pattern)
+	return base.prefix, []selection{s}
 }
 
 func (o *Request) compareFiles(ctx context.Context) (*document.Document, error) {

@@ -36,23 +36,28 @@ type testPackage struct {
 	binary string // set by tree.build
 }
 
-// list finds the packages with benchmarks. If lenient is true, a pattern may name a package that does not exist.
-func (t *tree) list(ctx context.Context, patterns []string, lenient bool) error {
+// list adds the packages with benchmarks that match some patterns, and returns their import paths. If lenient is true, a
+// pattern may name a package that does not exist.
+func (t *tree) list(ctx context.Context, patterns []string, lenient bool) (paths []string, err error) {
 	args := []string{"list", "-json=ImportPath,Dir,TestGoFiles,XTestGoFiles,InvalidGoFiles", fmt.Sprint("-e=", lenient), "--"}
 	output, err := t.runGo(ctx, append(args, patterns...)...)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for decoder := json.NewDecoder(bytes.NewReader(output)); decoder.More(); {
 		p := new(testPackage)
 		if err := decoder.Decode(p); err != nil {
-			return fmt.Errorf("read the output of go list: %w", err)
+			return nil, fmt.Errorf("read the output of go list: %w", err)
 		}
-		if p.mayHaveBenchmarks() {
+		if !p.mayHaveBenchmarks() {
+			continue
+		}
+		paths = append(paths, p.ImportPath)
+		if t.find(p.ImportPath) == nil {
 			t.packages = append(t.packages, p)
 		}
 	}
-	return nil
+	return paths, nil
 }
 
 // mayHaveBenchmarks saves the time to link the tests of all other packages. A false "yes" costs only that time, so a
@@ -74,7 +79,7 @@ func (t *tree) checkIndependent(ctx context.Context, other *tree) error {
 	args := []string{
 		"list", "-deps", "-test", "-f", "{{with .Module}}{{with or .Replace .}}{{if not .Version}}{{.Dir}}{{end}}{{end}}{{end}}",
 	}
-	if t.packages == nil {
+	if len(t.packages) == 0 {
 		return nil
 	}
 	for _, p := range t.packages {
@@ -92,8 +97,7 @@ func (t *tree) checkIndependent(ctx context.Context, other *tree) error {
 
 func (t *tree) contains(dir string) bool {
 	dir, _ = filepath.EvalSymlinks(dir) // On an error, dir is empty and Rel fails.
-	path, err := filepath.Rel(t.root, dir)
-	return err == nil && filepath.IsLocal(path)
+	return isWithin(t.root, dir)
 }
 
 // workspace returns the go.work file that applies to the tree, or "" if there is none.

@@ -22,6 +22,8 @@ type report struct {
 	Basis  string `json:"basis"`
 	// Base is nil if the results come from two files.
 	Base *Base `json:"base,omitempty"`
+	// Unchanged has the packages that did not run, because the change cannot affect them.
+	Unchanged []string `json:"unchangedPackages,omitempty"`
 	*Comparison
 }
 
@@ -67,6 +69,7 @@ func view(s *report) *document.Document {
 	addChanges(d, rows)
 	s.addBenchmarks(d, names)
 	s.addRules(d, rows)
+	s.addAcceptances(d, rows)
 	d.AddChart(s.chart(verdict, names))
 	return d
 }
@@ -75,6 +78,8 @@ func view(s *report) *document.Document {
 func (s *report) basis() (word, sentence string) {
 	isMeasured := func(b Change) bool { return b.Time != nil || b.Allocs != nil }
 	switch {
+	case s.Base != nil && s.Machine == "":
+		return "measured", fmt.Sprintf("The base is %s.", s.Base)
 	case s.Base != nil:
 		return "measured", fmt.Sprintf("Measured against %s on %s.", s.Base, s.Machine)
 	case !slices.ContainsFunc(s.Benchmarks, isMeasured): // as in two outputs of simulate --format bench
@@ -93,12 +98,16 @@ func (s *report) verdict() string {
 	}
 	all := units.Plural(len(s.Benchmarks), "benchmark")
 	switch {
+	case len(s.Benchmarks) == 0 && len(s.Findings) == 0 && s.Unchanged != nil:
+		return "No benchmark had to run, because none depends on what has changed"
 	case len(s.Benchmarks) == 0:
 		return "Nothing was compared, because all benchmarks are new"
 	case count[regressed] > 0:
 		return fmt.Sprintf("%d of %s regressed", count[regressed], all)
 	case count[suspected] > 0:
 		return fmt.Sprintf("%d of %s may have regressed, but the runs cannot confirm it", count[suspected], all)
+	case count[accepted] > 0:
+		return fmt.Sprintf("%d of %s got worse, which %s accepts", count[accepted], all, ListName)
 	}
 	return "No regression was found in " + all
 }
@@ -152,7 +161,7 @@ func (f figure) values() (base, head string) {
 }
 
 func (o outcome) String() string {
-	return [...]string{passed: "pass", improved: "better", suspected: "inconclusive", regressed: "FAIL"}[o]
+	return [...]string{passed: "pass", improved: "better", accepted: "accepted", suspected: "inconclusive", regressed: "FAIL"}[o]
 }
 
 func (r row) check() document.Check {
@@ -175,6 +184,8 @@ func (r row) check() document.Check {
 	case suspected:
 		c.Status = document.Skipped
 		c.Message += advice
+	case accepted:
+		c.Message += " That is accepted: " + r.change.Accepted[r.metric]
 	}
 	return c
 }
@@ -221,13 +232,17 @@ func (s *report) addRules(d *document.Document, rows []row) {
 	if s.hasTimes() {
 		d.Note("A benchmark fails if it allocates more, or if it is over %s slower with p < %g.",
 			units.FormatLimit(s.Threshold), alpha)
-	} else if s.notTimed() == nil {
+	} else if s.notTimed() == nil && rows != nil {
 		d.Note("Times were not compared.")
 	}
 	if untimed := s.notTimed(); untimed != nil && s.Base != nil {
 		d.Note("Too slow to be timed: %s. A slowdown of less than %s goes unnoticed there. To time such a benchmark, name "+
 			"its package, and add --bench and --count 10.",
 			words.List(s.namesOfUntimed(), len(untimed)), units.FormatLimit(max(muchSlower-1, s.Threshold)))
+	}
+	if s.Unchanged != nil {
+		d.Note("Skipped, because nothing that they depend on has changed: %s. To run them anyway, add --count 10.",
+			words.List(s.Unchanged, 5))
 	}
 	if s.unknownNoise {
 		d.Note("So few runs do not show their noise, so a benchmark fails only if its allocations rise by %s, or its "+
@@ -246,6 +261,20 @@ func (s *report) addRules(d *document.Document, rows []row) {
 	}
 	if slices.ContainsFunc(s.Benchmarks, func(b Change) bool { return b.Time != nil && b.Time.Paired }) {
 		d.Note("The times are medians. Base and head ran in turns, and the ratio comes from those pairs of runs.")
+	}
+}
+
+// addAcceptances gives the reasons for accepted regressions, and says how to accept the others.
+func (s *report) addAcceptances(d *document.Document, rows []row) {
+	var reasons []string
+	for _, r := range rows {
+		if reason := r.change.Accepted[r.metric]; reason != "" && !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+			d.Note("Why it is accepted: %s", reason)
+		}
+	}
+	if s.Base != nil && slices.ContainsFunc(rows, func(r row) bool { return r.outcome == regressed }) {
+		d.Note(`If the change is meant to make these worse, say so under "accepted" in %s. "keyspread guide ci" shows how.`, ListName)
 	}
 }
 

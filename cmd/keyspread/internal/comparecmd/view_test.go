@@ -30,6 +30,14 @@ func TestWordsOfAComparison(t *testing.T) {
 			{Name: "Setup", Allocs: &Allocs{Base: 1, Head: 2, Inconclusive: true},
 				Bytes: &Allocs{Base: 8, Head: 16, Inconclusive: true}},
 		}}},
+		{Base: base, Unchanged: []string{"shop/tax"}, Comparison: &Comparison{}},
+		{Base: base, Comparison: &Comparison{Options: Options{Threshold: 0.1}, Machine: "m", Benchmarks: []Change{
+			{Name: "Cart/small", Time: time(1, Unchanged)},
+			{Name: "Cart/large", NotTimed: true, Allocs: &Allocs{Base: 1, Head: 2, Increased: true}},
+			{Name: "Strategy/hashed", NotTimed: true, Exact: []Exact{{Unit: "imbalance", Base: 1.501, Head: 1.502}}},
+			{Name: "Strategy/salted", NotTimed: true, Exact: []Exact{{Unit: "imbalance", Base: 1, Head: 2, Worsened: true}},
+				Accepted: map[string]string{"imbalance": "Fewer salts are easier to read."}},
+		}}},
 		{Comparison: &Comparison{Benchmarks: []Change{{Name: "Counted", Allocs: &Allocs{Base: 1, Head: 1}}}}},
 		{Comparison: &Comparison{Benchmarks: []Change{
 			{Name: "Exact",

@@ -50,6 +50,24 @@ func Export(ctx context.Context, root, commit, target string) error {
 	return nil
 }
 
+// ChangedSinceExport returns the files in which the work tree differs from the commit that [Export] has written to target.
+// It includes new files unless git ignores them. The paths are relative to root, with slashes, and may repeat.
+func ChangedSinceExport(ctx context.Context, root, commit, target string) ([]string, error) {
+	// "git diff" would write to the repository's index. Against the private index, git compares the contents of all files.
+	cmd := command(ctx, root, "ls-files", "-z", "--modified", "--deleted", "--others", "--exclude-standard")
+	cmd.Env = append(cmd.Env, "GIT_INDEX_FILE="+target+".index")
+	onDisk, err := output(cmd)
+	if err != nil {
+		return nil, err
+	}
+	// That leaves out a new file that was added although it is ignored.
+	added, err := Run(ctx, root, "diff-index", "-z", "--cached", "--name-only", "--diff-filter=A", commit, "--")
+	if err != nil {
+		return nil, err
+	}
+	return strings.FieldsFunc(string(onDisk)+string(added), func(r rune) bool { return r == 0 }), nil
+}
+
 func command(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "git", args...)
 	cmd.Dir = dir
