@@ -42,10 +42,6 @@ SYNCHRONISED = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {
 KAFKA_TIMED = ./cmd/keyspread/internal/kafka/fidelity ./cmd/keyspread/internal/simulatecmd/verify
 KAFKA_TEST = $(GO_TEST) -tags kafka -count 1 -timeout 20m
 
-# The packages of bench/speed/gate.txt, and a pattern for go test -bench that selects exactly its benchmarks.
-GATE_PACKAGES = $$(sed -n 's/^pkg: //p' bench/speed/gate.txt)
-GATE_PATTERN = $$(awk '/^Benchmark/ {gsub("/", "$$/^", $$1); print "^" $$1 "$$"}' bench/speed/gate.txt | paste -s -d '|' -)
-
 .PHONY: help demo build dist jar image test test-random test-long test-nightly test-kafka kafka-timed kafka-others \
 	kafka-payments race race-build race-nightly fuzz bench speed results measure-dedup test-platforms test-release test-image \
 	test-spark test-browser fidelity record-lag bench-memory bench-ci bench-check vectors \
@@ -174,16 +170,15 @@ bench: build ## benchmark the strategies and the dedup stores in ROUNDS of two m
 	bin/keyspread compare out/bench.txt -o out/bench.html
 	@echo 'Wrote out/bench.html.'; sed -n 's/^# missing-[a-z]*: //p' out/bench.txt | sort -u
 
-bench-ci: build ## fail if this tree is slower than the commit BASE, or allocates more; writes a chart to out/bench
-	bin/keyspread compare --base '$(or $(BASE),main)' --bench "$(GATE_PATTERN)" --figures out/bench \
-		$(if $(GITHUB_ACTIONS),--github) $(GATE_PACKAGES)
+bench-ci: build ## fail if a benchmark of .keyspread-benchmarks.yaml is worse than in the commit BASE; writes a chart to out/bench
+	bin/keyspread compare --base '$(or $(BASE),main)' --figures out/bench $(if $(GITHUB_ACTIONS),--github)
 
 # make test-long runs the two slowest benchmarks, and checks their output too.
-bench-check: build ## run each short benchmark once, and check the allocations in bench/speed/gate.txt
+bench-check: build ## run each short benchmark once, and check the allocations in bench/speed/allocs.txt
 	$(GO_TEST) -run '^$$' -bench . -skip '^Benchmark(Strategy|Dedup)$$' -benchtime 1x $(call packages_with,^func Benchmark,*_test.go)
 	@mkdir -p out
 	bench/speed/allocs.sh > out/allocs.txt
-	bin/keyspread compare bench/speed/gate.txt out/allocs.txt --allocs-only
+	bin/keyspread compare bench/speed/allocs.txt out/allocs.txt --allocs-only
 
 speed: ## benchmark against peers, and then make results; needs a C compiler and what test-kafka needs
 	@mkdir -p out

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs each benchmark in gate.txt once, and prints the results. The iterations come from that file, and not from the
+# Runs each benchmark in allocs.txt once, and prints the results. The iterations come from that file, and not from the
 # clock, because allocs/op includes rare allocations that are divided by the iterations.
 set -euo pipefail
 binary=$(mktemp)
@@ -13,4 +13,4 @@ while read -r name value _; do
       < /dev/null
     ;;
   esac
-done < "$(dirname "$0")/gate.txt"
+done < "$(dirname "$0")/allocs.txt"

@@ -17,6 +17,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
 )
 
 const actionPath = "../../.github/actions/keyspread"
@@ -189,6 +190,17 @@ func TestActionComparesBenchmarks(t *testing.T) {
 	step.with["allocs-only"] = "false" // Only true conflicts with a threshold.
 	step.with["packages"] = "./price\nexample.com/shop/price"
 	step.execute(t, exitOK)
+}
+
+func TestActionFollowsTheListOfBenchmarks(t *testing.T) {
+	t.Parallel()
+	s := newExactShop(t)
+	s.write(comparecmd.ListName, "benchmarks: [{package: ./price}]\n")
+	s.setTime("125")
+	s.commit()
+	step := actionStep{workspace: s.root, ref: goodRelease, with: with{"command": "compare", "working-directory": "my shop"}}
+	output, _ := step.execute(t, exitCheckFailed)
+	assert.Check(t, strings.Contains(output, "::error title=Price") && !strings.Contains(output, "Cart"), output)
 }
 
 func TestActionRunsOnlyAVerifiedBinary(t *testing.T) {

@@ -30,13 +30,15 @@ inputs:
     default: ''
 
   packages:
-    description: For compare, the packages as for go test. The default is ./...
+    description: >-
+      For compare, the packages as for go test. Without this and bench, the benchmarks in .keyspread-benchmarks.yaml run,
+      or all benchmarks if there is no such file.
     default: ''
   bench:
-    description: For compare, the benchmarks to run, as for go test -bench. The default is all.
+    description: For compare, the benchmarks to run, as for go test -bench.
     default: ''
   count:
-    description: For compare, the runs of each benchmark. The default is 30.
+    description: For compare, the runs of every benchmark. By default, each runs until its result is clear.
     default: ''
   threshold:
     description: For compare, the slowdown that is tolerated. The default is 10%.

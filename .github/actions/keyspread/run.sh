@@ -37,7 +37,7 @@ compare)
 	arguments+=("--base=${INPUT_BASE:-HEAD^1}" ${INPUT_BENCH:+"--bench=$INPUT_BENCH"})
 	arguments+=(${INPUT_ALLOCS_ONLY:+"--allocs-only=$INPUT_ALLOCS_ONLY"})
 	arguments+=(${INPUT_COUNT:+"--count=$INPUT_COUNT"} ${INPUT_THRESHOLD:+"--threshold=$INPUT_THRESHOLD"} --)
-	for package in ${INPUT_PACKAGES:-./...}; do
+	for package in $INPUT_PACKAGES; do
 		arguments+=("$package")
 	done
 	;;
