@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
@@ -141,7 +140,7 @@ func describeMetric(metric string) (label string, format func(float64) string) {
 	case bytesMetric:
 		return "allocated bytes", count
 	}
-	for _, m := range slices.Concat(metrics.Table, []metrics.Metric{metrics.Consumers, metrics.Backtest}) {
+	for _, m := range knownMetrics {
 		if m.BenchmarkUnit() == metric {
 			return m.Label, m.Unit.Format
 		}
