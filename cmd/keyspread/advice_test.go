@@ -64,8 +64,8 @@ func (a adviser) hashing() string {
 func (a adviser) threads() string {
 	r := a.run("zipf", "threads")
 	assert.Check(a.t, r.orderingLoss == 0 && r.churn == 0, "threads: %+v", r)
-	return tableRow("Some keys are large, but one thread can keep up with each.", "**Add threads to the consumers.**",
-		a.change("zipf", r.load)+" for the busiest thread",
+	return tableRow("Some keys are busy, but one thread can keep up with each.", "**Add threads to the consumers.**",
+		a.change("zipf", r.load)+" in each thread, at most",
 		fmt.Sprintf("Each consumer needs the cores and connections for %g threads. Every key stays in order.", r.figure("threads")),
 		"A consumer that processes different keys in parallel.")
 }
@@ -76,7 +76,7 @@ func (a adviser) salting() string {
 	assert.Check(a.t, scalar.EqualWithinRel(r.orderingLoss, hotShare, 0.01), "salting splits further keys: %+v", r)
 	return tableRow("One key is too much for one thread, and its order does not matter.",
 		"**Salt the hot key:** add suffixes that spread it over lightly loaded partitions.", a.change("hot-user", r.load),
-		fmt.Sprintf("That key loses its order. It has %s of the records here.", units.FormatPercent(r.orderingLoss)),
+		fmt.Sprintf("That key loses its order. In this example, it sends %s of the records.", units.FormatPercent(r.orderingLoss)),
 		"Producers that know the hot keys, and add the suffixes.")
 }
 
@@ -85,8 +85,8 @@ func (a adviser) isolation() string {
 	assert.Check(a.t, r.orderingLoss == 0 && r.delayedKeys == 0 && r.load > 1, "isolation: %+v", r)
 	added := int(r.figure("consumers") - hashing.figure("consumers"))
 	return tableRow("One key is too much for one thread, and it must stay in order.", "**Isolate the hot key** in a new topic.",
-		a.change("hot-user", r.figure("other-utilisation"))+" for the other keys",
-		fmt.Sprintf("The hot key still falls behind, because its consumer is at %s.", loadText(r.load)),
+		fmt.Sprintf("%s in the old topic, but %s in the new one", a.change("hot-user", r.figure("other-utilisation")), loadText(r.load)),
+		"No other key waits, but the hot key still falls behind. Only faster processing or a finer key cures that.",
 		fmt.Sprintf("A new topic, %s, and producers that know the hot keys.", units.Plural(added, "more consumer")))
 }
 
@@ -95,7 +95,7 @@ func (a adviser) overflow() string {
 	assert.Check(a.t, r.figure(metrics.SplitsAnyKeyUnit) == 1 && r.orderingLoss < 0.5, "overflow: %+v", r)
 	return tableRow("The hot keys keep changing, and some reordering is acceptable.",
 		"**Divert excess load** from a busy partition to others (overflow).", a.change("moving", r.load),
-		fmt.Sprintf("Any key can lose its order. Here, the affected keys have %s of the records.", units.FormatPercent(r.orderingLoss)),
+		fmt.Sprintf("Any key can lose its order. In this example, the affected keys send %s of the records.", units.FormatPercent(r.orderingLoss)),
 		"The partitioner of keyspread in every producer (Java or franz-go).")
 }
 
@@ -103,7 +103,8 @@ func (a adviser) quota() string {
 	r := a.run("noisy", "quota")
 	assert.Check(a.t, r.orderingLoss == 0 && r.figure("delayed-tenants") == 0 && r.delayedKeys > 0, "quota: %+v", r)
 	return tableRow("One tenant overloads all consumers.", "**Limit each tenant with a quota.**", a.change("noisy", r.load),
-		"That tenant's excess waits in the producers. No other tenant is delayed.", "A rate limiter in every producer.")
+		"That tenant's excess waits in the producers, and is refused if the surge lasts. No other tenant is delayed.",
+		"A rate limiter in every producer, because Kafka's own quotas know only users and client IDs.")
 }
 
 // whatDoesNotHelp returns a list of the strategies that a reader might try for one hot key.
@@ -113,8 +114,8 @@ func (a adviser) whatDoesNotHelp() string {
 	assert.Check(a.t, roundRobin.meetsTarget() && roundRobin.orderingLoss == 1, "round-robin: %+v", roundRobin)
 	assert.Check(a.t, scalar.EqualWithinAbs(roundRobin.load, a.run("hot-user", "salted-chosen").load, 0.01), "round-robin beats salting")
 	return fmt.Sprintf("- **Threads cannot help one key that is too hot,** because its records must be processed one at a time. "+
-		"With %g threads in each consumer, the hot key of the third row still needs %s of its thread.\n"+
-		"- **Round-robin gives up the order of every key.** For that row it reaches %s, which is no better than salting one key. "+
+		"With %g threads in each consumer, the hot key of these examples still needs %s of its thread.\n"+
+		"- **Round-robin gives up the order of every key.** With that hot key, it reaches %s, which is no better than salting one key. "+
 		"It suits only a topic in which no key needs its order.\n",
 		threads.figure("threads"), loadText(threads.load), loadText(roundRobin.load))
 }
@@ -122,7 +123,7 @@ func (a adviser) whatDoesNotHelp() string {
 // storeAdvice writes the table of dedup stores from the output of BenchmarkDedup.
 func storeAdvice(t *testing.T, output string) string {
 	median := mediansIn(t, output)
-	table := tableRow("Your peak rate", "Store", "Limit with 1 thread (measured)", "Limit with 16 threads (measured)", "What it costs") +
+	table := tableRow("Your peak rate", "Store", "Limit with 1 thread (measured)", "Limit with 16 threads in all (measured)", "What it costs") +
 		"|---|---|--:|--:|---|\n"
 	const shared, local = "Up to %s records/s for the group", "Up to %s records/s for each consumer"
 	slower := map[string]float64{} // the limit of the previous store, by scope
