@@ -20,7 +20,7 @@ type Table struct {
 	Verbose bool
 	// Plain makes text output omit the header and the alignment, for use in pipelines.
 	Plain bool
-	// Indented makes text output indent the first column, whose cells continue its heading.
+	// Indented makes text output indent the first column, whose cells continue its heading or the [Heading] above them.
 	Indented bool
 	// Whole makes HTML output keep all columns together, however wide they are.
 	Whole bool

@@ -205,12 +205,14 @@ func breakLists(columns []column) {
 	}
 }
 
-// indentRows indents the first column below its heading. A cell that is too long continues with a deeper indent.
+// indentRows indents the first column below its headings. A cell that is too long continues with a deeper indent.
 func indentRows(columns []column) {
 	cells := columns[0].cells
 	width := max(minWrapWidth, lineWidth-tableWidth(columns)+maxWidth(cells))
 	for i := 1; i < len(cells); i++ {
-		cells[i] = Wrap(columnGap+cells[i], width, columnGap+columnGap)
+		if !slices.Contains(columns[0].headings, i) {
+			cells[i] = Wrap(columnGap+cells[i], width, columnGap+columnGap)
+		}
 	}
 }
 

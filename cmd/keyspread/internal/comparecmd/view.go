@@ -189,18 +189,30 @@ func (r row) check() document.Check {
 	return c
 }
 
-// addChanges adds a table of the figures that have changed by more than noise, the worst first. An exact metric has no noise.
+// addChanges adds tables of the figures that have changed by more than noise, the worst first. An exact metric has no noise.
 func addChanges(d *document.Document, rows []row) {
-	rows = slices.DeleteFunc(slices.Clone(rows), func(r row) bool {
-		return r.outcome == passed && (!r.isExact() || r.base == r.head)
-	})
-	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(b.outcome, a.outcome) })
-	table := d.Table("What changed")
+	tables := map[outcome]*document.Table{}
+	tables[regressed] = d.Table("Regressions")
+	tables[suspected] = d.Table("Possible regressions, which the runs cannot confirm")
+	tables[accepted] = d.Table("Accepted regressions")
+	tables[improved] = d.Table("Improvements")
+	tables[passed] = d.VerboseTable("Exact figures that have changed only a little")
+	// The name of a benchmark can fill half a line, so it stands above its metrics.
+	const firstColumn = "benchmark and metric"
+	lastName := map[outcome]string{}
 	for _, r := range rows {
+		if r.outcome == passed && (!r.isExact() || r.base == r.head) {
+			continue
+		}
+		table := tables[r.outcome]
+		if lastName[r.outcome] != r.name {
+			table.Indented = true
+			table.Add(document.Heading(firstColumn, r.name))
+			lastName[r.outcome] = r.name
+		}
 		label, _ := describeMetric(r.metric)
 		base, head := r.values()
-		table.Add(cell.Text("benchmark", r.name), cell.Text("metric", label), cell.Text("base → head", base+" → "+head),
-			cell.Text("result", r.outcome.String()))
+		table.Add(cell.Text(firstColumn, label), cell.Text("base", base), cell.Text("head", head))
 	}
 }
 
