@@ -65,7 +65,7 @@ func (a adviser) threads() string {
 	r := a.run("zipf", "threads")
 	assert.Check(a.t, r.orderingLoss == 0 && r.churn == 0, "threads: %+v", r)
 	return tableRow("Some keys are busy, but one thread can keep up with each.", "**Add threads to the consumers.**",
-		a.change("zipf", r.load)+" in each thread, at most",
+		a.change("zipf", r.load)+" for the thread with the largest key",
 		fmt.Sprintf("Each consumer needs the cores and connections for %g threads. Every key stays in order.", r.figure("threads")),
 		"A consumer that processes different keys in parallel.")
 }
@@ -95,7 +95,7 @@ func (a adviser) overflow() string {
 	assert.Check(a.t, r.figure(metrics.SplitsAnyKeyUnit) == 1 && r.orderingLoss < 0.5, "overflow: %+v", r)
 	return tableRow("The hot keys keep changing, and some reordering is acceptable.",
 		"**Divert excess load** from a busy partition to others (overflow).", a.change("moving", r.load),
-		fmt.Sprintf("Any key can lose its order. In this example, the affected keys send %s of the records.", units.FormatPercent(r.orderingLoss)),
+		fmt.Sprintf("Any key can lose its order. In this example, %s of the records lose their order guarantee.", units.FormatPercent(r.orderingLoss)),
 		"The partitioner of keyspread in every producer (Java or franz-go).")
 }
 
@@ -123,7 +123,7 @@ func (a adviser) whatDoesNotHelp() string {
 // storeAdvice writes the table of dedup stores from the output of BenchmarkDedup.
 func storeAdvice(t *testing.T, output string) string {
 	median := mediansIn(t, output)
-	table := tableRow("Your peak rate", "Store", "Limit with 1 thread (measured)", "Limit with 16 threads in all (measured)", "What it costs") +
+	table := tableRow("Suits a peak of", "Store", "Limit with 1 thread (measured)", "Limit with 16 threads on one store (measured)", "What it costs") +
 		"|---|---|--:|--:|---|\n"
 	const shared, local = "Up to %s records/s for the group", "Up to %s records/s for each consumer"
 	slower := map[string]float64{} // the limit of the previous store, by scope
