@@ -277,6 +277,11 @@ func TestCompareBaseSkipsWhatTheChangeCannotAffect(t *testing.T) {
 		shell(t, s.root, "git checkout -q . && git clean -qf")
 	}
 	assert.Equal(t, s.compare(exitOK, "--base", "main", "./tax").names(), "Tax")
+
+	// A skipped package must not hide a mistyped pattern.
+	s.setTime("125")
+	s.gate(exitOK, "--base", "main", "--bench", "Tax")
+	s.gate(exitFailure, "--base", "main", "--bench", "Typo")
 }
 
 func TestCompareBaseFollowsTheList(t *testing.T) {

@@ -291,6 +291,11 @@ func (c *Comparison) add(b benchmark, base, head *resultSet) error {
 	if hasTime || change.figures() != nil {
 		c.Benchmarks = append(c.Benchmarks, change)
 	}
+	for _, e := range base.exactMetrics(b) {
+		if head.samples[b].others[e.Unit] == nil {
+			c.warn(finding.Finding{Code: MissingUnit, Subject: b.String(), Other: e.Unit})
+		}
+	}
 	switch {
 	case change.Exact != nil && head.samples[b].seconds == nil: // A simulation or a bound has nothing to measure.
 	case !hasTime && !c.AllocsOnly:
@@ -317,6 +322,11 @@ func (c *Comparison) compareBenchmark(b benchmark, base, head *resultSet) (Chang
 		}
 	}
 	change := Change{Package: b.pkg, Name: b.name, Exact: compareExact(before, after, head.units)}
+	for _, e := range change.Exact {
+		if !isFinite(e.Head) {
+			return Change{}, fmt.Errorf("%s reports %g %s for %s, which was %g; correct the calculation", head.name, e.Head, e.Unit, b, e.Base)
+		}
+	}
 	if counted {
 		change.Allocs, change.Bytes = c.compareMemory(before, after)
 	}
@@ -331,7 +341,7 @@ func (c *Comparison) compareBenchmark(b benchmark, base, head *resultSet) (Chang
 // reasonsFor returns the reasons for which the worse metrics of a benchmark are accepted, by metric.
 func (o Options) reasonsFor(change Change) (reasons map[string]string) {
 	for _, f := range change.figures() {
-		i := slices.IndexFunc(o.accepted, func(a acceptance) bool { return a.covers(change.Name, f.metric) })
+		i := slices.IndexFunc(o.accepted, func(a acceptance) bool { return a.covers(benchmark{change.Package, change.Name}, f.metric) })
 		if i < 0 || f.outcome < suspected {
 			continue
 		}
@@ -349,21 +359,21 @@ func (c *Comparison) compareMemory(before, after *samples) (allocs, bytes *Alloc
 	setupFactor := benchfile.Median(before.iterations) / benchfile.Median(after.iterations)
 	fewRuns := min(len(before.allocs), len(after.allocs)) < MinRuns
 	allocsShare, bytesShare := allocsNoise, bytesNoise
+	// With --allocs-only, the user has asked for a verdict on whatever runs there are.
+	unknownNoise := fewRuns && setupFactor != 1 && !c.paired && !c.AllocsOnly
 	switch {
 	case c.sameSetup && repeats(before.allocs) && repeats(after.allocs):
 		allocsShare = 0
-	case fewRuns && setupFactor != 1 && !c.paired:
+	case unknownNoise:
 		allocsShare, bytesShare = unknownAllocsNoise, unknownBytesNoise
 		c.unknownNoise = true
 	}
-	compare := func(base, head []float64, noise, minRise float64) *Allocs {
-		a := compareAllocs(base, head, noise, minRise, setupFactor)
-		if fewRuns && c.paired && a.Increased { // More runs are to be had, so noise must not fail the gate.
-			a.Increased, a.Inconclusive = false, true
-		}
-		return a
+	allocs = compareAllocs(before.allocs, after.allocs, allocsShare, 0, setupFactor)
+	needsMoreRuns := fewRuns && c.paired // They are to be had, so noise must not fail the gate.
+	mayBeSetup := unknownNoise && allocs.Head < allocs.Base*setupFactor*(1+allocsShare)
+	if needsMoreRuns || mayBeSetup {
+		allocs.doubt()
 	}
-	allocs = compare(before.allocs, after.allocs, allocsShare, 0)
 	if before.bytes == nil || after.bytes == nil {
 		return allocs, nil
 	}
@@ -371,7 +381,18 @@ func (c *Comparison) compareMemory(before, after *samples) (allocs, bytes *Alloc
 	if allocs.Head == 0 {
 		minRise = amortisedBytes
 	}
-	return allocs, compare(before.bytes, after.bytes, bytesShare, minRise)
+	bytes = compareAllocs(before.bytes, after.bytes, bytesShare, minRise, setupFactor)
+	// The bytes of a growing map or slice depend on whether the run ends before or after it doubles.
+	if needsMoreRuns || unknownNoise && !allocs.Increased {
+		bytes.doubt()
+	}
+	return allocs, bytes
+}
+
+// doubt turns a rise into one that the runs cannot confirm.
+func (a *Allocs) doubt() {
+	a.Inconclusive = a.Inconclusive || a.Increased
+	a.Increased = false
 }
 
 // compareExact compares the metrics that are declared exact, and that are better in one direction. A faster partitioner
@@ -384,10 +405,14 @@ func compareExact(before, after *samples, declared benchfmt.UnitMetadataMap) (li
 		}
 		e := Exact{Unit: unit, Base: benchfile.Median(before.others[unit]), Head: benchfile.Median(after.others[unit])}
 		e.Worsened = direction*(e.Base-e.Head) > exactTolerance*math.Abs(e.Base)
-		list = append(list, e)
+		if isFinite(e.Base) {
+			list = append(list, e)
+		}
 	}
 	return list
 }
+
+func isFinite(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }
 
 // repeats reports whether there are several runs, and all have the same value.
 func repeats(runs []float64) bool { return len(runs) > 1 && slices.Min(runs) == slices.Max(runs) }

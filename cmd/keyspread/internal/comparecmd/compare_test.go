@@ -342,6 +342,26 @@ func TestExactMetrics(t *testing.T) {
 	}
 }
 
+func TestAnExactMetricCannotBreakUnnoticed(t *testing.T) {
+	file := func(values string) string {
+		return "Unit skew assume=exact better=lower\nUnit lag assume=exact better=lower\nBenchmarkA 1 2 lag " + values + "\n"
+	}
+	_, err := compare(file("1.1 skew"), file("NaN skew"), Options{})
+	assert.ErrorContains(t, err, "head.txt reports NaN skew")
+	c, err := compare(file("1.1 skew"), file("9 renamed"), Options{})
+	assert.NilError(t, err)
+	assert.Equal(t, view(&report{Comparison: c}).Findings[0].Text,
+		`Benchmark "A" reports no skew, so that was not compared. Check that it was removed or renamed on purpose.`)
+}
+
+// The first benchmark lacks b.ResetTimer, and the second fills a map.
+func TestSingleRunsDoNotFailOnTheirIterations(t *testing.T) {
+	c, err := compare("BenchmarkA 43 5 ns/op 800 B/op 2335 allocs/op\nBenchmarkB 900000 5 ns/op 74 B/op 1 allocs/op\n",
+		"BenchmarkA 36 5 ns/op 950 B/op 2789 allocs/op\nBenchmarkB 950000 5 ns/op 119 B/op 1 allocs/op\n", Options{})
+	assert.NilError(t, err)
+	assert.Check(t, c.Benchmarks[0].outcome() == suspected && c.Benchmarks[1].outcome() == suspected, "%+v", c.Benchmarks)
+}
+
 // The bound of a workload has no time, but -benchmem gives it allocations.
 func TestABoundNeedsNoTime(t *testing.T) {
 	const output = "Unit utilisation assume=exact better=lower\nBenchmarkA/strategy=bound 1 1.5 utilisation 0 B/op 0 allocs/op\n"

@@ -8,7 +8,7 @@ const (
 	// Description is the run's own remark on what it left out, such as a store whose server is not installed.
 	MissingBenchmark finding.Code = "missing-benchmark"
 	// MissingUnit means that the benchmark Subject, or every one if that is empty, does not report the unit Other,
-	// which is "ns/op" or "allocs/op".
+	// which is "ns/op", "allocs/op", or an exact metric that the base has.
 	MissingUnit finding.Code = "missing-unit"
 	// NoisyBenchmark means that the benchmark Subject takes Value times as long, but the p-value Limit is too high to
 	// be sure.

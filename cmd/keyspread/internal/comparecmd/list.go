@@ -21,7 +21,7 @@ const ListName = ".keyspread-benchmarks.yaml"
 
 // A gateList says which benchmarks guard a repository, and which regressions its team has accepted.
 type gateList struct {
-	Benchmarks []listEntry  `json:"benchmarks,omitempty"` // nil means all
+	Benchmarks []listEntry  `json:"benchmarks,omitempty"` // none means all
 	Accepted   []acceptance `json:"accepted,omitempty"`
 
 	dir    string // of the file, from the top of the repository, with slashes
@@ -54,26 +54,30 @@ func checkRegexp(field, pattern string) error {
 	return nil
 }
 
-// covers reports whether a metric of a benchmark may get worse. The core count at the end of a name differs between
-// machines, so the pattern need not have it.
-func (a acceptance) covers(name, metric string) bool {
+// covers reports whether a metric of a benchmark may get worse. The pattern sees the name as the output has it, and as the
+// source has it. It need not have the core count at the end, which differs between machines.
+func (a acceptance) covers(b benchmark, metric string) bool {
 	label, _ := describeMetric(metric)
-	if !slices.Contains(a.Metrics, metric) && !slices.Contains(a.Metrics, label) {
+	unit := map[string]string{timeMetric: "ns/op", allocsMetric: "allocs/op", bytesMetric: "B/op"}[metric]
+	if !slices.ContainsFunc(a.Metrics, func(m string) bool { return m == metric || m == label || m == unit }) {
 		return false
 	}
 	pattern := regexp.MustCompile(a.Name)
-	return pattern.MatchString(name) || pattern.MatchString(procsSuffix.ReplaceAllString(name, ""))
+	matches := func(name string) bool {
+		return pattern.MatchString(name) || pattern.MatchString(procsSuffix.ReplaceAllString(name, ""))
+	}
+	return matches(b.name) || matches("Benchmark"+b.name) || matches(path.Join(b.pkg, b.name))
 }
 
-// findList returns the list of the directory dir in a repository, or else that of the nearest directory above. It returns
-// an empty list if there is none.
+// findList returns the list of the directory dir in a repository, or else that of the nearest directory above within the
+// same module. It returns an empty list if there is none.
 func findList(root, dir string) (*gateList, error) {
 	for dir = path.Clean(dir); ; dir = path.Dir(dir) {
 		list, err := readList(root, dir)
 		if !errors.Is(err, fs.ErrNotExist) {
 			return list, err
 		}
-		if dir == "." {
+		if _, err := os.Stat(filepath.Join(root, dir, "go.mod")); err == nil || dir == "." {
 			return new(gateList), nil
 		}
 	}

@@ -3,7 +3,6 @@ package comparecmd
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -25,14 +24,13 @@ func TestOurListNamesExistingBenchmarks(t *testing.T) {
 	assert.NilError(t, err)
 	var gated []string
 	for _, e := range list.Benchmarks {
-		function := regexp.MustCompile(functionOf(e.Bench))
 		files, _ := filepath.Glob(filepath.Join(repository, e.Package, "*_test.go"))
 		before := len(gated)
 		for _, file := range files {
 			source, err := os.ReadFile(file)
 			assert.NilError(t, err)
-			for _, match := range regexp.MustCompile(`(?m)^func (Benchmark\w+)`).FindAllStringSubmatch(string(source), -1) {
-				if function.MatchString(match[1]) {
+			for _, match := range benchmarkFunction.FindAllStringSubmatch(string(source), -1) {
+				if selectsFunction(e.Bench, match[1]) {
 					gated = append(gated, match[1])
 				}
 			}
@@ -56,9 +54,27 @@ func TestTheListOfTheGuide(t *testing.T) {
 	assert.NilError(t, err)
 	assert.Equal(t, list.selections()[0].pattern, ".")
 	fewerSalts := list.Accepted[0]
-	assert.Check(t, fewerSalts.covers("Strategy/workload=zipf/strategy=salted-2", "utilisation"))
-	assert.Check(t, !fewerSalts.covers("Strategy/workload=zipf/strategy=salted-2", "split-share"))
-	assert.Check(t, !fewerSalts.covers("Strategy/workload=zipf/strategy=isolated-2", "imbalance"))
+	assert.Check(t, fewerSalts.covers(benchmark{name: "Strategy/workload=zipf/strategy=salted-2"}, "utilisation"))
+	assert.Check(t, !fewerSalts.covers(benchmark{name: "Strategy/workload=zipf/strategy=salted-2"}, "split-share"))
+	assert.Check(t, !fewerSalts.covers(benchmark{name: "Strategy/workload=zipf/strategy=isolated-2"}, "imbalance"))
+}
+
+func TestAnAcceptanceUnderstandsEverySpelling(t *testing.T) {
+	work := benchmark{"example.com/shop/cart", "Work-2"}
+	for name, want := range map[string]bool{"^Work$": true, "BenchmarkWork": true, "shop/cart/Work-2": true, "tax/Work": false} {
+		for _, metric := range []string{"allocs", "allocations", "allocs/op"} {
+			assert.Equal(t, acceptance{Name: name, Metrics: []string{metric}}.covers(work, allocsMetric), want, "%s %s", name, metric)
+		}
+	}
+}
+
+func TestAModuleDoesNotInheritAList(t *testing.T) {
+	root := filepath.Dir(cmdtest.File(t, ListName, "benchmarks: [{package: ./cart}]"))
+	assert.NilError(t, os.Mkdir(filepath.Join(root, "tools"), 0o755))
+	assert.NilError(t, os.WriteFile(filepath.Join(root, "tools", "go.mod"), nil, 0o644))
+	list, err := findList(root, "tools/lint/")
+	assert.NilError(t, err)
+	assert.Check(t, list.Benchmarks == nil)
 }
 
 func TestMistakesInAList(t *testing.T) {

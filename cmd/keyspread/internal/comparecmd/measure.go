@@ -77,9 +77,9 @@ type measurement struct {
 	schedule   schedule // needs only its options and its count
 	console    *ui.Console
 
-	sides     [2]*tree
-	jobs      [][]*job // for each selection
-	unchanged []string // the packages that were skipped
+	sides   [2]*tree
+	jobs    [][]*job       // for each selection
+	skipped []*testPackage // of the work tree
 }
 
 // run builds the benchmarks of both sides, and runs them in turns. It writes only to a temporary directory, which it
@@ -102,6 +102,9 @@ func (m *measurement) run(ctx context.Context) error {
 		return m.sides[side].run(ctx, path, pattern)
 	}
 	if err := m.runOnce(ctx); err != nil {
+		return err
+	}
+	if err := m.schedule.plan(); err != nil {
 		return err
 	}
 	announceRest(&m.schedule, m.console)
@@ -185,11 +188,22 @@ func (m *measurement) skipUnchanged(ctx context.Context, copied string) error {
 	if err != nil {
 		return err
 	}
-	m.unchanged, err = m.sides[headSide].unaffected(ctx, changed)
+	if i := slices.IndexFunc(changed, mayAffectAnything); i >= 0 {
+		m.console.Notef("no package is skipped, because %s is new or changed, and any benchmark might read it", changed[i])
+		return nil
+	}
+	m.skipped, err = m.sides[headSide].unaffected(ctx, changed)
 	for _, side := range m.sides {
-		side.packages = slices.DeleteFunc(side.packages, func(p *testPackage) bool { return slices.Contains(m.unchanged, p.ImportPath) })
+		side.packages = slices.DeleteFunc(side.packages, func(p *testPackage) bool { return slices.Contains(m.skippedPaths(), p.ImportPath) })
 	}
 	return err
+}
+
+func (m *measurement) skippedPaths() (paths []string) {
+	for _, p := range m.skipped {
+		paths = append(paths, p.ImportPath)
+	}
+	return paths
 }
 
 // adviseOnBase adds a way out to the error of a base that does not build.
@@ -214,7 +228,7 @@ func (m *measurement) runOnce(ctx context.Context) error {
 			if err := m.schedule.start(ctx, j); err != nil {
 				return err
 			}
-			matched = matched || j.found || slices.Contains(m.unchanged, j.path)
+			matched = matched || j.found || slices.ContainsFunc(m.skipped, j.selectsIn)
 		}
 		if !matched {
 			return m.selections[i].unmatched

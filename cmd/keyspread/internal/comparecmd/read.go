@@ -156,9 +156,9 @@ func (s *resultSet) addUnknown(other *resultSet) {
 	}
 }
 
-// hasExactMetrics reports whether a benchmark has a metric that compareExact would judge.
-func (s *resultSet) hasExactMetrics(b benchmark) bool {
-	return compareExact(s.samples[b], s.samples[b], s.units) != nil
+// exactMetrics returns the metrics of a benchmark that compareExact would judge.
+func (s *resultSet) exactMetrics(b benchmark) []Exact {
+	return compareExact(s.samples[b], s.samples[b], s.units)
 }
 
 var procsSuffix = regexp.MustCompile(`-[0-9]+$`)
@@ -168,7 +168,7 @@ var procsSuffix = regexp.MustCompile(`-[0-9]+$`)
 func (s *resultSet) namedLike(other *resultSet) *resultSet {
 	for _, from := range []string{"", procsSuffix.FindString(s.benchmarks[0].name)} {
 		for _, to := range []string{"", procsSuffix.FindString(other.benchmarks[0].name)} {
-			renamed := &resultSet{name: s.name, machine: s.machine, samples: map[benchmark]*samples{}}
+			renamed := &resultSet{name: s.name, machine: s.machine, units: s.units, samples: map[benchmark]*samples{}}
 			for _, old := range s.benchmarks {
 				b := benchmark{old.pkg, strings.TrimSuffix(old.name, from) + to}
 				renamed.benchmarks = append(renamed.benchmarks, b)

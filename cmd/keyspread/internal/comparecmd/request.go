@@ -82,14 +82,14 @@ func (o *Request) compareRevision(ctx context.Context) (*document.Document, erro
 	if err != nil {
 		return nil, err
 	}
-	return view(&report{Base: base, Unchanged: m.unchanged, Comparison: c}), nil
+	return view(&report{Base: base, hasAcceptances: list.Accepted != nil, Unchanged: m.skippedPaths(), Comparison: c}), nil
 }
 
 // selections returns the benchmarks that the user has named, or else those of the list, or else all. Their packages are
 // relative to dir, which is relative to the top of the repository.
 func (o *Request) selections(base *Base, list *gateList) (dir string, _ []selection) {
 	console := o.Source.Console
-	if len(o.Args) == 0 && o.Bench == "" && list.Benchmarks != nil {
+	if len(o.Args) == 0 && o.Bench == "" && len(list.Benchmarks) > 0 {
 		console.Notef("comparing the benchmarks that %s lists", list.source.Name)
 		return list.dir, list.selections()
 	}

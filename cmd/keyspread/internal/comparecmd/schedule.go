@@ -18,14 +18,16 @@ const (
 	// maxRuns is for a benchmark whose result stays unclear, and takes about 5 s. With fewer runs, a busy CI machine often
 	// leaves a slowdown of 25% inconclusive.
 	maxRuns = 30
-	// A benchmark is slow if one run takes longer than slowRun in the base. Timing it could then take over a minute.
-	slowRun = time.Second
+	// A benchmark is always timed if one run in the base takes at most quickRun. Longer ones are timed while their runs
+	// together stay within longRunsBudget, which adds about a minute. The rest are slow, and not timed.
+	quickRun       = time.Second
+	longRunsBudget = 5 * time.Second
 	// A slow benchmark is timed after all for as long as it seems to take this many times as long. A lower factor would
 	// often repeat slow benchmarks because of noise, and a higher one would miss a doubling on a busy machine.
 	muchSlower = 1.5
 	// At most so many slow benchmarks are repeated at once. One change can affect a hundred, and one failure is enough.
 	maxSlowRepeats = 5
-	// A benchmark that is so many times as fast without its neighbours has probably lost the data that they prepare.
+	// A benchmark that is so many times as fast without the rest of its job has probably lost the data that they prepare.
 	// Caches and noise rarely explain more than a factor of two.
 	suspiciousSpeedup = 3
 )
@@ -62,6 +64,7 @@ type scheduled struct {
 	slow    bool
 	runs    int
 	settled bool // it needs no more runs
+	suspect bool // it is timed, and has regressed if its runs so far are typical
 	failed  bool // it is known to fail the gate
 }
 
@@ -85,29 +88,65 @@ func (s *schedule) start(ctx context.Context, j *job) error {
 		results.addUnknown(once[side])
 	}
 	s.jobs = append(s.jobs, j)
-	if s.count == 0 {
-		s.findSlow(j)
-	}
-	return s.settle(j.benchmarks)
+	return nil
 }
 
-// findSlow marks the slow benchmarks of a job. Those with exact metrics count together for each function, and with
-// the setup, because a suite of simulations has many short cases, all of which would be simulated again for every run.
-func (s *schedule) findSlow(j *job) {
-	base := s.results[baseSide]
-	simulations := map[string]time.Duration{}
-	for _, b := range j.benchmarks {
-		if base.hasExactMetrics(b.benchmark) {
-			simulations[functionOf(b.name)] += b.cost
+// plan decides which benchmarks need further runs. Call it after all jobs have started.
+func (s *schedule) plan() error {
+	if s.count == 0 {
+		s.findSlow()
+	}
+	for _, j := range s.jobs {
+		if err := s.settle(j.benchmarks); err != nil {
+			return err
 		}
 	}
-	for _, b := range j.benchmarks {
-		cost := b.cost
-		if base.hasExactMetrics(b.benchmark) {
-			cost = j.setup + simulations[functionOf(b.name)]
-		}
-		b.slow = cost > slowRun
+	return nil
+}
+
+// A batch is some benchmarks that are either all timed, or all slow.
+type batch struct {
+	benchmarks []*scheduled
+	cost       time.Duration
+}
+
+// findSlow spends the budget on the cheapest benchmarks, and marks the others as slow.
+func (s *schedule) findSlow() {
+	var batches []*batch
+	for _, j := range s.jobs {
+		batches = append(batches, s.batchesOf(j)...)
 	}
+	slices.SortStableFunc(batches, func(a, b *batch) int { return cmp.Compare(a.cost, b.cost) })
+	var spent time.Duration
+	for _, batch := range batches {
+		if batch.cost > quickRun {
+			spent += batch.cost
+		}
+		for _, b := range batch.benchmarks {
+			b.slow = spent > longRunsBudget
+		}
+	}
+}
+
+// batchesOf gives each benchmark a batch of its own, apart from those with exact metrics. Those count together for each
+// function, and with the setup, because a suite of simulations has many short cases, which every run would simulate again.
+func (s *schedule) batchesOf(j *job) (batches []*batch) {
+	suites := map[string]*batch{}
+	for _, b := range j.benchmarks {
+		if s.results[baseSide].exactMetrics(b.benchmark) == nil {
+			batches = append(batches, &batch{[]*scheduled{b}, b.cost})
+			continue
+		}
+		suite := suites[functionOf(b.name)]
+		if suite == nil {
+			suite = &batch{cost: j.setup}
+			suites[functionOf(b.name)] = suite
+			batches = append(batches, suite)
+		}
+		suite.benchmarks = append(suite.benchmarks, b)
+		suite.cost += b.cost
+	}
+	return batches
 }
 
 func functionOf(name string) string {
@@ -176,9 +215,10 @@ func (s *schedule) hasFailed() bool {
 // repeat adds a pair of runs to some benchmarks of a job.
 func (s *schedule) repeat(ctx context.Context, j *job, due []*scheduled, round int) error {
 	pattern := j.pattern
-	separate := len(due) < len(j.benchmarks) && !j.inseparable
+	selected := j.withPredecessors(due)
+	separate := len(selected) < len(j.benchmarks) && !j.inseparable
 	if separate {
-		pattern = patternFor(due)
+		pattern = patternFor(selected)
 	}
 	once, err := s.runBoth(ctx, j.path, pattern, round)
 	if separate && (err != nil || s.missesNeighbours(due, once)) {
@@ -201,6 +241,20 @@ func (s *schedule) repeat(ctx context.Context, j *job, due []*scheduled, round i
 	return s.settle(due)
 }
 
+// withPredecessors adds the benchmarks that come before a suspect, unless they are slow. They may prepare the data on which
+// the regression shows, as "Put" does for "Get".
+func (j *job) withPredecessors(due []*scheduled) (selected []*scheduled) {
+	beforeSuspect := false
+	for _, b := range slices.Backward(j.benchmarks) {
+		isDue := slices.Contains(due, b)
+		if isDue || beforeSuspect && !b.slow {
+			selected = append(selected, b)
+		}
+		beforeSuspect = beforeSuspect || isDue && b.suspect
+	}
+	return selected
+}
+
 // runBoth lets the sides take turns at going first, so that neither always finds the caches warm.
 func (s *schedule) runBoth(ctx context.Context, path, pattern string, round int) (once [2]*resultSet, err error) {
 	for turn := range once {
@@ -221,7 +275,9 @@ func (s *schedule) missesNeighbours(due []*scheduled, once [2]*resultSet) bool {
 			if now == nil {
 				return true
 			}
-			if now.seconds != nil && before.seconds != nil && suspiciousSpeedup*now.seconds[0] < slices.Min(before.seconds) {
+			// A slow benchmark is here because of a single odd time, which is no standard.
+			timed := !b.slow && now.seconds != nil && before.seconds != nil
+			if timed && suspiciousSpeedup*now.seconds[0] < slices.Min(before.seconds) {
 				return true
 			}
 		}
@@ -253,7 +309,8 @@ func (s *schedule) settle(benchmarks []*scheduled) error {
 		if err != nil {
 			return err
 		}
-		var memoryRose bool
+		// One more allocation among hundreds counts only if it repeats, which takes a second run.
+		memoryRose := b.runs == 1 && change.Allocs != nil && change.Allocs.Head > change.Allocs.Base
 		for _, f := range change.figures() {
 			if f.isExact() {
 				b.failed = b.failed || f.outcome == regressed
@@ -272,6 +329,7 @@ func (s *schedule) settle(benchmarks []*scheduled) error {
 		default:
 			looksWorse := memoryRose || !s.isClearlyInTime(b, change)
 			b.settled = !looksWorse || b.runs >= maxRuns
+			b.suspect = memoryRose || benchfile.Median(s.ratios(b)) > 1+s.options.Threshold
 		}
 	}
 	return nil

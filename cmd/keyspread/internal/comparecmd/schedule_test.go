@@ -34,12 +34,11 @@ func steady(name string, cost time.Duration, base, head string) fake {
 // A fakeGate is a schedule for a package of fakes.
 type fakeGate struct {
 	*schedule
-	runs map[string]int // of the head, by name
 }
 
 func startFakes(t *testing.T, count int, fakes ...fake) fakeGate {
 	t.Helper()
-	g := fakeGate{runs: map[string]int{}}
+	var g fakeGate
 	run := func(_ context.Context, side int, _, pattern string) (*resultSet, error) {
 		output := "Unit imbalance assume=exact better=lower\n"
 		var earlier []string
@@ -54,9 +53,6 @@ func startFakes(t *testing.T, count int, fakes ...fake) fakeGate {
 			}
 			output += fmt.Sprintf("Benchmark%s 100 %s\n", f.name, result)
 			earlier = append(earlier, f.name)
-			if side == headSide {
-				g.runs[f.name]++
-			}
 		}
 		results, err := readResults(strings.NewReader(output), "the output")
 		assert.NilError(t, err)
@@ -73,6 +69,7 @@ func startFakes(t *testing.T, count int, fakes ...fake) fakeGate {
 		results: [2]*resultSet{newResults("head"), newResults("base")}, run: run,
 	}
 	assert.NilError(t, g.start(t.Context(), &job{path: "shop", pattern: "."}))
+	assert.NilError(t, g.plan())
 	return g
 }
 
@@ -88,7 +85,7 @@ func (g fakeGate) changes(t *testing.T) []Change {
 func (g fakeGate) outcomes(t *testing.T) (lines []string) {
 	t.Helper()
 	for _, b := range g.changes(t) {
-		line := fmt.Sprintf("%s %s, %d runs", b.Name, b.outcome(), g.runs[b.Name])
+		line := fmt.Sprintf("%s %s, %d runs", b.Name, b.outcome(), len(g.results[headSide].samples[benchmark{name: b.Name}].iterations))
 		if b.NotTimed {
 			line += ", not timed"
 		}
@@ -97,7 +94,10 @@ func (g fakeGate) outcomes(t *testing.T) (lines []string) {
 	return lines
 }
 
-const quick = 60 * time.Millisecond
+const (
+	quick = 60 * time.Millisecond
+	slow  = 2 * longRunsBudget
+)
 
 func TestOnlyUnclearBenchmarksAreRepeated(t *testing.T) {
 	fakes := []fake{
@@ -106,7 +106,7 @@ func TestOnlyUnclearBenchmarksAreRepeated(t *testing.T) {
 		steady("Slower", quick, "100 ns/op", "125 ns/op"),
 		steady("Allocates", quick, "100 ns/op 0 allocs/op", "100 ns/op 1 allocs/op"),
 		steady("Bound", quick, "2 imbalance", "2 imbalance"),
-		steady("Slow", 2*slowRun, "100 ns/op", "125 ns/op"),
+		steady("Slow", slow, "100 ns/op", "125 ns/op"),
 	}
 	assert.DeepEqual(t, startFakes(t, 0, fakes...).outcomes(t), []string{
 		"Same pass, 7 runs", "Faster better, 7 runs", "Slower FAIL, 30 runs", "Allocates FAIL, 30 runs", "Bound pass, 1 runs",
@@ -118,7 +118,7 @@ func TestOnlyUnclearBenchmarksAreRepeated(t *testing.T) {
 func TestSlowBenchmarksAreRepeatedWhileTheyLookWorse(t *testing.T) {
 	// disturbedOnce gives the first run of the head another result.
 	disturbedOnce := func(first string) fake {
-		return fake{"Slow", 2 * slowRun, func(side int, _ []string) (result string) {
+		return fake{"Slow", slow, func(side int, _ []string) (result string) {
 			result = "100 ns/op 20 allocs/op"
 			if side == headSide {
 				result, first = first, result
@@ -130,8 +130,9 @@ func TestSlowBenchmarksAreRepeatedWhileTheyLookWorse(t *testing.T) {
 		fake
 		want string
 	}{
-		{steady("Slow", 2*slowRun, "100 ns/op", "200 ns/op"), "Slow FAIL, 10 runs"},
-		{steady("Slow", 2*slowRun, "100 ns/op 20 allocs/op", "120 ns/op 21 allocs/op"), "Slow FAIL, 10 runs, not timed"},
+		{steady("Slow", slow, "100 ns/op", "200 ns/op"), "Slow FAIL, 10 runs"},
+		{steady("Slow", slow, "100 ns/op 20 allocs/op", "120 ns/op 21 allocs/op"), "Slow FAIL, 10 runs, not timed"},
+		{steady("Slow", slow, "100 ns/op 200 allocs/op", "100 ns/op 201 allocs/op"), "Slow FAIL, 10 runs, not timed"},
 		{disturbedOnce("300 ns/op 20 allocs/op"), "Slow pass, 3 runs, not timed"},
 		{disturbedOnce("100 ns/op 25 allocs/op"), "Slow pass, 3 runs, not timed"},
 	} {
@@ -142,7 +143,7 @@ func TestSlowBenchmarksAreRepeatedWhileTheyLookWorse(t *testing.T) {
 // simulations returns a function with twenty cases, each of which is quick.
 func simulations(base, head string) (suite []fake) {
 	for i := range 20 {
-		suite = append(suite, steady(fmt.Sprint("Strategy/case=", i), 2*quick, base, head))
+		suite = append(suite, steady(fmt.Sprint("Strategy/case=", i), quickRun/2, base, head))
 	}
 	return suite
 }
@@ -164,17 +165,44 @@ func TestASuiteOfSimulationsRunsOnce(t *testing.T) {
 }
 
 func TestABenchmarkKeepsTheNeighboursThatItNeeds(t *testing.T) {
-	for _, withoutPut := range []string{"FAIL", "1 ns/op"} {
+	for _, c := range []struct {
+		putCost    time.Duration
+		withoutPut string
+	}{{quick, "90 ns/op"}, {slow, "FAIL"}, {slow, "1 ns/op"}} {
 		get := fake{"Get", quick, func(side int, earlier []string) string {
 			if !slices.Contains(earlier, "Put") {
-				return withoutPut
+				return c.withoutPut
 			}
 			return [2]string{baseSide: "100 ns/op", headSide: "125 ns/op"}[side]
 		}}
-		changes := startFakes(t, 0, steady("Put", quick, "50 ns/op", "50 ns/op"), get).changes(t)
+		changes := startFakes(t, 0, steady("Put", c.putCost, "50 ns/op", "50 ns/op"), get).changes(t)
 		assert.Equal(t, changes[1].Time.Verdict, Slower)
 		assert.Equal(t, changes[1].Time.Runs, maxRuns)
 	}
+}
+
+// A disturbed first run must not make the whole suite run again.
+func TestASlowBenchmarkIsRepeatedAlone(t *testing.T) {
+	times := []string{"900 ns/op", "100 ns/op", "100 ns/op"}
+	disturbed := fake{"Disturbed", slow, func(side int, earlier []string) (result string) {
+		if side == baseSide {
+			return "100 ns/op"
+		}
+		assert.Check(t, earlier == nil || len(times) == 3, "it ran after %v", earlier)
+		result, times = times[0], times[1:]
+		return result
+	}}
+	got := startFakes(t, 0, steady("Other", slow, "5 ns/op", "5 ns/op"), disturbed).outcomes(t)
+	assert.Equal(t, got[1], "Disturbed pass, 3 runs, not timed")
+}
+
+func TestLongRunsAreTimedWithinTheBudget(t *testing.T) {
+	long := func(name string, seconds time.Duration) fake {
+		return steady(name, seconds*time.Second, "100 ns/op", "125 ns/op")
+	}
+	assert.DeepEqual(t, startFakes(t, 0, long("A", 4), long("B", 2), long("C", 1), long("D", 3)).outcomes(t), []string{
+		"A pass, 1 runs, not timed", "B FAIL, 30 runs", "C FAIL, 30 runs", "D FAIL, 30 runs",
+	})
 }
 
 // Both schedules see the same times: those of a machine on which runs vary by 10%, and one in twenty takes twice as long.
@@ -222,7 +250,7 @@ func TestALongRunSaysHowToShortenIt(t *testing.T) {
 	for count, want := range map[int]string{2: "takes about 12 s", 20: "takes about 2 min", 30: "shop takes 3 min of that; to shorten"} {
 		var fakes []fake
 		for i := range count {
-			fakes = append(fakes, steady(fmt.Sprint("A", i), slowRun/2, "5 ns/op", "5 ns/op"))
+			fakes = append(fakes, steady(fmt.Sprint("A", i), quickRun/2, "5 ns/op", "5 ns/op"))
 		}
 		source, stderr := cmdtest.Reader(t, "")
 		announceRest(startFakes(t, 0, fakes...).schedule, source.Console)

@@ -5,7 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -17,13 +19,13 @@ type dependency struct {
 	Module                       *struct{ Main bool }
 }
 
-// unaffected returns the import paths of the packages whose benchmarks cannot depend on any of the changed files. The
-// paths of those files are relative to the top of the tree.
+// unaffected returns the packages whose benchmarks cannot depend on any of the changed Go and Markdown files. The paths of
+// those files are relative to the top of the tree.
 //
 // Comparing the test binaries would not do, because each has the path of its tree. With -trimpath they would be equal,
 // but a benchmark that finds its data through runtime.Caller would fail.
-func (t *tree) unaffected(ctx context.Context, changed []string) (paths []string, err error) {
-	if t.packages == nil || slices.ContainsFunc(changed, mayAffectAnything) {
+func (t *tree) unaffected(ctx context.Context, changed []string) (packages []*testPackage, err error) {
+	if t.packages == nil {
 		return nil, nil
 	}
 	known, err := t.dependencies(ctx)
@@ -42,10 +44,10 @@ func (t *tree) unaffected(ctx context.Context, changed []string) (paths []string
 				slices.ContainsFunc(binary.Deps, func(path string) bool { return known[path].uses(file) })
 		}
 		if !slices.ContainsFunc(changed, affects) {
-			paths = append(paths, p.ImportPath)
+			packages = append(packages, p)
 		}
 	}
-	return paths, nil
+	return packages, nil
 }
 
 // mayAffectAnything is true for a file that is neither Go source nor documentation, such as go.mod or a file of settings.
@@ -91,6 +93,45 @@ func (t *tree) dependencies(ctx context.Context) (map[string]*dependency, error)
 		known[d.ImportPath] = d
 	}
 	return known, nil
+}
+
+var benchmarkFunction = regexp.MustCompile(`(?m)^func (Benchmark\w*)`)
+
+// selectsIn reports whether the job would have run a function of a package that is skipped. Without this, any skipped
+// package would hide a mistyped pattern.
+func (j *job) selectsIn(p *testPackage) bool {
+	if p.ImportPath != j.path {
+		return false
+	}
+	for _, file := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
+		source, _ := os.ReadFile(filepath.Join(p.Dir, file)) // The go command has just read it.
+		for _, function := range benchmarkFunction.FindAllSubmatch(source, -1) {
+			if selectsFunction(j.pattern, string(function[1])) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// selectsFunction reports whether a pattern for go test -bench selects a function. Package testing cuts a pattern at each
+// "|" and "/" outside of brackets, which are the places where the text before is a whole regular expression.
+func selectsFunction(pattern, function string) bool {
+	start, isTopLevel := 0, true
+	for i, r := range pattern + "|" {
+		if r != '|' && r != '/' {
+			continue
+		}
+		part, err := regexp.Compile(pattern[start:i])
+		if err != nil {
+			continue
+		}
+		if isTopLevel && part.MatchString(function) {
+			return true
+		}
+		start, isTopLevel = i+1, r == '|'
+	}
+	return false
 }
 
 func isWithin(dir, file string) bool {

@@ -32,3 +32,12 @@ func TestFilesThatADependencyUses(t *testing.T) {
 		}
 	}
 }
+
+func TestSelectsFunction(t *testing.T) {
+	for pattern, want := range map[string]bool{
+		".": true, "Work": true, "Wrok": false, "Other/Work": false, "Other/a|Work/b": true, "^Benchmark(Other|Work)$/a": true,
+		"Other/(a|Work)": false, "[/W]ork": true, "/a": true,
+	} {
+		assert.Equal(t, selectsFunction(pattern, "BenchmarkWork"), want, pattern)
+	}
+}

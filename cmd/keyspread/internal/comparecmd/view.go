@@ -24,6 +24,8 @@ type report struct {
 	// Unchanged has the packages that did not run, because the change cannot affect them.
 	Unchanged []string `json:"unchangedPackages,omitempty"`
 	*Comparison
+
+	hasAcceptances bool // the list has some, whether or not they apply
 }
 
 // A row is a figure, with the name of its benchmark.
@@ -68,6 +70,7 @@ func view(s *report) *document.Document {
 	addChanges(d, rows)
 	s.addBenchmarks(d, names)
 	s.addRules(d, rows)
+	s.addGaps(d)
 	s.addAcceptances(d, rows)
 	d.AddChart(s.chart(verdict, names))
 	return d
@@ -100,7 +103,7 @@ func (s *report) verdict() string {
 	case len(s.Benchmarks) == 0 && len(s.Findings) == 0 && s.Unchanged != nil:
 		return "No benchmark had to run, because none depends on what has changed"
 	case len(s.Benchmarks) == 0:
-		return "Nothing was compared, because all benchmarks are new"
+		return "Nothing was compared, because the benchmarks were added or removed by the change"
 	case count[regressed] > 0:
 		return fmt.Sprintf("%d of %s regressed", count[regressed], all)
 	case count[suspected] > 0:
@@ -246,18 +249,9 @@ func (s *report) addRules(d *document.Document, rows []row) {
 	} else if s.notTimed() == nil && rows != nil {
 		d.Note("Times were not compared.")
 	}
-	if untimed := s.notTimed(); untimed != nil && s.Base != nil {
-		d.Note("Too slow to be timed: %s. A slowdown of less than %s goes unnoticed there. To time such a benchmark, name "+
-			"its package, and add --bench and --count 10.",
-			words.List(s.namesOfUntimed(), len(untimed)), units.FormatLimit(max(muchSlower-1, s.Threshold)))
-	}
-	if s.Unchanged != nil {
-		d.Note("Skipped, because nothing that they depend on has changed: %s. To run them anyway, add --count 10.",
-			words.List(s.Unchanged, 5))
-	}
 	if s.unknownNoise {
-		d.Note("So few runs do not show their noise, so a benchmark fails only if its allocations rise by %s, or its "+
-			"allocated bytes by %s.", units.FormatLimit(unknownAllocsNoise), units.FormatLimit(unknownBytesNoise))
+		d.Note("So few runs do not show their noise, so a benchmark fails only if its allocations rise by %s or more.",
+			units.FormatLimit(unknownAllocsNoise))
 	}
 	if slices.ContainsFunc(rows, func(r row) bool { return r.metric != timeMetric && r.outcome == suspected }) {
 		d.Note("To confirm an inconclusive rise in allocations, use more runs, and call b.ResetTimer after any setup.")
@@ -275,6 +269,25 @@ func (s *report) addRules(d *document.Document, rows []row) {
 	}
 }
 
+// addGaps names the benchmarks that were not timed, and the packages that did not run. Each is also a check, so that JUnit
+// and GitHub show them.
+func (s *report) addGaps(d *document.Document) {
+	if untimed := s.notTimed(); untimed != nil && s.Base != nil {
+		d.Summarize("The time of %s was not compared, because that would take too long.", units.Plural(len(untimed), "benchmark"))
+		message := fmt.Sprintf("Not timed: %s. Their other metrics were compared, but only a large slowdown, such as a doubling, "+
+			"would be noticed. With --count 10, they are timed too, which takes much longer.",
+			words.List(s.namesOfUntimed(), len(untimed)))
+		d.Note("%s", message)
+		d.Checks = append(d.Checks, document.Check{Subject: "benchmarks", Rule: timeMetric, Status: document.Skipped, Message: message})
+	}
+	if s.Unchanged != nil {
+		message := fmt.Sprintf("Skipped, because nothing that they depend on has changed: %s. With --count 10, they run anyway.",
+			words.List(s.Unchanged, 5))
+		d.Note("%s", message)
+		d.Checks = append(d.Checks, document.Check{Subject: "packages", Rule: "unchanged", Message: message})
+	}
+}
+
 // addAcceptances gives the reasons for accepted regressions, and says how to accept the others.
 func (s *report) addAcceptances(d *document.Document, rows []row) {
 	var reasons []string
@@ -284,8 +297,13 @@ func (s *report) addAcceptances(d *document.Document, rows []row) {
 			d.Note("Why it is accepted: %s", reason)
 		}
 	}
-	if s.Base != nil && slices.ContainsFunc(rows, func(r row) bool { return r.outcome == regressed }) {
-		d.Note(`If the change is meant to make these worse, say so under "accepted" in %s. "keyspread guide ci" shows how.`, ListName)
+	if s.Base == nil || !slices.ContainsFunc(rows, func(r row) bool { return r.outcome == regressed }) {
+		return
+	}
+	d.Note(`If the change is meant to make these worse, say so under "accepted" in %s. "keyspread guide ci" shows how.`, ListName)
+	if s.hasAcceptances {
+		d.Note("The entries there do not cover these regressions. An entry must match the benchmark and the metric, and " +
+			"counts only while the base lacks it.")
 	}
 }
 

@@ -19,7 +19,8 @@ var wordings = words.Table{
 		Remedies: []remedy.Remedy{
 			{Text: `{{if eq .Other "ns/op"}}report it{{end}}`},
 			{Text: `{{if eq .Other "ns/op"}}use --allocs-only{{end}}`, Flag: "allocs-only", Or: true},
-			{Text: `{{if ne .Other "ns/op"}}run the benchmarks with -benchmem{{end}}`, Flag: "benchmem", Command: "go test"},
+			{Text: `{{if eq .Other "allocs/op"}}run the benchmarks with -benchmem{{end}}`, Flag: "benchmem", Command: "go test"},
+			{Text: `{{if and (ne .Other "ns/op") (ne .Other "allocs/op")}}check that it was removed or renamed on purpose{{end}}`},
 		},
 	},
 	NoisyBenchmark: {
