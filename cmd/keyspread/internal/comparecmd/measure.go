@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/git"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
@@ -147,16 +149,30 @@ func (m *measurement) prepare(ctx context.Context, temp string) error {
 			return err
 		}
 	}
-	// Both sides are aligned, or neither is.
-	align := head.canAlign(ctx) && base.canAlign(ctx)
-	for i, side := range m.sides {
-		for _, p := range side.packages {
-			if err := side.build(ctx, p, align); err != nil {
-				return adviseOnBase(i, err)
-			}
-		}
+	if err := m.build(ctx); err != nil {
+		return err
 	}
 	return base.checkIndependent(ctx, head)
+}
+
+// build builds the two sides at the same time. The base stays a package behind, so that it finds the libraries compiled.
+func (m *measurement) build(ctx context.Context) error {
+	head, base := m.sides[headSide], m.sides[baseSide]
+	align := head.canAlign(ctx) && base.canAlign(ctx) // Both sides are aligned, or neither is.
+	var baseBuilds errgroup.Group
+	baseBuilds.SetLimit(1)
+	for i := range max(len(head.packages), len(base.packages)) {
+		if i < len(head.packages) {
+			if err := head.build(ctx, head.packages[i], align); err != nil {
+				_ = baseBuilds.Wait() // A fault of the work tree comes first.
+				return err
+			}
+		}
+		if i < len(base.packages) {
+			baseBuilds.Go(func() error { return base.build(ctx, base.packages[i], align) })
+		}
+	}
+	return adviseOnBase(baseSide, baseBuilds.Wait())
 }
 
 // findJobs makes a job of each package that a selection has on either side.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"gonum.org/v1/gonum/floats"
-	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
 )
@@ -18,6 +17,10 @@ const (
 	// maxRuns is for a benchmark whose result stays unclear, and takes about 5 s. With fewer runs, a busy CI machine often
 	// leaves a slowdown of 25% inconclusive.
 	maxRuns = 30
+	// A time passes once the pairs within the threshold outnumber the others by clearLead. A slowdown that exceeds the
+	// threshold in 4 of 5 pairs then slips through with a chance of (1/4)^5, or 0.1%. Each further pair of lead would add
+	// a fifth to the time of the gate.
+	clearLead = 5
 	// A benchmark is always timed if one run in the base takes at most quickRun. Longer ones are timed while their runs
 	// together stay within longRunsBudget, which adds about a minute. The rest are slow, and not timed.
 	quickRun       = time.Second
@@ -346,19 +349,17 @@ func (s *schedule) seemsMuchSlower(b *scheduled) bool {
 	return benchfile.Median(s.ratios(b)) > max(muchSlower, 1+s.options.Threshold)
 }
 
-// isClearlyInTime reports whether so few pairs exceed the threshold that more runs would hardly end in a failure.
-// It is a sign test, which needs no assumption about the noise.
+// isClearlyInTime reports whether so few pairs exceed the threshold that more runs would hardly end in a failure. It is
+// Wald's sequential test for the signs of the pairs, which needs no assumption about the noise.
 func (s *schedule) isClearlyInTime(b *scheduled, change Change) bool {
 	if change.Time == nil || change.Time.Verdict == Slower || change.Time.Verdict == Inconclusive {
 		return false
 	}
 	ratios := s.ratios(b)
 	exceeding := floats.Count(func(ratio float64) bool { return ratio > 1+s.options.Threshold }, ratios)
-	return distuv.Binomial{N: float64(len(ratios)), P: 0.5}.CDF(float64(exceeding)) < alpha
+	within := len(ratios) - exceeding
+	return within-exceeding >= clearLead
 }
-
-// fewestTimedRuns is the first number of pairs with which the sign test can reach alpha: 0.5^7 is 0.008.
-const fewestTimedRuns = 7
 
 // remaining estimates how long all jobs still take, if the machine is quiet and nothing has regressed.
 func (s *schedule) remaining() (total time.Duration) {
@@ -369,11 +370,12 @@ func (s *schedule) remaining() (total time.Duration) {
 }
 
 func (s *schedule) remainingIn(j *job) time.Duration {
-	due := s.due(j)
-	if due == nil {
+	// A slow benchmark is usually due because of noise, which one more run ends.
+	due := slices.DeleteFunc(s.due(j), func(b *scheduled) bool { return b.slow })
+	if len(due) == 0 {
 		return 0
 	}
-	expected := cmp.Or(s.count, fewestTimedRuns)
+	expected := cmp.Or(s.count, clearLead)
 	return time.Duration(max(1, expected-due[0].runs)) * j.costOf(due)
 }
 

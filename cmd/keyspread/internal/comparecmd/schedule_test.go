@@ -81,7 +81,7 @@ func (g fakeGate) changes(t *testing.T) []Change {
 	return c.Benchmarks
 }
 
-// outcomes returns a line such as "Get pass, 7 runs" for each benchmark.
+// outcomes returns a line such as "Get pass, 5 runs" for each benchmark.
 func (g fakeGate) outcomes(t *testing.T) (lines []string) {
 	t.Helper()
 	for _, b := range g.changes(t) {
@@ -109,7 +109,7 @@ func TestOnlyUnclearBenchmarksAreRepeated(t *testing.T) {
 		steady("Slow", slow, "100 ns/op", "125 ns/op"),
 	}
 	assert.DeepEqual(t, startFakes(t, 0, fakes...).outcomes(t), []string{
-		"Same pass, 7 runs", "Faster better, 7 runs", "Slower FAIL, 30 runs", "Allocates FAIL, 30 runs", "Bound pass, 1 runs",
+		"Same pass, 5 runs", "Faster better, 5 runs", "Slower FAIL, 30 runs", "Allocates FAIL, 30 runs", "Bound pass, 1 runs",
 		"Slow pass, 1 runs, not timed",
 	})
 	assert.DeepEqual(t, startFakes(t, maxRuns, fakes[0], fakes[5]).outcomes(t), []string{"Same pass, 30 runs", "Slow FAIL, 30 runs"})
@@ -234,7 +234,7 @@ func TestStoppingEarlyKeepsTheVerdicts(t *testing.T) {
 		}
 		switch slowdown {
 		case 1:
-			assert.Check(t, runs < trials*maxRuns*3/4, "%d runs", runs)
+			assert.Check(t, runs < trials*maxRuns/2, "%d runs", runs)
 		case 1.25:
 			assert.Check(t, earlyFailures == fullFailures && fullFailures > trials*9/10, "%d of %d", earlyFailures, fullFailures)
 		}
@@ -247,7 +247,7 @@ func TestPatternFor(t *testing.T) {
 }
 
 func TestALongRunSaysHowToShortenIt(t *testing.T) {
-	for count, want := range map[int]string{2: "takes about 12 s", 20: "takes about 2 min", 30: "shop takes 3 min of that; to shorten"} {
+	for count, want := range map[int]string{2: "takes about 8 s", 30: "takes about 2 min", 45: "shop takes 3 min of that; to shorten"} {
 		var fakes []fake
 		for i := range count {
 			fakes = append(fakes, steady(fmt.Sprint("A", i), quickRun/2, "5 ns/op", "5 ns/op"))
@@ -255,6 +255,6 @@ func TestALongRunSaysHowToShortenIt(t *testing.T) {
 		source, stderr := cmdtest.Reader(t, "")
 		announceRest(startFakes(t, 0, fakes...).schedule, source.Console)
 		assert.Check(t, is.Contains(stderr.String(), want))
-		assert.Equal(t, strings.Contains(stderr.String(), "--allocs-only"), count == 30)
+		assert.Equal(t, strings.Contains(stderr.String(), "--allocs-only"), count == 45)
 	}
 }
