@@ -3,6 +3,7 @@ package comparecmd
 import (
 	"cmp"
 	"context"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,8 +29,9 @@ const (
 	// A slow benchmark is timed after all for as long as it seems to take this many times as long. A lower factor would
 	// often repeat slow benchmarks because of noise, and a higher one would miss a doubling on a busy machine.
 	muchSlower = 1.5
-	// At most so many slow benchmarks are repeated at once. One change can affect a hundred, and one failure is enough.
-	maxSlowRepeats = 5
+	// Of the slow benchmarks of a job, only so many of the worst are repeated. Noise or one change can make a hundred look
+	// worse, and one confirmed failure is enough.
+	maxSlowRepeats = 3
 	// A benchmark that is so many times as fast without the rest of its job has probably lost the data that they prepare.
 	// Caches and noise rarely explain more than a factor of two.
 	suspiciousSpeedup = 3
@@ -63,12 +65,12 @@ type job struct {
 // A scheduled benchmark is one that both sides have.
 type scheduled struct {
 	benchmark
-	cost    time.Duration // of the base's first run; the head's would let a large slowdown escape the timing
-	slow    bool
-	runs    int
-	settled bool // it needs no more runs
-	suspect bool // it is timed, and has regressed if its runs so far are typical
-	failed  bool // it is known to fail the gate
+	cost       time.Duration // of the base's first run; the head's would let a large slowdown escape the timing
+	slow       bool
+	runs       int
+	settled    bool // it needs no more runs
+	suspect    bool // it is timed, and has regressed if its runs so far are typical
+	memoryRose bool // it allocates more, if its runs so far are typical
 }
 
 // start runs all benchmarks of a job once on each side.
@@ -103,8 +105,24 @@ func (s *schedule) plan() error {
 		if err := s.settle(j.benchmarks); err != nil {
 			return err
 		}
+		s.limitSlowRepeats(j)
 	}
 	return nil
+}
+
+// limitSlowRepeats settles all but the worst of the slow benchmarks. Allocations come first, because they have less noise.
+func (s *schedule) limitSlowRepeats(j *job) {
+	open := slices.DeleteFunc(j.due(), func(b *scheduled) bool { return !b.slow })
+	badness := func(b *scheduled) float64 {
+		if b.memoryRose {
+			return math.Inf(1)
+		}
+		return benchfile.Median(s.ratios(b))
+	}
+	slices.SortStableFunc(open, func(a, b *scheduled) int { return cmp.Compare(badness(b), badness(a)) })
+	for _, b := range open[min(len(open), maxSlowRepeats):] {
+		b.settled = true
+	}
 }
 
 // A batch is some benchmarks that are either all timed, or all slow.
@@ -165,7 +183,7 @@ func (s *schedule) finish(ctx context.Context, progress func(share float64)) err
 	for round, busy := 1, true; busy; round++ {
 		busy = false
 		for _, j := range s.jobs {
-			due := s.due(j)
+			due := j.due()
 			if due == nil {
 				continue
 			}
@@ -185,34 +203,14 @@ func (s *schedule) finish(ctx context.Context, progress func(share float64)) err
 	return nil
 }
 
-// due returns the benchmarks of a job that run in the next round.
-func (s *schedule) due(j *job) (due []*scheduled) {
-	slowRepeats := maxSlowRepeats
-	if s.hasFailed() {
-		slowRepeats = 0
-	}
+// due returns the benchmarks that need another run.
+func (j *job) due() (due []*scheduled) {
 	for _, b := range j.benchmarks {
-		if b.settled || b.slow && slowRepeats == 0 {
-			continue
+		if !b.settled {
+			due = append(due, b)
 		}
-		if b.slow {
-			slowRepeats--
-		}
-		due = append(due, b)
 	}
 	return due
-}
-
-// hasFailed reports whether the gate fails, whatever further runs would show.
-func (s *schedule) hasFailed() bool {
-	for _, j := range s.jobs {
-		for _, b := range j.benchmarks {
-			if b.failed {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // repeat adds a pair of runs to some benchmarks of a job.
@@ -313,12 +311,13 @@ func (s *schedule) settle(benchmarks []*scheduled) error {
 			return err
 		}
 		// One more allocation among hundreds counts only if it repeats, which takes a second run.
-		memoryRose := b.runs == 1 && change.Allocs != nil && change.Allocs.Head > change.Allocs.Base
+		b.memoryRose = b.runs == 1 && change.Allocs != nil && change.Allocs.Head > change.Allocs.Base
+		hasFailed := false
 		for _, f := range change.figures() {
 			if f.isExact() {
-				b.failed = b.failed || f.outcome == regressed
+				hasFailed = hasFailed || f.outcome == regressed
 			} else if f.metric != timeMetric {
-				memoryRose = memoryRose || f.outcome >= suspected
+				b.memoryRose = b.memoryRose || f.outcome >= suspected
 			}
 		}
 		hasTime := change.Time != nil || change.NotTimed
@@ -326,13 +325,12 @@ func (s *schedule) settle(benchmarks []*scheduled) error {
 		case s.count > 0:
 			b.settled = b.runs >= s.count
 		case b.slow || !hasTime:
-			looksWorse := memoryRose || hasTime && s.seemsMuchSlower(b)
-			b.settled = !looksWorse || b.runs >= minPairs
-			b.failed = b.failed || looksWorse && b.settled && change.outcome() == regressed
+			looksWorse := b.memoryRose || hasTime && s.seemsMuchSlower(b)
+			b.settled = hasFailed || !looksWorse || b.runs >= minPairs
 		default:
-			looksWorse := memoryRose || !s.isClearlyInTime(b, change)
+			looksWorse := b.memoryRose || !s.isClearlyInTime(b, change)
 			b.settled = !looksWorse || b.runs >= maxRuns
-			b.suspect = memoryRose || benchfile.Median(s.ratios(b)) > 1+s.options.Threshold
+			b.suspect = b.memoryRose || benchfile.Median(s.ratios(b)) > 1+s.options.Threshold
 		}
 	}
 	return nil
@@ -345,8 +343,13 @@ func (s *schedule) ratios(b *scheduled) []float64 {
 	return floats.DivTo(make([]float64, pairs), head[:pairs], base[:pairs])
 }
 
+// seemsMuchSlower ignores the first pair once there are others, because that pair was singled out for being extreme.
 func (s *schedule) seemsMuchSlower(b *scheduled) bool {
-	return benchfile.Median(s.ratios(b)) > max(muchSlower, 1+s.options.Threshold)
+	ratios := s.ratios(b)
+	if len(ratios) > 1 {
+		ratios = ratios[1:]
+	}
+	return benchfile.Median(ratios) > max(muchSlower, 1+s.options.Threshold)
 }
 
 // isClearlyInTime reports whether so few pairs exceed the threshold that more runs would hardly end in a failure. It is
@@ -371,7 +374,7 @@ func (s *schedule) remaining() (total time.Duration) {
 
 func (s *schedule) remainingIn(j *job) time.Duration {
 	// A slow benchmark is usually due because of noise, which one more run ends.
-	due := slices.DeleteFunc(s.due(j), func(b *scheduled) bool { return b.slow })
+	due := slices.DeleteFunc(j.due(), func(b *scheduled) bool { return b.slow })
 	if len(due) == 0 {
 		return 0
 	}

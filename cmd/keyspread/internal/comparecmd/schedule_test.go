@@ -133,7 +133,7 @@ func TestSlowBenchmarksAreRepeatedWhileTheyLookWorse(t *testing.T) {
 		{steady("Slow", slow, "100 ns/op", "200 ns/op"), "Slow FAIL, 10 runs"},
 		{steady("Slow", slow, "100 ns/op 20 allocs/op", "120 ns/op 21 allocs/op"), "Slow FAIL, 10 runs, not timed"},
 		{steady("Slow", slow, "100 ns/op 200 allocs/op", "100 ns/op 201 allocs/op"), "Slow FAIL, 10 runs, not timed"},
-		{disturbedOnce("300 ns/op 20 allocs/op"), "Slow pass, 3 runs, not timed"},
+		{disturbedOnce("300 ns/op 20 allocs/op"), "Slow pass, 2 runs, not timed"},
 		{disturbedOnce("100 ns/op 25 allocs/op"), "Slow pass, 3 runs, not timed"},
 	} {
 		assert.DeepEqual(t, startFakes(t, 0, c.fake).outcomes(t), []string{c.want})
@@ -153,7 +153,7 @@ func TestASuiteOfSimulationsRunsOnce(t *testing.T) {
 	for head, want := range map[string][2]string{
 		base:                                 {"pass, 1 runs, not timed", "pass, 1 runs, not timed"},
 		"100 ns/op 2 imbalance 30 allocs/op": {"FAIL, 1 runs, not timed", "FAIL, 1 runs, not timed"},
-		// Once some have failed, the others need no confirmation.
+		// Only the first few are confirmed.
 		"100 ns/op 1.5 imbalance 30 allocs/op": {"FAIL, 10 runs, not timed", "inconclusive, 1 runs, not timed"},
 	} {
 		got := startFakes(t, 0, simulations(base, head)...).outcomes(t)
@@ -193,7 +193,7 @@ func TestASlowBenchmarkIsRepeatedAlone(t *testing.T) {
 		return result
 	}}
 	got := startFakes(t, 0, steady("Other", slow, "5 ns/op", "5 ns/op"), disturbed).outcomes(t)
-	assert.Equal(t, got[1], "Disturbed pass, 3 runs, not timed")
+	assert.Equal(t, got[1], "Disturbed pass, 2 runs, not timed")
 }
 
 func TestLongRunsAreTimedWithinTheBudget(t *testing.T) {
