@@ -15,5 +15,5 @@ benchmarks:
   - {package: ./bench/consumer/dedup, bench: ^BenchmarkDedup$/^store=memory$}
   - {package: ./bench/consumer, bench: ^BenchmarkRecord$}
 
-  # The simulator's own speed.
-  - {package: ./bench/internal/engine, bench: ^BenchmarkEvents$}
+  # The speed of the simulator, with the model of Kafka clients that the commands use.
+  - {package: ./bench/internal/engine, bench: ^BenchmarkEvents$/^model=kafka$}

@@ -80,7 +80,7 @@ func BenchmarkEvents(b *testing.B) {
 		b.Run("model="+c.model+"/strategy="+c.strategy, func(b *testing.B) {
 			stream := benchStream(b, 100_000)
 			push, _ := startEvents(b, stream, benchRouter(b, stream.Keys(), c.strategy), c.kafka)
-			for range 60 { // Buffers grow during the first batches.
+			for range 600 { // Buffers grow during the first batches, which would make allocs/op depend on the iterations.
 				push()
 			}
 			b.ReportAllocs()
