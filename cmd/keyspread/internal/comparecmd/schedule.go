@@ -298,6 +298,8 @@ func patternFor(benchmarks []*scheduled) string {
 		}
 		alternatives = append(alternatives, strings.Join(parts, "$/")+"("+suffix+")?$")
 	}
+	// The first alternative that matches decides. After "A/b/c", go test would take "A/b" for a mere parent, and not measure it.
+	slices.SortStableFunc(alternatives, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
 	return strings.Join(alternatives, "|")
 }
 

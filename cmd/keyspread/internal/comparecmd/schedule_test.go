@@ -244,6 +244,8 @@ func TestStoppingEarlyKeepsTheVerdicts(t *testing.T) {
 func TestPatternFor(t *testing.T) {
 	due := []*scheduled{{benchmark: benchmark{name: "Hash/bytes=8-40"}}, {benchmark: benchmark{name: "Match/a|b(c)"}}}
 	assert.Equal(t, patternFor(due), `^BenchmarkHash$/^bytes=8(-40)?$|^BenchmarkMatch$/^a\|b\(c\)()?$`)
+	due[1].name = "Hash"
+	assert.Equal(t, patternFor(due), `^BenchmarkHash()?$|^BenchmarkHash$/^bytes=8(-40)?$`)
 }
 
 func TestALongRunSaysHowToShortenIt(t *testing.T) {
