@@ -5,7 +5,7 @@ benchmarks:
   - {package: ./bench, bench: ^BenchmarkStrategy$}
 
   # murmur2, and the clients' partitioners.
-  - {package: ./partition, bench: ^Benchmark(Murmur2|BulkHash|Place)$}
+  - {package: ./partition, bench: ^Benchmark(Murmur2|Place)$|^BenchmarkBulkHash$/^bytes=8-40$}
 
   # The routers, in the simulator and in a producer.
   - {package: ./salting, bench: ^BenchmarkRoute$}
