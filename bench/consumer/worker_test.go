@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"math"
+	"runtime"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -39,6 +41,8 @@ func BenchmarkRecord(b *testing.B) {
 			for i := range fetch {
 				fetch[i] = &kgo.Record{Key: fmt.Append(nil, "user-", i%100), Value: make([]byte, 200)}
 			}
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
 			b.ReportAllocs()
 			b.ResetTimer()
 			for offset := 0; offset < b.N; offset += len(fetch) {
@@ -50,6 +54,10 @@ func BenchmarkRecord(b *testing.B) {
 				c.scheduler.add(fetch)
 				c.scheduler.running.Wait()
 			}
+			b.StopTimer()
+			runtime.ReadMemStats(&after)
+			// The mean is close to a whole number, so the rounding down of package testing would differ from run to run.
+			b.ReportMetric(math.Round(float64(after.Mallocs-before.Mallocs)/float64(b.N)), "allocs/op")
 			assert.Equal(b, handled.Load(), int64(b.N))
 			assert.Equal(b, c.scheduler.position(), int64(b.N))
 		})
