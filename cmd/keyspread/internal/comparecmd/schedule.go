@@ -331,11 +331,22 @@ func (s *schedule) settle(benchmarks []*scheduled) error {
 			b.settled = hasFailed || !looksWorse || b.runs >= minPairs
 		default:
 			looksWorse := b.memoryRose || !s.isClearlyInTime(b, change)
-			b.settled = !looksWorse || b.runs >= maxRuns
+			b.settled = !looksWorse || b.runs >= runLimit(b, change)
 			b.suspect = b.memoryRose || benchfile.Median(s.ratios(b)) > 1+s.options.Threshold
 		}
 	}
 	return nil
+}
+
+// runLimit doubles the runs of a time that would only just fail. On a busy machine, chance alone takes one of 40 unchanged
+// benchmarks below alpha in about every sixth gate, and further runs then clear most of those.
+func runLimit(b *scheduled, change Change) int {
+	const beyondChance = alpha / 100 // One of 40 benchmarks reaches this by chance in one gate of 500.
+	justFails := change.Time != nil && change.Time.Verdict == Slower && change.Time.P > beyondChance
+	if justFails || b.runs > maxRuns {
+		return 2 * maxRuns
+	}
+	return maxRuns
 }
 
 // ratios returns the head's time divided by the base's, for each pair of runs.

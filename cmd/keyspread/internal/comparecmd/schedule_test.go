@@ -241,6 +241,26 @@ func TestStoppingEarlyKeepsTheVerdicts(t *testing.T) {
 	}
 }
 
+// Two thirds of the first pairs are disturbed, which is just enough to fail, and the later ones are not.
+func TestANarrowFailureIsCheckedAgain(t *testing.T) {
+	gate := func(count int) *Time {
+		runs := 0
+		unlucky := fake{"A", quick, func(side int, _ []string) string {
+			if side == baseSide {
+				return "100 ns/op"
+			}
+			runs++
+			if runs <= maxRuns && runs%3 != 0 {
+				return "130 ns/op"
+			}
+			return "95 ns/op"
+		}}
+		return startFakes(t, count, unlucky).changes(t)[0].Time
+	}
+	assert.Equal(t, gate(maxRuns).Verdict, Slower)
+	assert.Equal(t, gate(0).Verdict, Unchanged)
+}
+
 func TestPatternFor(t *testing.T) {
 	due := []*scheduled{{benchmark: benchmark{name: "Hash/bytes=8-40"}}, {benchmark: benchmark{name: "Match/a|b(c)"}}}
 	assert.Equal(t, patternFor(due), `^BenchmarkHash$/^bytes=8(-40)?$|^BenchmarkMatch$/^a\|b\(c\)()?$`)
