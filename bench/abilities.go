@@ -51,7 +51,7 @@ func changesConsumers(s strategy.Strategy) bool { return threadsOf(s) != nil || 
 
 // checkDeclarations returns an error if a router contradicts what its strategy declares. The split and the moved keys
 // would otherwise be wrong. A type that embeds a built-in strategy and replaces its Builder can do that by accident.
-func (t *tryout) checkDeclarations() error {
+func (t *replication) checkDeclarations() error {
 	keeps, drops := keepsPartitioner(t.strategy), dropsKeys(t.strategy)
 	for _, p := range t.producers.phases {
 		if keeps && !p.placesAs(t.stream.digests(t.spec.Topic.Client)) {

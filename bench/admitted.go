@@ -15,7 +15,7 @@ import (
 // give only the latencies.
 
 // defaultQuotas implements strategy.StreamInfo.Quotas. The timings of a strategy share the result.
-func (t *tryout) defaultQuotas(s strategy.Strategy) (*metrics.Quotas, error) {
+func (t *replication) defaultQuotas(s strategy.Strategy) (*metrics.Quotas, error) {
 	return onceOrError(t.stream, [3]any{"quotas", t.spec.Experiment, t.spec.strategy}, func() (*metrics.Quotas, error) {
 		loads, err := t.loadsUnder(s)
 		if err != nil {
@@ -25,14 +25,14 @@ func (t *tryout) defaultQuotas(s strategy.Strategy) (*metrics.Quotas, error) {
 	})
 }
 
-// admitted describes what passes the quotas of a tryout.
+// admitted describes what passes the quotas of a replication.
 type admitted struct {
 	keyload.Admitted
 	calculation *calculation // nil unless a tenant is held back
 }
 
-// admit calculates what passes the tryout's quotas.
-func (t *tryout) admit() (err error) {
+// admit calculates what passes the replication's quotas.
+func (t *replication) admit() (err error) {
 	t.admitted, err = onceOrError(t.stream, [3]any{"admitted", t.spec.Experiment, t.spec.strategy}, func() (*admitted, error) {
 		loads, err := t.loadsUnder(t.strategy)
 		if err != nil {
@@ -65,12 +65,12 @@ func (s *sharedStream) rankInvented(tenants []metrics.TenantQuota) {
 }
 
 // holdsBack reports whether a quota at the producers is below the peak of some tenant.
-func (t *tryout) holdsBack() bool {
+func (t *replication) holdsBack() bool {
 	return t.admitted != nil && slices.Contains(t.admitted.HeldBack, true)
 }
 
 // calculateAdmitted sets the balance of the admitted rates, unless only the run can show the loads.
-func (t *tryout) calculateAdmitted(r *Result, load *keyload.Traffic) (done bool) {
+func (t *replication) calculateAdmitted(r *Result, load *keyload.Traffic) (done bool) {
 	if !t.hasStableGroup() || t.routing(t.producers.last(), load) == nil || dropsKeys(t.strategy) {
 		return false
 	}
@@ -85,14 +85,14 @@ func (t *tryout) calculateAdmitted(r *Result, load *keyload.Traffic) (done bool)
 	return true
 }
 
-// loadsUnder returns the loads of the tenants under the tryout's strategy, for the topic and the group at the start. The
-// strategy is an argument, because the tryout does not have it until its quota is sized.
-func (t *tryout) loadsUnder(s strategy.Strategy) (*keyload.TenantLoads, error) {
+// loadsUnder returns the loads of the tenants under the replication's strategy, for the topic and the group at the start. The
+// strategy is an argument, because the replication does not have it until its quota is sized.
+func (t *replication) loadsUnder(s strategy.Strategy) (*keyload.TenantLoads, error) {
 	if t.tenantLoads != nil {
 		return t.tenantLoads, nil
 	}
 	// Probes can change the state of a router, so they go to a second one.
-	probed := &tryout{spec: t.spec, stream: t.stream, medians: &medians{strategy: s}}
+	probed := &replication{spec: t.spec, stream: t.stream, medians: &medians{strategy: s}}
 	probed.spec.onlyRoutes = true
 	if err := probed.prepare(probed.streamInfo()); err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (t *tryout) loadsUnder(s strategy.Strategy) (*keyload.TenantLoads, error) {
 
 // tenantSlots returns a function that gives the slots to which a tenant sends a key of the model. Unless the router knows
 // those, the function routes records, and remembers the answer. Its result is valid until its next call.
-func (t *tryout) tenantSlots(p *phase, load *keyload.Traffic, tenants *keyload.Tenants) func(key, tenant int) []int {
+func (t *replication) tenantSlots(p *phase, load *keyload.Traffic, tenants *keyload.Tenants) func(key, tenant int) []int {
 	indexes := map[string]int32{}
 	for i, name := range t.stream.tenants.Names {
 		indexes[name] = int32(i)

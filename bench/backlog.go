@@ -14,7 +14,7 @@ import (
 // the time for processing, so it misses consumers that wait for record locks, for the broker, or behind a full buffer.
 
 // checkBacklog reports such a group, once the result has its utilisation.
-func (t *tryout) checkBacklog(r *Result) {
+func (t *replication) checkBacklog(r *Result) {
 	if !r.KeepsUp() || r.Records == 0 {
 		return
 	}
@@ -33,7 +33,7 @@ func (t *tryout) checkBacklog(r *Result) {
 
 // checkLocks reports a share group that would never recover from a backlog, even if the run has none. Such a group keeps up
 // while its polls are small. After any burst, a few full polls take all record locks, and the other members get no records.
-func (t *tryout) checkLocks(r *Result) {
+func (t *replication) checkLocks(r *Result) {
 	busiest := slices.MaxFunc(r.Load, func(a, b SlotLoad) int { return cmp.Compare(a.Records, b.Records) })
 	rate := float64(busiest.Records) / r.DurationSeconds
 	if r.Utilisation <= 1 { // The group is to clear a backlog at the peak. After an overload, only the mean rate is left for that.

@@ -25,7 +25,7 @@ type balanceCollector struct {
 	keyLoads  *collect.KeyLoads
 }
 
-func newBalanceCollector(t *tryout, createdAt []int64) *balanceCollector {
+func newBalanceCollector(t *replication, createdAt []int64) *balanceCollector {
 	return &balanceCollector{
 		stream:    t.stream,
 		load:      t.stream.load(t.spec.Experiment, nil),

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// This file describes a tryout to package keyload, for the figures that follow from the rates of the keys: the balance of
+// This file describes a replication to package keyload, for the figures that follow from the rates of the keys: the balance of
 // a router without state, the bounds, and the cost of the switch from today's routing.
 
 // groupOn returns the experiment's consumers for a layout, of which the main group has so many.
@@ -73,8 +73,8 @@ func (e *Experiment) groupToday() keyload.Group {
 	return e.groupOn(routers.Layout{{Partitions: e.PartitionsToday}}, e.consumersToday)
 }
 
-// group returns the consumers of one of the tryout's phases, with what the strategy changes for them.
-func (t *tryout) group(phase int) keyload.Group {
+// group returns the consumers of one of the replication's phases, with what the strategy changes for them.
+func (t *replication) group(phase int) keyload.Group {
 	e, layout := t.spec.Experiment, t.producers.layout(phase)
 	consumers := e.Group.Consumers
 	for _, c := range e.Changes {
@@ -98,9 +98,9 @@ func (t *tryout) group(phase int) keyload.Group {
 	return g
 }
 
-// hasStableGroup reports whether the group of the tryout is that of [tryout.group] throughout, so that its utilisation
+// hasStableGroup reports whether the group of the replication is that of [replication.group] throughout, so that its utilisation
 // follows from the loads.
-func (t *tryout) hasStableGroup() bool {
+func (t *replication) hasStableGroup() bool {
 	e, k := t.spec.Experiment, t.config.Kafka
 	// Otherwise chance decides which members of a share group read two partitions.
 	n := e.Topic.Partitions
@@ -109,7 +109,7 @@ func (t *tryout) hasStableGroup() bool {
 }
 
 // isStateless reports whether the loads of a phase follow from the rates of the keys.
-func (t *tryout) isStateless(p *phase) bool {
+func (t *replication) isStateless(p *phase) bool {
 	for key := range t.stream.keys.Len() {
 		if p.slotsOf(key) == nil && t.stream.hashes(t.spec.Topic.Client, key) {
 			return false
@@ -120,7 +120,7 @@ func (t *tryout) isStateless(p *phase) bool {
 
 // unkeyed returns keyload.Routing.Unkeyed for the router of a phase. Its first call routes records, and so changes the
 // router's state.
-func (t *tryout) unkeyed(p *phase, load *keyload.Traffic) []float64 {
+func (t *replication) unkeyed(p *phase, load *keyload.Traffic) []float64 {
 	if load.Mean.Unkeyed == 0 || !hasNullKeys(t.spec.Traffic) {
 		return keyload.Keyless(p.slots).Unkeyed
 	}
@@ -132,7 +132,7 @@ func (t *tryout) unkeyed(p *phase, load *keyload.Traffic) []float64 {
 }
 
 // unkeyedProbes returns enough records without a key to reach every slot that such records can have. Each call gives later times.
-func (t *tryout) unkeyedProbes(p *phase) routers.Batch {
+func (t *replication) unkeyedProbes(p *phase) routers.Batch {
 	// Each record fills a batch, so that a sticky client moves on. It then misses a partition once in 160,000 cases.
 	const recordsPerSlot, fullBatch = 12, 1 << 30
 	b := t.stream.probes(slices.Repeat([]int32{routers.NullKey}, recordsPerSlot*p.slots), p.probes)
@@ -156,7 +156,7 @@ func (p *phase) reached(b routers.Batch) (reached []int) {
 }
 
 // routing returns where a phase sends the keys, or nil if only the records can show that.
-func (t *tryout) routing(p *phase, load *keyload.Traffic) *keyload.Routing {
+func (t *replication) routing(p *phase, load *keyload.Traffic) *keyload.Routing {
 	switch {
 	case dropsKeys(t.strategy):
 		return keyload.Keyless(p.slots)
@@ -167,7 +167,7 @@ func (t *tryout) routing(p *phase, load *keyload.Traffic) *keyload.Routing {
 }
 
 // change returns the parts of a switch that do not depend on the keys.
-func (t *tryout) change() keyload.Change {
+func (t *replication) change() keyload.Change {
 	if t.config.Kafka == nil {
 		return keyload.Change{}
 	}
@@ -176,7 +176,7 @@ func (t *tryout) change() keyload.Change {
 
 // switchCost returns the cost of a switch from today's routing, once the run is over. The utilisation is that of the run,
 // and applies only without a routing.
-func (t *tryout) switchCost(load *keyload.Traffic, routing *keyload.Routing, utilisation float64) keyload.Cost {
+func (t *replication) switchCost(load *keyload.Traffic, routing *keyload.Routing, utilisation float64) keyload.Cost {
 	e, keys := t.spec.Experiment, t.producers.keys
 	if routing == nil { // Otherwise the router has said where every key goes.
 		keys.probe()
@@ -189,7 +189,7 @@ func (t *tryout) switchCost(load *keyload.Traffic, routing *keyload.Routing, uti
 }
 
 // costOf is like switchCost for any later setup. The function reports whether a key moves, and is nil if none does.
-func (t *tryout) costOf(load *keyload.Traffic, later keyload.Setup, utilisation float64, moves func(key int) bool) keyload.Cost {
+func (t *replication) costOf(load *keyload.Traffic, later keyload.Setup, utilisation float64, moves func(key int) bool) keyload.Cost {
 	e := t.spec.Experiment
 	from := t.stream.hashing(load, e.Topic.Client, e.PartitionsToday)
 	c := t.change()
@@ -225,7 +225,7 @@ type (
 )
 
 // fillCalculated sets the figures that follow from the rates, once the simulation has set its own.
-func (t *tryout) fillCalculated(r *Result) {
+func (t *replication) fillCalculated(r *Result) {
 	load := t.stream.load(t.spec.Experiment, nil)
 	r.Bound = t.bound(load)
 	r.LargestKey = t.largestKey(load)
@@ -264,7 +264,7 @@ func (t *tryout) fillCalculated(r *Result) {
 }
 
 // calculateBalance sets the balance of a routing, if the model has the period of the run.
-func (t *tryout) calculateBalance(r *Result, load *keyload.Traffic, s keyload.Setup) (done bool) {
+func (t *replication) calculateBalance(r *Result, load *keyload.Traffic, s keyload.Setup) (done bool) {
 	switch e := t.spec.Experiment; {
 	case e.Traffic.Replays() && load.Whole && e.Warmup == 0:
 		t.calculation = t.stream.calculate(e, load, s)
@@ -289,7 +289,7 @@ func (r *Result) setCost(cost keyload.Cost) {
 
 // raiseToBound corrects a simulated balance that is below the bound, although the bound applies. Only the noise of a run
 // can do that: a key of 212% may send a little less, or its records may happen to take less time.
-func (t *tryout) raiseToBound(r *Result) {
+func (t *replication) raiseToBound(r *Result) {
 	e, g := t.spec.Experiment, t.group(0)
 	sameGroup := t.hasStableGroup() && r.ExtraPartitions == 0 && g.Threads == max(1, e.Group.Threads) && !g.Unordered
 	if !sameGroup || r.SplitShare > 0 || r.SplitsAnyKey || t.holdsBack() || t.spec.keepNames || r.Imbalance == nil {
@@ -309,7 +309,7 @@ func (t *tryout) raiseToBound(r *Result) {
 }
 
 // largestKey returns [Result.LargestKey].
-func (t *tryout) largestKey(load *keyload.Traffic) *KeyPeak {
+func (t *replication) largestKey(load *keyload.Traffic) *KeyPeak {
 	key, peak := load.Largest()
 	if peak == 0 {
 		return nil
@@ -317,7 +317,7 @@ func (t *tryout) largestKey(load *keyload.Traffic) *KeyPeak {
 	return new(t.keyPeak(load, key, peak))
 }
 
-func (t *tryout) keyPeak(load *keyload.Traffic, key int, peak float64) KeyPeak {
+func (t *replication) keyPeak(load *keyload.Traffic, key int, peak float64) KeyPeak {
 	if key == load.Null {
 		return t.peakOf(partition.Name{}, load, peak)
 	}
@@ -325,12 +325,12 @@ func (t *tryout) keyPeak(load *keyload.Traffic, key int, peak float64) KeyPeak {
 }
 
 // peakOf describes the peak rate of a key or a tenant.
-func (t *tryout) peakOf(name partition.Name, load *keyload.Traffic, peak float64) KeyPeak {
+func (t *replication) peakOf(name partition.Name, load *keyload.Traffic, peak float64) KeyPeak {
 	return KeyPeak{Key: name, Share: min(1, peak/load.PeakRate()), Utilisation: peak / t.spec.threadRate()}
 }
 
 // bound returns what no strategy can beat with the experiment's own group.
-func (t *tryout) bound(load *keyload.Traffic) metrics.Bound {
+func (t *replication) bound(load *keyload.Traffic) metrics.Bound {
 	e, keys := t.spec.Experiment, t.producers.keys
 	g := e.groupOn(routers.Layout{{Partitions: e.Topic.Partitions}}, e.Group.Consumers)
 	fastest := 1.0
@@ -358,7 +358,7 @@ func (t *tryout) bound(load *keyload.Traffic) metrics.Bound {
 }
 
 // setBalance replaces the balance of the run by a calculated one, and lets the findings about overload follow.
-func (t *tryout) setBalance(r *Result, b keyload.Balance) {
+func (t *replication) setBalance(r *Result, b keyload.Balance) {
 	r.Utilisation, r.MeanUtilisation = b.Utilisation, b.MeanUtilisation
 	if t.config.Kafka != nil { // Only the simulation knows of fetches that are too small.
 		r.MeanUtilisation = max(r.MeanUtilisation, float64(t.sim.KafkaStats().FetchBoundMax)/float64(t.config.Duration))
@@ -379,7 +379,7 @@ func (t *tryout) setBalance(r *Result, b keyload.Balance) {
 }
 
 // setImbalance sets the imbalance in the unit of the consumers, and in the other unit if all keys have the same sizes.
-func (t *tryout) setImbalance(r *Result, imbalance float64) {
+func (t *replication) setImbalance(r *Result, imbalance float64) {
 	if r.Imbalance == nil { // The run had no records.
 		return
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 )
 
-// The collectors of a tryout observe the processed records. Each fills its own metrics of a [Result].
+// The collectors of a replication observe the processed records. Each fills its own metrics of a [Result].
 type collectors struct {
 	balance *balanceCollector
 	latency *latencyCollector
@@ -19,8 +19,8 @@ type collectors struct {
 	quota   *quotaStats      // nil without a quota
 }
 
-// newCollectors returns the collectors that a tryout needs.
-func newCollectors(t *tryout) collectors {
+// newCollectors returns the collectors that a replication needs.
+func newCollectors(t *replication) collectors {
 	createdAt := t.config.SlotStartTimes()
 	slots := len(createdAt)
 	c := collectors{quota: t.throttled}

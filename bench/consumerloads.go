@@ -55,7 +55,7 @@ type consumerUsage struct {
 }
 
 // consumerUsages returns the usage of each consumer that is not idle, and the layout of their slots.
-func (t *tryout) consumerUsages() (list []consumerUsage, _ routers.Layout) {
+func (t *replication) consumerUsages() (list []consumerUsage, _ routers.Layout) {
 	c := t.calculation
 	if c == nil {
 		servers := t.sim.Servers()
@@ -97,7 +97,7 @@ func partitionsAt(layout routers.Layout, slots []int) (partitions []int, otherTo
 }
 
 // fillForCharts needs the final utilisation of the run.
-func (t *tryout) fillForCharts(r *Result) {
+func (t *replication) fillForCharts(r *Result) {
 	e, load := t.spec.Experiment, t.stream.load(t.spec.Experiment, nil)
 	usages, layout := t.consumerUsages()
 	for _, u := range usages {
@@ -106,7 +106,7 @@ func (t *tryout) fillForCharts(r *Result) {
 		r.ConsumerLoads = append(r.ConsumerLoads, l)
 	}
 	r.fitConsumerLoads()
-	if e.followsTime { // Otherwise a result must not keep its tryout in memory.
+	if e.followsTime { // Otherwise a result must not keep its replication in memory.
 		r.timeline = t.timeline
 	}
 
@@ -149,7 +149,7 @@ func (r *Result) fitConsumerLoads() {
 }
 
 // largestTenants returns [Result.LargestTenants].
-func (t *tryout) largestTenants(load *keyload.Traffic) (list []KeyPeak) {
+func (t *replication) largestTenants(load *keyload.Traffic) (list []KeyPeak) {
 	if t.stream.tenants == nil {
 		return nil
 	}
@@ -168,7 +168,7 @@ func (t *tryout) largestTenants(load *keyload.Traffic) (list []KeyPeak) {
 }
 
 // distinctKeys returns [Result.DistinctKeys].
-func (t *tryout) distinctKeys() int {
+func (t *replication) distinctKeys() int {
 	e, keys := t.spec.Experiment, t.stream.keys.Len()
 	if e.Traffic.Keys == nil || e.Traffic.KeyedBy() != traffic.ByUser {
 		return keys
@@ -181,7 +181,7 @@ func (t *tryout) distinctKeys() int {
 }
 
 // peakRate returns that of the topic, even if the run has another window.
-func (t *tryout) peakRate(load *keyload.Traffic) float64 {
+func (t *replication) peakRate(load *keyload.Traffic) float64 {
 	if e := t.spec.Experiment; e.ofPeak > 0 && load != e.recording() {
 		return asStated(load.PeakRate() / e.ofPeak)
 	}

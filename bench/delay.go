@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// This file says who is delayed in a tryout; see [metrics.Delay]. The overloaded consumers have the same source as the
+// This file says who is delayed in a replication; see [metrics.Delay]. The overloaded consumers have the same source as the
 // utilisation beside them: the rates of the keys if that is calculated, and otherwise the meter of the simulator.
 
 // others returns the keys of a model that are not too large.
@@ -72,7 +72,7 @@ func (s *sharedStream) countSharedKeys() map[int32][]keyload.TenantShare {
 
 // noisyTenants returns the names of [Experiment.NoisyTenants] or of their default, which is the same for all strategies. A
 // single tenant has no neighbours, and so is not noisy.
-func (s *sharedStream) noisyTenants(spec tryoutSpec) (names []string) {
+func (s *sharedStream) noisyTenants(spec replicationSpec) (names []string) {
 	if s.tenants == nil || len(s.tenants.Names) < 2 {
 		return nil
 	}
@@ -98,7 +98,7 @@ func (s *sharedStream) noisyTenants(spec tryoutSpec) (names []string) {
 	})
 }
 
-func (t *tryout) noisyTenants() []string {
+func (t *replication) noisyTenants() []string {
 	if t.noisy == nil {
 		t.noisy = t.stream.noisyTenants(t.spec)
 	}
@@ -116,7 +116,7 @@ func indexesOf[T int | int32](list, names []string) (indexes []T) {
 }
 
 // fillDelay sets who is delayed, once the result has its utilisation. calculated says whether that comes from the rates.
-func (t *tryout) fillDelay(r *Result, load *keyload.Traffic, calculated bool) {
+func (t *replication) fillDelay(r *Result, load *keyload.Traffic, calculated bool) {
 	others := t.stream.others(t.spec.Experiment, load)
 	for _, k := range others.TooLarge[:min(len(others.TooLarge), sizing.MaxListed)] {
 		r.TooLarge = append(r.TooLarge, t.keyPeak(load, k.Key, k.Peak))
@@ -150,13 +150,13 @@ func (t *tryout) fillDelay(r *Result, load *keyload.Traffic, calculated bool) {
 }
 
 // mayAbsorb reports whether a fair queue could take in an overload. Steady traffic never ends, however short its run is.
-func (t *tryout) mayAbsorb() bool {
+func (t *replication) mayAbsorb() bool {
 	return t.config.Fair != nil && len(t.stream.tenants.Names) > 1 && !t.stream.rates.Steady()
 }
 
 // meteredDelay returns the worst delay in any stage of the run. No consumer counts as busier than the given utilisation,
 // which can be a calculated one without the noise of the meter.
-func (t *tryout) meteredDelay(others keyload.Others, load *keyload.Traffic, utilisation float64) (worst metrics.Delay) {
+func (t *replication) meteredDelay(others keyload.Others, load *keyload.Traffic, utilisation float64) (worst metrics.Delay) {
 	var from int64
 	for _, to := range t.stageEnds() {
 		overload, slotsOf := t.sim.Overload(from, to), inStream(load, t.homesBefore(to))
@@ -179,7 +179,7 @@ func (t *tryout) meteredDelay(others keyload.Others, load *keyload.Traffic, util
 
 // applyQuota returns the tenants whose peak exceeds the strategy's quota, or nil without a quota. A consumer that throttles a
 // tenant cannot read past that tenant's backlog, and so is added to the overload.
-func (t *tryout) applyQuota(tenants *keyload.Tenants, overload *keyload.Overload, slotsOf func(key int) []int) []bool {
+func (t *replication) applyQuota(tenants *keyload.Tenants, overload *keyload.Overload, slotsOf func(key int) []int) []bool {
 	switch {
 	case t.throttled == nil:
 		return nil
@@ -195,7 +195,7 @@ func (t *tryout) applyQuota(tenants *keyload.Tenants, overload *keyload.Overload
 
 // stageEnds divides the run at the times at which keys can get other consumers, in ns. Just before such a time, the group has
 // had longest to settle.
-func (t *tryout) stageEnds() []int64 {
+func (t *replication) stageEnds() []int64 {
 	duration := t.stream.Duration()
 	ends := []int64{duration}
 	for _, r := range t.config.Resizes {
@@ -209,14 +209,14 @@ func (t *tryout) stageEnds() []int64 {
 }
 
 // phaseBefore returns the phase just before a time, and the number that each of its slots has in the last layout.
-func (t *tryout) phaseBefore(time int64) (p *phase, final []int32) {
+func (t *replication) phaseBefore(time int64) (p *phase, final []int32) {
 	phases := t.producers.phases
 	i := sort.Search(len(phases), func(i int) bool { return phases[i].from >= time }) - 1
 	return &phases[i], t.producers.layout(i).SlotsIn(t.sim.Layout())
 }
 
 // tenantSlotsBefore returns [keyload.Others.SlotFor].
-func (t *tryout) tenantSlotsBefore(time int64, load *keyload.Traffic, tenants *keyload.Tenants) func(key, tenant int) int {
+func (t *replication) tenantSlotsBefore(time int64, load *keyload.Traffic, tenants *keyload.Tenants) func(key, tenant int) int {
 	if _, byTenant := t.strategy.(strategy.TenantPolicy); !byTenant || !t.producers.rerouted {
 		return nil
 	}
@@ -227,7 +227,7 @@ func (t *tryout) tenantSlotsBefore(time int64, load *keyload.Traffic, tenants *k
 
 // homesBefore returns a function that gives the slots on which a key counts just before a time, numbered as in the last
 // layout. The result of that function is valid until its next call.
-func (t *tryout) homesBefore(time int64) func(key int) []int {
+func (t *replication) homesBefore(time int64) func(key int) []int {
 	p, final := t.phaseBefore(time)
 	hashed := t.stream.placements(t.spec.Topic.Client, p.partitions)
 	var slots []int
@@ -242,7 +242,7 @@ func (t *tryout) homesBefore(time int64) func(key int) []int {
 
 // appendHomes appends the slots of a key in a phase, and none if the key has no home, as with round robin. A router that
 // decides at run time could move any key, but leaves nearly all at home.
-func (t *tryout) appendHomes(dst []int, p *phase, key int, hashed partition.Placement) []int {
+func (t *replication) appendHomes(dst []int, p *phase, key int, hashed partition.Placement) []int {
 	if slots := p.slotsOf(key); slots != nil {
 		return append(dst, slots...)
 	}

@@ -39,10 +39,10 @@
 // # How it works
 //
 // Start reading at runPass in run.go.
-// A tryout (tryout.go) is one simulation: one strategy with one seed and one [sim.Timing]. A pass
-// generates the traffic once (stream.go) and feeds it to several tryouts (feed.go), so strategies are compared on the
-// same records. In each tryout, producers (producers.go, quota.go) route the records to the simulator, and collectors
-// (collectors.go) turn its output into a Result. median.go combines the tryouts of a strategy.
+// A replication (replication.go) is one simulation: one strategy with one seed and one [sim.Timing]. A pass
+// generates the traffic once (stream.go) and feeds it to several replications (feed.go), so strategies are compared on the
+// same records. In each replication, producers (producers.go, quota.go) route the records to the simulator, and collectors
+// (collectors.go) turn its output into a Result. median.go combines the replications of a strategy.
 //
 // Some figures follow from the rates of the keys, and need no simulation: the bounds, the cost of a switch, the balance
 // of a router without state, and who is delayed (calculate.go, moves.go, delay.go).

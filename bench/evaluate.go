@@ -38,7 +38,7 @@ func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, er
 	if len(m.Sent) != len(m.Slot) || len(m.Done) != len(m.Slot) {
 		return nil, errors.New("the measurement's Slot, Sent and Done differ in length")
 	}
-	t, err := openTryout(e)
+	t, err := openReplication(e)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (r *replay) next(record routers.Batch, work int64) {
 
 // useMeasuredPhases starts each phase when the real producers first used one of its added partitions. Otherwise
 // imbalance would count a partition as idle before they knew of it.
-func (t *tryout) useMeasuredPhases(m *Measurement) error {
+func (t *replication) useMeasuredPhases(m *Measurement) error {
 	layouts, phases, createdAt := t.config.Layouts(), t.producers.phases, t.collectors.balance.createdAt
 	// Going backwards leaves each slot with the first phase that has it.
 	addedIn := make([]int, len(createdAt))

@@ -171,7 +171,7 @@ func isNil[T any](value T) bool {
 }
 
 // maxProducerCounts limits producers × partitions. Strategies that count load need 8 bytes per pair, so this allows 800
-// MB per tryout. An error is better than running out of memory.
+// MB per replication. An error is better than running out of memory.
 const maxProducerCounts = 100_000_000
 
 func (e *Experiment) checkTopic() error {

@@ -11,18 +11,18 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// feed sends the whole stream to the tryouts. It generates the next block
-// of records while the tryouts process the current one.
+// feed sends the whole stream to the replications. It generates the next block
+// of records while the replications process the current one.
 //
 // Generating the records once saves time, and working in blocks keeps the memory independent of the run's length. Each
-// tryout sees its batches in order on one goroutine at a time, so the number of workers cannot change a result.
-func (o Runner) feed(ctx context.Context, stream *traffic.Stream, tryouts []*tryout) error {
+// replication sees its batches in order on one goroutine at a time, so the number of workers cannot change a result.
+func (o Runner) feed(ctx context.Context, stream *traffic.Stream, replications []*replication) error {
 	progress := progressReporter{progress: o.Progress, duration: stream.Duration()}
 	current, next := new(block), new(block)
 	for current.fill(stream); current.n > 0; current, next = next, current {
 		var generator sync.WaitGroup
 		generator.Go(func() { next.fill(stream) })
-		_, err := parallelMap(o.Workers, tryouts, func(t *tryout) (struct{}, error) {
+		_, err := parallelMap(o.Workers, replications, func(t *replication) (struct{}, error) {
 			for i := range current.n {
 				t.producers.push(&current.batches[i].Batch)
 			}
@@ -61,7 +61,7 @@ func (s *progressReporter) advance(now int64) {
 	}
 }
 
-// blockBatches is the number of batches that each tryout processes before it waits for the other tryouts.
+// blockBatches is the number of batches that each replication processes before it waits for the other replications.
 //
 // It does not affect results. A larger block makes the workers wait less often, but takes more memory, and delays
 // cancellation and [Runner.Check].

@@ -48,7 +48,7 @@ type Setup struct {
 
 // SetupOf returns the settings with which the first strategy of e is simulated. Its errors are those of [Run].
 func SetupOf(e *Experiment) (Setup, error) {
-	t, err := openTryout(e)
+	t, err := openReplication(e)
 	if err != nil {
 		return Setup{}, err
 	}
@@ -65,7 +65,7 @@ func SetupOf(e *Experiment) (Setup, error) {
 // Its errors are those of [Run] and of emit.
 func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err error) {
 	defer fault.Recover(&err)
-	t, err := openTryout(e)
+	t, err := openReplication(e)
 	if err != nil {
 		return err
 	}
@@ -104,14 +104,14 @@ func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err
 	})
 }
 
-// allLayouts routes records under every layout of a run, while a tryout uses one at a time.
+// allLayouts routes records under every layout of a run, while a replication uses one at a time.
 type allLayouts struct {
-	others []phase   // the routers of a second tryout; nil if there is only one layout
+	others []phase   // the routers of a second replication; nil if there is only one layout
 	final  [][]int32 // by phase, the number that each slot has in the last layout
 	slots  [][]int32 // by phase, the slots of the current batch
 }
 
-func newAllLayouts(t *tryout) (*allLayouts, error) {
+func newAllLayouts(t *replication) (*allLayouts, error) {
 	layouts := t.config.Layouts()
 	a := &allLayouts{slots: make([][]int32, len(layouts))}
 	for _, l := range layouts {
@@ -120,7 +120,7 @@ func newAllLayouts(t *tryout) (*allLayouts, error) {
 	if len(layouts) == 1 {
 		return a, nil
 	}
-	// Routers have state, such as counts of load. Routing extra records through the tryout's own would change its
+	// Routers have state, such as counts of load. Routing extra records through the replication's own would change its
 	// choices.
 	second, err := guarded(t.spec, t.stream.asGenerated)
 	if err != nil {
@@ -140,13 +140,13 @@ func (a *allLayouts) route(b *routers.Batch, phase int, current []int32) [][]int
 	return a.slots
 }
 
-// openTryout prepares the tryout that [Runner.KeepNames] would use for the first strategy and the experiment's own seed.
-func openTryout(e *Experiment) (*tryout, error) {
+// openReplication prepares the replication that [Runner.KeepNames] would use for the first strategy and the experiment's own seed.
+func openReplication(e *Experiment) (*replication, error) {
 	if err := e.Validate(); err != nil {
 		return nil, err
 	}
 	if e = e.withDefaults(); e.inWindows() {
-		windows, err := guarded(tryoutSpec{Experiment: e}, worstWindows)
+		windows, err := guarded(replicationSpec{Experiment: e}, worstWindows)
 		if err != nil {
 			return nil, err
 		}
@@ -156,7 +156,7 @@ func openTryout(e *Experiment) (*tryout, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, err := guarded(tryoutSpec{Experiment: e, keepNames: true}, stream.asGenerated)
+	t, err := guarded(replicationSpec{Experiment: e, keepNames: true}, stream.asGenerated)
 	if err != nil {
 		return nil, err
 	}
@@ -166,11 +166,13 @@ func openTryout(e *Experiment) (*tryout, error) {
 	return t, nil
 }
 
-// asGenerated returns a tryout whose keys have their generated names.
-func (s *sharedStream) asGenerated(spec tryoutSpec) (*tryout, error) { return s.newTryout(spec, nil) }
+// asGenerated returns a replication whose keys have their generated names.
+func (s *sharedStream) asGenerated(spec replicationSpec) (*replication, error) {
+	return s.newReplication(spec, nil)
+}
 
-// drain passes a whole stream through the tryout's producers to sink, instead of the simulator.
-func (t *tryout) drain(ctx context.Context, stream *traffic.Stream, sink func(b *routers.Batch, slots []int32) error) error {
+// drain passes a whole stream through the replication's producers to sink, instead of the simulator.
+func (t *replication) drain(ctx context.Context, stream *traffic.Stream, sink func(b *routers.Batch, slots []int32) error) error {
 	var failure error
 	t.producers.sink = func(b *routers.Batch, slots []int32) {
 		if failure == nil {

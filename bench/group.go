@@ -35,7 +35,7 @@ func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) e
 		Warmup:             int64(e.Warmup),
 	}
 	if !g.IdealQueues {
-		// Tryouts run concurrently and change these settings, so each needs a copy.
+		// Replications run concurrently and change these settings, so each needs a copy.
 		config.Kafka = new(*e.Kafka)
 		config.Kafka.Protocol = protocolOf(g.Assignor)
 		config.Kafka.Timing = timing
@@ -101,7 +101,7 @@ func (g Group) membership(changes []Change) (largest int, absences []sim.Stop) {
 // ownersFunc adapts an assignor for the simulator. Topics with their own consumer group use
 // round-robin assignment.
 //
-// g remembers the previous assignment, which the sticky assignors need, so each tryout must have its own.
+// g remembers the previous assignment, which the sticky assignors need, so each replication must have its own.
 func ownersFunc(a assignor.Assignor, g *assignor.Group) engine.Assignor {
 	return func(l routers.Layout, group int, present []bool) []int32 {
 		var members []int32
@@ -168,7 +168,7 @@ type groupCollector struct {
 }
 
 // routerStart returns groupCollector.startUntil.
-func (t *tryout) routerStart() time.Duration {
+func (t *replication) routerStart() time.Duration {
 	// The default router has learnt the traffic within its decay time, so a later overload is one of the traffic. The meters
 	// count whole seconds.
 	learning := min(strategy.OverflowDecayInRun(time.Duration(t.config.Duration)), strategy.MaxOverflowDecay)

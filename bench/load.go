@@ -169,7 +169,7 @@ func (s *sharedStream) peaks(e *Experiment) *traffic.Peaks {
 }
 
 // fillDoubts says how a recording was read, and whether the hot keys change.
-func (t *tryout) fillDoubts(r *Result) {
+func (t *replication) fillDoubts(r *Result) {
 	e, load := t.spec.Experiment, t.spec.recording()
 	if s := t.stream.generated; e.Traffic.Keys == nil && len(s.rates.Windows) > 0 { // The traffic has hot keys or trends.
 		r.Findings = append(r.Findings, s.load(e, nil).HotKeysChangeAs(e.threadRate(), s.keyName)...)

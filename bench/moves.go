@@ -19,8 +19,8 @@ import (
 // A run of a minute has records of only a few of a million keys, and mostly of the large ones. So the tracker also
 // asks the router where the other keys would go. The shares are then those of all keys, as in a plan.
 type keyTracker struct {
-	tryout *tryout
-	today  []partition.Placement // by key
+	replication *replication
+	today       []partition.Placement // by key
 
 	keys     []keyState // nil for plain hashing on one count, whose records show nothing new
 	entities []keyState // nil unless order matters for users or tenants that are not the key
@@ -44,8 +44,8 @@ type keyState struct {
 // whenever that record reaches its partition by chance. More would make a router that detects hot keys take it for one.
 const probedRecords = 2
 
-func newKeyTracker(t *tryout) *keyTracker {
-	k := &keyTracker{tryout: t, today: t.stream.placements(t.spec.Topic.Client, t.spec.PartitionsToday)}
+func newKeyTracker(t *replication) *keyTracker {
+	k := &keyTracker{replication: t, today: t.stream.placements(t.spec.Topic.Client, t.spec.PartitionsToday)}
 	if t.shouldDiffer() || len(t.producers.phases) > 1 {
 		k.keys = make([]keyState, len(k.today))
 	}
@@ -70,7 +70,7 @@ func (k *keyTracker) enterPhase() {
 
 // add observes records that were routed during a phase.
 func (k *keyTracker) add(p *phase, b *routers.Batch, slots []int32) {
-	if period := k.tryout.spec.SplitPeriod; period > 0 {
+	if period := k.replication.spec.SplitPeriod; period > 0 {
 		n, _ := slices.BinarySearch(b.Time, int64(period))
 		b, slots = new(b.Part(0, n)), slots[:n]
 	}
@@ -132,8 +132,8 @@ func (k *keyTracker) differs(p *phase, key int, slots []int) bool {
 // probe routes further records of the keys that have had too few. It changes the state of the last router, so the run
 // must be over.
 func (k *keyTracker) probe() {
-	stream, p := k.tryout.stream, k.tryout.producers.last()
-	if k.keys == nil || dropsKeys(k.tryout.strategy) {
+	stream, p := k.replication.stream, k.replication.producers.last()
+	if k.keys == nil || dropsKeys(k.replication.strategy) {
 		return
 	}
 	var keys []int32
@@ -187,11 +187,11 @@ func (s *sharedStream) probes(keys []int32, first int) routers.Batch {
 
 // moves reports whether a key has a record on another partition than today. The keys must have been probed.
 func (k *keyTracker) moves(key int) bool {
-	p := k.tryout.producers.last()
+	p := k.replication.producers.last()
 	switch {
 	case !k.today[key].Decided():
 		return false
-	case dropsKeys(k.tryout.strategy): // Without its key, a record reaches the key's partition only by chance.
+	case dropsKeys(k.replication.strategy): // Without its key, a record reaches the key's partition only by chance.
 		return true
 	}
 	return k.keys != nil && k.keys[key].moved || k.differs(p, key, p.slotsOf(key))
@@ -199,7 +199,7 @@ func (k *keyTracker) moves(key int) bool {
 
 // splits reports whether the records of a key have no order any more.
 func (k *keyTracker) splits(key int) bool {
-	t := k.tryout
+	t := k.replication
 	if t.config.Kafka != nil && t.config.Kafka.Share {
 		return true
 	}
@@ -215,19 +215,19 @@ func (k *keyTracker) splits(key int) bool {
 	return slices.ContainsFunc(t.producers.phases, func(p phase) bool { return routers.SplitsKey(p.router, key) })
 }
 
-func (k *keyTracker) adapts() bool { return routers.Adapts(k.tryout.producers.phases[0].router) }
+func (k *keyTracker) adapts() bool { return routers.Adapts(k.replication.producers.phases[0].router) }
 
 // splitShare returns the share of all records whose key, user or tenant has no order any more.
 func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
-	if k.entities == nil && k.adapts() && k.tryout.spec.ofPeak > 0 {
+	if k.entities == nil && k.adapts() && k.replication.spec.ofPeak > 0 {
 		// The router would split other keys in other windows, so the share of the whole recording would be too low.
 		return k.splitInRun()
 	}
 	if k.entities == nil {
 		return t.Share(inStream(t, k.splits))
 	}
-	source := k.tryout.spec.Traffic
-	hasRoom := k.tryout.producers.last().slots > 1 || k.firstKey != nil
+	source := k.replication.spec.Traffic
+	hasRoom := k.replication.producers.last().slots > 1 || k.firstKey != nil
 	if source.KeepsOrder() == keytemplate.Never && hasRoom { // The next key of any entity can land anywhere.
 		return t.Share(func(int) bool { return true })
 	}
@@ -240,7 +240,7 @@ func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
 
 // keysSplitInRun returns the share of the run's records whose key is split.
 func (k *keyTracker) keysSplitInRun() float64 {
-	shares, split := k.tryout.stream.shares(), 0.0
+	shares, split := k.replication.stream.shares(), 0.0
 	for key := range k.today {
 		if k.splits(key) {
 			split += shares(key)
@@ -266,7 +266,7 @@ func (k *keyTracker) splitInRun() float64 {
 // addPairs marks the entities whose keys can reach several partitions or threads, although no records of the run did. It
 // returns the share of the pairs that belong to such entities. hasRoom says whether there are several.
 func (k *keyTracker) addPairs(hasRoom bool) (share float64) {
-	t, p := k.tryout, k.tryout.producers.last()
+	t, p := k.replication, k.replication.producers.last()
 	// Two invented keys share a partition only by the luck of their names, unless the router places whole tenants.
 	_, byTenant := t.strategy.(strategy.TenantPolicy)
 	apart := k.firstKey != nil || hasRoom && t.stream.invented != nil && !byTenant

@@ -26,7 +26,7 @@ import (
 
 // This file takes a strategy through the namings of invented keys; see package naming. A router without state is built
 // for the large keys of each naming, and its loads are calculated. Any other routes the records of a few namings. Either
-// way, the tryout then runs under names near the median.
+// way, the replication then runs under names near the median.
 
 // medians holds what a strategy does over the namings.
 type medians struct {
@@ -43,7 +43,7 @@ type medians struct {
 }
 
 // fill sets the balance of a result. m may be nil.
-func (m *medians) fill(t *tryout, r *Result) {
+func (m *medians) fill(t *replication, r *Result) {
 	if m == nil {
 		return
 	}
@@ -72,14 +72,14 @@ func (m *medians) fill(t *tryout, r *Result) {
 	}
 }
 
-// renames reports whether a tryout is judged over other names than the generated ones.
-func (s *sharedStream) renames(spec tryoutSpec) bool {
+// renames reports whether a replication is judged over other names than the generated ones.
+func (s *sharedStream) renames(spec replicationSpec) bool {
 	hasOwnWindow := (spec.ofPeak > 0 || spec.inWindows()) && spec.recording().Bursty
 	return s.invented != nil && !spec.keepNames && !hasOwnWindow
 }
 
-// mediansFor returns the medians of a tryout's strategy, or nil if the keys keep their names. The timings share them.
-func (s *sharedStream) mediansFor(ctx context.Context, spec tryoutSpec) (*medians, error) {
+// mediansFor returns the medians of a replication's strategy, or nil if the keys keep their names. The timings share them.
+func (s *sharedStream) mediansFor(ctx context.Context, spec replicationSpec) (*medians, error) {
 	if !s.renames(spec) {
 		return nil, nil
 	}
@@ -104,8 +104,8 @@ func (s *sharedStream) mediansFor(ctx context.Context, spec tryoutSpec) (*median
 // A study follows one strategy through the namings.
 type study struct {
 	*naming.Namings
-	generated *tryout // under the generated names; it is prepared, but never runs
-	spec      tryoutSpec
+	generated *replication // under the generated names; it is prepared, but never runs
+	spec      replicationSpec
 
 	// sized is set for a strategy that measures the tenants to find its size. That takes a pass over all records, so it
 	// keeps the size that it has under the generated names, unless its records are routed anyway. See also fixSize.
@@ -116,12 +116,12 @@ type study struct {
 	rates map[int]*traffic.Rates // of the large keys and their probes, by the length of that table
 }
 
-func newStudy(s *sharedStream, spec tryoutSpec) (*study, error) {
+func newStudy(s *sharedStream, spec replicationSpec) (*study, error) {
 	spec.onlyRoutes = true
 	st := &study{spec: spec, rates: map[int]*traffic.Rates{}}
 	var named []int
 	measures := false
-	st.generated = &tryout{spec: spec, stream: s}
+	st.generated = &replication{spec: spec, stream: s}
 	info := st.generated.streamInfo()
 	info.OnNamedKey = func(key int) { named = append(named, key) }
 	peaks := info.Peaks
@@ -160,19 +160,19 @@ func newStudy(s *sharedStream, spec tryoutSpec) (*study, error) {
 // separate topic can need two consumers under one set of names, and four under another.
 func (st *study) fixSize() error {
 	const namings = 51 // Each takes a table. With fewer, chance would more often decide between two sizes.
-	var tryouts []*tryout
+	var replications []*replication
 	for i := range min(namings, cmp.Or(st.Limit, namings)) {
-		t := &tryout{spec: st.spec, stream: st.generated.stream}
+		t := &replication{spec: st.spec, stream: st.generated.stream}
 		info := st.reducedInfo(naming.Naming{Index: i}, st.Table(i), func(position int) int { return st.Large[position] })
 		if err := t.prepare(info); err != nil {
 			return err
 		}
-		tryouts = append(tryouts, t)
+		replications = append(replications, t)
 	}
-	slices.SortStableFunc(tryouts, func(a, b *tryout) int {
+	slices.SortStableFunc(replications, func(a, b *replication) int {
 		return cmp.Or(a.config.Layout.Slots()-b.config.Layout.Slots(), a.producers.hotKeyCount()-b.producers.hotKeyCount())
 	})
-	st.sized, st.fitsLoads = tryouts[len(tryouts)/2].strategy, false
+	st.sized, st.fitsLoads = replications[len(replications)/2].strategy, false
 	st.generated.medians = &medians{strategy: st.sized}
 	return st.generated.prepare(st.generated.streamInfo())
 }
@@ -265,7 +265,7 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 func (st *study) confirm(typical *sharedStream, s naming.Summary) (err error) {
 	p := &st.generated.producers.phases[0]
 	if typical.keys != st.generated.stream.keys { // Otherwise the names cannot sway the loads, and that router is the same.
-		t := tryout{spec: st.spec, stream: typical, producers: new(producers)}
+		t := replication{spec: st.spec, stream: typical, producers: new(producers)}
 		if p, _, err = st.build(t.streamInfo()); err != nil {
 			return err
 		}
@@ -335,7 +335,7 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	var costs []keyload.Cost
 	var splits []float64
 	for _, m := range sample {
-		routed := &tryout{spec: st.spec, stream: st.under(m)}
+		routed := &replication{spec: st.spec, stream: st.under(m)}
 		balance, cost, err := st.judge(ctx, routed)
 		if err != nil {
 			return nil, err
@@ -366,8 +366,8 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	return m, nil
 }
 
-// judge prepares a tryout, and returns its balance and the cost of the switch to its strategy.
-func (st *study) judge(ctx context.Context, t *tryout) (b keyload.Balance, _ keyload.Cost, err error) {
+// judge prepares a replication, and returns its balance and the cost of the switch to its strategy.
+func (st *study) judge(ctx context.Context, t *replication) (b keyload.Balance, _ keyload.Cost, err error) {
 	if err := t.prepare(t.streamInfo()); err != nil {
 		return b, keyload.Cost{}, err
 	}
@@ -382,7 +382,7 @@ func (st *study) judge(ctx context.Context, t *tryout) (b keyload.Balance, _ key
 }
 
 // meter passes the records through the producers, and meters their slots instead of simulating the consumers.
-func (t *tryout) meter(ctx context.Context) (keyload.Balance, error) {
+func (t *replication) meter(ctx context.Context) (keyload.Balance, error) {
 	meter, err := engine.NewMeter(t.config, t.group(0))
 	if err != nil {
 		return keyload.Balance{}, t.spec.fromEngine(err)

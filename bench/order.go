@@ -23,12 +23,12 @@ func newOrderCollector(stream *sharedStream, slots int, mayReorder func(key int)
 	return &orderCollector{stream: stream, order: collect.NewOrder(entities, slots, mayReorder)}
 }
 
-// mayReorder returns a function that reports whether the tryout can reorder a key's records, or nil if it can reorder
+// mayReorder returns a function that reports whether the replication can reorder a key's records, or nil if it can reorder
 // those of any key.
 //
 // Tracking order takes memory for each key, and a key that stays on one partition and in one queue cannot be reordered.
 // With plain key hashing, that saves tracking any key.
-func (t *tryout) mayReorder() func(key int) bool {
+func (t *replication) mayReorder() func(key int) bool {
 	byKey := t.stream.Entities() == 0
 	resized := len(t.producers.phases) > 1
 	// A user or a tenant can have keys on several partitions, and a resize can move any key.

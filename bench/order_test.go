@@ -99,18 +99,18 @@ func TestGrowthMatchesMeasuredRuns(t *testing.T) {
 		e.Changes = []Change{{At: 30 * time.Second, Partitions: 24}}
 		e.Kafka.ResetLatest = false
 		e.Kafka.ConsumerMetadataAge = 2 * run.group * 1e9 // In the typical timing, the group waits for half of that.
-		tryout, err := openTryout(e)
+		replication, err := openReplication(e)
 		assert.NilError(t, err)
-		grown := &tryout.producers.phases[1]
+		grown := &replication.producers.phases[1]
 		for _, after := range run.producers {
 			grown.seenBy = append(grown.seenBy, (30+after)*1e9)
 		}
 		grown.from = grown.seenBy[0]
-		tryout.producers.enterPhase(0)
-		for b := new(routers.Batch); tryout.stream.Next(b); {
-			tryout.producers.push(b)
+		replication.producers.enterPhase(0)
+		for b := new(routers.Batch); replication.stream.Next(b); {
+			replication.producers.push(b)
 		}
-		r, err := tryout.result()
+		r, err := replication.result()
 		assert.NilError(t, err)
 		t.Logf("%d records are reordered, and %d were measured", r.ReorderedRecords, run.reordered)
 		assert.Check(t, math.Abs(float64(r.ReorderedRecords-run.reordered)) <= 0.15*float64(run.reordered))

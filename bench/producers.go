@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// The producers of a tryout throttle and route records, and pass them to a sink.
+// The producers of a replication throttle and route records, and pass them to a sink.
 type producers struct {
 	quota *producerQuota // nil without a quota at the producers
 	sink  func(b *routers.Batch, slots []int32)
@@ -26,7 +26,7 @@ type producers struct {
 	hotKeys  *int              // number of keys that the strategy has treated as hot; nil if it ignores hot keys
 	rerouted bool              // a record was placed differently than the client would
 	diverted *diversions       // nil unless the strategy is a [strategy.Diverter]
-	keys     *keyTracker       // nil until the tryout has its collectors
+	keys     *keyTracker       // nil until the replication has its collectors
 	findings []finding.Finding // of the strategy
 
 	// scratch space
@@ -68,8 +68,8 @@ type phase struct {
 	renumbered []int32   // once the phase is over, the number that each of its slots has in the current phase
 	scratch    []int     // for slotsOf
 	oneSlot    [1]int    // likewise
-	unkeyed    []float64 // caches tryout.unkeyed
-	probes     int       // counts the records of tryout.unkeyedProbes
+	unkeyed    []float64 // caches replication.unkeyed
+	probes     int       // counts the records of replication.unkeyedProbes
 }
 
 // route calls the router, which may be the caller's own, and checks its slots.

@@ -16,7 +16,7 @@ import (
 )
 
 // applyTenantPolicy installs the strategy's quota and fair queuing, if it has any.
-func (t *tryout) applyTenantPolicy(info strategy.StreamInfo) error {
+func (t *replication) applyTenantPolicy(info strategy.StreamInfo) error {
 	policy, ok := t.strategy.(strategy.TenantPolicy)
 	if !ok {
 		return nil

@@ -87,18 +87,18 @@ func TestQuotaIsEnforced(t *testing.T) {
 		position                           int
 		key, entity, tenant, bytes, source int32
 	}
-	admit := func(s strategy.Strategy, each func(at int64, r record)) *tryout {
+	admit := func(s strategy.Strategy, each func(at int64, r record)) *replication {
 		e := crowded(s)
 		e.Traffic.Order, e.Traffic.Duration = traffic.ByTenant, time.Minute
-		tryout, err := openTryout(e)
+		replication, err := openReplication(e)
 		assert.NilError(t, err)
-		assert.NilError(t, tryout.drain(t.Context(), tryout.stream.Stream, func(b *routers.Batch, _ []int32) error {
+		assert.NilError(t, replication.drain(t.Context(), replication.stream.Stream, func(b *routers.Batch, _ []int32) error {
 			for i, at := range b.Time {
 				each(at, record{b.SendTimes()[i], b.Slice, b.First + i, b.Key[i], b.Entity[i], b.Tenant[i], b.Bytes[i], b.Source[i]})
 			}
 			return nil
 		}))
-		return tryout
+		return replication
 	}
 	sent := map[record]bool{}
 	admit(&strategy.KeyHash{}, func(_ int64, r record) { sent[r] = true })

@@ -45,7 +45,7 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 	if !stream.load(c.Today, nil).HasKeys() { // No key has a partition to leave.
 		return nil
 	}
-	today := &tryout{spec: tryoutSpec{Experiment: c.Today, onlyRoutes: true}, stream: stream}
+	today := &replication{spec: replicationSpec{Experiment: c.Today, onlyRoutes: true}, stream: stream}
 	if err := today.prepare(today.streamInfo()); err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (c KeyChange) recordedMoves(s *sharedStream) func(key int) bool {
 }
 
 // meanCost returns the cost over the names of invented keys. It takes the backlog of all keys, and the part of those that moves.
-func (c KeyChange) meanCost(today *tryout, group keyload.Group, utilisation float64) (keyload.Cost, error) {
+func (c KeyChange) meanCost(today *replication, group keyload.Group, utilisation float64) (keyload.Cost, error) {
 	st, err := newStudy(today.stream, today.spec)
 	if err != nil {
 		return keyload.Cost{}, err

@@ -36,7 +36,7 @@ func (o Runner) Resizes(ctx context.Context, e *Experiment, last int) (_ []metri
 	}
 	stream.maxNamings = o.MaxNamings
 	load := stream.load(e, nil)
-	renames := stream.renames(tryoutSpec{Experiment: e, keepNames: o.KeepNames}) && len(load.Large) > 0
+	renames := stream.renames(replicationSpec{Experiment: e, keepNames: o.KeepNames}) && len(load.Large) > 0
 	g := naming.Growth{From: e.PartitionsToday, Last: last, Planned: e.Topic.Partitions, Namings: func(n int) *naming.Namings {
 		if !renames || !stream.namings(e, nil).Accepted(n) {
 			return nil

@@ -47,7 +47,7 @@ func Sized(e *Experiment) (_ []strategy.Strategy, err error) {
 	}
 	list := slices.Clone(e.Strategies)
 	for i, s := range list {
-		t := tryout{spec: tryoutSpec{Experiment: e, strategy: i}, stream: stream}
+		t := replication{spec: replicationSpec{Experiment: e, strategy: i}, stream: stream}
 		if list[i], err = sized(s, t.streamInfo()); err != nil {
 			return nil, &StrategyError{Strategy: i, Err: err}
 		}
@@ -75,7 +75,7 @@ func HasHotKey(e *Experiment) (_ bool, err error) {
 	// Several smaller keys can overload a consumer together.
 	moves := false
 	stream.tenants = nil // Finding the noisy tenant would take a pass over the keys.
-	info := (&tryout{spec: tryoutSpec{Experiment: e}, stream: stream}).streamInfo()
+	info := (&replication{spec: replicationSpec{Experiment: e}, stream: stream}).streamInfo()
 	info.OnHotKeys = func(keys int) { moves = moves || keys > 0 }
 	for _, n := range slices.Compact([]int{e.PartitionsToday, e.maxPartitions()}) {
 		info.Topic.Partitions = n
@@ -142,11 +142,11 @@ func (o Runner) Run(ctx context.Context, experiments ...*Experiment) (results []
 	return results, nil
 }
 
-// A batch holds the tryouts that one seed needs for experiments with the same traffic.
+// A batch holds the replications that one seed needs for experiments with the same traffic.
 type batch struct {
-	specs      []tryoutSpec // the timings of each strategy are adjacent
+	specs      []replicationSpec // the timings of each strategy are adjacent
 	timings    int
-	partitions int // the highest count of any tryout
+	partitions int // the highest count of any replication
 }
 
 // batches groups neighbouring experiments that can share their records. Grouping only neighbours keeps the results in
@@ -176,7 +176,7 @@ func sameStream(a, b *Experiment) bool {
 		slices.Equal(a.NoisyTenants, b.NoisyTenants)
 }
 
-// newBatch lists the tryouts of experiments, of which the first has the given index.
+// newBatch lists the replications of experiments, of which the first has the given index.
 func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
 	for _, e := range experiments {
 		b.partitions = max(b.partitions, e.maxPartitions())
@@ -188,7 +188,7 @@ func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
 	for i, e := range experiments {
 		for s := range e.Strategies {
 			for timing := range sim.Timing(b.timings) {
-				spec := tryoutSpec{Experiment: e, index: first + i, strategy: s, timing: timing}
+				spec := replicationSpec{Experiment: e, index: first + i, strategy: s, timing: timing}
 				spec.keepNames = o.KeepNames
 				b.specs = append(b.specs, spec)
 			}
@@ -229,16 +229,16 @@ func (o Runner) timings(e *Experiment, partitions int) int {
 	return int(min(n, float64(cmp.Or(o.MaxTimings, maxTimings)))) | 1
 }
 
-// tryoutsPerPass limits how many tryouts run together on one generated workload. Each tryout needs memory for every key,
+// replicationsPerPass limits how many replications run together on one generated workload. Each replication needs memory for every key,
 // and each further pass generates the traffic again. The value does not affect results.
-func (b batch) tryoutsPerPass() int {
+func (b batch) replicationsPerPass() int {
 	const (
-		keysPerPass  = 8_000_000 // of all tryouts together, which then take about 200 MB
+		keysPerPass  = 8_000_000 // of all replications together, which then take about 200 MB
 		fewest, most = 4, 16     // With fewer, generating would take most of the time. More would save little of it.
 	)
 	t := b.specs[0].Traffic
 	keys := max(1, t.Users.Count, cmp.Or(t.Keys, new(keytable.Table)).Len())
-	// A tryout also holds each record until its commit, by default for 5 s. Such a record takes as much memory as two keys.
+	// A replication also holds each record until its commit, by default for 5 s. Such a record takes as much memory as two keys.
 	uncommitted := t.Records() * min(1, 5/t.Length().Seconds())
 	keys = max(keys, int(min(2*uncommitted, keysPerPass)))
 	return min(max(keysPerPass/keys, fewest), most)
@@ -258,7 +258,7 @@ func (o Runner) runBatch(ctx context.Context, b batch) ([]*Result, error) {
 
 	// If one seed cannot occupy all workers, several seeds run at once.
 	workers := cmp.Or(o.Workers, runtime.GOMAXPROCS(0))
-	seeds := max(1, min(len(bySeed), workers/min(len(b.specs), b.tryoutsPerPass())))
+	seeds := max(1, min(len(bySeed), workers/min(len(b.specs), b.replicationsPerPass())))
 	o.Workers = max(1, workers/seeds)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(seeds)
@@ -284,7 +284,7 @@ func (o Runner) runBatch(ctx context.Context, b batch) ([]*Result, error) {
 	return results, nil
 }
 
-// runSeed returns the result of each tryout in the run with the given index.
+// runSeed returns the result of each replication in the run with the given index.
 func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Result, err error) {
 	seed := b.specs[0].Seed
 	// The first run keeps the experiment's seed, so more runs add to a single run and do not replace it.
@@ -295,7 +295,7 @@ func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Resul
 	for i := range specs { // Each seed also has timings of its own.
 		specs[i].timing += sim.Timing(run * b.timings)
 	}
-	for pass := range slices.Chunk(specs, b.tryoutsPerPass()) {
+	for pass := range slices.Chunk(specs, b.replicationsPerPass()) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -313,25 +313,25 @@ func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Resul
 }
 
 // runPass is the pipeline: traffic → strategy → sim → metrics → result.
-func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []tryoutSpec) ([]*Result, error) {
+func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []replicationSpec) ([]*Result, error) {
 	stream.maxNamings = o.MaxNamings
-	tryouts, err := parallelMap(o.Workers, specs, func(spec tryoutSpec) (*tryout, error) {
+	replications, err := parallelMap(o.Workers, specs, func(spec replicationSpec) (*replication, error) {
 		m, err := stream.mediansFor(ctx, spec)
 		if err != nil {
 			return nil, err
 		}
-		return stream.newTryout(spec, m)
+		return stream.newReplication(spec, m)
 	})
 	if err != nil {
 		return nil, err
 	}
-	if err := o.feed(ctx, stream.Stream, tryouts); err != nil {
+	if err := o.feed(ctx, stream.Stream, replications); err != nil {
 		return nil, err
 	}
-	return parallelMap(o.Workers, tryouts, (*tryout).result)
+	return parallelMap(o.Workers, replications, (*replication).result)
 }
 
-// A failer is a tryout or its spec.
+// A failer is a replication or its spec.
 type failer interface{ fail(error) error }
 
 // guarded returns f(item), and attributes an error or a panic to the strategy of the item.
@@ -365,7 +365,7 @@ func parallelMap[In failer, Out any](workers int, items []In, f func(In) (Out, e
 
 // Work is the size of a call to [Runner.Run].
 type Work struct {
-	Records float64 // simulated in all tryouts together
+	Records float64 // simulated in all replications together
 	Seconds float64 // a rough running time
 	Steps   int     // calls of [Runner.Progress]
 }
@@ -376,9 +376,9 @@ func (o Runner) Estimate(experiments ...*Experiment) (w Work) {
 	runs := max(1, o.Runs)
 	for _, b := range o.batches(experiments) {
 		e := b.specs[0]
-		tryouts := runs * len(b.specs)
-		records := e.Traffic.Records() * float64(tryouts)
-		workers := min(tryouts, cmp.Or(o.Workers, runtime.GOMAXPROCS(0)))
+		replications := runs * len(b.specs)
+		records := e.Traffic.Records() * float64(replications)
+		workers := min(replications, cmp.Or(o.Workers, runtime.GOMAXPROCS(0)))
 		w.Records += records
 		w.Seconds += records / recordsPerSecond / float64(workers)
 		w.Steps += o.steps(b)
@@ -388,6 +388,6 @@ func (o Runner) Estimate(experiments ...*Experiment) (w Work) {
 
 // steps counts the calls of Progress for a batch.
 func (o Runner) steps(b batch) int {
-	passes := (len(b.specs) + b.tryoutsPerPass() - 1) / b.tryoutsPerPass()
+	passes := (len(b.specs) + b.replicationsPerPass() - 1) / b.replicationsPerPass()
 	return max(1, o.Runs) * passes * stepsPerPass
 }

@@ -122,7 +122,7 @@ func TestEstimateOfWork(t *testing.T) {
 	assert.DeepEqual(t, Runner{MaxTimings: 1}.Estimate(e).Records, 12_000.0, rounding)
 	for users, want := range map[int]int{1000: 16, 1e6: 8, 1e7: 4} {
 		e.Traffic.Users.Count = users
-		assert.Equal(t, o.batches([]*Experiment{e})[0].tryoutsPerPass(), want)
+		assert.Equal(t, o.batches([]*Experiment{e})[0].replicationsPerPass(), want)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// A sharedStream is the traffic of one seed, which all tryouts of a pass share.
+// A sharedStream is the traffic of one seed, which all replications of a pass share.
 type sharedStream struct {
 	*traffic.Stream
 	seed     uint64
@@ -67,7 +67,7 @@ func (s *sharedStream) namings(e *Experiment, named []int) *naming.Namings {
 	})
 }
 
-// once returns what calculate has returned for an equal key. Tryouts start concurrently, and each would otherwise pass
+// once returns what calculate has returned for an equal key. Replications start concurrently, and each would otherwise pass
 // over all keys for the same result.
 func once[T any](s *sharedStream, key any, calculate func() T) T {
 	result, _ := s.shared.LoadOrStore(key, sync.OnceValue(calculate))
@@ -97,7 +97,7 @@ func (s *sharedStream) placements(client *partition.Client, n int) []partition.P
 // mean returns the mean rate of each key.
 func (s *sharedStream) mean() []float64 { return once(s.generated, "mean", s.rates.Mean) }
 
-// openStream starts the traffic of e, for tryouts with up to the given number of partitions.
+// openStream starts the traffic of e, for replications with up to the given number of partitions.
 func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, error) {
 	stream, err := e.Traffic.Open(seed)
 	if err != nil {

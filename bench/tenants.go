@@ -18,7 +18,7 @@ type tenantCollector struct {
 	noisy  []int
 }
 
-func newTenantCollector(t *tryout, slots int) *tenantCollector {
+func newTenantCollector(t *replication, slots int) *tenantCollector {
 	names, warmup := t.stream.tenants.Names, int64(t.spec.Warmup)
 	return &tenantCollector{
 		stream: t.stream,

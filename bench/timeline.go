@@ -51,7 +51,7 @@ func (o Runner) Timeline(ctx context.Context, e *Experiment) (_ *metrics.Timelin
 
 // meterSteps has the simulator follow its meters over time, if the run has the times of the traffic. It returns [ErrNoTimes]
 // before the run, unless the recording has times that the run lacks.
-func (t *tryout) meterSteps() (err error) {
+func (t *replication) meterSteps() (err error) {
 	e := t.spec.Experiment
 	if e.ofPeak > 0 && e.recording().Timed() {
 		return nil
@@ -74,7 +74,7 @@ func (t *tryout) meterSteps() (err error) {
 }
 
 // timeline returns the result of [Timeline], once the run is over. The loads are those of the consumers in a result.
-func (t *tryout) timeline(loads []metrics.ConsumerLoad) (*metrics.Timeline, error) {
+func (t *replication) timeline(loads []metrics.ConsumerLoad) (*metrics.Timeline, error) {
 	consumers, _ := t.consumerUsages()
 	var sources []int
 	for _, u := range consumers {
@@ -96,7 +96,7 @@ func (t *tryout) timeline(loads []metrics.ConsumerLoad) (*metrics.Timeline, erro
 	return l.Describe(sources, loads, func(key int) partition.Name { return t.stream.keyName(streamKey(c.load, key)) }), nil
 }
 
-func (t *tryout) meteredTimeline(consumers []consumerUsage, sources []int, loads []metrics.ConsumerLoad) (*metrics.Timeline, error) {
+func (t *replication) meteredTimeline(consumers []consumerUsage, sources []int, loads []metrics.ConsumerLoad) (*metrics.Timeline, error) {
 	if t.config.StepEnds == nil {
 		return nil, ErrNoTimeline
 	}

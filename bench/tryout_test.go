@@ -62,9 +62,9 @@ func TestStrategiesWithoutEffect(t *testing.T) {
 
 func infoOf(t *testing.T, e *Experiment) strategy.StreamInfo {
 	t.Helper()
-	tryout, err := openTryout(e)
+	replication, err := openReplication(e)
 	assert.NilError(t, err)
-	return tryout.streamInfo()
+	return replication.streamInfo()
 }
 
 func TestWhatAStrategyKnows(t *testing.T) {

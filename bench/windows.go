@@ -52,7 +52,7 @@ func (e Experiment) sending(window *traffic.Traffic) *Experiment {
 }
 
 // worstWindows returns the experiments for one strategy, each with a window in which the strategy may do worst.
-func worstWindows(spec tryoutSpec) (list []*Experiment, err error) {
+func worstWindows(spec replicationSpec) (list []*Experiment, err error) {
 	e, load := spec.Experiment, spec.recording()
 	if !load.Bursty { // All windows have the same shares.
 		window, err := load.During(load.Windows[0])
@@ -63,7 +63,7 @@ func worstWindows(spec tryoutSpec) (list []*Experiment, err error) {
 		return nil, err
 	}
 	spec.onlyRoutes = true
-	t := &tryout{spec: spec, stream: stream}
+	t := &replication{spec: spec, stream: stream}
 	setup, calculated, err := t.setupForWindows()
 	if err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func worstWindows(spec tryoutSpec) (list []*Experiment, err error) {
 
 // protectedFrom returns the tenants of the recording, and the first noisy one. The tenants are nil unless the strategy is a
 // protection, and the recording has that tenant.
-func (t *tryout) protectedFrom() (_ *keyload.Tenants, noisy int) {
+func (t *replication) protectedFrom() (_ *keyload.Tenants, noisy int) {
 	load := t.spec.recording()
 	indexes := indexesOf[int](load.Table.TenantNames(), t.noisyTenants())
 	if _, protects := t.strategy.(strategy.TenantPolicy); !protects || indexes == nil {
@@ -124,7 +124,7 @@ func (t *tryout) protectedFrom() (_ *keyload.Tenants, noisy int) {
 
 // setupForWindows returns the routing and the group by which a strategy's window is selected. For a router that decides at run
 // time, calculated is false, and the routing is plain hashing: such a router has most to do where hashing is worst.
-func (t *tryout) setupForWindows() (_ keyload.Setup, calculated bool, _ error) {
+func (t *replication) setupForWindows() (_ keyload.Setup, calculated bool, _ error) {
 	spec, load, n := t.spec, t.spec.recording(), t.spec.Topic.Partitions
 	if err := t.prepare(t.streamInfo()); err != nil {
 		return keyload.Setup{}, false, err
@@ -176,7 +176,7 @@ func (o Runner) runWindows(ctx context.Context, b batch) (results []*Result, err
 // extendOrder gives the reordered share of a run in one window the period of the split share, which is the whole recording.
 // For example, salted keys have 60% of the window and 24% of the recording. If half of their records were reordered in the
 // window, the result is 12%, and not 30%.
-func (t *tryout) extendOrder(r *Result) {
+func (t *replication) extendOrder(r *Result) {
 	k := t.producers.keys
 	if t.spec.ofPeak == 0 || len(t.producers.phases) > 1 { // Added partitions also reorder keys that are not split.
 		return

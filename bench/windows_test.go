@@ -58,7 +58,7 @@ func TestEachStrategyRunsInItsWorstWindows(t *testing.T) {
 		input.PeakRate, input.Duration = peak, time.Minute
 		e := onFour(input, s)
 		e.Topic.Partitions, e.Group.Consumers = partitions, consumers
-		list, err := worstWindows(tryoutSpec{Experiment: e.withDefaults()})
+		list, err := worstWindows(replicationSpec{Experiment: e.withDefaults()})
 		assert.NilError(t, err)
 		for _, e := range list {
 			total, _ := e.Traffic.Keys.Total()

@@ -16,24 +16,24 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// A tryoutSpec selects one simulation of an experiment.
-type tryoutSpec struct {
+// A replicationSpec selects one simulation of an experiment.
+type replicationSpec struct {
 	*Experiment
 	index    int // of the experiment in the arguments of Run
 	strategy int // index in Strategies
 	timing   sim.Timing
 
 	keepNames  bool // see Runner.KeepNames
-	onlyRoutes bool // the tryout only says where keys go, and has no quota and no result
+	onlyRoutes bool // the replication only says where keys go, and has no quota and no result
 }
 
-func (s tryoutSpec) fail(err error) error {
+func (s replicationSpec) fail(err error) error {
 	return &StrategyError{Experiment: s.index, Strategy: s.strategy, Err: err}
 }
 
-// A tryout connects the producers of one strategy to simulated consumers, and those to collectors.
-type tryout struct {
-	spec      tryoutSpec
+// A replication connects the producers of one strategy to simulated consumers, and those to collectors.
+type replication struct {
+	spec      replicationSpec
 	stream    *sharedStream
 	strategy  strategy.Strategy // with its sizes
 	config    engine.Config
@@ -52,19 +52,19 @@ type tryout struct {
 	tenantLoads *keyload.TenantLoads // caches loadsUnder
 }
 
-func (t *tryout) fail(err error) error { return t.spec.fail(err) }
+func (t *replication) fail(err error) error { return t.spec.fail(err) }
 
-// newTryout returns a tryout under the names of the medians. Those may be nil.
-func (s *sharedStream) newTryout(spec tryoutSpec, m *medians) (*tryout, error) {
-	t := &tryout{spec: spec, stream: s, medians: m}
+// newReplication returns a replication under the names of the medians. Those may be nil.
+func (s *sharedStream) newReplication(spec replicationSpec, m *medians) (*replication, error) {
+	t := &replication{spec: spec, stream: s, medians: m}
 	if m != nil {
 		t.stream = m.stream
 	}
 	return t, t.connect()
 }
 
-// streamInfo returns what a strategy may know about the tryout.
-func (t *tryout) streamInfo() strategy.StreamInfo {
+// streamInfo returns what a strategy may know about the replication.
+func (t *replication) streamInfo() strategy.StreamInfo {
 	e := t.spec.Experiment
 	info := strategy.StreamInfo{
 		Topic:       e.Topic.Resized(e.maxPartitions()),
@@ -96,11 +96,11 @@ func (t *tryout) streamInfo() strategy.StreamInfo {
 	return info
 }
 
-// connect builds the parts of the tryout, from the producers to the collectors.
+// connect builds the parts of the replication, from the producers to the collectors.
 //
 // The order matters. The routers decide the layout, the collectors are sized by the layout, and the simulator needs
 // both.
-func (t *tryout) connect() (err error) {
+func (t *replication) connect() (err error) {
 	if err := t.prepare(t.streamInfo()); err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (t *tryout) connect() (err error) {
 }
 
 // prepare sizes the strategy, and builds the producers and the settings of the consumers.
-func (t *tryout) prepare(info strategy.StreamInfo) (err error) {
+func (t *replication) prepare(info strategy.StreamInfo) (err error) {
 	t.strategy = t.spec.Strategies[t.spec.strategy]
 	if t.medians != nil && t.medians.strategy != nil {
 		t.strategy = t.medians.strategy
@@ -153,7 +153,7 @@ func sized(s strategy.Strategy, info strategy.StreamInfo) (strategy.Strategy, er
 }
 
 // startProducers builds a router for each partition count of the run, and tells the simulator their layouts.
-func (t *tryout) startProducers(info strategy.StreamInfo) error {
+func (t *replication) startProducers(info strategy.StreamInfo) error {
 	e := t.spec.Experiment
 	t.producers = &producers{phases: []phase{{partitions: e.Topic.Partitions}}}
 	for _, c := range e.Changes {
@@ -181,13 +181,13 @@ func (t *tryout) startProducers(info strategy.StreamInfo) error {
 }
 
 // shouldDiffer reports whether the strategy is meant to place or schedule records differently than key hashing does.
-func (t *tryout) shouldDiffer() bool {
+func (t *replication) shouldDiffer() bool {
 	_, byTenant := t.strategy.(strategy.TenantPolicy)
 	return byTenant || !keepsPartitioner(t.strategy)
 }
 
 // result processes the remaining backlog and gathers the metrics.
-func (t *tryout) result() (*Result, error) {
+func (t *replication) result() (*Result, error) {
 	t.producers.close()
 	if err := t.sim.Finish(); err != nil {
 		return nil, err
@@ -206,7 +206,7 @@ func (t *tryout) result() (*Result, error) {
 	return r, nil
 }
 
-func (t *tryout) newResult(basis string) *Result {
+func (t *replication) newResult(basis string) *Result {
 	r := &Result{Strategy: t.strategy, Basis: basis, Partitions: t.spec.Topic.Partitions, Runs: 1, HotKeys: t.producers.hotKeys}
 	r.Label = strategy.Label(t.strategy)
 	r.DurationSeconds = seconds(t.stream.Duration())
@@ -228,7 +228,7 @@ func (t *tryout) newResult(basis string) *Result {
 // checkEffect reports a strategy, or a part of it, that changed nothing.
 //
 // Its result would otherwise look like evidence that the strategy does not help, when it was never put to work.
-func (t *tryout) checkEffect(r *Result) {
+func (t *replication) checkEffect(r *Result) {
 	addIf := func(applies bool, part finding.Variant) {
 		if applies {
 			r.add(finding.Finding{Code: finding.NoEffect, Variant: part})
@@ -255,7 +255,7 @@ func (t *tryout) checkEffect(r *Result) {
 
 // checkSharedKeys reports the keys whose tenants the strategy routes, delays or schedules separately. The ordering
 // metrics can miss that: a short run may have no overtaking, and they start after a quota at the producers.
-func (t *tryout) checkSharedKeys(r *Result) {
+func (t *replication) checkSharedKeys(r *Result) {
 	_, byTenant := t.strategy.(strategy.TenantPolicy)
 	if !byTenant || t.stream.Entities() > 0 { // With entities, order matters only within a user or a tenant.
 		return
