@@ -55,7 +55,7 @@ func contest(strategies ...strategy.Strategy) *bench.Experiment {
 	}
 }
 
-var quickly = bench.Runner{MaxTimings: 1, MaxNamings: 11}
+var quickly = bench.Runner{MaxTimings: 1, MaxKeySets: 11}
 
 // apartFromTheName compares every figure and every finding of two results exactly.
 var apartFromTheName = gocmp.Options{

@@ -132,7 +132,7 @@ func TestConsumerLoadsHaveTheUtilisation(t *testing.T) {
 			if in.Changes == nil {
 				in.Strategies = append(in.Strategies, &strategy.ShareGroup{Consumers: 12}, &strategy.Quota{})
 			}
-			list, err := Runner{Runs: 2, MaxTimings: 1, MaxNamings: 21}.Run(t.Context(), in.Experiment)
+			list, err := Runner{Runs: 2, MaxTimings: 1, MaxKeySets: 21}.Run(t.Context(), in.Experiment)
 			assert.NilError(t, err)
 			for _, r := range list {
 				assert.Check(t, busiest(r.ConsumerLoads).Utilisation == r.Utilisation, r.Label)

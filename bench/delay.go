@@ -89,7 +89,7 @@ func (s *sharedStream) noisyTenants(spec replicationSpec) (names []string) {
 	return once(s, [3]any{"noisy", load, fmt.Sprint(g)}, func() []string {
 		hashing := keyload.Setup{Group: g}
 		if s.renames(spec) && len(load.Large) > 0 {
-			hashing.Routing = s.namings(e, nil).TypicalHashing(g)
+			hashing.Routing = s.keySets(e, nil).TypicalHashing(g)
 		} else {
 			hashing.Routing = s.hashing(load, e.Topic.Client, n)
 		}

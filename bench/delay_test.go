@@ -148,7 +148,7 @@ func (p plainTopic) withBots(random *rand.Rand, keys int, mean float64) plainTop
 
 func calculated(t *testing.T, e *Experiment) []*Result {
 	t.Helper()
-	list, err := Runner{MaxTimings: 1, MaxNamings: 31}.Run(t.Context(), e)
+	list, err := Runner{MaxTimings: 1, MaxKeySets: 31}.Run(t.Context(), e)
 	assert.NilError(t, err)
 	return list
 }

@@ -72,7 +72,7 @@ func (e *Experiment) recorded() *keyload.Traffic {
 		return nil
 	}
 	load := e.recording()
-	renumbers := t.Origin.InventsKeys() && 0 <= load.Null && load.Null < load.Keys-1 // Namings need the stream's indexes.
+	renumbers := t.Origin.InventsKeys() && 0 <= load.Null && load.Null < load.Keys-1 // KeySets need the stream's indexes.
 	if renumbers || load.InBytes && t.Sizes != nil {
 		return nil
 	}
@@ -139,7 +139,7 @@ func (s *sharedStream) recorded(table *keytable.Table, key int) (int, bool) {
 	return i, i < table.Len() && bytes.Equal(table.Key(i), s.keys.Key(key))
 }
 
-// hashes reports whether a client places a key by its bytes. That is the same under every naming.
+// hashes reports whether a client places a key by its bytes. That is the same under every key set.
 func (s *sharedStream) hashes(client *partition.Client, key int) bool {
 	return client.RuleOf(s.keys.Key(key)).Decides()
 }

@@ -31,7 +31,7 @@ func TestKeysMovedCountsEveryKey(t *testing.T) {
 		e.Group.IdealQueues = true
 		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, hidden, &strategy.NoKey{}}
 		change(e)
-		runner := bench.Runner{MaxTimings: testmode.BySize(1, 31, 31), MaxNamings: testmode.BySize(5, 1001, 1001)}
+		runner := bench.Runner{MaxTimings: testmode.BySize(1, 31, 31), MaxKeySets: testmode.BySize(5, 1001, 1001)}
 		runner.KeepNames = len(e.Changes) > 0 // A change counts the moves of its own run.
 		results, err := runner.Run(t.Context(), e)
 		assert.NilError(t, err)

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -24,22 +24,22 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// This file takes a strategy through the namings of invented keys; see package naming. A router without state is built
-// for the large keys of each naming, and its loads are calculated. Any other routes the records of a few namings. Either
+// This file takes a strategy through the key sets of invented keys; see package keysets. A router without state is built
+// for the large keys of each key set, and its loads are calculated. Any other routes the records of a few key sets. Either
 // way, the replication then runs under names near the median.
 
-// medians holds what a strategy does over the namings.
+// medians holds what a strategy does over the key sets.
 type medians struct {
 	stream   *sharedStream     // under names near the median
 	strategy strategy.Strategy // to run in place of the experiment's; see study.sized
-	namings  int
+	keySets  int
 
-	balance   *naming.Summary // nil if the run gives the utilisation
-	delay     metrics.Delay   // set with the balance, and without the tenants
-	median    *calculation    // set with the balance, for the naming that has the median utilisation
-	imbalance *float64        // for such a run; nil if it gives the imbalance too
-	cost      *keyload.Cost   // nil if partitions are added, because the run then shows its own switch
-	split     *float64        // nil unless the router decides at run time which keys it splits
+	balance   *keysets.Summary // nil if the run gives the utilisation
+	delay     metrics.Delay    // set with the balance, and without the tenants
+	median    *calculation     // set with the balance, for the key set that has the median utilisation
+	imbalance *float64         // for such a run; nil if it gives the imbalance too
+	cost      *keyload.Cost    // nil if partitions are added, because the run then shows its own switch
+	split     *float64         // nil unless the router decides at run time which keys it splits
 }
 
 // fill sets the balance of a result. m may be nil.
@@ -47,7 +47,7 @@ func (m *medians) fill(t *replication, r *Result) {
 	if m == nil {
 		return
 	}
-	r.Namings = m.namings
+	r.KeySets = m.keySets
 	if m.split != nil {
 		r.SplitShare = *m.split
 	}
@@ -63,7 +63,7 @@ func (m *medians) fill(t *replication, r *Result) {
 			Utilisation: s.Utilisation.Median, MeanUtilisation: s.MeanUtilisation.Median, Imbalance: s.Imbalance.Median,
 		})
 		// Small fetches can raise the median above its range.
-		ends := func(x naming.Range, median float64) [2]float64 { return [2]float64{x.Low, max(x.High, median)} }
+		ends := func(x keysets.Range, median float64) [2]float64 { return [2]float64{x.Low, max(x.High, median)} }
 		r.overNames = map[string][2]float64{
 			"utilisation":     ends(s.Utilisation, r.Utilisation),
 			"meanUtilisation": ends(s.MeanUtilisation, r.MeanUtilisation),
@@ -101,9 +101,9 @@ func (s *sharedStream) mediansFor(ctx context.Context, spec replicationSpec) (*m
 	})
 }
 
-// A study follows one strategy through the namings.
+// A study follows one strategy through the key sets.
 type study struct {
-	*naming.Namings
+	*keysets.Sets
 	generated *replication // under the generated names; it is prepared, but never runs
 	spec      replicationSpec
 
@@ -152,18 +152,18 @@ func newStudy(s *sharedStream, spec replicationSpec) (*study, error) {
 		st.sized = st.generated.strategy
 	}
 	slices.Sort(named)
-	st.Namings = s.namings(spec.Experiment, slices.Compact(named))
+	st.Sets = s.keySets(spec.Experiment, slices.Compact(named))
 	return st, nil
 }
 
-// fixSize gives the strategy the size that has the median number of slots over some namings. A row has one group, but a
+// fixSize gives the strategy the size that has the median number of slots over some key sets. A row has one group, but a
 // separate topic can need two consumers under one set of names, and four under another.
 func (st *study) fixSize() error {
-	const namings = 51 // Each takes a table. With fewer, chance would more often decide between two sizes.
+	const keySets = 51 // Each takes a table. With fewer, chance would more often decide between two sizes.
 	var replications []*replication
-	for i := range min(namings, cmp.Or(st.Limit, namings)) {
+	for i := range min(keySets, cmp.Or(st.Limit, keySets)) {
 		t := &replication{spec: st.spec, stream: st.generated.stream}
-		info := st.reducedInfo(naming.Naming{Index: i}, st.Table(i), func(position int) int { return st.Large[position] })
+		info := st.reducedInfo(keysets.Set{Index: i}, st.Table(i), func(position int) int { return st.Large[position] })
 		if err := t.prepare(info); err != nil {
 			return err
 		}
@@ -187,7 +187,7 @@ func (st *study) run(ctx context.Context) (m *medians, err error) {
 	}
 	treatsSmallKeys := t.producers.hotKeyCount() > len(st.Large)
 	if dropsKeys(t.strategy) || t.isStateless(&t.producers.phases[0]) && !st.hashesNames && !treatsSmallKeys {
-		if m, err = st.calculate(ctx); !errors.Is(err, naming.ErrNeedsRecords) {
+		if m, err = st.calculate(ctx); !errors.Is(err, keysets.ErrNeedsRecords) {
 			return m, err
 		}
 	}
@@ -195,36 +195,36 @@ func (st *study) run(ctx context.Context) (m *medians, err error) {
 }
 
 // today returns plain hashing on today's topic, from which all strategies start.
-func (st *study) today() *naming.Today {
+func (st *study) today() *keysets.Today {
 	e, change := st.spec.Experiment, st.generated.change()
 	g := e.groupToday()
 	key := backlogKey{todayKey{st.Traffic, e.Topic.Client, e.PartitionsToday}, e.consumersToday, g.Threads, g.Rate, e.Group.Assignor}
-	return once(st.generated.stream, [2]any{key, change.Transit}, func() *naming.Today {
-		return st.StudyHashed(st.Digests, e.PartitionsToday, naming.Most).Today(g, change)
+	return once(st.generated.stream, [2]any{key, change.Transit}, func() *keysets.Today {
+		return st.StudyHashed(st.Digests, e.PartitionsToday, keysets.Most).Today(g, change)
 	})
 }
 
-// under returns the stream under a naming.
-func (st *study) under(m naming.Naming) *sharedStream {
+// under returns the stream under a key set.
+func (st *study) under(m keysets.Set) *sharedStream {
 	stream := st.generated.stream
 	return stream.named(m.Index, st.Renamed(stream.keys, m, st.spec.maxPartitions(), nil))
 }
 
 // setup returns the first router of the strategy, which must have no state.
-func (st *study) setup(ctx context.Context) (naming.Setup, error) {
+func (st *study) setup(ctx context.Context) (keysets.Setup, error) {
 	t, first := st.generated, &st.generated.producers.phases[0]
 	if dropsKeys(t.strategy) {
-		return naming.Keyless(first.slots), nil
+		return keysets.Keyless(first.slots), nil
 	}
-	build := func(m naming.Naming, keys *keytable.Table, keyOf func(int) int) (naming.Placer, error) {
+	build := func(m keysets.Set, keys *keytable.Table, keyOf func(int) int) (keysets.Placer, error) {
 		p, hotKeys, err := st.build(st.reducedInfo(m, keys, keyOf))
 		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return naming.Placer{}, err
+			return keysets.Placer{}, err
 		}
-		return naming.Placer{Slots: p.slotsOf, Unkeyed: t.unkeyed(p, st.Traffic), HotKeys: hotKeys}, nil
+		return keysets.Placer{Slots: p.slotsOf, Unkeyed: t.unkeyed(p, st.Traffic), HotKeys: hotKeys}, nil
 	}
 	generated := func(key int) int { return first.slotsOf(key)[0] }
-	return st.Probed(naming.Setup{Partitions: first.partitions, Fitted: st.fitsLoads, Generated: generated}, first.slots, build)
+	return st.Probed(keysets.Setup{Partitions: first.partitions, Fitted: st.fitsLoads, Generated: generated}, first.slots, build)
 }
 
 // calculate returns the medians of a router without state.
@@ -234,7 +234,7 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 	if err != nil {
 		return nil, err
 	}
-	routings, err := st.Study(setup, naming.Most)
+	routings, err := st.Study(setup, keysets.Most)
 	if err != nil {
 		return nil, err
 	}
@@ -245,12 +245,12 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 	if dropsKeys(t.strategy) { // The names have mattered only for today's backlog.
 		return m, nil
 	}
-	summary := naming.Summarise(routings.Balances(group))
+	summary := keysets.Summarise(routings.Balances(group))
 	typical, err := st.Typical(setup, group, summary)
 	if err != nil {
 		return nil, err
 	}
-	m.stream, m.namings = st.under(typical), len(summary.Nearest)
+	m.stream, m.keySets = st.under(typical), len(summary.Nearest)
 	if t.hasStableGroup() {
 		m.balance = &summary
 		median := keyload.Setup{Routing: routings.Routing(summary.Nearest[0]), Group: group}
@@ -260,9 +260,9 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 	return m, st.confirm(m.stream, summary)
 }
 
-// confirm returns [naming.ErrNeedsRecords] unless the router for all keys of a typical stream is near the medians. A strategy
+// confirm returns [keysets.ErrNeedsRecords] unless the router for all keys of a typical stream is near the medians. A strategy
 // that fits every key into the gaps of the others does not do for the whole table what it does for a part.
-func (st *study) confirm(typical *sharedStream, s naming.Summary) (err error) {
+func (st *study) confirm(typical *sharedStream, s keysets.Summary) (err error) {
 	p := &st.generated.producers.phases[0]
 	if typical.keys != st.generated.stream.keys { // Otherwise the names cannot sway the loads, and that router is the same.
 		t := replication{spec: st.spec, stream: typical, producers: new(producers)}
@@ -270,14 +270,14 @@ func (st *study) confirm(typical *sharedStream, s naming.Summary) (err error) {
 			return err
 		}
 		if !t.isStateless(p) {
-			return naming.ErrNeedsRecords
+			return keysets.ErrNeedsRecords
 		}
 	}
-	// The small keys can be unlucky under their generated names, but hardly by this much beyond the range of all namings.
+	// The small keys can be unlucky under their generated names, but hardly by this much beyond the range of all key sets.
 	const slack = 1.1
 	u := st.Balance(st.Route(p.slotsOf, st.generated.unkeyed(p, st.Traffic)), st.generated.group(0)).Utilisation
 	if u < s.Utilisation.Low/slack || u > s.Utilisation.High*slack {
-		return naming.ErrNeedsRecords
+		return keysets.ErrNeedsRecords
 	}
 	return nil
 }
@@ -292,14 +292,14 @@ func (st *study) build(info strategy.StreamInfo) (_ *phase, hotKeys int, err err
 	if err := p.buildRouters(s, info, false); err != nil {
 		return nil, 0, err
 	}
-	if !slices.Equal(p.layout(0), st.generated.producers.layout(0)) { // The group would differ from naming to naming.
-		return nil, 0, naming.ErrNeedsRecords
+	if !slices.Equal(p.layout(0), st.generated.producers.layout(0)) { // The group would differ from key set to key set.
+		return nil, 0, keysets.ErrNeedsRecords
 	}
 	return &p.phases[0], p.hotKeyCount(), nil
 }
 
-// reducedInfo describes a stream that has only the large keys of a naming, and some probes without records.
-func (st *study) reducedInfo(m naming.Naming, keys *keytable.Table, keyOf func(i int) int) strategy.StreamInfo {
+// reducedInfo describes a stream that has only the large keys of a key set, and some probes without records.
+func (st *study) reducedInfo(m keysets.Set, keys *keytable.Table, keyOf func(i int) int) strategy.StreamInfo {
 	stream := st.generated.stream
 	info := st.generated.streamInfo()
 	info.Keys = keys
@@ -316,17 +316,17 @@ func (st *study) reducedInfo(m naming.Naming, keys *keytable.Table, keyOf func(i
 }
 
 const (
-	// routedNamings is the number of namings whose records are routed. Each takes about a third of a simulation.
-	routedNamings = 9
-	// routedRecords limits the records of those namings together, which then take about a second. A longer run gets fewer.
+	// routedKeySets is the number of key sets whose records are routed. Each takes about a third of a simulation.
+	routedKeySets = 9
+	// routedRecords limits the records of those key sets together, which then take about a second. A longer run gets fewer.
 	routedRecords = 20_000_000
 )
 
-// route returns the medians of any router, from the records of a few namings.
+// route returns the medians of any router, from the records of a few key sets.
 func (st *study) route(ctx context.Context) (*medians, error) {
 	t, e, n := st.generated, st.spec.Experiment, st.spec.Topic.Partitions
-	hashed := st.StudyHashed(st.Digests, n, naming.Most)
-	most := int(min(routedRecords/max(1, e.Traffic.Records()), routedNamings))
+	hashed := st.StudyHashed(st.Digests, n, keysets.Most)
+	most := int(min(routedRecords/max(1, e.Traffic.Records()), routedKeySets))
 	if large, small := st.Matter(e.maxPartitions()); !large && !small && !st.hashesNames {
 		most = 1
 	}
@@ -346,11 +346,11 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 			splits = append(splits, routed.producers.keys.splitShare(st.Traffic))
 		}
 	}
-	summary := naming.Summarise(balances)
-	m, typical := &medians{namings: len(sample)}, summary.Nearest[0]
+	summary := keysets.Summarise(balances)
+	m, typical := &medians{keySets: len(sample)}, summary.Nearest[0]
 	if len(t.producers.phases) == 1 {
 		m.imbalance = &summary.Imbalance.Median
-		m.cost = new(st.today().WithBacklog(naming.MeanCost(costs)))
+		m.cost = new(st.today().WithBacklog(keysets.MeanCost(costs)))
 	}
 	if splits != nil {
 		m.split = new(stat.Mean(splits, nil))

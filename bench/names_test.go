@@ -123,7 +123,7 @@ func TestMediansAgreeWithDice(t *testing.T) {
 			r, want := results[i], d.byDice(place)
 			ends := r.Intervals["utilisation"]
 			for percentile, got := range map[int]float64{10: ends[0], 50: r.Utilisation, 90: ends[1]} {
-				// Of 1,001 namings and 2,000 throws, chance shifts a median by 2 percentiles. This allows three times that.
+				// Of 1,001 key sets and 2,000 throws, chance shifts a median by 2 percentiles. This allows three times that.
 				low, high := want[20*(percentile-6)], want[20*(percentile+6)]
 				assert.Check(t, 0.998*low <= got && got <= 1.002*high,
 					"%+v, %s: percentile %d is %.3f, want %.3f to %.3f", d, r.Label, percentile, got, low, high)
@@ -166,9 +166,9 @@ func TestMoreSaltsNeverLookWorse(t *testing.T) {
 	e.Traffic.Duration = 20 * time.Second
 	lucky, err := bench.Runner{MaxTimings: 1, KeepNames: true}.Run(t.Context(), e)
 	assert.NilError(t, err)
-	assert.Check(t, *lucky[0].Imbalance < *lucky[1].Imbalance && lucky[0].Namings == 0)
+	assert.Check(t, *lucky[0].Imbalance < *lucky[1].Imbalance && lucky[0].KeySets == 0)
 	fair := runOnce(t, e)
-	assert.Check(t, *fair[0].Imbalance > 1.2**fair[1].Imbalance && fair[0].Namings == 1001)
+	assert.Check(t, *fair[0].Imbalance > 1.2**fair[1].Imbalance && fair[0].KeySets == 1001)
 
 	// The simulation behind the other metrics has names near the median.
 	for _, r := range fair {
@@ -203,9 +203,9 @@ func TestAnyRouterGetsTheSameFigures(t *testing.T) {
 	assert.Equal(t, *wrapped.RecordsMovedShare, *ours.RecordsMovedShare)
 	assert.Equal(t, wrapped.Utilisation, ours.Utilisation)
 
-	// A router that does not say which keys it splits is taken to split all of them. Its namings give no range.
+	// A router that does not say which keys it splits is taken to split all of them. Its key sets give no range.
 	assert.DeepEqual(t, []float64{hidden.SplitShare, *hidden.KeysMovedShare, hashing.SplitShare}, []float64{1, 0, 0})
-	assert.Check(t, hidden.Namings == 9 && !hidden.RangesOverNames("utilisation") && hashing.RangesOverNames("utilisation"))
+	assert.Check(t, hidden.KeySets == 9 && !hidden.RangesOverNames("utilisation") && hashing.RangesOverNames("utilisation"))
 	assert.Check(t, scalar.EqualWithinRel(*hidden.Imbalance, *hashing.Imbalance, 0.05), "%s, want %s", hidden, hashing)
 }
 
@@ -239,7 +239,7 @@ func TestRealKeysKeepTheirNames(t *testing.T) {
 	for key := range keys.Len() {
 		counts[partition.Murmur2(keys.Key(key))&math.MaxInt32%6]++
 	}
-	assert.Check(t, results[0].Namings == 0 && scalar.EqualWithinRel(results[0].Utilisation, slices.Max(counts)/20, 1e-9), results[0])
+	assert.Check(t, results[0].KeySets == 0 && scalar.EqualWithinRel(results[0].Utilisation, slices.Max(counts)/20, 1e-9), results[0])
 	assert.Equal(t, results[1].Heaviest.Slot, 4) // Kafka's partition of user-1042.
 	assert.Equal(t, results[1].Heaviest.TopKey.Key.Rank(), 0)
 	assert.Check(t, results[2].Heaviest.TopKey.Key.Rank() > 0)

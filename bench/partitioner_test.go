@@ -55,7 +55,7 @@ func allCalls(ctx context.Context, t *testing.T, load *traffic.Traffic, client *
 	}
 	e := onTwelve(load, client, append(strategy.ForHotKeys(), &strategy.Overflow{}, &strategy.TwoChoices{})...)
 	e.Changes = []bench.Change{{At: 5 * time.Second, Partitions: 24}}
-	add(bench.Runner{MaxNamings: 11}.Run(ctx, e))
+	add(bench.Runner{MaxKeySets: 11}.Run(ctx, e))
 	add(placement.Spread(ctx, load, e.Topic.Resized(24), placement.Options{}))
 	churn, err := placement.Churn(ctx, load, partition.Change{From: e.Topic, To: e.Topic.Resized(24)})
 	if err == nil { // Only a preset has a theory.
@@ -63,7 +63,7 @@ func allCalls(ctx context.Context, t *testing.T, load *traffic.Traffic, client *
 	}
 	add(churn, err)
 	for _, today := range []int{0, 12} {
-		d := plan.Demand{ConsumerRate: 140, MaxPartitions: 24, MaxSimulatedRecords: 2000, MaxNamings: 11, Consumers: 24 - today}
+		d := plan.Demand{ConsumerRate: 140, MaxPartitions: 24, MaxSimulatedRecords: 2000, MaxKeySets: 11, Consumers: 24 - today}
 		add(plan.Advise(ctx, load, e.Topic.Resized(today), d))
 	}
 	return texts, errs
@@ -254,7 +254,7 @@ func TestBadStrategiesAreErrors(t *testing.T) {
 		},
 	} {
 		for _, s := range list {
-			_, err := bench.Runner{MaxTimings: 1, MaxNamings: 11}.Run(t.Context(), onTwelve(withBot(), nil, &strategy.KeyHash{}, s))
+			_, err := bench.Runner{MaxTimings: 1, MaxKeySets: 11}.Run(t.Context(), onTwelve(withBot(), nil, &strategy.KeyHash{}, s))
 			assert.ErrorContains(t, err, "Strategies[1]: ", want)
 			assert.ErrorContains(t, err, want)
 		}

@@ -46,7 +46,7 @@ func TestProtectionsProtectOtherTenants(t *testing.T) {
 		e.Strategies = []strategy.Strategy{
 			&strategy.KeyHash{}, &strategy.Quota{}, &strategy.FairQueue{}, &strategy.Dedicated{}, &strategy.PerTenant{},
 		}
-		results, err := bench.Runner{MaxTimings: 1, MaxNamings: testmode.BySize(11, 1001, 1001)}.Run(t.Context(), e)
+		results, err := bench.Runner{MaxTimings: 1, MaxKeySets: testmode.BySize(11, 1001, 1001)}.Run(t.Context(), e)
 		assert.NilError(t, err)
 		assert.Check(t, *results[0].TenantP99MaxSeconds > 1, name)
 		for _, r := range results[1:] {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -41,7 +41,7 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 	if err != nil {
 		return err
 	}
-	stream.maxNamings = o.MaxNamings
+	stream.maxKeySets = o.MaxKeySets
 	if !stream.load(c.Today, nil).HasKeys() { // No key has a partition to leave.
 		return nil
 	}
@@ -121,7 +121,7 @@ func (c KeyChange) meanCost(today *replication, group keyload.Group, utilisation
 	if err != nil {
 		return keyload.Cost{}, err
 	}
-	anywhere, err := st.Study(naming.Keyless(len(group.Owners)), naming.Most)
+	anywhere, err := st.Study(keysets.Keyless(len(group.Owners)), keysets.Most)
 	if err != nil {
 		return keyload.Cost{}, err
 	}

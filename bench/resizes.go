@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition/fault"
 )
@@ -34,16 +34,16 @@ func (o Runner) Resizes(ctx context.Context, e *Experiment, last int) (_ []metri
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
 	}
-	stream.maxNamings = o.MaxNamings
+	stream.maxKeySets = o.MaxKeySets
 	load := stream.load(e, nil)
 	renames := stream.renames(replicationSpec{Experiment: e, keepNames: o.KeepNames}) && len(load.Large) > 0
-	g := naming.Growth{From: e.PartitionsToday, Last: last, Planned: e.Topic.Partitions, Namings: func(n int) *naming.Namings {
-		if !renames || !stream.namings(e, nil).Accepted(n) {
+	g := keysets.Growth{From: e.PartitionsToday, Last: last, Planned: e.Topic.Partitions, Sets: func(n int) *keysets.Sets {
+		if !renames || !stream.keySets(e, nil).Accepted(n) {
 			return nil
 		}
-		return stream.namings(e, nil)
+		return stream.keySets(e, nil)
 	}}
-	resizes := naming.Resizes(load, g)
+	resizes := keysets.Resizes(load, g)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestResizesHaveTheSharesOfRuns(t *testing.T) {
-	o := Runner{MaxTimings: 1, MaxNamings: 21}
+	o := Runner{MaxTimings: 1, MaxKeySets: 21}
 	for _, in := range inputs(t) {
 		t.Run(in.name, func(t *testing.T) {
 			in.Changes = nil

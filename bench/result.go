@@ -43,10 +43,10 @@ type Result struct {
 
 	metrics.Summary
 
-	// Namings is the number of sets of names over which invented keys were judged, or 0 for real keys. The utilisation and
+	// KeySets is the number of sets of names over which invented keys were judged, or 0 for real keys. The utilisation and
 	// the imbalance are then medians, and what moves at the switch is a mean. For a router without state, there are about
 	// a thousand, and Intervals has their range.
-	Namings int `json:"namings,omitempty"`
+	KeySets int `json:"namings,omitempty"`
 	// SplitsAnyKey is true if the router decides at run time. SplitShare then has the keys that it has split in this run,
 	// and any key may be among them in another. The same holds if only some values of Traffic.Ordering are split.
 	SplitsAnyKey bool `json:"splitsAnyKey,omitempty"`

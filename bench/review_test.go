@@ -15,7 +15,7 @@ import (
 func TestReviewRunsExperimentsSideBySide(t *testing.T) {
 	load := withBot()
 	load.Tenants = traffic.Population{Count: 4}
-	demand := plan.Demand{ConsumerRate: 140, MaxPartitions: 12, MaxSimulatedRecords: 2000, MaxNamings: 3}
+	demand := plan.Demand{ConsumerRate: 140, MaxPartitions: 12, MaxSimulatedRecords: 2000, MaxKeySets: 3}
 	advice, err := plan.Review(t.Context(), load, partition.Topic{Partitions: 4}, demand)
 	assert.NilError(t, err)
 	evidence := advice.Evidence

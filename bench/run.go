@@ -23,7 +23,7 @@ import (
 // experiment.
 //
 // The generator's keys, such as user-0, stand for real keys whose names are unknown. So their utilisation and imbalance
-// are medians over other names, and the simulation has names near that median; see [Result.Namings].
+// are medians over other names, and the simulation has names near that median; see [Result.KeySets].
 //
 // A trace that has a Rate or a PeakRate is scaled with its bursts. The utilisation is that of the worst window, as in a plan,
 // and the run sends the rates of that window.
@@ -94,9 +94,9 @@ type Runner struct {
 	// MaxTimings limits the values of [sim.Timing] that are simulated per seed. It is rounded up to an odd number,
 	// and 0 means 31. Large experiments use fewer.
 	MaxTimings int
-	// MaxNamings limits the sets of names over which invented keys get their medians, for a test or a first look.
+	// MaxKeySets limits the sets of names over which invented keys get their medians, for a test or a first look.
 	// 0 means 1,001.
-	MaxNamings int
+	MaxKeySets int
 	// KeepNames runs invented keys under their generated names, and takes the balance from the records of the run. That
 	// is for a comparison with real clients, which get those very records from [Generate].
 	KeepNames bool
@@ -314,7 +314,7 @@ func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Resul
 
 // runPass is the pipeline: traffic → strategy → sim → metrics → result.
 func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []replicationSpec) ([]*Result, error) {
-	stream.maxNamings = o.MaxNamings
+	stream.maxKeySets = o.MaxKeySets
 	replications, err := parallelMap(o.Workers, specs, func(spec replicationSpec) (*replication, error) {
 		m, err := stream.mediansFor(ctx, spec)
 		if err != nil {

@@ -17,7 +17,7 @@ import (
 
 func briefly(t *testing.T, e *Experiment) []*Result {
 	t.Helper()
-	list, err := Runner{MaxTimings: 1, MaxNamings: 21}.Run(t.Context(), e)
+	list, err := Runner{MaxTimings: 1, MaxKeySets: 21}.Run(t.Context(), e)
 	assert.NilError(t, err)
 	return list
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/collect"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -28,7 +28,7 @@ type sharedStream struct {
 
 	statedTenants []partition.Name // NoisyTenants; a user knows these by their names
 
-	maxNamings int // see Runner.MaxNamings
+	maxKeySets int // see Runner.MaxKeySets
 
 	invented  func(key int) bool // nil if all keys are real
 	generated *sharedStream      // the same stream under the generated names; see named
@@ -36,7 +36,7 @@ type sharedStream struct {
 	shared *sync.Map // see once
 }
 
-// named returns the same stream, with its keys and tenants under a naming.
+// named returns the same stream, with its keys and tenants under a key set.
 func (s *sharedStream) named(name int, keys *keytable.Table) *sharedStream {
 	named := *s
 	if keys != s.keys {
@@ -49,20 +49,20 @@ func (s *sharedStream) named(name int, keys *keytable.Table) *sharedStream {
 			if !s.InventsTenant(tenant) {
 				return s.tenants.Names[tenant]
 			}
-			return string(naming.Rename(nil, []byte(s.tenants.Names[tenant]), name, tenant))
+			return string(keysets.Rename(nil, []byte(s.tenants.Names[tenant]), name, tenant))
 		}
 	}
 	return &named
 }
 
-// namings returns the namings of the stream, in which some keys keep their names.
-func (s *sharedStream) namings(e *Experiment, named []int) *naming.Namings {
+// keySets returns the key sets of the stream, in which some keys keep their names.
+func (s *sharedStream) keySets(e *Experiment, named []int) *keysets.Sets {
 	load := s.load(e, named)
-	return once(s, load, func() *naming.Namings {
-		n := naming.New(load, s.keys, s.encoding, func(key int) bool {
+	return once(s, load, func() *keysets.Sets {
+		n := keysets.New(load, s.keys, s.encoding, func(key int) bool {
 			return s.invented != nil && s.invented(key) && !slices.Contains(named, key)
 		})
-		n.Limit = max(0, s.maxNamings)
+		n.Limit = max(0, s.maxKeySets)
 		return n
 	})
 }

@@ -26,7 +26,7 @@ func hottest(cells []metrics.TimelineCell) (cell metrics.TimelineCell) {
 }
 
 func TestTimelineHasTheLoadsOfARun(t *testing.T) {
-	o := Runner{MaxTimings: 3, MaxNamings: 21}
+	o := Runner{MaxTimings: 3, MaxKeySets: 21}
 	for _, in := range inputs(t) {
 		t.Run(in.name, func(t *testing.T) {
 			timeline, err := o.Timeline(t.Context(), in.Experiment)
@@ -87,7 +87,7 @@ func TestTimelineOfABurst(t *testing.T) {
 		"faster":   {recorded(2, unchanged), Runner{KeepNames: true}, traceStart},
 		"sample":   {recorded(10, unchanged), Runner{}, traceStart},
 		"profile":  {recorded(10, asProfile), Runner{}, traceStart},
-		"scenario": {scenario, Runner{MaxNamings: 5}, time.Time{}},
+		"scenario": {scenario, Runner{MaxKeySets: 5}, time.Time{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.MaxTimings = 1

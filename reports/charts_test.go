@@ -183,7 +183,7 @@ func TestAChartCarriesADoubtAboutItsInput(t *testing.T) {
 
 func TestSaveChart(t *testing.T) {
 	run := func(partitions int, strategies ...strategy.Strategy) []*bench.Result {
-		results, err := bench.Runner{MaxNamings: 3}.Run(t.Context(), &bench.Experiment{
+		results, err := bench.Runner{MaxKeySets: 3}.Run(t.Context(), &bench.Experiment{
 			Traffic: &traffic.Traffic{Duration: time.Second, Rate: 500, Users: traffic.Population{Count: 100, Top: 0.4}},
 			Topic:   partition.Topic{Partitions: partitions}, Group: bench.Group{Service: sim.Service{Rate: 150}}, Strategies: strategies,
 		})

@@ -147,7 +147,7 @@ func (c *Comparison) explanations() (sentences []string) {
 		add("A key is delayed if it goes to an overloaded consumer, or if its tenant exceeds a quota. Ordinary keys are those that "+
 			"alone are within %s. A tenant is delayed if it has a delayed key, and is not the noisy tenant.", target)
 	}
-	if c.Results[0].Namings > 0 {
+	if c.Results[0].KeySets > 0 {
 		add("Generated keys hash to arbitrary partitions. So the load is the median over many sets of keys, and its range is from " +
 			"the 10th to the 90th percentile.")
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -197,7 +197,7 @@ type churner struct {
 	after    []partition.Placement // new partition of each key, for the latest count
 
 	load    func() *keyload.Traffic // at Effects.Rate; it is calculated on the first call
-	namings *naming.Namings         // nil for real keys
+	keySets *keysets.Sets           // nil for real keys
 }
 
 func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*churner, error) {
@@ -233,7 +233,7 @@ func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*c
 	c.today = keytable.NewDigests(t.Keys, from.Client.ForEncoding(from.Encoding))
 	c.today.Place(c.before, from.Partitions)
 	c.load = sync.OnceValue(func() *keyload.Traffic { return keyload.OfCounts(t.Keys, c.today, false, cmp.Or(o.Effects.Rate, 1)) })
-	c.namings = namingsOf(t, from.Encoding, c.load)
+	c.keySets = keySetsOf(t, from.Encoding, c.load)
 	return c, nil
 }
 
@@ -254,7 +254,7 @@ func (c *churner) moves(key int) bool {
 func (c *churner) count(m int) keyload.Moved {
 	c.digests.Place(c.after, m)
 	expected := c.change(m).Expected()
-	byChance := c.namings != nil && !math.IsNaN(expected)
+	byChance := c.keySets != nil && !math.IsNaN(expected)
 	all, _ := c.keys.Total()
 	moved, null := keyload.Moved{All: float64(all)}, c.keys.NullIndex()
 	for key, before := range c.before {
@@ -453,9 +453,9 @@ func Resizes(ctx context.Context, t *traffic.Traffic, today partition.Topic, las
 	if err != nil {
 		return nil, err
 	}
-	asNamed := func(int) *naming.Namings { return nil }
-	resizes := naming.Resizes(c.load(), naming.Growth{From: today.Partitions, Last: last, Namings: asNamed})
-	for multiple := 2; multiple <= naming.Multiples; multiple++ {
+	asNamed := func(int) *keysets.Sets { return nil }
+	resizes := keysets.Resizes(c.load(), keysets.Growth{From: today.Partitions, Last: last, Sets: asNamed})
+	for multiple := 2; multiple <= keysets.Multiples; multiple++ {
 		to := multiple * today.Partitions
 		if resizes == nil || to > last {
 			break

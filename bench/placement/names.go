@@ -4,20 +4,20 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// This file takes the figures for invented keys over many names; see package naming.
+// This file takes the figures for invented keys over many names; see package keysets.
 
-// namingsOf returns nil unless the traffic has invented keys that the client hashes.
-func namingsOf(t *traffic.Traffic, encoding partition.KeyEncoding, load func() *keyload.Traffic) *naming.Namings {
+// keySetsOf returns nil unless the traffic has invented keys that the client hashes.
+func keySetsOf(t *traffic.Traffic, encoding partition.KeyEncoding, load func() *keyload.Traffic) *keysets.Sets {
 	if !t.Origin.InventsKeys() {
 		return nil
 	}
 	if l := load(); len(l.Large) > 0 && l.Mean.Total() > 0 {
-		return naming.New(l, t.Keys, encoding, t.Origin.Invents)
+		return keysets.New(l, t.Keys, encoding, t.Origin.Invents)
 	}
 	return nil
 }
@@ -29,7 +29,7 @@ func (s *spreader) nameOf(key int) partition.Name {
 		return name
 	}
 	if s.largeNames != nil {
-		if position, large := s.namings.Positions[key]; large {
+		if position, large := s.keySets.Positions[key]; large {
 			name = s.largeNames.Name(position, s.topic.Encoding)
 		}
 	}
@@ -46,29 +46,29 @@ func (s *spreader) nameOf(key int) partition.Name {
 }
 
 // overNames is the imbalance of invented keys on one partition count.
-type overNames struct{ naming.Summary }
+type overNames struct{ keysets.Summary }
 
-// overNames returns the imbalance on n partitions, from at most so many namings. It returns nil for real keys, and if a
+// overNames returns the imbalance on n partitions, from at most so many key sets. It returns nil for real keys, and if a
 // function accepts only the numbers that the description has.
 func (s *spreader) overNames(n, most int) *overNames {
-	if s.namings == nil {
+	if s.keySets == nil {
 		return nil
 	}
-	defer naming.IgnoreRefusal()
-	study := s.namings.StudyHashed(s.digests, n, most)
-	return &overNames{naming.Summarise(study.Balances(keyload.EachAlone(n)))}
+	defer keysets.IgnoreRefusal()
+	study := s.keySets.StudyHashed(s.digests, n, most)
+	return &overNames{keysets.Summarise(study.Balances(keyload.EachAlone(n)))}
 }
 
-// rename moves the large keys in s.placements to the partitions of a naming that is near the median.
+// rename moves the large keys in s.placements to the partitions of a key set that is near the median.
 func (s *spreader) rename(o *overNames, n int) {
-	m, _ := s.namings.Typical(s.namings.Hashed(s.digests, n), keyload.EachAlone(n), o.Summary) // Plain hashing returns no error.
-	s.largeNames = s.namings.Table(m.Index)
-	for position, home := range s.namings.Homes(m.Index, s.digests.Client(), n) {
-		s.placements[s.namings.Large[position]] = home
+	m, _ := s.keySets.Typical(s.keySets.Hashed(s.digests, n), keyload.EachAlone(n), o.Summary) // Plain hashing returns no error.
+	s.largeNames = s.keySets.Table(m.Index)
+	for position, home := range s.keySets.Homes(m.Index, s.digests.Client(), n) {
+		s.placements[s.keySets.Large[position]] = home
 	}
 }
 
-// apply replaces the imbalance of one naming by the median. o may be nil.
+// apply replaces the imbalance of one key set by the median. o may be nil.
 func (o *overNames) apply(b *Balance) {
 	if o == nil || b.Imbalance == nil {
 		return

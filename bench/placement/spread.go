@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -113,7 +113,7 @@ type spreader struct {
 	keys    *keytable.Table
 	topic   partition.Topic
 	digests *keytable.Digests
-	namings *naming.Namings // nil for real keys
+	keySets *keysets.Sets // nil for real keys
 
 	findings  []finding.Finding // of a simulated result
 	top       []int             // indexes of the largest keys
@@ -138,7 +138,7 @@ func newSpreader(t *traffic.Traffic, topic partition.Topic, o Options) *spreader
 		Options: o, traffic: t, keys: t.Keys, topic: topic,
 		digests: keytable.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding)),
 	}
-	s.namings = namingsOf(t, topic.Encoding, func() *keyload.Traffic { return keyload.OfCounts(t.Keys, s.digests, o.By == Bytes, 1) })
+	s.keySets = keySetsOf(t, topic.Encoding, func() *keyload.Traffic { return keyload.OfCounts(t.Keys, s.digests, o.By == Bytes, 1) })
 	s.top = traffic.Largest(cmp.Or(o.Top, topKeys), s.keys.Len(), s.weightOf)
 	s.top = slices.DeleteFunc(s.top, s.keys.IsUnlisted)
 	s.bulkiest = traffic.Largest(1, s.keys.Len(), func(i int) int64 { return Bytes.Of(s.keys.Counted(i)) })
@@ -203,7 +203,7 @@ func keysIgnored(client *partition.Client) finding.Finding {
 func (s *spreader) spread(n int) *Balance {
 	b := s.newBalance(n)
 	s.digests.Place(s.placements, n)
-	median := s.overNames(n, naming.Most)
+	median := s.overNames(n, keysets.Most)
 	s.largeNames = nil
 	if median != nil {
 		s.rename(median, n)

@@ -16,18 +16,18 @@ const sweepHeaviest = 1 << 16
 // sweep returns one compact balance per partition count. It is fast enough for thousands of counts.
 func (s *spreader) sweep(ctx context.Context, counts []int) ([]*Balance, error) {
 	largest := traffic.Largest(sweepHeaviest, s.keys.Len(), s.weightOf)
-	// Invented keys get fewer namings in a long sweep, so that all together take a few seconds at most.
+	// Invented keys get fewer key sets in a long sweep, so that all together take a few seconds at most.
 	const additions, fewest = 200_000_000, 9
 	work := 0
 	for _, n := range counts {
 		work += keyload.LargeKeys + n
 	}
-	namings := max(fewest, additions/work) | 1
+	keySets := max(fewest, additions/work) | 1
 	// The histograms arrive from several goroutines in any order, so they are collected by partition count.
 	swept := make(map[int]*Balance, len(counts))
 	var mu sync.Mutex
 	err := s.digests.Sweep(ctx, s.keys, counts, func(h keytable.Histogram) {
-		b := s.compact(h, largest, s.overNames(h.Partitions, namings))
+		b := s.compact(h, largest, s.overNames(h.Partitions, keySets))
 		mu.Lock()
 		defer mu.Unlock()
 		swept[h.Partitions] = b

@@ -6,7 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
@@ -25,7 +25,7 @@ func (c *churner) switchCost(m int, lag int64) (cost keyload.Cost, utilisation f
 	}
 	change := keyload.Change{LagMax: float64(lag), Transit: sim.DefaultKafka(sim.Eager).Transit().Seconds()}
 	load := c.load()
-	if c.namings != nil && c.from.Encoding == c.to.Encoding && c.hashesAlike() {
+	if c.keySets != nil && c.from.Encoding == c.to.Encoding && c.hashesAlike() {
 		if cost, utilisation := c.costOverNames(group(n), group(m), change); cost != nil {
 			return *cost, utilisation
 		}
@@ -42,10 +42,10 @@ func (c *churner) switchCost(m int, lag int64) (cost keyload.Cost, utilisation f
 
 // costOverNames returns nil if the cost can be known only under the generated names.
 func (c *churner) costOverNames(from, to keyload.Group, change keyload.Change) (cost *keyload.Cost, utilisation float64) {
-	defer naming.IgnoreRefusal()
-	today := c.namings.StudyHashed(c.today, len(from.Owners), naming.Most).Today(from, change)
-	later := c.namings.StudyHashed(c.digests, len(to.Owners), naming.Most)
-	return new(today.Switch(later, to)), naming.RangeOf(today.Utilisations(from)).Median
+	defer keysets.IgnoreRefusal()
+	today := c.keySets.StudyHashed(c.today, len(from.Owners), keysets.Most).Today(from, change)
+	later := c.keySets.StudyHashed(c.digests, len(to.Owners), keysets.Most)
+	return new(today.Switch(later, to)), keysets.RangeOf(today.Utilisations(from)).Median
 }
 
 // hashesAlike reports whether the new client hashes every key that today's does.
@@ -72,10 +72,10 @@ func (c *churner) addSwitch(r *Movement, moved keyload.Moved) {
 	}
 	var cost keyload.Cost
 	var utilisation float64
-	if timed || c.namings != nil {
+	if timed || c.keySets != nil {
 		cost, utilisation = c.switchCost(r.To.Partitions, p.Lag)
 	}
-	if c.namings != nil {
+	if c.keySets != nil {
 		moved.KeysMoved = cost.KeysMoved * moved.Keys
 		moved.RecordsMoved = cost.RecordsMoved * moved.All
 		r.Moved = movedOf(moved)

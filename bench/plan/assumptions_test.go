@@ -15,7 +15,7 @@ import (
 func adviseForBytes(t *testing.T, d plan.Demand) (_ *plan.Advice, shown []finding.Setting) {
 	t.Helper()
 	d.By, d.ConsumerRate, d.AssumeEvenLoad = placement.Bytes, 40e6, true
-	d.MaxSimulatedRecords, d.MaxNamings = 2000, 5
+	d.MaxSimulatedRecords, d.MaxKeySets = 2000, 5
 	a, err := plan.Advise(t.Context(), nil, partition.Topic{}, d)
 	assert.NilError(t, err)
 	for _, assumption := range a.Assumptions {

@@ -228,7 +228,7 @@ func (f *flood) isolations(n, threads int) (list []allocation) {
 	a.threads = threads
 	lengths := []int{max(len(f.keys), len(f.withTable(a, f.fittingFor(Isolated, a)).table))}
 	if f.dependsOnLuck(a) {
-		const stepDivisor = 4 // Every length up to 8 is tried. Each takes a study of the namings.
+		const stepDivisor = 4 // Every length up to 8 is tried. Each takes a study of the key sets.
 		lengths = slices.Collect(sizes(lengths[0], most, stepDivisor))
 	}
 	ranked := slices.Concat(f.keys, slices.DeleteFunc(slices.Clone(f.Top), func(k keyload.TopKey) bool { return f.has(k.Key) }))
@@ -240,7 +240,7 @@ func (f *flood) isolations(n, threads int) (list []allocation) {
 
 // try returns what an allocation does for the other keys, or nil with the reason why that is not enough.
 func (f *flood) try(ctx context.Context, choice Choice, a allocation) (*remedy, Prospect, error) {
-	a.named = nil // The other keys have namings of their own.
+	a.named = nil // The other keys have key sets of their own.
 	r := &remedy{choice: choice, candidate: f.others.judge(choice, a), ceiling: f.ceiling}
 	switch {
 	case !f.others.withinLimit(r.candidate):

@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-// freshNames holds the rate of each partition, for many namings of the same keys. It shares no code with the planner.
+// freshNames holds the rate of each partition, for many key sets of the same keys. It shares no code with the planner.
 type freshNames [][]float64
 
 // withFreshNames hashes the keys of a description under new names, with the real partitioner.
@@ -151,7 +151,7 @@ func TestInventedKeysHaveTheMedianLoad(t *testing.T) {
 	const description = "keys=50,top-key=10%"
 	input := described(t, description)
 	for _, d := range testmode.FirstIfQuick([]plan.Demand{{}, {Partitions: 32, Consumers: 16, Choice: plan.Today}}) {
-		d.PeakRate, d.ConsumerRate, d.MaxNamings = 3000, 520, allNamings
+		d.PeakRate, d.ConsumerRate, d.MaxKeySets = 3000, 520, allKeySets
 		a, err := adviseBriefly(t.Context(), input, java(t), d)
 		assert.NilError(t, err)
 		p := a.Plans[0]
@@ -236,8 +236,8 @@ func TestPinsFitInventedKeys(t *testing.T) {
 	a, err := adviseBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
 	var real []float64
-	for naming := range 9 {
-		keys := input.Keys.Renamed(func(dst []byte, key int) []byte { return fmt.Appendf(dst, "customer-%d-%d", naming, key) })
+	for keySet := range 9 {
+		keys := input.Keys.Renamed(func(dst []byte, key int) []byte { return fmt.Appendf(dst, "customer-%d-%d", keySet, key) })
 		real = append(real, advise(t, keys, d).Plans[0].Utilisation)
 	}
 	want := slices.Sorted(slices.Values(real))[len(real)/2]

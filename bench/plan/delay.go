@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/metrics"
 )
 
@@ -22,9 +22,9 @@ func (p *planner) otherKeys() keyload.Others {
 func (p *planner) delay(c *candidate) metrics.Delay {
 	a, others, overloaded := c.allocation, p.otherKeys(), c.utilisation > 1
 	d := p.delayOf(others, a, p.routing(a))
-	// Otherwise nobody is delayed, and the allocation already has the naming with the median utilisation.
+	// Otherwise nobody is delayed, and the allocation already has the key set with the median utilisation.
 	if a.named != nil && a.overflow == nil && (overloaded || others.TooLarge != nil) {
-		d = p.study(a, naming.Most).Delay(others, p.group(a))
+		d = p.study(a, keysets.Most).Delay(others, p.group(a))
 	}
 	if p.Table.HasTenants() {
 		d.DelayedTenants = new(0)

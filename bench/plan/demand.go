@@ -104,8 +104,8 @@ type Demand struct {
 	// then have more noise, which can change a plan for LatencyP99Seconds, or make a good plan fail in its simulation. A
 	// value below 1 leaves the length to the planner, which usually simulates 200,000 records.
 	MaxSimulatedRecords int `json:"-"`
-	// MaxNamings is for the same purpose, as in [bench.Runner].
-	MaxNamings int `json:"-"`
+	// MaxKeySets is for the same purpose, as in [bench.Runner].
+	MaxKeySets int `json:"-"`
 }
 
 // The defaults and limits of a [Demand].

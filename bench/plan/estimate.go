@@ -18,11 +18,11 @@ import (
 type estimate struct {
 	*keyload.Traffic
 	largest    *traffic.Peaks // the top keys, in the form by which strategies are sized
-	maxNamings int            // see Demand.MaxNamings
+	maxKeySets int            // see Demand.MaxKeySets
 
 	// These calculate their results on the first call.
 	trials  func() *trials
-	namings func() *namingCache
+	keySets func() *keySetCache
 
 	uniform    sync.Map // caches isUniform, by partition count
 	hashings   map[hashing]*keyload.Routing
@@ -42,10 +42,10 @@ type hashing struct {
 }
 
 // newEstimate has the arguments of [keyload.New].
-func newEstimate(s keyload.Sample, scale, limit float64, maxNamings int) *estimate {
-	t := &estimate{Traffic: keyload.New(s, scale, limit), maxNamings: max(0, maxNamings), hashings: map[hashing]*keyload.Routing{}}
+func newEstimate(s keyload.Sample, scale, limit float64, maxKeySets int) *estimate {
+	t := &estimate{Traffic: keyload.New(s, scale, limit), maxKeySets: max(0, maxKeySets), hashings: map[hashing]*keyload.Routing{}}
 	t.trials = sync.OnceValue(t.newTrials)
-	t.namings = sync.OnceValue(t.newNamingCache)
+	t.keySets = sync.OnceValue(t.newKeySetCache)
 	t.largest = t.Peaks(s.Table.Key, func(n int) *keyload.Routing { return t.routing(keyHash(n)) })
 	return t
 }
@@ -125,7 +125,7 @@ func (t *estimate) highestRate(a allocation, o owners) float64 {
 	return slices.Max(t.highestRates(a, o))
 }
 
-// expectedRate estimates the highest rate of any owner. For invented keys without a naming, that is the median.
+// expectedRate estimates the highest rate of any owner. For invented keys without a key set, that is the median.
 func (t *estimate) expectedRate(a allocation, o owners) float64 {
 	// A fitted table evens out most luck, so the search takes the generated names. A candidate that passes gets the median.
 	if t.dependsOnLuck(a) && a.named == nil && a.fitting == nil {
@@ -134,16 +134,16 @@ func (t *estimate) expectedRate(a allocation, o owners) float64 {
 	return slices.Max(keyload.HighestOf(t.partitionRates(a), o))
 }
 
-// rateAtLeast returns a lower bound for highestRate, without a pass over all records or all namings.
+// rateAtLeast returns a lower bound for highestRate, without a pass over all records or all key sets.
 func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
 	if t.dependsOnLuck(a) && a.named == nil && a.overflow == nil && a.fitting == nil {
-		// The lowest quarter of 64 namings is above the median once in 80,000 cases.
+		// The lowest quarter of 64 key sets is above the median once in 80,000 cases.
 		const few, quarter = 64, 0.25
 		return quantile(quarter, t.study(a, few).Utilisations(o.group()))
 	}
 	rate := t.expectedRate(a, o)
 	if a.fitting != nil {
-		// The table is for one naming. It leaves so little to luck that the median is rarely 3% lower.
+		// The table is for one key set. It leaves so little to luck that the median is rarely 3% lower.
 		const luck = 0.97
 		return luck * rate
 	}

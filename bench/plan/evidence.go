@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -323,14 +323,14 @@ func (p *planner) course(a allocation, last float64) (loads []LoadAt) {
 // addResizes sets Evidence.Resizes.
 func (p *planner) addResizes(e *Evidence, planned int) {
 	e.ResizedFrom = cmp.Or(p.demand.Partitions, planned)
-	namings := func(n int) *naming.Namings {
+	keySets := func(n int) *keysets.Sets {
 		if n > max(MaxPartitions, e.ResizedFrom) || !p.dependsOnLuck(keyHash(n)) {
 			return nil
 		}
-		return p.namings().Namings
+		return p.keySets().Sets
 	}
-	g := naming.Growth{From: e.ResizedFrom, Last: max(naming.Multiples*e.ResizedFrom, planned), Planned: planned, Namings: namings}
-	e.Resizes = naming.Resizes(p.Traffic, g)
+	g := keysets.Growth{From: e.ResizedFrom, Last: max(keysets.Multiples*e.ResizedFrom, planned), Planned: planned, Sets: keySets}
+	e.Resizes = keysets.Resizes(p.Traffic, g)
 }
 
 // comparedTraffic returns the records for Evidence.Before and Evidence.After.

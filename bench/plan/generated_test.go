@@ -33,7 +33,7 @@ func TestKeyMargin(t *testing.T) {
 				testmode.SkipUnlessLong(t)
 			}
 			const keys = 10_000
-			d.MaxNamings = allNamings
+			d.MaxKeySets = allKeySets
 			a, err := adviseBriefly(t.Context(), described(t, "keys=10k,top-key=0.3%"), java(t), d)
 			assert.NilError(t, err)
 			m := a.KeyMargin

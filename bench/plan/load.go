@@ -60,7 +60,7 @@ func (r ranker) utilisationOneDown(a allocation) *float64 {
 		return new(r.utilisation(a.oneDown()))
 	}
 	utilisation := r.utilisation(r.typical(a.oneDown()))
-	if r.dependsOnLuck(a) { // A smaller group has no lower median, but that of the namings can come out a little lower.
+	if r.dependsOnLuck(a) { // A smaller group has no lower median, but that of the key sets can come out a little lower.
 		utilisation = max(utilisation, r.utilisation(a))
 	}
 	return &utilisation

@@ -40,7 +40,7 @@ func TestChartsOfAPlanAndOfARunAgree(t *testing.T) {
 				Group: bench.Group{Consumers: c.Consumers, Threads: c.Threads, Service: sim.Service{Rate: c.ConsumerRate}},
 			}, bench.PeakOptions{PeakRate: c.Demand.PeakRate, MaxRecords: plan.BriefRun})
 			assert.NilError(t, err)
-			o := bench.Runner{MaxTimings: 1, MaxNamings: briefNamings}
+			o := bench.Runner{MaxTimings: 1, MaxKeySets: briefKeySets}
 			results, err := o.Run(t.Context(), e)
 			assert.NilError(t, err)
 

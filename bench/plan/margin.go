@@ -6,7 +6,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -91,14 +91,14 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 	}
 
 	// As a key grows, its place matters more. So the utilisations are again medians over the places of invented keys.
-	placements := [][][]int{make([][]int, len(keys))} // by naming and rank
+	placements := [][][]int{make([][]int, len(keys))} // by key set and rank
 	for rank, key := range keys {
 		placements[0][rank] = partitionsOf(key)
 	}
-	if a.named != nil && a.fitting == nil { // Such a table is for one size of the keys, and for their one naming.
-		placements = make([][][]int, naming.Most)
+	if a.named != nil && a.fitting == nil { // Such a table is for one size of the keys, and for their one key set.
+		placements = make([][][]int, keysets.Most)
 		for name := range placements {
-			b := p.under(a, naming.Naming{Index: name})
+			b := p.under(a, keysets.Set{Index: name})
 			for _, key := range keys {
 				placements[name] = append(placements[name], b.home(p.Digests, key))
 			}
@@ -138,7 +138,7 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 			byConsumer = append(byConsumer, floats.Max(keyload.ByOwnerTo(sums, loads, consumers)))
 			byPartition = append(byPartition, floats.Max(loads))
 		}
-		busiest, hottest := naming.RangeOf(byConsumer).Median, naming.RangeOf(byPartition).Median
+		busiest, hottest := keysets.RangeOf(byConsumer).Median, keysets.RangeOf(byPartition).Median
 		return p.utilisationOf(a, busiest, largestPart), hottest / p.demand.writeRate()
 	}
 }

@@ -7,40 +7,40 @@ import (
 	"sync"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// This file gives invented keys the names of package naming. The keys user-0 to user-49 can load the busiest consumer to
+// This file gives invented keys the names of package keysets. The keys user-0 to user-49 can load the busiest consumer to
 // 60%, where half of all other names give over 97%. The real keys have other names, so a plan must state that median.
-// An allocation therefore takes the naming that has the median, and all its figures and charts are for that naming.
+// An allocation therefore takes the key set that has the median, and all its figures and charts are for that key set.
 
-// A named holds where an allocation has the keys under one naming.
+// A named holds where an allocation has the keys under one key set.
 type named struct {
-	naming.Naming
+	keysets.Set
 	positions  map[int]int // of the large keys, by key
 	partitions [][]int     // of the large keys, by position
 	small      []float64   // by partition, its share of the small keys' load
 
-	// byPartition returns the allocation under the naming in which the busiest partition, and not the busiest consumer,
+	// byPartition returns the allocation under the key set in which the busiest partition, and not the busiest consumer,
 	// has its median. It may be nil.
 	byPartition func() allocation
 }
 
-// namingCache holds what the search would otherwise calculate again for each group of a layout.
-type namingCache struct {
-	*naming.Namings
-	layout  layoutID              // the latest
-	studies map[int]*naming.Study // of that layout, by their limit
-	medians map[medianID]naming.Summary
+// keySetCache holds what the search would otherwise calculate again for each group of a layout.
+type keySetCache struct {
+	*keysets.Sets
+	layout  layoutID               // the latest
+	studies map[int]*keysets.Study // of that layout, by their limit
+	medians map[medianID]keysets.Summary
 }
 
 // A layoutID identifies the routing of an allocation, apart from the names of the keys and from its group.
 type layoutID struct {
 	partitions        int
 	isolates, keyless bool
-	routes            string // as far as they do not depend on the naming
+	routes            string // as far as they do not depend on the key set
 	deployed          *deploy.Plan
 	fit               Fit
 	fitted            Choice
@@ -60,9 +60,9 @@ func (a allocation) layoutID() layoutID {
 	}
 }
 
-func (t *estimate) newNamingCache() *namingCache {
-	c := &namingCache{Namings: naming.New(t.Traffic, t.Table, t.Encoding, t.isInvented), medians: map[medianID]naming.Summary{}}
-	c.Limit = t.maxNamings
+func (t *estimate) newKeySetCache() *keySetCache {
+	c := &keySetCache{Sets: keysets.New(t.Traffic, t.Table, t.Encoding, t.isInvented), medians: map[medianID]keysets.Summary{}}
+	c.Limit = t.maxKeySets
 	return c
 }
 
@@ -70,11 +70,11 @@ func (t *estimate) newNamingCache() *namingCache {
 // generated names and keep those, so only their risk covers other names.
 func (t *estimate) dependsOnLuck(a allocation) bool {
 	return t.Origin.InventsKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && len(t.Top) > 0 &&
-		t.namings().Accepted(a.partitions)
+		t.keySets().Accepted(a.partitions)
 }
 
-// typical returns an allocation under the naming in which its utilisation has its median. The result does not depend on the
-// naming that the allocation has had.
+// typical returns an allocation under the key set in which its utilisation has its median. The result does not depend on the
+// key set that the allocation has had.
 func (r ranker) typical(a allocation) allocation {
 	if !r.dependsOnLuck(a) {
 		a.named = nil
@@ -83,8 +83,8 @@ func (r ranker) typical(a allocation) allocation {
 	return r.typicalFor(a, r.rankedBy(a))
 }
 
-// rankedBy returns the group by which the namings of an allocation are ranked. Unless keys are split, the largest key gives its
-// thread the same load under every naming, so one median serves all numbers of threads.
+// rankedBy returns the group by which the key sets of an allocation are ranked. Unless keys are split, the largest key gives its
+// thread the same load under every key set, so one median serves all numbers of threads.
 func (r ranker) rankedBy(a allocation) keyload.Group {
 	g := r.owners(a).group()
 	if a.fitting != nil && a.fitting.choice == Salted {
@@ -98,13 +98,13 @@ func (o owners) group() keyload.Group { return keyload.Group{Owners: o, Threads:
 
 // typicalFor is like typical for the given group. The allocation must depend on luck.
 func (t *estimate) typicalFor(a allocation, g keyload.Group) allocation {
-	median := func(g keyload.Group) allocation { return t.under(a, naming.Naming{Index: t.medians(a, g).Nearest[0]}) }
+	median := func(g keyload.Group) allocation { return t.under(a, keysets.Set{Index: t.medians(a, g).Nearest[0]}) }
 	typical := median(g)
 	typical.named.byPartition = sync.OnceValue(func() allocation { return median(keyload.EachAlone(a.partitions)) })
 	return typical
 }
 
-// forPartitions returns the allocation under the naming that is typical of its busiest partition.
+// forPartitions returns the allocation under the key set that is typical of its busiest partition.
 func (a allocation) forPartitions() allocation {
 	if a.named == nil || a.named.byPartition == nil {
 		return a
@@ -115,19 +115,19 @@ func (a allocation) forPartitions() allocation {
 }
 
 // medians returns the balance of an allocation with a group.
-func (t *estimate) medians(a allocation, g keyload.Group) naming.Summary {
-	c, id := t.namings(), medianID{a.layoutID(), slices.Max(g.Owners), g.Threads}
+func (t *estimate) medians(a allocation, g keyload.Group) keysets.Summary {
+	c, id := t.keySets(), medianID{a.layoutID(), slices.Max(g.Owners), g.Threads}
 	if _, known := c.medians[id]; !known {
-		c.medians[id] = naming.Summarise(t.study(a, naming.Most).Balances(g))
+		c.medians[id] = keysets.Summarise(t.study(a, keysets.Most).Balances(g))
 	}
 	return c.medians[id]
 }
 
-// study returns the routings of an allocation under at most so many namings.
-func (t *estimate) study(a allocation, most int) *naming.Study {
-	c, id := t.namings(), a.layoutID()
+// study returns the routings of an allocation under at most so many key sets.
+func (t *estimate) study(a allocation, most int) *keysets.Study {
+	c, id := t.keySets(), a.layoutID()
 	if id != c.layout {
-		c.layout, c.studies = id, map[int]*naming.Study{}
+		c.layout, c.studies = id, map[int]*keysets.Study{}
 	}
 	if c.studies[most] == nil {
 		c.studies[most], _ = c.Study(t.setup(a), most) // That setup returns no error.
@@ -135,13 +135,13 @@ func (t *estimate) study(a allocation, most int) *naming.Study {
 	return c.studies[most]
 }
 
-// setup returns an allocation as package naming takes it, before any overflow. That router leaves a topic as it is or levels
+// setup returns an allocation as package keysets takes it, before any overflow. That router leaves a topic as it is or levels
 // it, so it has its median where plain hashing does.
-func (t *estimate) setup(a allocation) naming.Setup {
+func (t *estimate) setup(a allocation) keysets.Setup {
 	if a.keyless {
-		return naming.Keyless(a.partitions)
+		return keysets.Keyless(a.partitions)
 	}
-	c := t.namings()
+	c := t.keySets()
 	s := c.Hashed(t.Digests, a.partitions)
 	if a.table == nil && a.fixed == nil && a.fitting == nil && a.isolation == nil {
 		return s
@@ -150,20 +150,20 @@ func (t *estimate) setup(a allocation) naming.Setup {
 	s.Fitted = a.fitting != nil
 	s.Varies = s.Fitted && a.fitting.choice == Isolated
 	s.Generated = func(key int) int { return a.home(t.Digests, key)[0] }
-	s.Route = func(m naming.Naming) (naming.Routing, error) {
+	s.Route = func(m keysets.Set) (keysets.Routing, error) {
 		b := t.under(a, m)
 		var isolated int // The largest key gives all such tables one utilisation, so their lengths select the typical one.
 		if b.isolates() {
 			isolated = len(b.table)
 		}
-		return naming.Routing{Routing: t.namedRouting(b), HotKeys: isolated, Probe: func(i int) int {
+		return keysets.Routing{Routing: t.namedRouting(b), HotKeys: isolated, Probe: func(i int) int {
 			return b.isolation.avoidName(c.Probe(i), int(t.Digests.Client().Place(c.Probe(i), a.partitions)))
 		}}, nil
 	}
 	return s
 }
 
-// namedRouting returns the routing of an allocation that has a naming.
+// namedRouting returns the routing of an allocation that has a key set.
 func (t *estimate) namedRouting(a allocation) *keyload.Routing {
 	r := &keyload.Routing{Parts: make([]keyload.Part, 0, len(a.named.partitions)), Small: a.named.small, Unkeyed: t.unkeyed(a)}
 	for position, partitions := range a.named.partitions {
@@ -180,9 +180,9 @@ func (t *estimate) unkeyed(a allocation) []float64 {
 	return keyload.Even(a.partitions, a.hashed)
 }
 
-// under returns an allocation under one naming. A fitted table is made afresh, as it would be for real keys with those names.
-func (t *estimate) under(a allocation, m naming.Naming) allocation {
-	c := t.namings()
+// under returns an allocation under one key set. A fitted table is made afresh, as it would be for real keys with those names.
+func (t *estimate) under(a allocation, m keysets.Set) allocation {
+	c := t.keySets()
 	names, homes := c.Table(m.Index), c.Homes(m.Index, t.Digests.Client(), a.partitions)
 	routes := slices.Clone(a.table)
 	if a.fitting != nil {
@@ -202,7 +202,7 @@ func (t *estimate) under(a allocation, m naming.Naming) allocation {
 	}
 
 	small := c.Small(m, t.Digests, a.partitions, a.hashed)
-	a.named = &named{Naming: m, positions: c.Positions, partitions: make([][]int, len(homes)), small: small}
+	a.named = &named{Set: m, positions: c.Positions, partitions: make([][]int, len(homes)), small: small}
 	lists := t.lists(a)
 	for position, key := range c.Large {
 		p := a.isolation.avoidName(names.Key(position), int(homes[position]))
@@ -228,27 +228,27 @@ func (t *estimate) lists(a allocation) func(key int) bool {
 	return func(key int) bool { return listed[string(t.Table.Key(key))] }
 }
 
-// forSimulation returns an allocation under a naming that gives the same utilisation with the small keys as generated. A
+// forSimulation returns an allocation under a key set that gives the same utilisation with the small keys as generated. A
 // simulation has those, whereas the medians have drawn their loads.
 func (r ranker) forSimulation(a allocation) allocation {
 	if a.named == nil {
 		return a
 	}
-	if a.fitting != nil { // Any deployed partitions suit only one naming.
+	if a.fitting != nil { // Any deployed partitions suit only one key set.
 		a.deployed, a.fixed = nil, nil
 	}
 	g := r.rankedBy(a)
-	m, _ := r.namings().Typical(r.setup(a), g, r.medians(a, g)) // That setup returns no error.
+	m, _ := r.keySets().Typical(r.setup(a), g, r.medians(a, g)) // That setup returns no error.
 	return r.under(a, m)
 }
 
-// withNames returns traffic whose large keys have the names of an allocation's naming. The keys that its routing lists keep
+// withNames returns traffic whose large keys have the names of an allocation's key set. The keys that its routing lists keep
 // their names, by which the routing finds them.
 func (p *planner) withNames(t *traffic.Traffic, a allocation) *traffic.Traffic {
 	if a.named == nil || t.Keys == nil {
 		return t
 	}
 	renamed := *t
-	renamed.Keys = p.namings().Renamed(t.Keys, naming.Naming{Index: a.named.Index, AsGenerated: true}, a.partitions, p.lists(a))
+	renamed.Keys = p.keySets().Renamed(t.Keys, keysets.Set{Index: a.named.Index, AsGenerated: true}, a.partitions, p.lists(a))
 	return &renamed
 }

@@ -25,7 +25,7 @@ func TestPlanAndSimulationHaveTheSameMedians(t *testing.T) {
 		description := fmt.Sprintf("zipf:%.2f,keys=%d", 0.6+0.5*random.Float64(), int(math.Pow(10, 2+2*random.Float64())))
 		input, n := described(t, description), 6+random.IntN(12)
 		topic := partition.Topic{Client: java(t).Client, Partitions: n}
-		d := plan.Demand{PeakRate: 55 * float64(n), ConsumerRate: 100, Partitions: n, MaxPartitions: 2 * n, MaxNamings: allNamings}
+		d := plan.Demand{PeakRate: 55 * float64(n), ConsumerRate: 100, Partitions: n, MaxPartitions: 2 * n, MaxKeySets: allKeySets}
 		a, err := adviseBriefly(t.Context(), input, topic, d)
 		assert.NilError(t, err)
 
@@ -57,7 +57,7 @@ func TestPlanAndSimulationHaveTheSameMedians(t *testing.T) {
 	}
 }
 
-// The chart of a review sizes chosen salts as a simulation does, afresh under each naming.
+// The chart of a review sizes chosen salts as a simulation does, afresh under each key set.
 func TestReviewAndSimulationFitTheSameTables(t *testing.T) {
 	for description, consumers := range map[string]int{"keys=500,top-key=25%": 12, "zipf:1.4,keys=300": 5} {
 		input, topic := described(t, description), partition.Topic{Client: java(t).Client, Partitions: 12}
@@ -68,7 +68,7 @@ func TestReviewAndSimulationFitTheSameTables(t *testing.T) {
 		assert.NilError(t, err)
 		load := *input
 		load.Rate, load.Duration = d.PeakRate, time.Second
-		results, err := bench.Runner{MaxTimings: 1, MaxNamings: a.Demand.MaxNamings}.Run(t.Context(), &bench.Experiment{
+		results, err := bench.Runner{MaxTimings: 1, MaxKeySets: a.Demand.MaxKeySets}.Run(t.Context(), &bench.Experiment{
 			Traffic: &load, Topic: topic, Strategies: []strategy.Strategy{&strategy.Salted{Chosen: true}},
 			Group: bench.Group{Consumers: consumers, Service: sim.Service{Rate: 100}},
 		})

@@ -45,7 +45,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/fault"
@@ -196,7 +196,7 @@ type planner struct {
 	simulated  map[string]*simulation // by allocation and seed
 	now        *ranker                // caches beforeGrowth
 	waiting    keyload.Waiting        // at the worst moment of a replay today; nil until it is needed
-	namedToday *naming.Today          // see routingCost
+	namedToday *keysets.Today         // see routingCost
 	namedLag   []float64              // of namedToday
 	idleP99    float64                // see Need.IdleP99Seconds
 	prospect   Prospect               // see Oversized.Isolation
@@ -257,7 +257,7 @@ func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner
 // forSample returns a planner for the same topic, and scales the sample so that its busiest window has the rate to plan
 // for. The demand must be complete and valid.
 func (p *planner) forSample(s keyload.Sample, d Demand) *planner {
-	t := newEstimate(s, d.designRate()/s.Peak(), d.partitionLimit(), d.MaxNamings)
+	t := newEstimate(s, d.designRate()/s.Peak(), d.partitionLimit(), d.MaxKeySets)
 	// Consumers may be limited in records while partitions are limited in bytes. A key with few but large records then
 	// matters only for the write limit, which takes a second estimate to see. That estimate is left out if the whole
 	// topic would fit into one partition even with records of largerRecords times the mean size. A higher factor only
@@ -267,7 +267,7 @@ func (p *planner) forSample(s keyload.Sample, d Demand) *planner {
 		largerRecords*d.designRate() > d.writeLimit() {
 		s.InBytes = true
 		s.Measured, s.Whole = false, false
-		t.inBytes = newEstimate(s, t.Scale/d.RecordBytes, d.writeLimit(), d.MaxNamings)
+		t.inBytes = newEstimate(s, t.Scale/d.RecordBytes, d.writeLimit(), d.MaxKeySets)
 	}
 	r := newRanker(t, &d)
 	r.layoutToday = p.layoutToday

@@ -83,7 +83,7 @@ func TestRateAndSizesComeFromTheTraffic(t *testing.T) {
 
 func TestEvenLoadIsAssumedOnRequest(t *testing.T) {
 	d := Demand{ConsumerRate: 100, Partitions: 1, MaxPartitions: 1, AssumeEvenLoad: true, MaxSimulatedRecords: BriefRun}
-	d.MaxNamings = 1 // On one partition, the names do not matter.
+	d.MaxKeySets = 1 // On one partition, the names do not matter.
 	_, err := Advise(t.Context(), nil, partition.Topic{}, d)
 	assert.Equal(t, fieldOf(err), "Demand.PeakRate")
 	d.PeakRate = 50

@@ -78,13 +78,13 @@ func keyOn(t testing.TB, prefix string, p, n int) string {
 
 func adviseBriefly(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d plan.Demand) (*plan.Advice, error) {
 	d.MaxSimulatedRecords = cmp.Or(d.MaxSimulatedRecords, plan.BriefRun)
-	d.MaxNamings = cmp.Or(d.MaxNamings, briefNamings)
+	d.MaxKeySets = cmp.Or(d.MaxKeySets, briefKeySets)
 	return plan.Advise(ctx, t, topic, d)
 }
 
 func reviewBriefly(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d plan.Demand) (*plan.Advice, error) {
 	d.MaxSimulatedRecords = cmp.Or(d.MaxSimulatedRecords, plan.BriefRun)
-	d.MaxNamings = cmp.Or(d.MaxNamings, briefNamings)
+	d.MaxKeySets = cmp.Or(d.MaxKeySets, briefKeySets)
 	return plan.Review(ctx, t, topic, d)
 }
 
@@ -429,5 +429,5 @@ func TestAnotherClientThanTheObservedOneBlocksThePlan(t *testing.T) {
 	}
 }
 
-// briefNamings give a median over key names to within about 3 points. A test of the median itself takes allNamings.
-const briefNamings, allNamings = 101, 1001
+// briefKeySets give a median over key names to within about 3 points. A test of the median itself takes allKeySets.
+const briefKeySets, allKeySets = 101, 1001

@@ -390,7 +390,7 @@ func (p *planner) brokers(a allocation) *cluster.Report {
 	}
 	// Brokers are limited by bytes, whatever limits the consumers, so they get an estimate of their own. The network
 	// must carry the peak, but the disks fill at the mean rate, so the report needs both.
-	t := newEstimate(s, scale, 0, d.MaxNamings)
+	t := newEstimate(s, scale, 0, d.MaxKeySets)
 	mean := t.routing(a).In(t.Mean).Slots
 	perWindow := p.MeanAmount()
 	if d.PeakFactor > 0 { // The stated mean replaces that of the sample.

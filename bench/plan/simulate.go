@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -114,7 +114,7 @@ func (a allocation) id(seed uint64) string {
 	for _, pool := range cmp.Or(a.tenants, new(poolSet)).pools {
 		pools = append(pools, fmt.Sprintf("%q %d", pool.tenant, len(pool.partitions)))
 	}
-	name := cmp.Or(a.named, &named{Naming: naming.Naming{Index: -1}}).Index
+	name := cmp.Or(a.named, &named{Set: keysets.Set{Index: -1}}).Index
 	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.isolates(), a.table, a.overflow,
 		a.deployed != nil, a.quotas, pools, name, seed)
 }

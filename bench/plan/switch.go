@@ -7,7 +7,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition/clientlib"
@@ -67,24 +67,24 @@ func (p *planner) routingCost(to allocation, lag []float64) keyload.Cost {
 	change := keyload.Change{Transit: p.kafka(from).Transit().Seconds(), Lag: lag}
 	named := func(a allocation) bool { return a.keyless || r.dependsOnLuck(a) && a.overflow == nil }
 	if !r.Origin.InventsKeys() || !named(from) {
-		return p.costUnderOneNaming(to, change)
+		return p.costUnderOneKeySet(to, change)
 	}
 	if p.namedToday == nil || !slices.Equal(lag, p.namedLag) {
-		p.namedToday, p.namedLag = r.study(from, naming.Most).Today(r.group(from), change), lag
+		p.namedToday, p.namedLag = r.study(from, keysets.Most).Today(r.group(from), change), lag
 	}
 	if !named(to) {
-		return p.namedToday.WithBacklog(p.costUnderOneNaming(to, change))
+		return p.namedToday.WithBacklog(p.costUnderOneKeySet(to, change))
 	}
-	return p.namedToday.Switch(r.study(to, naming.Most), r.group(to))
+	return p.namedToday.Switch(r.study(to, keysets.Most), r.group(to))
 }
 
-// costUnderOneNaming is like routingCost for real keys, or for the names that today's allocation has.
-func (p *planner) costUnderOneNaming(to allocation, change keyload.Change) keyload.Cost {
+// costUnderOneKeySet is like routingCost for real keys, or for the names that today's allocation has.
+func (p *planner) costUnderOneKeySet(to allocation, change keyload.Change) keyload.Cost {
 	r, from := p.beforeGrowth(), p.today()
 	// A key must have the same name before and after.
 	to.named = nil
 	if from.named != nil && r.dependsOnLuck(to) {
-		to = r.under(to, from.named.Naming)
+		to = r.under(to, from.named.Set)
 	} else {
 		from.named = nil
 	}
@@ -146,7 +146,7 @@ func (r ranker) movedByList(to allocation) float64 {
 		return 0
 	}
 	if to.named != nil && r.dependsOnLuck(from) {
-		from = r.under(from, to.named.Naming)
+		from = r.under(from, to.named.Set)
 	}
 	moves := r.moves(from, to)
 	total, _ := r.Table.Total()
@@ -175,7 +175,7 @@ func (p *planner) addSwitch(out *Proposal, a allocation) {
 	}
 	switch s := out.Simulation; {
 	case out.Choice != Overflow || s == nil || s.KeysMovedShare == nil:
-	case s.Namings > 0 && p.layoutToday.onlyHashes(): // The run has the mean over names, and the calculation only one set.
+	case s.KeySets > 0 && p.layoutToday.onlyHashes(): // The run has the mean over names, and the calculation only one set.
 		cost.KeysMoved, cost.RecordsMoved = *s.KeysMovedShare, *s.RecordsMovedShare
 	default: // A run diverts further keys, but has only some of the windows.
 		cost.KeysMoved = max(cost.KeysMoved, *s.KeysMovedShare)

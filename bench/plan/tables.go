@@ -72,7 +72,7 @@ func (r ranker) fittings(choice Choice, a allocation) []fitting {
 }
 
 // withTable gives an allocation that hashes its keys a table. That takes passes over the records of a trace, or a table for
-// each of many namings.
+// each of many key sets.
 func (r ranker) withTable(a allocation, f fitting) allocation {
 	return r.typical(r.fitTo(*r.largest, a, f))
 }

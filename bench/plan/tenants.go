@@ -130,7 +130,7 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 	alone := *whole.demand // The pool is ranked like a new topic with plain consumers.
 	alone.Partitions = 0
 	alone.PerThread = false
-	r := newRanker(newEstimate(s, whole.Scale, limit, alone.MaxNamings), &alone)
+	r := newRanker(newEstimate(s, whole.Scale, limit, alone.MaxKeySets), &alone)
 	r.isNew = false                                             // Each partition of a pool has its own consumer, so there is no group to select.
 	usable := limit / strategy.TenantRoom * (1 + roundingSlack) // Every tenant can then grow within its quota.
 	for _, n := range counts {

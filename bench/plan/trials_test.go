@@ -132,7 +132,7 @@ func TestTrialsAgreeWithTheModel(t *testing.T) {
 
 	// Under new names, the median of 200 trials has a standard error of 0.5%, and is 20% above even load.
 	p, a := inventedKeys(t, Demand{PeakRate: 4000}, 2000), keyHash(24)
-	p.namings().Limit = 0
+	p.keySets().Limit = 0
 	got := quantile(0.5, p.trials().allPeaks(a, p.owners(a), anyKey, weights.trials))
 	want := quantile(0.5, p.study(a, 201).Utilisations(p.owners(a).group()))
 	assert.Check(t, scalar.EqualWithinRel(got, want, 0.02), "got %v, want %v", got, want)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition/routers"
@@ -71,12 +71,12 @@ func (r ranker) inseparable() float64 {
 // countRenamed counts other names for a key by partition. They also show the bias of a function
 // if the traffic has too few keys for that. The result is nil if the function refuses a name.
 func (t *estimate) countRenamed(key, n int) []int64 {
-	defer naming.IgnoreRefusal()
+	defer keysets.IgnoreRefusal()
 	const perPartition = 50 // With fewer than about 25 names, a partition that gets none could be chance.
 	counts := make([]int64, n)
 	var name []byte
 	for i := range perPartition * n {
-		name = naming.Rename(name[:0], t.Table.Key(key), 0, i)
+		name = keysets.Rename(name[:0], t.Table.Key(key), 0, i)
 		counts[t.Digests.Client().Place(name, n)]++
 	}
 	return counts

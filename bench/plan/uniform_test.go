@@ -77,11 +77,11 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 						}
 						want, tolerance := utilisation(0), 0.002
 						if load == described {
-							var namings []float64
+							var keySets []float64
 							for range 101 {
-								namings = append(namings, utilisation(c.renamed))
+								keySets = append(keySets, utilisation(c.renamed))
 							}
-							want, tolerance = slices.Sorted(slices.Values(namings))[50], 0.025 // That is about one key.
+							want, tolerance = slices.Sorted(slices.Values(keySets))[50], 0.025 // That is about one key.
 						}
 						assert.Check(t, scalar.EqualWithinRel(p.Utilisation, want, tolerance), "%s: got %v, want %v", p.Choice, p.Utilisation, want)
 						if c.name == "hash of the number" && load == recorded {

@@ -106,7 +106,7 @@ func TestEveryDefaultRunsAsItsZeroValue(t *testing.T) {
 		zero := reflect.New(reflect.TypeOf(kind.Default).Elem()).Interface().(strategy.Strategy)
 		assert.Equal(t, strategy.Name(zero), kind.Name)
 		e.Strategies = []strategy.Strategy{kind.Default, zero}
-		results, err := bench.Runner{MaxTimings: 1, MaxNamings: testmode.BySize(5, 5, 1001)}.Run(t.Context(), e)
+		results, err := bench.Runner{MaxTimings: 1, MaxKeySets: testmode.BySize(5, 5, 1001)}.Run(t.Context(), e)
 		assert.NilError(t, err, kind.Name)
 		assert.DeepEqual(t, results[0].Summary, results[1].Summary)
 	}

@@ -373,7 +373,7 @@ func (s *situation) askSimulator(t *testing.T) {
 	last := o.Results[len(o.Results)-1]
 	if s.choice == plan.Salted && *last.SplitShare == 0 || s.choice == plan.Isolated && last.HotKeys == 0.0 {
 		// No key needs the remedy, but a plan for --choice treats the largest anyway. That is another routing, which
-		// only the saved plan has. For invented keys, it is an example under one naming.
+		// only the saved plan has. For invented keys, it is an example under one key set.
 		assert.Check(t, *last.Utilisation <= 0.8, "a key should have been treated at %v", *last.Utilisation)
 		if !s.invented() {
 			o = s.run(t, "simulate plan.json")
@@ -430,7 +430,7 @@ func (s *situation) askPlacement(t *testing.T) {
 		s.noteMoves(t, "placement.SweepChurn", rowOf(t, sweep.Counts[at]))
 		return
 	}
-	// A sweep has the expected share, from which a mean over a thousand namings has a standard error of up to 0.006.
+	// A sweep has the expected share, from which a mean over a thousand key sets has a standard error of up to 0.006.
 	assert.Check(t, scalar.EqualWithinAbs(*sweep.Counts[at].RecordsMovedShare, *movement.RecordsMovedShare, 3*0.006))
 }
 
@@ -486,7 +486,7 @@ func (s *situation) compare(t *testing.T) {
 
 // tolerance returns the relative difference that two ways may have in a figure.
 func (s *situation) tolerance(figure string) float64 {
-	if s.invented() && s.choice.Routes() { // The error below can give one of the 101 namings another table.
+	if s.invented() && s.choice.Routes() { // The error below can give one of the 101 key sets another table.
 		if figure == keysMoved || figure == trafficMoved {
 			// These are means, and one table can move about twice the mean more than another: 39% instead of 7%, where the mean is 22%.
 			return 2.0 / 101

@@ -57,7 +57,7 @@ type runner struct {
 	source       *input.Reader // made from those options before the action runs
 
 	// Only tests set these, to shorten the simulations. See plan.Demand.MaxSimulatedRecords and bench.Runner.
-	maxRecords, maxTimings, maxNamings int
+	maxRecords, maxTimings, maxKeySets int
 }
 
 // build converts c and its subcommands for urfave/cli. The parent is the path of the command above, or "" for the top.

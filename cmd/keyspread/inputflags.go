@@ -242,7 +242,7 @@ func (r *runner) readAsPlanned(source *input.Reader, planPath, later string) (*i
 
 // trafficFlags defines the rates. The demand has the unit of --rate, until describeQuestion gives it that of the consumers.
 func trafficFlags(r *runner, d *plan.Demand) {
-	d.MaxSimulatedRecords, d.MaxNamings = r.maxRecords, r.maxNamings
+	d.MaxSimulatedRecords, d.MaxKeySets = r.maxRecords, r.maxKeySets
 	rate := positive(func(text string) (float64, error) {
 		rate, err := units.ParseRate(text)
 		d.By = unitOf(rate)

@@ -60,7 +60,7 @@ type plotOptions struct {
 }
 
 func (o *plotOptions) flags(r *runner) {
-	o.MaxTimings, o.MaxNamings = r.maxTimings, r.maxNamings
+	o.MaxTimings, o.MaxKeySets = r.maxTimings, r.maxKeySets
 	o.destination = simulatecmd.Folder(simulatecmd.DefaultFolder)
 	r.simulationFlags(&o.Request, func() {})
 	growth := r.options[slices.IndexFunc(r.options, func(f *option) bool { return f.names[0] == "growth" })]

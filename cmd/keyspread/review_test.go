@@ -135,7 +135,7 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 				Changes []struct{ KeysMovedShare float64 }
 			}
 			for i, moved := range quickResult[churn](t, dir, "churn %s -p 12 --to 13..48", c.input).Changes {
-				if a.Generated != nil { // The chart has a mean over names for the counts that it labels, and one naming for the others.
+				if a.Generated != nil { // The chart has a mean over names for the counts that it labels, and one key set for the others.
 					tolerance := 0.012
 					if e.Resizes[i].Partitions%12 == 0 {
 						tolerance = 0.001

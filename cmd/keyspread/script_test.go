@@ -53,8 +53,8 @@ func runQuickly(ctx context.Context, args []string, stdin io.Reader, stdout, std
 // shows its utilisation to within 4%.
 const quickRecords = 10_000
 
-// quickNamings give a median over key names to within about 4 points.
-const quickNamings = 33
+// quickKeySets give a median over key names to within about 4 points.
+const quickKeySets = 33
 
 // fewestRecords is for a test that runs a command in many formats, and looks at no figure.
 const fewestRecords = 1000
@@ -66,7 +66,7 @@ func shortened(c command, records int) command {
 		c.define = func(r *runner) action {
 			r.maxRecords = records
 			r.maxTimings = 1
-			r.maxNamings = quickNamings
+			r.maxKeySets = quickKeySets
 			return define(r)
 		}
 	}

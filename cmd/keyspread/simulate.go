@@ -40,7 +40,7 @@ Examples:
 }
 
 func defineSimulate(r *runner) action {
-	o := simulatecmd.Request{MaxTimings: r.maxTimings, MaxNamings: r.maxNamings}
+	o := simulatecmd.Request{MaxTimings: r.maxTimings, MaxKeySets: r.maxKeySets}
 	var list, showFile, schema bool
 	r.simulationFlags(&o, r.warnOnlyFlag)
 	r.group = "Scenario files"
@@ -133,7 +133,7 @@ func (r *runner) sweepFlag(o *simulatecmd.Request) {
 // which stays as it is.
 func (r *runner) questionWith(q *demand.Question, values []scenario.Setting) (demand.Question, error) {
 	defer func(original demand.Question) { *q = original }(*q)
-	*q = demand.Question{Demand: plan.Demand{MaxSimulatedRecords: r.maxRecords, MaxNamings: r.maxNamings}}
+	*q = demand.Question{Demand: plan.Demand{MaxSimulatedRecords: r.maxRecords, MaxKeySets: r.maxKeySets}}
 	flags := map[string]string{} // One flag can scale another, so all are applied again.
 	for _, f := range r.options {
 		if name := f.names[0]; f.group == trafficGroup && r.isSet(name) {

@@ -61,7 +61,7 @@ func (o Others) keys(key int) float64 {
 }
 
 // Delay returns who is delayed under a setup. It takes a pass over the keys, and up to two over the rows of a trace. Under a
-// naming, the small keys have no names. They then count by their share of each slot, and no tenants are counted.
+// key set, the small keys have no names. They then count by their share of each slot, and no tenants are counted.
 func (o Others) Delay(s Setup) metrics.Delay {
 	overload := o.traffic.overload(s)
 	switch {

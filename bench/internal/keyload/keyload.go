@@ -12,7 +12,7 @@
 //	the doubts about all those       [Traffic.Doubts] (doubts.go)
 //
 // The loads of a routing take microseconds, because only the largest keys are placed one by one. So the planner can try
-// thousands of routings, and package naming can repeat each for a thousand sets of key names.
+// thousands of routings, and package keysets can repeat each for a thousand sets of key names.
 //
 // Rates are per second, in records or in bytes, whichever limits the consumers.
 package keyload
@@ -61,7 +61,7 @@ type Routing struct {
 	Keyless bool      // producers send no key, so all records count as Unkeyed
 
 	// SlotsOf returns the slots among which a hashed key is divided equally. The result is valid until the next call. Under
-	// a naming, the small keys have no names, so SlotsOf is nil, and their bursts are spread as Small is.
+	// a key set, the small keys have no names, so SlotsOf is nil, and their bursts are spread as Small is.
 	SlotsOf func(key int) []int
 
 	latest []int // by slot, 1 + the index of its latest part; only for Add
@@ -259,7 +259,7 @@ func (t *Traffic) SlotRates(r *Routing) (byWindow [][]float64) {
 // A Balance holds the figures of the same names in [metrics.Summary].
 type Balance struct {
 	Utilisation, MeanUtilisation, Imbalance float64
-	HotKeys                                 int // that a list treats to reach this balance; only a study of namings sets it
+	HotKeys                                 int // that a list treats to reach this balance; only a study of key sets sets it
 }
 
 // Balance returns the balance of a routing with a group. Its utilisation is the highest in the chosen windows.

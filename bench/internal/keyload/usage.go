@@ -81,7 +81,7 @@ func (g Group) SlotsByConsumer() [][]int {
 }
 
 // Usages returns the usage of each consumer in its own worst window. The utilisations are those of [Traffic.Utilisations]
-// or, under a naming, those of [Traffic.Balance].
+// or, under a key set, those of [Traffic.Balance].
 func (t *Traffic) Usages(s Setup, hot []int) []Usage {
 	usages, parts := make([]Usage, s.consumers()), t.hotParts(s, hot)
 	peaks := t.ownerPeaks(s.Routing, s.Owners)
@@ -114,7 +114,7 @@ func (t *Traffic) hotParts(s Setup, hot []int) (parts [][]Part) {
 	return parts
 }
 
-// slotShares returns the share that each slot has of one key, also under a naming. The caller must not change the result.
+// slotShares returns the share that each slot has of one key, also under a key set. The caller must not change the result.
 func (t *Traffic) slotShares(r *Routing, key int) []float64 {
 	position, large := slices.BinarySearch(t.Large, key)
 	switch {

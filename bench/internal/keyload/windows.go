@@ -18,7 +18,7 @@ const (
 	// TopKeys get a rate in every window. Any other steady key has under 0.1% of the load.
 	TopKeys = 1000
 	// LargeKeys is the number of keys that are placed one by one. That is twice as many as a strategy lists by default. Any
-	// other key has under 0.8% of the traffic, so only their sum and its variance matter. More would slow every naming down.
+	// other key has under 0.8% of the traffic, so only their sum and its variance matter. More would slow every key set down.
 	LargeKeys = 128
 
 	// WindowError is how much busier than it was a window can look, because steady keys get their mean share. The value is

@@ -65,7 +65,7 @@ func TestAHashGrowsFromItsOwnPlacement(t *testing.T) {
 	w.Traffic = &traffic.Traffic{Duration: time.Second, Rate: 100, Users: traffic.Population{Count: 10_000}}
 	jump := strategy.Partitioner{Client: partition.Jump()}
 	for s, want := range map[strategy.Strategy]float64{&strategy.KeyHash{}: 2.0 / 3, jump: 1.0 / 3, &jump: 1.0 / 3} {
-		got := *simulate(t, bench.Runner{MaxTimings: 1, MaxNamings: 3}, w, s).KeysMovedShare
+		got := *simulate(t, bench.Runner{MaxTimings: 1, MaxKeySets: 3}, w, s).KeysMovedShare
 		assert.Check(t, scalar.EqualWithinAbs(got, want, 0.02), "%T moves %g of the keys", s, got)
 	}
 }
@@ -106,7 +106,7 @@ func TestWorkloadsTakeAKeyTemplate(t *testing.T) {
 		w.Traffic.Key = "{tenant}:{user%8}"
 		w.Traffic.Order = "user"
 		w.Traffic.Duration = time.Second
-		results, err := bench.Runner{MaxTimings: 1, MaxNamings: 3}.Run(t.Context(), &w.Experiment)
+		results, err := bench.Runner{MaxTimings: 1, MaxKeySets: 3}.Run(t.Context(), &w.Experiment)
 		assert.NilError(t, err)
 		// Only an editor of Wikipedia can have several tenants.
 		assert.Check(t, results[0].SplitShare == 0 || w.Name == "wikipedia", "%s: %v", w.Name, results[0])

@@ -28,12 +28,12 @@ func compareKeys(t *testing.T, path string, rate float64, orderedBy string, keys
 	t.Helper()
 	o := Request{HasKeys: true, Question: demand.Question{
 		Source: input.NewReader(t.Context(), nil, ui.NewConsole(io.Discard, ""), input.Options{}), Path: path,
-		Demand: plan.Demand{PeakRate: rate, ConsumerRate: 10, MaxSimulatedRecords: 1000, MaxNamings: 11},
+		Demand: plan.Demand{PeakRate: rate, ConsumerRate: 10, MaxSimulatedRecords: 1000, MaxKeySets: 11},
 	}}
 	o.Partitions = []int{partitions}
 	survey, err := NewSurvey(t.Context(), &o.Question, keys, orderedBy)
 	assert.NilError(t, err)
-	outcome, err := o.CompareKeys(t.Context(), survey, bench.Runner{MaxTimings: 1, MaxNamings: 11})
+	outcome, err := o.CompareKeys(t.Context(), survey, bench.Runner{MaxTimings: 1, MaxKeySets: 11})
 	assert.NilError(t, err)
 	return outcome.Results
 }

@@ -38,7 +38,7 @@ func ask(t *testing.T, path string, d plan.Demand) *Request {
 	d.Replication = plan.DefaultReplication
 	d.Seed = 1
 	d.MaxSimulatedRecords = 2000
-	d.MaxNamings = 5
+	d.MaxKeySets = 5
 	o.Demand = d
 	return o
 }

@@ -200,7 +200,7 @@ func (o *Request) compareKeys(ctx context.Context, survey *comparison.Survey, re
 		r.Set = []string{fmt.Sprint("consumers.threads=", setup.Threads)}
 	}
 	simulator := scenario.Runner(o.Source.Options().Files.Memory)
-	simulator.MaxTimings, simulator.MaxNamings = plan.Runner().MaxTimings, o.Demand.MaxNamings
+	simulator.MaxTimings, simulator.MaxKeySets = plan.Runner().MaxTimings, o.Demand.MaxKeySets
 	return r.CompareKeys(ctx, survey, simulator)
 }
 
@@ -209,7 +209,7 @@ func trafficOf(d plan.Demand) plan.Demand {
 	return plan.Demand{
 		By: d.By, PeakRate: d.PeakRate, PeakFactor: d.PeakFactor, WindowSeconds: d.WindowSeconds, RecordBytes: d.RecordBytes,
 		ConsumerRate: d.ConsumerRate, PerThread: d.PerThread, GrowthPerYear: d.GrowthPerYear, HorizonYears: d.HorizonYears,
-		MaxSimulatedRecords: d.MaxSimulatedRecords, MaxNamings: d.MaxNamings,
+		MaxSimulatedRecords: d.MaxSimulatedRecords, MaxKeySets: d.MaxKeySets,
 	}
 }
 

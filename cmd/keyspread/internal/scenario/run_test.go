@@ -25,8 +25,8 @@ func sized[T any](short, full T) T {
 	return full
 }
 
-// namings is for a test of what holds under any key names. More names would only make the medians more precise.
-func namings() int { return testmode.BySize(5, 11, 1001) }
+// keySets is for a test of what holds under any key names. More names would only make the medians more precise.
+func keySets() int { return testmode.BySize(5, 11, 1001) }
 
 // small returns smallScenario. A quick run has a tenth of the traffic and capacity.
 func small() string {
@@ -103,7 +103,7 @@ func TestEmbeddedScenarios(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			for _, r := range run(t, s, bench.Runner{MaxTimings: 1, MaxNamings: namings()}) {
+			for _, r := range run(t, s, bench.Runner{MaxTimings: 1, MaxKeySets: keySets()}) {
 				if r.Records < 1000 || r.Keys == 0 || len(r.Series) == 0 {
 					t.Errorf("%s: %d records of %d keys, %d points", r.Label, r.Records, r.Keys, len(r.Series))
 				}
@@ -196,7 +196,7 @@ func TestRandomScenarios(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
-		o, err := scenario.Run(context.Background(), bench.Runner{Workers: workers, MaxTimings: sized(1, 3), MaxNamings: namings()}, s)
+		o, err := scenario.Run(context.Background(), bench.Runner{Workers: workers, MaxTimings: sized(1, 3), MaxKeySets: keySets()}, s)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}

@@ -39,7 +39,7 @@ type Request struct {
 	OrderedBy              string   // as in [comparison.NewSurvey]
 	Runs                   int      // each with its own seed
 	FlagSweep              FlagSweep
-	MaxTimings, MaxNamings int // as in [bench.Runner]
+	MaxTimings, MaxKeySets int // as in [bench.Runner]
 
 	// SetFlags, if not nil, receives the flags with which a saved plan has read its input, before that is read again.
 	// It returns a Reader that also has those flags.
@@ -94,7 +94,7 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	advice.Demand.MaxSimulatedRecords, advice.Demand.MaxNamings = o.Demand.MaxSimulatedRecords, o.Demand.MaxNamings
+	advice.Demand.MaxSimulatedRecords, advice.Demand.MaxKeySets = o.Demand.MaxSimulatedRecords, o.Demand.MaxKeySets
 	e, err := advice.Experiment(t, topic)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.Path, err)
@@ -178,7 +178,7 @@ func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Ou
 func (o *Request) runner() bench.Runner {
 	simulator := scenario.Runner(o.Source.Options().Files.Memory)
 	simulator.Runs = o.Runs
-	simulator.MaxTimings, simulator.MaxNamings = o.MaxTimings, o.MaxNamings
+	simulator.MaxTimings, simulator.MaxKeySets = o.MaxTimings, o.MaxKeySets
 	return simulator
 }
 

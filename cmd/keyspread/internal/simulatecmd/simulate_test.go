@@ -34,7 +34,7 @@ import (
 
 func newRequest(path, stdin string) *Request {
 	r := input.NewReader(context.Background(), strings.NewReader(stdin), ui.NewConsole(io.Discard, ""), input.Options{})
-	return &Request{Request: comparison.Request{Question: demand.Question{Source: r, Path: path}}, MaxTimings: 1, MaxNamings: 3}
+	return &Request{Request: comparison.Request{Question: demand.Question{Source: r, Path: path}}, MaxTimings: 1, MaxKeySets: 3}
 }
 
 const tenPerSecond = "{name: s, workload: {duration: 1s, rate: 10/s, users: {count: 3}}, consumers: {service: {rate: 50/s}}}"
@@ -99,7 +99,7 @@ const hotKeys = "key,count\nbot-7,60\na,10\nb,10\nc,10\nd,10\n"
 func onKeys(path, stdin string) *Request {
 	o := newRequest(path, stdin)
 	o.HasKeys = true
-	o.Demand = plan.Demand{PeakRate: 10, ConsumerRate: 5, MaxSimulatedRecords: 300, MaxNamings: 3}
+	o.Demand = plan.Demand{PeakRate: 10, ConsumerRate: 5, MaxSimulatedRecords: 300, MaxKeySets: 3}
 	o.Partitions = []int{4}
 	return o
 }

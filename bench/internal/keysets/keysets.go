@@ -1,16 +1,16 @@
-// Package naming takes the luck out of invented keys.
+// Package keysets takes the luck out of invented keys.
 //
 // The keys user-0, user-1 and so on stand for real keys whose names are unknown, and a name decides a partition. With
 // those very names, 4 salts can give a lower utilisation than 12. So every figure for invented keys is taken over many
-// namings, in each of which the keys have other numbers. The namings are fixed, so the figures are exact and repeatable.
+// key sets, in each of which the keys have other numbers. The key sets are fixed, so the figures are exact and repeatable.
 //
 // The large keys of a [keyload.Traffic] get real names, which any partitioner or router can place. The small keys are
 // too many for that, so their loads are drawn as hashing would make them.
 //
-// A caller gives only a [Setup], which is its routing under any one naming. [Namings.Study] goes through the namings,
+// A caller gives only a [Setup], which is its routing under any one key set. [Sets.Study] goes through the key sets,
 // [Summarise] gives the medians, and [Today.Switch] the cost of a change. A simulation needs a name for every key, so its
-// small keys keep theirs, and [Namings.Typical] finds large ones that suit those.
-package naming
+// small keys keep theirs, and [Sets.Typical] finds large ones that suit those.
+package keysets
 
 import (
 	"bytes"
@@ -26,18 +26,18 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// Most is the usual number of namings. With 100, the median is off by 3 points in a fifth of the cases with a hot key.
-// The number is odd, so that one naming has the median.
+// Most is the usual number of key sets. With 100, the median is off by 3 points in a fifth of the cases with a hot key.
+// The number is odd, so that one key set has the median.
 const Most = 1001
 
-// fewest is the number of namings for a routing that differs little from naming to naming. That is one for many small
+// fewest is the number of key sets for a routing that differs little from key set to key set. That is one for many small
 // keys, one with thousands of partitions, or one that is fitted to the keys.
 const fewest = 101
 
-// Namings are the sets of names for some traffic. They are safe for concurrent use.
-type Namings struct {
+// Sets are the sets of names for some traffic. They are safe for concurrent use.
+type Sets struct {
 	*keyload.Traffic
-	// Limit lowers the number of namings, for a test or a first look. 0 means none. Set it before the first use.
+	// Limit lowers the number of key sets, for a test or a first look. 0 means none. Set it before the first use.
 	Limit int
 	// Positions has the index of each large key in Large.
 	Positions map[int]int
@@ -55,10 +55,10 @@ type Namings struct {
 	luck   sync.Map                     // by number of slots, a *luck
 }
 
-// New returns the namings for the keys of a table, which are serialised in an encoding. Keys for which invented returns
+// New returns the key sets for the keys of a table, which are serialised in an encoding. Keys for which invented returns
 // false keep their names.
-func New(t *keyload.Traffic, table *keytable.Table, encoding partition.KeyEncoding, invented func(key int) bool) *Namings {
-	n := &Namings{Traffic: t, table: table, encoding: encoding, invented: invented, Positions: map[int]int{}}
+func New(t *keyload.Traffic, table *keytable.Table, encoding partition.KeyEncoding, invented func(key int) bool) *Sets {
+	n := &Sets{Traffic: t, table: table, encoding: encoding, invented: invented, Positions: map[int]int{}}
 	for position, key := range n.Large {
 		n.Positions[key] = position
 	}
@@ -80,17 +80,17 @@ func New(t *keyload.Traffic, table *keytable.Table, encoding partition.KeyEncodi
 	return n
 }
 
-// number returns the number that a naming gives the name with an index. Within a naming, the numbers all differ.
+// number returns the number that a key set gives the name with an index. Within a key set, the numbers all differ.
 //
 // They have nine digits, and so fit an int32. Each step maps the 29-bit numbers to themselves. The numbers must look
 // random, or a partitioner that takes their remainder would deal the largest keys out in turn.
-func number(naming, index int) int64 {
+func number(keySet, index int) int64 {
 	const (
 		mask   = 1<<29 - 1
 		lowest = 100_000_000
 		stream = 400 // Any number will do that no other use of routers.Draw has.
 	)
-	x := (routers.Draw(0, stream, 0, naming) + uint64(index)) & mask
+	x := (routers.Draw(0, stream, 0, keySet) + uint64(index)) & mask
 	x = x * 0x1ce4e5b9 & mask
 	x ^= x >> 15
 	x = x * 0x133111eb & mask
@@ -100,9 +100,9 @@ func number(naming, index int) int64 {
 
 // Rename appends a text with another number in its invented name, which is that of an index. So user-7 becomes
 // user-402917383, and user-7:3 becomes user-402917383:3.
-func Rename(dst, text []byte, naming, index int) []byte {
+func Rename(dst, text []byte, keySet, index int) []byte {
 	start, end := findNumber(text)
-	dst = strconv.AppendInt(append(dst, text[:start]...), number(naming, index), 10)
+	dst = strconv.AppendInt(append(dst, text[:start]...), number(keySet, index), 10)
 	return append(dst, text[end:]...)
 }
 
@@ -123,7 +123,7 @@ func findNumber(text []byte) (start, end int) {
 
 // firstWithName returns, for each large key, the position of the first one with the same invented name. The keys
 // tenant-0:0 to tenant-0:7 must keep one name, because CRC32 and FNV-1a place such neighbours unlike unrelated keys.
-func (n *Namings) firstWithName() (first []int) {
+func (n *Sets) firstWithName() (first []int) {
 	positions := map[string]int{}
 	for position, key := range n.Large {
 		text := []byte(n.encoding.Text(n.table.Key(key)))
@@ -137,27 +137,27 @@ func (n *Namings) firstWithName() (first []int) {
 }
 
 // appendName appends a serialised key under its new name.
-func (n *Namings) appendName(dst []byte, key, naming, index int) []byte {
+func (n *Sets) appendName(dst []byte, key, keySet, index int) []byte {
 	if n.encoding == partition.Raw {
-		return Rename(dst, n.table.Key(key), naming, index)
+		return Rename(dst, n.table.Key(key), keySet, index)
 	}
-	text := Rename(nil, []byte(n.encoding.Text(n.table.Key(key))), naming, index)
+	text := Rename(nil, []byte(n.encoding.Text(n.table.Key(key))), keySet, index)
 	dst, _ = n.encoding.AppendKey(dst, string(text)) // The encoding has accepted the same text with other digits.
 	return dst
 }
 
 // appendLarge appends the name of a large key. Its number follows from its position, so that two tables of the same
 // description get the same names, even if one has merged its smallest keys.
-func (n *Namings) appendLarge(dst []byte, position, naming int) []byte {
+func (n *Sets) appendLarge(dst []byte, position, keySet int) []byte {
 	key := n.Large[position]
 	if !n.invented(key) {
 		return append(dst, n.table.Key(key)...)
 	}
-	return n.appendName(dst, key, naming, n.namesakes[position])
+	return n.appendName(dst, key, keySet, n.namesakes[position])
 }
 
-// Table returns the large keys under a naming, by position.
-func (n *Namings) Table(naming int) *keytable.Table { return n.large[naming]() }
+// Table returns the large keys under a key set, by position.
+func (n *Sets) Table(keySet int) *keytable.Table { return n.large[keySet]() }
 
 // tableOf returns a table of so many keys without records.
 func tableOf(size int, appendKey func(dst []byte, i int) []byte) *keytable.Table {
@@ -175,7 +175,7 @@ func tableOf(size int, appendKey func(dst []byte, i int) []byte) *keytable.Table
 
 // Matter reports whether the names of the large keys, and those of the small ones, can sway the loads of so many slots.
 // Neither do for a million equal keys on 24 partitions, so no pass over those keys is needed to rename them.
-func (n *Namings) Matter(slots int) (large, small bool) {
+func (n *Sets) Matter(slots int) (large, small bool) {
 	// The busiest slot then varies by half a percent, which is the noise of a simulation.
 	const negligible = 0.01
 	ofLarge, ofSmall := n.deviations(slots)
@@ -184,7 +184,7 @@ func (n *Namings) Matter(slots int) (large, small bool) {
 
 // deviations returns the standard deviations that hashing gives the load of a slot, as shares of its mean. Each is for
 // the window in which it is highest.
-func (n *Namings) deviations(slots int) (large, small float64) {
+func (n *Sets) deviations(slots int) (large, small float64) {
 	for _, w := range n.Windows {
 		if total := w.Total(); total > 0 {
 			large = max(large, floats.Norm(w.Large, 2)/total)
@@ -195,9 +195,9 @@ func (n *Namings) deviations(slots int) (large, small float64) {
 	return large * root, small * root
 }
 
-// Renamed returns a table of all keys under a naming, or the same table if that naming cannot sway so many slots. The large
+// Renamed returns a table of all keys under a key set, or the same table if that key set cannot sway so many slots. The large
 // keys for which keeps returns true keep their names. That function may be nil.
-func (n *Namings) Renamed(table *keytable.Table, m Naming, slots int, keeps func(key int) bool) *keytable.Table {
+func (n *Sets) Renamed(table *keytable.Table, m Set, slots int, keeps func(key int) bool) *keytable.Table {
 	if large, _ := n.Matter(slots); !large && m.AsGenerated {
 		return table
 	}
@@ -215,9 +215,9 @@ func (n *Namings) Renamed(table *keytable.Table, m Naming, slots int, keeps func
 	})
 }
 
-// Homes returns the partition to which a client hashes each large key under a naming, by position. It panics as
+// Homes returns the partition to which a client hashes each large key under a key set, by position. It panics as
 // [partition.Client.Place] does.
-func (n *Namings) Homes(naming int, client *partition.Client, partitions int) []partition.Placement {
+func (n *Sets) Homes(keySet int, client *partition.Client, partitions int) []partition.Placement {
 	known, found := n.hashes.Load(client)
 	if !found {
 		digests := new([Most]func() *keytable.Digests)
@@ -227,6 +227,6 @@ func (n *Namings) Homes(naming int, client *partition.Client, partitions int) []
 		known, _ = n.hashes.LoadOrStore(client, digests)
 	}
 	homes := make([]partition.Placement, len(n.Large))
-	known.(*[Most]func() *keytable.Digests)[naming]().Place(homes, partitions)
+	known.(*[Most]func() *keytable.Digests)[keySet]().Place(homes, partitions)
 	return homes
 }

@@ -1,4 +1,4 @@
-package naming
+package keysets
 
 import (
 	"cmp"
@@ -16,7 +16,7 @@ import (
 
 // smallKeys says how a routing places the small keys.
 type smallKeys struct {
-	*Namings
+	*Sets
 	slots  int
 	slotOf func(key int) int // under the generated names
 	// generated returns each slot's share of their load, and its number of keys. The first call takes a pass over the keys.
@@ -25,8 +25,8 @@ type smallKeys struct {
 	biased bool
 }
 
-func (n *Namings) newSmallKeys(slots int, slotOf func(key int) int) *smallKeys {
-	return &smallKeys{Namings: n, slots: slots, slotOf: slotOf, generated: sync.OnceValues(func() ([]float64, []int64) {
+func (n *Sets) newSmallKeys(slots int, slotOf func(key int) int) *smallKeys {
+	return &smallKeys{Sets: n, slots: slots, slotOf: slotOf, generated: sync.OnceValues(func() ([]float64, []int64) {
 		shares, keys := make([]float64, slots), make([]int64, slots)
 		for key := range n.Traffic.Small() {
 			slot := slotOf(key)
@@ -38,7 +38,7 @@ func (n *Namings) newSmallKeys(slots int, slotOf func(key int) int) *smallKeys {
 }
 
 // smallKeysOn returns what a client's own partitioner does with the small keys.
-func (n *Namings) smallKeysOn(generated *keytable.Digests, partitions int) *smallKeys {
+func (n *Sets) smallKeysOn(generated *keytable.Digests, partitions int) *smallKeys {
 	client := generated.Client()
 	id := [2]any{client, partitions}
 	if known, found := n.small.Load(id); found {
@@ -52,9 +52,9 @@ func (n *Namings) smallKeysOn(generated *keytable.Digests, partitions int) *smal
 	return s
 }
 
-// Small returns keyload.Routing.Small under a naming, if a client hashes the small keys and they avoid the partitions that
+// Small returns keyload.Routing.Small under a key set, if a client hashes the small keys and they avoid the partitions that
 // are not open. It panics as [partition.Client.Place] does.
-func (n *Namings) Small(m Naming, generated *keytable.Digests, partitions int, open []int) []float64 {
+func (n *Sets) Small(m Set, generated *keytable.Digests, partitions int, open []int) []float64 {
 	return n.smallKeysOn(generated, partitions).under(m, open)
 }
 
@@ -78,9 +78,9 @@ func (s *smallKeys) looksRandom(open []int) bool {
 	return stats.LooksRandom(counts)
 }
 
-// under returns the share of their load that each slot has under a naming. The load of a slot that is not open goes to all
+// under returns the share of their load that each slot has under a key set. The load of a slot that is not open goes to all
 // others, as the neighbours of an isolated key do.
-func (s *smallKeys) under(m Naming, open []int) []float64 {
+func (s *smallKeys) under(m Set, open []int) []float64 {
 	if !m.AsGenerated && !s.biased || s.Mean.Small == 0 {
 		return s.draw(m.Index, s.slots, open)
 	}
@@ -111,7 +111,7 @@ type sizes struct {
 	probes         []int     // about manyProbes keys, at equal steps of the load
 }
 
-func (n *Namings) newSizes() *sizes {
+func (n *Sets) newSizes() *sizes {
 	const mostSlots = 10_000 // On more, the normal distribution also has some keys that are too large for it.
 	s, passed := new(sizes), 0.0
 	for key := range n.Traffic.Small() {
@@ -130,7 +130,7 @@ func (n *Namings) newSizes() *sizes {
 	return s
 }
 
-func (n *Namings) luckOn(slots int) *luck {
+func (n *Sets) luckOn(slots int) *luck {
 	if known, found := n.luck.Load(slots); found {
 		return known.(*luck)
 	}
@@ -159,14 +159,14 @@ func (n *Namings) luckOn(slots int) *luck {
 	return l
 }
 
-// draw returns the share of the small keys' load that each slot has under a naming, if they are hashed to the open slots.
-func (n *Namings) draw(naming, slots int, open []int) []float64 {
+// draw returns the share of the small keys' load that each slot has under a key set, if they are hashed to the open slots.
+func (n *Sets) draw(keySet, slots int, open []int) []float64 {
 	shares := make([]float64, slots)
 	if n.Mean.Small == 0 {
 		return shares
 	}
 	l := n.luckOn(len(open))
-	random := rand.New(rand.NewPCG(uint64(number(naming, 0)), 0))
+	random := rand.New(rand.NewPCG(uint64(number(keySet, 0)), 0))
 	noise := make([]float64, len(open))
 	for i := range noise {
 		z := random.NormFloat64()

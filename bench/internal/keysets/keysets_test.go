@@ -1,4 +1,4 @@
-package naming
+package keysets
 
 import (
 	"fmt"
@@ -15,8 +15,8 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// zipf returns the namings of so many keys, of which the given number are large. Key 1 is real.
-func zipf(t *testing.T, keys, large int, exponent float64, encoding partition.KeyEncoding) *Namings {
+// zipf returns the key sets of so many keys, of which the given number are large. Key 1 is real.
+func zipf(t *testing.T, keys, large int, exponent float64, encoding partition.KeyEncoding) *Sets {
 	t.Helper()
 	table := new(keytable.Table)
 	var largest []int
@@ -39,7 +39,7 @@ func TestNamesKeepTheirFormAndDiffer(t *testing.T) {
 	json, err := partition.ParseKeyEncoding("json")
 	assert.NilError(t, err)
 	n := zipf(t, 50_000, 3, 1, json)
-	all, seen := n.Renamed(n.table, Naming{Index: 7}, 12, nil), map[string]bool{}
+	all, seen := n.Renamed(n.table, Set{Index: 7}, 12, nil), map[string]bool{}
 	for key := range all.Len() {
 		name := string(all.Key(key))
 		var number int32 // A partitioner may parse the number as a Java int.
@@ -50,7 +50,7 @@ func TestNamesKeepTheirFormAndDiffer(t *testing.T) {
 	assert.Equal(t, string(all.Key(1)), `"user-1"`)
 	assert.Equal(t, string(all.Key(2)), string(n.Table(7).Key(2)))
 	assert.Check(t, string(all.Key(2)) != string(n.Table(8).Key(2)))
-	assert.Equal(t, string(n.Renamed(n.table, Naming{Index: 7, AsGenerated: true}, 12, nil).Key(3)), `"user-3"`)
+	assert.Equal(t, string(n.Renamed(n.table, Set{Index: 7, AsGenerated: true}, 12, nil).Key(3)), `"user-3"`)
 }
 
 // The small keys are drawn instead of hashed. With only two large keys, they decide the result.
@@ -63,11 +63,11 @@ func TestDrawnSmallKeysLandAsHashedOnesDo(t *testing.T) {
 		n := zipf(t, c.keys, 2, c.exponent, partition.Raw)
 		setup := n.Hashed(n.Digests, c.partitions)
 		var drawn, hashed []float64
-		for naming := range Most {
-			r, err := setup.Route(Naming{Index: naming})
+		for keySet := range Most {
+			r, err := setup.Route(Set{Index: keySet})
 			assert.NilError(t, err)
 			drawn = append(drawn, floats.Max(r.In(n.Mean).Slots))
-			keys, loads := n.Renamed(n.table, Naming{Index: naming}, c.partitions, nil), make([]float64, c.partitions)
+			keys, loads := n.Renamed(n.table, Set{Index: keySet}, c.partitions, nil), make([]float64, c.partitions)
 			for key := range keys.Len() {
 				loads[client.Place(keys.Key(key), c.partitions)] += n.Rate(key)
 			}
@@ -82,11 +82,11 @@ func TestDrawnSmallKeysLandAsHashedOnesDo(t *testing.T) {
 func TestBiasedFunctionKeepsItsBias(t *testing.T) {
 	n := zipf(t, 5000, 2, 0, partition.Raw)
 	lastDigit := partition.FromFunc("last digit", func(key []byte, n int) int { return int(key[len(key)-1]-'0') % n })
-	small := n.Small(Naming{Index: 3}, keytable.NewDigests(n.table, lastDigit), 12, keyload.EachAlone(12).Owners)
+	small := n.Small(Set{Index: 3}, keytable.NewDigests(n.table, lastDigit), 12, keyload.EachAlone(12).Owners)
 	assert.Check(t, floats.EqualApprox(small, append(slices.Repeat([]float64{0.1}, 10), 0, 0), 1e-3))
 }
 
-// From 12 to 24 partitions, each key moves in half of the namings. So does half of the traffic, although the largest key
+// From 12 to 24 partitions, each key moves in half of the key sets. So does half of the traffic, although the largest key
 // alone has most of it.
 func TestCostIsAMeanOverNames(t *testing.T) {
 	n := zipf(t, 500, 1, 2, partition.Raw)
@@ -108,7 +108,7 @@ func TestSummary(t *testing.T) {
 	assert.Equal(t, s.Nearest[0], 8)
 }
 
-// The largest key takes one of 12 partitions, whose other keys leave. Each naming closes another partition.
+// The largest key takes one of 12 partitions, whose other keys leave. Each key set closes another partition.
 func TestProbesFollowAnIsolatedKey(t *testing.T) {
 	n, g := zipf(t, 5000, 1, 0, partition.Raw), keyload.EachAlone(12)
 	n.Limit = 101
@@ -120,7 +120,7 @@ func TestProbesFollowAnIsolatedKey(t *testing.T) {
 		return home
 	}
 	setup, err := n.Probed(Setup{Partitions: 12, Generated: func(key int) int { return slotOf(n.table, key) }}, 12,
-		func(_ Naming, keys *keytable.Table, _ func(int) int) (Placer, error) {
+		func(_ Set, keys *keytable.Table, _ func(int) int) (Placer, error) {
 			return Placer{Slots: func(i int) []int { return []int{slotOf(keys, i)} }, Unkeyed: make([]float64, 12)}, nil
 		})
 	assert.NilError(t, err)

@@ -1,11 +1,11 @@
-package naming_test
+package keysets_test
 
 import (
 	"testing"
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/fault"
 )
@@ -13,7 +13,7 @@ import (
 func TestOnlyARefusalIsIgnored(t *testing.T) {
 	try := func(f func()) (err error) {
 		defer fault.Recover(&err)
-		defer naming.IgnoreRefusal()
+		defer keysets.IgnoreRefusal()
 		f()
 		return nil
 	}

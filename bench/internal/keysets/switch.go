@@ -1,4 +1,4 @@
-package naming
+package keysets
 
 import (
 	"gonum.org/v1/gonum/floats"
@@ -21,22 +21,22 @@ func (s *Study) Today(g keyload.Group, change keyload.Change) *Today {
 	return t
 }
 
-// WithBacklog gives a cost the backlog that all switches start from, whichever namings that cost is for.
+// WithBacklog gives a cost the backlog that all switches start from, whichever key sets that cost is for.
 func (t *Today) WithBacklog(cost keyload.Cost) keyload.Cost { return cost.From(t.backlog) }
 
 // Switch returns the cost of a switch to another setup and group; see [MeanCost].
 func (t *Today) Switch(to *Study, g keyload.Group) keyload.Cost {
 	if t.setup.Varies || to.setup.Varies {
-		return t.WithBacklog(t.meanCost(to, g, func(naming int) keyload.Moves {
-			first, count := fewProbes(naming, len(g.Owners))
-			return t.probeMoves(to, naming, first, count)
+		return t.WithBacklog(t.meanCost(to, g, func(keySet int) keyload.Moves {
+			first, count := fewProbes(keySet, len(g.Owners))
+			return t.probeMoves(to, keySet, first, count)
 		}))
 	}
 	// The small keys keep their names if a setup has a bias. And if they outnumber the probes, those names show more exactly
 	// how many keys move.
 	small := t.probeMoves(to, 0, 0, manyProbes)
 	biased := t.setup.biased || to.setup.biased
-	moreExact := t.namings.Keys > manyProbes && small.SmallKeys > 0
+	moreExact := t.keySets.Keys > manyProbes && small.SmallKeys > 0
 	var generated keyload.Moves
 	keyed := !t.routings[0].Keyless && !to.routings[0].Keyless
 	if keyed && (biased || moreExact) {
@@ -47,15 +47,15 @@ func (t *Today) Switch(to *Study, g keyload.Group) keyload.Cost {
 	}
 	cost := t.meanCost(to, g, func(int) keyload.Moves { return small })
 	if keyed && moreExact {
-		cost.KeysMoved = t.namings.Moved(generated).KeyShare()
+		cost.KeysMoved = t.keySets.Moved(generated).KeyShare()
 	}
 	return t.WithBacklog(cost)
 }
 
-// meanCost returns the cost over the namings that both studies have. The function gives the moves of the small keys.
-func (t *Today) meanCost(to *Study, g keyload.Group, small func(naming int) keyload.Moves) keyload.Cost {
+// meanCost returns the cost over the key sets that both studies have. The function gives the moves of the small keys.
+func (t *Today) meanCost(to *Study, g keyload.Group, small func(keySet int) keyload.Moves) keyload.Cost {
 	costs := make([]keyload.Cost, min(len(t.routings), len(to.routings)))
-	c, large := t.change, make([]bool, len(t.namings.Large))
+	c, large := t.change, make([]bool, len(t.keySets.Large))
 	var today, later []int
 	for i := range costs {
 		c.From.Routing, c.To = t.routings[i].Routing, keyload.Setup{Routing: to.routings[i].Routing, Group: g}
@@ -68,7 +68,7 @@ func (t *Today) meanCost(to *Study, g keyload.Group, small func(naming int) keyl
 		}
 		c.Moves = small(i)
 		c.Moves.Large = large
-		costs[i] = t.namings.Switch(c)
+		costs[i] = t.keySets.Switch(c)
 	}
 	return MeanCost(costs)
 }
@@ -81,11 +81,11 @@ func takeSlots(slots []int, parts []keyload.Part, position int) ([]int, []keyloa
 	return slots, parts
 }
 
-// probeMoves returns the moves of the small keys that some probes show under a naming.
-func (t *Today) probeMoves(to *Study, naming, first, count int) keyload.Moves {
-	before, after := t.routings[naming], to.routings[naming]
+// probeMoves returns the moves of the small keys that some probes show under a key set.
+func (t *Today) probeMoves(to *Study, keySet, first, count int) keyload.Moves {
+	before, after := t.routings[keySet], to.routings[keySet]
 	m := keyload.Moves{Small: make([]float64, len(before.Unkeyed))}
-	if before.Keyless || t.namings.Mean.Small == 0 {
+	if before.Keyless || t.keySets.Mean.Small == 0 {
 		return m
 	}
 	probes := make([]float64, len(m.Small))
@@ -114,7 +114,7 @@ func (t *Today) generatedMoves(to *Study) keyload.Moves {
 		slot[0] = t.setup.Generated(key)
 		return slot
 	}
-	return t.namings.Moves(today, len(t.change.From.Owners), func(key int) bool {
+	return t.keySets.Moves(today, len(t.change.From.Owners), func(key int) bool {
 		return keyload.Differs(today(key), []int{to.setup.Generated(key)}, to.setup.Partitions)
 	})
 }

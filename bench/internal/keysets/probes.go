@@ -1,4 +1,4 @@
-package naming
+package keysets
 
 import (
 	"cmp"
@@ -12,43 +12,43 @@ import (
 // The probes are small keys with new names, which show what a routing does with all small keys.
 const (
 	// With this many for each slot, an open slot gets none once in 160,000 cases. Its small keys then count elsewhere,
-	// in that one naming.
+	// in that one key set.
 	probesPerSlot = 12
 	// manyProbes give the share of the small keys that move to within 0.3 points. They are routed only once.
 	manyProbes = 1 << 15
-	// probedNamings are compared to see whether the small keys' slots depend on the names of the large ones. Even on two
+	// probedKeySets are compared to see whether the small keys' slots depend on the names of the large ones. Even on two
 	// partitions, an isolated key has the same one in all of them only once in 30,000 cases.
-	probedNamings = 16
+	probedKeySets = 16
 )
 
 // probed returns the small key for which a probe stands. Each key comes about as often as its share of their load.
-func (n *Namings) probed(i int) int {
+func (n *Sets) probed(i int) int {
 	const stride = 20_249 // A prime near the golden section of manyProbes spreads any few neighbours over all sizes.
 	keys := n.sizes().probes
 	return keys[i%len(keys)*stride%len(keys)]
 }
 
-func (n *Namings) appendProbe(dst []byte, i int) []byte {
+func (n *Sets) appendProbe(dst []byte, i int) []byte {
 	return n.appendName(dst, n.probed(i), 0, len(n.Large)+i)
 }
 
-// Probe returns the serialised name of a probe, which is the same under all namings.
-func (n *Namings) Probe(i int) []byte {
+// Probe returns the serialised name of a probe, which is the same under all key sets.
+func (n *Sets) Probe(i int) []byte {
 	if i < manyProbes {
 		return n.probes().Key(i)
 	}
 	return n.appendProbe(nil, i)
 }
 
-// fewProbes returns the probes for one naming of a setup that varies. Each naming has others, so their luck averages out.
-func fewProbes(naming, slots int) (first, count int) {
+// fewProbes returns the probes for one key set of a setup that varies. Each key set has others, so their luck averages out.
+func fewProbes(keySet, slots int) (first, count int) {
 	count = probesPerSlot * slots
-	return int(number(naming, 0)) % max(1, manyProbes-count), count
+	return int(number(keySet, 0)) % max(1, manyProbes-count), count
 }
 
-// A Builder makes a router for a table of the large keys under a naming, which probes may follow. keyOf gives the key for
+// A Builder makes a router for a table of the large keys under a key set, which probes may follow. keyOf gives the key for
 // which an index of that table stands.
-type Builder func(m Naming, keys *keytable.Table, keyOf func(i int) int) (Placer, error)
+type Builder func(m Set, keys *keytable.Table, keyOf func(i int) int) (Placer, error)
 
 // A Placer places the keys of one table.
 type Placer struct {
@@ -64,12 +64,12 @@ var ErrNeedsRecords = errors.New("the routing can be judged only by its records"
 
 // Probed completes the setup of any router with so many slots, by sending it probes. It sets Route and Varies. Its errors,
 // and those of Route, are [ErrNeedsRecords] and those of the builder.
-func (n *Namings) Probed(s Setup, slots int, build Builder) (Setup, error) {
-	_, usual, err := n.place(build, Naming{}, 0, max(manyProbes, probesPerSlot*slots))
-	// Usually one look at the small keys is enough. But an isolated key drives them from its partition in each naming.
-	for i := 1; i < probedNamings && err == nil && usual != nil && !s.Varies; i++ {
+func (n *Sets) Probed(s Setup, slots int, build Builder) (Setup, error) {
+	_, usual, err := n.place(build, Set{}, 0, max(manyProbes, probesPerSlot*slots))
+	// Usually one look at the small keys is enough. But an isolated key drives them from its partition in each key set.
+	for i := 1; i < probedKeySets && err == nil && usual != nil && !s.Varies; i++ {
 		var probes []int
-		_, probes, err = n.place(build, Naming{Index: i}, 0, probesPerSlot*slots)
+		_, probes, err = n.place(build, Set{Index: i}, 0, probesPerSlot*slots)
 		s.Varies = !slices.Equal(probes, usual[:len(probes)])
 	}
 	if err != nil {
@@ -90,7 +90,7 @@ func (n *Namings) Probed(s Setup, slots int, build Builder) (Setup, error) {
 	} else if s.biased {
 		open = small.reached()
 	}
-	s.Route = func(m Naming) (Routing, error) {
+	s.Route = func(m Set) (Routing, error) {
 		var first, count int
 		if s.Varies {
 			first, count = fewProbes(m.Index, slots)
@@ -110,8 +110,8 @@ func (n *Namings) Probed(s Setup, slots int, build Builder) (Setup, error) {
 	return s, nil
 }
 
-// place returns the routing of the large keys under a naming, and the slots of some probes. Those are nil without small keys.
-func (n *Namings) place(build Builder, m Naming, first, count int) (r Routing, probes []int, _ error) {
+// place returns the routing of the large keys under a key set, and the slots of some probes. Those are nil without small keys.
+func (n *Sets) place(build Builder, m Set, first, count int) (r Routing, probes []int, _ error) {
 	keys, large := n.Table(m.Index), len(n.Large)
 	if count > 0 && n.Mean.Small > 0 {
 		keys = tableOf(large+count, func(dst []byte, i int) []byte {

@@ -1,4 +1,4 @@
-package naming
+package keysets
 
 import (
 	"cmp"
@@ -11,10 +11,10 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 )
 
-// A Range is the median of a figure over namings, with its 10th and 90th percentile.
+// A Range is the median of a figure over key sets, with its 10th and 90th percentile.
 type Range struct{ Median, Low, High float64 }
 
-// RangeOf returns the range of a figure that is given by naming.
+// RangeOf returns the range of a figure that is given by key set.
 func RangeOf(values []float64) Range {
 	sorted := slices.Sorted(slices.Values(values))
 	at := func(share float64) float64 { return stat.Quantile(share, stat.Empirical, sorted, nil) }
@@ -29,24 +29,24 @@ func rangeOf[T any](list []T, figure func(T) float64) Range {
 	return RangeOf(values)
 }
 
-// A Summary holds the balance over namings.
+// A Summary holds the balance over key sets.
 type Summary struct {
 	Utilisation, MeanUtilisation, Imbalance Range
-	// Nearest lists the namings. The first has the median utilisation, and the others follow by their distance.
+	// Nearest lists the key sets. The first has the median utilisation, and the others follow by their distance.
 	Nearest []int
 }
 
-// Summarise returns the summary of balances that are given by naming. There must be at least one.
+// Summarise returns the summary of balances that are given by key set. There must be at least one.
 func Summarise(balances []keyload.Balance) Summary {
 	s := Summary{
 		Utilisation:     rangeOf(balances, func(b keyload.Balance) float64 { return b.Utilisation }),
 		MeanUtilisation: rangeOf(balances, func(b keyload.Balance) float64 { return b.MeanUtilisation }),
 		Imbalance:       rangeOf(balances, func(b keyload.Balance) float64 { return b.Imbalance }),
 	}
-	for naming := range balances {
-		s.Nearest = append(s.Nearest, naming)
+	for keySet := range balances {
+		s.Nearest = append(s.Nearest, keySet)
 	}
-	// If one key on its thread decides the utilisation, all namings have the same one. The length of the list and the
+	// If one key on its thread decides the utilisation, all key sets have the same one. The length of the list and the
 	// imbalance then select among them.
 	hotKeys := rangeOf(balances, func(b keyload.Balance) float64 { return float64(b.HotKeys) }).Median
 	slices.SortStableFunc(s.Nearest, func(a, b int) int {
@@ -64,7 +64,7 @@ func (s Summary) distance(utilisation float64) float64 {
 	return math.Abs(utilisation/cmp.Or(s.Utilisation.Median, 1) - 1)
 }
 
-// MeanCost returns the cost of a switch over namings, of which there must be at least one.
+// MeanCost returns the cost of a switch over key sets, of which there must be at least one.
 //
 // What moves is a mean, because a hot key moves or does not: from 12 to 24 partitions, the median would be either
 // case by chance. The times are medians, because a recovery can be infinite.
@@ -74,7 +74,7 @@ func MeanCost(costs []keyload.Cost) keyload.Cost {
 		mean.KeysMoved += c.KeysMoved
 		mean.RecordsMoved += c.RecordsMoved
 		mean.Overtaken += c.Overtaken
-		if c.Backlog == metrics.MinuteAtPeak { // One overload in a hundred namings outweighs the mean lag of the others.
+		if c.Backlog == metrics.MinuteAtPeak { // One overload in a hundred key sets outweighs the mean lag of the others.
 			mean.Backlog = c.Backlog
 		}
 	}

@@ -1,4 +1,4 @@
-package naming
+package keysets
 
 import (
 	"math/rand/v2"
@@ -13,8 +13,8 @@ type Growth struct {
 	From, Last int // today's count, and the highest one
 	Planned    int // a count whose figure must be exact, like those of the first multiples of From; may be 0
 
-	// Namings returns those of the traffic, or nil if the keys keep their names on a count.
-	Namings func(partitions int) *Namings
+	// Sets returns those of the traffic, or nil if the keys keep their names on a count.
+	Sets func(partitions int) *Sets
 }
 
 const (
@@ -58,8 +58,8 @@ func Resizes(t *keyload.Traffic, g Growth) (resizes []metrics.Resize) {
 		switch exact := to == g.Planned || to%g.From == 0 && to <= Multiples*g.From; {
 		case !exact:
 			r.KeysMovedShare = moved(sample, to)
-		case g.Namings(g.From) != nil && g.Namings(to) != nil:
-			r.KeysMovedShare = g.Namings(to).keysMoved(g.From, to)
+		case g.Sets(g.From) != nil && g.Sets(to) != nil:
+			r.KeysMovedShare = g.Sets(to).keysMoved(g.From, to)
 		default:
 			r.KeysMovedShare = moved(all, to)
 		}
@@ -69,7 +69,7 @@ func Resizes(t *keyload.Traffic, g Growth) (resizes []metrics.Resize) {
 }
 
 // keysMoved returns the share of the keys that move between two counts, over their names.
-func (n *Namings) keysMoved(from, to int) float64 {
+func (n *Sets) keysMoved(from, to int) float64 {
 	today := n.StudyHashed(n.Digests, from, Most).Today(keyload.EachAlone(from), keyload.Change{})
 	return today.Switch(n.StudyHashed(n.Digests, to, Most), keyload.EachAlone(to)).KeysMoved
 }

@@ -1,4 +1,4 @@
-package naming
+package keysets
 
 import (
 	"cmp"
@@ -13,46 +13,46 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// A Naming is one set of names.
-type Naming struct {
+// A Set is one set of names.
+type Set struct {
 	Index int // below [Most]
 	// AsGenerated means that the small keys keep their names, as in a simulation. Otherwise their loads are drawn.
 	AsGenerated bool
 }
 
-// A Setup is a way to route keys without state. Start from [Namings.Hashed], [Namings.Probed] or [Keyless].
+// A Setup is a way to route keys without state. Start from [Sets.Hashed], [Sets.Probed] or [Keyless].
 type Setup struct {
 	Partitions int // of the main topic; further slots belong to other topics
-	// Route returns the routing under a naming. If the routing lists keys, Route makes that list afresh.
-	Route func(Naming) (Routing, error)
+	// Route returns the routing under a key set. If the routing lists keys, Route makes that list afresh.
+	Route func(Set) (Routing, error)
 	// Generated returns the slot of a small key under its generated name.
 	Generated func(key int) int
 
-	Fitted bool // the list is made for the loads under each naming, and so evens out most luck
+	Fitted bool // the list is made for the loads under each key set, and so evens out most luck
 	Varies bool // the names of the large keys change the slots of the small ones, as those of isolated keys do
 	biased bool // the small keys do not spread as under a uniform hash, and so keep their names
 }
 
-// A Routing says where the keys go under one naming.
+// A Routing says where the keys go under one key set.
 type Routing struct {
 	*keyload.Routing
-	Probe   func(i int) (slot int) // of the key [Namings.Probe] with that index
-	HotKeys int                    // the number of keys that are split or isolated, if that differs among the namings
+	Probe   func(i int) (slot int) // of the key [Sets.Probe] with that index
+	HotKeys int                    // the number of keys that are split or isolated, if that differs among the key sets
 }
 
 // Keyless returns the setup of producers that send no key.
 func Keyless(slots int) Setup {
 	r := Routing{Routing: keyload.Keyless(slots)}
-	return Setup{Partitions: slots, Route: func(Naming) (Routing, error) { return r, nil }}
+	return Setup{Partitions: slots, Route: func(Set) (Routing, error) { return r, nil }}
 }
 
 // Hashed returns the setup of a client's own partitioner, given the digests of the generated names. Hashed and the functions
 // of the setup panic as [partition.Client.Place] does.
-func (n *Namings) Hashed(generated *keytable.Digests, partitions int) Setup {
+func (n *Sets) Hashed(generated *keytable.Digests, partitions int) Setup {
 	client, small := generated.Client(), n.smallKeysOn(generated, partitions)
 	unkeyed, all := n.Unhashed(client, partitions), keyload.EachAlone(partitions).Owners
 	probe := func(i int) int { return int(client.Place(n.Probe(i), partitions)) }
-	return Setup{Partitions: partitions, Generated: small.slotOf, biased: small.biased, Route: func(m Naming) (Routing, error) {
+	return Setup{Partitions: partitions, Generated: small.slotOf, biased: small.biased, Route: func(m Set) (Routing, error) {
 		r := &keyload.Routing{Parts: make([]keyload.Part, len(n.Large)), Small: small.under(m, all), Unkeyed: unkeyed}
 		for position, home := range n.Homes(m.Index, client, partitions) {
 			r.Parts[position] = keyload.Part{Position: position, Slot: int(home), Share: 1}
@@ -61,8 +61,8 @@ func (n *Namings) Hashed(generated *keytable.Digests, partitions int) Setup {
 	}}
 }
 
-// PeaksUnder returns the largest keys under a naming, by which a strategy makes its list.
-func (n *Namings) PeaksUnder(m Naming) *traffic.Peaks {
+// PeaksUnder returns the largest keys under a key set, by which a strategy makes its list.
+func (n *Sets) PeaksUnder(m Set) *traffic.Peaks {
 	largest := *n.Traffic
 	largest.Top = n.Top[:min(len(n.Top), keyload.LargeKeys)]
 	names := n.Table(m.Index)
@@ -74,19 +74,19 @@ func (n *Namings) PeaksUnder(m Naming) *traffic.Peaks {
 	return p
 }
 
-// A Study holds the routings of a setup under the first namings. It is safe for concurrent use.
+// A Study holds the routings of a setup under the first key sets. It is safe for concurrent use.
 type Study struct {
-	namings  *Namings
+	keySets  *Sets
 	setup    Setup
-	routings []Routing // by naming
+	routings []Routing // by key set
 }
 
-// Study routes the keys under as many namings as a setup needs, up to a limit. Its errors and panics are those of
+// Study routes the keys under as many key sets as a setup needs, up to a limit. Its errors and panics are those of
 // Setup.Route; see [IgnoreRefusal].
-func (n *Namings) Study(setup Setup, most int) (*Study, error) {
-	s := &Study{namings: n, setup: setup}
+func (n *Sets) Study(setup Setup, most int) (*Study, error) {
+	s := &Study{keySets: n, setup: setup}
 	for i := 0; i < most; i++ {
-		r, err := setup.Route(Naming{Index: i})
+		r, err := setup.Route(Set{Index: i})
 		if err != nil {
 			return nil, err
 		}
@@ -98,29 +98,29 @@ func (n *Namings) Study(setup Setup, most int) (*Study, error) {
 	return s, nil
 }
 
-// StudyHashed returns the study of [Namings.Hashed], and panics as that does.
-func (n *Namings) StudyHashed(generated *keytable.Digests, partitions, most int) *Study {
+// StudyHashed returns the study of [Sets.Hashed], and panics as that does.
+func (n *Sets) StudyHashed(generated *keytable.Digests, partitions, most int) *Study {
 	s, _ := n.Study(n.Hashed(generated, partitions), most) // Plain hashing returns no error.
 	return s
 }
 
 // Accepted reports whether the client can place other names, for a caller that must know before any study.
-func (n *Namings) Accepted(partitions int) bool {
+func (n *Sets) Accepted(partitions int) bool {
 	defer IgnoreRefusal()
 	return !n.Digests.Client().IsFunc() || n.Homes(0, n.Digests.Client(), partitions) != nil
 }
 
-// count returns the number of namings for a setup, given one of its routings. The number is odd.
-func (n *Namings) count(s Setup, r Routing) int {
-	// This many additions allow all namings for up to about 1,500 partitions of many keys.
+// count returns the number of key sets for a setup, given one of its routings. The number is odd.
+func (n *Sets) count(s Setup, r Routing) int {
+	// This many additions allow all key sets for up to about 1,500 partitions of many keys.
 	const budget = 2_000_000
 	slots := len(r.Unkeyed)
 	work := len(r.Parts) + slots + len(n.luckOn(slots).lumps)
-	if s.Varies { // Each naming needs probes, and a router takes a few additions to place one.
+	if s.Varies { // Each key set needs probes, and a router takes a few additions to place one.
 		const placing = 4
 		work += placing * probesPerSlot * slots
 	}
-	// The luck of a slot is about deviation, as a share of its mean load. The median of so many namings then has a
+	// The luck of a slot is about deviation, as a share of its mean load. The median of so many key sets then has a
 	// standard error of about a quarter of a percent.
 	const tolerated = 0.003
 	deviation := math.Hypot(n.deviations(slots))
@@ -131,14 +131,14 @@ func (n *Namings) count(s Setup, r Routing) int {
 	return min(count, cmp.Or(n.Limit, Most)) | 1
 }
 
-// Routing returns the routing under one of the namings.
-func (s *Study) Routing(naming int) *keyload.Routing { return s.routings[naming].Routing }
+// Routing returns the routing under one of the key sets.
+func (s *Study) Routing(keySet int) *keyload.Routing { return s.routings[keySet].Routing }
 
-// Balances returns the balance of a group under each naming.
+// Balances returns the balance of a group under each key set.
 func (s *Study) Balances(g keyload.Group) []keyload.Balance {
 	balances := make([]keyload.Balance, len(s.routings))
 	for i, r := range s.routings {
-		balances[i] = s.namings.Balance(r.Routing, g)
+		balances[i] = s.keySets.Balance(r.Routing, g)
 		balances[i].HotKeys = r.HotKeys
 	}
 	return balances
@@ -152,18 +152,18 @@ func (s *Study) Utilisations(g keyload.Group) (utilisations []float64) {
 	return utilisations
 }
 
-// Delay returns the medians of the delayed keys and of their utilisation, for the others of the namings' traffic. It counts
+// Delay returns the medians of the delayed keys and of their utilisation, for the others of the key sets' traffic. It counts
 // no tenants, because those need a name for every key.
 func (s *Study) Delay(others keyload.Others, g keyload.Group) metrics.Delay {
 	var shares, utilisations []float64
 	for _, r := range s.routings {
 		d := others.Delay(keyload.Setup{Routing: r.Routing, Group: g})
-		if d.DelayedKeyShare == nil { // No naming has any other keys.
+		if d.DelayedKeyShare == nil { // No key set has any other keys.
 			return metrics.Delay{}
 		}
 		shares = append(shares, *d.DelayedKeyShare)
 		utilisations = append(utilisations, *d.OtherUtilisation)
-		if r.Keyless { // All namings are alike, and each takes a pass over the keys.
+		if r.Keyless { // All key sets are alike, and each takes a pass over the keys.
 			break
 		}
 	}
@@ -172,7 +172,7 @@ func (s *Study) Delay(others keyload.Others, g keyload.Group) metrics.Delay {
 
 // TypicalHashing returns the routing of the client's own partitioner under the names that its simulation has, with a slot for
 // every key. It panics as [partition.Client.Place] does.
-func (n *Namings) TypicalHashing(g keyload.Group) *keyload.Routing {
+func (n *Sets) TypicalHashing(g keyload.Group) *keyload.Routing {
 	client, partitions := n.Digests.Client(), len(g.Owners)
 	if large, _ := n.Matter(partitions); !large || !n.Accepted(partitions) {
 		return n.Hashing(partitions)
@@ -188,27 +188,27 @@ func (n *Namings) TypicalHashing(g keyload.Group) *keyload.Routing {
 	})
 }
 
-// Sample returns at most so many namings for a router with state, whose records must be routed under each. Their number is odd.
+// Sample returns at most so many key sets for a router with state, whose records must be routed under each. Their number is odd.
 //
-// Most routers start from the client's partitioner, and share its luck. So the namings are spread evenly over the ranking
-// in a study of plain hashing, and their median is far nearer to the true one than that of random namings.
-func (s *Study) Sample(g keyload.Group, most int) []Naming {
-	const step = 11 // the fewest namings for which one stands; it matters only under Namings.Limit
+// Most routers start from the client's partitioner, and share its luck. So the key sets are spread evenly over the ranking
+// in a study of plain hashing, and their median is far nearer to the true one than that of random key sets.
+func (s *Study) Sample(g keyload.Group, most int) []Set {
+	const step = 11 // the fewest key sets for which one stands; it matters only under Sets.Limit
 	utilisations := s.Utilisations(g)
 	ranking := make([]int, len(utilisations))
 	floats.ArgsortStable(utilisations, ranking)
-	_, smallMatter := s.namings.Matter(len(g.Owners))
-	sample := make([]Naming, min(most, (len(ranking)+step-1)/step)|1)
+	_, smallMatter := s.keySets.Matter(len(g.Owners))
+	sample := make([]Set, min(most, (len(ranking)+step-1)/step)|1)
 	for i := range sample {
-		sample[i] = Naming{Index: ranking[(2*i+1)*len(ranking)/(2*len(sample))], AsGenerated: s.setup.biased || !smallMatter}
+		sample[i] = Set{Index: ranking[(2*i+1)*len(ranking)/(2*len(sample))], AsGenerated: s.setup.biased || !smallMatter}
 	}
 	return sample
 }
 
-// Typical returns a naming for a simulation, given the summary of a setup with a group. With the small keys as generated,
-// that naming comes nearest to the median utilisation. The errors are those of [Namings.Study].
-func (n *Namings) Typical(setup Setup, g keyload.Group, s Summary) (best Naming, err error) {
-	// near is about the noise of a simulation, so a nearer naming would not change its figures.
+// Typical returns a key set for a simulation, given the summary of a setup with a group. With the small keys as generated,
+// that key set comes nearest to the median utilisation. The errors are those of [Sets.Study].
+func (n *Sets) Typical(setup Setup, g keyload.Group, s Summary) (best Set, err error) {
+	// near is about the noise of a simulation, so a nearer key set would not change its figures.
 	const near = 0.005
 	// These tries reach about 2.5 standard deviations of the large keys' luck, to make up for that of the small ones. A
 	// fitted list evens that luck out, so further tries would take long and gain little.
@@ -216,19 +216,19 @@ func (n *Namings) Typical(setup Setup, g keyload.Group, s Summary) (best Naming,
 	if setup.Fitted {
 		tries = 40
 	}
-	median, err := setup.Route(Naming{Index: s.Nearest[0]})
+	median, err := setup.Route(Set{Index: s.Nearest[0]})
 	if err != nil {
 		return best, err
 	}
 	nearest := math.Inf(1)
 	for _, index := range s.Nearest[:min(tries, len(s.Nearest))] {
-		m := Naming{Index: index, AsGenerated: true}
+		m := Set{Index: index, AsGenerated: true}
 		r, err := setup.Route(m)
 		if err != nil {
 			return m, err
 		}
 		distance := s.distance(n.Balance(r.Routing, g).Utilisation)
-		// A plan lists the keys of the median naming, so a naming that treats more or fewer counts as this much further
+		// A plan lists the keys of the median key set, so a key set that treats more or fewer counts as this much further
 		// away. With a higher value, the simulated latency could belong to another utilisation than the median.
 		const otherKeys = 0.03
 		if r.HotKeys != median.HotKeys {

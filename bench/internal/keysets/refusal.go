@@ -1,4 +1,4 @@
-package naming
+package keysets
 
 import "github.com/keyspread/keyspread/partition"
 
