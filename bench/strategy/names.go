@@ -88,10 +88,11 @@ func Name(s Strategy) string {
 			return kind.Name
 		}
 	}
-	return custom
+	return Custom
 }
 
-const custom = "custom"
+// Custom is the [Name] of every strategy that is not built in.
+const Custom = "custom"
 
 // Label returns the name of a strategy with its main size, such as "salted, 12 chosen salts". A label holds no key or
 // tenant. A size that depends on the traffic is known only for the result of [Sizer.Sized].
@@ -102,7 +103,7 @@ func Label(s Strategy) string { return strings.Join(LabelParts(s), ", ") }
 // LabelParts returns what [Label] joins with commas: the [ShortLabel], and then any size and additions.
 func LabelParts(s Strategy) []string {
 	parts := []string{ShortLabel(s)}
-	if Name(s) == custom || !reflect.Indirect(reflect.ValueOf(s)).IsValid() {
+	if Name(s) == Custom || !reflect.Indirect(reflect.ValueOf(s)).IsValid() {
 		return parts
 	}
 	if detailed, ok := s.(interface{ detail() string }); ok && detailed.detail() != "" {
@@ -117,11 +118,11 @@ func LabelParts(s Strategy) []string {
 // ShortLabel is like [Label], but leaves out the sizes and additions of a built-in strategy: "salted".
 func ShortLabel(s Strategy) string {
 	name, value := Name(s), reflect.Indirect(reflect.ValueOf(s))
-	if name != custom || !value.IsValid() {
+	if name != Custom || !value.IsValid() {
 		return name
 	}
 	if named, ok := s.(fmt.Stringer); ok {
-		return cmp.Or(named.String(), custom)
+		return cmp.Or(named.String(), Custom)
 	}
-	return cmp.Or(value.Type().Name(), custom)
+	return cmp.Or(value.Type().Name(), Custom)
 }

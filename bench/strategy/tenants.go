@@ -24,6 +24,17 @@ type TenantInfo struct {
 	Alias func(tenant int) string
 }
 
+// aliases returns the names under which a router sees the tenants, by index.
+func (f *TenantInfo) aliases() []string {
+	names := slices.Clone(f.Names)
+	if f.Alias != nil {
+		for tenant := range names {
+			names[tenant] = f.Alias(tenant)
+		}
+	}
+	return names
+}
+
 // Find returns the index of a tenant. If no record has it, the error is a [finding.Finding].
 func (f *TenantInfo) Find(name partition.Name) (int32, error) {
 	tenant := slices.Index(f.Names, name.Reveal())
@@ -243,11 +254,7 @@ func (s *ShuffleShard) Builder(info StreamInfo) (routers.Builder, error) {
 		return nil, ErrNoTenants
 	}
 	size := cmp.Or(s.Partitions, DefaultShardSize)
-	names := slices.Clone(info.Tenants.Names)
-	for tenant := 0; tenant < len(names) && info.Tenants.Alias != nil; tenant++ {
-		names[tenant] = info.Tenants.Alias(tenant)
-	}
-	return s.wrap(info, tenancy.Shuffle{Names: names, Partitions: size, Owner: info.Tenants.Owner}.Builder)
+	return s.wrap(info, tenancy.Shuffle{Names: info.Tenants.aliases(), Partitions: size, Owner: info.Tenants.Owner}.Builder)
 }
 
 // Sized implements Sizer.
