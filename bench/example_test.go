@@ -1,7 +1,9 @@
 package bench_test
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"time"
@@ -42,57 +44,57 @@ func Example() {
 	// isolated, 1 key: imbalance 3.00, utilisation 125%, split 0%, other keys delayed 0% [warning: falls-behind (value=100% of normal capacity)]
 }
 
-// lastForHot sends one key to the last partition and leaves other keys to the wrapped router.
-type lastForHot struct {
-	routers.Router
-	hot  int32
-	last int32
-}
+// LastForHot is a strategy that sends the largest key to the last partition. It routes whole batches of records, which is
+// faster than a function for strategy.FromFunc, and lets it promise which keys keep their order.
+type LastForHot struct{}
 
-func (r lastForHot) Route(b *routers.Batch, slots []int32) {
-	r.Router.Route(b, slots)
-	for i, key := range b.Key {
-		if key == r.hot {
-			slots[i] = r.last
-		}
+func (LastForHot) Builder(stream strategy.StreamInfo) (routers.Builder, error) {
+	// A run renames generated keys, so a strategy must ask for the largest key, and not look for "user-0".
+	largest := stream.Peaks().Keys
+	if len(largest) == 0 {
+		return nil, errors.New("no record has a key")
 	}
-}
-
-// LastForHot is a custom strategy with one parameter.
-type LastForHot struct {
-	Key string
-}
-
-func (s LastForHot) Builder(of strategy.StreamInfo) (routers.Builder, error) {
-	hot := int32(-1)
-	for i := range of.Keys.Len() {
-		if string(of.Keys.Key(i)) == s.Key {
-			hot = int32(i)
-		}
-	}
-	if hot < 0 {
-		return nil, fmt.Errorf("no record has the key %q", s.Key)
-	}
-	plain := of.ClientBuilder()
 	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
-		r, err := plain(keys, partitions)
-		return lastForHot{r, hot, int32(partitions - 1)}, err
+		client, err := stream.ClientBuilder()(keys, partitions)
+		if err != nil {
+			return nil, err
+		}
+		for key := range keys.Len() {
+			if bytes.Equal(keys.Key(key), largest[0].Key) {
+				return lastForHot{client: client, hot: int32(key), last: int32(partitions - 1)}, nil
+			}
+		}
+		return nil, errors.New("the largest key is not in the table")
 	}, nil
 }
 
-// This example compares a custom router with key hashing on the same traffic.
-func Example_customStrategy() {
+// lastForHot is the router of LastForHot.
+type lastForHot struct {
+	client routers.Router
+	hot    int32 // the index of the largest key
+	last   int32
+}
+
+func (r lastForHot) Route(b *routers.Batch, partitions []int32) {
+	r.client.Route(b, partitions)
+	for i, key := range b.Key {
+		if key == r.hot {
+			partitions[i] = r.last
+		}
+	}
+}
+
+// Splits guarantees that every key stays on one partition, as far as the client's partitioner does.
+func (r lastForHot) Splits(key int) bool { return routers.SplitsKey(r.client, key) }
+
+// This example compares a router for batches with key hashing, on a Zipf workload in which the largest user sends half of the
+// records. For a strategy of your own, start with the simpler strategy.FromFunc.
+func Example_batchRouter() {
 	results, err := bench.Run(context.Background(), &bench.Experiment{
-		Traffic: &traffic.Traffic{
-			Duration: 10 * time.Second,
-			Rate:     1000,
-			Users:    traffic.Population{Count: 500},
-			Hot:      []traffic.HotKey{{Key: "user-7", Rate: 1000}},
-		},
+		Traffic:    &traffic.Traffic{Duration: 10 * time.Second, Rate: 2000, Users: traffic.Population{Count: 500, Top: 0.5}},
 		Topic:      partition.Topic{Partitions: 6},
 		Group:      bench.Group{Service: sim.Service{Rate: 5000}},
-		Strategies: []strategy.Strategy{&strategy.KeyHash{}, LastForHot{Key: "user-7"}},
-		Seed:       1,
+		Strategies: []strategy.Strategy{&strategy.KeyHash{}, LastForHot{}},
 	})
 	if err != nil {
 		log.Fatal(err)
@@ -102,6 +104,6 @@ func Example_customStrategy() {
 		fmt.Printf("%s: imbalance %.1f, the last partition has %.0f%%\n", r.Label, *r.Imbalance, 100*last)
 	}
 	// Output:
-	// key-hash: imbalance 3.5, the last partition has 8%
-	// LastForHot: imbalance 3.5, the last partition has 58%
+	// key-hash: imbalance 3.4, the last partition has 6%
+	// LastForHot: imbalance 3.2, the last partition has 53%
 }

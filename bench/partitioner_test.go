@@ -264,7 +264,7 @@ func TestBadStrategiesAreErrors(t *testing.T) {
 func TestResultNamesItsStrategy(t *testing.T) {
 	testmode.RaceNightly(t)
 	own := strategy.Partitioner{Client: partition.FromFunc("last byte", lastByte)}
-	results, err := bench.Run(t.Context(), onTwelve(withBot(), nil, &strategy.Salted{}, &LastForHot{Key: "bot"}, own))
+	results, err := bench.Run(t.Context(), onTwelve(withBot(), nil, &strategy.Salted{}, &LastForHot{}, own))
 	assert.NilError(t, err)
 	for i, want := range []string{"salted, 8 salts", "LastForHot", "last byte"} {
 		text, err := json.Marshal(results[i])
