@@ -110,6 +110,9 @@ func (t *replication) hasStableGroup() bool {
 
 // isStateless reports whether the loads of a phase follow from the rates of the keys.
 func (t *replication) isStateless(p *phase) bool {
+	if p.observed != nil && hasNullKeys(t.spec.Traffic) { // A survey does not cover the records without a key.
+		return false
+	}
 	for key := range t.stream.keys.Len() {
 		if p.slotsOf(key) == nil && t.stream.hashes(t.spec.Topic.Client, key) {
 			return false
@@ -230,7 +233,7 @@ func (t *replication) fillCalculated(r *Result) {
 	r.Bound = t.bound(load)
 	r.LargestKey = t.largestKey(load)
 	r.SplitShare = t.producers.keys.splitShare(load)
-	r.SplitsAnyKey = t.producers.keys.adapts() || t.producers.keys.mayHaveMoreKeys && r.SplitShare < 1
+	r.SplitObserved = t.producers.observes()
 	t.extendOrder(r)
 
 	var cost keyload.Cost
@@ -246,6 +249,7 @@ func (t *replication) fillCalculated(r *Result) {
 		}
 	}
 	t.medians.fill(t, r)
+	r.SplitsAnyKey = t.splitsAnyKey(r)
 	if t.admitted != nil {
 		r.Quotas = t.admitted.Quotas
 	}
@@ -254,13 +258,23 @@ func (t *replication) fillCalculated(r *Result) {
 		cost = cost.DrainingAt(r.Utilisation) // By the routing alone, the overload would go on.
 	}
 	if k := t.producers.keys; k.adapts() && t.spec.ofPeak > 0 { // Both shares are then of one window.
-		cost.RecordsMoved = max(cost.RecordsMoved, k.keysSplitInRun())
+		cost.RecordsMoved = max(cost.RecordsMoved, k.shareInRun(k.splitByRecords))
 	}
 	t.raiseToBound(r)
 	t.fillDelay(r, load, calculated)
 	if load.HasKeys() {
 		r.setCost(cost)
 	}
+}
+
+// splitsAnyKey returns [Result.SplitsAnyKey], once the result has its SplitShare.
+func (t *replication) splitsAnyKey(r *Result) bool {
+	k := t.producers.keys
+	if k.mayHaveMoreKeys && r.SplitShare < 1 {
+		return true
+	}
+	// An observed router may decide at run time only where a new key goes, and then keep that key there.
+	return k.adapts() && (!r.SplitObserved || r.SplitShare > 0)
 }
 
 // calculateBalance sets the balance of a routing, if the model has the period of the run.

@@ -250,6 +250,8 @@ func (t *replication) appendHomes(dst []int, p *phase, key int, hashed partition
 		// Two choices avoid the busier candidate, so a key that counted on both would seem to be delayed twice as often.
 		if candidates, _ := salting.Parts(p.router, key); len(candidates) > 0 {
 			dst = append(dst, int(candidates[0]))
+		} else if p.observed != nil {
+			dst = append(dst, p.observed.survey().samples[key]...)
 		}
 		return dst
 	}

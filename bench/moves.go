@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -27,6 +28,7 @@ type keyTracker struct {
 	byEntity []int64    // their records that have a key
 	firstKey []int32    // by entity, the key of its first record; nil unless consumers have threads
 	records  int64      // all of the run
+	finished bool       // see finishObserving
 
 	// mayHaveMoreKeys is set by splitShare if a recorded entity has several keys. One customer with two orders shows that any
 	// other customer can get a second one.
@@ -36,8 +38,9 @@ type keyTracker struct {
 // A keyState holds what the records of a key, or of a user or tenant, have done.
 type keyState struct {
 	slot         int32 // 1 + the slot of its first record under the present router; 0 without one
-	records      uint8 // up to probedRecords
+	records      uint8 // up to testRecords
 	moved, split bool
+	splitInTest  bool // test records have split the key; see finishObserving
 }
 
 // probedRecords is the fewest records from which a key is judged. With one, round robin would leave a key in place
@@ -105,7 +108,7 @@ func (k *keyTracker) addKeys(p *phase, keys, slots []int32) {
 			continue
 		}
 		s, slot := &k.keys[key], slots[i]
-		s.records = min(s.records+1, probedRecords)
+		s.records = min(s.records+1, testRecords)
 		if s.slot == 1+slot || s.split && s.moved && s.slot != 0 {
 			continue
 		}
@@ -136,6 +139,10 @@ func (k *keyTracker) probe() {
 	if k.keys == nil || dropsKeys(k.replication.strategy) {
 		return
 	}
+	if p.observed != nil {
+		k.finishObserving()
+		return
+	}
 	var keys []int32
 	var first int
 	flush := func() {
@@ -150,7 +157,7 @@ func (k *keyTracker) probe() {
 		keys = keys[:0]
 	}
 	for key, s := range k.keys {
-		if s.moved || s.records == probedRecords || !k.today[key].Decided() || p.slotsOf(key) != nil {
+		if s.moved || s.records >= probedRecords || !k.today[key].Decided() || p.slotsOf(key) != nil {
 			continue
 		}
 		for range probedRecords - s.records {
@@ -162,6 +169,50 @@ func (k *keyTracker) probe() {
 	}
 	if len(keys) > 0 {
 		flush()
+	}
+}
+
+// finishObserving completes what the records have shown about a router that promises nothing. The run must be over.
+//
+// Without this, round robin would seem to keep the order of every key that has had only one record.
+func (k *keyTracker) finishObserving() {
+	t, p := k.replication, k.replication.producers.last()
+	if p.observed == nil || k.finished {
+		return
+	}
+	k.finished = true
+	if !p.observed.Adapts() { // The survey has covered every key.
+		for key := range k.keys {
+			k.keys[key].moved = k.keys[key].moved || p.observed.Splits(key)
+		}
+		return
+	}
+	tester := t.newTester(t.streamInfo(), t.stream.Duration())
+	seeSlot := func(key, slot int32) {
+		s := &k.keys[key]
+		s.slot = cmp.Or(s.slot, 1+slot)
+		s.splitInTest = s.splitInTest || s.slot != 1+slot
+	}
+
+	// Whether a key moves is judged from as many records as with any other router, so that the churn is comparable.
+	missingForChurn := func(key int) int {
+		if k.keys[key].moved {
+			return 0
+		}
+		return probedRecords - int(k.keys[key].records)
+	}
+	tester.testAll(p, missingForChurn, func(key, slot int32) {
+		k.keys[key].moved = k.keys[key].moved || k.differs(p, int(key), []int{int(slot)})
+		seeSlot(key, slot)
+	})
+
+	missingForOrder := func(key int) int { return testRecords - max(probedRecords, int(k.keys[key].records)) }
+	tester.testAll(p, missingForOrder, seeSlot)
+
+	// A router that picks the less loaded of two partitions can use the same one for a whole run, only because the other has a
+	// hot key. The survey has no hot key, and so shows that such a key has no guarantee either.
+	for key, surveyed := range p.observed.survey().keys {
+		k.keys[key].splitInTest = k.keys[key].splitInTest || surveyed.split
 	}
 }
 
@@ -210,7 +261,7 @@ func (k *keyTracker) splits(key int) bool {
 		}
 	}
 	if k.adapts() {
-		return k.keys[key].split
+		return k.keys[key].split || k.keys[key].splitInTest
 	}
 	return slices.ContainsFunc(t.producers.phases, func(p phase) bool { return routers.SplitsKey(p.router, key) })
 }
@@ -219,6 +270,7 @@ func (k *keyTracker) adapts() bool { return routers.Adapts(k.replication.produce
 
 // splitShare returns the share of all records whose key, user or tenant has no order any more.
 func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
+	k.finishObserving()
 	if k.entities == nil && k.adapts() && k.replication.spec.ofPeak > 0 {
 		// The router would split other keys in other windows, so the share of the whole recording would be too low.
 		return k.splitInRun()
@@ -238,21 +290,27 @@ func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
 	return k.splitInRun()
 }
 
-// keysSplitInRun returns the share of the run's records whose key is split.
-func (k *keyTracker) keysSplitInRun() float64 {
-	shares, split := k.replication.stream.shares(), 0.0
+// shareInRun returns the share of the run's records whose key meets a condition.
+func (k *keyTracker) shareInRun(meets func(key int) bool) float64 {
+	shares, sum := k.replication.stream.shares(), 0.0
 	for key := range k.today {
-		if k.splits(key) {
-			split += shares(key)
+		if meets(key) {
+			sum += shares(key)
 		}
 	}
-	return min(1, split)
+	return min(1, sum)
+}
+
+// splitByRecords is like splits, but leaves out what only test records have shown.
+func (k *keyTracker) splitByRecords(key int) bool {
+	onlyInTest := k.keys[key].splitInTest && !k.keys[key].split
+	return k.splits(key) && !onlyInTest
 }
 
 // splitInRun is like splitShare for the records of the run alone.
 func (k *keyTracker) splitInRun() float64 {
 	if k.entities == nil {
-		return k.keysSplitInRun()
+		return k.shareInRun(k.splits)
 	}
 	var split int64
 	for entity, s := range k.entities {
@@ -271,6 +329,9 @@ func (k *keyTracker) addPairs(hasRoom bool) (share float64) {
 	_, byTenant := t.strategy.(strategy.TenantPolicy)
 	apart := k.firstKey != nil || hasRoom && t.stream.invented != nil && !byTenant
 	slotOf := func(key int32) int32 {
+		if p.observed != nil && p.observed.Adapts() {
+			return k.keys[key].slot - 1
+		}
 		slot, _ := routers.FixedSlot(p.router, int(key))
 		return slot
 	}
@@ -310,6 +371,9 @@ func (p *phase) slotsOf(key int) []int {
 			p.oneSlot[0] = int(slot)
 			return p.oneSlot[:]
 		}
+	}
+	if p.observed != nil {
+		return p.observed.cycles[key]
 	}
 	p.scratch = p.scratch[:0]
 	for _, slot := range salting.EqualParts(p.router, key) {

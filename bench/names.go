@@ -289,7 +289,7 @@ func (st *study) build(info strategy.StreamInfo) (_ *phase, hotKeys int, err err
 		return nil, 0, err
 	}
 	p := producers{phases: []phase{{partitions: st.spec.Topic.Partitions}}}
-	if err := p.buildRouters(s, info, false); err != nil {
+	if err := p.buildRouters(s, info, false, st.generated.observe); err != nil {
 		return nil, 0, err
 	}
 	if !slices.Equal(p.layout(0), st.generated.producers.layout(0)) { // The group would differ from key set to key set.
@@ -354,6 +354,9 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	}
 	if splits != nil {
 		m.split = new(stat.Mean(splits, nil))
+	}
+	// The ordering loss of an observed router includes test records, and so does not show which of the runs is typical.
+	if splits != nil && !t.producers.observes() {
 		// A router that holds a budget has the same utilisation under all names, so that alone would leave the choice to chance.
 		for i, b := range balances {
 			asBusy := scalar.EqualWithinRel(b.Utilisation, summary.Utilisation.Median, runNoise-1)

@@ -203,10 +203,12 @@ func TestAnyRouterGetsTheSameFigures(t *testing.T) {
 	assert.Equal(t, *wrapped.RecordsMovedShare, *ours.RecordsMovedShare)
 	assert.Equal(t, wrapped.Utilisation, ours.Utilisation)
 
-	// A router that does not say which keys it splits is taken to split all of them. Its key sets give no range.
-	assert.DeepEqual(t, []float64{hidden.SplitShare, *hidden.KeysMovedShare, hashing.SplitShare}, []float64{1, 0, 0})
-	assert.Check(t, hidden.KeySets == 9 && !hidden.RangesOverNames("utilisation") && hashing.RangesOverNames("utilisation"))
-	assert.Check(t, scalar.EqualWithinRel(*hidden.Imbalance, *hashing.Imbalance, 0.05), "%s, want %s", hidden, hashing)
+	// A router that does not say which keys it splits is observed.
+	assert.Check(t, hidden.SplitObserved && !hashing.SplitObserved)
+	assert.DeepEqual(t, []float64{hidden.SplitShare, *hidden.KeysMovedShare, hashing.SplitShare}, []float64{0, 0, 0})
+	assert.Equal(t, hidden.KeySets, hashing.KeySets)
+	assert.Equal(t, hidden.Intervals["utilisation"], hashing.Intervals["utilisation"])
+	assert.Equal(t, *hidden.Imbalance, *hashing.Imbalance)
 }
 
 // A liar says that it splits no key.

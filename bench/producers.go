@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
@@ -24,6 +25,7 @@ type producers struct {
 	staleEnd int64 // when the last producer enters the phase
 
 	hotKeys  *int              // number of keys that the strategy has treated as hot; nil if it ignores hot keys
+	sawPeaks bool              // the strategy has asked for the largest keys
 	rerouted bool              // a record was placed differently than the client would
 	diverted *diversions       // nil unless the strategy is a [strategy.Diverter]
 	keys     *keyTracker       // nil until the replication has its collectors
@@ -57,6 +59,7 @@ type phase struct {
 	partitions   int
 	router       routers.Router
 	fixed        routers.FixedRouter // the same router, or nil; a type assertion for each of a million keys would be slow
+	observed     *observedRouter     // the same router, or nil if the strategy's own makes promises
 	clientRouter routers.Router      // nil if the router is not compared with the client's
 	records      int64
 	bytes        int64
@@ -107,7 +110,12 @@ func (p *phase) fault(key int32, problem string) *partition.Fault {
 // differ from the client's.
 //
 // A strategy that places every record as the client does would otherwise look like evidence that it does not help.
-func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, compare bool) error {
+func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, compare bool, observe observer) error {
+	peaks := info.Peaks
+	info.Peaks = func() *traffic.Peaks {
+		p.sawPeaks = true
+		return peaks()
+	}
 	info.OnHotKeys = func(n int) { p.hotKeys = &n }
 	info.OnFinding = func(f finding.Finding) { p.findings = append(p.findings, f) }
 	build, err := s.Builder(info)
@@ -126,10 +134,11 @@ func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, 
 		if isNil(phase.router) {
 			return fmt.Errorf("strategy %q returned a nil Router and no error for %d partitions", label, phase.partitions)
 		}
-		phase.fixed, _ = phase.router.(routers.FixedRouter)
 		phase.slots = p.layout(i).Slots()
 		phase.label = label
 		phase.keys = info.Keys
+		observe(phase, s, info)
+		phase.fixed, _ = phase.router.(routers.FixedRouter)
 		if !compare {
 			continue
 		}
@@ -140,6 +149,12 @@ func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, 
 	p.enterPhase(0)
 	return nil
 }
+
+// An observer may replace the router of a phase; see [replication.observe].
+type observer func(*phase, strategy.Strategy, strategy.StreamInfo)
+
+// observes reports whether the strategy's router promises nothing, so that only its records show which keys it splits.
+func (p *producers) observes() bool { return p.last().observed != nil }
 
 func (p *producers) hotKeyCount() int { return *cmp.Or(p.hotKeys, new(0)) }
 

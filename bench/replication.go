@@ -22,6 +22,7 @@ type replicationSpec struct {
 	index    int // of the experiment in the arguments of Run
 	strategy int // index in Strategies
 	timing   sim.Timing
+	assumed  assumption // for a router that promises nothing
 
 	keepNames  bool // see Runner.KeepNames
 	onlyRoutes bool // the replication only says where keys go, and has no quota and no result
@@ -170,7 +171,7 @@ func (t *replication) startProducers(info strategy.StreamInfo) error {
 	if diverts(t.strategy) {
 		t.producers.diverted = &diversions{keys: map[int32]struct{}{}}
 	}
-	if err := t.producers.buildRouters(t.strategy, info, compare); err != nil {
+	if err := t.producers.buildRouters(t.strategy, info, compare, t.observe); err != nil {
 		return err
 	}
 	t.config.Layout = t.producers.layout(0)
@@ -209,6 +210,7 @@ func (t *replication) result() (*Result, error) {
 func (t *replication) newResult(basis string) *Result {
 	r := &Result{Strategy: t.strategy, Basis: basis, Partitions: t.spec.Topic.Partitions, Runs: 1, HotKeys: t.producers.hotKeys}
 	r.Label = strategy.Label(t.strategy)
+	r.KnewHotKeys = strategy.MakesList(t.strategy) || t.producers.sawPeaks && strategy.Name(t.strategy) == strategy.Custom
 	r.DurationSeconds = seconds(t.stream.Duration())
 	r.Threads = max(1, cmp.Or(t.config.Kafka, new(sim.Kafka)).Concurrency)
 	r.Consumers = t.spec.Group.Consumers

@@ -50,6 +50,10 @@ type Result struct {
 	// SplitsAnyKey is true if the router decides at run time. SplitShare then has the keys that it has split in this run,
 	// and any key may be among them in another. The same holds if only some values of Traffic.Ordering are split.
 	SplitsAnyKey bool `json:"splitsAnyKey,omitempty"`
+	// SplitObserved is true if the router promises nothing, as with [strategy.FromFunc]. SplitShare, which is the ordering
+	// loss, then counts the keys that were seen on several partitions, and the router may split others on other traffic. If
+	// neither this nor SplitsAnyKey is set, the router guarantees the order of all other keys.
+	SplitObserved bool `json:"splitObserved,omitempty"`
 	// ReorderedUnknown is true for keys with a time bucket in a trace that is not replayed. The run then mixes buckets that
 	// really follow each other, so the fields of [metrics.OrderingSummary] say nothing about the topic.
 	ReorderedUnknown bool `json:"reorderedUnknown,omitempty"`
@@ -63,6 +67,10 @@ type Result struct {
 	IncompleteLatencies []string `json:"incompleteLatencies,omitempty"`
 	// HotKeys counts the keys that were ever treated as hot. It is nil if the strategy ignores hot keys.
 	HotKeys *int `json:"hotKeys"`
+
+	// KnewHotKeys is true if the strategy was given the largest keys or tenants of this very traffic in advance. That flatters
+	// the strategy if the hot keys change; see [finding.HotKeysChange].
+	KnewHotKeys bool `json:"-"`
 
 	// BufferSeconds is how long the buffer of a fair queue holds the overload of the busiest consumer. After that, all of
 	// its tenants wait. It is 0 without such a queue, and if no other key is delayed.

@@ -133,7 +133,7 @@ func (o Runner) Run(ctx context.Context, experiments ...*Experiment) (results []
 		}
 	}
 	for _, b := range o.batches(experiments) {
-		more, err := o.runBatch(ctx, b)
+		more, err := o.runObserving(ctx, b)
 		if err != nil {
 			return nil, err
 		}

@@ -101,6 +101,14 @@ func worstWindows(spec replicationSpec) (list []*Experiment, err error) {
 			windows = append(windows, w)
 		}
 	}
+	if p := &t.producers.phases[0]; p.observed != nil && !calculated && spec.hasOtherWindows() {
+		// A caller's router may solve the overload of hashing, and cause another one at another time.
+		likely := load.Route(inStream(load, p.observed.survey().likelySlots), keyload.Keyless(p.slots).Unkeyed)
+		w := load.WorstWindow(keyload.Setup{Routing: likely, Group: t.group(0)})
+		if !slices.Contains(windows, w) {
+			windows = append(windows, w)
+		}
+	}
 	for _, w := range windows {
 		window, err := load.During(w)
 		if err != nil {

@@ -14,7 +14,8 @@ type Router interface {
 }
 
 // A Splitter is a Router that reports which keys it may send to several slots. Those keys have no order any more, and
-// a router that does not say counts as splitting every key.
+// the router guarantees the order of all others. If a router is neither a Splitter, a [FixedRouter] nor an [AdaptiveRouter],
+// a simulation observes which keys it splits.
 type Splitter interface {
 	Router
 

@@ -1,0 +1,378 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/routers"
+)
+
+// This file finds out what a router does if that router promises nothing, as with strategy.FromFunc.
+//
+// Our own routers declare where each key goes, so their load can be calculated: without the noise of a simulation, in every
+// window of a trace, and for a thousand key sets. To compete on equal terms, a caller's router needs the same. So a second
+// copy of that router first gets a few test records of every key, which is called the survey. The run then assumes that the
+// real records go where the test records went, and checks that assumption on every record. If a record contradicts it, the
+// run starts again and assumes less.
+
+// An assumption says how much of a survey is taken to hold for the real records.
+type assumption int
+
+const (
+	// assumeNothing treats the router as one that decides at run time. Only the simulation then gives its load.
+	assumeNothing assumption = iota
+	// assumeSameKeys takes the survey's word for which keys are split, and for the partition of every other key.
+	assumeSameKeys
+	// assumeSameCycles also expects a split key to go through its partitions in the same cycle, if it has had one.
+	assumeSameCycles
+)
+
+// A contradiction is the value with which an observedRouter panics if a record refutes its assumption.
+type contradiction struct{ stillAssumed assumption }
+
+// runObserving is like runBatch, but starts with the strongest assumption for every strategy, and weakens it as needed.
+func (o Runner) runObserving(ctx context.Context, b batch) ([]*Result, error) {
+	o.Progress = atMost(o.steps(b), o.Progress)
+	specs := b.specs
+	for i := range specs {
+		specs[i].assumed = assumeSameCycles
+	}
+	for {
+		b.specs = slices.Clone(specs) // runWindows changes them.
+		results, err := o.runBatch(ctx, b)
+		failed, refuted, isRefuted := asContradiction(err)
+		if !isRefuted {
+			return results, err
+		}
+		for i, spec := range specs {
+			if spec.index == failed.Experiment && spec.strategy == failed.Strategy {
+				specs[i].assumed = refuted.stillAssumed
+			}
+		}
+	}
+}
+
+func asContradiction(err error) (*StrategyError, contradiction, bool) {
+	failed, ofStrategy := errors.AsType[*StrategyError](err)
+	panicked, isPanic := errors.AsType[*partition.PanicError](err)
+	if !ofStrategy || !isPanic {
+		return nil, contradiction{}, false
+	}
+	refuted, isRefuted := panicked.Value.(contradiction)
+	return failed, refuted, isRefuted
+}
+
+// atMost returns a function that passes on only its first n calls, or nil if f is nil.
+func atMost(n int, f func()) func() {
+	if f == nil {
+		return nil
+	}
+	var calls atomic.Int64
+	return func() {
+		if calls.Add(1) <= int64(n) {
+			f()
+		}
+	}
+}
+
+// promisesNothing reports whether a router has none of the interfaces that say which keys keep their order.
+func promisesNothing(r routers.Router) bool {
+	switch r.(type) {
+	case routers.Splitter, routers.FixedRouter, routers.AdaptiveRouter:
+		return false
+	}
+	return true
+}
+
+// observe wraps the router of a phase in an observedRouter, if the router promises nothing.
+func (t *replication) observe(p *phase, s strategy.Strategy, info strategy.StreamInfo) {
+	if !promisesNothing(p.router) || dropsKeys(s) || keepsPartitioner(s) { // Those strategies have said it for their router.
+		return
+	}
+	r := &observedRouter{Router: p.router, layout: routers.LayoutOf(p.router, p.partitions), assumed: t.spec.assumed}
+	if followsRates(s) {
+		r.assumed = assumeNothing
+	}
+	second := *p
+	r.survey = sync.OnceValue(func() *survey {
+		info.OnHotKeys, info.OnFinding = nil, nil // The test records must leave no trace in the result.
+		second.router = mustBuildAgain(s, info, second.partitions)
+		return takeSurvey(&second, t.newTester(info, 0))
+	})
+	if r.assumed > assumeNothing {
+		r.keys, r.cycles = r.survey().keys, r.survey().cycles
+		r.sent = map[keyOfProducer]int{}
+	}
+	if r.assumed < assumeSameCycles {
+		r.cycles = nil
+	}
+	p.router, p.observed = r, r
+}
+
+// mustBuildAgain returns a router that shares no state with the one of the run. The same calls have succeeded before, so an
+// error is the strategy's fault.
+func mustBuildAgain(s strategy.Strategy, info strategy.StreamInfo, partitions int) routers.Router {
+	build, err := s.Builder(info)
+	var r routers.Router
+	if err == nil {
+		r, err = build(info.Keys, partitions)
+	}
+	if err != nil {
+		panic(&partition.Fault{Partitioner: strategy.Label(s), Partitions: partitions, Problem: err.Error()})
+	}
+	return r
+}
+
+// An observedRouter makes the promises that a survey suggests for a caller's router, and checks them on every record.
+type observedRouter struct {
+	routers.Router
+	layout  routers.Layout
+	assumed assumption
+	survey  func() *survey // is taken at the first call
+
+	keys   []surveyedKey         // nil if nothing is assumed
+	cycles map[int][]int         // nil unless those are assumed
+	sent   map[keyOfProducer]int // counts the records of the keys that have a cycle
+}
+
+type keyOfProducer struct{ key, producer int32 }
+
+// Route implements routers.Router. It panics with a contradiction if a record refutes the assumption.
+func (r *observedRouter) Route(b *routers.Batch, slots []int32) {
+	r.Router.Route(b, slots)
+	if r.keys == nil {
+		return
+	}
+	for i, key := range b.Key {
+		if key == routers.NullKey {
+			continue
+		}
+		if !r.keys[key].admits(slots[i]) {
+			panic(contradiction{assumeNothing})
+		}
+		if r.keys[key].split && !r.continuesCycle(b, i, slots[i]) {
+			panic(contradiction{assumeSameKeys})
+		}
+	}
+}
+
+// continuesCycle reports whether a record has the next slot in the cycle of its key. That is true for a key without a cycle.
+func (r *observedRouter) continuesCycle(b *routers.Batch, i int, slot int32) bool {
+	cycle := r.cycles[int(b.Key[i])]
+	if cycle == nil {
+		return true
+	}
+	sender := keyOfProducer{key: b.Key[i]}
+	if b.Source != nil {
+		sender.producer = b.Source[i]
+	}
+	expected := cycle[r.sent[sender]%len(cycle)]
+	r.sent[sender]++
+	return int(slot) == expected
+}
+
+// Adapts implements routers.AdaptiveRouter.
+func (r *observedRouter) Adapts() bool { return r.assumed == assumeNothing }
+
+// Splits implements routers.Splitter.
+func (r *observedRouter) Splits(key int) bool { return r.Adapts() || r.keys[key].split }
+
+// Fixed implements routers.FixedRouter.
+func (r *observedRouter) Fixed(key int) (slot int32, ok bool) {
+	if r.Splits(key) {
+		return 0, false
+	}
+	return r.keys[key].slot, true
+}
+
+// Layout implements routers.LayoutRouter.
+func (r *observedRouter) Layout() routers.Layout { return r.layout }
+
+// Inherit implements routers.StatefulRouter.
+func (r *observedRouter) Inherit(from routers.Router) {
+	if earlier, ok := from.(*observedRouter); ok {
+		from = earlier.Router
+	}
+	routers.TransferState(from, r.Router)
+}
+
+// A survey holds where a router has sent the test records.
+type survey struct {
+	keys []surveyedKey
+
+	// These are by key, and only for the split keys. They are empty if there are too many of those.
+	samples map[int][]int // the slots of many further records
+	cycles  map[int][]int // the slots through which a key goes in turn, from its first record; missing if it has no cycle
+}
+
+// A surveyedKey holds the result of a survey for one key, and what the real records of that key have shown since.
+type surveyedKey struct {
+	slot  int32 // of the first test record
+	split bool  // another test record had another slot
+
+	confirmed    bool  // the real records are split too
+	sameSlot     uint8 // until then, the number of real records
+	slotOfRecord int32 // of those records
+}
+
+// admits reports whether the slot of a real record agrees with the survey.
+func (k *surveyedKey) admits(slot int32) bool {
+	// A key that keeps one slot for this many records was probably split only because of the artificial order of the test
+	// records. If that guess is wrong, the run only takes longer, and its load is simulated instead of calculated.
+	const longestStay = 255
+	switch {
+	case !k.split:
+		return slot == k.slot
+	case k.confirmed:
+		return true
+	case k.sameSlot > 0 && slot != k.slotOfRecord:
+		k.confirmed = true
+		return true
+	}
+	k.slotOfRecord = slot
+	k.sameSlot++
+	return k.sameSlot < longestStay
+}
+
+// takeSurvey sends test records of every key through the router of a phase, which must be new.
+func takeSurvey(p *phase, tester *tester) *survey {
+	s := &survey{keys: make([]surveyedKey, p.keys.Len()), samples: map[int][]int{}, cycles: map[int][]int{}}
+	for key := range s.keys {
+		s.keys[key].slot = -1
+	}
+	var split []int32
+	forEveryKey := func(int) int { return testRecords }
+	tester.testAll(p, forEveryKey, func(key, slot int32) {
+		k := &s.keys[key]
+		if k.slot < 0 {
+			k.slot = slot
+		} else if slot != k.slot && !k.split {
+			k.split = true
+			split = append(split, key)
+		}
+	})
+	if len(split) > keyload.LargeKeys { // The model of the load can divide only its large keys.
+		return s
+	}
+	// A cycle must show twice. These lengths cover 64 salts, or a turn on each of up to 1,024 partitions.
+	records := 2 * min(max(64, p.slots), 1024)
+	for _, key := range split {
+		var sample []int
+		for _, slot := range tester.send(p, slices.Repeat([]int32{key}, records)) {
+			sample = append(sample, int(slot))
+		}
+		s.samples[int(key)] = sample
+		if period := periodOf(sample); period > 1 {
+			start := (period - testRecords%period) % period // The sample begins after the first test records.
+			s.cycles[int(key)] = sample[start : start+period]
+		}
+	}
+	return s
+}
+
+// periodOf returns the length of the shortest cycle that a list repeats at least twice, or 0 if there is none.
+func periodOf(list []int) int {
+	for period := 1; 2*period <= len(list); period++ {
+		if slices.Equal(list[period:], list[:len(list)-period]) {
+			return period
+		}
+	}
+	return 0
+}
+
+// likelySlots returns slots among which the router divides a key about equally, if its real records behave as the test
+// records did.
+func (s *survey) likelySlots(key int) []int {
+	if sample := s.samples[key]; sample != nil {
+		return sample
+	}
+	return []int{int(s.keys[key].slot)}
+}
+
+// Each key gets its test records in rounds, with a pair of consecutive records in each. The pair shows a router that rotates
+// with every record, and the rounds show one that moves on after a batch or a while.
+const (
+	// testRecords is the number for each key. A random choice between two partitions then goes unnoticed for 1 key in 128.
+	// With 10 or more, a router could take a key for a hot one, as our own detection does; see hotkeys.MinRecords.
+	testRecords     = 8
+	recordsPerRound = 2
+)
+
+// A tester makes up records, and sends them through a router.
+type tester struct {
+	info     strategy.StreamInfo
+	now      int64 // the time of the next record, in ns
+	interval int64 // between two records, in ns
+	sent     int
+}
+
+// newTester returns a tester for the keys of a stream, whose first record has the given time in ns.
+func (t *replication) newTester(info strategy.StreamInfo, start int64) *tester {
+	const (
+		// At the full rate of the topic, test records could overload a partition, and a router could react to that.
+		shareOfRate = 0.1
+		// With a longer interval, the times for millions of keys would overflow.
+		longestInterval = 10 * time.Second
+	)
+	stream := t.stream.generated
+	rate := once(stream, "total rate", func() float64 { return floats.Sum(stream.mean()) + stream.rates.Unkeyed })
+	interval := min(float64(time.Second)/(shareOfRate*rate), float64(longestInterval))
+	return &tester{info: info, now: start, interval: int64(interval)}
+}
+
+// testAll sends some records of every key, and calls see for each. records gives their number, of at most testRecords.
+func (t *tester) testAll(p *phase, records func(key int) int, see func(key, slot int32)) {
+	var keys []int32
+	flush := func() {
+		for i, slot := range t.send(p, keys) {
+			see(keys[i], slot)
+		}
+		keys = keys[:0]
+	}
+	for sent := 0; sent < testRecords; sent += recordsPerRound {
+		for key := range p.keys.Len() {
+			for range min(recordsPerRound, records(key)-sent) {
+				keys = append(keys, int32(key))
+			}
+			if len(keys) >= traffic.DefaultBatchSize {
+				flush()
+			}
+		}
+	}
+	if len(keys) > 0 {
+		flush()
+	}
+}
+
+// send routes one record for each element of keys, and returns their slots.
+func (t *tester) send(p *phase, keys []int32) []int32 {
+	n := len(keys)
+	b := routers.Batch{First: t.sent, Key: keys, Time: make([]int64, n), Source: make([]int32, n)}
+	for i := range b.Time {
+		b.Time[i] = t.now
+		t.now += t.interval
+	}
+	if t.info.RecordBytes > 0 {
+		b.Bytes = slices.Repeat([]int32{int32(t.info.RecordBytes)}, n)
+	}
+	if t.info.Tenants != nil {
+		b.Tenant = make([]int32, n)
+		for i, key := range keys {
+			b.Tenant[i], _ = t.info.Tenants.Owner(int(key))
+		}
+	}
+	t.sent += n
+	slots := make([]int32, n)
+	p.route(&b, slots)
+	return slots
+}
