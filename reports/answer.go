@@ -10,9 +10,12 @@ import (
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// Answer returns the first sentences of a comparison, for [document.Document.Summary]. They say how loaded the consumers are
-// today, why, and which rows meet the target. If the run adds partitions, they say what each way of doing so reorders and loses.
-// They choose no winner, because a choice has to weigh effort and risk, and only package plan does that.
+// Answer returns the sentences that open a comparison, for [document.Document.Summary]. They say how loaded the busiest
+// consumer is today, what causes that load, and which rows meet the 80% target. If the simulation adds partitions while it
+// runs, they say how many records each way of doing so reorders and loses.
+//
+// The sentences recommend no strategy. A recommendation has to weigh the effort of a change against the chance of overload,
+// which is the job of package plan.
 func (c *Comparison) Answer() (sentences []string) {
 	if !c.OnlyMigrations() {
 		sentences = c.answerLoad()

@@ -10,7 +10,9 @@ import (
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// Assumptions words the assumptions in the lists, once for each setting. The result is for [document.Document.Assumptions].
+// Assumptions turns assumptions into phrases for [document.Document.Assumptions]. An assumption is a default that was applied
+// because the caller gave no value, and its phrase continues the word "assuming", as in "steady traffic, without bursts". A
+// setting that occurs in several of the lists appears once.
 func Assumptions(lists ...[]finding.Assumption) []document.Assumption {
 	var worded []document.Assumption
 	for _, a := range finding.MergeAssumptions(lists...) {
@@ -157,8 +159,8 @@ func quantities(values []float64, unit finding.Unit) string {
 	return wording.Series(texts, "and")
 }
 
-// Partitioner names the partitioner of a client, such as "sarama". For "java", it returns "the Java
-// client's partitioner (murmur2)".
+// Partitioner returns a phrase for the partitioner of the client with the given name. For "sarama" it is "the partitioner of
+// sarama", and for "java" it is "the Java client's partitioner (murmur2)".
 func Partitioner(client string) string {
 	if client == "java" {
 		return "the Java client's partitioner (murmur2)"

@@ -10,13 +10,17 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// ChurnMultiples is how far the chart "churn" looks, as a multiple of today's count. Three multiples show the pattern: with
-// hash modulo count, doubling moves half of the keys, and most other counts move far more.
+// ChurnMultiples is the largest partition count that the chart [Churn] is meant to cover, as a multiple of today's count.
+// Twice, three times and four times the count are enough to show the pattern: when the partition is the hash modulo the count,
+// doubling moves half of the keys, and most other counts move far more.
 const ChurnMultiples = 4
 
-// Churn shows the share of the keys that move under key hashing, against each new partition count. The resizes start from the
-// count "from", and are in ascending order. The counts to name get a label, as do the first multiples. Without resizes, the
-// result is nil.
+// Churn returns the chart [Churn]: a line that shows, for each new partition count, the share of the keys that key hashing
+// moves to another partition.
+//
+// The topic starts with from partitions, and resizes has the new counts in ascending order, as [bench.Resizes] returns them.
+// The counts in named get a label, as do the multiples of from up to [ChurnMultiples]. If exactly one count is named, the title
+// is about that count, and otherwise about the count that moves the fewest keys. The result is nil if resizes is empty.
 func (c *Charts) Churn(from int, resizes []metrics.Resize, named ...int) *document.Chart {
 	if len(resizes) == 0 {
 		return nil

@@ -13,8 +13,11 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// Lag shows the backlog of the worst partition over time, for the options that have a Run. It returns nil unless one of those
-// has more lag than the noise of short queues.
+// Lag returns the chart [Lag]: the consumer lag of the worst partition over time, in records. It has a line for each of up to
+// four options, and leaves out those whose Run is nil or has no time series.
+//
+// The result is nil if none of those options builds up a backlog, because the chart would then show only the random variation
+// of short queues.
 func (c *Charts) Lag(options ...Option) *document.Chart {
 	options = where(options, func(o Option) bool { return o.Run != nil && len(o.Run.Series) > 0 })
 	options = fewest(options, maxLines)

@@ -13,11 +13,15 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// MaxPanels is the number of options that [Charts.Load] can show on a slide.
+// MaxPanels is the largest number of options that [Charts.Load] shows. More panels would not fit on a slide.
 const MaxPanels = 4
 
-// Load shows the load of each partition or consumer, in a panel for each option, with the hot keys in colour. The first
-// option is the one with which the others are compared. There must be at least one, and at most [MaxPanels] are shown.
+// Load returns the chart [Load]. Each option gets a panel with a bar for each consumer, or for each partition if those are the
+// same. The bar is the utilisation, and the part that comes from the hot keys is in colour.
+//
+// There must be at least one option, and the first is the baseline with which the others are compared. If there are more than
+// [MaxPanels], Load first drops those that have the colour of an earlier option, such as a second kind of salting, and then
+// those at the end. A note on the chart says how many it shows.
 func (c *Charts) Load(options ...Option) *document.Chart {
 	shown := fewest(options, MaxPanels)
 	chart := c.newChart(Load, c.loadTitle(shown), c.setup(simulated, shown...)...)

@@ -15,32 +15,59 @@ import (
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// A ChartName identifies one of the charts for a design review, and is the base of its file name.
+// A ChartName selects a chart, as in SaveChart("load.png", Load, results...). Its value is suitable as the base of a file name.
 type ChartName string
 
-// The charts. [ChartName.Question] says what each is for.
+// These are the charts. [ChartName.Question] returns the question that each one answers, and [Comparison.Chart] says which
+// results it needs.
 const (
-	Load       ChartName = "load"
+	// Load has a bar for the load of each partition or consumer, in a panel for each strategy.
+	Load ChartName = "load"
+
+	// Strategies is the table of [PrintTable], drawn as bars.
 	Strategies ChartName = "strategies"
+
+	// Partitions plots the utilisation of the busiest consumer against the partition count.
 	Partitions ChartName = "partitions"
-	Salts      ChartName = "salts"
-	Skew       ChartName = "skew"
-	Growth     ChartName = "growth"
-	Timeline   ChartName = "timeline"
-	Churn      ChartName = "churn"
-	Keys       ChartName = "keys"
-	Tenants    ChartName = "tenants"
-	Lag        ChartName = "lag"
-	Sweep      ChartName = "sweep"     // has the form of Salts, for any other setting
-	Migration  ChartName = "migration" // for a simulation that adds partitions while it runs
+
+	// Salts plots that utilisation and the ordering loss against the number of salts for each hot key.
+	Salts ChartName = "salts"
+
+	// Skew plots the same two figures against the share of the largest key or tenant.
+	Skew ChartName = "skew"
+
+	// Growth plots the utilisation of the busiest consumer over the coming months, while the traffic grows.
+	Growth ChartName = "growth"
+
+	// Timeline is a heat map of the load of each partition or consumer over time.
+	Timeline ChartName = "timeline"
+
+	// Churn plots the share of the keys that move against the new partition count.
+	Churn ChartName = "churn"
+
+	// Keys compares the rates of the largest keys with the capacity of one consumer.
+	Keys ChartName = "keys"
+
+	// Tenants shows how many other tenants a noisy tenant delays under each strategy.
+	Tenants ChartName = "tenants"
+
+	// Lag plots the consumer lag of the worst partition over time.
+	Lag ChartName = "lag"
+
+	// Sweep is like Salts, for any other setting that is varied.
+	Sweep ChartName = "sweep"
+
+	// Migration shows the records that are reordered or lost when partitions are added during a simulation.
+	Migration ChartName = "migration"
 )
 
-// ChartNames lists the charts, in the order of a presentation.
+// ChartNames returns the names of all charts, in the order in which a design review would present them.
 func ChartNames() []ChartName {
 	return []ChartName{Load, Strategies, Keys, Timeline, Partitions, Salts, Skew, Sweep, Growth, Churn, Migration, Tenants, Lag}
 }
 
-// Question returns the question of a design review that the chart answers.
+// Question returns the question that the chart answers, such as "How many partitions do we need?". It returns "" for an unknown
+// name.
 func (n ChartName) Question() string {
 	return map[ChartName]string{
 		Load:       "What does the hot key do, and what does each fix change?",
@@ -59,35 +86,77 @@ func (n ChartName) Question() string {
 	}[n]
 }
 
-// Charts makes the charts for one traffic, with a method for each. Its fields are what the subtitles state, so that a chart
-// needs nothing beside it on a slide. [ChartsOf] fills them in, and package figures draws the result.
+// Charts makes the charts for one workload, and has a method for each. Its fields describe that workload. The subtitles state
+// them, so that a chart can stand alone on a slide. [ChartsOf] fills in the fields that follow from the results, and you can
+// set the others afterwards:
+//
+//	comparison := reports.NewComparison(results...)
+//	charts := reports.ChartsOf(comparison)
+//	charts.Source = "orders.csv"
+//	chart := charts.Load(comparison.Options(comparison.Results...)...)
+//	image, err := figures.Render(chart, document.PNG)
 type Charts struct {
-	Source string // names the input, such as "orders.csv"; may be empty
+	// Source names the input at the start of each subtitle, as in "orders.csv". It may be empty.
+	Source string
 
-	DistinctKeys   int             // 0 if unknown
-	GeneratedKeys  bool            // the keys stand for real ones, whose partitions are unknown
-	LargestKeys    []bench.KeyPeak // largest first
-	HotKeys        int             // how many keys count as hot in the loads
-	Tenants        int             // 0 without any
-	LargestTenants []bench.KeyPeak // largest first
+	// DistinctKeys is the number of different keys in the traffic, or 0 if that is unknown.
+	DistinctKeys int
 
-	PeakRate   units.Rate // of the topic
-	ThreadRate units.Rate // what one thread of a consumer processes
-	// WriteLimit, if it is set, is what a partition accepts. Each utilisation is then that of a partition's writes.
-	WriteLimit    units.Rate
-	WindowSeconds float64 // of the peak of a recording; 0 if it has no times
-	Scaled        bool    // PeakRate is not the recording's own
-	When          string  // such as "in 2 years"; empty for today's traffic
-	Target        float64 // the highest healthy utilisation; 0 means [metrics.UtilisationLimit]
-	OrderedBy     string  // as in a [Comparison]
-	Unordered     bool    // no key needs its order, so a title does not count its loss as a cost
+	// GeneratedKeys is true if the keys are generated, and not recorded. The real keys will hash to other partitions, so the
+	// chart of the load sorts its bars and shows no partition numbers.
+	GeneratedKeys bool
 
-	// Assumptions are marked as such where a subtitle states their values.
+	// LargestKeys has the keys with the highest peak rates, largest first.
+	LargestKeys []bench.KeyPeak
+
+	// HotKeys is the number of keys that count as hot, and whose load is drawn in colour.
+	HotKeys int
+
+	// Tenants is the number of tenants, or 0 if the traffic has none.
+	Tenants int
+
+	// LargestTenants has the tenants with the highest peak rates, largest first.
+	LargestTenants []bench.KeyPeak
+
+	// PeakRate is the rate of the whole topic at its peak. If it is zero, the subtitles leave it out.
+	PeakRate units.Rate
+
+	// ThreadRate is what one thread of a consumer can process. If it is zero, the subtitles leave it out.
+	ThreadRate units.Rate
+
+	// WriteLimit is the rate of writes that one partition accepts. Set it only for charts about writes: the utilisations of the
+	// options are then labelled as those of partitions against this limit, and not as those of consumers.
+	WriteLimit units.Rate
+
+	// WindowSeconds is the length of the window over which the peak of recorded traffic is averaged. It is 0 if the records
+	// have no timestamps.
+	WindowSeconds float64
+
+	// Scaled is true if recorded traffic was scaled to PeakRate from another rate.
+	Scaled bool
+
+	// When says for what time the figures hold, as in "in 2 years"; see [InYears]. It is empty for today's traffic.
+	When string
+
+	// Target is the highest utilisation that counts as healthy, where 1 is full capacity. The default is
+	// [metrics.UtilisationLimit], which is 0.8.
+	Target float64
+
+	// OrderedBy is the field whose records must stay in order, such as "user". Empty means the record key.
+	OrderedBy string
+
+	// Unordered is true if the application needs no order. Titles then do not present ordering loss as a cost.
+	Unordered bool
+
+	// Assumptions lists the settings that are only defaults. A subtitle writes "(assumed)" after their values.
 	Assumptions []finding.Assumption
-	Notes       []string // sentences for every chart
+
+	// Notes are sentences to print below every chart, such as the result of [Cautions].
+	Notes []string
 }
 
-// ChartsOf returns the charts for the traffic of a comparison. What differs between its rows is left out.
+// ChartsOf returns a [Charts] that describes the workload of a comparison. A fact in which the rows differ, such as the peak
+// rate in a sweep over rates, stays zero, so that no subtitle states it. Notes is set to the [Cautions] of the first row.
 func ChartsOf(c *Comparison) *Charts {
 	first := c.Results[0]
 	charts := &Charts{
@@ -120,8 +189,9 @@ func withSameShares(peaks, others []bench.KeyPeak) []bench.KeyPeak {
 	return peaks[:n]
 }
 
-// Cautions returns a note for [Charts.Notes] if a finding warns that the figures may not describe the real topic. A chart
-// travels without the warnings of its screen, but has room only for the first sentence of the most important.
+// Cautions returns a note for [Charts.Notes] if one of the findings warns that the figures may not describe the real topic, and
+// otherwise nil. A chart is often shown without the text that came with it, so it has to carry such a warning itself. It has
+// room for only one note: the first sentence of the most important warning.
 func Cautions(findings []finding.Finding) []string {
 	doubts := where(Findings(findings), func(f document.Finding) bool {
 		_, worded := wordings[f.Code]
@@ -143,7 +213,8 @@ func shared[T comparable](c *Comparison, value func(*Row) T) (zero T) {
 	return value(c.Results[0])
 }
 
-// InYears returns a phrase for [Charts.When], such as "in 2 years" or "in 7 months".
+// InYears turns a number of years into a phrase for [Charts.When]. For example, 2 gives "in 2 years", and 0.5 gives "in 6
+// months". A period of less than two months is given in days.
 func InYears(years float64) string {
 	const monthsPerYear = 12
 	switch {

@@ -12,9 +12,12 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// Spread is the chart "load" without consumers. A bar is the share of the records or bytes that one partition gets, with the hot
-// key in colour, and the line is the even share. Each result gets a panel, and a chart has up to [MaxPanels] of them. Results
-// without loads are left out.
+// Spread returns the chart [Load] for results of package placement, which know the partitions but not the consumers. A bar is
+// the share of the records or bytes that one partition gets, with the hot key in colour. A line marks the share that each
+// partition would get under a perfect balance.
+//
+// Each result gets a panel, and a new chart begins after every [MaxPanels] panels. Results that have no loads for their
+// partitions are left out.
 func Spread(results ...*placement.Balance) (charts []*document.Chart) {
 	results = where(results, func(r *placement.Balance) bool { return r.Imbalance != nil && !r.Compact() })
 	for shown := range slices.Chunk(results, MaxPanels) {

@@ -14,10 +14,13 @@ import (
 
 // This file has the charts in which one setting varies: partitions, salts, skew and any other sweep.
 
-// A Point is an option at one value of the setting that a chart varies. The points with the same [Option.Line] form a line,
-// and the first of those lines is the one that the title is about.
+// A Point is an option at one value of the setting that a chart varies. Points with the same [Option.Line] are joined into a
+// line, and may be given in any order. The title of the chart describes the line of the first point.
 type Point struct {
+	// X is the value of the setting, such as the number of salts.
 	X float64
+
+	// Option has the figures at that value.
 	Option
 }
 
@@ -131,8 +134,11 @@ func doubling(axis document.Axis, points []Point) document.Axis {
 	return axis
 }
 
-// Partitions shows the busiest consumer against the partition count, beside even load. The rate is the same for all options.
-// The marks name counts, such as today's; their Y is ignored. There must be at least one option.
+// Partitions returns the chart [Partitions]: the utilisation of the busiest consumer against the partition count, with a
+// reference line for a perfect balance. There must be at least one option, and all must be for the same rate. Options with the
+// same [Option.Line] are joined, and the first three lines are shown.
+//
+// Each mark labels a partition count, which is its X; its Y is ignored. See [Charts.TodayMark]. The marks may be nil.
 func (c *Charts) Partitions(marks []document.Mark, options ...Option) *document.Chart {
 	var points []Point
 	for _, o := range options {
@@ -157,7 +163,8 @@ func (c *Charts) Partitions(marks []document.Mark, options ...Option) *document.
 	return chart
 }
 
-// TodayMark marks today's partition count in [Charts.Partitions], and says so if that count is only assumed.
+// TodayMark returns a mark for [Charts.Partitions] that labels the given count as "today". The label is "today (assumed)" if
+// the partition count is among c.Assumptions.
 func (c *Charts) TodayMark(partitions int) document.Mark {
 	return document.Mark{Name: "today" + c.assumed(finding.Partitions), Point: document.Point{X: float64(partitions)}}
 }
@@ -255,8 +262,9 @@ func (c *Charts) sweepChart(chart *document.Chart, x document.Axis, marks []docu
 	return chart
 }
 
-// Salts shows balance and ordering loss against the number of salts, which is the X of each point. The marks are as for
-// [Charts.Partitions]. There must be at least one point.
+// Salts returns the chart [Salts]: the utilisation of the busiest consumer and the ordering loss against the number of salts,
+// which is the X of each point. There must be at least one point; see [Comparison.SaltPoints]. The first four lines are shown.
+// Each mark labels a value of X, and the marks may be nil.
 func (c *Charts) Salts(marks []document.Mark, points ...Point) *document.Chart {
 	curves, omitted := curvesOf(points, maxLines)
 	chart := c.newChart(Salts, c.saltsTitle(curves), c.setup(simulated, optionsOf(curves...)...)...)
@@ -298,8 +306,11 @@ func (c *Charts) saltsTitle(curves []curve) string {
 		units.FormatPercent(p.OrderingLoss))
 }
 
-// Skew shows balance and ordering loss against the share of the largest key or tenant, as the noun says. That share is the X
-// of each point, and the total rate stays the same. The marks are as for [Charts.Partitions]. There must be at least one point.
+// Skew returns the chart [Skew]: the utilisation of the busiest consumer and the ordering loss against the share of the largest
+// key or tenant. The noun says which of those it is, and is "key" or "tenant".
+//
+// The X of each point is that share, from 0 to 1. There must be at least one point, and all must have the same total rate. Each
+// mark labels a value of X, and the marks may be nil.
 func (c *Charts) Skew(noun string, marks []document.Mark, points ...Point) *document.Chart {
 	curves, omitted := curvesOf(points, maxLines)
 	shown := optionsOf(curves...)
@@ -367,8 +378,10 @@ func (c *Charts) skewTitle(noun string, points curve) (string, *document.Mark) {
 		fmt.Sprintf("With %s, a %s with about %s causes an overload", name, noun, about)), mark
 }
 
-// Sweep is like [Charts.Salts] for any other setting, which the axis names. The subtitle leaves out what the setting changes:
-// set such fields of c to zero.
+// Sweep returns the chart [Sweep], which is like [Charts.Salts] for any other setting. The axis x has the name and the unit of
+// that setting. There must be at least one point.
+//
+// If the setting changes a fact that the subtitle states, such as the peak rate, set that field of c to zero first.
 func (c *Charts) Sweep(x document.Axis, marks []document.Mark, points ...Point) *document.Chart {
 	curves, omitted := curvesOf(points, maxLines)
 	first, last := curves[0][0], curves[0].last()

@@ -15,8 +15,10 @@ import (
 
 // This file has the charts that are tables of bars: strategies, keys and migration.
 
-// Strategies shows the table of a comparison as bars. The first option is the one with which the others are compared.
-// There must be at least one.
+// Strategies returns the chart [Strategies]: a table with a row for each option, whose cells are bars. The columns are the
+// utilisation of the busiest consumer, the imbalance, the keys or tenants that an overload delays, the ordering loss and the
+// churn, as far as they apply. There must be at least one option, and the first is the baseline with which the others are
+// compared.
 func (c *Charts) Strategies(options ...Option) *document.Chart {
 	subtitle := c.setup(simulated, options...)
 	if options[0].Group == "" && !sameTopic(options) {
@@ -181,8 +183,11 @@ func (c *Charts) costOfOrderTitle(options []Option) string {
 	return firstThatFits(fmt.Sprintf("%s needs ordering loss; that loss is lowest with %s", wording.Capitalise(c.theTarget()), least.Noun), plain)
 }
 
-// Keys shows the largest keys against what one consumer can process. If no key is hot, it shows the largest tenants instead,
-// if there are any. The threads are those of each consumer. The result is nil if the largest keys are unknown.
+// Keys returns the chart [Keys]: a bar for each of c.LargestKeys, which compares its rate with what one consumer can process.
+// If no key is hot and the traffic has tenants, it shows c.LargestTenants instead.
+//
+// The argument is the number of threads in each consumer. Above 1, the labels speak of a thread, because only one thread can
+// process a key in order. The result is nil if there are no keys or tenants to show.
 func (c *Charts) Keys(threads int) *document.Chart {
 	peaks, noun, worker := c.LargestKeys, "key", "consumer"
 	if threads > 1 {

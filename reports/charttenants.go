@@ -15,9 +15,12 @@ import (
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// Protections is the chart "tenants". It shows how many other tenants are delayed under each option, and what the option
-// costs. The first option has no protection. The noisy tenant is named as in a sentence, and the premise is a sentence that
-// says what it sends.
+// Protections returns the chart [Tenants]. For each option, it shows how many other tenants are delayed by the noisy tenant,
+// which is the one that causes the overload, and what the option costs. There must be at least one option, and the first is the
+// baseline without a protection.
+//
+// The argument noisy is the name of that tenant as it would appear in a sentence. The premise is a sentence for the subtitle
+// that says what the tenant sends. [Charts.NoisyPremise] returns both.
 func (c *Charts) Protections(noisy, premise string, options ...Option) *document.Chart {
 	chart := c.tenantsChart(protectionsTitle(noisy, options), premise, options)
 	addNotes(chart, c.capacityNote(options[0]))
@@ -101,7 +104,8 @@ func protectionsTitle(noisy string, options []Option) string {
 	return plain
 }
 
-// NoisyPremise says who the noisy tenant of a row is, and what it sends, for [Charts.Protections].
+// NoisyPremise returns the first two arguments of [Charts.Protections] for a row: the name of its noisy tenant, and a sentence
+// such as "40 tenants; the noisy one is org7, with 30% of the peak rate."
 func (c *Charts) NoisyPremise(r *Row) (name, premise string) {
 	tenants := units.Plural(c.Tenants, "tenant")
 	if r.NoisyTenants == nil {
@@ -119,8 +123,9 @@ func (c *Charts) NoisyPremise(r *Row) (name, premise string) {
 		units.FormatPercent(c.LargestTenants[i].Share))
 }
 
-// Surge is the chart "tenants" for a tenant that sends more than at its peak. In a new topic, the protections move no key. The
-// result is nil if the simulations do not say which tenants are delayed.
+// Surge returns the chart [Tenants] for a stress test, in which one tenant sends a multiple of its peak rate; see [plan.Surge].
+// Set newTopic if the topic does not exist yet, so that the chart does not count moved keys as a cost. The result is nil if the
+// simulations in s do not say which tenants are delayed.
 func (c *Charts) Surge(s *plan.Surge, newTopic bool) *document.Chart {
 	comparison := NewComparison(s.Results...)
 	if !comparison.WithTenants() {

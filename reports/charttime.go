@@ -17,14 +17,21 @@ import (
 
 // This file has the charts growth and timeline.
 
-// An Outlook says how a topic fares if all of its keys grow alike. Its options have their figures for today's traffic.
+// An Outlook is the input of [Charts.Growth]: a rate of growth, and the setups whose load is to be projected. All keys are
+// taken to grow at the same rate. The options have their figures for today's traffic.
 type Outlook struct {
-	PerYear float64 // the growth, such as 0.5 for 50%
-	Years   float64 // how far ahead the chart looks
-	// Counts have a consumer for each partition. The first is the count in question, and up to two others are its neighbours.
+	// PerYear is the compound growth of the traffic in a year, such as 0.5 for 50%.
+	PerYear float64
+
+	// Years is how far ahead the chart looks.
+	Years float64
+
+	// Counts has an option for each partition count to draw, each with one consumer for every partition. The first is required,
+	// and is the count that the title is about. Up to two neighbouring counts may follow for comparison.
 	Counts []Option
-	// Group is today's or the recommended group, if that differs from the first of Counts. Its Noun names it, as in "today's
-	// 8 consumers". It may be nil.
+
+	// Group is today's or the recommended consumer group, if that differs from the group of Counts[0], and otherwise nil. It is
+	// drawn as a dashed line, and its Noun names it, as in "today's 8 consumers".
 	Group *Option
 }
 
@@ -56,7 +63,8 @@ func (o Outlook) monthsWithin(option Option, target float64) float64 {
 	return max(0, 12*math.Log(factor)/math.Log(1+o.PerYear))
 }
 
-// Growth shows the busiest consumer by month, and marks when each line reaches the target. PeakRate must be today's.
+// Growth returns the chart [Growth]: the utilisation of the busiest consumer over the coming months, with a mark where each
+// line reaches the target. The field c.PeakRate must be today's rate, and not the rate after the growth.
 func (c *Charts) Growth(o Outlook) *document.Chart {
 	first := o.Counts[0]
 	growth := fmt.Sprintf("Peak: %s%s today, growing by %s a year.", c.PeakRate.InWords(), c.assumed(finding.PeakRate), units.FormatPercent(o.PerYear))
@@ -182,7 +190,9 @@ func (c *Charts) growthTitle(o Outlook) string {
 	return plain
 }
 
-// Timeline shows the load of each partition or consumer over time under one option, and names the key of each hot spot.
+// Timeline returns the chart [Timeline]: a heat map of the load of each partition or consumer over time, in which the hottest
+// spots are labelled with their keys. [bench.Timeline] returns t. The option describes the strategy, the topic and the group
+// for which t was calculated.
 func (c *Charts) Timeline(t *metrics.Timeline, o Option) *document.Chart {
 	row := "consumer"
 	if c.rowsArePartitions(t, o) {

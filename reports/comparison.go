@@ -17,8 +17,17 @@ import (
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// Compare returns a document with the answer, the table of balance, ordering loss and churn, and the findings as sentences.
-// The results are those of [bench.Run], and the first has today's partition count. Without any, the document is empty.
+// Compare returns a document that compares the results of [bench.Run]. It has a summary of a few sentences, the table of
+// balance, ordering loss and churn, and the findings as sentences. [PrintTable] prints this document as text. For another
+// format, or to change the document first, use [document.Encode]:
+//
+//	d := reports.Compare(results...)
+//	d.Verbose = true
+//	err := document.Encode(os.Stdout, document.Markdown, d)
+//
+// The partition count of the first result is taken to be today's, and key hashing on that count is marked "(today)". The
+// results may come from several runs, for example with different partition counts. Without results, the document is empty. Its
+// Result and Rows are not set, so it has no data for JSON or CSV; the results themselves can be marshalled as JSON.
 func Compare(results ...*bench.Result) *document.Document {
 	d := new(document.Document)
 	if len(results) == 0 {
@@ -31,19 +40,38 @@ func Compare(results ...*bench.Result) *document.Document {
 	return d
 }
 
-// A Comparison words the results of several strategies, keys or partition counts for the same traffic. Use it in place of
-// [Compare] to say what the results do not show, or to get only some parts of the document.
+// A Comparison describes the results of several strategies, record keys or partition counts for the same traffic. Its methods
+// return the parts of the document that [Compare] assembles, and the input for [Charts].
+//
+// Use it in place of Compare to get only some of those parts, or to add facts that the results do not record. Call
+// [NewComparison], and then set fields of the comparison or of its rows.
 type Comparison struct {
-	Results         []*Row // at least one
-	PartitionsToday int    // the count from which keys move
-	OrderedBy       string // the field whose order is measured, such as "user"; empty for the key
-	When            string // such as "after the growth"; empty for today's traffic
-	InBytes         bool   // the consumers are limited in bytes, so the imbalance counts bytes too
-	NewTopic        bool   // nothing moves, and so there is no churn
-	NoBound         bool   // Result.Bound does not hold for the order of OrderedBy
+	// Results has the rows of the table, in order. There must be at least one.
+	Results []*Row
+
+	// PartitionsToday is the topic's present partition count, from which keys move.
+	PartitionsToday int
+
+	// OrderedBy is the field for which ordering loss was measured, such as "user". Empty means the record key.
+	OrderedBy string
+
+	// When says for what time the figures hold, as in "after the growth". It is empty for today's traffic.
+	When string
+
+	// InBytes is true if the consumers' capacity is in bytes per second. The imbalance is then shown for bytes too, and not for
+	// records.
+	InBytes bool
+
+	// NewTopic is true if the topic does not exist yet. No key can then move, so churn is left out.
+	NewTopic bool
+
+	// NoBound leaves out the best possible figures, which are in [bench.Result.Bound]. Set it if that bound does not hold for
+	// the order of OrderedBy.
+	NoBound bool
 }
 
-// NewComparison returns a comparison of at least one result. The first has today's partition count.
+// NewComparison returns a comparison with a row for each result. It takes the partition count of the first result to be
+// today's, and sets the fields Today and Hindsight of each row. It panics if there are no results.
 func NewComparison(results ...*bench.Result) *Comparison {
 	c := &Comparison{PartitionsToday: results[0].Partitions}
 	for _, result := range results {
@@ -55,51 +83,77 @@ func NewComparison(results ...*bench.Result) *Comparison {
 	return c
 }
 
-// A Row is a result with what only its experiment shows. Every field but Result is optional.
+// A Row is one result in a [Comparison], with the facts about its experiment that a [bench.Result] does not record. Every field
+// except Result is optional.
 type Row struct {
-	// Key is the template of the key, if the rows compare keys and not strategies.
+	// Key is the template of the record key, such as "{tenant}:{user%8}". Set it if the rows compare keys, and not strategies.
+	// It then becomes the name of the row.
 	Key string `json:"key,omitempty"`
-	// Migration is the name of the way in which the run adds partitions, as in [sim.AtOnce], which is the default.
+
+	// Migration says how the simulation adds partitions, as the String of a [sim.Migration]. Empty means [sim.AtOnce].
 	Migration string `json:"migration,omitempty"`
-	// Variant tells the row from others of the same name, as in "decay=5s".
+
+	// Variant is added to the name of the row if another row would have the same name, as in "decay=5s". The default is the
+	// Label of the result.
 	Variant string `json:"-"`
-	// Situation has the values of a sweep that are no choice of a strategy or a partition count.
+
+	// Situation has the values that a parameter sweep gave to this row, apart from the strategy and the partition count. All
+	// rows of a comparison must list the same settings in the same order.
 	Situation []Setting `json:"-"`
 
-	// Today is set for key hashing on today's partition count, with today's key.
+	// Today is true if the row is the present setup: key hashing, with today's record key and partition count.
 	Today bool `json:"today,omitempty"`
-	// Hindsight is set if the strategy was given the hot keys of this very traffic in advance, although they change.
+
+	// Hindsight is true if the strategy was given the hot keys of this very traffic in advance, although the hot keys change
+	// over time. Its figures are then better than they would be in production, and the text says so.
 	Hindsight bool `json:"hindsight,omitempty"`
-	// UnableClient is the client of the producers, if that cannot run the strategy. The row then shows what another would gain.
+
+	// UnableClient is the name of the producers' client if that client cannot run the strategy, and otherwise empty. The row
+	// then shows what producers with another client would gain.
 	UnableClient string `json:"unableClient,omitempty"`
-	// Untimed is set if the speed of the consumers is only assumed, so that times and backlogs would be arbitrary.
+
+	// Untimed is true if the speed of the consumers is only assumed. Latencies and lags would then be arbitrary, so they are
+	// left out.
 	Untimed bool `json:"-"`
 
-	// These describe the clients, which decide the harm of adding partitions.
-	Producers    int           `json:"-"`
-	Kafka        *sim.Kafka    `json:"-"`
-	UsualRefresh time.Duration `json:"-"` // the default metadata refresh of the producers' library
+	// Producers is the number of producers that send each key, or 0 if that is unknown. This field and the next two are for
+	// [Comparison.ClientRemarks], because they decide how many records are reordered or lost when partitions are added.
+	Producers int `json:"-"`
 
+	// Kafka has the client properties of the simulation. It may be nil.
+	Kafka *sim.Kafka `json:"-"`
+
+	// UsualRefresh is the default interval at which the producers' client library refreshes its metadata, or 0 if unknown.
+	UsualRefresh time.Duration `json:"-"`
+
+	// Result has the figures of the row. It is required.
 	*bench.Result
 }
 
-// A Setting is one value of a sweep.
+// A Setting is the value that a parameter sweep gave to one parameter; see [Row.Situation].
 type Setting struct {
-	Name    string // for sentences, such as "top-key"
-	Heading string // for the table, such as "Largest key"
-	Value   string // with its unit, such as "5%"
+	// Name is what sentences call the parameter, such as "top-key".
+	Name string
+
+	// Heading is what the table calls it, such as "Largest key".
+	Heading string
+
+	// Value is the formatted value with its unit, such as "5%".
+	Value string
 }
 
-// Hashes reports whether the row has plain key hashing.
+// Hashes reports whether the row's strategy is plain key hashing, which is [strategy.KeyHash].
 func (r *Row) Hashes() bool {
 	_, plain := r.Strategy.(*strategy.KeyHash)
 	return plain
 }
 
-// GrowsAtOnce reports whether the producers keep running while partitions are added, if any are.
+// GrowsAtOnce reports whether the row's Migration is [sim.AtOnce], in which the producers keep running while partitions are
+// added. That is the default, so the result is also true for a simulation that adds no partitions.
 func (r *Row) GrowsAtOnce() bool { return r.Migration == "" || r.Migration == sim.AtOnce.String() }
 
-// HoldsBack returns the share of the traffic that a quota keeps from the consumers.
+// HoldsBack returns the share of the traffic, from 0 to 1, that does not reach the consumers because a tenant's quota delays or
+// rejects it. It is 0 for a strategy without quotas.
 func (r *Row) HoldsBack() float64 {
 	if r.QuotaHeld == nil {
 		return 0
@@ -136,7 +190,8 @@ func (r *Row) starves() bool {
 // leavesBacklog reports whether some records have to wait, at a consumer or for a quota.
 func (r *Row) leavesBacklog() bool { return r.Utilisation > 1 || r.HoldsBack() > 0 || r.Delays() }
 
-// Today returns today's rows, of which a sweep has one for each value. If there is none, it returns all rows.
+// Today returns the rows whose field Today is set. A parameter sweep has one such row for each value. If no row has that field
+// set, Today returns all rows.
 func (c *Comparison) Today() []*Row {
 	if today := where(c.Results, func(r *Row) bool { return r.Today }); len(today) > 0 {
 		return today
@@ -144,12 +199,14 @@ func (c *Comparison) Today() []*Row {
 	return c.Results
 }
 
-// SeveralCounts reports whether the rows differ in their partition count.
+// SeveralCounts reports whether the rows have more than one partition count.
 func (c *Comparison) SeveralCounts() bool {
 	return c.has(func(r *Row) bool { return r.Partitions != c.Results[0].Partitions })
 }
 
-// Setups groups the rows that share a partition count and a situation, and so a consumer group and a bound.
+// Setups groups the rows by setup. A setup is a partition count together with the swept values in [Row.Situation], so its rows
+// share a consumer group and a [bench.Result.Bound], and can be compared directly. The setups and their rows keep the order of
+// c.Results.
 func (c *Comparison) Setups() [][]*Row { return groupBy(c.Results, sameSetup) }
 
 func sameSetup(a, b *Row) bool { return a.Partitions == b.Partitions && sameSituation(a, b) }
@@ -161,8 +218,9 @@ func (c *Comparison) changes() bool { return c.has(func(r *Row) bool { return le
 
 func (c *Comparison) has(meets func(*Row) bool) bool { return slices.ContainsFunc(c.Results, meets) }
 
-// Entity returns the noun for the records whose order is measured, given the field that orders them. The field "key" must not be
-// mistaken for a key that is derived from it, such as {key}:{random%16}.
+// Entity returns the noun for whatever must stay in order, as in "every user stays in order", given [Comparison.OrderedBy].
+// That is "key" for an empty string, and usually the name of the field otherwise. A field that is itself called "key" gives
+// "original key", so that a reader does not mistake it for a record key that is derived from it, such as {key}:{random%16}.
 func Entity(orderedBy string) string {
 	if orderedBy == "key" {
 		return "original key"
@@ -170,16 +228,18 @@ func Entity(orderedBy string) string {
 	return cmp.Or(orderedBy, "key")
 }
 
-// A Worder turns findings into sentences, as [Findings] does.
+// A Worder turns lists of findings into sentences. Pass [Findings], unless your program has wordings of its own.
 type Worder func(...[]finding.Finding) []document.Finding
 
-// AllFindings words the findings of all rows. One that does not apply to every row names those to which it does.
+// AllFindings returns the findings of all rows as sentences, each only once. The argument is usually [Findings]. A finding that
+// applies to only some rows begins with their names, as in "With key hashing: ...".
 func (c *Comparison) AllFindings(word Worder) []document.Finding {
 	return c.findings(word, func(r *Row) []finding.Finding { return r.Findings })
 }
 
-// Warnings is like [Comparison.AllFindings], but leaves out the overloads that the table or the answer shows. A doubt about
-// the latencies is only a note, unless the table has them.
+// Warnings is like [Comparison.AllFindings], for a document that also has the summary and the table. It leaves out the findings
+// about an overload that those already show. It also lowers a warning that a quota delays records to a note if the table has no
+// latencies, because that warning is about the latencies. Despite its name, it returns findings of every severity.
 func (c *Comparison) Warnings(word Worder) []document.Finding {
 	onlyMigrations, withLatency := c.OnlyMigrations(), latencyColumn.isIn(c.table().build())
 	return c.findings(word, func(r *Row) (kept []finding.Finding) {
@@ -253,7 +313,8 @@ func fromTo(low, high string) string {
 	return low + " to " + high
 }
 
-// Worst returns the first row in which a metric of [metrics.Table] gets highest.
+// Worst returns the row with the highest value of a metric, or the first such row if there is a tie. The metric is a name from
+// [metrics.Table], such as "utilisation". A metric with a range counts with its upper end; see [bench.Result.Highest].
 func (c *Comparison) Worst(metric string) *Row { return worst(c.Results, metric) }
 
 func worst(rows []*Row, metric string) *Row {

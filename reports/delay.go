@@ -17,17 +17,21 @@ import (
 //	With isolation, no other key is delayed, but the lag of bot-a keeps growing.
 //	More keys are delayed with salting or overflow than with key hashing.
 
-// WithTenants reports whether the comparison counts the delayed tenants, and not the delayed keys.
+// WithTenants reports whether every row says how many tenants are delayed. The comparison then shows that number, and otherwise
+// the share of the keys that are delayed. A key or tenant is delayed if its records queue behind an overloaded consumer, or
+// wait for a quota.
 func (c *Comparison) WithTenants() bool {
 	return every(c.Results, func(r *Row) bool { return r.DelayedTenants != nil })
 }
 
-// ShowsDelay reports whether any row leaves a backlog, so that the table says who is delayed.
+// ShowsDelay reports whether the table has a column for the delayed keys or tenants. It has one if records have to wait in any
+// row, for an overloaded consumer or for a quota, and that row says which keys are delayed.
 func (c *Comparison) ShowsDelay() bool {
 	return c.has(func(r *Row) bool { return r.leavesBacklog() && r.DelayedKeyShare != nil })
 }
 
-// Delayed returns the number of delayed tenants or the share of delayed keys, by [Comparison.WithTenants]. It is NaN if unknown.
+// Delayed returns the number of tenants that are delayed in a row if [Comparison.WithTenants] is true, and otherwise the share
+// of the keys that are delayed, from 0 to 1. It returns NaN if the row lacks that figure.
 func (c *Comparison) Delayed(r *Row) float64 {
 	if c.WithTenants() {
 		return valueOf(r, "delayedTenants")
@@ -51,7 +55,8 @@ func (c *Comparison) delayedNoun() string {
 	return "key"
 }
 
-// Others words a number of delayed tenants, or else a share of delayed keys, as "36 other tenants" or "9.0% of the other keys".
+// Others turns a result of [Comparison.Delayed] into a phrase. If tenants is true, delayed is a number, and the phrase is like
+// "36 other tenants". Otherwise it is a share from 0 to 1, and the phrase is like "9.0% of the other keys".
 func Others(delayed float64, tenants bool) string {
 	switch {
 	case tenants && delayed == 0:
@@ -155,7 +160,8 @@ func (c *Comparison) spreading(rows []*Row, situation string) string {
 		c.Noun(today)+c.on(today)+situation)
 }
 
-// DelayRemarks returns sentences on who still waits in the rows that are meant to prevent delays.
+// DelayRemarks returns sentences that explain who still has to wait under the strategies that are meant to prevent delays:
+// isolation, a fair queue and quotas. [Comparison.AddTable] includes them in its notes.
 func (c *Comparison) DelayRemarks() (sentences []string) {
 	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
 	if rows := where(c.Results, sharesConsumer); len(rows) > 0 {
@@ -188,7 +194,8 @@ func sharesConsumer(r *Row) bool {
 	return inPlace && r.Consumers < r.Partitions && r.Delays()
 }
 
-// HeldBack says whom some quotas hold back, and whether those tenants ever catch up. It is empty if there are none.
+// HeldBack returns sentences that say which tenants exceed their quotas, and whether those tenants ever catch up. It returns ""
+// if no tenant does. For example:
 //
 //	The quotas hold back only org40, to 422 records/s, so 13% of the traffic waits. At this rate, org40 never catches up.
 func HeldBack(q *metrics.Quotas) string {
@@ -218,7 +225,8 @@ func catchingUp(held []metrics.TenantQuota) string {
 	return fmt.Sprintf("At this rate, %s never catch up.", TenantNames(behind))
 }
 
-// TenantNames names one tenant or more, as in "org0 and org7", or "org0, org7 and 3 other tenants".
+// TenantNames returns a phrase that names the first one or two tenants of a list and counts the rest, as in "org0 and org7" or
+// "org0, org7 and 3 other tenants". The list must not be empty.
 func TenantNames(list []metrics.TenantQuota) string {
 	named := 2
 	if list[0].Tenant.Rank() > 0 { // A rank takes several words.

@@ -10,9 +10,11 @@ import (
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// Findings words the findings in the lists, once each and in the same order. Each text says what is the case, its consequence,
-// and usually what to do. It shows keys and tenants as they are. A finding whose code is not from package finding gets the text
-// of [finding.Finding.Error]. The result is for [document.Document.Findings].
+// Findings turns findings, such as those of a [bench.Result], into sentences for [document.Document.Findings]. It keeps their
+// order, and leaves out repeats. Each text says what was found, what follows from it, and usually what to do.
+//
+// The texts contain keys and tenant names without redaction. A finding whose code is not declared in package finding gets the
+// text of [finding.Finding.Error].
 func Findings(lists ...[]finding.Finding) []document.Finding {
 	var worded []document.Finding
 	for _, f := range finding.Merge(lists...) {
@@ -23,8 +25,9 @@ func Findings(lists ...[]finding.Finding) []document.Finding {
 	return worded
 }
 
-// Wordings yields the templates of each code of package finding, in no particular order. It is for a program that shows the
-// risk of a finding apart from the advice, or adds advice of its own.
+// Wordings yields each code of package finding with the templates from which [Findings] makes its text, in no particular order.
+// It is for a program that shows the description of a problem apart from the advice, or adds advice of its own. [wording.Fill]
+// fills in a template.
 func Wordings() iter.Seq2[finding.Code, wording.Wording] { return maps.All(wordings) }
 
 func findingText(f finding.Finding) string {

@@ -16,12 +16,14 @@ import (
 // A run that adds partitions asks what a pause buys. So its answer and its table have the reordered records, the lost records
 // and the pause of each migration.
 
-// Grows reports whether the run adds partitions.
+// Grows reports whether every row comes from a simulation that adds partitions while it runs. The summary and the table are
+// then about the records that this reorders and loses, and about how long it pauses the producers.
 func (c *Comparison) Grows() bool {
 	return every(c.Results, func(r *Row) bool { return r.PauseSeconds != nil })
 }
 
-// OnlyMigrations reports whether the run adds partitions, and its rows differ in nothing but the migration.
+// OnlyMigrations reports whether [Comparison.Grows] is true and each row has a different Migration. The comparison is then one
+// of ways to add partitions, and not of strategies, so its table leaves out the load.
 func (c *Comparison) OnlyMigrations() bool {
 	return c.Grows() && len(groupBy(c.Results, func(a, b *Row) bool { return a.Migration == b.Migration })) == len(c.Results)
 }
@@ -96,7 +98,9 @@ func (c *Comparison) circumstances() (sentences []string) {
 	return sentences
 }
 
-// ClientRemarks returns sentences on the clients, which decide the harm of adding partitions. Other runs have none.
+// ClientRemarks returns sentences on how many producers send each key, and how often the clients refresh their metadata. Those
+// settings decide how many records are reordered or lost when partitions are added. The result is nil unless [Comparison.Grows]
+// is true and the first row has its Producers set.
 func (c *Comparison) ClientRemarks() (sentences []string) {
 	first := c.Results[0]
 	if !c.Grows() || first.Producers == 0 {
@@ -120,9 +124,11 @@ func (c *Comparison) ClientRemarks() (sentences []string) {
 	return sentences
 }
 
-// Pause returns the whole seconds for which a migration stops the producers before their restart, or 0 if they keep running.
-// A healthy topic drains in milliseconds, but what makes a migration safe is that no producer runs with the old count
-// afterwards, and nobody restarts them in milliseconds.
+// Pause returns how long the row's migration stops the producers to drain the backlog, in whole seconds and without the time
+// for their restart. It returns 0 if the producers keep running, and otherwise at least 1.
+//
+// A healthy topic drains in milliseconds, but so small a figure would mislead. A migration is safe only if no producer uses the
+// old partition count afterwards, and nobody restarts all producers in milliseconds.
 func (r *Row) Pause() float64 {
 	if r.GrowsAtOnce() {
 		return 0

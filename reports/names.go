@@ -256,8 +256,9 @@ func (c *Comparison) names(r *Row) (title, noun string) {
 	return title, noun
 }
 
-// RowName names a row within its setup, for a table or a chart. It says what the strategy does, as in "Salt the 4 largest
-// keys, with 8 salts each", or is the key. It adds what else tells the row from the others.
+// RowName returns the name of a row for a table or a chart. It says what the strategy does, as in "Salt the 4 largest keys,
+// with 8 salts each". A strategy of your own has its [strategy.Label], and a row with a Key has that template. The name may end
+// in a remark such as "(today)", or in the Variant if another row of the same setup has the same name.
 func (c *Comparison) RowName(r *Row) string {
 	title, _ := c.names(r)
 	switch {
@@ -271,10 +272,11 @@ func (c *Comparison) RowName(r *Row) string {
 	return title
 }
 
-// Name names a row within a sentence, as in "isolation in a new topic on 24 partitions".
+// Name returns a phrase that identifies a row within a sentence, as in "isolation in a new topic on 24 partitions". It includes
+// the partition count if the rows have several, and any swept values.
 func (c *Comparison) Name(r *Row) string { return c.Noun(r) + c.on(r) + situationOf(r) }
 
-// Noun is like [Comparison.Name], but leaves out the partition count and the situation.
+// Noun is like [Comparison.Name], but leaves out the partition count and the swept values, as in "isolation in a new topic".
 func (c *Comparison) Noun(r *Row) string {
 	_, noun := c.names(r)
 	return noun
@@ -325,7 +327,8 @@ func situationsOf(first, last *Row) string {
 	return " at " + wording.Series(settings, "and")
 }
 
-// SetupName names what the rows of one of [Comparison.Setups] share, as in "Largest key: 5%; 12 partitions, 6 consumers".
+// SetupName returns a heading for the rows of one of [Comparison.Setups]. It has the swept values, the partition count and the
+// consumer group, as in "Largest key: 5%; 12 partitions, 6 consumers". There must be at least one row.
 func SetupName(rows []*Row) string {
 	situation := rows[0].Situation
 	if situation == nil || len(situation) == 1 && situation[0].Heading == consumersHeading {

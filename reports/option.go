@@ -13,52 +13,107 @@ import (
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// An Option is what one strategy or one plan does to a topic, as the charts draw it. [Comparison.Options] makes options of
-// simulated results. All shares are from 0 to 1, and a figure that is unknown or does not apply is NaN.
+// An Option has the figures that the charts draw for one strategy or one plan. [Comparison.Options] makes options from the
+// results of a simulation.
+//
+// All shares are from 0 to 1, and a utilisation of 1 is full capacity. A figure that is unknown or does not apply is NaN,
+// unless its field says otherwise.
 type Option struct {
-	Name   string // says what is done, for a heading or a row: "Salt the 4 largest keys, with 8 salts each"
-	Noun   string // is short, for a title: "salting"
-	Line   string // labels a line, and is the same for all of its points: "salting, 8 salts"
-	Group  string // heads the option's block in a table with several setups; may be empty
-	Colour document.Colour
-	Chosen bool // a plan recommends this option
-	Hashes bool // the client's own partitioner places every key
+	// Name heads a panel or a row, and says what is done, as in "Salt the 4 largest keys, with 8 salts each".
+	Name string
 
+	// Noun is a short name for use within a title, such as "salting".
+	Noun string
+
+	// Line labels the line that the option belongs to in a chart that varies a setting, as in "salting, 8 salts". It must be
+	// the same for all points of that line. The default is Noun.
+	Line string
+
+	// Group heads the option's block of rows in a table with several setups; see [SetupName]. It may be empty.
+	Group string
+
+	// Colour is that of the option's bars or line; see [ColourOf].
+	Colour document.Colour
+
+	// Chosen is true if the planner recommends this option.
+	Chosen bool
+
+	// Hashes is true for plain key hashing, in which the client's own partitioner places every key.
+	Hashes bool
+
+	// These are the partitions of the topic, the consumers in the group, and the threads in each consumer.
 	Partitions, Consumers, Threads int
-	ExtraConsumers                 int // for a topic that the option adds
-	// Changes words the topic and the group if those change during the run, as in "12 partitions grow to 24, 12 consumers".
+
+	// ExtraConsumers is the number of further consumers for a topic that the option adds, such as one for the hot keys.
+	ExtraConsumers int
+
+	// Changes describes the topic and the group if those change during the simulation, as in "12 partitions grow to 24, 12
+	// consumers". Otherwise it is empty.
 	Changes string
 
-	Utilisation float64                // of the busiest consumer; 1 is full capacity
-	Range       [2]float64             // of Utilisation, over where the real keys hash; zeros if there is none
-	Even        float64                // the utilisation of every consumer under a perfect balance
-	Loads       []metrics.ConsumerLoad // the highest is Utilisation
-	Imbalance   float64                // the busiest partition's load, divided by the mean
+	// Utilisation is the load of the busiest consumer, divided by its capacity.
+	Utilisation float64
+
+	// Range has the 10th and the 90th percentile of Utilisation for generated keys, whose real counterparts can hash to any
+	// partition. Both are 0 if there is no such range.
+	Range [2]float64
+
+	// Even is the utilisation that every consumer would have under a perfect balance.
+	Even float64
+
+	// Loads has the load of each consumer. The highest is Utilisation.
+	Loads []metrics.ConsumerLoad
+
+	// Imbalance is the load of the busiest partition, divided by the mean of all partitions.
+	Imbalance float64
+
+	// Delay says how many other keys and tenants wait behind an overload.
 	metrics.Delay
 
-	OrderingLoss float64 // the share of the records without an order guarantee
-	AnyKey       bool    // any key can lose its order, and OrderingLoss is only what one simulation gave
-	OutOfOrder   float64 // the share of the records that were processed after a later one
-	Churn        float64 // the share of the records whose key goes to another partition than today
+	// OrderingLoss is the share of the records that have no order guarantee.
+	OrderingLoss float64
 
-	Salted string // names the keys that get plain suffixes, such as "the 4 largest keys"; empty for any other option
+	// AnyKey is true if the option guarantees the order of no key. OrderingLoss is then only what one simulation observed.
+	AnyKey bool
 
-	// These are the shares of the second largest key and tenant, or 0 if unknown. They show what a larger first one implies.
+	// OutOfOrder is the share of the records that really were processed after a later record of their key.
+	OutOfOrder float64
+
+	// Churn is the share of the records whose key goes to another partition than today.
+	Churn float64
+
+	// Salted names the keys that get the salts #0, #1 and so on, as in "the 4 largest keys". It is empty for any other option,
+	// including salts that are chosen to land on given partitions.
+	Salted string
+
+	// These are the shares of the traffic that the second largest key and tenant send, or 0 if unknown. [Charts.Skew] states
+	// them, because in generated traffic they change with the share of the largest.
 	SecondKey, SecondTenant float64
 
-	Hindsight bool     // the option was given the hot keys in advance, although they change
-	HeldBack  float64  // the share of the traffic that a quota keeps from the consumers
-	Stalls    bool     // a backlog never clears, although no consumer is overloaded
-	Costs     []string // what else the option takes, as phrases such as "3 more consumers"
+	// Hindsight is true if the option was given the hot keys in advance, although they change; see [Row.Hindsight].
+	Hindsight bool
 
-	// Course is set if Utilisation is not proportional to the rate. It has utilisations by the factor on the rate, in ascending
-	// order from 1. Its last point is where the target is reached, or else the only one. Beyond that, the load is proportional.
+	// HeldBack is the share of the traffic that a quota keeps from the consumers.
+	HeldBack float64
+
+	// Stalls is true if a backlog never clears for another reason than an overloaded consumer, for example because a tenant
+	// always exceeds its quota.
+	Stalls bool
+
+	// Costs lists what else the option needs, as phrases such as "a custom partitioner". [Charts.Protections] shows them.
+	Costs []string
+
+	// Course tells [Charts.Growth] how the utilisation rises if it is not proportional to the rate, and is otherwise nil. In
+	// each point, X is a multiple of today's rate, and Y the utilisation at that rate. The points ascend from X = 1. If there
+	// are several, the last is where the target is reached. Beyond the last point, the utilisation is taken to be proportional.
 	Course []document.Point
 
-	Run *bench.Result // has the lag over time; nil if that is unknown
+	// Run is the simulation from which [Charts.Lag] takes the lag over time. It is nil if the lag is unknown.
+	Run *bench.Result
 }
 
-// Options returns the option of each of the given rows, which are rows of c.
+// Options converts rows of c into the options that the methods of [Charts] take, in the same order. To convert all rows, call
+// c.Options(c.Results...).
 func (c *Comparison) Options(rows ...*Row) (options []Option) {
 	for _, r := range rows {
 		o := Option{
@@ -158,7 +213,8 @@ func costsOf(r *Row) (costs []string) {
 	return costs
 }
 
-// ColourOf returns the colour that a strategy has in every chart. Related strategies share one.
+// ColourOf returns the colour that a strategy has in every chart. Related strategies, such as isolation and pinning, share a
+// colour. A strategy of your own is orange, like the built-in ones that choose partitions at run time.
 func ColourOf(s strategy.Strategy) document.Colour {
 	switch s.(type) {
 	case *strategy.KeyHash:

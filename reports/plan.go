@@ -20,13 +20,22 @@ import (
 
 // This file turns the advice of a planner into the options of [Charts]. The file planchart.go has the charts themselves.
 
-// PlanCharts makes the charts for the advice of [plan.Review]. They draw the figures of its plans, and calculate none anew.
+// PlanCharts makes the charts for the advice of [plan.Review]. Get one from [ChartsOfPlan], change its fields if you wish, and
+// call [PlanCharts.Chart]. The charts draw the figures that the advice already has, so they agree with it, and run no
+// simulation.
 type PlanCharts struct {
-	Source string   // names the input in every subtitle; may be empty
-	Notes  []string // sentences for every chart; at first, the [Cautions] of the advice
-	// Compared are the rows of the chart "strategies". At first, they are the baseline and all other plans that have a size.
+	// Source names the input at the start of each subtitle, as in "orders.csv". It may be empty.
+	Source string
+
+	// Notes are sentences to print below every chart. ChartsOfPlan sets them to the [Cautions] of the advice.
+	Notes []string
+
+	// Compared has the rows of the chart [Strategies]. ChartsOfPlan sets it to the baseline, which is [plan.Evidence.Hashing],
+	// followed by every other proposal of the advice that has a consumer group.
 	Compared []*plan.Proposal
-	// LostOrder names the field whose order the planned key itself gives up, such as "ad" for {ad}:{random%16}. It may be empty.
+
+	// LostOrder names a field whose order the planned record key itself gives up, such as "ad" for the key {ad}:{random%16}.
+	// The charts then show that ordering loss for every option that uses the key. It may be empty.
 	LostOrder string
 
 	advice   *plan.Advice
@@ -34,7 +43,8 @@ type PlanCharts struct {
 	best     *plan.Proposal
 }
 
-// ChartsOfPlan returns the charts for an advice. It fails unless the advice has Evidence, which a blocker removes.
+// ChartsOfPlan returns the charts for the advice of [plan.Review]. It returns an error if the advice has no Evidence, which is
+// the case if it comes from [plan.Advise], or if one of its findings is a blocker.
 func ChartsOfPlan(a *plan.Advice) (*PlanCharts, error) {
 	if a.Evidence == nil {
 		return nil, errors.New("the advice has no evidence; get it from plan.Review, and resolve any blocker among its findings")
@@ -49,7 +59,11 @@ func ChartsOfPlan(a *plan.Advice) (*PlanCharts, error) {
 	return c, nil
 }
 
-// Chart returns one chart. The error is a [*NotApplicable] if the advice does not have what the chart needs.
+// Chart returns the chart with the given name. Pass it to [figures.Render] to get an image.
+//
+// [Load] is always available. The error is a [*NotApplicable] if the advice lacks what another chart needs, such as a rate of
+// growth for [Growth] or timestamps for [Timeline]. [Salts], [Skew], [Sweep] and [Migration] always give that error, because
+// the planner does not run their simulations. An unknown name gives a plain error.
 func (c *PlanCharts) Chart(name ChartName) (*document.Chart, error) {
 	var chart *document.Chart
 	var needs string
@@ -83,7 +97,8 @@ func (c *PlanCharts) Chart(name ChartName) (*document.Chart, error) {
 	return chart, nil
 }
 
-// ChoiceNoun names a choice of the planner within a sentence, after a word such as "with".
+// ChoiceNoun returns a phrase for one of the planner's options that can follow "with" in a sentence, such as "more consumers"
+// or "a share group". It returns "" for an unknown value.
 func ChoiceNoun(c plan.Choice) string {
 	return map[plan.Choice]string{
 		plan.Today: "today's setup", plan.NewKey: "the new key alone", plan.Consumers: "more consumers", plan.Threads: "threads",

@@ -15,13 +15,27 @@ import (
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
-// PrintTable writes the document of [Compare] as text. Its errors are those of w.
+// PrintTable writes a comparison of the results of [bench.Run] to w, as plain text. It writes a summary of a few sentences, a
+// table with a row for each result, notes, any warnings, and a legend for the columns. The first result is the baseline; see
+// [Compare].
+//
+// It returns an error only if writing to w fails.
 func PrintTable(w io.Writer, results ...*bench.Result) error {
 	return document.Encode(w, document.Text, Compare(results...))
 }
 
-// SaveChart draws a chart of the results of [bench.Run], as [Comparison.Chart] does, and writes it to a file. The path ends in
-// .png, .svg or .pdf. The file is not touched unless the chart can be drawn.
+// SaveChart draws a chart of the results of [bench.Run], and writes it to the file at path, replacing any file of that name:
+//
+//	err := reports.SaveChart("load.png", reports.Load, results...)
+//
+// The extension of the path selects the format, and must be .png, .svg or .pdf. The directory must exist.
+//
+// The charts [Load] and [Strategies] can be drawn from any results. Load shows at most [MaxPanels] of them. [Comparison.Chart]
+// says what the other charts need.
+//
+// The error is a [*NotApplicable] if there are no results, or if they lack what the chart needs. SaveChart also fails for an
+// unknown chart name or extension, and if the file cannot be written. It does not touch the file unless the chart could be
+// drawn.
 func SaveChart(path string, name ChartName, results ...*bench.Result) error {
 	if len(results) == 0 {
 		return &NotApplicable{name, "at least one result"}
@@ -39,24 +53,32 @@ func SaveChart(path string, name ChartName, results ...*bench.Result) error {
 	return os.WriteFile(path, image, 0o644)
 }
 
-// NotApplicable is the error for a chart that cannot be drawn from the given results.
+// NotApplicable is the error for a chart that cannot be drawn from the given results or advice, such as [Tenants] for traffic
+// without tenants. A program that tries all of [ChartNames] can detect it with [errors.As], and skip that chart.
 type NotApplicable struct {
+	// Chart is the chart that was asked for.
 	Chart ChartName
-	Needs string // what is missing, such as "results for several partition counts"
+
+	// Needs says what is missing, as in "results for several partition counts".
+	Needs string
 }
 
 // Error returns a sentence such as "the chart partitions needs results for several partition counts".
 func (e *NotApplicable) Error() string { return fmt.Sprintf("the chart %s needs %s", e.Chart, e.Needs) }
 
-// Chart returns one of the charts that follow from the rows alone, with the subtitles of charts:
+// Chart returns the chart with the given name for the rows of c. The argument charts supplies the facts for the subtitle, and
+// is usually ChartsOf(c). Pass the result to [figures.Render] to get an image.
 //
-//   - [Load], [Keys], [Tenants] and [Lag] show the rows that have the partition count and the situation of the first.
-//   - [Strategies] and [Migration] show all rows.
-//   - [Partitions], [Salts] and [Skew] need rows that differ in their partition count, in their number of salts, or in the share
-//     of their largest key.
+//   - [Load], [Keys], [Tenants] and [Lag] show the first of [Comparison.Setups]: the rows that have the same partition count
+//     and swept values as the first row. Keys needs records that are partitioned by key, Tenants needs traffic with several
+//     tenants, and Lag needs a row in which a backlog builds up.
+//   - [Strategies] and [Migration] show all rows. Migration needs a simulation that adds partitions while it runs.
+//   - [Partitions] needs rows with several partition counts, and [Skew] rows that differ in the share of their largest key. To
+//     get those, call [bench.Run] once for each value, and put all results into one comparison.
+//   - [Salts] needs rows with several numbers of salts; see [Comparison.SaltPoints].
+//   - [Growth], [Timeline], [Churn] and [Sweep] cannot be drawn from results alone. Call the method of [Charts] with that name.
 //
-// The error is a [*NotApplicable] if the rows do not have what the chart needs. The other charts need more than results, and
-// are methods of [Charts].
+// The error is a [*NotApplicable] if the rows lack what the chart needs. An unknown name gives a plain error.
 func (c *Comparison) Chart(name ChartName, charts *Charts) (*document.Chart, error) {
 	first := c.Setups()[0]
 	var chart *document.Chart
@@ -118,7 +140,9 @@ func (c *Comparison) protections(charts *Charts, rows []*Row) *document.Chart {
 	return charts.Protections(noisy, premise, c.Options(rows...)...)
 }
 
-// SaltPoints returns the salted rows of the first setup that state their number of salts. Key hashing stands for a single salt.
+// SaltPoints returns the points for [Charts.Salts]. There is one for each row in the first of [Comparison.Setups] whose
+// strategy is a [strategy.Salted] with a number of Salts. If that setup also has key hashing, each line gets a further point at
+// X = 1, because a single salt splits no key. The result is nil if there is no such salted row.
 func (c *Comparison) SaltPoints() (points []Point) {
 	rows := c.Setups()[0]
 	for _, r := range rows {

@@ -38,8 +38,8 @@ var (
 	}
 )
 
-// ColumnMeaning returns what the key below a table of strategies says about a column, such as "ordering loss". Case does
-// not matter. It returns "" for any other heading.
+// ColumnMeaning returns the explanation that the legend of the comparison table gives for a column, such as "ordering loss".
+// The case of the heading does not matter. It returns "" if the table has no such column.
 func ColumnMeaning(heading string) string {
 	if i := slices.IndexFunc(columns, func(c column) bool { return strings.EqualFold(c.name(), heading) }); i >= 0 {
 		return columns[i].meaning
@@ -63,8 +63,9 @@ func hasCell(t *document.Table, meets func(document.Cell) bool) bool {
 	return slices.ContainsFunc(slices.Concat(t.Rows...), meets)
 }
 
-// AddTable adds the table with its notes and its legend to a document. Verbose output also gets the ranges, the records that
-// were out of order, the keys that move, and the bounds.
+// AddTable appends the comparison table to a document, with its notes and its legend. It also appends details that appear only
+// if d.Verbose is set: the ranges of the figures, the records that were processed out of order, the keys that move, and the
+// best figures that any strategy could reach.
 func (c *Comparison) AddTable(d *document.Document) {
 	t := c.table()
 	main := t.build()
@@ -220,8 +221,9 @@ func (t *table) metric(r *Row, name string) document.Cell {
 	return c
 }
 
-// MetricCell returns a metric of [metrics.Table] under a heading, with its range if it has one. The cell has no value if the
-// metric does not apply to the result.
+// MetricCell returns a table cell for one metric of a result, in the column with the given heading. The metric is a name from
+// [metrics.Table], such as "utilisation". The value of the cell is a [document.Interval] if the metric has a range, nil if the
+// metric does not apply to the result, and otherwise a float64.
 func MetricCell(heading, metric string, r *bench.Result) document.Cell {
 	m, _ := metrics.Lookup(metric)
 	c := document.Cell{Column: heading, Unit: m.Unit}
@@ -238,14 +240,15 @@ func MetricCell(heading, metric string, r *bench.Result) document.Cell {
 	return c
 }
 
-// WithinAccuracy reports whether x is within 10%, 25 ms, 15 records or one percentage point of the
-// reference. That is the accuracy of the Kafka model.
+// WithinAccuracy reports whether x differs from a reference value by no more than the accuracy of the simulator's model of
+// Kafka. The tolerance is 10% of the reference, but at least 25 ms for a time in seconds, 15 for a count of records, and one
+// percentage point for a share.
 func WithinAccuracy(unit units.Kind, x, reference float64) bool {
 	floor := map[units.Kind]float64{units.KindSeconds: 0.025, units.KindCount: 15, units.KindShare: 0.01}[unit]
 	return math.Abs(x-reference) <= max(0.1*reference, floor)
 }
 
-// MovesKeys reports whether any row sends a key to another partition than today.
+// MovesKeys reports whether any row sends a key to another partition than today. It is false for a new topic.
 func (c *Comparison) MovesKeys() bool {
 	return !c.NewTopic && c.has(func(r *Row) bool { return valueOf(r, "keysMovedShare") > 0 })
 }
@@ -325,7 +328,9 @@ func (t *table) details() *document.Table {
 	return details
 }
 
-// ShowsBound reports whether there are routings to compare with Result.Bound, for the group that the bound is for.
+// ShowsBound reports whether it makes sense to show the best possible figures, which are in [bench.Result.Bound]. It does not
+// if NoBound is set, if the topic or the group changes during the simulation, or if today's client does not place records by
+// their key.
 func (c *Comparison) ShowsBound() bool {
 	return !c.NoBound && !c.changes() && c.Results[0].KeysMovedShare != nil
 }
