@@ -110,11 +110,15 @@ func ChoiceNoun(c plan.Choice) string {
 
 // colourOfChoice returns the colour of the strategy that a choice runs.
 func colourOfChoice(c plan.Choice) document.Colour {
-	return ColourOf(cmp.Or(map[plan.Choice]strategy.Strategy{
+	strategies := map[plan.Choice]strategy.Strategy{
 		plan.Threads: new(strategy.Threads), plan.Pinned: new(strategy.Pinned), plan.Isolated: new(strategy.Isolated),
 		plan.Salted: new(strategy.Salted), plan.Overflow: new(strategy.Overflow), plan.NoKey: new(strategy.NoKey),
 		plan.ShareGroup: new(strategy.ShareGroup), plan.PerTenant: new(strategy.PerTenant), plan.Quota: new(strategy.Quota),
-	}[c], strategy.Strategy(new(strategy.KeyHash))))
+	}
+	if s, ok := strategies[c]; ok {
+		return ColourOf(s)
+	}
+	return ColourOf(new(strategy.KeyHash))
 }
 
 func (c *PlanCharts) rate(perSecond float64) units.Rate {

@@ -244,7 +244,15 @@ func MetricCell(heading, metric string, r *bench.Result) document.Cell {
 // Kafka. The tolerance is 10% of the reference, but at least 25 ms for a time in seconds, 15 for a count of records, and one
 // percentage point for a share.
 func WithinAccuracy(unit units.Kind, x, reference float64) bool {
-	floor := map[units.Kind]float64{units.KindSeconds: 0.025, units.KindCount: 15, units.KindShare: 0.01}[unit]
+	var floor float64
+	switch unit {
+	case units.KindSeconds:
+		floor = 0.025
+	case units.KindCount:
+		floor = 15
+	case units.KindShare:
+		floor = 0.01
+	}
 	return math.Abs(x-reference) <= max(0.1*reference, floor)
 }
 
