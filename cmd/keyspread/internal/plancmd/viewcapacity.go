@@ -184,7 +184,9 @@ func (c capacity) largestKey() string {
 	return words.Paragraph(size, margin)
 }
 
-// withoutThreads tells a new topic how to do without a pool, and from which rate a group that starts without one needs it.
+// withoutThreads returns the sentences that say how many partitions and single-threaded consumers could replace the thread pool
+// in the plan for a new topic. If the group starts without threads, they also say from which rate it needs them. The result is
+// empty for an existing topic, and for a plan without threads.
 func (c capacity) withoutThreads() string {
 	if c.Count == nil || c.Today != nil || c.best.Threads == 1 {
 		return ""
