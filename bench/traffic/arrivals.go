@@ -16,11 +16,13 @@ import (
 // time slice of a [Stream]. The random processes count time from the start of the slice, because a float64 that counted
 // from the start of the run would lose whole nanoseconds after 104 days.
 
-// Arrivals is an arrival process: [Constant], [Poisson], [Bursts] or [Diurnal]. All keep the
-// requested mean rate. Values are comparable with ==.
+// Arrivals is an arrival process, which decides how records are spaced in time. It is one of [Poisson], [Constant], [Bursts]
+// and [Diurnal], and other packages cannot implement it. The spacing matters for lag and latency: bursts can build up a
+// backlog even if the consumers keep up with the mean rate. Every process has the mean rate that [Traffic.Rate] states. Values
+// are comparable with ==.
 //
-// Hot keys do not follow bursts or daily cycles. Their records are evenly spaced under Constant,
-// and Poisson otherwise.
+// The extra records of a [HotKey] or of [Trends] do not follow bursts or daily cycles. They are evenly spaced under Constant,
+// and a Poisson process otherwise.
 type Arrivals interface {
 	// validate describes the first invalid parameter. It returns empty strings if all are valid.
 	validate() (parameter, problem, fix string)
@@ -46,7 +48,8 @@ type process interface {
 // second is one second in nanoseconds.
 const second = float64(time.Second)
 
-// Poisson models many independent users. The gaps between records are independent and exponential.
+// Poisson is the default arrival process, and models many users who act independently. The gaps between records are
+// independent and exponentially distributed.
 type Poisson struct{}
 
 func (Poisson) validate() (parameter, problem, fix string) { return "", "", "" }
@@ -97,8 +100,8 @@ func (p *poissonProcess) times(at []int64) int {
 	return n
 }
 
-// Constant sends record k at time k/rate, rounded down to a nanosecond. Rounding errors do not
-// accumulate. Rates with up to nine decimals are exact, and others are rounded to 2^−32
+// Constant spaces the records evenly: record k, counted from 0, is sent after k/rate seconds, rounded down to a nanosecond.
+// Rounding errors do not accumulate. A rate with up to nine decimals is exact, and any other is rounded to a multiple of 2^−32
 // records/s.
 type Constant struct{}
 
@@ -181,11 +184,12 @@ func (c *constantProcess) times(at []int64) int {
 	return len(at)
 }
 
-// Bursts alternates between Poisson arrivals at rate/On and pauses without records.
-// The run starts with a burst, and every period has the mean rate.
+// Bursts alternates between bursts of Poisson arrivals and pauses without any records. For example, Bursts{On: 0.2, Period: 10
+// * time.Second} sends at five times [Traffic.Rate] for 2 s, and then pauses for 8 s. The run starts with a burst, and each
+// whole period has the mean rate. Both fields are required.
 type Bursts struct {
-	On     float64       // share of time spent in bursts, in (0, 1]
-	Period time.Duration // length of a burst plus a pause
+	On     float64       // the share of each period that the burst takes; above 0, and at most 1
+	Period time.Duration // the length of one burst and one pause together
 }
 
 func (b Bursts) validate() (parameter, problem, fix string) {
@@ -281,13 +285,16 @@ func (p *burstProcess) times(at []int64) int {
 	return n
 }
 
-// Diurnal is a Poisson process with a daily cycle around the mean rate λ0:
+// Diurnal is a Poisson process whose rate follows a daily cycle. For example, an Amplitude of 0.6 varies the rate between 0.4
+// and 1.6 times [Traffic.Rate], which is the mean over a whole cycle. At time t of the run, the rate is
 //
-//	λ(t) = λ0 · (1 + Amplitude · sin(2π·(t + Start)/Day))
+//	Rate · (1 + Amplitude · sin(2π·(t + Start)/Day))
+//
+// Amplitude and Day are required. By default, the run starts at the mean rate, and reaches the peak after a quarter of Day.
 type Diurnal struct {
-	Amplitude float64       // in (0, 1]; at 1 the rate drops to zero once a day
-	Day       time.Duration // length of the cycle; shorten it to fit a short run
-	Start     time.Duration // offset into the cycle, from 0 to Day
+	Amplitude float64       // above 0, and at most 1; at 1, the rate falls to zero once in each cycle
+	Day       time.Duration // the length of the cycle; shorten it to fit a whole cycle into a short run
+	Start     time.Duration // how far into the cycle the run starts, from 0 to Day
 }
 
 func (d Diurnal) validate() (parameter, problem, fix string) {

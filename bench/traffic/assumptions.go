@@ -6,8 +6,11 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 )
 
-// Assumptions returns the defaults that [ParseKeySpace] applies to a description, or nil if that is invalid. The key is as
-// in [Traffic], and may be empty. If it is the tenant, the sizes of the users are minor.
+// Assumptions lists the defaults that [ParseKeySpace] applies to a description, so that a report can say what was assumed. For
+// example, "keys=1000" assumes that all keys are equally busy. It returns nil if the description is invalid.
+//
+// key is the value of [Traffic.Key] that the description is used with, and may be empty. If the key is the tenant, the number
+// and the sizes of the users hardly affect a result, so those assumptions are marked as minor.
 func Assumptions(description, key string) (list []finding.Assumption) {
 	d, err := parseKeySpace(description)
 	if err != nil {
@@ -45,8 +48,8 @@ func Assumptions(description, key string) (list []finding.Assumption) {
 	return list
 }
 
-// AssumedOthers returns the sizes that [FitZipf] gives to the users and the tenants after the largest. Either population
-// may be zero.
+// AssumedOthers lists what is assumed about the users and the tenants after the largest, if only [Population.Top] is known:
+// the shares that [FitZipf] gives to up to three of them. Either population may be the zero value.
 func AssumedOthers(users, tenants Population) (list []finding.Assumption) {
 	if shares := users.nextShares(); shares != nil {
 		list = append(list, finding.Assumption{Setting: finding.OtherKeys, Values: shares, Unit: finding.Share})

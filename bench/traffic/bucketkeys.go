@@ -11,8 +11,8 @@ import (
 // This file remembers the heaviest keys of each bucket of a [Timeline]. The totals of a key table hide a key that is
 // hot for one minute of a day, and a count of every key in every bucket would need too much memory.
 
-// MaxHotKeys is the most keys that [Timeline.HotKeys] lists for one bucket. The limit bounds the size of a saved
-// timeline; a bucket with more unusual keys loses the lightest.
+// MaxHotKeys is the most keys that [Timeline.HotKeys] lists for one bucket, which limits the size of a saved timeline. If more
+// keys qualify, the smallest are left out.
 const MaxHotKeys = 16
 
 const (
@@ -112,8 +112,8 @@ func (t *Timeline) mergeHot(other *Timeline, index func(int) int) {
 
 func sameIndex(i int) int { return i }
 
-// Renumber returns a timeline for another key table, in which key i has index(i), or -1 if it is missing. The result
-// shares Records and Bytes with t. It is nil if t is nil.
+// Renumber returns a copy of the timeline whose key indexes refer to another table. index(i) must return the new index of key
+// i, or -1 if the other table lacks that key. The copy shares the slices Records and Bytes with t. It is nil if t is nil.
 func (t *Timeline) Renumber(index func(i int) int) *Timeline {
 	if t == nil {
 		return nil
@@ -124,19 +124,22 @@ func (t *Timeline) Renumber(index func(i int) int) *Timeline {
 	return &copied
 }
 
-// A BucketKey is one of the heaviest keys of a time bucket. Records and Bytes are lower bounds.
+// A BucketKey is the load of one of the busiest keys during one bucket of a [Timeline].
 type BucketKey struct {
-	Bucket         int   // index in Timeline.Records
-	Key            int   // index in the key table
-	Records, Bytes int64 // the key's load within the bucket
+	Bucket         int   // the bucket's index in Timeline.Records
+	Key            int   // the key's index in Traffic.Keys
+	Records, Bytes int64 // lower bounds for the key's records and bytes in that bucket
 }
 
-// AddHotKey restores a result of [Timeline.HotKeys]. The bucket must exist, and its totals do not change.
+// AddHotKey puts one result of [Timeline.HotKeys] back into a timeline, as when a saved timeline is loaded. The bucket must
+// exist, and its totals do not change.
 func (t *Timeline) AddHotKey(k BucketKey) { t.addHot(int64(k.Bucket), k.Key, k.Records, k.Bytes) }
 
-// HotKeys lists up to 16 keys per bucket, in time order and then heaviest first: the three heaviest, and those that
-// are well above their average share. It can miss a key with less than about 1% of a bucket. The keys are those that
-// the timeline has counted.
+// HotKeys lists the notable keys of each bucket: the three busiest, and those whose share of the bucket is significantly above
+// their share of the whole recording. It lists at most [MaxHotKeys] for a bucket, and can miss a key that has less than about
+// 1% of it. The result is sorted by bucket, with the busiest key of each first.
+//
+// keys must be the table to which the indexes given to [Timeline.AddKey] refer.
 func (t *Timeline) HotKeys(keys *keytable.Table) (list []BucketKey) {
 	total, _ := keys.Total()
 	for i := 0; i < len(t.hot) && len(t.Records) <= maxHotBuckets; i++ {

@@ -13,9 +13,11 @@ import (
 // This file has the exact part of a [Counter]: a key table with a hash index. find.go shares the lookups among cores,
 // and sampling.go takes over when the keys no longer fit in memory.
 
-// A Counter counts records by key. It is exact until [Counter.Shrink] omits keys.
+// A Counter counts records by key, to build the table for [Traffic.Keys]. Create one with [NewCounter], call [Counter.Add] for
+// each record or each known count, and then call [Counter.Table]. The package comment has an example.
 //
-// It is not safe for concurrent use. To count on several cores, see [Finder].
+// The counts are exact unless you call [Counter.Shrink] to limit the memory. A Counter is not safe for concurrent use. To
+// count on several cores, see [Finder].
 type Counter struct {
 	table   *keytable.Table
 	null    int              // index of the null key, or -1
@@ -50,16 +52,19 @@ func NewCounter() *Counter {
 	}
 }
 
-// Add adds records and their total bytes to a key, which it copies. A nil key is the null key. A key may
-// have several tenants.
+// Add adds a number of records to the count of a key. key is the serialised key, or nil for the null key, and Add copies it.
+// bytes is the total size of those records, or 0 if it is unknown. tenant is their tenant, or "" for none. Different calls may
+// give the same key different tenants.
 //
-// Add fails without counting if a number is negative, a total overflows or the keys exceed [keytable.MaxKeys].
+// Add returns an error, and counts nothing, if a number is negative, if a total would overflow, or if there would be more than
+// [keytable.MaxKeys] keys.
 func (c *Counter) Add(key []byte, records, bytes int64, tenant string) error {
 	_, err := c.Put(key, records, bytes, []byte(tenant), keytable.Extra{})
 	return err
 }
 
-// Put is like Add, but returns the index of the key. Extra is the part of the load that may belong to other keys.
+// Put is like [Counter.Add], and also returns the key's index in the table. If the counts come from a sampled table, extra is
+// the part of them that may belong to other keys. Otherwise pass the zero value.
 func (c *Counter) Put(key []byte, records, bytes int64, tenant []byte, extra keytable.Extra) (int, error) {
 	i, err := c.add(key, hashKey(c.seed, key), records, bytes, tenant)
 	if err == nil && extra != (keytable.Extra{}) {
@@ -70,7 +75,7 @@ func (c *Counter) Put(key []byte, records, bytes int64, tenant []byte, extra key
 	return i, err
 }
 
-// PutFrom adds the load of key i of another table to a key, tenant by tenant. It is otherwise like Put.
+// PutFrom is like [Counter.Put], but takes the records, bytes and tenants from the key with index i in another table.
 func (c *Counter) PutFrom(key []byte, from *keytable.Table, i int) (index int, err error) {
 	extra := from.Extra(i)
 	for load := range from.Tenants(i) {
@@ -160,7 +165,8 @@ func (c *Counter) Index(key []byte) int {
 	return i
 }
 
-// TenantIndex returns the index of a tenant in [keytable.Table.TenantNames]. It adds the tenant if it is new.
+// TenantIndex returns the index of a tenant in the table's [keytable.Table.TenantNames], as [Row.Tenant] needs it. It adds the
+// tenant if it is new.
 func (c *Counter) TenantIndex(tenant []byte) int32 {
 	number, known := c.tenants[string(tenant)]
 	if !known {
@@ -174,11 +180,12 @@ func (c *Counter) TenantIndex(tenant []byte) int32 {
 	return int32(number)
 }
 
-// Len returns the number of distinct keys, including the null key.
+// Len returns the number of distinct keys in the table. The null key counts as one, if it has been added.
 func (c *Counter) Len() int { return c.table.Len() }
 
-// Table returns the keys in the order in which they were first added. Later calls to Add modify the table.
-// If the table is sampled, call Table again after them.
+// Table returns the keys with their counts, in the order in which they were first added. The result is not a copy, so later
+// calls to Add modify it. If keys have been dropped (see [Counter.Shrink]), call Table again after such calls, to update the
+// table's [keytable.Sampling].
 func (c *Counter) Table() *keytable.Table {
 	c.table.MarkSampled(c.sampling())
 	return c.table

@@ -18,9 +18,9 @@ import (
 
 // derivedKeys lists the keys that a template gives the records of a stream.
 //
-// Under {tenant}:{random%16}, the users of one tenant have the same 16 keys. Such users form a class, and the rates of its
-// keys follow from those of its users. Keys that depend on more than the user and chance have no classes, so their records
-// are counted.
+// Under {tenant}:{random%16}, all users of one tenant have the same 16 keys. Users who get the same keys form an equivalence
+// class, or class for short, and the rates of its keys can be calculated from the rates of its users. If a key also depends on
+// something else, such as the time or the session, there are no classes, and the records are counted instead.
 type derivedKeys struct {
 	template *keytemplate.Template
 	index    *Counter
@@ -38,7 +38,7 @@ func (s *streamPlan) derive(text string) (*derivedKeys, error) {
 	bucket := int64(d.template.Bucket())
 	oneBucket := bucket == 0 || bucket >= s.duration
 	if oneBucket && b.sessions == nil && s.replay == nil && !s.traffic.sharesUsers() {
-		if err := b.listByClass(); err != nil || d.standIns() == 0 {
+		if err := b.listByClass(); err != nil || d.omittedKeys() == 0 {
 			return d, err
 		}
 	}
@@ -55,8 +55,8 @@ func (s *streamPlan) derive(text string) (*derivedKeys, error) {
 	}
 }
 
-// standIns returns how many keys have their rate counted for another key of their class.
-func (d *derivedKeys) standIns() (missing int) {
+// omittedKeys returns the number of keys that listByClass has left out. The listed keys of the same class carry their rates.
+func (d *derivedKeys) omittedKeys() (missing int) {
 	for _, keys := range d.shared {
 		missing += d.template.Draws() - len(keys)
 	}
@@ -174,9 +174,9 @@ func (b *keyBuilder) add(key []byte, tenant int32) (int32, error) {
 
 // listByClass finds the classes and their keys.
 //
-// A million users with 16 suffixes would take gigabytes, although most of those keys get no record. So the rate of a small
-// class is divided among only as many keys as keep each below that of a stand-in of [HeavyKeys]. The records still get
-// all of the suffixes.
+// A million users with 16 suffixes would take gigabytes, although most of those keys get no record. So if there are more than
+// exactKeys keys, a class with a low rate lists only some of its keys: enough that each has about 1/exactKeys of the traffic,
+// as with [HeavyKeys]. The records still get all of the suffixes.
 func (b *keyBuilder) listByClass() error {
 	s, draws := b.plan, b.template.Draws()
 	var first []sender // of each class
@@ -255,7 +255,7 @@ func (d *derivedKeys) sum(keys, users []float64) {
 
 // represents returns, by key, the number of keys whose rate it has. It returns nil if that is always 1, or d is nil.
 func (d *derivedKeys) represents() []float64 {
-	if d == nil || d.standIns() == 0 {
+	if d == nil || d.omittedKeys() == 0 {
 		return nil
 	}
 	counts := make([]float64, d.index.Len())

@@ -11,37 +11,43 @@ import (
 	"gonum.org/v1/gonum/mathext"
 )
 
-// This file gives each key its expected share of the records. A weight is a function of the key's rank and is not drawn
-// at random. Otherwise the hottest key, which decides most answers, would change with the seed.
+// This file gives each key its expected share of the records. That share is a function of the key's rank, and is not drawn at
+// random. Otherwise the size of the hottest key, which decides most results, would change with the seed.
 
-// A Distribution assigns weights to keys by rank. It is one of [Uniform], [Zipf], [LogNormal],
-// [Pareto] and [HotSet]. Values are comparable with ==. A new implementation must also be listed
-// in distributions.
+// A Distribution describes skew: it says which share of the records the busiest key has, which share the second busiest has,
+// and so on. A key's position in that order is its rank. The shares are fixed, and do not depend on the random seed.
+// [KeySpace.Weights] returns them.
+//
+// A Distribution is one of [Uniform], [Zipf], [LogNormal], [Pareto] and [HotSet], and other packages cannot implement it. For
+// any other shape, put your own counts into a [Counter]. Values are comparable with ==.
 type Distribution interface {
-	// String returns the syntax of [ParseDistribution], such as zipf:1.05.
+	// String returns the text that [ParseDistribution] reads, such as "zipf:1.05".
 	fmt.Stringer
 
-	// validate describes the first invalid parameter and returns its index. problem is "" if all
-	// are valid.
+	// validate returns the index of the first invalid field, what is wrong with it, and a suggestion for the text form.
+	// problem is "" if all fields are valid.
 	validate() (parameter int, problem, fix string)
 
-	// fill sets w[j] to the weight of the key with rank first+j among n keys. Rank 1 is the
-	// heaviest. Weights need not sum to 1, but all calls with the same n must use the same scale.
+	// fill sets w[j] to the weight of the key with rank first+j among n keys, where rank 1 is the busiest key. The weights
+	// need not sum to 1, but all calls with the same n must use the same scale.
 	fill(w []float64, first, n int)
 }
 
-// blockSize is the number of keys per parallel task. Their weights take 16 KiB, which fits the L1 cache. Each block has
-// its own random stream, so the size must not depend on the number of CPUs, and changing it changes the drawn counts.
+// blockSize is the number of keys that one parallel task handles. Their weights take 16 KiB, which fits into the L1 cache.
+// When record counts are drawn, each block has its own sequence of random numbers. So the size must not depend on the number
+// of CPUs, and changing it changes the counts for a given seed.
 const blockSize = 2048
 
+// blocksOf returns the number of blocks for n keys.
 func blocksOf(n int) int { return (n + blockSize - 1) / blockSize }
 
+// blockBounds returns the half-open range of the keys in block b, among n keys.
 func blockBounds(b, n int) (start, end int) {
 	return b * blockSize, min((b+1)*blockSize, n)
 }
 
-// parallel calls do for 0 to n-1 on up to GOMAXPROCS goroutines. A goroutine for each call would have to grow a new
-// stack for the buffer of each block.
+// parallel calls do(i) for each i from 0 to n-1, on up to GOMAXPROCS goroutines, and waits for all calls. It reuses the
+// goroutines, because a new one for each call would have to grow its stack again for the buffer of a block.
 func parallel(n int, do func(i int)) {
 	var next atomic.Int64
 	work := func() {
@@ -57,10 +63,10 @@ func parallel(n int, do func(i int)) {
 	others.Wait()
 }
 
-// pairwiseSum sums recursively, so the rounding error grows only with the logarithm of len(w).
+// pairwiseSum returns the sum of w by pairwise summation, whose rounding error grows only with the logarithm of len(w).
 func pairwiseSum(w []float64) float64 {
-	// Short lists are summed in a loop, because recursion would cost more than the additions. Another length changes
-	// the last bits of the sums, and with them the results for a seed.
+	// Lists up to this length are summed in a loop, because the recursion would cost more than the additions. Another length
+	// would change the last bits of the sums, and with them the results for a given seed.
 	const plain = 64
 	if len(w) > plain {
 		half := len(w) / 2
@@ -78,9 +84,12 @@ func isFinite(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }
 // formatFloat returns the shortest text that parses back to x.
 func formatFloat(x float64) string { return strconv.FormatFloat(x, 'g', -1, 64) }
 
-// Uniform gives every key the same weight.
+// Every implementation of Distribution must also be listed in the variable distributions, so that it can be parsed.
+
+// Uniform gives every key the same share of the records, so there is no skew.
 type Uniform struct{}
 
+// String returns "uniform", which [ParseDistribution] reads.
 func (Uniform) String() string { return "uniform" }
 
 func (Uniform) validate() (parameter int, problem, fix string) { return 0, "", "" }
@@ -91,13 +100,16 @@ func (Uniform) fill(w []float64, first, n int) {
 	}
 }
 
-// Zipf gives the key of rank i a weight proportional to i^−S. S = 0.5 is mild skew and 0.99 is
-// YCSB's default. At S = 2, one key has more than half of the records.
+// Zipf follows Zipf's law: the key of rank i has a share of the records that is proportional to 1/i^S. It is the usual model
+// for the popularity of users, pages and products.
+//
+// A higher S means more skew. Among 100,000 keys, the busiest has 0.16% of the records at S = 0.5, 7.8% at S = 0.99 (the
+// default of the YCSB benchmark), 10.7% at S = 1.05, and 61% at S = 2. [FitZipf] finds S for a given share.
 type Zipf struct {
-	S float64 // exponent, above 0
+	S float64 // the exponent; it must be above 0, and has no default
 }
 
-// String returns the text that [ParseDistribution] reads.
+// String returns the text that [ParseDistribution] reads, such as "zipf:1.05".
 func (z Zipf) String() string { return "zipf:" + formatFloat(z.S) }
 
 func (z Zipf) validate() (parameter int, problem, fix string) {
@@ -109,19 +121,18 @@ func (z Zipf) validate() (parameter int, problem, fix string) {
 
 func (z Zipf) fill(w []float64, first, n int) { fillPowers(w, float64(first), z.S) }
 
-// fillPowers sets w[j] to (x+j)^−s for x > 0. For large x it computes one power at a centre c
-// and derives its neighbours with the binomial series, which is several times faster and equally
-// precise:
+// fillPowers sets w[j] to (x+j)^−s, for x > 0. For a large x, it calls math.Pow only for the centre c of several consecutive
+// values, and derives the others from the binomial series. That is several times faster and equally precise:
 //
 //	(c+d)^−s = c^−s · (1 − s·t·(1 − (s+1)/2·t·(1 − …))),   t = d/c
 func fillPowers(w []float64, x, s float64) {
 	const (
-		small = 1.0 / 256 // bound on t and s·t; the truncation error is below small^8
-		few   = 4         // minimum number of neighbours for using the series
+		small = 1.0 / 256 // the upper limit for t and s·t; the terms that are left out sum to less than small^8
+		few   = 4         // the series is used only if it covers more than this many values on each side
 	)
 	for len(w) > 0 {
-		// run is the number of neighbours that share one call to math.Pow. They lie within span of their centre, which
-		// keeps t small. With small = 2^−8, the omitted terms are below 2^−64, which a float64 cannot resolve.
+		// run is the number of consecutive values that share one call to math.Pow. They lie within span of their centre, which
+		// keeps t small. With small = 2^−8, the terms that are left out are below 2^−64, which a float64 cannot resolve.
 		run := 1
 		if span := x * small / math.Max(1, s); span > few {
 			run = min(len(w), int(math.Min(2*span, blockSize)))
@@ -134,7 +145,7 @@ func fillPowers(w []float64, x, s float64) {
 			power, inverse := math.Pow(centre, -s), 1/centre
 			for j := range w[:run] {
 				t := (float64(j) - half) * inverse
-				// Horner's rule, from the term with t^7 inwards.
+				// Evaluate the series by Horner's rule, starting with the term for t^7.
 				series := 1 - (s+6)/7*t
 				series = 1 - (s+5)/6*t*series
 				series = 1 - (s+4)/5*t*series
@@ -149,19 +160,23 @@ func fillPowers(w []float64, x, s float64) {
 	}
 }
 
-// LogNormal divides a log-normal population into n equal parts and gives each key the share of one
-// part. With Φ as the standard normal CDF, the key of rank i has the share
+// LogNormal models keys whose rates have a log-normal distribution. At Sigma = 1.5, the busiest 10% of the keys have 58.6% of
+// the records, whatever the number of keys is.
+//
+// To get n keys, the distribution is cut into n quantile intervals of equal probability, and each key gets the records of one
+// interval. With Φ as the standard normal cumulative distribution function, the key of rank i has the share
 //
 //	p_i = F(i/n) − F((i−1)/n),   F(q) = Φ(Φ⁻¹(q) + Sigma)
-//
-// Top shares therefore do not depend on n. At Sigma = 1.5, the top 10% of keys have 58.6% of the
-// records.
 type LogNormal struct {
-	Mu    float64 // mean of the log weight; accepted for fitted data, but does not affect shares
-	Sigma float64 // standard deviation of the log weight; 0 gives equal keys
+	// Mu is the mean of the logarithm of a key's rate. It scales all keys alike, and so does not affect their shares. It
+	// exists so that fitted parameters can be used as they are.
+	Mu float64
+	// Sigma is the standard deviation of that logarithm, and must not be negative. A higher value means more skew, and 0 makes
+	// all keys equal.
+	Sigma float64
 }
 
-// String returns the text that [ParseDistribution] reads.
+// String returns the text that [ParseDistribution] reads, such as "lognormal:0,1.5".
 func (l LogNormal) String() string {
 	return "lognormal:" + formatFloat(l.Mu) + "," + formatFloat(l.Sigma)
 }
@@ -176,26 +191,28 @@ func (l LogNormal) validate() (parameter int, problem, fix string) {
 	return 0, "", ""
 }
 
-// fill computes n·p_i; see [LogNormal] for p_i and F. Subtracting values of F is precise only for
-// the first and last ranks. The others integrate g = F′ with a corrected midpoint rule:
+// fill computes n·p_i; see [LogNormal] for p_i and F. Subtracting two values of F is precise only for the first and last
+// ranks, because elsewhere the two are nearly equal. For the other ranks, fill integrates the derivative g = F′ by the
+// midpoint rule with correction terms:
 //
 //	n·p_i = g + h²/24·g″ + h⁴/1920·g⁗ + …    at q = (i−½)/n,  h = 1/n
 //	g(q)  = exp(−Sigma·z − Sigma²/2)         z = Φ⁻¹(q)
 //
-// With r = z′ = 1/φ(z), the k-th derivative is g·r^k·P_k(z), where
-// P_1 = −Sigma and P_(k+1) = P_k′ + (k·z − Sigma)·P_k.
+// With φ as the standard normal density and r = z′ = 1/φ(z), the k-th derivative of g is g·r^k·P_k(z). The polynomials are P_1
+// = −Sigma and P_(k+1) = P_k′ + (k·z − Sigma)·P_k.
 func (l LogNormal) fill(w []float64, first, n int) {
 	const (
-		// The term with the k-th derivative shrinks roughly as near^−k, where near is the rank from the nearer end.
-		// Lower limits would omit terms that matter for the precision that [KeySpace.Weights] promises. With a higher
-		// value of ends, the subtraction in the exact formula would lose more digits.
+		// The term with the k-th derivative shrinks roughly as near^−k, where near is the distance of the rank from the first
+		// or the last one. Lower values of these two constants would omit terms that matter for the precision that
+		// [KeySpace.Weights] promises. With a higher value of ends, the subtraction in the exact formula would lose more
+		// digits.
 		ends   = 64   // this many of the first and last ranks use the exact formula
 		fourth = 4096 // this many of the first and last ranks need the fourth-derivative term
 	)
 	s, h := l.Sigma, 1/float64(n)
 	for j := range w {
 		i := first + j
-		near := min(i, n+1-i) // rank from the nearer end
+		near := min(i, n+1-i)
 		if near <= ends {
 			w[j] = l.part(i, n)
 			continue
@@ -215,19 +232,20 @@ func (l LogNormal) fill(w []float64, first, n int) {
 	}
 }
 
-// part returns n times the share of the key with rank i, using the formula in [LogNormal].
+// part returns n·p_i for the key of rank i, by the exact formula in [LogNormal].
 func (l LogNormal) part(i, n int) float64 {
 	lower := normalQuantile(i-1, n) + l.Sigma
 	upper := normalQuantile(i, n) + l.Sigma
 	if lower > 0 {
-		lower, upper = -upper, -lower // Use the lower tail, where the CDF is more precise.
+		lower, upper = -upper, -lower // By symmetry, this is the same area in the lower tail, where normalCDF is more precise.
 	}
 	return float64(n) * (normalCDF(upper) - normalCDF(lower))
 }
 
+// normalCDF is Φ, the cumulative distribution function of the standard normal distribution.
 func normalCDF(x float64) float64 { return math.Erfc(-x/math.Sqrt2) / 2 }
 
-// normalQuantile returns the standard normal quantile of i/n, with full precision in both tails.
+// normalQuantile returns Φ⁻¹(i/n), the standard normal quantile, with full precision in both tails.
 func normalQuantile(i, n int) float64 {
 	// A float64 near 1 cannot hold a tiny distance from 1 precisely, so the upper half uses the symmetry of Φ.
 	if i > n-i {
@@ -236,19 +254,23 @@ func normalQuantile(i, n int) float64 {
 	return mathext.NormalQuantile(float64(i) / float64(n))
 }
 
-// Pareto divides a Pareto population into n equal parts and gives each key the share of one part.
-// The key of rank i has the share
+// Pareto models keys whose rates have a Pareto distribution. At A = 1.16, the busiest 20% of the keys have 80% of the records,
+// whatever the number of keys is.
+//
+// To get n keys, the distribution is cut into n quantile intervals of equal probability, and each key gets the records of one
+// interval. The key of rank i has the share
 //
 //	p_i = F(i/n) − F((i−1)/n),   F(q) = q^(1−1/A)
 //
-// Top shares therefore do not depend on n. At A = 1.16, the top 20% of keys have 80% of the
-// records. Using midpoint quantiles as weights would be 10% off for A near 1, even with a million
+// The simpler method of taking the quantile in the middle of each interval would be 10% off for A near 1, even with a million
 // keys.
 type Pareto struct {
-	A float64 // tail exponent; must exceed 1 for the mean to be finite
+	// A is the shape parameter, or tail index. It must be above 1, because the mean is otherwise infinite. A lower value means
+	// more skew.
+	A float64
 }
 
-// String returns the text that [ParseDistribution] reads.
+// String returns the text that [ParseDistribution] reads, such as "pareto:1.16".
 func (p Pareto) String() string { return "pareto:" + formatFloat(p.A) }
 
 func (p Pareto) validate() (parameter int, problem, fix string) {
@@ -258,17 +280,17 @@ func (p Pareto) validate() (parameter int, problem, fix string) {
 	return 0, "", ""
 }
 
-// fill computes i^t − (i−1)^t, where t = 1 − 1/A. For large i it uses a corrected midpoint
-// rule at c = i − ½:
+// fill computes i^t − (i−1)^t with t = 1 − 1/A, which is proportional to p_i in [Pareto]. For a large rank i, it uses the
+// midpoint rule with correction terms, at c = i − ½:
 //
 //	t·c^(t−1) · (1 + (t−1)(t−2)/24/c² + (t−1)(t−2)(t−3)(t−4)/1920/c⁴ + …)
 func (p Pareto) fill(w []float64, first, n int) {
-	// Later ranks use the series, which is faster. Its error is below c^−6/400, and so about 1e-19 at this rank.
+	// Ranks above this one use the series, which is faster. Its error is below c^−6/400, which is about 1e-19 at this rank.
 	const exact = 512
 	t := 1 - 1/p.A
 	for len(w) > 0 && first <= exact {
 		i := float64(first)
-		w[0] = -math.Pow(i, t) * math.Expm1(t*math.Log1p(-1/i)) // This form avoids cancellation.
+		w[0] = -math.Pow(i, t) * math.Expm1(t*math.Log1p(-1/i)) // This form avoids subtracting two nearly equal numbers.
 		w = w[1:]
 		first = first + 1
 	}
@@ -284,15 +306,18 @@ func (p Pareto) fill(w []float64, first, n int) {
 	}
 }
 
-// HotSet gives Records percent of the records to Keys percent of the keys, evenly within each
-// class. The number of hot keys is rounded, leaving at least one hot key and, unless Keys is 100,
-// one cold key.
+// HotSet divides the keys into hot and cold ones. For example, HotSet{Keys: 20, Records: 80} gives 80% of the records to 20%
+// of the keys. All hot keys are equal, and so are all cold keys. Unlike the shares elsewhere in this package, both fields are
+// percentages.
+//
+// The number of hot keys is rounded to a whole number. There is at least one hot key and, unless Keys is 100 or there is only
+// one key, at least one cold key.
 type HotSet struct {
-	Keys    float64 // percentage of keys that are hot, in (0, 100]
-	Records float64 // percentage of records that go to hot keys, from Keys to 100
+	Keys    float64 // the percentage of the keys that are hot; above 0, and at most 100
+	Records float64 // the percentage of the records that the hot keys have, from Keys to 100
 }
 
-// String returns the text that [ParseDistribution] reads.
+// String returns the text that [ParseDistribution] reads, such as "hotset:20,80".
 func (h HotSet) String() string {
 	return "hotset:" + formatFloat(h.Keys) + "," + formatFloat(h.Records)
 }
@@ -315,15 +340,16 @@ func (h HotSet) validate() (parameter int, problem, fix string) {
 }
 
 func (h HotSet) fill(w []float64, first, n int) {
-	// A class without keys would lose its records: 1% of 20 keys rounds to none.
+	// There must be both hot and cold keys, or the records of the missing kind would be lost. For example, 1% of 20 keys would
+	// round to no hot key.
 	hot := max(1, int(math.Round(float64(n)*h.Keys/100)))
 	if h.Keys < 100 {
 		hot = max(1, min(hot, n-1))
 	}
 	hotWeight, weight := h.Records/float64(hot), (100-h.Records)/float64(max(1, n-hot))
 	if hotWeight < weight {
-		// Rounding has made the cold keys heavier. Swap the classes to keep the weights in
-		// descending order.
+		// Rounding the number of hot keys has made each cold key busier than a hot one. Swap the two kinds, so that the
+		// weights still descend.
 		hot, hotWeight, weight = n-hot, weight, hotWeight
 	}
 	for j := range w {

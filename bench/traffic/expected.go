@@ -21,24 +21,27 @@ import (
 // key table and a timeline, as they get them from a recording, so synthetic traffic is converted to the same form.
 // Without that, they would overlook its hot keys and bursts.
 
-// An Origin is the synthetic traffic from which keys were drawn.
+// An Origin is the description from which the Keys of a [Traffic] were generated. [KeySpace.Traffic] and [Traffic.Expected]
+// set one, so that simulations and plans do not mistake those keys for recorded ones.
 type Origin struct {
-	Traffic Traffic // has no Rate and no Duration if it stands for a [KeySpace]
-	Seed    uint64  // with which the keys were drawn
+	Traffic Traffic // the description; for a [KeySpace], it has only Users and Tenants
+	Seed    uint64  // the random seed with which the record counts were drawn
 
 	named    []int // the positions of Traffic.Hot in the table of keys
 	realKeys bool  // the keys contain no name, as under {user%8}
 }
 
-// InventsKeys reports whether the generator has named the keys, as user-0, user-1 and so on. Real keys have other names,
-// and so other partitions. The result is false for a nil Origin, and if the traffic was made from recorded keys.
+// InventsKeys reports whether the keys have generated names, such as user-0, which simulations and plans replace; see the
+// package comment. It is false if o is nil, if the description itself had Keys, and if the keys contain no generated name, as
+// with the template "{user%8}".
 func (o *Origin) InventsKeys() bool { return o != nil && o.Traffic.Keys == nil && !o.realKeys }
 
-// Invents is like [Origin.InventsKeys] for the key at one position of the table. The keys of Traffic.Hot are real.
+// Invents is like [Origin.InventsKeys] for the key with the given index in [Traffic.Keys]. It is false for the keys that
+// [Traffic.Hot] names.
 func (o *Origin) Invents(key int) bool { return o.InventsKeys() && !slices.Contains(o.named, key) }
 
-// IsPlain reports whether the traffic has only synthetic users and their tenants, with shares that never change. A
-// distribution then describes the traffic completely, and a caller can name it instead of listing the keys.
+// IsPlain reports whether the description has only generated users and their tenants, with shares that never change. Their
+// distributions then describe the traffic completely, so a caller can save those instead of a list of keys. o must not be nil.
 func (o *Origin) IsPlain() bool {
 	t := o.Traffic
 	// Tenants, and keys of users and tenants, count as plain. So they are removed from the copy before the check.
@@ -49,26 +52,30 @@ func (o *Origin) IsPlain() bool {
 	return t.Keys == nil && !t.shaped()
 }
 
-// A Detail says how many of the synthetic keys a table lists.
+// A Detail says whether a table of generated keys lists every key, or saves memory by merging the smallest ones.
 type Detail int
 
 const (
-	// EveryKey lists each key that has records. It takes about 50 bytes per key.
+	// EveryKey lists every key that has records, which takes about 50 bytes for each.
 	EveryKey Detail = iota
-	// HeavyKeys is the same up to a million keys. Beyond that, one light key stands for several of its tenant, as in
-	// [keytable.Sampling], so that simulations need no more time or memory for 100 million keys than for one million.
-	// The standard deviation of a partition's load grows by at most 5%, or by that of a million equal keys.
+	// HeavyKeys is the same as EveryKey for up to a million keys. Beyond that, it merges small keys of the same tenant into
+	// one key that carries their combined load, as [keytable.Sampling] describes. A simulation then needs no more time or
+	// memory for 100 million keys than for one million. Merging makes the partitions look slightly less even: the standard
+	// deviation of a partition's load grows by at most 5%, or by that of a million equal keys.
 	HeavyKeys
 )
 
-// Expected converts traffic for a simulation, with its hot keys, bursts and tenants, to what the calculations of the
-// packages placement and plan read. The errors are those of [Traffic.Open].
+// Expected converts a description with hot keys, bursts or tenants into the form that a recording has: a table of keys with
+// counts, and their distribution over time. Packages placement and plan calculate with that form. Most callers need neither
+// this method nor [Traffic.Counted], because those packages convert traffic themselves. The errors are those of
+// [Traffic.Open].
 //
-// The Keys of the result have the expected shares of the whole run, and its PeakRate is that of the busiest period of the
-// length peak. If the shares change, it has a Timeline in the same proportions. A peak of 0 means one bucket of that
-// timeline, which is a second for a run of up to half an hour, and a minute for a day.
+// The counts in the result's Keys are proportional to each key's expected share of the whole run. If those shares change over
+// time, the result also has a Timeline on the same scale. Its PeakRate is the mean rate in the busiest period of length peak.
+// A peak of 0 means one bucket of the timeline, which is a second for a run of up to half an hour, and a minute for a run of a
+// day.
 //
-// A replay has records of its own, so its result is a Trace with the times of the replay, and has no rate.
+// For a replay, the result instead has a Trace of the records as they are replayed, and no rate.
 func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traffic, error) {
 	stream, err := t.Open(seed)
 	if err != nil {
@@ -122,12 +129,13 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 	return result, err
 }
 
-// Counted returns any traffic in the form that the packages placement and plan read, with Keys in the topic's encoding.
-// They call it themselves. Recorded traffic that no other field changes is returned as it is.
+// Counted returns the traffic with a table of Keys that is serialised in the topic's key encoding. Packages placement and plan
+// call it on whatever traffic they are given. If t is recorded traffic that no other field changes, the result is t itself.
 //
-// Other traffic is converted by [Traffic.Expected] with the seed 0, so that its users have the same tenants as in an
-// experiment with the default seed. Traffic whose shares do not depend on the time needs no Rate and no Duration.
-// Nil or invalid traffic yields a [*finding.FieldError].
+// Other traffic is converted as by [Traffic.Expected], which explains peak. The seed is 0, so the users have the same tenants
+// as in an experiment with the default seed. Rate and Duration may be missing if the shares of the keys do not change over
+// time. If t is nil or invalid, the error is a [*finding.FieldError]. Counted also fails if the encoding cannot serialise the
+// generated keys.
 func (t *Traffic) Counted(topic partition.Topic, peak time.Duration, detail Detail) (*Traffic, error) {
 	if t == nil {
 		return nil, finding.Invalid("", "", "is missing")
@@ -356,38 +364,39 @@ type weightedKeys struct {
 // higher limit would be exact for more inputs, at a cost in time and memory.
 const exactKeys = 1_000_000
 
-// A standIn is a key in a table, with the light keys that were merged into it.
-type standIn struct {
+// A mergedKey is a key of a table, whose weight includes that of the small keys that were merged into it.
+type mergedKey struct {
 	key    int32
 	weight float64
 }
 
-// standIns merges light keys of the same tenant, as [HeavyKeys] describes.
+// mergeSmallKeys merges small keys of the same tenant, as [HeavyKeys] describes.
 //
-// The variance of a partition's load is proportional to the sum of the squared shares. If no stand-in has more than the
-// share s, they add at most s to that sum. So s can be a tenth of the true sum, which makes the deviation 5% larger.
-func (k weightedKeys) standIns() (list []standIn) {
+// The variance of a partition's load is proportional to the sum of the squared shares. If no merged key has more than the
+// share s, merging adds at most s to that sum. So s can be a tenth of the true sum, which makes the standard deviation 5%
+// larger.
+func (k weightedKeys) mergeSmallKeys() (list []mergedKey) {
 	var squares float64
 	for _, w := range k.weights {
 		squares += w * w
 	}
 	total := pairwiseSum(k.weights)
 	const (
-		// The stand-ins may add one part in varianceParts to the variance. Fewer parts would give a smaller table that
+		// Merging may add one part in varianceParts to the variance. Fewer parts would give a smaller table that
 		// looks more uneven than the real keys are.
 		varianceParts = 10
-		// One huge key dominates the sum of squares, and would allow large stand-ins. A plan that isolates that key
-		// must still see the others as even, so no stand-in has more than 1/minStandIns of the load.
-		minStandIns = exactKeys / 10
+		// One huge key dominates the sum of squares, and would allow large merged keys. A plan that isolates that key
+		// must still see the others as even, so no merged key has more than 1/minMergedKeys of the load.
+		minMergedKeys = exactKeys / 10
 		// Equal keys can add up to exactly the limit. Floating-point error must not decide whether the last one fits.
 		rounding = 1e-9
 	)
-	// limit is the highest weight of a stand-in. Equal keys have a tiny sum of squares, which would allow no merging at
+	// limit is the highest weight of a merged key. Equal keys have a tiny sum of squares, which would allow no merging at
 	// all, so the limit is at least the weight of one among exactKeys equal keys.
 	limit := max(squares/total/varianceParts, total/exactKeys)
-	limit = min(limit, total/minStandIns)
+	limit = min(limit, total/minMergedKeys)
 
-	open := slices.Repeat([]int{-1}, max(1, len(k.tenants))) // by tenant, the stand-in that takes further keys
+	open := slices.Repeat([]int{-1}, max(1, len(k.tenants))) // by tenant, the merged key that takes further keys
 	for key, w := range k.weights {
 		last := &open[k.tenantOf(key)]
 		_, alone := k.index[int32(key)]
@@ -398,7 +407,7 @@ func (k weightedKeys) standIns() (list []standIn) {
 		if !alone {
 			*last = len(list)
 		}
-		list = append(list, standIn{int32(key), w})
+		list = append(list, mergedKey{int32(key), w})
 	}
 	return list
 }
@@ -416,7 +425,7 @@ func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*keytabl
 	keyOf := func(i int) int { return i }
 	var sampling *keytable.Sampling
 	if detail == HeavyKeys && len(weights) > exactKeys {
-		list := k.standIns()
+		list := k.mergeSmallKeys()
 		weights = make([]float64, len(list))
 		for i, s := range list {
 			weights[i] = s.weight
@@ -455,7 +464,7 @@ func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*keytabl
 			key := keyOf(i)
 			name = k.name(name[:0], key)
 			tenant = k.tenantOf(key)
-			// The load of the merged keys is marked as extra, so that it does not make a stand-in look like a hot key.
+			// The load that a key has taken over is marked as extra, so that it does not look like a hot key.
 			extra = int64(float64(n) * (1 - own(key)/weights[i]))
 			if _, wanted := k.index[int32(key)]; wanted {
 				k.index[int32(key)] = table.Len()

@@ -11,16 +11,19 @@ import (
 
 // This file says what the templates in Traffic.Key and Traffic.Order mean for generated records.
 
-// These are the fields that Traffic.Key and Traffic.Order can have, with example values. Each is also a whole template.
-// The values are text, so {user%8} is the murmur2 partition of user-7, and not 7.
+// These are the fields that the templates in [Traffic.Key] and [Traffic.Order] can use. Each constant is also a complete
+// template, so Key: traffic.ByTenant means the same as Key: "{tenant}".
+//
+// The value of a field is text. So for user-7, {user%8} is the partition that Kafka's murmur2 partitioner gives the text
+// "user-7" among 8, and not the number 7.
 const (
-	ByUser    = "user"    // user-7, or a key of Traffic.Keys
-	BySession = "session" // user-7/s3; see [Sessions]
-	ByTenant  = "tenant"  // tenant-2
-	ByGroup   = "group"   // country-5
+	ByUser    = "user"    // such as user-7, or a recorded key
+	BySession = "session" // such as user-7/s3; it requires Traffic.Sessions
+	ByTenant  = "tenant"  // such as tenant-2; it requires Traffic.Tenants or recorded tenants
+	ByGroup   = "group"   // such as country-5; it requires Traffic.Groups
 )
 
-// ByKey is the value of Traffic.Order for which only the records of one key must stay in order.
+// ByKey is a value for [Traffic.Order]. It means that records must stay in order only if they have the same key.
 const ByKey = "key"
 
 // template parses a text that checkKeys has accepted. Any other text stands for a field that no record has.
@@ -34,11 +37,13 @@ func plainest(text string) string { return cmp.Or(template(text).Field(), text) 
 
 func uses(text, field string) bool { return slices.Contains(template(text).Fields(), field) }
 
-// KeyedBy returns Key or its default. A key that is one field, such as {tenant}, has no braces.
+// KeyedBy returns the template of the record key, which is t.Key or its default. A template that is just one field is returned
+// without braces, so that it can be compared with constants such as [ByTenant].
 func (t Traffic) KeyedBy() string { return plainest(cmp.Or(t.Key, ByUser)) }
 
-// OrderedBy returns the template whose records must stay in order: Order or its default. It returns [ByKey] if that
-// template divides the records as the key does.
+// OrderedBy returns the template that says which records must stay in order, which is t.Order or its default. Like
+// [Traffic.KeyedBy], it returns a single field without braces. It returns [ByKey] if the template groups the records exactly
+// as the key does.
 func (t Traffic) OrderedBy() string {
 	key := t.KeyedBy()
 	// A session, a random suffix and a time bucket are ways to spread records, so by default the results show what that
@@ -54,7 +59,8 @@ func (t Traffic) OrderedBy() string {
 	return order
 }
 
-// KeepsOrder says whether the records that must stay in order also have one key.
+// KeepsOrder says whether records that must stay in order always have the same key, so that hashing puts them on one
+// partition. For example, with order for each user, the key "{tenant}" keeps the order, and "{user}:{random%4}" does not.
 func (t Traffic) KeepsOrder() keytemplate.Verdict {
 	switch order := t.OrderedBy(); {
 	case t.Ordering != nil:
@@ -88,11 +94,11 @@ func (t Traffic) sharesUsers() bool {
 	return t.Tenants.Count == 0 && t.Keys != nil && t.Keys.SharedKeys() > 0
 }
 
-// UsesSessions reports whether Key or Order has the field session, which needs Sessions.
+// UsesSessions reports whether t.Key or t.Order has the field session, in which case t.Sessions is required.
 func (t Traffic) UsesSessions() bool { return uses(t.Key, BySession) || uses(t.Order, BySession) }
 
-// inventsKeys reports whether the keys contain a name that the generator has made up. The keys of {user%8} are 0 to 7
-// for any users, and so are real.
+// inventsKeys reports whether the keys contain a generated name. The keys of {user%8} do not: they are 0 to 7, whatever the
+// users are called.
 func (t Traffic) inventsKeys() bool {
 	key := template(t.KeyedBy())
 	invented := t.Keys == nil || t.Origin.InventsKeys()

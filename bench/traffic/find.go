@@ -9,11 +9,12 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// A Finder looks up keys while their [Counter] goes on counting. The lookup is most of the cost of counting, so many
-// goroutines can share the work, and one adds the records in order with [Counter.PutFound]. The result is the same as
-// without finders, and the keys are in memory only once.
+// A Finder speeds up a [Counter] for very large inputs. Looking up a key is most of the cost of counting. So several
+// goroutines call [Finder.Find] to look up keys, while one goroutine passes the resulting hints to [Counter.PutFound] in input
+// order. The counts are the same as without finders, and each key is in memory only once.
 //
-// A Finder is safe for concurrent use. It knows the keys that the counter had when the finder was made.
+// A Finder is safe for concurrent use, also while its counter goes on counting. It knows only the keys that the counter had
+// when [Counter.Finder] was called.
 type Finder struct {
 	counter *Counter
 	epoch   uint32
@@ -22,7 +23,8 @@ type Finder struct {
 	table   keytable.Table // a shallow copy; only its keys and tenants are read, which are append-only
 }
 
-// A Hint is what a [Finder] has learnt about the key and tenant of a record. The zero value knows nothing.
+// A Hint is the result of looking up the key and the tenant of one record, which [Finder.Find] passes to [Counter.PutFound].
+// The zero value is valid, and makes PutFound do the lookup itself.
 type Hint struct {
 	epoch      uint32
 	hash       uint32
@@ -39,7 +41,8 @@ func (c *Counter) Finder() *Finder {
 // affects only the speed.
 const findBlock = 128
 
-// Find sets each hint from the key and the tenant that record returns for its position.
+// Find looks up len(hints) records. For each i, it calls record(i) to get the key and the tenant, and stores the result in
+// hints[i].
 func (f *Finder) Find(hints []Hint, record func(i int) (key, tenant []byte)) {
 	f.counter.shrinking.RLock()
 	defer f.counter.shrinking.RUnlock()
@@ -107,8 +110,8 @@ func (f *Finder) confirm(block []Hint, keys, tenants [][]byte) {
 	}
 }
 
-// Prefetch loads the memory that [Counter.PutFound] needs for these hints, so that the cache misses overlap. It changes
-// no result.
+// Prefetch loads the memory that [Counter.PutFound] will need for these hints into the CPU's cache, so that the cache misses
+// overlap. It affects only the speed.
 func (c *Counter) Prefetch(hints []Hint) {
 	found := make([]int32, 0, findBlock)
 	var sum int64
@@ -132,8 +135,8 @@ func (c *Counter) Prefetch(hints []Hint) {
 //go:noinline
 func keep(int64) {}
 
-// PutFound is like [Counter.Put]. The hint must be zero, or come from a finder of c for the same key and tenant. It may
-// be of any age.
+// PutFound is like [Counter.Put], but uses a hint to save the lookup. The hint must be the zero value, or come from a finder
+// of c for the same key and tenant. It stays valid however many keys have been added or dropped since.
 func (c *Counter) PutFound(h Hint, key []byte, records, bytes int64, tenant []byte) (int, error) {
 	i := int(h.key) - 1
 	switch {

@@ -9,48 +9,53 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// A KeySpace describes a synthetic set of keys and their record counts. [ParseKeySpace] reads one
-// from text, and [KeySpace.Traffic] draws a key table from it.
+// A KeySpace describes generated keys and how many records they have, without a rate or a duration. That is enough to ask how
+// evenly the keys spread over partitions. [ParseKeySpace] reads one from text, and [KeySpace.Traffic] draws the record count
+// of each key. For a simulation, pass [KeySpace.Users] and Tenants to a [Traffic].
+//
+// KeyCount is required, and so is either Distribution or TopKey. Records has no default, except in a parsed description.
 type KeySpace struct {
-	Distribution Distribution // nil if TopKey is set
-	KeyCount     int          // number of possible keys, 1 to [keytable.MaxKeys]
-	Records      int64        // total records, 0 to 2^53 − 1
+	Distribution Distribution // the skew of the keys; it must be nil if TopKey is set
+	KeyCount     int          // the number of possible keys, from 1 to [keytable.MaxKeys]
+	Records      int64        // the number of records to divide among the keys, from 0 to 2^53 − 1
 
-	TopKey      float64    // share of the largest key; see [Population]
-	EqualOthers bool       // the keys after the largest are equal; it needs TopKey
-	Tenants     Population // optional
+	TopKey      float64    // the share of the records that the largest key has, as in [Population.Top]
+	EqualOthers bool       // all keys except the largest are equal; it requires TopKey
+	Tenants     Population // divides the keys among tenants, as [Traffic.Tenants] does; by default there are none
 
-	// Key is the default for Traffic.Key: [ByTenant] for the result of [OnlyTenants], and otherwise empty.
-	// [KeySpace.Traffic] draws the users in either case.
+	// Key is the value that the description suggests for [Traffic.Key]. It is [ByTenant] in the result of [OnlyTenants], and
+	// otherwise empty. [KeySpace.Traffic] ignores it, and always returns the users as keys.
 	Key string
 }
 
-// OnlyTenants returns the key space of a description that has tenants, but says nothing about users. The tenant is its key,
-// because the users are assumed, and their even load would hide a large tenant.
+// OnlyTenants returns the key space for a description that has tenants but says nothing about users, such as
+// "tenants=400,top-tenant=20%". It assumes a million equal users, or two for each tenant if that is more. Its Key is
+// [ByTenant], because the even load of those assumed users would hide a large tenant.
 func OnlyTenants(tenants Population) KeySpace {
 	const usersEach = 2 // With one user each, no tenant could be larger than another. More would cost memory.
 	users := max(defaultKeyCount, usersEach*min(tenants.Count, keytable.MaxKeys/usersEach))
 	return KeySpace{Distribution: Uniform{}, KeyCount: users, Records: DefaultRecords, Tenants: tenants, Key: ByTenant}
 }
 
-// Users returns the keys as the users of a [Traffic].
+// Users returns the number and the skew of the keys as a value for [Traffic.Users].
 func (d KeySpace) Users() Population {
 	return Population{Count: d.KeyCount, Distribution: d.Distribution, Top: d.TopKey, EqualOthers: d.EqualOthers}
 }
 
-// Defaults for [ParseKeySpace].
+// These are the defaults of [ParseKeySpace].
 const (
 	// defaultKeyCount is the most keys that [HeavyKeys] lists in full.
 	defaultKeyCount = 1_000_000
-	// DefaultRecords is so large that drawn counts are close to the expected shares: each of a million equal keys gets
-	// 1,000 records, give or take 3%. More records take no more time to draw.
+	// DefaultRecords is the default for [KeySpace.Records] in a description. It is so large that the drawn counts are close to
+	// the expected shares: each of a million equal keys gets 1,000 records, with a standard deviation of 3%. Drawing the
+	// counts takes no longer for more records.
 	DefaultRecords = 1_000_000_000
 )
 
 // maxRecords is the largest record count. A float64 represents all counts up to it exactly.
 const maxRecords = 1<<53 - 1
 
-// String returns the syntax of [ParseKeySpace], such as zipf:1.05,keys=1000000,records=1000000000.
+// String returns the text that [ParseKeySpace] reads, such as "zipf:1.05,keys=1000000,records=1000000000".
 func (d KeySpace) String() string {
 	var parts []string
 	hasUsers := d.Key != ByTenant
@@ -91,8 +96,8 @@ func (d KeySpace) validate() error {
 	return nil
 }
 
-// Weights returns each key's expected share of the records, heaviest first. The shares sum to 1
-// and have a relative error of about 1e-13 or less. It fails if a field is out of range.
+// Weights returns the expected share of the records for each key, starting with the busiest. The shares sum to 1, and have a
+// relative error of about 1e-13 or less. It returns a [*finding.FieldError] if a field is invalid.
 func (d KeySpace) Weights() ([]float64, error) {
 	if err := d.validate(); err != nil {
 		return nil, err
@@ -136,11 +141,15 @@ func (r numberRange) check(field string, n int64) *finding.FieldError {
 // A synthetic key is named keyPrefix followed by its rank, counting from 0.
 const keyPrefix = "user-"
 
-// Traffic draws the record count of each key without generating the records, and returns traffic that knows its
-// [Origin]. Keys are named user-0, user-1 and so on, in descending order of weight. Keys without records are omitted.
+// Traffic divides d.Records among the keys at random, in proportion to their weights, without generating any records. The
+// result has Keys and an [Origin]. Set its Rate and Duration before you simulate it.
 //
-// The result depends only on d and the arguments. The call needs 16 bytes of temporary memory per key. The error is a
-// [*finding.FieldError], also if the keys cannot be divided so that the largest tenant has its share.
+// The keys are called user-0, user-1 and so on, in descending order of weight, and those that get no record are left out. They
+// are generated keys, which simulations and plans rename; see the package comment.
+//
+// The result depends only on d and the arguments. The call needs 16 bytes of temporary memory for each key. The error is a
+// [*finding.FieldError]. Besides invalid fields, it reports keys that cannot be divided so that the largest tenant has its
+// stated share.
 func (d KeySpace) Traffic(seed uint64, detail Detail) (*Traffic, error) {
 	weights, err := d.Weights()
 	if err != nil {

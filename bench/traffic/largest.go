@@ -5,10 +5,13 @@ import (
 	"slices"
 )
 
-// Largest returns the k indexes below n that have the largest weights, in descending order. Ties go to the lower
-// index. It calls weight once for each index, and needs memory only for the result. The five hottest keys are:
+// Largest returns the k indexes from 0 to n-1 that have the largest weights, starting with the largest. If n is less than k,
+// it returns all n. Of equal weights, the lower index comes first. For example, these are the indexes of the five busiest keys
+// of recorded traffic:
 //
 //	traffic.Largest(5, t.Keys.Len(), t.Keys.Records)
+//
+// It calls weight once for each index, and its memory depends only on k.
 func Largest[W cmp.Ordered](k, n int, weight func(i int) W) []int {
 	type entry struct {
 		index  int

@@ -13,40 +13,46 @@ import (
 // put each key where the real producers do. Recorded traffic that has its partitions lets us test that assumption. If
 // it fails, results would describe another topic, so they get a finding that says so.
 
-// A Load is the traffic on one partition.
+// A Load is the traffic that was recorded on one partition, either for all keys or for one key.
 type Load struct {
 	Partition int   `json:"partition"`     // numbered from 0
-	Records   int64 `json:"records"`       // number of records in the whole period
-	Keys      int   `json:"keys,omitzero"` // distinct keys; 0 if they were not counted
-	Bytes     int64 `json:"bytes"`         // 0 if unknown
+	Records   int64 `json:"records"`       // the number of records in the whole recording
+	Keys      int   `json:"keys,omitzero"` // the number of distinct keys, or 0 if they were not counted
+	Bytes     int64 `json:"bytes"`         // the total size of the records, or 0 if it is unknown
 }
 
-// Observed holds the partitions that recorded traffic was read from. Only Partitions and Loads are required.
+// Observed says which partitions recorded traffic was read from. Every result assumes that the stated client and key encoding
+// put each key where the real producers do, and Observed allows [Traffic.FindingsOn] to check that. Only Partitions and Loads
+// are required.
 type Observed struct {
-	Partitions int           // partition count of the topic
-	Loads      []Load        // ascending; partitions without records may be missing
-	Keys       KeyPartitions // empty if only the totals are known
+	Partitions int           // the partition count of the topic
+	Loads      []Load        // the totals, sorted by partition; a partition without records may be missing
+	Keys       KeyPartitions // the partitions of each key; empty if only the totals are known
 
-	// Producer is the client and key encoding that come closest to the partitions of the keys, and Misplaced is the
-	// number of records that it would not have put where they are. If they are few but large, it is their
-	// bytes, in records of the mean size. Without a Producer, only totals are compared.
-	Producer  *partition.Topic
+	// Producer is the client and key encoding that best explain the partitions of the keys. If it is nil, only the totals of
+	// the partitions are compared.
+	Producer *partition.Topic
+	// Misplaced is the number of records that Producer would have put on another partition. If those records are few but
+	// large, it is their bytes divided by the mean record size.
 	Misplaced int64
-	// GrownFrom is the partition count for which the oldest records were written, or 0 if the topic has not grown.
+	// GrownFrom is the partition count that the topic had when the oldest records were written, or 0 if no partitions have
+	// been added since.
 	GrownFrom int
 
-	// WhatIf declares that results are meant for other producers than those that wrote the records.
+	// WhatIf declares that the caller deliberately asks about another client than the one that wrote the records. A difference
+	// between the two is then only a warning.
 	WhatIf bool
 }
 
-// KeyPartitions holds the partitions of each key, by key index. Most keys have one. The zero value is empty.
+// KeyPartitions records which partitions each key was read from, by the key's index in [Traffic.Keys]. Most keys have only
+// one. The zero value is empty and ready to use. [Traffic.AppendKeyLoads] reads it.
 type KeyPartitions struct {
 	first  []int32        // 1 + the first partition, or 0 if none is known
 	others map[int][]Load // sorted by partition
 	size   int64          // accounted memory of others, in bytes
 }
 
-// Add notes that a key has the load l.
+// Add records that the key with the given index had l.Records records of l.Bytes bytes on the partition l.Partition.
 func (k *KeyPartitions) Add(key int, l Load) {
 	for len(k.first) <= key {
 		k.first = append(k.first, 0)
@@ -77,7 +83,7 @@ func (k *KeyPartitions) Add(key int, l Load) {
 	}
 }
 
-// Renumber applies the result of [Counter.Shrink].
+// Renumber updates the key indexes after [Counter.Shrink], whose result it takes. It forgets the keys that were dropped.
 func (k *KeyPartitions) Renumber(index []int32) {
 	old := *k
 	// Shrink keeps the order of the remaining keys, so the list can be compacted in place.
@@ -93,14 +99,15 @@ func (k *KeyPartitions) Renumber(index []int32) {
 	}
 }
 
-// Size returns the approximate memory for the keys with several partitions, in bytes.
+// Size returns the approximate memory in bytes that is used for the keys with several partitions.
 func (k *KeyPartitions) Size() int64 { return k.size }
 
-// Known reports whether any key has a partition.
+// Known reports whether the partition of any key has been recorded.
 func (k *KeyPartitions) Known() bool { return len(k.first) > 0 }
 
-// AppendKeyLoads appends the load of key i on each partition that it was read from, and nothing if that is unknown.
-// The loads are exact only if every record has a partition. Observed must not be nil.
+// AppendKeyLoads appends to dst one Load for each partition that the key with index i was read from, and returns the extended
+// slice. It appends nothing if those partitions are unknown. The loads are exact only if the partition of every record is
+// known. t.Observed must not be nil.
 func (t *Traffic) AppendKeyLoads(dst []Load, i int) []Load {
 	k := &t.Observed.Keys
 	if i >= len(k.first) || k.first[i] == 0 {
@@ -115,11 +122,12 @@ func (t *Traffic) AppendKeyLoads(dst []Load, i int) []Load {
 	return append(append(dst, first), k.others[i]...)
 }
 
-// FindingsOn returns the findings that belong in a simulated result for this traffic on the given topic: Findings,
-// and a blocker if the topic's client and key encoding would not have put the records on the partitions that they
-// were read from. With Observed.WhatIf, another client is only a warning.
+// FindingsOn returns the findings that a simulated result for this traffic on the given topic should report. They are
+// t.Findings, and one more if the topic's client and key encoding would not have put the records on the partitions in
+// t.Observed. That finding is a blocker, because the result would describe another topic. With [Observed.WhatIf] it is only a
+// warning, unless the key encoding is wrong.
 //
-// The result does not depend on topic.Partitions. With Observed, the call may hash every key.
+// The result does not depend on topic.Partitions. With t.Observed, the call may hash every key.
 func (t *Traffic) FindingsOn(topic partition.Topic) []finding.Finding {
 	list := slices.Clone(t.Findings)
 	if f, differs := t.disagreement(topic); differs {
@@ -131,8 +139,8 @@ func (t *Traffic) FindingsOn(topic partition.Topic) []finding.Finding {
 	return list
 }
 
-// MeasuredFindingsOn is like [Traffic.FindingsOn] for a result that reports the observed loads, which hold even if the
-// topic does not explain them.
+// MeasuredFindingsOn is like [Traffic.FindingsOn], but for a result that reports the observed loads instead of simulated ones.
+// Those loads are true whichever client wrote the records, so a mismatch is only a warning.
 func (t *Traffic) MeasuredFindingsOn(topic partition.Topic) []finding.Finding {
 	list := slices.Clone(t.Findings)
 	if f, differs := t.disagreement(topic); differs {
@@ -141,8 +149,9 @@ func (t *Traffic) MeasuredFindingsOn(topic partition.Topic) []finding.Finding {
 	return list
 }
 
-// Measures reports whether the observed loads are those of the topic: every record has a partition, the partition
-// count is the same, and the topic is not a what-if with other producers.
+// Measures reports whether the loads in t.Observed can be reported as the measured loads of the given topic. That requires the
+// same partition count, and a known partition for every record. With [Observed.WhatIf], the topic must also explain the
+// partitions; see [Traffic.Explains]. Measures is false if t.Observed is nil.
 func (t *Traffic) Measures(topic partition.Topic) bool {
 	o := t.Observed
 	if o == nil || o.Partitions != topic.Partitions || !t.complete() {
@@ -151,11 +160,11 @@ func (t *Traffic) Measures(topic partition.Topic) bool {
 	return !o.WhatIf || t.Explains(topic)
 }
 
-// Explains reports whether the topic's client and key encoding put the keys on their observed partitions, at the
-// observed partition count. It is false without Observed.
+// Explains reports whether the topic's client and key encoding would put the keys on the partitions that they were read from.
+// It uses the observed partition count, and not topic.Partitions.
 //
-// No single partition count explains a topic that has grown. Uneven null keys do not count against a client, because
-// they say nothing about where it puts keys.
+// It is false if t.Observed is nil, and if partitions were added during the recording, because no single count then explains
+// all records. Unevenly spread null keys do not make it false, because they say nothing about how the client hashes keys.
 func (t *Traffic) Explains(topic partition.Topic) bool {
 	f, differs := t.disagreement(topic)
 	return t.Observed != nil && t.Observed.GrownFrom == 0 && (!differs || f.Code == finding.UnevenNullKeys)
@@ -174,7 +183,8 @@ func (o *Observed) records() (sum int64) {
 	return sum
 }
 
-// Stray reports whether so few of the observed records are misplaced that they cannot change an answer.
+// Stray reports whether the given number of misplaced records is small enough to ignore, as when somebody has sent a few by
+// hand. It allows 1% of the observed records. In a small sample it allows up to three, if they are at most 5%.
 func (o *Observed) Stray(misplaced int64) bool {
 	// A few records from elsewhere, such as those that someone sent by hand, must not block every answer. Higher limits
 	// would overlook a small producer with another partitioner.

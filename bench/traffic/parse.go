@@ -60,27 +60,22 @@ var distributions = []distributionSyntax{
 		func(v []float64) Distribution { return HotSet{v[0], v[1]} }},
 }
 
-// ParseKeySpace parses a description of keys, such as keys=5M,top-key=0.3%,tenants=400,top-tenant=20%. Its options are:
+// ParseKeySpace parses a description of generated keys, as the command accepts it in place of a file. For example,
+// "keys=5M,top-key=0.3%,tenants=400,top-tenant=20%" is 5 million keys of which the largest has 0.3% of the records, divided
+// among 400 tenants of which the largest has 20%. The options are separated by commas:
 //
-//	keys=N, users=N         default 1000000
-//	top-key=SHARE           of the records; default: all keys are equal
-//	tenants=N               default: none
-//	top-tenant=SHARE        of the records; default: all tenants have equally many keys
-//	others=equal|zipf       the keys after top-key, and the tenants after top-tenant; default zipf, as in [FitZipf]
-//	records=N               default [DefaultRecords]
+//	keys=N, users=N     the number of keys; the default is 1,000,000
+//	top-key=P%          the largest key's share of the records; by default, all keys are equal
+//	tenants=N           the number of tenants; by default, there are none
+//	top-tenant=P%       the largest tenant's share of the records; by default, all have equally many keys
+//	others=equal|zipf   the sizes of the keys and tenants after the largest; the default is zipf, as in FitZipf
+//	records=N           the number of records; the default is DefaultRecords
 //
-// Instead of top-key, a distribution can come first, as in zipf:1.05,keys=1e6:
+// Instead of top-key, the description can start with a distribution, as in "zipf:1.05,keys=1e6". [ParseDistribution] lists
+// them. A description that has tenants, but no keys, top-key or distribution, uses the tenant as the key; see [OnlyTenants].
 //
-//	uniform                 see [Uniform]
-//	zipf:S                  see [Zipf]
-//	lognormal:MU,SIGMA      see [LogNormal]
-//	pareto:A                see [Pareto]
-//	hotset:KEYS%,RECORDS%   see [HotSet]
-//
-// A description with tenants, but without keys, top-key or a distribution, is keyed by tenant; see [OnlyTenants].
-//
-// Numbers may have exponents and underscores, and counts the suffix k, M or G. Spaces around punctuation are ignored.
-// The error wraps a [*finding.FieldError]. If numbers contradict each other, it names both.
+// Numbers may have exponents and underscores, and counts may have the suffix k, M or G. Spaces around punctuation are ignored.
+// The error wraps a [*finding.FieldError], which names both options if two contradict each other.
 func ParseKeySpace(text string) (KeySpace, error) {
 	d, err := parseKeySpace(text)
 	if err != nil {
@@ -187,8 +182,9 @@ func (p token) share(text, option string) (float64, error) {
 	return x, nil
 }
 
-// WithOption returns a description in which an option of [ParseKeySpace], such as top-key, has another value. The option
-// "zipf" is the exponent of that distribution. WithOption validates neither the description nor the value.
+// WithOption returns a description for [ParseKeySpace] in which one option is set to a value, replacing any earlier value. For
+// example, WithOption("keys=1M,top-key=1%", "top-key", "5%") returns "keys=1M,top-key=5%". The special option "zipf" sets the
+// exponent of a Zipf distribution. WithOption validates neither the description nor the value.
 func WithOption(description, option, value string) string {
 	if option == "zipf" {
 		if strings.HasPrefix(description, option) {
@@ -209,8 +205,15 @@ func WithOption(description, option, value string) string {
 	return strings.Join(append(parts, option+"="+value), ",")
 }
 
-// ParseDistribution parses a distribution without options, such as zipf:1.05. The error is a
-// [*finding.FieldError].
+// ParseDistribution parses a distribution by itself, without the options of [ParseKeySpace]. It accepts these forms:
+//
+//	uniform               Uniform{}
+//	zipf:1.05             Zipf{S: 1.05}
+//	lognormal:0,1.5       LogNormal{Mu: 0, Sigma: 1.5}
+//	pareto:1.16           Pareto{A: 1.16}
+//	hotset:20,80          HotSet{Keys: 20, Records: 80}
+//
+// The error is a [*finding.FieldError].
 func ParseDistribution(text string) (Distribution, error) {
 	dist, rest, err := parseDistribution(text, splitDistribution(text))
 	if err != nil {
@@ -222,9 +225,10 @@ func ParseDistribution(text string) (Distribution, error) {
 	return dist, nil
 }
 
-// IsKeySpace reports whether text starts with a distribution name and a colon or comma, or has an option such as
-// keys=. It distinguishes key spaces from file names and does not validate them. A file with such a name can
-// be given as ./zipf:1.05.
+// IsKeySpace reports whether a command-line argument is meant as a description for [ParseKeySpace], and not as a file name.
+// That is so if it starts with the name of a distribution followed by a colon or a comma. It is also so if it has an option
+// such as "keys=", but no slash and no file extension. IsKeySpace does not validate the description. A file that has such a
+// name can be given as "./zipf:1.05".
 func IsKeySpace(text string) bool {
 	if at := strings.IndexAny(text, ":,"); at >= 0 {
 		if _, ok := syntaxNamed(strings.ToLower(text[:at])); ok {
@@ -240,8 +244,9 @@ func IsKeySpace(text string) bool {
 // fileName matches a slash or an extension. Exports often have names such as tenants=all/part-0 or users=eu.csv.
 var fileName = regexp.MustCompile(`[/\\]|\.[a-zA-Z]{2,}$`)
 
-// MistakenKeySpace returns the mistake in a text that is neither a file nor a key space, but resembles a key space: a
-// bare distribution name, or an unknown option such as user=5M. For any other text, it returns nil.
+// MistakenKeySpace helps to word the error for an argument that is neither an existing file nor accepted by [IsKeySpace]. If
+// the text resembles a description, as "zipf" or "user=5M" do, it returns an error that says what is wrong. For any other
+// text, it returns nil.
 func MistakenKeySpace(text string) error {
 	if l, ok := syntaxNamed(strings.ToLower(text)); ok {
 		return fmt.Errorf("for synthetic keys, write %s,keys=1e6", l.example)

@@ -16,22 +16,25 @@ import (
 // formulas for its rates. Traces and sessions have none, so their records are counted per second, and the counts are
 // divided into segments wherever the rate changes by more than chance explains.
 
-// Rates holds the expected rate of each key in a stream. [Rates.RateWindows] and
-// [Rates.ShareWindows] describe how the base rates vary over time.
+// Rates holds the expected rate of each key of a [Stream], which lets a strategy know the hot keys in advance. For the mean
+// rate of each key, call [Rates.Mean]. [Rates.RateWindows] and [Rates.ShareWindows] say how the base traffic varies over time.
+//
+// Keys are given by their index in [Stream.Keys], and times in nanoseconds since the start of the run.
 type Rates struct {
-	Base     []float64        // mean records/s by key, without hot-key traffic
-	Windows  []hotkeys.Window // the steps of Traffic.Hot and Traffic.Trends
-	Unkeyed  float64          // mean records/s without a key
-	Duration int64            // length of the run, ns
+	Base     []float64        // the mean records/s of each key, without the extra records in Windows
+	Windows  []hotkeys.Window // the extra records of Traffic.Hot and Traffic.Trends, as periods with a constant rate
+	Unkeyed  float64          // the mean records/s with a null key
+	Duration int64            // the length of the run in nanoseconds
 
 	arrivals varying // nil unless the arrival process changes its rate
 	counts   *counts // nil unless keys come from a trace or are sessions
 }
 
-// Steady reports whether every key is known to have one rate for the whole run.
+// Steady reports whether the expected rate of every key is known to be constant over the whole run. It is false with [Bursts]
+// or [Diurnal] arrivals, with a key that is hot for only part of the run, and if the rates are [Rates.Counted].
 func (r *Rates) Steady() bool { return r.arrivals == nil && r.counts == nil && !r.sharesChange() }
 
-// Mean returns the rate of each key over the whole run, windows included.
+// Mean returns the mean rate of each key over the whole run in records/s, including the extra records in r.Windows.
 func (r *Rates) Mean() []float64 {
 	mean := slices.Clone(r.Base)
 	for _, w := range r.Windows {
@@ -40,8 +43,9 @@ func (r *Rates) Mean() []float64 {
 	return mean
 }
 
-// Select returns the rates for a table of n keys, which starts with the given ones. Its further keys have no records.
-// The keys that are left out count as Unkeyed, so every selected key keeps its share.
+// Select returns the rates for a smaller table of n keys, in which index i is the key keys[i] of r. n must be at least
+// len(keys), and any further keys have no records. The base rates of the keys that are left out are added to Unkeyed, so each
+// selected key keeps its share of the base traffic.
 func (r *Rates) Select(keys []int, n int) *Rates {
 	selected := &Rates{Base: make([]float64, n), Duration: r.Duration, arrivals: r.arrivals}
 	if r.counts != nil {
@@ -66,8 +70,10 @@ func (r *Rates) Select(keys []int, n int) *Rates {
 	return selected
 }
 
-// Rates returns the expected rates of the keys. If no formula gives those, as for sessions and time buckets, it counts the
-// actual records, including those of hot keys, and returns no windows.
+// Rates returns the expected rates of the stream's keys. It does not advance the stream.
+//
+// If the rates cannot be calculated, as for keys with a session or a time bucket, Rates generates all records once and counts
+// them. Base then includes the extra records of hot keys, and Windows is empty.
 func (s *Stream) Rates() *Rates {
 	r := &Rates{Base: make([]float64, s.keys.Len()), Duration: s.duration}
 	r.Unkeyed = s.traffic.Rate * s.nullShare
@@ -196,9 +202,10 @@ func (d Diurnal) peak(from, to int64) float64 {
 	return high
 }
 
-// RateWindows describes how each key's base rate changes over time. Within a window, Rate replaces
-// the key's mean rate. Windows last at least a second and do not overlap for one key. Keys with a
-// steady rate have no windows, and keys that never exceed threshold records/s may be omitted.
+// RateWindows returns the periods in which the base rate of a key differs from its mean. During such a window, its Rate in
+// records/s replaces the key's element of r.Base. The windows of one key do not overlap, and last at least a second.
+//
+// A key with a constant rate has no windows. A key whose rate never exceeds threshold, in records/s, may be left out.
 func (r *Rates) RateWindows(threshold float64) []hotkeys.Window {
 	switch {
 	case r.counts != nil:
@@ -234,9 +241,9 @@ func (r *Rates) RateWindows(threshold float64) []hotkeys.Window {
 	return list
 }
 
-// ShareWindows is like [Rates.RateWindows], but follows each key's share of the base traffic, so
-// it ignores bursts that affect all keys equally. A window's Rate is the share multiplied by the
-// mean total rate. The threshold is a share from 0 to 1.
+// ShareWindows is like [Rates.RateWindows], but follows each key's share of the base traffic instead of its rate. It therefore
+// ignores bursts that affect all keys alike. The Rate of a window is the key's share multiplied by the mean rate of all base
+// traffic, and threshold is a share from 0 to 1.
 func (r *Rates) ShareWindows(threshold float64) []hotkeys.Window {
 	// Synthetic arrivals scale all base rates by the same factor, so no share changes.
 	if r.counts == nil {
@@ -249,7 +256,8 @@ func (r *Rates) ShareWindows(threshold float64) []hotkeys.Window {
 	return list
 }
 
-// BasePeak returns the highest rate of the base traffic including null keys, in records/s.
+// BasePeak returns the highest rate that the base traffic reaches during the run, in records/s. It includes the records with a
+// null key.
 func (r *Rates) BasePeak() float64 {
 	switch {
 	case r.counts != nil:

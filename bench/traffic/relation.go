@@ -15,21 +15,22 @@ import (
 // This file tells a simulation whose order each record belongs to, if that is not its key's. An entity is one such user,
 // tenant or other value.
 
-// A Relation says how the records of recorded keys divide among the values of another field. For example, it says which
-// customer each order belongs to.
+// A Relation connects recorded keys with a second field, whose records must stay in order. For example, if the key is the
+// order ID but each customer's records must stay in order, it says which customer each order belongs to. It is the value of
+// [Traffic.Ordering].
 type Relation struct {
-	Values *keytable.Table // as text; their counts are not used
-	Pairs  []Pair          // sorted by key; the records without a value are left out
-	Rows   []int32         // the value of each row of Traffic.Trace, or -1; needed only for a replay
+	Values *keytable.Table // the distinct values of the second field, as text; their counts are not used
+	Pairs  []Pair          // the combinations that occur, sorted by key; records without a value are left out
+	Rows   []int32         // for each row of Traffic.Trace, an index in Values, or -1; required only for a replay
 
-	// Verdict says whether a value has one key, also beyond these records.
+	// Verdict says whether all records with the same value have the same key, in general and not just in this recording.
 	Verdict keytemplate.Verdict
 }
 
-// A Pair is the records that have one key and one value.
+// A Pair stands for all records that have one key, and one value of the field whose order matters.
 type Pair struct {
-	Key, Value int32   // indexes in Traffic.Keys and in Relation.Values
-	Share      float64 // of all records, from 0 to 1
+	Key, Value int32   // in a Relation, indexes in Traffic.Keys and in Relation.Values
+	Share      float64 // their share of all records, from 0 to 1
 }
 
 func (t Traffic) checkOrdering() *finding.FieldError {
@@ -127,8 +128,9 @@ func (s *Stream) entitiesOf(r recordColumns) []int32 {
 	return r.value
 }
 
-// Entities returns the number of users, tenants or other values whose records must stay in order. It returns 0 if order
-// is per key.
+// Entities returns the number of entities. An entity is a user, a tenant or another value whose records must stay in order, as
+// [Traffic.Order] or [Traffic.Ordering] selects it. The column Entity of a batch has indexes below this number. Entities
+// returns 0 if order is required only for each key.
 func (s *Stream) Entities() int {
 	switch {
 	case s.entityNames != nil:
@@ -141,7 +143,8 @@ func (s *Stream) Entities() int {
 	return 0
 }
 
-// EntityName returns the name of entity i. It panics if [Stream.Entities] is 0.
+// EntityName returns the name of the entity with index i, such as user-7; see [Stream.Entities]. It panics if there are no
+// entities.
 func (s *Stream) EntityName(i int) string {
 	switch s.order {
 	case ByUser:
@@ -152,9 +155,12 @@ func (s *Stream) EntityName(i int) string {
 	return string(s.entityNames.Key(i))
 }
 
-// Pairs yields the keys that each entity can have, even if the run has no such record. The indexes are those of a batch,
-// and a pair can come several times. For generated users, the shares are those of the base traffic. Pairs yields nothing if
-// only the records can show the keys, as for sessions.
+// Pairs yields each combination of a key and an entity (see [Stream.Entities]) that can occur, even if this run has no such
+// record. Key and Value are indexes as in the columns Key and Entity of a batch. A combination can be yielded several times,
+// each time with a part of its share. For generated users, the shares are those of the base traffic.
+//
+// Pairs yields nothing if the combinations can be found only by generating the records, as with sessions or a random part in
+// the key.
 func (s *Stream) Pairs() iter.Seq[Pair] {
 	return func(yield func(Pair) bool) {
 		if r := s.traffic.Ordering; r != nil {
@@ -178,8 +184,8 @@ func (s *Stream) Pairs() iter.Seq[Pair] {
 	}
 }
 
-// classes returns the function that gives a user its class under a template, or nil if the template has no classes.
-// The class of a field is the index of its value. d may be nil.
+// classes returns a function that gives the class of a user under a template, or nil if the template has no classes; see
+// [derivedKeys]. If the template is a single field, the class is the index of that field's value, and d is nil.
 func (s *streamPlan) classes(text string, d *derivedKeys) func(user int32) int32 {
 	var of membership
 	switch {

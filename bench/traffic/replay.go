@@ -129,8 +129,8 @@ func (t Traffic) checkReplay(r *replay) *finding.FieldError {
 	return nil
 }
 
-// Length returns Duration, or the replay time of the trace if Duration is 0. The traffic must be
-// valid.
+// Length returns the length of the run. That is t.Duration or, for a replay without a Duration, the time that the whole trace
+// takes at t.Speed. The traffic must be valid.
 func (t Traffic) Length() time.Duration {
 	if r := t.replay(); r != nil && t.Duration == 0 {
 		return time.Duration(r.length())
@@ -138,8 +138,8 @@ func (t Traffic) Length() time.Duration {
 	return t.Duration
 }
 
-// Records returns the expected number of records, including hot keys. It is approximate with Trends, whose times
-// depend on the seed. t must be valid.
+// Records returns the expected number of records in the run, including the extra ones of hot keys. With Trends it is an
+// approximation, because the seed decides how much of the last trends falls into the run. The traffic must be valid.
 func (t Traffic) Records() float64 {
 	records := t.rate() * t.Length().Seconds()
 	for _, h := range t.hotKeys(0) {

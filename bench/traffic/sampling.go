@@ -36,16 +36,17 @@ const (
 // counts that were exact under one modulus stay exact under a later one.
 var moduli = []int{1, 12, 120, 2400, 28_800, 288_000}
 
-// Shrink omits about half of the keys if the counter needs more than limit bytes. It then returns the new index of
-// each key, or -1 for an omitted key. Otherwise, or if the limit is 0, it returns nil. The result is deterministic.
+// Shrink keeps the counter's memory bounded. If the counter needs more than limit bytes, Shrink drops about half of the keys.
+// It then returns a slice with the new index of each key, or -1 for a dropped key. It does nothing and returns nil if the
+// counter fits, if limit is 0, or if there are at most 2,048 keys. The result is deterministic.
 //
-// Keys that are heavy in records or bytes do not change, nor do the null and empty keys. The others are grouped by
-// tenant, and one key of each group, drawn in proportion to its load, takes the load of the group. This is a batch
-// form of Unbiased Space Saving (Ting, "Data Sketches for Disaggregated Subset Sum and Frequent Item Estimation",
-// SIGMOD 2018).
+// The totals stay exact, because some of the remaining keys take over the load of the dropped ones. Keys with many records or
+// bytes do not change, nor do the null key and the empty key. The others are put into groups by tenant. One key of each group
+// is drawn in proportion to its load, and gets the load of the whole group. This is a batch form of Unbiased Space Saving
+// (Ting, "Data Sketches for Disaggregated Subset Sum and Frequent Item Estimation", SIGMOD 2018).
 //
-// The keys of a group also have the same murmur2 hash modulo M, where M grows with the keys per tenant. For the Java
-// client, partition loads therefore stay exact if the partition count divides M.
+// The keys of a group also have the same murmur2 hash modulo some number M, such as 120 or 2,400, which grows with the number
+// of keys per tenant. For the Java client, the load of each partition therefore stays exact if the partition count divides M.
 func (c *Counter) Shrink(limit int64) []int32 {
 	if limit == 0 || c.size <= limit || c.Len() <= minKeys {
 		return nil
@@ -190,8 +191,11 @@ func (c *Counter) startSampling() {
 	}
 }
 
-// Include declares that the counter receives the keys of a sampled table. It does nothing if s is nil. The sketch of
-// s is used only if sameKeys is set, which means that the keys are not encoded on the way.
+// Include tells the counter that the keys being added come from a sampled table, whose [keytable.Table.Sampling] is s. The
+// counter's own table then also counts as sampled. Include does nothing if s is nil.
+//
+// Set sameKeys if the keys are added with the same bytes, and not in another encoding. Only then can the sketch in s be used
+// to estimate the number of distinct keys.
 func (c *Counter) Include(s *keytable.Sampling, sameKeys bool) {
 	if s == nil {
 		return
@@ -207,8 +211,9 @@ func (c *Counter) Include(s *keytable.Sampling, sameKeys bool) {
 	}
 }
 
-// MarkMerged declares that several tables were included. Unless all had sketches, their overlap is unknown, and the
-// number of distinct keys becomes a lower bound.
+// MarkMerged tells the counter that it holds the keys of several tables. Call it after [Counter.Include]. Unless every sampled
+// table had a usable sketch, it is unknown how many keys they share, so the number of distinct keys is reported as a lower
+// bound.
 func (c *Counter) MarkMerged() { c.atLeast = c.unsketched }
 
 // sampling returns nil if no key was omitted.
@@ -231,8 +236,8 @@ func (c *Counter) sampling() *keytable.Sampling {
 	return s
 }
 
-// KeyFindings returns the findings that belong in Traffic.Findings for a table that is sampled, or whose keys have
-// several tenants.
+// KeyFindings returns the findings to put into [Traffic.Findings] for a table of keys: one if the table is only a sample of
+// the keys, and one if some keys have several tenants. [FromRecords] calls it for you.
 func KeyFindings(keys *keytable.Table) (list []finding.Finding) {
 	if s := keys.Sampling(); s != nil && (s.Undercount > 0 || !keys.HasRemainder()) {
 		list = append(list, finding.Finding{Code: finding.SampledKeys, Count: s.Undercount, Total: int64(s.Keys)})

@@ -15,11 +15,12 @@ import (
 
 // This file turns "the largest customer has 20%" into weights. People know such shares, but not a Zipf exponent.
 
-// FitZipf returns the distribution in which the largest of n members has a share of the records, from 1/n to 1. For
-// example, 0.3% among 5 million gives about zipf:0.69, in which the second member has 0.19%.
+// FitZipf returns the Zipf distribution in which the largest of n keys or tenants has the given share of the records, from 1/n
+// to 1. For example, a share of 0.003 among 5 million keys gives an exponent of about 0.69, and the second key then has 0.19%.
+// A share of 1/n or less gives [Uniform].
 //
-// One share cannot determine a shape. Zipf's is the usual one for users, pages and customers, and it is cautious,
-// because the largest member has company: the next ones are nearly as large. A share of 1/n or less gives [Uniform].
+// One share does not determine the rest of a distribution. Zipf's law is the usual assumption for users, pages and customers.
+// It is also a cautious one, because the keys after the largest are nearly as large.
 func FitZipf(n int, share float64) Distribution {
 	if share*float64(n) <= 1 {
 		return Uniform{}

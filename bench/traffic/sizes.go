@@ -9,7 +9,8 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// Sizes is a distribution of record sizes: [FixedSize] or [UniformSizes]. Each record's size is drawn independently.
+// Sizes is a distribution of record sizes, for [Traffic.Sizes]. It is either [FixedSize] or [UniformSizes], and other packages
+// cannot implement it. The size of a record is independent of its key and of all other records.
 type Sizes interface {
 	// check reports the first invalid parameter by its path in a [Traffic].
 	check() *finding.FieldError
@@ -18,7 +19,7 @@ type Sizes interface {
 	filler() filler
 }
 
-// MaxSize is the largest size of a record, in bytes. A batch stores sizes as int32.
+// MaxSize is the largest size of a record in bytes, just under 2 GiB, because a batch stores each size as an int32.
 const MaxSize = math.MaxInt32
 
 func checkSize(field string, size int) *finding.FieldError {
@@ -28,7 +29,7 @@ func checkSize(field string, size int) *finding.FieldError {
 	return nil
 }
 
-// FixedSize gives every record the same size, from 0 to [MaxSize] bytes.
+// FixedSize gives every record the same size, from 0 to [MaxSize] bytes. For example, FixedSize(512) means 512 bytes.
 type FixedSize int
 
 func (f FixedSize) check() *finding.FieldError { return checkSize("Sizes", int(f)) }
@@ -43,9 +44,9 @@ func (f FixedSize) fill(column, _ []int32, _ uint64, _ int) {
 	}
 }
 
-// UniformSizes draws sizes uniformly from Min to Max bytes, inclusive.
+// UniformSizes draws the size of each record from a uniform distribution between Min and Max bytes, inclusive.
 type UniformSizes struct {
-	Min, Max int // in bytes, from 0 to [MaxSize]
+	Min, Max int // in bytes, with 0 ≤ Min ≤ Max ≤ [MaxSize]
 }
 
 func (b UniformSizes) check() *finding.FieldError {

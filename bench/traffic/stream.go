@@ -16,9 +16,13 @@ import (
 // This file turns a [Traffic] into records. Open does the work that is needed once, and keeps the result in a
 // streamPlan. A Stream then generates one batch at a time, so its memory does not grow with the length of the run.
 
-// A Stream generates the records of a [Traffic] in time order, in batches. Time is divided into
-// slices, each with its own random seed. A Stream is not safe for concurrent use; call
-// [Traffic.Open] for each goroutine.
+// A Stream generates the records of a [Traffic] in time order, one batch at a time, so its memory does not grow with the
+// number of records. Call [Traffic.Open] to get one, and then [Stream.Next] until that returns false. The package comment has
+// an example.
+//
+// A batch refers to keys and tenants by their indexes in [Stream.Keys] and [Stream.Tenants].
+//
+// A Stream is not safe for concurrent use. [Stream.Again] gives another goroutine its own stream of the same records.
 type Stream struct {
 	*streamPlan
 	slice     int64 // index of the current time slice
@@ -63,9 +67,11 @@ type streamPlan struct {
 	values                   filler          // for Traffic.Ordering
 }
 
-// Open returns the stream for a seed. Time and memory are linear in the number of users. With
-// a session, a time bucket or a random part in the key, it may also generate all records once, to build the key table.
-// The error is a [*finding.FieldError].
+// Open validates the traffic, and returns a stream of its records. The same seed always gives the same records. The error is a
+// [*finding.FieldError].
+//
+// Open needs time and memory in proportion to the number of users. If the key has a session, a time bucket or a random part,
+// Open may also generate all records once, to find out which keys occur.
 func (t Traffic) Open(seed uint64) (*Stream, error) {
 	if err := t.Validate(); err != nil {
 		return nil, err
@@ -269,18 +275,20 @@ func (s *streamPlan) hotComponent(i int, h resolvedHotKey) *component {
 	return c
 }
 
-// Again returns an independent stream of the same records, from their start. The streams share their table of keys.
+// Again returns a new, independent stream that starts at the first record and gives the same records as s. It is cheaper than
+// [Traffic.Open], because the two streams share their table of keys.
 func (s *Stream) Again() *Stream { return s.stream() }
 
-// Duration returns the length of the run in ns.
+// Duration returns the length of the run in nanoseconds.
 func (s *Stream) Duration() int64 { return s.duration }
 
-// Keys returns all keys that may occur, without counts. See [Stream.Rates] for their expected
-// rates.
+// Keys returns the table of all keys that can occur, to which the column Key of a batch refers. Generated keys have their
+// original names, such as user-0. All record counts in the table are 0; [Stream.Rates] says how busy each key is.
 func (s *Stream) Keys() *keytable.Table { return s.keys }
 
-// Invented returns a function that reports whether the generator has named a key, as user-7 or trend-2. It returns nil
-// if the keys are recorded ones. The keys of Traffic.Hot are real.
+// Invented returns a function that reports whether the key with a given index in [Stream.Keys] is a generated key, such as
+// user-7 or trend-2, which simulations may rename. That function returns false for the keys that [Traffic.Hot] names. Invented
+// returns nil if no key may be renamed, as for recorded traffic. The package comment explains the renaming.
 func (s *Stream) Invented() func(key int) bool {
 	t := s.traffic
 	if !t.inventsKeys() {
@@ -294,7 +302,7 @@ func (s *Stream) Invented() func(key int) bool {
 	}
 	for _, h := range s.hot {
 		for key := range h.keys {
-			// The users of a hot tenant are still invented.
+			// The users of a hot tenant remain generated keys, because the caller has named only their tenant.
 			if h.stated && (len(h.keys) == 1 || bytes.Contains(s.keys.Key(int(key)), []byte(h.name))) {
 				named[int(key)] = true
 			}
@@ -303,18 +311,20 @@ func (s *Stream) Invented() func(key int) bool {
 	return func(key int) bool { return !named[key] }
 }
 
-// InventsTenant reports whether the generator has named a tenant, as tenant-2. A tenant in Traffic.Hot is real.
+// InventsTenant reports whether the tenant with a given index in [Stream.Tenants] has a generated name, such as tenant-2,
+// which simulations may replace before they hash it. It is false for recorded tenants, and for those that [Traffic.Hot] names.
 func (s *Stream) InventsTenant(tenant int) bool {
 	t := s.traffic
 	generated := t.Tenants.Count > 0 || t.Origin != nil && t.Origin.Traffic.Tenants.Count > 0
 	return generated && !slices.ContainsFunc(t.Hot, func(h HotKey) bool { return h.Key == s.users.tenants[tenant] })
 }
 
-// Tenants returns the tenant names, or nil if the traffic has no tenants.
+// Tenants returns the names of the tenants, to which the column Tenant of a batch refers. It returns nil if the traffic has no
+// tenants. The caller must not modify the result.
 func (s *Stream) Tenants() []string { return s.users.tenants }
 
-// Next stores the next records in b and returns false at the end. The columns are valid until the
-// next call.
+// Next sets b to the next records, of which there are from 1 to [Traffic.BatchSize], and returns true. After the last record,
+// it empties b and returns false. The slices in b belong to the stream, and are valid only until the next call.
 func (s *Stream) Next(b *routers.Batch) bool {
 	r, ok := s.next()
 	if !ok {

@@ -20,14 +20,18 @@ import (
 // lower limit would understate peaks, and a higher one would need more memory for hot keys.
 const maxBuckets = 2_000
 
-// A Timeline counts records and bytes in consecutive time buckets. Buckets are aligned to the Unix
-// epoch, so timelines can be merged. The zero value is empty and adapts its width.
+// A Timeline is a histogram of recorded traffic over time: it counts records and bytes in consecutive time buckets of equal
+// width. It also remembers the busiest keys of each bucket. Unlike a [Trace], it needs bounded memory for any number of
+// records, and still shows the peaks.
+//
+// The zero value is empty and ready to use. It starts with buckets of one second, and widens them to 5 s, 15 s, one minute and
+// so on whenever there would be more than 2,000. The buckets are aligned to the Unix epoch, so timelines can be merged.
 type Timeline struct {
-	Width   int64   // seconds per bucket; 0 until it is chosen
-	First   int64   // the first bucket starts at Unix time First*Width
-	Records []int64 // per bucket
-	Bytes   []int64 // per bucket
-	Fine    bool    // allow up to 11,000 buckets from a width of 1m, so that a week keeps its minutes
+	Width   int64   // the width of a bucket in seconds; if it is 0, the first record sets it to 1
+	First   int64   // the first bucket starts at the Unix time First*Width, in seconds
+	Records []int64 // the number of records in each bucket
+	Bytes   []int64 // their total size in each bucket
+	Fine    bool    // allows 11,000 buckets once they are a minute wide, so that a week keeps its minutes
 
 	hot []*hotTable // per bucket; may be shorter than Records
 }
@@ -46,19 +50,24 @@ var widths = func() []int64 {
 	return list
 }()
 
-// MinSecond and MaxSecond bound the valid Unix times, which have four-digit years.
+// MinSecond and MaxSecond are the earliest and the latest time that a [Timeline] accepts, as Unix times in seconds. They cover
+// the years 1000 to 9999.
 var (
 	MinSecond = time.Date(1000, 1, 1, 0, 0, 0, 0, time.UTC).Unix()
 	MaxSecond = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC).Unix()
 )
 
-// Add counts records at a Unix time between [MinSecond] and [MaxSecond], in any order. It fails if
-// Width was set to a value that cannot be widened. The caller must keep the totals within int64.
+// Add counts a number of records, with their total size in bytes, at a Unix time in seconds from [MinSecond] to [MaxSecond].
+// The times may come in any order. The caller must keep the totals within an int64.
+//
+// Add fails only if the buckets must be widened, and the caller has set a Width that divides none of the standard widths that
+// would fit.
 func (t *Timeline) Add(second, records, bytes int64) error {
 	return t.AddKey(second, -1, records, bytes)
 }
 
-// AddKey is like Add, and also counts the key with the given index for [Timeline.HotKeys].
+// AddKey is like [Timeline.Add] for records of one key, which [Timeline.HotKeys] can then report. key is an index in
+// [Traffic.Keys].
 func (t *Timeline) AddKey(second int64, key int, records, bytes int64) error {
 	if t.Width == 0 {
 		t.Width = widths[0]
@@ -144,8 +153,9 @@ func (t *Timeline) widen(width int64) {
 	}
 }
 
-// Merge adds the counts of other to t and widens t's buckets if necessary. It fails if the widths
-// are incompatible. Both must refer to the same key table; see [Timeline.Renumber].
+// Merge adds the counts of other to t, and widens the buckets of t if necessary. It fails if neither width is a multiple of
+// the other, or as [Timeline.Add] does. The key indexes of both timelines must refer to the same table; see
+// [Timeline.Renumber].
 func (t *Timeline) Merge(other *Timeline) error {
 	if len(other.Records) == 0 {
 		return nil
@@ -172,12 +182,13 @@ func (t *Timeline) Merge(other *Timeline) error {
 	return nil
 }
 
-// Start returns the start time of bucket i.
+// Start returns the time at which bucket i starts, in UTC.
 func (t *Timeline) Start(i int) time.Time {
 	return time.Unix((t.First+int64(i))*t.Width, 0).UTC()
 }
 
-// Validate returns a [*finding.FieldError] if a field is out of range, or if the buckets hold more than the given totals.
+// Validate returns a [*finding.FieldError] if a field is out of range, or if the buckets together hold more than the given
+// records or bytes. Pass the totals of [Traffic.Keys].
 func (t *Timeline) Validate(records, bytes int64) error {
 	switch {
 	case t.Width < 1 || t.Width > widths[len(widths)-1]:

@@ -10,41 +10,45 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// A Trace lists recorded traffic in time order. It needs 32 bytes per row.
+// A Trace lists recorded records in time order, without their values. [FromRecords] builds one. Each row takes 32 bytes of
+// memory.
 type Trace []Row
 
-// A Row is one or more records with the same key, tenant and time.
+// A Row of a [Trace] is one record, or several that have the same key, tenant and time.
 type Row struct {
 	Time    int64 // Unix time in nanoseconds
-	Key     int32 // index in Traffic.Keys, which also lists the null key
-	Tenant  int32 // index in [keytable.Table.TenantNames]
-	Records int64 // must be 1 for a replay
-	Bytes   int64 // total size; 0 if unknown
+	Key     int32 // the key's index in Traffic.Keys, in which the null key also has an index
+	Tenant  int32 // the tenant's index in the [keytable.Table.TenantNames] of those keys, or 0 without tenants
+	Records int64 // the number of records; a replay requires 1
+	Bytes   int64 // their total size, or 0 if it is unknown
 }
 
-// Sort puts the rows in time order. Rows with equal times keep their order, because Kafka's timestamps have only
-// milliseconds, and the order of a key's records within one millisecond must survive.
+// Sort puts the rows in time order. The sort is stable, because Kafka's timestamps have only milliseconds, and the records of
+// a key must keep their order within one millisecond.
 func (t Trace) Sort() { slices.SortStableFunc(t, byTime) }
 
 func byTime(a, b Row) int { return cmp.Compare(a.Time, b.Time) }
 
-// A Record is one record of a topic, without its value.
+// A Record is one Kafka record, without its value, as [FromRecords] takes it. Only Key is needed.
 type Record struct {
-	Key    []byte    // as the producer serialises it; nil for the null key
-	Tenant string    // optional
-	Time   time.Time // optional; between the years 1678 and 2262
-	Bytes  int64     // optional size
+	Key    []byte    // the key as the producer serialises it; nil is the null key, which differs from an empty key
+	Tenant string    // the tenant that sent the record, or "" for none
+	Time   time.Time // when it was sent, between the years 1678 and 2262, or the zero value if that is unknown
+	Bytes  int64     // its size, or 0 if that is unknown
 }
 
-// FromRecords returns traffic with the Keys of the records, and with their Trace if they have times. The records may
-// come in any order. It returns a [*finding.FieldError] if records is nil, if a size is negative, or if only some
-// records have a time.
+// FromRecords returns the traffic of your own records, which may come in any order. For a slice, pass slices.Values(records).
+// The keys are copied.
 //
-// Records have no offsets or partitions, so the traffic has no Findings and no Observed. Results cannot tell that
-// compaction has removed the records of a hot key, or that producers use another partitioner. Pass all records of a
-// period that is not compacted yet, and set Traffic.Observed if you know their partitions.
+// If the records have times, the result has Keys and a Trace, and can be replayed as it is. If they have none, it has only
+// Keys, so set its Rate and Duration before you simulate it. If you have counts instead of records, use a [Counter].
 //
-// If you have counts instead of records, fill a [Counter] and set Traffic.Keys to its table.
+// The error is a [*finding.FieldError]. It reports a nil iterator, a negative size, or that only some of the records have a
+// time.
+//
+// A Record has no offset and no partition. So results cannot warn you if compaction has removed the records of a hot key, or
+// if the producers use another partitioner than you state. Pass all records of a period that has not been compacted yet, and
+// set [Traffic.Observed] if you know their partitions.
 func FromRecords(records iter.Seq[Record]) (*Traffic, error) {
 	if records == nil {
 		return nil, finding.Invalid("records", "", "is missing")
@@ -71,8 +75,8 @@ func FromRecords(records iter.Seq[Record]) (*Traffic, error) {
 	return &Traffic{Keys: keys, Trace: trace, Findings: KeyFindings(keys)}, nil
 }
 
-// BucketFindings returns a warning if the keys have a time bucket that is at least as long as the window over which
-// load is averaged. A window of 0 means a minute.
+// BucketFindings returns a warning if the keys contain a time bucket (see [Traffic.Bucket]) that is at least as long as the
+// window over which load is averaged. Otherwise it returns nil. A window of 0 means one minute.
 func (t *Traffic) BucketFindings(window time.Duration) []finding.Finding {
 	if t.Bucket() < cmp.Or(window, time.Minute) {
 		return nil
@@ -80,5 +84,6 @@ func (t *Traffic) BucketFindings(window time.Duration) []finding.Finding {
 	return []finding.Finding{{Code: finding.TimeBucket, Duration: t.Bucket()}}
 }
 
-// Bucket returns the length of the time bucket that the keys have, or that Key gives them. It is 0 without one.
+// Bucket returns the length of the time bucket that is part of the keys, such as one hour for "{user}-{time/1h}". It comes
+// from the template t.Key or else from t.KeyBucket, and is 0 if the keys have no time bucket.
 func (t Traffic) Bucket() time.Duration { return cmp.Or(template(t.Key).Bucket(), t.KeyBucket) }

@@ -233,8 +233,8 @@ func numbered(prefix string, n int) []string {
 	return names
 }
 
-// TenantOf returns the tenant of a key. It returns false if the key has no tenant or may have
-// several.
+// TenantOf returns the tenant that sends a key. Both are indexes, in [Stream.Keys] and in [Stream.Tenants]. ok is false if the
+// traffic has no tenants, or if several tenants may send the key.
 func (s *Stream) TenantOf(key int) (tenant int32, ok bool) {
 	p := s.users
 	// Groups are independent of tenants, so a group key has records of many tenants.
@@ -258,7 +258,8 @@ func (s *Stream) TenantOf(key int) (tenant int32, ok bool) {
 	return p.tenant[user], true
 }
 
-// TenantRates returns each tenant's mean rate in records/s.
+// TenantRates returns the expected mean rate of each tenant in records/s, in the order of [Stream.Tenants]. It includes the
+// extra records of hot keys, and excludes records with a null key.
 func (s *Stream) TenantRates() []float64 {
 	rates := make([]float64, len(s.users.tenants))
 	if len(rates) == 0 {
