@@ -11,73 +11,84 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Salted spreads each hot key over several keys, such as user-8831#0 to user-8831#7. Order is
-// preserved only among records with the same salt.
+// Salted spreads each hot key over several partitions, by giving each of its records a small number, called a salt. With eight
+// salts, the key user-8831 becomes user-8831#0 to user-8831#7, which are hashed like any other keys. The price is ordering:
+// the records of a salted key stay in order only if they have the same salt. Keys that are not hot do not change.
 //
-// Its router is made for a simulation, and draws a random salt from the index of a record. So whoever calls its RouteKey
-// must advance [routers.Batch.First], or a hot key always gets the same salt. A producer should call deploy.NewClient with
-// a saved plan instead. To find hot keys by itself, it can call [hotkeys.Detector.Hot] and [Codec.Append], as in the
-// example of [Codec.Append].
+// Set Salts, and either Hot or Detect. Then call [Salted.Builder].
+//
+// The router is made for simulations. It derives a random salt from the position of a record in the stream, so a caller of its
+// RouteKey method must advance [routers.Batch.First], or a hot key always gets the same salt. A real producer should instead
+// call deploy.NewClient with a saved plan. To find hot keys by itself, it can call [hotkeys.Detector.Hot] and [Codec.Append],
+// as the example of [Codec.Append] shows.
 type Salted struct {
-	// Hot provides the keys to salt. Set either Hot or Detect.
+	// Hot says which keys to salt and when, if that is known in advance. Exactly one of Hot and Detect must be set.
 	Hot hotkeys.Source
-	// Detect makes each producer detect hot keys. A detected key that cannot be salted is left
-	// unchanged.
+	// Detect makes each producer find the hot keys among the records that it sends. If a detected key cannot take a salt, it
+	// is sent unchanged.
 	Detect hotkeys.Online
-	// Salts is the number of salts per key, from 1 to 65,536. 1 disables salting.
+	// Salts is the number of salts for each hot key, from 1 to 65,536. A value of 1 turns salting off.
 	Salts int
-	// Choose selects each record's salt.
+	// Choose decides which salt a record gets. The default is [ByRandom].
 	Choose Choice
-	// Place maps salts to partitions.
+	// Place decides which partition a salt leads to. The default is [Hashed].
 	Place Place
-	// Codec appends the salts. Other keys are routed unchanged, without the escaping of
-	// [Codec.AppendPlain].
+	// Codec appends the salt to a key, by default after a '#'. Keys that are not hot are routed as they are, without the
+	// escaping that [Codec.AppendPlain] would add.
 	Codec Codec
-	// Encoding is the key serialisation. Salts are appended to the key's text before it is
-	// encoded.
+	// Encoding is how the producer serialises keys. A salt is appended to the text of a key, and the result is serialised
+	// again. The default takes the bytes of a key as they are.
 	Encoding partition.KeyEncoding
-	// Seed is the seed for ByRandom.
+	// Seed is the random seed for [ByRandom].
 	Seed uint64
 }
 
-// maxSalts is the largest number of salts per key.
+// maxSalts is the largest number of salts for one key. Each salt then fits into the uint16 that ByRoundRobin keeps for every
+// producer and hot key.
 const maxSalts = 1 << 16
 
-// A Choice is a method of selecting a record's salt.
+// A Choice is a way to decide which salt a record of a hot key gets.
 type Choice uint8
 
 const (
-	// ByRandom picks a random salt.
+	// ByRandom gives each record a random salt. All salts are equally likely.
 	ByRandom Choice = iota
-	// ByRoundRobin cycles through the salts from 0, separately for each producer and key.
+	// ByRoundRobin uses the salts in turn, starting with 0. Each producer counts separately for each key.
 	ByRoundRobin
-	// ByRecord hashes the record's identity, so that a resent record reaches the same consumer. It
-	// ignores Seed.
+	// ByRecord derives the salt from the identity of the record, so that a record that is sent again gets the same salt, and
+	// reaches the same consumer. In a simulation, that identity is the record's position in the stream. It ignores Seed.
 	ByRecord
 )
 
-// A Place is a method of mapping salts to partitions.
+// A Place is a way to decide which partition each salt of a key leads to.
 type Place uint8
 
 const (
-	// Hashed hashes the salted key like any other key. Salts may collide, so more salts do not
-	// always help.
+	// Hashed hashes the salted key like any other key. Several salts can land on the same partition, so more salts do not
+	// always spread a key further.
 	Hashed Place = iota
-	// Chosen sends the salts to partitions at equal distances, starting from the key's own. [ChooseSalts] finds suffixes
-	// that land there, and the key can also stay unchanged. If the loads are known, a [Table] does better. Chosen uses
-	// the whole topic, and must not wrap a router that reserves partitions, such as [Isolated].
+	// Chosen sends the salts to evenly spaced partitions, starting with the key's own. For example, four salts of a key on
+	// partition 1 of 12 go to the partitions 1, 4, 7 and 10. A producer can do that with suffixes that hash to those
+	// partitions, which [ChooseSalts] finds, or by setting the partition and leaving the key unchanged.
+	//
+	// Chosen ignores the load that those partitions already have, so if the loads are known, a [Table] does better. It uses
+	// all partitions of the topic, and so must not wrap a router that reserves some of them, such as [Isolated].
 	Chosen
 )
 
-// Stream numbers for [routers.Draw].
+// These numbers give ByRandom and ByRecord their own sequences of random numbers from [routers.Draw]. They must differ from
+// those of all other callers of Draw, and changing them changes the salts for a given seed.
 const (
 	saltStream   = 110
 	recordStream = 111
 )
 
-// Builder returns the Builder for the "salted" strategy. wrapped routes all keys, including salted
-// ones. Building fails on invalid parameters and, with Hashed, on keys that cannot take a suffix,
-// such as int64 keys.
+// Builder returns a function that builds the salting router for a table of keys and a partition count. wrapped builds the
+// router that then chooses the partition of every key, salted or not. Usually that is the client's own partitioner, from
+// [routers.NewMapping].
+//
+// Building fails if a field of s is invalid. With Hot and [Hashed], it also fails if a hot key cannot take a suffix, as an
+// int64 key cannot.
 func (s Salted) Builder(wrapped routers.Builder) routers.Builder {
 	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		if err := s.check(); err != nil {
@@ -117,6 +128,7 @@ func (s Salted) Builder(wrapped routers.Builder) routers.Builder {
 
 func (s Salted) hotKeyConfig() hotKeyConfig { return hotKeyConfig{s.Hot, s.Detect} }
 
+// check returns an error for the first invalid field.
 func (s Salted) check() error {
 	if err := s.hotKeyConfig().check(); err != nil {
 		return fmt.Errorf("salted: %w", err)
@@ -132,12 +144,15 @@ func (s Salted) check() error {
 	return nil
 }
 
-// extend returns a copy of the key table with every salted variant of each hot key appended.
+// extend returns a table with all keys of the given one, followed by the salted forms of the hot keys. Salt j of hot[i] has
+// the index keys.Len() + i*s.Salts + j. Routers refer to keys by index, so the wrapped router needs this table to hash the
+// salted keys.
 func (s Salted) extend(keys *keytable.Table, hot []int32) (*keytable.Table, error) {
 	if len(hot)*s.Salts > keytable.MaxKeys-keys.Len() {
 		return nil, fmt.Errorf("%d salts for each of %d hot keys exceed the key table limit", s.Salts, len(hot))
 	}
-	// A simulation builds this table a thousand times for invented keys, so its columns get their size at once.
+	// For generated keys, a simulation builds this table about a thousand times, once for each random renaming of the keys. So
+	// the slices are allocated in advance, instead of growing step by step.
 	size, length := keys.Len()+len(hot)*s.Salts, 0
 	for i := range keys.Len() {
 		length += len(keys.Key(i))
@@ -164,6 +179,8 @@ func (s Salted) extend(keys *keytable.Table, hot []int32) (*keytable.Table, erro
 	return keytable.New(table)
 }
 
+// salted returns a serialised key with a salt appended. It fails for the null key, and if the encoding cannot serialise the
+// result.
 func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 	if key == nil {
 		return nil, errors.New("salted: cannot append a salt to the null key")
@@ -177,27 +194,31 @@ func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 	return salted, nil
 }
 
-// A saltChoice holds the salt chosen for a record, and its key's position among the hot keys.
+// A saltChoice is the salt that one record gets. rank is the position of the record's key among the hot keys, in the order of
+// the key table.
 type saltChoice struct{ rank, salt int32 }
 
-// A saltedRouter implements [Salted] for known hot keys.
+// A saltedRouter implements [Salted] for hot keys that are known in advance, from Salted.Hot.
 type saltedRouter struct {
 	Salted
-	wrapped    routers.Router
-	layout     routers.Layout
-	classifier hotKeyClassifier
-	everHot    rankedSet // keys that are hot at some time
-	hot        int       // size of everHot
-	always     []int32   // those of them that are hot throughout
-	first      int32     // index of the first salted key in the wrapped router's table
+	wrapped    routers.Router   // chooses the partitions, after the salts have been added
+	layout     routers.Layout   // the topics of the wrapped router
+	classifier hotKeyClassifier // finds the records whose key is hot at the time of the record
+	everHot    rankedSet        // the keys that are hot at any time
+	hot        int              // the number of keys in everHot
+	always     []int32          // the keys that are hot during the whole run
+	first      int32            // the index of the first salted key in the wrapped router's table; see extend
 
-	nextSalt []uint16 // round-robin position by producer and hot key
+	nextSalt []uint16 // for ByRoundRobin, the next salt at the index producer*hot + rank
 
-	salted  routers.Batch // reused between batches
-	keys    []int32       // reused between batches
-	choices []saltChoice  // reused between batches
+	// These buffers are reused for every batch.
+	salted  routers.Batch
+	keys    []int32
+	choices []saltChoice
 }
 
+// Route implements [routers.Router]. With Hashed, it replaces each hot key by a salted one, and lets the wrapped router place
+// the batch. With Chosen, the wrapped router places the original keys, and Route then moves the records of the hot ones.
 func (r *saltedRouter) Route(b *routers.Batch, slots []int32) {
 	list := r.classifier.hotRecords(b)
 	if len(list) == 0 {
@@ -219,11 +240,12 @@ func (r *saltedRouter) Route(b *routers.Batch, slots []int32) {
 	}
 	r.salted = *b
 	r.salted.Key = r.keys
+	// Order is still required for the original key, and not just for each salted one.
 	r.salted.Entity = b.Entities()
 	r.wrapped.Route(&r.salted, slots)
 }
 
-// choose selects a salt for each record index in list.
+// choose returns a salt for each of the records of b whose indexes are in list. The result is valid until the next call.
 func (r *saltedRouter) choose(b *routers.Batch, list []int32) []saltChoice {
 	if len(r.choices) < len(list) {
 		r.choices = make([]saltChoice, b.Len())
@@ -240,7 +262,8 @@ func (r *saltedRouter) choose(b *routers.Batch, list []int32) []saltChoice {
 	return choices
 }
 
-// saltDraws generates the ByRandom or ByRecord salts for one time slice of the stream.
+// saltDraws generates the salts for ByRandom or ByRecord during one time slice of the stream; see [routers.Batch]. base is the
+// random seed of that slice, and salts is the number of salts.
 type saltDraws struct{ base, salts uint64 }
 
 func (s *Salted) draws(b *routers.Batch) saltDraws {
@@ -250,11 +273,14 @@ func (s *Salted) draws(b *routers.Batch) saltDraws {
 	return saltDraws{routers.DrawBase(s.Seed, saltStream, b.Slice), uint64(s.Salts)}
 }
 
+// salt returns the salt for the record with the given index in the time slice. The high word of the product of 64 random bits
+// and d.salts is evenly distributed from 0 to d.salts-1, and needs no division.
 func (d saltDraws) salt(index int) int32 {
 	hi, _ := bits.Mul64(routers.DrawAt(d.base, index), d.salts)
 	return int32(hi)
 }
 
+// chooseRoundRobin fills choices as choose does, for ByRoundRobin. It adds counters for producers that it has not seen before.
 func (r *saltedRouter) chooseRoundRobin(b *routers.Batch, list []int32, choices []saltChoice) {
 	last := lastSource(b)
 	for len(r.nextSalt) < (last+1)*r.hot {
@@ -277,15 +303,20 @@ func (r *saltedRouter) chooseRoundRobin(b *routers.Batch, list []int32, choices 
 	}
 }
 
-// RouteKey implements [routers.KeyRouter]. Keys outside the table are never hot.
+// RouteKey implements [routers.KeyRouter], for a key that is not in the key table. Such a key is never hot, so it gets no
+// salt.
 func (r *saltedRouter) RouteKey(key []byte, b *routers.Batch) int32 {
 	return r.wrapped.(routers.KeyRouter).RouteKey(key, b)
 }
 
+// Splits implements [routers.Splitter]. A key can reach several partitions if it is ever hot, or if the wrapped router spreads
+// it.
 func (r *saltedRouter) Splits(key int) bool {
 	return r.everHot.set.has(int32(key)) != 0 || routers.SplitsKey(r.wrapped, key)
 }
 
+// Fixed returns the slot to which all records of a key go. ok is false if the key is ever hot, or if the wrapped router has no
+// single slot for it. A slot is a partition, numbered across all topics; see [routers.Layout].
 func (r *saltedRouter) Fixed(key int) (slot int32, ok bool) {
 	if r.everHot.set.has(int32(key)) != 0 {
 		return 0, false
@@ -293,15 +324,18 @@ func (r *saltedRouter) Fixed(key int) (slot int32, ok bool) {
 	return routers.FixedSlot(r.wrapped, key)
 }
 
+// Layout implements [routers.LayoutRouter]. Salting adds no topic.
 func (r *saltedRouter) Layout() routers.Layout { return r.layout }
 
-// spaced returns the partition of a salt among n. The range assignor gives a consumer neighbouring partitions, so
-// consecutive ones would often leave a whole salted key with one consumer.
+// spaced returns the partition of a chosen salt, for a key that has salts salts and whose own partition is first among n. The
+// partitions are as far apart as possible. The range assignor gives each consumer neighbouring partitions, so consecutive ones
+// would often leave all salts of a key with the same consumer.
 func spaced(first, salt, salts, n int) int {
 	return int((int64(first) + int64(salt)*int64(n)/int64(min(salts, n))) % int64(n))
 }
 
-// chosenSlot returns the slot of a chosen salt, within the topic of the key's own slot.
+// chosenSlot returns the slot for a chosen salt, given the slot of the key without a salt. If the layout has several topics,
+// the result is in the same topic as that slot.
 func (s *Salted) chosenSlot(l routers.Layout, slot, salt int32) int32 {
 	topic := 0
 	start := int32(0)
