@@ -7,32 +7,39 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 )
 
-// This file counts who is delayed, as [metrics.Delay] defines that. The overloaded consumers come from overload.go, or
-// from the meter of a simulation.
+// This file counts the keys and tenants that are delayed because they share an overloaded consumer with a hot key or a noisy
+// tenant, or because a quota throttles them. [metrics.Delay] defines the figures. Which consumers are overloaded is either
+// calculated in overload.go, or measured in a simulation.
 
-// Others are the keys that are not too large, and so the keys that a remedy can protect. They do not depend on the routing.
+// Others is the set of keys whose delay is counted, which this file calls the other keys.
+//
+// A key whose peak alone exceeds the target rate of one thread is too large: no routing that keeps it in order can bring it
+// within the target. All remaining keys are the other keys, which a better routing can protect from those. The set depends
+// only on the traffic, so one Others serves for comparing several routings.
 type Others struct {
-	TooLarge []TopKey // largest first; at most [TopKeys]
+	TooLarge []TopKey // the keys that are too large, largest first; there are at most [TopKeys]
 
-	Tenants  *Tenants // nil if no tenants are counted
-	Noisy    []int    // the tenants that never count as delayed
-	HeldBack []bool   // by tenant, whether a quota delays all of its keys; may be nil
-	// SlotFor returns where one tenant sends a key that several tenants use. It is nil unless the router places by tenant.
+	Tenants  *Tenants // the tenants of the keys; nil if delayed tenants are not to be counted
+	Noisy    []int    // the tenants that cause the overload, and so never count as delayed
+	HeldBack []bool   // for each tenant, whether a quota throttles it, which delays all of its keys; may be nil
+	// SlotFor returns the slot to which one tenant sends a key that several tenants use. It is nil unless the router chooses
+	// the slot by tenant.
 	SlotFor func(key, tenant int) int
 
 	traffic    *Traffic
-	isOther    []bool  // by key
-	all, small float64 // the number of other keys, and of the small ones among them
+	isOther    []bool  // for each key, whether it is one of the other keys
+	all, small float64 // the number of other keys, and how many of those are not in Traffic.Large
 }
 
-// Others returns the keys whose peak is at most the limit, which is the rate that one thread may receive. It takes a pass
-// over the keys. To count tenants too, set the fields of a copy.
+// Others returns the keys whose peak rate is at most limit, which is the target rate of one thread. It takes a pass over all
+// keys. To count delayed tenants too, set Tenants and the fields after it in a copy of the result.
 func (t *Traffic) Others(limit float64) Others {
 	limit *= 1 + roundingSlack
 	o := Others{traffic: t, isOther: make([]bool, t.Keys)}
 	for key := range t.Keys {
 		if key != t.Null && !t.Table.IsUnlisted(key) && t.recordsOf(key) > 0 {
-			// Only the top keys have peaks of their own, and those follow below.
+			// Judge the key by the topic's busiest window. Only the top keys have known peaks of their own, and the next loop
+			// corrects those.
 			o.isOther[key] = t.rateIn(key, t.Windows[0]) <= limit*float64(t.Table.Represents(key))
 		}
 	}
@@ -52,7 +59,7 @@ func (t *Traffic) Others(limit float64) Others {
 	return o
 }
 
-// keys returns the number of other keys for which a key of the table stands.
+// keys returns the number of other keys that one key of the table represents. That is 0 or 1, unless the table is a sample.
 func (o Others) keys(key int) float64 {
 	if !o.isOther[key] {
 		return 0
@@ -60,8 +67,11 @@ func (o Others) keys(key int) float64 {
 	return float64(o.traffic.Table.Represents(key))
 }
 
-// Delay returns who is delayed under a setup. It takes a pass over the keys, and up to two over the rows of a trace. Under a
-// key set, the small keys have no names. They then count by their share of each slot, and no tenants are counted.
+// Delay returns the share of the other keys and the number of tenants that are delayed under a routing and its consumers. It
+// takes a pass over the keys, and up to two over the rows of a trace.
+//
+// A routing for a key set does not place the small keys individually; see [Routing.SlotsOf]. Their number on each slot is then
+// taken to be proportional to their load there, and no tenants are counted.
 func (o Others) Delay(s Setup) metrics.Delay {
 	overload := o.traffic.overload(s)
 	switch {
@@ -89,8 +99,8 @@ func (o Others) Delay(s Setup) metrics.Delay {
 	return o.delayOf(c)
 }
 
-// DelayBy is like [Others.Delay] for a known overload. slotsOf returns the slots of a hashed key, or none if the key can go
-// to any slot.
+// DelayBy is like [Others.Delay] for a caller that already knows which consumers are overloaded, such as a simulation. slotsOf
+// returns the slots of a hashed key, or none if its records can go to any slot.
 func (o Others) DelayBy(overload Overload, slotsOf func(key int) []int) metrics.Delay {
 	c := newCensus(overload)
 	for key, isOther := range o.isOther {
@@ -106,10 +116,10 @@ func (o Others) DelayBy(overload Overload, slotsOf func(key int) []int) metrics.
 	return o.delayOf(c)
 }
 
-// add counts a key, and its tenants, for the cohort of its slots.
+// add counts a key and its tenants in the cohort for its slots.
 func (o Others) add(c *census, key int, slots []int) {
 	var shares []TenantShare
-	if o.Tenants != nil && (len(c.Windows) > 0 || o.HeldBack != nil || len(slots) != 1) { // Otherwise no tenant matters.
+	if o.Tenants != nil && (len(c.Windows) > 0 || o.HeldBack != nil || len(slots) != 1) { // Otherwise the tenants change no figure.
 		shares = o.Tenants.of(key)
 	}
 	byTenant, held := o.SlotFor != nil && len(shares) > 1, false
@@ -122,7 +132,7 @@ func (o Others) add(c *census, key int, slots []int) {
 			own = []int{o.SlotFor(key, s.Tenant)}
 			slots = append(slots, own...)
 		}
-		if len(c.Windows) > 0 { // Without an overload, this saves a list of a million keys.
+		if len(c.Windows) > 0 { // Without an overload, skipping this saves an entry for each of a million keys.
 			to := c.cohortOn(own)
 			to.tenants = append(to.tenants, int32(s.Tenant))
 		}
@@ -138,23 +148,25 @@ func (o Others) add(c *census, key int, slots []int) {
 	}
 }
 
-// A cohort holds the other keys that go to the same consumers, and so are delayed together.
+// A cohort is a set of other keys whose records go to the same consumers, so that an overload delays all of them or none.
 type cohort struct {
-	consumers  []int
-	keys, held float64 // all of those keys, and the ones that a quota holds back
-	tenants    []int32
+	consumers  []int   // the consumers that receive their records
+	keys, held float64 // the number of keys, and how many of those a quota throttles
+	tenants    []int32 // the tenants that send these keys
 }
 
+// meets reports whether any of the cohort's consumers is overloaded. The argument has an element for each consumer.
 func (c *cohort) meets(overloaded []bool) bool {
 	return slices.ContainsFunc(c.consumers, func(consumer int) bool { return overloaded[consumer] })
 }
 
-// A census divides the other keys into cohorts, so that no window needs a pass over the keys.
+// A census divides the other keys into cohorts. The delay in each window can then be found from the few cohorts, without
+// another pass over the keys.
 type census struct {
 	Overload
-	cohorts     []cohort       // first one for each consumer, and then those of the keys that have several slots
-	bySlots     map[string]int // the indexes of the latter
-	heldTenants map[int]bool
+	cohorts     []cohort       // one for each consumer, followed by one for each list of several slots that a key has
+	bySlots     map[string]int // the index in cohorts for each such list, encoded as a string
+	heldTenants map[int]bool   // the throttled tenants that send at least one of the other keys
 }
 
 func newCensus(overload Overload) *census {
@@ -166,7 +178,8 @@ func newCensus(overload Overload) *census {
 	return c
 }
 
-// cohortOn returns the cohort of a key that has some slots, where none means all. The result is valid until the next call.
+// cohortOn returns the cohort for a key that goes to the given slots, and creates it if necessary. An empty list means all
+// slots. The pointer is valid until the next call.
 func (c *census) cohortOn(slots []int) *cohort {
 	if len(slots) == 1 {
 		return &c.cohorts[c.Owners[slots[0]]]
@@ -187,7 +200,7 @@ func (c *census) cohortOn(slots []int) *cohort {
 	return &c.cohorts[c.bySlots[string(id)]]
 }
 
-// delayOf returns the figures of a complete census.
+// delayOf returns the figures for a census to which all keys have been added. Each figure is for its own worst window.
 func (o Others) delayOf(c *census) (d metrics.Delay) {
 	for i, each := range c.cohorts {
 		slices.Sort(each.tenants)
@@ -195,10 +208,10 @@ func (o Others) delayOf(c *census) (d metrics.Delay) {
 	}
 	var keys float64
 	var tenants int
-	calm := make([]bool, len(c.Utilisations)) // A quota also delays keys while no consumer is overloaded.
+	calm := make([]bool, len(c.Utilisations)) // Also try a window without any overload, in which a quota still delays keys.
 	for _, overloaded := range append(slices.Clip(c.Windows), calm) {
 		keys = max(keys, c.delayedKeys(overloaded))
-		if o.Tenants != nil && len(o.Tenants.Names) > 1 { // A single tenant has no neighbours.
+		if o.Tenants != nil && len(o.Tenants.Names) > 1 { // A single tenant has no other tenant to delay.
 			tenants = max(tenants, o.delayedTenants(c, overloaded))
 			d.DelayedTenants = &tenants
 		}
@@ -210,7 +223,7 @@ func (o Others) delayOf(c *census) (d metrics.Delay) {
 	return d
 }
 
-// busiest returns the highest utilisation of a consumer that has any of the other keys.
+// busiest returns the highest utilisation among the consumers that receive any of the other keys.
 func (c *census) busiest() (utilisation float64) {
 	for _, each := range c.cohorts {
 		if each.keys == 0 {
@@ -223,6 +236,7 @@ func (c *census) busiest() (utilisation float64) {
 	return utilisation
 }
 
+// delayedKeys returns the number of other keys that are delayed while the given consumers are overloaded.
 func (c *census) delayedKeys(overloaded []bool) (keys float64) {
 	for _, each := range c.cohorts {
 		if each.meets(overloaded) {
@@ -234,6 +248,8 @@ func (c *census) delayedKeys(overloaded []bool) (keys float64) {
 	return keys
 }
 
+// delayedTenants returns the number of tenants that have a delayed key while the given consumers are overloaded. It counts
+// neither the noisy tenants, nor the records without a tenant.
 func (o Others) delayedTenants(c *census, overloaded []bool) (count int) {
 	delayed := make([]bool, len(o.Tenants.Names))
 	for _, each := range c.cohorts {

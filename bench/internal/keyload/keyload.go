@@ -1,20 +1,44 @@
-// Package keyload is the model of the load: what a routing does to the consumers, by the rates of the keys. The simulator,
-// the planner and package placement all take their figures from here, so they cannot disagree.
+// Package keyload calculates how busy each partition and each consumer is, from the rates of the keys and from where those
+// keys are sent. It needs no simulation for that. The simulator, the planner and package placement all take their load figures
+// from here, so they cannot disagree.
 //
-//	traffic → rows                   [Read] (read.go, sample.go)
-//	rows → the busiest windows       [New] (windows.go), or [OfStream] for generated records (stream.go)
-//	windows and a routing → loads    [Traffic.Balance] and [Traffic.Bound] (this file)
-//	the same in the worst window     [Traffic.Utilisation] and [Traffic.Imbalance] (worst.go)
-//	the hot keys' part of each load  [Traffic.Usages] (usage.go), and over time: [Traffic.Timeline] (timeline.go)
-//	who is delayed by those loads    [Others.Delay] (delay.go, overload.go), and by whom: [Tenants.Noisy] (noisy.go)
-//	the tenants' loads → quotas      [Tenants.Under] (tenantloads.go, quotas.go, surges.go, admit.go)
-//	two routings → what moves        [Traffic.Switch] (switch.go)
-//	the doubts about all those       [Traffic.Doubts] (doubts.go)
+// Call [Read] and then [New] to reduce any traffic to a [Traffic], which has the rate of every key in a few busy windows. Then
+// describe where the keys go as a [Routing], for example with [Traffic.Hashing], and pass it with a consumer [Group] to
+// [Traffic.Balance].
 //
-// The loads of a routing take microseconds, because only the largest keys are placed one by one. So the planner can try
-// thousands of routings, and package keysets can repeat each for a thousand sets of key names.
+// # How the traffic is simplified
 //
-// Rates are per second, in records or in bytes, whichever limits the consumers.
+// A window is a period over which rates are averaged, by default one minute. The utilisation of a consumer is its load divided
+// by its capacity, in the window in which it is busiest. All rates are in records/s, or in bytes/s if the capacity of the
+// consumers is given in bytes. An amount is a number of records or bytes that has not yet been converted to a rate.
+//
+// A key is bursty if its share of some window is significantly higher than its overall share. Such a key has its own rate in
+// each window. All other keys are steady: they divide the rest of each window in fixed proportions.
+//
+// The 128 busiest keys are the large keys, which a routing places one by one. All other keys that the client hashes are the
+// small keys, and a routing only says which share of their combined load each partition gets. The loads of a routing therefore
+// take microseconds to calculate. That lets the planner try thousands of routings, and package keysets repeat each for a
+// thousand key sets, which are random renamings of generated keys.
+//
+// Treating keys as steady is right for a sample that is scaled to another rate, whose random fluctuation would otherwise be
+// scaled up too. But a trace that is used at or near its recorded rate has real fluctuation. [Sample.Whole] is then true, and
+// methods such as [Traffic.Utilisation] count the records of every sliding window exactly.
+//
+// A slot is a partition, numbered consecutively across all topics that a strategy writes to; see package routers. With one
+// topic, slots and partitions are the same. A key is given by its index in the table of keys.
+//
+// # Where to find what
+//
+//	read traffic as rows in time order           [Read] (read.go, sample.go)
+//	choose the busiest windows                   [New] (windows.go), or [OfStream] for generated records (stream.go)
+//	the loads in those windows                   [Traffic.Balance] and [Traffic.Bound] (this file)
+//	the loads in the worst of all windows        [Traffic.Utilisation] and [Traffic.Imbalance] (worst.go)
+//	the hot keys' part of each consumer's load   [Traffic.Usages] (usage.go), and over time [Traffic.Timeline] (timeline.go)
+//	the keys and tenants that are delayed        [Others.Delay] (delay.go, overload.go)
+//	the tenants that cause the delay             [Tenants.Noisy] (noisy.go)
+//	the tenants' loads, and quotas for them      [Tenants.Under] (tenantloads.go, quotas.go, surges.go, admit.go)
+//	what moves from one routing to another       [Traffic.Switch] (switch.go)
+//	reasons to doubt these figures               [Traffic.Doubts] (doubts.go)
 package keyload
 
 import (
@@ -26,7 +50,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Share returns the share of all records that some keys have. The function is not asked about the null key.
+// Share returns the share of all records, from 0 to 1, that belongs to the keys for which counts returns true. It never calls
+// counts for the null key.
 func (t *Traffic) Share(counts func(key int) bool) float64 {
 	var counted float64
 	for key := range t.Keys {
@@ -37,7 +62,7 @@ func (t *Traffic) Share(counts func(key int) bool) float64 {
 	return share(counted, t.records.Total())
 }
 
-// ratio is 0 if the whole is 0.
+// ratio returns part/whole, or 0 if whole is 0.
 func ratio(part, whole float64) float64 {
 	if whole == 0 {
 		return 0
@@ -45,7 +70,8 @@ func ratio(part, whole float64) float64 {
 	return part / whole
 }
 
-// share is like ratio, but is exactly 1 for a part that has everything, although its sum has been rounded otherwise.
+// share is like ratio, but returns exactly 1 if the part is all of the whole apart from rounding errors. Those arise when the
+// two are summed in different orders.
 func share(part, whole float64) float64 {
 	if x := ratio(part, whole); x < 1-roundingSlack {
 		return x
@@ -53,41 +79,48 @@ func share(part, whole float64) float64 {
 	return 1
 }
 
-// A Routing says where the records go. A slot is a partition of any topic, as in package routers.
+// A Routing says which share of the traffic goes to each slot, which is a partition of any of the strategy's topics. It places
+// the large keys one by one, and the small keys as a whole; see the package comment.
 type Routing struct {
-	Parts   []Part    // of the large keys, by ascending position
-	Small   []float64 // by slot, its share of the small keys' steady load
-	Unkeyed []float64 // the same for the records that the client does not hash
-	Keyless bool      // producers send no key, so all records count as Unkeyed
+	Parts   []Part    // where the large keys go, sorted by Position
+	Small   []float64 // for each slot, its share of the steady load of the small keys
+	Unkeyed []float64 // for each slot, its share of the records that the client does not hash, such as null keys
+	Keyless bool      // the producers send no key at all, so all records are spread as Unkeyed says
 
-	// SlotsOf returns the slots among which a hashed key is divided equally. The result is valid until the next call. Under
-	// a key set, the small keys have no names, so SlotsOf is nil, and their bursts are spread as Small is.
+	// SlotsOf returns the slots among which the records of a hashed key are divided equally. The result is valid until the
+	// next call. SlotsOf is nil in a routing for a key set, which gives the small keys no individual names. The bursts of
+	// small keys are then spread in the proportions of Small.
 	SlotsOf func(key int) []int
 
-	latest []int // by slot, 1 + the index of its latest part; only for Add
+	latest []int // for each slot, 1 + the index of its latest element in Parts; only Add uses it
 }
 
-// Keyless returns the routing of producers that send no key, and spread their records over so many slots.
+// Keyless returns the routing of producers that send no key, and so spread their records evenly over the given number of
+// slots.
 func Keyless(slots int) *Routing {
 	return &Routing{Keyless: true, Unkeyed: slices.Repeat([]float64{1 / float64(slots)}, slots)}
 }
 
-// Unhashed returns Routing.Unkeyed for a client's own partitioner. It panics as [partition.Client.Place] does.
+// Unhashed returns the value of [Routing.Unkeyed] for a client's own partitioner. Some clients send all null keys to one
+// partition, and the others spread them evenly. It panics as [partition.Client.Place] does.
 func (t *Traffic) Unhashed(client *partition.Client, partitions int) []float64 {
-	if t.Null >= 0 && client.Null.Decides() { // A function need not cope with a null key that no record has.
+	if t.Null >= 0 && client.Null.Decides() { // A custom partitioner need not handle null keys if no record has one.
 		return Even(partitions, []int{int(client.Place(nil, partitions))})
 	}
 	return Keyless(partitions).Unkeyed
 }
 
-// A Part is the share of a large key's records that goes to one slot.
+// A Part is the share of one large key's records that goes to one slot. Position is the key's index in [Traffic.Large]. A key
+// that is not salted has a single Part, whose Share is 1.
 type Part struct {
 	Position, Slot int
 	Share          float64
 }
 
-// Add divides the next large key equally among slots. Salts that collide list their slot twice, and share a thread.
-// Routing.Unkeyed must be set.
+// Add divides the large key at a position equally among the given slots. Call it for the keys in ascending position, after
+// setting r.Unkeyed, from whose length it takes the number of slots.
+//
+// If two salts of a key land on the same slot, list that slot twice. They become one Part, because one thread processes both.
 func (r *Routing) Add(position int, slots ...int) {
 	if len(slots) == 1 {
 		r.Parts = append(r.Parts, Part{position, slots[0], 1})
@@ -106,14 +139,14 @@ func (r *Routing) Add(position int, slots ...int) {
 	}
 }
 
-// Even returns the shares of so many slots, if the listed ones divide a load equally.
+// Even returns a share for each of the given number of slots. The listed slots divide the load equally, and the others get 0.
 func Even(slots int, listed []int) []float64 {
 	shares := make([]float64, slots)
 	Divide(shares, listed, 1)
 	return shares
 }
 
-// partsFrom returns a part for each slot that has a share.
+// partsFrom converts a share for each slot to a list of parts, leaving out the slots whose share is 0.
 func partsFrom(shares []float64) (parts []Part) {
 	for slot, share := range shares {
 		if share > 0 {
@@ -123,8 +156,8 @@ func partsFrom(shares []float64) (parts []Part) {
 	return parts
 }
 
-// Route returns the routing that divides each hashed key equally among its slots, in one pass over the keys. The slice
-// unkeyed becomes Routing.Unkeyed, and has an element for each slot.
+// Route returns the routing that divides each hashed key equally among the slots that slotsOf returns for it. unkeyed becomes
+// [Routing.Unkeyed], and must have an element for each slot. Route takes one pass over all keys.
 func (t *Traffic) Route(slotsOf func(key int) []int, unkeyed []float64) *Routing {
 	r := Routing{Small: make([]float64, len(unkeyed)), Unkeyed: unkeyed}
 	for key := range t.Small() {
@@ -134,7 +167,8 @@ func (t *Traffic) Route(slotsOf func(key int) []int, unkeyed []float64) *Routing
 	return t.Reroute(r, slotsOf)
 }
 
-// Reroute is like [Traffic.Route] if the small keys go where they go under another routing. That saves the pass.
+// Reroute is like [Traffic.Route] for a routing that differs from like only in where the large keys go. It reuses the shares
+// of the other records, which saves the pass over all keys.
 func (t *Traffic) Reroute(like Routing, slotsOf func(key int) []int) *Routing {
 	r := &Routing{Parts: make([]Part, 0, len(t.Large)), Small: like.Small, Unkeyed: like.Unkeyed, SlotsOf: slotsOf}
 	for position, key := range t.Large {
@@ -143,21 +177,22 @@ func (t *Traffic) Reroute(like Routing, slotsOf func(key int) []int) *Routing {
 	return r
 }
 
-// Hashing returns the routing of the client's own partitioner on n partitions. It is safe for concurrent use, and panics
-// as [partition.Client.Place] does.
+// Hashing returns the routing of the client's own partitioner on a topic of n partitions. It is safe for concurrent use, and
+// panics as [partition.Client.Place] does.
 func (t *Traffic) Hashing(n int) *Routing {
 	return t.HashingBy(t.Digests.Client(), n, func(key int) partition.Placement { return t.Digests.PlaceKey(key, n) })
 }
 
-// HashingBy is like [Traffic.Hashing] for another client or other names, under which the keys have the given homes.
+// HashingBy is like [Traffic.Hashing] for another client, or for renamed keys. home returns the partition to which that client
+// hashes a key.
 func (t *Traffic) HashingBy(client *partition.Client, n int, home func(key int) partition.Placement) *Routing {
 	numbers := EachAlone(n).Owners
 	return t.Route(func(key int) []int { return numbers[home(key):][:1] }, t.Unhashed(client, n))
 }
 
-// Divide adds a rate to some slots in equal parts.
+// Divide splits a rate equally among the listed slots, and adds each part to that slot's element of rates.
 func Divide(rates []float64, slots []int, rate float64) {
-	if len(slots) > 1 { // A division for each of a million keys would be slow.
+	if len(slots) > 1 { // Most keys have one slot, and a division for each of a million keys would be slow.
 		rate /= float64(len(slots))
 	}
 	for _, slot := range slots {
@@ -165,21 +200,23 @@ func Divide(rates []float64, slots []int, rate float64) {
 	}
 }
 
-// A Group is the consumers of all slots.
+// A Group is the consumers that read the slots, with their capacity.
 type Group struct {
-	Owners    []int   // by slot, its consumer
-	Threads   int     // in each consumer, at least 1
-	Rate      float64 // that one thread can process
-	Unordered bool    // the threads can share the records of one key, as the members of a share group do
+	Owners    []int   // for each slot, the index of the consumer that it is assigned to
+	Threads   int     // the number of threads in each consumer, at least 1
+	Rate      float64 // the rate that one thread can process
+	Unordered bool    // several threads may process one key at once, as the members of a share group do
 }
 
 func (g Group) consumers() int    { return slices.Max(g.Owners) + 1 }
 func (g Group) capacity() float64 { return g.Rate * float64(g.Threads) }
 
-// limitsKeys reports whether one key can be too much for its thread while its consumer has room.
+// limitsKeys reports whether a single key can overload its thread while the consumer as a whole has spare capacity. That is so
+// with several threads, if each key must be processed in order.
 func (g Group) limitsKeys() bool { return g.Threads > 1 && !g.Unordered }
 
-// EachAlone returns a group with one consumer for each of n slots, whose utilisation is the rate of the busiest slot.
+// EachAlone returns a group in which each of n slots has a consumer of its own, with a capacity of 1. The utilisation of that
+// group is therefore the rate of the busiest slot. Its Owners are the numbers from 0 to n-1.
 func EachAlone(n int) Group {
 	g := Group{Owners: make([]int, n), Threads: 1, Rate: 1}
 	for slot := range g.Owners {
@@ -188,13 +225,14 @@ func EachAlone(n int) Group {
 	return g
 }
 
-// ByOwner adds up values by the owners of their slots. A consumer is overloaded by all of its partitions together, so no
-// single partition need look busy.
+// ByOwner converts a value for each slot, such as a rate, to the sum for each consumer. owners gives the consumer of each
+// slot. The sum is what matters, because a consumer can be overloaded although none of its partitions looks busy.
 func ByOwner(bySlot []float64, owners []int) []float64 {
 	return ByOwnerTo(make([]float64, slices.Max(owners)+1), bySlot, owners)
 }
 
-// ByOwnerTo is like [ByOwner], but allocates nothing. It overwrites and returns sums, which has an element for each owner.
+// ByOwnerTo is like [ByOwner], but does not allocate. It overwrites and returns sums, which must have an element for each
+// consumer.
 func ByOwnerTo(sums, bySlot []float64, owners []int) []float64 {
 	clear(sums)
 	for slot, x := range bySlot {
@@ -203,13 +241,13 @@ func ByOwnerTo(sums, bySlot []float64, owners []int) []float64 {
 	return sums
 }
 
-// Placed holds the rates under a routing during one window.
+// Placed holds the rates that a routing gives the slots during one window.
 type Placed struct {
-	Slots      []float64
-	largestKey float64 // the highest rate that one key sends to one slot
+	Slots      []float64 // the rate of each slot
+	largestKey float64   // the highest rate that any one large key sends to one slot
 }
 
-// small returns the rate of the small keys on each slot.
+// small returns the rate that the small keys send to each slot during a window.
 func (r *Routing) small(w *Window) []float64 {
 	rates, steady := make([]float64, len(r.Small)), w.Small
 	if r.SlotsOf != nil {
@@ -222,7 +260,7 @@ func (r *Routing) small(w *Window) []float64 {
 	return rates
 }
 
-// In returns the rates during a window.
+// In returns the rate of each slot during a window.
 func (r *Routing) In(w *Window) Placed {
 	if r.Keyless {
 		return Placed{Slots: floats.ScaleTo(make([]float64, len(r.Unkeyed)), w.Total(), r.Unkeyed)}
@@ -239,7 +277,8 @@ func (r *Routing) In(w *Window) Placed {
 	return l
 }
 
-// utilisation returns that of the busiest consumer, or of the one thread that the largest key can use.
+// utilisation returns the utilisation of the busiest consumer. If the largest key is confined to one thread and that thread is
+// busier, it returns the utilisation of that thread.
 func (l Placed) utilisation(g Group) float64 {
 	busiest := floats.Max(ByOwner(l.Slots, g.Owners)) / g.capacity()
 	if g.limitsKeys() {
@@ -248,7 +287,7 @@ func (l Placed) utilisation(g Group) float64 {
 	return busiest
 }
 
-// SlotRates returns the rate of each slot in each of the chosen windows.
+// SlotRates returns the rates under a routing, indexed by the window in t.Windows and then by slot.
 func (t *Traffic) SlotRates(r *Routing) (byWindow [][]float64) {
 	for _, w := range t.Windows {
 		byWindow = append(byWindow, r.In(w).Slots)
@@ -256,13 +295,19 @@ func (t *Traffic) SlotRates(r *Routing) (byWindow [][]float64) {
 	return byWindow
 }
 
-// A Balance holds the figures of the same names in [metrics.Summary].
+// A Balance says how evenly a routing loads the partitions and the consumers. [metrics.Summary] reports the first three fields
+// under the same names.
 type Balance struct {
+	// Utilisation is the load of the busiest consumer divided by its capacity, in the worst window, so 1 means 100%.
+	// MeanUtilisation is the same for the mean rates of the whole period. Imbalance is the mean rate of the busiest slot
+	// divided by the mean of all slots.
 	Utilisation, MeanUtilisation, Imbalance float64
-	HotKeys                                 int // that a list treats to reach this balance; only a study of key sets sets it
+	// HotKeys is the number of keys that the strategy splits or isolates to reach this balance. Only package keysets sets it.
+	HotKeys int
 }
 
-// Balance returns the balance of a routing with a group. Its utilisation is the highest in the chosen windows.
+// Balance returns the balance of a routing for a consumer group. It looks only at the windows in t.Windows, whereas
+// [Traffic.Utilisation] also searches the other windows of a trace.
 func (t *Traffic) Balance(r *Routing, g Group) Balance {
 	mean := r.In(t.Mean)
 	b := Balance{MeanUtilisation: mean.utilisation(g), Imbalance: metrics.Imbalance(mean.Slots)}
@@ -272,13 +317,18 @@ func (t *Traffic) Balance(r *Routing, g Group) Balance {
 	return b
 }
 
-// Bound returns what no routing can beat with a group, whose limit on utilisation is given. The imbalance is that of
-// [Traffic.Imbalance].
+// Bound returns the lowest utilisation and imbalance that any routing could reach with this group while keeping every key in
+// order. No routing can do better than an even spread, or put less than the largest key on one thread. The imbalance is
+// defined as in [Traffic.Imbalance].
+//
+// limit is the target utilisation, such as 0.8. The SplitShare of the result is the share of the records whose keys exceed
+// that target by themselves, and so would have to give up their order to meet it.
 func (t *Traffic) Bound(g Group, limit float64) metrics.Bound {
 	even := t.PeakRate() / float64(g.consumers()) / g.capacity()
 	b := metrics.Bound{Partitions: len(g.Owners), Utilisation: even, EvenUtilisation: even, Imbalance: 1}
 	for _, w := range t.Windows {
-		// Records without a key have no order to keep, so they can use all threads of the one consumer that gets them.
+		// Some clients send all records without a key to one partition. Those records have no order to keep, so they can use
+		// all threads of that partition's consumer.
 		b.Utilisation = max(b.Utilisation, t.nullIn(w)/g.capacity())
 		b.Imbalance = max(b.Imbalance, ratio(t.largestIn(w)*float64(b.Partitions), t.PeakRate()))
 	}
@@ -291,8 +341,9 @@ func (t *Traffic) Bound(g Group, limit float64) metrics.Bound {
 	return b
 }
 
-// Largest returns the key that sets [Traffic.Bound], with its peak. That is the null key if the client sends more records
-// without a key to one partition than any key has. The peak is 0 if the client places no record by its key.
+// Largest returns the key with the highest peak rate, which is the key that limits [Traffic.Bound], and that rate. It is the
+// null key if the client sends all null keys to one partition, and their rate exceeds that of every other key. peak is 0 if
+// the client places no record by its key.
 func (t *Traffic) Largest() (key int, peak float64) {
 	for _, w := range t.Windows {
 		peak = max(peak, t.nullIn(w))
@@ -302,7 +353,7 @@ func (t *Traffic) Largest() (key int, peak float64) {
 	if len(top) > 0 && top[0].Peak > peak {
 		return top[0].Key, top[0].Peak
 	}
-	for rare := 0; rare < t.Keys && len(top) == 0; rare++ { // No key has enough records to be listed.
+	for rare := 0; rare < t.Keys && len(top) == 0; rare++ { // No key has enough records to be in Top, so search all keys.
 		if rate := t.LoadOf(rare, t.Windows[0]).Rate; rare != t.Null && t.Hashed(rare) && rate > peak {
 			key, peak = rare, rate
 		}
@@ -310,19 +361,21 @@ func (t *Traffic) Largest() (key int, peak float64) {
 	return key, peak
 }
 
-// MeanBound is like [Traffic.Bound], but its imbalance is that of the whole period.
+// MeanBound is like [Traffic.Bound], but bounds the imbalance of the mean rates over the whole period.
 func (t *Traffic) MeanBound(g Group, limit float64) metrics.Bound {
 	b := t.Bound(g, limit)
 	b.Imbalance = max(1, ratio(t.largestIn(t.Mean)*float64(b.Partitions), t.Mean.Total()))
 	return b
 }
 
-// largestIn returns the highest rate that must go to one partition during a window.
+// largestIn returns the highest rate during a window that hashing cannot spread over several partitions: that of the largest
+// key, or that of the null keys if the client sends them all to one partition.
 func (t *Traffic) largestIn(w *Window) float64 {
 	return slices.Max(append([]float64{t.nullIn(w)}, w.Large...))
 }
 
-// nullIn returns the rate of the records without a key, if the client sends them all to one partition.
+// nullIn returns the rate of the records without a key during a window if the client sends them all to one partition, and 0
+// otherwise.
 func (t *Traffic) nullIn(w *Window) float64 {
 	if t.HashesNull() {
 		return w.Unkeyed
@@ -330,5 +383,6 @@ func (t *Traffic) nullIn(w *Window) float64 {
 	return 0
 }
 
-// roundingSlack keeps a load of exactly the limit or the capacity from exceeding it by a rounding error.
+// roundingSlack is a relative tolerance for comparisons. Without it, a load of exactly the target or the capacity could count
+// as exceeding it, because of a rounding error. It is far above such errors, and far below any difference that is reported.
 const roundingSlack = 1e-9

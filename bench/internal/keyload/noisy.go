@@ -169,7 +169,7 @@ func (n *Tenants) OverloadWithout(tenant int, s Setup) *Window {
 	return nil
 }
 
-// busiestSpan returns the window of a whole trace in which a consumer, or one of its threads, is busiest.
+// busiestSpan returns the window of an exactly counted trace in which a consumer, or one of its threads, is busiest.
 func (t *Traffic) busiestSpan(s Setup, consumer int) (busiest Span) {
 	gauges, partsOf := t.gauges(s)
 	var highest float64

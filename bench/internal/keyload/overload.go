@@ -92,7 +92,8 @@ type gauge struct {
 	steady   float64 // its share of the other rows
 }
 
-// addRows adds every sliding window. As in ownerPeaks, the steady keys have their mean shares unless the trace is whole.
+// addRows adds every sliding window. As in ownerPeaks, the steady keys have their mean shares unless the trace is counted
+// exactly.
 func (t *Traffic) addRows(o *Overload, s Setup) {
 	gauges, partsOf := t.gauges(s)
 	var watched []*gauge // Usually few consumers are ever overloaded, and each window looks only at those.

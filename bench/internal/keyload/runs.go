@@ -108,7 +108,7 @@ func (t *Traffic) Compared(n int, threadRate float64, maxRecords int) *traffic.T
 	}
 	run := t.AtPeak()
 	run.Duration = t.ComparedTime(n, threadRate, maxRecords)
-	// A scenario can name the distribution. But a table with stand-ins is much quicker to simulate than all its keys, so it
+	// A scenario can name the distribution. But a table with merged keys is much quicker to simulate than all its keys, so it
 	// stays if no other field than the user is asked about.
 	if o := t.Origin; o != nil && o.IsPlain() && (t.Table.Sampling() == nil || o.Traffic.Key != "" || o.Traffic.Order != "") {
 		return &traffic.Traffic{

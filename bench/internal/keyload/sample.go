@@ -46,7 +46,9 @@ type Sample struct {
 	// Measured is true if the times give the rate, so that the rows are all of the topic's records. Otherwise they are
 	// scaled to a stated rate.
 	Measured bool
-	// Whole is true if the rows are a trace at or near its own rate, so that a plain count gives the loads.
+	// Whole is true if the rows are a trace that is used at its recorded rate, or within [NearFactor] of it. The loads are
+	// then counted exactly, in every sliding window. Otherwise only the bursty keys are counted, and the steady keys get their
+	// mean shares.
 	Whole   bool
 	Sampled *keytable.Sampling // set for a sampled table without times
 	singles bool               // each row is one real record, although its duration makes it count as more or less
@@ -73,8 +75,9 @@ const OtherKeys = -1
 // up to a hot key.
 const WindowRecords = 1000
 
-// NearFactor is the most by which a rate differs from that of a trace that still counts as the whole topic. A lower factor
-// would average away real bursts, and a higher one would scale up chance.
+// NearFactor is the largest factor by which a stated rate may differ from the recorded one, for the trace still to be counted
+// exactly; see [Sample.Whole]. A lower factor would average away real bursts, and a higher one would scale up random
+// fluctuation.
 const NearFactor = 2.0
 
 // ScaleTo prepares the sample for another peak rate than its own. Far above that rate, a handful of records would look like

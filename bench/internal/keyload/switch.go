@@ -11,23 +11,30 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-// This file has the cost of a switch from one routing to another. Records that wait at that moment stay on their
-// partitions. If their key moves, newer records can overtake them. For example, a consumer that gets 2,320/s and
-// processes 1,000/s is 79,200 records behind after a minute. If 2,000/s of that load move, so do 68,300 of those records.
+// This file calculates the cost of changing from one routing to another: how many keys and records move to another partition
+// (the churn), how many records can be processed out of order, and how long the backlog takes to clear.
+//
+// The records that are waiting at the moment of the change stay on their old partitions. If their key moves, its newer records
+// can overtake them. For example, a consumer that receives 2,320 records/s and processes 1,000 is 79,200 records behind after
+// a minute. If the keys that move account for 2,000 of those 2,320 records/s, then 68,300 of the waiting records can be
+// overtaken.
+//
+// "Today" refers to the routing and the consumers before the change.
 
-// Moves says which keys have a record on another slot after a switch.
+// Moves says which keys move in a change of routing. A key moves if the set of its slots changes; see [Differs].
 type Moves struct {
-	Large []bool    // by position
-	Small []float64 // by today's slot, the share of its small keys' load that moves
+	Large []bool    // for each key of Traffic.Large, whether it moves
+	Small []float64 // for each of today's slots, the share of its load from small keys that moves
 
-	SmallKeys, SmallRecords float64 // the shares of all small keys, and of their records, that move
+	SmallKeys, SmallRecords float64 // the share of all small keys that move, and the share of their records
 }
 
-// Differs reports whether a key moves: whether it has a slot later that it has not today, or the other way round. The
-// slots of other topics follow those of the main topic, which later has so many partitions. Such a slot can have the
-// number of today's partition if today's topic is larger.
+// Differs reports whether a key moves, given its slots today and after the change. It moves if it gains or loses a slot.
+//
+// partitions is the partition count of the main topic after the change. A later slot at or above that count belongs to another
+// topic, and so always means a move, even if today's topic is larger and has a partition with the same number.
 func Differs(today, later []int, partitions int) bool {
-	if len(today) == 1 && len(later) == 1 { // This is the case for nearly all of a million keys.
+	if len(today) == 1 && len(later) == 1 { // This fast path serves nearly all of a million keys.
 		return later[0] != today[0] || later[0] >= partitions
 	}
 	if len(today) > 1 && len(today) != len(later) {
@@ -36,7 +43,8 @@ func Differs(today, later []int, partitions int) bool {
 	return slices.ContainsFunc(later, func(slot int) bool { return slot >= partitions || !slices.Contains(today, slot) })
 }
 
-// Moves returns the moves of all hashed keys, in one pass. today gives the slots of a key among so many.
+// Moves returns the moves of all hashed keys, in one pass over them. today returns the slots that a key has today, slots is
+// the number of today's slots, and moves reports whether a key moves.
 func (t *Traffic) Moves(today func(key int) []int, slots int, moves func(key int) bool) Moves {
 	m := Moves{Small: make([]float64, slots)}
 	for _, key := range t.Large {
@@ -57,48 +65,56 @@ func (t *Traffic) Moves(today func(key int) []int, slots int, moves func(key int
 	return m
 }
 
-// A Setup is a routing with its consumers.
+// A Setup is a routing together with the consumer group that reads its slots.
 type Setup struct {
 	*Routing
 	Group
 }
 
-// A Change is a switch from today's setup to another.
+// A Change describes the change from today's setup to another one, for [Traffic.Switch].
 type Change struct {
 	From, To Setup
 	Moves    Moves
 
-	// Utilisation stands in for a To.Routing of nil, whose loads only its records can show. Such a router evens out the
-	// load, so every consumer is taken to be as busy as the busiest.
+	// Utilisation is the utilisation of the busiest consumer after the change. It is used only if To.Routing is nil, which is
+	// the case for a router that decides record by record, so that its loads cannot be calculated. Such a router evens out the
+	// load, so every consumer is taken to be this busy.
 	Utilisation float64
-	// Transit is the mean time in seconds that a record spends in the clients and on the network.
+	// Transit is the mean time in seconds that a record spends in the clients and on the network, and so counts as lag even
+	// without a queue.
 	Transit float64
-	// Lag is the measured lag of each of today's slots, in records. If only the highest is known, LagMax has that, and
-	// each slot is taken to lag in proportion to its load. Without either, the backlog is calculated.
+	// Lag is the measured lag of each of today's slots, in records. If only the highest lag of any slot is known, set LagMax
+	// instead. Each slot is then taken to lag in proportion to its load. If neither is set, the backlog is estimated from the
+	// rates.
 	Lag    []float64
 	LagMax float64
 }
 
-// Times holds how long a backlog takes, in seconds.
+// Times says how long it takes to clear a backlog, in seconds.
 type Times struct {
-	Pause     float64 // with today's group, and no new records
-	Inherited float64 // the same with the later group
-	Recovery  float64 // with the spare capacity of that group; infinite if there is none
+	Pause     float64 // for today's consumers, if the producers pause
+	Inherited float64 // for the consumers after the change, if the producers pause
+	Recovery  float64 // for those consumers, if the producers go on; +Inf if there is no spare capacity
 }
 
-// A Cost is what a [Change] costs.
+// A Cost holds the consequences of a [Change].
 type Cost struct {
-	KeysMoved, RecordsMoved float64 // shares of the hashed keys, and of all records
-	Overtaken               float64 // records
-	// UnluckyMoved is the 90th percentile of RecordsMoved over the names of invented keys, and 0 for real keys.
+	// KeysMoved is the share of the hashed keys that move, and RecordsMoved is the share of all records that those keys have.
+	KeysMoved, RecordsMoved float64
+	// Overtaken is the number of waiting records whose key moves, so that newer records of that key can overtake them.
+	Overtaken float64
+	// UnluckyMoved is the 90th percentile of RecordsMoved over the key sets of generated keys. It is 0 for recorded keys.
 	UnluckyMoved float64
 
-	Backlog metrics.Backlog
-	Times   Times // for that backlog
-	PerHour Times // for each hour of overload; Pause is 0 without an overload, and if the lag is measured
+	Backlog metrics.Backlog // which backlog was assumed, such as the measured lag
+	Times   Times           // the times to clear that backlog
+	// PerHour holds the times to clear the backlog that each hour of today's overload adds. Its Pause is 0 if no consumer is
+	// overloaded, or if the lag was measured.
+	PerHour Times
 }
 
-// Switch returns the times as results have them.
+// Switch converts the times to the form that results report. It uses c.PerHour if today's setup is overloaded, and c.Times
+// otherwise.
 func (c Cost) Switch() *metrics.Switch {
 	s := &metrics.Switch{Backlog: c.Backlog, PerHour: c.PerHour.Pause > 0}
 	times := c.Times
@@ -112,11 +128,12 @@ func (c Cost) Switch() *metrics.Switch {
 	return s
 }
 
-// From returns the cost with the backlog of another, which starts from the same setup. Each of its times keeps its ratio
-// to the pause.
+// From returns c with the backlog of another cost, which must start from the same setup. The pauses become those of today, and
+// the other times of c are scaled so that they keep their ratios to the pause.
 //
-// Near 100%, the median backlog differs much between two samples of key names. Without this, today's pause would seem to
-// depend on what follows it.
+// This makes the costs of several strategies comparable. Near a utilisation of 100%, the median backlog differs greatly
+// between two samples of key sets. Without From, the time to clear today's backlog would seem to depend on which strategy
+// follows.
 func (c Cost) From(today Cost) Cost {
 	known := c.PerHour
 	if known.Pause == 0 {
@@ -135,154 +152,165 @@ func (c Cost) From(today Cost) Cost {
 	return c
 }
 
-// DrainingAt returns the cost with the recovery of a group in which every consumer has the given utilisation.
+// DrainingAt returns c with its recovery times recalculated for a group in which every consumer has the given utilisation.
 func (c Cost) DrainingAt(utilisation float64) Cost {
 	c.Times.Recovery = drainTime(c.Times.Inherited, 1-utilisation)
 	c.PerHour.Recovery = drainTime(c.PerHour.Inherited, 1-utilisation)
 	return c
 }
 
-// Slowed returns the cost with a recovery that takes so many times as long, because the consumers wait for part of the time.
+// Slowed returns c with its recovery times multiplied by a factor, for consumers that spend part of their time waiting instead
+// of processing.
 func (c Cost) Slowed(factor float64) Cost {
 	for _, times := range []*Times{&c.Times, &c.PerHour} {
-		if times.Recovery > 0 { // The factor can be infinite.
+		if times.Recovery > 0 { // The factor can be infinite, and 0 times infinity is NaN.
 			times.Recovery *= factor
 		}
 	}
 	return c
 }
 
-// overloadTime is how long an overload has lasted at the switch. It is the window in which utilisation is judged. Real
-// overloads last longer, so the times are also given per hour.
+// overloadTime is how long an overload is assumed to have lasted at the moment of the change. It equals the default window
+// over which utilisation is averaged. Real overloads last longer, so [Cost.PerHour] also gives the times for each hour.
 const overloadTime = time.Minute
 
-// A lane is the records of one of today's slots. With threads, each large key of that slot has a lane of its own.
-type lane struct {
-	slot     int
-	position int     // of the key, or -1 for the other records
-	rate     float64 // today
-	moved    float64 // the part of that rate whose key moves
+// A substream is a part of today's traffic whose backlog is calculated separately. Usually it is all records of one slot. But
+// if the consumers have several threads, a key can use only one of them, so each large key on a slot is a substream of its
+// own.
+type substream struct {
+	slot     int     // today's slot
+	position int     // the key's index in Traffic.Large, or -1 for all remaining records of the slot
+	rate     float64 // its rate today
+	moved    float64 // the part of that rate that belongs to keys that move
 }
 
-// Switch returns the cost of a change, in the window that is worst for today's setup.
+// Switch returns the cost of a change. It assumes that the change happens in the window in which today's setup has its highest
+// utilisation.
 func (t *Traffic) Switch(c Change) Cost {
 	moved := t.Moved(c.Moves)
 	cost := Cost{KeysMoved: moved.KeyShare(), RecordsMoved: moved.RecordShare()}
 
 	w := t.WorstWindow(c.From)
-	lanes := c.lanes(w)
+	substreams := c.substreams(w)
 	cost.Backlog = metrics.MeasuredLag
-	var waiting []float64 // by lane, in the unit of the rates
+	var waiting []float64 // the backlog of each substream, in records or bytes as the rates are
 	if c.Lag != nil || c.LagMax > 0 {
-		waiting = t.lagByLane(lanes, c)
+		waiting = t.lagBySubstream(substreams, c)
 	} else {
 		var growth []float64
-		waiting, growth = t.queues(lanes, c)
+		waiting, growth = t.queues(substreams, c)
 		cost.Backlog = metrics.MeanLag
 		if floats.Sum(growth) > 0 {
 			cost.Backlog = metrics.MinuteAtPeak
 			floats.Scale(time.Hour.Seconds(), growth)
-			cost.PerHour = c.times(lanes, growth, w)
+			cost.PerHour = c.times(substreams, growth, w)
 		}
 	}
-	for i, l := range lanes {
-		cost.Overtaken += waiting[i] * ratio(l.moved, l.rate) / t.RecordSize
+	for i, sub := range substreams {
+		cost.Overtaken += waiting[i] * ratio(sub.moved, sub.rate) / t.RecordSize
 	}
-	cost.Times = c.times(lanes, waiting, w)
+	cost.Times = c.times(substreams, waiting, w)
 	return cost
 }
 
-// lanes returns the lanes of the slots in their order, and then those of the large keys.
-func (c Change) lanes(w *Window) []lane {
+// substreams divides today's traffic during a window. The result starts with one substream for each slot, in the order of the
+// slots. Those of the large keys follow, if they have their own.
+func (c Change) substreams(w *Window) []substream {
 	from, total := c.From.Routing, w.Total()
-	lanes := make([]lane, len(from.Unkeyed))
+	substreams := make([]substream, len(from.Unkeyed))
 	small := from.small(w)
 	for slot, unkeyed := range from.Unkeyed {
-		l := lane{slot: slot, position: -1, rate: unkeyed * total}
+		sub := substream{slot: slot, position: -1, rate: unkeyed * total}
 		if !from.Keyless {
-			l.rate = small[slot] + unkeyed*w.Unkeyed
-			l.moved = small[slot] * c.Moves.Small[slot]
+			sub.rate = small[slot] + unkeyed*w.Unkeyed
+			sub.moved = small[slot] * c.Moves.Small[slot]
 		}
-		lanes[slot] = l
+		substreams[slot] = sub
 	}
 	byKey := c.From.limitsKeys() || c.To.limitsKeys()
 	if byKey {
-		lanes = slices.Grow(lanes, len(from.Parts))
+		substreams = slices.Grow(substreams, len(from.Parts))
 	}
 	for _, p := range from.Parts {
-		l := lane{slot: p.Slot, position: p.Position, rate: p.Share * w.Large[p.Position]}
+		sub := substream{slot: p.Slot, position: p.Position, rate: p.Share * w.Large[p.Position]}
 		if c.Moves.Large[p.Position] {
-			l.moved = l.rate
+			sub.moved = sub.rate
 		}
 		if byKey {
-			lanes = append(lanes, l)
+			substreams = append(substreams, sub)
 		} else {
-			lanes[l.slot].rate += l.rate
-			lanes[l.slot].moved += l.moved
+			substreams[sub.slot].rate += sub.rate
+			substreams[sub.slot].moved += sub.moved
 		}
 	}
-	return lanes
+	return substreams
 }
 
-// lagByLane divides the lag of each slot among its lanes, in proportion to their rates.
-func (t *Traffic) lagByLane(lanes []lane, c Change) (waiting []float64) {
+// lagBySubstream divides the measured lag of each slot among its substreams, in proportion to their rates. The result is in
+// records or bytes, as the rates are.
+func (t *Traffic) lagBySubstream(substreams []substream, c Change) (waiting []float64) {
 	rates := make([]float64, len(c.From.Owners))
-	for _, l := range lanes {
-		rates[l.slot] += l.rate
+	for _, sub := range substreams {
+		rates[sub.slot] += sub.rate
 	}
 	lag := c.Lag
 	if lag == nil {
 		lag = floats.ScaleTo(make([]float64, len(rates)), ratio(c.LagMax, floats.Max(rates)), rates)
 	}
-	for _, l := range lanes {
-		share := ratio(l.rate, rates[l.slot])
-		if rates[l.slot] == 0 && l.position < 0 { // The input has none of these records, but they take their time too.
+	for _, sub := range substreams {
+		share := ratio(sub.rate, rates[sub.slot])
+		// The input may have no records for a slot, but its lag must still be cleared.
+		if rates[sub.slot] == 0 && sub.position < 0 {
 			share = 1
 		}
-		waiting = append(waiting, share*lag[l.slot]*t.RecordSize)
+		waiting = append(waiting, share*lag[sub.slot]*t.RecordSize)
 	}
 	return waiting
 }
 
-// queues returns what waits in each lane at the switch, and by how much that grows each second.
-func (t *Traffic) queues(lanes []lane, c Change) (waiting, growth []float64) {
+// queues estimates the backlog of each substream at the moment of the change, and by how much it grows each second. An
+// overloaded substream has been growing for overloadTime. Any other has the mean lag that queueing theory gives it.
+func (t *Traffic) queues(substreams []substream, c Change) (waiting, growth []float64) {
 	g := c.From.Group
-	// A key that exceeds its one thread falls behind by itself, and gives its consumer only one thread's work.
-	offered := func(l lane) float64 {
-		if l.position >= 0 && g.limitsKeys() && l.rate > g.Rate*(1+roundingSlack) {
+	// A key that is too much for its one thread builds up a backlog of its own. It loads its consumer only with as much as
+	// that thread can process.
+	offered := func(sub substream) float64 {
+		if sub.position >= 0 && g.limitsKeys() && sub.rate > g.Rate*(1+roundingSlack) {
 			return g.Rate
 		}
-		return l.rate
+		return sub.rate
 	}
 	utilisations := make([]float64, g.consumers())
-	for _, l := range lanes {
-		utilisations[g.Owners[l.slot]] += offered(l) / g.capacity()
+	for _, sub := range substreams {
+		utilisations[g.Owners[sub.slot]] += offered(sub) / g.capacity()
 	}
 	stays := make([]float64, len(utilisations))
 	for consumer, u := range utilisations {
 		stays[consumer] = c.Transit + meanStay(u, g.Threads, t.RecordSize/g.Rate)
 	}
-	waiting, growth = make([]float64, len(lanes)), make([]float64, len(lanes))
-	for i, l := range lanes {
-		consumer := g.Owners[l.slot]
-		growth[i] = l.rate - offered(l)
-		if u := utilisations[consumer]; u > 1+roundingSlack { // A queue holds its keys in proportion to their rates.
-			growth[i] += offered(l) * (1 - 1/u)
+	waiting, growth = make([]float64, len(substreams)), make([]float64, len(substreams))
+	for i, sub := range substreams {
+		consumer := g.Owners[sub.slot]
+		growth[i] = sub.rate - offered(sub)
+		if u := utilisations[consumer]; u > 1+roundingSlack { // The excess is divided in proportion to the rates.
+			growth[i] += offered(sub) * (1 - 1/u)
 		}
-		waiting[i] = max(growth[i]*overloadTime.Seconds(), l.rate*stays[consumer])
+		waiting[i] = max(growth[i]*overloadTime.Seconds(), sub.rate*stays[consumer])
 	}
 	return waiting, growth
 }
 
-// meanStay returns the mean time that a record spends at a consumer, in the unit of the processing time, which is
-// seconds. By Little's law, the rate times that time is the mean lag.
+// meanStay returns the mean time in seconds that a record spends at a consumer, both waiting and being processed. Queueing
+// theory calls this the sojourn time. processing is the mean processing time of a record in seconds. By Little's law, the rate
+// multiplied by the result is the mean lag.
 //
-// Source: Sakasegawa's approximation for the M/M/c queue, in "An approximation formula Lq = α·ρ^β/(1−ρ)", 1977. It is
-// exact for one thread.
+// Source: Sakasegawa's approximation for the M/M/c queue, in "An approximation formula Lq = α·ρ^β/(1−ρ)", 1977. It is exact
+// for one thread.
 func meanStay(utilisation float64, threads int, processing float64) float64 {
 	c := float64(threads)
-	// Towards 100%, the formula has no limit. But a queue that starts empty only wanders, by the square root of the
-	// records that it processes.
+	// The formula gives the steady state, in which the wait grows without limit as the utilisation approaches 100%. But a
+	// queue that starts empty at that load is a random walk, whose length grows only with the square root of the number of
+	// records. So the wait is capped at what such a queue reaches in overloadTime.
 	wait := math.Sqrt(overloadTime.Seconds() * processing / c)
 	if utilisation < 1 {
 		wait = min(wait, processing*math.Pow(utilisation, math.Sqrt(2*(c+1))-1)/(c*(1-utilisation)))
@@ -290,34 +318,39 @@ func meanStay(utilisation float64, threads int, processing float64) float64 {
 	return processing + wait
 }
 
-// times returns how long a backlog takes, which is given by lane.
-func (c Change) times(lanes []lane, backlog []float64, w *Window) Times {
+// times returns how long it takes to clear a backlog, which has an element for each substream.
+func (c Change) times(substreams []substream, backlog []float64, w *Window) Times {
 	today, later := c.From.Group, c.To.Group
 	owned, inherited := make([]float64, today.consumers()), make([]float64, later.consumers())
 	var times Times
-	for i, l := range lanes {
-		owned[today.Owners[l.slot]] += backlog[i]
-		// Kafka cannot remove partitions. For a smaller count, the consumers are taken to divide the old ones evenly.
-		inherited[later.Owners[l.slot%len(later.Owners)]] += backlog[i]
-		if l.position >= 0 && today.limitsKeys() {
+	for i, sub := range substreams {
+		owned[today.Owners[sub.slot]] += backlog[i]
+		// Kafka cannot remove partitions, so a lower count means a new topic. The new consumers are then assumed to divide the
+		// old partitions evenly.
+		inherited[later.Owners[sub.slot%len(later.Owners)]] += backlog[i]
+		if sub.position >= 0 && today.limitsKeys() {
 			times.Pause = max(times.Pause, backlog[i]/today.Rate)
 		}
-		if l.position >= 0 && later.limitsKeys() {
+		if sub.position >= 0 && later.limitsKeys() {
 			times.Inherited = max(times.Inherited, backlog[i]/later.Rate)
 		}
 	}
 	times.Pause = max(times.Pause, floats.Max(owned)/today.capacity())
 	times.Inherited = max(times.Inherited, floats.Max(inherited)/later.capacity())
-	if c.To.Routing == nil { // The old partition of a large key is taken to keep its thread as busy as the busiest consumer is.
+	// Without a routing, every consumer is taken to be as busy as the busiest, and so is the thread that has the backlog of a
+	// large key.
+	if c.To.Routing == nil {
 		times.Recovery = drainTime(times.Inherited, 1-c.Utilisation)
 	} else {
-		times.Recovery = c.recovery(lanes, backlog, inherited, w)
+		times.Recovery = c.recovery(substreams, backlog, inherited, w)
 	}
 	return times
 }
 
-// recovery returns the time in which the spare capacity clears a backlog, which is given by lane and by new consumer.
-func (c Change) recovery(lanes []lane, backlog, inherited []float64, w *Window) (longest float64) {
+// recovery returns the time in seconds until the last consumer has cleared its backlog with its spare capacity, while the
+// producers go on. backlog has an element for each substream, and inherited has the same backlog for each consumer after the
+// change.
+func (c Change) recovery(substreams []substream, backlog, inherited []float64, w *Window) (longest float64) {
 	g := c.To.Group
 	load := c.To.In(w)
 	for consumer, rate := range ByOwner(load.Slots, g.Owners) {
@@ -326,20 +359,22 @@ func (c Change) recovery(lanes []lane, backlog, inherited []float64, w *Window) 
 	if !g.limitsKeys() {
 		return longest
 	}
-	// One key's backlog drains on one thread, which also has what that key still sends to the same slot.
+	// Only one thread can clear the backlog of a large key, and that thread must also process whatever the key still sends to
+	// the same slot.
 	stays := map[[2]int]float64{}
 	for _, p := range c.To.Parts {
 		stays[[2]int{p.Position, p.Slot}] = p.Share * w.Large[p.Position]
 	}
-	for i, l := range lanes {
-		if l.position >= 0 {
-			longest = max(longest, drainTime(backlog[i]/g.Rate, 1-stays[[2]int{l.position, l.slot}]/g.Rate))
+	for i, sub := range substreams {
+		if sub.position >= 0 {
+			longest = max(longest, drainTime(backlog[i]/g.Rate, 1-stays[[2]int{sub.position, sub.slot}]/g.Rate))
 		}
 	}
 	return max(longest, drainTime(0, 1-load.largestKey/g.Rate))
 }
 
-// drainTime returns the time for so many seconds of work, if a share of the capacity is spare.
+// drainTime returns the seconds that it takes to clear a backlog. work is the time that the backlog would take at full
+// capacity, and spare is the share of the capacity that is free for it. The result is +Inf if none is free.
 func drainTime(work, spare float64) float64 {
 	if spare <= roundingSlack {
 		return math.Inf(1)
@@ -347,22 +382,25 @@ func drainTime(work, spare float64) float64 {
 	return work / spare
 }
 
-// Waiting counts the records of a backlog.
+// Waiting is a backlog, as the number of unprocessed records for each key index and for each slot.
 type Waiting struct {
 	ByKey  map[int]float64
 	bySlot []float64
 }
 
-// queue sends single records through plain queues at a speed, and visits each with its times in seconds.
+// queue replays rows of one record each through a first-in, first-out queue for each consumer, at speed times the recorded
+// speed. For each record it calls visit with the times at which the record is sent and finished, in seconds since the first
+// row.
 //
-// Source: Lindley's recursion, with constant processing times. Random ones hardly change a backlog that matters.
+// Source: Lindley's recursion, with constant processing times. Random processing times would hardly change a backlog that is
+// large enough to matter.
 func (t *Traffic) queue(s Setup, rows traffic.Trace, speed float64, visit func(key, slot int, sent, done float64)) {
 	var unkeyed []int
 	for _, p := range partsFrom(s.Unkeyed) {
 		unkeyed = append(unkeyed, p.Slot)
 	}
-	consumers := make([]float64, s.consumers()) // when each has finished its records, in seconds
-	threads := map[[2]int]float64{}             // the same by key and slot
+	consumers := make([]float64, s.consumers()) // when each consumer will have finished its records, in seconds
+	threads := map[[2]int]float64{}             // the same for the thread of each key and slot
 	for i, row := range rows {
 		key, slots := int(row.Key), unkeyed
 		keyed := !s.Keyless && t.Hashed(key)
@@ -382,7 +420,8 @@ func (t *Traffic) queue(s Setup, rows traffic.Trace, speed float64, visit func(k
 	}
 }
 
-// LateShare returns the share of the records of a replay that take longer than some seconds in plain queues.
+// LateShare returns the share of the records of a replay whose latency exceeds the given seconds. It models each consumer as a
+// first-in, first-out queue, without the delays of the Kafka clients. replay.Speed must be set.
 func (t *Traffic) LateShare(s Setup, replay *traffic.Traffic, seconds float64) float64 {
 	late := 0.0
 	t.queue(s, replay.Trace, replay.Speed, func(_, _ int, sent, done float64) {
@@ -393,8 +432,8 @@ func (t *Traffic) LateShare(s Setup, replay *traffic.Traffic, seconds float64) f
 	return late / float64(len(replay.Trace))
 }
 
-// Backlog returns the records that wait at the moment at which a consumer is furthest behind. The traffic must be
-// [Traffic.Replayable].
+// Backlog replays the trace, and returns the records that are waiting at its worst moment, which is when the record with the
+// highest latency is sent. The traffic must be [Traffic.Replayable].
 func (t *Traffic) Backlog(s Setup) Waiting {
 	var moment, longest float64
 	t.queue(s, t.Rows, t.Speed(), func(_, _ int, sent, done float64) {
@@ -412,13 +451,14 @@ func (t *Traffic) Backlog(s Setup) Waiting {
 	return waiting
 }
 
-// Replayed is like [Traffic.Switch], with the highest backlog of a replay. The function reports whether a key moves.
+// Replayed is like [Traffic.Switch], but the change happens at the worst moment of a replay, whose backlog w comes from
+// [Traffic.Backlog]. moves reports whether a key moves.
 func (t *Traffic) Replayed(c Change, w Waiting, moves func(key int) bool) Cost {
 	perHour := t.Switch(c).PerHour
 	c.Lag = w.bySlot
 	cost := t.Switch(c)
 	cost.Backlog, cost.PerHour, cost.Overtaken = metrics.HighestLag, perHour, 0
-	for key, records := range w.ByKey { // The counts are whole numbers, so their sum does not depend on the order.
+	for key, records := range w.ByKey { // The counts are whole numbers, so their sum does not depend on the map's order.
 		if t.Hashed(key) && moves(key) {
 			cost.Overtaken += records
 		}

@@ -269,7 +269,7 @@ func (c counter) period(rates map[path]float64) (p period, paths []path) {
 	return p, paths
 }
 
-// countRows returns a window of a whole trace.
+// countRows returns a window of a trace that is counted exactly.
 func (c counter) countRows(at Span) period {
 	t, rates := c.traffic, map[path]float64{}
 	for _, row := range t.Rows[at.from:at.to] {

@@ -13,7 +13,9 @@ import (
 
 // This file says which part of a consumer's utilisation comes from some hot keys. Those must be among the large keys.
 
-// A Usage is the utilisation of one consumer in one window, with the part that comes from the hot keys.
+// A Usage breaks down the utilisation of one consumer in one window. Utilisation is the consumer's load divided by its
+// capacity, and Hot is the part of that figure that comes from the hot keys. For example, a consumer at 120% with a hot key
+// that needs 90% of its capacity has a Utilisation of 1.2 and a Hot of 0.9.
 type Usage struct {
 	Utilisation, Hot float64
 	Key              int     // the hot key that contributes most, unless OfKey is 0

@@ -61,7 +61,8 @@ func (t *Traffic) FactorFor(s Sender, share float64) (factor float64) {
 	return factor
 }
 
-// CountedFactorFor is like [Traffic.FactorFor] for a key of a whole trace. It searches all windows, and so is exact.
+// CountedFactorFor is like [Traffic.FactorFor] for a key of a trace with [Sample.Whole]. It searches all windows, and so is
+// exact.
 func (t *Traffic) CountedFactorFor(s Sender, share float64) (factor float64) {
 	var own float64
 	for w := range t.Slide(func(key int, amount float64) {

@@ -41,7 +41,7 @@ func HighestOf(byWindow [][]float64, owners []int) []float64 {
 // hasOtherWindows reports whether the rows can show more than the chosen windows do.
 func (t *Traffic) hasOtherWindows() bool { return t.Timed() && (t.Bursty || t.Whole) }
 
-// ownerPeaks returns the busiest window of each owner, with the owner's amount. Unless the trace is whole, the steady keys
+// ownerPeaks returns the busiest window of each owner, with the owner's amount. Unless [Sample.Whole] is set, the steady keys
 // have their mean shares. The result is nil if the rows can show no more than the chosen windows do.
 func (t *Traffic) ownerPeaks(r *Routing, owners []int) []Span {
 	if r.SlotsOf == nil || !t.hasOtherWindows() {
