@@ -8,51 +8,64 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// Order measures reordering within each entity by comparing completion order with arrival order,
-// as defined in RFC 4737. Records that complete at the same time count as in order. It also
-// measures the buffer size (RFC 5236) and delay of an unbounded resequencer that restores the
-// order downstream.
+// Order measures how many records are processed out of order. It does so separately for each entity, which is a key, a user or
+// a tenant whose records must stay in order.
 //
-// Only pending records are stored. An entity may have up to 2³²-1 records.
+// Suppose that a user sends the records 1, 2 and 3 to different partitions, and that they are completed in the order 3, 1, 2.
+// Then 1 and 2 are reordered, because a later record has overtaken them. This is the definition of RFC 4737. Records that are
+// completed at the same time count as in order.
+//
+// Order also measures what it would cost to restore the order downstream. A resequencer with an unlimited buffer would hold
+// record 3 until 1 and 2 are complete. Order reports how many records that buffer needs (as in RFC 5236), and how long they
+// wait.
+//
+// It stores only the records that are pending, which means that they have arrived but are not yet complete. An entity may have
+// up to 2³²-1 records. Read the results after [Order.Finish].
 type Order struct {
-	watched      denseIndex
-	seen         []uint64 // bitset of the entities that have sent records but are not checked for order
-	sets         slotSets
-	entities     []entityOrder
-	stats        reorderTable
-	pending      pool
-	trackers     []reorderTracker
-	freeTrackers []int32 // indexes of unused trackers
-	deferred     []deferredRecord
+	watched      denseIndex       // the entities that are checked for order, with their indexes in entities
+	seen         []uint64         // a bitset of the entities that have sent records, but are not checked
+	sets         slotSets         // the partitions of the entities that have used more than two
+	entities     []entityOrder    // the state of each checked entity
+	stats        reorderTable     // the results of each checked entity that has reordered records
+	pending      pool             // the memory for the lists of pending records
+	trackers     []reorderTracker // one for each entity whose pending records may complete out of order
+	freeTrackers []int32          // the indexes of the trackers that can be reused
+	deferred     []deferredRecord // in the order of their arrival
 
-	prefetchSink int64 // written by prefetch and never read
-	records      int64 // records that have an entity
-	reordered    int64
-	held         int64
-	delay        uint128
-	delayMax     int64
+	prefetchSink int64   // written by prefetch, and never read
+	records      int64   // the number of records that have an entity
+	reordered    int64   // the number of records that a later one has overtaken
+	held         int64   // the number of records that a resequencer would delay
+	delay        uint128 // the sum of those delays in ns, which could overflow 64 bits
+	delayMax     int64   // the longest of those delays in ns
 }
 
-// entityOrder is the state of one entity. Every arrival reads it, so it is kept to 24 bytes.
+// entityOrder is the state of one entity. Every record that arrives reads it, so it is kept to 24 bytes, for the CPU's cache.
 //
-// The state field locates the entity's unprocessed records. Zero means that it has at most one. A
-// positive value identifies a circular list in Order.pending, used while records complete in
-// order. A negative value means that Order.trackers[-1-state] holds them.
+// The field state says where the entity's pending records are stored:
+//
+//   - 0: nowhere, because there is at most one, and last has its completion time.
+//   - Positive: in a circular list in Order.pending, which state identifies. That is enough while they complete in order.
+//   - Negative: in Order.trackers[-1-state], because they may complete out of order.
 type entityOrder struct {
 	slotUsage
-	last    int64  // latest completion time
-	arrived uint32 // number of records
+	last    int64  // the latest completion time of any of its records so far, in ns
+	arrived uint32 // the number of its records so far, and so the sequence number of the latest
 	state   int32
 }
 
-// A deferredRecord is a record whose completion time is not known yet.
+// A deferredRecord is a record whose completion time the simulator does not know yet, because it depends on a later event such
+// as a rebalance. [Order.Resolve] supplies that time.
 type deferredRecord struct {
-	entity   int32
-	sequence uint32
+	entity   int32  // an index in Order.entities
+	sequence uint32 // the record's position among those of its entity, starting at 1
 }
 
-// NewOrder returns a collector. The split function reports whether an entity may use several
-// partitions; only those entities are checked for reordering. If split is nil, all are checked.
+// NewOrder returns an Order for the given numbers of entities and slots. A slot is a partition, numbered consecutively across
+// all topics.
+//
+// split reports whether the records of an entity may go to several partitions. To save time and memory, only those entities
+// need to be checked for reordering. If split is nil, all are checked.
 func NewOrder(entities, slots int, split func(entity int) bool) *Order {
 	o := &Order{watched: newDenseIndex(entities, split), sets: newSlotSets(slots)}
 	o.entities = make([]entityOrder, o.watched.n)
@@ -63,7 +76,9 @@ func NewOrder(entities, slots int, split func(entity int) bool) *Order {
 	return o
 }
 
-// Arrive implements engine.Observer.
+// Arrive implements engine.Observer. It takes a batch of records in the order in which they were sent, with the slot and the
+// completion time of each. It ignores records without an entity, such as those with a null key if order is required for each
+// key.
 func (o *Order) Arrive(b *routers.Batch, slots []int32, _, done []int64) {
 	entities := b.Entities()
 	if o.watched.n == 0 {
@@ -91,8 +106,8 @@ func (o *Order) Arrive(b *routers.Batch, slots []int32, _, done []int64) {
 		if slot := slots[i] + 1; !v.has(slot) {
 			o.sets.add(&v.slotUsage, slot)
 		}
-		// In the common case, the entity's previous record is already done, so nothing can be overtaken or need be
-		// stored.
+		// Usually the entity's previous record is already complete when this one is sent. This record then cannot overtake
+		// anything, and only its completion time needs to be stored.
 		if now, end := times[i], done[i]; now >= v.last && v.state == 0 && end != unknown {
 			v.arrived++
 			v.last = end
@@ -102,12 +117,12 @@ func (o *Order) Arrive(b *routers.Batch, slots []int32, _, done []int64) {
 	}
 }
 
-// prefetchSize affects only speed. The state of 128 entities takes at most 16 kB of cache lines, so it is still cached
-// when Arrive reads it.
+// prefetchSize is the number of records whose entities are prefetched together. It affects only the speed. The state of 128
+// entities takes at most 16 kB of cache lines, so it is still in the cache when Arrive reads it.
 const prefetchSize = 128
 
-// prefetch loads the state of the given entities into the CPU cache. The CPU can overlap cache
-// misses in this simple loop, but not in the loop of Arrive, whose branches are unpredictable.
+// prefetch loads the state of the given entities into the CPU's cache. The CPU can overlap the cache misses in this simple
+// loop, but not in the loop of Arrive, whose branches are unpredictable.
 func (o *Order) prefetch(entities []int32) {
 	sum := int64(0)
 	for _, e := range entities {
@@ -119,6 +134,8 @@ func (o *Order) prefetch(entities []int32) {
 	o.prefetchSink = sum // Keep the compiler from removing the loads.
 }
 
+// markSeen replaces the work of Arrive if no entity is checked for order. It only counts the records, and notes their
+// entities.
 func (o *Order) markSeen(entities []int32) {
 	for _, e := range entities {
 		if e >= 0 {
@@ -128,8 +145,8 @@ func (o *Order) markSeen(entities []int32) {
 	}
 }
 
-// arrive is the slow path, used when the record is deferred or its entity may have pending
-// records.
+// arrive is the slow path of Arrive, for a record that is deferred or whose entity may have pending records. e is the entity's
+// index in o.entities, and v is its state. now is the time at which the record is sent, and done is its completion time.
 func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	if v.state < 0 {
 		t := &o.trackers[-1-v.state]
@@ -145,11 +162,13 @@ func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	}
 	switch {
 	case done == unknown || done < v.last:
-		// The record overtakes an earlier one, or may do so. Only now does the entity need a tracker.
+		// The record overtakes an earlier one, or may do so once its completion time is known. Only now does the entity need a
+		// tracker, which costs more than a list.
 		t := o.newTracker(e, v, now)
 		o.track(v, t, done)
 	case now < v.last:
-		// The order holds so far, but the previous record is pending, and a later one could still overtake it.
+		// The records are in order so far. But the previous one is still pending, and a later one could overtake it, so it
+		// must be stored.
 		o.makeRoom(now)
 		v.state = o.pending.push(v.state, v.last, v.arrived)
 		fallthrough
@@ -159,9 +178,11 @@ func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	}
 }
 
-// Resolve implements engine.Observer.
+// Resolve implements engine.Observer. It takes all deferred records again, and processes those whose completion time has
+// become known. The others stay deferred.
 func (o *Order) Resolve(b *routers.Batch, _ []int32, _, done []int64) {
-	// The simulator reports deferred records in arrival order, so they match o.deferred by position.
+	// The simulator reports the deferred records in the order of their arrival, which is also the order of o.deferred. from is
+	// the next element to read, and kept counts those that stay.
 	from, kept := 0, 0
 	for i, e := range b.Entities() {
 		if e < 0 || o.watched.index(e) < 0 {
@@ -183,10 +204,10 @@ func (o *Order) Resolve(b *routers.Batch, _ []int32, _, done []int64) {
 	}
 }
 
-// Finish implements engine.Observer.
+// Finish implements engine.Observer. It completes all records that are still pending, which makes the results final.
 func (o *Order) Finish() { o.sweep(unknown) }
 
-// sweep releases all records that have completed by now.
+// sweep visits every entity, and accounts for and frees its pending records that are complete at the time now.
 func (o *Order) sweep(now int64) {
 	for i := range o.entities {
 		v := &o.entities[i]
@@ -203,9 +224,10 @@ func (o *Order) sweep(now int64) {
 	}
 }
 
-// makeRoom tries to reclaim completed records before the pool grows.
+// makeRoom tries to free completed records if the pool of pending records would otherwise have to grow.
 //
-// An entity releases its records at its next arrival. A key that never comes again would keep them for ever.
+// An entity normally frees its completed records when its next record arrives. Without a sweep, an entity that never sends
+// another record would keep them for ever.
 func (o *Order) makeRoom(now int64) {
 	if o.pending.full() && o.pending.worthSweeping(len(o.entities)) {
 		o.sweep(now)
@@ -213,16 +235,16 @@ func (o *Order) makeRoom(now int64) {
 	}
 }
 
-// Records returns how many records have an entity.
+// Records returns the number of records that have an entity, whether or not that entity is checked for order.
 func (o *Order) Records() int64 { return o.records }
 
-// Reordered returns the number of records overtaken by a later record of the same entity.
+// Reordered returns the number of records that were completed after a later record of the same entity.
 func (o *Order) Reordered() int64 { return o.reordered }
 
-// ReorderedShare returns the fraction of records that were reordered, or 0 without records.
+// ReorderedShare returns [Order.Reordered] divided by [Order.Records], or 0 if there are no records.
 func (o *Order) ReorderedShare() float64 { return share(o.reordered, o.records) }
 
-// EntitiesReordered returns the number of entities with reordered records.
+// EntitiesReordered returns the number of entities that have at least one reordered record.
 func (o *Order) EntitiesReordered() int {
 	n := 0
 	for range o.stats.all() {
@@ -231,8 +253,7 @@ func (o *Order) EntitiesReordered() int {
 	return n
 }
 
-// ResequencerMax returns the peak number of records that a resequencer would buffer for one
-// entity.
+// ResequencerMax returns the most records that a resequencer would have to buffer at once for any one entity.
 func (o *Order) ResequencerMax() int64 {
 	largest := uint32(0)
 	for d := range o.stats.all() {
@@ -241,10 +262,12 @@ func (o *Order) ResequencerMax() int64 {
 	return int64(largest)
 }
 
-// Held returns the number of records that a resequencer would delay.
+// Held returns the number of records that a resequencer would delay, because they were completed before an earlier record of
+// their entity.
 func (o *Order) Held() int64 { return o.held }
 
-// DelayMean returns the mean resequencing delay over all records in ns, or 0 without records.
+// DelayMean returns the mean time in nanoseconds that a record would wait in a resequencer. The mean includes the records that
+// would not wait at all. It is 0 if there are no records.
 func (o *Order) DelayMean() float64 {
 	if o.records == 0 {
 		return 0
@@ -252,18 +275,19 @@ func (o *Order) DelayMean() float64 {
 	return o.delay.float() / float64(o.records)
 }
 
-// DelayMax returns the longest resequencing delay in ns.
+// DelayMax returns the longest time in nanoseconds that any record would wait in a resequencer.
 func (o *Order) DelayMax() int64 { return o.delayMax }
 
-// An EntityOrder holds the ordering metrics of one entity.
+// An EntityOrder holds the results of an [Order] for one entity.
 type EntityOrder struct {
-	Entity         int
-	Records        int64
-	Reordered      int64
-	ResequencerMax int64
+	Entity         int   // its index, as in the batches
+	Records        int64 // the number of its records
+	Reordered      int64 // how many of those a later record has overtaken
+	ResequencerMax int64 // the most of its records that a resequencer would buffer at once
 }
 
-// Worst returns up to n entities that have reordered records, sorted by descending count.
+// Worst returns the n entities with the most reordered records, starting with the worst. It leaves out entities that have
+// none. Of two with equally many, the lower index comes first.
 func (o *Order) Worst(n int) []EntityOrder {
 	var worst []EntityOrder
 	before := func(a, b EntityOrder) int {
@@ -285,6 +309,7 @@ func (o *Order) Worst(n int) []EntityOrder {
 	return worst
 }
 
+// share returns part/whole, or 0 if whole is 0.
 func share(part, whole int64) float64 {
 	if whole == 0 {
 		return 0
@@ -292,21 +317,22 @@ func share(part, whole int64) float64 {
 	return float64(part) / float64(whole)
 }
 
-// A denseIndex assigns consecutive indexes to a subset of the entities, using a bitset with prefix
-// counts.
+// A denseIndex numbers a subset of the entities consecutively from 0, so that their state fits into a slice without gaps. It
+// is a bitset in which each word also stores the number of members before it, so a lookup takes constant time.
 type denseIndex struct {
-	all   bool
+	all   bool // the subset has every entity, so each is its own index, and words is nil
 	words []indexWord
-	n     int // size of the subset
+	n     int // the size of the subset
 }
 
+// An indexWord covers 64 consecutive entities of a denseIndex.
 type indexWord struct {
-	set    uint64
-	before int32 // number of bits set in earlier words
+	set    uint64 // bit i is set if the i-th of them is in the subset
+	before int32  // the number of bits that are set in all earlier words
 }
 
-// newDenseIndex indexes the wanted entities in [0, n). It includes all of them if wanted is nil or
-// selects nearly all.
+// newDenseIndex returns an index for those of the entities 0 to n-1 for which wanted returns true. It includes all n if wanted
+// is nil, or if it selects at least seven eighths of them.
 func newDenseIndex(n int, wanted func(int) bool) denseIndex {
 	if wanted == nil {
 		return denseIndex{all: true, n: n}
@@ -341,6 +367,7 @@ func (w *denseIndex) index(i int32) int {
 	return int(word.before) + bits.OnesCount64(word.set&(1<<(uint(i)&63)-1))
 }
 
+// each calls f for every entity of the subset and its index, in ascending order.
 func (w *denseIndex) each(f func(entity, index int)) {
 	if w.all {
 		for i := range w.n {
