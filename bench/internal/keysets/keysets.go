@@ -1,15 +1,28 @@
-// Package keysets takes the luck out of invented keys.
+// Package keysets makes results for generated keys independent of what those keys happen to be called.
 //
-// The keys user-0, user-1 and so on stand for real keys whose names are unknown, and a name decides a partition. With
-// those very names, 4 salts can give a lower utilisation than 12. So every figure for invented keys is taken over many
-// key sets, in each of which the keys have other numbers. The key sets are fixed, so the figures are exact and repeatable.
+// The keys user-0, user-1 and so on represent real keys whose names are unknown. But the hash of a name decides its partition,
+// so a result for these very names is one arbitrary outcome. For example, 4 salts can then give a lower utilisation than 12.
+// So every figure for generated keys is calculated for many key sets, and the median is reported. A key set is one random
+// renaming of the generated keys, in which user-7 becomes, say, user-402917383. The key sets are the same in every run, so the
+// figures are repeatable.
 //
-// The large keys of a [keyload.Traffic] get real names, which any partitioner or router can place. The small keys are
-// too many for that, so their loads are drawn as hashing would make them.
+// Call [New], and describe a way to route keys as a [Setup]. [Sets.Study] then routes the keys of each key set, [Summarise]
+// gives the medians, and [Today.Switch] gives the cost of changing from one setup to another.
 //
-// A caller gives only a [Setup], which is its routing under any one key set. [Sets.Study] goes through the key sets,
-// [Summarise] gives the medians, and [Today.Switch] the cost of a change. A simulation needs a name for every key, so its
-// small keys keep theirs, and [Sets.Typical] finds large ones that suit those.
+// # Large keys, small keys and probes
+//
+// Package keyload divides the keys into about 128 large ones and all the small ones. In each key set, the large keys get
+// actual names, which any partitioner or router can place. The small keys are too many for that. Instead, their load on each
+// partition is drawn from the distribution that hashing would give it.
+//
+// That needs to know which partitions the small keys can reach: they avoid the partition of an isolated key, for example. To
+// find out, the router is given a sample of small keys with new names and no records. Those test keys are called probes. They
+// also show which share of the small keys moves between two routings.
+//
+// A simulation does need a name for every key. There, the small keys usually keep their generated names, and [Sets.Typical]
+// picks the key set for the large keys that brings the utilisation closest to the median.
+//
+// A slot is a partition, numbered consecutively across all topics; see [routers.Layout].
 package keysets
 
 import (
@@ -26,26 +39,26 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// Most is the usual number of key sets. With 100, the median is off by 3 points in a fifth of the cases with a hot key.
-// The number is odd, so that one key set has the median.
+// Most is the highest number of key sets. With only 100, the median utilisation was off by 3 percentage points in a fifth of
+// the cases with a hot key. The number is odd, so that one key set has exactly the median.
 const Most = 1001
 
-// fewest is the number of key sets for a routing that differs little from key set to key set. That is one for many small
-// keys, one with thousands of partitions, or one that is fitted to the keys.
+// fewest is the number of key sets for a routing whose loads differ little between them. That is so for traffic of many small
+// keys, for thousands of partitions, and for a routing table that is fitted to each key set.
 const fewest = 101
 
-// Sets are the sets of names for some traffic. They are safe for concurrent use.
+// Sets provides the key sets for some traffic, which are numbered from 0 to [Most]-1. It is safe for concurrent use.
 type Sets struct {
 	*keyload.Traffic
-	// Limit lowers the number of key sets, for a test or a first look. 0 means none. Set it before the first use.
+	// Limit lowers the number of key sets, for a test or a quick first look. 0 means no limit. Set it before the first use.
 	Limit int
-	// Positions has the index of each large key in Large.
+	// Positions maps the index of each large key to its position in Large.
 	Positions map[int]int
 
-	table     *keytable.Table
-	encoding  partition.KeyEncoding
-	invented  func(key int) bool
-	namesakes []int // see firstWithName
+	table       *keytable.Table
+	encoding    partition.KeyEncoding
+	isGenerated func(key int) bool
+	namesakes   []int // see firstWithName
 
 	large  [Most]func() *keytable.Table // see Table
 	hashes sync.Map                     // by client, a *[Most]func() *keytable.Digests
@@ -55,10 +68,10 @@ type Sets struct {
 	luck   sync.Map                     // by number of slots, a *luck
 }
 
-// New returns the key sets for the keys of a table, which are serialised in an encoding. Keys for which invented returns
-// false keep their names.
-func New(t *keyload.Traffic, table *keytable.Table, encoding partition.KeyEncoding, invented func(key int) bool) *Sets {
-	n := &Sets{Traffic: t, table: table, encoding: encoding, invented: invented, Positions: map[int]int{}}
+// New returns the key sets for the traffic t, whose keys are in table, serialised in the given encoding. Keys for which
+// isGenerated returns false keep their names in every key set.
+func New(t *keyload.Traffic, table *keytable.Table, encoding partition.KeyEncoding, isGenerated func(key int) bool) *Sets {
+	n := &Sets{Traffic: t, table: table, encoding: encoding, isGenerated: isGenerated, Positions: map[int]int{}}
 	for position, key := range n.Large {
 		n.Positions[key] = position
 	}
@@ -80,10 +93,11 @@ func New(t *keyload.Traffic, table *keytable.Table, encoding partition.KeyEncodi
 	return n
 }
 
-// number returns the number that a key set gives the name with an index. Within a key set, the numbers all differ.
+// number returns the number that a key set puts into the name with the given index. Within a key set, all numbers differ.
 //
-// They have nine digits, and so fit an int32. Each step maps the 29-bit numbers to themselves. The numbers must look
-// random, or a partitioner that takes their remainder would deal the largest keys out in turn.
+// They have nine digits, and so fit into an int32. Each step of the calculation is a permutation of the 29-bit numbers, which
+// keeps them distinct. They must also look random, or a partitioner that takes their remainder would spread the largest keys
+// perfectly evenly.
 func number(keySet, index int) int64 {
 	const (
 		mask   = 1<<29 - 1
@@ -98,8 +112,8 @@ func number(keySet, index int) int64 {
 	return lowest + int64(x)
 }
 
-// Rename appends a text with another number in its invented name, which is that of an index. So user-7 becomes
-// user-402917383, and user-7:3 becomes user-402917383:3.
+// Rename appends text to dst, with the number in its generated name replaced. For example, user-7 becomes user-402917383, and
+// user-7:3 becomes user-402917383:3. The new number depends only on the key set and on index, which identifies the name.
 func Rename(dst, text []byte, keySet, index int) []byte {
 	start, end := findNumber(text)
 	dst = strconv.AppendInt(append(dst, text[:start]...), number(keySet, index), 10)
@@ -121,7 +135,7 @@ func findNumber(text []byte) (start, end int) {
 	return start, end
 }
 
-// firstWithName returns, for each large key, the position of the first one with the same invented name. The keys
+// firstWithName returns, for each large key, the position of the first one with the same generated name. The keys
 // tenant-0:0 to tenant-0:7 must keep one name, because CRC32 and FNV-1a place such neighbours unlike unrelated keys.
 func (n *Sets) firstWithName() (first []int) {
 	positions := map[string]int{}
@@ -150,13 +164,13 @@ func (n *Sets) appendName(dst []byte, key, keySet, index int) []byte {
 // description get the same names, even if one has merged its smallest keys.
 func (n *Sets) appendLarge(dst []byte, position, keySet int) []byte {
 	key := n.Large[position]
-	if !n.invented(key) {
+	if !n.isGenerated(key) {
 		return append(dst, n.table.Key(key)...)
 	}
 	return n.appendName(dst, key, keySet, n.namesakes[position])
 }
 
-// Table returns the large keys under a key set, by position.
+// Table returns the large keys with the names that they have in a key set, in the order of Large.
 func (n *Sets) Table(keySet int) *keytable.Table { return n.large[keySet]() }
 
 // tableOf returns a table of so many keys without records.
@@ -173,8 +187,8 @@ func tableOf(size int, appendKey func(dst []byte, i int) []byte) *keytable.Table
 	return table
 }
 
-// Matter reports whether the names of the large keys, and those of the small ones, can sway the loads of so many slots.
-// Neither do for a million equal keys on 24 partitions, so no pass over those keys is needed to rename them.
+// Matter reports whether renaming the large keys, and whether renaming the small keys, can noticeably change the loads of the
+// given number of slots. For a million equal keys on 24 partitions neither can, which saves a pass to rename them.
 func (n *Sets) Matter(slots int) (large, small bool) {
 	// The busiest slot then varies by half a percent, which is the noise of a simulation.
 	const negligible = 0.01
@@ -195,8 +209,9 @@ func (n *Sets) deviations(slots int) (large, small float64) {
 	return large * root, small * root
 }
 
-// Renamed returns a table of all keys under a key set, or the same table if that key set cannot sway so many slots. The large
-// keys for which keeps returns true keep their names. That function may be nil.
+// Renamed returns a table of all keys with their names in the key set m. The small keys keep their names if m.AsGenerated is
+// set. If, in addition, the names of the large keys cannot noticeably change the loads of the given number of slots, it
+// returns table itself. The large keys for which keeps returns true are not renamed. keeps may be nil.
 func (n *Sets) Renamed(table *keytable.Table, m Set, slots int, keeps func(key int) bool) *keytable.Table {
 	if large, _ := n.Matter(slots); !large && m.AsGenerated {
 		return table
@@ -208,7 +223,7 @@ func (n *Sets) Renamed(table *keytable.Table, m Set, slots int, keeps func(key i
 			if keeps == nil || !keeps(key) {
 				return n.appendLarge(dst, position-1, m.Index)
 			}
-		} else if !m.AsGenerated && n.invented(key) {
+		} else if !m.AsGenerated && n.isGenerated(key) {
 			return n.appendName(dst, key, m.Index, len(n.Large)+key)
 		}
 		return append(dst, table.Key(key)...)

@@ -9,19 +9,24 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// The probes are small keys with new names, which show what a routing does with all small keys.
+// A probe is a test key: a small key with a new name and no records, which is routed only to see where the router sends it. A
+// sample of probes shows what a router does with all small keys. A slot is called open if small keys can reach it, which they
+// cannot if it is isolated for a hot key, for example.
 const (
-	// With this many for each slot, an open slot gets none once in 160,000 cases. Its small keys then count elsewhere,
-	// in that one key set.
+	// probesPerSlot is the number of probes for each slot. With this many, an open slot gets no probe once in 160,000 cases.
+	// Its load from small keys then goes to the other slots, in that one key set.
 	probesPerSlot = 12
-	// manyProbes give the share of the small keys that move to within 0.3 points. They are routed only once.
+	// manyProbes is the size of the sample that is routed only once. It gives the share of the small keys that move to within
+	// 0.3 percentage points.
 	manyProbes = 1 << 15
-	// probedKeySets are compared to see whether the small keys' slots depend on the names of the large ones. Even on two
-	// partitions, an isolated key has the same one in all of them only once in 30,000 cases.
+	// probedKeySets is the number of key sets that are compared, to see whether the slots of the small keys depend on the
+	// names of the large ones. Even with two partitions, an isolated key has the same one in all of them only once in 30,000
+	// cases.
 	probedKeySets = 16
 )
 
-// probed returns the small key for which a probe stands. Each key comes about as often as its share of their load.
+// probed returns the index of the small key that probe i is a renamed copy of. Each key is used about in proportion to its
+// load.
 func (n *Sets) probed(i int) int {
 	const stride = 20_249 // A prime near the golden section of manyProbes spreads any few neighbours over all sizes.
 	keys := n.sizes().probes
@@ -32,7 +37,7 @@ func (n *Sets) appendProbe(dst []byte, i int) []byte {
 	return n.appendName(dst, n.probed(i), 0, len(n.Large)+i)
 }
 
-// Probe returns the serialised name of a probe, which is the same under all key sets.
+// Probe returns the serialised key of probe i, which is the same in all key sets. The package comment explains probes.
 func (n *Sets) Probe(i int) []byte {
 	if i < manyProbes {
 		return n.probes().Key(i)
@@ -40,14 +45,15 @@ func (n *Sets) Probe(i int) []byte {
 	return n.appendProbe(nil, i)
 }
 
-// fewProbes returns the probes for one key set of a setup that varies. Each key set has others, so their luck averages out.
+// fewProbes returns the range of probes to route for one key set, if [Setup.Varies] is set. Each key set uses other probes, so
+// that their sampling errors average out.
 func fewProbes(keySet, slots int) (first, count int) {
 	count = probesPerSlot * slots
 	return int(number(keySet, 0)) % max(1, manyProbes-count), count
 }
 
-// A Builder makes a router for a table of the large keys under a key set, which probes may follow. keyOf gives the key for
-// which an index of that table stands.
+// A Builder builds a router for the key set m. The table keys has the large keys of that key set, which may be followed by
+// probes. keyOf converts an index in that table to the index of the original key.
 type Builder func(m Set, keys *keytable.Table, keyOf func(i int) int) (Placer, error)
 
 // A Placer places the keys of one table.
@@ -62,8 +68,9 @@ type Placer struct {
 // ErrNeedsRecords means that the loads under a routing do not follow from the rates of the large keys.
 var ErrNeedsRecords = errors.New("the routing can be judged only by its records")
 
-// Probed completes the setup of any router with so many slots, by sending it probes. It sets Route and Varies. Its errors,
-// and those of Route, are [ErrNeedsRecords] and those of the builder.
+// Probed completes the setup of any router without state, by routing probes to see where it sends the small keys. slots is the
+// router's number of slots. Probed sets s.Route and s.Varies. Its errors, and those of Route, are [ErrNeedsRecords] and those
+// of build.
 func (n *Sets) Probed(s Setup, slots int, build Builder) (Setup, error) {
 	_, usual, err := n.place(build, Set{}, 0, max(manyProbes, probesPerSlot*slots))
 	// Usually one look at the small keys is enough. But an isolated key drives them from its partition in each key set.

@@ -2,8 +2,9 @@ package keysets
 
 import "github.com/keyspread/keyspread/partition"
 
-// IgnoreRefusal ends the panic of a function that accepts only the names that the description has. That is no fault,
-// because no producer sends the other names. Any other panic goes on. IgnoreRefusal must be deferred directly.
+// IgnoreRefusal recovers from the [partition.Fault] of a custom partitioner that accepts only the original names of the
+// generated keys. That is not the partitioner's fault, because no producer sends the renamed keys. Any other panic continues.
+// IgnoreRefusal must be deferred directly.
 func IgnoreRefusal() {
 	switch value := recover().(type) {
 	case nil, *partition.Fault:

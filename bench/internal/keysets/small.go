@@ -116,7 +116,7 @@ func (n *Sets) newSizes() *sizes {
 	s, passed := new(sizes), 0.0
 	for key := range n.Traffic.Small() {
 		share := n.Rate(key) / cmp.Or(n.Mean.Small, 1)
-		own := share / float64(n.Traffic.Table.Represents(key)) // A stand-in is several keys, which are hashed one by one.
+		own := share / float64(n.Traffic.Table.Represents(key)) // A merged key is several keys, which are hashed one by one.
 		if own == share && share*lumpsPerSlot*mostSlots > 1 {
 			s.largest = append(s.largest, share)
 		}

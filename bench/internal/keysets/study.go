@@ -13,10 +13,11 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// A Set is one set of names.
+// A Set identifies one key set.
 type Set struct {
 	Index int // below [Most]
-	// AsGenerated means that the small keys keep their names, as in a simulation. Otherwise their loads are drawn.
+	// AsGenerated means that the small keys keep their generated names, as a simulation needs. Otherwise their loads are drawn
+	// at random.
 	AsGenerated bool
 }
 
@@ -28,7 +29,7 @@ type Setup struct {
 	// Generated returns the slot of a small key under its generated name.
 	Generated func(key int) int
 
-	Fitted bool // the list is made for the loads under each key set, and so evens out most luck
+	Fitted bool // the list is made for the loads under each key set, and so evens out most differences between them
 	Varies bool // the names of the large keys change the slots of the small ones, as those of isolated keys do
 	biased bool // the small keys do not spread as under a uniform hash, and so keep their names
 }
@@ -120,8 +121,8 @@ func (n *Sets) count(s Setup, r Routing) int {
 		const placing = 4
 		work += placing * probesPerSlot * slots
 	}
-	// The luck of a slot is about deviation, as a share of its mean load. The median of so many key sets then has a
-	// standard error of about a quarter of a percent.
+	// deviation is the standard deviation of a slot's load between key sets, as a share of its mean load. With
+	// (deviation/tolerated)² key sets, the median has a standard error of about a quarter of a percent.
 	const tolerated = 0.003
 	deviation := math.Hypot(n.deviations(slots))
 	count := min(budget/work, int(min(math.Pow(deviation/tolerated, 2), Most)))
@@ -152,7 +153,7 @@ func (s *Study) Utilisations(g keyload.Group) (utilisations []float64) {
 	return utilisations
 }
 
-// Delay returns the medians of the delayed keys and of their utilisation, for the others of the key sets' traffic. It counts
+// Delay returns the medians of the delayed keys and of their utilisation, among the keys in others. It counts
 // no tenants, because those need a name for every key.
 func (s *Study) Delay(others keyload.Others, g keyload.Group) metrics.Delay {
 	var shares, utilisations []float64
@@ -188,10 +189,12 @@ func (n *Sets) TypicalHashing(g keyload.Group) *keyload.Routing {
 	})
 }
 
-// Sample returns at most so many key sets for a router with state, whose records must be routed under each. Their number is odd.
+// Sample selects up to most key sets for a router with state, whose loads can be found only by routing all records of each key
+// set. It returns an odd number of them. s must be a study of plain hashing.
 //
-// Most routers start from the client's partitioner, and share its luck. So the key sets are spread evenly over the ranking
-// in a study of plain hashing, and their median is far nearer to the true one than that of random key sets.
+// Most routers start from the client's partitioner, so a key set that is bad for hashing tends to be bad for them too. The
+// sample is therefore stratified: it takes key sets at equal steps of their ranking in s. Its median is far nearer to the true
+// one than that of randomly chosen key sets.
 func (s *Study) Sample(g keyload.Group, most int) []Set {
 	const step = 11 // the fewest key sets for which one stands; it matters only under Sets.Limit
 	utilisations := s.Utilisations(g)
@@ -210,8 +213,9 @@ func (s *Study) Sample(g keyload.Group, most int) []Set {
 func (n *Sets) Typical(setup Setup, g keyload.Group, s Summary) (best Set, err error) {
 	// near is about the noise of a simulation, so a nearer key set would not change its figures.
 	const near = 0.005
-	// These tries reach about 2.5 standard deviations of the large keys' luck, to make up for that of the small ones. A
-	// fitted list evens that luck out, so further tries would take long and gain little.
+	// This many tries reach about 2.5 standard deviations of the variation that the names of the large keys cause, to make up
+	// for the fixed names of the small ones. A fitted list evens that variation out, so further tries would take long and gain
+	// little.
 	tries := 200
 	if setup.Fitted {
 		tries = 40

@@ -32,7 +32,8 @@ func rangeOf[T any](list []T, figure func(T) float64) Range {
 // A Summary holds the balance over key sets.
 type Summary struct {
 	Utilisation, MeanUtilisation, Imbalance Range
-	// Nearest lists the key sets. The first has the median utilisation, and the others follow by their distance.
+	// Nearest lists the indexes of all key sets. The first has the median utilisation, and the others follow in the order of
+	// their distance from that median.
 	Nearest []int
 }
 
@@ -64,7 +65,7 @@ func (s Summary) distance(utilisation float64) float64 {
 	return math.Abs(utilisation/cmp.Or(s.Utilisation.Median, 1) - 1)
 }
 
-// MeanCost returns the cost of a switch over key sets, of which there must be at least one.
+// MeanCost returns the typical cost of a change of routing, given its cost in each of at least one key set.
 //
 // What moves is a mean, because a hot key moves or does not: from 12 to 24 partitions, the median would be either
 // case by chance. The times are medians, because a recovery can be infinite.

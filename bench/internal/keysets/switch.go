@@ -6,14 +6,15 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 )
 
-// Today is the setup from which switches start. It is safe for concurrent use.
+// Today is the study of the setup from which changes of routing start. It is safe for concurrent use.
 type Today struct {
 	*Study
 	change  keyload.Change
-	backlog keyload.Cost // of a switch that changes nothing
+	backlog keyload.Cost // of a change that moves no key
 }
 
-// Today returns the study as the start of switches, with today's group. Of the change, it takes the transit and the lag.
+// Today returns the study as the starting point for changes, with today's consumer group g. Of change, it uses only the
+// transit time and the lag.
 func (s *Study) Today(g keyload.Group, change keyload.Change) *Today {
 	change.From.Group = g
 	t := &Today{Study: s, change: change}
@@ -21,10 +22,12 @@ func (s *Study) Today(g keyload.Group, change keyload.Change) *Today {
 	return t
 }
 
-// WithBacklog gives a cost the backlog that all switches start from, whichever key sets that cost is for.
+// WithBacklog returns cost with the backlog that all changes from t start with, whichever key sets cost was calculated for.
+// See [keyload.Cost.From].
 func (t *Today) WithBacklog(cost keyload.Cost) keyload.Cost { return cost.From(t.backlog) }
 
-// Switch returns the cost of a switch to another setup and group; see [MeanCost].
+// Switch returns the cost of a change from t to another setup and consumer group, summarised over the key sets as by
+// [MeanCost].
 func (t *Today) Switch(to *Study, g keyload.Group) keyload.Cost {
 	if t.setup.Varies || to.setup.Varies {
 		return t.WithBacklog(t.meanCost(to, g, func(keySet int) keyload.Moves {
