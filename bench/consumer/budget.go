@@ -9,7 +9,10 @@ import (
 
 // A record that waits has no thread. Without a limit, an outage would therefore make the whole buffer call the broken
 // service, again and again, and use up its attempts. So the calls that are likely to fail share a budget. Those are
-// retries, and canaries: the new records of a partition whose last keys have all failed.
+// retries and canaries.
+//
+// A canary is the first attempt at a new record, on a partition whose most recent keys have all failed. Like the trial
+// request of a half-open circuit breaker, it finds out whether the service is down, or whether only those keys are bad.
 //
 //   - Such a call needs a permit. Only half of the threads get one, because a failure can take until its timeout.
 //     One canary may run on top of that, so that a healthy key does not wait for the retries of others.

@@ -74,8 +74,8 @@ func (t *Table) Counted(i int) (records, bytes int64) {
 	return t.records[i] - extra.Records, t.Bytes(i) - extra.Bytes
 }
 
-// IsUnlisted reports whether key i has an invented name and no load of its own, and only stands in for keys that the
-// input does not list. No result should name such a key, and no key encoding applies to it.
+// IsUnlisted reports whether key i is only a placeholder for keys that the input does not list. Such a key has a generated
+// name and no load of its own. No result should name it, and no key encoding applies to it.
 func (t *Table) IsUnlisted(i int) bool {
 	extra := t.Extra(i).Records
 	return extra > 0 && extra == t.records[i]

@@ -4,8 +4,10 @@
 // again. The consumer completes the payment's dedup key with the [Outcome] as the result, and only then publishes the
 // dead letter. A call that certainly had no effect, such as a declined charge, leaves nothing in the store.
 //
-// A completed key never changes, because caches rely on that. So when an operator confirms that the charge was not
-// made, the replay begins a new round, which has its own [Key]:
+// A completed key never changes, because caches rely on that. So if an operator confirms that the charge was not made,
+// the next attempt needs a new key in the store. For that purpose, the attempts to process an event are divided into
+// numbered rounds, each with its own [Key]. A round consists of all attempts up to a success or an unknown outcome.
+// Round 0 begins with the original record, and each later round with an operator's decision to replay the event:
 //
 //	round 0   the original record                 timed out, and dead-lettered with Round 0
 //	round 1   the replay after that decision      declined, and dead-lettered with Round 1

@@ -11,11 +11,18 @@
 //	}
 //	err = s.Finish()
 //
-// A slot is a partition, numbered consecutively across all topics. A server, as in queueing
-// theory, is a consumer thread that processes one record at a time.
-//
 // Times are integer nanoseconds. Service times depend on a record's position in the stream (see
 // [routers.Draw]), so they are the same for every strategy and batch size.
+//
+// # Terms
+//
+//   - A slot is a partition, numbered consecutively across all topics; see [routers.Layout].
+//   - A server, as in queueing theory, is a consumer thread that processes one record at a time. The time that it needs for a
+//     record is the service time.
+//   - A phase is a period of the FIFO model in which the partitions, the members of the group and their assignment do not change.
+//     Adding partitions or a rebalance ends one phase, and begins the next.
+//   - A lane is the records of one key on one partition. A consumer with several worker threads processes each lane in order, and
+//     different lanes in parallel. So one lane can keep at most one thread busy.
 //
 // # The FIFO model
 //

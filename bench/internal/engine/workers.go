@@ -183,7 +183,7 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 	}
 	e := t.log.at(t.offset)
 	if t.offset < t.log.committed { // The log may no longer have this duplicate.
-		// Its entry may belong to a newer record by now. A stand-in with a known completion time counts as a duplicate.
+		// Its entry may belong to a newer record by now. A placeholder with a known completion time counts as a duplicate.
 		e = &logEntry{work: t.work}
 	}
 	if t.key >= 0 && k.Concurrency > 0 && e.done == Unknown {

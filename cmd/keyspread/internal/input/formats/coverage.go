@@ -408,7 +408,7 @@ func (in *collector) excessError(f finding.Finding) error {
 }
 
 func (in *collector) addRemainder(t *traffic.Traffic, coverage float64, restRow int) error {
-	// Stand-ins would spread the remainder over all partitions, although {customer%8} has only eight keys.
+	// Placeholder keys would spread the remainder over all partitions, although {customer%8} has only eight keys.
 	if d := in.derived; d != nil && !slices.ContainsFunc(d.Fields(), d.Contains) {
 		return fmt.Errorf("the key %s is unknown for the traffic that the table does not list; export all keys", d)
 	}

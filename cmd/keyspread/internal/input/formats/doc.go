@@ -35,6 +35,16 @@
 // Last, if the records have partitions, those partitions identify the producer's client, the key encoding and the
 // partition count (producer.go, window.go, newest.go, topic.go).
 //
+// # Tables that can be read in several ways
+//
+// In a table with the columns hour, key and value, each row could be one record, or value could be the number of records that
+// the row stands for. The code calls each such interpretation of a table a reading. Readings can also differ in which column
+// is the time (timereadings.go), or in whether a measure weighs the rows. A measure is a column of sizes or durations.
+//
+// If the names and the contents of the columns do not settle the question, the plausible readings are all counted and compared.
+// If they agree on the load, the choice does not matter. If they disagree, the traffic gets a blocker, which is a finding that
+// prevents a verdict, and the user is asked to choose.
+//
 // # Why there are so many checks
 //
 // Almost any text can be read as one key per line. If each line is really a whole record, every key is distinct, and an

@@ -10,9 +10,9 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// remainderKeys is the most stand-ins that a remainder gets. Their invented names change the load of one of 24
-// partitions by about 1.5% of the remainder's part in it. Fewer would add a skew that the input does not show, and more
-// would cost time and memory.
+// remainderKeys is the most placeholder keys that carry the remainder, which is the traffic that a list of top keys leaves
+// out. Where those keys happen to hash changes the load of one of 24 partitions by about 1.5% of the remainder's part in it.
+// Fewer would add a skew that the input does not show, and more would cost time and memory.
 const remainderKeys = 100_000
 
 // withRemainder returns recorded traffic whose keys have only the share coverage of all records, which is above 0 and
@@ -53,7 +53,7 @@ func withRemainder(t traffic.Traffic, coverage float64, sumRow int) (*traffic.Tr
 			return nil, err
 		}
 	}
-	if err := addStandIns(counter, math.Round(total)-float64(listed), parts); err != nil {
+	if err := addPlaceholders(counter, math.Round(total)-float64(listed), parts); err != nil {
 		return nil, err
 	}
 	t.Keys, t.Trace, t.Observed = counter.Table(), nil, nil
@@ -69,8 +69,9 @@ func withRemainder(t traffic.Traffic, coverage float64, sumRow int) (*traffic.Tr
 	return &t, nil
 }
 
-// addStandIns adds stand-ins with so many records in all, which it divides among tenants in the proportions of parts.
-func addStandIns(c *traffic.Counter, records float64, parts []keytable.TenantLoad) error {
+// addPlaceholders adds placeholder keys that together have the given number of records, and divides those among the tenants in
+// the proportions of parts.
+func addPlaceholders(c *traffic.Counter, records float64, parts []keytable.TenantLoad) error {
 	c.Include(&keytable.Sampling{AtLeast: true}, false)
 	var name []byte
 	var whole int64

@@ -7,7 +7,9 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Premise is what an answer has taken its input to be. The zero value is for an answer without an input.
+// A Premise holds the assumptions about the input on which an answer rests: which field is the key, and which period the load
+// is for. The command prints it with the answer, as in "keyed by user, busiest window of 60 s", so that the reader can spot a
+// wrong assumption. The zero value is for an answer without an input.
 type Premise struct {
 	Key           string // a field or a template; empty if the input leaves no choice, or if the answer compares keys
 	Durations     bool   // the counts are durations
