@@ -388,7 +388,7 @@ func (t *replication) setBalance(r *Result, b keyload.Balance) {
 			return f.Code == finding.FallsBehind || f.Code == finding.KeyExceedsThread && r.Utilisation <= 1
 		})
 	} else if !explained && !r.Livelock {
-		r.add(finding.Finding{Code: finding.FallsBehind, Value: 1})
+		r.add(finding.Finding{Code: finding.FallsBehind})
 	}
 }
 

@@ -225,7 +225,11 @@ func (c groupCollector) fillUtilisation(r *Result, threads []engine.ServerLoad) 
 	c.raiseToMean(r)
 	switch {
 	case r.MeanUtilisation > 1:
-		r.add(finding.Finding{Code: finding.FallsBehind, Value: min(1, capacity)})
+		behind := finding.Finding{Code: finding.FallsBehind} // It gets its Value with the final utilisation; see median.
+		if capacity < 1 {
+			behind.Limit = capacity
+		}
+		r.add(behind)
 	case peak.LowerBound > 1:
 		r.add(c.overload(finding.TemporaryOverload, peak))
 	}

@@ -152,7 +152,11 @@ func TestUtilisationIncludesSlowdowns(t *testing.T) {
 			r := result(t, e)
 			assert.DeepEqual(t, []float64{r.MeanUtilisation, r.Utilisation}, []float64{5 / c.capacity, 5 / c.capacity}, rounding)
 			f, behind := finding.Find(r.Findings, finding.FallsBehind)
-			assert.Check(t, behind == (c.capacity < 5) && (!behind || scalar.EqualWithinAbs(f.Value, c.capacity/10, 1e-9)), f)
+			assert.Equal(t, behind, c.capacity < 5)
+			if behind {
+				assert.Equal(t, f.Value, r.Utilisation)
+				assert.Check(t, scalar.EqualWithinAbs(f.Limit, c.capacity/10, 1e-9), f)
+			}
 			assert.Equal(t, r.KeepsUp(), c.capacity >= 5)
 		}
 	}

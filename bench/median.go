@@ -36,6 +36,12 @@ func median(runs []*Result, timings int) *Result {
 	}
 	maps.Copy(m.Intervals, m.overNames)
 
+	for i, f := range m.Findings {
+		if f.Code == finding.FallsBehind { // The finding must not show another utilisation than the result does.
+			m.Findings[i].Value = m.Utilisation
+		}
+	}
+
 	// These findings apply if any run has their cause.
 	if m.Livelock {
 		m.add(finding.Finding{Code: finding.Evictions, Variant: finding.Livelock})

@@ -150,7 +150,7 @@ var wordings = map[finding.Code]wording.Wording{
 		Harm: document.Disruption,
 		Risk: wording.If(finding.BelowCapacity) + "The backlog grows throughout the second half of the simulation, although no " +
 			"consumer gets more than it can process." +
-			"{{else if lt .Value 1.0}}The busiest consumer cannot keep up at {{percent .Value}} of its normal capacity, so its " +
+			"{{else if .Limit}}The busiest consumer cannot keep up at {{percent .Limit}} of its normal capacity, so its " +
 			"lag grows." +
 			"{{else}}The busiest consumer cannot keep up, so its lag grows.{{end}}",
 		Advice: wording.If(finding.BelowCapacity) + "Consumers may wait for fetches, or behind a full buffer. Check those " +

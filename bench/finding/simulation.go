@@ -2,8 +2,9 @@ package finding
 
 // Findings about a simulation.
 const (
-	// FallsBehind means that the busiest consumer ends the run with a backlog. Value is its capacity relative to
-	// normal, unless the Variant is [BelowCapacity].
+	// FallsBehind means that the busiest consumer ends the run with a backlog. Value is its utilisation, as in the result. If
+	// that consumer was slowed down or stopped, Limit is its mean capacity as a share of the normal one. The Variant may be
+	// [BelowCapacity].
 	FallsBehind Code = "falls-behind"
 	// TemporaryOverload means that a consumer is overloaded for a part of the run. Value is its peak utilisation. In a
 	// plan, Duration is the time window that is too long to show the overload. The Variant may be [RouterStart].

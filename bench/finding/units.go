@@ -25,7 +25,7 @@ var detailUnits = map[Code]map[string]string{
 	WeakHash:        {"Value": "times the mean load"},
 	UnevenBytes:     {"Count": "bytes", "Total": "bytes", "Value": "times the mean bytes", "Limit": "times the mean records"},
 
-	FallsBehind:        {"Value": "% of normal capacity"},
+	FallsBehind:        {"Value": "% utilisation", "Limit": "% of normal capacity"},
 	TemporaryOverload:  {"Value": "% utilisation"},
 	KeyExceedsThread:   {"Value": "% of a thread"},
 	SmallFetches:       {"Value": "% utilisation"},
