@@ -39,9 +39,9 @@ func Example() {
 		fmt.Printf("%v, other keys delayed %.0f%% %v\n", r, 100*delayed, r.Findings)
 	}
 	// Output:
-	// key-hash: imbalance 3.50, utilisation 146%, split 0%, other keys delayed 17% [warning: falls-behind (value=145.8% utilisation)]
-	// salted, 6 chosen salts: imbalance 1.01, utilisation 42%, split 50%, other keys delayed 0% []
-	// isolated, 1 key: imbalance 3.00, utilisation 125%, split 0%, other keys delayed 0% [warning: falls-behind (value=125% utilisation)]
+	// key-hash: busiest consumer 146%, imbalance 3.50, ordering loss 0%, churn 0%, other keys delayed 17% [warning: falls-behind (value=145.8% utilisation)]
+	// salted, 6 chosen salts: busiest consumer 42%, imbalance 1.01, ordering loss 50%, churn 50%, other keys delayed 0% []
+	// isolated, 1 key: busiest consumer 125%, imbalance 3.00, ordering loss 0%, churn 8.5%, other keys delayed 0% [warning: falls-behind (value=125% utilisation)]
 }
 
 // LastForHot is a strategy that sends the largest key to the last partition. It routes whole batches of records, which is

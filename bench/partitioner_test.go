@@ -270,7 +270,7 @@ func TestResultNamesItsStrategy(t *testing.T) {
 		text, err := json.Marshal(results[i])
 		assert.NilError(t, err)
 		assert.Check(t, strings.HasPrefix(string(text), `{"strategy":"`+want+`",`))
-		assert.Check(t, strings.HasPrefix(fmt.Sprint(results[i]), want+": imbalance"))
+		assert.Check(t, strings.HasPrefix(fmt.Sprint(results[i]), want+": busiest consumer"))
 	}
 }
 

@@ -126,13 +126,29 @@ type Result struct {
 	BacklogGrows bool `json:"backlogGrows,omitempty"`
 }
 
-// String returns the label with the main metrics, such as "key-hash: imbalance 3.52, utilisation 147%, split 0%".
+// String returns the label with the balance, the ordering loss and the churn, such as
+//
+//	salted, 8 salts: busiest consumer 86%, imbalance 1.72, ordering loss 46%, churn 46%
+//
+// The ordering loss is followed by "(observed)" if the strategy guarantees the order of no key. A figure that the run does not
+// give is left out. For a table of several results, see reports.PrintTable.
 func (r *Result) String() string {
-	if r.Imbalance == nil {
+	if r.Imbalance == nil { // The run had no records.
 		return r.Label
 	}
-	return fmt.Sprintf("%s: imbalance %.2f, utilisation %.0f%%, split %.3g%%",
-		r.Label, *r.Imbalance, 100*r.Utilisation, 100*r.SplitShare)
+	if r.Basis == "measured" { // Evaluate gives none of the other figures.
+		return fmt.Sprintf("%s: imbalance %.2f", r.Label, *r.Imbalance)
+	}
+	busiest := units.FormatUtilisation(r.Utilisation, metrics.UtilisationLimit)
+	text := fmt.Sprintf("%s: busiest consumer %s, imbalance %.2f, ordering loss %s",
+		r.Label, busiest, *r.Imbalance, units.FormatPercent(r.SplitShare))
+	if r.SplitObserved || r.SplitsAnyKey {
+		text += " (observed)"
+	}
+	if r.RecordsMovedShare != nil {
+		text += ", churn " + units.FormatPercent(*r.RecordsMovedShare)
+	}
+	return text
 }
 
 func (r *Result) add(f finding.Finding) { r.Findings = append(r.Findings, f) }
