@@ -114,13 +114,13 @@ func (c *Comparison) causes(rows []*Row) (sentences []string) {
 func (c *Comparison) orderOf(rows []*Row) string {
 	entity := Entity(c.OrderedBy)
 	keep := where(rows, func(r *Row) bool { return r.SplitShare == 0 && !r.SplitsAnyKey })
-	unpredictable := where(rows, func(r *Row) bool { return r.SplitsAnyKey })
+	unpredictable := where(rows, (*Row).splitsAnyKey)
 	switch {
 	case len(keep) == len(rows):
 		return ""
 	case len(keep) > 0:
 		return fmt.Sprintf("Of those, every %s stays in order only with %s.", entity, c.nouns(keep))
-	case every(rows, func(r *Row) bool { return r.SplitShare == 1 || r.SplitsAnyKey }):
+	case every(rows, func(r *Row) bool { return r.SplitShare == 1 || r.splitsAnyKey() }):
 		return fmt.Sprintf("No %s then has an order guarantee.", entity)
 	case len(unpredictable) > 0:
 		return fmt.Sprintf("Some %ss then lose their order, and with %s any %[1]s can.", entity, c.nouns(unpredictable))

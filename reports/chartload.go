@@ -135,7 +135,10 @@ func (c *Charts) loadFigures(o Option, all []Option) []document.PanelFigure {
 	}
 	loss := c.lossCell(o)
 	if o.OrderingLoss > 0 && !o.AnyKey {
-		loss.Text += " of the records"
+		loss.Text = shareCell(o.OrderingLoss).Text + " of the records"
+		if o.Observed {
+			loss.Text += " (observed)"
+		}
 	}
 	figures = append(figures, document.PanelFigure{Name: "Ordering loss", Text: loss.Text, Tone: loss.Tone})
 	if hasChurn(all) {

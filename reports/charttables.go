@@ -102,6 +102,9 @@ func shareCell(share float64) document.BarCell {
 // lossCell gives a full bar to an option under which any key can lose its order, because no record then has a guarantee.
 func (c *Charts) lossCell(o Option) document.BarCell {
 	cell := shareCell(o.OrderingLoss)
+	if o.Observed {
+		cell.Text = seenLoss(o.OrderingLoss)
+	}
 	if o.AnyKey {
 		cell = document.BarCell{Value: 1, Text: "any " + Entity(c.OrderedBy)}
 	}

@@ -77,7 +77,7 @@ func NewComparison(results ...*bench.Result) *Comparison {
 	for _, result := range results {
 		r := &Row{Result: result}
 		r.Today = r.Hashes() && r.Partitions == c.PartitionsToday
-		r.Hindsight = finding.Has(r.Findings, finding.HotKeysChange) && strategy.MakesList(r.Strategy)
+		r.Hindsight = finding.Has(r.Findings, finding.HotKeysChange) && r.KnewHotKeys
 		c.Results = append(c.Results, r)
 	}
 	return c
@@ -172,6 +172,9 @@ func (r *Row) HoldsBack() float64 {
 func (r *Row) withinTarget() bool {
 	return r.tone() == document.Fine && r.ClearsBacklog() && r.HoldsBack() == 0
 }
+
+// splitsAnyKey reports whether any key is known to be at risk. An observed router may well split only the keys that were seen.
+func (r *Row) splitsAnyKey() bool { return r.SplitsAnyKey && !r.SplitObserved }
 
 // tone judges the utilisation alone.
 func (r *Row) tone() document.Tone { return document.ToneOf(r.Utilisation, metrics.UtilisationLimit) }

@@ -108,6 +108,7 @@ func TestChangingHotKeysGiveOneWarning(t *testing.T) {
 	results := []*bench.Result{resultOf(&strategy.KeyHash{}, 1.2), resultOf(&strategy.Salted{Salts: 8}, 0.7), resultOf(&strategy.Isolated{}, 0.9)}
 	for _, r := range results {
 		r.Findings = []finding.Finding{{Code: finding.HotKeysChange, Severity: finding.Warning, Value: 1}}
+		r.KnewHotKeys = strategy.MakesList(r.Strategy)
 	}
 	d := Compare(results...)
 	assert.Assert(t, is.Len(d.Findings, 1))

@@ -14,7 +14,7 @@ import (
 
 // notes returns the sentences below the table.
 func (c *Comparison) notes() []string {
-	notes := slices.Concat(c.mechanisms(), []string{c.saltedShare(), c.anyKey(), c.fallback()}, c.needs(), c.DelayRemarks())
+	notes := slices.Concat(c.mechanisms(), []string{c.saltedShare(), c.anyKey(), c.observedLoss(), c.fallback()}, c.needs(), c.DelayRemarks())
 	notes = append(notes, strings.Join(c.ClientRemarks(), " "))
 	if !c.has(func(r *Row) bool { return finding.Has(r.Findings, finding.HotKeysChange) }) { // Otherwise that warning has it.
 		notes = append(notes, c.hindsight())
@@ -51,7 +51,7 @@ func (c *Comparison) mechanisms() (sentences []string) {
 
 // anyKey gives the ordering loss of the routers that decide at run time. It is empty if there are none.
 func (c *Comparison) anyKey() string {
-	rows := where(c.Results, func(r *Row) bool { return r.SplitsAnyKey })
+	rows := where(c.Results, (*Row).splitsAnyKey)
 	if len(rows) == 0 {
 		return ""
 	}
@@ -60,6 +60,21 @@ func (c *Comparison) anyKey() string {
 		format = "With %s, any %s can lose its order. At the peak, those affected sent %s of the records, and the churn is also that of the peak."
 	}
 	return fmt.Sprintf(format, c.nouns(rows), Entity(c.OrderedBy), span(rows, units.FormatPercent, func(r *Row) float64 { return r.SplitShare }))
+}
+
+// observedLoss explains the ordering loss of the routers that promise nothing. It is empty if there are none.
+func (c *Comparison) observedLoss() string {
+	rows := where(c.Results, func(r *Row) bool { return r.SplitObserved })
+	if len(rows) == 0 {
+		return ""
+	}
+	sentences := fmt.Sprintf("With %s, order is observed and not guaranteed: the ordering loss counts each %s that was seen on "+
+		"more than one partition.", c.nouns(rows), Entity(c.OrderedBy))
+	atPeak := where(rows, func(r *Row) bool { return r.SplitsAnyKey && r.OwnWindow })
+	if c.OrderedBy == "" && len(atPeak) > 0 { // The other rows have the shares of the whole input.
+		sentences += fmt.Sprintf(" With %s, that loss and the churn are those of the peak.", c.nouns(atPeak))
+	}
+	return sentences
 }
 
 // saltedShare says why salting affects more records than the largest key has. It is empty if no row does that

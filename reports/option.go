@@ -76,6 +76,9 @@ type Option struct {
 	// AnyKey is true if the option guarantees the order of no key. OrderingLoss is then only what one simulation observed.
 	AnyKey bool
 
+	// Observed is true if OrderingLoss was only observed, and the order of no key is guaranteed; see [bench.Result.SplitObserved].
+	Observed bool
+
 	// OutOfOrder is the share of the records that really were processed after a later record of their key.
 	OutOfOrder float64
 
@@ -121,7 +124,7 @@ func (c *Comparison) Options(rows ...*Row) (options []Option) {
 			Partitions: r.Partitions, Consumers: r.Consumers, Threads: r.Threads, ExtraConsumers: r.ExtraConsumers,
 			Utilisation: r.Utilisation, Even: r.Bound.EvenUtilisation, Loads: r.ConsumerLoads, Delay: r.Delay,
 			Imbalance:    valueOf(r, "imbalance"),
-			OrderingLoss: r.SplitShare, AnyKey: r.SplitsAnyKey, OutOfOrder: valueOf(r, "reorderedShare"),
+			OrderingLoss: r.SplitShare, AnyKey: r.splitsAnyKey(), Observed: r.SplitObserved, OutOfOrder: valueOf(r, "reorderedShare"),
 			Churn:     valueOf(r, "recordsMovedShare"),
 			SecondKey: secondShare(r.LargestKeys), SecondTenant: secondShare(r.LargestTenants),
 			Hindsight: r.Hindsight, HeldBack: r.HoldsBack(), Stalls: r.stalls() || r.starves(), Costs: costsOf(r),

@@ -186,10 +186,21 @@ func (t *table) delayed(r *Row) document.Cell {
 }
 
 func (t *table) orderingLoss(r *Row) document.Cell {
+	if r.SplitObserved {
+		return orderingColumn.of(document.Cell{Value: seenLoss(r.SplitShare), Unit: units.KindShare})
+	}
 	if r.SplitsAnyKey {
 		return orderingColumn.of(document.Cell{Value: "any " + Entity(t.OrderedBy), Unit: units.KindShare})
 	}
 	return orderingColumn.of(noneForZero(document.Cell{Value: r.SplitShare, Unit: units.KindShare}))
+}
+
+// seenLoss words an ordering loss that was only observed. A longer word would leave the table no room for the latency.
+func seenLoss(share float64) string {
+	if share == 0 {
+		return "none seen"
+	}
+	return units.FormatPercent(share) + " seen"
 }
 
 func (t *table) latency(r *Row) document.Cell {
