@@ -23,52 +23,84 @@ import (
 // This file judges a saved plan under later traffic. It uses the planner's own estimate and loads, so that a check and
 // a plan cannot disagree about the same traffic. It reads only what survives in a plan file.
 
-// A Load is what some traffic does to a plan. Rates are per second, in the unit of the plan's demand. For a plan with a
-// [Containment], Utilisation and Rate are those of the other keys.
+// A Load is the result of [Advice.Apply]: the load that later traffic puts on the first plan of an advice. Fits is the verdict.
+// Rates are per second in the unit of the plan's demand. For a plan with a [Containment], Utilisation and Rate leave out the
+// keys that the plan leaves overloaded.
 type Load struct {
-	Utilisation float64 // of the busiest consumer, in its worst window
-	OneKey      bool    // Utilisation is that of one key on its thread, so more threads would not help
-	Limit       float64 // the highest utilisation that the plan allows; if only Surging exceeds that, the one for which its quotas are sized
-	// Fits is true if no consumer is overloaded, and if sampling error explains any excess over a limit.
-	// It is false with a blocker.
+	// Utilisation is the load of the busiest consumer in its busiest window, divided by its capacity.
+	Utilisation float64
+
+	// OneKey is true if Utilisation is that of the thread that processes one key, so that more threads would not help.
+	OneKey bool
+
+	// Limit is the highest utilisation that the plan allows; see [Proposal.UtilisationLimit]. If only the tenants in Surging
+	// take the load above that, Limit is instead the higher utilisation for which the quotas were sized.
+	Limit float64
+
+	// Fits is true if the plan still holds: no consumer is overloaded, and any excess over Limit or PartitionLimit is within
+	// the sampling error. It is false if one of the findings is a blocker.
 	Fits bool
-	// Wait is set if the plan lets bursts wait, and the traffic has one that drains. Fits then says whether the mean is within
-	// Limit, and the p99 within the latency target.
+
+	// Wait is set if the plan lets bursts wait, and the traffic has a burst above the limit whose backlog drains. Fits then
+	// says whether the mean utilisation is within Limit, and the p99 latency within the latency target.
 	Wait *Wait `json:",omitempty"`
 
-	HottestRate    float64 // of the busiest partition, in its worst window
-	PartitionLimit float64 // the highest rate that the plan allows a partition
+	// HottestRate is the rate of the busiest partition in its busiest window.
+	HottestRate float64
 
-	Rate   float64       // peak rate of the topic
-	Scaled bool          // Rate follows from the plan, and not only from the traffic
-	Start  time.Time     // of the worst window; zero if the traffic has no times
-	Window time.Duration // 0 if the traffic has no times
+	// PartitionLimit is the highest rate that the plan allows one partition.
+	PartitionLimit float64
 
-	// These tenants are above their quotas, largest first. The plan has accepted that for those in HeldBack. Those in Outgrown are
-	// over 5% above, and the load then does not fit. Utilisation and HottestRate are those of the admitted traffic.
+	// Rate is the peak rate of the topic for which these figures were calculated.
+	Rate float64
+
+	// Scaled is true if the traffic was scaled to a rate that follows from the plan, and false if Rate is the traffic's own.
+	Scaled bool
+
+	// Start is when the window with the highest utilisation begins. It is zero if the traffic has no timestamps.
+	Start time.Time
+
+	// Window is the length of that window. It is 0 if the traffic has no timestamps.
+	Window time.Duration
+
+	// These list the tenants that send more than their quotas, largest first. The plan expected that of the tenants in
+	// HeldBack. Those in Outgrown were within their quotas then and are now more than 5% above, which makes Fits false.
+	// Utilisation and HottestRate are those of the traffic that the quotas admit.
 	HeldBack, Outgrown []metrics.TenantQuota `json:",omitempty"`
-	// Surging has the tenants that have risen to their quotas, or the one whose rise takes a consumer above the usual limit.
+
+	// Surging lists the tenants whose rates have risen to their quotas since the plan. If there are none, it has any single
+	// tenant whose rise takes a consumer above the usual limit.
 	Surging []metrics.TenantQuota `json:",omitempty"`
-	// Uncontained has the listed tenants that can overload a consumer within their quotas. The load can still fit. It is
-	// nil during a surge.
+
+	// Uncontained lists the tenants with a quota of their own that could overload a consumer without exceeding it. The load can
+	// still fit. It is nil if [Load.HasSurge].
 	Uncontained []metrics.TenantQuota `json:",omitempty"`
 
-	Findings []finding.Finding `json:"findings,omitempty"` // reasons to doubt these rates
+	// Findings has the reasons to doubt these figures.
+	Findings []finding.Finding `json:"findings,omitempty"`
 }
 
-// HasSurge reports whether a tenant sends far more than was planned. Quotas that are sized on such traffic leave the other
-// tenants little room.
+// HasSurge reports whether a tenant sends far more than was planned, and so is in Surging or Outgrown. Do not size new quotas
+// from such traffic, because they would leave the other tenants little room.
 func (l *Load) HasSurge() bool { return l.Surging != nil || l.Outgrown != nil }
 
-// Apply calculates the load of the first plan under other traffic, in the way in which it was planned. It uses only
-// a.Demand, a.Window, a.Routing and the first plan's choice, consumers, threads, fit, containment, wait, quotas and limit. It returns a
-// [*finding.FieldError] without a routing, as for an infeasible plan. The JSON of an Advice has none either; save it
-// separately for [deploy.Load]. The other errors are those of [Advise].
+// Apply checks whether the first plan still holds under other traffic, such as next week's. It calculates the load as the
+// planner did, but runs no search and no simulation. [Load.Fits] is the verdict. The topic supplies the client and the key
+// encoding, and the partition count comes from the plan.
 //
-// If the plan took its rate from the times of a trace, so does Apply, and times that are too coarse for that are a
-// blocker. If the plan has a stated rate, or the traffic has no times, the traffic counts as a sample and is scaled to
-// the rate of the plan. A trace that is busier than both that rate and the planned trace raises the rate in proportion.
-// If the plan lets bursts wait, a trace with smaller bursts gets the plan's mean rate instead.
+// The rate of the traffic is determined as it was for the plan:
+//
+//   - If the plan took its rate from the timestamps of a trace, so does Apply. Timestamps that are too coarse for that give a
+//     blocker.
+//   - If the plan has a stated PeakRate, or the traffic has no timestamps, the traffic counts as a sample, and is scaled to the
+//     rate of the plan. A trace that is busier than both that rate and the planned trace raises the rate in proportion.
+//   - If the plan lets bursts wait, a trace with smaller bursts is scaled to the plan's mean rate instead.
+//
+// Apply also works on an advice that was read from JSON, because it uses only a.Demand, a.Window, a.Routing and the saved
+// fields of the first plan. The JSON has no Routing, so save that separately, and restore it with [deploy.Load].
+//
+// Apply returns a [*finding.FieldError] if the first plan is infeasible or a.Routing is nil. Its other errors are those of
+// [Advise].
 func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err error) {
 	defer fault.Recover(&err)
 	p, alloc, err := a.deploy(t, topic)
@@ -129,9 +161,14 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 	return result, nil
 }
 
-// Utilisations returns the utilisation of each consumer on today's topic, and the limit for those, without a search or a
-// simulation. They are those of [Today] in [Advise], except that a deployed remedy that counts records is left out. So the results
-// for records and for durations can be compared. The traffic and Demand.Partitions are required, and the errors are those of Advise.
+// Utilisations returns the utilisation of each consumer on today's topic, and the limit for those, which is that of
+// [Advice.ConsumerTarget]. It is much quicker than [Advise], because it runs no search and no simulation.
+//
+// The utilisations are those of the plan [Today], except that Demand.Base is ignored if its option acts on the number of
+// records, as [Overflow] and quotas do. The results for traffic that counts records and for traffic that counts processing time
+// can therefore be compared.
+//
+// The traffic must not be nil, and the topic or the demand must have a partition count. The errors are those of Advise.
 func Utilisations(t *traffic.Traffic, topic partition.Topic, d Demand) (byConsumer []float64, limit float64, err error) {
 	defer fault.Recover(&err)
 	d.Choice, d.LatencyP99Seconds = "", 0
@@ -145,9 +182,13 @@ func Utilisations(t *traffic.Traffic, topic partition.Topic, d Demand) (byConsum
 	return p.consumerLoads(p.today()), p.demand.consumerLimit() / p.demand.ConsumerRate, nil
 }
 
-// ConsumersFor sizes another group for the topic and routing of the first plan. Its consumers have the given throughput,
-// in the unit of the demand. It returns the fewest, but no fewer than today, that are within the limit or no busier than
-// those of the plan. It returns 0 if one for each partition is too few. The errors are those of [Advice.Apply].
+// ConsumersFor returns the size that another consumer group needs to read the topic of the first plan, with that plan's
+// routing. Each consumer of that group has one thread and the throughput consumerRate, in the unit of the demand. The argument
+// today is the group's present size.
+//
+// The result is the smallest size, but at least today, at which the group is within the target or no busier than the plan's own
+// group. It is 0 if even a consumer for each partition is not enough. The traffic, the topic and the errors are as for
+// [Advice.Apply].
 func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consumerRate float64, today int) (_ int, err error) {
 	defer fault.Recover(&err)
 	p, alloc, err := a.deploy(t, topic)
@@ -187,9 +228,11 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	return 0, nil
 }
 
-// Experiment returns the experiment of the first plan for some traffic. For the traffic that was planned for, its result
-// under [Runner] is Proposal.Simulation. The traffic may be nil only if a.AssumedKeys is set.
-// Experiment otherwise uses the same fields as [Advice.Apply], and has the same errors.
+// Experiment returns the experiment that simulates the first plan under some traffic, for example to run it with other
+// strategies or settings. With the traffic that was planned for, running it with [Runner] reproduces [Proposal.Simulation].
+//
+// The traffic may be nil only if a.AssumedKeys is true. Experiment uses the same fields of the advice as [Advice.Apply], and
+// has the same errors.
 func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *bench.Experiment, err error) {
 	defer fault.Recover(&err)
 	if err := a.checkDeployable(); err != nil {

@@ -5,25 +5,39 @@ import (
 	"math"
 )
 
-// A Backtest is the plan that the first half of a trace would have given, applied to the second half. The first half
-// is scaled to the peak rate of the whole, so that growth is not held against the plan.
+// A Backtest is an out-of-sample test of an option. The planner sizes the option from the first half of a trace alone, and
+// applies the result to the second half. The first half is scaled to the peak rate of the whole trace, so that growth is not
+// held against the plan.
 //
-// It does not affect the recommendation, because one outcome is weaker evidence than the trials. A failure is a warning.
+// It does not affect the recommendation, because a single outcome is weaker evidence than the Monte Carlo trials behind
+// [Proposal.Risk]. If the first plan fails its back-test, the advice has a warning.
 type Backtest struct {
-	Partitions  int     `json:"partitions"`  // of the plan for the first half
-	Consumers   int     `json:"consumers"`   // size of the group in that plan
-	Utilisation float64 `json:"utilisation"` // of the busiest consumer in the worst window of the second half
-	Outcome     Outcome `json:"outcome"`     // also covers the write limit of the partitions
+	// Partitions is the partition count of the plan for the first half.
+	Partitions int `json:"partitions"`
+
+	// Consumers is the size of the group in that plan.
+	Consumers int `json:"consumers"`
+
+	// Utilisation is that of the busiest consumer in the busiest window of the second half.
+	Utilisation float64 `json:"utilisation"`
+
+	// Outcome is the verdict. It also covers the write limit of the partitions.
+	Outcome Outcome `json:"outcome"`
 }
 
-// An Outcome says what a [Backtest] has shown.
+// An Outcome is the verdict of a [Backtest].
 type Outcome string
 
-// The outcomes.
+// These are the outcomes. To exceed the target is no failure, because the margin above it exists for traffic that changes.
 const (
-	Passed       Outcome = "passed"       // nothing is above 100%
-	Inconclusive Outcome = "inconclusive" // the trace is a sample that was scaled up, whose error may explain the excess
-	Failed       Outcome = "failed"
+	// Passed means that no consumer or partition exceeded its capacity.
+	Passed Outcome = "passed"
+
+	// Inconclusive means that one did, but the trace is a scaled sample whose sampling error may explain the excess.
+	Inconclusive Outcome = "inconclusive"
+
+	// Failed means that one did, and that sampling error does not explain it.
+	Failed Outcome = "failed"
 )
 
 // prepareBacktest sets the planners for the two halves, if the traffic was recorded with usable times.

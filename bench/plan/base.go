@@ -17,24 +17,45 @@ import (
 // This file lets a plan start from an earlier one. Otherwise "today" would always be plain hashing, and a topic whose
 // first hot key is already pinned would be judged by a load that it no longer has.
 
-// A Deployment is what an earlier plan has put in place, apart from the sizes of the topic and the group.
+// A Deployment is what an earlier plan has put into production, apart from the sizes of the topic and the group. As
+// [Demand.Base], it lets a new plan start from there, and not from plain key hashing. [Advice.Deployed] fills it in.
 type Deployment struct {
-	// Remedy is a routing, [NoKey] or [ShareGroup]. It is empty for plain hashing and an ordinary group.
-	Remedy    Choice
-	Routing   *deploy.Plan // what the producers have loaded; required
-	Fit       *Fit         // that of the plan; may be nil
-	Contained []int        // the partitions whose overload the plan has accepted; see [Containment]
-	// HorizonRate is the rate that the plan has expected after growth, or 0. Traffic that has since grown towards that
-	// rate has used up a part of Demand.HorizonYears.
-	HorizonRate      float64
-	HorizonConsumers int // the group that the plan has foreseen for that rate
-	HorizonThreads   int // in each of those consumers
+	// Remedy is the option in force; see [Proposal.Remedy]. It is empty for plain key hashing and an ordinary consumer group.
+	Remedy Choice
+
+	// Routing is the configuration that the producers have loaded. It is required.
+	Routing *deploy.Plan
+
+	// Fit is [Proposal.Fit] of the earlier plan, and may be nil.
+	Fit *Fit
+
+	// Contained lists the partitions whose overload the earlier plan has accepted; see [Containment].
+	Contained []int
+
+	// HorizonRate is the rate that the earlier plan expected after growth, or 0 if it expected none. The new plan looks no
+	// further ahead than to this rate. Otherwise a topic that grows just as expected would need more partitions each time.
+	HorizonRate float64
+
+	// HorizonConsumers is the size of the group that the earlier plan foresaw for that rate.
+	HorizonConsumers int
+
+	// HorizonThreads is the number of threads in each of those consumers.
+	HorizonThreads int
 }
 
-// Deployed returns the demand from which to plan again, once the first plan of a has been carried out. The topic, the
-// group and the routing of that plan are then today's, and the limits stay the same. Set the rate with
-// [Advice.LaterRate]. Deployed uses the fields that [Advice.Apply] uses and today's group in the plan, and has the same
-// errors as Apply.
+// Deployed returns the demand from which to plan again once the first plan is in production. In that demand, the plan's
+// partition count, starting group and routing are today's, and the requirements stay the same. Update its rate for the later
+// traffic, and pass it to [Advise]:
+//
+//	demand, err := advice.Deployed()
+//	if err != nil {
+//		return err
+//	}
+//	demand.PeakRate = advice.LaterRate(later, topic)
+//	next, err := plan.Advise(ctx, later, topic, demand)
+//
+// Like [Advice.Apply], Deployed works on an advice that was read from JSON. It returns a [*finding.FieldError] if the first
+// plan is infeasible or a.Routing is nil.
 func (a *Advice) Deployed() (Demand, error) {
 	if err := a.checkDeployable(); err != nil {
 		return Demand{}, err
@@ -64,8 +85,9 @@ func (a *Advice) Deployed() (Demand, error) {
 	return d, nil
 }
 
-// LaterRate returns the Demand.PeakRate at which to plan again for later traffic. It agrees with [Advice.Apply], so a plan
-// that fails there is not called healthy here. The result is 0 if the rate is to come from the times of the traffic.
+// LaterRate returns the Demand.PeakRate with which to plan again for later traffic; see [Advice.Deployed]. It follows the rules
+// of [Advice.Apply], so that a new plan does not call a topic healthy that fails that check. The result is 0 if the rate is to
+// come from the timestamps of the traffic.
 func (a *Advice) LaterRate(t *traffic.Traffic, topic partition.Topic) float64 {
 	_, rate := a.laterRate(t, topic.Resized(0))
 	if rate == 0 || len(a.Plans) == 0 || a.Plans[0].Containment == nil && a.Plans[0].UnthrottledRate == 0 && !a.Plans[0].LetsBurstsWait() {
@@ -79,8 +101,9 @@ func (a *Advice) LaterRate(t *traffic.Traffic, topic partition.Topic) float64 {
 	return rate
 }
 
-// Remedy returns the routing, [NoKey] or [ShareGroup] that is in force under the plan, whether the plan brings it or
-// keeps it. The result is empty for plain hashing and an ordinary group.
+// Remedy returns the option that changes how records are routed or read under the plan, whether the plan introduces it or keeps
+// it from Demand.Base. That is an option that [Choice.Routes], or [NoKey] or [ShareGroup]. The result is empty for plain key
+// hashing and an ordinary consumer group.
 func (p *Proposal) Remedy() Choice {
 	if p.Choice.Routes() || p.Choice.IgnoresOrder() {
 		return p.Choice

@@ -14,16 +14,26 @@ import (
 // This file judges a latency target on the bursts of a trace. A burst within a window can miss a short target, although the
 // utilisation is low. And a burst that overloads a whole window can meet a long one.
 
-// A Wait describes a trace in which a burst takes a consumer above the limit, and the backlog drains again. The latencies are
-// simulated if the whole trace can be replayed, and are otherwise calculated for plain queues.
+// A Wait describes the latency in a trace whose bursts take a consumer above the target, and whose backlog drains again after
+// each. The latencies are simulated if the whole trace can be replayed. Otherwise they are calculated for simple queues,
+// without the details of Kafka's clients.
 type Wait struct {
-	MeanRate        float64 `json:"meanRate"`        // of the topic, per second in the unit of the demand
-	MeanUtilisation float64 `json:"meanUtilisation"` // of the busiest consumer, over the whole trace
-	P99Seconds      float64 `json:"p99Seconds"`      // latency
-	LongestSeconds  float64 `json:"longestSeconds"`  // latency of the slowest record
+	// MeanRate is the mean rate of the topic over the whole trace, per second in the unit of the demand.
+	MeanRate float64 `json:"meanRate"`
+
+	// MeanUtilisation is the utilisation of the busiest consumer, averaged over the whole trace.
+	MeanUtilisation float64 `json:"meanUtilisation"`
+
+	// P99Seconds is the 99th percentile of the latency of the records.
+	P99Seconds float64 `json:"p99Seconds"`
+
+	// LongestSeconds is the latency of the slowest record.
+	LongestSeconds float64 `json:"longestSeconds"`
 }
 
-// LetsBurstsWait reports whether the plan is feasible because the trace meets the latency target, whatever its Utilisation.
+// LetsBurstsWait reports whether the plan is feasible although bursts take a consumer above the target, or even above its
+// capacity. The planner accepts that if the trace shows that the backlog drains, and that the latency target is met. See
+// [Wait].
 func (p *Proposal) LetsBurstsWait() bool { return p.Feasible && p.Wait != nil }
 
 // replay returns the records that the simulations send, or nil for constant traffic.

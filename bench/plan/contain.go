@@ -13,14 +13,23 @@ import (
 // This file has the plan for a key that no consumer can keep up with. Isolation cannot remove that overload, but it can keep
 // the other keys out of it. A second planner, whose traffic has only those other keys, judges the plan as it would any other.
 
-// A Containment describes a plan that leaves the largest keys overloaded, each on a consumer of its own. The plan's
-// Utilisation is that of the largest key. Its Risk, Headroom, CarriedRate and UtilisationLimit are for the other keys, and so
-// are a latency target and [Advice.Apply].
+// A Containment describes a plan for keys that are too large for any consumer. The plan isolates each of them on a partition
+// with its own consumer. Their lag still grows, but no other key waits behind them. Such a plan is feasible only if the caller
+// accepts that overload, by setting Demand.Choice to [Isolated] or through the plan in Demand.Base.
+//
+// The plan's Utilisation is that of the largest key. Its Risk, Headroom, CarriedRate and UtilisationLimit are for the other
+// keys, and a latency target and [Advice.Apply] judge only those too.
 type Containment struct {
-	Keys      []HotKey `json:"keys"`      // each is above the limit by itself; largest first
-	Lagging   int      `json:"lagging"`   // so many of them need 100% or more at today's peak
-	OtherRate float64  `json:"otherRate"` // the peak of all other records
-	// OtherP99Seconds is the simulated p99 latency of those records.
+	// Keys lists the keys that each take a consumer above the target by themselves, largest first.
+	Keys []HotKey `json:"keys"`
+
+	// Lagging is how many of those keys need a whole consumer or more at today's peak, so that their lag grows.
+	Lagging int `json:"lagging"`
+
+	// OtherRate is the peak rate of all other records together.
+	OtherRate float64 `json:"otherRate"`
+
+	// OtherP99Seconds is the simulated p99 latency of those other records.
 	OtherP99Seconds float64 `json:"otherLatencyP99Seconds"`
 }
 
@@ -32,21 +41,39 @@ func (c *Containment) partitions() (list []int) {
 	return list
 }
 
-// A Prospect says whether the choice [Isolated] gives a plan with a [Containment], or else why not.
+// A Prospect says whether isolating a key that is too large would protect the other keys, and if not, why not. See
+// [Oversized.Isolation] and [Containment].
 type Prospect string
 
-// The prospects. With those whose names start with Needs, there is a plan once the demand has no such limit.
+// These are the prospects. With those whose names start with Needs, isolation would work if the demand lacked the named limit.
 const (
-	Contains        Prospect = "contains"
-	MovesKeys       Prospect = "moves-keys"        // the topic is compacted or joined
-	NeedsSameCount  Prospect = "needs-same-count"  // Demand.To adds partitions, for which the producers would have to stop
-	NeedsConsumers  Prospect = "needs-consumers"   // Demand.MaxConsumers is below today's partition count
-	AboveWriteLimit Prospect = "above-write-limit" // the key's records would pile up in the producers, which all keys share
-	TooManyKeys     Prospect = "too-many-keys"     // more keys are too large than the topic can isolate
-	OthersTooBusy   Prospect = "others-too-busy"   // the other keys would be above the limit
-	OthersTooSlow   Prospect = "others-too-slow"   // they would miss the latency target, or fail in their simulation
+	// Contains means that isolation works. Set Demand.Choice to [Isolated] to get that plan.
+	Contains Prospect = "contains"
 
-	NeedsSameCountAndConsumers Prospect = "needs-same-count-and-consumers" // both limits are in the way
+	// MovesKeys means that isolation would move keys, which a compacted or joined topic does not allow.
+	MovesKeys Prospect = "moves-keys"
+
+	// NeedsSameCount means that Demand.To adds partitions, for which the producers would have to stop.
+	NeedsSameCount Prospect = "needs-same-count"
+
+	// NeedsConsumers means that Demand.MaxConsumers does not allow a consumer for each partition.
+	NeedsConsumers Prospect = "needs-consumers"
+
+	// AboveWriteLimit means that a partition would exceed its write limit. The records would then pile up in the producers,
+	// which all keys share.
+	AboveWriteLimit Prospect = "above-write-limit"
+
+	// TooManyKeys means that more keys are too large than the topic can isolate.
+	TooManyKeys Prospect = "too-many-keys"
+
+	// OthersTooBusy means that the consumers of the other keys would be above the target.
+	OthersTooBusy Prospect = "others-too-busy"
+
+	// OthersTooSlow means that the other keys would miss the latency target, or fail in their simulation.
+	OthersTooSlow Prospect = "others-too-slow"
+
+	// NeedsSameCountAndConsumers means that both NeedsSameCount and NeedsConsumers apply.
+	NeedsSameCountAndConsumers Prospect = "needs-same-count-and-consumers"
 )
 
 // A flood divides the traffic into the keys that are too large, and the others.

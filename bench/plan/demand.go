@@ -25,101 +25,192 @@ import (
 // This file has the question that the planner answers, and the limits that follow from it. A name that ends in "Rate"
 // is a throughput at 100% or a load. A name that ends in "Limit" already includes Demand.Utilisation.
 
-// A Demand holds the rates, capacity and goals to plan for. Rates are per second in the unit By.
+// A Demand is the input of the planner apart from the traffic and the topic: the rates to plan for, the consumer group as it is
+// today, and the requirements that a plan must meet. A minimal one is:
 //
-// ConsumerRate is required. So is PeakRate, unless the traffic has all records of a busy period with their times.
-// Any other field that is zero has its default, or does not apply.
+//	plan.Demand{PeakRate: 6000, ConsumerRate: 1000}
+//
+// ConsumerRate is required. So is PeakRate, unless the traffic has a rate of its own, as a trace does that has all records of a
+// busy period with their timestamps. Any other field that is zero has its default, or does not apply.
 type Demand struct {
-	By       placement.Weight `json:"by"`   // records (the default) or bytes
-	PeakRate float64          `json:"rate"` // peak rate of the topic today; 0 takes it from the times of the traffic
-	// PeakFactor is PeakRate divided by the mean rate, or 0 if only the peak is known. It affects only the disk space.
+	// By is the unit of PeakRate, ConsumerRate and the rates in the advice: [placement.Records] per second, which is the
+	// default, or [placement.Bytes] per second.
+	By placement.Weight `json:"by"`
+
+	// PeakRate is the rate of the whole topic at its peak today. The traffic is scaled to this rate. If it is 0, the rate is
+	// taken from the traffic.
+	PeakRate float64 `json:"rate"`
+
+	// PeakFactor is PeakRate divided by the mean rate, and so at least 1. Leave it 0 if only the peak is known. It affects only
+	// the disk space in [Advice.Brokers].
 	PeakFactor float64 `json:"peakFactor,omitempty"`
-	// WindowSeconds is the period over which rates in a trace are averaged. The default is a minute, or longer
-	// if PeakRate is set and the trace is sparse.
+
+	// WindowSeconds is the length of the sliding window over which the rates in a trace are averaged. The default is a minute,
+	// or longer if PeakRate is set and the trace has too few records for a minute.
 	WindowSeconds float64 `json:"windowSeconds,omitempty"`
+
 	// AssumeEvenLoad lets [Advise] and [Review] plan for nil traffic, as if it had a million equally busy keys. PeakRate is
-	// then required.
+	// then required. Real keys can only be less even, so such a plan is optimistic.
 	AssumeEvenLoad bool `json:"-"`
 
-	GrowthPerYear float64 `json:"growthPerYear,omitempty"` // compound growth; 0.3 means 30% per year
-	HorizonYears  float64 `json:"horizonYears,omitempty"`  // how long the plan must last
+	// GrowthPerYear is the compound growth of the traffic, such as 0.3 for 30% a year. It has no effect without HorizonYears.
+	GrowthPerYear float64 `json:"growthPerYear,omitempty"`
 
-	ConsumerRate float64 `json:"consumerRate"` // throughput of one consumer, or of one thread
-	// MeasuredRate says that ConsumerRate was only observed on a group, whose members may share a limit such as a database.
-	// No plan then adds partitions for the sake of the consumers, unless To or Choice asks for them.
+	// HorizonYears is how long the plan must last. Plans are sized for PeakRate × (1 + GrowthPerYear)^HorizonYears, which other
+	// comments call the rate at the horizon.
+	HorizonYears float64 `json:"horizonYears,omitempty"`
+
+	// ConsumerRate is the throughput of one consumer at 100% utilisation or, with PerThread, that of one thread. It is
+	// required.
+	ConsumerRate float64 `json:"consumerRate"`
+
+	// MeasuredRate says that ConsumerRate was only observed on a running group. Its members may share a bottleneck such as a
+	// database, and more of them would then not process more. So no plan adds partitions for the sake of the consumers, unless
+	// To or Choice asks for them.
 	MeasuredRate bool `json:"measuredRate,omitempty"`
-	// PerThread says that ConsumerRate is for one thread whose handler mostly waits, so that threads multiply it.
+
+	// PerThread says that ConsumerRate is that of one thread whose handler mostly waits for I/O, so that n threads process n
+	// times as much. Only then do plans give a consumer several threads.
 	PerThread bool `json:"perThread,omitempty"`
-	// ConstantTimes says that every record, or every byte, takes the same time. It affects latency, and not utilisation.
+
+	// ConstantTimes says that every record, or every byte, takes the same time to process. By default the times are
+	// exponentially distributed. This affects the latency, but not the utilisation.
 	ConstantTimes bool `json:"constantTimes,omitempty"`
-	// PartitionRate is the write throughput of one partition, in either unit. The default is 10 MB/s, which applies
-	// only if record sizes are known.
+
+	// PartitionRate is the write throughput of one partition, in records or bytes per second. If its unit differs from By, the
+	// record size must be known. The default is 10 MB/s, which applies only if By is bytes or the record size is known.
 	PartitionRate units.Rate `json:"partitionRate,omitzero"`
 
-	OutageSeconds float64 `json:"outageSeconds,omitempty"` // length of a consumer outage to recover from
-	DrainSeconds  float64 `json:"drainSeconds,omitempty"`  // time allowed to clear the resulting backlog
+	// OutageSeconds is the length of a consumer outage from which the group must be able to recover. It needs DrainSeconds.
+	OutageSeconds float64 `json:"outageSeconds,omitempty"`
 
-	// Utilisation is the limit for any partition or consumer; default 0.8. A plan may exceed it, at a cost.
-	Utilisation       float64 `json:"utilisation"`
-	LatencyP99Seconds float64 `json:"latencyP99Seconds,omitempty"` // from arrival to completion
-	AllowReorder      bool    `json:"allowReorder,omitempty"`      // allows Salted, and Overflow, which may reorder any key
-	AllowSalting      bool    `json:"allowSalting,omitempty"`      // allows only Salted, as after a salted plan
-	Unordered         bool    `json:"unordered,omitempty"`         // no key needs its order
-	Choice            Choice  `json:"choice,omitempty"`            // recommended whatever its cost, even if it reorders
+	// DrainSeconds is the time within which the group must clear the backlog of that outage, while records keep arriving at the
+	// peak rate. For example, clearing an outage of 30 minutes in two hours limits the utilisation to 80%.
+	DrainSeconds float64 `json:"drainSeconds,omitempty"`
 
-	// Keys must stay on their partitions if the topic is compacted, or is joined with another by partition.
+	// Utilisation is the target: the highest share of its capacity that any consumer or partition should use, from 0.01 to 1.
+	// The default is 0.8. It is not a hard limit. A feasible plan may exceed it, which adds to that plan's cost and gives a
+	// warning.
+	Utilisation float64 `json:"utilisation"`
+
+	// LatencyP99Seconds is the highest acceptable 99th percentile of the time from a record's arrival until it has been
+	// processed. With 0, there is no latency target.
+	LatencyP99Seconds float64 `json:"latencyP99Seconds,omitempty"`
+
+	// AllowReorder permits the options [Salted], which gives up the order of the hot keys, and [Overflow], which may reorder
+	// any key. By default, an option that gives up order is not feasible.
+	AllowReorder bool `json:"allowReorder,omitempty"`
+
+	// AllowSalting permits [Salted], but not [Overflow]. [Advice.Deployed] sets it after a plan with salts.
+	AllowSalting bool `json:"allowSalting,omitempty"`
+
+	// Unordered says that no key needs its order. That permits all that AllowReorder does, and also [NoKey] and [ShareGroup].
+	// Reordering then adds nothing to the cost of a plan.
+	Unordered bool `json:"unordered,omitempty"`
+
+	// Choice selects the option to recommend, whatever it costs, and permits any reordering that it causes. If it is empty, the
+	// planner selects one. [PerTenant] and [Quota] are considered only if they are selected here.
+	Choice Choice `json:"choice,omitempty"`
+
+	// Compacted says that the topic is compacted. A key that moved would leave its old value behind, so this rules out every
+	// option that moves keys, including more partitions for an existing topic.
 	Compacted bool `json:"compacted,omitempty"`
-	Joined    bool `json:"joined,omitempty"` // also rules out a share group, whose members do not have a key's state
 
-	Replication      int     `json:"replication,omitempty"`      // replication factor; default 3
-	RetentionSeconds float64 `json:"retentionSeconds,omitempty"` // for the disk space in Advice.Brokers; 0 if unknown
-	RecordBytes      float64 `json:"recordBytes,omitempty"`      // mean record size
-	LiveBytes        float64 `json:"-"`                          // as in [cluster.Traffic]
+	// Joined says that the topic is co-partitioned with another for a join. That rules out the same options as Compacted, and
+	// also a share group, whose members would not have the state of a key.
+	Joined bool `json:"joined,omitempty"`
 
-	Partitions int `json:"partitions,omitempty"` // partition count today; default: that of the topic
-	Consumers  int `json:"consumers,omitempty"`  // size of the group today; default: one per partition, up to MaxConsumers
-	Threads    int `json:"threads,omitempty"`    // in each consumer today; default 1; applies only with PerThread
-	// Base is what an earlier plan has put in place; see [Advice.Deployed]. Without it, producers hash their keys.
+	// Replication is the replication factor of the topic. The default is 3. It changes no figure and is only recorded in the
+	// advice, because the load on the brokers follows from the replicas in Cluster.
+	Replication int `json:"replication,omitempty"`
+
+	// RetentionSeconds is how long the topic keeps a record, or 0 if unknown. It is for the disk space in [Advice.Brokers].
+	RetentionSeconds float64 `json:"retentionSeconds,omitempty"`
+
+	// RecordBytes is the mean size of a record, or 0 if unknown. If the traffic has sizes, their mean replaces it.
+	RecordBytes float64 `json:"recordBytes,omitempty"`
+
+	// LiveBytes is for the disk space of a compacted topic, and has the same meaning as in [cluster.Traffic].
+	LiveBytes float64 `json:"-"`
+
+	// Partitions is today's partition count. The default is that of the topic. If both are 0, the plan is for a new topic.
+	Partitions int `json:"partitions,omitempty"`
+
+	// Consumers is the size of the consumer group today. A plan never shrinks the group. For an existing topic, the default is
+	// one consumer for each partition, but at most MaxConsumers.
+	Consumers int `json:"consumers,omitempty"`
+
+	// Threads is the number of threads in each consumer today. The default is 1. It applies only with PerThread.
+	Threads int `json:"threads,omitempty"`
+
+	// Base is what an earlier plan has put into production; see [Advice.Deployed]. If it is nil, the producers hash their keys
+	// with their client's own partitioner.
 	Base *Deployment `json:"-"`
-	// OldKey is nil unless the producers use another key today than the traffic has.
+
+	// OldKey is for planning a change of the record key: the traffic has the new key, and OldKey has the one that the producers
+	// use today. It is nil if the key stays the same.
 	OldKey *OldKey `json:"-"`
-	// Lag changes only the cost of the switch, which otherwise starts from a calculated backlog.
+
+	// Lag is the measured consumer lag today. It affects only the figures for the rollout, such as [Proposal.Switch]. If it is
+	// nil, those start from a calculated backlog.
 	Lag *Lag `json:"-"`
-	// ConsumerClient names the library of the consumers, as for [clientlib.Lookup]. The default is the library of
-	// the producers. With Kafka Streams, a consumer is a stream thread, and PerThread does not apply.
+
+	// ConsumerClient names the consumers' client library, as for [clientlib.Lookup]. The default is the library of the
+	// producers. With Kafka Streams, a consumer is a stream thread, and PerThread is ignored.
 	ConsumerClient string `json:"consumerClient"`
-	// Assignor is that of the group. The default is that of ConsumerClient.
+
+	// Assignor is the partition assignor of the group, and must be one of Kafka's. The default is that of ConsumerClient.
 	Assignor assignor.Assignor `json:"assignor"`
 
-	// To is a proposed partition count. If it is set, a feasible plan has exactly that count.
+	// To is a partition count that you propose. If it is set, a feasible plan has exactly that count. It must not be below
+	// Partitions, because Kafka cannot remove partitions.
 	To int `json:"to,omitempty"`
 
-	MaxPartitions int `json:"maxPartitions"`          // largest partition count to consider; default 4000
-	MaxConsumers  int `json:"maxConsumers,omitempty"` // largest consumer group that a feasible plan may have
-	MaxThreads    int `json:"maxThreads"`             // per consumer; default 32
+	// MaxPartitions is the largest partition count to consider. The default, and the highest valid value, is 4,000.
+	MaxPartitions int `json:"maxPartitions"`
 
-	Cluster *cluster.Assignment `json:"-"`    // brokers and existing partitions; may be nil
-	Seed    uint64              `json:"seed"` // affects only the simulated metrics
-	// MaxSimulatedRecords shortens each simulation of constant traffic, for a test or a first look. Latency and reordering
-	// then have more noise, which can change a plan for LatencyP99Seconds, or make a good plan fail in its simulation. A
-	// value below 1 leaves the length to the planner, which usually simulates 200,000 records.
+	// MaxConsumers is the largest consumer group that a feasible plan may have. With 0, there is no such limit.
+	MaxConsumers int `json:"maxConsumers,omitempty"`
+
+	// MaxThreads is the largest number of threads in one consumer. The default is 32. It applies only with PerThread.
+	MaxThreads int `json:"maxThreads"`
+
+	// Cluster has the brokers and the replicas of the existing partitions, for [Advice.Brokers]. It may be nil.
+	Cluster *cluster.Assignment `json:"-"`
+
+	// Seed is the random seed of the simulations that give the simulated figures, such as the latency. The search for a size
+	// has a fixed seed of its own.
+	Seed uint64 `json:"seed"`
+
+	// MaxSimulatedRecords shortens each simulation of steady traffic to this many records, for a test or a first look. Latency
+	// and reordering then have more noise, which can change a plan for LatencyP99Seconds, or make a good plan fail in its
+	// simulation. A value below 1 leaves the length to the planner, which usually simulates 200,000 records.
 	MaxSimulatedRecords int `json:"-"`
-	// MaxKeySets is for the same purpose, as in [bench.Runner].
+
+	// MaxKeySets also trades precision for time. It limits the number of key sets, or random renamings of generated keys, over
+	// which the planner takes the median utilisation, as in [bench.Runner]. The default is 1,001.
 	MaxKeySets int `json:"-"`
 }
 
-// The defaults and limits of a [Demand].
+// These are the defaults and the upper limits of some fields of a [Demand].
 const (
-	DefaultReplication = 3  // With min.insync.replicas=2, the topic still accepts writes while one broker is down.
-	DefaultMaxThreads  = 32 // More would exceed the usual pools of database connections.
+	// DefaultReplication is the default of Demand.Replication. With min.insync.replicas=2, such a topic still accepts writes
+	// while one broker is down.
+	DefaultReplication = 3
 
-	// MaxPartitions is the default and the upper limit of Demand.MaxPartitions. It is the usual limit for a whole broker.
-	// Below it, the cost of partitions keeps a plan small.
+	// DefaultMaxThreads is the default of Demand.MaxThreads. More threads would exceed the usual pools of database connections.
+	DefaultMaxThreads = 32
+
+	// MaxPartitions is the default and the upper limit of Demand.MaxPartitions. It is the usual limit for a whole broker. Most
+	// plans stay far below it, because every partition adds to their cost.
 	MaxPartitions = 4000
-	maxThreads    = 10_000 // upper limit of Demand.MaxThreads; the search tries each number in turn
+
+	// maxThreads is the upper limit of Demand.MaxThreads. There has to be one, because the search tries each number in turn.
+	maxThreads = 10_000
 )
 
-// DefaultPartitionRate returns 10 MB/s. Managed services state about 5 to 15 MB/s.
+// DefaultPartitionRate returns the default of [Demand.PartitionRate], which is 10 MB/s. Managed Kafka services state write
+// limits of about 5 to 15 MB/s for a partition.
 func DefaultPartitionRate() units.Rate { return units.Rate{PerSecond: 10e6, Bytes: true} }
 
 func (d *Demand) setDefaults() {
@@ -155,7 +246,8 @@ func (d *Demand) useLibrary(producer *partition.Client) (err error) {
 	return nil
 }
 
-// Consumer returns the library that ConsumerClient names, or nil. It is never nil for the demand of an [Advice].
+// Consumer returns the client library that ConsumerClient names, or nil if there is none of that name. It is never nil for the
+// demand in an [Advice], which has its defaults filled in.
 func (d *Demand) Consumer() *clientlib.Library {
 	library, _ := clientlib.Lookup(d.ConsumerClient)
 	return library
@@ -288,7 +380,8 @@ func (d *Demand) checkChoice() error {
 	return nil
 }
 
-// UnlimitedRate is the highest rate in any unit. A [Binding] has it in place of the write limit.
+// UnlimitedRate is the highest valid rate, in records or bytes per second. As the [Demand.PartitionRate], it stands for
+// partitions without a write limit. The plan of a [Binding] that lifts the write limit is calculated with it.
 const UnlimitedRate = 1e15
 
 // checkRates is like check, for the rates in records. These can depend on the traffic.
@@ -426,7 +519,8 @@ func (d *Demand) fullness(consumer, written float64) float64 {
 	return max(consumer*d.ConsumerRate/d.consumerLimit(), written/d.Utilisation)
 }
 
-// KeysMustStay reports whether no key may change its partition, not even in a clean split.
+// KeysMustStay reports whether the topic is Compacted or Joined, so that no key may change its partition. That even rules out a
+// multiple of today's count, in which each new partition takes its keys from only one old partition.
 func (d *Demand) KeysMustStay() bool { return d.Compacted || d.Joined }
 
 // roundingSlack is the relative tolerance for floating-point error. Without it, 800/s on a consumer of 1,000/s could be
@@ -464,7 +558,8 @@ func (d *Demand) recordRate() float64 {
 // serviceRate returns one consumer's throughput in records per second.
 func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.recordRate() / d.designRate() }
 
-// Distribution returns the distribution of the simulated processing times.
+// Distribution returns the distribution of the processing times in the planner's simulations. It is constant with
+// ConstantTimes, and otherwise exponential.
 func (d *Demand) Distribution() sim.Distribution {
 	if d.ConstantTimes {
 		return sim.Constant
@@ -477,13 +572,15 @@ func (d *Demand) processingP99() float64 {
 	return engine.ServiceP99(sim.Service{Rate: d.serviceRate(), Distribution: d.Distribution()}) / 1e9
 }
 
-// A Lag is the measured lag of today's group.
+// A Lag is the measured consumer lag of today's group; see [Demand.Lag].
 type Lag struct {
-	Records map[int]int64 // by partition; a missing one has no lag
+	// Records maps the number of a partition to its lag in records. A partition that is missing has no lag.
+	Records map[int]int64
 }
 
-// Complete sets the defaults that do not depend on the traffic, and returns a [*finding.FieldError] for an invalid field.
-// [Advise] does that itself.
+// Complete fills in the defaults that do not depend on the traffic, and checks the demand. It returns a [*finding.FieldError]
+// for the first invalid field. [Advise] does the same, so call Complete only to find a mistake before you read a large input,
+// or to learn the defaults.
 func (d *Demand) Complete(topic partition.Topic) error {
 	d.Partitions = cmp.Or(d.Partitions, topic.Partitions)
 	d.setDefaults()

@@ -17,80 +17,106 @@ import (
 // This file collects the figures for the charts of a review. They reuse the planner's allocations and simulations, so
 // that a chart and the table of remedies never show different numbers under the same name.
 
-// Evidence holds what a design review shows besides the plans. Wherever it covers a plan, it has that plan's numbers.
+// Evidence holds the data for the charts of a design review; see [Review]. Most callers only pass the advice to
+// reports.ChartsOfPlan. Wherever the evidence covers a plan, it has the same figures as that plan.
 type Evidence struct {
-	// Hashing is the baseline: today's topic and group or, for a new topic, Formula. If a new topic has no plan, but
-	// plain hashing has a size, the baseline has that size.
+	// Hashing is the baseline with which the recommendation is compared. It is today's topic and group or, for a new topic,
+	// Formula. If a new topic has no feasible plan, but plain key hashing has a size, the baseline has that size.
 	Hashing *Proposal
-	// Formula is plain hashing on the count for even load, Need.Partitions. It is nil for an existing topic.
+
+	// Formula is plain key hashing on the count that the usual formula gives, Need.Partitions. It is nil for an existing topic.
 	Formula *Proposal
 
-	// BeforeGrowth is Hashing at today's rate, with only its size, its loads and its delay. It is nil for a new topic, and
-	// without growth.
+	// BeforeGrowth is Hashing at today's rate, with only its size, its loads and its delay. It is nil for a new topic, and if
+	// the traffic does not grow.
 	BeforeGrowth *Proposal
 
-	// Loads follows the consumers of Hashing over time, in the order of the assignor, and with today's traffic, before any
-	// growth. It is nil unless the traffic has times that cover two windows, and the keys decide the loads.
+	// Loads has the load of each consumer of Hashing over time, in the order of the assignor, and before any growth. It is nil
+	// unless the traffic has timestamps that span two windows, and the keys alone determine the loads.
 	Loads *metrics.Timeline
 
-	// Keys describes today's traffic. PlannedKeys is the same, unless the plans have a new key.
+	// Keys describes the largest keys of today's traffic. PlannedKeys is the same, unless the plans change the record key.
 	Keys, PlannedKeys Skew
 
-	// Counts has the plan's count and its neighbours, in ascending order. An existing topic starts at today's count. Counts is
-	// nil for a plan with a [Containment], whose traffic no count carries.
+	// Counts has the load on the plan's partition count and on its neighbours, in ascending order. For an existing topic, it
+	// starts at today's count. It is nil for a plan with a [Containment], whose traffic no count can handle.
 	Counts []CountEvidence
+
 	// Course is like [Capacity.Course], for the group with which the first plan starts.
 	Course []LoadAt
 
-	// Resizes has every count above ResizedFrom, up to four times that or up to the first plan's. ResizedFrom is
-	// today's count or, for a new topic, the plan's. Without a plan, the way out that reorders takes its place, or else
-	// the baseline. Resizes is nil if the client hashes no key. For a large table, the shares come from a sample of the keys,
-	// except at the plan's count and at the first three multiples.
-	Resizes     []metrics.Resize
+	// Resizes says how many keys would move for every count above ResizedFrom, up to four times that count or up to the first
+	// plan's. It is nil if the client hashes no key. With very many keys, the shares come from a sample of them, except at the
+	// plan's count and at the first three multiples.
+	Resizes []metrics.Resize
+
+	// ResizedFrom is today's partition count or, for a new topic, the plan's. If a new topic has no feasible plan, it is the
+	// count of [Advice.ReorderingWayOut], or else that of the baseline.
 	ResizedFrom int
 
-	// Before and After send the same records through the baseline, with Kafka's default settings, and through the first
-	// plan. After is nil if that is infeasible. The records are the trace if Replayed, and else its worst window.
-	// Both are nil for a healthy topic and for a new one with a plan, unless there is a trace to replay.
+	// Before and After are simulations of the same records. Before has the baseline with Kafka's default settings. After has
+	// the first plan, and is nil if that is infeasible. Unless there is a trace to replay, both are nil for a healthy topic and
+	// for a new topic with a feasible plan, because they would show no backlog.
 	Before, After *bench.Result
-	Replayed      bool
 
-	Tenants *TenantReview // nil with fewer than two tenants
+	// Replayed is true if those simulations replay the trace, and false if they send steady traffic at the rates of its busiest
+	// window.
+	Replayed bool
+
+	// Tenants compares the user and the tenant as the record key, and has a stress test. It is nil with fewer than two tenants.
+	Tenants *TenantReview
 }
 
 // A Skew describes the largest keys and tenants of some traffic.
 type Skew struct {
-	Distinct  int      // the number of keys
-	Hot       int      // the keys that count for [metrics.ConsumerLoad.HotUtilisation]
-	Generated bool     // the keys stand for real ones, whose partitions are unknown
-	Largest   []HotKey // by their peak, largest first, and at most ten
-	Tenants   []HotKey // the same for the tenants; nil with fewer than two
+	// Distinct is the number of different keys.
+	Distinct int
+
+	// Hot is the number of keys that count as hot in [metrics.ConsumerLoad.HotUtilisation].
+	Hot int
+
+	// Generated is true if the keys are generated, so that the partitions of the real keys are unknown.
+	Generated bool
+
+	// Largest has up to ten keys with the highest peak rates, largest first.
+	Largest []HotKey
+
+	// Tenants is the same list for the tenants. It is nil with fewer than two.
+	Tenants []HotKey
 }
 
-// A CountEvidence says how one partition count fares.
+// A CountEvidence has the load on one partition count, without the plan and with it; see [Evidence.Counts].
 type CountEvidence struct {
-	Hashing Capacity // with plain hashing, and with today's threads
-	// Planned is for the routing and the threads of the first plan, or of the way out of a refusal. It is nil if those are the
-	// same as for Hashing, and for pools of tenants.
+	// Hashing is for plain key hashing, with today's threads.
+	Hashing Capacity
+
+	// Planned is for the routing and the threads of the first plan or, if that is infeasible, of [Advice.ReorderingWayOut]. It
+	// is nil if those are the same as for Hashing, and for [PerTenant].
 	Planned *Capacity
 }
 
-// A Capacity is the load of a topic in which each partition has a consumer of its own.
+// A Capacity has the load on one partition count, and the rate that this count handles, if each partition has its own consumer.
 type Capacity struct {
+	// Partitions is the partition count.
 	Partitions int
-	Remedy     Choice // empty for plain hashing
-	// Threads are those of each consumer or, in a share group, the members for each partition. The count for the overflow
-	// router is judged with one thread, because a partition's budget is for one.
+
+	// Remedy is the option in force, as in [Proposal.Remedy]. It is empty for plain key hashing.
+	Remedy Choice
+
+	// Threads is the number of threads in each consumer or, in a share group, of members for each partition. [Overflow] is
+	// judged with one thread, because the rate that it allows a partition is that of one thread.
 	Threads int
 
-	// These are as in a [Proposal]. WriteUtilisation is 0 without a write limit.
+	// These have the same meaning as in a [Proposal]. WriteUtilisation is 0 if no write limit applies.
 	Utilisation, WriteUtilisation, CarriedRate float64
-	// Course is nil if the loads are proportional to the rate, as they are without the overflow router. Otherwise it starts
-	// at today's peak, and ends where a limit is reached.
+
+	// Course has the loads at rising rates, from today's peak up to the rate at which the target is reached. It is set only for
+	// [Overflow] with growing traffic. Under the other options, the loads are proportional to the rate.
 	Course []LoadAt
 }
 
-// A LoadAt holds the utilisations of the busiest consumer and of the busiest partition, at one rate of the topic.
+// A LoadAt holds a rate of the topic, and the utilisations of the busiest consumer and of the busiest partition's writes at
+// that rate.
 type LoadAt struct{ Rate, Utilisation, WriteUtilisation float64 }
 
 // shownKeys is the highest length of the lists in a Skew. It only keeps the charts readable.

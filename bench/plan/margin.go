@@ -13,14 +13,19 @@ import (
 // For a topic that does not exist yet, the size of the largest key is a guess, and the main risk of the plan. The
 // trials never make a key larger, so this file says how wrong the guess may be.
 
-// A KeyMargin says how wrong the guess of the largest key may be, for traffic that was generated and not recorded. Its
-// shares are of the peak rate. As the largest key grows, the next ones grow with it, as in [traffic.FitZipf]. Keys that
-// were described as equal stay equal.
+// A KeyMargin says how much larger than assumed the largest key can be before the first plan fails. It is for generated
+// traffic, in which the size of that key is only a guess. Its fields are shares of the topic's peak rate, which stays the same.
+//
+// As the largest key grows, the next largest grow with it, as in [traffic.FitZipf]. Keys that were described as equally busy
+// stay so.
 type KeyMargin struct {
-	Assumed float64 `json:"assumedShare"` // of the largest key in the traffic
-	// Limit is the share above which the plan exceeds its limit. It is Assumed for a plan that already does.
+	// Assumed is the share that the largest key has in the traffic.
+	Assumed float64 `json:"assumedShare"`
+
+	// Limit is the share above which the plan exceeds the target. It equals Assumed for a plan that already does.
 	Limit float64 `json:"limitShare"`
-	// Overload is the share above which a consumer, a thread or a partition exceeds 100%.
+
+	// Overload is the share above which a consumer, a thread or a partition exceeds its capacity.
 	Overload float64 `json:"overloadShare"`
 }
 

@@ -12,8 +12,8 @@ import (
 // of 6 consumers processes 5 records per second instead of 100. Offsets show the same as for a group that is too small.
 // But 120 partitions would only send more queries to that database, and could never be removed.
 
-// LimitsCount reports whether MeasuredRate limits the partition count. It does unless the demand itself asks the
-// planner for a count: that of a new topic, or that of the choice [Partitions].
+// LimitsCount reports whether MeasuredRate keeps the planner from adding partitions for the sake of the consumers. It does so
+// unless the demand itself asks the planner for a count: that of a new topic, or that of the option [Partitions] without To.
 func (d *Demand) LimitsCount() bool {
 	return d.MeasuredRate && d.Partitions > 0 && (d.To > 0 || d.Choice != Partitions)
 }

@@ -11,13 +11,20 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// An OldKey is the key that the producers use today, such as {customer} in a plan for {customer}:{order%8}.
-// The plan [Today], the backlog and the drain are then those of the old key, and every other plan has the new key.
+// An OldKey describes the record key that the producers use today, in a plan for another key. For example, the old key may be
+// {customer}, and the new one {customer}:{order%8}. The plan [Today], the backlog and the time to drain it are then those of
+// the old key. Every other plan has the new key, and [NewKey] is the plan that changes nothing else.
+//
+// It needs an existing topic whose keys may move, and no Demand.Base.
 type OldKey struct {
-	Traffic  *traffic.Traffic      // the same records as those of the plan; required
-	Encoding partition.KeyEncoding // of the old key
-	// These are the shares, from 0 to 1, of the old keys and of all records that the new key moves on today's count.
-	// [bench.Runner.SetCost] calculates them.
+	// Traffic has the same records as the traffic of the plan, but with the old key. It is required.
+	Traffic *traffic.Traffic
+
+	// Encoding says how the producers serialise the old key.
+	Encoding partition.KeyEncoding
+
+	// These are the shares, from 0 to 1, of the old keys and of all records that go to another partition under the new key, on
+	// today's partition count. [bench.Runner.SetCost] calculates them.
 	KeysMovedShare, RecordsMovedShare float64
 }
 

@@ -1,42 +1,67 @@
-// Package plan compares the remedies for a topic whose consumers must keep up, and recommends one.
+// Package plan answers the question of how many partitions and consumers a Kafka topic needs, and what to do if a hot key keeps
+// its consumer group from keeping up. It compares options such as more consumers, more partitions, salting and isolation, and
+// recommends one.
 //
-// The usual formula divides the topic's rate by the throughput of one consumer. That assumes even load. But all records
-// of a key go to one partition, and a partition is read by one consumer, so the busiest consumer decides whether a
-// group keeps up. The planner therefore works with the rate of every key, in the worst time windows.
+// The usual formula divides the topic's rate by the throughput of one consumer, which assumes that the load is even. But all
+// records of a key go to one partition, and one consumer reads that partition, so the busiest consumer decides whether a group
+// keeps up. The planner therefore works with the rate of every key, in the busiest time windows.
 //
-// Start with these:
+// Start with [Advise]. It takes the traffic, the topic as it is today, and a [Demand], which holds your rates and requirements:
 //
-//   - [Advise] returns a plan for each remedy. The first is the recommendation, and can be used if it is feasible. It is
-//     not if no plan meets the [Demand], or if the traffic has a blocker. Advice.Routing configures the producers.
-//   - [Review] adds the evidence for a design review.
-//   - [Advice.Apply] tests the plan against later traffic.
-//   - [Advice.Deployed] gives the demand for planning again, once the plan is deployed.
+//	workload := &traffic.Traffic{Users: traffic.Population{Count: 5000}}
+//	topic := partition.Topic{Partitions: 6} // 0 for a topic that does not exist yet
+//	demand := plan.Demand{PeakRate: 9000, ConsumerRate: 1000} // records per second
+//	advice, err := plan.Advise(ctx, workload, topic, demand)
+//	if err != nil {
+//		return err
+//	}
+//	best := advice.Plans[0]
+//	if !best.Feasible {
+//		return fmt.Errorf("no plan: %s", best.Obstacle)
+//	}
+//	fmt.Println(best.Choice, best.Partitions, best.Consumers, best.Utilisation)
 //
-// # How it works
+// That workload has 5,000 equally busy generated keys. The package's example plans for real key counts instead.
 //
-//  1. The planner takes the rate of every key in the worst time windows from the same model as [bench.Run] (estimate.go).
-//  2. It lists the candidates of each [Choice]: a partition count, a group and a routing (candidates.go, overflow.go,
-//     tenants.go). Each has an allocation, from which the load of every consumer follows (allocation.go, load.go).
-//  3. It removes the candidates that break a constraint, such as those that cannot clear a backlog (catchup.go),
-//     and finds the cheapest of the others (rank.go). The cost adds up what a candidate takes to run, the effort to
-//     get there, and what may go wrong (cost.go). Its risk comes from trials, in which the hot keys have other names
-//     (trials.go). A new topic gets its count first, and the cost selects only its group (count.go).
-//     Invented keys get the names that have the median load (names.go), also under a
-//     partitioner that is not uniform (uniform.go). A throughput that was only measured limits the count (measured.go).
-//  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
-//     and recommends the cheapest feasible plan (remedy.go), unless more consumers are enough (precedence.go). If a key is
-//     too large for any plan, isolation may still protect the other keys (contain.go). Quotas come only on request
-//     (quota.go, quotarates.go). A latency target is judged on the bursts of a trace, and may let them wait (bursts.go).
-//  5. It describes the result (proposal.go, delay.go, findings.go, whatif.go, margin.go, switch.go, rollout.go, oldkey.go,
-//     unfit.go, assumptions.go), and
-//     tests on the second half of a trace what the first half would have given (backtest.go).
-//     None of this changes the ranking.
+// # Reading the advice
 //
-// The other files ask further questions of the same estimate: what a review shows (evidence.go,
-// surge.go), and what happens to a saved plan (apply.go, base.go).
+// [Advice.Plans] has a [Proposal], or plan, for each option that applies. The first is the recommendation, but only if its
+// Feasible field is true. Always check that field: it is no error if no plan meets the demand, and the plan's [Obstacle] then
+// says why.
 //
-// The weights and thresholds of the ranking are in the variable weights, in cost.go, with their reasons. README.md
-// shows how well the advice holds on real and on generated traffic.
+// In a plan, Choice names the option. Partitions, Consumers and Threads are its size, and Utilisation is the load of its
+// busiest consumer divided by that consumer's capacity. Risk is the chance of overload, and KeepsOrder says whether every key
+// stays in order. If the option needs a partitioner or quotas in the producers, [Advice.Routing] configures those. Read
+// [Advice.Findings] too, which has the warnings. A finding with the severity Blocker means that the input cannot be trusted,
+// and makes every plan infeasible.
+//
+// Rates are in records per second, or in bytes per second if [Demand.By] says so. Unless a comment says otherwise, they are
+// peak rates at the planning horizon, which is after any growth. Utilisations and shares are fractions, so 0.8 is 80%. "Today"
+// means the topic and the group as they are now. "The target" is [Demand.Utilisation], which is 80% by default.
+//
+// # After the plan
+//
+//   - [Review] is like Advise, and adds the data for the charts of a design review. Package reports draws them.
+//   - [Advice.Apply] checks whether the plan still holds under later traffic.
+//   - [Advice.Deployed] returns the demand from which to plan again, once the plan is in production.
+//
+// # How the planner decides
+//
+// For each option, the planner lists candidates, which are combinations of a partition count, a group size and a routing of the
+// keys. It calculates their loads with the same model as [bench.Run], drops those that cannot keep up or clear a backlog, and
+// keeps the one with the lowest cost; see [Costs]. It then simulates that candidate, to confirm the calculation and to get its
+// latency.
+//
+// A candidate could fit only because today's hot keys happen to hash well. So its cost includes a chance of overload, which is
+// estimated from 200 Monte Carlo trials. A trial keeps the rates of the keys, and varies the partitions to which they hash, and
+// the random noise of their arrivals. The chance of overload is the share of the trials in which a consumer exceeds its
+// capacity. No trial makes a key larger than it is in the input.
+//
+// Generated keys have arbitrary hashes. For those, the planner repeats the placement for many key sets, each of which is one
+// random renaming of the keys, and reports the median utilisation.
+//
+// The same arguments always give the same advice. The package's README.md shows how well that advice holds on real and on
+// generated traffic.
 package plan
 
 import (
@@ -51,27 +76,62 @@ import (
 	"github.com/keyspread/keyspread/partition/fault"
 )
 
-// ErrNoKeys means that all records of the traffic have a null key. Demand.AssumeEvenLoad plans without any traffic.
+// The files of this package follow the steps of the planner:
+//
+//  1. It takes the rate of every key in the busiest time windows from the same model as bench.Run (estimate.go).
+//  2. It lists the candidates of each option, or Choice (candidates.go, tables.go, overflow.go, tenants.go). A candidate has an
+//     allocation, which assigns keys to partitions and partitions to consumers, and from which the load of every consumer
+//     follows (allocation.go, load.go).
+//  3. It removes the candidates that break a constraint, such as those that cannot clear a backlog (catchup.go), and finds the
+//     cheapest of the others (rank.go). The cost adds up what a candidate takes to run, the effort to get there, and what may
+//     go wrong (cost.go). The chance of overload comes from Monte Carlo trials that vary where the hot keys hash (trials.go,
+//     and uniform.go for a partitioner that is not uniform). Generated keys are judged under the key set with the median load
+//     (names.go). A new topic gets its partition count first, and the cost selects only its group (count.go). A throughput
+//     that was only measured limits the count (measured.go).
+//  4. It simulates the cheapest candidate of each option with the Kafka model of package bench (simulate.go, poll.go), and
+//     recommends the cheapest feasible plan (remedy.go), unless more consumers are enough (precedence.go). If a key is too
+//     large for any plan, isolation may still protect the other keys (contain.go). Quotas come only on request (quota.go,
+//     quotarates.go). A latency target is judged on the bursts of a trace, and may allow a backlog during them (bursts.go).
+//  5. It describes the result (proposal.go, delay.go, findings.go, whatif.go, faster.go, margin.go, switch.go, rollout.go,
+//     oldkey.go, unfit.go, assumptions.go), and tests on the second half of a trace the plan that the first half would have
+//     given (backtest.go). None of this changes the ranking.
+//
+// The other files ask further questions of the same estimate: what a review shows (evidence.go, surge.go), and what happens to
+// a saved plan (apply.go, base.go). The weights and thresholds of the ranking are in the variable weights in cost.go, with
+// their reasons.
+//
+// In the unexported code, a "remedy" is an option with its cheapest candidate, "the limit" is the target in
+// Demand.Utilisation, and the "risk" is the chance of overload.
+
+// ErrNoKeys is returned if every record of the traffic has a null key, so that there are no keys to plan for. To size a topic
+// without any keys, pass nil traffic and set [Demand.AssumeEvenLoad].
 var ErrNoKeys = keyload.ErrNoKeys
 
-// Advise returns the cheapest plan of each [Choice] that applies. A plan that cannot be recommended has an [Obstacle].
+// Advise compares the options for a topic, and returns the cheapest plan of each [Choice] that applies. The first plan is the
+// recommendation if it is feasible. A plan that is not feasible has an [Obstacle], and it is no error if that is true of all
+// plans.
 //
-// The traffic needs Keys or Users, and its Trace or Timeline reveals bursts. Nil traffic is an error, unless
-// Demand.AssumeEvenLoad is set. The topic has today's client, key encoding and partition count, which is 0 for a new
-// topic. A nil client means the Java client.
+// The traffic must have either Keys, which are counts of real keys, or Users, which describes keys to generate. If it also has
+// a Trace or a Timeline, the plans allow for its bursts. Its hot keys, tenants and other fields apply as in
+// [traffic.Traffic.Counted], and the peak of that result is the default for a PeakRate in records. Nil traffic is an error,
+// unless [Demand.AssumeEvenLoad] is set.
 //
-// Hot keys, tenants and the other fields of a simulation apply as in [traffic.Traffic.Counted], and the peak of the
-// result is the default rate in records. Synthetic keys load the partitions as in the median of many sets of names, as in
-// [bench.Run].
+// The topic has the producers' client, the key encoding and today's partition count. A count of 0 asks for the size of a new
+// topic, and a nil client means the Java client. The demand needs at least a ConsumerRate, and usually a PeakRate.
 //
-// Advise returns a [*finding.FieldError] for invalid parameters, [ErrNoKeys] if no record has a key, and the error of ctx if
-// that ends. A client from [partition.FromFunc] that fails on any count that the planner tries gives a [*partition.Fault], and
-// any other panic a [*partition.PanicError]. A demand that no plan meets is no error.
+// Advise runs several simulations, and so can take seconds. It returns these errors:
+//
+//   - a [*finding.FieldError], which names the field, for an invalid argument;
+//   - [ErrNoKeys] if no record has a key;
+//   - the error of ctx, if that ends first;
+//   - a [*partition.Fault] if a client from [partition.FromFunc] fails on any partition count that the planner tries;
+//   - a [*partition.PanicError] for any other panic.
 func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
 	return advise(ctx, t, topic, d, false)
 }
 
-// Review is like [Advise], has the same errors, and also sets Advice.Evidence. That takes about eight more simulations.
+// Review is like [Advise], and also sets [Advice.Evidence], from which reports.ChartsOfPlan makes the charts for a design
+// review. That takes about eight more simulations. The arguments and the errors are those of Advise.
 func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
 	return advise(ctx, t, topic, d, true)
 }
@@ -107,8 +167,8 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	return a, nil
 }
 
-// AssumedKeyCount is the number of equally busy keys that stand in for a missing input. A million keys are practically
-// even load.
+// AssumedKeyCount is the number of equally busy keys that take the place of the traffic under [Demand.AssumeEvenLoad]. So many
+// keys load the partitions almost perfectly evenly.
 const AssumedKeyCount = 1_000_000
 
 func assumedTraffic() *traffic.Traffic {

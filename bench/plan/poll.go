@@ -20,14 +20,18 @@ import (
 // second per record, Java's poll of 500 records takes longer than its max.poll.interval.ms of five minutes. And in a
 // share group, four polls of 500 records take all 2,000 record locks of a partition, so that any further members have no work.
 
-// Poll holds the changes to a consumer that keep a full poll within the deadline of its library. A consumer that misses
-// the deadline is evicted before it can commit, so its successor gets the same records, and the group may never
-// recover. A field is 0 if the library's default can stay. [clientlib.Polling] has the names of the settings.
+// Poll holds the consumer settings that a plan depends on. They keep the time to process a full poll within the deadline of the
+// client library, which is max.poll.interval.ms in Java. A consumer that misses the deadline is evicted from the group before
+// it can commit. Its successor then gets the same records, and the group may never recover.
 //
-// A share group always has Records, which also leaves record locks for every member, and which its client must not exceed.
+// A field is 0 if the library's default can stay. [clientlib.Polling] has the names of the settings in each library.
 type Poll struct {
-	Records    int64 `json:"records,omitempty"`    // the most records in one poll
-	IntervalMS int64 `json:"intervalMs,omitempty"` // the longest time between polls
+	// Records is the largest number of records in one poll, as in max.poll.records. It is always set for a share group, where
+	// it also leaves enough record locks for every member, and the client must not exceed it.
+	Records int64 `json:"records,omitempty"`
+
+	// IntervalMS is the longest time between two polls in milliseconds, as in max.poll.interval.ms.
+	IntervalMS int64 `json:"intervalMs,omitempty"`
 }
 
 // defaults holds the settings of the Java clients. It is read-only.

@@ -16,37 +16,66 @@ import (
 // This file takes each remedy from a ranked candidate to a verdict. Arithmetic ranks thousands of candidates, but knows
 // nothing of queues, polls or locks. So the cheapest candidate of each remedy is then confirmed in a simulation.
 
-// A Choice is a kind of remedy. Any remedy after [Threads], except [Quota], may also have more consumers, threads or partitions.
+// A Choice is one of the options that the planner compares, such as more partitions or salting. It says what kind of change a
+// plan makes, and a [Proposal] adds the sizes.
 type Choice string
 
-// The choices.
+// These are the options. From Partitions to PerTenant, a plan may also add consumers, threads or partitions.
 const (
-	Today      Choice = "today"       // nothing changes
-	Consumers  Choice = "consumers"   // the group grows
-	Threads    Choice = "threads"     // each consumer processes different keys in parallel
-	Partitions Choice = "partitions"  // a new topic, or more partitions
-	Pinned     Choice = "pinned"      // each hot key goes to one chosen partition
-	Isolated   Choice = "isolated"    // each hot key has a partition to itself
-	Salted     Choice = "salted"      // each hot key uses several partitions
-	Overflow   Choice = "overflow"    // any key may leave its partition, but only while that is overloaded
-	NoKey      Choice = "no-key"      // producers send a null key
-	ShareGroup Choice = "share-group" // several consumers read each partition (KIP-932)
-	PerTenant  Choice = "per-tenant"  // large tenants have dedicated partitions, and every tenant has a quota
-	Quota      Choice = "quota"       // every tenant has a quota, on today's topic and group
+	// Today changes nothing.
+	Today Choice = "today"
+
+	// Consumers adds consumers to the group.
+	Consumers Choice = "consumers"
+
+	// Threads lets each consumer process different keys in parallel, and each key in order. It needs Demand.PerThread.
+	Threads Choice = "threads"
+
+	// Partitions creates a new topic or adds partitions to an existing one, with plain key hashing.
+	Partitions Choice = "partitions"
+
+	// Pinned sends each hot key to one chosen, lightly loaded partition, which it shares with other keys.
+	Pinned Choice = "pinned"
+
+	// Isolated gives each hot key a partition to itself.
+	Isolated Choice = "isolated"
+
+	// Salted spreads hot keys over several chosen partitions each, and so gives up their order.
+	Salted Choice = "salted"
+
+	// Overflow uses a partitioner that diverts records of large keys from a partition while that is overloaded. Any key can
+	// lose its order.
+	Overflow Choice = "overflow"
+
+	// NoKey has the producers send a null key, which gives up all order.
+	NoKey Choice = "no-key"
+
+	// ShareGroup reads the topic with a share group (KIP-932), in which several consumers read each partition. That gives up
+	// all order.
+	ShareGroup Choice = "share-group"
+
+	// PerTenant gives large tenants dedicated partitions, and every tenant a quota.
+	PerTenant Choice = "per-tenant"
+
+	// Quota gives every tenant a quota, which is a rate limit in the producers, and keeps today's topic and group.
+	Quota Choice = "quota"
 )
 
-// NewKey is today's topic and group under another key. It follows from Demand.OldKey, and cannot be selected.
+// NewKey is the option that changes the record key, and keeps today's topic and group. An advice has it only with
+// [Demand.OldKey], and Demand.Choice cannot select it.
 const NewKey Choice = "new-key"
 
-// Choices lists the choices that a demand can select. Of two plans with the same cost, the earlier one is recommended.
+// Choices returns the options that [Demand.Choice] can select. Of two plans with the same cost, the planner recommends the one
+// that is earlier in this list.
 func Choices() []Choice {
 	return []Choice{Today, Consumers, Threads, Partitions, Pinned, Isolated, Salted, Overflow, NoKey, ShareGroup, PerTenant, Quota}
 }
 
-// Routes reports whether c needs a partitioner in every producer.
+// Routes reports whether c needs custom routing in every producer, as [Pinned], [Isolated], [Salted], [Overflow] and
+// [PerTenant] do.
 func (c Choice) Routes() bool { return c.treatsHotKeys() || c == PerTenant }
 
-// LimitsTenants reports whether c needs a rate limiter for each tenant in every producer.
+// LimitsTenants reports whether c needs a rate limiter for each tenant in every producer, as [PerTenant] and [Quota] do.
 func (c Choice) LimitsTenants() bool { return c == PerTenant || c == Quota }
 
 // countsRecords reports whether the producers act on the number of records under c.
@@ -64,32 +93,56 @@ func checkDurations(t *traffic.Traffic, remedies ...Choice) error {
 
 func (c Choice) treatsHotKeys() bool { return c.ListsKeys() || c == Overflow }
 
-// ListsKeys reports whether c routes a list of hot keys, which must be known in advance.
+// ListsKeys reports whether c routes a list of hot keys, which must be known in advance, as [Pinned], [Isolated] and [Salted]
+// do.
 func (c Choice) ListsKeys() bool { return c == Pinned || c == Isolated || c == Salted }
 
-// Reorders reports whether c gives up the order of some keys, whatever the traffic.
+// Reorders reports whether c gives up the order of some or all keys, as [Salted], [Overflow], [NoKey] and [ShareGroup] do.
 func (c Choice) Reorders() bool { return c == Salted || c == Overflow || c.IgnoresOrder() }
 
-// IgnoresOrder reports whether c gives up the order of every key.
+// IgnoresOrder reports whether c gives up the order of every key, as [NoKey] and [ShareGroup] do.
 func (c Choice) IgnoresOrder() bool { return c == NoKey || c == ShareGroup }
 
-// An Obstacle is the reason why a plan is not feasible.
+// An Obstacle is the reason why a plan is not feasible. It is empty for a feasible plan.
 type Obstacle string
 
-// The obstacles. With the first three, only [Today] and the count Demand.To have a size.
+// These are the obstacles. A plan with one of the first two usually has no size, unless it is for [Today] or for the count
+// Demand.To.
 const (
-	KeyTooLarge Obstacle = "key-too-large" // see Advice.Oversized
-	Overloaded  Obstacle = "overloaded"    // no candidate is within the capacity and the limits; see Advice.Binding
+	// KeyTooLarge means that one key needs all that a thread or a partition can do, and the option does not split it. See
+	// [Advice.Oversized] and [Advice.ReorderingWayOut].
+	KeyTooLarge Obstacle = "key-too-large"
 
-	OtherCount   Obstacle = "other-count"    // it keeps today's partition count, and Demand.To is another
-	KeysMustStay Obstacle = "keys-must-stay" // it moves keys of a compacted or joined topic
-	OtherClient  Obstacle = "other-client"   // the library of the producers or consumers cannot run it
-	BreaksOrder  Obstacle = "breaks-order"   // it needs Demand.AllowReorder, or Demand.Unordered
-	TooSlow      Obstacle = "too-slow"       // it misses the latency target
-	Contradicted Obstacle = "contradicted"   // the simulation fails, although the arithmetic fits
-	Outgrown     Obstacle = "outgrown"       // it keeps deployed quotas that now hold a tenant back
-	NotRanked    Obstacle = "not-ranked"     // only in Advice.Unfit: it has a size only if Demand.Choice selects it
-	Blocked      Obstacle = "blocked"        // Advice.Findings has a blocker
+	// Overloaded means that no size within the limits of the demand keeps up with the traffic and can clear a backlog. See
+	// [Advice.Binding].
+	Overloaded Obstacle = "overloaded"
+
+	// OtherCount means that the option does not lead to the partition count in Demand.To.
+	OtherCount Obstacle = "other-count"
+
+	// KeysMustStay means that the option would move keys of a compacted or joined topic.
+	KeysMustStay Obstacle = "keys-must-stay"
+
+	// OtherClient means that the client library of the producers or the consumers cannot run the option; see [Choice.RunsOn].
+	OtherClient Obstacle = "other-client"
+
+	// BreaksOrder means that the option gives up order, and needs Demand.AllowReorder or Demand.Unordered.
+	BreaksOrder Obstacle = "breaks-order"
+
+	// TooSlow means that the plan misses the latency target.
+	TooSlow Obstacle = "too-slow"
+
+	// Contradicted means that the plan fails in its simulation, although its calculated loads fit.
+	Contradicted Obstacle = "contradicted"
+
+	// Outgrown means that the plan keeps the quotas of Demand.Base, which now throttle a tenant.
+	Outgrown Obstacle = "outgrown"
+
+	// NotRanked occurs only in [Advice.Unfit]. The planner left the option out, and would size it if Demand.Choice selected it.
+	NotRanked Obstacle = "not-ranked"
+
+	// Blocked means that [Advice.Findings] has a blocker, so that no figure can be trusted.
+	Blocked Obstacle = "blocked"
 )
 
 // A remedy is the cheapest candidate of one choice, with what its simulation and its back-test have shown.
@@ -171,8 +224,10 @@ func (p *planner) forbids(c Choice) Obstacle {
 	return ""
 }
 
-// RunsOn reports whether producers with this partitioner, and consumers with this library, can carry out c. Any client
-// can name the partition for a listed key or a tenant, but overflow needs our partitioner.
+// RunsOn reports whether c can be carried out with the given producer client and consumer library, neither of which may be nil.
+// Any client can name the partition for a listed key or a tenant. But [Overflow] needs keyspread's own partitioner, [NoKey] a
+// client that spreads null keys, [ShareGroup] a library with a share consumer, and [Threads] a library other than Kafka
+// Streams.
 func (c Choice) RunsOn(producer *partition.Client, consumer *clientlib.Library) bool {
 	switch c {
 	case Overflow:

@@ -258,9 +258,9 @@ func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 	return e
 }
 
-// Runner simulates an experiment once, as the planner does. With it, [Advice.Experiment] gives the plan's own
-// figures. It leaves out the further timings and the baselines for tenants, each of which would be another run for
-// every row.
+// Runner returns the runner with which the planner simulates. Use it with [Advice.Experiment] to reproduce the figures of a
+// plan. It simulates each strategy only once, because the planner has many plans to simulate. So it leaves out the further
+// replications with other start times for the clients' timers, and the baseline runs for tenants.
 func Runner() bench.Runner { return bench.Runner{MaxTimings: 1} }
 
 // manyKeys is the size from which setting up the keys of a simulation takes more time and memory than its records. It

@@ -26,46 +26,74 @@ import (
 // make every protection look needless. One tenant is therefore raised until it overloads a consumer, which is
 // called a surge, and each protection is simulated under that load.
 
-// A TenantReview answers the two questions that tenants raise: whether the tenant should be the key, and what happens
-// to the others when one tenant sends more than usual.
+// A TenantReview answers two questions about a topic with several tenants: whether the tenant should be the record key, and
+// what happens to the other tenants when one sends more than usual.
 type TenantReview struct {
-	Tenants int    // number of distinct tenants
-	Largest HotKey // the tenant with the highest rate in any window
-	// NoTenantShare is the share of the load that has no tenant. Keyed by tenant, those records have no key.
+	// Tenants is the number of different tenants.
+	Tenants int
+
+	// Largest is the tenant with the highest rate in any window.
+	Largest HotKey
+
+	// NoTenantShare is the share of the load that has no tenant. With the tenant as the key, those records would have a null
+	// key.
 	NoTenantShare float64
 
-	// ByUser and ByTenant are the plans for the two keys. One of them is the advice itself. The other is nil if the
-	// tenant is the key, and the traffic does not show its users.
+	// ByUser is the plan with a key that is finer than the tenant, and ByTenant the plan with the tenant as the key. One of
+	// them has the key of the traffic, and so the first plan of the advice. ByUser is nil if the tenant is the key already, and
+	// the traffic does not show its users.
 	ByUser, ByTenant *Keying
-	Surge            *Surge // nil if the tenant would have to exceed [traffic.MaxRate], or the counts are durations
+
+	// Surge is the stress test. It is nil if the topic would have to exceed [traffic.MaxRate], or if the traffic counts
+	// processing time and not records.
+	Surge *Surge
 }
 
-// A Keying is the cheapest plan for one choice of the key. If there is a recommendation, both keys have its count.
+// A Keying is the cheapest plan for one choice of the record key. If the advice has a recommendation, the plans for both keys
+// have its partition count.
 type Keying struct {
-	Planned bool      // this is the key of the traffic
-	Keys    int       // number of distinct keys
-	Largest HotKey    // the key with the highest rate in any window
-	Plan    *Proposal // nil if none is feasible
+	// Planned is true if this is the key that the traffic has.
+	Planned bool
+
+	// Keys is the number of different values of the key.
+	Keys int
+
+	// Largest is the value with the highest rate in any window.
+	Largest HotKey
+
+	// Plan is the cheapest feasible plan, or nil if there is none.
+	Plan *Proposal
 }
 
-// A Surge is a lasting period in which every key of one tenant sends more, and all other keys send as much as before.
+// A Surge is a stress test for a topic with several tenants. At the planned rate, a good plan delays nobody, so every
+// protection against a noisy tenant would look needless. The test therefore multiplies the rates of all keys of one tenant
+// until the busiest consumer is at about 150% of its capacity, and keeps them there. The other tenants send as much as before.
+// It simulates that load with plain key hashing, and with each protection, such as quotas.
 type Surge struct {
-	// The surge hits the topic and group of the recommendation. The protections cannot be combined with a router for
-	// hot keys, so the surge uses plain hashing. Without a plan, it hits the count of Evidence.ResizedFrom.
+	// These are the sizes of the topic and the group under test. In a review, they are those of the recommendation or, without
+	// one, the count is Evidence.ResizedFrom. The test leaves out any routing for hot keys, because the protections cannot be
+	// combined with that.
 	Partitions, Consumers, Threads int
 
-	Tenants int // the number of distinct tenants
-	// Tenant is the noisy tenant if plain hashing overloads a consumer, on that topic or on today's, and else the largest.
-	Tenant partition.Name
-	Rate   float64 // of that tenant during the surge, in the unit of Demand.PeakRate
+	// Tenants is the number of different tenants.
+	Tenants int
 
-	// OverloadFactor is the factor on the tenant's peak at which a consumer reaches 100%. It is 0 if a consumer is
-	// overloaded without a surge. Factor is the simulated one, and at least 1.
+	// Tenant is the one whose rate rises. If plain key hashing already overloads a consumer, on the tested topic or on today's,
+	// it is the tenant that causes that overload. Otherwise it is the largest.
+	Tenant partition.Name
+
+	// Rate is what that tenant sends during the test, in the unit of Demand.PeakRate.
+	Rate float64
+
+	// These are multiples of the tenant's peak rate. At OverloadFactor, a consumer reaches its capacity. It is 0 if a consumer
+	// is overloaded already. Factor is the multiple that was simulated, and is at least 1.
 	OverloadFactor, Factor float64
 
-	Quotas *metrics.Quotas // for that topic and group, with the traffic before the surge
-	// Results has plain hashing, and then each of [strategy.Protections], which is sized for the traffic before the surge.
-	// Per-tenant partitions are left out if no tenant gets any.
+	// Quotas has the tenants' quotas for that topic and group, sized for the traffic before the test.
+	Quotas *metrics.Quotas
+
+	// Results has the simulation with plain key hashing, and then one for each of [strategy.Protections]. Each protection is
+	// sized for the traffic before the test. Per-tenant partitions are left out if no tenant would get any.
 	Results []*bench.Result
 }
 
@@ -73,9 +101,11 @@ type Surge struct {
 // to tell from ordinary queueing.
 const surgeUtilisation = 1.5
 
-// SimulateSurge returns the surge of a [TenantReview] for today's topic and group, without making a plan. Its arguments and errors
-// are those of [Advise], but the traffic must not be nil, and the topic needs a partition count. The result is nil with fewer
-// than two tenants, and where TenantReview.Surge is.
+// SimulateSurge runs the stress test that [Surge] describes on today's topic and group, without making a plan. Its arguments
+// and errors are those of [Advise], except that the traffic must not be nil, and the topic or the demand must have a partition
+// count.
+//
+// It returns nil and no error if the traffic has fewer than two tenants, and in the cases in which [TenantReview.Surge] is nil.
 func SimulateSurge(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (_ *Surge, err error) {
 	defer fault.Recover(&err)
 	p, err := newPlanner(t, topic, d)

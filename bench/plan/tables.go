@@ -13,13 +13,21 @@ import (
 // This file asks package sizing for the pins, the isolated keys or the chosen salts of a count and a group, as a
 // simulation does. So the search selects only the sizes, and the table follows from those.
 
-// A Fit is the situation for which a table was made. For invented keys, a table is only an example, and stands for the one
-// that the real keys would get in that situation. The table stays the same when the traffic or the group grows.
+// A Fit records the group and the load for which a list of pinned, isolated or salted keys was made. A list of generated keys
+// is only an example, and stands for the list that the real keys would get. From a Fit, the planner makes the corresponding
+// list for any key set, also when it checks a saved plan. The list stays the same when the traffic or the group grows.
 type Fit struct {
-	LimitShare float64 `json:"limitShare"`        // the highest rate that a thread should have, as a share of the peak
-	Consumers  int     `json:"consumers"`         // the group whose load is balanced
-	Threads    int     `json:"threads"`           // of each of those; a part of a key must fit into one
-	AtLeast    int     `json:"atLeast,omitempty"` // so many keys are split or isolated, even if the limit needs fewer
+	// LimitShare is the highest rate that one thread should get, as a share of the topic's peak rate.
+	LimitShare float64 `json:"limitShare"`
+
+	// Consumers is the size of the group whose load the list balances.
+	Consumers int `json:"consumers"`
+
+	// Threads is the number of threads in each consumer. What a key sends to one partition must fit into one thread.
+	Threads int `json:"threads"`
+
+	// AtLeast is the number of keys that are salted or isolated even if fewer would stay within LimitShare.
+	AtLeast int `json:"atLeast,omitempty"`
 }
 
 // A fitting says how to make a table.
