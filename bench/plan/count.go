@@ -328,7 +328,7 @@ func (r ranker) carriedBy(choice Choice, n, threads int) float64 {
 	a.threads = threads
 	if choice.ListsKeys() {
 		f := r.fittingFor(choice, a)
-		f.LimitShare = sizing.LowestAim / float64(n*threads) * (1 + roundingSlack)
+		f.LimitShare = sizing.LowestTargetFactor / float64(n*threads) * (1 + roundingSlack)
 		f.AtLeast, f.capacityShare = 1, 0
 		// Salting dozens of small keys would save partitions, but order is worth more. Only with threads can such a key
 		// be too large.

@@ -8,13 +8,13 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-// A Fit sizes chosen salts, pins and isolation for one topic and its group. Unlike a hash, these take the load of the
-// other keys into account.
+// A Fit makes routing tables that are fitted to one topic and its consumer group: it knows the load that every consumer gets
+// from hashing, and puts the large keys where there is room. [Fit.Salt], [Fit.Pin] and [Fit.Isolate] each return such a table.
 //
-// An aim, like any other load here, is a rate for one thread, in the unit of the peaks. The load of a consumer is its
-// rate in its worst window divided by its threads, or the rate of its largest key if that is higher.
+// The limit and the target load, like any other load here, are rates for one thread, in the unit of the peaks. The load of a
+// consumer is its rate in its busiest window divided by its threads, or the rate of its largest key if that is higher.
 type Fit struct {
-	AtLeast int // so many keys are split or isolated, even if the aim needs fewer
+	AtLeast int // so many keys are split or isolated, even if the target load needs fewer
 	AtMost  int // no more keys are split, unless this is 0
 	// Capacity is the rate that overloads a thread. It may be 0 for a caller that has no use for a table with an overload.
 	Capacity float64
@@ -28,8 +28,8 @@ type Fit struct {
 	partitionsOf [][]int // by consumer
 }
 
-// NewFit returns the fit for some peaks. home returns the partition to which the client hashes p.Keys[rank]. owners has
-// the consumer of each partition, and each consumer has so many threads.
+// NewFit returns a Fit for the keys in p. home returns the partition to which the client hashes p.Keys[rank]. owners has the
+// consumer of each partition, and threads is the number of threads in each consumer.
 func NewFit(p *traffic.Peaks, home func(rank int) int, owners []int, threads int) *Fit {
 	f := &Fit{peaks: p, home: home, hashed: p.Hashed(len(owners)), threads: float64(max(1, threads))}
 	// A consumer without a partition must not lower the mean, so only the others get a number.
@@ -49,9 +49,9 @@ func NewFit(p *traffic.Peaks, home func(rank int) int, owners []int, threads int
 // mean returns the load that each thread would have at the peak with a perfect balance.
 func (f *Fit) mean() float64 { return f.peaks.Total / float64(len(f.partitionsOf)) / f.threads }
 
-// fewest returns the table of the first size up to most that reaches the aim. If none does, it returns the first that is
-// near the best. No size gets below floor, and none before start(target) reaches a target.
-func fewest(most int, aim, floor float64, start func(target float64) int, ofSize func(size int) table) table {
+// fewest returns the table of the first size up to most that reaches the target load. If none does, it returns the first that
+// is near the best. No size gets below floor, and none before start(target) reaches a target.
+func fewest(most int, targetLoad, floor float64, start func(target float64) int, ofSize func(size int) table) table {
 	known, best := map[int]table{}, math.Inf(1)
 	reaches := func(size int, target float64) bool {
 		if _, ok := known[size]; !ok {
@@ -76,7 +76,7 @@ func fewest(most int, aim, floor float64, start func(target float64) int, ofSize
 		}
 		return missed + 1 + sort.Search(size-missed-1, func(i int) bool { return reaches(missed+1+i, target) }), true
 	}
-	if size, found := first(max(aim, floor)); found && floor <= aim {
+	if size, found := first(max(targetLoad, floor)); found && floor <= targetLoad {
 		return known[size]
 	}
 	nearly := nearBest * best

@@ -59,20 +59,21 @@ func (c topic) fit() *Fit {
 	return NewFit(c.peaks(), func(rank int) int { return c.keys[rank].home }, owners, c.threads)
 }
 
-func TestAim(t *testing.T) {
+func TestFirstTargetLoad(t *testing.T) {
 	// The third consumer has no partition, so the mean of the other two is 50 for each of their threads.
 	fit := topic{small: []float64{50, 50, 50}, keys: []key{steady(0, 50)}, owners: []int{0, 0, 3}, threads: 2}.fit()
-	assert.Equal(t, fmt.Sprintf("%.0f %.0f %.0f", fit.mean(), aim(80, 50), aim(40, 50)), "50 72 55")
-	assert.Equal(t, fmt.Sprintf("%.0f %.0f %.0f", aim(80, 70), aim(80, 75), aim(80, 80)), "77 80 88")
+	assert.Equal(t, fmt.Sprintf("%.0f %.0f %.0f", fit.mean(), firstTargetLoad(80, 50), firstTargetLoad(40, 50)), "50 72 55")
+	busy := fmt.Sprintf("%.0f %.0f %.0f", firstTargetLoad(80, 70), firstTargetLoad(80, 75), firstTargetLoad(80, 80))
+	assert.Equal(t, busy, "77 80 88")
 }
 
 func TestSalt(t *testing.T) {
-	const limit = 80 // The aim is 72.
+	const limit = 80 // The target load is 72.
 	for name, c := range map[string]struct {
 		topic
 		want string // the rank of each listed key, and its partitions
 	}{
-		"hashing reaches the aim": {topic{small: []float64{20, 20, 20}, keys: []key{steady(0, 50)}}, "[]"},
+		"hashing reaches the target load": {topic{small: []float64{20, 20, 20}, keys: []key{steady(0, 50)}}, "[]"},
 		"the smaller of two keys moves, and keeps its order": {
 			topic{small: []float64{20, 30, 25}, keys: []key{steady(0, 50), steady(0, 40)}}, "[{1 [2]}]",
 		},
@@ -102,7 +103,7 @@ func TestSalt(t *testing.T) {
 			topic{small: []float64{10, 10}, keys: []key{{0, []float64{60, 0}}, {0, []float64{0, 60}}}}, "[]",
 		},
 		// The small keys of partition 0 are at 100. Splitting the second key too would not lower that.
-		"an aim out of reach splits no key in vain": {
+		"a target load out of reach splits no key in vain": {
 			topic{small: []float64{100, 10, 10}, keys: []key{steady(0, 120), steady(1, 15)}}, "[{0 [1 2]}]",
 		},
 		"one consumer": {topic{small: []float64{9, 9}, keys: []key{steady(0, 200)}, owners: []int{0, 0}}, "[]"},
@@ -125,7 +126,7 @@ func TestPin(t *testing.T) {
 		topic
 		want string
 	}{
-		"the smallest neighbour that reaches the aim moves": {
+		"the smallest neighbour that reaches the target load moves": {
 			topic{small: []float64{15, 0}, keys: []key{steady(0, 45), steady(0, 9), steady(0, 7), steady(0, 2)}}, "[{0 [0]} {2 [1]}]",
 		},
 		"the largest key moves if its neighbours cannot": {topic{small: []float64{40, 10}, keys: []key{steady(0, 60)}}, "[{0 [1]}]"},
@@ -136,7 +137,7 @@ func TestPin(t *testing.T) {
 			topic{small: []float64{10, 15}, keys: []key{{0, []float64{60, 0}}, {0, []float64{0, 60}}}}, "[{0 [0]} {1 [0]}]",
 		},
 		// The first partition has 78, and then 74 and 71.
-		"small keys leave the busiest consumer until it reaches the aim": {
+		"small keys leave the busiest consumer until it reaches the target load": {
 			topic{small: []float64{9, 30, 32}, keys: []key{steady(0, 60), steady(0, 4), steady(0, 3), steady(0, 2)}},
 			"[{0 [0]} {1 [1]} {2 [2]}]",
 		},
@@ -147,8 +148,8 @@ func TestPin(t *testing.T) {
 	}
 }
 
-// No table reaches the aim of 72. Hashing has 80.5, which is within 2% of the best, but above the limit.
-func TestFurtherAimReachesTheLimit(t *testing.T) {
+// No table reaches the target load of 72. Hashing has 80.5, which is within 2% of the best, but above the limit.
+func TestFurtherTargetLoadReachesTheLimit(t *testing.T) {
 	fit := topic{small: []float64{1, 79, 20}, keys: []key{steady(0, 79.5)}}.fit()
 	assert.Equal(t, fmt.Sprint(fit.Isolate(80.5), fit.Isolate(80)), "[] [{0 [0]}]")
 }
@@ -175,21 +176,21 @@ func TestSpreadMovesNoOtherKey(t *testing.T) {
 }
 
 func TestIsolate(t *testing.T) {
-	const limit = 80 // The aim is 72.
+	const limit = 80 // The target load is 72.
 	even, pairs := slices.Repeat([]float64{30}, 8), []int{0, 0, 1, 1, 2, 2, 3, 3}
 	for name, c := range map[string]struct {
 		topic
 		inPlace, separate int
 	}{
-		"hashing reaches the aim":   {topic{small: even, keys: []key{steady(0, 40)}}, 0, 0},
-		"one key reaches the aim":   {topic{small: even, keys: []key{steady(0, 60), steady(1, 30)}}, 1, 1},
-		"the neighbours need room":  {topic{small: even, keys: []key{steady(0, 60), steady(1, 40)}}, 2, 1},
-		"the next key delays too":   {topic{small: even, keys: []key{steady(0, 150), steady(1, 60)}}, 2, 2},
-		"a flood":                   {topic{small: even, keys: []key{steady(0, 2000)}}, 1, 1},
-		"a flood hides no bot":      {topic{small: even, keys: []key{steady(0, 9000), steady(1, 70)}}, 2, 2},
-		"a key exceeds its thread":  {topic{small: even, keys: []key{steady(0, 150), steady(1, 75)}, threads: 8}, 1, 1},
-		"a bot shares its consumer": {topic{small: even, keys: []key{steady(0, 2000), steady(1, 10)}, owners: pairs}, 1, 1},
-		"even traffic":              {topic{small: even, keys: []key{steady(0, 1), steady(1, 1)}}, 0, 0},
+		"hashing reaches the target load": {topic{small: even, keys: []key{steady(0, 40)}}, 0, 0},
+		"one key reaches the target load": {topic{small: even, keys: []key{steady(0, 60), steady(1, 30)}}, 1, 1},
+		"the neighbours need room":        {topic{small: even, keys: []key{steady(0, 60), steady(1, 40)}}, 2, 1},
+		"the next key delays too":         {topic{small: even, keys: []key{steady(0, 150), steady(1, 60)}}, 2, 2},
+		"a flood":                         {topic{small: even, keys: []key{steady(0, 2000)}}, 1, 1},
+		"a flood hides no bot":            {topic{small: even, keys: []key{steady(0, 9000), steady(1, 70)}}, 2, 2},
+		"a key exceeds its thread":        {topic{small: even, keys: []key{steady(0, 150), steady(1, 75)}, threads: 8}, 1, 1},
+		"a bot shares its consumer":       {topic{small: even, keys: []key{steady(0, 2000), steady(1, 10)}, owners: pairs}, 1, 1},
+		"even traffic":                    {topic{small: even, keys: []key{steady(0, 1), steady(1, 1)}}, 0, 0},
 		"only a separate topic exceeds half of the partitions": {
 			topic{small: even, keys: []key{steady(0, 104), steady(1, 103), steady(2, 102), steady(3, 101), steady(4, 100), steady(5, 70)}}, 4, 5,
 		},

@@ -13,7 +13,7 @@ import (
 // tell a good list from a bad one. The list is therefore made for the other keys:
 //
 //  1. Every key that exceeds the limit by itself is isolated.
-//  2. The next largest keys follow, until the consumers of the remaining keys reach the aim.
+//  2. The next largest keys follow, until the consumers of the remaining keys reach the target load.
 //  3. If an overload remains even so, a shorter list is taken if that overloads less of the topic.
 
 // MostIsolated returns the largest number of n partitions that keys may have to themselves. Every other key must fit into
@@ -46,9 +46,9 @@ func (f *Fit) isolated(limit float64, inPlace bool) table {
 	least := min(max(tooLarge, f.AtLeast), longest, len(f.peaks.Keys))
 	most := max(least, min(above(&others, largeLoad, n), MostIsolated(n)))
 	ofSize := func(keys int) table { return f.isolating(keys, tooLarge, inPlace) }
-	best := aimed(limit, mean, func(aim float64) table {
-		t := fewest(most, aim, 0, func(float64) int { return least }, ofSize)
-		if t.load > aim*slack { // All sizes have been compared, so another aim would give no better one.
+	best := tryTargetLoads(limit, mean, func(targetLoad float64) table {
+		t := fewest(most, targetLoad, 0, func(float64) int { return least }, ofSize)
+		if t.load > targetLoad*slack { // All sizes have been compared, so another target load would give no better one.
 			t.floor = t.load / nearBest
 		}
 		return t

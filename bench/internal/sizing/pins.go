@@ -8,8 +8,8 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-// This file makes the table for pins. One key at a time moves from the busiest consumer to the quietest, until the aim is
-// reached. There are two ways to start:
+// This file makes the table for pins. One key at a time moves from the busiest consumer to the quietest, until the target
+// load is reached. There are two ways to start:
 //
 //  1. Every key is where it hashes, and each consumer keeps its largest key. That moves little traffic.
 //  2. Each large key takes the least loaded consumer. That moves most of them, and packs them better.
@@ -22,7 +22,7 @@ const leastGain = 0.005
 func (f *Fit) pinned(limit float64) table {
 	large := f.large(1)
 	// The next burst can be higher, and the second start leaves the most room for it. With consumers that were filled up to
-	// the aim, a plan of the back-test went from 90% to 114%.
+	// the target load, a plan of the back-test went from 90% to 114%.
 	if slices.ContainsFunc(f.peaks.Keys[:large], func(k traffic.Peak) bool { return k.Bursty }) {
 		return f.startPins(large).finish(limit)
 	}
@@ -36,16 +36,18 @@ func (f *Fit) pinned(limit float64) table {
 	return few
 }
 
-// aimOfPins is lower than the usual aim for a topic near or above its limit, because pins cost no order.
-func (f *Fit) aimOfPins(limit float64) float64 {
+// targetLoadOfPins is lower than the usual target load for a topic near or above its limit, because pins cost no order.
+func (f *Fit) targetLoadOfPins(limit float64) float64 {
 	if f.mean() > limit {
-		return max(LowestAim*f.mean(), f.peak(0))
+		return max(LowestTargetFactor*f.mean(), f.peak(0))
 	}
-	return max(min(aim(limit, f.mean()), limit), f.peak(0))
+	return max(min(firstTargetLoad(limit, f.mean()), limit), f.peak(0))
 }
 
 // enoughForPins returns the load up to which a table is not worth more keys or more moved traffic.
-func (f *Fit) enoughForPins(limit float64) float64 { return max(limit, f.aimOfPins(limit)) * slack }
+func (f *Fit) enoughForPins(limit float64) float64 {
+	return max(limit, f.targetLoadOfPins(limit)) * slack
+}
 
 // A pinning is a table of pins while its keys are being moved.
 type pinning struct {
@@ -100,26 +102,26 @@ func (p *pinning) pin(rank, partition int) {
 // finish moves the largest keys, and smaller ones only if the limit needs that. For example, a key that needs 63% of a
 // consumer can have thirty neighbours with 1% or 2% each.
 func (p *pinning) finish(limit float64) table {
-	aim := p.aimOfPins(limit)
-	short := p.relieve(aim)
-	if short.load <= p.enoughForPins(limit) || aim > max(limit, p.Capacity) {
+	targetLoad := p.targetLoadOfPins(limit)
+	short := p.relieve(targetLoad)
+	if short.load <= p.enoughForPins(limit) || targetLoad > max(limit, p.Capacity) {
 		return short
 	}
 	keys := len(p.at)
-	for p.peak(keys) > leastGain*aim*p.threads {
+	for p.peak(keys) > leastGain*targetLoad*p.threads {
 		keys++
 	}
 	p.admit(keys)
-	if long := p.relieve(aim); long.beats(short, limit) {
+	if long := p.relieve(targetLoad); long.beats(short, limit) {
 		return long
 	}
 	return short
 }
 
-// relieve moves keys until the aim is reached or no move helps, and returns the table.
-func (p *pinning) relieve(aim float64) table {
+// relieve moves keys until the target load is reached or no move helps, and returns the table.
+func (p *pinning) relieve(targetLoad float64) table {
 	for range MaxListed { // Few keys move twice, so more moves would gain next to nothing.
-		rank, to, found := p.bestMove(aim * p.threads)
+		rank, to, found := p.bestMove(targetLoad * p.threads)
 		if !found {
 			break
 		}

@@ -42,7 +42,8 @@ func (c topic) under(pins []Route) (loads []float64, moved float64) {
 	return loads, moved
 }
 
-// Neither the largest key nor the mean exceeds the limit. No table reaches the aim unless it moves what is above that aim.
+// Neither the largest key nor the mean exceeds the limit. No table reaches the target load unless it moves what is
+// above that load.
 func TestPinsReachTheLimitAndMoveLittle(t *testing.T) {
 	const limit = 80
 	for seed := range uint64(500) {
@@ -50,7 +51,7 @@ func TestPinsReachTheLimitAndMoveLittle(t *testing.T) {
 		hashed, _ := c.under(nil)
 		excess := 0.0
 		for _, load := range hashed {
-			excess += max(0, load-aimOfLimit*limit)
+			excess += max(0, load-targetShareOfLimit*limit)
 		}
 		pins := c.fit().Pin(limit)
 		loads, moved := c.under(pins)

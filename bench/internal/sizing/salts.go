@@ -17,20 +17,21 @@ import (
 // first moves whole keys out of each other's way:
 //
 //  1. The k largest keys are set aside.
-//  2. The other large keys are placed, from the largest down. A key stays where it hashes if it fits within the aim there,
-//     and otherwise takes the least loaded partition.
+//  2. The other large keys are placed, from the largest down. A key stays where it hashes if it fits within the target
+//     load there, and otherwise takes the least loaded partition.
 //  3. Each of the k keys is then divided equally among the least loaded partitions.
 //
-// If that misses the aim, step 2 is tried again with room for the k keys. The table is that of the first k that reaches the aim.
+// If that misses the target load, step 2 is tried again with room for the k keys. The table is that of the first k
+// that reaches the target load.
 
-// salted splits the fewest keys for an aim.
-func (f *Fit) salted(aim float64) table {
+// salted splits the fewest keys for a target load.
+func (f *Fit) salted(targetLoad float64) table {
 	start := func(target float64) int { return max(f.AtLeast, f.tooLarge(target)) }
-	large := f.large(start(aim))
+	large := f.large(start(targetLoad))
 	rest := f.without(large)
 	floor := max(f.mean(), rest.highest(), f.peak(large), f.peak(0)/float64(len(f.owners)))
-	t := fewest(min(large, cmp.Or(f.AtMost, large)), aim, floor, start, func(split int) table {
-		routes, highest := rest.arrange(split, large, aim)
+	t := fewest(min(large, cmp.Or(f.AtMost, large)), targetLoad, floor, start, func(split int) table {
+		routes, highest := rest.arrange(split, large, targetLoad)
 		return table{routes: routes, load: highest}
 	})
 	for _, r := range t.routes {
@@ -39,10 +40,10 @@ func (f *Fit) salted(aim float64) table {
 	return t
 }
 
-// tooLarge counts the keys that exceed an aim by themselves, up to [keyload.LargeKeys]. With many threads, that includes
+// tooLarge counts the keys that exceed a target load by themselves, up to [keyload.LargeKeys]. With many threads, that includes
 // keys that are small beside their partition, because a key has only one thread there.
-func (f *Fit) tooLarge(aim float64) int {
-	return sort.Search(min(len(f.peaks.Keys), keyload.LargeKeys), func(rank int) bool { return f.peak(rank) <= aim*slack })
+func (f *Fit) tooLarge(targetLoad float64) int {
+	return sort.Search(min(len(f.peaks.Keys), keyload.LargeKeys), func(rank int) bool { return f.peak(rank) <= targetLoad*slack })
 }
 
 // Spread divides each of some keys among the least loaded partitions, and moves no other key. A key gets so many salts,
@@ -140,14 +141,14 @@ func (l *layout) with(k traffic.Peak, share float64) []float64 {
 
 // arrange returns the routes for the keys up to a rank, of which it splits the largest, and the highest load. The layout
 // does not change.
-func (l *layout) arrange(split, large int, aim float64) (routes []Route, highest float64) {
+func (l *layout) arrange(split, large int, targetLoad float64) (routes []Route, highest float64) {
 	try := func(room float64) ([]Route, float64) {
 		placed := l.clone()
 		routes := placed.place(split, large, room)
 		return routes, max(placed.highest(), l.peak(split))
 	}
-	routes, highest = try(aim)
-	if split == 0 || highest <= max(aim, l.peak(split))*slack {
+	routes, highest = try(targetLoad)
+	if split == 0 || highest <= max(targetLoad, l.peak(split))*slack {
 		return routes, highest
 	}
 	// A key with half of the traffic needs a part of every consumer, so the whole keys must not fill any. To move more of
@@ -160,7 +161,7 @@ func (l *layout) arrange(split, large int, aim float64) (routes []Route, highest
 		}
 		reserved = max(reserved, sum/float64(len(l.partitionsOf))/l.threads)
 	}
-	if others, lower := try(aim - reserved); lower <= aim*slack || lower*nearBest < highest {
+	if others, lower := try(targetLoad - reserved); lower <= targetLoad*slack || lower*nearBest < highest {
 		return others, lower
 	}
 	return routes, highest

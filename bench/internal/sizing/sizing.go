@@ -1,8 +1,12 @@
-// Package sizing sizes the strategies: how many keys or tenants each lists, and which partitions those get. The planner
-// and the simulator both call it, so a name means the same in a plan and in a simulation.
+// Package sizing decides how many keys or tenants each strategy treats, and which partitions those get. The planner and the
+// simulator both call it, so that a strategy does the same in a plan and in a simulation.
 //
-// Chosen salts, pins and isolation aim at a load, and do no more than it takes to get there; see [Fit]. The other sizes follow
-// from the shares of the keys alone.
+// Chosen salts, pins and isolation each make a routing table that brings the busiest consumer down to a target load, and they
+// move or split no more keys than that takes; see [Fit]. The caller gives a limit, which is the highest rate that a thread
+// should get, usually 80% of its capacity. The target load is usually nine tenths of that limit, which leaves room for rates
+// that drift after the table is made.
+//
+// The other sizes follow from the shares of the keys alone.
 package sizing
 
 import (

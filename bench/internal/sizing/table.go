@@ -6,20 +6,24 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-// This file has what chosen salts, pins and isolation have in common. Each is a rule that makes a table for an aim. The
-// limit selects the aim, and the table is then checked against all windows of a trace.
+// This file has what chosen salts, pins and isolation have in common. Each is a rule that makes a table for a target load. The
+// limit selects the target load, and the table is then checked against all windows of a trace.
 
 const (
-	// aimOfLimit leaves a tenth of the limit for rates that drift after a table is made. Nearer to 1, the table would go
-	// stale sooner. A lower value would give up the order of keys that fit.
-	aimOfLimit = 0.9
-	// evenAim is the aim for a busy topic, as a multiple of its mean load. Whole keys and equal parts never add up to
-	// exactly the mean, so a lower aim would split many small keys for a point or two.
-	evenAim = 1.1
-	// LowestAim is as near to the mean as a table usually gets. It takes more split keys than evenAim, and is worth
-	// those only if it brings the topic within the limit.
-	LowestAim = 1.03
-	// nearBest applies if no size reaches the aim. One more key is then worth it only if it gains more than 2%.
+	// targetShareOfLimit gives the usual target load. It leaves a tenth of the limit for rates that drift after a table is
+	// made. Nearer to 1, the table would go stale sooner. A lower value would give up the order of keys that fit.
+	targetShareOfLimit = 0.9
+
+	// busyTargetFactor is the target load of a busy topic, as a multiple of its mean load. Whole keys and equal parts never add
+	// up to exactly the mean, so a lower factor would split many small keys to gain a percentage point or two.
+	busyTargetFactor = 1.1
+
+	// LowestTargetFactor is the lowest target load, as a multiple of the mean load. A table rarely gets nearer to the mean. It
+	// takes more split keys than busyTargetFactor, and is worth those only if it brings the topic within the limit.
+	LowestTargetFactor = 1.03
+
+	// nearBest applies if no number of keys reaches the target load. One more key is then worth it only if it gains more than
+	// 2%.
 	nearBest = 1.02
 	// refits limits the windows that a table adds to those of the peaks. Each takes a pass over the records. With
 	// fewer, more tables for bursty traces would stay above the limit.
@@ -35,9 +39,9 @@ type Route struct {
 }
 
 // Salt returns the routes of the keys that chosen salts split or move, largest first. The limit is the highest rate that a
-// thread should have. The result is empty if plain hashing reaches the aim.
+// thread should have. The result is empty if plain hashing reaches the target load.
 func (f *Fit) Salt(limit float64) []Route {
-	return f.checked(func(f *Fit) table { return aimed(limit, f.mean(), f.salted) }, limit)
+	return f.checked(func(f *Fit) table { return tryTargetLoads(limit, f.mean(), f.salted) }, limit)
 }
 
 // Pin is like [Fit.Salt], but splits no key. It lists the keys that move, and the [Hot] keys even if they stay.
@@ -48,7 +52,7 @@ func (f *Fit) Pin(limit float64) []Route {
 type table struct {
 	routes []Route
 	load   float64 // the highest
-	floor  float64 // no aim gives a lower load
+	floor  float64 // no target load gives a lower load
 
 	// These are only for isolation.
 	isolates   bool
@@ -73,26 +77,27 @@ func (t table) beats(other table, limit float64) bool {
 	return t.load <= limit*slack || t.load*nearBest < other.load
 }
 
-// aim returns the first aim for a limit. With a limit of 80, that is 72 up to a mean load of 65, then 77 at a mean of 70,
-// 80 at 75, and 88 at 80.
-func aim(limit, mean float64) float64 {
-	usual := max(aimOfLimit*limit, evenAim*mean)
-	if LowestAim*mean <= limit {
+// firstTargetLoad returns the target load to try first, given the limit and the mean load of a thread. With a limit of 80, that
+// is 72 up to a mean load of 65, then 77 at a mean of 70, 80 at 75, and 88 at 80.
+func firstTargetLoad(limit, mean float64) float64 {
+	usual := max(targetShareOfLimit*limit, busyTargetFactor*mean)
+	if LowestTargetFactor*mean <= limit {
 		return min(usual, limit)
 	}
 	return usual
 }
 
-// aimed returns the table of a rule for the windows of the peaks. The rules are greedy, so a table can miss a limit that
-// is within reach. A higher aim then leaves more keys at home, and a lower one moves more of them out of the way.
-func aimed(limit, mean float64, makeTable func(aim float64) table) table {
-	aims := []float64{aim(limit, mean), limit, evenAim * mean, LowestAim * mean}
-	best := makeTable(aims[0])
-	for i, next := range aims {
+// tryTargetLoads calls makeTable with up to four target loads, until a table is within the limit in the windows of the peaks,
+// and returns the best table. The rules are greedy, so the first table can miss a limit that is within reach. A higher target
+// load then leaves more keys where they hash, and a lower one moves more of them out of the way.
+func tryTargetLoads(limit, mean float64, makeTable func(targetLoad float64) table) table {
+	targetLoads := []float64{firstTargetLoad(limit, mean), limit, busyTargetFactor * mean, LowestTargetFactor * mean}
+	best := makeTable(targetLoads[0])
+	for i, next := range targetLoads {
 		if best.load <= limit*slack || best.floor > limit*slack {
 			break
 		}
-		if i == 0 || slices.Contains(aims[:i], next) {
+		if i == 0 || slices.Contains(targetLoads[:i], next) {
 			continue
 		}
 		if t := makeTable(next); t.beats(best, limit) {
