@@ -10,9 +10,11 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// An allocation assigns keys to partitions, and partitions to consumers. It is the one form of every remedy, so that a
-// single calculation gives the loads of all of them. Copies share their slices and pointers, so clone the table before
-// changing it.
+// An allocation is one complete setup of a topic: the number of partitions, the routing of the keys to those partitions, and
+// the consumers and threads that read them. An example is "24 partitions, key hashing with two pinned keys, and 12 consumers of
+// 4 threads". Every option is expressed as an allocation, so that a single calculation gives the loads of all of them.
+//
+// Copies share their slices and pointers, so clone the table before changing it.
 type allocation struct {
 	partitions int
 	consumers  int                 // at most partitions
@@ -24,12 +26,12 @@ type allocation struct {
 	hashed     []int               // the partitions that any key can reach; the others belong to isolated keys or tenants
 	isolation  *isolation          // nil unless keys have partitions to themselves
 	table      []route             // routes for some keys of estimate.Top, largest first
-	fitting    *fitting            // nil unless the table is fitted to the loads of invented keys
+	fitting    *fitting            // nil unless the table is fitted to the loads of generated keys
 	tenants    *poolSet            // nil unless tenants have dedicated partitions
 	quotas     *keyload.QuotaRates // nil unless tenants are limited; only quota.go applies them to the loads
 	fixed      [][]int             // by key, its partitions under a deployed routing; nil while planning
 	deployed   *deploy.Plan        // that routing
-	named      *named              // nil unless invented keys have other names; see ranker.typical
+	keySet     *keySetPlacement    // nil unless generated keys are renamed; see ranker.typical
 }
 
 // A route divides the records of a key equally among partitions.
@@ -99,7 +101,7 @@ func (a *allocation) hasThreads() bool { return a.threads > 1 && !a.shared }
 
 // onlyHashes reports whether every key starts on the partition to which the client hashes its name in the input.
 func (a *allocation) onlyHashes() bool {
-	return !a.keyless && a.table == nil && a.isolation == nil && a.tenants == nil && a.fixed == nil && a.named == nil
+	return !a.keyless && a.table == nil && a.isolation == nil && a.tenants == nil && a.fixed == nil && a.keySet == nil
 }
 
 // hasPools reports whether tenants have dedicated partitions, in a plan or under a deployed routing.
@@ -159,9 +161,9 @@ var partitionNumbers = keyload.EachAlone(2 * MaxPartitions).Owners // A topic ca
 func (a *allocation) home(digests *keytable.Digests, key int) []int {
 	// The result is a slice of partitionNumbers, because this runs for every key of every candidate and must not
 	// allocate memory. The caller must not change the result.
-	if a.named != nil {
-		if position, large := a.named.positions[key]; large {
-			return a.named.partitions[position]
+	if a.keySet != nil {
+		if position, large := a.keySet.positions[key]; large {
+			return a.keySet.partitions[position]
 		}
 	}
 	if a.fixed != nil && a.fixed[key] != nil {

@@ -90,7 +90,7 @@ func TestRangeOfThreads(t *testing.T) {
 }
 
 func TestTablesForHotKeys(t *testing.T) {
-	// The second key is split only for consumers that it would take above the aim.
+	// The second key is split only for consumers that it would take above the target load.
 	p := withRates(t, Demand{ConsumerRate: 200}, 945, 150, 60, 30, 10, 3, 1, 1)
 	assert.Equal(t, tableOf(p, Salted, keyHash(12)).splitKeys(), 2)
 	p.demand.ConsumerRate = 210

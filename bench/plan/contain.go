@@ -245,7 +245,7 @@ func (f *flood) firstCarrying(threads int) int {
 }
 
 // isolations returns the lists of keys to try on n partitions that each have a consumer. The first is that of package
-// sizing. For invented keys, its length is only the median over names, so longer lists follow.
+// sizing. For generated keys, its length is only the median over key sets, so longer lists follow.
 func (f *flood) isolations(n, threads int) (list []allocation) {
 	most := min(sizing.MostIsolated(n), sizing.MaxListed)
 	if len(f.keys) > most {
@@ -254,8 +254,8 @@ func (f *flood) isolations(n, threads int) (list []allocation) {
 	a := keyHash(n)
 	a.threads = threads
 	lengths := []int{max(len(f.keys), len(f.withTable(a, f.fittingFor(Isolated, a)).table))}
-	if f.dependsOnLuck(a) {
-		const stepDivisor = 4 // Every length up to 8 is tried. Each takes a study of the key sets.
+	if f.dependsOnKeySet(a) {
+		const stepDivisor = 4 // Every length up to 8 is tried. Each takes a pass over the key sets.
 		lengths = slices.Collect(sizes(lengths[0], most, stepDivisor))
 	}
 	ranked := slices.Concat(f.keys, slices.DeleteFunc(slices.Clone(f.Top), func(k keyload.TopKey) bool { return f.has(k.Key) }))
@@ -267,7 +267,7 @@ func (f *flood) isolations(n, threads int) (list []allocation) {
 
 // try returns what an allocation does for the other keys, or nil with the reason why that is not enough.
 func (f *flood) try(ctx context.Context, choice Choice, a allocation) (*remedy, Prospect, error) {
-	a.named = nil // The other keys have key sets of their own.
+	a.keySet = nil // The other keys have their median under another key set.
 	r := &remedy{choice: choice, candidate: f.others.judge(choice, a), ceiling: f.ceiling}
 	switch {
 	case !f.others.withinLimit(r.candidate):
@@ -292,7 +292,7 @@ func (f *flood) accept(ctx context.Context, r, others *remedy) (err error) {
 // adopt gives a remedy the setup and the figures of the other keys.
 func (f *flood) adopt(r, others *remedy) {
 	a := others.allocation
-	a.named = nil
+	a.keySet = nil
 	r.candidate = f.judge(r.choice, a)
 	r.risk, r.cost, r.terms = others.risk, others.cost, others.terms
 	r.flood, r.others = f, others
@@ -302,7 +302,7 @@ func (f *flood) adopt(r, others *remedy) {
 func (f *flood) describe(out *Proposal, others *remedy) {
 	c := &Containment{OtherRate: f.others.demand.designRate(), OtherP99Seconds: p99(others.simulated)}
 	a := others.allocation
-	a.named = nil
+	a.keySet = nil
 	partitionsOf := a.router(f.Digests)
 	for _, k := range f.keys {
 		c.Keys = append(c.Keys, f.hotKey(k.Key, k.Peak, partitionsOf(k.Key)))
@@ -310,8 +310,8 @@ func (f *flood) describe(out *Proposal, others *remedy) {
 			c.Lagging++
 		}
 	}
-	if f.dependsOnLuck(a) && a.table != nil && !f.isNew {
-		// Under other names, the listed keys would keep other partitions. No consumer nears this limit, so no key is added.
+	if f.dependsOnKeySet(a) && a.table != nil && !f.isNew {
+		// In other key sets, the listed keys would keep other partitions. No consumer nears this limit, so no key is added.
 		sameKeys := Fit{LimitShare: 2, Consumers: a.consumers, Threads: a.threads, AtLeast: len(a.table)}
 		a.fitting = sameKeys.fitting(Isolated, f.demand, a.partitions)
 		f.addSwitch(out, a)

@@ -45,10 +45,10 @@ func TestFirstCountCarriesTwiceThePeak(t *testing.T) {
 
 func TestUnlistedCountsAreTheLastResort(t *testing.T) {
 	for p, want := range map[*planner][][]int{
-		evenLoad(t, Demand{PeakRate: 100}):                         {{10, 12, 15, 16, 18}, {8, 6}},
-		evenLoad(t, Demand{PeakRate: 100, To: 1}):                  {nil, nil},
-		inventedKeys(t, Demand{PeakRate: 100}, 4):                  {nil, nil},
-		inventedKeys(t, Demand{PeakRate: 100, MaxConsumers: 7}, 4): {{10, 12, 14, 15, 16, 18}, {8, 7, 6}},
+		evenLoad(t, Demand{PeakRate: 100}):                          {{10, 12, 15, 16, 18}, {8, 6}},
+		evenLoad(t, Demand{PeakRate: 100, To: 1}):                   {nil, nil},
+		generatedKeys(t, Demand{PeakRate: 100}, 4):                  {nil, nil},
+		generatedKeys(t, Demand{PeakRate: 100, MaxConsumers: 7}, 4): {{10, 12, 14, 15, 16, 18}, {8, 7, 6}},
 	} {
 		larger, smaller := p.unlistedCounts(Partitions, 9)
 		assert.DeepEqual(t, [][]int{larger, smaller}, want)

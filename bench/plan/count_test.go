@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-// freshNames holds the rate of each partition, for many key sets of the same keys. It shares no code with the planner.
+// freshNames holds the rate of each partition, for many random renamings of the same keys. It shares no code with the planner.
 type freshNames [][]float64
 
 // withFreshNames hashes the keys of a description under new names, with the real partitioner.

@@ -23,7 +23,7 @@ func (p *planner) delay(c *candidate) metrics.Delay {
 	a, others, overloaded := c.allocation, p.otherKeys(), c.utilisation > 1
 	d := p.delayOf(others, a, p.routing(a))
 	// Otherwise nobody is delayed, and the allocation already has the key set with the median utilisation.
-	if a.named != nil && a.overflow == nil && (overloaded || others.TooLarge != nil) {
+	if a.keySet != nil && a.overflow == nil && (overloaded || others.TooLarge != nil) {
 		d = p.study(a, keysets.Most).Delay(others, p.group(a))
 	}
 	if p.Table.HasTenants() {
@@ -35,7 +35,7 @@ func (p *planner) delay(c *candidate) metrics.Delay {
 	return d
 }
 
-// delayedTenants counts the tenants under the names that the simulation of an allocation has.
+// delayedTenants counts the tenants under the key set with which an allocation is simulated.
 func (p *planner) delayedTenants(a allocation) *int {
 	others, hashed := p.otherKeys(), p.typical(p.unchanged(cmp.Or(p.demand.Partitions, a.partitions)))
 	others.Tenants = p.Tenants()

@@ -59,8 +59,8 @@ func (t *estimate) routing(a allocation) *keyload.Routing {
 	switch {
 	case a.keyless:
 		return keyload.Keyless(a.partitions)
-	case a.named != nil:
-		return t.namedRouting(a)
+	case a.keySet != nil:
+		return t.keySetRouting(a)
 	case a.tenants != nil || a.fixed != nil || listsSmallKey:
 		return t.Route(a.router(t.Digests), t.unkeyed(a))
 	}
@@ -105,8 +105,8 @@ func (t *estimate) highestRates(a allocation, o owners) []float64 {
 	return highest
 }
 
-// isInvented reports whether the partition of a key follows from a name that no real producer sends.
-func (t *estimate) isInvented(key int) bool {
+// isGenerated reports whether a key is generated, so that its partition follows from a name that no real producer sends.
+func (t *estimate) isGenerated(key int) bool {
 	return t.Origin.Invents(key) && t.Routable(key)
 }
 
@@ -125,10 +125,11 @@ func (t *estimate) highestRate(a allocation, o owners) float64 {
 	return slices.Max(t.highestRates(a, o))
 }
 
-// expectedRate estimates the highest rate of any owner. For invented keys without a key set, that is the median.
+// expectedRate estimates the highest rate of any owner. If the keys are generated and the allocation has no key set yet, that
+// is the median over key sets.
 func (t *estimate) expectedRate(a allocation, o owners) float64 {
 	// A fitted table evens out most luck, so the search takes the generated names. A candidate that passes gets the median.
-	if t.dependsOnLuck(a) && a.named == nil && a.fitting == nil {
+	if t.dependsOnKeySet(a) && a.keySet == nil && a.fitting == nil {
 		a = t.typicalFor(a, o.group())
 	}
 	return slices.Max(keyload.HighestOf(t.partitionRates(a), o))
@@ -136,16 +137,16 @@ func (t *estimate) expectedRate(a allocation, o owners) float64 {
 
 // rateAtLeast returns a lower bound for highestRate, without a pass over all records or all key sets.
 func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
-	if t.dependsOnLuck(a) && a.named == nil && a.overflow == nil && a.fitting == nil {
-		// The lowest quarter of 64 key sets is above the median once in 80,000 cases.
+	if t.dependsOnKeySet(a) && a.keySet == nil && a.overflow == nil && a.fitting == nil {
+		// The lower quartile of 64 key sets exceeds the median of all key sets only once in 80,000 cases.
 		const few, quarter = 64, 0.25
 		return quantile(quarter, t.study(a, few).Utilisations(o.group()))
 	}
 	rate := t.expectedRate(a, o)
 	if a.fitting != nil {
-		// The table is for one key set. It leaves so little to luck that the median is rarely 3% lower.
-		const luck = 0.97
-		return luck * rate
+		// This rate is for one key set. A fitted table leaves so little to chance that the median is rarely 3% lower.
+		const margin = 0.97
+		return margin * rate
 	}
 	if t.hasExactRates(a) { // The exact rate can be below the estimate, and a bound must not exceed it.
 		return rate / keyload.WindowError

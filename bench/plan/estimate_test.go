@@ -52,7 +52,7 @@ func TestRareKeysAreNotListed(t *testing.T) {
 	assert.Equal(t, len(plannerOf(t, Demand{PeakRate: 1190}, input).Top), 1)
 	assert.Equal(t, len(plannerOf(t, Demand{PeakRate: 1210}, input).Top), 2) // The rare key has three quarters of the limit.
 	assert.Equal(t, len(withRates(t, Demand{}, 0.5, 0.25).Top), 2)
-	assert.Equal(t, len(inventedKeys(t, Demand{PeakRate: 100}, 1001).Top), 1000)
+	assert.Equal(t, len(generatedKeys(t, Demand{PeakRate: 100}, 1001).Top), 1000)
 }
 
 func TestRatesOfPartitions(t *testing.T) {

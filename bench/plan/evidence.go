@@ -350,7 +350,7 @@ func (p *planner) course(a allocation, last float64) (loads []LoadAt) {
 func (p *planner) addResizes(e *Evidence, planned int) {
 	e.ResizedFrom = cmp.Or(p.demand.Partitions, planned)
 	keySets := func(n int) *keysets.Sets {
-		if n > max(MaxPartitions, e.ResizedFrom) || !p.dependsOnLuck(keyHash(n)) {
+		if n > max(MaxPartitions, e.ResizedFrom) || !p.dependsOnKeySet(keyHash(n)) {
 			return nil
 		}
 		return p.keySets().Sets

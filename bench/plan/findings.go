@@ -60,11 +60,11 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	}
 	if d.Partitions > 0 {
 		list = append(list, placement.GrowthFindings(p.client, d.Consumer(), d.Partitions, a.partitions)...)
-		// The switch to overflow moves no key by itself. If the count changes too, the finding has the churn of the whole plan,
+		// The change to overflow moves no key by itself. If the count changes too, the finding has the churn of the whole plan,
 		// which includes the keys that the router diverts.
 		moves := *plan.RecordsMovedShare > 0
 		if a.overflow != nil {
-			moves = p.switchCost(a.withPlainHashing(), nil).RecordsMoved > 0
+			moves = p.rolloutCost(a.withPlainHashing(), nil).RecordsMoved > 0
 		}
 		if moves && !d.Unordered && !a.keyless && r.flood == nil { // The finding calls for a drain.
 			add(finding.Finding{Code: finding.PlanMovesKeys, Value: *plan.RecordsMovedShare})

@@ -126,8 +126,8 @@ func oneKey(t *testing.T, d Demand, rate float64) *planner {
 	return plannerOf(t, d, listOf(t, entry{key: keyAt(0), records: int64(rate * 1e9)}, entry{records: int64((d.PeakRate - rate) * 1e9)}))
 }
 
-// inventedKeys returns a planner for a description of equally busy keys.
-func inventedKeys(t *testing.T, d Demand, keys int) *planner {
+// generatedKeys returns a planner for a description of equally busy keys.
+func generatedKeys(t *testing.T, d Demand, keys int) *planner {
 	t.Helper()
 	return plannerOf(t, d, &traffic.Traffic{Users: traffic.Population{Count: keys}})
 }

@@ -60,7 +60,7 @@ func (r ranker) utilisationOneDown(a allocation) *float64 {
 		return new(r.utilisation(a.oneDown()))
 	}
 	utilisation := r.utilisation(r.typical(a.oneDown()))
-	if r.dependsOnLuck(a) { // A smaller group has no lower median, but that of the key sets can come out a little lower.
+	if r.dependsOnKeySet(a) { // A smaller group is never less busy, but its sampled median can be a little lower.
 		utilisation = max(utilisation, r.utilisation(a))
 	}
 	return &utilisation
@@ -110,7 +110,7 @@ func (r ranker) usages(a allocation, hot []int) []keyload.Usage {
 	for i, u := range usages {
 		usages[i] = u.At(u.Utilisation / r.demand.ConsumerRate)
 	}
-	if a.overflow == nil && a.named == nil { // The utilisations are the same, so this saves a pass over the rows.
+	if a.overflow == nil && a.keySet == nil { // The utilisations are the same, so this saves a pass over the rows.
 		return usages
 	}
 	for i, utilisation := range r.consumerLoads(a) {
@@ -169,10 +169,10 @@ func (p *planner) describeLoads(a allocation, usages []keyload.Usage) []metrics.
 	return loads
 }
 
-// nameOf returns the name of a top key. An invented key has its rank by the mean rate, as in a simulation.
+// nameOf returns the name of a top key. A generated key has its rank by the mean rate, as in a simulation.
 func (p *planner) nameOf(key int) partition.Name {
 	name := p.Table.Name(key, p.Encoding)
-	if !p.isInvented(key) {
+	if !p.isGenerated(key) {
 		return name
 	}
 	rank := 0

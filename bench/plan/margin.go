@@ -95,17 +95,17 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		restRate -= rateOf(key)
 	}
 
-	// As a key grows, its place matters more. So the utilisations are again medians over the places of invented keys.
+	// As a key grows, its place matters more. So the utilisations are again medians over key sets.
 	placements := [][][]int{make([][]int, len(keys))} // by key set and rank
 	for rank, key := range keys {
 		placements[0][rank] = partitionsOf(key)
 	}
-	if a.named != nil && a.fitting == nil { // Such a table is for one size of the keys, and for their one key set.
+	if a.keySet != nil && a.fitting == nil { // A fitted table suits only one key set, so it has no median here.
 		placements = make([][][]int, keysets.Most)
-		for name := range placements {
-			b := p.under(a, keysets.Set{Index: name})
+		for set := range placements {
+			b := p.underKeySet(a, keysets.Set{Index: set})
 			for _, key := range keys {
-				placements[name] = append(placements[name], b.home(p.Digests, key))
+				placements[set] = append(placements[set], b.home(p.Digests, key))
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // With a consumer for each of 48 partitions, two keys rarely meet, so the largest key decides alone.
 func TestMarginOfTwoKeys(t *testing.T) {
-	p := inventedKeys(t, Demand{PeakRate: 120}, 2)
+	p := generatedKeys(t, Demand{PeakRate: 120}, 2)
 	m := p.keyMargin(p.judge(Partitions, keyHash(48)))
 	assert.Check(t, scalar.EqualWithinRel(m.Assumed, 0.5, 0.002), m.Assumed)
 	assert.Check(t, scalar.EqualWithinRel(m.Limit, 80.0/120, 0.002), m.Limit)
@@ -21,7 +21,7 @@ func TestMarginOfTwoKeys(t *testing.T) {
 		assert.Check(t, p.keyMargin(&candidate{allocation: a}) == nil)
 	}
 
-	p = inventedKeys(t, Demand{PeakRate: 120, PartitionRate: perSecond(200)}, 1000)
+	p = generatedKeys(t, Demand{PeakRate: 120, PartitionRate: perSecond(200)}, 1000)
 	for threads, want := range map[int]float64{1: 1.2, 10: 0.3} {
 		_, withLargest := p.growingKeys(setup(1, 1, threads))
 		consumer, written := withLargest(0.25)

@@ -12,40 +12,47 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// This file gives invented keys the names of package keysets. The keys user-0 to user-49 can load the busiest consumer to
-// 60%, where half of all other names give over 97%. The real keys have other names, so a plan must state that median.
-// An allocation therefore takes the key set that has the median, and all its figures and charts are for that key set.
+// This file keeps a plan for generated keys from depending on where those keys happen to hash. For example, the keys user-0 to
+// user-49 can load the busiest consumer to 60%, although half of all other sets of 50 keys load it to over 97%. The real keys
+// are unknown, so a plan must state the median.
+//
+// The planner therefore repeats the placement for many key sets. A key set is one random renaming of the generated keys, and
+// comes from package keysets. An allocation then keeps the key set that gives the median utilisation, so that all of its
+// figures and charts describe one and the same placement.
 
-// A named holds where an allocation has the keys under one key set.
-type named struct {
+// A keySetPlacement says where an allocation sends the keys after they have been renamed as in one key set. Only the large keys
+// are placed one by one.
+type keySetPlacement struct {
 	keysets.Set
 	positions  map[int]int // of the large keys, by key
 	partitions [][]int     // of the large keys, by position
 	small      []float64   // by partition, its share of the small keys' load
 
-	// byPartition returns the allocation under the key set in which the busiest partition, and not the busiest consumer,
-	// has its median. It may be nil.
+	// byPartition returns the same allocation under another key set: the one that gives the median load of the busiest
+	// partition, and not that of the busiest consumer. It may be nil.
 	byPartition func() allocation
 }
 
-// keySetCache holds what the search would otherwise calculate again for each group of a layout.
+// A keySetCache holds the key sets of an estimate, and the results for them. The search tries many consumer groups on the same
+// routing, and would otherwise place all key sets again for each group.
 type keySetCache struct {
 	*keysets.Sets
-	layout  layoutID               // the latest
-	studies map[int]*keysets.Study // of that layout, by their limit
+	layout  layoutID               // the one that was studied last
+	studies map[int]*keysets.Study // of that layout, by their largest number of key sets
 	medians map[medianID]keysets.Summary
 }
 
-// A layoutID identifies the routing of an allocation, apart from the names of the keys and from its group.
+// A layoutID identifies how an allocation routes keys to partitions, whatever its key set and its consumer group.
 type layoutID struct {
 	partitions        int
 	isolates, keyless bool
-	routes            string // as far as they do not depend on the key set
+	routes            string // the table, if that is the same for all key sets
 	deployed          *deploy.Plan
 	fit               Fit
 	fitted            Choice
 }
 
+// A medianID identifies a routing together with a consumer group, which is all that a median over key sets depends on.
 type medianID struct {
 	layoutID
 	owners, threads int // the size of the group
@@ -61,30 +68,32 @@ func (a allocation) layoutID() layoutID {
 }
 
 func (t *estimate) newKeySetCache() *keySetCache {
-	c := &keySetCache{Sets: keysets.New(t.Traffic, t.Table, t.Encoding, t.isInvented), medians: map[medianID]keysets.Summary{}}
+	c := &keySetCache{Sets: keysets.New(t.Traffic, t.Table, t.Encoding, t.isGenerated), medians: map[medianID]keysets.Summary{}}
 	c.Limit = t.maxKeySets
 	return c
 }
 
-// dependsOnLuck reports whether invented names decide the loads of an allocation. Pools of tenants are sized for the
-// generated names and keep those, so only their risk covers other names.
-func (t *estimate) dependsOnLuck(a allocation) bool {
+// dependsOnKeySet reports whether the loads of an allocation depend on where generated keys happen to hash, and so need a
+// median over key sets. Pools of tenants are an exception. They are sized for the keys under their original names, so only
+// their chance of overload covers other hashes.
+func (t *estimate) dependsOnKeySet(a allocation) bool {
 	return t.Origin.InventsKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && len(t.Top) > 0 &&
 		t.keySets().Accepted(a.partitions)
 }
 
-// typical returns an allocation under the key set in which its utilisation has its median. The result does not depend on the
-// key set that the allocation has had.
+// typical returns the allocation under the key set that gives its median utilisation. Any key set that the allocation already
+// has is ignored. If its loads do not depend on the key set, the result has none.
 func (r ranker) typical(a allocation) allocation {
-	if !r.dependsOnLuck(a) {
-		a.named = nil
+	if !r.dependsOnKeySet(a) {
+		a.keySet = nil
 		return a
 	}
 	return r.typicalFor(a, r.rankedBy(a))
 }
 
-// rankedBy returns the group by which the key sets of an allocation are ranked. Unless keys are split, the largest key gives its
-// thread the same load under every key set, so one median serves all numbers of threads.
+// rankedBy returns the consumer group whose utilisation decides which key set is the median for an allocation. That group has
+// threads only if keys are salted. Otherwise the largest key gives its thread the same load in every key set, so the same key
+// set is the median for any number of threads.
 func (r ranker) rankedBy(a allocation) keyload.Group {
 	g := r.owners(a).group()
 	if a.fitting != nil && a.fitting.choice == Salted {
@@ -96,25 +105,28 @@ func (r ranker) rankedBy(a allocation) keyload.Group {
 // group returns a group whose utilisation is the rate of the busiest owner.
 func (o owners) group() keyload.Group { return keyload.Group{Owners: o, Threads: 1, Rate: 1} }
 
-// typicalFor is like typical for the given group. The allocation must depend on luck.
+// typicalFor is like typical, but takes the median for the given group. The loads of the allocation must depend on the key set.
 func (t *estimate) typicalFor(a allocation, g keyload.Group) allocation {
-	median := func(g keyload.Group) allocation { return t.under(a, keysets.Set{Index: t.medians(a, g).Nearest[0]}) }
+	median := func(g keyload.Group) allocation {
+		return t.underKeySet(a, keysets.Set{Index: t.medians(a, g).Nearest[0]})
+	}
 	typical := median(g)
-	typical.named.byPartition = sync.OnceValue(func() allocation { return median(keyload.EachAlone(a.partitions)) })
+	typical.keySet.byPartition = sync.OnceValue(func() allocation { return median(keyload.EachAlone(a.partitions)) })
 	return typical
 }
 
-// forPartitions returns the allocation under the key set that is typical of its busiest partition.
+// forPartitions returns the allocation under the key set that gives the median load of its busiest partition. An allocation
+// without a key set stays as it is.
 func (a allocation) forPartitions() allocation {
-	if a.named == nil || a.named.byPartition == nil {
+	if a.keySet == nil || a.keySet.byPartition == nil {
 		return a
 	}
-	b := a.named.byPartition()
-	a.named, a.table, a.isolation, a.hashed = b.named, b.table, b.isolation, b.hashed
+	b := a.keySet.byPartition()
+	a.keySet, a.table, a.isolation, a.hashed = b.keySet, b.table, b.isolation, b.hashed
 	return a
 }
 
-// medians returns the balance of an allocation with a group.
+// medians returns the balance of an allocation with a group, summarised over all key sets. It caches the result.
 func (t *estimate) medians(a allocation, g keyload.Group) keysets.Summary {
 	c, id := t.keySets(), medianID{a.layoutID(), slices.Max(g.Owners), g.Threads}
 	if _, known := c.medians[id]; !known {
@@ -123,7 +135,8 @@ func (t *estimate) medians(a allocation, g keyload.Group) keysets.Summary {
 	return c.medians[id]
 }
 
-// study returns the routings of an allocation under at most so many key sets.
+// study returns the routing of an allocation for each key set, up to the given number of key sets. It caches the results for
+// the latest layout only.
 func (t *estimate) study(a allocation, most int) *keysets.Study {
 	c, id := t.keySets(), a.layoutID()
 	if id != c.layout {
@@ -135,8 +148,8 @@ func (t *estimate) study(a allocation, most int) *keysets.Study {
 	return c.studies[most]
 }
 
-// setup returns an allocation as package keysets takes it, before any overflow. That router leaves a topic as it is or levels
-// it, so it has its median where plain hashing does.
+// setup describes an allocation to package keysets, without any overflow router. That router either leaves the loads as they
+// are or levels them, so the key set that is the median for plain hashing is also the median for overflow.
 func (t *estimate) setup(a allocation) keysets.Setup {
 	if a.keyless {
 		return keysets.Keyless(a.partitions)
@@ -146,27 +159,27 @@ func (t *estimate) setup(a allocation) keysets.Setup {
 	if a.table == nil && a.fixed == nil && a.fitting == nil && a.isolation == nil {
 		return s
 	}
-	a.named = nil
+	a.keySet = nil
 	s.Fitted = a.fitting != nil
 	s.Varies = s.Fitted && a.fitting.choice == Isolated
 	s.Generated = func(key int) int { return a.home(t.Digests, key)[0] }
 	s.Route = func(m keysets.Set) (keysets.Routing, error) {
-		b := t.under(a, m)
+		b := t.underKeySet(a, m)
 		var isolated int // The largest key gives all such tables one utilisation, so their lengths select the typical one.
 		if b.isolates() {
 			isolated = len(b.table)
 		}
-		return keysets.Routing{Routing: t.namedRouting(b), HotKeys: isolated, Probe: func(i int) int {
+		return keysets.Routing{Routing: t.keySetRouting(b), HotKeys: isolated, Probe: func(i int) int {
 			return b.isolation.avoidName(c.Probe(i), int(t.Digests.Client().Place(c.Probe(i), a.partitions)))
 		}}, nil
 	}
 	return s
 }
 
-// namedRouting returns the routing of an allocation that has a key set.
-func (t *estimate) namedRouting(a allocation) *keyload.Routing {
-	r := &keyload.Routing{Parts: make([]keyload.Part, 0, len(a.named.partitions)), Small: a.named.small, Unkeyed: t.unkeyed(a)}
-	for position, partitions := range a.named.partitions {
+// keySetRouting returns the routing of an allocation under its key set, which must not be nil.
+func (t *estimate) keySetRouting(a allocation) *keyload.Routing {
+	r := &keyload.Routing{Parts: make([]keyload.Part, 0, len(a.keySet.partitions)), Small: a.keySet.small, Unkeyed: t.unkeyed(a)}
+	for position, partitions := range a.keySet.partitions {
 		r.Add(position, partitions...)
 	}
 	return r
@@ -180,13 +193,14 @@ func (t *estimate) unkeyed(a allocation) []float64 {
 	return keyload.Even(a.partitions, a.hashed)
 }
 
-// under returns an allocation under one key set. A fitted table is made afresh, as it would be for real keys with those names.
-func (t *estimate) under(a allocation, m keysets.Set) allocation {
+// underKeySet returns the allocation with its generated keys renamed as in one key set. A table that was fitted to the loads is
+// made again, as it would be if real keys hashed like these.
+func (t *estimate) underKeySet(a allocation, m keysets.Set) allocation {
 	c := t.keySets()
 	names, homes := c.Table(m.Index), c.Homes(m.Index, t.Digests.Client(), a.partitions)
 	routes := slices.Clone(a.table)
 	if a.fitting != nil {
-		hashed := t.under(keyHash(a.partitions), m)
+		hashed := t.underKeySet(keyHash(a.partitions), m)
 		routes = t.routes(*a.fitting, c.PeaksUnder(m), t.Top, hashed)
 		a.isolation, a.hashed = nil, hashed.hashed
 		if a.fitting.choice == Isolated && routes != nil {
@@ -202,18 +216,18 @@ func (t *estimate) under(a allocation, m keysets.Set) allocation {
 	}
 
 	small := c.Small(m, t.Digests, a.partitions, a.hashed)
-	a.named = &named{Set: m, positions: c.Positions, partitions: make([][]int, len(homes)), small: small}
+	a.keySet = &keySetPlacement{Set: m, positions: c.Positions, partitions: make([][]int, len(homes)), small: small}
 	lists := t.lists(a)
 	for position, key := range c.Large {
 		p := a.isolation.avoidName(names.Key(position), int(homes[position]))
-		a.named.partitions[position] = partitionNumbers[p : p+1]
-		if a.fixed != nil && a.fitting == nil && (!t.isInvented(key) || lists(key)) {
-			a.named.partitions[position] = a.fixed[key]
+		a.keySet.partitions[position] = partitionNumbers[p : p+1]
+		if a.fixed != nil && a.fitting == nil && (!t.isGenerated(key) || lists(key)) {
+			a.keySet.partitions[position] = a.fixed[key]
 		}
 	}
 	for _, r := range routes {
 		if position, large := c.Positions[r.key]; large { // The estimate may have left out a listed key.
-			a.named.partitions[position] = r.partitions
+			a.keySet.partitions[position] = r.partitions
 		}
 	}
 	return a
@@ -228,27 +242,28 @@ func (t *estimate) lists(a allocation) func(key int) bool {
 	return func(key int) bool { return listed[string(t.Table.Key(key))] }
 }
 
-// forSimulation returns an allocation under a key set that gives the same utilisation with the small keys as generated. A
-// simulation has those, whereas the medians have drawn their loads.
+// forSimulation returns the allocation under a key set for which a simulation shows the median utilisation. That need not be
+// the key set of typical. The medians draw the load of the small keys at random, whereas a simulation sends those keys under
+// their original names, so the large keys need names that suit those.
 func (r ranker) forSimulation(a allocation) allocation {
-	if a.named == nil {
+	if a.keySet == nil {
 		return a
 	}
-	if a.fitting != nil { // Any deployed partitions suit only one key set.
+	if a.fitting != nil { // The partitions of a deployed table suit only the key set for which it was made.
 		a.deployed, a.fixed = nil, nil
 	}
 	g := r.rankedBy(a)
 	m, _ := r.keySets().Typical(r.setup(a), g, r.medians(a, g)) // That setup returns no error.
-	return r.under(a, m)
+	return r.underKeySet(a, m)
 }
 
-// withNames returns traffic whose large keys have the names of an allocation's key set. The keys that its routing lists keep
-// their names, by which the routing finds them.
-func (p *planner) withNames(t *traffic.Traffic, a allocation) *traffic.Traffic {
-	if a.named == nil || t.Keys == nil {
+// withKeySet returns the traffic with its large keys renamed as in the key set of an allocation. The keys that the allocation's
+// routing lists keep their names, because the routing finds them by name.
+func (p *planner) withKeySet(t *traffic.Traffic, a allocation) *traffic.Traffic {
+	if a.keySet == nil || t.Keys == nil {
 		return t
 	}
 	renamed := *t
-	renamed.Keys = p.keySets().Renamed(t.Keys, keysets.Set{Index: a.named.Index, AsGenerated: true}, a.partitions, p.lists(a))
+	renamed.Keys = p.keySets().Renamed(t.Keys, keysets.Set{Index: a.keySet.Index, AsGenerated: true}, a.partitions, p.lists(a))
 	return &renamed
 }

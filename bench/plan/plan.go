@@ -34,6 +34,7 @@
 // stays in order. If the option needs a partitioner or quotas in the producers, [Advice.Routing] configures those. Read
 // [Advice.Findings] too, which has the warnings. A finding with the severity Blocker means that the input cannot be trusted,
 // and makes every plan infeasible.
+// If no partition count and group make an option work, its plan has no size, which means that its Consumers is 0.
 //
 // Rates are in records per second, or in bytes per second if [Demand.By] says so. Unless a comment says otherwise, they are
 // peak rates at the planning horizon, which is after any growth. Utilisations and shares are fractions, so 0.8 is 80%. "Today"
@@ -251,16 +252,16 @@ type planner struct {
 	other      keyload.Others // caches otherKeys
 	otherLimit float64        // for which that was calculated
 
-	replayed   func() (*traffic.Traffic, bool) // caches newReplay
-	background *background
-	simulated  map[string]*simulation // by allocation and seed
-	now        *ranker                // caches beforeGrowth
-	waiting    keyload.Waiting        // at the worst moment of a replay today; nil until it is needed
-	namedToday *keysets.Today         // see routingCost
-	namedLag   []float64              // of namedToday
-	idleP99    float64                // see Need.IdleP99Seconds
-	prospect   Prospect               // see Oversized.Isolation
-	contained  *remedy                // the isolation that would contain an overload, unless that is the plan; may be nil
+	replayed         func() (*traffic.Traffic, bool) // caches newReplay
+	background       *background
+	simulated        map[string]*simulation // by allocation and seed
+	now              *ranker                // caches beforeGrowth
+	waiting          keyload.Waiting        // at the worst moment of a replay today; nil until it is needed
+	todayByKeySet    *keysets.Today         // see routingCost
+	todayByKeySetLag []float64              // of todayByKeySet
+	idleP99          float64                // see Need.IdleP99Seconds
+	prospect         Prospect               // see Oversized.Isolation
+	contained        *remedy                // the isolation that would contain an overload, unless that is the plan; may be nil
 
 	limitsTenants bool   // the user has asked for quotas
 	onlyToday     bool   // quotas are for a topic that needs no other remedy, so the search for one is saved

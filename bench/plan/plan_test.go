@@ -429,5 +429,5 @@ func TestAnotherClientThanTheObservedOneBlocksThePlan(t *testing.T) {
 	}
 }
 
-// briefKeySets give a median over key names to within about 3 points. A test of the median itself takes allKeySets.
+// briefKeySets give the median utilisation to within about 3 points. A test of the median itself takes allKeySets.
 const briefKeySets, allKeySets = 101, 1001

@@ -179,7 +179,7 @@ func (r ranker) needsLess(hashing, c *candidate) bool {
 	if c.hasThreads() && hashing.needsNoThreads && (r.isNew || c.choice == Threads && r.grows(c)) {
 		return true
 	}
-	invented := c.fitting != nil || slices.ContainsFunc(c.table, func(listed route) bool { return r.isInvented(listed.key) })
+	listsGenerated := c.fitting != nil || slices.ContainsFunc(c.table, func(listed route) bool { return r.isGenerated(listed.key) })
 	affordable := float64(hashing.members()) <= weights.coarseFactor*float64(c.members()) && (r.grows(c) || !r.grows(hashing))
-	return invented && c.deployed == nil && affordable
+	return listsGenerated && c.deployed == nil && affordable
 }

@@ -62,7 +62,7 @@ func TestWhatComesBeforeOverflow(t *testing.T) {
 }
 
 func TestHashingComesBeforeWhatATeamMayNotHave(t *testing.T) {
-	p := inventedKeys(t, Demand{PeakRate: 100, Partitions: 12}, 4)
+	p := generatedKeys(t, Demand{PeakRate: 100, Partitions: 12}, 4)
 	listed := setup(12, 2, 1, route{0, []int{1}})
 	for i, c := range []struct {
 		a     allocation
@@ -95,7 +95,7 @@ func TestPlainConsumersComeBeforeThreadsOnANewCount(t *testing.T) {
 		{12, setup(24, 2, 4), true, true},
 		{12, setup(12, 2, 4), true, false}, // Threads are still better than a repartition.
 	} {
-		p := inventedKeys(t, Demand{PeakRate: 100, Partitions: c.today}, 4)
+		p := generatedKeys(t, Demand{PeakRate: 100, Partitions: c.today}, 4)
 		rivals := []*candidate{{needsNoThreads: c.needsNoThreads}}
 		assert.Check(t, p.givesWay(&candidate{choice: Threads, allocation: c.a}, rivals) == c.want, "case %d", i)
 	}

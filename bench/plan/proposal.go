@@ -340,7 +340,7 @@ func (p *planner) oversized() *Oversized {
 
 func (p *planner) hotKey(key int, peak float64, partitions []int) HotKey {
 	name := p.Table.Name(key, p.Encoding)
-	return HotKey{Key: name, Rate: peak, Share: peak / p.PeakRate(), Partitions: partitions, Invented: p.isInvented(key)}
+	return HotKey{Key: name, Rate: peak, Share: peak / p.PeakRate(), Partitions: partitions, Invented: p.isGenerated(key)}
 }
 
 // deployable returns the configuration for producers.

@@ -83,7 +83,7 @@ func TestWaitBehindAnOversizedKey(t *testing.T) {
 
 func TestChurnFromTodaysRouting(t *testing.T) {
 	churn := func(p *planner, a allocation) []float64 {
-		cost := p.switchCost(a, nil)
+		cost := p.rolloutCost(a, nil)
 		return []float64{cost.KeysMoved, cost.RecordsMoved}
 	}
 	p := withRates(t, Demand{Partitions: 2}, 50, 30, 15, 5)

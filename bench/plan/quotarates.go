@@ -10,10 +10,10 @@ func (r ranker) quotasOn(a allocation) keyload.Admitted {
 	return loads.Admit(loads.Quotas(r.demand.consumerLimit() / r.demand.ConsumerRate))
 }
 
-// simulatedSetup returns an allocation under the names that its simulation has. A median over names has no place for a
-// small key, and so none for that key's tenant.
+// simulatedSetup returns an allocation under the key set with which it is simulated. The median over key sets would not do
+// here, because it gives a small key no partition, and so cannot say where that key's tenant sends its load.
 func (r ranker) simulatedSetup(a allocation) keyload.Setup {
-	if a.named == nil {
+	if a.keySet == nil {
 		return keyload.Setup{Routing: r.routing(a), Group: r.group(a)}
 	}
 	a = r.forSimulation(a)

@@ -145,7 +145,8 @@ const (
 	Blocked Obstacle = "blocked"
 )
 
-// A remedy is the cheapest candidate of one choice, with what its simulation and its back-test have shown.
+// A remedy is the planner's result for one option: its cheapest candidate, with what the simulation and the back-test have
+// shown.
 type remedy struct {
 	choice     Choice
 	*candidate // nil if none meets the constraints

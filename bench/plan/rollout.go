@@ -130,7 +130,7 @@ func (p *planner) drain(draining allocation) *metrics.Drain {
 	u := r.utilisation(r.typical(draining))
 	d := &metrics.Drain{Seconds: keyload.DrainSeconds(r.demand.Consumer(), u, r.demand.serviceRate())}
 	if u > 1 { // Otherwise the backlog is gone before the pause.
-		d.SecondsPerHour = p.switchCost(draining, nil).PerHour.Inherited
+		d.SecondsPerHour = p.rolloutCost(draining, nil).PerHour.Inherited
 	}
 	return d
 }

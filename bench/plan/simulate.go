@@ -16,7 +16,6 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -114,9 +113,12 @@ func (a allocation) id(seed uint64) string {
 	for _, pool := range cmp.Or(a.tenants, new(poolSet)).pools {
 		pools = append(pools, fmt.Sprintf("%q %d", pool.tenant, len(pool.partitions)))
 	}
-	name := cmp.Or(a.named, &named{Set: keysets.Set{Index: -1}}).Index
+	keySet := -1
+	if a.keySet != nil {
+		keySet = a.keySet.Index
+	}
 	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.isolates(), a.table, a.overflow,
-		a.deployed != nil, a.quotas, pools, name, seed)
+		a.deployed != nil, a.quotas, pools, keySet, seed)
 }
 
 // A background runs simulations while the planner goes on. They share only the traffic, which none of them changes, so
@@ -196,12 +198,12 @@ func (p *planner) experimentFor(a allocation, seed uint64) *bench.Experiment {
 }
 
 // comparison is like experimentFor for the overflow router, and sends the traffic of [bench.AtPeak]. Only a run shows which
-// keys that router splits, and a longer run or other names would split other keys. So a plan must run what a comparison of
-// strategies does, and leave the names of invented keys to package bench, which takes the mean over several sets.
+// keys that router splits, and a longer run or another key set would split other keys. So a plan must run what a comparison of
+// strategies does, and leave the renaming of generated keys to package bench, which takes the mean over several key sets.
 func (p *planner) comparison(a allocation, seed uint64) *bench.Experiment {
 	t := p.Compared(a.partitions, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
-	t.Order = ""                   // All rows of a plan judge the order of the key.
-	a.named, a.deployed = nil, nil // The router lists no key.
+	t.Order = ""                    // All rows of a plan judge the order of the key.
+	a.keySet, a.deployed = nil, nil // The router lists no key.
 	period := t.Duration
 	t.Duration = max(period, p.demand.timeFor(minSimulatedRecords)) // A plan promises its latency, which takes more records.
 	e := p.experiment(a, t, seed)
@@ -234,7 +236,7 @@ func (a allocation) settling() time.Duration {
 // experiment sends traffic through an allocation.
 func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *bench.Experiment {
 	d := p.demand
-	t = p.withNames(t, a)
+	t = p.withKeySet(t, a)
 	if a.deployed != nil {
 		t = withRouted(t, a.deployed)
 	}

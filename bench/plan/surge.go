@@ -22,9 +22,8 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// This file reviews the tenants. At the planned rate, a good plan delays nobody, so a simulation at that rate would
-// make every protection look needless. One tenant is therefore raised until it overloads a consumer, which is
-// called a surge, and each protection is simulated under that load.
+// This file reviews the tenants. Most of it is a stress test, in which the rate of one tenant rises until it overloads a
+// consumer. The code calls that rise a surge; see [Surge].
 
 // A TenantReview answers two questions about a topic with several tenants: whether the tenant should be the record key, and
 // what happens to the other tenants when one sends more than usual.
@@ -229,7 +228,7 @@ func (p *planner) keyedByTenant(w *keyload.Window) (_ *traffic.Traffic, err erro
 		}
 	}
 	t := &traffic.Traffic{Keys: counter.Table(), Trace: slices.Clone(p.Counted.Trace)}
-	if p.Origin.InventsKeys() { // The tenants are invented too.
+	if p.Origin.InventsKeys() { // The tenants are generated too.
 		t.Origin = new(traffic.Origin)
 	}
 	for i, row := range t.Trace {
@@ -291,8 +290,8 @@ func (p *planner) surge(ctx context.Context, a allocation, largest *keyload.Tena
 		return nil, nil
 	}
 	peak := cmp.Or(p.overloadingTenant(a), largest)
-	named := p.forSimulation(a) // The quotas fit only these names of invented keys.
-	factorFor := p.surgeFactors(named, peak)
+	simulated := p.forSimulation(a) // For generated keys, the quotas suit only this key set.
+	factorFor := p.surgeFactors(simulated, peak)
 	s := &Surge{
 		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads,
 		Tenants: len(largest.Rates), Tenant: partition.TenantName(peak.Tenant),
@@ -306,18 +305,18 @@ func (p *planner) surge(ctx context.Context, a allocation, largest *keyload.Tena
 	if surging == nil {
 		return nil, err
 	}
-	protections, err := p.protections(named, s, peak)
+	protections, err := p.protections(simulated, s, peak)
 	if err != nil {
 		return nil, err
 	}
-	e := p.surgeExperiment(named, s, surging)
+	e := p.surgeExperiment(simulated, s, surging)
 	e.Strategies = append(e.Strategies, protections...)
 	e.Warmup = surging.Duration / keyload.WarmupOneIn
 	collectGarbage(e)
 	if s.Results, err = Runner().Run(ctx, e); err != nil {
 		return nil, err
 	}
-	p.rankInvented(s, peak.Rates)
+	p.markGenerated(s, peak.Rates)
 	return s, nil
 }
 
@@ -355,8 +354,9 @@ func hasNoPool(s strategy.Strategy) bool {
 	return ok && len(perTenant.Pools) == 0
 }
 
-// rankInvented marks the invented names of a surge, which its runs take for real. rates has the tenants before the surge.
-func (p *planner) rankInvented(s *Surge, rates map[string]float64) {
+// markGenerated marks the generated keys and tenants in the results of a stress test, whose simulations take them for real
+// ones. rates has the rates of the tenants before the surge.
+func (p *planner) markGenerated(s *Surge, rates map[string]float64) {
 	if p.Origin == nil {
 		return
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
-// This file says what a plan gives up, and what the switch to it costs. Package keyload has the arithmetic, which a
+// This file says what a plan gives up, and what its rollout costs. Package keyload has the arithmetic, which a
 // simulation and the churn of package placement use too.
 
 // splitShare returns the share of all records whose keys have no order under an allocation. For the overflow router,
@@ -39,8 +39,8 @@ func (r ranker) group(a allocation) keyload.Group {
 	return keyload.Group{Owners: r.owners(a), Threads: a.threads, Rate: r.demand.ConsumerRate, Unordered: a.shared || a.keyless}
 }
 
-// switchCost returns the cost of a switch from today's topic to an allocation, at today's rate. The lag may be nil.
-func (p *planner) switchCost(to allocation, lag []float64) keyload.Cost {
+// rolloutCost returns the cost of the change from today's topic to an allocation, at today's rate. The lag may be nil.
+func (p *planner) rolloutCost(to allocation, lag []float64) keyload.Cost {
 	routed := p.routingCost(to, lag)
 	if p.old == nil {
 		return routed
@@ -61,32 +61,32 @@ func (p *planner) switchCost(to allocation, lag []float64) keyload.Cost {
 	return cost
 }
 
-// routingCost is like switchCost if the key stays the same.
+// routingCost is like rolloutCost if the key stays the same.
 func (p *planner) routingCost(to allocation, lag []float64) keyload.Cost {
 	r, from := p.beforeGrowth(), p.today()
 	change := keyload.Change{Transit: p.kafka(from).Transit().Seconds(), Lag: lag}
-	named := func(a allocation) bool { return a.keyless || r.dependsOnLuck(a) && a.overflow == nil }
-	if !r.Origin.InventsKeys() || !named(from) {
+	variesByKeySet := func(a allocation) bool { return a.keyless || r.dependsOnKeySet(a) && a.overflow == nil }
+	if !r.Origin.InventsKeys() || !variesByKeySet(from) {
 		return p.costUnderOneKeySet(to, change)
 	}
-	if p.namedToday == nil || !slices.Equal(lag, p.namedLag) {
-		p.namedToday, p.namedLag = r.study(from, keysets.Most).Today(r.group(from), change), lag
+	if p.todayByKeySet == nil || !slices.Equal(lag, p.todayByKeySetLag) {
+		p.todayByKeySet, p.todayByKeySetLag = r.study(from, keysets.Most).Today(r.group(from), change), lag
 	}
-	if !named(to) {
-		return p.namedToday.WithBacklog(p.costUnderOneKeySet(to, change))
+	if !variesByKeySet(to) {
+		return p.todayByKeySet.WithBacklog(p.costUnderOneKeySet(to, change))
 	}
-	return p.namedToday.Switch(r.study(to, keysets.Most), r.group(to))
+	return p.todayByKeySet.Switch(r.study(to, keysets.Most), r.group(to))
 }
 
-// costUnderOneKeySet is like routingCost for real keys, or for the names that today's allocation has.
+// costUnderOneKeySet is like routingCost for real keys, or for the key set of today's allocation.
 func (p *planner) costUnderOneKeySet(to allocation, change keyload.Change) keyload.Cost {
 	r, from := p.beforeGrowth(), p.today()
 	// A key must have the same name before and after.
-	to.named = nil
-	if from.named != nil && r.dependsOnLuck(to) {
-		to = r.under(to, from.named.Set)
+	to.keySet = nil
+	if from.keySet != nil && r.dependsOnKeySet(to) {
+		to = r.underKeySet(to, from.keySet.Set)
 	} else {
-		from.named = nil
+		from.keySet = nil
 	}
 	today := from.router(r.Digests)
 	moves := r.moves(from, to)
@@ -109,7 +109,7 @@ func (p *planner) costUnderOneKeySet(to allocation, change keyload.Change) keylo
 	return r.Replayed(change, p.waiting, moves)
 }
 
-// moves returns a function that reports whether a key has a record on another partition after a switch.
+// moves returns a function that reports whether a key has a record on another partition after the change.
 func (t *estimate) moves(from, to allocation) func(key int) bool {
 	// The router diverts the large keys of the partitions that would exceed their budget.
 	diverted := map[int]bool{}
@@ -139,14 +139,14 @@ func (t *estimate) moves(from, to allocation) func(key int) bool {
 }
 
 // movedByList returns the share of the records that a new list of keys moves on today's count, and otherwise 0. Unlike
-// switchCost, it visits only the top keys, and so is quick enough for every candidate.
+// rolloutCost, it visits only the top keys, and so is quick enough for every candidate.
 func (r ranker) movedByList(to allocation) float64 {
 	from := r.layoutToday
 	if to.table == nil || to.deployed != nil || to.partitions != from.partitions {
 		return 0
 	}
-	if to.named != nil && r.dependsOnLuck(from) {
-		from = r.under(from, to.named.Set)
+	if to.keySet != nil && r.dependsOnKeySet(from) {
+		from = r.underKeySet(from, to.keySet.Set)
 	}
 	moves := r.moves(from, to)
 	total, _ := r.Table.Total()
@@ -163,19 +163,19 @@ func (r ranker) movedByList(to allocation) float64 {
 	return moved + max(0, rest)*changed/float64(to.partitions)
 }
 
-// addSwitch sets what the switch from today's topic costs. The allocation has the group that the plan starts with.
+// addSwitch sets what the rollout of a plan costs. The allocation has the group that the plan starts with.
 func (p *planner) addSwitch(out *Proposal, a allocation) {
 	var lag []float64
 	for at := 0; at < p.demand.Partitions && p.demand.Lag != nil; at++ {
 		lag = append(lag, float64(p.demand.Lag.Records[at]))
 	}
-	cost := p.switchCost(a, lag)
+	cost := p.rolloutCost(a, lag)
 	if out.Quotas.HeldBack() != nil {
 		cost = cost.DrainingAt(p.throttle(a).relieved())
 	}
 	switch s := out.Simulation; {
 	case out.Choice != Overflow || s == nil || s.KeysMovedShare == nil:
-	case s.KeySets > 0 && p.layoutToday.onlyHashes(): // The run has the mean over names, and the calculation only one set.
+	case s.KeySets > 0 && p.layoutToday.onlyHashes(): // The run has the mean over key sets, and the calculation only one.
 		cost.KeysMoved, cost.RecordsMoved = *s.KeysMovedShare, *s.RecordsMovedShare
 	default: // A run diverts further keys, but has only some of the windows.
 		cost.KeysMoved = max(cost.KeysMoved, *s.KeysMovedShare)
@@ -192,7 +192,7 @@ func (p *planner) addSwitch(out *Proposal, a allocation) {
 
 // atRisk returns the risk of adding partitions without any other step, so with plain hashing and today's group.
 func (p *planner) atRisk(partitions int, lag []float64) *metrics.AtRisk {
-	cost := p.switchCost(p.unchanged(partitions), lag)
+	cost := p.rolloutCost(p.unchanged(partitions), lag)
 	if cost.KeysMoved == 0 {
 		return nil
 	}

@@ -36,7 +36,7 @@ type fitting struct {
 	choice   Choice
 	owners   owners // of the group
 	atMost   int    // see sizing.Fit
-	onlyReal bool   // the table ignores where invented keys are, and lists none
+	onlyReal bool   // the table ignores where generated keys are, and lists none
 
 	capacityShare float64 // like LimitShare for a thread at 100%; 0 if no overload matters
 }
@@ -70,9 +70,9 @@ func (r ranker) fittings(choice Choice, a allocation) []fitting {
 		f.LimitShare = written / float64(f.Threads)
 		list = append(list, f)
 	}
-	// A scenario can name its hot keys. Unlike a table that is fitted to invented keys, one for those alone can be
+	// A scenario can name its hot keys. Unlike a table that is fitted to generated keys, one for those alone can be
 	// deployed, so it comes first at the same cost.
-	if r.dependsOnLuck(a) && !r.isInvented(r.Top[0].Key) {
+	if r.dependsOnKeySet(a) && !r.isGenerated(r.Top[0].Key) {
 		f.onlyReal = true
 		list = slices.Insert(list, 0, f)
 	}
@@ -86,7 +86,7 @@ func (r ranker) withTable(a allocation, f fitting) allocation {
 }
 
 // draft is like withTable, but quick enough for every candidate. The table is only for the windows of the estimate, and
-// for the generated names of invented keys. It evens out most of their luck.
+// for generated keys under their original names. It evens out most of what another key set would change.
 func (r ranker) draft(a allocation, f fitting) allocation {
 	peaks := *r.largest
 	peaks.Worst = nil
@@ -97,7 +97,7 @@ func (r ranker) fitTo(peaks traffic.Peaks, a allocation, f fitting) allocation {
 	keys := r.Top
 	if f.onlyReal {
 		peaks, keys = r.realPeaks()
-	} else if r.dependsOnLuck(a) {
+	} else if r.dependsOnKeySet(a) {
 		a.fitting = &f
 	}
 	routes := r.routes(f, &peaks, keys, a)
@@ -127,12 +127,12 @@ func (t *estimate) routes(f fitting, peaks *traffic.Peaks, keys []keyload.TopKey
 	return routes
 }
 
-// realPeaks returns the real keys among invented ones. The partitions of the invented keys are unknown, so their load
+// realPeaks returns the real keys among generated ones. The partitions of the generated keys are unknown, so their load
 // counts as even.
 func (t *estimate) realPeaks() (peaks traffic.Peaks, keys []keyload.TopKey) {
 	peaks.Total = t.largest.Total
 	for rank, k := range t.Top[:min(len(t.Top), keyload.LargeKeys)] {
-		if !t.isInvented(k.Key) {
+		if !t.isGenerated(k.Key) {
 			keys = append(keys, k)
 			peaks.Keys = append(peaks.Keys, t.largest.Keys[rank])
 		}

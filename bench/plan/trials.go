@@ -18,21 +18,23 @@ import (
 // searchSeed is used for all randomness that decides a size, so that the size does not depend on the caller's seed.
 const searchSeed = 1
 
-// trials are other versions of the same traffic, as they could occur next week. Every candidate faces the same ones.
+// trials holds the Monte Carlo trials from which the chance of overload is estimated. Each trial is another version of the same
+// traffic, as it could occur next week. It keeps the rates of the keys, and varies two things: the partitions to which the keys
+// hash, and the random noise with which records arrive. Every candidate faces the same trials.
 //
-// In a trial, the keys have today's rates but new names, and so new partitions that no table knows. That one test
-// shows whether a count fits only by a lucky hash, and whether a table will go stale. A key keeps its name only if the
-// trace shows that it is hot throughout, and even then not in every trial. Without times nothing shows that, so all
-// keys keep their names in half of the trials. An invented key has no name to keep, unless a routing lists it: that
-// list stands for one of the real keys.
+// A key gets another partition by getting a new name, which no routing table lists. So one test shows both whether a partition
+// count fits only by a lucky hash, and whether a table will go stale. A key keeps its name only if the trace shows that it is
+// hot throughout, and even then not in every trial. Without timestamps nothing shows that, so all keys keep their names in half
+// of the trials. A generated key has no name to keep, unless a routing lists it, because that list stands for a list of the
+// real keys.
 //
-// Only the largest keys are placed one by one. The others are even load, with the normal deviation that hashing gives
-// them. Finally each consumer gets the noise with which records arrive.
+// Only the largest keys are placed one by one. The others count as an even load, plus the normally distributed deviation that
+// hashing gives them.
 //
-// No key is larger in a trial than in the input. A key that outgrows all earlier ones is a known miss; see README.md.
+// No key is larger in a trial than in the input, so the trials miss a key that outgrows all earlier ones; see README.md.
 type trials struct {
 	*estimate
-	luck
+	randomDraws
 	windows   []trialWindow
 	stable    []bool   // by trialKey.id, whether the key is hot throughout; nil without usable times
 	keepsName [][]bool // by trialKey.id and trial
@@ -44,7 +46,7 @@ type trialWindow struct {
 	total   float64    // rate of all records
 	rest    float64    // rate of the records that are not in keys
 	squares float64    // sum of the squared rates of the hashed keys in rest, from which their deviation follows
-	cubes   float64    // the same for the cubed rates, from which their skewness follows; only for invented keys
+	cubes   float64    // the same for the cubed rates, from which their skewness follows; only for generated keys
 
 	dispersion float64   // variance of a rate in another sample, divided by that rate
 	noise      []float64 // draws of the highest standardised error among all windows that are as busy
@@ -60,21 +62,21 @@ type trialKey struct {
 // a different value for every partition. Any number from MaxPartitions up would do, and this one is 4,096.
 const draws = MaxPartitions + 96
 
-// luck holds the random numbers of the trials that do not depend on the traffic. It is read-only.
-type luck struct {
+// randomDraws holds the random numbers of the trials that do not depend on the traffic. It is read-only.
+type randomDraws struct {
 	hashes [][]uint32 // of the new names, by trial and trialKey.id
 	lasts  [][]bool   // by trialKey.id and trial, whether a stable key escapes the turnover
 	normal []float64  // draws from the standard normal distribution
 	source rand.PCG   // the generator after these draws
 }
 
-// One plan has many estimates, which all share the same luck.
-var sharedLuck = sync.OnceValue(drawLuck)
+// One plan has many estimates, which all share the same draws.
+var sharedDraws = sync.OnceValue(newRandomDraws)
 
-func drawLuck() luck {
+func newRandomDraws() randomDraws {
 	source := rand.NewPCG(searchSeed, 0)
 	random := rand.New(source)
-	l := luck{normal: highestOfNormals(random, 1), lasts: make([][]bool, keyload.TopKeys+1)}
+	l := randomDraws{normal: highestOfNormals(random, 1), lasts: make([][]bool, keyload.TopKeys+1)}
 	for range weights.trials {
 		hashes := make([]uint32, len(l.lasts))
 		for id := range hashes {
@@ -90,7 +92,7 @@ func drawLuck() luck {
 // newTrials fixes everything that is random. If each candidate had its own draws, the cheapest of thousands would be the
 // luckiest. In simulation this is known as common random numbers.
 func (t *estimate) newTrials() *trials {
-	tr := &trials{estimate: t, luck: sharedLuck(), stable: t.StableKeys()}
+	tr := &trials{estimate: t, randomDraws: sharedDraws(), stable: t.StableKeys()}
 	for id, lasts := range tr.lasts {
 		switch {
 		case id >= len(t.Top): // The null key has no name to change.
@@ -178,7 +180,7 @@ func (t *estimate) newTrialWindow(w *keyload.Window, steadySquares, steadyCubes 
 	tw.keys = slices.DeleteFunc(tw.keys, func(k trialKey) bool { return k.rate == 0 })
 	slices.SortStableFunc(tw.keys, func(a, b trialKey) int { return cmp.Compare(b.rate, a.rate) })
 	// A description can have a few hundred equal keys, whose whole numbers on a partition decide what a count carries. So if
-	// all invented keys are at hand, all are placed.
+	// all generated keys are at hand, all are placed.
 	if !t.Origin.InventsKeys() || t.Keys > keyload.TopKeys {
 		tw.keys = tw.keys[:min(len(tw.keys), weights.trialKeys)]
 	}
@@ -301,7 +303,7 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 	partitionsOf, lists := a.router(tr.Digests), tr.lists(a)
 	// A table is sized for all large keys, also those that it leaves where they hash. Those keep their names when the listed
 	// keys do, or the table would be judged against neighbours that it never saw. But isolation cannot move such a key, nor can
-	// pins for the real keys alone, so they would depend on the luck of invented names.
+	// pins for the real keys alone, so they would depend on where the generated keys happen to hash.
 	placedByTable := 0
 	hasList := a.table != nil || a.isolation != nil
 	fitsPins := a.fitting != nil && a.fitting.choice == Pinned
@@ -314,7 +316,7 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		placed := placedKey{trialKey: k, partitions: partitionsOf(k.key), keepsName: tr.keepsName[k.id]}
 		placed.part = k.rate / float64(len(placed.partitions))
 		switch listed := k.id < placedByTable || lists(k.key); {
-		case tr.isInvented(k.key) && !listed && uniform:
+		case tr.isGenerated(k.key) && !listed && uniform:
 			placed.keepsName = inNoTrial
 		case renames == unlistedKeys && listed:
 			placed.keepsName = inAllTrials

@@ -51,9 +51,9 @@ func TestTrialPlacesOnlyTheLargestKeys(t *testing.T) {
 	w := p.trials().windows[0]
 	assert.DeepEqual(t, []float64{float64(len(w.keys)), w.total, w.rest, w.squares, w.cubes},
 		[]float64{200, 600, 200, 100 * 4, 0}, rounding)
-	assert.Equal(t, len(inventedKeys(t, Demand{PeakRate: 600}, 300).trials().windows[0].keys), 300)
+	assert.Equal(t, len(generatedKeys(t, Demand{PeakRate: 600}, 300).trials().windows[0].keys), 300)
 
-	w = inventedKeys(t, Demand{PeakRate: 4000}, 2000).trials().windows[0]
+	w = generatedKeys(t, Demand{PeakRate: 4000}, 2000).trials().windows[0]
 	assert.Check(t, scalar.EqualWithinRel(w.squares, 4*1800, 0.01), w.squares)
 	assert.Check(t, scalar.EqualWithinRel(w.cubes, 8*1800, 0.01), w.cubes)
 
@@ -86,7 +86,7 @@ func TestSmallKeysAreNearlyNormal(t *testing.T) {
 }
 
 func TestNoiseOfAnotherSample(t *testing.T) {
-	tr := &trials{estimate: &estimate{Traffic: new(keyload.Traffic)}, luck: luck{hashes: [][]uint32{{0, 1}}}}
+	tr := &trials{estimate: &estimate{Traffic: new(keyload.Traffic)}, randomDraws: randomDraws{hashes: [][]uint32{{0, 1}}}}
 	w := trialWindow{total: 1, dispersion: 0.25, noise: []float64{9, -1, 4}}
 	assert.DeepEqual(t, tr.busiest([]float64{0.8, 0.2}, w, 0), 0.8*(1-0.08), rounding)
 	tr.Measured = true // Both rates have a deviation of √(0.25 × 0.8 × 0.2) = 0.2.
@@ -131,7 +131,7 @@ func TestTrialsAgreeWithTheModel(t *testing.T) {
 	}
 
 	// Under new names, the median of 200 trials has a standard error of 0.5%, and is 20% above even load.
-	p, a := inventedKeys(t, Demand{PeakRate: 4000}, 2000), keyHash(24)
+	p, a := generatedKeys(t, Demand{PeakRate: 4000}, 2000), keyHash(24)
 	p.keySets().Limit = 0
 	got := quantile(0.5, p.trials().allPeaks(a, p.owners(a), anyKey, weights.trials))
 	want := quantile(0.5, p.study(a, 201).Utilisations(p.owners(a).group()))
