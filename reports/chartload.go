@@ -21,7 +21,7 @@ const MaxPanels = 4
 //
 // There must be at least one option, and the first is the baseline with which the others are compared. If there are more than
 // [MaxPanels], Load first drops those that have the colour of an earlier option, such as a second kind of salting, and then
-// those at the end. A note on the chart says how many it shows.
+// those at the end. The caller's own strategies are dropped last. A note on the chart says how many it shows.
 func (c *Charts) Load(options ...Option) *document.Chart {
 	shown := fewest(options, MaxPanels)
 	chart := c.newChart(Load, c.loadTitle(shown), c.setup(simulated, shown...)...)
@@ -50,12 +50,20 @@ func (c *Charts) Load(options ...Option) *document.Chart {
 	return chart
 }
 
-// fewest returns at most n options. If there are more, it leaves out the later forms of a strategy first.
+// fewest returns at most n options. If there are more, it leaves out the later forms of a built-in strategy first, and then the
+// other built-in ones. Whoever has written a strategy wants to see that one.
 func fewest(options []Option, n int) []Option {
 	options = slices.Clone(options)
-	for i := len(options) - 1; i > 0 && len(options) > n; i-- {
-		if colour := options[i].Colour; colour != 0 && slices.ContainsFunc(options[:i], func(o Option) bool { return o.Colour == colour }) {
-			options = slices.Delete(options, i, i+1)
+	repeatsColour := func(i int) bool {
+		colour := options[i].Colour
+		return colour != 0 && slices.ContainsFunc(options[:i], func(o Option) bool { return o.Colour == colour })
+	}
+	always := func(int) bool { return true }
+	for _, mayDrop := range []func(i int) bool{repeatsColour, always} {
+		for i := len(options) - 1; i > 0 && len(options) > n; i-- {
+			if !options[i].Custom && mayDrop(i) {
+				options = slices.Delete(options, i, i+1)
+			}
 		}
 	}
 	return options[:min(len(options), n)]

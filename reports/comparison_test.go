@@ -154,3 +154,18 @@ func TestWithinAccuracy(t *testing.T) {
 		assert.Check(t, WithinAccuracy(c.unit, c.inside, c.reference) && !WithinAccuracy(c.unit, c.outside, c.reference), c)
 	}
 }
+
+func TestTheChartOfTheLoadKeepsACallersStrategy(t *testing.T) {
+	var results []*bench.Result
+	for _, s := range append(strategy.ForHotKeys(), strategy.FromFunc("mine", nil)) {
+		results = append(results, resultOf(s, 0.9))
+	}
+	c := NewComparison(results...)
+	var names []string
+	for _, o := range fewest(c.Options(c.Results...), MaxPanels) {
+		names = append(names, o.Name)
+	}
+	assert.Assert(t, is.Len(names, MaxPanels))
+	assert.Equal(t, names[0], "Key hashing (today)")
+	assert.Equal(t, names[MaxPanels-1], "mine")
+}

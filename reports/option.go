@@ -41,6 +41,9 @@ type Option struct {
 	// Hashes is true for plain key hashing, in which the client's own partitioner places every key.
 	Hashes bool
 
+	// Custom is true for a strategy that is not built in, such as one from [strategy.FromFunc].
+	Custom bool
+
 	// These are the partitions of the topic, the consumers in the group, and the threads in each consumer.
 	Partitions, Consumers, Threads int
 
@@ -123,6 +126,7 @@ func (c *Comparison) Options(rows ...*Row) (options []Option) {
 			Name: c.RowName(r), Noun: c.shortNoun(r, rows), Line: c.lineName(r), Colour: ColourOf(r.Strategy), Hashes: r.Hashes(),
 			Partitions: r.Partitions, Consumers: r.Consumers, Threads: r.Threads, ExtraConsumers: r.ExtraConsumers,
 			Utilisation: r.Utilisation, Even: r.Bound.EvenUtilisation, Loads: r.ConsumerLoads, Delay: r.Delay,
+			Custom:       strategy.Name(r.Strategy) == strategy.Custom,
 			Imbalance:    valueOf(r, "imbalance"),
 			OrderingLoss: r.SplitShare, AnyKey: r.splitsAnyKey(), Observed: r.SplitObserved, OutOfOrder: valueOf(r, "reorderedShare"),
 			Churn:     valueOf(r, "recordsMovedShare"),
