@@ -12,7 +12,7 @@ benchmarks:
   - {package: ./partition/deploy, bench: ^BenchmarkHotKeyPlans$}
 
   # The dedup hot path in memory, alone and within the consumer. The other stores would mostly time a disk.
-  - {package: ./bench/consumer/dedup, bench: ^BenchmarkDedup$/^store=memory$}
+  - {package: ./bench/dedup, bench: ^BenchmarkDedup$/^store=memory$}
   - {package: ./bench/consumer, bench: ^BenchmarkRecord$}
 
   # The speed of the simulator, with the model of Kafka clients that the commands use.

@@ -146,7 +146,7 @@ record-lag: ## record the lag situations in CASES for make test, in five minutes
 
 race: ## run the concurrent tests with the race detector; needs Redis and Postgres
 	$(GO_TEST) -race -short -timeout 40m $(CONCURRENT)
-	$(GO_TEST) -race -run '^TestStore$$' ./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres
+	$(GO_TEST) -race -run '^TestStore$$' ./bench/dedup/redis ./bench/dedup/postgres
 
 race-nightly: ## also run the slow tests with the race detector
 	$(GO_TEST) -race -short -timeout 1h $(CONCURRENT) $(SYNCHRONISED)
@@ -165,7 +165,7 @@ bench: build ## benchmark the strategies and the dedup stores in ROUNDS of two m
 	@for round in $$(seq $(ROUNDS)); do \
 		echo "Round $$round of $(ROUNDS)"; \
 		$(GO_TEST) -run '^$$' -bench '^Benchmark(Strategy|Dedup|Filter)$$' -benchtime 200ms -cpu 1 \
-			./bench ./bench/consumer/dedup || { echo FAIL; break; }; \
+			./bench ./bench/dedup || { echo FAIL; break; }; \
 	done | tee -a out/bench.txt
 	bin/keyspread compare out/bench.txt -o out/bench.html
 	@echo 'Wrote out/bench.html.'; sed -n 's/^# missing-[a-z]*: //p' out/bench.txt | sort -u
@@ -196,7 +196,7 @@ bench-memory: ## check that 50 M keys fit in 512 MB, and a million dead letters 
 
 measure-dedup: ## measure the bytes per entry in Redis, Postgres and bbolt
 	KEYSPREAD_MEASURE=1 $(GO) test -count 1 -v -timeout 30m -run 'BytesPerEntry' \
-		./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres ./cmd/keyspread/internal/dedupcmd
+		./bench/dedup/redis ./bench/dedup/postgres ./cmd/keyspread/internal/dedupcmd
 
 vectors: ## regenerate the test vectors with the real clients; needs their toolchains
 	partition/testdata/clients/generate.sh

@@ -50,22 +50,22 @@ var (
 
 		`github.com/twmb/franz-go/.*`: internal + `(kafka.*|redrivecmd|simulatecmd/verify)|partition/deploy.*|bench/servertest|` +
 			`bench/consumer(/deadletter/headers|/examples/.*)?`,
-		`github.com/jackc/pgx/.*`:               internal + `redrivecmd|bench/(consumer/(dedup/postgres|examples/.*)|servertest)`,
-		`github.com/redis/rueidis`:              internal + `redrivecmd|bench/(consumer/dedup/redis|servertest)`,
-		`github.com/itchyny/gojq`:               internal + `redrivecmd`,
-		`bench/consumer/dedup/(redis|postgres)`: internal + `redrivecmd|bench/consumer/examples/.*`,
-		`go.etcd.io/bbolt.*`:                    `bench/consumer/dedup/bolt`,
+		`github.com/jackc/pgx/.*`:      internal + `redrivecmd|bench/(dedup/postgres|consumer/examples/.*|servertest)`,
+		`github.com/redis/rueidis`:     internal + `redrivecmd|bench/(dedup/redis|servertest)`,
+		`github.com/itchyny/gojq`:      internal + `redrivecmd`,
+		`bench/dedup/(redis|postgres)`: internal + `redrivecmd|bench/consumer/examples/.*`,
+		`go.etcd.io/bbolt.*`:           `bench/dedup/bolt`,
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
-		`reports/.*`:             `reports/.*|partition(/internal/stack|/clientlib)?|bench/(units|finding)`,
-		`bench/finding`:          `partition(/internal/stack)?`,
-		`bench/traffic`:          `partition.*|salting.*|bench/(units|finding|keytemplate|internal/.*)`,
-		`bench/consumer.*`:       `bench/(consumer.*|units|internal/.*)`,
-		`bench/consumer/dedup.*`: `bench/(consumer/dedup.*|units|internal/.*)`,
+		`reports/.*`:       `reports/.*|partition(/internal/stack|/clientlib)?|bench/(units|finding)`,
+		`bench/finding`:    `partition(/internal/stack)?`,
+		`bench/traffic`:    `partition.*|salting.*|bench/(units|finding|keytemplate|internal/.*)`,
+		`bench/consumer.*`: `bench/(consumer.*|dedup.*|units|internal/.*)`,
+		`bench/dedup.*`:    `bench/(dedup.*|units|internal/.*)`,
 	}
 	// Only tests, examples and other programs may link an embedded database, a test server or the aids for tests.
-	neverImported = `bench/consumer/dedup/bolt|bench/(servertest|testmode)|` + internal + `cmdtest`
+	neverImported = `bench/dedup/bolt|bench/(servertest|testmode)|` + internal + `cmdtest`
 )
 
 var compiled = map[string]*regexp.Regexp{} // by pattern

@@ -7,8 +7,8 @@ import (
 	"log/slog"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 // conclude publishes the dead letter of a task that has failed, and finishes the task. It reports false if the job was

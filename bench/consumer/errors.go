@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 // ErrSkip is returned by a handler or by Config.DedupKey for a record that needs no processing. A transaction is rolled

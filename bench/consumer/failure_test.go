@@ -19,8 +19,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/dedup/postgres"
 )
 
 type handleFunc = func(context.Context, consumer.Record) error

@@ -13,7 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 func TestIgnoredMarks(t *testing.T) {

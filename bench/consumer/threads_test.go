@@ -17,7 +17,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 // byUser returns the IDs from number from up to number to, in a partition with the given number of record keys.

@@ -22,7 +22,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 func TestFailingKeysDelayOnlyThemselves(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 // A Wait is a record that is held up, as a [Commit] lists it.

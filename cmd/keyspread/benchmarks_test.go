@@ -282,7 +282,7 @@ func TestDocumentedBenchmarksRun(t *testing.T) {
 		}
 		return err
 	}))
-	const inReadme = "go test -run '^$' -bench 'Murmur2|Strategy|Dedup' -benchtime 100ms ./partition ./bench ./bench/consumer/dedup"
+	const inReadme = "go test -run '^$' -bench 'Murmur2|Strategy|Dedup' -benchtime 100ms ./partition ./bench ./bench/dedup"
 	assert.Check(t, commands[inReadme] != "", "the search has missed the README's command")
 	for command, path := range commands {
 		list := "go list" + strings.Join(listArguments.FindAllString(command, -1), "") +

@@ -206,7 +206,7 @@ func generate(t *testing.T, section string) (text string) {
 	case "partitioner":
 		return "```go\n" + readText(t, "../../bench/example_jump_test.go") + "```\n"
 	case "email":
-		return excerpt(t, "bench/consumer/dedup/example_test.go", "return err == nil && found\n\t}\n", "}\n\n// A payment")
+		return excerpt(t, "bench/dedup/example_test.go", "return err == nil && found\n\t}\n", "}\n\n// A payment")
 	case "quota":
 		_, code, _ := strings.Cut(readText(t, "../../partition/deploy/examples/producer/producer.go"), "\npackage ")
 		return "```go\npackage " + code + "```\n"

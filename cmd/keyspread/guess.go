@@ -130,7 +130,7 @@ var benchmarks = []struct {
 }{
 	{"Murmur2", "./partition", []string{"murmur2", "murmur", "hash", "hashing", "partitioner", "partitioners"}},
 	{"Strategy", "./bench", append(scenario.SelectableNames(), "strategy", "strategies", "salting", "isolation")},
-	{"Dedup", "./bench/consumer/dedup", []string{"dedup", "deduplication", "store", "stores", "redis", "postgres", "bbolt"}},
+	{"Dedup", "./bench/dedup", []string{"dedup", "deduplication", "store", "stores", "redis", "postgres", "bbolt"}},
 }
 
 // benchmarkAdvice answers a line such as "keyspread bench dedup" or "keyspread dedup bench", and is empty for any other. A line

@@ -107,11 +107,11 @@ func TestOtherNamesOfOurFlags(t *testing.T) {
 }
 
 func TestBenchLeadsToGoTest(t *testing.T) {
-	const all = "'Murmur2|Strategy|Dedup' -benchtime 100ms ./partition ./bench ./bench/consumer/dedup"
+	const all = "'Murmur2|Strategy|Dedup' -benchtime 100ms ./partition ./bench ./bench/dedup"
 	for guess, want := range map[string]string{
 		"bench": all, "help bench": all, "benchmark everything": all,
-		"bench dedup":      "Dedup -benchtime 100ms ./bench/consumer/dedup",
-		"dedup benchmark":  "Dedup -benchtime 100ms ./bench/consumer/dedup",
+		"bench dedup":      "Dedup -benchtime 100ms ./bench/dedup",
+		"dedup benchmark":  "Dedup -benchtime 100ms ./bench/dedup",
 		"bench Murmur2":    "Murmur2 -benchtime 100ms ./partition",
 		"benchmark salted": "Strategy -benchtime 100ms ./bench",
 	} {

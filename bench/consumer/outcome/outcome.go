@@ -23,7 +23,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 // A Kind says how a round has ended.

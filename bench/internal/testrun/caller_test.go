@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	_ "github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
+	_ "github.com/keyspread/keyspread/bench/dedup/storetest"
 	"github.com/keyspread/keyspread/bench/internal/testrun"
 	_ "github.com/keyspread/keyspread/bench/servertest"
 	_ "github.com/keyspread/keyspread/bench/strategy/strategytest"

@@ -18,9 +18,9 @@ import (
 	"github.com/maypok86/otter/v2"
 	"github.com/puzpuzpuz/xsync/v4"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
+	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/storetest"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
 )
 

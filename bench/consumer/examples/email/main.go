@@ -18,9 +18,9 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/dedup/hot"
 )
 
 // The topic is keyed by user, so the ID of an e-mail is in the value.

@@ -21,9 +21,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench/consumer"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
+	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/dedup/redis"
 )
 
 func main() {

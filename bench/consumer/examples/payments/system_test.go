@@ -30,7 +30,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/servertest"
 )
 

@@ -21,7 +21,7 @@ var storeBenchmark = regexp.MustCompile(`^(.+)/callers=(1|16)(?:-([0-9]+))?$`)
 // benchmarkAdvice says how to make a file that [readBenchmark] accepts.
 const benchmarkAdvice = "for your own store, run the benchmark that calls storetest.Benchmark; " +
 	"for ours, run this in keyspread's repository:\n" +
-	"go test -run '^$' -bench Dedup ./bench/consumer/dedup > dedup-bench.txt"
+	"go test -run '^$' -bench Dedup ./bench/dedup > dedup-bench.txt"
 
 // storeRuns holds the results of one store with one -cpu value.
 type storeRuns struct {
@@ -117,7 +117,7 @@ func (s *storeRuns) speed() StoreSpeed {
 	}
 	// A user's own store can be called redis too, but its entries need not look like ours.
 	store, found := strings.CutPrefix(s.store, "Dedup/store=")
-	if found && strings.HasSuffix(config("pkg"), "/bench/consumer/dedup") {
+	if found && strings.HasSuffix(config("pkg"), "/bench/dedup") {
 		speed.Store = store
 		speed.sizedAs = kindOf(store)
 	}

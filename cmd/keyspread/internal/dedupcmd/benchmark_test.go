@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// captured returns the output of go test -run '^$' in bench/consumer/dedup, with these arguments:
+// captured returns the output of go test -run '^$' in bench/dedup, with these arguments:
 //
 //	bolt     -bench Dedup/store=bbolt -cpu 1,4 -count 3 -benchtime 200ms .
 //	stores   -bench 'Dedup|Filter' -cpu 1 -benchtime 200ms .
@@ -62,7 +62,7 @@ func TestReadBenchmark(t *testing.T) {
 func TestOwnStoresStayApart(t *testing.T) {
 	for family, output := range map[string]string{
 		"Mine":  strings.ReplaceAll(captured(t, "stores"), "BenchmarkDedup", "BenchmarkMine"),
-		"Dedup": strings.ReplaceAll(captured(t, "stores"), "bench/consumer/dedup", "shop"),
+		"Dedup": strings.ReplaceAll(captured(t, "stores"), "bench/dedup", "shop"),
 	} {
 		rows := tableFor(t, output, 36)
 		assert.DeepEqual(t, rows[:2], []tableRow{
@@ -80,12 +80,12 @@ func TestReadBenchmarkErrors(t *testing.T) {
 	for _, c := range []struct{ input, want string }{
 		{"", "in has no records/s"},
 		{"BenchmarkEmptyHandler/callers=1 1 5 ns/op 7 records/s", "in has no records/s"},
-		{captured(t, "other"), "\ngo test -run '^$' -bench Dedup ./bench/consumer/dedup > "},
+		{captured(t, "other"), "\ngo test -run '^$' -bench Dedup ./bench/dedup > "},
 		{captured(t, "failed"), `in:1: the benchmarks failed with "--- FAIL: BenchmarkChild/forgets-later/claims=redelivered"`},
 		{bolt + captured(t, "unbuilt"), "in:37: the benchmarks failed"},
 		{captured(t, "short"), `in:7: "BenchmarkDedup/store=memory" timed only 1 record: run it with -benchtime 1s`},
 		{bolt + strings.Replace(bolt, "AMD EPYC", "Apple M2", 1), `has results for cpu "AMD EPYC" and "Apple M2"`},
-		{bolt + strings.Replace(bolt, "consumer/dedup", "consumer/fork", 1), `"BenchmarkDedup/store=bbolt" has results for pkg`},
+		{bolt + strings.Replace(bolt, "bench/dedup", "bench/fork", 1), `"BenchmarkDedup/store=bbolt" has results for pkg`},
 		{strings.ReplaceAll(bolt, "callers=16", "callers=8"), "has only one of callers=1 and callers=16"},
 		{strings.Replace(bolt, "1673 records", "+Inf records", 1),
 			"in:17: \"BenchmarkDedup/store=bbolt\" has no positive value for records/s"},

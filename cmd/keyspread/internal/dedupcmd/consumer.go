@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/dedup/hot"
 )
 
 // A consumer handles deliveries in order with a real guard, and counts what the guard lets through.

@@ -17,10 +17,10 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
+	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/dedup/redis"
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/bench/testmode"
 )

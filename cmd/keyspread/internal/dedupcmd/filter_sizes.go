@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
+	"github.com/keyspread/keyspread/bench/dedup/filter"
 )
 
 // cuckooBucket is the number of fingerprints in a bucket of a cuckoo filter.

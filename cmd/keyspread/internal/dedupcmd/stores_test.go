@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/dedup/hot"
 )
 
 // The published entry size must still match the hot table.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 // OnClaim calls before ahead of each claim of a key.

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
+	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
+	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 	"github.com/keyspread/keyspread/partition"

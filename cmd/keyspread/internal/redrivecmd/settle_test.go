@@ -11,10 +11,10 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
+	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 )
 

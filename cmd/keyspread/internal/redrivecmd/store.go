@@ -11,10 +11,10 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
+	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/dedup/redis"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )

@@ -15,8 +15,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
+	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 	"github.com/keyspread/keyspread/partition"
 )

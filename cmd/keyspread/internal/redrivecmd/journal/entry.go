@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 // Time is a timestamp on the same clock as the dedup store.

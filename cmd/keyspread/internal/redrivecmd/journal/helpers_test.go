@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 )
 

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 // A Message is the content of a record, read from the dead-letter topic.

@@ -16,8 +16,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 )
