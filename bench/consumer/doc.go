@@ -18,7 +18,7 @@
 //	AtLeastOnce       external calls for which a rare duplicate is acceptable, such as e-mail
 //	AtMostOnce        external calls that must not be repeated, such as a card charge
 //
-// The stores are in the packages dedup/postgres, dedup/redis, dedup/bolt and dedup/hot. One is enough, and
+// The stores are in the packages dedup/postgres, dedup/redis, dedup/bolt and dedup/memory. One is enough, and
 // several groups can share it. Run sweeps its expired entries. Config.Hook reports each record for metrics.
 //
 // # Processing

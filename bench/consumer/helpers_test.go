@@ -26,7 +26,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/servertest"
 )
@@ -266,8 +266,8 @@ func (c *cluster) deadLetters() (letters []headers.Letter) {
 
 var longLease = dedup.Lifetimes{Lease: time.Hour, TTL: 24 * time.Hour}
 
-func newTable(tb testing.TB) *hot.Table {
-	table, err := hot.New(hot.Options{Lifetimes: longLease})
+func newTable(tb testing.TB) *memory.Table {
+	table, err := memory.New(memory.Options{Lifetimes: longLease})
 	assert.NilError(tb, err)
 	return table
 }

@@ -14,7 +14,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 )
 
 // BenchmarkRecord takes new records from a fetch to the offset to commit: through the scheduler, a claim in memory and an
@@ -22,7 +22,7 @@ import (
 func BenchmarkRecord(b *testing.B) {
 	for _, threads := range []int{0, 64} {
 		b.Run(fmt.Sprint("threads=", threads), func(b *testing.B) {
-			store, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
+			store, err := memory.New(memory.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
 			assert.NilError(b, err)
 			var handled atomic.Int64
 			c, err := newConsumer(b.Context(), Config{

@@ -13,7 +13,7 @@
 //
 // Each store has its own package, so a program links only the drivers that it uses:
 //
-//	hot       a compact in-memory table
+//	memory    a compact in-memory table
 //	bolt      a local file
 //	postgres  a table, optionally in the caller's transaction
 //	redis     keys with a TTL

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 )
 
 // This e-mail consumer has a hot TTL of five ticks and a durable tier without expiry. In
 // production, use dedup.Now and a bolt, postgres or redis store.
 func ExampleTwoTier_email() {
-	fast, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 5, TTL: 5}, Resolution: 1})
+	fast, err := memory.New(memory.Options{Lifetimes: dedup.Lifetimes{Lease: 5, TTL: 5}, Resolution: 1})
 	if err != nil {
 		log.Fatal(err)
 	}

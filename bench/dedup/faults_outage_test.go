@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/dedup/filter"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/bench/testmode"
 )
@@ -110,7 +110,7 @@ func openBolt(t *testing.T, path string) *bolt.Store {
 	return store
 }
 
-func newHot(t *testing.T) *hot.Table {
+func newMemory(t *testing.T) *memory.Table {
 	t.Helper()
 	return newRounding(t, dedup.Lifetimes{Lease: longLease, TTL: longLease})
 }
@@ -118,7 +118,7 @@ func newHot(t *testing.T) *hot.Table {
 // Flushing the hot tier under load must not cause duplicates.
 func TestHotFlush(t *testing.T) {
 	seed := testmode.Seed(t)
-	table := newHot(t)
+	table := newMemory(t)
 	store, err := dedup.NewTwoTier(table, openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
 		Claims: dedup.ClaimsDurable, HotTTL: longLease,
 	})
@@ -156,7 +156,7 @@ func TestHotOwnerRestart(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		store, err := dedup.NewTwoTier(newHot(t), durable, dedup.TwoTierOptions{
+		store, err := dedup.NewTwoTier(newMemory(t), durable, dedup.TwoTierOptions{
 			Claims: dedup.ClaimsHot, HotTTL: longLease, Filter: warm,
 		})
 		if err != nil {
@@ -209,10 +209,10 @@ func (s *setBackStore) Complete(
 // Setting the clock back by up to an hour must not cause duplicates.
 func TestClockBackwards(t *testing.T) {
 	for name, open := range map[string]func(t *testing.T) dedup.Store{
-		"bolt": func(t *testing.T) dedup.Store { return openBolt(t, filepath.Join(t.TempDir(), "claims")) },
-		"hot":  func(t *testing.T) dedup.Store { return newHot(t) },
+		"bolt":   func(t *testing.T) dedup.Store { return openBolt(t, filepath.Join(t.TempDir(), "claims")) },
+		"memory": func(t *testing.T) dedup.Store { return newMemory(t) },
 		"two tiers": func(t *testing.T) dedup.Store {
-			store, err := dedup.NewTwoTier(newHot(t), openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
+			store, err := dedup.NewTwoTier(newMemory(t), openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
 				Claims: dedup.ClaimsDurable, HotTTL: longLease,
 			})
 			if err != nil {

@@ -42,7 +42,7 @@ func TestRetention(t *testing.T) {
 		"timeout":         {bounded, 100, 100},
 		"reference":       {newReference(t, lifetimes), 0, 100},
 		"wrapped, no TTL": {wrapped, 0, dedup.Forever},
-		"hot":             {newTable(t, lifetimes), 0, 100},
+		"memory":          {newTable(t, lifetimes), 0, 100},
 		"two tiers":       {twoTier(dedup.ClaimsDurable), 100, 100},
 		"hot claims":      {twoTier(dedup.ClaimsHot), 0, 100},
 	} {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
 )
 
@@ -31,9 +31,9 @@ func hotLifetimes(durable dedup.Lifetimes, ttl time.Duration) dedup.Lifetimes {
 	return durable
 }
 
-func newTable(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
+func newTable(t testing.TB, lifetimes dedup.Lifetimes) *memory.Table {
 	t.Helper()
-	table, err := hot.New(hot.Options{Lifetimes: lifetimes, Resolution: 1, Secret: [16]byte{1}})
+	table, err := memory.New(memory.Options{Lifetimes: lifetimes, Resolution: 1, Secret: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,9 +41,9 @@ func newTable(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
 }
 
 // newRounding returns a table with millisecond resolution.
-func newRounding(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
+func newRounding(t testing.TB, lifetimes dedup.Lifetimes) *memory.Table {
 	t.Helper()
-	table, err := hot.New(hot.Options{Lifetimes: lifetimes, Secret: [16]byte{1}})
+	table, err := memory.New(memory.Options{Lifetimes: lifetimes, Secret: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/dedup/filter"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 )
 
 // countingStore counts the reads of a store.
@@ -40,7 +40,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer durable.Close()
-	fast, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
+	fast, err := memory.New(memory.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
 	if err != nil {
 		log.Fatal(err)
 	}

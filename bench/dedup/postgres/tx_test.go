@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/servertest"
 )
@@ -226,7 +226,7 @@ func TestInTxWaits(t *testing.T) {
 func TestTransactionIsDetected(t *testing.T) {
 	ctx := t.Context()
 	store, pool := open(t, dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour})
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Minute}})
+	table, err := memory.New(memory.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Minute}})
 	if err != nil {
 		t.Fatal(err)
 	}

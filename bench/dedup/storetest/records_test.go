@@ -13,13 +13,13 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
 )
 
 // A watchedTable calls a function before each completion.
 type watchedTable struct {
-	*hot.Table
+	*memory.Table
 	watch func()
 }
 
@@ -32,12 +32,12 @@ func benchmarkWatched(b *testing.B, watch func()) {
 	storetest.Benchmark(b, storetest.Subject{
 		Tick: time.Millisecond,
 		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-			table, err := hot.New(hot.Options{Lifetimes: l, Secret: [16]byte{1}})
+			table, err := memory.New(memory.Options{Lifetimes: l, Secret: [16]byte{1}})
 			assert.NilError(t, err)
 			return table
 		},
 		AfterFill: func(_ testing.TB, filled dedup.Store, _ dedup.Lifetimes) dedup.Store {
-			return watchedTable{filled.(*hot.Table), watch}
+			return watchedTable{filled.(*memory.Table), watch}
 		},
 	})
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/puzpuzpuz/xsync/v4"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
 )
@@ -39,8 +39,8 @@ func BenchmarkMillionEntries(b *testing.B) {
 	})
 }
 
-func newTable(t testing.TB, l dedup.Lifetimes) *hot.Table {
-	table, err := hot.New(hot.Options{Lifetimes: l, Secret: [16]byte{1}})
+func newTable(t testing.TB, l dedup.Lifetimes) *memory.Table {
+	table, err := memory.New(memory.Options{Lifetimes: l, Secret: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +72,7 @@ func (x xsyncStore) Complete(_ context.Context, key dedup.Key, _ dedup.Token, _ 
 	return nil
 }
 
-// BenchmarkClaimRatio compares the CPU time of the hot table and the otter cache, with one
+// BenchmarkClaimRatio compares the CPU time of the in-memory table and the otter cache, with one
 // consumer and a million live keys of 16 bytes. They take turns with the same messages. Run it
 // with -cpu 1 -benchtime 2000000x, because shorter runs miss the garbage collection of otter.
 //

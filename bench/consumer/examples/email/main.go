@@ -20,7 +20,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 )
 
 // The topic is keyed by user, so the ID of an e-mail is in the value.
@@ -83,8 +83,8 @@ func main() {
 	file := must(bolt.Open(filepath.Join(dir, "sent.db"),
 		bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 7 * 24 * time.Hour}}))
 	defer file.Close()
-	memory := must(hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}}))
-	store := must(dedup.NewTwoTier(memory, file, dedup.TwoTierOptions{}))
+	cache := must(memory.New(memory.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}}))
+	store := must(dedup.NewTwoTier(cache, file, dedup.TwoTierOptions{}))
 
 	log.SetFlags(0)
 	slog.SetLogLoggerLevel(slog.LevelDebug) // shows skipped duplicates

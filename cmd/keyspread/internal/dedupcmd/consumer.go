@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 )
 
 // A consumer handles deliveries in order with a real guard, and counts what the guard lets through.
@@ -17,7 +17,7 @@ type consumer struct {
 	scenario Scenario
 	fields   Fields
 	guard    *dedup.Guard
-	table    *hot.Table
+	table    *memory.Table
 
 	now      Duration   // the simulated clock
 	flushes  []Duration // still to come, in order
@@ -57,7 +57,7 @@ func (c *consumer) openStore(setup Setup) (dedup.Store, error) {
 	const lease = time.Minute               // Any lease will do, because a handler takes no time.
 	ttl := max(time.Duration(setup.TTL), 1) // To a store, a TTL of 0 means no expiry.
 	var err error
-	c.table, err = hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: lease, TTL: ttl}, Secret: [16]byte{1}})
+	c.table, err = memory.New(memory.Options{Lifetimes: dedup.Lifetimes{Lease: lease, TTL: ttl}, Secret: [16]byte{1}})
 	if err != nil {
 		return nil, err
 	}

@@ -21,7 +21,7 @@ var storeKinds = map[string]struct {
 	"memory": {
 		local:     true,
 		medium:    "RAM",
-		entrySize: func(int, int64) float64 { return hotEntryBytes },
+		entrySize: func(int, int64) float64 { return memoryEntryBytes },
 		source: "heap size at the lowest table load, for any key length; " +
 			"go1.26.8 linux/amd64, 2026-12 (BenchmarkMillionEntries)",
 		expires: "automatic",
@@ -53,8 +53,8 @@ var storeKinds = map[string]struct {
 // uuidBytes is the length of a UUID in text form, which is the commonest dedup key, and the key of the benchmarks.
 const uuidBytes = 36
 
-// hotEntryBytes holds for any key, because the table in memory keeps only a fingerprint.
-const hotEntryBytes = 34.4
+// memoryEntryBytes holds for any key, because the table in memory keeps only a fingerprint.
+const memoryEntryBytes = 34.4
 
 // measuredKeyBytes are the key lengths at which the B-trees were measured. One straight line would not do, because long
 // keys also leave more of each page empty.

@@ -63,7 +63,7 @@ type Tiers string
 
 // The choices of tiers.
 const (
-	HotTier     Tiers = "hot"     // a hot.Table
+	HotTier     Tiers = "hot"     // a memory.Table
 	DurableTier Tiers = "durable" // a dedup.Reference, which stands for a database
 	BothTiers   Tiers = "both"    // a dedup.TwoTier of these, with claims in the durable tier
 )
@@ -124,7 +124,7 @@ type TierUse struct {
 }
 
 const (
-	// resolution is the default resolution of the hot table. Arrivals are multiples of it, so expiry is exact.
+	// resolution is the default resolution of the in-memory table. Arrivals are multiples of it, so expiry is exact.
 	resolution = Duration(time.Millisecond)
 	// maxMessages keeps the durable tier below about 2 GB.
 	maxMessages = 10_000_000

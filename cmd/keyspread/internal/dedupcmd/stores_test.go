@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 )
 
-// The published entry size must still match the hot table.
-func TestHotConstant(t *testing.T) {
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 1000, TTL: 1000}, Resolution: 1,
+// The published entry size must still match the in-memory table.
+func TestMemoryEntryBytes(t *testing.T) {
+	table, err := memory.New(memory.Options{Lifetimes: dedup.Lifetimes{Lease: 1000, TTL: 1000}, Resolution: 1,
 		Secret: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)
@@ -30,8 +30,8 @@ func TestHotConstant(t *testing.T) {
 		}
 	}
 	const fullTable = 30.2 // just before the table grows
-	if got := float64(table.Bytes()) / n; got < fullTable || got > hotEntryBytes {
-		t.Errorf("measured %.1f B per record, want %g to %g; update hotEntryBytes", got, fullTable, hotEntryBytes)
+	if got := float64(table.Bytes()) / n; got < fullTable || got > memoryEntryBytes {
+		t.Errorf("measured %.1f B per record, want %g to %g; update memoryEntryBytes", got, fullTable, memoryEntryBytes)
 	}
 }
 

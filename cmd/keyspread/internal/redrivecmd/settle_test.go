@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 )
@@ -68,7 +68,7 @@ func TestSettledIDsDoNotReachTheHandler(t *testing.T) {
 
 			store := f.store
 			if row.claims != 0 {
-				table, err := hot.New(hot.Options{Lifetimes: lifetimes})
+				table, err := memory.New(memory.Options{Lifetimes: lifetimes})
 				assert.NilError(t, err)
 				store, err = dedup.NewTwoTier(table, f.store, dedup.TwoTierOptions{Claims: row.claims, HotTTL: lifetimes.TTL})
 				assert.NilError(t, err)

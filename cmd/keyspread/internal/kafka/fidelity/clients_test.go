@@ -24,7 +24,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -231,7 +231,7 @@ func (s *system) startGoConsumer(member int) {
 			s.t.Fatalf("the Go consumer has no counterpart of %s", property)
 		}
 	}
-	store, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
+	store, err := memory.New(memory.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
 	assert.NilError(s.t, err)
 	var overslept atomic.Int64 // Later records make up for it, as in Clients.java.
 	process := func(_ context.Context, r consumer.Record) error {

@@ -1,4 +1,4 @@
-package hot_test
+package memory_test
 
 import (
 	"context"
@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 )
 
 // A table can be used alone if duplicates after a restart are harmless. Starting tokens at the
 // current time keeps them increasing across restarts.
 func Example() {
-	table, err := hot.New(hot.Options{
+	table, err := memory.New(memory.Options{
 		Lifetimes:  dedup.Lifetimes{Lease: 30 * time.Second, TTL: time.Hour},
 		MaxEntries: 10_000_000, // at 31 to 35 bytes each
 		FirstToken: dedup.Token(dedup.Now()),

@@ -1,7 +1,7 @@
-// Package hot provides an in-memory [dedup.Store] that uses 31 to 35 bytes per record and claims
+// Package memory provides an in-memory [dedup.Store] that uses 31 to 35 bytes per record and claims
 // without allocating.
 //
-//	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
+//	table, err := memory.New(memory.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
 //	claim, err := table.Claim(ctx, key, now)
 //
 // A restart loses all records. If that matters, use the table as the hot tier of a
@@ -10,7 +10,7 @@
 // The table stores 114 bits of a keyed fingerprint instead of the key. The probability of a false
 // match is at most records / 2^114, even for adversarial keys. It does not store results. A full
 // table returns [dedup.ErrFull] and never evicts a live record.
-package hot
+package memory
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package hot_test
+package memory_test
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
 	"github.com/keyspread/keyspread/bench/testmode"
 )
@@ -25,9 +25,9 @@ import (
 func TestStore(t *testing.T) {
 	storetest.Run(t, storetest.Subject{
 		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-			return open(t, hot.Options{Lifetimes: l, Resolution: 1})
+			return open(t, memory.Options{Lifetimes: l, Resolution: 1})
 		},
-		Latest: hot.MaxUnits, NeedsTTL: true, ForgetsResults: true, ForgetsExpired: true,
+		Latest: memory.MaxUnits, NeedsTTL: true, ForgetsResults: true, ForgetsExpired: true,
 	})
 }
 
@@ -35,7 +35,7 @@ func TestStore(t *testing.T) {
 func TestSingleShardStore(t *testing.T) {
 	storetest.Run(t, storetest.Subject{
 		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-			return open(t, hot.Options{Lifetimes: l, Shards: 1})
+			return open(t, memory.Options{Lifetimes: l, Shards: 1})
 		},
 		Tick: time.Millisecond, NeedsTTL: true, ForgetsResults: true, ForgetsExpired: true,
 	})
@@ -43,10 +43,10 @@ func TestSingleShardStore(t *testing.T) {
 
 var ctx = context.Background()
 
-func open(t testing.TB, o hot.Options) *hot.Table {
+func open(t testing.TB, o memory.Options) *memory.Table {
 	t.Helper()
 	o.Secret = [16]byte{1}
-	table, err := hot.New(o)
+	table, err := memory.New(o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func mustClaim(t testing.TB, s dedup.Store, k dedup.Key, now dedup.Time, want de
 }
 
 func TestOptions(t *testing.T) {
-	for _, o := range []hot.Options{
+	for _, o := range []memory.Options{
 		{},
 		{Lifetimes: dedup.Lifetimes{Lease: 1}},
 		{Lifetimes: ticks, Resolution: -1},
@@ -75,7 +75,7 @@ func TestOptions(t *testing.T) {
 		{Lifetimes: ticks, Shards: -1},
 		{Lifetimes: ticks, Shards: 1<<16 + 1},
 	} {
-		if _, err := hot.New(o); err == nil {
+		if _, err := memory.New(o); err == nil {
 			t.Errorf("%+v: no error", o)
 		}
 	}
@@ -83,7 +83,7 @@ func TestOptions(t *testing.T) {
 
 // A claim is atomic, so each key has one winner.
 func TestOneWinner(t *testing.T) {
-	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1})
+	table := open(t, memory.Options{Lifetimes: ticks, Resolution: 1})
 	const goroutines, rounds = 64, 1000
 	for round := range rounds {
 		var winners atomic.Int32
@@ -111,7 +111,7 @@ func TestOneWinner(t *testing.T) {
 
 // Each key must have one winner among 64 goroutines while the table grows and is swept.
 func TestOneWinnerWhileGrowing(t *testing.T) {
-	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1, Shards: 1})
+	table := open(t, memory.Options{Lifetimes: ticks, Resolution: 1, Shards: 1})
 	const goroutines = 64
 	keys := 20_000
 	if testmode.Race() {
@@ -180,7 +180,7 @@ func TestOneWinnerWhileGrowing(t *testing.T) {
 // A record written at 0 with TTL 5 is live at 5 and expired at 6, in resolution units.
 func TestStrictExpiry(t *testing.T) {
 	for _, resolution := range []dedup.Time{1, 7, 1e6} {
-		table := open(t, hot.Options{
+		table := open(t, memory.Options{
 			Lifetimes:  dedup.Lifetimes{Lease: 3 * time.Duration(resolution), TTL: 5 * time.Duration(resolution)},
 			Resolution: time.Duration(resolution),
 		})
@@ -215,7 +215,7 @@ func TestExpiryIsNeverEarly(t *testing.T) {
 		resolution := rapid.Int64Range(1, 1000).Draw(t, "resolution")
 		lease := rapid.Int64Range(1, 5000).Draw(t, "lease")
 		written := dedup.Time(rapid.Int64Range(0, 1<<40).Draw(t, "written"))
-		table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Duration(lease), TTL: 1},
+		table, err := memory.New(memory.Options{Lifetimes: dedup.Lifetimes{Lease: time.Duration(lease), TTL: 1},
 			Resolution: time.Duration(resolution), Shards: 1})
 		if err != nil {
 			t.Fatal(err)
@@ -235,7 +235,7 @@ func TestExpiryIsNeverEarly(t *testing.T) {
 
 // Half a million distinct IDs must cause no false match.
 func TestNoFalseMatches(t *testing.T) {
-	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 5, TTL: 5}, Resolution: 1})
+	table := open(t, memory.Options{Lifetimes: dedup.Lifetimes{Lease: 5, TTL: 5}, Resolution: 1})
 	old := mustClaim(t, table, dedup.Key("welcome-e100"), 0, dedup.Claimed)
 	if err := table.Complete(ctx, dedup.Key("welcome-e100"), old.Token, nil, 0); err != nil {
 		t.Fatal(err)
@@ -252,7 +252,7 @@ func TestNoFalseMatches(t *testing.T) {
 }
 
 func TestClaimThenProcessThenDone(t *testing.T) {
-	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1})
+	table := open(t, memory.Options{Lifetimes: ticks, Resolution: 1})
 	payment := dedup.Key("payment-1")
 	charges := 0
 	deliver := func(now dedup.Time) dedup.Outcome {
@@ -287,7 +287,7 @@ func TestClaimThenProcessThenDone(t *testing.T) {
 
 // A full table must not evict live records.
 func TestFull(t *testing.T) {
-	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 3, TTL: 100}, Resolution: 1, MaxEntries: 10_000})
+	table := open(t, memory.Options{Lifetimes: dedup.Lifetimes{Lease: 3, TTL: 100}, Resolution: 1, MaxEntries: 10_000})
 	tokens := make([]dedup.Token, 10_000)
 	for n := range tokens {
 		tokens[n] = mustClaim(t, table, key(n), 0, dedup.Claimed).Token
@@ -342,7 +342,7 @@ func TestFull(t *testing.T) {
 // free its slot.
 func TestFullUnderRace(t *testing.T) {
 	const limit = 2_000
-	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 50, TTL: 50}, Resolution: 1, MaxEntries: limit})
+	table := open(t, memory.Options{Lifetimes: dedup.Lifetimes{Lease: 50, TTL: 50}, Resolution: 1, MaxEntries: limit})
 	for now := range dedup.Time(300) {
 		var claimed atomic.Int32
 		var all sync.WaitGroup
@@ -370,7 +370,7 @@ func TestFullUnderRace(t *testing.T) {
 }
 
 func TestTokens(t *testing.T) {
-	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1, FirstToken: 1 << 60})
+	table := open(t, memory.Options{Lifetimes: ticks, Resolution: 1, FirstToken: 1 << 60})
 	last := dedup.Token(1<<60 - 1)
 	for n := range 1000 {
 		claim := mustClaim(t, table, key(n), 0, dedup.Claimed)
@@ -393,18 +393,18 @@ func TestTokens(t *testing.T) {
 
 // Times outside a slot's range are rejected or treated as never expiring.
 func TestTimes(t *testing.T) {
-	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: math.MaxInt64, TTL: math.MaxInt64}, Resolution: 1})
-	for _, now := range []dedup.Time{-1, hot.MaxUnits + 1, dedup.MaxTime} {
+	table := open(t, memory.Options{Lifetimes: dedup.Lifetimes{Lease: math.MaxInt64, TTL: math.MaxInt64}, Resolution: 1})
+	for _, now := range []dedup.Time{-1, memory.MaxUnits + 1, dedup.MaxTime} {
 		if claim, err := table.Claim(ctx, key(1), now); err == nil {
 			t.Errorf("time %d: %v", now, claim)
 		}
 	}
 	mustClaim(t, table, key(1), 5, dedup.Claimed)
-	if existing := mustClaim(t, table, key(1), hot.MaxUnits, dedup.InProgress); existing.Expires != dedup.MaxTime {
+	if existing := mustClaim(t, table, key(1), memory.MaxUnits, dedup.InProgress); existing.Expires != dedup.MaxTime {
 		t.Errorf("expires at %d", existing.Expires)
 	}
 	// The default resolution covers the next two centuries.
-	table = open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}})
+	table = open(t, memory.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}})
 	now := dedup.Time(time.Date(2247, 1, 1, 0, 0, 0, 1, time.UTC).UnixNano())
 	mustClaim(t, table, key(1), now, dedup.Claimed)
 	mustClaim(t, table, key(1), now.Add(time.Minute), dedup.InProgress)
@@ -413,7 +413,7 @@ func TestTimes(t *testing.T) {
 
 // Moving the clock back must not lose live records.
 func TestClockStepsBack(t *testing.T) {
-	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 100, TTL: 100}, Resolution: 1})
+	table := open(t, memory.Options{Lifetimes: dedup.Lifetimes{Lease: 100, TTL: 100}, Resolution: 1})
 	for n := range 5000 {
 		mustClaim(t, table, key(n), dedup.Time(n), dedup.Claimed)
 	}
@@ -425,7 +425,7 @@ func TestClockStepsBack(t *testing.T) {
 }
 
 func TestZeroAllocations(t *testing.T) {
-	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: 1}, Resolution: 1})
+	table := open(t, memory.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: 1}, Resolution: 1})
 	k := key(1)
 	now := dedup.Time(0)
 	var keys []dedup.Key
@@ -462,7 +462,7 @@ func TestZeroAllocations(t *testing.T) {
 // Shrunk and merged segments must keep their records and be able to grow again.
 func TestSweepReleasesMemory(t *testing.T) {
 	testmode.RaceNightly(t)
-	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 10, TTL: 10}, Resolution: 1, Shards: 4})
+	table := open(t, memory.Options{Lifetimes: dedup.Lifetimes{Lease: 10, TTL: 10}, Resolution: 1, Shards: 4})
 	const n = 100_000
 	for i := range n {
 		now := dedup.Time(0)
@@ -495,7 +495,7 @@ func TestSweepReleasesMemory(t *testing.T) {
 
 // A batch must match sequential claims, including repeated keys.
 func TestBatch(t *testing.T) {
-	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1})
+	table := open(t, memory.Options{Lifetimes: ticks, Resolution: 1})
 	single, err := dedup.NewReference(ticks)
 	if err != nil {
 		t.Fatal(err)
@@ -539,7 +539,7 @@ func TestBytesPerEntry(t *testing.T) {
 	}
 	before := heap()
 	ttl := n
-	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Duration(ttl), TTL: time.Duration(ttl)},
+	table := open(t, memory.Options{Lifetimes: dedup.Lifetimes{Lease: time.Duration(ttl), TTL: time.Duration(ttl)},
 		Resolution: 1})
 	k := key(0)
 	for round := range 3 {
@@ -564,7 +564,7 @@ func TestBytesPerEntry(t *testing.T) {
 }
 
 func ExampleTable() {
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 30 * time.Second, TTL: 24 * time.Hour}})
+	table, err := memory.New(memory.Options{Lifetimes: dedup.Lifetimes{Lease: 30 * time.Second, TTL: 24 * time.Hour}})
 	if err != nil {
 		panic(err)
 	}

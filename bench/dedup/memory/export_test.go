@@ -1,3 +1,3 @@
-package hot
+package memory
 
 const MaxUnits = maxUnits

@@ -1,4 +1,4 @@
-package hot
+package memory
 
 import (
 	"math/bits"

@@ -1,4 +1,4 @@
-package hot_test
+package memory_test
 
 import (
 	"context"
@@ -8,14 +8,14 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // A pair applies the same operations to a table and the reference store.
 type pair struct {
 	t         rapid.TB
-	table     *hot.Table
+	table     *memory.Table
 	reference *dedup.Reference
 	now       dedup.Time
 	token     dedup.Token // from the last successful claim
@@ -24,7 +24,7 @@ type pair struct {
 
 func newPair(t rapid.TB, shards int) *pair {
 	lifetimes := dedup.Lifetimes{Lease: 30, TTL: 50}
-	table, err := hot.New(hot.Options{Lifetimes: lifetimes, Resolution: 1, Shards: shards, Secret: [16]byte{7}})
+	table, err := memory.New(memory.Options{Lifetimes: lifetimes, Resolution: 1, Shards: shards, Secret: [16]byte{7}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +161,7 @@ func TestMatchesReference(t *testing.T) {
 func TestSkewedClocks(t *testing.T) {
 	seed := testmode.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
-	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 40, TTL: 40}, Resolution: 1, Shards: 1})
+	table := open(t, memory.Options{Lifetimes: dedup.Lifetimes{Lease: 40, TTL: 40}, Resolution: 1, Shards: 1})
 	ends := map[int]dedup.Time{}
 	latest := dedup.Time(0)
 	for i := range 200_000 {
