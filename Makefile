@@ -96,7 +96,7 @@ test-long: ## run the tests that make test skips or makes smaller; needs git, Py
 	$(GO) test -C .ci/tools -vet=off ./...
 	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 45m $$long
 	$(GO_TEST) -short -tags purego ./partition/internal/bulkhash ./partition/keytable
-	$(GO) test -C bench/peers -vet=off ./partitioners ./claims
+	$(GO) test -C bench/results/peers -vet=off ./partitioners ./claims
 
 test-nightly: ## run all tests at their largest size, and those of Spark and of Java's dead-letter libraries; needs what test-kafka needs
 	$(GO_TEST) -timeout 1h ./...
@@ -161,7 +161,7 @@ fuzz: ## run each fuzz target for FUZZTIME
 # A disk changes its speed from minute to minute. With rounds, that shows as a range for all stores, whereas -count would
 # make one store look slow. With -cpu 1, a time is the latency of one call. After a line FAIL, compare refuses the file.
 bench: build ## benchmark the strategies and the dedup stores in ROUNDS of two minutes, and write out/bench.html
-	@mkdir -p out && rm -f out/bench.html && cp bench/speed/notes.txt out/bench.txt
+	@mkdir -p out && rm -f out/bench.html && cp bench/results/notes.txt out/bench.txt
 	@for round in $$(seq $(ROUNDS)); do \
 		echo "Round $$round of $(ROUNDS)"; \
 		$(GO_TEST) -run '^$$' -bench '^Benchmark(Strategy|Dedup|Filter)$$' -benchtime 200ms -cpu 1 \
@@ -174,20 +174,20 @@ bench-ci: build ## fail if a benchmark of .keyspread-benchmarks.yaml is worse th
 	bin/keyspread compare --base '$(or $(BASE),main)' --figures out/bench $(if $(GITHUB_ACTIONS),--github)
 
 # make test-long runs the two slowest benchmarks, and checks their output too.
-bench-check: build ## run each short benchmark once, and check the allocations in bench/speed/allocs.txt
+bench-check: build ## run each short benchmark once, and check the allocations in bench/results/allocs.txt
 	$(GO_TEST) -run '^$$' -bench . -skip '^Benchmark(Strategy|Dedup)$$' -benchtime 1x $(call packages_with,^func Benchmark,*_test.go)
 	@mkdir -p out
-	bench/speed/allocs.sh > out/allocs.txt
-	bin/keyspread compare bench/speed/allocs.txt out/allocs.txt --allocs-only
+	bench/results/allocs.sh > out/allocs.txt
+	bin/keyspread compare bench/results/allocs.txt out/allocs.txt --allocs-only
 
 speed: ## benchmark against peers, and then make results; needs a C compiler and what test-kafka needs
 	@mkdir -p out
-	bench/speed/peers.sh $(ROUNDS) > out/peers.txt
-	cp out/peers.txt bench/speed
+	bench/results/peers.sh $(ROUNDS) > out/peers.txt
+	cp out/peers.txt bench/results
 	$(MAKE) results
 
-results: bench ## also update the pages in bench/speed; needs Redis and Postgres
-	grep -vFxf bench/speed/notes.txt out/bench.txt > bench/speed/bench.txt
+results: bench ## also update the pages in bench/results; needs Redis and Postgres
+	grep -vFxf bench/results/notes.txt out/bench.txt > bench/results/bench.txt
 	$(GO_TEST) ./cmd/keyspread -run '^TestResultsPage$$' -update
 
 bench-memory: ## check that 50 M keys fit in 512 MB, and a million dead letters in 1 GB; needs what test-kafka needs

@@ -19,7 +19,7 @@ import (
 )
 
 // Each fuzz target compares a hash with an independent implementation: another library or a direct
-// transcription of the definition. The comparison with sarama is in bench/peers. To run one:
+// transcription of the definition. The comparison with sarama is in bench/results/peers. To run one:
 //
 //	go test ./partition -fuzz '^FuzzMurmur2$' -fuzztime 45s
 

@@ -310,7 +310,7 @@ func TestMovableRateIsAtLeastTheKeyRate(t *testing.T) {
 }
 
 // On every count, 400 equal keys keep the consumers a third busy. Each key then has 3%, 6% or 12% of the mean partition.
-// These are the figures of "Ordinary keys under overflow" in bench/plan/README.md.
+// These are the figures of "Ordinary keys under overflow" in bench/results/planner.md.
 func TestOverflowMovesOrdinaryKeys(t *testing.T) {
 	const ordinary, owners, hot = 400, 8, 0
 	keys := users(t, 1+ordinary)

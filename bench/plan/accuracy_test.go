@@ -123,7 +123,7 @@ func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, producers, c
 }
 
 // knownMisses has the workloads whose overflow plan misses its stated utilisation, and the further tolerance that each
-// needs. README.md reports them. They must still keep the limit.
+// needs. bench/results/planner.md reports them. They must still keep the limit.
 var knownMisses = map[string]float64{"w7": 0.05}
 
 // checkPromises tests a recommendation on the sample that it was made for.
@@ -227,7 +227,7 @@ func (g *generator) largestKey(s *traffic.Traffic) float64 {
 // cost counts the noise of another sample only as a risk of overload.
 const samplingError = 0.05
 
-// TestAccuracyOfPlans produces the table in README.md. Run it with -update to rewrite the table.
+// TestAccuracyOfPlans produces the table in bench/results/planner.md. Run it with -update to rewrite the table.
 func TestAccuracyOfPlans(t *testing.T) {
 	testmode.SkipUnlessLong(t) // TestFeasiblePlansHold is the quick case.
 	outcomes := make([][]outcome, 40)
@@ -277,7 +277,7 @@ func TestAccuracyOfPlans(t *testing.T) {
 		}
 		table += fmt.Sprintf("| %s | %.2f× | %d | %d | %d | %d |\n", method, median, refused, within, above, overloaded)
 	}
-	path, err := filepath.Abs("README.md")
+	path, err := filepath.Abs("../results/planner.md")
 	assert.NilError(t, err)
 	golden.Assert(t, regexp.MustCompile(`(?m)^\| Method.*\n(\|.*\n)*`).ReplaceAllString(string(golden.Get(t, path)), table),
 		path)

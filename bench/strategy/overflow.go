@@ -52,7 +52,7 @@ const MaxOverflowDecay = 20 * time.Second
 
 // TypicalFleet is the number of producers with which overflow is simulated, unless the traffic states a number. Each sends a
 // random part of every key. A lone producer would flatter the router, because it counts every key exactly, and so splits
-// fewer. The number hardly changes the load: see the traces with 1 to 200 in bench/plan/README.md.
+// fewer. The number hardly changes the load: see the traces with 1 to 200 in bench/results/planner.md.
 const TypicalFleet = 5
 
 // OverflowDecayInRun returns the longest decay time for a simulation. In a short run, a slow router would still be learning

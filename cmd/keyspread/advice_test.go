@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// This file writes the advice of bench/speed/README.md. Each piece of advice stands beside the assertions that make it
+// This file writes the advice of bench/results/README.md. Each piece of advice stands beside the assertions that make it
 // true, so -update can change its figures, but fails if the advice itself has become wrong.
 
 // A simulatedRun has the figures of one strategy on one workload. Loads are against capacity, and shares are from 0 to 1.

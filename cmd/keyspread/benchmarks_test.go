@@ -26,11 +26,11 @@ import (
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
-const resultsDirectory = "../../bench/speed/"
+const resultsDirectory = "../../bench/results/"
 
 var measuredValue = regexp.MustCompile(`\s+\S+ (ns|B|allocs)/op`)
 
-// TestResultsPage keeps README.md and details.md of bench/speed and their charts current. The simulated half comes from a
+// TestResultsPage keeps README.md and details.md of bench/results and their charts current. The simulated half comes from a
 // fresh run of the benchmarks, and the measured half from the files that make speed has saved.
 func TestResultsPage(t *testing.T) {
 	testmode.SkipUnlessLong(t)
@@ -75,7 +75,19 @@ func TestResultsPage(t *testing.T) {
 			return parts[1] + blocks[parts[2]] + parts[3]
 		})
 		checkGolden(t, path, page)
-		for _, link := range localLink.FindAllStringSubmatch(page, -1) {
+	}
+}
+
+// The front page of the results must lead to every other page of its folder, and no page may have a broken link.
+func TestResultsAreLinked(t *testing.T) {
+	front := readText(t, resultsDirectory+"README.md")
+	pages, err := filepath.Glob(resultsDirectory + "*.md")
+	assert.NilError(t, err)
+	for _, path := range pages {
+		if name := filepath.Base(path); name != "README.md" {
+			assert.Check(t, strings.Contains(front, "]("+name+")"), "README.md has no link to %s", name)
+		}
+		for _, link := range localLink.FindAllStringSubmatch(readText(t, path), -1) {
 			_, err := os.Stat(resultsDirectory + link[1])
 			assert.Check(t, err, "%s has a broken link", path)
 		}

@@ -24,7 +24,7 @@ var publishedCommands = []string{
 	"churn keys=1M --client jump -p 10 --to 12",
 	"churn keys=1M --client jump -p 1000 --to 1001",
 	"spread keys=1M --client jump -p 10,1000",
-	"simulate bench/speed/parallel-consumer.yaml --sweep workload.keys=1,2,5,10,20,50,100,1000,10000",
+	"simulate bench/results/parallel-consumer.yaml --sweep workload.keys=1,2,5,10,20,50,100,1000,10000",
 }
 
 // A paperTrace is a data set of Nasir et al., ICDE 2015. Its length is from Table I. The maps are from Table II, and give
@@ -78,7 +78,7 @@ func (p *publishedTable) add(figure, published, ours string, command rune) {
 	p.text += fmt.Sprintf("| %s | %s | %s | %c |\n", figure, published, ours, command)
 }
 
-// TestPublishedResults keeps the table of bench/speed/published.md current, and the sentences around it true.
+// TestPublishedResults keeps the table of bench/results/published.md current, and the sentences around it true.
 func TestPublishedResults(t *testing.T) {
 	testmode.SkipUnlessLong(t) // The test simulates millions of keys.
 	testmode.Sequential(t)

@@ -85,7 +85,7 @@ func TestSixteenCallersCompleteAllButOnePercent(t *testing.T) {
 	assert.Check(t, is.Contains(runWatched(t, "meeting/callers=16"), "\n29700 completions"))
 }
 
-// The guard itself allocates once for a new record, which is what bench/speed/allocs.txt allows.
+// The guard itself allocates once for a new record, which is what bench/results/allocs.txt allows.
 func TestAnAllocationInCompleteCounts(t *testing.T) {
 	for store, allocations := range map[string]int{"plain": 1, "allocating": 2} {
 		bothCases := fmt.Sprintf(`(.* %d allocs/op\n){2}`, allocations)

@@ -38,7 +38,7 @@ const (
 	NoisyTenant Problem = "noisy-tenant" // One tenant overloads the group, and should delay no other.
 )
 
-// Results are comparable only while these numbers stay as they are. The scenarios in bench/speed/workloads describe the
+// Results are comparable only while these numbers stay as they are. The scenarios in bench/results/workloads describe the
 // same workloads to the command, and a test compares their results.
 const (
 	partitions   = 12

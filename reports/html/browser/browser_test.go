@@ -128,7 +128,7 @@ func writeFile(t *testing.T, path, text string) {
 func TestBrowser(t *testing.T) {
 	install(t)
 	axe, chromium := fetchAxe(t), startChromium(t)
-	benchmarks := readText(t, "../../../bench/speed/notes.txt") + readText(t, "../../../bench/speed/bench.txt")
+	benchmarks := readText(t, "../../../bench/results/notes.txt") + readText(t, "../../../bench/results/bench.txt")
 	t.Chdir(t.TempDir())
 	writeFile(t, "bench.txt", benchmarks)
 	writeHostileInputs(t)

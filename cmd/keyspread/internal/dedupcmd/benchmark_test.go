@@ -100,7 +100,7 @@ func TestReadBenchmarkErrors(t *testing.T) {
 }
 
 func TestBuiltInRatesAreThoseOfTheResultsPage(t *testing.T) {
-	page, err := os.ReadFile("../../../../bench/speed/bench.txt")
+	page, err := os.ReadFile("../../../../bench/results/bench.txt")
 	assert.NilError(t, err)
 	measured, err := readBenchmark(strings.NewReader(string(page)), "bench.txt")
 	assert.NilError(t, err)

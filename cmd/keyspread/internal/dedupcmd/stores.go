@@ -59,7 +59,7 @@ func (s StoreSpeed) verdict(rate float64, partitions int) string {
 	return fastEnough
 }
 
-// builtInSpeeds are the rates of bench/speed/bench.txt, rounded to two digits. A test keeps them equal. The tiers in
+// builtInSpeeds are the rates of bench/results/bench.txt, rounded to two digits. A test keeps them equal. The tiers in
 // memory are left out, because they change neither the rate nor the size of their durable store.
 var builtInSpeeds = []StoreSpeed{
 	builtIn("memory", 3_700_000, 3_700_000),

@@ -2,7 +2,7 @@
 //
 // Each scenario in testdata is a case. The command make fidelity measures the cases with testdata/Runner.java and
 // records the figures in testdata/measured.json. TestAccuracy needs only Go. It compares the simulation with the
-// recorded figures, and with -update it writes the accuracy table to README.md.
+// recorded figures, and with -update it writes the accuracy table to bench/results/simulator.md.
 //
 // To add a case, write a scenario with one strategy and one partition count, and run
 //
@@ -14,7 +14,7 @@
 //	make fidelity CASES='^plan-'
 //
 // TestKafkaRecovery switches an overloaded topic to salts without a pause, and compares the overtaken records and the
-// recovery with the plan's figures. README.md quotes its log, so update the text in accuracy_test.go if those change.
+// recovery with the plan's figures. That page quotes its log, so update the text in accuracy_test.go if those change.
 //
 // TestKafkaLag causes fourteen kinds of lag, and checks what the commands lag and plan say about them. TestLag needs
 // only Go, because it replays their histories from testdata/recorded. After changing a situation, or what a history

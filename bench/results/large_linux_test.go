@@ -1,7 +1,7 @@
 //go:build large
 
-// Package speed_test benchmarks whole commands. peers.sh runs them for the results page.
-package speed_test
+// Package results_test benchmarks whole commands. peers.sh runs them for the results page.
+package results_test
 
 import (
 	"encoding/json"

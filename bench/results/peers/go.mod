@@ -1,4 +1,4 @@
-module github.com/keyspread/keyspread/bench/peers
+module github.com/keyspread/keyspread/bench/results/peers
 
 go 1.26.0
 
@@ -51,4 +51,4 @@ require (
 	golang.org/x/xerrors v0.0.0-20240903120638-7835f813f4da // indirect
 )
 
-replace github.com/keyspread/keyspread => ../..
+replace github.com/keyspread/keyspread => ../../..

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Benchmarks the hot loops and whole commands against their peers. "make speed" saves the output as peers.txt, from which
-# TestResultsPage writes the last two tables of README.md.
+# TestResultsPage writes the last two tables of details.md.
 #
-#   bench/speed/peers.sh ROUNDS
+#   bench/results/peers.sh ROUNDS
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 rounds=${1:-3}
@@ -39,10 +39,10 @@ run() {
 }
 
 echo "versions: $(go env GOVERSION), $(version . github.com/twmb/franz-go)," \
-  "$(version bench/peers github.com/maypok86/otter/v2) and $(version bench/peers github.com/duckdb/duckdb-go-bindings)"
+  "$(version bench/results/peers github.com/maypok86/otter/v2) and $(version bench/results/peers github.com/duckdb/duckdb-go-bindings)"
 
 describe 'one claim in memory, among 1 M entries' x-otter=otter
-run bench/peers/claims ClaimRatio 2000000x -test.cpu 1
+run bench/results/peers/claims ClaimRatio 2000000x -test.cpu 1
 describe 'murmur2 of one key' x-franz-go=franz-go
 run partition 'Murmur2/bytes=16$' 1s
 describe 'murmur2 on a table of keys' x-franz-go=franz-go
@@ -53,10 +53,10 @@ describe 'the partitioner for isolation' 'x-table=our table partitioner'
 run partition/deploy 'Isolation$' 1s
 
 describe 'spread, for 10 M rows with 1 M keys' x-duckdb=DuckDB 'x-duckdb-count=DuckDB, keys only'
-run bench/peers 'Spread/format=(csv|parquet|ndjson)' 3x
-run bench/peers 'Spread/tenants' 1x
+run bench/results/peers 'Spread/format=(csv|parquet|ndjson)' 3x
+run bench/results/peers 'Spread/tenants' 1x
 describe 'spread, for 10 M rows with the key {a}:{b%8}' 'x-joined=the key a+b'
-run bench/speed 'KeyTemplate$' 3x
+run bench/results 'KeyTemplate$' 3x
 
 describe 'the consumer loop' 'rate-ratio=hand-written code'
 run bench/consumer 'Kafka/^(PostgresBatch|Postgres|Redis)$' 1x
@@ -68,13 +68,13 @@ describe 'lag, until its first figures' time-ratio=kafka-consumer-groups.sh
 run cmd/keyspread/internal/kafka/scan KafkaWatch 2x
 
 describe 'a review of 1 M keys, with all remedies' 'peak-MB=at the peak'
-run bench/speed PlanMemory 1x
+run bench/results PlanMemory 1x
 describe 'a review of 5 M described keys' 'x-file=a file of 1 M keys'
-run bench/speed 'Description$' 1x
+run bench/results 'Description$' 1x
 describe 'a plan for records that take a minute' 'x-fast=the same request 1,000 times faster'
-run bench/speed 'SlowRecords/request=100-partitions' 1x
+run bench/results 'SlowRecords/request=100-partitions' 1x
 describe 'simulate, for 8 strategies, 3 counts and 1 M keys' 'x-single-runs=24 single runs' 'peak-MB=at the peak'
-run bench/speed 'Comparison$' 1x
+run bench/results 'Comparison$' 1x
 describe 'one simulated strategy, without the workload' 'B/key=per key'
 run bench/internal/engine 'Memory/strategy=(key-hash|two-choices)' 1x
 describe 'counting keys of 23 bytes' 'B/key=per key'

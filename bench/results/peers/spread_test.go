@@ -43,7 +43,7 @@ func BenchmarkSpread(b *testing.B) {
 	dir := b.TempDir()
 	keyspread := filepath.Join(dir, "keyspread")
 	build := exec.Command("go", "build", "-o", keyspread, "./cmd/keyspread")
-	build.Dir = "../.."
+	build.Dir = "../../.."
 	new(usage).run(b, build)
 	b.Chdir(dir)
 	for _, input := range []struct{ name, file, tenantSQL string }{
