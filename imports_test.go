@@ -60,7 +60,7 @@ var (
 	allowedDependencies = map[string]string{
 		`reports/.*`:       `reports/.*|partition(/internal/stack|/clientlib)?|bench/(units|finding)`,
 		`bench/finding`:    `partition(/internal/stack)?`,
-		`bench/traffic`:    `partition.*|salting.*|bench/(units|finding|keytemplate|internal/.*)`,
+		`bench/traffic`:    `partition.*|salting.*|bench/(units|finding|traffic/keytemplate|internal/.*)`,
 		`bench/consumer.*`: `bench/(consumer.*|dedup.*|units|internal/.*)`,
 		`bench/dedup.*`:    `bench/(dedup.*|units|internal/.*)`,
 	}
@@ -350,6 +350,7 @@ func TestMapsNameEveryPackage(t *testing.T) {
 		{"ARCHITECTURE.md", "reports/*", ""},
 		{"bench/README.md", "bench/*", "bench/"},
 		{"bench/README.md", "bench/consumer/*", "bench/"},
+		{"bench/README.md", "bench/traffic/*", "bench/"},
 	} {
 		text, err := os.ReadFile(m.page)
 		if err != nil {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/keytemplate"
+	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
 )
 
 // This file says what the templates in Traffic.Key and Traffic.Order mean for generated records.

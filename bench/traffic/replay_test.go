@@ -177,7 +177,7 @@ func TestReplayKeys(t *testing.T) {
 
 // TestReplayFlights replays the example trace at two speeds, from the start and from the middle.
 func TestReplayFlights(t *testing.T) {
-	const path = "../traces/flights-2001.csv.zst"
+	const path = "traces/flights-2001.csv.zst"
 	compressed, err := os.ReadFile(path)
 	assert.NilError(t, err)
 	text, err := zstd.DecodeTo(nil, compressed)

@@ -171,7 +171,7 @@ func (c backtestCase) listOf(s strategy.Strategy) *planFile {
 
 func allTraces(t *testing.T) map[string][]record {
 	traces := map[string][]record{
-		"wikipedia": readTrace(t, "../../bench/traces/wikipedia-edits.csv.zst", "key", time.Hour),
+		"wikipedia": readTrace(t, "../../bench/traffic/traces/wikipedia-edits.csv.zst", "key", time.Hour),
 		// The first 100,000 US domestic flights of 2001, keyed by origin airport. Source: US Bureau of Transportation
 		// Statistics, from the npm package vega-datasets 3.2.1.
 		"flights": readTrace(t, "testdata/backtest/flights-2001.csv.zst", "key", 3*time.Hour),

@@ -35,7 +35,7 @@ type queryCase struct {
 }
 
 func queryCases(t *testing.T) []queryCase {
-	file, err := formats.Open("../../bench/traces/wikipedia-edits.csv.zst", nil)
+	file, err := formats.Open("../../bench/traffic/traces/wikipedia-edits.csv.zst", nil)
 	assert.NilError(t, err)
 	defer file.Close()
 	wikipedia, err := io.ReadAll(file)

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	sparkJob = "../../bench/spark/summarize.py"
+	sparkJob = "../../bench/traffic/spark/summarize.py"
 	// testedSparkJob has the digest of the last version of the job that passed make test-spark.
 	testedSparkJob = "testdata/spark-job.sha256"
 )

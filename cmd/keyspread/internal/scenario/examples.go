@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/traces"
+	"github.com/keyspread/keyspread/bench/traffic/traces"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 )

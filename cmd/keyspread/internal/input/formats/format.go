@@ -28,7 +28,7 @@ const (
 	KcatJSON        Format = "kcat-json"        // kcat -J
 	RpkJSON         Format = "rpk-json"         // default output of rpk topic consume
 	ProfileFormat   Format = "profile"          // keyspread/profile/v1, which keyspread merge writes
-	Spark           Format = "spark"            // the output of bench/spark/summarize.py
+	Spark           Format = "spark"            // the output of bench/traffic/spark/summarize.py
 	ConsoleConsumer Format = "console-consumer" // kafka-console-consumer with print.key
 	DumpLog         Format = "dump-log"         // kafka-dump-log --print-data-log
 )

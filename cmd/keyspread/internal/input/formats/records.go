@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 )
 

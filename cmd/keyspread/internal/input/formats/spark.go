@@ -25,7 +25,7 @@ var sparkFormat = format{
 	sniff: func(s sample) (string, bool) { return bySchema, sparkSchema.Match(s.text) },
 }
 
-// A sparkSummary is the output of bench/spark/summarize.py. Keys are in base64.
+// A sparkSummary is the output of bench/traffic/spark/summarize.py. Keys are in base64.
 type sparkSummary struct {
 	Records, Bytes   int64
 	DistinctKeys     int

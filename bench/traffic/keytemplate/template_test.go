@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/keytemplate"
+	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
 )
 
 func Example() {
