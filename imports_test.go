@@ -350,6 +350,7 @@ func TestMapsNameEveryPackage(t *testing.T) {
 		{"ARCHITECTURE.md", "reports/*", ""},
 		{"bench/README.md", "bench/*", "bench/"},
 		{"bench/README.md", "bench/consumer/*", "bench/"},
+		{"bench/README.md", "bench/placement/*", "bench/"},
 		{"bench/README.md", "bench/traffic/*", "bench/"},
 	} {
 		text, err := os.ReadFile(m.page)

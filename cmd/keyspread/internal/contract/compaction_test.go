@@ -9,7 +9,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	kafkacluster "github.com/keyspread/keyspread/bench/cluster"
+	kafkacluster "github.com/keyspread/keyspread/bench/placement/cluster"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/placement/cluster"
 )
 
 // This file reads the leaders and replicas of partitions. The loads of brokers are only right if every partition is

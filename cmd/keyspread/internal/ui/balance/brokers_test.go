@@ -7,7 +7,7 @@ import (
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
-	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/placement/cluster"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
