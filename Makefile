@@ -26,7 +26,7 @@ packages_with = $$($(GO) list -f '{{.Dir}}' ./... | while read -r dir; do \
 # Tests, the linker and the linter make much garbage, so this saves up to a quarter of their time.
 test test-random test-long test-nightly race race-build race-nightly golden lint: export GOGC ?= 400
 
-# Tests are quick unless they are asked for more. See bench/testmode.
+# Tests are quick unless they are asked for more. See bench/testsupport/testmode.
 test-long race fidelity record-lag results measure-dedup golden: export KEYSPREAD_LONG = 1
 test-nightly race-nightly test-spark: export KEYSPREAD_NIGHTLY = 1
 
@@ -106,7 +106,7 @@ test-nightly: ## run all tests at their largest size, and those of Spark and of 
 
 test-platforms: ## compile the tests for other systems
 	GOOS=windows GOARCH=386 $(GO) vet ./...
-	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/servertest
+	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/testsupport/servertest
 
 test-release: ## check make dist, and go install of the last commit; needs a JDK and Maven
 	.ci/release-test
@@ -117,7 +117,7 @@ test-image: image ## check that the image reports its version, and can write a r
 
 # These tests mostly wait, so three groups of them run side by side on one broker.
 test-kafka: ## run the tests against Apache Kafka; needs JDK 17, Maven, Python, OpenSSL, Redis and Postgres
-	$(GO) run ./bench/servertest/withkafka $(MAKE) --no-print-directory -k -j 3 kafka-timed kafka-others kafka-payments
+	$(GO) run ./bench/testsupport/servertest/withkafka $(MAKE) --no-print-directory -k -j 3 kafka-timed kafka-others kafka-payments
 
 kafka-timed:
 	$(KAFKA_TEST) -p 1 -run '^TestKafka' $(KAFKA_TIMED)

@@ -48,10 +48,10 @@ var (
 		`gonum.org/v1/plot.*`:                `reports/figures`,
 		`reports/prometheus`:                 `cmd/.*`, // It brings in protobuf, which a program that prints a table does not need.
 
-		`github.com/twmb/franz-go/.*`: internal + `(kafka.*|redrivecmd|simulatecmd/verify)|partition/deploy.*|bench/servertest|` +
-			`bench/consumer(/deadletter/headers|/examples/.*)?`,
-		`github.com/jackc/pgx/.*`:      internal + `redrivecmd|bench/(dedup/postgres|consumer/examples/.*|servertest)`,
-		`github.com/redis/rueidis`:     internal + `redrivecmd|bench/(dedup/redis|servertest)`,
+		`github.com/twmb/franz-go/.*`: internal + `(kafka.*|redrivecmd|simulatecmd/verify)|partition/deploy.*|` +
+			`bench/testsupport/servertest|bench/consumer(/deadletter/headers|/examples/.*)?`,
+		`github.com/jackc/pgx/.*`:      internal + `redrivecmd|bench/(dedup/postgres|consumer/examples/.*|testsupport/servertest)`,
+		`github.com/redis/rueidis`:     internal + `redrivecmd|bench/(dedup/redis|testsupport/servertest)`,
 		`github.com/itchyny/gojq`:      internal + `redrivecmd`,
 		`bench/dedup/(redis|postgres)`: internal + `redrivecmd|bench/consumer/examples/.*`,
 		`go.etcd.io/bbolt.*`:           `bench/dedup/bolt`,
@@ -65,7 +65,7 @@ var (
 		`bench/dedup.*`:    `bench/(dedup.*|units|internal/.*)`,
 	}
 	// Only tests, examples and other programs may link an embedded database, a test server or the aids for tests.
-	neverImported = `bench/dedup/bolt|bench/(servertest|testmode)|` + internal + `cmdtest`
+	neverImported = `bench/dedup/bolt|bench/testsupport/.*|` + internal + `cmdtest`
 )
 
 var compiled = map[string]*regexp.Regexp{} // by pattern
@@ -87,7 +87,7 @@ func TestImports(t *testing.T) {
 		fields := strings.Split(line, ";")
 		pkg := fields[0]
 		for imported := range strings.FieldsSeq(fields[1]) {
-			if matches(neverImported, imported) && !matches(`bench/(consumer/examples/.*|servertest/withkafka)`, pkg) {
+			if matches(neverImported, imported) && !matches(`bench/(consumer/examples/.*|testsupport/servertest/withkafka)`, pkg) {
 				t.Errorf("%s imports %s outside a test", pkg, imported)
 			}
 			for pattern, importers := range allowedImporters {
@@ -201,8 +201,9 @@ func TestSeedsAreFixed(t *testing.T) {
 		if matches(likeACaller, pkg) {
 			continue
 		}
-		if matches(`(?s).*/(rapid|servertest|storetest)\b.*`, imports) && !strings.Contains(imports, module+"bench/testmode") {
-			t.Errorf("the tests of %s must import bench/testmode", pkg)
+		needsTestmode := matches(`(?s).*/(rapid|servertest|storetest)\b.*`, imports)
+		if needsTestmode && !strings.Contains(imports, module+"bench/testsupport/testmode") {
+			t.Errorf("the tests of %s must import bench/testsupport/testmode", pkg)
 		}
 	}
 }
@@ -351,6 +352,7 @@ func TestMapsNameEveryPackage(t *testing.T) {
 		{"bench/README.md", "bench/*", "bench/"},
 		{"bench/README.md", "bench/consumer/*", "bench/"},
 		{"bench/README.md", "bench/placement/*", "bench/"},
+		{"bench/README.md", "bench/testsupport/*", "bench/"},
 		{"bench/README.md", "bench/traffic/*", "bench/"},
 	} {
 		text, err := os.ReadFile(m.page)

@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/internal/sketch"

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/murmur3"
 	"gonum.org/v1/gonum/floats/scalar"
 
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"

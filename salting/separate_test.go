@@ -10,7 +10,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"

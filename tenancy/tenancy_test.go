@@ -9,7 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"

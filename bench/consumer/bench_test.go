@@ -21,7 +21,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/dedup/redis"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // BenchmarkKafka alternates between Run and a hand-written peer, on Apache Kafka and real stores. Both read the

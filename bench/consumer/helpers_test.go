@@ -28,7 +28,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 const (

@@ -24,7 +24,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // TestKafkaOutcomes repeats the tests of outcomes and of waiting on Apache Kafka, Postgres and Redis.

@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // With a plain URL, payments wait and the log names a setting. With that setting, each payment is booked once.

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/dedup/redis"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // BenchmarkDedup times whole records and single claims in every store, with the same 10,000 entries and the same keys.

@@ -12,8 +12,8 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/dedup/filter"
 	"github.com/keyspread/keyspread/bench/dedup/memory"
-	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // during runs a consumer while fault executes, then drains the queue. It adds the consumer's

@@ -17,8 +17,8 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // This kills 500 consumer processes at random times. No completion may be lost, and no effect may

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // The chaos test fails tier calls at random, before or after they take effect, and switches

@@ -18,7 +18,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy/strategytest"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"

@@ -13,7 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/reports/document"
 )
 

@@ -19,7 +19,7 @@ import (
 	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
 

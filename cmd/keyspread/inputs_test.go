@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 )
 

@@ -13,7 +13,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // TestJSONIsStable holds the public JSON of the commands to the recordings in testdata/json. The output may gain fields and

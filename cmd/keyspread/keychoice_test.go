@@ -9,7 +9,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 

@@ -14,8 +14,8 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/reports/document"
 )

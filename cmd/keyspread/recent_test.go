@@ -18,7 +18,7 @@ import (
 	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 )

@@ -19,7 +19,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"

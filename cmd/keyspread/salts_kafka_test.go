@@ -12,7 +12,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // The plan splits five keys, and moves several others with one salt each.

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/partition"
 )

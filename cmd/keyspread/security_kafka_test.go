@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // Every password contains "hunter2". As in Kafka's documentation, keytool's key stores also hold the CA.

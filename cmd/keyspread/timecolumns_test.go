@@ -10,8 +10,8 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // randomTrace returns ten minutes of time,key in CSV. Every other trace has a key that is hot for one minute.

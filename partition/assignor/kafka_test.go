@@ -13,7 +13,7 @@ import (
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // TestKafkaVectors checks that Kafka's classes still produce the recorded vectors. Use -update to record them.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 func Example() {

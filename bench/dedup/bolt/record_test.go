@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // FuzzRecord checks that every accepted value encodes back to the same bytes.

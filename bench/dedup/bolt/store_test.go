@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 func TestStore(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 func newCuckoo(t testing.TB, keys, bits, seed int) *Cuckoo {

@@ -19,7 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/memory"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 func TestStore(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // During a rebalance two consumers process the same batch. Claims apply each message once, whereas

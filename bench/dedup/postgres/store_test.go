@@ -15,8 +15,8 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 func TestStore(t *testing.T) {

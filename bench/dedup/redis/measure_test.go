@@ -11,8 +11,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // This measures used_memory per completed 36-byte ID, with and without a TTL. The bounds are half

@@ -14,8 +14,8 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/redis"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 func TestStore(t *testing.T) {

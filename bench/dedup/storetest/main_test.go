@@ -5,7 +5,7 @@ import (
 	"log"
 	"testing"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	_ "github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // The parallel tests mostly wait, so by default more of them run at once than there are cores.

@@ -9,7 +9,7 @@ import (
 	"maps"
 
 	"github.com/keyspread/keyspread/bench/internal/orderref"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/partition/routers"

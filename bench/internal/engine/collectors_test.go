@@ -10,7 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/orderref"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 

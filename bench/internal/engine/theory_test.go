@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // The loads were reported in https://github.com/travisdesell/ngafid2.0/pull/307.

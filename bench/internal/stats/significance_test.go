@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/internal/stats"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // The critical values come from a chi-square table. Moving two counts by ±d from the mean e gives

@@ -8,8 +8,8 @@ import (
 
 	_ "github.com/keyspread/keyspread/bench/dedup/storetest"
 	"github.com/keyspread/keyspread/bench/internal/testrun"
-	_ "github.com/keyspread/keyspread/bench/servertest"
 	_ "github.com/keyspread/keyspread/bench/strategy/strategytest"
+	_ "github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // changed has the flags that the imports have set or added, before go test parses the command line.

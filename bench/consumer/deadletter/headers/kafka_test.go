@@ -17,11 +17,11 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // TestJavaLibraries checks the dead letters of the Java libraries, in the versions of testdata/*.pom.xml and
-// bench/servertest/testdata/pom.xml. With -update, it saves them for [TestCapturedLetters].
+// bench/testsupport/servertest/testdata/pom.xml. With -update, it saves them for [TestCapturedLetters].
 // Those versions are fixed, so this test runs only in make test-nightly.
 func TestJavaLibraries(t *testing.T) {
 	cluster := servertest.Kafka(t, servertest.KafkaOptions{Properties: map[string]string{"log.retention.ms": "-1"}})

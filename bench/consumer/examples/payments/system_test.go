@@ -31,7 +31,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/plan"
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	_ "github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"

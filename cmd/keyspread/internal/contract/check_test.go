@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"

@@ -21,8 +21,8 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/dedup/redis"
-	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // The sizes must hold in the real stores, for lengths that they were not fitted to. KEYSPREAD_MEASURE=1 adds more such

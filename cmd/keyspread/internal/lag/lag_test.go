@@ -19,7 +19,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports/document"

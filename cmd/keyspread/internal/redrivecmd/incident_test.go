@@ -22,7 +22,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"

@@ -29,7 +29,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"

@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/redis"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"

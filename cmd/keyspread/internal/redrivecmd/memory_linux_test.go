@@ -17,7 +17,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 	"github.com/keyspread/keyspread/bench/units"
 )
 

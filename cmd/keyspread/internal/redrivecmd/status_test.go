@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 	"github.com/keyspread/keyspread/partition"

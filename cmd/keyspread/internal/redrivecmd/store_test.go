@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/dedup/redis"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/partition"
 )

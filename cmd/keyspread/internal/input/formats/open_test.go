@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 const openInput = "key,count,tenant\nuser-7,812,acme\n\"user,8\",1,umbrella\nuser-7,3,acme\n"

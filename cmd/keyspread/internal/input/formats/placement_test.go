@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"

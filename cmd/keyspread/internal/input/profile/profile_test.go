@@ -20,7 +20,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"

@@ -25,7 +25,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/memory"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 	"github.com/keyspread/keyspread/partition"
 )
 

@@ -17,7 +17,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // TestKafkaLag runs the situations, and asks the commands lag and plan about each. It runs beside

@@ -21,7 +21,7 @@ import (
 	"gonum.org/v1/gonum/stat"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // TestKafkaLoop overloads real groups, asks the plan command why they lag, and follows the plan's steps.

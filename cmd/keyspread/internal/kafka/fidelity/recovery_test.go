@@ -16,7 +16,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"

@@ -22,7 +22,7 @@ import (
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/poll"
 
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // sendInterval is the time between the requests of a producer, and the length of its transactions. Each request wakes

@@ -14,7 +14,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/partition/assignor"
 )

@@ -18,7 +18,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"

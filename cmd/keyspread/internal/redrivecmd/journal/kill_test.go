@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 )
 

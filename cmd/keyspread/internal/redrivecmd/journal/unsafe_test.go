@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 )
 

@@ -4,7 +4,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
 cd "$work"
-cp "$here/../../../../../../bench/servertest/testdata/pom.xml" .
+cp "$here/../../../../../../bench/testsupport/servertest/testdata/pom.xml" .
 mvn -q dependency:copy-dependencies -DoutputDirectory=libs
 
 port() { python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'; }

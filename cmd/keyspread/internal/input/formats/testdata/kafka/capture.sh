@@ -6,7 +6,7 @@ out=$here/captured
 work=$(mktemp -d)
 mkdir -p "$out"
 cd "$work"
-cp "$here/../../../../../../bench/servertest/testdata/pom.xml" .
+cp "$here/../../../../../../bench/testsupport/servertest/testdata/pom.xml" .
 mvn -q dependency:copy-dependencies -DoutputDirectory=libs
 
 port() { python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'; }

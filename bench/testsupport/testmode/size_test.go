@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/internal/testrun"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // Each way to ask gets a process of its own, because rapid's defaults are set at the start.

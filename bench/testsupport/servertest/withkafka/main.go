@@ -1,7 +1,7 @@
 // Command withkafka runs a command while a Kafka broker is up. All tests in that command that call
 // [servertest.SharedKafka] use this broker, which saves each package the ten seconds that a broker needs to start.
 //
-//	go run ./bench/servertest/withkafka go test -tags kafka -run '^TestKafka' ./...
+//	go run ./bench/testsupport/servertest/withkafka go test -tags kafka -run '^TestKafka' ./...
 package main
 
 import (
@@ -10,7 +10,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 func main() {

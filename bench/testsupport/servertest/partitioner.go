@@ -15,7 +15,7 @@ import (
 func PartitionerJar(tb testing.TB) string {
 	tb.Helper()
 	const project = "partition/deploy/java"
-	root := filepath.Join(sourceDirectory(), "..", "..")
+	root := filepath.Join(sourceDirectory(), "..", "..", "..")
 	sources := []string{"LICENSE", project + "/pom.xml", project + "/src"}
 
 	var archive bytes.Buffer
