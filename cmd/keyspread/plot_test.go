@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -384,7 +385,29 @@ func TestGallery(t *testing.T) {
 		shell(t, dir, command)
 		checkGolden(t, "../../reports/gallery/"+name+".svg", readText(t, filepath.Join(dir, name+".svg")))
 	}
-	files, err := os.ReadDir("../../reports/gallery")
+	files, err := filepath.Glob("../../reports/gallery/*.svg")
 	assert.NilError(t, err)
 	assert.Check(t, is.Len(files, len(shown)))
+}
+
+// The page must show every picture of the gallery, with a command below it. TestDocumentation draws the pictures of the
+// guides, so the command below such a picture must be one that its guide runs.
+func TestGalleryShowsEveryPicture(t *testing.T) {
+	page := readText(t, "../../reports/README.md")
+	assert.NilError(t, fs.WalkDir(os.DirFS("../../reports"), "gallery", func(picture string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		_, below, isShown := strings.Cut(page, "]("+picture+")\n\n```sh\n")
+		assert.Assert(t, isShown, "reports/README.md does not show %s with a command", picture)
+		if strings.HasPrefix(picture, "gallery/guides/") {
+			command, _, _ := strings.Cut(below, "\n")
+			drawsIt := func(guide string) bool {
+				text := readText(t, guide)
+				return strings.Contains(text, picture) && strings.Contains(text, "$ "+command)
+			}
+			assert.Check(t, slices.ContainsFunc(documents(), drawsIt), "no guide draws %s with %s", picture, command)
+		}
+		return nil
+	}))
 }
