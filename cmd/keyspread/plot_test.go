@@ -378,7 +378,7 @@ func TestGallery(t *testing.T) {
 	t.Parallel()
 	page, dir := readText(t, "../../reports/README.md"), t.TempDir()
 	shown := regexp.MustCompile("(?m)^## (.*)\n\n.*\\(gallery/(\\w+)\\.svg\\)\n\n```sh\n(.*)\n").FindAllStringSubmatch(page, -1)
-	assert.Check(t, is.Len(shown, len(reports.ChartNames())-2)) // The charts sweep and migration are forms of others.
+	assert.Check(t, is.Len(shown, len(reports.ChartNames())))
 	for _, section := range shown {
 		question, name, command := section[1], section[2], section[3]
 		assert.Check(t, is.Equal(question, reports.ChartName(name).Question()))
