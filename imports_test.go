@@ -351,7 +351,10 @@ func TestMapsNameEveryPackage(t *testing.T) {
 		{"ARCHITECTURE.md", "reports/*", ""},
 		{"bench/README.md", "bench/*", "bench/"},
 		{"bench/README.md", "bench/consumer/*", "bench/"},
+		{"bench/README.md", "bench/dedup/*", "bench/"},
 		{"bench/README.md", "bench/placement/*", "bench/"},
+		{"bench/README.md", "bench/results/*", "bench/"},
+		{"bench/README.md", "bench/strategy/*", "bench/"},
 		{"bench/README.md", "bench/testsupport/*", "bench/"},
 		{"bench/README.md", "bench/traffic/*", "bench/"},
 	} {

@@ -44,6 +44,7 @@ func TestResultsPage(t *testing.T) {
 	simulated, err := comparecmd.Page(strings.NewReader(notes+fresh), "the output")
 	assert.NilError(t, err)
 	checkStrategyConclusions(t, fresh)
+	checkQuotedLines(t, fresh)
 	recorded := readText(t, resultsDirectory+"bench.txt")
 	measured, err := comparecmd.Page(strings.NewReader(notes+recorded), "bench.txt")
 	assert.NilError(t, err)
@@ -75,6 +76,22 @@ func TestResultsPage(t *testing.T) {
 			return parts[1] + blocks[parts[2]] + parts[3]
 		})
 		checkGolden(t, path, page)
+	}
+}
+
+// checkQuotedLines compares the simulated figures in the lines that bench/README.md quotes with those of a fresh run.
+func checkQuotedLines(t *testing.T, fresh string) {
+	current := map[string][]benchfmt.Value{}
+	for _, r := range readResults(t, fresh) {
+		current[nameOf(r)] = r.Values
+	}
+	lines := regexp.MustCompile(`(?m)^BenchmarkStrategy/.*\n`).FindAllString(readText(t, "../../bench/README.md"), -1)
+	assert.Assert(t, lines != nil, "bench/README.md quotes no line")
+	simulated := measuredValue.ReplaceAllString(strings.Join(lines, ""), "")
+	for _, r := range readResults(t, simulated) {
+		for _, value := range r.Values {
+			assert.Check(t, slices.Contains(current[nameOf(r)], value), "bench/README.md: %s has another %s now", r.Name, value.Unit)
+		}
 	}
 }
 
