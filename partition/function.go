@@ -20,7 +20,7 @@ import (
 // to the function as nil, set the client's field Null to [Hashed].
 //
 // Each question is asked at least twice, and more often for a busy key. Answers that differ, a partition out of range
-// and a panic are each a [*Fault]. A partitioner that needs state or chance is a routers.Router instead. A nil function
+// and a panic are each a [*Fault]. For a partitioner that needs state or chance, use strategy.FromFunc. A nil function
 // is an error in the call that gets the client.
 func FromFunc(name string, partition func(key []byte, partitions int) int) *Client {
 	name = cmp.Or(name, "custom")
@@ -73,7 +73,7 @@ func (f *function) place(key []byte, n int) Placement {
 
 func (f *function) compare(earlier answer, at int) {
 	if at != earlier.at {
-		problem := fmt.Sprintf("the same key got partition %d and then %d: let only the key decide, or write a routers.Router",
+		problem := fmt.Sprintf("the same key got partition %d and then %d: let only the key decide, or use strategy.FromFunc",
 			earlier.at, at)
 		panic(f.locate(Fault{Problem: problem}, earlier.key, earlier.n))
 	}

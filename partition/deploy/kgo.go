@@ -40,7 +40,7 @@ func FromKgo(name string, p kgo.Partitioner, topic string) (_ *partition.Client,
 }
 
 const ignoresKey = "RequiresConsistency is false for a key, so the key has no fixed partition: " +
-	"simulate strategy.RoundRobin or strategy.Sticky, or write a routers.Router"
+	"simulate strategy.RoundRobin or strategy.Sticky, or use strategy.FromFunc"
 
 // A kgoFunction calls a partitioner as a kgo.Client does. The value, the batch and the backlog differ in every call, so
 // that the checks of [partition.FromFunc] find a partitioner that depends on them.
