@@ -203,6 +203,8 @@ func generate(t *testing.T, section string) (text string) {
 	switch section {
 	case "simulation":
 		return excerpt(t, "bench/example_test.go", "func Example() {", "\t// Output:")
+	case "ownstrategy":
+		return "```go\n" + readText(t, "../examples/ownstrategy/main.go") + "```\n"
 	case "partitioner":
 		return "```go\n" + readText(t, "../../bench/example_jump_test.go") + "```\n"
 	case "email":
