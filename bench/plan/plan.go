@@ -61,8 +61,8 @@
 // Generated keys have arbitrary hashes. For those, the planner repeats the placement for many key sets, each of which is one
 // random renaming of the keys, and reports the median utilisation.
 //
-// The same arguments always give the same advice. The package's bench/results/planner.md shows how well that advice holds on real and on
-// generated traffic.
+// The same arguments always give the same advice. The page bench/results/planner.md shows how well that advice holds on real
+// and on generated traffic.
 package plan
 
 import (

@@ -31,7 +31,8 @@ const searchSeed = 1
 // Only the largest keys are placed one by one. The others count as an even load, plus the normally distributed deviation that
 // hashing gives them.
 //
-// No key is larger in a trial than in the input, so the trials miss a key that outgrows all earlier ones; see bench/results/planner.md.
+// No key is larger in a trial than in the input, so the trials miss a key that outgrows all earlier ones;
+// see bench/results/planner.md.
 type trials struct {
 	*estimate
 	randomDraws
