@@ -60,3 +60,22 @@ func TestReplayRoutesAsTheSimulationDoes(t *testing.T) {
 type strategyFunc func(strategy.StreamInfo) (routers.Builder, error)
 
 func (f strategyFunc) Builder(info strategy.StreamInfo) (routers.Builder, error) { return f(info) }
+
+func TestAFunctionRunsOnEveryWorkload(t *testing.T) {
+	firstForLargest := strategy.FromFunc("first", func(p strategy.Producer) func(strategy.Record) int {
+		largest := p.LargestKeys(1)[0].Name
+		return func(r strategy.Record) int {
+			if r.Key == largest {
+				return 0
+			}
+			return r.ClientPartition
+		}
+	})
+	for _, w := range Workloads() {
+		w.Traffic.Duration = time.Second
+		w.Traffic.Users.Count /= 10
+		stream, err := w.record(t.Context())
+		assert.NilError(t, err)
+		assert.NilError(t, stream.replay(firstForLargest), w.Name)
+	}
+}
