@@ -9,8 +9,12 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// WChoices spreads frequent keys over all partitions, and other keys over two. See [salting.Heads].
+// WChoices is like [TwoChoices], except that a record of a frequent key goes to the least loaded of all partitions. A key is
+// frequent if it has more than 1/(5N) of the keyed records, on a topic of N partitions. See [salting.Heads] for the algorithm
+// and its source.
 type WChoices struct {
+	// Head says how a producer finds the frequent keys, which are the head of the distribution. With "detected", the default,
+	// each producer counts its own records. With "known", it is given the true mean rates in advance.
 	Head string `json:"head,omitempty" enum:"detected,known" help:"Frequent keys are detected by each producer (default) or known in advance."`
 }
 
@@ -19,7 +23,7 @@ func (s *WChoices) Builder(info StreamInfo) (routers.Builder, error) {
 	return headBuilder(s.Head, salting.WChoices, info), nil
 }
 
-// DChoices is like [WChoices], but gives frequent keys only as many partitions as they need.
+// DChoices is like [WChoices], but lets a frequent key choose among only as many partitions as are needed to balance the load.
 type DChoices WChoices
 
 // Builder implements Strategy.
@@ -68,7 +72,9 @@ func checkCounters(each, producers int) error {
 	return nil
 }
 
-// TwoChoices picks the less loaded of two candidate partitions per key. See [salting.TwoChoices].
+// TwoChoices gives each key two candidate partitions. A producer sends each record to the candidate to which it has sent fewer
+// records so far. That needs no detection of hot keys, but almost every key loses its order, and the load of a hot key is at
+// best halved. See [salting.TwoChoices].
 type TwoChoices struct{}
 
 // Builder implements Strategy.

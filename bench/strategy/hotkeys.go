@@ -18,22 +18,34 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// A HotSelection selects hot keys by threshold, rank or name. Set at most one of Above, Top and Keys.
+// A HotSelection says which keys [Salted] and [Isolated] treat as hot. Set at most one of Above, Top and Keys. It is an
+// embedded field, so this salts the three largest keys:
 //
-// With Above, a key is treated only while it is hot. The zero value gives a fixed list: the largest key, and all that
-// exceed half the mean load of a partition, up to [MaxListed]. Chosen salts and [Isolated] make that list by their aim.
+//	&strategy.Salted{HotSelection: strategy.HotSelection{Top: 3}}
+//
+// The zero value selects the same keys for the whole run: the largest key, and every key whose peak rate exceeds half the mean
+// load of a partition, up to [MaxListed] keys. Chosen salts and Isolated have other defaults, and select as many keys as they
+// need to lower the utilisation.
 type HotSelection struct {
-	Above *Threshold       `json:"above,omitempty" help:"Treat a key only while it is above this, such as 500/s or 1%. Default: always treat a fixed list of the largest keys."`
-	Top   int              `json:"top,omitempty" jsonschema:"minimum=1,example=10" help:"Treat this many of the busiest keys as hot."`
-	Keys  []partition.Name `json:"keys,omitempty" jsonschema:"minItems=1,example=user-8831" help:"Treat these keys as hot."`
+	// Above treats a key as hot only while it exceeds this rate, or this share of all records.
+	Above *Threshold `json:"above,omitempty" help:"Treat a key only while it is above this, such as 500/s or 1%. Default: always treat a fixed list of the largest keys."`
+	// Top treats this many of the largest keys as hot.
+	Top int `json:"top,omitempty" jsonschema:"minimum=1,example=10" help:"Treat this many of the busiest keys as hot."`
+	// Keys names the hot keys, as text before key encoding; see [partition.KeyName]. A generated key that is named here is not
+	// renamed. A run fails if the traffic lacks one of these keys.
+	Keys []partition.Name `json:"keys,omitempty" jsonschema:"minItems=1,example=user-8831" help:"Treat these keys as hot."`
 
-	Detect string          `json:"detect,omitempty" enum:"known,online" help:"Rates are known in advance (default), or each producer estimates them online from its own records."`
+	// Detect says how a producer learns the rates of the keys. With "known", the default, it is given the true rates in
+	// advance, which shows the best that the strategy can do. With "online", each producer estimates them from its own
+	// records. That excludes Top and Keys, and Above then defaults to half the mean load of a partition.
+	Detect string `json:"detect,omitempty" enum:"known,online" help:"Rates are known in advance (default), or each producer estimates them online from its own records."`
+	// Window is the period over which online detection counts records. The default is 10 s. Set it only if Detect is "online".
 	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=10s" help:"Window for online detection. Default 10s."`
 }
 
 func (h HotSelection) online() bool { return h.Detect == "online" }
 
-// FollowsRates implements [RateFollower].
+// FollowsRates implements [RateFollower]. It is true if Above or Top is set.
 func (h HotSelection) FollowsRates() bool { return h.Above != nil || h.Top > 0 }
 
 func (h HotSelection) isDefault() bool {
@@ -283,13 +295,15 @@ func indexesOf(table *keytable.Table, keys [][]byte) (list []int32) {
 	return list
 }
 
-// A Threshold is the rate, or share of all records, above which a key is hot.
+// A Threshold is the level above which a key is hot. Set one of its fields: Threshold{Rate: 500} means 500 records/s, and
+// Threshold{Share: 0.01} means 1% of all records.
 type Threshold struct {
-	Rate  float64 // records/s
-	Share float64 // 0 if Rate applies
+	Rate  float64 // in records/s, from all producers together
+	Share float64 // a fraction of all records, below 1; if it is 0, Rate applies
 }
 
-// UnmarshalText implements encoding.TextUnmarshaler.
+// UnmarshalText implements encoding.TextUnmarshaler. It reads a rate such as "500/s", or a percentage such as "1%". A bare
+// number below 1 is an error, because it could mean either.
 func (t *Threshold) UnmarshalText(text []byte) (err error) {
 	*t = Threshold{}
 	if bytes.HasSuffix(text, []byte("%")) {
@@ -316,8 +330,9 @@ func (t Threshold) String() string {
 	return units.Rate{PerSecond: t.Rate}.String()
 }
 
-// Pattern returns a regular expression for the text of a threshold.
+// Pattern returns a regular expression for the text of a threshold, for use in a JSON schema.
 func (Threshold) Pattern() string { return units.RecordRatePattern + "|" + units.SharePattern }
 
-// MaxListed is the largest number of keys that a strategy lists by default.
+// MaxListed is the largest number of keys that a strategy salts, pins or isolates by default. It is 64, because people must
+// review such a list, and a longer one goes out of date sooner.
 const MaxListed = sizing.MaxListed

@@ -13,21 +13,33 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Isolated gives each hot key a partition to itself. The key stays where it is, and its neighbours move; see
-// [salting.Isolated]. The partition is the key's for the whole run, even if the key is hot only for a while.
+// Isolated gives each hot key a partition to itself, so that no other key waits behind it. The hot key keeps its order, but
+// its consumer stays overloaded if the key alone is too much. So judge isolation by the DelayedKeyShare of its result, and not
+// only by the Utilisation.
 //
-// By default, the list is made for the other keys. It has every key that exceeds the limit of a thread by itself, and then
-// the next largest, until the consumers of the remaining keys reach the aim of chosen salts; see [Salted]. The keys take at
-// most half of the partitions. On even traffic, there are none.
+// Without Topic, the hot key stays on the partition to which it hashes, and the other keys of that partition move away; see
+// [salting.Isolated]. The partition is reserved for the whole run, even if the key is hot only for a while. With Topic, the
+// hot keys move to a separate topic instead, and no other key moves; see [salting.SeparateTopic].
 //
-// With Topic, the hot keys move to a separate topic instead, and no other key moves; see [salting.SeparateTopic].
+// The zero value isolates as many keys as it takes to protect the others. It starts with every key that alone takes a consumer
+// thread above the 80% target. It then adds the next largest keys, until the consumers of the remaining keys have the
+// utilisation that chosen salts aim for; see [Salted]. The hot keys get at most half of the partitions. If the traffic is
+// even, no key is isolated.
 type Isolated struct {
 	HotSelection
-	Partitions int    `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Partitions for hot keys. Default: one for each key that must be isolated to protect the others."`
-	Topic      string `json:"topic,omitempty" help:"Separate topic for the hot keys. Default: they stay on their partitions, and the other keys leave those."`
-	Consumers  int    `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Size of the separate topic's own consumer group. Default: one per partition."`
-	TopicSalts int    `json:"topicSalts,omitempty" jsonschema:"minimum=1,maximum=65536,example=4" help:"Salts per hot key in the separate topic. Default: the keys are not salted."`
+	// Partitions is the number of partitions for hot keys. The default is one for each hot key. Without Topic and without a
+	// HotSelection, it is also the number of largest keys to isolate.
+	Partitions int `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Partitions for hot keys. Default: one for each key that must be isolated to protect the others."`
+	// Topic, if not empty, is the name of a separate topic for the hot keys. Online detection, Consumers and TopicSalts need
+	// one.
+	Topic string `json:"topic,omitempty" help:"Separate topic for the hot keys. Default: they stay on their partitions, and the other keys leave those."`
+	// Consumers is the size of the separate topic's own consumer group. The default is one consumer for each of its
+	// partitions.
+	Consumers int `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Size of the separate topic's own consumer group. Default: one per partition."`
+	// TopicSalts, if above 1, salts each hot key within the separate topic with this many salts. The key then loses its order.
+	TopicSalts int `json:"topicSalts,omitempty" jsonschema:"minimum=1,maximum=65536,example=4" help:"Salts per hot key in the separate topic. Default: the keys are not salted."`
 
+	// Table, if set, gives the hot keys and the one partition of each. All other fields must then be zero.
 	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The keys, each with its one partition, as in a file from keyspread plan."`
 
 	separated *int // the length of the default list for a separate topic, once Sized has found it
@@ -98,7 +110,7 @@ func (s *Isolated) defaultKeys(info StreamInfo) int {
 	}
 }
 
-// FollowsRates implements [RateFollower]. Within one topic, the top keys are a fixed list.
+// FollowsRates implements [RateFollower]. Without a separate topic, Top selects the same keys for the whole run.
 func (s *Isolated) FollowsRates() bool { return s.Above != nil || s.Top > 0 && s.Topic != "" }
 
 func (s *Isolated) detail() string {

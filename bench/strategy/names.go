@@ -8,15 +8,16 @@ import (
 	"strings"
 )
 
-// A Kind is a built-in strategy under the one name that it has in plans, flags, scenarios and results.
+// A Kind describes a built-in strategy, for programs that list the strategies or look one up by name.
 type Kind struct {
-	Name string // such as "key-hash"
-	// Default has the defaults that do not depend on the traffic. It runs exactly as the zero value of its type does.
+	Name string // the name that it has in plans, flags, scenario files and results, such as "key-hash"
+	// Default is the strategy with those defaults filled in that do not depend on the traffic. For an element of [Kinds], it
+	// runs exactly as the zero value of its type does.
 	Default Strategy
 	Help    string // what the strategy does, in one sentence
 }
 
-// Kinds returns the built-in strategies.
+// Kinds returns a description of each built-in strategy that has a name, starting with "key-hash".
 func Kinds() []Kind {
 	return []Kind{
 		{"key-hash", &KeyHash{}, "Uses the client's partitioner, so each key stays on one partition."},
@@ -42,8 +43,9 @@ func Kinds() []Kind {
 	}
 }
 
-// Forms returns further forms of the [Kinds], under the names that they have in benchmarks and on the command line. Each is
-// a built-in strategy with one parameter set, so [Name] returns the name of its kind.
+// Forms returns common variants of the [Kinds], under the names that they have in benchmarks and on the command line. For
+// example, "salted-chosen" is a [Salted] with Chosen set. [Name] does not tell variants apart, and returns "salted" for that
+// one.
 func Forms() []Kind {
 	return []Kind{
 		{"salted-chosen", &Salted{Chosen: true}, "Is salted with chosen: true, which puts the salts on the least loaded partitions."},
@@ -53,16 +55,18 @@ func Forms() []Kind {
 	}
 }
 
-// ForHotKeys returns the usual comparison: hashing, plain salts, chosen salts, overflow, isolation, and isolation in a
-// separate topic. Plain salts need keys that can take a suffix; see [salting.TakesSuffix].
+// ForHotKeys returns the strategies that are usually compared for traffic with a hot key, in this order: key hashing, 8 plain
+// salts, chosen salts, overflow, isolation, and isolation in a separate topic. Plain salts need a key encoding that allows a
+// suffix; see [salting.TakesSuffix].
 func ForHotKeys() []Strategy {
 	return []Strategy{
 		&KeyHash{}, &Salted{Salts: defaultSalts}, &Salted{Chosen: true}, &Overflow{}, &Isolated{}, &Isolated{Topic: "hot"},
 	}
 }
 
-// MakesList reports whether a built-in strategy lists keys or tenants that it takes from the very traffic on which it runs.
-// Such a list flatters the strategy if the hot keys change. A list that the caller has stated does not count.
+// MakesList reports whether a built-in strategy is given its hot keys or large tenants in advance, from the very traffic on
+// which it runs. If the hot keys change over time, such a strategy does better in the simulation than it would in production.
+// The result is false if the caller has named the keys or tenants, and for strategies that are not built in.
 func MakesList(s Strategy) bool {
 	switch s := s.(type) {
 	case *Salted:
@@ -81,7 +85,8 @@ func MakesList(s Strategy) bool {
 	return false
 }
 
-// Name returns the name of a built-in strategy, such as "salted". Any other strategy is "custom".
+// Name returns the name that a strategy has among the [Kinds], such as "salted". For any other strategy, including one from
+// [FromFunc], it returns [Custom]. To show a strategy to people, use [Label].
 func Name(s Strategy) string {
 	for _, kind := range Kinds() {
 		if reflect.TypeOf(kind.Default) == reflect.TypeOf(s) {
@@ -91,16 +96,19 @@ func Name(s Strategy) string {
 	return Custom
 }
 
-// Custom is the [Name] of every strategy that is not built in.
+// Custom is the [Name] of every strategy that is not among the [Kinds].
 const Custom = "custom"
 
-// Label returns the name of a strategy with its main size, such as "salted, 12 chosen salts". A label holds no key or
-// tenant. A size that depends on the traffic is known only for the result of [Sizer.Sized].
+// Label returns the text by which tables and charts identify a strategy. For one of the [Kinds], that is its name with its
+// main parameter, such as "salted, 12 chosen salts", and never contains a key or a tenant. A parameter that depends on the
+// traffic appears only if s is the result of [Sizer.Sized].
 //
-// The label of any other strategy is the result of its String method, or else the name of its type.
+// For a strategy from [FromFunc], the label is the name that was passed to FromFunc. For any other, it is the result of its
+// String method, or else the name of its type.
 func Label(s Strategy) string { return strings.Join(LabelParts(s), ", ") }
 
-// LabelParts returns what [Label] joins with commas: the [ShortLabel], and then any size and additions.
+// LabelParts returns the parts that [Label] joins with commas: the [ShortLabel], the main parameter if there is one, and any
+// options such as "online" or "quota".
 func LabelParts(s Strategy) []string {
 	parts := []string{ShortLabel(s)}
 	if Name(s) == Custom || !reflect.Indirect(reflect.ValueOf(s)).IsValid() {
@@ -115,7 +123,8 @@ func LabelParts(s Strategy) []string {
 	return parts
 }
 
-// ShortLabel is like [Label], but leaves out the sizes and additions of a built-in strategy: "salted".
+// ShortLabel is like [Label], but leaves out the parameters of a built-in strategy. It returns "salted" in place of
+// "salted, 8 salts".
 func ShortLabel(s Strategy) string {
 	name, value := Name(s), reflect.Indirect(reflect.ValueOf(s))
 	if name != Custom || !value.IsValid() {

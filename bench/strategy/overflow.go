@@ -14,14 +14,29 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// Overflow diverts records from an overloaded partition, and may reorder any of its keys. See [salting.Overflow].
+// Overflow leaves each record on its usual partition, unless that partition is overloaded. It then diverts records of the
+// larger keys to a less loaded partition. Producers estimate the load from the offsets in their acknowledgements, so they need
+// no list of hot keys. In return, any key of an overloaded partition may lose its order. See [salting.Overflow] for the
+// algorithm.
+//
+// The default rates are fractions of a partition's capacity, which is the throughput of a consumer thread divided by the
+// number of partitions that share the thread.
 type Overflow struct {
-	// KeyRate and PartitionRate are in records/s, or in bytes/s with ByBytes.
-	KeyRate       float64       `json:"keyRate,omitempty" unit:"rate" positive:"true" jsonschema:"example=30" help:"A key below this rate, such as 30/s, never moves. Default: 3.2% of a consumer's throughput, divided by its partitions."`
-	PartitionRate *float64      `json:"partitionRate,omitempty" unit:"rate" jsonschema:"minimum=0,example=720" help:"Rate above which a partition sheds hot keys; 0 means always. Default: 72% of the same, or 66% if that is under 5 records/s."`
-	Decay         time.Duration `json:"decay,omitempty" positive:"true" jsonschema:"example=20s" help:"Time over which a partition's load is counted. Default: 5s, or from 2s to 20s so that a full partition gets 100 to 500 records; at most a fifth of the peak window, or a third if that has under 100 records, and a tenth of the run."`
-	ByBytes       bool          `json:"byBytes,omitempty" help:"The rates count bytes, so 2M/s means 2 MB/s. Without rates, the unit is that of the consumers' throughput."`
+	// KeyRate is the rate below which a key is never diverted. It is in records/s, or in bytes/s with ByBytes. The default is
+	// 3.2% of a partition's capacity.
+	KeyRate float64 `json:"keyRate,omitempty" unit:"rate" positive:"true" jsonschema:"example=30" help:"A key below this rate, such as 30/s, never moves. Default: 3.2% of a consumer's throughput, divided by its partitions."`
+	// PartitionRate is the rate above which a partition counts as overloaded, in the same unit. If it is nil, it is 72% of the
+	// partition's capacity, or 66% if that gives less than 5 records/s. A pointer to 0 always diverts the keys above KeyRate.
+	PartitionRate *float64 `json:"partitionRate,omitempty" unit:"rate" jsonschema:"minimum=0,example=720" help:"Rate above which a partition sheds hot keys; 0 means always. Default: 72% of the same, or 66% if that is under 5 records/s."`
+	// Decay is the time over which a producer averages the rate of a partition. A shorter time reacts sooner, but is noisier.
+	// The default is that of [DefaultOverflow], limited by [LongestOverflowDecay] and [OverflowDecayInRun].
+	Decay time.Duration `json:"decay,omitempty" positive:"true" jsonschema:"example=20s" help:"Time over which a partition's load is counted. Default: 5s, or from 2s to 20s so that a full partition gets 100 to 500 records; at most a fifth of the peak window, or a third if that has under 100 records, and a tenth of the run."`
+	// ByBytes means that both rates are in bytes/s, which requires records with sizes. If neither rate is set, they have the
+	// unit of the consumers' throughput even without it.
+	ByBytes bool `json:"byBytes,omitempty" help:"The rates count bytes, so 2M/s means 2 MB/s. Without rates, the unit is that of the consumers' throughput."`
 
+	// Topic, if not empty, is the name of a separate topic that receives the diverted records. Partitions and Consumers
+	// describe that topic, and require it.
 	Topic      string `json:"topic,omitempty" help:"Separate topic for diverted records. Default: the least loaded partition of the main topic."`
 	Partitions int    `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=4" help:"Partitions of that topic. Default: as many as its consumers, or 1."`
 	Consumers  int    `json:"consumers,omitempty" jsonschema:"minimum=1,example=4" help:"Size of a separate consumer group for that topic. Default: use the main group."`
@@ -47,23 +62,29 @@ const (
 	minOverflowDecay = 2 * time.Second
 )
 
-// MaxOverflowDecay is the longest default decay time, a third of a minute. A slower router would leave a whole minute overloaded.
+// MaxOverflowDecay is the highest default of [Overflow.Decay]. A router that reacts more slowly would let a partition be
+// overloaded on average over a whole minute.
 const MaxOverflowDecay = 20 * time.Second
 
-// TypicalFleet is the number of producers with which overflow is simulated, unless the traffic states a number. Each sends a
-// random part of every key. A lone producer would flatter the router, because it counts every key exactly, and so splits
-// fewer. The number hardly changes the load: see the traces with 1 to 200 in bench/results/planner.md.
+// TypicalFleet is the number of producers with which [Overflow] is simulated, unless the traffic states a number. Each sends a
+// random part of the records of every key. A single producer would give too good a result, because it knows the exact rate of
+// every key, and so diverts fewer keys. The number hardly changes the load: see the traces with 1 to 200 producers in
+// bench/results/planner.md.
 const TypicalFleet = 5
 
-// OverflowDecayInRun returns the longest decay time for a simulation. In a short run, a slow router would still be learning
-// the traffic when the run ends. A tenth leaves most of the run to show the settled router, at the price of noisier rates.
+// OverflowDecayInRun returns the highest default of [Overflow.Decay] for a simulation of the given length. That is a tenth of
+// the length, and at least 1 ms. With a longer decay time, the router would still be learning the rates when a short run ends.
+// A tenth leaves most of the run to show its steady state, at the price of noisier estimates.
 func OverflowDecayInRun(length time.Duration) time.Duration { return max(length/10, time.Millisecond) }
 
-// DefaultOverflow returns the router for partitions of which consumers can process capacity per second. The planner
-// and the simulator both use it, so that they mean the same by overflow.
+// DefaultOverflow returns the default settings of the overflow router, for partitions of which the consumers can process
+// capacity per second each. The planner and the simulator both use it, so that they evaluate the same router.
 //
-// If recordBytes is above 0, it is the mean size of a record, and capacity and the router's rates are in bytes.
-// Otherwise they are in records.
+// If recordBytes is above 0, it is the mean size of a record, and capacity and the returned rates are in bytes/s. Otherwise
+// they are in records/s.
+//
+// The decay time is 5 s, or the nearest time from 2 s to 20 s in which a partition at its PartitionRate receives 100 to 500
+// records.
 func DefaultOverflow(capacity, recordBytes float64) salting.Overflow {
 	o := salting.Overflow{
 		KeyRate:       units.Round(overflowKeyShare*capacity, 3),
@@ -82,12 +103,12 @@ func DefaultOverflow(capacity, recordBytes float64) salting.Overflow {
 	return o
 }
 
-// LongestOverflowDecay returns the longest decay time that suits the window over which utilisation is judged, for a
-// budget of so many records per second.
+// LongestOverflowDecay returns the longest decay time that reacts fast enough, if utilisation is averaged over the given
+// window. budget is the [Overflow.PartitionRate] in records/s. The result is from a fifth to a third of the window.
 //
-// A burst fills a partition for about one decay time before the router acts. On a partition that was at 40%, a fifth
-// of the window adds 6 points to the budget of 72%, and a third would pass the limit. A slow partition gets up to that
-// third all the same, because its rate would otherwise be known from too few records.
+// A burst fills a partition for about one decay time before the router acts. On a partition that was at 40%, a fifth of the
+// window adds 6 percentage points to the default PartitionRate of 72%, and a third would exceed the 80% target. A partition
+// with a low rate gets up to a third nevertheless, because its rate would otherwise be estimated from fewer than 100 records.
 func LongestOverflowDecay(window time.Duration, budget float64) time.Duration {
 	seconds := min(max(window.Seconds()/5, minOverflowRecords/budget), window.Seconds()/3)
 	return time.Duration(math.Ceil(seconds*1e3)) * time.Millisecond
@@ -97,7 +118,7 @@ func LongestOverflowDecay(window time.Duration, budget float64) time.Duration {
 // partitions count.
 const maxOverflowPairs = 1 << 22
 
-// MarshalJSON writes Decay with its unit, as other strategies do.
+// MarshalJSON implements json.Marshaler. It writes Decay as text with a unit, such as "5s", and not as nanoseconds.
 func (s Overflow) MarshalJSON() ([]byte, error) {
 	type fields Overflow
 	return json.Marshal(struct {

@@ -15,14 +15,18 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// Pinned sends large keys to partitions that are chosen to balance the consumers. Every key keeps its order. See
-// [salting.Table].
+// Pinned sends each of the largest keys to one fixed partition, which is chosen so that the consumers are evenly loaded. All
+// other keys stay where the client hashes them. Every key keeps its order. So pinning helps if several large keys share a
+// consumer, but not if a single key is too much for one. See [salting.Table] for the router.
 //
-// One key at a time moves from the busiest consumer to the quietest, up to the aim of chosen salts; see [Salted]. If that
-// misses the limit, or if a large key has bursts, each large key first takes the least loaded consumer. With Top, so many
-// keys do that, and no further key moves.
+// By default, Pinned moves one key at a time from the busiest consumer to the quietest, until the utilisation is as low as
+// chosen salts aim for; see [Salted]. If that misses the 80% target, or if a large key has bursts, it first assigns each large
+// key to the least loaded consumer.
 type Pinned struct {
-	Top   int           `json:"top,omitempty" jsonschema:"minimum=1,maximum=1000,example=32" help:"Pin this many of the busiest keys. Default: those above half of the mean partition load, and others that must move, up to 64."`
+	// Top, if above 0, assigns this many of the largest keys to the least loaded consumers, and moves no other key.
+	Top int `json:"top,omitempty" jsonschema:"minimum=1,maximum=1000,example=32" help:"Pin this many of the busiest keys. Default: those above half of the mean partition load, and others that must move, up to 64."`
+	// Table, if set, gives the keys and the one partition of each. It excludes Top. A run fails if the traffic has none of
+	// these keys.
 	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The keys, each with its one partition, as in a file from keyspread plan."`
 }
 

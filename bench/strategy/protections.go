@@ -15,9 +15,11 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// Protections returns the strategies that keep a lasting surge of one tenant from delaying the others, as far as they apply
-// to a topic with so many partitions. Every one sizes itself. A [FairQueue] absorbs only a burst, and a [ShuffleShard]
-// protects only some tenants, so those are not among them.
+// Protections returns the strategies that keep a lasting surge of one tenant from delaying the other tenants: [Quota],
+// [Dedicated] and, if the topic has more than one partition, [PerTenant]. Each chooses its parameters from the traffic.
+//
+// [FairQueue] is left out because it absorbs only a short burst, and [ShuffleShard] because it protects only some of the
+// tenants.
 func Protections(partitions int) []Strategy {
 	list := []Strategy{&Quota{}, &Dedicated{}}
 	if partitions > 1 {
@@ -26,11 +28,13 @@ func Protections(partitions int) []Strategy {
 	return list
 }
 
-// TenantRoom is the factor by which a tenant can exceed its peak within its own partitions. With less, the next busy day
-// would take the tenant above the limit. More takes further consumers.
+// TenantRoom is the headroom with which [Dedicated] and [PerTenant] size a tenant's own partitions: the tenant can send 1.2
+// times its peak rate before its consumers exceed the 80% target. With less, the next busy day would exceed the target. More
+// would take further consumers.
 const TenantRoom = 1.2
 
-// TenantPeaks describes the tenants of a stream at their busiest, which is what their own partitions are sized for.
+// TenantPeaks holds the peak rate of each tenant, from which [Dedicated] and [PerTenant] work out how many consumers a tenant
+// needs. It has no exported fields or methods, because only those strategies read it.
 type TenantPeaks struct {
 	// Rates are per second, in the unit of StreamInfo.Throughput.
 	rates    []float64         // by tenant, each in its own busiest period
@@ -45,8 +49,11 @@ type TenantPeaks struct {
 	partitions, consumers int
 }
 
-// MeasureTenants reads a stream to its end, for [StreamInfo.TenantPeaks]. It averages rates over at most the window.
-// Owners has the consumer of each partition, counted from 0.
+// MeasureTenants reads a stream to its end, and returns the peak rates of its tenants. bench.Run calls it to provide
+// [StreamInfo.TenantPeaks]. info.Tenants must not be nil.
+//
+// Rates are averaged over the window, or over a tenth of the stream if that is shorter. Steady traffic, without bursts, is
+// averaged over the whole stream. owners[i] is the index of the consumer that reads partition i, counted from 0.
 func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duration, owners []int) *TenantPeaks {
 	p := &TenantPeaks{
 		rates:      make([]float64, len(info.Tenants.Names)),

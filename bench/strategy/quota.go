@@ -13,34 +13,45 @@ import (
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// A TenantPolicy is a Strategy that protects tenants from each other. A run fails with [ErrNoTenants] if the traffic has none.
+// A TenantPolicy is a [Strategy] that protects tenants from each other. A run fails with [ErrNoTenants] if the traffic has no
+// tenants.
 type TenantPolicy interface {
-	// Policy returns the quota and the fair queuing, if any. A quota without a rate gets the default of [Quota].
-	// A run does not read Sharing.Salted, because salts are the task of the strategy's Builder.
+	// Policy returns the quota and the fair queuing that the run should apply, if any. A quota without a rate gets the default
+	// rates of [Quota]. The run ignores [Sharing.Salted], because the strategy's Builder must do any salting itself.
 	Policy() Sharing
 }
 
-// A Quota keeps the client's partitioner, and limits the rate of each tenant.
+// A Quota keeps the client's partitioner, and limits the rate of each tenant with a token bucket.
 //
-// Without a Rate, each large tenant gets a rate of its own, and the others get a small default. No single tenant can then
-// take a consumer much above 90% by sending more with all of its keys. Only a tenant that causes an overload today gets
-// less than its peak. Quotas contain one surge at a time, and do not stop one hot key inside a large tenant.
+// If Rate is zero, the rates are calculated from the traffic. Each large tenant gets a rate of its own, and every other tenant
+// gets the same small rate. No single tenant can then take a consumer much above 90% utilisation by sending more with all of
+// its keys. A tenant gets less than its peak rate only if it already causes an overload. These rates protect against a surge
+// of one tenant at a time, and not against a single hot key within a large tenant.
 type Quota struct {
+	// Rate is the sustained rate that each tenant may have, such as units.Rate{PerSecond: 500} for 500 records/s. It is
+	// required if Tenants is set, or if At is [AtConsumers].
 	Rate units.Rate `json:"rate,omitzero" positive:"true" jsonschema:"example=500/s" help:"Sustained rate per tenant, such as 500/s or 10MB/s. Default: for each tenant, what its consumers have room for."`
-	// Tenants may name a tenant that the traffic lacks, because deployed quotas outlive their tenants.
-	Tenants []TenantRate   `json:"tenants,omitempty" jsonschema:"minItems=1" help:"Exceptions to the rate."`
-	Burst   units.Duration `json:"burst,omitempty" positive:"true" jsonschema:"example=2s" help:"Token bucket size, as time at the sustained rate. Default 100ms."`
-	Over    string         `json:"over,omitempty" enum:"delay,reject" help:"Action for excess records: delay (default) or reject."`
-	At      string         `json:"at,omitempty" enum:"producers,consumers" help:"Enforce at producers (default) or consumers. Without fair queuing, a throttled tenant blocks its consumer."`
+	// Tenants gives some tenants another rate than Rate. It may name a tenant that the traffic lacks, because deployed quotas
+	// outlive their tenants.
+	Tenants []TenantRate `json:"tenants,omitempty" jsonschema:"minItems=1" help:"Exceptions to the rate."`
+	// Burst is the size of the token bucket, as the time that it takes to fill at the sustained rate. The default is 100 ms.
+	Burst units.Duration `json:"burst,omitempty" positive:"true" jsonschema:"example=2s" help:"Token bucket size, as time at the sustained rate. Default 100ms."`
+	// Over says what happens to records above the rate: "delay", which is the default, or "reject". Only producers can reject.
+	Over string `json:"over,omitempty" enum:"delay,reject" help:"Action for excess records: delay (default) or reject."`
+	// At says who enforces the quota: [AtProducers], which is the default, or [AtConsumers]. At the consumers, the rate
+	// applies to each consumer, and a throttled tenant blocks that consumer unless it has a [FairQueue].
+	At string `json:"at,omitempty" enum:"producers,consumers" help:"Enforce at producers (default) or consumers. Without fair queuing, a throttled tenant blocks its consumer."`
 }
 
-// A TenantRate is the quota of one tenant, in the same unit as [Quota.Rate].
+// A TenantRate is the quota of one tenant. Make its name with [partition.TenantName]. Its rate must be in the same unit as
+// [Quota.Rate], either records/s or bytes/s.
 type TenantRate struct {
 	Tenant partition.Name `json:"tenant" jsonschema:"example=tenant-0" help:"Its name."`
 	Rate   units.Rate     `json:"rate" positive:"true" jsonschema:"example=2000/s" help:"Its sustained rate."`
 }
 
-// QuotaOf returns the strategy that applies the rates of a result or a plan, for example to other traffic.
+// QuotaOf returns a [Quota] with the rates that a result or a plan reports, for example to try those rates on other traffic.
+// quotas must not be nil.
 func QuotaOf(quotas *metrics.Quotas) *Quota {
 	q := &Quota{Rate: units.Rate{PerSecond: quotas.Default, Bytes: quotas.Bytes}}
 	for _, t := range quotas.Tenants {
@@ -49,7 +60,7 @@ func QuotaOf(quotas *metrics.Quotas) *Quota {
 	return q
 }
 
-// Listed returns the rates of q.Tenants by name.
+// Listed returns the rates in q.Tenants as a map from the name of each tenant.
 func (q *Quota) Listed() map[string]units.Rate {
 	rates := map[string]units.Rate{}
 	for _, t := range q.Tenants {
@@ -80,7 +91,7 @@ func (q *Quota) detail() string {
 	return q.Rate.Format()
 }
 
-// The places for a quota.
+// These are the values of [Quota.At].
 const (
 	AtProducers = "producers"
 	AtConsumers = "consumers"
@@ -127,7 +138,8 @@ func (q *Quota) checkRates() error {
 	return check("Rate", q.Rate)
 }
 
-// Limiter returns a new rate limiter for the tenants of a stream, which counts in the unit of q.Rate. It fails if q is invalid.
+// Limiter returns a new rate limiter that enforces q for the tenants of a stream. It counts records or bytes, according to the
+// unit of q.Rate. It returns [ErrNoTenants] if the stream has no tenants, and another error if q is invalid.
 func (q *Quota) Limiter(info StreamInfo) (tenancy.Admission, error) {
 	if err := q.Policy().checkFor(info); err != nil {
 		return nil, err

@@ -13,27 +13,42 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// Salted spreads each hot key over several partitions, and so gives up the order of that key.
+// Salted spreads each hot key over several partitions, by appending a suffix, called a salt, to the key of each record. A
+// salted key loses its order, and all other keys keep theirs. The embedded [HotSelection] says which keys are hot.
 //
-// By default, a producer appends one of the suffixes #0 to #7, and its partitioner hashes the result. Such salts
-// collide: 8 of them reach about 6 of 12 partitions. Chosen salts are suffixes that hash to wanted partitions; see
-// [salting.ChooseSalts]. The partitioners of package deploy reach the same partitions with the key unchanged, so chosen
-// salts also suit keys that cannot take a suffix, such as int64 keys.
+// # Plain salts
 //
-// Chosen salts aim at nine tenths of the limit on utilisation, or at a tenth above the mean load if that is higher, but
-// not above a limit that is within reach. They split the fewest of the largest keys that get there, each over the least
-// loaded partitions. A further large key that does not fit where it hashes gets one salt, and so moves but keeps its
-// order. If the table misses the limit, other aims are tried. With Top or Keys, exactly those keys are split, and no
-// other moves.
+// By default, a producer appends one of the eight suffixes #0 to #7 at random, and the client hashes the result as usual. Some
+// salts then land on the same partition: on a topic of 12 partitions, 8 salts reach about 6.
 //
-// A key that is salted only while it is hot meets loads that no table knows. With Above or online detection, and within a
-// tenant's partitions, chosen salts therefore reach partitions at equal distances.
+// # Chosen salts
+//
+// With Chosen, the suffixes are selected so that they hash to the least loaded partitions; see [salting.ChooseSalts]. The
+// partitioners of package deploy reach the same partitions without changing the key, so chosen salts also suit keys that
+// cannot take a suffix, such as int64 keys.
+//
+// By default, chosen salts aim for a utilisation of 72%, which is nine tenths of the 80% target. If the mean utilisation of
+// the consumers is too high for that, they aim for 1.1 times that mean, but not for more than 80% while that is within reach.
+// They salt as few of the largest keys as it takes. A further large key that does not fit on its partition gets a single salt,
+// so that it moves but keeps its order. If the outcome misses the 80% target, other aims are tried. With Top or Keys, exactly
+// those keys are salted, and no other key moves.
+//
+// With Above or online detection, a key is salted only while it is hot, and the loads of the partitions at that time are not
+// known in advance. Chosen salts then go to evenly spaced partitions. The same applies within a tenant's partitions; see
+// [Sharing].
 type Salted struct {
 	HotSelection
-	Salts  int    `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=8" help:"Salts per hot key. Default 8. With chosen, the default is the number that gives the lowest load, and at most one per partition."`
-	Chosen bool   `json:"chosen,omitempty" help:"Choose salts that land on the least loaded partitions, as a plan does, instead of #0, #1 and so on."`
+	// Salts is the number of salts for each hot key. The default for plain salts is 8. For chosen salts, the default is the
+	// number that gives the lowest load, and a key has at most one salt for each partition.
+	Salts int `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=8" help:"Salts per hot key. Default 8. With chosen, the default is the number that gives the lowest load, and at most one per partition."`
+	// Chosen selects chosen salts instead of plain ones.
+	Chosen bool `json:"chosen,omitempty" help:"Choose salts that land on the least loaded partitions, as a plan does, instead of #0, #1 and so on."`
+	// Choose says how a producer picks the salt of each record: "random", "round-robin", or "record" for a hash of the
+	// record's ID. The default is "random" for plain salts, and "round-robin" for chosen ones.
 	Choose string `json:"choose,omitempty" enum:"random,round-robin,record" help:"How a record gets its salt: random, round-robin or record (hash of the record ID). Default random, or round-robin with chosen."`
 
+	// Table, if set, gives the hot keys and the partitions that the salts of each key reach. HotSelection, Salts and Choose
+	// must then be zero.
 	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The partitions that each key's salts reach, as in a file from keyspread plan."`
 }
 
@@ -65,7 +80,7 @@ func (s *Salted) Sized(info StreamInfo) (Strategy, error) {
 	return &sized, nil
 }
 
-// FollowsRates implements [RateFollower]. Chosen salts for the top keys are a fixed list.
+// FollowsRates implements [RateFollower]. With chosen salts, Top selects the same keys for the whole run.
 func (s *Salted) FollowsRates() bool { return s.Above != nil || s.Top > 0 && !s.Chosen }
 
 func (s *Salted) detail() string {

@@ -1,12 +1,65 @@
-// Package strategy describes the ways to place and consume records that an experiment can compare.
+// Package strategy has the partitioning strategies that a bench.Experiment compares, such as key hashing, salting and hot-key
+// isolation, and lets you add your own. A strategy decides to which partition a producer sends each record. Some strategies
+// also change how the consumers read the topic.
 //
-// Start with [KeyHash], which is what producers do by default. For hot keys, compare it with [Salted], [Isolated],
-// [Pinned], [Overflow] and [Threads]. For tenants, compare it with the [Protections]. Pass
-// pointers, and leave a field at zero for its default. The routers are in packages routers, salting and tenancy.
+// # A strategy of your own
 //
-// A strategy of your own implements [Strategy]; the examples of package bench have one. If the key alone decides the
-// partition, [Partitioner] is enough. A strategy declares what it does beyond routing through optional interfaces: [Sizer],
-// [KeyDropper], [ThreadUser], [ShareGroupUser], [TenantPolicy], [Diverter], [RateFollower] and [PartitionerKeeper].
+// Call [FromFunc] with a name and a constructor. The constructor runs when a producer starts, and returns a function from a
+// record to a partition. This strategy sends the largest key to each partition in turn:
+//
+//	mine := strategy.FromFunc("rotation", func(p strategy.Producer) func(strategy.Record) int {
+//		largest, sent := p.LargestKeys(1)[0].Name, 0
+//		return func(r strategy.Record) int {
+//			if r.Key != largest {
+//				return r.ClientPartition // Leave the record where the Kafka client would send it.
+//			}
+//			sent++
+//			return sent % p.Partitions
+//		}
+//	})
+//
+// Do not look for a key by a name such as "user-0", because bench.Run renames generated keys. Ask [Producer.LargestKeys]
+// instead, as above.
+//
+// The directory cmd/examples/ownstrategy has a complete program, which compares this strategy with salting and isolation,
+// prints the table and saves a chart.
+//
+// # The built-in strategies
+//
+// List the strategies to compare in the field Strategies of a bench.Experiment. Pass the built-in ones as pointers, and leave
+// a field at zero for its default:
+//
+//	e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{Salts: 4}, &strategy.Isolated{}, mine}
+//
+// Put [KeyHash] first. It is what Kafka producers do by default, and reports take the first result as the baseline. The others
+// are:
+//
+//   - For hot keys: [Salted], [Isolated], [Pinned] and [Overflow]. [ForHotKeys] returns the usual selection.
+//   - For balance at the cost of the order of most or all keys: [TwoChoices], [WChoices], [DChoices], [NoKey], [RoundRobin]
+//     and [Sticky].
+//   - For more parallelism in the consumers: [Threads] and [ShareGroup].
+//   - For protecting tenants from each other: [Quota], [Dedicated], [PerTenant], [ShuffleShard] and [FairQueue]. [Protections]
+//     returns the usual selection.
+//   - For another client's partitioner, or another hash function: [Partitioner].
+//
+// The struct tags of their fields give the valid range, and the help text for scenario files. The algorithms themselves are in
+// the packages routers, salting and tenancy.
+//
+// # The batch interface
+//
+// Beneath FromFunc is the interface [Strategy], which receives a [StreamInfo] and builds a [routers.Router] that routes whole
+// batches of records. Implement it only if you need more speed, a second topic, or a guarantee that keys stay in order. With
+// FromFunc, a run can only observe which keys do. The example batchRouter of package bench shows how.
+//
+// Such a strategy declares anything that it does beyond routing through the optional interfaces [Sizer], [KeyDropper],
+// [ThreadUser], [ShareGroupUser], [TenantPolicy], [Diverter], [RateFollower] and [PartitionerKeeper].
+//
+// # Terms
+//
+// The utilisation of a consumer is its load divided by its capacity. Strategies that choose their own parameters try to keep
+// it within the 80% target, [metrics.UtilisationLimit]. A peak rate is the mean rate in the busiest window, which by default
+// lasts a minute. A share is a fraction from 0 to 1. A finding is a note or a warning that comes with a result; see
+// [finding.Finding].
 package strategy
 
 import (
@@ -25,55 +78,93 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// A Strategy assigns records to partitions. The tags of the built-in ones give the range and purpose of each field.
+// A Strategy decides to which partition each record is sent. To write your own, start with [FromFunc]. Implement this
+// interface yourself if you need the speed of routing whole batches, or want to give guarantees about order.
 //
-// To count the keys that move, a run ends by routing further records of each key that had fewer than two, unless the
-// router is a [routers.FixedRouter] that knows the key.
+// bench.Run calls Builder with a description of the traffic. It then calls the returned [routers.Builder] for each partition
+// count of the run, and passes the records to the resulting [routers.Router]. The router writes a slot for each record. That
+// is the partition number, unless the router has several topics; see [routers.Layout].
 //
-// For invented keys, a strategy is built many times, for keys with other numbers in their names. If its router gives every
-// key a fixed slot, most of those tables have only the largest keys and a sample of the others.
+// Builder is called many times, also concurrently. So it must not modify the strategy, and all state belongs in the router.
+//
+// # Generated keys are renamed
+//
+// Do not look for a generated key by a name such as "user-0". A run builds the strategy for many key sets, which are random
+// renamings of the generated keys, so that no strategy profits from a lucky hash. To find the largest key, call
+// [StreamInfo.Peaks]. Recorded keys keep their names. See "The names of generated keys" in package [traffic].
+//
+// If the router gives every key a fixed slot, the key table of most key sets has only the largest keys and a sample of the
+// others. So a key's index is valid only for the table that it came from.
+//
+// # Guaranteed or observed order
+//
+// A router guarantees which keys keep their order by implementing [routers.Splitter] or [routers.FixedRouter]. A
+// [routers.AdaptiveRouter] declares that it decides at run time which keys to spread over several partitions.
+//
+// A router that implements none of the three is observed, as the function of FromFunc is. The run calls Builder a second time,
+// sends test records of every key through that second router, and compares the outcome with what happens to the real records.
+// bench.Result.SplitObserved is then true.
+//
+// To count the keys that move, a run also ends by routing test records of the keys that have had too few real ones, unless the
+// router is a FixedRouter that knows the key. Test records are part of no load or latency.
 type Strategy interface {
-	// Builder returns a router builder for the stream, or an error if the strategy does not apply
-	// to it.
+	// Builder returns the function that creates the routers for the stream. It returns an error if the strategy's parameters
+	// are invalid, or if the strategy does not apply to this traffic. bench.Run wraps that error in a bench.StrategyError.
 	Builder(StreamInfo) (routers.Builder, error)
 }
 
-// A Sizer is a Strategy whose default sizes follow from the traffic, such as the number of keys that it isolates.
+// A Sizer is a [Strategy] with parameters whose defaults depend on the traffic, such as the number of keys to isolate. These
+// parameters are called its sizes. A run calls Sized before Builder, and reports the returned strategy in
+// bench.Result.Strategy.
 type Sizer interface {
-	// Sized returns a copy with those sizes filled in, which routes the stream as the original does.
+	// Sized returns a copy of the strategy with its sizes filled in. The copy must route the stream as the original does.
 	Sized(StreamInfo) (Strategy, error)
 }
 
-// StreamInfo describes the stream that a strategy routes.
+// StreamInfo is what a [Strategy] knows in advance about the records that it will route, and about the topic and the
+// consumers. bench.Run fills it in. A strategy from [FromFunc] gets the simpler [Producer] instead.
+//
+// Generated keys are renamed, so Keys may have "user-402917383" in place of "user-0", and another name at the next call. See
+// "The names of generated keys" in package [traffic]. Use Peaks to find the largest key:
+//
+//	if keys := stream.Peaks().Keys; len(keys) > 0 {
+//		largest := keys[0].Key // The serialised key, as it is in stream.Keys.
+//		...
+//	}
 type StreamInfo struct {
-	Topic   partition.Topic       // with the largest partition count of the run
-	Unkeyed routers.Unkeyed       // placement of records without a key
-	Keys    *keytable.Table       // the table that the builder will receive
-	Rates   *traffic.Rates        // true rate of each key
-	Peaks   func() *traffic.Peaks // the largest keys, by which strategies size themselves
-	Window  time.Duration         // over which utilisation is judged; 0 if that is unknown
-	Seed    uint64                // random seed for the router
+	Topic   partition.Topic       // the topic, with the largest partition count of the run
+	Unkeyed routers.Unkeyed       // how the client places records with a null key
+	Keys    *keytable.Table       // the distinct keys; the routers.Builder receives this same table
+	Rates   *traffic.Rates        // the expected records/s of each key, by its index in Keys
+	Peaks   func() *traffic.Peaks // returns the largest keys with their peak rates, largest first
+	Window  time.Duration         // the period over which utilisation is averaged; 0 if that is unknown
+	Seed    uint64                // the seed from which the router must derive all its random choices
 
-	OnHotKeys func(keys int)        // if set, receives the number of keys that are ever hot, or detected as hot so far
-	OnFinding func(finding.Finding) // if set, receives doubts about the strategy
-	// OnNamedKey, if set, receives the index of each key that the strategy knows by its name. Such a key counts as real,
-	// and keeps that name while the other invented keys get new ones.
+	// OnHotKeys lets a strategy report how many keys it ever treats as hot, for bench.Result.HotKeys. A router that detects
+	// hot keys calls it with the total so far. It may be nil.
+	OnHotKeys func(keys int)
+	// OnFinding lets a strategy add a warning about itself to its result. It may be nil.
+	OnFinding func(finding.Finding)
+	// OnNamedKey lets a strategy report a key that it has looked up by name, with the key's index in Keys. The run then treats
+	// that key as a real one, and renames only the other generated keys. It may be nil.
 	OnNamedKey func(key int)
 
-	// TenantPeaks returns the result of [MeasureTenants] for the start of the run. It needs Tenants.
+	// TenantPeaks returns the result of [MeasureTenants] for the topic and the consumer group at the start of the run. Call it
+	// only if Tenants is not nil.
 	TenantPeaks func() *TenantPeaks
-	// Quotas returns the default rates of [Quota] for the routing of a strategy. It needs Tenants, and is nil if only the
-	// routing is asked for.
+	// Quotas returns the default rates of a [Quota], given that the records are routed by the strategy in its argument. Call
+	// it only if Tenants is not nil. It is nil if the caller needs only the routing, and will apply no quota.
 	Quotas func(Strategy) (*metrics.Quotas, error)
 
-	Tenants     *TenantInfo // nil if the workload has no tenants
-	Producers   int         // number of producers; 0 if the traffic states none, and then has one
-	RecordBytes float64     // mean size of a record; 0 if the records have no sizes
+	Tenants     *TenantInfo // nil if the traffic has no tenants
+	Producers   int         // the number of producers; 0 if the traffic states none, and then has one
+	RecordBytes float64     // the mean size of a record in bytes; 0 if the records have no sizes
 
-	Throughput  units.Rate // of one consumer thread
-	Threads     int        // consumer threads that share the partitions at the start; 0 means one per partition
-	ThreadsEach int        // threads in one consumer that share its keys; 0 means 1
-	// Owners returns the consumer of each of n partitions, when the group is formed.
+	Throughput  units.Rate // what one consumer thread can process, in records/s or bytes/s
+	Threads     int        // the threads of all consumers together, at the start; 0 means one per partition
+	ThreadsEach int        // the threads of one consumer, which process different keys in parallel; 0 means 1
+	// Owners returns the group's initial assignment for a topic of n partitions. Element i is the index of the consumer that
+	// reads partition i.
 	Owners func(n int) []int
 }
 
@@ -109,12 +200,15 @@ func (s StreamInfo) reportNamed(keys []int32) {
 	}
 }
 
-// ClientBuilder returns a builder for the client's own partitioner, which other strategies wrap.
+// ClientBuilder returns a builder for a router that does what the Kafka client's own partitioner does. Most strategies wrap
+// that router, and change the partitions of only a few keys.
 func (s StreamInfo) ClientBuilder() routers.Builder {
 	return routers.NewMapping(s.Topic.Client, s.Unkeyed)
 }
 
-// KeyHash uses the client's own partitioner.
+// KeyHash leaves every record to the partitioner of the topic's client, and is the baseline for all other strategies. The Java
+// client, which is the default, takes the murmur2 hash of the key modulo the partition count. Every key keeps its order, and a
+// hot key puts all of its load on one partition.
 type KeyHash struct{}
 
 // Builder implements Strategy.
@@ -123,11 +217,13 @@ func (*KeyHash) Builder(s StreamInfo) (routers.Builder, error) { return s.Client
 // KeepsPartitioner implements PartitionerKeeper.
 func (*KeyHash) KeepsPartitioner() bool { return true }
 
-// Partitioner uses another partitioner than the topic's, such as one from [partition.FromFunc]. Beside [KeyHash], it
-// compares two partitioners on the same records, and its keys moved are the cost of the switch. To run a partitioner
-// beneath other strategies, make it the client of the topic instead.
+// Partitioner replaces the partitioner of the topic's client with another one, such as librdkafka's or one from
+// [partition.FromFunc]. Run it beside [KeyHash] to compare two partitioners on the same records. Its churn is then the cost of
+// changing from one to the other.
+//
+// To combine a partitioner with other strategies, such as salting, set it as the Client of the experiment's topic instead.
 type Partitioner struct {
-	Client *partition.Client // nil means the Java client
+	Client *partition.Client // the client whose partitioner to use; nil means the Java client
 }
 
 // Builder implements Strategy.
@@ -142,11 +238,11 @@ func (p Partitioner) client() *partition.Client {
 	return partition.Topic{Client: p.Client}.WithDefaults().Client
 }
 
-// NoKey sends every record without its key, and leaves the partition to the client's rule for null keys. The simulation
-// still knows the keys, and so counts the order that is lost.
+// NoKey sends every record with a null key, so that the client spreads the records by its own rule for those. For the Java
+// client, that is sticky partitioning. The simulation still knows the original keys, and so reports the ordering loss.
 type NoKey struct{}
 
-// Builder implements Strategy. It fails for a client that does not spread null keys.
+// Builder implements Strategy. It returns an error if the client refuses null keys, or sends them all to one partition.
 func (*NoKey) Builder(s StreamInfo) (routers.Builder, error) {
 	switch client := s.Topic.Client; {
 	case client.Null.Decides() || client.Null == partition.Refused:
@@ -160,7 +256,7 @@ func (*NoKey) Builder(s StreamInfo) (routers.Builder, error) {
 // DropsKeys implements KeyDropper.
 func (*NoKey) DropsKeys() bool { return true }
 
-// RoundRobin drops the keys and cycles through the partitions.
+// RoundRobin sends every record with a null key, to each partition in turn. The load is even, and no key keeps its order.
 type RoundRobin struct{}
 
 // Builder implements Strategy.
@@ -171,7 +267,8 @@ func (*RoundRobin) Builder(StreamInfo) (routers.Builder, error) {
 // DropsKeys implements KeyDropper.
 func (*RoundRobin) DropsKeys() bool { return true }
 
-// Sticky drops the keys and fills one batch at a time.
+// Sticky sends every record with a null key, and stays on one partition until a batch is full, as Kafka's sticky partitioner
+// does. No key keeps its order. bench.Experiment.Unkeyed sets when the producer moves on.
 type Sticky struct{}
 
 // Builder implements Strategy.

@@ -13,14 +13,15 @@ import (
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// TenantInfo describes the tenants of a stream. Names and Rates are indexed by tenant.
+// TenantInfo describes the tenants of a stream. A tenant is identified by its index in Names.
 type TenantInfo struct {
-	Names []string         // the empty name stands for the records without a tenant
-	Rates []float64        // mean records per second
-	Owner tenancy.TenantOf // maps a key to its tenant
-	Noisy []int32          // the tenants from which the others need protection; none if there is only one tenant
+	Names []string         // the name of each tenant; the empty name stands for the records without a tenant
+	Rates []float64        // the mean records/s of each tenant
+	Owner tenancy.TenantOf // returns the tenant of a key index, and false unless the key has exactly one
+	Noisy []int32          // the tenants from which the others need protection; empty if there is only one tenant
 
-	// Alias, if set, returns the name by which to hash a tenant. Invented tenants get other names in turn, as keys do.
+	// Alias returns the name that a router should hash for a tenant. For a generated tenant, that name changes with each
+	// renaming of the generated keys, so that no strategy profits from a lucky hash. If Alias is nil, hash the name in Names.
 	Alias func(tenant int) string
 }
 
@@ -35,7 +36,8 @@ func (f *TenantInfo) aliases() []string {
 	return names
 }
 
-// Find returns the index of a tenant. If no record has it, the error is a [finding.Finding].
+// Find returns the index of the tenant with the given name. If there is no such tenant, the error is a [finding.Finding] with
+// the code [finding.UnknownName].
 func (f *TenantInfo) Find(name partition.Name) (int32, error) {
 	tenant := slices.Index(f.Names, name.Reveal())
 	if tenant < 0 {
@@ -53,13 +55,14 @@ func (f *TenantInfo) byRate() (tenants []int32) {
 	return tenants
 }
 
-// ErrNoTenants is returned when a feature needs tenants and the workload has none.
+// ErrNoTenants is returned if a strategy or a setting needs tenants, and the traffic has none. Test for it with [errors.Is].
 var ErrNoTenants = errors.New("the traffic has no tenants")
 
-// ErrNoSelection is the underlying error for an empty [TenantSelection].
+// ErrNoSelection is wrapped by the error for a [TenantSelection] in which neither field is set.
 var ErrNoSelection = errors.New("no tenants are selected")
 
-// A TenantSelection selects tenants by rank or by name. Set exactly one field.
+// A TenantSelection selects either the Top tenants with the highest mean rates, or the Tenants that it names with
+// [partition.TenantName]. Set exactly one of the two fields. Only [Dedicated] also accepts the zero value.
 type TenantSelection struct {
 	Top     int              `json:"top,omitempty" jsonschema:"minimum=1,example=3" help:"Select this many of the largest tenants."`
 	Tenants []partition.Name `json:"tenants,omitempty" jsonschema:"minItems=1,example=tenant-0" help:"Select these tenants."`
@@ -100,8 +103,11 @@ func (s TenantSelection) find(f *TenantInfo, assigned []int32) ([]int32, error) 
 	return found, nil
 }
 
-// Dedicated gives each selected tenant a topic of its own, with further consumers. By default it selects the noisy
-// tenant, and adds enough consumers for that tenant's peak.
+// Dedicated moves each selected tenant to a topic of its own, which is read by additional consumers. All other tenants stay on
+// the main topic.
+//
+// The zero value selects the noisy tenants, from which the others need protection; see bench.Experiment.NoisyTenants. It adds
+// enough consumers for their peak rate, with the headroom of [TenantRoom].
 type Dedicated struct {
 	TenantSelection
 	Partitions int `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Partitions of each tenant's topic. Default: one per consumer."`
@@ -175,14 +181,17 @@ func (f *TenantInfo) noRanges() tenancy.Ranges {
 	return tenancy.Ranges{Of: slices.Repeat([]int32{tenancy.Shared}, len(f.Names)), Owner: f.Owner}
 }
 
-// PerTenant reserves the last partitions of the topic for large tenants. All other tenants share the first partitions.
+// PerTenant reserves the last partitions of the topic for large tenants. All other tenants share the first partitions. Unlike
+// [Dedicated], it adds no topic and no consumers.
 type PerTenant struct {
-	// If Pools is nil, each tenant that needs 40% of a consumer gets a pool, as far as the topic has consumers to spare.
+	// Pools lists the reserved ranges of partitions. If it is nil, each tenant whose peak rate needs 40% of a consumer's
+	// capacity gets a pool, as long as the group has consumers to spare.
 	Pools []Pool `json:"pools,omitempty" jsonschema:"minItems=1" help:"Reserved partitions. Default: a pool for each tenant that needs 40% of a consumer, as far as they fit."`
 	Sharing
 }
 
-// A Pool is a range of partitions that is reserved for one tenant, or for a tier of several.
+// A Pool is a range of partitions that [PerTenant] reserves for one tenant, or for a tier of several tenants. Partitions and
+// one field of the selection are required. Top skips the tenants that are in an earlier pool.
 type Pool struct {
 	TenantSelection
 	Partitions int `json:"partitions" jsonschema:"minimum=1,maximum=10000,example=4" help:"Partitions that the selected tenants share."`
@@ -237,12 +246,14 @@ func (t *PerTenant) detail() string {
 
 // DefaultShardSize is the default of [ShuffleShard.Partitions].
 //
-// A larger shard gives a tenant more throughput, and lets a noisy tenant reach more
-// neighbours. On 12 partitions, there are 220 shards of 3. Another tenant shares none of a noisy tenant's partitions
-// with a probability of 38%, and all of them with 0.5%.
+// A larger shard gives a tenant more throughput, but also lets a noisy tenant delay more of the others. A topic of 12
+// partitions has 220 different shards of 3. Another tenant then shares none of a noisy tenant's partitions with a probability
+// of 38%, and all of them with a probability of 0.5%.
 const DefaultShardSize = 3
 
-// ShuffleShard limits each tenant to a pseudo-random subset of the partitions.
+// ShuffleShard limits each tenant to a few partitions, called its shard, which follow from a hash of the tenant's name. A
+// noisy tenant can then overload only its own shard. But a keyed record cannot fail over to another partition, so every tenant
+// that shares a partition with the noisy one can still be delayed. See [tenancy.Shuffle].
 type ShuffleShard struct {
 	Partitions int `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=3" help:"Partitions per tenant. Default 3."`
 	Sharing
@@ -267,12 +278,13 @@ func (s *ShuffleShard) detail() string {
 	return fmt.Sprint(cmp.Or(s.Partitions, DefaultShardSize), " each")
 }
 
-// FairQueue keeps the client's partitioner. Each consumer serves its tenants by deficit round-robin instead of in
-// arrival order. A partition is read in order, so the consumer reaches a quiet tenant's record only by holding the
-// backlog before it. Once that backlog fills the buffer, all tenants wait.
+// FairQueue keeps the client's partitioner, and lets the tenants of each consumer take turns (deficit round-robin) instead of
+// processing records in the order of their arrival.
 //
-// Records that a quota at the consumers throttles take room in the buffer too. If each partition has a thread of its own,
-// each thread has a buffer.
+// A partition can only be read in order. So to reach the record of a quiet tenant, the consumer must hold all earlier
+// unfinished records in a buffer. Once the backlog of a noisy tenant fills that buffer, all tenants wait. Records that are
+// throttled by a quota at the consumers take room in the buffer too. If each partition has a thread of its own, each thread
+// has a buffer.
 type FairQueue struct {
 	Buffer int    `json:"buffer,omitempty" jsonschema:"minimum=1,maximum=100000000,example=10000" help:"Unfinished records at which all tenants wait. Default 10000."`
 	Quota  *Quota `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
@@ -292,12 +304,15 @@ func (*FairQueue) Builder(info StreamInfo) (routers.Builder, error) {
 // Policy implements TenantPolicy.
 func (f *FairQueue) Policy() Sharing { return Sharing{Quota: f.Quota, Fair: true, Buffer: f.Buffer} }
 
-// Sharing holds the options of the strategies that route by tenant.
+// Sharing holds the options that can be added to the strategies that route by tenant: [Dedicated], [PerTenant] and
+// [ShuffleShard]. The zero value adds none.
 type Sharing struct {
 	Salted *Salted `json:"salted,omitempty" help:"Salt hot keys within their tenant's partitions."`
 	Quota  *Quota  `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
-	Fair   bool    `json:"fair,omitempty" help:"Each consumer's tenants take turns."`
-	Buffer int     `json:"buffer,omitempty" jsonschema:"minimum=1,maximum=100000000,example=10000" help:"As for fair-queue."`
+	// Fair lets the tenants of each consumer take turns, as in a [FairQueue].
+	Fair bool `json:"fair,omitempty" help:"Each consumer's tenants take turns."`
+	// Buffer is the size of that queue's buffer, in records. The default is 10,000. Set it only together with Fair.
+	Buffer int `json:"buffer,omitempty" jsonschema:"minimum=1,maximum=100000000,example=10000" help:"As for fair-queue."`
 }
 
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
@@ -336,8 +351,10 @@ func (s Sharing) checkFor(info StreamInfo) error {
 	return finding.Within("Quota", s.Quota.Check())
 }
 
-// WithDefaults returns a copy in which a quota without a rate has the default rates of [Quota], for the routing of a
-// strategy. It fails with [ErrNoTenants] if the traffic has no tenants, and with a [*finding.FieldError] if s is invalid.
+// WithDefaults returns a copy of s in which a quota without a rate has the default rates of [Quota]. Those rates depend on
+// where the records go, so routing must be the strategy that routes them.
+//
+// It returns [ErrNoTenants] if the traffic has no tenants, and a [*finding.FieldError] if s is invalid.
 func (s Sharing) WithDefaults(info StreamInfo, routing Strategy) (Sharing, error) {
 	if err := s.checkFor(info); err != nil {
 		return s, err
