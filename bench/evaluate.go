@@ -12,24 +12,26 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// A Measurement holds what real clients did with the records of [Generate]. The slices have one element per record,
-// in the same order. Times are in nanoseconds since the start of the run.
+// A Measurement holds what real Kafka clients did with the records of [Generate], for [Evaluate]. Each slice has one element
+// for each record, in the order in which Generate emitted them. Times are in nanoseconds since the start of the run.
 type Measurement struct {
-	Slot []int32 // the element of [Record.Slots] that the producer used
+	Slot []int32 // the partition to which the record was sent, as one of the values in [Record.Slots]
 	Sent []int64 // when the record was passed to the producer
-	Done []int64 // end of its first processing, or -1 if it was acknowledged but never processed
+	Done []int64 // when its first processing ended, or -1 if it was acknowledged but never processed
 
-	Duplicates      int64 // number of times that a record was processed again
-	CommittedLagMax int64 // peak of the log end offset minus the committed offset, on the worst partition
+	Duplicates      int64 // the number of times that any record was processed again
+	CommittedLagMax int64 // the highest log end offset minus committed offset of any partition
 }
 
-// Evaluate passes a measurement through the collectors that simulate the first strategy of e.
+// Evaluate turns a measurement of real clients into a [Result], with the same definitions as a simulation, so that the two can
+// be compared. The clients must have sent the records that [Generate] gives for e, and so for its first strategy.
 //
-// Latency runs from a record's scheduled time to Done, and lag from Sent to Done. Lost records count as load, but
-// not in latency, lag or order. Utilisation, who is delayed, and the costs of changes are not
-// measured and stay empty.
+// Latency is the time from when a record was due to be sent until its Done. A record counts as lag from its Sent until its
+// Done. Lost records count as load, but not for latency, lag or reordering. The utilisation, the delayed keys and the costs of
+// changes are not measured, and their fields stay zero or nil.
 //
-// Its errors are those of [Run], and a plain error if the measurement is nil or does not fit the traffic.
+// Evaluate returns an error if m is nil or has another number of records than the traffic. Its other errors are those of
+// [Run].
 func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, err error) {
 	defer fault.Recover(&err)
 	if m == nil {

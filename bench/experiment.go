@@ -22,42 +22,67 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// An Experiment is traffic that producers send to a topic, a consumer group that reads it, and the strategies to
-// compare. Traffic, Topic.Partitions and Group.Service are required.
+// An Experiment describes the traffic that producers send to a topic, the consumer group that reads the topic, and the
+// strategies to compare. Pass it to [Run].
+//
+// Only Traffic, Topic.Partitions and Group.Service are required. The nested fields can be assigned without importing the
+// packages of their types:
+//
+//	e := &bench.Experiment{Traffic: t}
+//	e.Topic.Partitions = 12
+//	e.Group.Service.Rate = 1000 // records/s for each consumer
 type Experiment struct {
-	// Traffic has either synthetic users, or recorded keys that are already in Topic.Encoding.
+	// Traffic is the workload, generated or recorded. Generated keys are serialised with Topic.Encoding. Recorded keys must be
+	// in that encoding already.
 	Traffic *traffic.Traffic
-	Topic   partition.Topic // a nil Client means the Java client
-	Group   Group           // the consumers that read the topic
-	// PartitionsToday is the count from which keys move: today, the client hashes every key to one of so many partitions.
-	// The default is Topic.Partitions.
+	// Topic has the partition count at the start of the run, the key encoding, and the client library whose partitioner the
+	// producers use. The default is the Java client, which hashes keys with murmur2.
+	Topic partition.Topic
+	// Group is the consumer group that reads the topic.
+	Group Group
+	// PartitionsToday is the topic's present partition count. Churn is counted against key hashing on that many partitions.
+	// The default is Topic.Partitions, so set it only to evaluate another count than the present one.
 	PartitionsToday int
 
-	// Strategies each give one [Result]. The default is [strategy.KeyHash].
+	// Strategies lists the strategies to compare, and each gives one [Result]. The default is [strategy.KeyHash] alone. Put
+	// that one first, because reports take the first result as the baseline. For a strategy of your own, see
+	// [strategy.FromFunc].
 	Strategies []strategy.Strategy
 
-	Changes   []Change      // in time order
-	Migration sim.Migration // how Changes add partitions
+	// Changes add partitions or resize the consumer group during the run. They must be in time order.
+	Changes []Change
+	// Migration says how Changes add partitions. By default, producers use the new partitions without waiting for older
+	// records to be processed.
+	Migration sim.Migration
 
-	// Kafka holds the properties of the clients. The default is [sim.DefaultKafka]. Group.Assignor sets the protocol.
+	// Kafka holds the configuration properties of the producers and consumers. If it is nil, [sim.DefaultKafka] applies. The
+	// rebalance protocol follows from Group.Assignor.
 	Kafka *sim.Kafka
-	// Unkeyed places records without a key. The default is [routers.DefaultUnkeyed].
+	// Unkeyed says how producers place records with a null key. If it is nil, [routers.DefaultUnkeyed] applies.
 	Unkeyed *routers.Unkeyed
 
-	// NoisyTenants are those from which the others need protection, and which never count as delayed. The default is the
-	// tenant with the most load on the busiest consumer under key hashing. If only skew takes that consumer above the
-	// limit, just a tenant's load above its own mean per consumer counts, so that a large customer is not blamed for a bot.
+	// NoisyTenants names the tenants from which the others need protection; see [partition.TenantName]. They never count as
+	// delayed. The field must be nil if the traffic has no tenants.
+	//
+	// The default is the tenant with the most load on the busiest consumer under key hashing. If that consumer exceeds the 80%
+	// target only because of skew, just the part of a tenant's load above its own mean per consumer counts. A large, evenly
+	// spread customer is thus not blamed for another tenant's bot.
 	NoisyTenants []partition.Name
 
-	Warmup time.Duration // records that are sent earlier do not count for latency or utilisation
-	// Peak is the window over which utilisation is averaged, in whole seconds. The default is a minute, or the
-	// [traffic.Traffic.ShortestPeak], so that a simulation sees the same peak as a plan. For a trace that is scaled to a rate, it
-	// is in the time of the trace; see [Result.WindowSeconds].
+	// Warmup is the time at the start of the run whose records count for neither latency nor utilisation. It must be shorter
+	// than the traffic. The default is 0.
+	Warmup time.Duration
+	// Peak is the length of the window over which utilisation is averaged, in whole seconds. A result has the utilisation of
+	// the worst such window. The default is a minute, or [traffic.Traffic.ShortestPeak] if the traffic has a briefer peak, so
+	// that a simulation sees the same peak as a plan. If a trace is scaled to another rate, Peak is in the time of the
+	// recording; see [Result.WindowSeconds].
 	Peak time.Duration
-	// SplitPeriod, if it is above 0, limits to the start of the run the records that show which keys are split and moved. A
-	// router that decides at run time splits further keys by chance, so runs of different lengths agree only in such a period.
+	// SplitPeriod, if it is above 0, counts ordering loss and churn only from the records in this first part of the run. Set
+	// it to compare runs of different lengths: a router that decides at run time spreads further keys by chance, the longer it
+	// runs.
 	SplitPeriod time.Duration
-	Seed        uint64 // determines all random choices
+	// Seed determines all random choices, so the same experiment always has the same results. Any value will do, including 0.
+	Seed uint64
 
 	consumersToday int                     // Group.Consumers, or one for each of today's partitions; set by withDefaults
 	recording      func() *keyload.Traffic // caches readRecording; set by withDefaults
@@ -66,31 +91,38 @@ type Experiment struct {
 	weighted       keyWeights              // see WithLargestKey
 }
 
-// A Group is a consumer group.
+// A Group describes a consumer group. Only Service is required.
 type Group struct {
-	Consumers int               // the default is one per partition
-	Service   sim.Service       // processing time of one thread
-	Assignor  assignor.Assignor // the default is [assignor.Range]
+	// Consumers is the number of consumers. The default is one for each partition.
+	Consumers int
+	// Service says how fast one consumer thread processes records. It is enough to set Service.Rate, in records/s. The
+	// processing times are then exponentially distributed.
+	Service sim.Service
+	// Assignor assigns the partitions to the consumers. The default is [assignor.Range].
+	Assignor assignor.Assignor
 
-	// Threads is the number of threads in each consumer. The records of one key on one partition run in order, and all
-	// others in parallel. 0 and 1 mean a plain consumer. More need the Kafka model, and no fair queuing or quota at the
-	// consumers. A [strategy.ThreadUser] overrides the number, and a share group has plain consumers.
+	// Threads is the number of processing threads in each consumer. The records of one key on one partition are processed in
+	// order, and all others in parallel. 0 and 1 both mean an ordinary, single-threaded consumer.
+	//
+	// More than one thread cannot be combined with IdealQueues, with fair queuing, or with a quota at the consumers. A
+	// [strategy.ThreadUser] overrides the number, and the members of a share group always have one thread.
 	Threads int
 
-	// IdealQueues replaces the model of the Java clients with one FIFO queue per thread.
+	// IdealQueues replaces the model of the Java clients, with their polls, commits and rebalances, by one first-in, first-out
+	// queue for each thread, as in queueing theory.
 	IdealQueues bool
-	// ParallelPartitions gives each partition of a consumer its own thread.
+	// ParallelPartitions gives each partition a thread of its own, even if a consumer reads several partitions.
 	ParallelPartitions bool
 
-	Speeds []sim.SpeedChange // consumers that slow down
-	Stops  []sim.Stop        // consumers that pause or crash
+	Speeds []sim.SpeedChange // makes some consumers slower during the run
+	Stops  []sim.Stop        // makes some consumers pause or crash during the run
 }
 
-// A Change adds partitions or resizes the consumer group during a run. A count of 0 stays as it is.
+// A Change adds partitions to the topic during a run, or resizes the consumer group, or does both.
 type Change struct {
-	At         time.Duration // since the start of the run
-	Partitions int           // must be larger than before
-	Consumers  int           // the newest consumers leave first
+	At         time.Duration // the time since the start of the run; above 0, and before the end of the traffic
+	Partitions int           // the new partition count, which must be larger than before; 0 keeps the count
+	Consumers  int           // the new size of the group, which the newest consumers leave first; 0 keeps the size
 }
 
 // withDefaults returns a copy of e in which no optional field is missing.
@@ -126,8 +158,8 @@ func (e *Experiment) maxPartitions() int {
 	return highest
 }
 
-// Validate returns a [*finding.FieldError] if a field is invalid. Whether a strategy suits the traffic shows only in
-// [Run].
+// Validate returns a [*finding.FieldError] that names the first invalid field, or nil. [Run] calls it too. It does not check
+// whether each strategy suits the traffic, which only Run can tell.
 func (e *Experiment) Validate() error {
 	if e == nil {
 		return finding.Invalid("", "", "the experiment is missing")

@@ -11,42 +11,50 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// A Record is one record of an experiment, as a producer would send it.
+// A Record is one record that [Generate] emits, as a real producer should send it. The function of a strategy of your own gets
+// a [strategy.Record] instead.
 type Record struct {
-	Time   int64          // ns since the start of the run, after any producer quota
-	Key    []byte         // in the topic's key encoding, without a salt; nil is the null key
-	Tenant partition.Name // zero if the record has none
-	Bytes  int            // 0 if unknown
-	Work   int64          // processing time in ns, the same as in the simulation
+	Time   int64          // when to send it, in ns since the start of the run, after any delay by a producer quota
+	Key    []byte         // serialised in the topic's key encoding, without a salt; nil is the null key
+	Tenant partition.Name // zero if the record has no tenant
+	Bytes  int            // the size of the record; 0 if the traffic has no sizes
+	Work   int64          // how long a consumer should take to process it, in ns, as in the simulation
 
 	Producer int // index of the producer that sends the record, from 0
 
-	// Slots holds the record's slot under each of [Setup.Layouts], numbered as in the last one.
-	// A producer picks the one for the partition count that its metadata shows.
+	// Slots says where to send the record. A slot is a partition number that continues across the topics of a strategy: with a
+	// main topic of 12 partitions, slot 12 is partition 0 of a separate topic. See [routers.Layout].
+	//
+	// There is one element for each of [Setup.Layouts], and so only one unless the run adds partitions. A producer picks the
+	// element for the partition count that its metadata shows. All elements use the numbering of the last layout.
 	Slots []int32
 }
 
-// A Setup holds what real clients need to repeat a simulation. Times are in ns since the start of the run.
+// A Setup holds the settings that real clients need to repeat a simulation; see [SetupOf]. Times are in nanoseconds since the
+// start of the run. A member is a consumer, identified by its index.
 type Setup struct {
-	Duration int64            // length of the traffic
-	Layouts  []routers.Layout // the topics at the start, and after each of the Resizes
-	Resizes  []sim.Resize     // in time order
-	Members  int              // consumers in the main group, including those that join later
+	Duration int64            // the length of the traffic
+	Layouts  []routers.Layout // the topics and their partition counts at the start, and after each of the Resizes
+	Resizes  []sim.Resize     // when partitions are added, in time order
+	Members  int              // the number of consumers in the main group, including those that join later
 	Stops    []sim.Stop       // the periods in which members are paused or absent
-	Kafka    *sim.Kafka       // the properties of the clients; nil with ideal queues
+	Kafka    *sim.Kafka       // the configuration properties of the clients; nil with Group.IdealQueues
 
-	// ProducersSee returns when each producer starts to use the layout of Resizes[i], in the typical timing.
+	// ProducersSee returns the time at which each producer starts to use the partitions that Resizes[i] adds. That depends on
+	// when the producers refresh their metadata, and these times are for the typical case, which is [sim.Timing] 0.
 	ProducersSee func(i int) []int64
 
 	ParallelPartitions bool // each partition has a thread of its own
 	SchedulesTenants   bool // the consumers apply fair queuing or a quota
 
-	// Completion returns a function that gives the time at which a member finishes work that is ready at start, given
-	// its speed changes and pauses. That time is math.MaxInt64 if the member never finishes.
+	// Completion returns a function that says when a member finishes processing a record, given the member's speed changes and
+	// pauses. start is when the record is ready, and work is its [Record.Work]. The result is math.MaxInt64 if the member
+	// never finishes.
 	Completion func(member int) func(start, work int64) int64
 }
 
-// SetupOf returns the settings with which the first strategy of e is simulated. Its errors are those of [Run].
+// SetupOf returns the settings with which the first strategy of e is simulated, so that real clients can be given the same
+// ones. Its errors are those of [Run].
 func SetupOf(e *Experiment) (Setup, error) {
 	t, err := openReplication(e)
 	if err != nil {
@@ -60,9 +68,12 @@ func SetupOf(e *Experiment) (Setup, error) {
 	}, nil
 }
 
-// Generate calls emit for each record that the simulation of the first strategy of e would send, in time order. The
-// record is valid only during the call. Invented keys have their generated names, as with [Runner.KeepNames].
-// Its errors are those of [Run] and of emit.
+// Generate calls emit for each record that the simulation of the first strategy of e would send, in time order. Use it to send
+// the same records to a real broker, and pass what the clients did to [Evaluate]. The record is valid only during the call of
+// emit.
+//
+// Generated keys have their original names, such as user-0, as they do with [Runner.KeepNames]. Generate stops at the first
+// error of emit, and returns it. Its other errors are those of [Run].
 func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err error) {
 	defer fault.Recover(&err)
 	t, err := openReplication(e)
@@ -166,7 +177,7 @@ func openReplication(e *Experiment) (*replication, error) {
 	return t, nil
 }
 
-// asGenerated returns a replication whose keys have their generated names.
+// asGenerated returns a replication whose generated keys keep their original names.
 func (s *sharedStream) asGenerated(spec replicationSpec) (*replication, error) {
 	return s.newReplication(spec, nil)
 }

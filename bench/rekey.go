@@ -17,17 +17,22 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// A KeyChange is a switch from one key to another, such as from {customer} to {customer}:{order%8}. As with any other
-// switch, one of today's keys moves if any of its records gets another partition.
+// A KeyChange describes a change of the record key, such as from {customer} to {customer}:{order%8}, for [Runner.SetCost]. One
+// of today's keys counts as moved if any of its records gets another partition under the new key.
 type KeyChange struct {
-	// Today and Later have the same records under the two keys, with key hashing.
+	// Today and Later are experiments with the same records, under the present key and under the new one. Both use key
+	// hashing.
 	Today, Later *Experiment
-	// Pairs is required for recorded keys. A Key is an index in the keys of Later, and a Value in those of Today.
+	// Pairs says which old and new keys occur in the same record, and is required for recorded keys. In each pair, Key is an
+	// index in the keys of Later, and Value is an index in the keys of Today.
 	Pairs []traffic.Pair
 }
 
-// SetCost replaces the cost of the switch in a result of c.Later, which [Run] has counted from that same key. The
-// recovery assumes that every consumer is as busy as the busiest one. The errors are those of Run.
+// SetCost corrects the churn in r, which must be a result of c.Later. [Run] assumes that the topic already has the new key, so
+// it does not count the records that move because the key changes. SetCost overwrites KeysMovedShare, RecordsMovedShare,
+// OvertakenRecords and Switch with the cost of changing from c.Today.
+//
+// The recovery time assumes that every consumer is as busy as the busiest one. The errors are those of Run.
 func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 	defer fault.Recover(&err)
 	if err := cmp.Or(c.Today.Validate(), c.Later.Validate()); err != nil {
@@ -67,7 +72,7 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 	return nil
 }
 
-// moves returns a function that reports whether a key of today's stream moves, or nil if invented names decide that.
+// moves returns a function that reports whether a key of today's stream moves, or nil if that depends on the key set.
 func (c KeyChange) moves(today *sharedStream) (func(key int) bool, error) {
 	if c.Pairs != nil {
 		return c.recordedMoves(today), nil
@@ -111,7 +116,7 @@ func (c KeyChange) recordedMoves(s *sharedStream) func(key int) bool {
 	}
 }
 
-// meanCost returns the cost over the names of invented keys. It takes the backlog of all keys, and the part of those that moves.
+// meanCost returns the mean cost over the key sets. It takes the backlog of all keys, and the part of those that moves.
 func (c KeyChange) meanCost(today *replication, group keyload.Group, utilisation float64) (keyload.Cost, error) {
 	st, err := newStudy(today.stream, today.spec)
 	if err != nil {
@@ -132,7 +137,7 @@ func (c KeyChange) meanCost(today *replication, group keyload.Group, utilisation
 	return cost, nil
 }
 
-// chanceToMove returns the expected shares of today's invented keys, and of their records, that move. A key stays only
+// chanceToMove returns the expected shares of today's generated keys, and of their records, that move. A key stays only
 // if each of its new keys happens to hash to its partition.
 func (c KeyChange) chanceToMove() (keys, records float64, err error) {
 	stays := 1 / float64(max(c.Today.Topic.Partitions, c.Later.Topic.Partitions))

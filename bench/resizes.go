@@ -10,17 +10,20 @@ import (
 	"github.com/keyspread/keyspread/partition/fault"
 )
 
-// Resizes returns the share of the keys that move if the topic of an experiment grows from PartitionsToday to each larger
-// count up to last, with key hashing. The result is nil if the client hashes no key, or if there is no such count.
+// Resizes returns the share of the keys that change their partition under key hashing if the topic grows. There is one element
+// for each partition count above e.PartitionsToday, up to and including last. The result is nil if there is no such count, or
+// if the client hashes no key.
 //
-// At Topic.Partitions and at the first three multiples of today's count, the share is that of a run. For very many keys, the
-// other shares come from a sample, and have a standard error of up to 1.1 points. The errors are those of [Run], and a
-// [*finding.FieldError] if the client does not allow the last count.
+// At e.Topic.Partitions, and at the first three multiples of today's count, the share is the same that [Run] reports. If there
+// are very many keys, the other shares are estimated from a sample, with a standard error of up to 1.1 percentage points.
+//
+// Resizes returns a [*finding.FieldError] if the client does not allow last as a partition count. Its other errors are those
+// of Run.
 func Resizes(ctx context.Context, e *Experiment, last int) ([]metrics.Resize, error) {
 	return Runner{}.Resizes(ctx, e, last)
 }
 
-// Resizes is like the function [Resizes], for the figures of [Runner.Run].
+// Resizes is like the function [Resizes], but uses the Runner's settings, so that its shares agree with those of [Runner.Run].
 func (o Runner) Resizes(ctx context.Context, e *Experiment, last int) (_ []metrics.Resize, err error) {
 	defer fault.Recover(&err)
 	if err := e.Validate(); err != nil {

@@ -22,17 +22,21 @@ import (
 // This file asks what happens if the largest key or tenant has another share of the same traffic.
 
 var (
-	// ErrImpossibleShare means that the largest key or tenant cannot have a share, for example because another would be larger.
+	// ErrImpossibleShare means that the largest key or tenant cannot have the requested share, for example because another one
+	// would then be larger.
 	ErrImpossibleShare = errors.New("the largest key or tenant cannot have this share")
-	// ErrCannotScale means that the traffic gives no way to change the share of its largest key or tenant by itself.
+	// ErrCannotScale means that, in this traffic, the share of the largest key or tenant cannot be changed separately from the
+	// rest.
 	ErrCannotScale = errors.New("the share of the largest key or tenant cannot be changed")
 )
 
-// LargestShares returns the shares of the largest key and of the largest tenant, from 0 to 1. Each is its own peak rate divided
-// by that of the topic, as in [Result.LargestKeys] and [Result.LargestTenants]. A stated Population.Top is returned as it is if
-// nothing adds to the traffic. A share is 0 if the client hashes no key, or with fewer than two tenants.
+// LargestShares returns the share of the traffic that the largest key has, and that of the largest tenant, each from 0 to 1. A
+// share is the peak rate of the key or tenant divided by that of the topic, as in [Result.LargestKeys] and
+// [Result.LargestTenants]. If the traffic states a [traffic.Population.Top], and nothing adds further records, that value is
+// returned exactly.
 //
-// The errors are [ErrCannotScale] and those of [Run].
+// key is 0 if the client hashes no key, and tenant is 0 if there are fewer than two tenants. The errors are [ErrCannotScale]
+// and those of [Run].
 func (e *Experiment) LargestShares() (key, tenant float64, err error) {
 	defer fault.Recover(&err)
 	if err := e.Validate(); err != nil {
@@ -45,13 +49,16 @@ func (e *Experiment) LargestShares() (key, tenant float64, err error) {
 	return m.ownShare(ofKey), m.ownShare(ofTenant), nil
 }
 
-// WithLargestKey returns a copy of the experiment in which the largest key has another share, as [Experiment.LargestShares]
-// defines that. The topic keeps its peak rate, and the key's own share gives an unchanged copy.
+// WithLargestKey returns a copy of the experiment in which the largest key has the given share of the traffic, as
+// [Experiment.LargestShares] defines it. Use it to see how a strategy copes as the skew grows. The share must be above 0 and
+// at most 1. The topic keeps its peak rate, and the key's present share gives an unchanged copy.
 //
-// Synthetic users with a Top, with Zipf's law or with equal shares get the share as their Top, so the next largest keys follow.
-// In all other traffic, the key alone is scaled, and keeps its times. Recorded rows are weighted and not copied, so the Traffic
-// of the result still has the recorded counts, and a replay becomes traffic at the same peak rate. Only this package heeds
-// those weights.
+// If the users are generated with a Top, a Zipf distribution or equal shares, the share becomes their
+// [traffic.Population.Top], so the next largest keys change too. In all other traffic, only the largest key is scaled, and it
+// keeps the times of its records.
+//
+// Recorded keys are given weights, which only this package applies. So the Traffic of the copy still has the recorded counts.
+// A trace is then no longer replayed, but becomes traffic with the same peak rate.
 //
 // The errors wrap [ErrImpossibleShare] or [ErrCannotScale], or are those of [Run].
 func (e *Experiment) WithLargestKey(share float64) (*Experiment, error) {
@@ -59,7 +66,7 @@ func (e *Experiment) WithLargestKey(share float64) (*Experiment, error) {
 }
 
 // WithLargestTenant is like [Experiment.WithLargestKey] for the largest tenant. If that tenant has hot keys, their extra
-// records are scaled. A recorded tenant must have keys of its own.
+// records are scaled. In recorded traffic, the tenant must have keys that no other tenant uses.
 func (e *Experiment) WithLargestTenant(share float64) (*Experiment, error) {
 	return e.withLargest(ofTenant, share)
 }

@@ -15,23 +15,24 @@ import (
 )
 
 var (
-	// ErrNoTimes means that traffic shows no change over time: it has only counts or constant rates, or it covers less than
-	// two windows.
+	// ErrNoTimes is returned by [Timeline] if the traffic shows no change over time, because it has only counts or constant
+	// rates, or because it lasts less than two windows.
 	ErrNoTimes = keyload.ErrNoTimes
-	// ErrNoTimeline means that traffic has times, but that the utilisation does not come from its windows. That is so for a
-	// consumer that is stopped, for a quota that holds records back, and for a run that sends only one window of a recording,
-	// unless the keys alone decide the loads.
+	// ErrNoTimeline is returned by [Timeline] if the traffic changes over time, but the utilisation does not follow from the
+	// traffic of each window. That happens if a consumer is stopped, or if a quota holds records back. It also happens if the
+	// run simulates only one window of a recording, unless the keys alone decide the loads.
 	ErrNoTimeline = errors.New("the utilisation does not follow from the traffic of each window")
 )
 
-// Timeline runs the first strategy of an experiment, and returns the utilisation of its consumers over time. The rows are those
-// of [Result.ConsumerLoads], and the highest cell of each has that load. The errors are [ErrNoTimes], [ErrNoTimeline], and
-// those of [Run].
+// Timeline simulates the first strategy of an experiment, and returns the utilisation of each consumer over time, for example
+// for a heat map. The consumers are those of [Result.ConsumerLoads], in the same order, and the highest cell of each has the
+// utilisation given there. The errors are [ErrNoTimes], [ErrNoTimeline] and those of [Run].
 func Timeline(ctx context.Context, e *Experiment) (*metrics.Timeline, error) {
 	return Runner{}.Timeline(ctx, e)
 }
 
-// Timeline is like the function [Timeline], for the figures of [Runner.Run].
+// Timeline is like the function [Timeline], but uses the Runner's settings, so that its figures agree with those of
+// [Runner.Run].
 func (o Runner) Timeline(ctx context.Context, e *Experiment) (_ *metrics.Timeline, err error) {
 	defer fault.Recover(&err)
 	if err := e.Validate(); err != nil {

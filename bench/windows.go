@@ -239,21 +239,30 @@ func measuresOrder(metric string) bool {
 	return slices.ContainsFunc(fields, func(f reflect.StructField) bool { return f.Tag.Get("json") == metric })
 }
 
-// PeakOptions configure [AtPeak]. The zero value is valid.
+// PeakOptions are the options of [AtPeak]. The zero value is valid if the traffic gives a rate.
 type PeakOptions struct {
-	PeakRate    float64 // in the unit of Group.Service; the default is that of the traffic, or the one that its times show
-	Growth      float64 // the factor by which that rate grows; 0 means 1
-	RecordBytes float64 // the mean size, for keys that have no sizes or no counts
-	MaxRecords  int     // limits a run at a constant rate, for a test or a first look; 0 means a million
+	// PeakRate is the rate of the topic in its busiest window. It is in records/s, or in bytes/s if Group.Service.PerByte is
+	// set. The default is the rate that the traffic states, or else the one that its recorded times show.
+	PeakRate float64
+	// Growth multiplies that rate, so 1.5 means 50% more traffic. The default is 1.
+	Growth float64
+	// RecordBytes is the mean size of a record in bytes, for keys that were recorded without sizes or without counts.
+	RecordBytes float64
+	// MaxRecords limits the number of records in a run at a constant rate. The default is a million. A lower number makes a
+	// test or a first look faster.
+	MaxRecords int
 }
 
-// AtPeak completes an experiment whose traffic is only keys, with or without times, as the command simulate does. It replays
-// a trace that has all records of the topic. Other traffic gets a duration that is long enough for Topic.Partitions, and a
-// warm-up.
+// AtPeak returns a copy of e that simulates the topic at its peak rate. Use it if the traffic is only a set of keys, with or
+// without times, and you do not want to choose a duration and a warm-up yourself. The command keyspread simulate prepares its
+// input in the same way.
 //
-// It returns a [*finding.FieldError] for invalid traffic, if neither the options nor the traffic give a rate, and if that rate
-// is too high or too low to simulate. If no record has a key, the error is plan.ErrNoKeys, and without any records it is a
-// plain error. A faulty partitioner gives a [*partition.Fault], and any other panic a [*partition.PanicError].
+// A trace that has all records of the topic is replayed. Any other traffic gets a duration that gives enough records for
+// Topic.Partitions, and a warm-up. AtPeak replaces the fields Traffic, Peak and Warmup.
+//
+// It returns a [*finding.FieldError] if the traffic is invalid, if neither the options nor the traffic give a rate, or if that
+// rate is too high or too low to simulate. The error is plan.ErrNoKeys if no record has a key, and a plain error if there are
+// no records. A faulty partitioner gives a [*partition.Fault], and any other panic a [*partition.PanicError].
 func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, err error) {
 	defer fault.Recover(&err)
 	in, err := keyload.Read(e.Traffic, e.Topic.Resized(0), keyload.Options{
@@ -291,9 +300,11 @@ func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, err error) {
 	return &e, nil
 }
 
-// RecordedPeak returns the records per second that the times of a recording show in its busiest window, which by default is a
-// minute. The result is 0 if there are no times, or if those would give a false peak. Invalid traffic is a [*finding.FieldError].
-// A faulty partitioner gives a [*partition.Fault], and any other panic a [*partition.PanicError].
+// RecordedPeak returns the rate of recorded traffic in its busiest window, in records/s. A window of 0 means a minute. The
+// result is 0 if the records have no times, or if their times would give a false peak.
+//
+// It returns a [*finding.FieldError] if the traffic is invalid. A faulty partitioner gives a [*partition.Fault], and any other
+// panic a [*partition.PanicError].
 func RecordedPeak(t *traffic.Traffic, topic partition.Topic, window time.Duration) (_ float64, err error) {
 	defer fault.Recover(&err)
 	if t.Trace == nil && t.Timeline == nil {
