@@ -19,22 +19,26 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// Run simulates each strategy of an experiment, and returns the results in the same order. They depend only on the
-// experiment.
+// Run simulates each strategy of an experiment on the same traffic, and returns one result for each, in the order of
+// e.Strategies. The results depend only on the experiment, including its Seed, and not on the number of CPUs.
 //
-// The generator's keys, such as user-0, stand for real keys whose names are unknown. So their utilisation and imbalance
-// are medians over other names, and the simulation has names near that median; see [Result.KeySets].
+// Where a key lands depends on its hash, and generated keys have arbitrary hashes. So Run repeats the placement with many key
+// sets, which are random renamings of the generated keys, and reports the median utilisation and imbalance. It then simulates
+// lag and latency with a key set that is close to that median. Recorded keys keep their names. See [Result.KeySets], and
+// "The names of generated keys" in package [traffic].
 //
-// A trace that has a Rate or a PeakRate is scaled with its bursts. The utilisation is that of the worst window, as in a plan,
-// and the run sends the rates of that window.
+// If a recorded trace has a Rate or a PeakRate, it is scaled to that rate together with its bursts. Run then reports the
+// utilisation of the worst window, as a plan does, and simulates the rates of that window.
 //
-// It returns a [*finding.FieldError] if the experiment is invalid, a [*StrategyError] if a strategy cannot be
-// simulated, and the error of ctx if that ends. If a partitioner or a router breaks its rules, the StrategyError
-// wraps a [*partition.Fault]. A panic outside a partitioner's function gives a [*partition.PanicError].
+// Run returns a [*finding.FieldError] if the experiment is invalid, a [*StrategyError] if a strategy cannot be simulated, and
+// the error of ctx if that is cancelled. If a partitioner or a router breaks its rules, for example by returning a partition
+// that does not exist, the StrategyError wraps a [*partition.Fault]. A panic outside the function of a partitioner or of
+// [strategy.FromFunc] gives a [*partition.PanicError].
 func Run(ctx context.Context, e *Experiment) ([]*Result, error) { return Runner{}.Run(ctx, e) }
 
-// Sized returns the strategies of an experiment with the sizes that [Run] would give them, without simulating them. A
-// caller can thus size strategies for an ordinary day, and run them on other traffic. The errors are those of Run.
+// Sized returns the strategies of an experiment with the parameters that [Run] would choose for them from the traffic, such as
+// the number of keys to isolate; see [strategy.Sizer]. It simulates nothing. Use it to configure strategies for an ordinary
+// day, and then run them on other traffic, such as a surge. The errors are those of Run.
 func Sized(e *Experiment) (_ []strategy.Strategy, err error) {
 	defer fault.Recover(&err)
 	if err := e.Validate(); err != nil {
@@ -55,9 +59,10 @@ func Sized(e *Experiment) (_ []strategy.Strategy, err error) {
 	return list, nil
 }
 
-// HasHotKey reports whether the traffic of an experiment has a key that salting or isolation should treat: one that
-// reaches half the mean load of a partition, that exceeds the limit of its thread, or that chosen salts would move, on today's
-// count or on the largest. The errors are those of [Run].
+// HasHotKey reports whether the traffic of an experiment has a key that is worth salting or isolating. That is so if a key's
+// peak rate exceeds half the mean load of a partition, or alone takes a consumer thread above the 80% target. It is also so if
+// the chosen salts of [strategy.Salted] would move a key, with today's partition count or with the largest count of the
+// experiment. The errors are those of [Run].
 func HasHotKey(e *Experiment) (_ bool, err error) {
 	defer fault.Recover(&err)
 	if err := e.Validate(); err != nil {
@@ -72,9 +77,9 @@ func HasHotKey(e *Experiment) (_ bool, err error) {
 	if len(peaks.Keys) > 0 && peaks.Keys[0].Rate > sizing.HotRate(peaks.Total, e.maxPartitions(), e.loadKey().limit) {
 		return true, nil
 	}
-	// Several smaller keys can overload a consumer together.
+	// No key is hot by itself, but several smaller ones can overload a consumer together. Chosen salts would then move some.
 	moves := false
-	stream.tenants = nil // Finding the noisy tenant would take a pass over the keys.
+	stream.tenants = nil // Salts do not need the noisy tenant, and finding it would take a pass over the keys.
 	info := (&replication{spec: replicationSpec{Experiment: e}, stream: stream}).streamInfo()
 	info.OnHotKeys = func(keys int) { moves = moves || keys > 0 }
 	for _, n := range slices.Compact([]int{e.PartitionsToday, e.maxPartitions()}) {
@@ -86,31 +91,43 @@ func HasHotKey(e *Experiment) (_ bool, err error) {
 	return moves, nil
 }
 
-// A Runner controls how experiments are run. The zero value is what [Run] uses.
+// A Runner runs experiments with other settings than the defaults. The function [Run] uses the zero value. This takes the
+// median over five random seeds:
+//
+//	results, err := bench.Runner{Runs: 5}.Run(ctx, e)
 type Runner struct {
-	Runs    int // number of seeds to take the median over; 0 means 1
-	Workers int // number of goroutines, which does not affect the results; 0 means GOMAXPROCS
+	// Runs is the number of random seeds with which each strategy is simulated. A result has the medians over them. The
+	// default is 1, and the first seed is always the experiment's own.
+	Runs int
+	// Workers is the number of goroutines that simulate in parallel. It does not affect the results. The default is
+	// GOMAXPROCS.
+	Workers int
 
-	// MaxTimings limits the values of [sim.Timing] that are simulated per seed. It is rounded up to an odd number,
-	// and 0 means 31. Large experiments use fewer.
+	// MaxTimings limits the number of timings that are simulated for each seed. A timing is one choice of the moments at which
+	// the clients' timers fire, such as those for commits and metadata refresh; see [sim.Timing]. An even number is rounded
+	// up, so that the median is the result of one simulation. The default is 31. Experiments with many records get fewer
+	// timings, to save time.
 	MaxTimings int
-	// MaxKeySets limits the sets of names over which invented keys get their medians, for a test or a first look.
-	// 0 means 1,001.
+	// MaxKeySets limits the number of key sets, or random renamings of the generated keys, over which the medians are taken.
+	// The default is 1,001. A lower number makes a test or a first look faster, and its medians less precise.
 	MaxKeySets int
-	// KeepNames runs invented keys under their generated names, and takes the balance from the records of the run. That
-	// is for a comparison with real clients, which get those very records from [Generate].
+	// KeepNames turns the renaming off, so that generated keys keep names such as user-0. The balance is then taken from the
+	// records of the run. Use it for a comparison with real clients, which get those very records from [Generate].
 	KeepNames bool
 
-	// Progress, if set, is called [Work].Steps times, possibly concurrently.
+	// Progress, if not nil, is called after each step of the work, possibly from several goroutines at once. [Runner.Estimate]
+	// gives the number of steps.
 	Progress func()
-	// Check, if set, is called regularly, and its error ends the run. It can limit the memory for a backlog.
+	// Check, if not nil, is called regularly during a simulation. If it returns an error, the run ends with that error. For
+	// example, it can stop a run whose backlog takes too much memory.
 	Check func() error
 }
 
-// A StrategyError reports that a strategy does not suit an experiment, or that simulated time overflowed.
+// A StrategyError reports that one strategy could not be simulated. Its parameters may be invalid or not suit the experiment,
+// its router may have failed, or the simulated time may have overflowed.
 type StrategyError struct {
-	Experiment int   // index in the arguments of [Runner.Run]
-	Strategy   int   // index in [Experiment.Strategies]
+	Experiment int   // the index of the experiment in the arguments of [Runner.Run]
+	Strategy   int   // the index of the strategy in [Experiment.Strategies]
 	Err        error // the cause, which may be a [*partition.Fault]
 }
 
@@ -120,8 +137,9 @@ func (e *StrategyError) Error() string { return fmt.Sprintf("Strategies[%d]: %v"
 // Unwrap returns the cause.
 func (e *StrategyError) Unwrap() error { return e.Err }
 
-// Run is like the function [Run] for several experiments, whose results it concatenates. Neighbours with the same
-// Traffic pointer and seed share the generated records, which saves time. The errors are those of Run, and that of Check.
+// Run is like the function [Run], but takes any number of experiments. It returns the results of the first experiment,
+// followed by those of the second, and so on. Consecutive experiments with the same Traffic pointer, Seed, key encoding and
+// NoisyTenants share their generated records, which saves time. The errors are those of the function Run, and that of Check.
 func (o Runner) Run(ctx context.Context, experiments ...*Experiment) (results []*Result, err error) {
 	defer fault.Recover(&err)
 	if ctx == nil {
@@ -142,15 +160,16 @@ func (o Runner) Run(ctx context.Context, experiments ...*Experiment) (results []
 	return results, nil
 }
 
-// A batch holds the replications that one seed needs for experiments with the same traffic.
+// A batch lists the replications that one seed needs, for experiments that have the same records. A replication is one
+// simulation of one strategy, with one seed and one [sim.Timing].
 type batch struct {
-	specs      []replicationSpec // the timings of each strategy are adjacent
-	timings    int
-	partitions int // the highest count of any replication
+	specs      []replicationSpec // ordered by experiment, then by strategy, then by timing
+	timings    int               // the number of replications of each strategy
+	partitions int               // the highest partition count of any replication
 }
 
-// batches groups neighbouring experiments that can share their records. Grouping only neighbours keeps the results in
-// order.
+// batches groups consecutive experiments that can share their records. It does not look further ahead, so that the results
+// stay in the order of the experiments.
 func (o Runner) batches(experiments []*Experiment) (list []batch) {
 	for first := 0; first < len(experiments); {
 		var group []*Experiment
@@ -170,13 +189,15 @@ func (o Runner) batches(experiments []*Experiment) (list []batch) {
 	return list
 }
 
-// sameStream reports whether two experiments agree in what openStream reads, apart from the partition count.
+// sameStream reports whether two experiments have the same records. It compares the fields that openStream reads. The
+// partition count may differ, because a batch opens its stream for the highest one.
 func sameStream(a, b *Experiment) bool {
 	return a.Traffic == b.Traffic && a.Seed == b.Seed && a.Topic.Encoding == b.Topic.Encoding &&
 		slices.Equal(a.NoisyTenants, b.NoisyTenants)
 }
 
-// newBatch lists the replications of experiments, of which the first has the given index.
+// newBatch lists the replications of some experiments. first is the index that experiments[0] has in the arguments of
+// [Runner.Run], which a StrategyError reports.
 func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
 	for _, e := range experiments {
 		b.partitions = max(b.partitions, e.maxPartitions())
@@ -197,26 +218,30 @@ func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
 	return b
 }
 
-// Limits for the number of timings. The budgets are in records per strategy. All but changeTimings trade running time
-// for coverage: with fewer timings, a real run falls outside the reported range more often.
+// These constants decide how many timings are simulated. A budget is the number of records that all timings of one strategy
+// may simulate together. Lower budgets and a lower maxTimings would save time, but a real system would fall outside the
+// reported range more often.
 const (
-	// maxTimings samples a commit interval of 5 s about every 0.16 s.
+	// maxTimings is enough to sample the default commit interval of 5 s about every 0.16 s.
 	maxTimings = 31
-	// changeTimings are the typical case and both extremes of data loss, which even the largest run needs.
+	// changeTimings is the minimum for a run with a rebalance, however large the run is. The first three timings are the
+	// typical case and both extremes of data loss.
 	changeTimings = 3
-	// changeBudget is well under a second of one worker's time; see [Runner.Estimate].
+	// changeBudget applies to a run with a rebalance. It takes one worker well under a second; see [Runner.Estimate].
 	changeBudget = 4_000_000
-	// steadyBudget is lower, because without a change, timing matters little, and only for a small backlog.
+	// steadyBudget applies to all other runs. It is lower because, without a rebalance, the timers matter little, and only if
+	// the backlog is small.
 	steadyBudget = 400_000
 )
 
-// timings returns how many values of [sim.Timing] to simulate. The number is odd, so that a median
-// is the result of a run.
+// timings returns how many values of [sim.Timing] to simulate for each strategy and seed. The number is odd, so that the
+// median is the result of one replication. Ideal queues have no timers, and so need only one.
 func (o Runner) timings(e *Experiment, partitions int) int {
 	if e.Group.IdealQueues {
 		return 1
 	}
-	// A key costs about as much as a record, and a partition as much as its row of watched keys.
+	// The cost of a replication is counted in records. Setting up a key takes about as long as simulating a record. So does
+	// each counter of the table that has the records of the largest keys on each partition.
 	t := e.Traffic
 	cost := t.Records() + float64(t.Users.Count+partitions*collect.MaxWatchedKeys)
 	if t.Keys != nil && !t.Replays() {
@@ -229,11 +254,12 @@ func (o Runner) timings(e *Experiment, partitions int) int {
 	return int(min(n, float64(cmp.Or(o.MaxTimings, maxTimings)))) | 1
 }
 
-// replicationsPerPass limits how many replications run together on one generated workload. Each replication needs memory for every key,
-// and each further pass generates the traffic again. The value does not affect results.
+// replicationsPerPass returns how many replications run together in one pass. A pass generates the traffic once, and feeds it
+// to all of its replications. Each replication needs memory for every key, so larger passes take more memory, and smaller ones
+// generate the traffic more often. The number does not affect the results.
 func (b batch) replicationsPerPass() int {
 	const (
-		keysPerPass  = 8_000_000 // of all replications together, which then take about 200 MB
+		keysPerPass  = 8_000_000 // This many keys, summed over the replications, take about 200 MB.
 		fewest, most = 4, 16     // With fewer, generating would take most of the time. More would save little of it.
 	)
 	t := b.specs[0].Traffic
@@ -244,19 +270,19 @@ func (b batch) replicationsPerPass() int {
 	return min(max(keysPerPass/keys, fewest), most)
 }
 
-// seedStream identifies the random sequence that supplies seeds for additional runs.
-//
-// Any number will do that no other use of [routers.Draw] has.
+// seedStream identifies the random sequence from which the seeds are drawn if Runner.Runs is above 1. Any number will do that
+// no other caller of [routers.Draw] uses.
 const seedStream = 300
 
-// runBatch runs a batch with every seed, and returns one result per strategy.
+// runBatch simulates a batch with every seed. It returns one result for each strategy, with the medians over all seeds and
+// timings. A recording that has times but is not replayed takes another path, which first finds each strategy's worst windows.
 func (o Runner) runBatch(ctx context.Context, b batch) ([]*Result, error) {
 	if b.specs[0].inWindows() {
 		return o.runWindows(ctx, b)
 	}
 	bySeed := make([][]*Result, max(1, o.Runs))
 
-	// If one seed cannot occupy all workers, several seeds run at once.
+	// If the replications of one pass are too few to keep all workers busy, several seeds run at once and divide the workers.
 	workers := cmp.Or(o.Workers, runtime.GOMAXPROCS(0))
 	seeds := max(1, min(len(bySeed), workers/min(len(b.specs), b.replicationsPerPass())))
 	o.Workers = max(1, workers/seeds)
@@ -284,15 +310,15 @@ func (o Runner) runBatch(ctx context.Context, b batch) ([]*Result, error) {
 	return results, nil
 }
 
-// runSeed returns the result of each replication in the run with the given index.
+// runSeed simulates a batch with one seed, and returns a result for each element of b.specs. run counts the seeds from 0.
 func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Result, err error) {
 	seed := b.specs[0].Seed
-	// The first run keeps the experiment's seed, so more runs add to a single run and do not replace it.
+	// The first run uses the experiment's own seed. So raising Runner.Runs adds samples, and keeps those that there were.
 	if run > 0 {
 		seed = routers.Draw(seed, seedStream, 0, run)
 	}
 	specs := slices.Clone(b.specs)
-	for i := range specs { // Each seed also has timings of its own.
+	for i := range specs { // Each seed gets other timings, so that more seeds also cover more timings.
 		specs[i].timing += sim.Timing(run * b.timings)
 	}
 	for pass := range slices.Chunk(specs, b.replicationsPerPass()) {
@@ -312,7 +338,13 @@ func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Resul
 	return results, nil
 }
 
-// runPass is the pipeline: traffic → strategy → sim → metrics → result.
+// runPass simulates several replications on the same records, and returns their results. It is the core of the package, and
+// has three steps:
+//
+//   - Build each replication. For generated keys, that includes evaluating its strategy over the key sets, and choosing one
+//     near the median.
+//   - Feed the records to all replications. Each routes them with its strategy, and simulates its consumers.
+//   - Let the consumers finish their backlog, and collect the metrics.
 func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []replicationSpec) ([]*Result, error) {
 	stream.maxKeySets = o.MaxKeySets
 	replications, err := parallelMap(o.Workers, specs, func(spec replicationSpec) (*replication, error) {
@@ -331,10 +363,11 @@ func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []repli
 	return parallelMap(o.Workers, replications, (*replication).result)
 }
 
-// A failer is a replication or its spec.
+// A failer can wrap an error in a StrategyError that names its strategy. Both replication and replicationSpec are failers.
 type failer interface{ fail(error) error }
 
-// guarded returns f(item), and attributes an error or a panic to the strategy of the item.
+// guarded calls f(item). If f returns an error or panics, guarded returns a StrategyError for the item's strategy. A caller's
+// own strategy runs on our goroutines, where the caller could not recover from a panic.
 func guarded[In failer, Out any](item In, f func(In) (Out, error)) (_ Out, err error) {
 	defer func() {
 		if err != nil {
@@ -345,8 +378,8 @@ func guarded[In failer, Out any](item In, f func(In) (Out, error)) (_ Out, err e
 	return f(item)
 }
 
-// parallelMap applies f to every item, as guarded does. It returns the error of the first failing item in
-// input order, so that error messages do not depend on scheduling.
+// parallelMap calls f for every item through guarded, on up to workers goroutines, and returns the results in the order of the
+// items. If several calls fail, it returns the error of the earliest item, so that the error does not depend on scheduling.
 func parallelMap[In failer, Out any](workers int, items []In, f func(In) (Out, error)) ([]Out, error) {
 	results, errs := make([]Out, len(items)), make([]error, len(items))
 	var group errgroup.Group
@@ -363,14 +396,15 @@ func parallelMap[In failer, Out any](workers int, items []In, f func(In) (Out, e
 	return results, nil
 }
 
-// Work is the size of a call to [Runner.Run].
+// Work is an estimate of the size of a call of [Runner.Run], for example for a progress bar.
 type Work struct {
-	Records float64 // simulated in all replications together
-	Seconds float64 // a rough running time
-	Steps   int     // calls of [Runner.Progress]
+	Records float64 // the number of records in all simulations together
+	Seconds float64 // a rough running time, based on a typical machine
+	Steps   int     // the number of calls of [Runner.Progress]
 }
 
-// Estimate returns the work for experiments, which must be valid.
+// Estimate returns the work that [Runner.Run] would do for the experiments, without simulating them. They must be valid, so
+// call [Experiment.Validate] first.
 func (o Runner) Estimate(experiments ...*Experiment) (w Work) {
 	const recordsPerSecond = 15e6 // a typical throughput of one worker
 	runs := max(1, o.Runs)
@@ -386,7 +420,7 @@ func (o Runner) Estimate(experiments ...*Experiment) (w Work) {
 	return w
 }
 
-// steps counts the calls of Progress for a batch.
+// steps returns how often a batch calls Progress, over all of its seeds and passes.
 func (o Runner) steps(b batch) int {
 	passes := (len(b.specs) + b.replicationsPerPass() - 1) / b.replicationsPerPass()
 	return max(1, o.Runs) * passes * stepsPerPass
