@@ -25,13 +25,13 @@ func (t *replication) defaultQuotas(s strategy.Strategy) (*metrics.Quotas, error
 	})
 }
 
-// admitted describes what passes the quotas of a replication.
+// admitted describes the traffic that the quotas of a replication let through.
 type admitted struct {
 	keyload.Admitted
 	calculation *calculation // nil unless a tenant is held back
 }
 
-// admit calculates what passes the replication's quotas.
+// admit calculates how much traffic the replication's quotas let through.
 func (t *replication) admit() (err error) {
 	t.admitted, err = onceOrError(t.stream, [3]any{"admitted", t.spec.Experiment, t.spec.strategy}, func() (*admitted, error) {
 		loads, err := t.loadsUnder(t.strategy)
@@ -51,7 +51,7 @@ func (t *replication) admit() (err error) {
 	return err
 }
 
-// rankInvented gives the invented tenants their ranks, by which a reader knows them.
+// rankInvented gives the generated tenants their ranks, by which a reader knows them.
 func (s *sharedStream) rankInvented(tenants []metrics.TenantQuota) {
 	indexes := map[partition.Name]int{}
 	for i, name := range s.tenants.Names {

@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// This file says who is delayed in a replication; see [metrics.Delay]. The overloaded consumers have the same source as the
+// This file finds the keys and tenants that are delayed; see [metrics.Delay]. The overloaded consumers have the same source as the
 // utilisation beside them: the rates of the keys if that is calculated, and otherwise the meter of the simulator.
 
 // others returns the keys of a model that are not too large.
@@ -139,7 +139,7 @@ func (t *replication) fillDelay(r *Result, load *keyload.Traffic, calculated boo
 		r.Delay = t.medians.delay
 	default:
 		r.Delay = others.Delay(keyload.Setup{Routing: t.routing(t.producers.last(), load), Group: t.group(0)})
-		if m := t.medians; overNames { // Only the tenants are counted under the simulated names.
+		if m := t.medians; overNames { // Only the tenants are counted for the simulated key set alone.
 			r.DelayedKeyShare, r.OtherUtilisation = m.delay.DelayedKeyShare, m.delay.OtherUtilisation
 		}
 	}

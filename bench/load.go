@@ -139,12 +139,12 @@ func (s *sharedStream) recorded(table *keytable.Table, key int) (int, bool) {
 	return i, i < table.Len() && bytes.Equal(table.Key(i), s.keys.Key(key))
 }
 
-// hashes reports whether a client places a key by its bytes. That is the same under every key set.
+// hashes reports whether a client places a key by its bytes. That is the same in every key set.
 func (s *sharedStream) hashes(client *partition.Client, key int) bool {
 	return client.RuleOf(s.keys.Key(key)).Decides()
 }
 
-// hashing returns the routing of the client's own partitioner on n partitions, under the names of the stream.
+// hashing returns the routing of the client's own partitioner on n partitions, for the stream's key set.
 func (s *sharedStream) hashing(load *keyload.Traffic, client *partition.Client, n int) *keyload.Routing {
 	return once(s, todayKey{load, client, n}, func() *keyload.Routing {
 		placements := s.placements(client, n)
@@ -160,7 +160,7 @@ func (s *sharedStream) loadForTables(e *Experiment) *keyload.Traffic {
 	return s.load(e, nil)
 }
 
-// peaks returns the largest keys of the stream under its names.
+// peaks returns the largest keys of the stream, with the names that they have in its key set.
 func (s *sharedStream) peaks(e *Experiment) *traffic.Peaks {
 	return once(s, e.loadKey(), func() *traffic.Peaks {
 		load := s.loadForTables(e)

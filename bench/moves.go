@@ -325,7 +325,7 @@ func (k *keyTracker) splitInRun() float64 {
 // returns the share of the pairs that belong to such entities. hasRoom says whether there are several.
 func (k *keyTracker) addPairs(hasRoom bool) (share float64) {
 	t, p := k.replication, k.replication.producers.last()
-	// Two invented keys share a partition only by the luck of their names, unless the router places whole tenants.
+	// Two generated keys share a partition only by the luck of their hashes, unless the router places whole tenants.
 	_, byTenant := t.strategy.(strategy.TenantPolicy)
 	apart := k.firstKey != nil || hasRoom && t.stream.invented != nil && !byTenant
 	slotOf := func(key int32) int32 {

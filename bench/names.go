@@ -24,21 +24,22 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// This file takes a strategy through the key sets of invented keys; see package keysets. A router without state is built
-// for the large keys of each key set, and its loads are calculated. Any other routes the records of a few key sets. Either
-// way, the replication then runs under names near the median.
+// This file evaluates a strategy over many key sets, which are random renamings of the generated keys; see package keysets. A
+// router without state is built for the large keys of each key set, and its loads are calculated. Any other router is given
+// the actual records, which takes longer, and so gets only a few key sets. Either way, the replication is then simulated with
+// a key set that is near the median.
 
-// medians holds what a strategy does over the key sets.
+// medians holds the figures of a strategy over all key sets, and the key set to simulate.
 type medians struct {
-	stream   *sharedStream     // under names near the median
+	stream   *sharedStream     // with a key set that is near the median
 	strategy strategy.Strategy // to run in place of the experiment's; see study.sized
 	keySets  int
 
-	balance   *keysets.Summary // nil if the run gives the utilisation
+	balance   *keysets.Summary // nil if the utilisation comes from the simulation
 	delay     metrics.Delay    // set with the balance, and without the tenants
 	median    *calculation     // set with the balance, for the key set that has the median utilisation
-	imbalance *float64         // for such a run; nil if it gives the imbalance too
-	cost      *keyload.Cost    // nil if partitions are added, because the run then shows its own switch
+	imbalance *float64         // used if balance is nil; nil if the imbalance comes from the simulation too
+	cost      *keyload.Cost    // nil if partitions are added, because the simulation then shows the cost of that change
 	split     *float64         // nil unless the router decides at run time which keys it splits
 }
 
@@ -51,7 +52,7 @@ func (m *medians) fill(t *replication, r *Result) {
 	if m.split != nil {
 		r.SplitShare = *m.split
 	}
-	if t.holdsBack() { // The study has left out the quota, whose rates belong to the simulated names.
+	if t.holdsBack() { // The study has left out the quota, whose rates fit only the simulated key set.
 		return
 	}
 	if m.imbalance != nil {
@@ -72,13 +73,14 @@ func (m *medians) fill(t *replication, r *Result) {
 	}
 }
 
-// renames reports whether a replication is judged over other names than the generated ones.
+// renames reports whether a replication's strategy is evaluated over key sets, instead of with the keys' original names.
 func (s *sharedStream) renames(spec replicationSpec) bool {
 	hasOwnWindow := (spec.ofPeak > 0 || spec.inWindows()) && spec.recording().Bursty
 	return s.invented != nil && !spec.keepNames && !hasOwnWindow
 }
 
-// mediansFor returns the medians of a replication's strategy, or nil if the keys keep their names. The timings share them.
+// mediansFor returns the medians of a replication's strategy, or nil if the keys keep their names. They are calculated once
+// for all replications of that strategy in a pass, which differ only in their timing.
 func (s *sharedStream) mediansFor(ctx context.Context, spec replicationSpec) (*medians, error) {
 	if !s.renames(spec) {
 		return nil, nil
@@ -93,7 +95,7 @@ func (s *sharedStream) mediansFor(ctx context.Context, spec replicationSpec) (*m
 			return nil, err
 		}
 		m, err := st.run(ctx)
-		// A function may accept only the numbers that the description has. Its true faults recur in the run.
+		// A caller's partitioner may reject renamed keys, so keep the names. Any real fault will recur in the simulation.
 		if _, refused := errors.AsType[*partition.Fault](err); refused {
 			return nil, nil
 		}
@@ -101,14 +103,14 @@ func (s *sharedStream) mediansFor(ctx context.Context, spec replicationSpec) (*m
 	})
 }
 
-// A study follows one strategy through the key sets.
+// A study evaluates one strategy over the key sets.
 type study struct {
 	*keysets.Sets
-	generated *replication // under the generated names; it is prepared, but never runs
+	generated *replication // with the keys' original names; it is prepared, but never simulated
 	spec      replicationSpec
 
 	// sized is set for a strategy that measures the tenants to find its size. That takes a pass over all records, so it
-	// keeps the size that it has under the generated names, unless its records are routed anyway. See also fixSize.
+	// keeps the size that it has with the original names, unless its records are routed anyway. See also fixSize.
 	sized       strategy.Strategy
 	fitsLoads   bool // the strategy has asked for the loads of the partitions
 	hashesNames bool // the strategy hashes the names of tenants
@@ -156,8 +158,8 @@ func newStudy(s *sharedStream, spec replicationSpec) (*study, error) {
 	return st, nil
 }
 
-// fixSize gives the strategy the size that has the median number of slots over some key sets. A row has one group, but a
-// separate topic can need two consumers under one set of names, and four under another.
+// fixSize gives the strategy the size that has the median number of slots over some key sets. A result describes one consumer
+// group, but a separate topic can need two consumers with one key set, and four with another.
 func (st *study) fixSize() error {
 	const keySets = 51 // Each takes a table. With fewer, chance would more often decide between two sizes.
 	var replications []*replication
@@ -204,7 +206,7 @@ func (st *study) today() *keysets.Today {
 	})
 }
 
-// under returns the stream under a key set.
+// under returns the stream with its keys renamed as in a key set.
 func (st *study) under(m keysets.Set) *sharedStream {
 	stream := st.generated.stream
 	return stream.named(m.Index, st.Renamed(stream.keys, m, st.spec.maxPartitions(), nil))
@@ -242,7 +244,7 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 	if len(t.producers.phases) == 1 {
 		m.cost = new(st.today().Switch(routings, group))
 	}
-	if dropsKeys(t.strategy) { // The names have mattered only for today's backlog.
+	if dropsKeys(t.strategy) { // The key sets have mattered only for today's backlog.
 		return m, nil
 	}
 	summary := keysets.Summarise(routings.Balances(group))
@@ -273,7 +275,7 @@ func (st *study) confirm(typical *sharedStream, s keysets.Summary) (err error) {
 			return keysets.ErrNeedsRecords
 		}
 	}
-	// The small keys can be unlucky under their generated names, but hardly by this much beyond the range of all key sets.
+	// The small keys can be unlucky with their original names, but hardly by this much beyond the range of all key sets.
 	const slack = 1.1
 	u := st.Balance(st.Route(p.slotsOf, st.generated.unkeyed(p, st.Traffic)), st.generated.group(0)).Utilisation
 	if u < s.Utilisation.Low/slack || u > s.Utilisation.High*slack {
@@ -292,7 +294,7 @@ func (st *study) build(info strategy.StreamInfo) (_ *phase, hotKeys int, err err
 	if err := p.buildRouters(s, info, false, st.generated.observe); err != nil {
 		return nil, 0, err
 	}
-	if !slices.Equal(p.layout(0), st.generated.producers.layout(0)) { // The group would differ from key set to key set.
+	if !slices.Equal(p.layout(0), st.generated.producers.layout(0)) { // The group would differ between the key sets.
 		return nil, 0, keysets.ErrNeedsRecords
 	}
 	return &p.phases[0], p.hotKeyCount(), nil
@@ -357,7 +359,7 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	}
 	// The ordering loss of an observed router includes test records, and so does not show which of the runs is typical.
 	if splits != nil && !t.producers.observes() {
-		// A router that holds a budget has the same utilisation under all names, so that alone would leave the choice to chance.
+		// A router that holds a budget has the same utilisation with every key set, so choose by the ordering loss as well.
 		for i, b := range balances {
 			asBusy := scalar.EqualWithinRel(b.Utilisation, summary.Utilisation.Median, runNoise-1)
 			if asBusy && math.Abs(splits[i]-*m.split) < math.Abs(splits[typical]-*m.split) {
@@ -369,7 +371,7 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	return m, nil
 }
 
-// judge prepares a replication, and returns its balance and the cost of the switch to its strategy.
+// judge prepares a replication, and returns its balance and the cost of rolling out its strategy.
 func (st *study) judge(ctx context.Context, t *replication) (b keyload.Balance, _ keyload.Cost, err error) {
 	if err := t.prepare(t.streamInfo()); err != nil {
 		return b, keyload.Cost{}, err
@@ -392,7 +394,7 @@ func (t *replication) meter(ctx context.Context) (keyload.Balance, error) {
 	}
 	loads := collect.NewLoads(t.config.Layout.Slots())
 	err = t.drain(ctx, t.stream.Again(), func(b *routers.Batch, slots []int32) error {
-		if t.producers.phase > 0 { // The names are to be typical of the setup at the start.
+		if t.producers.phase > 0 { // The key set should be typical of the setup at the start.
 			return nil
 		}
 		meter.Add(b, slots)

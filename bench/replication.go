@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// A replicationSpec selects one simulation of an experiment.
+// A replicationSpec identifies one replication of an experiment, by its strategy and its timing.
 type replicationSpec struct {
 	*Experiment
 	index    int // of the experiment in the arguments of Run
@@ -25,14 +25,15 @@ type replicationSpec struct {
 	assumed  assumption // for a router that promises nothing
 
 	keepNames  bool // see Runner.KeepNames
-	onlyRoutes bool // the replication only says where keys go, and has no quota and no result
+	onlyRoutes bool // only the routing is wanted, so the replication has no quota and gives no result
 }
 
 func (s replicationSpec) fail(err error) error {
 	return &StrategyError{Experiment: s.index, Strategy: s.strategy, Err: err}
 }
 
-// A replication connects the producers of one strategy to simulated consumers, and those to collectors.
+// A replication is one simulation of one strategy, with one seed and one [sim.Timing]. It connects the strategy's producers to
+// the simulated consumers, and those to the collectors of the metrics.
 type replication struct {
 	spec      replicationSpec
 	stream    *sharedStream
@@ -55,7 +56,8 @@ type replication struct {
 
 func (t *replication) fail(err error) error { return t.spec.fail(err) }
 
-// newReplication returns a replication under the names of the medians. Those may be nil.
+// newReplication returns a replication that is ready for its records. It uses the key set that m has chosen, or the keys'
+// original names if m is nil.
 func (s *sharedStream) newReplication(spec replicationSpec, m *medians) (*replication, error) {
 	t := &replication{spec: spec, stream: s, medians: m}
 	if m != nil {
@@ -64,7 +66,7 @@ func (s *sharedStream) newReplication(spec replicationSpec, m *medians) (*replic
 	return t, t.connect()
 }
 
-// streamInfo returns what a strategy may know about the replication.
+// streamInfo returns what a strategy may know in advance about the traffic, the topic and the consumers.
 func (t *replication) streamInfo() strategy.StreamInfo {
 	e := t.spec.Experiment
 	info := strategy.StreamInfo{

@@ -31,12 +31,12 @@ type sharedStream struct {
 	maxKeySets int // see Runner.MaxKeySets
 
 	invented  func(key int) bool // nil if all keys are real
-	generated *sharedStream      // the same stream under the generated names; see named
+	generated *sharedStream      // the same stream with the keys' original names; see named
 
 	shared *sync.Map // see once
 }
 
-// named returns the same stream, with its keys and tenants under a key set.
+// named returns the same stream, with its keys and tenants renamed as in a key set.
 func (s *sharedStream) named(name int, keys *keytable.Table) *sharedStream {
 	named := *s
 	if keys != s.keys {
@@ -122,7 +122,7 @@ func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, erro
 	return s, nil
 }
 
-// keyName returns the name of a key for a result. An invented key has its rank by the mean rate.
+// keyName returns the name of a key for a result. A generated key also gets its rank by the mean rate.
 func (s *sharedStream) keyName(key int) partition.Name {
 	name := s.keys.Name(key, s.encoding)
 	statedByStrategy := s.keys != s.generated.keys && bytes.Equal(s.keys.Key(key), s.generated.keys.Key(key))
