@@ -44,15 +44,15 @@ func (t *replication) admit() (err error) {
 			usages := loads.Usages(t.quotas, inModel(load, t.stream.hotKeys(t.spec.Experiment)))
 			a.calculation = &calculation{load, keyload.Setup{Group: t.group(0)}, usages}
 		}
-		t.stream.rankInvented(a.Quotas.Tenants)
+		t.stream.rankGenerated(a.Quotas.Tenants)
 		return &a, nil
 	})
 	t.tenantLoads = nil // Those of a trace take as much memory as its rows.
 	return err
 }
 
-// rankInvented gives the generated tenants their ranks, by which a reader knows them.
-func (s *sharedStream) rankInvented(tenants []metrics.TenantQuota) {
+// rankGenerated gives the generated tenants their ranks, by which a reader knows them.
+func (s *sharedStream) rankGenerated(tenants []metrics.TenantQuota) {
 	indexes := map[partition.Name]int{}
 	for i, name := range s.tenants.Names {
 		indexes[partition.TenantName(name)] = i

@@ -397,7 +397,7 @@ func (t *replication) setImbalance(r *Result, imbalance float64) {
 	if r.Imbalance == nil { // The run had no records.
 		return
 	}
-	sameSizes := t.spec.Traffic.Sizes != nil || t.stream.invented != nil
+	sameSizes := t.spec.Traffic.Sizes != nil || t.stream.isGenerated != nil
 	inBytes := t.config.Service.PerByte
 	if r.BytesImbalance != nil && (inBytes || sameSizes) {
 		r.BytesImbalance = &imbalance

@@ -130,7 +130,7 @@ func (t *replication) fillForCharts(r *Result) {
 	r.LargestTenants = t.largestTenants(load)
 	r.HotKeyCount = len(t.stream.hotKeys(e))
 	r.DistinctKeys = t.distinctKeys()
-	r.GeneratedKeys = t.stream.invented != nil
+	r.GeneratedKeys = t.stream.isGenerated != nil
 	r.PeakRate = units.Rate{PerSecond: t.peakRate(load), Bytes: e.Group.Service.PerByte}
 	r.ThreadRate = units.Rate{PerSecond: asStated(e.threadRate()), Bytes: e.Group.Service.PerByte}
 	if e.Group.Service.PerByte {

@@ -72,7 +72,7 @@ func (e *Experiment) recorded() *keyload.Traffic {
 		return nil
 	}
 	load := e.recording()
-	renumbers := t.Origin.InventsKeys() && 0 <= load.Null && load.Null < load.Keys-1 // KeySets need the stream's indexes.
+	renumbers := t.Origin.HasGeneratedKeys() && 0 <= load.Null && load.Null < load.Keys-1 // KeySets need the stream's indexes.
 	if renumbers || load.InBytes && t.Sizes != nil {
 		return nil
 	}

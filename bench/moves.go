@@ -327,7 +327,7 @@ func (k *keyTracker) addPairs(hasRoom bool) (share float64) {
 	t, p := k.replication, k.replication.producers.last()
 	// Two generated keys share a partition only by the luck of their hashes, unless the router places whole tenants.
 	_, byTenant := t.strategy.(strategy.TenantPolicy)
-	apart := k.firstKey != nil || hasRoom && t.stream.invented != nil && !byTenant
+	apart := k.firstKey != nil || hasRoom && t.stream.isGenerated != nil && !byTenant
 	slotOf := func(key int32) int32 {
 		if p.observed != nil && p.observed.Adapts() {
 			return k.keys[key].slot - 1

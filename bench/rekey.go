@@ -77,11 +77,11 @@ func (c KeyChange) moves(today *sharedStream) (func(key int) bool, error) {
 	if c.Pairs != nil {
 		return c.recordedMoves(today), nil
 	}
-	if today.invented != nil {
+	if today.isGenerated != nil {
 		return nil, nil
 	}
 	later, err := openStream(c.Later, c.Today.Seed, c.Later.Topic.Partitions)
-	if err != nil || later.invented != nil {
+	if err != nil || later.isGenerated != nil {
 		return nil, err
 	}
 	// Both keys are numbers, as under {user%8}. The streams have the same records, in the same batches.

@@ -30,8 +30,8 @@ type sharedStream struct {
 
 	maxKeySets int // see Runner.MaxKeySets
 
-	invented  func(key int) bool // nil if all keys are real
-	generated *sharedStream      // the same stream with the keys' original names; see named
+	isGenerated func(key int) bool // nil if all keys are real
+	generated   *sharedStream      // the same stream with the keys' original names; see named
 
 	shared *sync.Map // see once
 }
@@ -46,7 +46,7 @@ func (s *sharedStream) named(name int, keys *keytable.Table) *sharedStream {
 	if s.tenants != nil {
 		named.tenants = new(*s.tenants)
 		named.tenants.Alias = func(tenant int) string {
-			if !s.InventsTenant(tenant) {
+			if !s.IsGeneratedTenant(tenant) {
 				return s.tenants.Names[tenant]
 			}
 			return string(keysets.Rename(nil, []byte(s.tenants.Names[tenant]), name, tenant))
@@ -60,7 +60,7 @@ func (s *sharedStream) keySets(e *Experiment, named []int) *keysets.Sets {
 	load := s.load(e, named)
 	return once(s, load, func() *keysets.Sets {
 		n := keysets.New(load, s.keys, s.encoding, func(key int) bool {
-			return s.invented != nil && s.invented(key) && !slices.Contains(named, key)
+			return s.isGenerated != nil && s.isGenerated(key) && !slices.Contains(named, key)
 		})
 		n.Limit = max(0, s.maxKeySets)
 		return n
@@ -104,7 +104,7 @@ func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, erro
 		return nil, finding.Within("Traffic", err)
 	}
 	s := &sharedStream{Stream: stream, seed: seed, keys: stream.Keys(), encoding: e.Topic.Encoding, rates: stream.Rates()}
-	s.invented, s.generated, s.shared = stream.Invented(), s, new(sync.Map)
+	s.isGenerated, s.generated, s.shared = stream.GeneratedKeys(), s, new(sync.Map)
 	s.watch = watchKeys(s.mean(), partitions)
 	// The partition depends on a key's bytes. Recorded keys have theirs already, but synthetic ones must be serialised.
 	synthetic := e.Traffic.Users.Count > 0
@@ -126,17 +126,17 @@ func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, erro
 func (s *sharedStream) keyName(key int) partition.Name {
 	name := s.keys.Name(key, s.encoding)
 	statedByStrategy := s.keys != s.generated.keys && bytes.Equal(s.keys.Key(key), s.generated.keys.Key(key))
-	if s.invented == nil || !s.invented(key) || statedByStrategy {
+	if s.isGenerated == nil || !s.isGenerated(key) || statedByStrategy {
 		return name
 	}
 	// Every result names the same few keys, and a rank takes a pass over all of them.
-	return name.Invented(once(s.generated, [2]any{"rank", key}, func() int { return rankOf(key, s.mean()) }))
+	return name.Generated(once(s.generated, [2]any{"rank", key}, func() int { return rankOf(key, s.mean()) }))
 }
 
 // tenantName is like keyName for a tenant.
 func (s *sharedStream) tenantName(tenant int) partition.Name {
 	name := partition.TenantName(s.tenants.Names[tenant])
-	if name.IsZero() || !s.InventsTenant(tenant) || slices.ContainsFunc(s.statedTenants, name.Equal) {
+	if name.IsZero() || !s.IsGeneratedTenant(tenant) || slices.ContainsFunc(s.statedTenants, name.Equal) {
 		return name
 	}
 	// Quotas can list every tenant, so a pass over the rates for each name would take too long.
@@ -148,7 +148,7 @@ func (s *sharedStream) tenantName(tenant int) partition.Name {
 		}
 		return ranks
 	})
-	return name.Invented(ranks[tenant])
+	return name.Generated(ranks[tenant])
 }
 
 // rankOf returns the rank of one of some rates, which is 1 for the highest. Ties go to the lower index.

@@ -14,7 +14,7 @@ type Name struct {
 	text    string
 	kind    nameKind
 	present bool
-	rank    int32 // see Name.Invented
+	rank    int32 // see Name.Generated
 }
 
 type nameKind uint8
@@ -48,7 +48,7 @@ func MemberName(id string) Name {
 func (n Name) IsZero() bool { return !n.present }
 
 // Equal reports whether n and other have the same kind and text.
-func (n Name) Equal(other Name) bool { return n.Invented(0) == other.Invented(0) }
+func (n Name) Equal(other Name) bool { return n.Generated(0) == other.Generated(0) }
 
 // Kind returns "key", "tenant" or "member".
 func (n Name) Kind() string { return [...]string{"key", "tenant", "member"}[n.kind] }
@@ -59,14 +59,14 @@ func (n Name) Reveal() string { return n.text }
 // Replace returns a name of the same kind with another text, such as a pseudonym.
 func (n Name) Replace(text string) Name { return Name{text, n.kind, true, n.rank} }
 
-// Invented returns n as the name of a key or tenant that a generator has made up. A reader would look for such a name
+// Generated returns n as the name of a key or tenant that a generator has made up. A reader would look for such a name
 // in vain, so output gives the rank instead, which is 1 for the largest.
-func (n Name) Invented(rank int) Name {
+func (n Name) Generated(rank int) Name {
 	n.rank = int32(rank)
 	return n
 }
 
-// Rank returns the rank of a name from [Name.Invented], and 0 for a real name.
+// Rank returns the rank of a name from [Name.Generated], and 0 for a real name.
 func (n Name) Rank() int { return int(n.rank) }
 
 // String returns the kind in angle brackets, and not the text.

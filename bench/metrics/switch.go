@@ -16,7 +16,7 @@ const (
 )
 
 // A Switch holds the times that a backlog takes, when producers change from today's routing to another. The backlog
-// stays on its partitions. The times are calculated, and for invented keys they are medians over key names.
+// stays on its partitions. The times are calculated, and for generated keys they are medians over key names.
 type Switch struct {
 	Backlog Backlog `json:"backlog"` // the one from which the overtaken records are counted
 	// PerHour is true if a consumer is overloaded today, and its backlog was not measured. The times are then those for

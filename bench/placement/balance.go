@@ -37,7 +37,7 @@ type Balance struct {
 	CVExpected   *float64 `json:"cvExpected"`   // expected CV under random placement
 	Idle         int      `json:"idle"`         // partitions without load
 
-	// Intervals is set for invented keys, whose Imbalance is then the median over key names. Its entry "imbalance" has
+	// Intervals is set for generated keys, whose Imbalance is then the median over key names. Its entry "imbalance" has
 	// the 10th and the 90th percentile.
 	Intervals map[string][2]float64 `json:"intervals,omitempty"`
 

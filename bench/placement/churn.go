@@ -25,7 +25,7 @@ import (
 // fixed partition before or after the change, such as null keys, are counted only in Undecided. If the client gives null
 // keys a partition, they are counted only in Flow.
 //
-// For invented keys, the keys, records and bytes that move are means over key names, because a hot key moves or does not.
+// For generated keys, the keys, records and bytes that move are means over key names, because a hot key moves or does not.
 type Movement struct {
 	Input          string          `json:"input"` // a label that the caller may set
 	From           partition.Topic `json:"from"`  // the topic before the change
@@ -249,7 +249,7 @@ func (c *churner) moves(key int) bool {
 	return c.before[key] != c.after[key] && c.placed(key) && key != c.keys.NullIndex()
 }
 
-// count places the keys on m partitions, and counts those that move. Under a uniform hash, an invented key moves with
+// count places the keys on m partitions, and counts those that move. Under a uniform hash, a generated key moves with
 // the expected share. The mean over names tends to that share, and would take too long for each count of a sweep.
 func (c *churner) count(m int) keyload.Moved {
 	c.digests.Place(c.after, m)
@@ -262,7 +262,7 @@ func (c *churner) count(m int) keyload.Moved {
 			continue
 		}
 		chance := keyload.Chance(before != c.after[key])
-		if byChance && c.origin.Invents(key) {
+		if byChance && c.origin.IsGenerated(key) {
 			chance = expected
 		}
 		moved.Add(float64(c.keys.Represents(key)), float64(c.keys.Records(key)), chance)

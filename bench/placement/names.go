@@ -9,23 +9,23 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// This file takes the figures for invented keys over many names; see package keysets.
+// This file takes the figures for generated keys over many names; see package keysets.
 
-// keySetsOf returns nil unless the traffic has invented keys that the client hashes.
+// keySetsOf returns nil unless the traffic has generated keys that the client hashes.
 func keySetsOf(t *traffic.Traffic, encoding partition.KeyEncoding, load func() *keyload.Traffic) *keysets.Sets {
-	if !t.Origin.InventsKeys() {
+	if !t.Origin.HasGeneratedKeys() {
 		return nil
 	}
 	if l := load(); len(l.Large) > 0 && l.Mean.Total() > 0 {
-		return keysets.New(l, t.Keys, encoding, t.Origin.Invents)
+		return keysets.New(l, t.Keys, encoding, t.Origin.IsGenerated)
 	}
 	return nil
 }
 
-// nameOf returns the name of a key for a result. An invented key has its rank.
+// nameOf returns the name of a key for a result. A generated key has its rank.
 func (s *spreader) nameOf(key int) partition.Name {
 	name := s.keys.Name(key, s.topic.Encoding)
-	if name.IsZero() || !s.traffic.Origin.Invents(key) {
+	if name.IsZero() || !s.traffic.Origin.IsGenerated(key) {
 		return name
 	}
 	if s.largeNames != nil {
@@ -34,7 +34,7 @@ func (s *spreader) nameOf(key int) partition.Name {
 		}
 	}
 	if i := slices.Index(s.top, key); i >= 0 {
-		return name.Invented(1 + i)
+		return name.Generated(1 + i)
 	}
 	rank := 1
 	for other := range s.keys.Len() {
@@ -42,10 +42,10 @@ func (s *spreader) nameOf(key int) partition.Name {
 			rank++
 		}
 	}
-	return name.Invented(max(rank, 1+len(s.top)))
+	return name.Generated(max(rank, 1+len(s.top)))
 }
 
-// overNames is the imbalance of invented keys on one partition count.
+// overNames is the imbalance of generated keys on one partition count.
 type overNames struct{ keysets.Summary }
 
 // overNames returns the imbalance on n partitions, from at most so many key sets. It returns nil for real keys, and if a
@@ -76,7 +76,7 @@ func (o *overNames) apply(b *Balance) {
 	median := o.Imbalance.Median
 	b.Imbalance, b.CeilingShare = &median, new(1/median)
 	b.Intervals = map[string][2]float64{"imbalance": {o.Imbalance.Low, o.Imbalance.High}}
-	if b.BytesImbalance != nil { // Invented keys all have the same mean size.
+	if b.BytesImbalance != nil { // Generated keys all have the same mean size.
 		b.BytesImbalance = &median
 	}
 }

@@ -43,7 +43,7 @@ const (
 )
 
 // Spread places the keys of t on the topic's partitions. Recorded keys must be serialised in the topic's encoding. If t was
-// read from this topic, the loads are the measured ones; see [traffic.Traffic.Measures]. For invented keys, the imbalance is
+// read from this topic, the loads are the measured ones; see [traffic.Traffic.Measures]. For generated keys, the imbalance is
 // the median over key names, and the other figures are for names near that median. Keys with a time bucket are
 // judged in their [Balance.WorstBucket]. That needs a trace; without one, and in a compact result, they get no verdict.
 //
@@ -125,7 +125,7 @@ type spreader struct {
 
 	// Compact results do not need these fields, so only the others set them.
 	placements []partition.Placement // at the latest partition count
-	largeNames *keytable.Table       // the names of the large invented keys for those placements; may be nil
+	largeNames *keytable.Table       // the names of the large generated keys for those placements; may be nil
 	tenants    *tenantIndex
 }
 

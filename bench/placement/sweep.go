@@ -16,7 +16,7 @@ const sweepHeaviest = 1 << 16
 // sweep returns one compact balance per partition count. It is fast enough for thousands of counts.
 func (s *spreader) sweep(ctx context.Context, counts []int) ([]*Balance, error) {
 	largest := traffic.Largest(sweepHeaviest, s.keys.Len(), s.weightOf)
-	// Invented keys get fewer key sets in a long sweep, so that all together take a few seconds at most.
+	// Generated keys get fewer key sets in a long sweep, so that all together take a few seconds at most.
 	const additions, fewest = 200_000_000, 9
 	work := 0
 	for _, n := range counts {

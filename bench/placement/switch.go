@@ -15,7 +15,7 @@ import (
 )
 
 // switchCost returns what a change to m partitions costs; see package keyload. The keys must have been placed on those.
-// For invented keys, the result is over many names. The utilisation is that of today's busiest consumer.
+// For generated keys, the result is over many names. The utilisation is that of today's busiest consumer.
 func (c *churner) switchCost(m int, lag int64) (cost keyload.Cost, utilisation float64) {
 	p, n := c.Effects, c.from.Partitions
 	// Added partitions bring no consumers, so some of today's then have the backlog of several partitions.
@@ -63,7 +63,7 @@ func (c *churner) assignor() assignor.Assignor {
 	return cmp.Or(assignor.Assignor(c.Consumer.Assignor), assignor.Range)
 }
 
-// addSwitch sets the figures of a movement that depend on the consumers, or on the names of invented keys.
+// addSwitch sets the figures of a movement that depend on the consumers, or on the names of generated keys.
 func (c *churner) addSwitch(r *Movement, moved keyload.Moved) {
 	p := c.Effects
 	timed := r.Effects != nil && p.ConsumerRate > 0 && (p.Lag > 0 || p.Rate > 0)

@@ -641,10 +641,10 @@ func (p *Proposal) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-// ListsInventedKeys reports whether the plan's list of hot keys has generated keys, or was made to suit the partitions of
+// ListsGeneratedKeys reports whether the plan's list of hot keys has generated keys, or was made to suit the partitions of
 // generated keys. Such a plan shows what a list of the real hot keys would achieve, but producers cannot use it. Plan again
 // with real keys before you deploy it.
-func (p *Proposal) ListsInventedKeys() bool {
+func (p *Proposal) ListsGeneratedKeys() bool {
 	fitted := p.Fit != nil && len(p.HotKeys) > 0
 	return fitted || slices.ContainsFunc(p.HotKeys, func(k HotKey) bool { return k.Invented })
 }

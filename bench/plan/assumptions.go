@@ -71,7 +71,7 @@ func (p *planner) assumedOfGroup(given Demand, a *Advice) (list []finding.Assump
 	if given.Assignor == "" {
 		sharesPartitions := func(p *Proposal) bool { return 1 < p.Consumers && p.Consumers < p.Partitions }
 		// Generated keys are judged on many random placements, on which all assignors do equally well.
-		decides := !p.Origin.InventsKeys() && (sharesPartitions(best) || sharesPartitions(a.Find(Today)))
+		decides := !p.Origin.HasGeneratedKeys() && (sharesPartitions(best) || sharesPartitions(a.Find(Today)))
 		list = append(list, finding.Assumption{Setting: finding.Assignor, Name: string(d.Assignor), Minor: !decides})
 	}
 	if given.ConsumerClient == "" && d.Consumer().Title != "" {

@@ -227,7 +227,7 @@ func (r ranker) withinLimitOf(consumers int) ranker {
 // partitions, for example, 30 divide evenly, but no listed count does. Real keys can also collide on every listed count.
 func (r ranker) unlistedCounts(choice Choice, first int) (larger, smaller []int) {
 	d := r.demand
-	if d.To > 0 || d.MaxConsumers == 0 && choice != ShareGroup && r.Origin.InventsKeys() {
+	if d.To > 0 || d.MaxConsumers == 0 && choice != ShareGroup && r.Origin.HasGeneratedKeys() {
 		return nil, nil
 	}
 	larger = within(r.counts(choice), first+1, 2*first) // Beyond that, the listed counts divide about as evenly.

@@ -147,7 +147,7 @@ func TestCountIsKeptByTheNextPlan(t *testing.T) {
 
 // With few keys, the generated names can be far luckier than real ones. A plan, its simulation and the saved plan must
 // all have the median, whatever the seed.
-func TestInventedKeysHaveTheMedianLoad(t *testing.T) {
+func TestGeneratedKeysHaveTheMedianLoad(t *testing.T) {
 	const description = "keys=50,top-key=10%"
 	input := described(t, description)
 	for _, d := range testmode.FirstIfQuick([]plan.Demand{{}, {Partitions: 32, Consumers: 16, Choice: plan.Today}}) {
@@ -230,7 +230,7 @@ func TestLimitsOfANewTopic(t *testing.T) {
 }
 
 // Pins even out whatever the other keys leave, so a description must do about as well as real keys of the same sizes.
-func TestPinsFitInventedKeys(t *testing.T) {
+func TestPinsFitGeneratedKeys(t *testing.T) {
 	input := described(t, "zipf:1.2,keys=20k")
 	d := plan.Demand{PeakRate: 50_000, ConsumerRate: 5000, Partitions: 13, To: 13, Choice: plan.Salted}
 	a, err := adviseBriefly(t.Context(), input, java(t), d)

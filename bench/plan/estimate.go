@@ -107,7 +107,7 @@ func (t *estimate) highestRates(a allocation, o owners) []float64 {
 
 // isGenerated reports whether a key is generated, so that its partition follows from a name that no real producer sends.
 func (t *estimate) isGenerated(key int) bool {
-	return t.Origin.Invents(key) && t.Routable(key)
+	return t.Origin.IsGenerated(key) && t.Routable(key)
 }
 
 // place hashes every key to one of n partitions. The next call overwrites the result. The search tries many partition

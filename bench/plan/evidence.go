@@ -233,7 +233,7 @@ func (p *planner) formula(a allocation) *remedy {
 
 // skew describes the keys of the planner's traffic.
 func (p *planner) skew() Skew {
-	s := Skew{Distinct: p.Table.Distinct(), Hot: len(p.hotKeys()), Generated: p.Origin.InventsKeys()}
+	s := Skew{Distinct: p.Table.Distinct(), Hot: len(p.hotKeys()), Generated: p.Origin.HasGeneratedKeys()}
 	for _, k := range p.LargestKeys(shownKeys) {
 		key := p.hotKey(k.Key, k.Peak, nil)
 		key.Key = p.nameOf(k.Key)
@@ -247,7 +247,7 @@ func (p *planner) skew() Skew {
 	for rank, i := range traffic.Largest(shownKeys, len(peaks), func(i int) float64 { return peaks[i] }) {
 		tenant := HotKey{Key: partition.TenantName(tenants.Names[i]), Rate: peaks[i], Share: peaks[i] / p.PeakRate()}
 		if tenant.Invented = p.Origin != nil && p.Origin.Traffic.Tenants.Count > 0; tenant.Invented {
-			tenant.Key = tenant.Key.Invented(rank + 1)
+			tenant.Key = tenant.Key.Generated(rank + 1)
 		}
 		s.Tenants = append(s.Tenants, tenant)
 	}

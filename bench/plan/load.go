@@ -181,7 +181,7 @@ func (p *planner) nameOf(key int) partition.Name {
 			rank++
 		}
 	}
-	return name.Invented(rank)
+	return name.Generated(rank)
 }
 
 // busiestKey returns the highest rate that one key sends to one partition, where it has one thread.

@@ -77,7 +77,7 @@ func (t *estimate) newKeySetCache() *keySetCache {
 // median over key sets. Pools of tenants are an exception. They are sized for the keys under their original names, so only
 // their chance of overload covers other hashes.
 func (t *estimate) dependsOnKeySet(a allocation) bool {
-	return t.Origin.InventsKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && len(t.Top) > 0 &&
+	return t.Origin.HasGeneratedKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && len(t.Top) > 0 &&
 		t.keySets().Accepted(a.partitions)
 }
 

@@ -22,7 +22,7 @@ func (r ranker) cheapestOf(ctx context.Context, choices []Choice) *candidate {
 		}
 		// With real keys, most remedies can win only by their cost, so their search can end early.
 		bound := math.Inf(1)
-		if best := r.bestOf(found); best != nil && !r.canComeFirst(choice) && !r.isNew && !r.Origin.InventsKeys() {
+		if best := r.bestOf(found); best != nil && !r.canComeFirst(choice) && !r.isNew && !r.Origin.HasGeneratedKeys() {
 			bound = best.cost
 		}
 		if c := r.cheapest(ctx, choice, bound); c != nil && !c.isIdle() {

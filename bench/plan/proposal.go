@@ -43,7 +43,7 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 	}
 	if best.obstacle == "" {
 		a.Routing = p.deployable(best.allocation)
-		a.Routing.InventedNames = a.Routing.InventedNames || a.Plans[0].ListsInventedKeys()
+		a.Routing.InventedNames = a.Routing.InventedNames || a.Plans[0].ListsGeneratedKeys()
 		a.Brokers = p.brokers(best.allocation)
 	}
 	ordinary := best.obstacle == "" && best.flood == nil && best.choice != Quota && best.wait == nil

@@ -24,7 +24,7 @@ func TestFiguresOfAProposal(t *testing.T) {
 	assert.DeepEqual(t, got.HotKeys, []HotKey{{Key: nameAt(0), Rate: 50.05, Share: 0.5005, Partitions: []int{1}}}, rounding)
 	assert.DeepEqual(t, got.Headroom,
 		&Headroom{Rate: 80 / 0.8005, NewKeyRate: 19.95, CatchUpSeconds: new(3600 * 80.05 / 19.95)}, rounding)
-	assert.Check(t, !got.ListsInventedKeys())
+	assert.Check(t, !got.ListsGeneratedKeys())
 
 	r := remedyWith(p, Overflow, p.withOverflow(keyHash(4)))
 	r.simulated.KeysMovedShare, r.simulated.SplitShare = new(0.6), 0.3

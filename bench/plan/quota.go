@@ -277,7 +277,7 @@ func (p *planner) saveQuotas(routing *deploy.Plan, a allocation) {
 		}
 	}
 	// A tenant's rate depends on the partitions of its keys.
-	routing.InventedNames = p.Origin.InventsKeys() || p.Origin != nil && p.Origin.Traffic.Tenants.Count > 0
+	routing.InventedNames = p.Origin.HasGeneratedKeys() || p.Origin != nil && p.Origin.Traffic.Tenants.Count > 0
 }
 
 // savedQuotas returns the quotas of a routing. A missing one is an error, because that tenant could overload any consumer.

@@ -228,7 +228,7 @@ func (p *planner) keyedByTenant(w *keyload.Window) (_ *traffic.Traffic, err erro
 		}
 	}
 	t := &traffic.Traffic{Keys: counter.Table(), Trace: slices.Clone(p.Counted.Trace)}
-	if p.Origin.InventsKeys() { // The tenants are generated too.
+	if p.Origin.HasGeneratedKeys() { // The tenants are generated too.
 		t.Origin = new(traffic.Origin)
 	}
 	for i, row := range t.Trace {
@@ -363,11 +363,11 @@ func (p *planner) markGenerated(s *Surge, rates map[string]float64) {
 	mark := func(name *partition.Name, invents bool, rank int) {
 		stated := slices.ContainsFunc(p.Origin.Traffic.Hot, func(k traffic.HotKey) bool { return name.Equal(name.Replace(k.Key)) })
 		if invents && !stated {
-			*name = name.Invented(rank)
+			*name = name.Generated(rank)
 		}
 	}
 	ranks := ranksOf(rates)
-	markTenant := func(name *partition.Name) { mark(name, p.Origin.Traffic.Tenants.Count > 0, ranks[name.Invented(0)]) }
+	markTenant := func(name *partition.Name) { mark(name, p.Origin.Traffic.Tenants.Count > 0, ranks[name.Generated(0)]) }
 	markQuotas := func(q *metrics.Quotas) {
 		for i := 0; q != nil && i < len(q.Tenants); i++ {
 			markTenant(&q.Tenants[i].Tenant)
@@ -379,10 +379,10 @@ func (p *planner) markGenerated(s *Surge, rates map[string]float64) {
 		r.NoisyTenants = []partition.Name{s.Tenant}
 		markQuotas(r.Quotas)
 		if r.LargestKey != nil {
-			mark(&r.LargestKey.Key, p.Origin.InventsKeys(), 1)
+			mark(&r.LargestKey.Key, p.Origin.HasGeneratedKeys(), 1)
 		}
 		for i := range r.TooLarge {
-			mark(&r.TooLarge[i].Key, p.Origin.InventsKeys(), i+1)
+			mark(&r.TooLarge[i].Key, p.Origin.HasGeneratedKeys(), i+1)
 		}
 	}
 }

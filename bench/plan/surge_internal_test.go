@@ -91,7 +91,7 @@ func TestTenantsOfATimelineAndOfADescription(t *testing.T) {
 
 	p = plannerOf(t, Demand{PeakRate: 1}, &traffic.Traffic{Users: traffic.Population{Count: 8}, Tenants: traffic.Population{Count: 2}})
 	keyed, err = p.keyedByTenant(p.Windows[0])
-	assert.Check(t, err == nil && keyed.Origin.InventsKeys())
+	assert.Check(t, err == nil && keyed.Origin.HasGeneratedKeys())
 	factorFor := p.surgeFactors(keyHash(1), p.LargestTenant())
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1), 199, 0.001))
 

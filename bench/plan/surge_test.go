@@ -42,7 +42,7 @@ func TestSurgeOfTheLargestTenant(t *testing.T) {
 	assert.Equal(t, s.Results[2].Strategy.(*strategy.Dedicated).Consumers, 3)
 }
 
-func TestQuotasAndSurgeHaveTheSameInventedNames(t *testing.T) {
+func TestQuotasAndSurgeHaveTheSameGeneratedNames(t *testing.T) {
 	// With so few keys, other names would give other loads.
 	input := described(t, "keys=200,tenants=10,top-tenant=25%")
 	_, r := reviewTenants(t, input, plan.Demand{PeakRate: 2000, ConsumerRate: 500, Partitions: 12, Choice: plan.Today})

@@ -66,7 +66,7 @@ func (p *planner) routingCost(to allocation, lag []float64) keyload.Cost {
 	r, from := p.beforeGrowth(), p.today()
 	change := keyload.Change{Transit: p.kafka(from).Transit().Seconds(), Lag: lag}
 	variesByKeySet := func(a allocation) bool { return a.keyless || r.dependsOnKeySet(a) && a.overflow == nil }
-	if !r.Origin.InventsKeys() || !variesByKeySet(from) {
+	if !r.Origin.HasGeneratedKeys() || !variesByKeySet(from) {
 		return p.costUnderOneKeySet(to, change)
 	}
 	if p.todayByKeySet == nil || !slices.Equal(lag, p.todayByKeySetLag) {

@@ -114,7 +114,7 @@ func (t *estimate) newTrials() *trials {
 	for key, l := range t.Steady {
 		switch {
 		case !t.Digests.Rule(key).Decides():
-		case t.Origin.InventsKeys() && t.Sampled != nil:
+		case t.Origin.HasGeneratedKeys() && t.Sampled != nil:
 			// The key stands for several of its own size, which are hashed one by one.
 			own := l.Rate * (1 - float64(t.Sampled.Extra[key].Records)/float64(t.Table.Records(key)))
 			steadySquares += l.Rate * own
@@ -182,7 +182,7 @@ func (t *estimate) newTrialWindow(w *keyload.Window, steadySquares, steadyCubes 
 	slices.SortStableFunc(tw.keys, func(a, b trialKey) int { return cmp.Compare(b.rate, a.rate) })
 	// A description can have a few hundred equal keys, whose whole numbers on a partition decide what a count carries. So if
 	// all generated keys are at hand, all are placed.
-	if !t.Origin.InventsKeys() || t.Keys > keyload.TopKeys {
+	if !t.Origin.HasGeneratedKeys() || t.Keys > keyload.TopKeys {
 		tw.keys = tw.keys[:min(len(tw.keys), weights.trialKeys)]
 	}
 	// The selected keys are placed one by one, so they must not count in the rest too.
@@ -192,7 +192,7 @@ func (t *estimate) newTrialWindow(w *keyload.Window, steadySquares, steadyCubes 
 		tw.cubes -= cube(k.rate)
 	}
 	tw.squares = max(0, tw.squares) // Rounding can leave less.
-	if !t.Origin.InventsKeys() {
+	if !t.Origin.HasGeneratedKeys() {
 		tw.cubes = 0
 	}
 	tw.cubes = min(max(0, tw.cubes), math.Pow(tw.squares, 1.5)) // One key has the most, and rounding could give more.
@@ -308,7 +308,7 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 	placedByTable := 0
 	hasList := a.table != nil || a.isolation != nil
 	fitsPins := a.fitting != nil && a.fitting.choice == Pinned
-	if a.salts() || fitsPins || hasList && !tr.Origin.InventsKeys() {
+	if a.salts() || fitsPins || hasList && !tr.Origin.HasGeneratedKeys() {
 		placedByTable = min(sizing.Large(tr.largest, a.partitions), len(tr.Top))
 	}
 	uniform := tr.isUniform(a.partitions)

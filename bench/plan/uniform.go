@@ -25,7 +25,7 @@ func (t *estimate) isUniform(n int) bool {
 		return known.(bool)
 	}
 	uniform := stats.LooksRandom(t.keyCounts(n))
-	if uniform && t.Origin.InventsKeys() && len(t.Top) > 0 {
+	if uniform && t.Origin.HasGeneratedKeys() && len(t.Top) > 0 {
 		counts := t.countRenamed(t.Top[0].Key, n)
 		uniform = counts != nil && stats.LooksRandom(counts)
 	}

@@ -31,14 +31,16 @@ type Origin struct {
 	realKeys bool  // the keys contain no name, as under {user%8}
 }
 
-// InventsKeys reports whether the keys have generated names, such as user-0, which simulations and plans replace; see the
+// HasGeneratedKeys reports whether the keys have generated names, such as user-0, which simulations and plans replace; see the
 // package comment. It is false if o is nil, if the description itself had Keys, and if the keys contain no generated name, as
 // with the template "{user%8}".
-func (o *Origin) InventsKeys() bool { return o != nil && o.Traffic.Keys == nil && !o.realKeys }
+func (o *Origin) HasGeneratedKeys() bool { return o != nil && o.Traffic.Keys == nil && !o.realKeys }
 
-// Invents is like [Origin.InventsKeys] for the key with the given index in [Traffic.Keys]. It is false for the keys that
+// IsGenerated is like [Origin.HasGeneratedKeys] for the key with the given index in [Traffic.Keys]. It is false for the keys that
 // [Traffic.Hot] names.
-func (o *Origin) Invents(key int) bool { return o.InventsKeys() && !slices.Contains(o.named, key) }
+func (o *Origin) IsGenerated(key int) bool {
+	return o.HasGeneratedKeys() && !slices.Contains(o.named, key)
+}
 
 // IsPlain reports whether the description has only generated users and their tenants, with shares that never change. Their
 // distributions then describe the traffic completely, so a caller can save those instead of a list of keys. o must not be nil.
@@ -84,7 +86,7 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 	if t.Replays() {
 		return stream.record()
 	}
-	origin := &Origin{Traffic: t, Seed: seed, realKeys: !t.inventsKeys()}
+	origin := &Origin{Traffic: t, Seed: seed, realKeys: !t.hasGeneratedKeys()}
 	// Sessions follow each other on all partitions alike, so a timeline would add only the noise of its seconds.
 	if stream.needsCounting() && (t.Bucket() > 0 || !uses(t.Key, BySession)) {
 		return stream.tally(origin, peak)
@@ -117,7 +119,7 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 	if result.Keys, err = keys.table(DefaultRecords, seed, detail); err != nil {
 		return nil, trafficError(err)
 	}
-	invented := stream.Invented()
+	invented := stream.GeneratedKeys()
 	for _, key := range slices.Sorted(maps.Keys(keys.index)) {
 		if invented == nil || !invented(int(key)) {
 			result.Origin.named = append(result.Origin.named, keys.index[key])

@@ -97,11 +97,11 @@ func (t Traffic) sharesUsers() bool {
 // UsesSessions reports whether t.Key or t.Order has the field session, in which case t.Sessions is required.
 func (t Traffic) UsesSessions() bool { return uses(t.Key, BySession) || uses(t.Order, BySession) }
 
-// inventsKeys reports whether the keys contain a generated name. The keys of {user%8} do not: they are 0 to 7, whatever the
+// hasGeneratedKeys reports whether the keys contain a generated name. The keys of {user%8} do not: they are 0 to 7, whatever the
 // users are called.
-func (t Traffic) inventsKeys() bool {
+func (t Traffic) hasGeneratedKeys() bool {
 	key := template(t.KeyedBy())
-	invented := t.Keys == nil || t.Origin.InventsKeys()
+	invented := t.Keys == nil || t.Origin.HasGeneratedKeys()
 	return invented && slices.ContainsFunc(key.Fields(), key.Contains)
 }
 

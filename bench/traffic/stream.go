@@ -286,12 +286,12 @@ func (s *Stream) Duration() int64 { return s.duration }
 // original names, such as user-0. All record counts in the table are 0; [Stream.Rates] says how busy each key is.
 func (s *Stream) Keys() *keytable.Table { return s.keys }
 
-// Invented returns a function that reports whether the key with a given index in [Stream.Keys] is a generated key, such as
-// user-7 or trend-2, which simulations may rename. That function returns false for the keys that [Traffic.Hot] names. Invented
+// GeneratedKeys returns a function that reports whether the key with a given index in [Stream.Keys] is a generated key, such as
+// user-7 or trend-2, which simulations may rename. That function returns false for the keys that [Traffic.Hot] names. GeneratedKeys
 // returns nil if no key may be renamed, as for recorded traffic. The package comment explains the renaming.
-func (s *Stream) Invented() func(key int) bool {
+func (s *Stream) GeneratedKeys() func(key int) bool {
 	t := s.traffic
-	if !t.inventsKeys() {
+	if !t.hasGeneratedKeys() {
 		return nil
 	}
 	named := map[int]bool{}
@@ -311,9 +311,9 @@ func (s *Stream) Invented() func(key int) bool {
 	return func(key int) bool { return !named[key] }
 }
 
-// InventsTenant reports whether the tenant with a given index in [Stream.Tenants] has a generated name, such as tenant-2,
+// IsGeneratedTenant reports whether the tenant with a given index in [Stream.Tenants] has a generated name, such as tenant-2,
 // which simulations may replace before they hash it. It is false for recorded tenants, and for those that [Traffic.Hot] names.
-func (s *Stream) InventsTenant(tenant int) bool {
+func (s *Stream) IsGeneratedTenant(tenant int) bool {
 	t := s.traffic
 	generated := t.Tenants.Count > 0 || t.Origin != nil && t.Origin.Traffic.Tenants.Count > 0
 	return generated && !slices.ContainsFunc(t.Hot, func(h HotKey) bool { return h.Key == s.users.tenants[tenant] })

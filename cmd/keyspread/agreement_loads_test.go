@@ -373,7 +373,7 @@ func (s *situation) askSimulator(t *testing.T) {
 	last := o.Results[len(o.Results)-1]
 	if s.choice == plan.Salted && *last.SplitShare == 0 || s.choice == plan.Isolated && last.HotKeys == 0.0 {
 		// No key needs the remedy, but a plan for --choice treats the largest anyway. That is another routing, which
-		// only the saved plan has. For invented keys, it is an example under one key set.
+		// only the saved plan has. For generated keys, it is an example under one key set.
 		assert.Check(t, *last.Utilisation <= 0.8, "a key should have been treated at %v", *last.Utilisation)
 		if !s.invented() {
 			o = s.run(t, "simulate plan.json")

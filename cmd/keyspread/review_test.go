@@ -149,7 +149,7 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 				return // It has a burst, and spread shows the mean.
 			}
 			total := a.Need.Rate / a.Demand.ConsumerRate
-			if name == "distribution" { // A plan places invented keys as in the median trial, and spread by their names.
+			if name == "distribution" { // A plan places generated keys as in the median trial, and spread by their names.
 				sum := 0.0
 				for _, l := range e.Hashing.Loads {
 					sum += l.Utilisation

@@ -30,7 +30,7 @@ func TheKey(n partition.Name) string {
 	return "key " + Name(n)
 }
 
-// ByRank names an invented key or tenant, as in "largest key" or "key of rank 2".
+// ByRank names a generated key or tenant, as in "largest key" or "key of rank 2".
 func ByRank(rank int, noun string) string {
 	if rank == 1 {
 		return "largest " + noun

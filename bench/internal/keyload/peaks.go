@@ -24,7 +24,7 @@ func (t *Traffic) Peaks(nameOf func(key int) []byte, hashing func(n int) *Routin
 			Key: nameOf(k.Key), Rate: k.Peak, Rates: k.Rates, Bursty: t.IsBursty(k.Key), Reliable: t.isReliable(rank),
 		})
 	}
-	if !t.hasOtherWindows() || t.Origin.InventsKeys() { // Under a key set, only the chosen windows count.
+	if !t.hasOtherWindows() || t.Origin.HasGeneratedKeys() { // Under a key set, only the chosen windows count.
 		return p
 	}
 	keyPeaks := sync.OnceValue(t.topKeyPeaks)
@@ -48,7 +48,7 @@ func (t *Traffic) isReliable(rank int) bool {
 	// Such a count has an error of 14%. With fewer records, the largest of many equal keys would be mostly the lucky ones,
 	// and moving them would gain much less than it seems to.
 	const records = 50
-	if rank >= LargeKeys && t.Origin.InventsKeys() { // A key set does not place such a key by itself.
+	if rank >= LargeKeys && t.Origin.HasGeneratedKeys() { // A key set does not place such a key by itself.
 		return false
 	}
 	l := t.Steady[t.Top[rank].Key]

@@ -49,7 +49,7 @@ func Benchmark(b *testing.B, subjects ...Subject) { BenchmarkOn(b, Workloads(), 
 // from [partition.FromFunc], both figures include our checks of its answers, so compare them only with another function's.
 //
 // The other metrics come from [bench.Run] with a fixed seed, so they do not depend on b.N or on the machine's speed. For
-// invented keys, the first four are medians over key names:
+// generated keys, the first four are medians over key names:
 //
 //	imbalance            the records on the busiest partition, divided by the mean
 //	utilisation          the busiest consumer's work divided by its capacity, in its worst 5 s

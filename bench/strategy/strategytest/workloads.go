@@ -59,7 +59,7 @@ const (
 // producers write for a minute, and each partition has one consumer. Unless its Description says otherwise, there are 12
 // partitions, a consumer processes 1,000 records/s, and with a perfect balance the consumers would run at about 50%.
 //
-// Only the hot user, the bot and the editors are real keys. The figures of invented keys are medians over key names.
+// Only the hot user, the bot and the editors are real keys. The figures of generated keys are medians over key names.
 func Workloads() []Workload {
 	synthetic := func(name string, problem Problem, t traffic.Traffic) Workload {
 		t.Duration = time.Minute

@@ -29,7 +29,7 @@ func (q *Question) liveBytes(in *formats.Input) float64 {
 // a period lack the keys that were idle then, which can be nearly all keys of a compacted topic.
 func (q *Question) keyCount(in *formats.Input) int {
 	t := in.Traffic
-	if t.Origin.InventsKeys() {
+	if t.Origin.HasGeneratedKeys() {
 		return q.describedKeys(t.Origin.Traffic)
 	}
 	listsAll := q.Source.Options().Files.Coverage == 1 && t.Timeline == nil && t.Trace == nil

@@ -130,7 +130,7 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 		return o.Explain(err)
 	}
 	advice.AddFindings(slices.Concat(o.InputFindings, key.Findings)...)
-	(&File{Advice: advice}).markInvented(o.traffic)
+	(&File{Advice: advice}).markGenerated(o.traffic)
 
 	result.Source = o.origin()
 	result.Assumptions = finding.MergeAssumptions(result.Assumptions, o.assumptions(advice))

@@ -246,7 +246,7 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	// After a plan from a mean, the user could take --rate for a mean again.
 	file.StatedRate = o.Stated.Rate && (o.Base == nil || o.Base.Demand.PeakFactor == 0)
 	a.Assumptions = o.assumptions(a)
-	file.markInvented(o.traffic)
+	file.markGenerated(o.traffic)
 	o.addOrderOfKey(file)
 	if !best.Feasible {
 		file.Site = o.site(a, false) // A refusal can have the steps to a new topic.

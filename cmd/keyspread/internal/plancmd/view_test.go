@@ -278,8 +278,8 @@ func TestNamesOfKeys(t *testing.T) {
 	assert.Equal(t, keyLabel(c.Key, ranking[:1]), "c")
 }
 
-func TestInventedTenantsAreRanked(t *testing.T) {
-	v := planView{File: &File{InventedPools: []int{1, 2, 4}}, best: new(plan.Proposal)}
+func TestGeneratedTenantsAreRanked(t *testing.T) {
+	v := planView{File: &File{GeneratedPools: []int{1, 2, 4}}, best: new(plan.Proposal)}
 	v.best.Pools = []plan.Pool{{Tenants: 3, Rate: 99}}
 	for _, rate := range []float64{5, 9, 7, 5} {
 		v.best.Pools = append(v.best.Pools, plan.Pool{Tenant: partition.KeyName("acme"), Rate: rate})
@@ -300,7 +300,7 @@ func TestFindingsNameOnlyStatedKeys(t *testing.T) {
 		{Code: finding.SuspectKey, Name: user}, {Code: finding.HotKeysChange, Name: user},
 		{Code: finding.SuspectKey, Name: whale}, {Code: finding.SharedKeys, Name: user},
 	}}}
-	f.markInvented(o.traffic)
+	f.markGenerated(o.traffic)
 	for i, want := range []partition.Name{{}, {}, whale, user} {
 		assert.Check(t, f.Findings[i].Name == want, i)
 	}

@@ -136,7 +136,7 @@ func (v details) verdict(p *plan.Proposal) string {
 		return "has the old key"
 	case !v.best.Feasible:
 		return "works"
-	case p.Cost < v.best.Cost && v.Demand.Choice == "" && p.ListsInventedKeys():
+	case p.Cost < v.best.Cost && v.Demand.Choice == "" && p.ListsGeneratedKeys():
 		return "needs the real keys"
 	case p.Cost < v.best.Cost && v.Demand.Choice == "" && v.addsThreads(p):
 		return "needs a thread pool"

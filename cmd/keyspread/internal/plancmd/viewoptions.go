@@ -338,7 +338,7 @@ func (o options) conditions(rows []*plan.Proposal) string {
 	return words.Paragraph(
 		o.about(rows, listsKeys, "For %s, every producer must change."),
 		o.about(rows, overflows, "For %s, every producer needs keyspread's own partitioner, which diverts records from busy partitions."),
-		o.about(rows, (*plan.Proposal).ListsInventedKeys, "To deploy %s, plan again from a sample of your real keys."),
+		o.about(rows, (*plan.Proposal).ListsGeneratedKeys, "To deploy %s, plan again from a sample of your real keys."),
 		o.about(rows, needsSameKeys, "The figures for %s hold only while the same keys stay hot."),
 	)
 }

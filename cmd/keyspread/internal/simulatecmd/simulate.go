@@ -102,7 +102,7 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 	s := scenario.OfSavedPlan(saved.Topic, path, e)
 	// Unless the experiment asks for names, its keys have typical ones already, and the output must not show those.
 	asksForNames := e.Traffic.Keys == nil || e.Traffic.Origin != nil
-	if t != nil && t.Origin.InventsKeys() && !asksForNames {
+	if t != nil && t.Origin.HasGeneratedKeys() && !asksForNames {
 		e.Traffic.Origin = t.Origin
 		o.keepNames = true
 	}

@@ -220,7 +220,7 @@ func (v simulation) keys() {
 				if s.Reached == 1 { // The strategy has no effect on this key, which the reader must see.
 					report = v.Note
 				}
-				if s.Reached < s.Possible && k.Key.Rank() == 0 { // For an invented key, that is the luck of one name.
+				if s.Reached < s.Possible && k.Key.Rank() == 0 { // For a generated key, that is the luck of one name.
 					report("With %s, the %d parts of %s hash to only %d of %d partitions.", v.Name(r), s.Parts, wording.TheKey(k.Key),
 						s.Reached, s.Partitions)
 				}

@@ -16,7 +16,7 @@ import (
 const remainderKeys = 100_000
 
 // withRemainder returns recorded traffic whose keys have only the share coverage of all records, which is above 0 and
-// at most 1. For example, the 20 largest customers may send 12% of a topic. Small keys with invented names send the
+// at most 1. For example, the 20 largest customers may send 12% of a topic. Small keys with generated names send the
 // rest; see [keytable.Table.IsUnlisted]. They have no tenant, and their records have the mean size.
 //
 // If sumRow is not -1, it is the index of a key that only sums up the rest, as a row named Other does. That key is

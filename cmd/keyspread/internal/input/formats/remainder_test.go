@@ -25,7 +25,7 @@ func TestWithRemainder(t *testing.T) {
 	assert.Check(t, !whole.Keys.IsUnlisted(0) && whole.Keys.IsUnlisted(1) && whole.Keys.Tenant(1) == "")
 	assert.Check(t, traffic.KeyFindings(whole.Keys) == nil)
 
-	// The invented names are no numbers, and must not keep the real keys from being encoded.
+	// The generated names are no numbers, and must not keep the real keys from being encoded.
 	int64s, err := partition.ParseKeyEncoding("int64")
 	assert.NilError(t, err)
 	_, err = whole.Keys.Encode(int64s)

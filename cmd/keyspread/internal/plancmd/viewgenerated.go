@@ -14,12 +14,12 @@ import (
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// This file words keys and tenants that may be invented. A reader would look for user-0 in vain, so such a key is
+// This file words keys and tenants that may be generated. A reader would look for user-0 in vain, so such a key is
 // called by its rank.
 
-// markInvented notes which names in a plan the generator of the traffic has made up.
+// markGenerated notes which names in a plan the generator of the traffic has made up.
 // It must run before the names are redacted. The traffic may be nil.
-func (f *File) markInvented(t *traffic.Traffic) {
+func (f *File) markGenerated(t *traffic.Traffic) {
 	if t != nil && t.Origin != nil {
 		f.markNames(t.Origin)
 	}
@@ -35,7 +35,7 @@ func (f *File) markNames(o *traffic.Origin) {
 	}
 	for i, found := range f.Findings {
 		namesKey := found.Code == finding.SuspectKey || found.Code == finding.HotKeysChange
-		if namesKey && o.InventsKeys() && !stated(found.Name) {
+		if namesKey && o.HasGeneratedKeys() && !stated(found.Name) {
 			f.Findings[i].Name = partition.Name{}
 		}
 	}
@@ -44,7 +44,7 @@ func (f *File) markNames(o *traffic.Origin) {
 	}
 	for i, pool := range f.Plans[0].Pools {
 		if !pool.Tenant.IsZero() && !stated(pool.Tenant) {
-			f.InventedPools = append(f.InventedPools, i)
+			f.GeneratedPools = append(f.GeneratedPools, i)
 		}
 	}
 	if q := f.Plans[0].Quotas; q != nil {
@@ -55,7 +55,7 @@ func (f *File) markNames(o *traffic.Origin) {
 		}
 		for i, t := range q.Tenants {
 			if !stated(t.Tenant) {
-				q.Tenants[i].Tenant = t.Tenant.Invented(ranks[t.Tenant])
+				q.Tenants[i].Tenant = t.Tenant.Generated(ranks[t.Tenant])
 			}
 		}
 	}
@@ -134,7 +134,7 @@ func (v details) poolLabel(i int) string {
 	switch {
 	case pool.Tenant.Reveal() == "":
 		return units.Plural(pool.Tenants, "other tenant") + " together"
-	case !slices.Contains(v.InventedPools, i):
+	case !slices.Contains(v.GeneratedPools, i):
 		return pool.Tenant.Reveal()
 	}
 	rank := 1

@@ -18,7 +18,7 @@ const (
 	bigTenant = "keys=500,tenants=30,top-tenant=30% -p 12 --choice per-tenant"
 )
 
-func TestInventedKeysHaveNoNames(t *testing.T) {
+func TestGeneratedKeysHaveNoNames(t *testing.T) {
 	t.Parallel()
 	invented := regexp.MustCompile(`(user|tenant)-\d.{0,60}`)
 	for _, c := range []struct {
@@ -41,7 +41,7 @@ func TestInventedKeysHaveNoNames(t *testing.T) {
 	}
 }
 
-func TestInventedNamesCannotBeDeployed(t *testing.T) {
+func TestGeneratedNamesCannotBeDeployed(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "real.csv", "key,count\na,100\nb,100\n")
 	refused := func(file string) (actions []string) {
@@ -73,7 +73,7 @@ func TestInventedNamesCannotBeDeployed(t *testing.T) {
 	}
 }
 
-func TestDescribedPlansWithoutInventedNamesCanBeDeployed(t *testing.T) {
+func TestDescribedPlansWithoutGeneratedNamesCanBeDeployed(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "named.yaml", "name: named\nconsumers: {service: {rate: 10/s}}\n"+
 		"workload: {keys: 500, rate: 40/s, duration: 10m, hot: [{key: whale, rate: 20/s}]}")
