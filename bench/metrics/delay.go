@@ -3,8 +3,9 @@ package metrics
 // A Delay says who waits because of an overload. The busiest consumer cannot show that. For example, salts take a flood
 // from 2,027% on one consumer to 194% on all twelve, and so from 9% of the users to all of them.
 //
-// A key is too large if its peak alone is above the limit of one thread. All others are the other keys. One of those is
-// delayed if any of its records go to a consumer above 100%, or if its tenant exceeds a quota. Each figure is for its worst window.
+// These figures are about the "other keys", which are all keys except those that alone need more than [UtilisationLimit] of a
+// consumer thread. Such a key is delayed if any of its records go to a consumer above 100%, or if its tenant exceeds a quota.
+// Each figure is that of the period in which it is worst.
 type Delay struct {
 	// DelayedKeyShare is the fraction of the other keys that are delayed. It is nil if there are no other keys.
 	DelayedKeyShare *float64 `json:"delayedKeyShare"`

@@ -19,7 +19,7 @@ type Summary struct {
 	Imbalance       *float64 `json:"imbalance"`       // records of the busiest partition / mean
 	ImbalanceFloor  *float64 `json:"imbalanceFloor"`  // the Imbalance that the largest key alone causes
 	BytesImbalance  *float64 `json:"bytesImbalance"`  // bytes of the busiest partition / mean
-	Utilisation     float64  `json:"utilisation"`     // busiest consumer's work / capacity, in the worst window
+	Utilisation     float64  `json:"utilisation"`     // busiest consumer's work / capacity, in its busiest period; 1 is 100%
 	MeanUtilisation float64  `json:"meanUtilisation"` // the same fraction over the whole run
 
 	Delay
@@ -52,13 +52,14 @@ type Summary struct {
 	DivertedShare *float64 `json:"divertedShare"` // fraction of the records that leave their key's partition
 	DivertedKeys  *int     `json:"divertedKeys"`  // keys with at least one such record
 
-	SplitShare float64 `json:"splitShare"` // fraction of all records whose keys have no order any more
+	// SplitShare is the ordering loss: the fraction of all records whose key is no longer guaranteed to stay in order.
+	SplitShare float64 `json:"splitShare"`
 	OrderingSummary
 
 	// These are nil if today's client gives no key a partition.
 	KeysMovedShare    *float64 `json:"keysMovedShare"`    // fraction of the keys with a record on another partition than today
-	RecordsMovedShare *float64 `json:"recordsMovedShare"` // fraction of all records that those keys have
-	OvertakenRecords  *int     `json:"overtakenRecords"`  // records of those keys that wait at the switch
+	RecordsMovedShare *float64 `json:"recordsMovedShare"` // the churn: the fraction of all records that those keys have
+	OvertakenRecords  *int     `json:"overtakenRecords"`  // records of those keys that are waiting at the rollout
 
 	// PauseSeconds is the longest time for which a migration holds records back. It is nil unless the run adds partitions.
 	PauseSeconds *float64 `json:"pauseSeconds"`

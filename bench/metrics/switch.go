@@ -16,7 +16,7 @@ const (
 )
 
 // A Switch holds the times that a backlog takes, when producers change from today's routing to another. The backlog
-// stays on its partitions. The times are calculated, and for generated keys they are medians over key names.
+// stays on its partitions. The times are calculated, and for generated keys they are medians over many sets of keys.
 type Switch struct {
 	Backlog Backlog `json:"backlog"` // the one from which the overtaken records are counted
 	// PerHour is true if a consumer is overloaded today, and its backlog was not measured. The times are then those for
@@ -58,9 +58,9 @@ type Bound struct {
 	// and the mean of the group, in the worst window. Imbalance is the same for the partitions over the whole period.
 	Utilisation float64 `json:"utilisation"`
 	Imbalance   float64 `json:"imbalance"`
-	// EvenUtilisation is that mean alone. If it is above the limit, no routing is within the limit.
+	// EvenUtilisation is that mean alone. If it is above [UtilisationLimit], no routing meets that target.
 	EvenUtilisation float64 `json:"evenUtilisation"`
-	// SplitShare is the least share of the records that must be split to be within the limit. It is that of the keys
-	// which exceed the limit alone.
+	// SplitShare is the lowest ordering loss with which the target can be met, from 0 to 1. It is the share of the records
+	// whose key alone exceeds the target.
 	SplitShare float64 `json:"splitShare"`
 }
