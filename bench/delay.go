@@ -246,12 +246,13 @@ func (t *replication) appendHomes(dst []int, p *phase, key int, hashed partition
 	if slots := p.slotsOf(key); slots != nil {
 		return append(dst, slots...)
 	}
+	if p.observed != nil && p.observed.seen().records(key) > 0 {
+		return p.observed.seen().appendSlots(dst, key)
+	}
 	if routers.SplitsKey(p.router, key) && !routers.Adapts(p.router) {
 		// Two choices avoid the busier candidate, so a key that counted on both would seem to be delayed twice as often.
 		if candidates, _ := salting.Parts(p.router, key); len(candidates) > 0 {
 			dst = append(dst, int(candidates[0]))
-		} else if p.observed != nil {
-			dst = append(dst, p.observed.survey().samples[key]...)
 		}
 		return dst
 	}

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -38,7 +37,7 @@ type keyTracker struct {
 // A keyState holds what the records of a key, or of a user or tenant, have done.
 type keyState struct {
 	slot         int32 // 1 + the slot of its first record under the present router; 0 without one
-	records      uint8 // up to testRecords
+	records      uint8 // up to probedRecords
 	moved, split bool
 	splitInTest  bool // test records have split the key; see finishObserving
 }
@@ -108,7 +107,10 @@ func (k *keyTracker) addKeys(p *phase, keys, slots []int32) {
 			continue
 		}
 		s, slot := &k.keys[key], slots[i]
-		s.records = min(s.records+1, testRecords)
+		if p.observed != nil {
+			p.observed.real.add(key, slot)
+		}
+		s.records = min(s.records+1, probedRecords)
 		if s.slot == 1+slot || s.split && s.moved && s.slot != 0 {
 			continue
 		}
@@ -157,7 +159,7 @@ func (k *keyTracker) probe() {
 		keys = keys[:0]
 	}
 	for key, s := range k.keys {
-		if s.moved || s.records >= probedRecords || !k.today[key].Decided() || p.slotsOf(key) != nil {
+		if s.moved || s.records == probedRecords || !k.today[key].Decided() || p.slotsOf(key) != nil {
 			continue
 		}
 		for range probedRecords - s.records {
@@ -181,18 +183,26 @@ func (k *keyTracker) finishObserving() {
 		return
 	}
 	k.finished = true
-	if !p.observed.Adapts() { // The survey has covered every key.
-		for key := range k.keys {
-			k.keys[key].moved = k.keys[key].moved || p.observed.Splits(key)
-		}
+	if p.observed.Adapts() {
+		k.testSmallKeys(p)
 		return
 	}
-	tester := t.newTester(t.streamInfo(), t.stream.Duration())
-	seeSlot := func(key, slot int32) {
-		s := &k.keys[key]
-		s.slot = cmp.Or(s.slot, 1+slot)
-		s.splitInTest = s.splitInTest || s.slot != 1+slot
+	for _, earlier := range t.producers.phases {
+		if earlier.observed != nil { // A strategy can have another kind of router on each count.
+			earlier.observed.checkSplitKeys()
+		}
 	}
+	for key := range k.keys { // The survey has covered every key.
+		k.keys[key].moved = k.keys[key].moved || p.observed.Splits(key)
+	}
+}
+
+// testSmallKeys sends test records of the keys that have had few real ones, through a router that decides at run time. Their
+// result counts only if the real records confirm it.
+func (k *keyTracker) testSmallKeys(p *phase) {
+	t, actual := k.replication, p.observed.real
+	tester := t.newTester(t.streamInfo(), t.stream.Duration())
+	tested := actual.clone()
 
 	// Whether a key moves is judged from as many records as with any other router, so that the churn is comparable.
 	missingForChurn := func(key int) int {
@@ -201,18 +211,45 @@ func (k *keyTracker) finishObserving() {
 		}
 		return probedRecords - int(k.keys[key].records)
 	}
+	movedInTest := make([]bool, len(k.keys))
 	tester.testAll(p, missingForChurn, func(key, slot int32) {
-		k.keys[key].moved = k.keys[key].moved || k.differs(p, int(key), []int{int(slot)})
-		seeSlot(key, slot)
+		movedInTest[key] = movedInTest[key] || k.differs(p, int(key), []int{int(slot)})
+		tested.add(key, slot)
 	})
 
-	missingForOrder := func(key int) int { return testRecords - max(probedRecords, int(k.keys[key].records)) }
-	tester.testAll(p, missingForOrder, seeSlot)
+	missingForOrder := func(key int) int { return testRecords - max(probedRecords, actual.records(key)) }
+	tester.producers = max(1, t.spec.Traffic.Producers) // Producers that disagree split a key too.
+	tester.testAll(p, missingForOrder, tested.add)
+
+	if actual.confirm(tested) {
+		p.observed.tested = tested
+		for key := range k.keys {
+			k.keys[key].moved = k.keys[key].moved || movedInTest[key]
+			k.keys[key].splitInTest = tested.split(key)
+		}
+	} else {
+		k.extrapolateMoves()
+	}
 
 	// A router that picks the less loaded of two partitions can use the same one for a whole run, only because the other has a
 	// hot key. The survey has no hot key, and so shows that such a key has no guarantee either.
-	for key, surveyed := range p.observed.survey().keys {
-		k.keys[key].splitInTest = k.keys[key].splitInTest || surveyed.split
+	if surveyed := p.observed.survey().seen; actual.confirm(surveyed) {
+		for key := range k.keys {
+			k.keys[key].splitInTest = k.keys[key].splitInTest || surveyed.split(key) && !actual.keepsInOrder(key)
+		}
+	}
+}
+
+// extrapolateMoves lets each key without a record do what the last key with a single record did. The same share of both then moves.
+func (k *keyTracker) extrapolateMoves() {
+	moved := false
+	for key, s := range k.keys {
+		switch s.records {
+		case 0:
+			k.keys[key].moved = moved
+		case 1:
+			moved = s.moved
+		}
 	}
 }
 
@@ -330,7 +367,7 @@ func (k *keyTracker) addPairs(hasRoom bool) (share float64) {
 	apart := k.firstKey != nil || hasRoom && t.stream.isGenerated != nil && !byTenant
 	slotOf := func(key int32) int32 {
 		if p.observed != nil && p.observed.Adapts() {
-			return k.keys[key].slot - 1
+			return p.observed.seen().keys[key].first
 		}
 		slot, _ := routers.FixedSlot(p.router, int(key))
 		return slot

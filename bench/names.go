@@ -188,12 +188,36 @@ func (st *study) run(ctx context.Context) (m *medians, err error) {
 		}
 	}
 	treatsSmallKeys := t.producers.hotKeyCount() > len(st.Large)
-	if dropsKeys(t.strategy) || t.isStateless(&t.producers.phases[0]) && !st.hashesNames && !treatsSmallKeys {
+	stateless := t.isStateless(&t.producers.phases[0])
+	if stateless && st.hashesNames && t.producers.observes() { // Every function gets the tenants' names, but few hash them.
+		if st.hashesNames, err = st.dependsOnTenantNames(); err != nil {
+			return nil, err
+		}
+	}
+	if dropsKeys(t.strategy) || stateless && !st.hashesNames && !treatsSmallKeys {
 		if m, err = st.calculate(ctx); !errors.Is(err, keysets.ErrNeedsRecords) {
 			return m, err
 		}
 	}
 	return st.route(ctx)
+}
+
+// dependsOnTenantNames reports whether a router without state puts any key elsewhere if only the tenants are renamed.
+func (st *study) dependsOnTenantNames() (bool, error) {
+	stream, before := st.generated.stream, &st.generated.producers.phases[0]
+	renamed := replication{spec: st.spec, stream: stream.named(0, stream.keys)}
+	after, _, err := st.build(renamed.streamInfo())
+	if errors.Is(err, keysets.ErrNeedsRecords) { // Even the topics differ.
+		return true, nil
+	} else if err != nil {
+		return false, err
+	}
+	for key := range stream.keys.Len() {
+		if !slices.Equal(before.slotsOf(key), after.slotsOf(key)) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // today returns plain hashing on today's topic, from which all strategies start.

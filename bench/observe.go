@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -23,7 +24,7 @@ import (
 // window of a trace, and for a thousand key sets. To compete on equal terms, a caller's router needs the same. So a second
 // copy of that router first gets a few test records of every key, which is called the survey. The run then assumes that the
 // real records go where the test records went, and checks that assumption on every record. If a record contradicts it, the
-// run starts again and assumes less.
+// run starts again and assumes less. Test records thus never count against the evidence of real ones.
 
 // An assumption says how much of a survey is taken to hold for the real records.
 type assumption int
@@ -109,12 +110,13 @@ func (t *replication) observe(p *phase, s strategy.Strategy, info strategy.Strea
 		second.router = mustBuildAgain(s, info, second.partitions)
 		return takeSurvey(&second, t.newTester(info, 0))
 	})
-	if r.assumed > assumeNothing {
-		r.keys, r.cycles = r.survey().keys, r.survey().cycles
-		r.sent = map[keyOfProducer]int{}
+	r.real = newSightings(info.Keys.Len())
+	if r.assumed >= assumeSameKeys {
+		r.tested = r.survey().seen
 	}
-	if r.assumed < assumeSameCycles {
-		r.cycles = nil
+	if r.assumed == assumeSameCycles {
+		r.cycles = r.survey().cycles
+		r.sent = map[keyOfProducer]int{}
 	}
 	p.router, p.observed = r, r
 }
@@ -140,7 +142,9 @@ type observedRouter struct {
 	assumed assumption
 	survey  func() *survey // is taken at the first call
 
-	keys   []surveyedKey         // nil if nothing is assumed
+	real   *sightings // of the records of the run
+	tested *sightings // of the test records that count; if nothing is assumed, nil until the run has confirmed some
+
 	cycles map[int][]int         // nil unless those are assumed
 	sent   map[keyOfProducer]int // counts the records of the keys that have a cycle
 }
@@ -150,21 +154,37 @@ type keyOfProducer struct{ key, producer int32 }
 // Route implements routers.Router. It panics with a contradiction if a record refutes the assumption.
 func (r *observedRouter) Route(b *routers.Batch, slots []int32) {
 	r.Router.Route(b, slots)
-	if r.keys == nil {
+	if r.Adapts() {
 		return
 	}
 	for i, key := range b.Key {
 		if key == routers.NullKey {
 			continue
 		}
-		if !r.keys[key].admits(slots[i]) {
-			panic(contradiction{assumeNothing})
-		}
-		if r.keys[key].split && !r.continuesCycle(b, i, slots[i]) {
+		if slot, fixed := r.Fixed(int(key)); fixed {
+			if slots[i] != slot {
+				panic(contradiction{assumeNothing})
+			}
+		} else if !r.continuesCycle(b, i, slots[i]) {
 			panic(contradiction{assumeSameKeys})
 		}
 	}
 }
+
+// checkSplitKeys panics with a contradiction if the survey has split keys that the real records have not. The run must be over.
+func (r *observedRouter) checkSplitKeys() {
+	if !r.real.confirm(r.tested) {
+		panic(contradiction{assumeNothing})
+	}
+	for key := range r.real.keys {
+		if r.tested.split(key) && r.real.keepsInOrder(key) {
+			panic(contradiction{assumeNothing})
+		}
+	}
+}
+
+// seen returns the best knowledge of where each key goes.
+func (r *observedRouter) seen() *sightings { return cmp.Or(r.tested, r.real) }
 
 // continuesCycle reports whether a record has the next slot in the cycle of its key. That is true for a key without a cycle.
 func (r *observedRouter) continuesCycle(b *routers.Batch, i int, slot int32) bool {
@@ -185,14 +205,14 @@ func (r *observedRouter) continuesCycle(b *routers.Batch, i int, slot int32) boo
 func (r *observedRouter) Adapts() bool { return r.assumed == assumeNothing }
 
 // Splits implements routers.Splitter.
-func (r *observedRouter) Splits(key int) bool { return r.Adapts() || r.keys[key].split }
+func (r *observedRouter) Splits(key int) bool { return r.Adapts() || r.tested.split(key) }
 
 // Fixed implements routers.FixedRouter.
 func (r *observedRouter) Fixed(key int) (slot int32, ok bool) {
 	if r.Splits(key) {
 		return 0, false
 	}
-	return r.keys[key].slot, true
+	return r.tested.keys[key].first, true
 }
 
 // Layout implements routers.LayoutRouter.
@@ -208,76 +228,50 @@ func (r *observedRouter) Inherit(from routers.Router) {
 
 // A survey holds where a router has sent the test records.
 type survey struct {
-	keys []surveyedKey
+	seen *sightings
 
 	// These are by key, and only for the split keys. They are empty if there are too many of those.
 	samples map[int][]int // the slots of many further records
 	cycles  map[int][]int // the slots through which a key goes in turn, from its first record; missing if it has no cycle
 }
 
-// A surveyedKey holds the result of a survey for one key, and what the real records of that key have shown since.
-type surveyedKey struct {
-	slot  int32 // of the first test record
-	split bool  // another test record had another slot
-
-	confirmed    bool  // the real records are split too
-	sameSlot     uint8 // until then, the number of real records
-	slotOfRecord int32 // of those records
-}
-
-// admits reports whether the slot of a real record agrees with the survey.
-func (k *surveyedKey) admits(slot int32) bool {
-	// A key that keeps one slot for this many records was probably split only because of the artificial order of the test
-	// records. If that guess is wrong, the run only takes longer, and its load is simulated instead of calculated.
-	const longestStay = 255
-	switch {
-	case !k.split:
-		return slot == k.slot
-	case k.confirmed:
-		return true
-	case k.sameSlot > 0 && slot != k.slotOfRecord:
-		k.confirmed = true
-		return true
-	}
-	k.slotOfRecord = slot
-	k.sameSlot++
-	return k.sameSlot < longestStay
-}
-
 // takeSurvey sends test records of every key through the router of a phase, which must be new.
 func takeSurvey(p *phase, tester *tester) *survey {
-	s := &survey{keys: make([]surveyedKey, p.keys.Len()), samples: map[int][]int{}, cycles: map[int][]int{}}
-	for key := range s.keys {
-		s.keys[key].slot = -1
-	}
-	var split []int32
+	s := &survey{seen: newSightings(p.keys.Len()), samples: map[int][]int{}, cycles: map[int][]int{}}
 	forEveryKey := func(int) int { return testRecords }
-	tester.testAll(p, forEveryKey, func(key, slot int32) {
-		k := &s.keys[key]
-		if k.slot < 0 {
-			k.slot = slot
-		} else if slot != k.slot && !k.split {
-			k.split = true
-			split = append(split, key)
-		}
-	})
-	if len(split) > keyload.LargeKeys { // The model of the load can divide only its large keys.
+	tester.testAll(p, forEveryKey, s.seen.add)
+	if len(s.seen.lists) > keyload.LargeKeys { // The model of the load can divide only its large keys.
 		return s
 	}
-	// A cycle must show twice. These lengths cover 64 salts, or a turn on each of up to 1,024 partitions.
-	records := 2 * min(max(64, p.slots), 1024)
-	for _, key := range split {
-		var sample []int
-		for _, slot := range tester.send(p, slices.Repeat([]int32{key}, records)) {
-			sample = append(sample, int(slot))
-		}
-		s.samples[int(key)] = sample
-		if period := periodOf(sample); period > 1 {
-			start := (period - testRecords%period) % period // The sample begins after the first test records.
-			s.cycles[int(key)] = sample[start : start+period]
+	for key := range p.keys.Len() {
+		if s.seen.split(key) {
+			s.findCycle(p, tester, key)
 		}
 	}
 	return s
+}
+
+// findCycle sends more and more records of a split key, until they repeat a cycle of slots.
+func (s *survey) findCycle(p *phase, tester *tester, key int) {
+	// A cycle must show twice. The first try covers 16 salts. The last covers 64 salts, or a turn on each of up to 1,024
+	// partitions. A wrong cycle does no harm, because the real records would contradict it.
+	const firstTry = 32
+	lastTry := 2 * min(max(64, p.slots), 1024)
+	var sample []int
+	period := 0
+	for period < 2 && len(sample) < lastTry {
+		more := slices.Repeat([]int32{int32(key)}, max(firstTry, len(sample)))
+		for _, slot := range tester.send(p, more) {
+			sample = append(sample, int(slot))
+			s.seen.add(int32(key), slot)
+		}
+		period = periodOf(sample)
+	}
+	s.samples[key] = sample
+	if period >= 2 {
+		start := (period - testRecords%period) % period // The sample begins after the first test records.
+		s.cycles[key] = sample[start : start+period]
+	}
 }
 
 // periodOf returns the length of the shortest cycle that a list repeats at least twice, or 0 if there is none.
@@ -296,7 +290,7 @@ func (s *survey) likelySlots(key int) []int {
 	if sample := s.samples[key]; sample != nil {
 		return sample
 	}
-	return []int{int(s.keys[key].slot)}
+	return s.seen.appendSlots(nil, key)
 }
 
 // Each key gets its test records in rounds, with a pair of consecutive records in each. The pair shows a router that rotates
@@ -310,10 +304,11 @@ const (
 
 // A tester makes up records, and sends them through a router.
 type tester struct {
-	info     strategy.StreamInfo
-	now      int64 // the time of the next record, in ns
-	interval int64 // between two records, in ns
-	sent     int
+	info      strategy.StreamInfo
+	now       int64 // the time of the next record, in ns
+	interval  int64 // between two records, in ns
+	producers int   // take turns
+	sent      int
 }
 
 // newTester returns a tester for the keys of a stream, whose first record has the given time in ns.
@@ -327,7 +322,7 @@ func (t *replication) newTester(info strategy.StreamInfo, start int64) *tester {
 	stream := t.stream.generated
 	rate := once(stream, "total rate", func() float64 { return floats.Sum(stream.mean()) + stream.rates.Unkeyed })
 	interval := min(float64(time.Second)/(shareOfRate*rate), float64(longestInterval))
-	return &tester{info: info, now: start, interval: int64(interval)}
+	return &tester{info: info, now: start, interval: int64(interval), producers: 1}
 }
 
 // testAll sends some records of every key, and calls see for each. records gives their number, of at most testRecords.
@@ -361,6 +356,7 @@ func (t *tester) send(p *phase, keys []int32) []int32 {
 	for i := range b.Time {
 		b.Time[i] = t.now
 		t.now += t.interval
+		b.Source[i] = int32((t.sent + i) % t.producers)
 	}
 	if t.info.RecordBytes > 0 {
 		b.Bytes = slices.Repeat([]int32{int32(t.info.RecordBytes)}, n)

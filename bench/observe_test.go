@@ -12,6 +12,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/strategy/strategytest"
@@ -121,6 +122,9 @@ func TestFunctionThatCopiesSaltingGetsItsFigures(t *testing.T) {
 	testmode.RaceNightly(t)
 	experiments := wikipediaForms(t)
 	experiments["generated"] = description{keys: 3000, exponent: 1.2, partitions: 12, consumers: 12, threads: 1}.experiment()
+	withTenants := description{keys: 3000, exponent: 1.2, partitions: 12, consumers: 12, threads: 1}.experiment()
+	withTenants.Traffic.Tenants.Count = 20
+	experiments["generated with tenants"] = withTenants
 	for form, e := range experiments {
 		t.Run(form, func(t *testing.T) {
 			salted := &strategy.Salted{Choose: "round-robin"}
@@ -173,6 +177,21 @@ func TestOrderingLossOfAFunction(t *testing.T) {
 				return (r.ClientPartition + min(1, sent[r.Key]/100)) % p.Partitions
 			}
 		}},
+		// The test records of 5,000 keys span 25 minutes, and come in pairs. Neither may count against the real records.
+		"another partition every 10 minutes": {loss: 0, newPartitioner: func(p strategy.Producer) partitioner {
+			return func(r strategy.Record) int { return (r.ClientPartition + int(r.Time/(10*time.Minute))) % p.Partitions }
+		}},
+		"a repeated key to the next partition": {loss: hotShare, newPartitioner: func(p strategy.Producer) partitioner {
+			previous := ""
+			return func(r strategy.Record) int {
+				at := r.ClientPartition
+				if r.Key == previous {
+					at = (at + 1) % p.Partitions
+				}
+				previous = r.Key
+				return at
+			}
+		}},
 		"the largest key to the quietest partition": {loss: hotShare, newPartitioner: func(p strategy.Producer) partitioner {
 			largest, sent := p.LargestKeys(1)[0].Name, make([]int, p.Partitions)
 			return func(r strategy.Record) int {
@@ -192,6 +211,8 @@ func TestOrderingLossOfAFunction(t *testing.T) {
 			assert.Check(t, scalar.EqualWithinAbs(r.SplitShare, c.loss, 0.001), r)
 			assert.Check(t, r.SplitObserved)
 			assert.Check(t, c.loss > 0 || !r.SplitsAnyKey && r.ReorderedRecords == 0, r)
+			likeHashing := finding.Has(r.Findings, finding.NoEffect)
+			assert.Equal(t, *r.RecordsMovedShare == 0, likeHashing, r)
 		})
 	}
 }
@@ -221,4 +242,40 @@ func TestRealRecordsOverruleASurvey(t *testing.T) {
 	assert.NilError(t, err)
 	assert.Check(t, results[0].Utilisation > 1.5, results[0]) // The hot key alone needs 150% of a consumer.
 	assert.Equal(t, int(steps.Load()), runner.Estimate(e).Steps)
+}
+
+func TestKeysAreDelayedWhereAFunctionSendsThem(t *testing.T) {
+	firstTwo := strategy.FromFunc("first two", func(p strategy.Producer) func(strategy.Record) int {
+		return func(strategy.Record) int { return p.Rand.IntN(2) }
+	})
+	e := contest(firstTwo)
+	e.Traffic = &traffic.Traffic{Duration: 5 * time.Second, Rate: 300, Users: traffic.Population{Count: 1000}}
+	results, err := quickly.Run(t.Context(), e)
+	assert.NilError(t, err)
+	assert.Equal(t, *results[0].DelayedKeyShare, 1.0) // Both partitions get 150% of what a consumer can process.
+}
+
+// Test records have the mean size, which no real record need have.
+func TestFunctionOfTheSizeKeepsOrder(t *testing.T) {
+	var records []traffic.Record
+	for i := range 300 {
+		r := traffic.Record{Key: fmt.Append(nil, "key-", i%100), Time: time.Unix(1e9+int64(i), 0), Bytes: 100}
+		if i%100 < 10 {
+			r.Bytes = 5000
+		}
+		records = append(records, r)
+	}
+	e := contest(stateless(func(r strategy.Record) int {
+		if r.Bytes > 500 {
+			return 3
+		}
+		return r.ClientPartition
+	}))
+	var err error
+	e.Traffic, err = traffic.FromRecords(slices.Values(records))
+	assert.NilError(t, err)
+	results, err := quickly.Run(t.Context(), e)
+	assert.NilError(t, err)
+	assert.Equal(t, results[0].SplitShare, 0.0)
+	assert.Check(t, *results[0].RecordsMovedShare <= 0.1, results[0])
 }

@@ -51,8 +51,11 @@ import (
 // # Ordering loss
 //
 // A key counts as having lost its order if the function sends its records to more than one partition. A run can only observe
-// that, and says so in bench.Result.SplitObserved. Most small keys have hardly any records in a run, so the function also
-// gets a few test records of every key. Those are part of no load or latency, and their Time can be after the end of the run.
+// that, and says so in bench.Result.SplitObserved.
+//
+// Most small keys have hardly any records in a run, so the function also gets a few test records of every key. They go to
+// separate producers, and to those of the run once it is over, so they change no load or latency. Their Time can be far beyond
+// the end of the run. They add to the ordering loss and the churn only if the real records show the same behaviour.
 func FromFunc(name string, newPartitioner func(Producer) func(Record) int) Strategy {
 	return &function{name: name, newPartitioner: newPartitioner}
 }
@@ -89,7 +92,7 @@ type NamedRate struct {
 // at most 128. Each rate is that of the key's busiest period, by default a minute. It is in records/s, or in bytes/s if the
 // consumers are limited in bytes.
 //
-// [Salted] and [Isolated] choose their keys from the same list. It describes the very traffic of the run, which a real
+// By default, [Salted] and [Isolated] choose from the same list. It describes the very traffic of the run, which a real
 // producer cannot know in advance. If the hot keys change during a trace, the table of results therefore has a warning.
 func (p Producer) LargestKeys(n int) []NamedRate {
 	keys := p.stream.Peaks().Keys
