@@ -221,6 +221,7 @@ func (t *replication) newResult(basis string) *Result {
 	}
 	r.ExtraPartitions = t.config.Layout.Slots() - t.config.Layout[0].Partitions
 	r.ExtraConsumers = separateConsumers(t.config.Layout)
+	r.Producers = max(1, t.spec.Traffic.Producers)
 	r.Tenants = len(t.stream.Tenants())
 	if d := t.producers.diverted; d != nil {
 		r.DivertedShare = new(float64(d.records) / float64(max(d.total, 1)))

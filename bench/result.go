@@ -154,6 +154,7 @@ type Result struct {
 	ThreadRate     units.Rate             `json:"-"` // the rate that one consumer thread can process
 	RecordBytes    float64                `json:"-"` // the mean size of a record if the rates are in bytes, and otherwise 0
 	ReplaySpeed    float64                `json:"-"` // how many times faster a replay is than its recording; 0 without a replay
+	Producers      int                    `json:"-"` // the number of producers that send each key
 	Stops          []sim.Stop             `json:"-"` // the experiment's Group.Stops
 	Speeds         []sim.SpeedChange      `json:"-"` // the experiment's Group.Speeds
 

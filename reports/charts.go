@@ -393,6 +393,10 @@ func (c *Charts) doubts(options []Option) (notes []string) {
 		}
 		notes = append(notes, fmt.Sprintf("The hot keys change. The figures for %s assume that they are known in advance, so expect worse.", names))
 	}
+	if observed := where(options, func(o Option) bool { return o.Observed }); len(observed) > 0 {
+		const format = "With %s, order is observed and not guaranteed. Further producers or a restart may reorder other keys."
+		notes = append(notes, fmt.Sprintf(format, nounsOf(observed, "or")))
+	}
 	if stalling := where(options, func(o Option) bool { return o.Stalls && o.Utilisation <= 1 && o.HeldBack == 0 }); len(stalling) > 0 {
 		notes = append(notes, fmt.Sprintf("With %s, no consumer is overloaded, but a backlog never clears.", nounsOf(stalling, "or")))
 	}

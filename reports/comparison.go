@@ -116,11 +116,8 @@ type Row struct {
 	// left out.
 	Untimed bool `json:"-"`
 
-	// Producers is the number of producers that send each key, or 0 if that is unknown. This field and the next two are for
+	// Kafka has the client properties of the simulation, and may be nil. This field and the next are for
 	// [Comparison.ClientRemarks], because they decide how many records are reordered or lost when partitions are added.
-	Producers int `json:"-"`
-
-	// Kafka has the client properties of the simulation. It may be nil.
 	Kafka *sim.Kafka `json:"-"`
 
 	// UsualRefresh is the default interval at which the producers' client library refreshes its metadata, or 0 if unknown.

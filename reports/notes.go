@@ -68,8 +68,12 @@ func (c *Comparison) observedLoss() string {
 	if len(rows) == 0 {
 		return ""
 	}
-	sentences := fmt.Sprintf("With %s, order is observed and not guaranteed: the ordering loss counts each %s that was seen on "+
-		"more than one partition.", c.nouns(rows), Entity(c.OrderedBy))
+	sentences := fmt.Sprintf("With %s, order is observed and not guaranteed: the ordering loss is the traffic of each %s that "+
+		"was seen on more than one partition.", c.nouns(rows), Entity(c.OrderedBy))
+	if every(rows, func(r *Row) bool { return r.Producers == 1 && r.SplitShare < 1 }) {
+		sentences += " This simulates one producer. If its state decides the partition, then a second producer or a restart " +
+			"can reorder other keys too."
+	}
 	atPeak := where(rows, func(r *Row) bool { return r.SplitsAnyKey && r.OwnWindow })
 	if c.OrderedBy == "" && len(atPeak) > 0 { // The other rows have the shares of the whole input.
 		sentences += fmt.Sprintf(" With %s, that loss and the churn are those of the peak.", c.nouns(atPeak))

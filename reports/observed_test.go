@@ -51,6 +51,7 @@ func TestTableSaysWhatIsUncertainAboutAFunction(t *testing.T) {
 	assert.Check(t, cmp.Regexp(`(?m)^rotation .* 67% seen `, out.String()))
 	text := strings.Join(strings.Fields(out.String()), " ")
 	assert.Check(t, cmp.Contains(text, "With pinning or rotation, order is observed and not guaranteed"))
+	assert.Check(t, cmp.Contains(text, "This simulates one producer."))
 	assert.Check(t, cmp.Contains(text, "The figures for pinning and rotation assume that the hot keys are known in advance"))
 	assert.Check(t, strings.Contains(results[2].String(), "ordering loss 67% (observed)"), results[2])
 }

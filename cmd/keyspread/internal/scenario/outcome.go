@@ -92,7 +92,6 @@ func (r Variant) Row(result *bench.Result) *Row {
 // Row names a result of the case.
 func (c Case) Row(result *bench.Result) *Row {
 	r := c.Variant.Row(result)
-	r.Producers = max(1, c.Traffic.Producers)
 	r.Kafka = c.Kafka
 	client := c.Topic.WithDefaults().Client
 	r.UsualRefresh = clientlib.Of(client).MetadataAge
