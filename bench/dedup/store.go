@@ -154,6 +154,23 @@ func Expired(expires, now Time) bool { return now > expires }
 // Callers supply the time, so their clocks must roughly agree. Any error other than [ErrLost] is a
 // store failure, which the caller's [FailurePolicy] handles.
 //
+// # Writing a store
+//
+// Package storetest benchmarks a store of your own, and checks it against these rules and those of each method:
+//
+//   - Every method returns ctx.Err(), and changes nothing, if its context is already cancelled.
+//   - Claim and Peek validate their key with [CheckKey], and Complete and Release their arguments with [CheckCompletion].
+//     Release passes a nil result.
+//   - A successful Claim returns [Claimed] with a new [Token], which is above 0 and above every earlier token of that key. One
+//     counter for the whole store does that. If the key is held or done, Claim returns [InProgress] or [Done], with the token
+//     and the expiry of the stored record, and for Done with its result.
+//   - [Lifetimes.LeaseEnd] gives the expiry of a claim, and [Lifetimes.TTLEnd] that of a completion. [Expired] says whether
+//     either has passed.
+//   - Keep an expired claim until it is replaced, so that the next Claim can set [Claim.TookOver], which an expired
+//     completion does not cause. In every other respect, an expired record is absent: Complete succeeds as for a key
+//     without a record, and Release returns nil.
+//   - Copy the keys and results that you keep or return, because callers reuse their buffers.
+//
 // A store may also implement these methods:
 //
 //	Lifetimes() Lifetimes     see LifetimesOf; also lets NewTwoTier check that its tiers are compatible
