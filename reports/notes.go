@@ -72,7 +72,7 @@ func (c *Comparison) observedLoss() string {
 		"was seen on more than one partition.", c.nouns(rows), Entity(c.OrderedBy))
 	if every(rows, func(r *Row) bool { return r.Producers == 1 && r.SplitShare < 1 }) {
 		sentences += " This simulates one producer. If its state decides the partition, then a second producer or a restart " +
-			"can reorder other keys too."
+			"can reorder other keys too. Set Traffic.Producers to simulate more."
 	}
 	atPeak := where(rows, func(r *Row) bool { return r.SplitsAnyKey && r.OwnWindow })
 	if c.OrderedBy == "" && len(atPeak) > 0 { // The other rows have the shares of the whole input.
