@@ -24,7 +24,8 @@ import (
 // window of a trace, and for a thousand key sets. To compete on equal terms, a caller's router needs the same. So a second
 // copy of that router first gets a few test records of every key, which is called the survey. The run then assumes that the
 // real records go where the test records went, and checks that assumption on every record. If a record contradicts it, the
-// run starts again and assumes less. Test records thus never count against the evidence of real ones.
+// run starts again and assumes less. Splits that only test records show count if the real records support them; see
+// sightings.confirm.
 
 // An assumption says how much of a survey is taken to hold for the real records.
 type assumption int
@@ -307,7 +308,7 @@ type tester struct {
 	info      strategy.StreamInfo
 	now       int64 // the time of the next record, in ns
 	interval  int64 // between two records, in ns
-	producers int   // take turns
+	producers int   // how many producers send the records in turn
 	sent      int
 }
 

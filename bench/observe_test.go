@@ -177,7 +177,7 @@ func TestOrderingLossOfAFunction(t *testing.T) {
 				return (r.ClientPartition + min(1, sent[r.Key]/100)) % p.Partitions
 			}
 		}},
-		// The test records of 5,000 keys span 25 minutes, and come in pairs. Neither may count against the real records.
+		// The test records of 5,000 keys span over 25 minutes, and come in pairs. Neither may count against the real records.
 		"another partition every 10 minutes": {loss: 0, newPartitioner: func(p strategy.Producer) partitioner {
 			return func(r strategy.Record) int { return (r.ClientPartition + int(r.Time/(10*time.Minute))) % p.Partitions }
 		}},
