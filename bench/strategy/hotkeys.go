@@ -28,7 +28,7 @@ import (
 // need to lower the utilisation.
 type HotSelection struct {
 	// Above treats a key as hot only while it exceeds this rate, or this share of all records.
-	Above *Threshold `json:"above,omitempty" help:"Treat a key only while it is above this, such as 500/s or 1%. Default: always treat a fixed list of the largest keys."`
+	Above *Threshold `json:"above,omitempty" help:"Treat a key only while it is above this, such as 500/s or 1%. Default: treat the same largest keys for the whole simulation."`
 	// Top treats this many of the largest keys as hot.
 	Top int `json:"top,omitempty" jsonschema:"minimum=1,example=10" help:"Treat this many of the busiest keys as hot."`
 	// Keys names the hot keys, as text before key encoding; see [partition.KeyName]. A generated key that is named here is not

@@ -74,9 +74,9 @@ type Workload struct {
 	Duration  units.Duration    `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" help:"Length of the run. With replay, defaults to the length of the trace."`
 	Rate      config.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
 	Arrivals  *Arrivals         `json:"arrivals,omitempty" help:"Arrival process. Default poisson."`
-	Keys      int               `json:"keys,omitempty" unit:"count" jsonschema:"minimum=1,maximum=20000000,example=1000000" help:"Number of synthetic users, such as 5M. Short for users: {count: N}."`
+	Keys      int               `json:"keys,omitempty" unit:"count" jsonschema:"minimum=1,maximum=20000000,example=1000000" help:"Number of generated users, such as 5M. Short for users: {count: N}."`
 	TopKey    config.Share      `json:"topKey,omitempty" positive:"true" jsonschema:"maximum=1,example=0.003" help:"Share of the records that the most active user has, such as 0.3%. Replaces the users' distribution."`
-	Users     *Population       `json:"users,omitempty" help:"Synthetic users; user-0 is the most active."`
+	Users     *Population       `json:"users,omitempty" help:"Generated users; user-0 is the most active."`
 	Profile   string            `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
 	Coverage  config.Share      `json:"coverage,omitempty" positive:"true" jsonschema:"maximum=1,example=0.3" help:"Share of the traffic that the keys in profile have, if it lists only the largest. Default: what the file shows, or 100%."`
 	Replay    *ReplaySpec       `json:"replay,omitempty" help:"Trace to replay instead of users."`
