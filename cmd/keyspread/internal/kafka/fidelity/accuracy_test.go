@@ -187,12 +187,13 @@ const readme = `# Accuracy of the simulator
 This page compares the simulator with Java clients on Apache Kafka 4.4.0, in %d figures from %d cases. %d measurements
 are close to the prediction. %d are further off, but inside the predicted range. %d are misses.
 
-The cases are small: 30 to 75 s of traffic at a few hundred records per second, on one machine. Loss was measured only
+The cases are small: 30 to 75 s of traffic at a few hundred records per second, on one machine. Lost records were measured only
 with a metadata refresh of at most 10 s. The model was developed with these cases at hand, except for crash-cooperative
 and growth-kip-848, so expect more misses on others.
 
 A measured figure is the median of the runs, with their minimum and maximum. A simulated figure is the median and the
-range over the [timings](../../cmd/keyspread/guides/reference/kafka-model.md#ranges). The tolerance is 10%% or 25 ms for latency,
+range over several simulations, which vary the [timing](../../cmd/keyspread/guides/reference/kafka-model.md#ranges) of commits,
+heartbeats and metadata refreshes. The tolerance is 10%% or 25 ms for latency,
 10%% or 15 records for lag, and one percentage point for the reordered share. Duplicates and lost records are judged
 only against the range. Figures that are always zero on both sides are neither shown nor counted.
 
@@ -207,19 +208,19 @@ only against the range. Figures that are always zero on both sides are neither s
 In these [cases](../../cmd/keyspread/internal/kafka/fidelity/plans_test.go) a real group falls behind. ` + "`keyspread plan`" + ` measures it, and
 the test follows the printed steps. After the lag has drained, the group is measured for two minutes. Arrivals are
 Poisson and processing times exponential, as the planner assumes. The overflow case gets a hot key that its plan has
-never seen. Each run makes its own plan, so the promises have a range too. The tolerance is 15%% between the medians.
+never seen. Each run makes its own plan, so the figures that the plans promise have a range too. The tolerance is 15%% between the medians.
 A promised p99 is simulated from two minutes of traffic, so it has a large sampling error, as the measured one does.
 It also assumes spare CPU. With six cases at once, which saturated two cores, all four medians of p99 missed, by -39%% to
-+81%%, while utilisation stayed within 5%%.
++81%%, while the busiest consumer's load, which the table calls utilisation, stayed within 5%%.
 
 | case | metric | promised | measured | difference | result |
 |---|---|--:|--:|--:|---|
 %s
-## Switch
+## The rollout
 
 In this [test](../../cmd/keyspread/internal/kafka/fidelity/recovery_test.go) one key loads one of six Go consumers to about 155%% for 12 s. The producer then
-switches to the six salts of a plan, without a pause. In three runs on a busy machine, 199 to 203 records were
-overtaken. The plan predicted 194 from its calculated backlog, scaled to 12 s, and 197 to 199 from the measured lag.
+starts to use the six salts of a plan, without a pause. In three runs on a busy machine, 199 to 203 waiting records were
+overtaken by newer records of their key. The plan predicted 194 from its calculated backlog, scaled to 12 s, and 197 to 199 from the measured lag.
 The lag was back to five records after 17.5 to 18.1 s, where the plan predicted 18.0 s and 18.2 to 18.5 s. The
 tolerance is 25%%. Arrivals are evenly spaced, processing times are constant, and the lag counts unprocessed records,
 not uncommitted ones. Expect larger differences with random traffic, or with a lag from committed offsets.
@@ -232,7 +233,9 @@ requires 90%%.
 
 ## Lag
 
-In these [situations](../../cmd/keyspread/internal/kafka/fidelity/situations_test.go) we know why a real group lags, because we caused it. Topics have 6 partitions,
+In these [situations](../../cmd/keyspread/internal/kafka/fidelity/situations_test.go) we know why a real group lags, because we caused it.
+The table compares that truth with the answer of keyspread's diagnosis.
+A percentage is a load against the consumers' capacity. Topics have 6 partitions,
 a record takes 20 ms, and the members are Java consumers with default settings, unless the row says otherwise. The
 answers come from [recordings](../../cmd/keyspread/internal/kafka/fidelity/testdata/recorded) of a broker, replayed until the diagnosis ends the watch.
 ` + "`make test-kafka`" + ` runs those with a quick answer again, with the commands ` + "`lag` and `plan`" + `.
@@ -241,8 +244,9 @@ diagnosis was developed with these recordings at hand, so expect it to do less w
 
 A second test [generates](../../cmd/keyspread/internal/lag/generated_test.go) 1,200 groups whose truth is known. Their load is random but steady,
 they commit every 1 s to 10 min, together or in turn, with or without joining the group, and some lose records to retention.
-No group at up to 90%% may get a cause, and no group at 110%% or more may keep up once it has a backlog of a minute. Of the
-histories with three commits per partition and 5,000 records between them, 90%% must get a definite verdict.
+The diagnosis must not name a cause of lag for any group with a load of up to 90%%. Nor may it say that a group at 110%% or more
+keeps up, once that group has a backlog of a minute.
+Of the histories with three commits per partition and 5,000 records between them, 90%% must get a definite verdict.
 
 | situation | truth | answer | watched | result |
 |---|---|---|--:|---|
