@@ -132,7 +132,7 @@ func (c *balanceCollector) heavyKeys() []HeavyKey {
 		if shares(key) < halfMeanLoad {
 			break
 		}
-		h := HeavyKey{Key: c.stream.keyName(key), PeakShare: shares(key), Records: c.keyLoads.Of(int32(key)), Salting: []KeySalting{}}
+		h := HeavyKey{Key: c.stream.keyName(key), PeakShare: shares(key), Salting: []KeySalting{}}
 		for _, p := range phases {
 			slots, available := salting.Parts(p.router, key)
 			if len(slots) == 0 {

@@ -66,7 +66,7 @@ func TestSaltsOfOneKey(t *testing.T) {
 	plain, salted := list[0], list[1]
 	assert.DeepEqual(t, []float64{*plain.Imbalance, *salted.Imbalance, *salted.ImbalanceFloor}, []float64{6, 2, 1.2}, rounding)
 	assert.DeepEqual(t, []int{plain.FanOutMax, salted.FanOutMax, *salted.HotKeys}, []int{1, 5, 1})
-	assert.DeepEqual(t, plain.HeavyKeys, []HeavyKey{{Key: partition.KeyName("user-8831"), PeakShare: 1, Records: []int64{0, 0, 0, 24, 0, 0}, Salting: []KeySalting{}}}, rounding)
+	assert.DeepEqual(t, plain.HeavyKeys, []HeavyKey{{Key: partition.KeyName("user-8831"), PeakShare: 1, Salting: []KeySalting{}}}, rounding)
 	assert.DeepEqual(t, salted.HeavyKeys[0].Salting, []KeySalting{{Partitions: 6, Parts: 12, Possible: 6, Reached: 5}}, rounding)
 }
 

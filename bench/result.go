@@ -323,7 +323,6 @@ type HeavyKey struct {
 	Key       partition.Name `json:"key"`       // as text in the topic's key encoding
 	PeakShare float64        `json:"peakShare"` // its highest share of the traffic in the busiest windows
 	Salting   []KeySalting   `json:"salting"`   // one entry for each partition count of the run; empty if the key is not salted
-	Records   []int64        `json:"-"`         // its records on each partition of Result.Load; nil if it is small over the whole run
 }
 
 // A KeySalting describes how a strategy spreads one key. For example, 8 salts on 12 partitions may reach only 6 partitions,

@@ -104,15 +104,6 @@ func (l *KeyLoads) Heaviest() (records int64, slots int) {
 	return records, slots
 }
 
-// Of returns the records that a key has on each slot, or nil if the key is not watched.
-func (l *KeyLoads) Of(key int32) []int64 {
-	i := slices.Index(l.keys, key)
-	if i < 0 {
-		return nil
-	}
-	return l.counts[(1+i)*l.slots : (2+i)*l.slots]
-}
-
 // Top returns the watched key with the most records on a slot, if any. Ties go to the key listed
 // first.
 func (l *KeyLoads) Top(slot int) (key int32, records int64, ok bool) {
