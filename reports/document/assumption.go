@@ -16,12 +16,8 @@ type Assumption struct {
 // A Method says how the figures of a result were obtained.
 type Method string
 
-// The methods.
-const (
-	Simulated  Method = "Simulated"
-	Calculated Method = "Calculated"
-	Measured   Method = "Measured"
-)
+// Simulated is the method of figures that come from a simulation.
+const Simulated Method = "Simulated"
 
 // A Term explains a column or a mark of a table, in one line.
 type Term struct{ Name, Meaning string }

@@ -188,7 +188,6 @@ type Dot struct {
 	Group            string  // heads the consecutive rows that have it; may be empty
 	Name             string  // labels the row
 	Value, Low, High float64 // in the unit of the X axis
-	Tone             Tone    // colours the dot
 }
 
 // A BarTable is a table in which each column is a panel of horizontal bars. A slide holds five columns and about 16 rows.

@@ -81,7 +81,7 @@ func (c *canvas) dots(chart *document.Chart) error {
 }
 
 func (c *canvas) dotRow(chart *document.Chart, dot document.Dot, x scale, row vg.Rectangle) {
-	y, colour, value := middle(row).Y, tones[dot.Tone].fill, chart.X.Unit.Format(dot.Value)
+	y, colour, value := middle(row).Y, tones[""].fill, chart.X.Unit.Format(dot.Value)
 	end := x.at(max(dot.Value, dot.High))
 	c.StrokeLine2(gridLine, x.start, y, end, y)
 	if chart.Limit > 0 {
