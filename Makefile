@@ -16,6 +16,9 @@ tool = $$($(GO) tool -C $(CURDIR)/.ci/tools -n $(1))
 # The payments example has its own module for the same reason.
 PAYMENTS = bench/consumer/examples/payments
 
+# The root package of bench/results/peers links DuckDB, which needs a C compiler. These packages do not.
+PEERS_WITHOUT_CGO = ./partitioners ./claims
+
 # make lint runs all of go vet. The smaller selection of go test would analyse every dependency again.
 GO_TEST = $(GO) test -vet=off
 
@@ -96,7 +99,7 @@ test-long: ## run the tests that make test skips or makes smaller; needs git, Py
 	$(GO) test -C .ci/tools -vet=off ./...
 	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 45m $$long
 	$(GO_TEST) -short -tags purego ./partition/internal/bulkhash ./partition/keytable
-	$(GO) test -C bench/results/peers -vet=off ./partitioners ./claims
+	$(GO) test -C bench/results/peers -vet=off $(PEERS_WITHOUT_CGO)
 
 test-nightly: ## run all tests at their largest size, and those of Spark and of Java's dead-letter libraries; needs what test-kafka needs
 	$(GO_TEST) -timeout 1h ./...
@@ -215,5 +218,6 @@ lint: ## run gofmt, go vet, staticcheck and actionlint, and check that the modul
 	cd $(PAYMENTS) && $(call tool,staticcheck) -tags kafka ./...
 	$(GO) vet -C reports/html/browser ./...
 	$(GO) vet -C .ci/tools ./...
+	$(GO) vet -C bench/results/peers $(PEERS_WITHOUT_CGO)
 	$(call tool,actionlint) .github/workflows/*.yml
-	for module in . $(PAYMENTS) reports/html/browser .ci/tools; do $(GO) mod tidy -C $$module -diff || exit 1; done
+	for module in . $(PAYMENTS) reports/html/browser .ci/tools bench/results/peers; do $(GO) mod tidy -C $$module -diff || exit 1; done
