@@ -235,6 +235,9 @@ func (t *replication) fillCalculated(r *Result) {
 	r.SplitShare = t.producers.keys.splitShare(load)
 	r.SplitObserved = t.producers.observes()
 	t.extendOrder(r)
+	if r.HotKeys != nil {
+		r.HotKeys = new(max(*r.HotKeys, t.spec.followed.hot))
+	}
 
 	var cost keyload.Cost
 	calculated := t.medians != nil && t.medians.balance != nil

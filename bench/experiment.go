@@ -87,6 +87,7 @@ type Experiment struct {
 	consumersToday int                     // Group.Consumers, or one for each of today's partitions; set by withDefaults
 	recording      func() *keyload.Traffic // caches readRecording; set by withDefaults
 	ofPeak         float64                 // if Traffic is one window of the recording, its rate as a share of the peak; otherwise 0
+	followed       followedKeys            // if Traffic is one window of the recording, what the strategy does in all of them
 	followsTime    bool                    // the results get a timeline; see Runner.Timeline
 	weighted       keyWeights              // see WithLargestKey
 }

@@ -281,6 +281,8 @@ func (k *keyTracker) moves(key int) bool {
 		return false
 	case dropsKeys(k.replication.strategy): // Without its key, a record reaches the key's partition only by chance.
 		return true
+	case k.replication.spec.followed.split[key]:
+		return true
 	}
 	return k.keys != nil && k.keys[key].moved || k.differs(p, key, p.slotsOf(key))
 }
@@ -288,7 +290,7 @@ func (k *keyTracker) moves(key int) bool {
 // splits reports whether the records of a key have no order any more.
 func (k *keyTracker) splits(key int) bool {
 	t := k.replication
-	if t.config.Kafka != nil && t.config.Kafka.Share {
+	if t.config.Kafka != nil && t.config.Kafka.Share || t.spec.followed.split[key] {
 		return true
 	}
 	// Quotas and fair queues treat the tenants of a key separately. With entities, order matters only within one of them.

@@ -116,7 +116,74 @@ func worstWindows(spec replicationSpec) (list []*Experiment, err error) {
 		}
 		list = append(list, e.sending(window))
 	}
-	return list, nil
+	followed, err := t.followKeys()
+	for _, e := range list {
+		e.followed = followed
+	}
+	return list, err
+}
+
+// followedKeys holds what a [strategy.RateFollower] does over a whole recording. The router of a run knows only the hot keys
+// of one window, so it promises the order of keys that are salted at another time.
+type followedKeys struct {
+	split map[int]bool // the keys that lose their order
+	hot   int          // the number of keys that are ever split or in a separate topic
+}
+
+// followKeys builds the strategy's router for each window of the model, and asks it about every key. Those windows include
+// the busiest ones, and the peak of each hot key. The result is zero if the routing of one window holds in the others, or if
+// only records can show it.
+func (t *replication) followKeys() (followedKeys, error) {
+	if !followsRates(t.strategy) || !t.spec.hasOtherWindows() || routers.Adapts(t.producers.last().router) {
+		return followedKeys{}, nil
+	}
+	windows := t.spec.recording().Windows
+	split := map[int]bool{}
+	windowsAway := map[int]int{} // by key, in how many windows it is in a separate topic
+	for _, w := range windows {
+		p, err := t.routerDuring(w)
+		if err != nil {
+			return followedKeys{}, err
+		}
+		for key := range t.stream.keys.Len() {
+			if !t.stream.hashes(t.spec.Topic.Client, key) {
+				continue
+			}
+			if routers.SplitsKey(p.router, key) {
+				split[key] = true
+			} else if slot, fixed := routers.FixedSlot(p.router, key); fixed && int(slot) >= p.partitions {
+				windowsAway[key]++
+			}
+		}
+	}
+	alwaysAway := 0
+	for key, n := range windowsAway {
+		if n < len(windows) { // Records in two topics have no common order.
+			split[key] = true
+		} else {
+			alwaysAway++
+		}
+	}
+	return followedKeys{split: split, hot: len(split) + alwaysAway}, nil
+}
+
+// routerDuring returns the last phase of the strategy's producers, as a run in one window of the recording would have it.
+func (t *replication) routerDuring(w *keyload.Window) (*phase, error) {
+	window, err := t.spec.recording().During(w)
+	if err != nil {
+		return nil, err
+	}
+	spec := t.spec
+	spec.Experiment = spec.sending(window)
+	stream, err := openStream(spec.Experiment, spec.Seed, spec.maxPartitions())
+	if err != nil {
+		return nil, err
+	}
+	other := &replication{spec: spec, stream: stream}
+	if err := other.prepare(other.streamInfo()); err != nil {
+		return nil, err
+	}
+	return other.producers.last(), nil
 }
 
 // protectedFrom returns the tenants of the recording, and the first noisy one. The tenants are nil unless the strategy is a

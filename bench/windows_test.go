@@ -136,3 +136,29 @@ func TestSplitAndReorderedHaveOnePeriod(t *testing.T) {
 	inWindow := float64(r.ReorderedRecords) / float64(r.Records)
 	assert.Check(t, r.SplitShare == 0.25 && inWindow > 0 && math.Abs(4*r.ReorderedShare/inWindow-1) < 0.1, r.ReorderedShare)
 }
+
+func TestOrderingLossCountsTheHotKeysOfAllWindows(t *testing.T) {
+	// Keys 0 and 1 are hot in turn, and have 170 and 130 of the 340 records. Keys 2 and 3 are never hot.
+	top := strategy.HotSelection{Top: 1}
+	for _, c := range []struct {
+		name     string
+		strategy strategy.Strategy
+		loss     float64
+	}{
+		{"the largest key", &strategy.Salted{HotSelection: top}, 300.0 / 340},
+		{"above a rate", &strategy.Salted{HotSelection: strategy.HotSelection{Above: &strategy.Threshold{Rate: 50}}}, 300.0 / 340},
+		{"above a share", &strategy.Salted{HotSelection: strategy.HotSelection{Above: &strategy.Threshold{Share: 0.5}}}, 300.0 / 340},
+		{"a separate topic", &strategy.Isolated{HotSelection: top, Topic: "hot"}, 300.0 / 340},
+		{"a fixed list", &strategy.Isolated{HotSelection: strategy.HotSelection{Above: &strategy.Threshold{Rate: 50}}}, 0},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			input := byMinute(t, []float64{160, 10, 10, 10}, []float64{10, 120, 10, 10})
+			input.PeakRate, input.Duration = 190, 10*time.Second
+			r := result(t, new(onFour(input, c.strategy)))
+			assert.DeepEqual(t, r.SplitShare, c.loss, rounding)
+			if c.loss > 0 {
+				assert.DeepEqual(t, []float64{*r.RecordsMovedShare, float64(*r.HotKeys)}, []float64{c.loss, 2}, rounding)
+			}
+		})
+	}
+}
