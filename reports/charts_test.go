@@ -51,6 +51,14 @@ func TestTitlesOfLoadAndStrategies(t *testing.T) {
 		[]Option{hashing, option("salting", 0.6, 0, 0.3)},
 		"With salting, the busiest consumer goes from 180% to 60%, at the cost of order",
 		"Every option that meets the 80% target gives up the order of some keys",
+	}, {
+		[]Option{hashing, option("salting", 0.6, 0, 0.3), option("two choices", 0.7, 0, 0.9)},
+		"With salting, the busiest consumer goes from 180% to 60%, at the cost of order",
+		"The 80% target needs ordering loss; that loss is lowest with salting",
+	}, { // Of two options that lose the same order, neither loses the least.
+		[]Option{hashing, option("salting", 0.6, 0, 0.3), option("two choices", 0.7, 0, 0.301)},
+		"With salting, the busiest consumer goes from 180% to 60%, at the cost of order",
+		"Every option that meets the 80% target gives up the order of some keys",
 	}, { // Order is worth more than spare capacity.
 		[]Option{hashing, option("salting", 0.6, 0, 0.3), option("pinning", 0.78, 0, 0)},
 		"With pinning, the busiest consumer goes from 180% to 78%",

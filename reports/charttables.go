@@ -180,7 +180,8 @@ func (c *Charts) strategiesTitle(options []Option) string {
 func (c *Charts) costOfOrderTitle(options []Option) string {
 	plain := fmt.Sprintf("Every option that meets %s gives up the order of some %ss", c.theTarget(), Entity(c.OrderedBy))
 	least := slices.MinFunc(options, func(a, b Option) int { return cmp.Compare(c.lossCell(a).Value, c.lossCell(b).Value) })
-	if len(options) == 1 || least.AnyKey || least.Hindsight || least.Group != "" {
+	tied := where(options, func(o Option) bool { return c.lossCell(o).Text == c.lossCell(least).Text })
+	if len(options) == 1 || len(tied) > 1 || least.AnyKey || least.Hindsight || least.Group != "" {
 		return plain
 	}
 	return firstThatFits(fmt.Sprintf("%s needs ordering loss; that loss is lowest with %s", wording.Capitalise(c.theTarget()), least.Noun), plain)
