@@ -199,19 +199,27 @@ func (c *Charts) loadNotes(options []Option) (notes []string) {
 	if sameTopic(options) && !slices.ContainsFunc(options, func(o Option) bool { return o.Chosen }) {
 		notes = append(notes, c.capacityNote(options[0]))
 	}
-	if note := c.rangeNote(options[0]); note != "" { // The bars need not have the median of every figure.
+	if note := c.rangeNote(options); note != "" { // The bars need not have the median of every figure.
 		notes = append(notes, "The table has typical values, and the bars are one example. "+note)
 	}
 	return notes
 }
 
-// rangeNote says how far the load of an option depends on the real keys. It is empty if it hardly does.
-func (c *Charts) rangeNote(o Option) string {
-	low, high := c.percent(o.Range[0]), c.percent(o.Range[1])
-	if low == high {
+// rangeNote says how far the load depends on the real keys: for the first option, and for one that typically meets the target
+// but can miss it, because a reader would rely on that option. The note is empty if the load hardly varies.
+func (c *Charts) rangeNote(options []Option) string {
+	varies := func(o Option) bool { return c.percent(o.Range[0]) != c.percent(o.Range[1]) }
+	canMiss := func(o Option) bool { return o.meets(c.target()) && o.Range[1] > c.target() }
+	ends := func(o Option) string { return fromTo(c.percent(o.Range[0]), c.percent(o.Range[1])) }
+	shown := where(slices.Concat(options[:1], where(options[1:], canMiss)), varies)
+	if len(shown) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Depending on where your real keys hash, expect %s to %s with %s.", low, high, o.Noun)
+	first := fmt.Sprintf("Depending on where your real keys hash, expect %s with %s.", ends(shown[0]), shown[0].Noun)
+	if len(shown) == 1 {
+		return first
+	}
+	return fmt.Sprintf("%s With %s, expect %s.", first, shown[1].Noun, ends(shown[1]))
 }
 
 // loadTitle says what the best of the other options does about the load of the first.

@@ -5,6 +5,8 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -78,6 +80,22 @@ func TestTitlesOfLoadAndStrategies(t *testing.T) {
 	}} {
 		checkTitle(t, new(Charts).Load(c.options...), c.load)
 		checkTitle(t, new(Charts).Strategies(c.options...), c.strategies)
+	}
+}
+
+func TestChartsSayIfAnOptionCanMissTheTarget(t *testing.T) {
+	hashing, salting := option("key hashing", 1.87, 0.08, 0), option("salting", 0.76, 0, 0.25)
+	hashing.Range = [2]float64{1.85, 1.9}
+	for highest, want := range map[float64]string{
+		0.79: "expect 185% to 190% with key hashing.",
+		0.95: "expect 185% to 190% with key hashing. With salting, expect 73% to 95%.",
+	} {
+		salting.Range = [2]float64{0.73, highest}
+		for _, chart := range []*document.Chart{new(Charts).Load(hashing, salting), new(Charts).Strategies(hashing, salting)} {
+			found := slices.ContainsFunc(chart.Notes, func(note string) bool { return strings.HasSuffix(note, want) })
+			assert.Check(t, found, "%q lacks %q", chart.Notes, want)
+			assert.Check(t, figures.Check(chart))
+		}
 	}
 }
 

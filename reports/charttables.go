@@ -47,7 +47,7 @@ func (c *Charts) Strategies(options ...Option) *document.Chart {
 		func(o Option) document.BarCell { return shareCell(o.Churn) })
 
 	addNotes(chart, c.doubts(options)...)
-	addNotes(chart, c.rangeNote(options[0]))
+	addNotes(chart, c.rangeNote(options))
 	if sameTopic(options) {
 		addNotes(chart, c.capacityNote(options[0]))
 	}
