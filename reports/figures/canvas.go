@@ -48,7 +48,7 @@ func (c *canvas) draw(target vg.Canvas, chart *document.Chart, width vg.Length) 
 
 	var notes []block
 	for _, note := range chart.Notes {
-		notes = append(notes, c.block(note, smallStyle, c.Size().X, maxCaptionLines))
+		notes = append(notes, c.sentences(note, smallStyle))
 		c.Min.Y += notes[len(notes)-1].height()
 	}
 	if len(notes) > 0 {
@@ -109,9 +109,12 @@ func (c *canvas) title(text string) block {
 const maxCaptionLines = 8
 
 // caption writes wrapped text at the top of the free area.
-func (c *canvas) caption(text string, style style) {
-	sentences, _ := c.block(text, style, c.Size().X, maxCaptionLines).brokenAt(". ", c.Size().X)
-	c.putAtTop(sentences)
+func (c *canvas) caption(text string, style style) { c.putAtTop(c.sentences(text, style)) }
+
+// sentences wraps text to the width of the free area. It breaks two lines between sentences if it can.
+func (c *canvas) sentences(text string, style style) block {
+	wrapped, _ := c.block(text, style, c.Size().X, maxCaptionLines).brokenAt(". ", c.Size().X)
+	return wrapped
 }
 
 func (c *canvas) putAtTop(text block) {
