@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
@@ -141,9 +142,9 @@ func (g *Gallery) leftOut() (notes []string) {
 	for _, same := range layout.GroupBy(g.LeftOut, func(l LeftOut) string { return l.Reason }) {
 		var names []string
 		for _, l := range same {
-			names = append(names, string(l.Chart))
+			names = append(names, strconv.Quote(string(l.Chart)))
 		}
-		notes = append(notes, fmt.Sprintf("Left out %s: %s", wording.Series(names, "and"), same[0].Reason))
+		notes = append(notes, fmt.Sprintf("There is no chart for %s. %s", wording.Series(names, "or"), same[0].Reason))
 	}
 	return notes
 }

@@ -315,7 +315,7 @@ var usualReasons = map[reports.ChartName]string{
 	reports.Timeline:   "It needs an input with timestamps, such as example:wikipedia.",
 	reports.Churn:      "The producers' client places no record by its key. Use another, as in --client java.",
 	reports.Tenants: "It needs several tenants. Name their field with --tenant, or describe them, as in users=5000,tenants=50,top-tenant=30%. " +
-		"If the key of a file is the tenant, the chart load shows how many are delayed.",
+		`If your keys are the tenants, the chart "load" already shows how many of them are delayed.`,
 	reports.Lag:       "The consumers keep up, so there is no backlog. A higher --rate would show one.",
 	reports.Sweep:     "It needs a setting to vary. Add one, as in --sweep consumers=4,6,12.",
 	reports.Migration: "It needs a scenario that adds partitions, such as growing-topic.",
