@@ -26,8 +26,10 @@ It takes the inputs and the traffic flags of simulate, and its figures are those
   partitions  How many partitions do we need? -p 12,24,48 sets the counts.
   salts       How many salts, and at what cost? --sweep salts=2,4,8 sets the numbers.
   skew        What if the largest key or tenant grows? --sweep top-key=1%..30% sets the shares.
+  sweep       What does another setting change? This needs a flag such as --sweep consumers=4,6,12.
   growth      When do we run out? This needs --growth. Without -p, the planner chooses the count.
   churn       What moves if we add partitions?
+  migration   What is reordered or lost while we add partitions? This needs a scenario that does so.
   tenants     Who suffers from the noisy tenant? This needs tenants.
   lag         How fast does the backlog grow and clear? This needs the consumers' speed.
 
