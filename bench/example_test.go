@@ -44,6 +44,28 @@ func Example() {
 	// isolated, 1 key: busiest consumer 125%, imbalance 3.00, ordering loss 0%, churn 8.5%, other keys delayed 0% [warning: falls-behind (value=125% utilisation)]
 }
 
+// One of 5,000 users sends 25% of the records. This is the example of the README.
+func Example_hotUser() {
+	users := traffic.Population{Count: 5000, Top: 0.25, EqualOthers: true}
+	strategies := []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{}, &strategy.Isolated{}}
+	results, err := bench.Run(context.Background(), &bench.Experiment{
+		Traffic:    &traffic.Traffic{Users: users, Rate: 6000, Duration: time.Minute},
+		Topic:      partition.Topic{Partitions: 12},
+		Group:      bench.Group{Service: sim.Service{Rate: 1000}}, // records/s per consumer
+		Strategies: strategies,
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, result := range results {
+		fmt.Println(result)
+	}
+	// Output:
+	// key-hash: busiest consumer 187%, imbalance 3.75, ordering loss 0%, churn 0%
+	// salted, 8 salts: busiest consumer 76%, imbalance 1.53, ordering loss 25%, churn 25%
+	// isolated, 1 key: busiest consumer 150%, imbalance 3.00, ordering loss 0%, churn 6.2%
+}
+
 // LastForHot is a strategy that sends the largest key to the last partition. It routes whole batches of records, which is
 // faster than a function for strategy.FromFunc, and lets it promise which keys keep their order.
 type LastForHot struct{}
