@@ -20,7 +20,9 @@ var guideSections = []struct {
 	heading, dir string
 	names        []string
 }{
-	{"How-to guides", "", []string{"new-topic", "choose-key", "hot-key", "noisy-tenant", "lag", "ci", "consume", "replay", "repair"}},
+	{"How-to guides", "", []string{
+		"new-topic", "choose-key", "hot-key", "noisy-tenant", "design-review", "lag", "ci", "consume", "replay", "repair",
+	}},
 	{"Reference", "reference", []string{
 		"glossary", "worked-examples", "inputs", "large-inputs", "scan", "connect", "clients", "plan", "plot", "add-partitions",
 		"deploy", "lag-causes", "contracts", "benchmarks", "scenarios", "metrics", "kafka-model", "dedup-sizing",
