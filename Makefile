@@ -53,16 +53,25 @@ KAFKA_TEST = $(GO_TEST) -tags kafka -count 1 -timeout 20m
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-# The day of edits is scaled up to a busy topic.
-DEMO = example:wikipedia -p 12 --rate 6k/s --consumer-rate 1k/s
+# These are the two examples of the README.
+DEMO_HOT_USER  = users=5000,top-key=25%,others=equal --partitions 12 --rate 6000/s --consumer-rate 1000/s
+DEMO_NEW_TOPIC = users=200k,top-key=2% --rate 1000/s --processing-time 5ms
 
-demo: build ## compare the strategies on a real day of Wikipedia edits, plan, and write a review and the charts to out/
+# announce prints the heading of a step, and a line about its example.
+announce = @printf '\n\n=== %s ===\n%s\n\n$$ ' $(1) $(2)
+
+demo: build ## run four examples, and write their charts and a design review to out/
 	@mkdir -p out
-	bin/keyspread simulate $(DEMO)
-	@echo
-	bin/keyspread plan $(DEMO) --allow-reorder -o out/review.html
-	@echo
-	bin/keyspread plot $(DEMO) -o out/plots
+	$(call announce,'1 of 4: Where do real keys land?',"Each record is a real US flight. Its key is the airport of departure.")
+	bin/keyspread spread example:airports --partitions 12
+	$(call announce,'2 of 4: What helps against a hot key?','The topic peaks at 6000 records/s. One user sends 25% of that and the others send equal shares.')
+	bin/keyspread simulate $(DEMO_HOT_USER)
+	$(call announce,'3 of 4: Which charts show that in a design review?','This is the same traffic as in step 2.')
+	bin/keyspread plot $(DEMO_HOT_USER) --output out/plots
+	$(call announce,'4 of 4: How many partitions does a new topic need?','It will peak at 1000 records/s. The busiest of its users sends 2% of that.')
+	bin/keyspread plan $(DEMO_NEW_TOPIC) --output out/review.html
+	@printf '\n\n=== Done ===\n'
+	@echo 'Open out/plots/index.html for the charts of step 3, and out/review.html for the plan of step 4.'
 
 build: ## build bin/keyspread
 	$(GO) build -o bin/keyspread ./cmd/keyspread

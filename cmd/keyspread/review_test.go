@@ -665,10 +665,9 @@ func TestReviewOfManyPartitionsIsSmall(t *testing.T) {
 		strings.Count(page, "<svg"), len(page))
 }
 
-func TestDemoHasTheStrategiesOfTheREADME(t *testing.T) {
+func TestARealTraceGetsTheUsualStrategies(t *testing.T) {
 	t.Parallel()
-	args := regexp.MustCompile(`(?m)^DEMO = (.*)`).FindStringSubmatch(readText(t, "../../Makefile"))[1]
-	screen := quickShell(t, t.TempDir(), "keyspread simulate "+args)
+	screen := quickShell(t, t.TempDir(), "keyspread simulate "+demo)
 	assert.Check(t, is.Regexp(`(?s)\nKey hashing.*\nSalt .* 8 salts.*\nSalt .* quiet partitions.*\nOverflow.*\nIsolate .* own partitions.*\nIsolate .* new topic`, screen))
 	assert.Check(t, !regexp.MustCompile(`tenant|sparse|more warning`).MatchString(screen), screen)
 }
