@@ -200,7 +200,7 @@ speed: ## benchmark against peers, and then make results; needs a C compiler and
 
 results: bench ## also update the pages in bench/results; needs Redis and Postgres
 	grep -vFxf bench/results/notes.txt out/bench.txt > bench/results/bench.txt
-	$(GO_TEST) ./cmd/keyspread -run '^TestResultsPage$$' -update
+	$(GO_TEST) ./cmd/keyspread -run '^TestResultsPage$$|^TestDocumentation$$/^README' -update
 
 bench-memory: ## check that 50 M keys fit in 512 MB, and a million dead letters in 1 GB; needs what test-kafka needs
 	$(GO) test -tags large -run '^$$' -bench '^BenchmarkMemory$$' -benchtime 1x -timeout 30m ./cmd/keyspread -keys 50000000

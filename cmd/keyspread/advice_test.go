@@ -152,10 +152,9 @@ func roughNumber(x float64) string { return units.FormatNumber(units.Round(x, 2)
 // state the finding that the results page draws its lesson from.
 func galleryChart(t *testing.T, name, finding string) string {
 	const gallery = "../../reports/"
-	title := regexp.MustCompile(`aria-label="(.*?)\. `).FindStringSubmatch(readText(t, gallery+"gallery/"+name+".svg"))
-	assert.Assert(t, title != nil, "the chart %s has no title", name)
-	assert.Check(t, is.Contains(title[1], finding))
+	title := titleOf(t, gallery+"gallery/"+name+".svg")
+	assert.Check(t, is.Contains(title, finding))
 	command := regexp.MustCompile(`keyspread plot .* --chart ` + name + ` .*`).FindString(readText(t, gallery+"README.md"))
 	assert.Assert(t, command != "", "the gallery has no command for %s", name)
-	return fmt.Sprintf("![%s](%sgallery/%s.svg)\n\n```sh\n%s\n```\n", title[1], gallery, name, command)
+	return fmt.Sprintf("![%s](%sgallery/%s.svg)\n\n```sh\n%s\n```\n", title, gallery, name, command)
 }

@@ -31,7 +31,6 @@ var (
 	namedYAMLBlock = regexp.MustCompile("(?ms)^```yaml\n(# (\\S+)\n.*?)^```\n")
 	generatedBlock = regexp.MustCompile(`(?s)(<!-- generated: (\w+) -->\n).*?(<!-- end -->)`)
 	localLink      = regexp.MustCompile(`\]\(([^):#]+)[)#]`)
-	tableCommand   = regexp.MustCompile(`(?m)^\w.*\? \| ` + "`(.+?)`") // follows a question
 	makeCommand    = regexp.MustCompile("(?m)(?:^|`)make ([a-z-]+)")
 )
 
@@ -64,8 +63,8 @@ func TestDocumentation(t *testing.T) {
 			var figures []string
 			for _, link := range localLink.FindAllStringSubmatch(text, -1) {
 				target := filepath.Join(filepath.Dir(path), link[1])
-				// TestResultsPage draws the charts of the benchmarks.
-				if filepath.Ext(target) == ".svg" && !strings.HasPrefix(filepath.ToSlash(target), resultsDirectory) {
+				// The other charts are drawn by TestGallery and TestResultsPage.
+				if strings.HasPrefix(filepath.ToSlash(target), repository+"reports/gallery/guides/") {
 					figures = append(figures, target)
 				} else if _, err := os.Stat(target); err != nil {
 					t.Errorf("broken link: %v", err)
@@ -92,14 +91,8 @@ func checkCommands(t *testing.T, page string, figures []string) {
 	dir := exampleDirectory(t, text)
 	text = consoleBlock.ReplaceAllStringFunc(text, func(block string) string { return runBlock(t, dir, block) })
 	checkGolden(t, page, text)
-	for _, command := range tableCommand.FindAllStringSubmatch(text, -1) {
-		shell(t, dir, "keyspread "+command[1]+" || [ $? = 3 ]") // The demo's group lags.
-	}
 	for _, figure := range figures {
-		drawn := filepath.Join(dir, filepath.Base(figure))
-		if strings.Contains(text, "--figures slides") {
-			drawn = filepath.Join(dir, "slides", filepath.Base(figure))
-		}
+		drawn := filepath.Join(dir, "slides", filepath.Base(figure))
 		checkGolden(t, figure, readText(t, drawn))
 	}
 }
@@ -203,6 +196,10 @@ func generate(t *testing.T, section string) (text string) {
 	switch section {
 	case "simulation":
 		return excerpt(t, "bench/example_test.go", "func Example() {", "\t// Output:")
+	case "hotuser":
+		return excerpt(t, "bench/example_test.go", "func Example_hotUser() {", "}\n\n// LastForHot")
+	case "dedupspeed":
+		return dedupSpeed(t)
 	case "ownstrategy":
 		return "```go\n" + readText(t, "../examples/ownstrategy/main.go") + "```\n"
 	case "partitioner":
