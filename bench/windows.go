@@ -109,6 +109,13 @@ func worstWindows(spec replicationSpec) (list []*Experiment, err error) {
 			windows = append(windows, w)
 		}
 	}
+	followed, err := t.followKeys()
+	if err != nil {
+		return nil, err
+	}
+	if followed.worst != nil && !slices.Contains(windows, followed.worst) {
+		windows = append(windows, followed.worst)
+	}
 	for _, w := range windows {
 		window, err := load.During(w)
 		if err != nil {
@@ -116,11 +123,10 @@ func worstWindows(spec replicationSpec) (list []*Experiment, err error) {
 		}
 		list = append(list, e.sending(window))
 	}
-	followed, err := t.followKeys()
 	for _, e := range list {
 		e.followed = followed
 	}
-	return list, err
+	return list, nil
 }
 
 // followedKeys holds what a [strategy.RateFollower] does over a whole recording. The router of a run knows only the hot keys
@@ -128,6 +134,10 @@ func worstWindows(spec replicationSpec) (list []*Experiment, err error) {
 type followedKeys struct {
 	split map[int]bool // the keys that lose their order
 	hot   int          // the number of keys that are ever split or in a separate topic
+
+	// worst is the window in which the strategy has its highest utilisation. That need not be where key hashing is worst,
+	// because the salts of a smaller key can collide.
+	worst *keyload.Window
 }
 
 // followKeys builds the strategy's router for each window of the model, and asks it about every key. Those windows include
@@ -137,13 +147,24 @@ func (t *replication) followKeys() (followedKeys, error) {
 	if !followsRates(t.strategy) || !t.spec.hasOtherWindows() || routers.Adapts(t.producers.last().router) {
 		return followedKeys{}, nil
 	}
-	windows := t.spec.recording().Windows
+	load := t.spec.recording()
+	windows := load.Windows
+	var worst *keyload.Window
+	var highest float64
 	split := map[int]bool{}
 	windowsAway := map[int]int{} // by key, in how many windows it is in a separate topic
 	for _, w := range windows {
-		p, err := t.routerDuring(w)
+		during, err := t.during(w)
 		if err != nil {
 			return followedKeys{}, err
+		}
+		p := during.producers.last()
+		if during.isStateless(p) {
+			routing := load.Route(inStream(load, p.slotsOf), during.unkeyed(p, load))
+			setup := keyload.Setup{Routing: routing, Group: during.group(len(during.producers.phases) - 1)}
+			if utilisation := setup.UtilisationIn(w); utilisation > highest {
+				worst, highest = w, utilisation
+			}
 		}
 		for key := range t.stream.keys.Len() {
 			if !t.stream.hashes(t.spec.Topic.Client, key) {
@@ -164,11 +185,11 @@ func (t *replication) followKeys() (followedKeys, error) {
 			alwaysAway++
 		}
 	}
-	return followedKeys{split: split, hot: len(split) + alwaysAway}, nil
+	return followedKeys{split: split, hot: len(split) + alwaysAway, worst: worst}, nil
 }
 
-// routerDuring returns the last phase of the strategy's producers, as a run in one window of the recording would have it.
-func (t *replication) routerDuring(w *keyload.Window) (*phase, error) {
+// during returns the replication with the producers that it would have in one window of the recording.
+func (t *replication) during(w *keyload.Window) (*replication, error) {
 	window, err := t.spec.recording().During(w)
 	if err != nil {
 		return nil, err
@@ -183,7 +204,7 @@ func (t *replication) routerDuring(w *keyload.Window) (*phase, error) {
 	if err := other.prepare(other.streamInfo()); err != nil {
 		return nil, err
 	}
-	return other.producers.last(), nil
+	return other, nil
 }
 
 // protectedFrom returns the tenants of the recording, and the first noisy one. The tenants are nil unless the strategy is a

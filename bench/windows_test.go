@@ -1,7 +1,9 @@
 package bench
 
 import (
+	"fmt"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -161,4 +163,32 @@ func TestOrderingLossCountsTheHotKeysOfAllWindows(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Key 0 is the largest, so key hashing is worst in the first minute. But the salts of key 1 can collide more than its own.
+func TestSaltingTheLargestKeyIsJudgedInItsOwnWorstWindow(t *testing.T) {
+	minutes := [][]float64{{160, 10, 10, 10}, {10, 150, 10, 10}}
+	java, err := partition.Lookup("java")
+	assert.NilError(t, err)
+	secondIsWorst := false
+	for salts := 2; salts <= 6; salts++ {
+		var busiest []float64
+		for hot, rates := range minutes {
+			loads := slices.Clone(rates) // Key i is on partition i.
+			loads[hot] = 0
+			for salt := range salts {
+				salted := fmt.Appendf(nil, "%s#%d", keyAt(hot), salt)
+				loads[java.Place(salted, 4)] += rates[hot] / float64(salts)
+			}
+			busiest = append(busiest, slices.Max(loads)/100)
+		}
+		secondIsWorst = secondIsWorst || busiest[1] > 1.2*busiest[0]
+
+		input := byMinute(t, minutes...)
+		input.PeakRate, input.Duration = 190, time.Minute
+		r := result(t, new(onFour(input, &strategy.Salted{HotSelection: strategy.HotSelection{Top: 1}, Salts: salts})))
+		want := slices.Max(busiest)
+		assert.Check(t, math.Abs(r.Utilisation/want-1) < 0.05, "%d salts: %g, want %g", salts, r.Utilisation, want)
+	}
+	assert.Check(t, secondIsWorst, "no case tests the second minute")
 }

@@ -176,9 +176,12 @@ func (t *Traffic) Imbalance(r *Routing) float64 {
 	return metrics.OverMean(floats.Max(t.HighestRates(r, EachAlone(n).Owners)), t.PeakRate(), n)
 }
 
+// UtilisationIn is like [Traffic.Utilisation] for one window.
+func (s Setup) UtilisationIn(w *Window) float64 { return s.In(w).utilisation(s.Group) }
+
 // WorstWindow returns the window in which a setup has its highest utilisation.
 func (t *Traffic) WorstWindow(s Setup) *Window {
-	worst := t.HighestWindow(func(w *Window) float64 { return s.In(w).utilisation(s.Group) })
+	worst := t.HighestWindow(s.UtilisationIn)
 	if !t.Bursty { // All windows have the same shares.
 		return worst
 	}
@@ -191,7 +194,7 @@ func (t *Traffic) WorstWindow(s Setup) *Window {
 	if burst.Amount == 0 {
 		return worst
 	}
-	if other := t.divided(*t.newWindow(burst)); nearlyAll*s.In(other).utilisation(s.Group) > s.In(worst).utilisation(s.Group) {
+	if other := t.divided(*t.newWindow(burst)); nearlyAll*s.UtilisationIn(other) > s.UtilisationIn(worst) {
 		return other
 	}
 	return worst
