@@ -50,7 +50,7 @@ func TestEveryBuiltInStrategyHasAName(t *testing.T) {
 	}
 	assert.Equal(t, titleOf(resultOf(&strategy.Salted{Salts: 8}, 0.5)), "Salt the 4 largest keys, with 8 salts each")
 	top := &strategy.Salted{HotSelection: strategy.HotSelection{Top: 1}, Salts: 8} // Four keys have been the largest in turn.
-	assert.Equal(t, titleOf(resultOf(top, 0.5)), "Salt the largest key, with 8 salts")
+	assert.Equal(t, titleOf(resultOf(top, 0.5)), "Salt the current top key, with 8 salts")
 }
 
 func TestChosenSaltsNameOnlyTheKeysThatTheySplit(t *testing.T) {

@@ -109,10 +109,14 @@ func hotKeys(r *bench.Result, s strategy.HotSelection, unranked bool) keyPhrase 
 		return countedKeys(*r.HotKeys, "hot key")
 	}
 	n := *r.HotKeys
-	if s.Top > 0 { // HotKeys also counts the keys that were among the largest only at another time.
-		n = min(n, s.Top)
-	}
-	if n == 1 {
+	// If more keys were treated than Top, then other keys were the largest at other times.
+	changing := 0 < s.Top && s.Top < n
+	switch {
+	case changing && s.Top == 1:
+		return keyPhrase{text: "the current top key", singular: true}
+	case changing:
+		return keyPhrase{text: fmt.Sprintf("the current top %s keys", units.FormatCount(int64(s.Top)))}
+	case n == 1:
 		return keyPhrase{text: "the largest key", singular: true}
 	}
 	return keyPhrase{text: fmt.Sprintf("the %s largest keys", units.FormatCount(int64(n)))}
