@@ -211,15 +211,21 @@ func (c *Charts) rangeNote(options []Option) string {
 	varies := func(o Option) bool { return c.percent(o.Range[0]) != c.percent(o.Range[1]) }
 	canMiss := func(o Option) bool { return o.meets(c.target()) && o.Range[1] > c.target() }
 	ends := func(o Option) string { return fromTo(c.percent(o.Range[0]), c.percent(o.Range[1])) }
+	noun := func(o Option) string {
+		if o.Group == "" {
+			return o.Noun
+		}
+		return fmt.Sprintf("%s (%s)", o.Noun, o.Group)
+	}
 	shown := where(slices.Concat(options[:1], where(options[1:], canMiss)), varies)
 	if len(shown) == 0 {
 		return ""
 	}
-	first := fmt.Sprintf("Depending on where your real keys hash, expect %s with %s.", ends(shown[0]), shown[0].Noun)
+	first := fmt.Sprintf("Depending on where your real keys hash, expect %s with %s.", ends(shown[0]), noun(shown[0]))
 	if len(shown) == 1 {
 		return first
 	}
-	return fmt.Sprintf("%s With %s, expect %s.", first, shown[1].Noun, ends(shown[1]))
+	return fmt.Sprintf("%s With %s, expect %s.", first, noun(shown[1]), ends(shown[1]))
 }
 
 // loadTitle says what the best of the other options does about the load of the first.

@@ -99,6 +99,15 @@ func TestChartsSayIfAnOptionCanMissTheTarget(t *testing.T) {
 	}
 }
 
+func TestARangeNamesItsSetupIfThereAreSeveral(t *testing.T) {
+	hashing, salting := option("key hashing", 2.06, 0.12, 0), option("salting", 0.76, 0, 0.25)
+	hashing.Group, hashing.Range = "8 partitions", [2]float64{2.04, 2.09}
+	salting.Group, salting.Range = "12 partitions", [2]float64{0.73, 0.95}
+	assert.Check(t, cmp.Contains(new(Charts).Strategies(hashing, salting).Notes,
+		"Depending on where your real keys hash, expect 204% to 209% with key hashing (8 partitions). "+
+			"With salting (12 partitions), expect 73% to 95%."))
+}
+
 func TestTitleOfPartitions(t *testing.T) {
 	for want, utilisations := range map[string][3]float64{
 		"With key hashing, the 80% target is met even on 6 partitions":           {0.7, 0.5, 0.3},
