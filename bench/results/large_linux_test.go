@@ -52,7 +52,7 @@ func build(b *testing.B) (program string) {
 	return program
 }
 
-// BenchmarkPlanMemory reports the peak memory of a review of a million keys, with all remedies.
+// BenchmarkPlanMemory reports the peak memory of a review of a million keys, with all options.
 func BenchmarkPlanMemory(b *testing.B) {
 	const command = "plan keys.csv -p 24 --rate 100000/s --consumer-rate 5000/s --allow-reorder -o review.html"
 	program := build(b)

@@ -67,7 +67,7 @@ run cmd/keyspread/internal/kafka/scan KafkaScan 2x
 describe 'lag, until its first figures' time-ratio=kafka-consumer-groups.sh
 run cmd/keyspread/internal/kafka/scan KafkaWatch 2x
 
-describe 'a review of 1 M keys, with all remedies' 'peak-MB=at the peak'
+describe 'a review of 1 M keys, with all options' 'peak-MB=at the peak'
 run bench/results PlanMemory 1x
 describe 'a review of 5 M described keys' 'x-file=a file of 1 M keys'
 run bench/results 'Description$' 1x
