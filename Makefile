@@ -145,7 +145,7 @@ test-spark: ## compare the Spark job with scan, and run the SQL query on Spark; 
 	$(GO_TEST) -tags spark -count 1 -timeout 20m -run '^TestSparkAgrees' ./cmd/keyspread
 
 test-browser: ## test the HTML output in Chromium; needs npm; SCREENSHOTS=DIR saves the pages
-	$(GO) test -C reports/html/browser -vet=off -count 1 . -screenshots '$(abspath $(SCREENSHOTS))'
+	$(GO) test -C reports/html/browser -vet=off -count 1 -timeout 20m . -screenshots '$(abspath $(SCREENSHOTS))'
 
 fidelity: ## measure the CASES with Java clients, RUNS times and AT_ONCE at a time, and update the accuracy table
 	$(GO) test -tags kafka -count 1 -v -timeout 3h -run '^TestFidelity$$' ./cmd/keyspread/internal/kafka/fidelity \
