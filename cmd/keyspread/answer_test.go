@@ -92,7 +92,7 @@ type screenRow struct {
 // nouns has a word of a row's name, and what the first lines call that row.
 var nouns = [][2]string{
 	{"Key hashing", "key hashing"}, {"onto quiet", "onto quiet"}, {"Salt", " salts"}, {"Overflow", "overflow"},
-	{"new topic", "new topic"}, {"Isolate", "within the topic"}, {"Move", "whole keys"}, {"Limit", "quotas"}, {"Fair", "fair queue"},
+	{"new topic", "new topic"}, {"Isolate", "within the topic"}, {"Move", "whole keys"}, {"Limit", "quota"}, {"Fair", "fair queue"},
 	{"dedicated", "dedicated"}, {"Reserve", "reserved"}, {"tenant", "key tenant"}, {"user", "key user"},
 }
 
@@ -156,7 +156,10 @@ func TestFirstLinesAreTrueOfTheTable(t *testing.T) {
 // checkFirstLines is for the rows of one swept value. inAdvance lists the strategies that were given the hot keys in advance.
 func checkFirstLines(t *testing.T, answer, inAdvance, value string, rows []screenRow) {
 	today := rows[0]
-	assert.Check(t, is.Regexp(`consumer (is overloaded: it gets|runs at) (\S+ to )?`+today.utilisation+"%", answer))
+	load := `consumer (is overloaded: it gets|runs at) (\S+ to )?` + today.utilisation + "%"
+	// Over the values of a sweep, the consumer may be overloaded at only one end of the range.
+	ends := fmt.Sprintf(`consumer gets (%[1]s%% to \S+|\S+ to %[1]s%%) of what it can process, and so can be overloaded`, today.utilisation)
+	assert.Check(t, is.Regexp(load+"|"+ends, answer))
 	rows = slices.DeleteFunc(rows, func(r screenRow) bool {
 		family := map[string]string{"Salt": "salting", "Isol": "isolation", "Give": "dedicated", "Rese": "reserved"}[r.name[:4]]
 		return r.sign != "✓" || family != "" && strings.Contains(inAdvance, family)
