@@ -1,0 +1,3 @@
+name: old
+approvedBy: on-call lead
+olderThan: 35.5h30m

@@ -1,0 +1,3 @@
+name: old
+approvedBy: on-call lead
+olderThan: 1d12h
