@@ -38,7 +38,7 @@ func Decode(text []byte, limit int64) (*Profile, *File, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := f.verify(p, shrunk); err != nil {
+	if err := f.verify(text, p, shrunk); err != nil {
 		return nil, nil, err
 	}
 	return p, f, nil
@@ -93,17 +93,37 @@ func (f *File) readKeys(p *Profile, limit int64) (shrunk bool, err error) {
 
 // verify checks the checksum. It also compares the summary with the keys, because an editor can
 // recompute the checksum.
-func (f *File) verify(p *Profile, shrunk bool) error {
-	if sum, err := f.sum(); err != nil || sum != f.Checksum {
+func (f *File) verify(text []byte, p *Profile, shrunk bool) error {
+	if sum, err := checksumOf(text, f.Block); err != nil || sum != f.Checksum {
 		return cmp.Or(err, errors.New("the checksum does not match"))
 	}
 	want := *f
 	want.RecordsError = 0
 	want.summarise(p, len(f.TopKeys))
-	if !shrunk && !reflect.DeepEqual(f, &want) {
+	if !shrunk && !f.hasSummaryOf(&want) {
 		return errors.New("the summary does not match the block")
 	}
 	return nil
+}
+
+// hasSummaryOf names the figures that it compares, because a saved profile lacks any that a summary gains later.
+func (f *File) hasSummaryOf(want *File) bool {
+	sameKey := func(a, b Key) bool {
+		return reflect.DeepEqual(a.Key, b.Key) && a.KeyHex == b.KeyHex && a.Tenant == b.Tenant &&
+			a.Records == b.Records && a.RecordsError == b.RecordsError && a.Bytes == b.Bytes && a.Share == b.Share
+	}
+	sameTenant := func(a, b Tenant) bool {
+		return a.Tenant == b.Tenant && a.Keys == b.Keys && a.Records == b.Records && a.Bytes == b.Bytes && a.Share == b.Share
+	}
+	a, b := f.Tail, want.Tail
+	return f.hasTotalsOf(want) &&
+		a.Keys == b.Keys && a.Records == b.Records && a.Bytes == b.Bytes && a.RecordsMax == b.RecordsMax &&
+		slices.EqualFunc(f.TopKeys, want.TopKeys, sameKey) && slices.EqualFunc(f.TopTenants, want.TopTenants, sameTenant)
+}
+
+func (f *File) hasTotalsOf(want *File) bool {
+	return f.Keys == want.Keys && f.Records == want.Records && f.RecordsError == want.RecordsError &&
+		f.Bytes == want.Bytes && f.Tenants == want.Tenants
 }
 
 // parseHead parses and validates everything except the timeline and the block.

@@ -1,8 +1,6 @@
 package profile
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -47,7 +45,7 @@ type File struct {
 
 	Sampling *keytable.Sampling `json:"sampling,omitempty"` // set if the block omits keys
 
-	Checksum   string `json:"checksum"`   // SHA-256 of all other fields
+	Checksum   string `json:"checksum"`   // of all other fields; see checksum.go
 	BlockBytes int64  `json:"blockBytes"` // uncompressed size of Block
 	Block      []byte `json:"block"`      // all keys; see block.go
 }
@@ -128,7 +126,7 @@ func (p *Profile) File(topKeys int) (*File, error) {
 		Schema: Schema, Basis: "measured", Producer: p.Producer, Sampling: p.Keys.Sampling(),
 		Partitions: append([]traffic.Load{}, p.Partitions...), Sources: append([]Source{}, p.Sources...),
 	}
-	for i, s := range f.Sources { // Invalid UTF-8 would not survive JSON, and so break the checksum.
+	for i, s := range f.Sources { // Invalid UTF-8 would not survive JSON.
 		s.Name = validText(s.Name)
 		s.Findings = slices.Clone(s.Findings)
 		for j, found := range s.Findings {
@@ -162,23 +160,8 @@ func (p *Profile) File(topKeys int) (*File, error) {
 	return f, err
 }
 
-// sum hashes the re-encoded JSON without checksum and block, followed by the raw block. Formatting
-// and unknown fields therefore do not affect it.
-func (f *File) sum() (string, error) {
-	rest := *f
-	rest.Checksum = ""
-	rest.Block = nil
-	h := sha256.New()
-	if err := json.NewEncoder(h).Encode(&rest); err != nil {
-		return "", err
-	}
-	h.Write(f.Block)
-	return "sha256:" + hex.EncodeToString(h.Sum(nil)), nil
-}
-
 // SavedFindings are findings in the form that version 1 of the format prescribes: the severity is a number, and is
-// left out for a warning. The checksum covers the re-encoded JSON, so any other form would make saved profiles look
-// damaged. For the same reason, the fields of [finding.Finding] must keep their order.
+// left out for a warning.
 type SavedFindings []finding.Finding
 
 // MarshalJSON implements json.Marshaler.

@@ -555,7 +555,7 @@ func checkMessage(t *testing.T, err error) {
 	}
 }
 
-// The checksum covers this text, so saved profiles load only as long as the text stays the same.
+// Version 1 of the format prescribes this text.
 func TestSavedFindingsKeepTheirForm(t *testing.T) {
 	const saved = `[{"code":"a","severity":1,"count":2,"total":3,"value":0.5,"limit":4,"partition":5,"partitions":6,` +
 		`"duration":7,"time":"2024-01-02T03:04:05Z","name":"k","subject":"s","other":"o"},` +
