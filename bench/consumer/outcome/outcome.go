@@ -60,6 +60,20 @@ func DoubtKey(key dedup.Key, round int) dedup.Key {
 // unknownPrefix begins the stored result of an [Unknown] outcome.
 const unknownPrefix = "keyspread:unknown:"
 
+// deadLetterPrefix begins the result with which earlier consumers ended a round at any dead letter. The class, a zero
+// byte and the error follow.
+const deadLetterPrefix = "keyspread:dead-letter\x00"
+
+// ofDeadLetter returns [Unknown] for every class, because the key is used up, and only that kind lets a replay begin the
+// next round. As [Applied], the dead letter would be archived although its effect has not happened.
+func ofDeadLetter(details []byte) Outcome {
+	class, cause, _ := bytes.Cut(details, []byte{0})
+	if string(class) == "unknown-outcome" {
+		return Outcome{Kind: Unknown, Error: string(cause)}
+	}
+	return Outcome{Kind: Unknown, Error: fmt.Sprintf("%s: %s", class, cause)}
+}
+
 // maxErrorBytes limits the size of an entry. A dead letter has no more of the error either.
 const maxErrorBytes = 1 << 10
 
@@ -75,11 +89,14 @@ func (o Outcome) Result() []byte {
 // that for an unknown outcome.
 func Of(r dedup.Record) Outcome {
 	cause, isUnknown := bytes.CutPrefix(r.Result, []byte(unknownPrefix))
+	details, isDeadLetter := bytes.CutPrefix(r.Result, []byte(deadLetterPrefix))
 	switch {
 	case r.Outcome != dedup.Done:
 		return Outcome{}
 	case isUnknown:
 		return Outcome{Kind: Unknown, Error: string(cause)}
+	case isDeadLetter:
+		return ofDeadLetter(details)
 	case r.HasResult && r.Result == nil:
 		return Outcome{Kind: Unknown, Error: "the store has not kept the error"}
 	}
