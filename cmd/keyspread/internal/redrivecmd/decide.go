@@ -182,15 +182,25 @@ func (t *Topic) Approve(f Filter, by, reason string) (*Result, error) {
 	return t.result(Approve, found), nil
 }
 
-// ApproveBy approves the records that the policy selects. It approves none if they exceed its maximum.
-func (t *Topic) ApproveBy(p *journal.Policy) (*Result, error) {
+// ApproveBy approves the records that the policies select. It approves none if those of any policy exceed its maximum.
+func (t *Topic) ApproveBy(policies ...*journal.Policy) (*Result, error) {
 	candidates, _ := t.find(Filter{}, journal.Record.AwaitsApproval)
-	if _, err := t.queue.ApproveBy(p, t.Now()); err != nil {
-		return nil, err
+	now := t.Now()
+	for _, p := range policies {
+		if _, err := t.queue.Select(p, now); err != nil {
+			return nil, err
+		}
+	}
+	for _, p := range policies {
+		if _, err := t.queue.ApproveBy(p, now); err != nil {
+			return nil, err
+		}
 	}
 	approved := slices.DeleteFunc(candidates, func(l *letter) bool { return t.state(l.id).AwaitsApproval() })
 	result := t.result(Approve, approved)
-	result.Findings = append(result.Findings, policyFindings(t.queue, p)...)
+	for _, p := range policies {
+		result.Findings = append(result.Findings, policyFindings(t.queue, p)...)
+	}
 	return result, nil
 }
 

@@ -12,22 +12,23 @@ import (
 const byAge = "name: old\napprovedBy: alice\nolderThan: 1d12h\n"
 
 func TestRead(t *testing.T) {
-	got, err := ReadPolicy(strings.NewReader(byAge), "p.yaml", true)
-	if err != nil || time.Duration(got.OlderThan) != 36*time.Hour {
+	got, err := ReadPolicies(strings.NewReader(byAge), "p.yaml", true)
+	if err != nil || len(got) != 1 || time.Duration(got[0].OlderThan) != 36*time.Hour {
 		t.Fatalf("got %+v, %v", got, err)
 	}
-	if _, err := ReadPolicy(strings.NewReader(byAge), "p.yaml", false); !errors.Is(err, journal.ErrBroad) {
+	if _, err := ReadPolicies(strings.NewReader(byAge), "p.yaml", false); !errors.Is(err, journal.ErrBroad) {
 		t.Errorf("without unsafe: got %v, want ErrBroad", err)
 	}
 }
 
 func TestErrorPositions(t *testing.T) {
 	for text, want := range map[string]string{
+		"# nothing":               "p.yaml: the file is empty",
 		byAge + "---\n" + byAge:   "p.yaml:5:",
 		byAge + "unsafe: true":    "p.yaml:4:",
 		byAge + "from: yesterday": "p.yaml:4:",
 	} {
-		if _, err := ReadPolicy(strings.NewReader(text), "p.yaml", true); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := ReadPolicies(strings.NewReader(text), "p.yaml", true); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: got %v, want an error at %s", text, err, want)
 		}
 	}

@@ -135,19 +135,19 @@ func (o *ApproveRequest) Run(ctx context.Context) (*Result, error) {
 	if len(o.Filter.IDs) > 0 {
 		return nil, exit.Usagef("--policy cannot be combined with IDs; remove %q", o.Filter.IDs[0])
 	}
-	policy, err := input.ReadFile(ctx, o.Source, o.Policy, o.readPolicy)
+	policies, err := input.ReadFile(ctx, o.Source, o.Policy, o.readPolicies)
 	if err != nil {
 		return nil, err
 	}
-	return o.change(ctx, true, func(t *Topic) (*Result, error) { return t.ApproveBy(policy) })
+	return o.change(ctx, true, func(t *Topic) (*Result, error) { return t.ApproveBy(policies...) })
 }
 
-func (o *ApproveRequest) readPolicy(file io.Reader, name string) (*journal.Policy, error) {
-	policy, err := ReadPolicy(file, name, o.Unsafe)
+func (o *ApproveRequest) readPolicies(file io.Reader, name string) ([]*journal.Policy, error) {
+	policies, err := ReadPolicies(file, name, o.Unsafe)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
-	return policy, nil
+	return policies, nil
 }
 
 // An ArchiveRequest archives dead letters without a replay.

@@ -50,6 +50,10 @@ type Failure struct {
 	// elapsed since Origin, a message without a dedup record is [Unsafe]. The journal stores the
 	// value because raising the TTL afterwards does not restore deleted records.
 	Retention time.Duration `json:"retentionNanos,omitempty"`
+
+	// Only earlier journals have these. Do not set Error, because it can contain data of the record.
+	Error    string `json:"error,omitempty"`
+	Location string `json:"message,omitempty"` // where the message is, if the ID does not say
 }
 
 // A Check is the result of the schema check or the idempotency check.
@@ -81,12 +85,14 @@ const (
 	PastRetention
 	// Refused means that an operator rejected the replay.
 	Refused
+	// Superseded means that a later message of the key made the replay pointless. Only earlier journals have it.
+	Superseded
 )
 
 var dispositionNames = [...]string{
 	Reprocessed: "reprocessed", Transformed: "transformed", Bounced: "bounced",
 	AlreadyDone: "already-done", Incompatible: "incompatible", Unsafe: "unsafe", PastRetention: "past-retention",
-	Refused: "refused",
+	Refused: "refused", Superseded: "superseded",
 }
 
 // state returns the final state that corresponds to d.
