@@ -117,7 +117,7 @@ func KeyOf(serialised []byte, e partition.KeyEncoding) partition.KeyText {
 }
 
 // Load reads and validates a plan file. An unknown field is an error, except at the top level of a file from
-// "keyspread plan", which also explains itself there.
+// "keyspread plan", which also explains itself there. The section "salted" of earlier plans becomes a [Plan.Table].
 func Load(r io.Reader) (*Plan, error) {
 	text, err := io.ReadAll(r)
 	if err != nil {
@@ -145,7 +145,7 @@ func Load(r io.Reader) (*Plan, error) {
 	}
 	p := new(Plan)
 	if len(file.Plans) == 0 {
-		err = decodeStrictly(text, p)
+		err = p.decodeRouting(text)
 	} else {
 		err = p.decodeAdvice(text, file.Plans[0])
 	}
@@ -158,10 +158,18 @@ func Load(r io.Reader) (*Plan, error) {
 	return p, nil
 }
 
-func decodeStrictly(text []byte, p *Plan) error {
+// decodeRouting reads JSON that has nothing but the fields of a plan.
+func (p *Plan) decodeRouting(text []byte) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	return decoder.Decode(p)
+	file := struct {
+		*Plan
+		earlierSections
+	}{Plan: p}
+	if err := decoder.Decode(&file); err != nil {
+		return err
+	}
+	return file.migrate(p)
 }
 
 // A proposal is one of the remedies in a file from "keyspread plan".
@@ -177,6 +185,7 @@ func (p *Plan) decodeAdvice(text []byte, best proposal) error {
 	var routing struct {
 		Schema, Topic, Client, KeyEncoding, Partitions            json.RawMessage
 		Table, Isolated, Overflow, Tenants, OtherTenants, QuotaBy json.RawMessage
+		Salted, TwoChoices                                        json.RawMessage
 	}
 	if err := json.Unmarshal(text, &routing); err != nil {
 		return err
@@ -185,7 +194,7 @@ func (p *Plan) decodeAdvice(text []byte, best proposal) error {
 	if err != nil {
 		return err
 	}
-	if err := decodeStrictly(text, p); err != nil {
+	if err := p.decodeRouting(text); err != nil {
 		return err
 	}
 	best.Choice = cmp.Or(best.Keeps, best.Choice) // A plan that changes only the group keeps the deployed routing.

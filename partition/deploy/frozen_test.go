@@ -1,0 +1,173 @@
+package deploy_test
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/tenancy"
+)
+
+func loadFrozen(t *testing.T, name string) (*deploy.Plan, error) {
+	t.Helper()
+	file, err := os.Open("testdata/frozen/" + name + ".json")
+	assert.NilError(t, err)
+	defer file.Close()
+	return deploy.Load(file)
+}
+
+// frozenRoutes lists the partitions of each key. A key that begins with "acme/" is the rest, sent by that tenant.
+type frozenRoutes = map[string][]int
+
+const (
+	frozenInt7  = "\x00\x00\x00\x00\x00\x00\x00\x07"
+	frozenInt42 = "\x00\x00\x00\x00\x00\x00\x00\x2a"
+)
+
+// The partitions are those that the partitioner of the sample's commit chooses.
+func TestFrozenPlansRoute(t *testing.T) {
+	hashed := frozenRoutes{"user-1": {2}, "hot": {0}}
+	for name, want := range map[string]frozenRoutes{
+		"9a3aa07f/hashed":           {"user-1": {2}, "user-2": {4}},
+		"9a3aa07f/salted":           {"hot": {1, 2, 4}, "warm": {0, 1, 5}, "\xffbot": {0, 4}, "one": {5}, "user-1": {2}},
+		"9a3aa07f/salted-int64":     {frozenInt42: {4, 5}, frozenInt7: {5}},
+		"9a3aa07f/salted-by-record": {"hot": {1, 2, 4}},
+		"9a3aa07f/tenants":          {"user-1": {0}, "user-2": {0}, "acme/user-1": {4}, "acme/user-2": {4}},
+
+		"51b57908/today":       hashed,
+		"51b57908/consumers":   hashed,
+		"51b57908/threads":     hashed,
+		"51b57908/no-key":      hashed,
+		"51b57908/share-group": hashed,
+		"51b57908/quota":       hashed,
+		"51b57908/partitions":  {"user-1": {32}, "hot": {18}},
+		"51b57908/pinned": {
+			"hot": {0}, "warm": {5}, "user-3": {1}, "user-6": {1}, "user-12": {1}, "user-16": {3}, "user-17": {3},
+			"user-54": {4}, "user-55": {1}, "user-59": {3}, "user-1": {2},
+		},
+		"51b57908/isolated":        {"hot": {0}, "user-1": {2}, "user-3": {5}, "user-6": {5}, "user-12": {2}},
+		"51b57908/salted":          {"hot": {0, 1, 3, 5}, "user-1": {2}},
+		"51b57908/per-tenant":      {"user-1": {2}, "user-2": {2}, "acme/user-1": {5}, "acme/user-3": {5}},
+		"51b57908/library-table":   {frozenInt42: {0, 2, 5}, frozenInt7: {3}, "user-2": {4}},
+		"51b57908/library-tenants": {"user-1": {0}, "acme/user-1": {4}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			plan, err := loadFrozen(t, name)
+			assert.NilError(t, err)
+			assert.Equal(t, plan.Topic, map[string]string{"51b57908": "orders"}[name[:8]])
+			partitioner, err := plan.Partitioner(deploy.Options{Seed: 1, Tenant: func(r *kgo.Record) string { return string(r.Value) }})
+			assert.NilError(t, err)
+			topic, got := partitioner.ForTopic("orders"), frozenRoutes{}
+			for key := range want {
+				record := kgo.KeyStringRecord(key, "")
+				if rest, ok := strings.CutPrefix(key, "acme/"); ok {
+					record = kgo.KeyStringRecord(rest, "acme")
+				}
+				reached := map[int]bool{}
+				for range 24 {
+					reached[topic.Partition(record, plan.Partitions)] = true
+				}
+				got[key] = slices.Sorted(maps.Keys(reached))
+			}
+			assert.DeepEqual(t, got, want)
+		})
+	}
+}
+
+func TestFrozenQuotas(t *testing.T) {
+	type quotas = map[string]tenancy.Quota
+	q := func(rate float64, burst int64) tenancy.Quota { return tenancy.Quota{Rate: rate, Burst: burst} }
+	for name, want := range map[string]struct {
+		by     string
+		quotas quotas
+	}{
+		"9a3aa07f/tenants":         {"bytes", quotas{"acme": q(7000, 700), "zeta": q(900, 90), "new": q(100, 10)}},
+		"51b57908/library-tenants": {"bytes", quotas{"acme": q(7000.5, 700), "zeta": q(900, 90), "new": q(100, 10)}},
+		"51b57908/per-tenant": {"records", quotas{
+			"acme": q(2160, 216), "t-0": q(1000, 100), "t-1": q(800, 80), "t-2": q(900, 90), "t-3": q(1050, 105),
+			"t-4": q(1000, 100), "t-5": q(675, 67), "new": q(250, 25),
+		}},
+		"51b57908/quota": {"records", quotas{
+			"acme": q(533, 53), "t-0": q(1360, 136), "t-1": q(1100, 110), "t-2": q(800, 80), "t-3": q(1100, 110),
+			"t-4": q(1100, 110), "t-5": q(700, 70), "new": q(100, 10),
+		}},
+	} {
+		plan, err := loadFrozen(t, name)
+		assert.NilError(t, err)
+		assert.Equal(t, plan.QuotaBy, want.by, name)
+		for tenant, quota := range want.quotas {
+			got, _ := plan.Quota(tenant)
+			assert.Equal(t, got, quota, "%s, tenant %s", name, tenant)
+		}
+		_, err = plan.Throttle("orders", 1, 0)
+		assert.NilError(t, err)
+	}
+}
+
+func TestFrozenOverflow(t *testing.T) {
+	for name, want := range map[string]deploy.Overflow{
+		"51b57908/overflow":         {KeyRate: 32, PartitionRate: 720, DecaySeconds: 2},
+		"51b57908/library-overflow": {KeyRate: 3000, PartitionRate: 72000, DecaySeconds: 2.5, ByBytes: true},
+	} {
+		plan, err := loadFrozen(t, name)
+		assert.NilError(t, err)
+		assert.Equal(t, *plan.Overflow, want)
+		assert.NilError(t, plan.Check())
+	}
+}
+
+// A plan for generated keys is for simulations, and has never been for producers.
+func TestFrozenInventedNames(t *testing.T) {
+	_, err := loadFrozen(t, "51b57908/invented")
+	assert.ErrorContains(t, err, "its keys or tenants are generated ones")
+}
+
+// No section of a plan describes these routings. Any other routing would move keys while producers restart, so they must
+// never load as something else.
+func TestFrozenPlansWithoutARouterAreRefused(t *testing.T) {
+	for name, want := range map[string]string{
+		"9a3aa07f/isolated":       "this earlier form reserved the last partitions",
+		"9a3aa07f/two-choices":    "twoChoices belongs to an earlier router",
+		"9a3aa07f/tenants-salted": "salted keys within dedicated partitions belong to an earlier router",
+	} {
+		_, err := loadFrozen(t, name)
+		assert.ErrorContains(t, err, want)
+	}
+}
+
+// Two of the four salts of the key hot hash to partition 2, which so gets half of its records.
+func TestFrozenSaltsKeepTheirShares(t *testing.T) {
+	plan, err := loadFrozen(t, "9a3aa07f/salted")
+	assert.NilError(t, err)
+	assert.DeepEqual(t, slices.Sorted(slices.Values(plan.Table[0].Partitions)), []int{1, 2, 2, 4})
+
+	text, err := json.Marshal(plan)
+	assert.NilError(t, err)
+	again, err := deploy.Load(strings.NewReader(string(text)))
+	assert.NilError(t, err)
+	assert.DeepEqual(t, again, plan)
+}
+
+func TestInvalidEarlierSalts(t *testing.T) {
+	for fields, want := range map[string]string{
+		`"salted":[{"key":"a","salts":0}]`:                                        "salted[0]: 0 salts: want 1 to 65536",
+		`"salted":[{"key":"a","salts":65537}]`:                                    "salted[0]: 65537 salts",
+		`"salted":[{"key":null,"salts":2}]`:                                       "salted[0]: the null key",
+		`"salted":[{"key":"a","salts":2,"place":"near"}]`:                         `salted[0]: place is "near"`,
+		`"salted":[{"key":"a","salts":2,"choose":"best"}]`:                        `salted[0]: choose is "best"`,
+		`"salted":[{"key":"a","salts":2,"plase":"placed"}]`:                       `unknown field "plase"`,
+		`"salted":[{"key":"a","salts":2},{"key":"a","salts":3}]`:                  "listed twice",
+		`"keyEncoding":"int64","salted":[{"key":"5","salts":2}]`:                  "salted[0]: ",
+		`"salted":[{"key":"a","salts":2}],"table":[{"key":"b","partitions":[1]}]`: "salted and table cannot be combined",
+	} {
+		_, err := deploy.Load(strings.NewReader(`{"schema":"keyspread/plan/v1","client":"java","partitions":6,` + fields + "}"))
+		assert.ErrorContains(t, err, want)
+	}
+}
