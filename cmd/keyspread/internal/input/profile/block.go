@@ -36,6 +36,7 @@ const pageKeys = 1 << 16
 // blockShape lists the optional columns that a block has.
 type blockShape struct {
 	bytes, sampled, tenants bool
+	overcounted             bool // has extra records, but no extra bytes; see File.overcounted
 }
 
 // encodeBlock returns the compressed block and its uncompressed size.
@@ -221,7 +222,7 @@ func (b *blockReader) page() []blockRow {
 	for i, x := range b.numbers(optional(b.shape.bytes), "bytes", math.MaxInt64) {
 		rows[i].bytes = x
 	}
-	for i := range optional(b.shape.sampled) {
+	for i := range optional(b.shape.sampled || b.shape.overcounted) {
 		rows[i].extra.Records = b.numbers(1, "extra records", rows[i].records)[0]
 	}
 	for i := range optional(b.shape.sampled) {

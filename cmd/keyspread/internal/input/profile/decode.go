@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // Decode parses a profile file and verifies its keys, summary and checksum. If the keys exceed limit, it samples
@@ -46,7 +47,11 @@ func Decode(text []byte, limit int64) (*Profile, *File, error) {
 
 func (f *File) readKeys(p *Profile, limit int64) (shrunk bool, err error) {
 	c := traffic.NewCounter()
-	c.Include(f.Sampling, true)
+	sampling := f.Sampling
+	if f.overcounted() {
+		sampling = &keytable.Sampling{Keys: f.Keys, Undercount: f.RecordsError}
+	}
+	c.Include(sampling, true)
 	var positions []int32 // of the counter's keys among the keys of the block
 	var previous blockRow
 	read := 0
@@ -100,7 +105,11 @@ func (f *File) verify(text []byte, p *Profile, shrunk bool) error {
 	want := *f
 	want.RecordsError = 0
 	want.summarise(p, len(f.TopKeys))
-	if !shrunk && !f.hasSummaryOf(&want) {
+	agrees := f.hasSummaryOf
+	if f.overcounted() { // Its top keys are ranked and shown with their overcounts.
+		agrees = f.hasTotalsOf
+	}
+	if !shrunk && !agrees(&want) {
 		return errors.New("the summary does not match the block")
 	}
 	return nil
@@ -139,6 +148,9 @@ func parseHead(text []byte) (*File, error) {
 	}
 	if err := cmp.Or(checkSchema(f.Schema), err); err != nil {
 		return nil, err
+	}
+	if f.Redacted != nil && string(f.Redacted) != "null" {
+		return nil, &SchemaError{"the profile has only the hashes of its keys", "create it again from the real keys"}
 	}
 	if f.Keys < 1 {
 		return nil, fmt.Errorf("keys is %d: want 1 or more", f.Keys)

@@ -34,6 +34,9 @@ type File struct {
 	RecordsError int64  `json:"recordsError"` // maximum overcount; 0 if all counts are exact
 	Tenants      int    `json:"tenants"`      // number of distinct tenants; 0 if unknown
 
+	// Redacted is only in the first profiles, where it is null unless the block has hashes in place of keys.
+	Redacted json.RawMessage `json:"redacted,omitempty"`
+
 	TopKeys    []Key          `json:"topKeys"`    // heaviest first
 	Tail       Tail           `json:"tail"`       // all remaining keys
 	TopTenants []Tenant       `json:"topTenants"` // up to 100, heaviest first; "" means no tenant
@@ -179,7 +182,13 @@ func (list SavedFindings) MarshalJSON() ([]byte, error) {
 }
 
 func (f *File) shape() blockShape {
-	return blockShape{bytes: f.Bytes > 0, sampled: f.Sampling != nil, tenants: f.Tenants > 0}
+	return blockShape{bytes: f.Bytes > 0, sampled: f.Sampling != nil, overcounted: f.overcounted(), tenants: f.Tenants > 0}
+}
+
+// overcounted reports whether f is one of the first profiles, and says by how much each count may be too high. That
+// part of a count may belong to other keys, so it is read as the extra records of a sample.
+func (f *File) overcounted() bool {
+	return f.Redacted != nil && f.Sampling == nil && f.RecordsError > 0
 }
 
 func validText(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
