@@ -90,7 +90,13 @@ func ReadFile(r io.Reader, name string) (*File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
-	return &File{name, func() (*config.Document, error) { return config.Parse(bytes.NewReader(text), name) }}, nil
+	return &File{name, func() (*config.Document, error) {
+		d, err := config.Parse(bytes.NewReader(text), name)
+		if err == nil {
+			migrate(d)
+		}
+		return d, err
+	}}, nil
 }
 
 // decode returns the fields of the file after some edits. It opens no input.
