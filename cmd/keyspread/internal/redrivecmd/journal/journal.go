@@ -10,11 +10,14 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+
+	"github.com/gofrs/flock"
 )
 
 // A journal is a queue's append-only file.
 type journal struct {
 	file *os.File
+	lock *flock.Flock
 	size int64 // offset after the last complete line
 	last chain
 	err  error // once set, all writes fail
@@ -31,12 +34,12 @@ func Open(path string, order Order) (*Queue, error) {
 	if err != nil {
 		return nil, fmt.Errorf("journal: %w", err)
 	}
-	if err := lock(file); err != nil {
-		return nil, errors.Join(fmt.Errorf("journal %s: another process has it open: %w", path, err), file.Close())
-	}
 	j := &journal{file: file}
+	if j.lock, err = lock(path, locksAreMandatory); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
 	if queue, err = j.load(queue); err != nil {
-		return nil, errors.Join(err, unlock(file), file.Close())
+		return nil, errors.Join(err, file.Close(), j.lock.Unlock())
 	}
 	queue.journal = j
 	return queue, nil
@@ -130,7 +133,7 @@ func (q *Queue) Close() error {
 		return nil
 	}
 	q.journal.err = os.ErrClosed
-	return errors.Join(unlock(q.journal.file), q.journal.file.Close())
+	return errors.Join(q.journal.file.Close(), q.journal.lock.Unlock())
 }
 
 // syncDir makes a new directory entry durable. Windows cannot sync directories.
