@@ -59,6 +59,7 @@ var redriveRun = command{
 	help: `This is a dry run unless you give --execute. A record is sent to its original partition only if
 the consumer has not processed it and the current schema can read it. A processed record is
 archived. If any record stays unresolved, the exit code is 3. After a crash, repeat the command.
+If other groups read the original topic, nothing is sent until --other-groups names them all.
 
 Examples:
   keyspread redrive approve kafka://demo/payments.dlt --journal demo.journal --all --reason fixed
@@ -197,6 +198,8 @@ func defineRedriveRun(r *runner) action {
 	r.boolFlag(&o.Execute, "execute", "send the records and write the journal")
 	bind(r, &o.Rate, positive(units.ParseRecordRate), "max-rate RATE", "send at most this fast").def("100/s")
 	bind(r, &o.OriginalTopic, nonEmpty, "original-topic TOPIC", "replay to this topic if no header names one")
+	bind(r, &o.OtherGroups, redrivecmd.ParseGroups, "other-groups LIST",
+		"the topic's other groups, which may receive the replays too, such as audit,mailer; or none")
 	r.group = "Idempotency check"
 	r.storeFlags(&o.Store)
 	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID",

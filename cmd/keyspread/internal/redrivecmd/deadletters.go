@@ -151,10 +151,12 @@ func withCluster(ctx context.Context, r *input.Reader, address string, use func(
 	return use(client)
 }
 
+var errEmptyJournal = errors.New("the journal is empty")
+
 func (o *DeadLetters) readJournal(file io.Reader, name string) (queue *journal.Queue, err error) {
 	queue, o.tail, err = journal.Read(file, name)
 	if err == nil && queue == nil {
-		err = fmt.Errorf("%s: the journal is empty", name)
+		err = fmt.Errorf("%s: %w", name, errEmptyJournal)
 	}
 	return queue, err
 }

@@ -24,3 +24,8 @@ func (s watchedStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time) 
 	}
 	return s.Store.Claim(ctx, key, now)
 }
+
+// RunWith is like Run with a store and a schema that are already open.
+func (o *RunRequest) RunWith(ctx context.Context, options RunOptions) (*Result, error) {
+	return o.runWith(ctx, options)
+}

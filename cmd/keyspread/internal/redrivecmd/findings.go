@@ -24,9 +24,6 @@ const (
 	UnsafeStore finding.Code = "unsafe-store"
 	// UnreadableHeaders means that Count unresolved records have headers of an unknown format, or invalid ones.
 	UnreadableHeaders finding.Code = "unreadable-headers"
-	// OtherGroups means that the groups that Other lists read the original topic Subject. They include the group that
-	// failed only if the dead letters do not name it.
-	OtherGroups finding.Code = "other-groups"
 	// IdleGroup means that no member of the dead letters' group Other reads the original topic Subject.
 	IdleGroup finding.Code = "idle-group"
 	// UnverifiedStore means that the dedup store may be that of another consumer. It calls all Count records done, or a

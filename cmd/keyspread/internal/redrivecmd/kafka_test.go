@@ -253,6 +253,9 @@ func testApplication(t *testing.T, cluster *servertest.Cluster, binary, topic st
 		return exec.CommandContext(t.Context(), binary, append(common, args...)...)
 	}
 	run := func(args ...string) *exec.Cmd {
+		if topic == "StreamsLedger" { // The dead letters of Kafka Streams do not name their group.
+			args = append(args, "--other-groups", topic+"-ledger")
+		}
 		return command("run", append(args, "--store", database, "--lookup", "SELECT 1 FROM processed WHERE id = $1",
 			"--key", "value:id", "--ttl", "1d", "--value-schema", schemaFile, "--transform", toCents)...)
 	}

@@ -183,6 +183,7 @@ func TestDuplicateOfUnknownFormatIsNoBounce(t *testing.T) {
 	assert.Equal(t, replay(), "replayed")
 	assert.Equal(t, replay(), "blocked")
 	f.consume(newStore(t), func(string, []byte) error { return consumer.ErrSkip })
+	f.options.OtherGroups = redrivecmd.Groups{"ledger"} // The dead letters do not name it.
 	assert.Equal(t, replay(), "replayed blocked")
 }
 

@@ -52,10 +52,9 @@ func (r *run) prepare(ctx context.Context, letters []*letter) error {
 	if consumer.store == "" && r.Store.Lookup == "" && r.Store.URL != "" {
 		r.note(finding.Finding{Code: UnverifiedStore})
 	}
-	var findings []finding.Finding
-	r.result.Target, findings = r.target.describe(consumer)
-	if r.cluster != demoCluster { // The demo runs no consumer.
-		r.note(findings...)
+	r.findGroups(consumer)
+	if r.rehearsal && r.refusal == nil {
+		return nil
 	}
 	if r.OriginalTopic != "" {
 		if err := r.target.detectProducers(ctx); err != nil {

@@ -3,6 +3,7 @@ package redrivecmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -214,6 +215,7 @@ type RunRequest struct {
 	OriginalTopic string
 	TTL           time.Duration
 	Transform     *Transform
+	OtherGroups   Groups
 }
 
 // Run checks the request, then finds the schema, then opens the store, and only then reads the journal and the topic.
@@ -227,6 +229,7 @@ func (o *RunRequest) Run(ctx context.Context) (*Result, error) {
 	}
 	options := RunOptions{
 		Filter: o.Filter, Execute: o.Execute, Rate: o.Rate, OriginalTopic: o.OriginalTopic, TTL: o.TTL, Transform: o.Transform,
+		OtherGroups: o.OtherGroups,
 	}
 	if options.Schema, options.SchemaID, err = o.schema(ctx, registry); err != nil {
 		return nil, err
@@ -240,7 +243,31 @@ func (o *RunRequest) Run(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	defer options.Store.Close()
-	return o.change(ctx, o.Execute, func(t *Topic) (*Result, error) { return o.runWithProgress(ctx, t, options) })
+	return o.runWith(ctx, options)
+}
+
+func (o *RunRequest) runWith(ctx context.Context, options RunOptions) (*Result, error) {
+	if options.Execute {
+		if err := o.rehearse(ctx, options); err != nil {
+			return nil, err
+		}
+	}
+	return o.change(ctx, options.Execute, func(t *Topic) (*Result, error) { return o.runWithProgress(ctx, t, options) })
+}
+
+// rehearse returns the [Refusal] of a run before anything is journaled. The run itself would first journal new dead
+// letters, and the records that it need not send.
+func (o *RunRequest) rehearse(ctx context.Context, options RunOptions) error {
+	options.Execute = false
+	options.rehearsal = true
+	err := o.with(ctx, false, func(t *Topic) error {
+		_, err := o.runWithProgress(ctx, t, options)
+		return err
+	})
+	if errors.Is(err, errEmptyJournal) { // It has approved nothing.
+		return nil
+	}
+	return err
 }
 
 func (o *RunRequest) validate() error {

@@ -224,3 +224,28 @@ func TestArchiveIsADryRunByDefault(t *testing.T) {
 		assert.ErrorIs(t, err, os.ErrNotExist)
 	}
 }
+
+// Before its first send, this run would journal a new dead letter, and a record that is already done.
+func TestRefusedRunJournalsNothing(t *testing.T) {
+	f := newFixture(t)
+	f.fail("done")
+	f.fail("open")
+	f.complete("done")
+	f.approveAll()
+	f.fail("new")
+	f.stopped(source, "audit")
+	approved := contentOf(t, f.journal)
+	request := new(redrivecmd.RunRequest)
+	request.DeadLetters, _ = deadLetters(t, "kafka://"+f.fake.ListenAddrs()[0]+"/"+dlt, f.journal)
+	_, err := request.RunWith(t.Context(), f.options)
+	cmdtest.Fails(t, err, exit.Usage, "--other-groups audit")
+	assert.Equal(t, contentOf(t, f.journal), approved)
+	assert.Equal(t, len(f.replayed()), 0)
+
+	f.options.IDs = []string{id(0)}
+	assert.Equal(t, f.states(request.RunWith(t.Context(), f.options)), "already-done")
+	f.options.IDs = nil
+	f.options.OtherGroups = redrivecmd.Groups{"audit"}
+	assert.Equal(t, f.states(request.RunWith(t.Context(), f.options)), "replayed")
+	assert.Equal(t, len(f.replayed()), 1)
+}

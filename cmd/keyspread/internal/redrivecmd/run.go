@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -47,7 +48,13 @@ type RunOptions struct {
 	// that their effects were not applied.
 	NotApplied *journal.Decision
 
+	// OtherGroups are the groups that may receive the replays, besides the one that failed.
+	OtherGroups Groups
+
 	Progress func(done float64) // if set, receives the finished share of the records
+
+	// rehearsal makes a dry run only find out whether Execute would end in a [Refusal]. It then has no result.
+	rehearsal bool
 }
 
 type run struct {
@@ -55,6 +62,7 @@ type run struct {
 	RunOptions
 	result   *Result
 	target   *target
+	refusal  *Refusal // nil if the run may send
 	store    *readOnly
 	producer *kgo.Client
 	limiter  *rate.Limiter
@@ -83,7 +91,8 @@ const maxExamples = 3
 // are done. A record that is [Incompatible], [NotChecked] or [Blocked] keeps its state. Run keeps only a few payloads
 // in memory.
 //
-// Run changes nothing if the store is another consumer's. It stops at an error of the store, the journal or the
+// Run changes nothing if the store is another consumer's. In place of its first send, it returns a [*Refusal] if the
+// options do not name the topic's other groups. It stops at an error of the store, the journal or the
 // connection. It can be repeated after an error or a crash, and then looks for the interrupted record in its topic.
 func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 	if !o.Execute && t.queue.Journaled() {
@@ -101,7 +110,7 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.prepare(ctx, letters); err != nil {
+	if err := r.prepare(ctx, letters); err != nil || r.rehearsal && r.refusal == nil {
 		return nil, err
 	}
 	// The broker enforces the size limit, after compression. Every client can read gzip.
@@ -117,6 +126,9 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 		}
 		return r.report(p, r.replay(ctx, p))
 	})
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
+		return nil, exit.UsageError(refusal)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("stopped after %d of %d records; repeat the command to resume: %w",
 			len(r.result.Records), len(letters), err)
@@ -329,6 +341,14 @@ func (r *run) veto(ctx context.Context, p *payload) error {
 	if other := r.waiting[p.effect]; other != nil && p.replayOf != other.id && p.round <= other.round {
 		return blocked{fmt.Errorf("a run with another journal has replayed its duplicate %s; use that journal", other.id)}
 	}
+	if err := r.checkCompaction(ctx, p); err != nil {
+		return err
+	}
+	return r.checkGroups()
+}
+
+// checkCompaction returns an error if a replay would replace a later record of its key.
+func (r *run) checkCompaction(ctx context.Context, p *payload) error {
 	if !r.target.compacted {
 		return nil
 	}

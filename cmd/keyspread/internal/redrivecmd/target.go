@@ -4,20 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/detect"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -27,6 +23,12 @@ type Target struct {
 	Compacted bool   `json:"compacted"`
 	// OtherGroups read the topic too. They include the group that failed if the dead letters do not name it.
 	OtherGroups []string `json:"otherGroups"`
+	// UndescribedGroups may read the topic, but the brokers do not show their topics.
+	UndescribedGroups []string `json:"undescribedGroups,omitempty"`
+	// HiddenGroups means that the user's ACLs may keep groups out of both lists.
+	HiddenGroups bool `json:"hiddenGroups,omitempty"`
+	// Refusal is set by a dry run if the same command would send nothing with --execute, because it does not name them.
+	Refusal *Refusal `json:"refusal,omitempty"`
 }
 
 // A target is the original topic. It has no partitions if it does not exist.
@@ -35,7 +37,7 @@ type target struct {
 	name      string
 	ranges    []profile.Range // by partition, at the start of the run
 	compacted bool
-	groups    map[string]lag.Sample
+	readers   scan.Readers
 
 	producers *partition.Client // their partitioner, if it was needed and found
 
@@ -67,31 +69,11 @@ func openTarget(ctx context.Context, c *kafka.Client, name string) (*target, err
 	if t.compacted, known = t.Compacted(ctx); !known {
 		return nil, fmt.Errorf("cannot read whether topic %q is compacted; add the DescribeConfigs ACL", name)
 	}
-	if t.groups, err = t.Groups(ctx); err != nil {
+	if t.readers, err = t.Readers(ctx); err != nil {
 		return nil, fmt.Errorf("list the consumer groups of topic %q: %w", name, err)
 	}
 	t.ranges, _, err = t.Ranges(ctx, time.Time{})
 	return t, err
-}
-
-// describe says who would receive the replays for the consumer of the dead letters.
-func (t *target) describe(of *writer) (_ *Target, findings []finding.Finding) {
-	d := &Target{Topic: t.name, Compacted: t.compacted, OtherGroups: []string{}}
-	var running bool
-	for _, name := range slices.Sorted(maps.Keys(t.groups)) {
-		if of.isGroup(name) {
-			running = running || len(t.groups[name].Members) > 0
-		} else {
-			d.OtherGroups = append(d.OtherGroups, name)
-		}
-	}
-	if others := strings.Join(d.OtherGroups, ", "); others != "" {
-		findings = append(findings, finding.Finding{Code: OtherGroups, Subject: t.name, Other: others})
-	}
-	if of.group != "" && !running {
-		findings = append(findings, finding.Finding{Code: IdleGroup, Subject: t.name, Other: of.group})
-	}
-	return d, findings
 }
 
 func (w *writer) isGroup(name string) bool {
@@ -103,9 +85,9 @@ func (t *target) backlog(of *writer) []profile.Range {
 	backlog := slices.Clone(t.ranges)
 	for p, r := range backlog {
 		var commits []int64
-		for name, group := range t.groups {
+		for name, group := range t.readers.Groups {
 			if of.group == "" || of.isGroup(name) {
-				commits = append(commits, group.Committed[p])
+				commits = append(commits, group.Samples[0].Committed[p])
 			}
 		}
 		if commits != nil {

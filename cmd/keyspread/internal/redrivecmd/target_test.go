@@ -141,10 +141,9 @@ func TestOtherGroups(t *testing.T) {
 			f.approveAll()
 			result, err := f.dryRun()
 			assert.NilError(t, err)
-			assert.DeepEqual(t, result.Findings, []finding.Finding{
-				{Code: redrivecmd.OtherGroups, Subject: source, Other: "ledger"},
-				{Code: redrivecmd.IdleGroup, Subject: source, Other: "audit"},
-			})
+			assert.DeepEqual(t, result.Findings, []finding.Finding{{Code: redrivecmd.IdleGroup, Subject: source, Other: "audit"}})
+			assert.DeepEqual(t, result.Target.OtherGroups, []string{"ledger"})
+			f.follow(f.refusal().Flag)
 			assert.Equal(t, f.states(f.run()), "replayed")
 			f.consume(newStore(t), count)
 			assert.Equal(t, calls, wantCalls)

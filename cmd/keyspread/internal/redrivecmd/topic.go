@@ -31,6 +31,9 @@ const (
 	malformed     deadletter.Class = "malformed" // The format is known, but a value is invalid.
 )
 
+// connectorHeader names the connector that wrote a dead letter. Kafka Connect calls its group connect-NAME.
+const connectorHeader = "__connect.errors.connector.name"
+
 // actor is the name in the journal for transitions that no person decides.
 const actor = "keyspread redrive"
 
@@ -75,6 +78,7 @@ type writer struct {
 	partial                    bool // The dead letter may not be a full copy of the record.
 	inDoubt                    bool // An attempt has an unknown outcome.
 	untimed                    bool // Its timestamp is not the time of the failure.
+	connector                  bool // The group is the name of a Kafka Connect connector.
 }
 
 type position struct {
@@ -242,6 +246,7 @@ func newLetter(r *kgo.Record) *letter {
 	}
 	for _, header := range r.Headers {
 		l.size += len(header.Value)
+		l.connector = l.connector || header.Key == connectorHeader && h.Scope == "" && string(header.Value) == h.Group
 	}
 	if l.partial && r.Value == nil {
 		l.size += 1 << 20 // The original can be as large as Kafka allows by default.

@@ -211,7 +211,11 @@ func ResultView(flags remedy.Flags, r *Result) *document.Document {
 		describeRun(d, r)
 	}
 	if r.DryRun && len(r.Records) > 0 {
-		d.Summarize("Nothing was changed. To go ahead, add --execute.")
+		if r.Target != nil && r.Target.Refusal != nil {
+			describeRefusal(d, r.Topic, r.Target.Refusal)
+		} else {
+			d.Summarize("Nothing was changed. To go ahead, add --execute.")
+		}
 		describeSelection(d, r.Records)
 	}
 	streamTable(d, "Records", r.Records, func(o *Outcome) document.Row {
@@ -346,9 +350,32 @@ func describeRun(d *document.Document, r *Result) {
 	case sends:
 		d.Note("The replays go to topic %s, after any newer records with the same key.", t.Topic)
 	}
-	if sends && len(r.Target.OtherGroups) == 0 {
-		d.Note("No other consumer group reads that topic, as far as your ACLs show.")
+	if sends && r.Target.Refusal == nil {
+		describeGroups(d, r.Target)
 	}
+}
+
+// describeGroups says who receives the replays of a run that may send.
+func describeGroups(d *document.Document, t *Target) {
+	switch others := slices.Concat(t.OtherGroups, t.UndescribedGroups); {
+	case len(others) > 0:
+		d.Note("You have allowed these groups to receive the replays: %s.", quoteEach(others))
+	case !t.HiddenGroups:
+		d.Note("No other consumer group reads that topic.")
+	}
+}
+
+// describeRefusal fails a dry run whose command would be refused with --execute.
+func describeRefusal(d *document.Document, topic string, r *Refusal) {
+	d.Summarize("Nothing was changed. With --execute, nothing is sent until you have named the other groups.")
+	for _, reason := range r.reasons() {
+		d.Note("%s", reason)
+	}
+	d.Steps = []document.Step{{Action: "name-other-groups", Text: r.advice(), Properties: []string{r.Flag}}}
+	d.Checks = append(d.Checks, document.Check{
+		Subject: topic, Rule: "other-groups", Status: document.Failed,
+		Message: "other groups could process the records a second time; if they may receive them, add " + r.Flag,
+	})
 }
 
 // addReasons adds a row for each of the first reasons of one state, and one row for the rest.

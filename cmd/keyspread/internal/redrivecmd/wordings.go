@@ -35,15 +35,9 @@ var wordings = words.Table{
 			{Text: "for the class unknown-format, name that topic with redrive run --original-topic", Flag: "original-topic"},
 		},
 	},
-	OtherGroups: {
-		Harm: document.Disruption,
-		Risk: "These groups read topic {{.Subject}} and receive the replays too: {{.Other}}.",
-		Advice: "Check that each group that did not fail is idempotent, or skips the replays; see keyspread guide " +
-			"redrive.",
-	},
 	IdleGroup: {
 		Risk:   "The replays are for group {{.Other}}, which has no visible member on topic {{.Subject}}, so they may not be processed.",
-		Advice: "Start it. If it is running, you lack the Describe ACL on groups, and other groups may be hidden too.",
+		Advice: "Start it. If it is running, you lack the Describe ACL on that group.",
 	},
 	UnverifiedStore: {
 		Harm: document.Disruption,

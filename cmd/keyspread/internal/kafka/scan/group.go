@@ -38,6 +38,15 @@ type member struct {
 
 // groupsOnTopic takes one sample of the selected groups, as if they read no topic but the selected one.
 func groupsOnTopic(ctx context.Context, c *kafka.Client, o WatchOptions) ([]*group, error) {
+	w, err := sampleTopic(ctx, c, o)
+	if err != nil {
+		return nil, err
+	}
+	return w.groups, nil
+}
+
+// sampleTopic is like groupsOnTopic, but returns the watcher.
+func sampleTopic(ctx context.Context, c *kafka.Client, o WatchOptions) (*watcher, error) {
 	o.Clock = realClock{}
 	w := &watcher{client: c, WatchOptions: o, oneTopic: true}
 	if err := w.start(ctx); err != nil {
@@ -48,7 +57,7 @@ func groupsOnTopic(ctx context.Context, c *kafka.Client, o WatchOptions) ([]*gro
 			return len(m.Partitions) == 0 && !slices.Contains(m.Topics, o.Topic)
 		})
 	}
-	return w.groups, nil
+	return w, nil
 }
 
 // AllGroups returns one sample of each group that reads a topic, of any type. It sees only the groups that the user may
@@ -96,6 +105,7 @@ func describeGroup(ctx context.Context, c *kafka.Client, name, topic string, n i
 // selectGroups describes the groups that the options select.
 func (w *watcher) selectGroups(ctx context.Context) error {
 	names := []string{w.Group}
+	w.undescribed = nil
 	if w.Group == "" {
 		listed, err := w.client.Admin.ListGroups(ctx)
 		if err != nil {
@@ -107,9 +117,13 @@ func (w *watcher) selectGroups(ctx context.Context) error {
 		})
 		// A user who may describe the cluster sees the names of all groups.
 		commits := w.client.Admin.FetchManyOffsets(ctx, names...)
-		names = slices.DeleteFunc(names, func(name string) bool {
-			return errors.Is(commits[name].Err, kerr.GroupAuthorizationFailed)
-		})
+		denied := func(name string) bool { return errors.Is(commits[name].Err, kerr.GroupAuthorizationFailed) }
+		for _, name := range names {
+			if denied(name) {
+				w.undescribed = append(w.undescribed, name)
+			}
+		}
+		names = slices.DeleteFunc(names, denied)
 	}
 	w.groups = nil
 	for _, name := range names {
@@ -120,6 +134,11 @@ func (w *watcher) selectGroups(ctx context.Context) error {
 	}
 	if w.Group != "" {
 		return w.check(w.groups[0])
+	}
+	for _, g := range w.groups {
+		if g.rebalancing() && len(g.topics) == 0 {
+			w.undescribed = append(w.undescribed, g.Name)
+		}
 	}
 	w.groups = slices.DeleteFunc(w.groups, func(g *group) bool { return w.check(g) != nil })
 	return nil

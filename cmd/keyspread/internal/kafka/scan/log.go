@@ -11,7 +11,6 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 )
 
 // A Log reads whole records of a topic by their offsets. Each of its requests is retried until the client's timeout
@@ -92,15 +91,4 @@ func (l Log) Read(ctx context.Context, ranges []profile.Range, add func(*kgo.Rec
 // Compacted reports whether cleanup.policy includes compact. That is not known without the DescribeConfigs ACL.
 func (l Log) Compacted(ctx context.Context) (compacted, known bool) {
 	return readConfig(ctx, l.client, l.topic).compacted()
-}
-
-// Groups returns the consumer groups that have members or offsets for the topic, by name.
-// The brokers leave out the groups that the user may not describe.
-func (l Log) Groups(ctx context.Context) (map[string]lag.Sample, error) {
-	groups, err := groupsOnTopic(ctx, l.client, WatchOptions{Topic: l.topic})
-	byName := map[string]lag.Sample{}
-	for _, g := range groups {
-		byName[g.Name] = g.Samples[0]
-	}
-	return byName, err
 }

@@ -60,6 +60,9 @@ type watcher struct {
 	client   *kafka.Client
 	oneTopic bool // leave out the other topics of the groups
 	groups   []*group
+
+	// undescribed has the groups that the brokers list, but whose topics they do not show.
+	undescribed []string
 }
 
 // Watch returns the histories of the selected groups, in the order of their names. Each history covers all topics of
