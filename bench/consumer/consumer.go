@@ -234,7 +234,7 @@ func (c *consumer) prepare(ctx context.Context) error {
 			return fmt.Errorf("topic %q is not available: create it or grant access to it: %w", *topic.Topic, err)
 		}
 	}
-	if err := CheckDeadLetterTopic(ctx, c.client, c.DeadLetterTopic); err != nil {
+	if err := c.inspectDeadLetterTopic(ctx); err != nil {
 		return err
 	}
 	if len(response.Brokers) > 0 {

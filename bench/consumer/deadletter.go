@@ -5,11 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/dedup"
@@ -58,19 +55,4 @@ func (w *worker) publish(t *task, letter headers.Letter) (err error) {
 		w.client.PurgeTopicsFromProducing(w.DeadLetterTopic)
 	}
 	return err
-}
-
-// CheckDeadLetterTopic returns an error if a dead-letter topic is compacted. Dead letters keep their keys, so
-// compaction would delete all but the last of each key. It returns nil if the client cannot read the configuration.
-func CheckDeadLetterTopic(ctx context.Context, client *kgo.Client, topic string) error {
-	topics, _ := kadm.NewClient(client).DescribeTopicConfigs(ctx, topic)
-	for _, t := range topics {
-		for _, config := range t.Configs {
-			if config.Key == "cleanup.policy" && strings.Contains(config.MaybeValue(), "compact") {
-				return fmt.Errorf("topic %q is compacted, so it keeps only one dead letter per key; "+
-					"set cleanup.policy=delete", topic)
-			}
-		}
-	}
-	return nil
 }
