@@ -15,17 +15,12 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
-	"github.com/keyspread/keyspread/bench/dedup/redis"
 	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
 // The group "ledger" has failed on five payments, for which the plain group "mailer" has sent an e-mail each.
 func TestRedriveWithAnotherGroup(t *testing.T) {
-	store := servertest.NewRedis(t).Address()
-	processed, err := redis.Dial(store)
-	assert.NilError(t, err)
-	defer processed.Close()
-	assert.NilError(t, processed.Do(t.Context(), processed.B().Set().Key("p:earlier").Value("1").Build()).Error())
+	store := servertest.Postgres(t)
 	cluster := kfake.MustCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "payments", "dlt"))
 	defer cluster.Close()
 	mailer, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.ConsumerGroup("mailer"), kgo.ConsumeTopics("payments"))
@@ -57,6 +52,9 @@ func TestRedriveWithAnotherGroup(t *testing.T) {
 		t.Helper()
 		var output strings.Builder
 		args := []string{"redrive", action, "kafka://" + cluster.ListenAddrs()[0] + "/dlt", "--journal", journal}
+		if action == "run" {
+			args = append(args, "--store", store, "--lookup", "SELECT $1::text = 'an earlier payment'")
+		}
 		assert.Equal(t, run(ctx, append(args, strings.Fields(flags)...), nil, &output, &output), code, output.String())
 		return output.String()
 	}
@@ -64,11 +62,15 @@ func TestRedriveWithAnotherGroup(t *testing.T) {
 	approved := readText(t, journal)
 	assert.NilError(t, mailer.ProduceSync(ctx, &kgo.Record{Topic: "dlt"}).FirstErr()) // A run journals its arrival.
 
-	checks := "--store " + store + " --lookup p:{key} --key value:id --ttl forever " +
+	checks := "--key value:id --ttl forever " +
 		"--value-schema ../../bench/consumer/examples/payments/payment.schema.json "
-	offered := regexp.MustCompile(`(?m)^ +(--other-groups .*)$`)
-	flag := offered.FindStringSubmatch(redrive(3, "run", checks))[1]
-	assert.Equal(t, offered.FindStringSubmatch(redrive(2, "run", checks+"--execute"))[1], flag)
+	offeredIn := func(output string) string {
+		match := regexp.MustCompile(`(?m)^ +(--other-groups .*)$`).FindStringSubmatch(output)
+		assert.Assert(t, match != nil, output)
+		return match[1]
+	}
+	flag := offeredIn(redrive(3, "run", checks))
+	assert.Equal(t, offeredIn(redrive(2, "run", checks+"--execute")), flag)
 	redrive(2, "run", checks+"--execute --other-groups none")
 	redrive(2, "run", checks+"--execute --other-groups=")
 	redrive(0, "run", checks+flag)
