@@ -32,6 +32,7 @@ Kafka Connect and SmallRye. It changes nothing. TOPIC has the form kafka://HOST:
 --format csv lists the IDs of the records. With --journal, it also verifies the journal, counts
 the records by state, and lists the dedup keys of the unsafe records, which the consumer may already
 have applied. With the consumer's dedup store too, it shows how many replays were applied.
+The exit code is 3 if Kafka may delete an unresolved record within two days.
 
 Examples:
   keyspread redrive status kafka://demo/payments.dlt

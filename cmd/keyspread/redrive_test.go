@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
@@ -30,6 +32,9 @@ func TestRedriveCommands(t *testing.T) {
 		letters[name].Topic = "dlt"
 		assert.NilError(t, client.ProduceSync(t.Context(), letters[name]).FirstErr())
 	}
+	_, err = kadm.NewClient(client).AlterTopicConfigs(t.Context(), // The dead letters were recorded long ago.
+		[]kadm.AlterConfig{{Name: "retention.ms", Value: new("-1")}}, "dlt")
+	assert.NilError(t, err)
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "policy.yaml"), `{name: p, approvedBy: on-call, service: billing, class: defect,
   from: 2026-03-01T10:00:00Z, to: 2026-03-01T11:00:00Z, max: 5}`)
@@ -86,4 +91,57 @@ func TestRedriveCommands(t *testing.T) {
 		}
 		assert.Equal(t, sum, want, name)
 	}
+}
+
+// Kafka's default retention is 7 days, and the dead letter is 6 days old.
+func TestRedriveStatusFailsBeforeALoss(t *testing.T) {
+	cluster := kfake.MustCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "dlt"))
+	defer cluster.Close()
+	address := cluster.ListenAddrs()[0]
+	client, err := kgo.NewClient(kgo.SeedBrokers(address))
+	assert.NilError(t, err)
+	defer client.Close()
+	written := time.Now().Add(-6 * 24 * time.Hour).Truncate(time.Second)
+	loss := written.Add(7 * 24 * time.Hour)
+	assert.NilError(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "dlt", Timestamp: written}).FirstErr())
+	status := func(code int, flags ...string) string {
+		var stdout, stderr strings.Builder
+		args := append([]string{"redrive", "status", "kafka://" + address + "/dlt"}, flags...)
+		assert.Equal(t, run(t.Context(), args, nil, &stdout, &stderr), code, stderr.String())
+		return stdout.String()
+	}
+	gauges := func(code int) map[string]float64 {
+		path := filepath.Join(t.TempDir(), "dlt.prom")
+		status(code, "-o", path)
+		parser := expfmt.NewTextParser(model.LegacyValidation)
+		families, err := parser.TextToMetricFamilies(strings.NewReader(readText(t, path)))
+		assert.NilError(t, err)
+		values := map[string]float64{}
+		for name, family := range families {
+			values[strings.TrimPrefix(name, "keyspread_dlt_")] = family.GetMetric()[0].GetGauge().GetValue()
+		}
+		return values
+	}
+
+	assert.Assert(t, strings.Contains(status(3), loss.UTC().Format(time.RFC3339)))
+	before := gauges(3)
+	assert.Equal(t, before["at_risk"], 1.0)
+	assert.Equal(t, before["first_loss_timestamp_seconds"], float64(loss.Unix()))
+	var result struct {
+		Retention struct {
+			FirstLoss        time.Time
+			Setting, Command string
+		}
+	}
+	assert.NilError(t, json.Unmarshal([]byte(status(3, "--format", "json")), &result))
+	assert.Assert(t, result.Retention.FirstLoss.Equal(loss))
+	assert.Equal(t, result.Retention.Command, "kafka-configs.sh --bootstrap-server "+address+
+		" --alter --entity-type topics --entity-name dlt --add-config retention.ms=-1")
+
+	name, value, _ := strings.Cut(result.Retention.Setting, "=")
+	_, err = kadm.NewClient(client).AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: name, Value: &value}}, "dlt")
+	assert.NilError(t, err)
+	after := gauges(0)
+	_, hasDate := after["first_loss_timestamp_seconds"]
+	assert.Assert(t, after["depth"] == 1 && after["at_risk"] == 0 && !hasDate)
 }

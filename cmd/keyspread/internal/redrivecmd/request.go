@@ -75,6 +75,9 @@ func (o *StatusRequest) Run(ctx context.Context) (status *Status, _ error) {
 
 func (o *StatusRequest) inspect(ctx context.Context, t *Topic, registry *serde.Schemas) (*Status, error) {
 	status := t.Status(t.Now(), time.Hour)
+	if r := status.Retention; r.Setting != "" {
+		r.Command = t.alterCommand(r.Setting, o.Source.Options().Topics.Connection.ConfigFile)
+	}
 	if err := t.FindKeys(ctx, status, o.Values.dedupKey(registry, o.Source.Options().Flags)); err != nil {
 		return nil, err
 	}

@@ -45,6 +45,8 @@ type Status struct {
 	// Expired counts the deleted offsets that the journal does not show as resolved before their deletion.
 	// It is an upper bound of the lost records, because a transaction marker has an offset too.
 	Expired int64 `json:"expiredRecords"`
+	// Retention says when the topic will delete unresolved records. [Topic.Status] always sets it.
+	Retention *Retention `json:"retention,omitempty"`
 	// Replays is nil unless the request has a store; see [Topic.CheckReplays].
 	Replays *Replays `json:"replays,omitempty"`
 
@@ -148,6 +150,9 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 		}
 	}
 	slices.SortStableFunc(s.Records, func(a, b *Pending) int { return cmp.Compare(a.Failed, b.Failed) })
+	var risks []finding.Finding
+	s.Retention, risks = t.retentionAt(now)
+	s.Findings = append(s.Findings, risks...)
 	if unreadable > 0 {
 		s.Findings = append(s.Findings, finding.Finding{Code: UnreadableHeaders, Count: unreadable})
 	}

@@ -48,6 +48,8 @@ type Topic struct {
 	letters []*letter // by partition and offset
 	expired int64     // see [Status]
 
+	retention *profile.Retention // nil if it is unknown
+
 	findings []finding.Finding // reasons why records may be missing
 	flags    remedy.Flags      // of the command, for the remedies in errors
 }
@@ -60,6 +62,7 @@ type letter struct {
 	timestamp dedup.Time
 	produced  dedup.Time
 	size      int // bytes of memory that a run needs for its record
+	stored    int // bytes of its record in the topic, without compression
 	error     string
 	replayOf  string
 	// effect is equal for two dead letters of the same effect. A consumer writes a second one if the producer sent a
@@ -135,6 +138,7 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *journal.Queu
 	if err := consumer.CheckDeadLetterTopic(ctx, c.Client, name); err != nil {
 		t.warn(finding.Finding{Code: UnsafeTopic, Description: err.Error()})
 	}
+	t.retention = t.log.Retention(ctx)
 	deleted, unseen, err := t.findDeleted(ranges)
 	if err != nil {
 		return nil, err
@@ -235,8 +239,9 @@ func newLetter(r *kgo.Record) *letter {
 		id: idOf(r),
 		at: position{r.Partition, r.Offset}, from: position{h.Partition, h.Offset},
 		timestamp: toTime(r.Timestamp), produced: toTime(h.Produced),
-		size:  recordOverhead + len(r.Key) + len(r.Value),
-		error: h.Error, replayOf: headers.ReplayOf(r),
+		size:   recordOverhead + len(r.Key) + len(r.Value),
+		stored: storedBytes(r),
+		error:  h.Error, replayOf: headers.ReplayOf(r),
 		value: crc32.Update(crc32.ChecksumIEEE(r.Value), crc32.IEEETable, []byte(h.Reference)),
 	}
 	l.writer = &writer{

@@ -21,6 +21,7 @@ import (
 )
 
 // StatusView shows the depth, ages, arrival rate, replay success and failure classes of a dead-letter topic.
+// Unresolved records that the topic may soon delete fail a check.
 func StatusView(flags remedy.Flags, s *Status) *document.Document {
 	head := *s
 	head.Records = nil
@@ -42,6 +43,15 @@ func StatusView(flags remedy.Flags, s *Status) *document.Document {
 	d.Summarize("Topic %s has %s.", s.Topic, units.Plural(len(s.Records), "unresolved record"))
 	if oldest != nil {
 		d.Summarize("The oldest failed %s ago.", units.FormatSeconds(*oldest))
+	}
+	if r := s.Retention; r != nil {
+		describeRetention(d, s)
+		gauge("at_risk", "1 if the topic may delete an unresolved record within two days, and otherwise 0.",
+			map[bool]float64{true: 1}[r.AtRisk])
+		if r.FirstLoss != 0 {
+			gauge("first_loss_timestamp_seconds", "Unix time at which retention.ms ends for the first unresolved record.",
+				time.Duration(r.FirstLoss).Seconds())
+		}
 	}
 	if s.Expired > 0 {
 		d.Summarize("Up to %s expired without a decision in the journal.", units.Plural(s.Expired, "more record"))

@@ -19,6 +19,22 @@ var wordings = words.Table{
 		Risk:   `The dead-letter topic has deleted up to {{plural .Count "unresolved record"}}, which can no longer be replayed from it.`,
 		Advice: "Raise its retention.ms, and recover the records from their original topic.",
 	},
+	ExpiringLetters: {
+		Harm:   document.Loss,
+		Risk:   "Kafka can delete unresolved records in less than two days, and they can then no longer be replayed.",
+		Advice: "Raise the topic's retention.ms now, or resolve them.",
+	},
+	FullTopic: {
+		Harm: document.Loss,
+		Risk: "Kafka may delete unresolved records in less than two days. If records arrive as in the last two days, " +
+			"a partition will have {{bytes .Value}} before compression, and retention.bytes is {{bytes .Limit}}.",
+		Advice: "Raise that limit now, or resolve the records.",
+	},
+	UnknownRetention: {
+		Harm:   document.Loss,
+		Risk:   "The topic's configuration cannot be read, so Kafka may delete unresolved records at any time.",
+		Advice: "Ask for the DescribeConfigs ACL on the dead-letter topic.",
+	},
 	UnknownFailureTime: {
 		Risk: `The time of the failure is unknown for {{plural .Count "record"}}, as with Kafka Connect and Streams, ` +
 			"so the ages and the arrival rate use their own timestamps.",

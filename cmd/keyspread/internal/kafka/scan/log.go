@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -91,4 +92,14 @@ func (l Log) Read(ctx context.Context, ranges []profile.Range, add func(*kgo.Rec
 // Compacted reports whether cleanup.policy includes compact. That is not known without the DescribeConfigs ACL.
 func (l Log) Compacted(ctx context.Context) (compacted, known bool) {
 	return readConfig(ctx, l.client, l.topic).compacted()
+}
+
+// Retention returns the limits at which the topic deletes records, or nil without the DescribeConfigs ACL. A negative
+// value is no limit. Neither limit applies unless cleanup.policy includes delete.
+func (l Log) Retention(ctx context.Context) *profile.Retention {
+	config := readConfig(ctx, l.client, l.topic)
+	if policy, known := config["cleanup.policy"]; known && !strings.Contains(policy, "delete") {
+		return &profile.Retention{Milliseconds: -1, Bytes: -1}
+	}
+	return config.retention()
 }
