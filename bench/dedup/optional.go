@@ -41,10 +41,10 @@ func capability[T any](store Store) (found T, ok bool) {
 	return found, false
 }
 
-// durableTier returns the durable tier of a [TwoTier], and any other store unchanged.
-func durableTier(store Store) Store {
+// DurableTier returns the durable tier of a [TwoTier], and any other store unchanged.
+func DurableTier(store Store) Store {
 	if tiers, ok := capability[*TwoTier](store); ok {
-		return durableTier(tiers.durableTier.store)
+		return DurableTier(tiers.durableTier.store)
 	}
 	return store
 }
@@ -74,7 +74,7 @@ func Sweep(ctx context.Context, store Store, now Time) (deleted int, err error) 
 // Renew starts the TTL of a completed key again, in a store or in the durable tier of a [TwoTier]. It does nothing for
 // any other key. Of the stores in this module, only Postgres and Redis can renew a key. Only ctx limits the call.
 func Renew(ctx context.Context, store Store, key Key, now Time) error {
-	if s, ok := capability[renewer](durableTier(store)); ok {
+	if s, ok := capability[renewer](DurableTier(store)); ok {
 		return s.Renew(ctx, key, now)
 	}
 	return nil
@@ -107,7 +107,7 @@ func LifetimesOf(store Store) (Lifetimes, bool) {
 // The first call creates the ID and stores it with the records. So it changes when the store is emptied or replaced,
 // and it survives a dump and restore. Only ctx limits the call.
 func Identity(ctx context.Context, store Store) (string, error) {
-	if s, ok := capability[hasIdentity](durableTier(store)); ok {
+	if s, ok := capability[hasIdentity](DurableTier(store)); ok {
 		return s.Identity(ctx)
 	}
 	return "", nil
@@ -116,8 +116,14 @@ func Identity(ctx context.Context, store Store) (string, error) {
 // IsLocal reports whether a store, or the durable tier of a [TwoTier], is in memory or in a file, so that other
 // processes cannot share it.
 func IsLocal(store Store) bool {
-	_, ok := capability[interface{ Local() }](durableTier(store))
+	_, ok := capability[interface{ Local() }](DurableTier(store))
 	return ok
+}
+
+// KeepsResults reports whether a store, or the durable tier of a [TwoTier], returns the results of completions.
+func KeepsResults(store Store) bool {
+	_, drops := capability[interface{ DropsResults() }](DurableTier(store))
+	return !drops
 }
 
 // SharesClaims reports whether the store that [Identity] names is a server that sees every claim. Another process can
@@ -146,7 +152,7 @@ func (r Risk) String() string {
 // Risks returns the unsafe settings of a store, or of the durable tier of a [TwoTier]. Of the stores in this module,
 // Redis and Postgres report some. Only ctx limits the call.
 func Risks(ctx context.Context, store Store) ([]Risk, error) {
-	if s, ok := capability[hasRisks](durableTier(store)); ok {
+	if s, ok := capability[hasRisks](DurableTier(store)); ok {
 		return s.Risks(ctx)
 	}
 	return nil, nil

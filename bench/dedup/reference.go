@@ -18,6 +18,8 @@ type Reference struct {
 	mu      sync.Mutex
 	records map[string]Record
 	last    Token
+
+	notes MemoryNotebook
 }
 
 var (
@@ -190,12 +192,16 @@ func (r *Reference) Sweep(_ context.Context, now Time) (deleted int, err error) 
 	return before - len(r.records), nil
 }
 
-// Flush deletes all records.
+// Flush deletes all records and notes.
 func (r *Reference) Flush() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	clear(r.records)
+	r.notes.clear()
 }
+
+// Notebook returns the notes of the store; see [NotebookOf].
+func (r *Reference) Notebook() Notebook { return &r.notes }
 
 // Local marks the store for [IsLocal].
 func (*Reference) Local() {}

@@ -178,7 +178,9 @@ func Expired(expires, now Time) bool { return now > expires }
 //	Renew                     the same
 //	Transactional() bool      true if the store runs in the caller's transaction
 //	Retention() time.Duration see Guard.Retention
+//	Notebook() Notebook       see NotebookOf; without it, a consumer cannot notice that the store has lost records
 //	Local()                   see IsLocal
+//	DropsResults()            see KeepsResults
 //	NeverBlocks()             lets a Guard omit FinishTimeout; not looked up through Unwrap
 //	Unwrap() Store            exposes the optional methods of a wrapped store
 type Store interface {

@@ -18,6 +18,9 @@
 //	sum      4 bytes  CRC-32C of the key, the fields above, the result's sum and the value length
 //	result   optional: a 4-byte CRC-32C followed by the result
 //
+// The optional bucket "notes" holds the [dedup.Notebook]. A key is the folder, a slash and the name,
+// and a value is the version in 8 bytes and the text.
+//
 // A 36-byte key without a result uses 120 to 220 bytes of file. [Store.Sweep] scans in key order.
 // An expiry index would add 60 bytes per record, and deletions would still touch every page.
 //

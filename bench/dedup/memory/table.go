@@ -73,6 +73,8 @@ type Table struct {
 	_     [64]byte // padding against false sharing
 	token atomic.Uint64
 	_     [56]byte
+
+	notes dedup.MemoryNotebook
 }
 
 var (
@@ -168,3 +170,9 @@ func (t *Table) raiseToken(token uint64) {
 
 // Local marks the table for [dedup.IsLocal].
 func (*Table) Local() {}
+
+// DropsResults marks the table for [dedup.KeepsResults].
+func (*Table) DropsResults() {}
+
+// Notebook returns the notes of the table; see [dedup.NotebookOf].
+func (t *Table) Notebook() dedup.Notebook { return &t.notes }

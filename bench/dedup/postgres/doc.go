@@ -27,6 +27,9 @@
 // max_prepared_statements in PgBouncer 1.21 or later. Otherwise calls fail, and their errors name both settings.
 // Never use the mode describe_exec there, because it can run the statement of another client without an error.
 //
+// Leases and TTLs follow the server's clock. The rows whose keys begin with keyspread/notes/ are the
+// [dedup.Notebook], so keep them with the other rows.
+//
 // Tokens come from a sequence. A blocked claim draws its token after the wait, so tokens always
 // increase for a key.
 package postgres

@@ -44,7 +44,7 @@ func newStore(t testing.TB, pool *pgxpool.Pool, options postgres.Options) *postg
 func open(t testing.TB, lifetimes dedup.Lifetimes) (*postgres.Store, *pgxpool.Pool) {
 	t.Helper()
 	pool := openPool(t, servertest.Postgres(t))
-	return newStore(t, pool, postgres.Options{Lifetimes: lifetimes}), pool
+	return newStore(t, pool, postgres.Options{Lifetimes: lifetimes, CallerClock: true}), pool
 }
 
 func key(i int) dedup.Key { return fmt.Appendf(nil, "payment-%06d", i) }

@@ -17,7 +17,7 @@ func TestConcurrentMigrate(t *testing.T) {
 	for range 8 {
 		pool := openPool(t, dsn)
 		group.Go(func() {
-			store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes})
+			store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes, CallerClock: true})
 			if err == nil {
 				err = store.Migrate(context.Background())
 			}
@@ -69,13 +69,13 @@ func TestMigrateLocksOneTable(t *testing.T) {
 	defer cancel()
 	pool := openPool(t, servertest.Postgres(t))
 	migrate := func(table string) error {
-		store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes, Table: table})
+		store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes, CallerClock: true, Table: table})
 		if err != nil {
 			return err
 		}
 		return store.Migrate(ctx)
 	}
-	slow, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes, Table: "slow"})
+	slow, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes, CallerClock: true, Table: "slow"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func TestRebalanceRace(t *testing.T) {
 	pools := make([]*pgxpool.Pool, 2)
 	for i := range consumers {
 		pools[i] = openPool(t, dsn)
-		consumers[i] = newStore(t, pools[i], postgres.Options{Lifetimes: lifetimes})
+		consumers[i] = newStore(t, pools[i], postgres.Options{Lifetimes: lifetimes, CallerClock: true})
 	}
 	var lock sync.Mutex
 	charges := make(map[int]int)
@@ -258,7 +258,7 @@ func TestSystemOfRecord(t *testing.T) {
 	ctx := context.Background()
 	server := servertest.NewPostgres(t)
 	pool := openPool(t, server.Address())
-	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes})
+	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes, CallerClock: true})
 	if risks, err := store.Risks(ctx); err != nil || len(risks) > 0 {
 		t.Errorf("risks of a server with the default settings: %v, %v", risks, err)
 	}

@@ -16,6 +16,8 @@ type statements struct {
 
 	claim, complete, release, peek, sweep, renew string
 	readIdentity, createIdentity, claimAsDone    string
+	readNotes, writeNotes, usedScopes            string
+	otherResults                                 string
 }
 
 // Status codes returned by completeSQL and releaseSQL.
@@ -69,7 +71,8 @@ func newStatements(options Options) (s statements, name string, err error) {
 		"{table}", name,
 		"{sequence}", sequence,
 		"{index}", pgx.Identifier{table + "_expires"}.Sanitize(),
-		"{nextval}", "nextval('"+strings.ReplaceAll(sequence, "'", "''")+"'::regclass)",
+		"{nextval}", "nextval("+regclass(sequence)+")",
+		"{run}", runOf(regclass(name)),
 		"{clock}", clockCTE,
 		"{max}", maxTime,
 	)
@@ -78,7 +81,8 @@ func newStatements(options Options) (s statements, name string, err error) {
 		claim:  fill.Replace(claimSQL), complete: fill.Replace(completeSQL),
 		release: fill.Replace(releaseSQL), peek: fill.Replace(peekSQL), sweep: fill.Replace(sweepSQL),
 		readIdentity: fill.Replace(readIdentitySQL), createIdentity: fill.Replace(createIdentitySQL),
-		claimAsDone: fill.Replace(claimAsDoneSQL), renew: fill.Replace(renewSQL),
+		claimAsDone: fill.Replace(claimAsDoneSQL), renew: fill.Replace(renewSQL), otherResults: fill.Replace(otherResultsSQL),
+		readNotes: fill.Replace(readNotesSQL), writeNotes: fill.Replace(writeNotesSQL), usedScopes: fill.Replace(usedScopesSQL),
 	}
 	s.relations = []relation{
 		{table, fill.Replace(createTableSQL)},
@@ -87,6 +91,9 @@ func newStatements(options Options) (s statements, name string, err error) {
 	}
 	return s, name, nil
 }
+
+// regclass returns a constant that stands for the relation with a quoted name.
+func regclass(name string) string { return "'" + strings.ReplaceAll(name, "'", "''") + "'::regclass" }
 
 const createTableSQL = `
 CREATE TABLE {table} (
@@ -138,7 +145,7 @@ claimed AS (
 	RETURNING t.key, t.token, t.expires
 )
 SELECT f.key, c.key IS NOT NULL, coalesce(NOT f.done, false), coalesce(f.done, false),
-	coalesce(c.token, f.token), coalesce(c.expires, f.expires), CASE WHEN f.alive THEN f.result END
+	coalesce(c.token, f.token), coalesce(c.expires, f.expires), CASE WHEN f.alive THEN f.result END, {run}
 FROM found AS f LEFT JOIN claimed AS c ON c.key = f.key
 WHERE f.alive OR c.key IS NOT NULL`
 
@@ -252,15 +259,21 @@ const declareGuardSQL = `DECLARE keyspread_guard CURSOR WITH HOLD FOR SELECT cur
 // the effect may have turned synchronous_commit off since the claim.
 const commitSQL = `CLOSE keyspread_guard; SELECT ` + durableSQL + `; COMMIT`
 
-// claimAsDoneSQL stores completions with TTL $3 for sorted, distinct keys. It returns the keys that
+// claimAsDoneSQL stores completions with TTL $3 and result $4 for sorted, distinct keys. It returns the keys that
 // were not done before. A key under a live lease is returned with done = false, and the caller must
 // then roll back.
 const claimAsDoneSQL = `
 WITH {clock}
-INSERT INTO {table} AS t (key, token, expires, done)
-SELECT unnest($1::bytea[]), (SELECT {nextval}), (SELECT now + least($3::bigint, {max} - now) FROM clock), true
+INSERT INTO {table} AS t (key, token, expires, done, result)
+SELECT unnest($1::bytea[]), (SELECT {nextval}), (SELECT now + least($3::bigint, {max} - now) FROM clock), true, $4::bytea
 ON CONFLICT (key) DO UPDATE
-SET token = greatest(excluded.token, t.token + 1), expires = excluded.expires, result = NULL,
+SET token = greatest(excluded.token, t.token + 1), expires = excluded.expires, result = excluded.result,
 	done = t.expires < (SELECT now FROM clock)
 WHERE t.expires < (SELECT now FROM clock) OR NOT t.done
-RETURNING t.key, t.done`
+RETURNING t.key, t.done, {run}`
+
+// otherResultsSQL returns those of the keys whose result is not $2. LATERAL and LIMIT are as in claimSQL.
+const otherResultsSQL = `
+SELECT i.key, r.result FROM unnest($1::bytea[]) AS i (key),
+LATERAL (SELECT t.result FROM {table} AS t WHERE t.key = i.key LIMIT 1) AS r
+WHERE r.result IS DISTINCT FROM $2::bytea`

@@ -34,9 +34,9 @@ type Options struct {
 	Schema string
 	// Table is the table name, of at most 50 bytes. It defaults to "dedup_claims".
 	Table string
-	// ServerClock uses the server's clock instead of the caller's, which avoids clock skew between
-	// consumers.
-	ServerClock bool
+	// CallerClock uses the time that each call passes, as a simulation needs. By default the store uses the server's
+	// clock, because a consumer whose clock is ahead would take over the running claims of others.
+	CallerClock bool
 }
 
 // defaultTable is the name of the table if none is given.
@@ -55,6 +55,7 @@ type Store struct {
 	sql         statements
 
 	transactions *semaphore.Weighted // of Transact
+	runs         *runs
 }
 
 var _ dedup.BatchStore = (*Store)(nil)
@@ -73,7 +74,8 @@ func New(pool *pgxpool.Pool, options Options) (*Store, error) {
 		return nil, fmt.Errorf("postgres dedup store: %w", err)
 	}
 	s := &Store{
-		pool: pool, db: pool, lifetimes: options.Lifetimes, serverClock: options.ServerClock, name: name, sql: sql,
+		pool: pool, db: pool, lifetimes: options.Lifetimes, serverClock: !options.CallerClock, name: name, sql: sql,
+		runs: new(runs),
 	}
 	s.transactions = semaphore.NewWeighted(int64(s.MaxTransactions()))
 	return s, nil
@@ -101,7 +103,7 @@ func (s *Store) Transactional() bool {
 func (s *Store) Lifetimes() dedup.Lifetimes { return s.lifetimes }
 
 // Retention returns the TTL, or [dedup.Forever] without one. See [dedup.Guard.Retention].
-// It assumes that the server does not lose committed transactions.
+// It assumes that the server does not lose committed transactions. Package consumer checks that with the notebook.
 func (s *Store) Retention() time.Duration { return cmp.Or(s.lifetimes.TTL, dedup.Forever) }
 
 // Claim implements [dedup.Store].
@@ -200,9 +202,10 @@ func (s *Store) claimOnce(ctx context.Context, keys, pending [][]byte, now dedup
 	var (
 		key, result               []byte
 		claimed, unfinished, done bool
-		token, expires            int64
+		token, expires, run       int64
 	)
-	_, err = pgx.ForEachRow(rows, []any{&key, &claimed, &unfinished, &done, &token, &expires, &result}, func() error {
+	_, err = pgx.ForEachRow(rows, []any{&key, &claimed, &unfinished, &done, &token, &expires, &result, &run}, func() error {
+		s.runs.see(run)
 		i := sort.Search(len(keys), func(i int) bool { return bytes.Compare(keys[i], key) >= 0 })
 		if i == len(keys) || !bytes.Equal(keys[i], key) {
 			return fmt.Errorf("the server returned an unexpected key of %d bytes", len(key))

@@ -31,11 +31,11 @@ func TestStore(t *testing.T) {
 	t.Run("caller's clock", func(t *testing.T) {
 		storetest.Run(t, storetest.Subject{
 			Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-				return open(t, servertest.Postgres(t), postgres.Options{Lifetimes: l})
+				return open(t, servertest.Postgres(t), postgres.Options{Lifetimes: l, CallerClock: true})
 			},
 			Reopen: func(t testing.TB, store dedup.Store, l dedup.Lifetimes) dedup.Store {
 				dsn, _ := servers.Load(store)
-				return open(t, dsn.(string), postgres.Options{Lifetimes: l})
+				return open(t, dsn.(string), postgres.Options{Lifetimes: l, CallerClock: true})
 			},
 			Rounds: rounds,
 		})
@@ -43,7 +43,7 @@ func TestStore(t *testing.T) {
 	t.Run("server's clock", func(t *testing.T) {
 		storetest.Run(t, storetest.Subject{
 			Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-				return open(t, servertest.Postgres(t), postgres.Options{Lifetimes: l, ServerClock: true})
+				return open(t, servertest.Postgres(t), postgres.Options{Lifetimes: l})
 			},
 			OwnClock: true, Tick: time.Microsecond, Rounds: rounds,
 		})
@@ -221,12 +221,12 @@ func TestNamesAreQuoted(t *testing.T) {
 	}
 }
 
-// The store uses the caller's time exactly, unless ServerClock is set.
+// The store uses the caller's time exactly, only if CallerClock is set.
 func TestClocks(t *testing.T) {
 	ctx := context.Background()
 	pool := openPool(t, servertest.Postgres(t))
 	l := dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}
-	server := newStore(t, pool, postgres.Options{Lifetimes: l, ServerClock: true, Table: "server"})
+	server := newStore(t, pool, postgres.Options{Lifetimes: l, Table: "server"})
 	before := dedup.Time(time.Now().UnixNano())
 	c := claim(t, server, key(1), 0, dedup.Claimed)
 	if lease := time.Duration(c.Expires - before); lease < time.Minute-time.Second || lease > time.Minute+10*time.Second {
@@ -241,7 +241,7 @@ func TestClocks(t *testing.T) {
 		record.Expires-c.Expires < dedup.Time(58*time.Minute) {
 		t.Errorf("%+v, %v, %v", record, ok, err)
 	}
-	caller := newStore(t, pool, postgres.Options{Lifetimes: lifetimes, Table: "caller"})
+	caller := newStore(t, pool, postgres.Options{Lifetimes: lifetimes, CallerClock: true, Table: "caller"})
 	c = claim(t, caller, key(1), 5, dedup.Claimed)
 	if c.Expires != 15 {
 		t.Errorf("the lease ends at %d, want 15", c.Expires)
@@ -261,10 +261,10 @@ func TestErrors(t *testing.T) {
 	ctx := context.Background()
 	dsn := servertest.Postgres(t)
 	pool := openPool(t, dsn)
-	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes})
+	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes, CallerClock: true})
 
 	t.Run("no table", func(t *testing.T) {
-		missing, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes, Table: "missing"})
+		missing, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes, CallerClock: true, Table: "missing"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -280,13 +280,13 @@ func TestErrors(t *testing.T) {
 		}
 		defer tx.Rollback(ctx)
 		claim(t, store.InTx(tx), key(2), 0, dedup.Claimed)
-		shortTimeout, err := postgres.New(openPool(t, dsn+" lock_timeout=50"), postgres.Options{Lifetimes: lifetimes})
+		shortTimeout, err := postgres.New(openPool(t, dsn+" lock_timeout=50"), postgres.Options{Lifetimes: lifetimes, CallerClock: true})
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, err = shortTimeout.Claim(ctx, key(2), 0)
 		wantError(t, err, "claim in table", "lock_timeout")
-		bounded, err := postgres.New(openPool(t, dsn+" statement_timeout=50"), postgres.Options{Lifetimes: lifetimes})
+		bounded, err := postgres.New(openPool(t, dsn+" statement_timeout=50"), postgres.Options{Lifetimes: lifetimes, CallerClock: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -364,7 +364,7 @@ func TestErrors(t *testing.T) {
 		defer tx.Rollback(ctx)
 		shortCtx, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
 		defer cancel()
-		exhausted, err := postgres.New(small, postgres.Options{Lifetimes: lifetimes})
+		exhausted, err := postgres.New(small, postgres.Options{Lifetimes: lifetimes, CallerClock: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -380,7 +380,7 @@ func TestErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 		closed.Close()
-		store, err := postgres.New(closed, postgres.Options{Lifetimes: lifetimes})
+		store, err := postgres.New(closed, postgres.Options{Lifetimes: lifetimes, CallerClock: true})
 		if err != nil {
 			t.Fatal(err)
 		}

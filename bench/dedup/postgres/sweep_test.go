@@ -31,7 +31,7 @@ func TestSweep(t *testing.T) {
 // A store with a short TTL must not delete the evidence of one with a long TTL in the same table.
 func TestSweepKeepsUnfinishedClaims(t *testing.T) {
 	long, pool := open(t, dedup.Lifetimes{Lease: 10, TTL: 10_000})
-	short := newStore(t, pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: 10, TTL: 1}})
+	short := newStore(t, pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: 10, TTL: 1}, CallerClock: true})
 	claim(t, long, key(1), 0, dedup.Claimed)
 	complete(t, long, key(2), 1, "", 0)
 	complete(t, short, key(3), 1, "", 0)
@@ -75,7 +75,7 @@ func TestIdentity(t *testing.T) {
 	if _, err := store.Sweep(ctx, dedup.MaxTime); err != nil {
 		t.Fatal(err)
 	}
-	copied := newStore(t, pool, postgres.Options{Lifetimes: lifetimes, Table: "copied"})
+	copied := newStore(t, pool, postgres.Options{Lifetimes: lifetimes, CallerClock: true, Table: "copied"})
 	exec(t, pool, "insert into copied select * from dedup_claims")
 	if got := identity(copied); got != first {
 		t.Errorf("after a sweep and a restore: %s, want %s", got, first)

@@ -45,10 +45,30 @@ func (s *Store) MaxTransactions() int { return max(1, int(s.pool.Stat().MaxConns
 func (s *Store) Transact(
 	ctx context.Context, keys []dedup.Key, now dedup.Time, effect func(tx Tx, fresh []int) error,
 ) error {
+	return s.transact(ctx, &claimSet{keys: keys}, now, effect)
+}
+
+// TransactWithResult is like [Store.Transact], but stores a result with the fresh keys. In the same round trip, it
+// finds the keys that were done with another result, and returns those results by key.
+func (s *Store) TransactWithResult(
+	ctx context.Context, keys []dedup.Key, result []byte, now dedup.Time, effect func(tx Tx, fresh []int) error,
+) (others map[string][]byte, err error) {
+	set := claimSet{keys: keys, result: append([]byte(nil), result...), others: map[string][]byte{}} // Empty becomes NULL.
+	return set.others, s.transact(ctx, &set, now, effect)
+}
+
+// A claimSet is what one transaction claims.
+type claimSet struct {
+	keys   []dedup.Key
+	result []byte
+	others map[string][]byte // receives the results that differ, unless it is nil
+}
+
+func (s *Store) transact(ctx context.Context, set *claimSet, now dedup.Time, effect func(tx Tx, fresh []int) error) error {
 	if s.Transactional() {
 		return errors.New("postgres: Transact cannot run in a transaction of the caller: use a dedup.Guard")
 	}
-	for _, key := range keys {
+	for _, key := range set.keys {
 		if err := dedup.CheckKey(key); err != nil {
 			return err
 		}
@@ -68,7 +88,7 @@ func (s *Store) Transact(
 	defer rollBack(ctx, conn)
 
 	began := time.Now()
-	fresh, err := s.begin(ctx, conn, keys, now)
+	fresh, err := s.begin(ctx, conn, set, now)
 	if err != nil || len(fresh) == 0 {
 		return err
 	}
@@ -85,10 +105,10 @@ func (s *Store) Transact(
 }
 
 // begin starts the transaction and claims the keys in one round trip.
-func (s *Store) begin(ctx context.Context, conn *pgx.Conn, keys []dedup.Key, now dedup.Time) (fresh []int, err error) {
-	first := make(map[string]int, len(keys))
-	distinct := make([][]byte, 0, len(keys))
-	for i, key := range keys {
+func (s *Store) begin(ctx context.Context, conn *pgx.Conn, set *claimSet, now dedup.Time) (fresh []int, err error) {
+	first := make(map[string]int, len(set.keys))
+	distinct := make([][]byte, 0, len(set.keys))
+	for i, key := range set.keys {
 		if _, seen := first[string(key)]; !seen {
 			first[string(key)] = i
 			distinct = append(distinct, key)
@@ -97,22 +117,33 @@ func (s *Store) begin(ctx context.Context, conn *pgx.Conn, keys []dedup.Key, now
 	slices.SortFunc(distinct, bytes.Compare) // Claims in the same order cannot deadlock.
 
 	var (
-		batch      pgx.Batch
-		key        []byte
-		done, held bool
+		batch       pgx.Batch
+		key, result []byte
+		done, held  bool
+		run         int64
 	)
 	batch.Queue("BEGIN")
 	batch.Queue(limitSQL, s.leaseMilliseconds())
 	batch.Queue(declareGuardSQL)
-	claim := batch.Queue(s.sql.claimAsDone, distinct, s.clock(now), int64(s.Retention()))
+	claim := batch.Queue(s.sql.claimAsDone, distinct, s.clock(now), int64(s.Retention()), set.result)
 	claim.Query(func(rows pgx.Rows) error {
-		_, err := pgx.ForEachRow(rows, []any{&key, &done}, func() error {
+		_, err := pgx.ForEachRow(rows, []any{&key, &done, &run}, func() error {
+			s.runs.see(run)
 			fresh = append(fresh, first[string(key)])
 			held = held || !done
 			return nil
 		})
 		return err
 	})
+	if set.others != nil {
+		batch.Queue(s.sql.otherResults, distinct, set.result).Query(func(rows pgx.Rows) error {
+			_, err := pgx.ForEachRow(rows, []any{&key, &result}, func() error {
+				set.others[string(key)] = bytes.Clone(result)
+				return nil
+			})
+			return err
+		})
+	}
 	batch.Queue(restoreLockTimeoutSQL)
 	err = conn.SendBatch(ctx, &batch).Close()
 

@@ -196,7 +196,7 @@ func TestTransactLifetimes(t *testing.T) {
 	wantOnly(t, forever.Transact(ctx, keys(1), dedup.Now(), nothing), nil)
 	claim(t, forever, key(1), dedup.MaxTime, dedup.Done)
 
-	server := newStore(t, pool, postgres.Options{Lifetimes: long, ServerClock: true})
+	server := newStore(t, pool, postgres.Options{Lifetimes: long})
 	before := dedup.Now()
 	wantOnly(t, server.Transact(ctx, keys(2), 0, nothing), nil)
 	if c := claim(t, server, key(2), 0, dedup.Done); c.Expires < before.Add(long.TTL-time.Second) {

@@ -64,7 +64,7 @@ func TestDedupRowAndLedgerRowCommitTogether(t *testing.T) {
 	ctx := context.Background()
 	dsn := servertest.Postgres(t)
 	pool := openPool(t, dsn)
-	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes})
+	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes, CallerClock: true})
 	ledger := newLedger(t, pool)
 	for i, row := range []struct {
 		name string
@@ -135,7 +135,7 @@ func TestServerCrash(t *testing.T) {
 	ctx := context.Background()
 	server := servertest.NewPostgres(t)
 	pool := openPool(t, server.Address())
-	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes})
+	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes, CallerClock: true})
 	ledger := newLedger(t, pool)
 	committed, open, separate := key(1), key(2), key(3)
 

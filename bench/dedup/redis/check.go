@@ -1,14 +1,12 @@
 package redis
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/redis/rueidis"
 
@@ -91,28 +89,6 @@ func (s *Store) Used(ctx context.Context) (used bool, _ error) {
 		used = used || exists
 	}
 	return used, nil
-}
-
-// History returns how far back the servers are known to have lost no completion before its TTL. That is 0
-// after an eviction, the uptime of a server without an append-only file, and otherwise [dedup.Forever].
-func (s *Store) History(ctx context.Context) (time.Duration, error) {
-	client, err := connected(s.client)
-	if err != nil {
-		return 0, explain("connect", err)
-	}
-	history := dedup.Forever
-	for address, node := range client.Nodes() {
-		info, err := readInfo(ctx, node)
-		switch uptime, _ := strconv.Atoi(info["uptime_in_seconds"]); {
-		case err != nil:
-			return 0, explain("check "+address, err)
-		case cmp.Or(info["evicted_keys"], "0") != "0":
-			history = 0
-		case info["aof_enabled"] != "1":
-			history = min(history, time.Duration(max(0, uptime-1))*time.Second) // Redis can round up.
-		}
-	}
-	return history, nil
 }
 
 func readInfo(ctx context.Context, node rueidis.Client) (map[string]string, error) {

@@ -21,7 +21,7 @@ func TestEveryCallFailsBeforeAConnection(t *testing.T) {
 		for i, err := range []error{
 			peekErr, errorOf(store.Claim(ctx, key(1), 0)), store.Forget(ctx, key(1)),
 			store.ClaimBatch(ctx, []dedup.Key{key(1)}, 0, make([]dedup.Claim, 1)),
-			errorOf(store.Risks(ctx)), errorOf(store.History(ctx)), errorOf(store.Used(ctx)), errorOf(store.Identity(ctx)),
+			errorOf(store.Risks(ctx)), errorOf(store.Notebook().Server(ctx)), errorOf(store.Used(ctx)), errorOf(store.Identity(ctx)),
 		} {
 			assert.ErrorContains(t, err, "refused", "call %d", i)
 		}

@@ -16,6 +16,9 @@
 // eviction, missing or delayed persistence, and asynchronous replicas. A single server with
 // appendfsync always survives a crash.
 //
+// Redis forgets its evictions when it restarts. So the [dedup.Notebook], which is in the hashes
+// PREFIX:notes:FOLDER, vouches only for the time since the last start, and for none after an eviction.
+//
 // When memory is full under the noeviction policy, new claims fail with [dedup.ErrFull].
 // Duplicates are still detected, and existing claims can be completed or released.
 //
