@@ -35,14 +35,21 @@ type assignment struct {
 	committed checkpoint // the last one that the broker has accepted
 
 	health
+	custody
 }
 
-func newAssignment(shutdown context.Context, grace time.Duration, id topicPartition, inherited progress) *assignment {
-	a := &assignment{id: id, shutdown: shutdown, inherited: inherited, finished: inherited.end, health: newHealth()}
+func newAssignment(shutdown context.Context, grace time.Duration, id topicPartition) *assignment {
+	a := &assignment{id: id, shutdown: shutdown, health: newHealth()}
 	a.owned, a.stop = context.WithCancel(shutdown)
 	a.work, a.abort = context.WithCancel(context.WithoutCancel(shutdown))
 	context.AfterFunc(a.owned, func() { time.AfterFunc(grace, a.abort) })
 	return a
+}
+
+// inherit sets the progress of an assignment that has no records yet.
+func (a *assignment) inherit(p progress) {
+	a.inherited, a.inheritedStamp = p, p.stamp
+	a.end, a.finished = p.position, p.end
 }
 
 // stopped also checks for a shutdown, because a handler can see that before the cancellation reaches owned.
@@ -60,7 +67,7 @@ func (a *assignment) hasRoom(t *task, limit int) bool {
 	if a.unfinished.Len() == 0 || t.record.Offset < a.inherited.end.Offset { // The previous owner has found room.
 		return true
 	}
-	return fits(int64(a.unfinished.Len()+1), t.record.Offset+1-a.position().Offset, limit-limit/waitsShare)
+	return fits(int64(a.unfinished.Len()+1), t.record.Offset+1-a.position().Offset, limit-limit/waitsShare-stampLength)
 }
 
 // add tracks a task, and reports whether the task has to run.
@@ -146,6 +153,11 @@ func (a *assignment) progress() progress {
 	// The partition may be revoked before it has been read as far as the previous owner got.
 	unread, _ := slices.BinarySearch(a.inherited.unfinished, a.end.Offset)
 	p.unfinished = append(p.unfinished, a.inherited.unfinished[unread:]...)
+	for _, wait := range a.inherited.waits {
+		if wait.Offset >= a.end.Offset {
+			p.waits = append(p.waits, Wait{Offset: wait.Offset, Since: wait.Since})
+		}
+	}
 	return p
 }
 

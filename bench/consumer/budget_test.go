@@ -60,6 +60,7 @@ func runBank(t *testing.T, answer func(account string) error, test func(*testing
 		b.consumer = &consumer{Config: config}
 		ctx, cancel := context.WithCancel(t.Context())
 		b.scheduler = newScheduler(ctx, config, new(fakeSource), b.process)
+		b.passAudit(t, 64)
 		defer b.scheduler.running.Wait()
 		defer cancel()
 		test(t, b)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strconv"
 	"time"
 
@@ -26,8 +27,8 @@ type (
 // A checkpoint is what to commit for one assignment.
 type checkpoint struct {
 	progress
-	assignment *assignment
-	changes    int64 // of the assignment, when the checkpoint was taken
+	holding holding
+	changes int64 // of the assignment, when the checkpoint was taken
 }
 
 // commitPeriodically commits until ctx ends. The client's commit callback logs a failure.
@@ -44,7 +45,7 @@ func (c *consumer) commit(ctx context.Context, revoked []*assignment) error {
 	}
 	defer c.committing.Release(1)
 	for {
-		refused, err := c.send(c.scheduler.checkpoints(revoked))
+		refused, err := c.send(c.markedCheckpoints(revoked))
 		if refused == 0 {
 			return err
 		}
@@ -56,6 +57,8 @@ func (c *consumer) commit(ctx context.Context, revoked []*assignment) error {
 
 // send makes one commit request. Refused is the length of the shortest metadata that the broker found too large, or 0.
 func (c *consumer) send(checkpoints map[topicPartition]checkpoint) (refused int, err error) {
+	// A partition has no offset until its first record, unless the group had one.
+	maps.DeleteFunc(checkpoints, func(_ topicPartition, point checkpoint) bool { return point.position.Offset < 0 })
 	if len(checkpoints) == 0 {
 		return 0, nil
 	}
@@ -114,9 +117,11 @@ func (c *consumer) inherit(response *kmsg.OffsetFetchResponse) {
 				c.Logger.Warn("all records from the committed offset on are delivered again",
 					"topic", id.topic, "partition", id.partition, "offset", p.Offset, "error", err)
 			}
+			inherited.position.Epoch = p.LeaderEpoch
 			c.scheduler.inherit(id, inherited)
 		}
 	}
+	c.auditor.wake()
 }
 
 // readMetadataLimit asks a broker how much metadata a commit may have. Without the right to ask, the consumer assumes

@@ -91,7 +91,9 @@ func (w *worker) recall(t *task) error {
 	case newest.Kind == outcome.None:
 		return errExpired
 	case newest.Kind == outcome.Applied:
-		w.finish(Duplicate, t)
+		if w.isDuplicate(t, newest.Tag) {
+			w.finish(Duplicate, t)
+		}
 		return nil
 	}
 	t.round = round

@@ -22,9 +22,9 @@ type Config struct {
 	// DeadLetterTopic must exist and must not be compacted. If a record is too large for it, its dead letter
 	// only refers to the record; see [headers.Reference].
 	DeadLetterTopic string
-	// DedupKey returns the ID of the event in a record, which must be unique in all Topics. Of the records with one
-	// ID, only one has an effect. The record key is rarely that ID, because it usually names a user or an account.
-	// The offset and the timestamp are not either, because a duplicate or a replay has new ones.
+	// DedupKey returns the ID of the event in a record. Of the records with one ID, only one has an effect, in
+	// whichever of the Topics they are; see SharedIDs. The record key is rarely that ID, because it usually names a user
+	// or an account. The offset and the timestamp are not either, because a duplicate or a replay has new ones.
 	//
 	// It is called concurrently, and its context ends after Timeout. After an error that is marked with [Temporary],
 	// the record waits and is tried again. After any other error but [ErrSkip], the record is dead-lettered with the
@@ -39,8 +39,15 @@ type Config struct {
 
 	// Scope separates the dedup keys of this consumer from those of others in the same store. The default is
 	// Group. When you rename a group, set Scope to its old name. It then keeps its dedup keys, and on its
-	// first start it copies the offsets of that group. For a second rename, copy the offsets yourself.
+	// first start it copies the offsets of the last group with that scope. A second service that reads the same topic
+	// with the same store sets Scope to its own group. Without Scope, both get a [ScopeError].
 	Scope string
+	// SharedIDs declares that an ID means the same event in all Topics, as in a topic and its retry topic. Otherwise a
+	// record whose ID was processed from another topic gets a dead letter of the class [deadletter.IDConflict].
+	SharedIDs bool
+	// ReplacesStore is the name of a lost store, as a [StoreError] gives it. The consumer then goes on with the store
+	// of its Handler, which covers only the records that are produced from then on. The setting can be removed afterwards.
+	ReplacesStore string
 	// Concurrency is the number of threads, which all partitions of this member share. Records of a partition
 	// with the same record key run in order, and all others in parallel. Records with a null key have no order.
 	// With the default of 0, each partition has one thread, and all its records run in order.
@@ -57,7 +64,7 @@ type Config struct {
 	// an outage, which is one per MinBackoff for every four threads.
 	MinBackoff, MaxBackoff time.Duration
 	// GracePeriod is how long a rebalance or a shutdown waits for a running handler before it cancels
-	// the handler's context. The default is 10 s. Keep it well below [kgo.RebalanceTimeout].
+	// the handler's context. The default is Timeout, but at most half of [kgo.RebalanceTimeout], which is 60 s by default.
 	GracePeriod time.Duration
 	// Classifier assigns a failure class to the last error of the handler.
 	Classifier deadletter.Classifier
@@ -81,7 +88,6 @@ func (c *Config) setDefaults() {
 	c.Attempts = cmp.Or(c.Attempts, 5)
 	c.MinBackoff = cmp.Or(c.MinBackoff, min(100*time.Millisecond, cmp.Or(c.MaxBackoff, time.Second)))
 	c.MaxBackoff = cmp.Or(c.MaxBackoff, max(5*time.Second, c.MinBackoff))
-	c.GracePeriod = cmp.Or(c.GracePeriod, 10*time.Second)
 	c.Logger = cmp.Or(c.Logger, slog.Default())
 }
 

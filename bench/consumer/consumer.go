@@ -29,8 +29,9 @@ const fetchBackoff = time.Second / 2
 // Run consumes until ctx is cancelled. It then finishes the running records, commits, leaves the group
 // and returns nil. No handler is running when it returns, so the caller can close the store.
 //
-// It returns an error if the configuration is invalid, no broker answers, or a topic does not exist.
-// Later failures are logged and retried.
+// It returns an error if the configuration is invalid, no broker answers, or a topic does not exist. It also returns,
+// before any further effect, if the store is not the one that the group has relied on: see [ScopeError], [StoreError]
+// and [RewindError]. All other failures are logged and retried.
 //
 // The options configure the client, e.g. with [kgo.SeedBrokers], TLS and SASL. Run changes the defaults
 // to read committed, a [kgo.FetchMaxWait] of 100 ms and a [kgo.MetadataMaxAge] of 30 s. It overrides the group, the
@@ -43,7 +44,7 @@ const fetchBackoff = time.Second / 2
 // whose committed offset is out of range. With [kgo.NoResetOffset], the latter stops with an error instead.
 func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	err := run(ctx, config, options)
-	for evicted := errors.Is(err, errEvicted); evicted && err != nil; err = run(ctx, config, options) {
+	for evicted := errors.Is(err, errEvicted); evicted && err != nil && !isRefusal(err); err = run(ctx, config, options) {
 		cmp.Or(config.Logger, slog.Default()).Warn("starting a new client", "error", err)
 		sleep(ctx, fetchBackoff)
 	}
@@ -69,6 +70,18 @@ func run(parent context.Context, config Config, options []kgo.Opt) error {
 		return err
 	}
 	c.abandon = abandon
+	err = c.consume(ctx)
+	switch {
+	case c.auditor.hasRefused():
+		return c.auditor.failure.Load().err
+	case parent.Err() != nil:
+		return nil
+	}
+	return cmp.Or(err, errEvicted)
+}
+
+// consume returns nil after ctx has ended, and closes the client.
+func (c *consumer) consume(ctx context.Context) error {
 	// The watchdog and the commits outlast ctx, because a handler can hold up the shutdown.
 	var background sync.WaitGroup
 	defer background.Wait()
@@ -77,16 +90,18 @@ func run(parent context.Context, config Config, options []kgo.Opt) error {
 	defer c.scheduler.running.Wait()
 	defer c.client.CloseAllowingRebalance() // revokes all partitions, and ends a publish that is still waiting
 
-	err = c.prepare(ctx)
+	if err := c.prepare(ctx); err != nil {
+		return err
+	}
+	// A member that must refuse does so before it disturbs the group. After any other failure, the records wait.
+	_ = c.auditInTurn(ctx, c.refresh)
 	if ctx.Err() != nil {
 		return nil
-	}
-	if err != nil {
-		return err
 	}
 	c.checkThreads()
 	background.Go(func() { c.watch(watching) })
 	background.Go(func() { c.commitPeriodically(watching) })
+	background.Go(func() { c.watchCoverage(ctx) })
 	background.Go(func() { c.trackStore(ctx) })
 	background.Go(func() { c.checkStore(ctx) })
 	background.Go(func() { c.sweep(ctx) })
@@ -103,9 +118,6 @@ func run(parent context.Context, config Config, options []kgo.Opt) error {
 		if fetches.Err() != nil && fetches.NumRecords() == 0 {
 			sleep(ctx, fetchBackoff) // Some errors recur at once.
 		}
-	}
-	if parent.Err() == nil {
-		return errEvicted
 	}
 	return nil
 }
@@ -124,11 +136,13 @@ type consumer struct {
 	client      *kgo.Client
 	scheduler   *scheduler
 	member      *member
-	abandon     func()              // see errEvicted
+	auditor     *auditor
+	abandon     func()              // ends the client after a refusal; see also errEvicted
 	publishing  *semaphore.Weighted // held while a dead letter is produced
 	committing  *semaphore.Weighted // held during a commit
 	keyListed   chan struct{}       // wakes trackStore
 	scopePrefix dedup.Key
+	hasScope    bool          // The program has set Config.Scope.
 	slow        time.Duration // how long a call may take before it is reported
 	start       kgo.Offset    // where the user's options start a topic that is new to the group
 
@@ -140,6 +154,7 @@ type consumer struct {
 func newConsumer(ctx context.Context, config Config, options []kgo.Opt) (*consumer, error) {
 	// Without a timeout of the user's choice, a call is reported long before it is cancelled.
 	slow := cmp.Or(config.Timeout, reportInterval)
+	hasScope := config.Scope != ""
 	config.setDefaults()
 	if err := config.validate(); err != nil {
 		return nil, err
@@ -147,6 +162,8 @@ func newConsumer(ctx context.Context, config Config, options []kgo.Opt) (*consum
 	c := &consumer{
 		Config:       config,
 		member:       &member{shutdown: ctx, report: config.OnAssignment, owned: map[topicPartition]bool{}},
+		auditor:      newAuditor(config.Handler.store),
+		hasScope:     hasScope,
 		publishing:   semaphore.NewWeighted(1),
 		committing:   semaphore.NewWeighted(1),
 		keyListed:    make(chan struct{}, 1),
@@ -165,7 +182,9 @@ func newConsumer(ctx context.Context, config Config, options []kgo.Opt) (*consum
 		return nil, fmt.Errorf("client options: %w", err)
 	}
 	c.client = client
-	c.scheduler = newScheduler(ctx, config, client, c.process)
+	// The other half of the rebalance timeout is for the last commit and for joining again.
+	c.GracePeriod = cmp.Or(c.GracePeriod, min(c.Timeout, client.OptValue(kgo.RebalanceTimeout).(time.Duration)/2))
+	c.scheduler = newScheduler(ctx, c.Config, client, c.process)
 	return c, nil
 }
 
@@ -191,6 +210,7 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 		kgo.DisableIdempotentWrite(),
 		kgo.OnPartitionsAssigned(func(_ context.Context, client *kgo.Client, added map[string][]int32) {
 			if id, _ := client.GroupMetadata(); c.checkMember(id) == nil {
+				c.scheduler.own(added)
 				c.member.assign(id, added)
 			}
 		}),

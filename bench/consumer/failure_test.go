@@ -183,10 +183,12 @@ func TestHandlerMayAlsoQueryThePool(t *testing.T) {
 		c.produce(p, numbered(p, 0, 3)...)
 	}
 	for _, c.group = range []string{"first", "second"} {
-		c.start(c.config(consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+		config := c.config(consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
 			time.Sleep(20 * time.Millisecond) // lets the other transactions begin
 			return errors.Join(l.pool.Ping(ctx), book(ctx, tx, r))
-		})))
+		}))
+		config.Scope = c.group
+		c.start(config)
 	}
 	c.await("all records", func() bool { return len(c.eventsOf(consumer.Processed)) == 2*3*partitions })
 }

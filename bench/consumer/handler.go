@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/dedup"
 )
 
@@ -38,6 +38,8 @@ type Handler struct {
 	store        dedup.Store
 	lifetimes    dedup.Lifetimes // zero if unknown
 	dedupTTL     time.Duration   // for dead letters
+	ttl          time.Duration   // after which the store forgets an ID; 0 if it never does, or does not say
+	keepsResults bool
 	failOpen     bool
 	batchSize    int // 0 without transactions
 	transactions int // how many may be open at a time
@@ -63,6 +65,17 @@ var (
 // maxTimeout returns half the lease, or 0 if that is unknown.
 func (h Handler) maxTimeout() time.Duration { return h.lifetimes.Lease / 2 }
 
+// isStrict reports whether the handler promises that no effect is repeated.
+func (h Handler) isStrict() bool { return h.guarantee != atLeastOnce }
+
+// finite returns 0 for a retention that is [dedup.Forever].
+func finite(retention time.Duration) time.Duration {
+	if retention == dedup.Forever {
+		return 0
+	}
+	return retention
+}
+
 // maybeApplied reports whether a call that returned err may have had an effect.
 func (h Handler) maybeApplied(err error) bool {
 	switch h.guarantee {
@@ -76,14 +89,14 @@ func (h Handler) maybeApplied(err error) bool {
 
 // AtLeastOnce calls handle again after an error, or if the outcome of an earlier call is unknown; see
 // [dedup.Guard.Do]. The policy says whether records wait or are processed without deduplication while the store
-// is down.
+// is down. A record that the store does not cover is processed, with a warning in the log.
 func AtLeastOnce(store dedup.Store, policy dedup.FailurePolicy, handle func(context.Context, Record) error) Handler {
 	return guarded(store, policy, atLeastOnce, handle)
 }
 
 // AtMostOnce calls handle again only after an error that is marked with [NotApplied]. Any other error has an
-// unknown outcome, and the record is dead-lettered. So is a record whose earlier call was interrupted, or that is
-// older than the TTL of the store; see [dedup.Guard.DoAtMostOnce]. The age counts from [headers.Produced].
+// unknown outcome, and the record is dead-lettered. So is a record whose earlier call was interrupted, or that the
+// store does not cover, as when it is older than the TTL. The age counts from [headers.Produced].
 // A replay gets one more call if an operator has confirmed that the last one was not applied; see [headers.Address].
 //
 // Unknown outcomes in a row slow their partition down, to at most one call per Config.MaxBackoff, until one succeeds.
@@ -113,6 +126,7 @@ func guarded(
 	}
 	h := Handler{guarantee: guarantee, store: store, dedupTTL: guard.CompletionTTL(), failOpen: policy == dedup.FailOpen}
 	h.lifetimes, _ = dedup.LifetimesOf(store)
+	h.ttl, h.keepsResults = finite(cmp.Or(guard.Retention(), h.lifetimes.TTL)), dedup.KeepsResults(store)
 	h.attempt = func(w *worker, tasks []*task) error { return w.attemptGuarded(guard, tasks[0], handle) }
 	return h
 }
@@ -133,14 +147,22 @@ func bounded(store dedup.Store, guarantee guarantee) (dedup.Store, error) {
 
 func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context.Context, Record) error) (err error) {
 	effect := func(_ context.Context, token dedup.Token) ([]byte, error) {
+		if err := w.checkNew(t); err != nil {
+			return nil, NotApplied(err)
+		}
 		t.token = token
-		return nil, w.call(t, func(ctx context.Context) error { return handle(ctx, t.public()) })
+		if err := w.call(t, func(ctx context.Context) error { return handle(ctx, t.public()) }); err != nil {
+			return nil, err
+		}
+		return w.successResult(t), nil
 	}
 	var verdict dedup.Verdict
+	var result []byte
 	if w.Handler.guarantee == atMostOnce {
-		verdict, _, err = guard.DoAtMostOnce(w.work, t.storeKey, origin(t), effect)
+		// The guard would judge the record's age by today's TTL alone, so checkNew does that instead.
+		verdict, result, err = guard.DoAtMostOnce(w.work, t.storeKey, dedup.MaxTime, effect)
 	} else {
-		verdict, _, err = guard.Do(w.work, t.storeKey, effect)
+		verdict, result, err = guard.Do(w.work, t.storeKey, effect)
 	}
 	switch {
 	case verdict == dedup.Wait:
@@ -148,12 +170,15 @@ func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context
 	case verdict == dedup.Skipped && w.Handler.guarantee == atMostOnce:
 		return w.recall(t)
 	case verdict == dedup.Skipped:
-		w.finish(Duplicate, t)
+		if w.isDuplicate(t, w.tagOf(t, result)) {
+			w.finish(Duplicate, t)
+		}
 		return nil
 	}
+	t.completed = verdict == dedup.Applied
 	w.finish(Processed, t)
 	if verdict == dedup.Unprotected && !w.Handler.failOpen {
-		err = w.retryCompletion(t)
+		err = w.retryCompletion(t, result)
 	}
 	if err != nil {
 		w.log(slog.LevelWarn, "record processed, but a duplicate is possible", &t.record, "error", err)
@@ -161,20 +186,10 @@ func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context
 	return nil
 }
 
-// origin returns since when the store must remember a task's event, or 0 if that is unknown. That is when the record
-// was first produced, or when an operator confirmed that it was not applied.
-func origin(t *task) dedup.Time {
-	since := cmp.Or(t.decided, headers.Produced(&t.record))
-	if since.IsZero() {
-		return 0
-	}
-	return dedup.Time(since.UnixNano())
-}
-
 // retryCompletion records an effect once the store is back, so that an outage causes no duplicate.
-func (w *worker) retryCompletion(t *task) (err error) {
+func (w *worker) retryCompletion(t *task, result []byte) (err error) {
 	w.insist(t, "the dedup store", func(t *task) error {
-		err = w.Handler.store.Complete(w.work, t.storeKey, t.token, nil, dedup.Now())
+		err = w.Handler.store.Complete(w.work, t.storeKey, t.token, result, dedup.Now())
 		if errors.Is(err, dedup.ErrLost) {
 			return nil
 		}
@@ -188,6 +203,9 @@ func (w *worker) retryCompletion(t *task) (err error) {
 type TxStore[Tx any] interface {
 	dedup.Store
 	Transact(ctx context.Context, keys []dedup.Key, now dedup.Time, effect func(tx Tx, fresh []int) error) error
+	TransactWithResult(
+		ctx context.Context, keys []dedup.Key, result []byte, now dedup.Time, effect func(tx Tx, fresh []int) error,
+	) (others map[string][]byte, err error)
 	MaxTransactions() int
 	Retention() time.Duration
 }
@@ -195,6 +213,9 @@ type TxStore[Tx any] interface {
 // ExactlyOnce calls handle in the transaction that writes the dedup key. Changes made through the transaction
 // are committed once per key within the TTL of the store. The handler cannot commit. It returns nil for a
 // commit, and an error for a rollback. Anything that it does outside the transaction can happen repeatedly.
+//
+// A record that may come again after its ID has expired, as after a reset of the offsets, is dead-lettered with an
+// unknown outcome. If the database loses transactions, [Run] returns a [RewindError].
 //
 // Records wait while the store is down. A statement that fails because of the server, a pooler or the connection uses
 // no attempt, whatever handle returns. Nor does a deadlock or a lock timeout. Config.Timeout and statement_timeout use one.
@@ -228,6 +249,7 @@ func ExactlyOnceBatch[Tx any](store TxStore[Tx], size int, handle func(context.C
 		return Handler{invalid: fmt.Errorf("the batch size is %d: must be positive, such as 500", size)}
 	}
 	h := Handler{guarantee: exactlyOnce, dedupTTL: store.Retention(), batchSize: size}
+	h.ttl, h.keepsResults = finite(store.Retention()), true
 	h.store, h.invalid = bounded(store, exactlyOnce) // for the calls outside a transaction
 	h.lifetimes, _ = dedup.LifetimesOf(store)
 	h.transactions = store.MaxTransactions()
@@ -235,15 +257,21 @@ func ExactlyOnceBatch[Tx any](store TxStore[Tx], size int, handle func(context.C
 	return h
 }
 
+// errUncovered rolls back a transaction with tasks that need dead letters.
+var errUncovered = errors.New("the store does not cover a record of the batch")
+
 func attemptInTransaction[Tx any](
 	w *worker, store TxStore[Tx], tasks []*task, handle func(context.Context, Tx, []Record) error,
-) error {
+) (err error) {
 	var processed []*task
 	effect := func(tx Tx, fresh []int) error {
 		var records []Record
 		for _, i := range fresh {
 			processed = append(processed, tasks[i])
 			records = append(records, tasks[i].public())
+		}
+		if err := w.checkAllNew(processed); err != nil {
+			return err
 		}
 		return w.call(processed[0], func(ctx context.Context) error {
 			err := handle(ctx, tx, records)
@@ -255,16 +283,43 @@ func attemptInTransaction[Tx any](
 	for i, t := range tasks {
 		keys[i] = t.storeKey
 	}
-	err := store.Transact(w.owned, keys, dedup.Now(), effect)
-	if errors.Is(err, dedup.ErrAborted) {
-		return handlerError{err}
+	var others map[string][]byte
+	if w.tag() != "" || w.comparesTags() {
+		others, err = store.TransactWithResult(w.owned, keys, w.successResult(tasks[0]), dedup.Now(), effect)
+	} else {
+		err = store.Transact(w.owned, keys, dedup.Now(), effect)
 	}
-	if err != nil {
+	switch {
+	case errors.Is(err, errUncovered):
+		return nil
+	case errors.Is(err, dedup.ErrAborted):
+		return handlerError{err}
+	case err != nil:
 		return err
+	}
+	for _, t := range processed {
+		t.completed = true
 	}
 	w.finish(Processed, processed...)
 	if len(processed) < len(tasks) {
-		w.finish(Duplicate, slices.DeleteFunc(slices.Clone(tasks), (*task).isFinished)...)
+		w.finish(Duplicate, slices.DeleteFunc(slices.Clone(tasks), func(t *task) bool {
+			result, differs := others[string(t.storeKey)]
+			return t.finished || differs && !w.isDuplicate(t, w.tagOf(t, result))
+		})...)
 	}
 	return nil
+}
+
+// checkAllNew is like checkNew for a batch. It fails each task that the store does not cover, and then returns errUncovered.
+func (w *worker) checkAllNew(tasks []*task) (err error) {
+	for _, t := range tasks {
+		switch doubt := w.checkNew(t); {
+		case errors.Is(doubt, dedup.ErrUnknownOutcome):
+			t.fail(deadletter.UnknownOutcome, doubt)
+			err = errUncovered
+		case doubt != nil:
+			return doubt
+		}
+	}
+	return err
 }

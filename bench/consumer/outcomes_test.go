@@ -170,7 +170,7 @@ func TestDecisionIsAboutOneRound(t *testing.T) {
 // no further decision, also if the handler has changed to another guarantee meanwhile.
 func TestDeclinedReplayKeepsItsRound(t *testing.T) {
 	for _, stillAtMostOnce := range []bool{true, false} {
-		m := &mailer{newCluster(t, 1), newStore(t), true, dedup.FailClosed}
+		m := &mailer{cluster: newCluster(t, 1), store: newStore(t), atMostOnce: true, policy: dedup.FailClosed}
 		stop := m.run(func() error { return timeout })
 		m.deliver(m.email())
 		stop()
@@ -194,7 +194,7 @@ func TestDeclinedReplayKeepsItsRound(t *testing.T) {
 // AtLeastOnce may repeat a call, so a timeout neither uses up the ID nor makes the next record wait for the lease.
 func TestTimeoutDoesNotUseUpAnAtLeastOnceID(t *testing.T) {
 	t.Parallel()
-	m := &mailer{newCluster(t, 1), newStore(t), false, dedup.FailClosed}
+	m := &mailer{cluster: newCluster(t, 1), store: newStore(t), atMostOnce: false, policy: dedup.FailClosed}
 	m.run(func() error { return consumer.Permanent(timeout) })
 	m.deliver(m.email())
 	m.deliver(m.email())

@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/keyspread/keyspread/bench/consumer/coverage"
 )
 
 // A progress says which records of a partition are finished.
@@ -27,6 +29,9 @@ type progress struct {
 
 	waits []Wait // of unfinished records, in the order of their offsets
 	store string // the identity that seals their keys, or ""
+
+	stamp     coverage.Stamp
+	omitStamp bool // The metadata has no room for it.
 }
 
 // A Commit is what a consumer group has committed for one partition. Monitoring can use it to tell the records that
@@ -55,6 +60,9 @@ func (c Commit) Finished() int64 {
 // default limit. It leaves out those that only wait for an earlier record of their key.
 func (c Commit) Waits() []Wait { return c.waits }
 
+// Stamp returns what the commit says about the group's dedup store.
+func (c Commit) Stamp() coverage.Stamp { return c.stamp }
+
 // has reports whether the record at an offset is finished.
 func (p progress) has(offset int64) bool {
 	_, unfinished := slices.BinarySearch(p.unfinished, offset)
@@ -67,6 +75,7 @@ func (p progress) has(offset int64) bool {
 //	end - position, the leader epoch of end, the number of unfinished offsets and the Rice parameter, as varints
 //	the number of finished offsets before each unfinished one, in a Rice code
 //	from the next byte on, the waits; see Wait.encode
+//	the stamp, in the form of a wait; see encodeStamp
 //
 // A compressor or a run-length code is sometimes shorter, but can grow when a record finishes. The length of a Rice
 // code has a bound that only shrinks then. So the scheduler knows before a record starts that any later progress fits.
@@ -105,9 +114,13 @@ func fits(unfinished, span int64, limit int) bool {
 
 // within returns as much of p as fits in limit characters. The waits get the room that the finished offsets leave.
 func (p progress) within(limit int) progress {
+	if p.stamp.Store != 0 { // The stamp can grow before it is sent, so it gets room for its largest form.
+		limit -= stampLength
+	}
 	cut := p.finishedWithin(limit)
-	cut.waits, cut.store = nil, p.store
+	cut.waits, cut.store, cut.stamp = nil, p.store, coverage.Stamp{}
 	room := metadataEncoding.DecodedLen(limit-len(metadataPrefix)) - crc32.Size - len(cut.fields())
+	cut.stamp, cut.omitStamp = p.stamp, room < 0
 	for _, wait := range p.waits {
 		room -= len(wait.encode(p.store))
 		if room < 0 {
@@ -134,9 +147,9 @@ func (p progress) finishedWithin(limit int) progress {
 	return p
 }
 
-// metadata returns the metadata for a commit of p.position. It is empty if no later record is finished, and none waits.
+// metadata returns the metadata for a commit of p.position. It is empty if there is nothing to add to that offset.
 func (p progress) metadata(id topicPartition) string {
-	if len(p.unfinished) == 0 && p.end.Offset <= p.position.Offset && len(p.waits) == 0 {
+	if len(p.unfinished) == 0 && p.end.Offset <= p.position.Offset && len(p.waits) == 0 && !p.hasStamp() {
 		return ""
 	}
 	fields := p.fields()
@@ -173,8 +186,13 @@ func (p progress) fields() []byte {
 	for _, wait := range p.waits {
 		fields = append(fields, wait.encode(p.store)...)
 	}
+	if p.hasStamp() {
+		fields = append(fields, encodeStamp(p.stamp)...)
+	}
 	return fields
 }
+
+func (p progress) hasStamp() bool { return p.stamp.Store != 0 && !p.omitStamp }
 
 // checksum ties the fields to their commit. MirrorMaker, for example, copies the metadata to a translated offset.
 func checksum(id topicPartition, offset int64, fields []byte) []byte {
@@ -231,6 +249,7 @@ func parseProgress(id topicPartition, offset int64, metadata string) (progress, 
 	if p.waits, err = parseWaits(code[(at+7)/8:]); err != nil {
 		return bare, err
 	}
+	p.waits, p.stamp = cutStamp(p.waits)
 	return p, nil
 }
 

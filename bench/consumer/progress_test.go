@@ -32,6 +32,7 @@ type tracker struct {
 func newTracker(t *testing.T, limit int, inherited progress) tracker {
 	s := newScheduler(t.Context(), Config{Concurrency: 1}, new(fakeSource), nil)
 	s.freeThreads, s.metadataLimit = 0, limit
+	s.own(map[string][]int32{"": {0}})
 	s.inherit(topicPartition{}, inherited)
 	return tracker{s, s.queueOf(topicPartition{})}
 }

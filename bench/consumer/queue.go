@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/time/rate"
 
+	"github.com/keyspread/keyspread/bench/consumer/coverage"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/internal/minheap"
@@ -31,6 +32,7 @@ type task struct {
 	waits               int         // backoffs so far, for any cause
 	unknown             bool        // An attempt has an unknown outcome.
 	alone               bool        // It may fail again, so it joins no batch.
+	completed           bool        // The store has confirmed the completion of storeKey.
 	finished            bool
 
 	// A task that has a cause will not reach the handler again, and needs a dead letter.
@@ -89,18 +91,22 @@ type topicPartition struct {
 	partition int32
 }
 
+func (id topicPartition) public() coverage.Partition {
+	return coverage.Partition{Topic: id.topic, Number: id.partition}
+}
+
 // A queue has the tasks of one partition. It outlasts assignments, so that after a rebalance a key
 // still waits for a handler that has not returned. The scheduler's mutex guards it.
 type queue struct {
 	topicPartition
 	assignment *assignment // nil while the partition is revoked
 	paused     bool
-	inherited  progress // for the next assignment
+	owned      bool // The group has assigned the partition to the member.
 
 	ready   minheap.Heap[*task] // the oldest task of each key that is not in progress
 	waiting map[string][]*task  // the later tasks of each key that is ready or in progress
 
-	waitLog, slowLog, splitLog rate.Sometimes
+	waitLog, slowLog, splitLog, doubtLog rate.Sometimes
 }
 
 func newQueue(id topicPartition) *queue {
@@ -109,6 +115,7 @@ func newQueue(id topicPartition) *queue {
 	q.waitLog.Interval = reportInterval
 	q.slowLog.Interval = reportInterval
 	q.splitLog.Interval = reportInterval
+	q.doubtLog.Interval = reportInterval
 	return q
 }
 

@@ -29,7 +29,9 @@ type scheduler struct {
 	byKey     bool // Otherwise all records of a partition count as one key.
 	batchSize int
 	grace     time.Duration
-	running   sync.WaitGroup // includes jobs that outlasted the grace period
+	// threadsPerPartition is how many records of a partition can run at a time.
+	threadsPerPartition int
+	running             sync.WaitGroup // includes jobs that outlasted the grace period
 
 	mu       sync.Mutex
 	queues   map[topicPartition]*queue // includes revoked ones, which may still have a job
@@ -47,13 +49,16 @@ func newScheduler(shutdown context.Context, config Config, source source, proces
 	threads := cmp.Or(config.Concurrency, math.MaxInt)
 	usable := min(threads, cmp.Or(config.Handler.transactions, threads))
 	return &scheduler{
-		source:        source,
-		process:       process,
-		shutdown:      shutdown,
-		byKey:         config.Concurrency > 0,
-		batchSize:     max(1, config.Handler.batchSize),
-		grace:         config.GracePeriod,
-		freeThreads:   threads,
+		source:      source,
+		process:     process,
+		shutdown:    shutdown,
+		byKey:       config.Concurrency > 0,
+		batchSize:   max(1, config.Handler.batchSize),
+		grace:       config.GracePeriod,
+		freeThreads: threads,
+
+		threadsPerPartition: max(1, config.Concurrency),
+
 		metadataLimit: defaultMetadataLimit,
 		budget:        newBudget(config, usable),
 		queues:        map[topicPartition]*queue{},
@@ -92,19 +97,42 @@ func (s *scheduler) queueOf(id topicPartition) *queue {
 	return s.queues[id]
 }
 
-// inherit notes the progress with which the next assignment of a partition begins.
+// own notes that the group has assigned partitions to the member.
+func (s *scheduler) own(partitions map[string][]int32) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for topic, numbers := range partitions {
+		for _, partition := range numbers {
+			s.queueOf(topicPartition{topic, partition}).owned = true
+		}
+	}
+}
+
+// owns reports whether the group has assigned a partition to the member.
+func (s *scheduler) owns(id topicPartition) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.queueOf(id).owned
+}
+
+// inherit begins the assignment of a partition with the progress in its commit. Even a partition without records has an
+// assignment, so that its commit names the store. The client can report a commit after it has revoked the partition.
 func (s *scheduler) inherit(id topicPartition, p progress) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.queueOf(id).inherited = p
+	if !s.queueOf(id).owned {
+		return
+	}
+	if a := s.assign(id).assignment; a.added == 0 {
+		a.inherit(p)
+	}
 }
 
 // assign returns the state of a partition, and begins an assignment if it has none.
 func (s *scheduler) assign(id topicPartition) *queue {
 	q := s.queueOf(id)
 	if q.assignment == nil {
-		q.assignment = newAssignment(s.shutdown, s.grace, id, q.inherited)
-		q.inherited = progress{}
+		q.assignment = newAssignment(s.shutdown, s.grace, id)
 		s.assigned = append(s.assigned, q)
 	}
 	return q
@@ -208,6 +236,9 @@ func (s *scheduler) finish(j *job, tasks []*task, recovered bool) {
 	if j.assignment != j.queue.assignment {
 		return // The grace period is over, so the records belong to the next owner.
 	}
+	if len(tasks) > 0 && tasks[0].completed { // A batch is one transaction, so any of its keys will do.
+		s.noteCompletion(j.assignment, tasks[0].storeKey)
+	}
 	if j.inTurn && recovered {
 		s.earnTurns()
 	}
@@ -284,26 +315,36 @@ func (s *scheduler) resume(j *job) {
 func (s *scheduler) checkpoints(revoked []*assignment) map[topicPartition]checkpoint {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	points := map[topicPartition]checkpoint{}
+	for _, a := range s.assignmentsWith(revoked) {
+		closesMark := a.mark.Open && slices.Contains(revoked, a)
+		if a.changes != a.committed.changes || a.mark.Version != a.committed.holding.mark.Version || closesMark {
+			p := a.progress()
+			p.store, p.stamp = s.store, a.stamp()
+			points[a.id] = checkpoint{p.within(s.metadataLimit), a.holding(), a.changes}
+		}
+	}
+	return points
+}
+
+// assignmentsWith returns the present assignments, and some revoked ones.
+func (s *scheduler) assignmentsWith(revoked []*assignment) []*assignment {
 	assignments := slices.Clone(revoked)
 	for _, q := range s.assigned {
 		assignments = append(assignments, q.assignment)
 	}
-	points := map[topicPartition]checkpoint{}
-	for _, a := range assignments {
-		if a.changes != a.committed.changes {
-			p := a.progress()
-			p.store = s.store
-			points[a.id] = checkpoint{p.within(s.metadataLimit), a, a.changes}
-		}
-	}
-	return points
+	return assignments
 }
 
 // committed notes that the broker has accepted a checkpoint.
 func (s *scheduler) committed(point checkpoint) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	point.assignment.committed = point
+	a := point.holding.assignment
+	a.committed = point
+	if !point.holding.isNew() {
+		a.admitted.Store(true)
+	}
 }
 
 // isCommitted reports whether the next owner of the partition would pass over a finished task.
@@ -377,6 +418,9 @@ func (s *scheduler) setPaused(q *queue, paused bool) {
 func (s *scheduler) revoke(partitions map[string][]int32) (ending []*assignment) {
 	revoked := func(q *queue) bool { return slices.Contains(partitions[q.topic], q.partition) }
 	s.mu.Lock()
+	for _, q := range s.queues {
+		q.owned = q.owned && !revoked(q)
+	}
 	for _, q := range s.assigned {
 		if revoked(q) {
 			q.dropQueued()

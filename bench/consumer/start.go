@@ -98,6 +98,8 @@ func (c *consumer) placePartitions(ctx context.Context, offsets map[string]map[i
 			}
 			if commit, ok := committed.Lookup(topic, partition); ok {
 				partitions[partition] = kgo.NewOffset().At(commit.At)
+				start := progress{position: kgo.EpochOffset{Epoch: commit.LeaderEpoch, Offset: commit.At}}
+				c.scheduler.inherit(topicPartition{topic, partition}, start)
 				continue
 			}
 			c.Logger.Warn("the group has offsets for the topic but not for this partition, which counts as added, "+
@@ -224,51 +226,4 @@ func (c *consumer) resolveStart(ctx context.Context, topic string) (starts kmsg.
 			kmsg.OffsetCommitRequestTopicPartition{Partition: partition, Offset: at, LeaderEpoch: -1})
 	}
 	return starts, nil
-}
-
-// The special timestamps of a ListOffsets request. A [kgo.Offset] uses the first two as well.
-const latestTimestamp, earliestTimestamp, maxTimestamp = -1, -2, -3
-
-// The isolation levels of the Kafka protocol.
-const readUncommitted, readCommitted int8 = 0, 1
-
-func (c *consumer) isolation() int8 { return c.client.OptValue(kgo.FetchIsolationLevel).(int8) }
-
-func always(timestamp int64) func(topicPartition) int64 {
-	return func(topicPartition) int64 { return timestamp }
-}
-
-type listedOffsets map[topicPartition]kmsg.ListOffsetsResponseTopicPartition
-
-// listOffsets sends one request to each leader of the partitions, whereas package kadm can only list whole topics.
-// After an error, the result has the partitions that did not fail.
-func (c *consumer) listOffsets(
-	ctx context.Context, partitions map[string][]int32, isolation int8, timestamp func(topicPartition) int64,
-) (listedOffsets, error) {
-	request := kmsg.NewPtrListOffsetsRequest()
-	request.IsolationLevel = isolation
-	for topic, numbers := range partitions {
-		t := kmsg.ListOffsetsRequestTopic{Topic: topic}
-		for _, partition := range numbers {
-			p := kmsg.NewListOffsetsRequestTopicPartition()
-			p.Partition, p.Timestamp = partition, timestamp(topicPartition{topic, partition})
-			t.Partitions = append(t.Partitions, p)
-		}
-		request.Topics = append(request.Topics, t)
-	}
-	listed := listedOffsets{}
-	response, err := request.RequestWith(ctx, c.client)
-	if response == nil {
-		return listed, err
-	}
-	for _, t := range response.Topics {
-		for _, p := range t.Partitions {
-			if failure := kerr.ErrorForCode(p.ErrorCode); failure != nil {
-				err = fmt.Errorf("list the offsets of partition %d: %w", p.Partition, failure)
-				continue
-			}
-			listed[topicPartition{t.Topic, p.Partition}] = p
-		}
-	}
-	return listed, err
 }

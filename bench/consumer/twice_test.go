@@ -2,6 +2,7 @@ package consumer_test
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -21,6 +22,7 @@ type mailer struct {
 	store      *testStore
 	atMostOnce bool
 	policy     dedup.FailurePolicy
+	replaces   string
 }
 
 func (m *mailer) run(afterSend func() error) (stop func()) {
@@ -35,7 +37,7 @@ func (m *mailer) run(afterSend func() error) (stop func()) {
 	if m.atMostOnce {
 		config.Handler = consumer.AtMostOnce(m.store, handle)
 	}
-	config.Attempts = 2
+	config.Attempts, config.ReplacesStore = 2, m.replaces
 	return m.start(config)
 }
 
@@ -112,14 +114,22 @@ func TestSentTwice(t *testing.T) {
 			m.deliver(m.email())
 			stop()
 			m.store = newStore(m)
+			duplicate := m.email()
+			m.produceRecords(duplicate)
+			if m.atMostOnce {
+				err := consumer.Run(m.Context(), m.config(consumer.AtMostOnce(m.store, m.send)), m.seeds)
+				refusal, ok := errors.AsType[*consumer.StoreError](err)
+				assert.Assert(m, ok, err)
+				m.replaces = refusal.Store
+			}
 			m.run(nil)
-			m.deliver(m.email())
-		}, 2, 0},
+			m.awaitCommit(0, duplicate.Offset+1)
+		}, 1, 1},
 	} {
 		for guarantee, atMostOnce := range map[string]bool{"AtLeastOnce": false, "AtMostOnce": true} {
 			t.Run(name+"/"+guarantee, func(t *testing.T) {
 				t.Parallel()
-				m := &mailer{newCluster(t, 2), newStore(t), atMostOnce, dedup.FailClosed}
+				m := &mailer{cluster: newCluster(t, 2), store: newStore(t), atMostOnce: atMostOnce, policy: dedup.FailClosed}
 				row.scenario(m)
 				sent, unknownOutcome := 2, 0
 				if atMostOnce {

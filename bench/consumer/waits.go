@@ -79,17 +79,20 @@ const (
 
 // encode returns the offset, the Unix time, the round, the flags and the length of the sealed key as varints, and then
 // that key. Without the identity of the store, the key is left out.
-func (w Wait) encode(store string) (data []byte) {
+func (w Wait) encode(store string) []byte {
+	if w.key == nil || store == "" {
+		return w.encodeWith(nil)
+	}
+	return w.encodeWith(cipherOf(store).Seal(nil, nil, w.key, nil))
+}
+
+func (w Wait) encodeWith(sealed []byte) (data []byte) {
 	var flags int64
 	if w.Overdue {
 		flags |= flagOverdue
 	}
 	if w.unclaimed {
 		flags |= flagUnclaimed
-	}
-	var sealed []byte
-	if w.key != nil && store != "" {
-		sealed = cipherOf(store).Seal(nil, nil, w.key, nil)
 	}
 	for _, field := range []int64{w.Offset, w.Since.Unix(), int64(w.Round), flags, int64(len(sealed))} {
 		data = binary.AppendVarint(data, field)

@@ -44,7 +44,7 @@ func TestSweepsExpiredRows(t *testing.T) {
 	assert.Equal(t, len(l.booked()), 10)
 	c.await("a sweep", func() bool {
 		var rows int
-		assert.NilError(t, l.pool.QueryRow(t.Context(), "SELECT count(*) FROM dedup_claims").Scan(&rows))
+		assert.NilError(t, l.pool.QueryRow(t.Context(), "SELECT count(*) FROM dedup_claims WHERE key LIKE 'mailer:%'").Scan(&rows))
 		return rows == 0
 	})
 }

@@ -71,8 +71,11 @@ func (w *worker) deliver(tasks []*task) bool {
 	}
 	first := tasks[0]
 	w.step.enter(first.public(), "the dedup store")
+	err := w.admit()
 	began := time.Now()
-	err := w.Handler.attempt(w, tasks)
+	if err == nil {
+		err = w.Handler.attempt(w, tasks)
+	}
 	failure, failed := errors.AsType[handlerError](err)
 	switch {
 	case err == nil:
@@ -278,6 +281,9 @@ func (w *worker) classify(err error, unknown bool) deadletter.Class {
 
 // finish ends tasks that need no dead letter.
 func (w *worker) finish(kind Kind, tasks ...*task) {
+	if len(tasks) == 0 {
+		return
+	}
 	// A duplicate or a record that Config.DedupKey skips can finish in an outage too, unless it has waited for its end.
 	recovered := slices.ContainsFunc(tasks, func(t *task) bool {
 		return t.waits > 0 || kind != Duplicate && t.dedupKey != nil

@@ -13,9 +13,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/consumer/coverage"
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/memory"
 )
+
+// passAudit does for the first partitions of the topic "" what an audit and a commit would do with a broker.
+func (c *consumer) passAudit(tb testing.TB, partitions int32) {
+	c.auditor = newAuditor(c.Handler.store)
+	scope, err := coverage.Read(tb.Context(), c.auditor.notebook, "", c.Scope)
+	assert.NilError(tb, err)
+	scope.Topics[""] = coverage.Topic{Started: scope.Now(), Untagged: true}
+	c.auditor.view.Store(&view{Scope: scope, valid: true})
+	for partition := range partitions {
+		c.scheduler.assign(topicPartition{partition: partition}).assignment.admitted.Store(true)
+	}
+}
 
 // BenchmarkRecord takes new records from a fetch to the offset to commit: through the scheduler, a claim in memory and an
 // empty handler. One operation is one record.
@@ -36,6 +49,7 @@ func BenchmarkRecord(b *testing.B) {
 			assert.NilError(b, err)
 			c.client.Close()
 			c.scheduler.source = new(fakeSource)
+			c.passAudit(b, 1)
 
 			fetch := make([]*kgo.Record, 500)
 			for i := range fetch {

@@ -20,6 +20,8 @@ const (
 	Defect         Class = "defect"          // the consumer has a bug
 	// UnknownOutcome means that an attempt may have applied the effect, as after a timeout.
 	UnknownOutcome Class = "unknown-outcome"
+	// IDConflict means that the record was not processed, because a record of another topic had used up its ID.
+	IDConflict Class = "id-conflict"
 	// Unclassified is the class of errors that match no rule. A policy cannot name it.
 	Unclassified Class = "unclassified"
 )

@@ -21,7 +21,10 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
 	"fmt"
+	"hash/crc32"
 
 	"github.com/keyspread/keyspread/bench/dedup"
 )
@@ -40,6 +43,31 @@ type Outcome struct {
 	Kind Kind // None while the round lasts
 	// Error is the cause of an [Unknown] outcome, so that another member can publish the dead letter after a crash.
 	Error string
+	// Tag names the topic of the record that has [Applied] the event. It is empty if the entry does not say.
+	Tag Tag
+}
+
+// A Tag stands for a topic at the end of a stored result. It is "@" and the topic's CRC-32 in hexadecimal.
+type Tag string
+
+const tagBytes = len("@01234567")
+
+// TagOf returns the tag of a topic.
+func TagOf(topic string) Tag {
+	return Tag("@" + hex.EncodeToString(binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE([]byte(topic)))))
+}
+
+// CutTag splits a stored result into the part before its tag, and the tag.
+func CutTag(result []byte) ([]byte, Tag) {
+	if at := len(result) - tagBytes; at >= 0 && result[at] == '@' {
+		return result[:at], Tag(result[at:])
+	}
+	return result, ""
+}
+
+// TagKey returns the key under which a store that keeps no results notes the tag of a completed key.
+func TagKey(key dedup.Key, tag Tag) dedup.Key {
+	return fmt.Appendf(nil, "tag/%s/%x", tag, sha256.Sum256(key))
 }
 
 // Key returns the key under which a store holds a round of an event. Key is the event's key as [dedup.Scoped] returns
@@ -77,10 +105,10 @@ func ofDeadLetter(details []byte) Outcome {
 // maxErrorBytes limits the size of an entry. A dead letter has no more of the error either.
 const maxErrorBytes = 1 << 10
 
-// Result returns the result with which to complete the key of the round. It is nil for [Applied].
+// Result returns the result with which to complete the key of the round. For [Applied], it is the tag or nil.
 func (o Outcome) Result() []byte {
 	if o.Kind != Unknown {
-		return nil
+		return append([]byte(nil), o.Tag...)
 	}
 	return []byte(unknownPrefix + o.Error[:min(len(o.Error), maxErrorBytes)])
 }
@@ -100,7 +128,8 @@ func Of(r dedup.Record) Outcome {
 	case r.HasResult && r.Result == nil:
 		return Outcome{Kind: Unknown, Error: "the store has not kept the error"}
 	}
-	return Outcome{Kind: Applied}
+	_, tag := CutTag(r.Result)
+	return Outcome{Kind: Applied, Tag: tag}
 }
 
 // A Peeker reads a store, as [dedup.Store.Peek] does.

@@ -41,8 +41,7 @@ func main() {
 		Group: "charger", Topics: []string{"charges"}, DeadLetterTopic: "charges.dlt",
 		DedupKey:    eventID,
 		Handler:     consumer.AtMostOnce(store, charge),
-		Concurrency: 8,                // Each record key stays in order.
-		GracePeriod: 30 * time.Second, // as long as a call may take
+		Concurrency: 8, // Each record key stays in order.
 		Classifier:  deadletter.Classifier{{Err: errDeclined, Class: deadletter.Rejected}},
 	}, kgo.SeedBrokers(os.Getenv("KAFKA"))))
 }

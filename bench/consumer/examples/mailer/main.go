@@ -46,7 +46,6 @@ func main() {
 		DedupKey:    eventID,
 		Handler:     consumer.AtLeastOnce(tiers, dedup.FailClosed, send),
 		Concurrency: 8,
-		GracePeriod: 30 * time.Second, // as long as a call may take
 	}, kgo.SeedBrokers(os.Getenv("KAFKA"))))
 }
 

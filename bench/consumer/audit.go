@@ -1,0 +1,124 @@
+package consumer
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/keyspread/keyspread/bench/consumer/coverage"
+	"github.com/keyspread/keyspread/bench/dedup"
+)
+
+// An audit is one comparison of the store with the group's commits.
+type audit struct {
+	*consumer
+	identity string
+	scope    *coverage.Scope
+	commits  coverage.Commits
+	holdings []holding
+
+	// These ask the brokers, which most audits need not do.
+	starts, ends func() (coverage.Offsets, error)
+}
+
+// audit makes an audit of the assigned partitions and of some revoked ones. The caller has the turn.
+func (c *consumer) audit(ctx context.Context, revoked []*assignment) (err error) {
+	a := &audit{
+		consumer: c, holdings: c.scheduler.holdings(revoked),
+		starts: sync.OnceValues(func() (coverage.Offsets, error) { return c.offsetsAt(ctx, earliestTimestamp) }),
+		ends:   sync.OnceValues(func() (coverage.Offsets, error) { return c.offsetsAt(ctx, latestTimestamp) }),
+	}
+	if a.identity, err = dedup.Identity(ctx, c.Handler.store); err != nil {
+		return storeError(err)
+	}
+	if a.commits, err = ReadCommits(ctx, c.client, c.Group, c.Topics...); err != nil {
+		return err
+	}
+	if a.scope, err = coverage.Read(ctx, c.auditor.notebook, a.identity, c.Scope); err != nil {
+		return storeError(err)
+	}
+	registration := a.scope.Update()
+	if err := a.register(ctx, registration); err != nil {
+		return err
+	}
+	named := slices.ContainsFunc(slices.Collect(maps.Values(a.commits)), a.isOwn)
+	if err := a.checkStore(ctx, named); err != nil {
+		return err
+	}
+	if err := a.write(ctx, registration); err != nil {
+		return err
+	}
+	pending, err := a.checkWrites(ctx)
+	if err != nil {
+		return err
+	}
+	// The view comes first, because the records of a new assignment can begin once that has its mark.
+	c.auditor.view.Store(&view{Scope: a.scope, valid: true, pending: pending, named: named})
+	return a.takeOver(ctx, revoked)
+}
+
+// write stores an update, and reads the result.
+func (a *audit) write(ctx context.Context, update *coverage.Update) error {
+	if update.IsEmpty() {
+		return nil
+	}
+	if err := update.Write(ctx); err != nil {
+		return storeError(err)
+	}
+	scope, err := a.scope.Reread(ctx)
+	if err == nil && scope.Server.Changes != a.scope.Server.Changes {
+		err = dedup.ErrServerChanged
+	}
+	if err == nil {
+		a.scope = scope
+	}
+	return storeError(err)
+}
+
+func (a *audit) isOwn(commit coverage.Commit) bool {
+	return commit.Stamp.Store != 0 && commit.Stamp.Store == a.scope.Store
+}
+
+// holdingOf returns nil unless the member has the partition.
+func (a *audit) holdingOf(p coverage.Partition) *holding {
+	if i := slices.IndexFunc(a.holdings, func(h holding) bool { return h.id.public() == p }); i >= 0 {
+		return &a.holdings[i]
+	}
+	return nil
+}
+
+// checkStore refuses a store that is not the group's, unless the handler may repeat effects.
+func (a *audit) checkStore(ctx context.Context, named bool) error {
+	refusal := &StoreError{Group: a.Group, local: dedup.IsLocal(a.Handler.store), transactional: a.Handler.guarantee == exactlyOnce}
+	others := sync.OnceValues(func() ([]*coverage.Scope, error) { return a.scope.Others(ctx, a.identity) })
+	for p, evidence := range a.scope.Compare(a.Topics, a.commits) {
+		if evidence != coverage.Elsewhere {
+			continue
+		}
+		scopes, err := others()
+		if err != nil {
+			return storeError(err)
+		}
+		commit := a.commits[p]
+		i := slices.IndexFunc(scopes, func(s *coverage.Scope) bool { return s.Store == commit.Stamp.Store })
+		switch {
+		case i >= 0 && scopes[i].Topics[p.Topic].Group != a.Group: // A second service has copied the offsets of the first.
+			commit.Stamp = coverage.Stamp{}
+			a.commits[p] = commit
+		case a.Handler.isStrict() && commit.Stamp.Store.String() != a.ReplacesStore:
+			refusal.Store = commit.Stamp.Store.String()
+			if i >= 0 {
+				refusal.Scope = scopes[i].Name
+			}
+			return refusal
+		}
+	}
+	// Two instances that start together find no commit that names a store. Only one can own the first partition, and an
+	// instance that is alone owns all.
+	first := topicPartition{slices.Min(a.Topics), 0}
+	if a.Handler.isStrict() && refusal.local && !named && len(a.holdings) > 0 && !a.scheduler.owns(first) {
+		return refusal
+	}
+	return nil
+}
