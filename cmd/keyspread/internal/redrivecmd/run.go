@@ -100,7 +100,7 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 	}
 	r := &run{
 		Topic: t, RunOptions: o, result: t.result(Run, nil), started: time.Now(),
-		store: &readOnly{from: o.Store, ttl: dedup.Forever}, limiter: rate.NewLimiter(rate.Limit(o.Rate), 1),
+		store: &readOnly{ttl: dedup.Forever}, limiter: rate.NewLimiter(rate.Limit(o.Rate), 1),
 	}
 	r.limiter.Allow() // The first record does not wait.
 	if o.Store.Lookup != "" {
@@ -214,6 +214,15 @@ func (r *run) replay(ctx context.Context, p *payload) error {
 	if r.store.fate, err = r.Store.fateOf(ctx, message.Key, p.round); err != nil {
 		return err
 	}
+	cover, err := r.coverOf(ctx, r.Store, p.writer) // after the read, because the server can change during a run
+	if err != nil {
+		return err
+	}
+	if cover.isOfAnotherTopic(p.letter, r.store.fate) {
+		r.store.fate = fate{}
+	}
+	message.NotBefore = cover.Earliest(recordOf(p.letter))
+	message.MaybeApplied = cmp.Or(message.MaybeApplied, cover.doubt(recordOf(p.letter)))
 	if err := r.checkNewest(p.letter, r.store.fate); err != nil {
 		return blocked{err}
 	}

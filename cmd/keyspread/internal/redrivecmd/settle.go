@@ -140,17 +140,17 @@ var errClaimed = errors.New("a consumer or an interrupted command holds a claim 
 func (s *Store) useUpLetter(ctx context.Context, l *letter, event dedup.Key, now dedup.Time) (applied bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
-	state, err := s.useUp(ctx, event, 0, func() (bool, error) { return l.inDoubt, nil }, now)
+	state, err := s.useUp(ctx, l.topic, event, 0, func() (bool, error) { return l.inDoubt, nil }, now)
 	return state == Applied, err
 }
 
 // useUp completes the rounds of an event that have not ended, up to the first such round from the current one on.
 // Operators have decided about the unknown outcomes before the current round. It returns [Settled], [SettledInDoubt] or
-// [Applied]. The first two are also the results that it stores, which a consumer takes for an applied effect.
+// [Applied]. The first two are also the results that it stores, with the tag of the topic, which a consumer takes for an applied effect.
 //
 // MaybeApplied says whether a call has an unknown outcome that the store does not show. It is asked under the claim.
 func (s *Store) useUp(
-	ctx context.Context, event dedup.Key, current int, maybeApplied func() (bool, error), now dedup.Time,
+	ctx context.Context, topic string, event dedup.Key, current int, maybeApplied func() (bool, error), now dedup.Time,
 ) (state string, _ error) {
 	for round := 0; ; round++ {
 		key := outcome.Key(event, round)
@@ -167,13 +167,15 @@ func (s *Store) useUp(
 			if doubt || err != nil || claim.TookOver || round > current {
 				claim.Result = []byte(SettledInDoubt)
 			}
+			claim.Result = append(claim.Result, outcome.TagOf(topic)...)
 			if err := s.writable.Complete(ctx, key, claim.Token, claim.Result, now); err != nil {
 				return "", err
 			}
 		}
 		if isSettlement(claim.Result) {
 			if round >= current {
-				return string(claim.Result), nil
+				result, _ := outcome.CutTag(claim.Result)
+				return string(result), nil
 			}
 			continue
 		}
@@ -190,6 +192,7 @@ func (s *Store) useUp(
 
 // isSettlement reports whether useUp has stored a result.
 func isSettlement(result []byte) bool {
+	result, _ = outcome.CutTag(result)
 	return string(result) == Settled || string(result) == SettledInDoubt
 }
 

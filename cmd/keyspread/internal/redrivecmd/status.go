@@ -3,7 +3,6 @@ package redrivecmd
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -216,12 +215,6 @@ func (t *Topic) FindKeys(ctx context.Context, s *Status, keyOf keyFunc) error {
 // CheckReplays asks the store which replays were applied. KeyOf and ttl are like Key and TTL of [RunOptions], but
 // an unknown TTL counts as forever. It returns an error if the store or the topic cannot be read.
 func (t *Topic) CheckReplays(ctx context.Context, store *Store, keyOf keyFunc, ttl time.Duration) (*Replays, error) {
-	limited, cancel := context.WithTimeout(ctx, store.Timeout)
-	defer cancel()
-	history, err := store.history(limited)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", dedup.ErrStoreDown, err)
-	}
 	var letters []*letter
 	for _, l := range t.letters {
 		r := t.state(l.id)
@@ -230,7 +223,17 @@ func (t *Topic) CheckReplays(ctx context.Context, store *Store, keyOf keyFunc, t
 			kept = cmp.Or(ttl, dedup.Forever)
 		}
 		age := time.Duration(t.Now() - r.Since)
-		if r.State == journal.Replayed && age <= min(kept, history) && store.checkOwner(l.writer) == nil {
+		// After an ID conflict, the replay succeeds under another dedup key than its dead letter has.
+		if r.State != journal.Replayed || age > kept || l.class == deadletter.IDConflict || store.checkOwner(l.writer) != nil {
+			continue
+		}
+		cover, err := t.knownCover(ctx, store, l.writer)
+		if err != nil {
+			return nil, err
+		}
+		replay := recordOf(l)
+		replay.Origin = r.Since
+		if cover.doubt(replay) == "" {
 			letters = append(letters, l)
 		}
 	}

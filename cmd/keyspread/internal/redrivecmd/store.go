@@ -23,9 +23,10 @@ import (
 type Store struct {
 	StoreOptions
 	peek     outcome.Peeker
-	writable dedup.Store // Its completions never expire. It is nil for a lookup.
-	renewing dedup.Store // the same data with the TTL longTTL, because only a store with a TTL renews keys
-	history  historyFunc
+	writable dedup.Store    // Its completions never expire. It is nil for a lookup.
+	renewing dedup.Store    // the same data with the TTL longTTL, because only a store with a TTL renews keys
+	notebook dedup.Notebook // For a lookup, it only describes the server.
+	covers   map[reader]*cover
 	identity string // see [dedup.Identity]
 	expires  bool   // A key of the lookup has a TTL.
 	findings []finding.Finding
@@ -51,17 +52,12 @@ type StoreOptions struct {
 	Lookup string
 }
 
-// A historyFunc returns how far back a store has lost nothing before its TTL.
-type historyFunc func(context.Context) (time.Duration, error)
-
-func forever(context.Context) (time.Duration, error) { return dedup.Forever, nil }
-
 // NewStore returns a Store for a durable dedup store, which keeps expired claims until it is swept.
 func NewStore(store dedup.Store) *Store {
 	identity, _ := dedup.Identity(context.Background(), store) // Without one, the store passes no check of its owner.
 	return &Store{
 		StoreOptions: StoreOptions{Timeout: time.Minute}, identity: identity,
-		peek: store.Peek, writable: store, renewing: store, history: forever, close: func() {},
+		peek: store.Peek, writable: store, renewing: store, notebook: dedup.NotebookOf(store), close: func() {},
 	}
 }
 
@@ -80,7 +76,7 @@ var (
 func OpenStore(ctx context.Context, o StoreOptions, flags remedy.Flags) (s *Store, err error) {
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
-	s = &Store{StoreOptions: o, flags: flags, history: forever, close: func() {}}
+	s = &Store{StoreOptions: o, flags: flags, close: func() {}}
 	switch scheme, _, isURL := strings.Cut(o.URL, "://"); {
 	case isURL && strings.Count(o.URL, "@") > 1: // A part of the password would be taken for the host.
 		err = errors.New("invalid URL; write an @ in the user or the password as %40")
@@ -114,6 +110,15 @@ func (s *Store) openPostgres(ctx context.Context) error {
 		return errInvalidURL
 	}
 	s.close = pool.Close
+	options := postgres.Options{Lifetimes: noTTL, Table: s.Name}
+	if schema, table, ok := strings.Cut(s.Name, "."); ok {
+		options.Schema, options.Table = schema, table
+	}
+	store, err := postgres.New(pool, options)
+	if err != nil {
+		return err
+	}
+	s.notebook = store.Notebook()
 	if s.Lookup != "" {
 		lookup, err := sqlLookup(ctx, pool, s.Lookup)
 		if err != nil {
@@ -123,20 +128,17 @@ func (s *Store) openPostgres(ctx context.Context) error {
 		s.looksUpStore, err = readsDedupStore(ctx, pool, s.Lookup)
 		return err
 	}
-	options := postgres.Options{Lifetimes: noTTL, Table: s.Name}
-	if schema, table, ok := strings.Cut(s.Name, "."); ok {
-		options.Schema, options.Table = schema, table
-	}
-	store, err := postgres.New(pool, options)
-	if err != nil {
-		return err
-	}
-	s.peek = store.Peek
 	s.writable = store
 	options.Lifetimes = longTTL
 	if s.renewing, err = postgres.New(pool, options); err != nil {
 		return err
 	}
+	options.CallerClock = true // so that a read at time 0 finds the records that have expired
+	reader, err := postgres.New(pool, options)
+	if err != nil {
+		return err
+	}
+	s.peek = reader.Peek
 	s.identity, err = store.PeekIdentity(ctx)
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && (e.Code == undefinedTable || e.Code == undefinedColumn) {
 		return s.flags.Fix(errors.New(e.Message),
@@ -164,7 +166,7 @@ func (s *Store) openRedis(ctx context.Context) error {
 		unsafe := finding.Finding{Code: UnsafeStore, Subject: r.Setting, Other: r.Value, Description: r.Advice}
 		s.findings = append(s.findings, unsafe)
 	}
-	s.history = store.History
+	s.notebook = store.Notebook()
 	if s.Lookup != "" {
 		return s.useRedisLookup(ctx, client)
 	}
@@ -246,27 +248,21 @@ func (s *Store) fateOf(ctx context.Context, key dedup.Key, round int) (f fate, e
 // A readOnly store answers a claim without making it, so that a dry run and a crash leave nothing in the consumer's
 // store. A claim would not protect the replay anyway: the consumer claims the key when the record arrives.
 type readOnly struct {
-	dedup.Store // nil, because the check only claims and releases
-	from        *Store
+	dedup.Store               // nil, because the check only claims and releases
 	fate        fate          // of the event that is being checked
-	ttl         time.Duration // limits the history
-	retention   time.Duration // the history at the last claim
+	ttl         time.Duration // of a lookup, and otherwise [dedup.Forever], because each dead letter has its own
 }
 
-func (s *readOnly) Claim(ctx context.Context, _ dedup.Key, now dedup.Time) (dedup.Claim, error) {
+func (s *readOnly) Claim(_ context.Context, _ dedup.Key, now dedup.Time) (dedup.Claim, error) {
 	switch {
 	case s.fate.Kind == outcome.Applied:
 		return dedup.Claim{Outcome: dedup.Done}, nil
 	case s.fate.claimed && !dedup.Expired(s.fate.expires, now):
 		return dedup.Claim{Outcome: dedup.InProgress}, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.from.Timeout)
-	defer cancel()
-	history, err := s.from.history(ctx) // Redis may have restarted or evicted keys since the last claim.
-	s.retention = min(history, s.ttl)
-	return dedup.Claim{Outcome: dedup.Claimed, Token: 1, Lease: dedup.Forever, TookOver: s.fate.claimed}, err
+	return dedup.Claim{Outcome: dedup.Claimed, Token: 1, Lease: dedup.Forever, TookOver: s.fate.claimed}, nil
 }
 
 func (*readOnly) Release(context.Context, dedup.Key, dedup.Token, dedup.Time) error { return nil }
 
-func (s *readOnly) Retention() time.Duration { return s.retention }
+func (s *readOnly) Retention() time.Duration { return s.ttl }

@@ -228,7 +228,7 @@ func (t *Topic) release(ctx context.Context, store *Store, r *waitingRecord) (st
 	for {
 		err := store.remember(ctx, r.reference, r.key, t.Now())
 		if err == nil {
-			state, err = store.useUp(ctx, r.key, r.wait.Round, maybeApplied, t.Now())
+			state, err = store.useUp(ctx, r.topic, r.key, r.wait.Round, maybeApplied, t.Now())
 		}
 		switch {
 		case err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded):

@@ -17,6 +17,8 @@ type Message struct {
 	Key     dedup.Key // the dedup key that the consumer uses
 	Payload []byte
 	Origin  Time // applies if the record's [Failure] has none
+	// NotBefore is the earliest time at which the consumer can have had the message, if that is later than its origin.
+	NotBefore Time
 
 	// MaybeApplied, if set, says why the effect may have been applied without a trace in the dedup store.
 	// The record is then [Unsafe], unless the store shows that it is done.
@@ -221,7 +223,7 @@ func (a *attempt) lookUp(ctx context.Context) (done bool, err error) {
 	var verdict dedup.Verdict
 	var result []byte
 	var doubt error
-	origin := cmp.Or(min(a.record.Failure.Origin, a.record.Quarantined), a.message.Origin)
+	origin := max(cmp.Or(min(a.record.Failure.Origin, a.record.Quarantined), a.message.Origin), a.message.NotBefore)
 	free := func(context.Context, dedup.Token) ([]byte, error) {
 		if a.decision == nil {
 			doubt = a.doubt(origin)
