@@ -126,7 +126,7 @@ func postgresSubject() storetest.Subject {
 			t.Fatal(err)
 		}
 		t.Cleanup(pool.Close)
-		store, err := postgres.New(pool, postgres.Options{Lifetimes: l})
+		store, err := postgres.New(pool, postgres.Options{Lifetimes: l, CallerClock: true}) // The benchmark lets old keys expire.
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -73,7 +73,7 @@ func TestBytesPerEntry(t *testing.T) {
 		return texts
 	}
 
-	once := newStore(t, pool, postgres.Options{Lifetimes: l, Table: "once"})
+	once := newStore(t, pool, postgres.Options{Lifetimes: l, Table: "once", CallerClock: true})
 	now := dedup.Time(1)
 	for keys := range slices.Chunk(ids(n), 5000) {
 		now += dedup.Time(time.Second)
@@ -83,7 +83,7 @@ func TestBytesPerEntry(t *testing.T) {
 	}
 	report("written once", vacuumed(once, "once"), 120, 260)
 
-	twice := newStore(t, pool, postgres.Options{Lifetimes: l, Table: "twice"})
+	twice := newStore(t, pool, postgres.Options{Lifetimes: l, Table: "twice", CallerClock: true})
 	claims := make([]dedup.Claim, 1000)
 	for keys := range slices.Chunk(ids(n), len(claims)) {
 		now += dedup.Time(time.Second)

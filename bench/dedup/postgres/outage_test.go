@@ -161,7 +161,7 @@ func TestStoreBehindPgBouncer(t *testing.T) {
 	dsn := servertest.Postgres(t)
 	bouncer := servertest.NewPgBouncer(t, dsn, "server_round_robin=1")
 	pool := openPool(t, bouncer.Address()+"&pool_max_conns=4&"+poolerSetting)
-	store, err := postgres.New(pool, postgres.Options{Lifetimes: long})
+	store, err := postgres.New(pool, postgres.Options{Lifetimes: long, CallerClock: true})
 	assert.NilError(t, err)
 	migrated := make(chan error)
 	for range 4 {
@@ -188,7 +188,7 @@ func TestStoreBehindPgBouncer(t *testing.T) {
 	assert.Equal(t, ledger.charges(key(2)), 1)
 
 	// The idle timeout does not apply during a COPY, so the waiter has to end this transaction.
-	frozen := newStore(t, pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: time.Second}})
+	frozen := newStore(t, pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: time.Second}, CallerClock: true})
 	_, thaw := hold(t, frozen, key(3), func(tx postgres.Tx, wait func()) error {
 		_, err := tx.CopyFrom(ctx, pgx.Identifier{"ledger"}, []string{"payment"}, pgx.CopyFromFunc(func() ([]any, error) {
 			wait()

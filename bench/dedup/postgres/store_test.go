@@ -198,7 +198,7 @@ func TestNamesAreQuoted(t *testing.T) {
 		{Table: strings.Repeat("t", postgres.MaxTableBytes)},
 		{Table: "select"},
 	} {
-		options.Lifetimes = lifetimes
+		options.Lifetimes, options.CallerClock = lifetimes, true
 		store := newStore(t, pool, options)
 		if err := store.Migrate(ctx); err != nil {
 			t.Errorf("second call: %v", err)

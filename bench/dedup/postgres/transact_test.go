@@ -117,7 +117,7 @@ func TestTransact(t *testing.T) {
 					return &countingConn{Conn: conn, trips: &trips}, err
 				}
 			})
-			store := newStore(t, pool, postgres.Options{Lifetimes: long})
+			store := newStore(t, pool, postgres.Options{Lifetimes: long, CallerClock: true})
 			ledger := newLedger(t, pool)
 			if n := store.MaxTransactions(); n != 1 {
 				t.Errorf("MaxTransactions is %d, want 1", n)
@@ -192,7 +192,7 @@ func TestTransactLifetimes(t *testing.T) {
 	ctx := t.Context()
 	pool := openPool(t, servertest.Postgres(t))
 	nothing := func(postgres.Tx, []int) error { return nil }
-	forever := newStore(t, pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: dedup.Forever}})
+	forever := newStore(t, pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: dedup.Forever}, CallerClock: true})
 	wantOnly(t, forever.Transact(ctx, keys(1), dedup.Now(), nothing), nil)
 	claim(t, forever, key(1), dedup.MaxTime, dedup.Done)
 

@@ -98,7 +98,7 @@ func TestSQLLookup(t *testing.T) {
 }
 
 func TestRedisLookup(t *testing.T) {
-	f, url := newFixture(t), servertest.NewRedis(t, "--appendonly", "yes").Address()
+	f, url := newFixture(t), startedRedis(t, "--appendonly", "yes")
 	client, err := redis.Dial(url + "?write_timeout=1m")
 	assert.NilError(t, err)
 	defer client.Close()

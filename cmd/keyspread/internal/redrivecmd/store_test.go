@@ -34,8 +34,15 @@ func postgresStore(t testing.TB) (dedup.Store, string) {
 	return store, url
 }
 
+// startedRedis returns the URL of a server that covers the records from now on. Redis knows its start only to the second.
+func startedRedis(t testing.TB, settings ...string) string {
+	url := servertest.NewRedis(t, settings...).Address()
+	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
+	return url
+}
+
 func redisStore(t testing.TB) (dedup.Store, string) {
-	url := servertest.NewRedis(t, "--appendonly", "yes").Address()
+	url := startedRedis(t, "--appendonly", "yes")
 	client, err := redis.Dial(url + "?write_timeout=30s")
 	assert.NilError(t, err)
 	t.Cleanup(client.Close)
@@ -99,16 +106,18 @@ func TestRedisRestartDuringRun(t *testing.T) {
 func TestRedisHistory(t *testing.T) {
 	for name, row := range map[string]struct {
 		settings []string
+		age      time.Duration
 		want     string
 	}{
-		"append-only file": {[]string{"--appendonly", "yes"}, "replayed"},
-		"started since":    {nil, "unsafe"},
+		"started before": {nil, 0, "replayed"},
+		"started since":  {nil, time.Hour, "unsafe"},
+		"started since, with an append-only file": {[]string{"--appendonly", "yes"}, time.Hour, "unsafe"},
 		"evicted keys": {
-			[]string{"--appendonly", "yes", "--maxmemory", "3mb", "--maxmemory-policy", "volatile-lru"}, "unsafe",
+			[]string{"--appendonly", "yes", "--maxmemory", "3mb", "--maxmemory-policy", "volatile-lru"}, 0, "unsafe",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, url := newFixture(t), servertest.NewRedis(t, row.settings...).Address()
+			f, url := newFixture(t), startedRedis(t, row.settings...)
 			client, err := redis.Dial(url)
 			assert.NilError(t, err)
 			defer client.Close()
@@ -120,7 +129,7 @@ func TestRedisHistory(t *testing.T) {
 				assert.NilError(t, err)
 				assert.NilError(t, store.Complete(t.Context(), dedup.Key{i}, claim.Token, make([]byte, 100_000), 0))
 			}
-			f.fail("a", func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-time.Hour) })
+			f.fail("a", func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-row.age) })
 			f.approveAll()
 			f.options.Store, err = redrivecmd.OpenStore(t.Context(),
 				redrivecmd.StoreOptions{URL: url, Name: "p", Timeout: time.Minute}, remedy.All)
