@@ -109,6 +109,7 @@ func Run(t *testing.T, subject Subject) {
 		{"Cache", cache},
 		{"Restart", restart},
 		{"History", history},
+		{"Notebook", notebook},
 	} {
 		if subject.only != "" && !slices.Contains(strings.Fields(subject.only), test.name) {
 			continue
