@@ -39,7 +39,7 @@ func (w *worker) admit() error {
 	}
 	err := w.auditInTurn(w.owned, func(ctx context.Context) error {
 		v := w.auditor.view.Load()
-		isContested := !v.named && w.Handler.isStrict() && dedup.IsLocal(w.Handler.store) && !w.admitted.Load() // See checkStore.
+		isContested := !v.named && w.Handler.isStrict() && dedup.IsLocal(w.Handler.store) && !w.admitted.Load() // See checkIdentity.
 		if w.checkView(v) == nil && w.scheduler.isOpen(w.assignment) && !isContested {
 			return nil
 		}

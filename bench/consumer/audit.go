@@ -43,7 +43,7 @@ func (c *consumer) audit(ctx context.Context, revoked []*assignment) (err error)
 		return err
 	}
 	named := slices.ContainsFunc(slices.Collect(maps.Values(a.commits)), a.isOwn)
-	if err := a.checkStore(ctx, named); err != nil {
+	if err := a.checkIdentity(ctx, named); err != nil {
 		return err
 	}
 	if err := a.write(ctx, registration); err != nil {
@@ -88,8 +88,8 @@ func (a *audit) holdingOf(p coverage.Partition) *holding {
 	return nil
 }
 
-// checkStore refuses a store that is not the group's, unless the handler may repeat effects.
-func (a *audit) checkStore(ctx context.Context, named bool) error {
+// checkIdentity refuses a store that is not the group's, unless the handler may repeat effects.
+func (a *audit) checkIdentity(ctx context.Context, named bool) error {
 	refusal := &StoreError{Group: a.Group, local: dedup.IsLocal(a.Handler.store), transactional: a.Handler.guarantee == exactlyOnce}
 	others := sync.OnceValues(func() ([]*coverage.Scope, error) { return a.scope.Others(ctx, a.identity) })
 	for p, evidence := range a.scope.Compare(a.Topics, a.commits) {
@@ -114,11 +114,25 @@ func (a *audit) checkStore(ctx context.Context, named bool) error {
 			return refusal
 		}
 	}
-	// Two instances that start together find no commit that names a store. Only one can own the first partition, and an
-	// instance that is alone owns all.
-	first := topicPartition{slices.Min(a.Topics), 0}
-	if a.Handler.isStrict() && refusal.local && !named && len(a.holdings) > 0 && !a.scheduler.owns(first) {
+	if a.Handler.isStrict() && refusal.local && a.isSecondInstance(named) {
 		return refusal
 	}
 	return nil
+}
+
+// isSecondInstance reports whether a member with a local store must leave the group to another one, although no commit
+// names another store. A member that is alone owns all partitions.
+func (a *audit) isSecondInstance(named bool) bool {
+	if len(a.holdings) == 0 {
+		return false
+	}
+	if !named { // Of two instances that start together, only one can own the first partition.
+		return !a.scheduler.owns(topicPartition{slices.Min(a.Topics), 0})
+	}
+	for p, evidence := range a.scope.Compare(a.Topics, a.commits) { // A copy of the file has its name, but not its marks.
+		if evidence == coverage.Behind && a.holdingOf(p) == nil {
+			return true
+		}
+	}
+	return false
 }

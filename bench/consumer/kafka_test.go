@@ -115,7 +115,7 @@ func (c *cluster) testTwoGroups(handler consumer.Handler, processed func() []str
 	}
 	c.produce(0, numbered(0, 0, 100)...)
 	consume("-first", "", 100)
-	consume("-second", "", 100)
+	consume("-second", c.topic+"-second", 100)
 	assert.Equal(c, len(processed()), 200)
 
 	// A renamed group does not read the old records again, and recognises a duplicate of one.

@@ -39,7 +39,7 @@ func (*ScopeError) refuses() {}
 type StoreError struct {
 	Group string
 	// Store is the name that the group's commits give the other store, for Config.ReplacesStore. It is empty if
-	// another member with a local store has come first, and has not committed yet.
+	// another member has a local store that the commits do not tell from this one.
 	Store string
 	// Scope is set if the store is the same, and the group has had this scope in it.
 	Scope string

@@ -90,7 +90,7 @@ func (a *audit) checkRename(ctx context.Context) error {
 	// A scope without notes has only its IDs in the store, and its topics in the commits of the group with its name.
 	groups, err := kadm.NewClient(a.client).ListGroups(ctx)
 	if err != nil {
-		return fmt.Errorf("list the consumer groups, to rule out that %q is one of them under a new name: %w", a.Group, err)
+		return fmt.Errorf("cannot tell whether %q is another group under a new name, so set Config.Scope: list the groups: %w", a.Group, err)
 	}
 	names := slices.DeleteFunc(groups.Groups(), func(name string) bool { return name == a.Group })
 	if names, err = a.auditor.notebook.UsedScopes(ctx, names); err != nil {
