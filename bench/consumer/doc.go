@@ -19,7 +19,7 @@
 //	AtMostOnce        external calls that must not be repeated, such as a card charge
 //
 // The stores are in the packages dedup/postgres, dedup/redis, dedup/bolt and dedup/memory. One is enough, and
-// several groups can share it. Run sweeps its expired entries. Config.Hook reports each record for metrics.
+// several groups can share it; see Config.Scope. Run sweeps its expired entries. Config.Hook reports each record for metrics.
 //
 // # Processing
 //
@@ -27,7 +27,8 @@
 // for a limited time, the lease. Completing it marks the key as processed until the store's TTL ends.
 //
 // Run commits an offset only if all earlier records of the partition were processed, skipped or dead-lettered.
-// Commits happen every [kgo.AutoCommitInterval], after a dead letter, before a partition is revoked, and at shutdown.
+// Commits happen before a partition's first effect, every [kgo.AutoCommitInterval], after a dead letter, before a partition
+// is revoked, and at shutdown.
 //
 // A topic that is new to the group starts where [kgo.ConsumeStartOffset] says, and a partition that is added later is
 // read from its start. Before Run takes over the group of another client, commit that group's idle partitions too, or
@@ -66,6 +67,8 @@
 //	Config.DedupKey fails otherwise       dead-letter at once, as undecodable
 //	another member has claimed the key    wait until its claim ends or its lease expires
 //	the store is down                     wait, unless the policy is fail-open
+//	the store does not cover the record   dead-letter at once; AtLeastOnce logs a warning and goes on
+//	another topic has used up the ID      dead-letter at once, unless Config.SharedIDs is set
 //	the dead letter cannot be published   wait
 //	the dead letter is not yet committed  wait, also while the group rebalances
 //	a producer's transaction stays open   wait
@@ -98,7 +101,7 @@
 //	a crash, or an eviction from the group     also those that have finished since the last commit
 //	a reset of the offsets                     all records from the new offset on
 //
-// So after a bad release, roll back and reset the offsets. The store prevents a second effect within its TTL. The
+// So after a bad release, roll back and reset the offsets. The store prevents a second effect if it covers the record. The
 // payments that an operator has archived reach the handler too, unless keyspread redrive archive --settled has used up
 // their IDs. The guide "repair" has the steps.
 //
@@ -110,6 +113,15 @@
 //
 // Logs identify a record by topic, partition and offset. They include the errors of the handler and of
 // Config.DedupKey, so keep personal data out of those.
+//
+// # What the store covers
+//
+// A store covers a record if it would still hold the record's ID, had the record been processed. It does not once the
+// ID may have expired, or after the store has lost writes. Package coverage keeps track of that with notes in the store,
+// and with the store's name in each commit. That takes one write per commit, a look at the store every three seconds,
+// and no round trip for a record. The guide "consume" lists what each change to a service or its store leads to.
+//
+// A store of your own needs a [dedup.Notebook] for that. Without one, only a record's age is checked, against today's TTL.
 //
 // # When an e-mail can be sent twice
 //
@@ -127,7 +139,8 @@
 //  4. The store has a TTL, and the event arrives again after it. AtMostOnce dead-letters such a record, unless
 //     the producer wrote it again with a new timestamp.
 //  5. The two deliveries do not see the same store contents. Stores in memory or in a file are not shared between
-//     processes, and a restored backup lacks recent keys. Run warns if a server can lose keys.
+//     processes, and a restored backup lacks recent keys. AtMostOnce refuses another store, and dead-letters the
+//     records from before a loss. AtLeastOnce logs a warning.
 //
 // If the mail provider accepts an idempotency key, pass it Record.DedupKey. That covers all five cases for as long
 // as the provider keeps the key.

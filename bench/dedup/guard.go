@@ -180,7 +180,8 @@ func (g *Guard) Do(ctx context.Context, key Key, effect Effect) (Verdict, []byte
 // of a retry. It may be 0 if the store has no TTL.
 //
 // With Redis, an in-memory store or [FailOpen] the retention is 0, so no effect is ever applied. The guarantee
-// assumes that the store was not replaced or restored, and that its TTL was not raised, since origin.
+// assumes that the store was not replaced or restored, and that its TTL was not raised, since origin. Package consumer
+// checks both.
 func (g *Guard) DoAtMostOnce(ctx context.Context, key Key, origin Time, effect Effect) (Verdict, []byte, error) {
 	cautious := func(ctx context.Context, token Token) ([]byte, error) {
 		result, err := effect(ctx, token)
