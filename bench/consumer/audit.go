@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -37,6 +38,9 @@ func (c *consumer) audit(ctx context.Context, revoked []*assignment) (err error)
 	}
 	if a.scope, err = coverage.Read(ctx, c.auditor.notebook, a.identity, c.Scope); err != nil {
 		return storeError(err)
+	}
+	if server := a.scope.Server; server.Lost == dedup.MaxTime && c.Handler.isStrict() {
+		return storeError(errors.New(server.Cause)) // What a standby lacks need not be lost, so the records wait for the primary.
 	}
 	registration := a.scope.Update()
 	if err := a.register(ctx, registration); err != nil {
