@@ -26,7 +26,7 @@ const (
 	UnknownRetention finding.Code = "unknown-retention"
 	// UnknownFailureTime means that Count records do not say when they failed.
 	UnknownFailureTime finding.Code = "unknown-failure-time"
-	// UnsafeStore means that the Redis setting Subject has the value Other, which can lose dedup records. The
+	// UnsafeStore means that the Redis setting Subject has the value Other, which can lose a settlement. The
 	// Description is the advice of [dedup.Risks].
 	UnsafeStore finding.Code = "unsafe-store"
 	// UnreadableHeaders means that Count unresolved records have headers of an unknown format, or invalid ones.

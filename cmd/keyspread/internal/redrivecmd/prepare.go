@@ -45,7 +45,6 @@ func (r *run) prepare(ctx context.Context, letters []*letter) error {
 	if r.Store.expires && r.TTL == dedup.Forever {
 		return errors.New("the Redis keys of the lookup expire; give their TTL, as in --ttl 7d")
 	}
-	r.note(r.Store.findings...)
 	if r.target, err = openTarget(ctx, r.client, consumer.topic); err != nil || r.target.Partitions() == 0 {
 		return err
 	}

@@ -42,7 +42,7 @@ var wordings = words.Table{
 	},
 	UnsafeStore: {
 		Harm:   document.Disruption,
-		Risk:   "Redis has {{.Subject}} {{.Other}}, so it can forget what was processed, and a replay can then be applied twice:",
+		Risk:   "Redis has {{.Subject}} {{.Other}}, so it can forget a settlement, and the record can then reach the handler:",
 		Advice: "{{.Description}}.",
 	},
 	UnreadableHeaders: {
