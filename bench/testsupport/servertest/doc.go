@@ -3,6 +3,7 @@
 // [Redis] and [Postgres] return an empty database on a server shared by the test binary. Tests
 // that kill or pause a server use [NewRedis] or [NewPostgres]. Servers listen only on a Unix
 // socket, and are removed even if the test binary crashes. [NewPgBouncer] puts a pooler in front of Postgres.
+// [NewStandby] adds a streaming standby, for a failover.
 //
 // These functions skip a test in a quick run: under -short, and in this project's own tests unless KEYSPREAD_LONG=1 is
 // set. They never skip a benchmark. A missing server is a failure, and .ci/services installs the servers.

@@ -31,3 +31,12 @@ func (*Server) Pause()          {}
 func (*Server) Resume()         {}
 func (*Server) Stop()           {}
 func (*Server) Restart()        {}
+
+type Standby struct{ *Server }
+
+func NewStandby(tb testing.TB, _ *Server) *Standby { return &Standby{unsupported(tb)} }
+
+func (*Standby) FailoverAddress() string { return "" }
+func (*Standby) AwaitCatchUp()           {}
+func (*Standby) Cut()                    {}
+func (*Standby) Promote()                {}
