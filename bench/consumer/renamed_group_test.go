@@ -1,0 +1,120 @@
+package consumer_test
+
+import (
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/consumer"
+)
+
+const newGroup = group + "-v2"
+
+func TestRenamedServiceContinuesInItsOldScope(t *testing.T) {
+	onStacks(t, anyStack, 1, func(t *testing.T, s *service) {
+		open, paid, waiting := s.newStorage(), series("paid", 20), series("waiting", 5)
+		s.produce(0, paid...)
+		s.catchUp(s.configOn(open(longLease)))
+		s.produce(0, waiting...)
+		s.produce(0, paid...)
+
+		renamed := s.configOn(open(longLease))
+		renamed.Group = newGroup
+		renamed.Scope = refusal[*consumer.ScopeError](s, renamed).Other
+		assert.Equal(t, renamed.Scope, group)
+		s.catchUp(renamed)
+		s.wantEffects(paid, waiting)
+
+		// A later deploy that forgets the scope is the same mistake again.
+		s.produce(0, paid...)
+		renamed.Scope = ""
+		renamed.Scope = refusal[*consumer.ScopeError](s, renamed).Other
+		s.catchUp(renamed)
+		s.wantEffects(paid, waiting)
+		s.wantNoLetters()
+		s.wantWarning(false)
+	})
+}
+
+func TestRenameAfterACrashBeforeTheFirstCommit(t *testing.T) {
+	onStacks(t, anyStack, 1, func(t *testing.T, s *service) {
+		open, paid := s.newStorage(), series("paid", 10)
+		s.produce(0, paid...)
+		first := s.deploy(s.configOn(open(longLease)), noPeriodicCommit)
+		first.awaitProcessed(len(paid))
+		first.crash()
+
+		renamed := s.configOn(open(longLease))
+		renamed.Group = newGroup
+		renamed.Scope = refusal[*consumer.ScopeError](s, renamed).Other
+		s.catchUp(renamed)
+		s.wantEffects(paid)
+		s.wantNoLetters()
+	})
+}
+
+// The copied offsets prevent a second delivery, but not a producer's retry.
+func TestRenameWithCopiedOffsetsIsRefusedToo(t *testing.T) {
+	onStacks(t, anyStack, 1, func(t *testing.T, s *service) {
+		open, paid := s.newStorage(), series("paid", 10)
+		s.produce(0, paid...)
+		s.catchUp(s.configOn(open(longLease)))
+		s.copyOffsets(newGroup)
+		s.produce(0, paid...)
+
+		renamed := s.configOn(open(longLease))
+		renamed.Group = newGroup
+		renamed.Scope = refusal[*consumer.ScopeError](s, renamed).Other
+		s.catchUp(renamed)
+		s.wantEffects(paid)
+		s.wantNoLetters()
+	})
+}
+
+// copyOffsets gives another group the commits of the service's group, as a script with an admin client does.
+func (s *service) copyOffsets(to string) {
+	commits, err := s.admin.FetchOffsets(s.Context(), s.group)
+	assert.NilError(s, err)
+	assert.NilError(s, s.admin.CommitAllOffsets(s.Context(), to, commits.Offsets()))
+}
+
+func TestSecondServiceNamesItsOwnScope(t *testing.T) {
+	onStacks(t, anyStack, 1, func(t *testing.T, s *service) {
+		store, paid, later := s.newStorage()(longLease), series("paid", 20), series("later", 5)
+		s.produce(0, paid...)
+		s.catchUp(s.configOn(store))
+
+		audit := s.config(s.handlerOn(store, "audit "))
+		audit.Group = "audit"
+		assert.Equal(t, refusal[*consumer.ScopeError](s, audit).Other, group)
+		audit.Scope = audit.Group
+		s.catchUp(audit)
+
+		// The store now knows both scopes, so neither service needs to name its own.
+		s.produce(0, later...)
+		s.produce(0, paid...)
+		audit.Scope = ""
+		s.catchUp(audit)
+		s.catchUp(s.configOn(store))
+		s.wantEffects(paid, later, prefixed("audit ", paid, later))
+		s.wantNoLetters()
+		s.wantWarning(false)
+	})
+}
+
+func TestServiceOfAnotherTopicNeedsNoScope(t *testing.T) {
+	onStacks(t, anyStack, 1, func(t *testing.T, s *service) {
+		store, ids := s.newStorage()(longLease), series("", 5)
+		s.createRefunds()
+		s.produce(0, ids...)
+		s.produceRefunds(ids...)
+		s.catchUp(s.configOn(store))
+
+		other := s.configOn(store)
+		other.Group, other.Topics = "refunder", []string{refundTopic}
+		s.catchUp(other)
+		s.wantEffects(ids, asRefunds(ids))
+		s.wantNoLetters()
+		s.wantWarning(false)
+	})
+}
