@@ -25,6 +25,8 @@ jobs:
           - test-browser
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The test of an upgrade builds an old revision.
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod

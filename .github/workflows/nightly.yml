@@ -36,6 +36,8 @@ jobs:
         target: [test-nightly, race-nightly]
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The test of an upgrade builds an old revision.
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
