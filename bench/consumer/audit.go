@@ -46,8 +46,7 @@ func (c *consumer) audit(ctx context.Context, revoked []*assignment) (err error)
 	if err := a.register(ctx, registration); err != nil {
 		return err
 	}
-	named := slices.ContainsFunc(slices.Collect(maps.Values(a.commits)), a.isOwn)
-	if err := a.checkIdentity(ctx, named); err != nil {
+	if err := a.checkIdentity(ctx); err != nil {
 		return err
 	}
 	if err := a.write(ctx, registration); err != nil {
@@ -58,7 +57,7 @@ func (c *consumer) audit(ctx context.Context, revoked []*assignment) (err error)
 		return err
 	}
 	// The view comes first, because the records of a new assignment can begin once that has its mark.
-	c.auditor.view.Store(&view{Scope: a.scope, valid: true, pending: pending, named: named})
+	c.auditor.view.Store(&view{Scope: a.scope, valid: true, pending: pending, named: a.isNamed()})
 	return a.takeOver(ctx, revoked)
 }
 
@@ -84,16 +83,13 @@ func (a *audit) isOwn(commit coverage.Commit) bool {
 	return commit.Stamp.Store != 0 && commit.Stamp.Store == a.scope.Store
 }
 
-// holdingOf returns nil unless the member has the partition.
-func (a *audit) holdingOf(p coverage.Partition) *holding {
-	if i := slices.IndexFunc(a.holdings, func(h holding) bool { return h.id.public() == p }); i >= 0 {
-		return &a.holdings[i]
-	}
-	return nil
+// isNamed reports whether a commit of the group names the store.
+func (a *audit) isNamed() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(a.commits)), a.isOwn)
 }
 
 // checkIdentity refuses a store that is not the group's, unless the handler may repeat effects.
-func (a *audit) checkIdentity(ctx context.Context, named bool) error {
+func (a *audit) checkIdentity(ctx context.Context) error {
 	refusal := &StoreError{Group: a.Group, local: dedup.IsLocal(a.Handler.store), transactional: a.Handler.guarantee == exactlyOnce}
 	others := sync.OnceValues(func() ([]*coverage.Scope, error) { return a.scope.Others(ctx, a.identity) })
 	for p, evidence := range a.scope.Compare(a.Topics, a.commits) {
@@ -118,7 +114,7 @@ func (a *audit) checkIdentity(ctx context.Context, named bool) error {
 			return refusal
 		}
 	}
-	if a.Handler.isStrict() && refusal.local && a.isSecondInstance(named) {
+	if a.Handler.isStrict() && refusal.local && a.isSecondInstance() {
 		return refusal
 	}
 	return nil
@@ -126,17 +122,15 @@ func (a *audit) checkIdentity(ctx context.Context, named bool) error {
 
 // isSecondInstance reports whether a member with a local store must leave the group to another one, although no commit
 // names another store. A member that is alone owns all partitions.
-func (a *audit) isSecondInstance(named bool) bool {
+func (a *audit) isSecondInstance() bool {
 	if len(a.holdings) == 0 {
 		return false
 	}
-	if !named { // Of two instances that start together, only one can own the first partition.
+	if !a.isNamed() { // Of two instances that start together, only one can own the first partition.
 		return !a.scheduler.owns(topicPartition{slices.Min(a.Topics), 0})
 	}
-	for p, evidence := range a.scope.Compare(a.Topics, a.commits) { // A copy of the file has its name, but not its marks.
-		if evidence == coverage.Behind && a.holdingOf(p) == nil {
-			return true
-		}
-	}
-	return false
+	// A copy of the file has its name, but not its later marks.
+	isCopy := slices.Contains(slices.Collect(maps.Values(a.scope.Compare(a.Topics, a.commits))), coverage.Behind)
+	isOfAnother := func(p coverage.Partition) bool { return !a.scheduler.owns(topicPartition{p.Topic, p.Number}) }
+	return isCopy && slices.ContainsFunc(slices.Collect(maps.Keys(a.commits)), isOfAnother)
 }

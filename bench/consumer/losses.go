@@ -26,16 +26,19 @@ func (a *audit) checkWrites(ctx context.Context) (pending bool, _ error) {
 		return false, a.checkEffects(found)
 	}
 
+	// A failover has lost only what came before the first member noticed it. Much later, a loss can have another cause.
 	gap := a.scope.Failover
-	isNews := worst > coverage.Unproven || gap.Until == 0 || gap.Lineage != a.scope.Server.Lineage
+	isRecent := a.scope.Now() < gap.Until.Add(confirmPatience)
+	isNews := !a.scope.IsOfThisServer(gap) || worst == coverage.Elsewhere || worst == coverage.Behind && !isRecent
 	if isNews {
 		if gap.Ends, err = a.ends(); err != nil {
 			return false, err
 		}
-		gap.Until, gap.Cause, gap.Lineage = a.scope.Now(), worst.Cause(), a.scope.Server.Lineage
+		gap.Until, gap.Lineage = a.scope.Now(), a.scope.Server.Lineage
 	}
+	gap.Cause = worst.Cause()
 	update := a.scope.Update()
-	if worst == coverage.Pending && a.scope.Now() < gap.Until.Add(confirmPatience) {
+	if worst == coverage.Pending && (isNews || isRecent) {
 		if isNews {
 			update.SetFailover(gap)
 		}
@@ -62,14 +65,19 @@ func (a *audit) checkWrites(ctx context.Context) (pending bool, _ error) {
 func (a *audit) gatherEvidence(ctx context.Context) (map[coverage.Partition]coverage.Evidence, error) {
 	found := a.scope.Compare(a.Topics, a.commits)
 	if !a.Handler.isStrict() && dedup.IsLocal(a.Handler.store) { // Each member can have a store of its own.
-		maps.DeleteFunc(found, func(p coverage.Partition, _ coverage.Evidence) bool { return a.holdingOf(p) == nil })
+		maps.DeleteFunc(found, func(p coverage.Partition, _ coverage.Evidence) bool {
+			return !slices.ContainsFunc(a.holdings, func(h holding) bool { return h.id.public() == p })
+		})
 	}
 	for _, h := range a.holdings {
 		p := h.id.public()
 		switch {
 		case h.isNew() && found[p] == coverage.Pending: // The previous owner can no longer confirm anything.
 			found[p] = coverage.Unproven
-		case h.isNew(), found[p] > coverage.Unproven:
+		case h.isNew(), found[p] == coverage.Elsewhere:
+		case a.gapIncludes(h):
+			delete(found, p)
+		case found[p] == coverage.Behind:
 		case h.store != a.scope.Store: // The store was replaced before the first commit.
 			if a.Handler.isStrict() {
 				return nil, &StoreError{Group: a.Group, Store: h.store.String(), transactional: a.Handler.guarantee == exactlyOnce}
@@ -87,6 +95,12 @@ func (a *audit) gatherEvidence(ctx context.Context) (map[coverage.Partition]cove
 		}
 	}
 	return found, nil
+}
+
+// gapIncludes reports whether another member has noted a failover's loss since this one has last reached the old server.
+func (a *audit) gapIncludes(h holding) bool {
+	s := a.scope
+	return h.store == s.Store && h.mark.Lineage != s.Server.Lineage && s.IsOfThisServer(s.Gap) && h.mark.Time <= s.Gap.Until
 }
 
 // hasWrites reports whether the store has all that the member has written for a partition.

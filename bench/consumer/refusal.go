@@ -87,7 +87,8 @@ func (e *RewindError) Error() string {
 	}
 	return fmt.Sprintf("the database may lack the effects of records that group %q has finished, as after a failover or a restore. "+
 		"Stop the group, save these lines of topic, partition and offset in a file, and rewind with "+
-		"kafka-consumer-groups.sh --reset-offsets --from-file FILE --execute. Effects that have survived are not repeated.\n%s",
+		"kafka-consumer-groups.sh --bootstrap-server BROKER --group GROUP --reset-offsets --from-file FILE --execute. "+
+		"Effects that have survived are not repeated.\n%s",
 		e.Group, strings.Join(lines, "\n"))
 }
 

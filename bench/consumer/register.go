@@ -25,7 +25,7 @@ func (a *audit) register(ctx context.Context, update *coverage.Update) error {
 		}
 		hasIDs = len(used) > 0
 	}
-	if isNew && !hasIDs && !a.hasScope && !a.hasOwnCommits() {
+	if isNew && !hasIDs && !a.hasScope && !a.isNamed() {
 		if err := a.checkRename(ctx); err != nil {
 			return err
 		}
@@ -51,16 +51,6 @@ func (a *audit) register(ctx context.Context, update *coverage.Update) error {
 		update.SetTopic(name, topic)
 	}
 	return nil
-}
-
-// hasOwnCommits reports whether the group has consumed its topics under its present name, as far as its commits show.
-func (a *audit) hasOwnCommits() bool {
-	for _, commit := range a.commits {
-		if a.isOwn(commit) || commit.Consumed && commit.Stamp.Store == 0 {
-			return true
-		}
-	}
-	return false
 }
 
 // hasConsumed reports whether the group's commits show that it may have processed records of a topic.

@@ -234,7 +234,7 @@ func testUpgradeWithASecondTopic(_ *testing.T, u upgrade) {
 	u.wantNoLetters()
 }
 
-// Only the IDs that were completed since the upgrade are known to be from the first topic.
+// The store has noted that the scope had only one topic, so its old entries cannot be those of refunds either.
 func testSecondTopicAfterTheUpgrade(_ *testing.T, u upgrade) {
 	old, recent := series("old", 5), series("recent", 5)
 	u.produce(0, old...)
@@ -248,5 +248,5 @@ func testSecondTopicAfterTheUpgrade(_ *testing.T, u upgrade) {
 	config.Topics = []string{topic, refundTopic}
 	u.catchUp(config)
 	u.wantEffects(old, recent)
-	u.wantLetters(deadletter.IDConflict, asRefunds(recent))
+	u.wantLetters(deadletter.IDConflict, asRefunds(old), asRefunds(recent))
 }

@@ -112,7 +112,7 @@ func (s *Scope) compare(p Partition, commits Commits) Evidence {
 		return Elsewhere
 	case counts && stamp.Version > mark.Version:
 		return Behind
-	case !known, mark.Lineage == s.Server.Lineage, s.Gap.Until != 0 && s.Gap.Lineage == s.Server.Lineage:
+	case !known, mark.Lineage == s.Server.Lineage, s.IsOfThisServer(s.Gap):
 		return Intact
 	case !committed && mark.End == 0: // A partition has a commit before its first effect.
 		return Intact
@@ -122,4 +122,9 @@ func (s *Scope) compare(p Partition, commits Commits) Evidence {
 		return Intact
 	}
 	return Unproven
+}
+
+// IsOfThisServer reports whether a gap was noted since the last failover, so that it includes whatever that has lost.
+func (s *Scope) IsOfThisServer(gap Gap) bool {
+	return gap.Until != 0 && gap.Lineage == s.Server.Lineage
 }
