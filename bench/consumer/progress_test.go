@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/consumer/coverage"
 )
 
 // roundTrip returns what the next owner of a partition reads after a commit of the scheduler's progress.
@@ -218,4 +221,20 @@ func FuzzParseProgress(f *testing.F) {
 		p, _ := parseProgress(topicPartition{}, 7, metadataPrefix+metadataEncoding.EncodeToString(data))
 		assert.Assert(t, slices.IsSorted(p.unfinished) && len(p.unfinished) <= 8*len(fields))
 	})
+}
+
+// A broker with a very low limit gets commits without a stamp, and never one that it would refuse.
+func TestStampRoundTrip(t *testing.T) {
+	p := progress{
+		position: kgo.EpochOffset{Offset: 10}, end: kgo.EpochOffset{Offset: 20}, unfinished: []int64{10, 15},
+		waits: []Wait{{Offset: 10}}, stamp: coverage.Stamp{Store: math.MaxUint64, Version: math.MaxInt64, Ahead: true},
+	}
+	for limit := range 200 {
+		metadata := p.within(limit).metadata(topicPartition{})
+		assert.Assert(t, len(metadata) <= limit, "%d characters for a limit of %d", len(metadata), limit)
+		got, err := parseProgress(topicPartition{}, 10, metadata)
+		assert.NilError(t, err)
+		assert.Assert(t, got.stamp == p.stamp || limit < 100 && got.stamp == coverage.Stamp{}, "limit %d", limit)
+		assert.Assert(t, got.has(11) && len(got.waits) == 1 || limit < 100, "limit %d", limit)
+	}
 }

@@ -1,6 +1,7 @@
 package consumer_test
 
 import (
+	"fmt"
 	"testing"
 
 	"gotest.tools/v3/assert"
@@ -116,5 +117,35 @@ func TestServiceOfAnotherTopicNeedsNoScope(t *testing.T) {
 		s.wantEffects(ids, asRefunds(ids))
 		s.wantNoLetters()
 		s.wantWarning(false)
+	})
+}
+
+// At the offsets of the first group, the third would get a duplicate.
+func TestSecondRenameContinuesFromTheLastGroup(t *testing.T) {
+	onStacks(t, anyStack, 1, func(_ *testing.T, s *service) {
+		config := s.configOn(s.newStorage()(longLease))
+		for i, name := range []string{group, "second", "third"} {
+			config.Group, config.Scope = name, group
+			s.produce(0, fmt.Sprint("paid", i))
+			s.catchUp(config)
+		}
+		s.wantEffects([]string{"paid0", "paid1", "paid2"})
+		assert.Equal(s, len(s.eventsOf(consumer.Duplicate)), 0)
+	})
+}
+
+func TestNewScopeOfTheSameGroupIsRefused(t *testing.T) {
+	onStacks(t, stack.neverRepeats, 1, func(_ *testing.T, s *service) {
+		paid := series("paid", 5)
+		config := s.configOn(s.newStorage()(longLease))
+		s.produce(0, paid...)
+		s.catchUp(config)
+		s.produce(0, paid...)
+
+		config.Scope = "another"
+		config.Scope = refusal[*consumer.StoreError](s, config).Scope
+		s.catchUp(config)
+		s.wantEffects(paid)
+		s.wantNoLetters()
 	})
 }

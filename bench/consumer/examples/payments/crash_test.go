@@ -75,7 +75,7 @@ func TestKafkaCrashesFailWithoutDedup(t *testing.T) {
 	s := newSystem(t, servertest.SharedKafka(t), static)
 	s.exec(`CREATE FUNCTION forget() RETURNS trigger LANGUAGE plpgsql AS
 			'BEGIN DELETE FROM dedup_claims WHERE key = NEW.key; RETURN NULL; END';
-		CREATE TRIGGER forget AFTER INSERT ON dedup_claims FOR EACH ROW WHEN (NEW.done)
+		CREATE TRIGGER forget AFTER INSERT ON dedup_claims FOR EACH ROW WHEN (NEW.done AND NEW.key NOT LIKE 'keyspread/notes/%')
 			EXECUTE FUNCTION forget()`)
 	s.onlyPoison = true // While one partition waits for retries, the others commit, and a kill would repeat nothing.
 	s.run(10_000, slices.Repeat([]fault{(*system).kill}, 10))
