@@ -57,7 +57,7 @@ func (a *audit) checkWrites(ctx context.Context) (pending bool, _ error) {
 		consequence = "they can be processed twice"
 	}
 	a.Logger.Warn("the dedup store does not cover the records from before a loss, so "+consequence,
-		"cause", gap.Cause, "until", time.Unix(0, int64(gap.Until)))
+		"cause", gap.Cause, "covers_from", time.Unix(0, int64(gap.Until)))
 	return false, nil
 }
 

@@ -28,8 +28,8 @@ type ScopeError struct {
 
 func (e *ScopeError) Error() string {
 	return fmt.Sprintf("group %q is new to the dedup store, but %q has already processed topic %q with that store. "+
-		"If this is the same service under a new name, set Config.Scope to %[2]q, and it continues where that has stopped. "+
-		"If this is a second service, which must process the records too, set Config.Scope to %[1]q", e.Group, e.Other, e.Topic)
+		"If this is the same service under a new name, set Config.Scope to %[2]q, which keeps its IDs and its offsets. "+
+		"Only if this is a second service, which must process all those records too, set Config.Scope to %[1]q", e.Group, e.Other, e.Topic)
 }
 
 func (*ScopeError) refuses() {}
@@ -50,8 +50,8 @@ type StoreError struct {
 func (e *StoreError) Error() string {
 	const oneInstance = "A store in a file serves only one instance, so if another instance is running, " +
 		"stop this one, or give all of them one store in Postgres"
-	const inDoubt = "set Config.ReplacesStore to %q. Each unfinished record from before that moment " +
-		"then gets a dead letter of the class unknown-outcome"
+	const inDoubt = "set Config.ReplacesStore to %q. The records that the group has yet to finish at that start then get " +
+		"dead letters of the class unknown-outcome, and an old event that a producer sends again later counts as new"
 	var text string
 	switch {
 	case e.Store == "":
@@ -62,10 +62,10 @@ func (e *StoreError) Error() string {
 	case e.local:
 		text = oneInstance + ". "
 	case e.transactional:
-		text = "If the database is lost with the effects in it, stop the group, and reset its offsets to the earliest. "
+		text = "If the whole database is lost, with the handler's tables, stop the group, and reset its offsets to the earliest. "
 	}
 	return fmt.Sprintf("group %q has processed records with another dedup store, so with this one it could process them again. "+
-		"Use that store if it still exists. %sIf only the store is lost, ", e.Group, text) + fmt.Sprintf(inDoubt, e.Store)
+		"Check the store's address, and go back to that store if it still exists. %sIf its IDs are lost for good, ", e.Group, text) + fmt.Sprintf(inDoubt, e.Store)
 }
 
 func (*StoreError) refuses() {}
@@ -86,9 +86,8 @@ func (e *RewindError) Error() string {
 		}
 	}
 	return fmt.Sprintf("the database may lack the effects of records that group %q has finished, as after a failover or a restore. "+
-		"Stop the group, save these lines of topic, partition and offset in a file, and rewind with "+
-		"kafka-consumer-groups.sh --bootstrap-server BROKER --group GROUP --reset-offsets --from-file FILE --execute. "+
-		"Effects that have survived are not repeated.\n%s",
+		"Stop the group, save the lines below in FILE, rewind with kafka-consumer-groups.sh --bootstrap-server BROKER --group %[1]q "+
+		"--reset-offsets --from-file FILE --execute, and start the group again. Effects that have survived are not repeated.\n%s",
 		e.Group, strings.Join(lines, "\n"))
 }
 

@@ -59,9 +59,9 @@ func (w *worker) isDuplicate(t *task, tag outcome.Tag) bool {
 		return true
 	}
 	if !t.unknown { // An unknown outcome of the task's own call matters more.
-		t.fail(deadletter.IDConflict, fmt.Errorf("a record of %s had the same ID; if the topics have different events, "+
-			"let Config.DedupKey return other IDs for %s, and replay this record; if they share their events, set Config.SharedIDs",
-			cmp.Or(other, "another topic"), w.id.topic))
+		t.fail(deadletter.IDConflict, fmt.Errorf("the ID is already used by %s. If these are different events, let Config.DedupKey "+
+			"add a prefix for %s alone, and replay the record. Only if they are the same event, set Config.SharedIDs, "+
+			"which skips such records", cmp.Or(other, "another topic"), w.id.topic))
 	}
 	return false
 }

@@ -37,7 +37,7 @@ func (s *Scope) Lost(r Record) error {
 	case earliest < s.Server.Lost && !startedHere:
 		return Uncovered(s.Server.Cause)
 	case earliest < s.Gap.Until || wasInTopic:
-		return Uncovered(fmt.Sprintf("%s, and is complete only from %s on", s.Gap.Cause, format(s.Gap.Until)))
+		return Uncovered(fmt.Sprintf("%s, so the store knows only the records produced since %s", s.Gap.Cause, format(s.Gap.Until)))
 	case earliest < s.Server.Promoted && !known: // With notes, the marks tell whether the failover has lost anything.
 		return Uncovered(Unproven.Cause())
 	}

@@ -72,9 +72,9 @@ const (
 func (e Evidence) Cause() string {
 	switch e {
 	case Pending, Unproven:
-		return "the store has failed over to a copy that may lack the latest writes"
+		return "a failover may have lost the latest writes"
 	case Behind:
-		return "the store has lost writes, as in a failover or a restore"
+		return "a failover or a restore has lost writes"
 	case Elsewhere:
 		return "the group has used another store"
 	}

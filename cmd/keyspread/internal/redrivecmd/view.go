@@ -221,9 +221,13 @@ func ResultView(flags remedy.Flags, r *Result) *document.Document {
 		describeRun(d, r)
 	}
 	if r.DryRun && len(r.Records) > 0 {
-		if r.Target != nil && r.Target.Refusal != nil {
+		isSent := func(o *Outcome) bool { return cmp.Or(stateTerms[o.State], o.State) == Replayed }
+		switch {
+		case r.Target != nil && r.Target.Refusal != nil:
 			describeRefusal(d, r.Topic, r.Target.Refusal)
-		} else {
+		case r.Action == Run && !slices.ContainsFunc(r.Records, isSent):
+			d.Summarize("Nothing was changed. --execute would send nothing, and would only update the journal.")
+		default:
 			d.Summarize("Nothing was changed. To go ahead, add --execute.")
 		}
 		describeSelection(d, r.Records)

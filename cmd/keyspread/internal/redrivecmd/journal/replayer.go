@@ -259,7 +259,7 @@ func (a *attempt) doubt(origin Time) error {
 		cause = fmt.Sprintf("the message is %s old and dedup entries were kept for %s",
 			age.Round(time.Millisecond), retention)
 	case a.record.Failure.Class == deadletter.UnknownOutcome:
-		cause = "an attempt of the consumer ended without a result"
+		cause = "the consumer has reported an unknown outcome"
 	case a.message.MaybeApplied != "":
 		cause = a.message.MaybeApplied
 	default:
