@@ -248,6 +248,11 @@ func Lookup(name string) (*Client, error) {
 	if c, ok := byName[strings.ToLower(name)]; ok {
 		return nil, fmt.Errorf("unknown client %q: names are lower case, want %q", name, c.Name)
 	}
+	switch mapping, _, _ := strings.Cut(name, ":"); mapping {
+	case "ring", "rendezvous", "maglev", "bounded", "cassandra", "redis-cluster": // Stored files can name these.
+		return nil, fmt.Errorf("unknown client %q: this mapping belongs to an earlier version: use your producers' client, "+
+			"or jump for consistent hashing", name)
+	}
 	return nil, fmt.Errorf("unknown client %q: %s", name, suggestion(strings.ToLower(name)))
 }
 
