@@ -246,11 +246,13 @@ func (j jvm) testSameDecisions(t *testing.T) {
 }
 
 func (j jvm) testSamePlans(t *testing.T) {
-	invalid := slices.Sorted(maps.Keys(invalidPlans))
+	refused := maps.Clone(invalidPlans)
+	maps.Copy(refused, goOnlyPlans)
+	invalid := slices.Sorted(maps.Keys(refused))
 	results := j.loadTexts(t, slices.Concat(invalid, validPlans, []string{tenantPlan}))
 	for i, plan := range invalid {
 		assert.Check(t, cmp.Contains(results[i], "for configuration keyspread.plan"), plan)
-		assert.Check(t, cmp.Regexp(invalidPlans[plan], results[i]), plan)
+		assert.Check(t, cmp.Regexp(refused[plan], results[i]), plan)
 	}
 	for i, plan := range validPlans {
 		assert.Check(t, cmp.Equal(results[len(invalid)+i], "accepted"), plan)

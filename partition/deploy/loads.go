@@ -9,11 +9,14 @@ import (
 )
 
 // PartitionsOf lists, for each of the encoded keys, the partitions that get equal parts of its records. The list is
-// nil if the client spreads or rejects the key. It fails for an overflow plan.
+// nil if the client spreads or rejects the key. It fails for an overflow plan, and if [Plan.Earlier] splits keys.
 func (p *Plan) PartitionsOf(keys *keytable.Table) (_ [][]int, err error) {
 	defer fault.Recover(&err)
 	if p.Overflow != nil {
 		return nil, errors.New("with overflow, a key has no fixed partitions: they depend on record order")
+	}
+	if e := p.Earlier; e != nil && (e.TwoChoices != nil || len(e.Salted) > 0) {
+		return nil, errors.New("the plan has twoChoices or salted of an earlier release, which only a producer can run: plan again")
 	}
 	compiled, err := p.compile(0)
 	if err != nil {

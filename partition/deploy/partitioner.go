@@ -72,7 +72,7 @@ func (p *Plan) partitioner(o Options) (*partitioner, error) {
 		options:       o,
 		routing:       compiled,
 		topic:         p.Topic,
-		placesUnkeyed: p.Isolated != nil || p.Overflow != nil || compiled.tenants != nil,
+		placesUnkeyed: p.Isolated != nil || p.Overflow != nil || p.Earlier != nil || compiled.tenants != nil,
 	}
 	if p.Overflow != nil {
 		result.offsets = &offsetHook{now: o.Now, topics: map[string]*salting.OverflowProducer{}}

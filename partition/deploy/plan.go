@@ -48,6 +48,9 @@ type Plan struct {
 	Others  *TenantPlan           `json:"otherTenants,omitempty"` // quota for each unlisted tenant
 	QuotaBy string                `json:"quotaBy,omitempty"`      // quota unit: records or bytes
 
+	// Earlier is nil unless [Load] has read an earlier plan whose routing the other fields cannot express.
+	Earlier *EarlierRouting `json:"earlier,omitempty"`
+
 	// InventedNames says that the plan is for described traffic, and lists keys or tenants that no producer sends. Such
 	// a plan can be simulated, but [Load] refuses it.
 	InventedNames bool `json:"inventedNames,omitempty"`
@@ -93,18 +96,22 @@ func (p *Plan) client() (*partition.Client, error) {
 type IsolatedKeys []salting.Route
 
 // UnmarshalJSON refuses unknown fields. It also refuses the object of earlier plans, which hashed the other keys over
-// fewer partitions: producers that followed both rules at once would reorder nearly every key.
+// fewer partitions: producers that followed both rules at once would reorder nearly every key. [Load] reads that object.
 func (k *IsolatedKeys) UnmarshalJSON(text []byte) error {
 	if bytes.HasPrefix(text, []byte("{")) {
 		return errors.New("isolated: this earlier form reserved the last partitions, but keys are now isolated in place: " +
 			"make a new plan from the keys alone")
 	}
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode((*[]salting.Route)(k)); err != nil {
+	if err := decodeStrictly(text, (*[]salting.Route)(k)); err != nil {
 		return fmt.Errorf("isolated: %w", err)
 	}
 	return nil
+}
+
+func decodeStrictly(text []byte, v any) error {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	return decoder.Decode(v)
 }
 
 // KeyOf returns the form in which a plan lists a serialised key, which must not be null.
@@ -117,7 +124,7 @@ func KeyOf(serialised []byte, e partition.KeyEncoding) partition.KeyText {
 }
 
 // Load reads and validates a plan file. An unknown field is an error, except at the top level of a file from
-// "keyspread plan", which also explains itself there. The section "salted" of earlier plans becomes a [Plan.Table].
+// "keyspread plan", which also explains itself there. The sections of earlier plans become a [Plan.Table] or [Plan.Earlier].
 func Load(r io.Reader) (*Plan, error) {
 	text, err := io.ReadAll(r)
 	if err != nil {
@@ -128,7 +135,6 @@ func Load(r io.Reader) (*Plan, error) {
 		Schema        string
 		Plans         []proposal
 		InventedNames bool
-		Overflow      struct{ Producers json.RawMessage }
 	}
 	if err := json.Unmarshal(text, &file); err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
@@ -139,13 +145,9 @@ func Load(r io.Reader) (*Plan, error) {
 	if file.InventedNames {
 		return nil, errors.New("plan: its keys or tenants are generated ones: plan again from a file of real keys, or from the topic")
 	}
-	if file.Overflow.Producers != nil { // The file's decay time and its promises are those of another router.
-		return nil, errors.New("plan: overflow.producers belongs to an earlier router, which needed a producer count: " +
-			"plan again")
-	}
 	p := new(Plan)
 	if len(file.Plans) == 0 {
-		err = p.decodeRouting(text)
+		err = p.decodeRouting(text, false)
 	} else {
 		err = p.decodeAdvice(text, file.Plans[0])
 	}
@@ -159,17 +161,12 @@ func Load(r io.Reader) (*Plan, error) {
 }
 
 // decodeRouting reads JSON that has nothing but the fields of a plan.
-func (p *Plan) decodeRouting(text []byte) error {
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.DisallowUnknownFields()
-	file := struct {
-		*Plan
-		earlierSections
-	}{Plan: p}
-	if err := decoder.Decode(&file); err != nil {
+func (p *Plan) decodeRouting(text []byte, advised bool) error {
+	file := anyVersion{Plan: p}
+	if err := decodeStrictly(text, &file); err != nil {
 		return err
 	}
-	return file.migrate(p)
+	return file.migrate(advised)
 }
 
 // A proposal is one of the remedies in a file from "keyspread plan".
@@ -185,7 +182,7 @@ func (p *Plan) decodeAdvice(text []byte, best proposal) error {
 	var routing struct {
 		Schema, Topic, Client, KeyEncoding, Partitions            json.RawMessage
 		Table, Isolated, Overflow, Tenants, OtherTenants, QuotaBy json.RawMessage
-		Salted, TwoChoices                                        json.RawMessage
+		Earlier, Salted, TwoChoices                               json.RawMessage
 	}
 	if err := json.Unmarshal(text, &routing); err != nil {
 		return err
@@ -194,16 +191,18 @@ func (p *Plan) decodeAdvice(text []byte, best proposal) error {
 	if err != nil {
 		return err
 	}
-	if err := p.decodeRouting(text); err != nil {
-		return err
-	}
-	best.Choice = cmp.Or(best.Keeps, best.Choice) // A plan that changes only the group keeps the deployed routing.
-	needsRouting := slices.Contains([]string{"pinned", "isolated", "salted", "overflow", "per-tenant"}, best.Choice)
 	switch {
 	case !best.Feasible:
 		return errors.New("no plan is feasible: see plans[0].obstacle")
 	case routing.Partitions == nil:
 		return errors.New("the file has no partitions: if its keys are redacted, plan again with the real keys")
+	}
+	if err := p.decodeRouting(text, true); err != nil {
+		return err
+	}
+	best.Choice = cmp.Or(best.Keeps, best.Choice) // A plan that changes only the group keeps the deployed routing.
+	needsRouting := slices.Contains([]string{"pinned", "isolated", "salted", "overflow", "per-tenant"}, best.Choice)
+	switch {
 	case needsRouting && !p.Routes() && p.Others == nil:
 		return fmt.Errorf("the choice is %s, but the file has no table, isolated, overflow or tenants: "+
 			"check their spelling", best.Choice)
@@ -232,13 +231,13 @@ func (p *Plan) Check() error {
 }
 
 // Routes reports whether the plan sends any record elsewhere than its client does.
-func (p *Plan) Routes() bool { return p.sections() > 0 }
+func (p *Plan) Routes() bool { return p.sections() > 0 || p.Earlier != nil }
 
 // MovesOrderedKeys reports whether the plan gives some key one partition that may not be its hashed one. The order of
 // such a key is at risk both when the plan is deployed and when it is replaced.
 func (p *Plan) MovesOrderedKeys() bool {
 	pins := slices.ContainsFunc(p.Table, func(r salting.Route) bool { return len(r.Partitions) == 1 })
-	return pins || p.Isolated != nil || p.dedicatedTenants() != nil
+	return pins || p.Isolated != nil || p.Earlier != nil && p.Earlier.Isolated != nil || p.dedicatedTenants() != nil
 }
 
 // sections returns the number of the plan's sections that route records.
@@ -279,6 +278,12 @@ func (p *Plan) compile(seed uint64) (*routing, error) {
 	switch {
 	case p.sections() > 1:
 		err = errors.New("table, isolated, overflow and dedicated tenant partitions cannot be combined: keep one")
+	case p.Earlier != nil && p.sections() > 0 && (p.dedicatedTenants() == nil || p.Earlier.Isolated != nil):
+		err = errors.New("the sections of an earlier plan cannot be combined with the others here: keep one")
+	case p.Earlier != nil:
+		if err = p.Earlier.addTo(r, seed); p.dedicatedTenants() != nil {
+			r.dedicate(p)
+		}
 	case len(p.Table) > 0:
 		err = r.addTable(p.Table, seed)
 	case p.Isolated != nil:

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -58,6 +60,19 @@ var validPlans = []string{
 	planWith(advice("quota") + "," + defaultQuotaFields),
 	planWith(listingAdvice + `,"tenants":{"a":{"rate":3.89,"burst":1}},` + defaultQuotaFields),
 	planWith(advice("salted") + "," + tableField),
+	planWith(`"overflow":{"keyRate":1,"decaySeconds":1,"producers":3}`),
+	planWith(`"table":[{"key":"a","partitions":[1,2],"saltedKeys":["a#0","a#4"]}]`),
+}
+
+// Go must accept these earlier plans. Java and Python must reject them, with a message that matches the pattern.
+var goOnlyPlans = map[string]string{
+	planWith(advice("isolated") + "," + earlierIsolatedField):                `isolated: this earlier form .* new plan`,
+	planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":1}`):             `isolated: this earlier form .* new plan`,
+	planWith(`"keyEncoding":"int64","table":[{"key":"5","partitions":[1]}]`): `key .5. needs keyHex`,
+	planWith(`"salted":[{"key":"a","salts":2}]`):                             `salted: only the Go package`,
+	planWith(advice("split") + `,"salted":[{"key":"a","salts":2}]`):          `salted: only the Go package`,
+	planWith(advice("today") + `,"twoChoices":{}`):                           `twoChoices: only the Go package`,
+	planWith(`"earlier":{"twoChoices":{"seed":1}}`):                          `earlier: only the Go package`,
 }
 
 // Both Go and Java must reject these plans, with a message that matches the pattern.
@@ -98,19 +113,15 @@ var invalidPlans = map[string]string{
 	planWith(tableField + "," + overflowField):    `cannot be combined`,
 	planWith(isolatedField + "," + overflowField): `cannot be combined`,
 
-	planWith(`"table":{}`):                                                   `table`,
-	planWith(`"table":[{"key":"a"}]`):                                        `table\[0\]: the partition list is empty`,
-	planWith(`"table":[{"key":"a","partition":1}]`):                          `unknown field "partition"`,
-	planWith(`"table":[{"key":1,"partitions":[1]}]`):                         `table.*key`,
-	planWith(`"table":[{"key":"a","partitions":[12]}]`):                      `table\[0\]: partition 12 is out of range`,
-	planWith(`"table":[{"key":"a","partitions":[-1]}]`):                      `table\[0\]: partition -1 is out of range`,
-	planWith(`"table":[{"key":null,"partitions":[1]}]`):                      `table\[0\]: the null key`,
-	planWith(`"table":[{"keyHex":"f","partitions":[1]}]`):                    `table\[0\]: keyHex "f"`,
-	planWith(`"table":[{"keyHex":"-1","partitions":[1]}]`):                   `table\[0\]: keyHex "-1"`,
-	planWith(`"keyEncoding":"int64","table":[{"key":"5","partitions":[1]}]`): `key "5" needs keyHex`,
-
-	planWith(earlierIsolatedField):                            `isolated: this earlier form .* new plan`,
-	planWith(advice("isolated") + "," + earlierIsolatedField): `isolated: this earlier form .* new plan`,
+	planWith(`"table":{}`):                                 `table`,
+	planWith(`"table":[{"key":"a"}]`):                      `table\[0\]: the partition list is empty`,
+	planWith(`"table":[{"key":"a","partition":1}]`):        `unknown field "partition"`,
+	planWith(`"table":[{"key":1,"partitions":[1]}]`):       `table.*key`,
+	planWith(`"table":[{"key":"a","partitions":[12]}]`):    `table\[0\]: partition 12 is out of range`,
+	planWith(`"table":[{"key":"a","partitions":[-1]}]`):    `table\[0\]: partition -1 is out of range`,
+	planWith(`"table":[{"key":null,"partitions":[1]}]`):    `table\[0\]: the null key`,
+	planWith(`"table":[{"keyHex":"f","partitions":[1]}]`):  `table\[0\]: keyHex "f"`,
+	planWith(`"table":[{"keyHex":"-1","partitions":[1]}]`): `table\[0\]: keyHex "-1"`,
 
 	planWith(`"isolated":[]`):                                                          `isolated: the key list is empty`,
 	planWith(`"isolated":[{"key":"a","partitions":[]}]`):                               `isolated\[0\]: the partition list is empty`,
@@ -126,12 +137,11 @@ var invalidPlans = map[string]string{
 	planWith(`"overflow":{"keyRate":1}`):                                     `overflow: decay 0`,
 	planWith(`"overflow":{"keyRate":1,"decaySeconds":1e300}`):                `from a millisecond to a year`,
 	planWith(`"overflow":{"keyRate":1,"decaySeconds":1,"partitionRate":-1}`): `overflow: partition rate -1`,
-	planWith(`"overflow":{"keyRate":1,"decaySeconds":1,"producers":1}`):      `overflow.producers.*plan again`,
 	planWith(`"overflow":{"keyRate":1,"decaySeconds":1,"byBytes":"true"}`):   `overflow.byBytes`,
 }
 
 func TestValidPlans(t *testing.T) {
-	for _, text := range validPlans {
+	for _, text := range slices.AppendSeq(slices.Clone(validPlans), maps.Keys(goOnlyPlans)) {
 		plan, err := deploy.Load(strings.NewReader(text))
 		assert.NilError(t, err, text)
 		saved, err := json.Marshal(plan)
@@ -152,6 +162,10 @@ func TestInvalidPlans(t *testing.T) {
 	}
 	_, err := deploy.Load(strings.NewReader(planWith(`"client":"kafka-go",` + tableField)))
 	assert.ErrorContains(t, err, `client kafka-go does not hash key "bot"`)
+
+	var built deploy.Plan // Load would encode the key.
+	assert.NilError(t, json.Unmarshal([]byte(planWith(`"keyEncoding":"int64","table":[{"key":"5","partitions":[1]}]`)), &built))
+	assert.ErrorContains(t, built.Check(), `key "5" needs keyHex`)
 }
 
 func TestKeysAreMatchedAsSerialised(t *testing.T) {

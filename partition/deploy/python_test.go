@@ -170,6 +170,9 @@ func TestPythonRefuses(t *testing.T) {
 	} {
 		add(plan, "murmur2_random", pattern)
 	}
+	for plan, pattern := range goOnlyPlans {
+		add(plan, "murmur2_random", pattern)
+	}
 	for i, result := range runPython(t, cases...) {
 		assert.Check(t, cmp.Regexp(patterns[i], result.Error), cases[i].Plan)
 	}

@@ -119,5 +119,5 @@ func (r *routing) dedicate(p *Plan) {
 		s.Of = append(s.Of, int32(i))
 		s.Ranges = append(s.Ranges, tenancy.Range{Partitions: p.Tenants[name].Partitions})
 	}
-	r.planned = s.Builder(r.stock)
+	r.planned = s.Builder(r.planned)
 }

@@ -32,6 +32,8 @@ class Router:
             partitions = listed.get("partitions")
             if not partitions or not all(0 <= p < self._planned for p in partitions):
                 raise ValueError(f"{path}: key {listed['key']!r} needs partitions from 0 to {self._planned - 1}")
+            if (plan.get("keyEncoding") or "raw") != "raw" and not listed.get("keyHex") and listed["key"]:
+                raise ValueError(f"{path}: key {listed['key']!r} needs keyHex, because keyEncoding is not raw")
             key = bytes.fromhex(listed["keyHex"]) if listed.get("keyHex") else listed["key"].encode()
             first = random.randrange(len(partitions))  # Producers must not all start on the same partition.
             self._turns[key] = itertools.cycle(partitions[first:] + partitions[:first])
@@ -106,6 +108,9 @@ def _problem(plan, topic, partitioner):
         return "no plan is feasible: see plans[0].obstacle"
     if not plan.get("partitions"):
         return "the file has no partitions: if its keys are redacted, plan again with the real keys"
+    for name in ("salted", "twoChoices", "earlier"):
+        if plan.get(name) not in (None, []):
+            return f"{name}: only the Go package runs this section of an earlier plan: plan again"
     if section and not plan.get(section):
         return f"the choice is {choice}, but the file has no {section}: check its spelling"
     if isinstance(plan.get("isolated"), dict):

@@ -21,9 +21,8 @@ final strictfp class Overflow {
     final boolean byBytes;
 
     Settings(Field section) {
-      section.get("producers").require(!section.get("producers").isSet(),
-          "it belongs to an earlier router, which needed a producer count: plan again");
-      section.allowOnly("keyRate", "partitionRate", "decaySeconds", "byBytes");
+      // Earlier plans have producers. Their rates too are those of all producers, whose load the offsets show.
+      section.allowOnly("keyRate", "partitionRate", "decaySeconds", "byBytes", "producers");
       keyRate = section.get("keyRate").number();
       section.require(keyRate > 0 && keyRate <= MAX_RATE, "key rate " + keyRate + ": must be above 0 and at most 1e15");
       partitionRate = section.get("partitionRate").number();

@@ -79,6 +79,9 @@ final class Plan {
     file.require(schema.equals(SCHEMA), "schema \"" + schema + "\" is not supported: want \"" + SCHEMA + "\"");
     file.require(!file.get("inventedNames").bool(),
         "its keys or tenants are generated ones: plan again from a file of real keys, or from the topic");
+    for (String name : Arrays.asList("salted", "twoChoices", "earlier")) {
+      file.get(name).require(!file.get(name).isSet(), "only the Go package runs this section of an earlier plan: plan again");
+    }
     List<Field> table = file.get("table").items();
     Field isolated = file.get("isolated");
     int sections = (table.isEmpty() ? 0 : 1) + (isolated.isSet() ? 1 : 0) + (file.get("overflow").isSet() ? 1 : 0);
@@ -157,7 +160,7 @@ final class Plan {
 
   /** Lists a key, and returns its partitions. */
   private int[] addRoute(Field route) {
-    route.allowOnly("key", "keyHex", "partitions");
+    route.allowOnly("key", "keyHex", "partitions", "saltedKeys"); // The last is in earlier plans, and routes nothing.
     List<Field> listed = route.get("partitions").items();
     route.require(!listed.isEmpty(), "the partition list is empty");
     int[] turns = new int[listed.size()];
