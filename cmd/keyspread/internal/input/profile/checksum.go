@@ -33,8 +33,10 @@ var summedMembers = map[string]string{
 
 	".sources":          "name records scan keyedBy template keyBucketMillis findings",
 	".sources.findings": findingMembers,
-	".sources.scan": "cluster topic topicId partitions ranges tombstones since until nullKeys emptyKeys sampleWeight " +
-		"effectiveWeight partial commonStart keyField keyEncoding client assignment group findings",
+	".sources.scan": "cluster topic topicId partitions ranges tombstones since until nullKeys emptyKeys sampled sampleWeight " +
+		"effectiveWeight partial commonStart keyFrom keyField keyEncoding client layout assignment group warnings findings",
+	".sources.scan.layout":                "topic brokers partitions compacted",
+	".sources.scan.layout.partitions":     "leader replicas isr adding",
 	".sources.scan.ranges":                "partition start end",
 	".sources.scan.assignment":            "topic brokers partitions compacted",
 	".sources.scan.assignment.partitions": "leader replicas isr adding",

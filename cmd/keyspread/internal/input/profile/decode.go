@@ -150,7 +150,8 @@ func parseHead(text []byte) (*File, error) {
 		return nil, err
 	}
 	if f.Redacted != nil && string(f.Redacted) != "null" {
-		return nil, &SchemaError{"the profile has only the hashes of its keys", "create it again from the real keys"}
+		return nil, &SchemaError{"the profile is redacted, and has only the hashes of its keys",
+			"create it again from the real keys, without --redact"}
 	}
 	if f.Keys < 1 {
 		return nil, fmt.Errorf("keys is %d: want 1 or more", f.Keys)

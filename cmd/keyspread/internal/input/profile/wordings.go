@@ -18,6 +18,10 @@ var wordings = words.Table{
 		Risk:   "The scans are of different topics, so the merged file has their keys, but not the partitions that they were on.",
 		Advice: "For measured loads, analyse each scan by itself.",
 	},
+	ScanRemark: {
+		Risk:   "An earlier release has noted about its scan: {{.Description}}.",
+		Advice: "To see whether that changes the answer, scan the topic again.",
+	},
 	Compacted: {
 		Risk: ByOffsets +
 			"{{if .Subject}}In {{.Subject}}, {{share .Count .Total}} of the offsets of partition {{.Partition}} have no record." +
