@@ -178,7 +178,7 @@ func decode(d *config.Document) (*Contract, error) {
 		return nil, missingContract(d)
 	case schema == deploy.Schema:
 		file.planned = true
-		file.newTopic = d.At("parameters.partitions") == nil
+		file.newTopic = d.At("parameters.partitions") == nil && cmp.Or(d.StringAt("parameters.from"), "0") == "0"
 		d.Root = d.At("contract")
 	case strings.HasPrefix(schema, "keyspread/"):
 		fix := "pass a contract or a " + deploy.Schema + " file"
@@ -213,7 +213,7 @@ func decode(d *config.Document) (*Contract, error) {
 		c := newContract(consent)
 		return c, c.decodePartial(d)
 	}
-	if err := d.Decode(&file); err != nil {
+	if err := d.Decode(&file, refuseRemovedRules); err != nil {
 		return &file.Contract, err
 	}
 	for i := range file.Acknowledged {
@@ -304,6 +304,9 @@ func (c *Contract) readPlan(text []byte) error {
 	if file.Partitions == 0 {
 		return errors.New("the plan has no routing")
 	}
+	if err := migratePlan(text, &file.Plan, &file.Parameters); err != nil {
+		return err
+	}
 	c.Topic = cmp.Or(file.Topic, c.Topic) // Producers read only this name, so users correct only this one.
 	c.before = file.Parameters.Partitions
 	c.joined = file.Parameters.Joined
@@ -321,7 +324,8 @@ func (c *Contract) readPlan(text []byte) error {
 	}
 	saved := file.Plans[0]
 	best := &plan.Proposal{
-		Choice: saved.Choice, Keeps: saved.Keeps, UtilisationLimit: saved.UtilisationLimit, Headroom: saved.Headroom,
+		Choice: todaysChoice(saved.Choice, plan.Partitions), Keeps: saved.Keeps,
+		UtilisationLimit: saved.UtilisationLimit, Headroom: saved.Headroom,
 		Feasible: saved.Feasible, Wait: saved.Wait,
 		Fit: saved.Fit, Containment: saved.Containment, Quotas: saved.Quotas, UnthrottledRate: saved.UnthrottledRate,
 		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads, ThreadsToday: saved.ThreadsToday,

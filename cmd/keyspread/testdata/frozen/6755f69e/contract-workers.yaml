@@ -1,0 +1,4 @@
+topic: orders
+client: java
+partitions: 6
+workers: {count: 4}

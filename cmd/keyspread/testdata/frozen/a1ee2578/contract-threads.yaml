@@ -1,0 +1,4 @@
+topic: orders
+client: java
+partitions: 6
+threads: {count: 4}
