@@ -106,7 +106,7 @@ func (f *File) decode(edits ...config.Edit) (*Scenario, *config.Document, error)
 		return nil, nil, err
 	}
 	s := defaultScenario()
-	return s, d, d.Decode(s, edits...)
+	return s, d, d.Decode(s, append(edits, refuseRemoved)...)
 }
 
 // Scenario decodes and validates the file, as [Read] does.
