@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -128,10 +129,26 @@ func TestFrozenOvercountedProfile(t *testing.T) {
 	expectFrozen(t, merged, `.findings | any(.code == "sampled-keys")`, "true")
 }
 
+func TestFrozenScansWithEarlierMembers(t *testing.T) {
+	const warning = `{"code": "scan-remark", "description": "the selected tenant is missing in 4 records"}`
+	for name, want := range map[string]string{
+		"08189925/profile-scan.json": `{"findings": [` + warning + `, {"code": "scan-remark",
+			"description": "the counts are estimated from a sample of unknown size, whose noise can look like skew"}]}`,
+		"a6fa329e/profile-scan.json": `{"sampleWeight": 4, "effectiveWeight": 4,
+			"findings": [{"code": "compacted-records", "count": 8, "total": 80}, ` + warning + `]}`,
+	} {
+		merged := frozenJSON(t, exitOK, "merge", frozenDir+name)
+		expectFrozen(t, merged, ".sources[0].scan", want)
+		holdsFrozen(t, name, merged, queryFrozen(t, readFrozen(t, name), `{records, keys, bytes, partitions, sources: [{scan:
+			(.sources[0].scan | {topic, ranges, client, keyField: (.keyFrom // .keyField), assignment: .layout})}]}`))
+	}
+}
+
 // Its hashes would pass for keys, and give wrong partitions.
 func TestFrozenRedactedProfileIsRefused(t *testing.T) {
 	code, _, stderr := runFrozen(t, "merge", frozenDir+"a2c6dc3e/profile-redacted.json")
-	assert.Assert(t, code != exitOK && strings.Contains(stderr, "only the hashes of its keys"), stderr)
+	assert.Assert(t, code != exitOK && strings.Contains(stderr, "only the hashes of its keys") &&
+		strings.Contains(stderr, "from the real keys, without --redact"), stderr)
 }
 
 func TestFrozenSparkSummaries(t *testing.T) {
@@ -197,6 +214,53 @@ func TestFrozenPlans(t *testing.T) {
 			"[.scenario.workload.profile, .scenario.workload.rate, (.results[] | .strategy, .partitions)]",
 			`["keys=1k,top-key=30%", "4000/s", "salted", 6]`)
 	})
+}
+
+func TestFrozenEarlierPlans(t *testing.T) {
+	const dir, input = frozenPlans + "../", frozenDir + "51b57908/skewed.csv"
+	for name, want := range map[string]string{
+		"6755f69e/split":     `["3500/s", "salted", 6, 6]`,
+		"6755f69e/unchanged": `["2000/s", "key-hash", 6, 6]`,
+		"a1ee2578/salted":    `["3500/s", "salted", 6, 6]`,
+		"e6432d87/overflow":  `["3000/s", "overflow", 6, 6]`,
+	} {
+		expectFrozen(t, frozenJSON(t, exitOK, "simulate", dir+name+".json", input),
+			"[.scenario.workload.rate, (.results[] | .strategy, .partitions, .consumers)]", want)
+	}
+	// The count of the topic was parameters.from.
+	expectFrozen(t, frozenJSON(t, exitOK, "plan", input, "--base", dir+"6755f69e/split.json"), ".parameters.partitions", "6")
+
+	// Only with its salts does the key hot, which has a third of the records, stay within the limit on 5 partitions.
+	expectFrozen(t, frozenJSON(t, exitOK, "check", dir+"15e58e8e/salted.json", input),
+		`.verdicts[0] | [.partitions, (.rules[] | select(.rule == "maxImbalance") | .limit, .passed)]`, "[5, 1.1429, true]")
+	code, _, stderr := runFrozen(t, "simulate", dir+"15e58e8e/salted.json", input) // It has no consumer count.
+	assert.Assert(t, code != exitOK && strings.Contains(stderr, "is not a whole plan"), stderr)
+}
+
+// The commands would judge these plans as if they hashed every key.
+func TestFrozenPlansForProducersOnlyAreRefused(t *testing.T) {
+	for name, want := range map[string]string{
+		"e6432d87/isolated":       "this earlier form reserved the last partitions",
+		"9a3aa07f/two-choices":    "only a producer can run twoChoices",
+		"9a3aa07f/tenants-salted": "or salted within dedicated partitions",
+	} {
+		text, err := json.Marshal(queryFrozen(t, readFrozen(t, "../../"+frozenPlans+"../"+name+".json"),
+			`.contract //= {topic: "orders", client, partitions}`))
+		assert.NilError(t, err)
+		path := filepath.Join(t.TempDir(), "plan.json")
+		assert.NilError(t, os.WriteFile(path, text, 0o600))
+		code, _, stderr := runFrozen(t, "check", path, frozenKeys)
+		assert.Assert(t, code != exitOK && strings.Contains(stderr, want) && strings.Contains(stderr, "regenerate it"), stderr)
+	}
+}
+
+func TestFrozenContractsWithRemovedRulesAreRefused(t *testing.T) {
+	for name, rule := range map[string]string{"6755f69e/contract-workers.yaml": "workers", "a1ee2578/contract-threads.yaml": "threads",
+		"a1ee2578/contract-dead-letters.yaml": "deadLetterOf"} {
+		code, _, stderr := runFrozen(t, "check", frozenDir+name, frozenKeys)
+		want := rule + ": this rule belongs to an earlier version, and nothing checks it now; remove it"
+		assert.Assert(t, code != exitOK && strings.Contains(stderr, want), stderr)
+	}
 }
 
 func TestFrozenContracts(t *testing.T) {
@@ -277,6 +341,13 @@ func TestFrozenScenarios(t *testing.T) {
 			"changes": [{"at": "4s", "partitions": 8}, {"at": "5s", "consumers": 4}],
 			"migrations": ["at-once", "drain-first", "new-topic"]}`,
 
+		"c3bb1c07/scenario.yaml": `{"kafka": {"producer": {"batch.size": "8192", "linger.ms": "2"}},
+			"strategies": [{"threads": {"count": 4, "buffer": 500}}, {"share-group": {"consumers": 8}},
+				{"salted": {"table": [{"key": "user-0", "partitions": [0, 2]}]}}, {"salted": {"above": "30/s", "detect": "online", "salts": 4}},
+				{"isolated": {"top": 2, "partitions": 2, "topic": "hot", "consumers": 2}},
+				{"dedicated": {"top": 1, "partitions": 2, "consumers": 1}}],
+			"assert": ["threads: imbalance <= 6"]}`,
+
 		"51b57908/scenario.yaml": `{"name": "keys", "question": "Which strategy helps?", "seed": 42,
 			"workload": {"duration": "4s", "rate": "200/s", "arrivals": {"bursts": {"onShare": 0.25, "period": "2s"}},
 				"users": {"count": 100, "distribution": "zipf:0.7"},
@@ -342,11 +413,17 @@ func TestFrozenScenarios(t *testing.T) {
 
 // The simulator has lost what these files ask for. To leave it out would answer another question.
 func TestFrozenScenariosWithRemovedFeaturesAreRefused(t *testing.T) {
-	for name, want := range map[string]string{
-		"a42925a3/scenario-removed.yaml":        "resequencer",
-		"a42925a3/scenario-removed-replay.yaml": "repeat",
+	for name, fields := range map[string][]string{
+		"a42925a3/scenario-removed.yaml": {
+			"bursts.exponential", "sessions.duration", "sizes.lognormal", "topic.producer", "consumers.resequencer", "victims",
+			"changes[0].assignor", "sticky.until",
+		},
+		"a42925a3/scenario-removed-replay.yaml": {"replay.repeat"},
 	} {
 		code, _, stderr := runFrozen(t, "simulate", frozenDir+name)
-		assert.Assert(t, code != exitOK && strings.Contains(stderr, `unknown field "`+want+`"`), stderr)
+		assert.Assert(t, code != exitOK, stderr)
+		for _, field := range fields {
+			assert.Check(t, regexp.MustCompile(regexp.QuoteMeta(field)+`: .* belongs to an earlier version; \w`).MatchString(stderr), field)
+		}
 	}
 }
