@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/keyspread/keyspread/bench/consumer/coverage"
 )
 
 // An assignment is one period in which the consumer owns a partition. It tracks what may be committed.
@@ -49,6 +51,9 @@ func newAssignment(shutdown context.Context, grace time.Duration, id topicPartit
 // inherit sets the progress of an assignment that has no records yet.
 func (a *assignment) inherit(p progress) {
 	a.inherited, a.inheritedStamp = p, p.stamp
+	if p.stamp.Store == 0 && p.position.Epoch < 0 {
+		a.inheritedStamp = coverage.Provisional
+	}
 	a.end, a.finished = p.position, p.end
 }
 

@@ -196,7 +196,7 @@ func (c *consumer) markedCheckpoints(revoked []*assignment) map[topicPartition]c
 	if v := c.auditor.view.Load(); c.auditor.isCurrent(v) && c.writeMarks(ctx, v.Scope, v.Update(), due, revoked) == nil {
 		for _, h := range due {
 			point := points[h.id]
-			point.holding, point.stamp = h, coverage.Stamp{Store: h.store, Version: h.mark.Version}
+			point.holding, point.stamp = h, stampOf(h.store, h.mark)
 			points[h.id] = point
 		}
 		return points
@@ -229,10 +229,18 @@ func (s *scheduler) noteMarks(holdings []holding, confirmed bool) {
 
 // stamp returns the stamp for a commit of the assignment's present progress.
 func (a *assignment) stamp() coverage.Stamp {
-	stamp := coverage.Stamp{Store: a.store, Version: a.mark.Version}
+	stamp := stampOf(a.store, a.mark)
 	if a.mark.Version == 0 {
 		stamp = a.inheritedStamp
 	}
 	stamp.Ahead = stamp.Ahead || a.completions > a.marked
 	return stamp
+}
+
+// stampOf returns the stamp for a mark. It is zero for a store without a name.
+func stampOf(store coverage.StoreName, mark coverage.Mark) coverage.Stamp {
+	if store == 0 {
+		return coverage.Stamp{}
+	}
+	return coverage.Stamp{Store: store, Version: mark.Version}
 }

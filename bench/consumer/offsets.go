@@ -35,12 +35,15 @@ func ReadCommits(ctx context.Context, client *kgo.Client, group string, topics .
 	offsets, err := readOffsets(ctx, client, group, topics)
 	commits := coverage.Commits{}
 	for _, o := range offsets.Sorted() {
-		stamp := ParseCommit(o.Topic, o.Partition, o.At, o.Metadata).Stamp()
-		commits[coverage.Partition{Topic: o.Topic, Number: o.Partition}] = coverage.Commit{
-			Offset: o.At, Stamp: stamp, Consumed: o.LeaderEpoch >= 0, // Only a record has a leader epoch.
-		}
+		commits[coverage.Partition{Topic: o.Topic, Number: o.Partition}] = commitOf(o)
 	}
 	return commits, err
+}
+
+func commitOf(o kadm.Offset) coverage.Commit {
+	stamp := ParseCommit(o.Topic, o.Partition, o.At, o.Metadata).Stamp()
+	// Only a record has a leader epoch.
+	return coverage.Commit{Offset: o.At, Stamp: stamp, Consumed: o.LeaderEpoch >= 0 && stamp != coverage.Provisional}
 }
 
 // offsetsAt returns the first offsets or the ends of all partitions of the consumer's topics.

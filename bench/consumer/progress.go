@@ -114,7 +114,7 @@ func fits(unfinished, span int64, limit int) bool {
 
 // within returns as much of p as fits in limit characters. The waits get the room that the finished offsets leave.
 func (p progress) within(limit int) progress {
-	if p.stamp.Store != 0 { // The stamp can grow before it is sent, so it gets room for its largest form.
+	if p.stamp.Version != 0 { // The stamp can grow before it is sent, so it gets room for its largest form.
 		limit -= stampLength
 	}
 	cut := p.finishedWithin(limit)
@@ -192,7 +192,7 @@ func (p progress) fields() []byte {
 	return fields
 }
 
-func (p progress) hasStamp() bool { return p.stamp.Store != 0 && !p.omitStamp }
+func (p progress) hasStamp() bool { return p.stamp.Version != 0 && !p.omitStamp }
 
 // checksum ties the fields to their commit. MirrorMaker, for example, copies the metadata to a translated offset.
 func checksum(id topicPartition, offset int64, fields []byte) []byte {

@@ -41,6 +41,10 @@ type Stamp struct {
 	Ahead bool `json:"-"`
 }
 
+// Provisional is the stamp of a commit that a member has made while its store was down, for a partition that the group
+// had not consumed. It has had no effect there, so the next member that reaches the store still finds a first start.
+var Provisional = Stamp{Version: 1}
+
 // A Commit is what a group has committed for a partition.
 type Commit struct {
 	Offset int64
