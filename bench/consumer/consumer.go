@@ -212,6 +212,7 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 			if id, _ := client.GroupMetadata(); c.checkMember(id) == nil {
 				c.scheduler.own(added)
 				c.member.assign(id, added)
+				c.auditor.wake() // A member that has joined may have added a topic to the scope.
 			}
 		}),
 		kgo.OnPartitionsRevoked(func(ctx context.Context, _ *kgo.Client, revoked map[string][]int32) {

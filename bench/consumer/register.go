@@ -47,6 +47,9 @@ func (a *audit) register(ctx context.Context, update *coverage.Update) error {
 			topic.Backlog = maps.Clone(ends)
 			maps.DeleteFunc(topic.Backlog, func(p coverage.Partition, end int64) bool { return p.Topic != name || end == 0 })
 		}
+		if a.SharedIDs && !isNew && !topic.SharedIDs { // Its events may have been processed from the other topics, long ago.
+			topic.Started, topic.Backlog = 0, nil
+		}
 		topic.Group, topic.SharedIDs = a.Group, a.SharedIDs
 		update.SetTopic(name, topic)
 	}

@@ -12,13 +12,8 @@ import (
 // Payments and refunds can both number their events from 1. So a completion has a tag that names its topic, and a
 // record is a duplicate only of a completion from its own topic, unless Config.SharedIDs is set.
 
-// tag returns the tag for the completions of the job's topic.
-func (w *worker) tag() outcome.Tag {
-	if w.SharedIDs {
-		return ""
-	}
-	return w.auditor.view.Load().Tag(w.id.topic)
-}
+// tag returns the tag for the completions of the job's topic. Shared IDs have it too, because that setting can end.
+func (w *worker) tag() outcome.Tag { return w.auditor.view.Load().Tag(w.id.topic) }
 
 // comparesTags reports whether the store can have a completion from another topic.
 func (w *worker) comparesTags() bool {

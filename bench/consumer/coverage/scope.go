@@ -57,7 +57,7 @@ type Offsets map[Partition]int64
 // A Topic says since when, and how, a scope has read a topic.
 type Topic struct {
 	// Started is the time of the first start, before which no record was processed. It is 0 if the group had read the
-	// topic before the store began to keep notes.
+	// topic before the store began to keep notes, or may have had its events from another topic.
 	Started dedup.Time `json:"started,omitempty"`
 	// Backlog has the ends of the partitions at that first start.
 	Backlog Offsets `json:"backlog,omitempty"`
