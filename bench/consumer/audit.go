@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/keyspread/keyspread/bench/consumer/coverage"
@@ -91,6 +92,7 @@ func (a *audit) isNamed() bool {
 // checkIdentity refuses a store that is not the group's, unless the handler may repeat effects.
 func (a *audit) checkIdentity(ctx context.Context) error {
 	refusal := &StoreError{Group: a.Group, local: dedup.IsLocal(a.Handler.store), transactional: a.Handler.guarantee == exactlyOnce}
+	var names []string
 	others := sync.OnceValues(func() ([]*coverage.Scope, error) { return a.scope.Others(ctx, a.identity) })
 	for p, evidence := range a.scope.Compare(a.Topics, a.commits) {
 		if evidence != coverage.Elsewhere {
@@ -106,13 +108,18 @@ func (a *audit) checkIdentity(ctx context.Context) error {
 		case i >= 0 && scopes[i].Topics[p.Topic].Group != a.Group: // A second service has copied the offsets of the first.
 			commit.Stamp = coverage.Stamp{}
 			a.commits[p] = commit
-		case a.Handler.isStrict() && commit.Stamp.Store.String() != a.ReplacesStore:
-			refusal.Store = commit.Stamp.Store.String()
-			if i >= 0 {
-				refusal.Scope = scopes[i].Name
-			}
-			return refusal
+		case i >= 0:
+			refusal.Scope = scopes[i].Name
+			fallthrough
+		default:
+			names = append(names, commit.Stamp.Store.String())
 		}
+	}
+	isUnexpected := func(name string) bool { return !slices.Contains(strings.Split(a.ReplacesStore, ","), name) }
+	if a.Handler.isStrict() && slices.ContainsFunc(names, isUnexpected) {
+		slices.Sort(names)
+		refusal.Store = strings.Join(slices.Compact(names), ",") // Each instance of AtLeastOnce can have had a store.
+		return refusal
 	}
 	if a.Handler.isStrict() && refusal.local && a.isSecondInstance() {
 		return refusal

@@ -38,8 +38,8 @@ func (*ScopeError) refuses() {}
 // Only [AtLeastOnce] goes on then.
 type StoreError struct {
 	Group string
-	// Store is the name that the group's commits give the other store, for Config.ReplacesStore. It is empty if
-	// another member has a local store that the commits do not tell from this one.
+	// Store is the name that the group's commits give the other store, or several with commas, for Config.ReplacesStore.
+	// It is empty if another member has a local store that the commits do not tell from this one.
 	Store string
 	// Scope is set if the store is the same, and the group has had this scope in it.
 	Scope string
