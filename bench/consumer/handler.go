@@ -146,7 +146,15 @@ func bounded(store dedup.Store, guarantee guarantee) (dedup.Store, error) {
 }
 
 func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context.Context, Record) error) (err error) {
-	effect := func(_ context.Context, token dedup.Token) ([]byte, error) {
+	effect := func(_ context.Context, token dedup.Token) (_ []byte, err error) {
+		if w.Handler.guarantee == atMostOnce {
+			w.claimed.Store(new(t.storeKey)) // before checkNew, so that an audit either stops the call or knows of it
+			defer func() {
+				if err != nil && !w.Handler.maybeApplied(err) { // The guard releases the claim.
+					w.claimed.Store(nil)
+				}
+			}()
+		}
 		if err := w.checkNew(t); err != nil {
 			return nil, NotApplied(err)
 		}

@@ -114,6 +114,15 @@ func (a *audit) hasWrites(ctx context.Context, h holding) (bool, error) {
 			return false, storeError(err)
 		}
 	}
+	for _, j := range a.scheduler.runningJobs() {
+		key := j.claimed.Load()
+		if key == nil || j.assignment != h.assignment {
+			continue
+		}
+		if _, found, err := durable.Peek(ctx, *key, dedup.Now()); err != nil || !found && j.claimed.Load() == key {
+			return false, storeError(err)
+		}
+	}
 	return true, nil
 }
 

@@ -7,9 +7,12 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 // A source is the part of a [kgo.Client] that the scheduler controls.
@@ -467,6 +470,7 @@ type job struct {
 	inTurn    bool          // Its last call has taken a turn of the budget.
 	resumed   chan struct{} // closed when a parked job has a thread again
 	step      step
+	claimed   atomic.Pointer[dedup.Key] // of an at-most-once call that may have an effect
 
 	// Most jobs have one record. These fields save two allocations for each.
 	single [1]*task
