@@ -137,6 +137,9 @@ func (a *audit) checkEffects(found map[coverage.Partition]coverage.Evidence) err
 	refusal := &RewindError{Group: a.Group, Offsets: map[string]map[int32]int64{}}
 	for p, commit := range a.commits {
 		mark := a.scope.Marks[p]
+		if rewind := commit.Stamp.Rewind; rewind.Version > mark.Version {
+			mark.Offset = min(mark.Offset, rewind.Offset)
+		}
 		safe := max(mark.Offset, starts[p])
 		isAhead := commit.Offset > safe || commit.Stamp.Ahead && commit.Stamp.Version >= mark.Version
 		isLost = isLost || found[p] == coverage.Behind || found[p] == coverage.Unproven && isAhead

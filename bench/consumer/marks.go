@@ -122,7 +122,13 @@ func (a *audit) takeOver(ctx context.Context, revoked []*assignment) error {
 		if err != nil {
 			return err
 		}
-		h.mark.Seen, h.mark.End = seen, previous.End
+		h.mark.Seen, h.mark.End, h.mark.Rewind = seen, previous.End, previous.Rewind
+		if commit := a.commits[h.id.public()]; !a.isOwn(commit) && commit.Offset < previous.End {
+			h.mark.Rewind = coverage.Rewind{Version: h.issued + 1, Offset: commit.Offset}
+			if previous.Rewind.Version != 0 {
+				h.mark.Rewind.Offset = min(commit.Offset, previous.Rewind.Offset)
+			}
+		}
 		if previous.Open { // Its owner has crashed, a little after it has last noted its TTL.
 			update.UseTTL(previous.TTL, min(a.scope.Now(), a.scope.LastUse(previous.TTL).Add(3*watchInterval)))
 		}
@@ -162,6 +168,7 @@ func (c *consumer) writeMarks(
 		h.mark = coverage.Mark{
 			Version: h.issued, Time: now, Lineage: scope.Server.Lineage, TTL: c.Handler.ttl,
 			Open: !slices.Contains(revoked, h.assignment), Offset: h.offset, End: max(h.end, h.mark.End), Seen: h.mark.Seen,
+			Rewind: h.mark.Rewind,
 		}
 		update.SetMark(h.id.public(), h.mark)
 	}
@@ -242,5 +249,5 @@ func stampOf(store coverage.StoreName, mark coverage.Mark) coverage.Stamp {
 	if store == 0 {
 		return coverage.Stamp{}
 	}
-	return coverage.Stamp{Store: store, Version: mark.Version}
+	return coverage.Stamp{Store: store, Version: mark.Version, Rewind: mark.Rewind}
 }

@@ -229,12 +229,13 @@ func TestStampRoundTrip(t *testing.T) {
 		position: kgo.EpochOffset{Offset: 10}, end: kgo.EpochOffset{Offset: 20}, unfinished: []int64{10, 15},
 		waits: []Wait{{Offset: 10}}, stamp: coverage.Stamp{Store: math.MaxUint64, Version: math.MaxInt64, Ahead: true},
 	}
+	p.stamp.Rewind = coverage.Rewind{Version: math.MaxInt64, Offset: math.MaxInt64}
 	for limit := range 200 {
 		metadata := p.within(limit).metadata(topicPartition{})
 		assert.Assert(t, len(metadata) <= limit, "%d characters for a limit of %d", len(metadata), limit)
 		got, err := parseProgress(topicPartition{}, 10, metadata)
 		assert.NilError(t, err)
-		assert.Assert(t, got.stamp == p.stamp || limit < 100 && got.stamp == coverage.Stamp{}, "limit %d", limit)
-		assert.Assert(t, got.has(11) && len(got.waits) == 1 || limit < 100, "limit %d", limit)
+		assert.Assert(t, got.stamp == p.stamp || limit < 130 && got.stamp == coverage.Stamp{}, "limit %d", limit)
+		assert.Assert(t, got.has(11) && len(got.waits) == 1 || limit < 130, "limit %d", limit)
 	}
 }

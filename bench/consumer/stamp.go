@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 
@@ -10,12 +11,13 @@ import (
 // A stamp is encoded as a [Wait] with the offset -1 and without a start. A member that knows no stamps passes over such a
 // wait, and still reads the finished offsets, which it would discard under another format.
 //
-// In place of the sealed key, it has the store's name in 8 bytes, and then a varint with twice the version, plus one for Ahead.
+// In place of the sealed key, it has the store's name in 8 bytes, and then unsigned varints: twice the version, plus one
+// for Ahead, and the version and the offset of the rewind.
 const (
 	stampOffset = -1
 	nameBytes   = 8
 	// stampLength is the most characters that a stamp takes: ten bytes for the fields of the wait, and those of the key.
-	stampLength = ((10+nameBytes+binary.MaxVarintLen64)*4 + 2) / 3
+	stampLength = ((10+nameBytes+3*binary.MaxVarintLen64)*4 + 2) / 3
 )
 
 func encodeStamp(s coverage.Stamp) []byte {
@@ -23,7 +25,10 @@ func encodeStamp(s coverage.Stamp) []byte {
 	if s.Ahead {
 		version |= 1
 	}
-	data := binary.AppendUvarint(binary.BigEndian.AppendUint64(nil, uint64(s.Store)), version)
+	data := binary.BigEndian.AppendUint64(nil, uint64(s.Store))
+	for _, field := range []uint64{version, uint64(s.Rewind.Version), uint64(s.Rewind.Offset)} {
+		data = binary.AppendUvarint(data, field)
+	}
 	return Wait{Offset: stampOffset}.encodeWith(data)
 }
 
@@ -33,9 +38,15 @@ func cutStamp(waits []Wait) ([]Wait, coverage.Stamp) {
 	if entry == nil || len(entry.sealed) < nameBytes {
 		return waits, coverage.Stamp{}
 	}
-	version, _ := binary.Uvarint(entry.sealed[nameBytes:])
+	fields := bytes.NewBuffer(entry.sealed[nameBytes:])
+	next := func() uint64 {
+		field, _ := binary.ReadUvarint(fields) // The checksum has passed.
+		return field
+	}
+	version := next()
 	stamp := coverage.Stamp{
 		Store: coverage.StoreName(binary.BigEndian.Uint64(entry.sealed)), Version: int64(version >> 1), Ahead: version&1 == 1,
+		Rewind: coverage.Rewind{Version: int64(next()), Offset: int64(next())},
 	}
 	return slices.DeleteFunc(waits, func(w Wait) bool { return w.Offset == stampOffset }), stamp
 }

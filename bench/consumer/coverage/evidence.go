@@ -38,7 +38,8 @@ type Stamp struct {
 	Store   StoreName `json:"store"`
 	Version int64     `json:"version"` // of the last mark that the store has confirmed
 	// Ahead means that the commit includes effects that came after that mark, because the store did not answer.
-	Ahead bool `json:"-"`
+	Ahead  bool   `json:"-"`
+	Rewind Rewind `json:"-"` // as in that mark
 }
 
 // Provisional is the stamp of a commit that a member has made while its store was down, for a partition that the group

@@ -83,6 +83,14 @@ type Mark struct {
 	End    int64 `json:"end"`    // after the last record that was ever finished
 	// Seen is the offset from which on no record comes again after it was processed, unless that was within the TTL.
 	Seen int64 `json:"seen"`
+	// Rewind is zero unless the group has ever gone back.
+	Rewind Rewind `json:"rewind,omitzero"`
+}
+
+// A Rewind says that a group has gone back, so that records before the offset of an earlier mark can have later effects.
+type Rewind struct {
+	Version int64 `json:"version"` // of the first mark after the last reset of the offsets
+	Offset  int64 `json:"offset"`  // the lowest of any such reset
 }
 
 // A Gap says that the store may lack the IDs of the records that were processed before a time.
