@@ -99,6 +99,17 @@ func (t *Topic) readCover(ctx context.Context, s *Store, w *writer) (*cover, err
 	if err != nil {
 		return nil, err
 	}
+	for _, later := range s.readers { // The store may have lost a rename too.
+		others, err := consumer.ReadCommits(ctx, t.client.Client, later, topics...)
+		if err != nil && !errors.Is(err, kerr.GroupAuthorizationFailed) {
+			return nil, err
+		}
+		for p, other := range others {
+			if other.Stamp.Store == scope.Store && other.Stamp.Version > commits[p].Stamp.Version {
+				commits[p] = other
+			}
+		}
+	}
 	c := new(cover)
 	if c.Scope, err = scope.Reread(ctx); err != nil { // The commits must come first.
 		return nil, fmt.Errorf("%w: %w", dedup.ErrStoreDown, err)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"slices"
 	"time"
 
@@ -48,6 +49,7 @@ func (r *run) prepare(ctx context.Context, letters []*letter) error {
 	if r.target, err = openTarget(ctx, r.client, consumer.topic); err != nil || r.target.Partitions() == 0 {
 		return err
 	}
+	r.Store.readers = slices.Collect(maps.Keys(r.target.readers.Groups))
 	if consumer.store == "" && r.Store.Lookup == "" && r.Store.URL != "" {
 		r.note(finding.Finding{Code: UnverifiedStore})
 	}

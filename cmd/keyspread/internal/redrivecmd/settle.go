@@ -35,6 +35,9 @@ func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filte
 	if err != nil {
 		return nil, err
 	}
+	if err := t.checkConflicts(ctx, store, letters, keys); err != nil {
+		return nil, err
+	}
 	applied := make([]bool, len(letters))
 	for i, l := range letters {
 		if applied[i], err = store.useUpLetter(ctx, l, keys[l.id], t.Now()); err != nil {
@@ -94,6 +97,29 @@ func (t *Topic) checkCorrections(letters []*letter) error {
 		if l := byEffect[later.effect]; l != nil && !selected[later] && later.corrects(l) && t.state(later.id).Unresolved() {
 			return fmt.Errorf("%s is a later record with the dedup key of %s and another value, and would never be applied; "+
 				"replay that correction instead, or give both IDs", later.id, l.id)
+		}
+	}
+	return nil
+}
+
+// checkConflicts returns an error if the ID of a dead letter belongs to an event of another topic. A settlement would
+// take that event for the letter's own.
+func (t *Topic) checkConflicts(ctx context.Context, store *Store, letters []*letter, keys map[string]dedup.Key) error {
+	for _, l := range letters {
+		cover, err := t.knownCover(ctx, store, l.writer)
+		if err != nil {
+			return err
+		}
+		if len(cover.Topics) < 2 {
+			continue
+		}
+		f, err := store.fateOf(ctx, keys[l.id], l.round)
+		if err != nil {
+			return err
+		}
+		if cover.isOfAnotherTopic(l, f) {
+			return fmt.Errorf("the record %q was not applied, but another topic has used up its ID, so there is none to settle; "+
+				"archive the record without --settled", l.id)
 		}
 	}
 	return nil

@@ -27,8 +27,9 @@ type Store struct {
 	renewing dedup.Store    // the same data with the TTL longTTL, because only a store with a TTL renews keys
 	notebook dedup.Notebook // For a lookup, it only describes the server.
 	covers   map[reader]*cover
-	identity string // see [dedup.Identity]
-	expires  bool   // A key of the lookup has a TTL.
+	readers  []string // the groups of the original topic, once a run has listed them
+	identity string   // see [dedup.Identity]
+	expires  bool     // A key of the lookup has a TTL.
 	findings []finding.Finding
 	close    func()
 	flags    remedy.Flags // of the command, for the remedies in errors
