@@ -33,8 +33,7 @@ func (c *consumer) inspectDeadLetterTopic(ctx context.Context) error {
 		return err
 	}
 	age, size := settings["retention.ms"], settings["retention.bytes"]
-	message := "the dead-letter topic deletes even unresolved dead letters when its retention ends; " +
-		"monitor it with keyspread redrive status, or set retention.ms and retention.bytes to -1"
+	message := "dead letters expire even if they are unresolved; keyspread redrive status says when"
 	if age == "-1" && size == "-1" {
 		message = "the dead-letter topic keeps dead letters for ever"
 	}

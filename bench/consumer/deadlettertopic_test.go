@@ -20,14 +20,14 @@ func TestRetentionOfDeadLettersIsLogged(t *testing.T) {
 		denied   bool
 		want     string
 	}{
-		"default": {want: `level=INFO .* deletes .* retention="7 d" retention.ms=604800000 retention.bytes=-1`},
+		"default": {want: `level=INFO .* expire .* retention="7 d" retention.ms=604800000 retention.bytes=-1`},
 		"for ever": {
 			settings: []kadm.AlterConfig{{Name: "retention.ms", Value: new("-1")}},
 			want:     `level=INFO .* keeps .* retention.ms=-1 retention.bytes=-1`,
 		},
 		"size": {
 			settings: []kadm.AlterConfig{{Name: "retention.ms", Value: new("-1")}, {Name: "retention.bytes", Value: new("5000")}},
-			want:     `level=INFO .* deletes .* retention.ms=-1 retention.bytes=5000`,
+			want:     `level=INFO .* expire .* retention.ms=-1 retention.bytes=5000`,
 		},
 		"unreadable": {denied: true, want: `level=WARN .*DescribeConfigs`},
 	} {

@@ -1,6 +1,7 @@
 package consumer_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
@@ -317,4 +319,63 @@ func TestFailoverWithLossInAGroupOfTwo(t *testing.T) {
 	first.drain()
 	s.wantEffects(safeIDs, lostIDs, laterIDs)
 	s.wantLetters(deadletter.UnknownOutcome, lostIDs)
+}
+
+func TestFailoverThatLosesOnlyTheClaimOfARunningCall(t *testing.T) {
+	t.Parallel()
+	primary := servertest.NewPostgres(t, "fsync=off")
+	standby := servertest.NewStandby(t, primary)
+	s := newService(t, stack{mostOnce, "postgres"}, 2, standby.FailoverAddress())
+	call, endCall := context.WithCancel(t.Context())
+	defer endCall()
+	running := s.deploy(s.config(consumer.AtMostOnce(s.newStorage()(longLease), func(ctx context.Context, r consumer.Record) error {
+		err := s.send(ctx, r)
+		if r.Partition == 0 && idOf(r.Record) == "slow" {
+			<-call.Done()
+		}
+		return err
+	})))
+	s.produce(0, "a")
+	s.produce(1, "b")
+	running.drain()
+	standby.Cut()
+	produced := time.Now()
+	s.produceAt(produced, 0, "slow")
+	s.awaitSent(3)
+	primary.Kill()
+	standby.Promote()
+
+	s.produceAt(produced, 1, "slow")
+	s.awaitCommit(1, 2)
+	endCall()
+	running.drain()
+	s.wantEffects([]string{"a", "b", "slow"})
+	s.wantLetters(deadletter.UnknownOutcome, []string{"slow"})
+}
+
+// A bad release skips the records, and the standby stops before the reset that recovers them.
+func TestFailoverThatLosesAReset(t *testing.T) {
+	t.Parallel()
+	primary := servertest.NewPostgres(t, "fsync=off")
+	standby := servertest.NewStandby(t, primary)
+	s := newService(t, stack{exactOnce, "postgres"}, 1, standby.FailoverAddress())
+	config := s.configOn(s.newStorage()(longLease))
+	bad := config
+	bad.DedupKey = func(context.Context, *kgo.Record) (dedup.Key, error) { return nil, consumer.ErrSkip }
+	s.produce(0, safeIDs...)
+	s.catchUp(config)
+	s.produce(0, lostIDs...)
+	s.catchUp(bad)
+	standby.Cut()
+	s.reset(int64(len(safeIDs)), "")
+	s.catchUp(config)
+	s.wantEffects(safeIDs, lostIDs)
+	primary.Kill()
+	standby.Promote()
+
+	s.wantEffects(safeIDs)
+	s.rewind(refusal[*consumer.RewindError](s, config).Offsets)
+	s.catchUp(config)
+	s.wantEffects(safeIDs, lostIDs)
+	s.wantNoLetters()
 }

@@ -7,6 +7,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
 
 func atMostOnceInFile(s stack) bool { return s.neverRepeats() && s.inFile() }
@@ -98,4 +99,25 @@ func TestAtLeastOnceWorksWithAStoreInEachInstance(t *testing.T) {
 		s.wantEffects(all)
 		s.wantNoLetters()
 	})
+}
+
+func TestOneStoreReplacesThoseOfSeveralInstances(t *testing.T) {
+	t.Parallel()
+	s := newService(t, stack{leastOnce, "bolt"}, 2, "")
+	first, second := s.deploy(s.configOn(s.newStorage()(longLease))), s.deploy(s.configOn(s.newStorage()(longLease)))
+	awaitBalance(first, second)
+	s.produce(0, "a")
+	s.produce(1, "b")
+	first.drain()
+	first.cancel() // Both end at once, so that neither takes the other's partition.
+	second.stop()
+	first.stop()
+
+	s.handler = mostOnce
+	s.produce(0, "b")
+	config := s.configOn(s.newStorage()(longLease))
+	config.ReplacesStore = refusal[*consumer.StoreError](s, config).Store
+	s.catchUp(config)
+	s.wantEffects([]string{"a", "b"})
+	s.wantLetters(deadletter.UnknownOutcome, []string{"b"})
 }

@@ -149,3 +149,23 @@ func TestNewScopeOfTheSameGroupIsRefused(t *testing.T) {
 		s.wantNoLetters()
 	})
 }
+
+func TestRollbackOfARenameContinuesFromTheLastGroup(t *testing.T) {
+	onStacks(t, anyStack, 1, func(_ *testing.T, s *service) {
+		config := s.configOn(s.newStorage()(longLease))
+		renamed := config
+		renamed.Group, renamed.Scope = newGroup, group
+		for i, deployed := range []consumer.Config{config, renamed, config} {
+			s.produce(0, fmt.Sprint("paid", i))
+			s.catchUp(deployed)
+		}
+		s.wantEffects([]string{"paid0", "paid1", "paid2"})
+		assert.Equal(s, len(s.eventsOf(consumer.Duplicate)), 0)
+
+		// An operator's reset stands, whichever group was the last.
+		s.catchUp(renamed)
+		s.reset(0, "")
+		s.catchUp(config)
+		assert.Equal(s, len(s.eventsOf(consumer.Duplicate)), 3)
+	})
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/dedup"
 )
@@ -101,5 +102,59 @@ func TestTopicsThatShareTheirIDsHaveDuplicates(t *testing.T) {
 		in.stop()
 		s.wantEffects(ids)
 		s.wantNoLetters()
+	})
+}
+
+// The same events are in both topics, and the second is added when their IDs are gone.
+func TestAddedTopicWithSharedIDsHasNoFirstStart(t *testing.T) {
+	onStacks(t, stack.neverRepeats, 1, func(_ *testing.T, s *service) {
+		paid := series("paid", 3)
+		s.createRefunds()
+		s.produce(0, paid...)
+		s.produceRefunds(paid...)
+		s.catchUp(s.configOn(s.newStorage()(longLease)))
+		config := s.configOn(s.newStorage()(longLease))
+		config.ReplacesStore = refusal[*consumer.StoreError](s, config).Store
+		s.catchUp(config)
+
+		config.Topics, config.SharedIDs = []string{topic, refundTopic}, true
+		s.catchUp(config)
+		s.wantEffects(paid)
+		s.wantLetters(deadletter.UnknownOutcome, asRefunds(paid))
+	})
+}
+
+func TestDuplicateIsStillOneAfterSharedIDsHaveEnded(t *testing.T) {
+	onStacks(t, anyStack, 1, func(_ *testing.T, s *service) {
+		s.createRefunds()
+		config := s.configOn(s.newStorage()(longLease))
+		s.produce(0, "paid")
+		s.catchUp(config)
+		config.Topics = []string{topic, refundTopic}
+		for _, config.SharedIDs = range []bool{true, false} {
+			s.produceRefunds("refunded")
+			s.catchUp(config)
+		}
+		s.wantEffects([]string{"paid"}, asRefunds([]string{"refunded"}))
+		s.wantNoLetters()
+	})
+}
+
+func TestRunningMemberLearnsOfATopicThatAnotherAdds(t *testing.T) {
+	onStacks(t, func(s stack) bool { return s.store == "postgres" }, 1, func(_ *testing.T, s *service) {
+		open, ids := s.newStorage(), series("", 3)
+		s.createRefunds()
+		s.produceRefunds(ids...)
+		old := s.deploy(s.configOn(open(longLease)))
+		s.produce(0, "first")
+		old.drain()
+		config := s.configOn(open(longLease))
+		config.Topics = []string{topic, refundTopic}
+		added := s.deploy(config)
+		added.drain()
+		s.produce(0, ids...)
+		added.drain()
+		s.wantEffects([]string{"first"}, asRefunds(ids))
+		s.wantLetters(deadletter.IDConflict, ids)
 	})
 }

@@ -126,3 +126,17 @@ func TestLookupOnAStandby(t *testing.T) {
 	assert.Equal(t, len(replays), 1)
 	assert.Equal(t, string(replays[0].Value), `{"id":"later","cents":100}`)
 }
+
+// The standby knows only the old group, whose commits show no loss.
+func TestFailoverThatLosesARename(t *testing.T) {
+	s := newReplicatedShop(t)
+	s.running.stop()
+	s.standby.Cut()
+	s.config.Group, s.config.Scope = "ledger-v2", "ledger"
+	s.running = s.start(s.handler)
+	s.running.deliver("open", s.produced)
+	s.running.stop()
+	s.primary.Kill()
+	s.standby.Promote()
+	s.wantStates(s.url, "already-done unsafe")
+}

@@ -70,3 +70,18 @@ func testIDConflict(s *shop, store dedup.Store, open func()) {
 	s.wantCharges("1 payment-1")
 	assert.Equal(s, len(s.read(dlt)), 2)
 }
+
+func TestIDOfAnotherTopicCannotBeSettled(t *testing.T) {
+	onServers(t, func(s *shop, url string) {
+		s.config.Topics = []string{source, "other"}
+		running := s.start(atLeastOnce(s.storeOn(url, lifetimes), s.charge))
+		first := paymentRecord("1", time.Now())
+		first.Topic = "other"
+		s.produce(first)
+		running.drain()
+		running.deliver("1", time.Now())
+		assert.NilError(s, s.open(storeAt(url)))
+		_, err := s.settle(dlt + "/0/0")
+		assert.ErrorContains(s, err, "without --settled")
+	})
+}

@@ -252,7 +252,7 @@ func TestChecks(t *testing.T) {
 		},
 		"unknown outcome": {func(f *fixture) {
 			f.fail(payment, func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome })
-		}, "unsafe", "without a result"},
+		}, "unsafe", "has reported an unknown outcome"},
 		"registry down": {func(f *fixture) {
 			f.fail(payment)
 			f.options.Schema = func([]byte) (string, error) { return "", errors.New("no answer") }
