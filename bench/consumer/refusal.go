@@ -86,8 +86,8 @@ func (e *RewindError) Error() string {
 		}
 	}
 	return fmt.Sprintf("the database may lack the effects of records that group %q has finished, as after a failover or a restore. "+
-		"Stop the group, save the lines below in FILE, rewind with kafka-consumer-groups.sh --bootstrap-server BROKER --group %[1]q "+
-		"--reset-offsets --from-file FILE --execute, and start the group again. Effects that have survived are not repeated.\n%s",
+		"Stop the group, reset its offsets to those below, and start it again. Effects that have survived are not repeated. "+
+		"Each line has a topic, a partition and an offset, as kafka-consumer-groups.sh reads them from a file:\n%s",
 		e.Group, strings.Join(lines, "\n"))
 }
 

@@ -28,6 +28,9 @@ const maxAhead = time.Hour
 
 // Lost returns an error if the store may have lost the ID of a record. The error wraps [dedup.ErrUnknownOutcome].
 func (s *Scope) Lost(r Record) error {
+	if s.Gap.Until == 0 && s.Server.Lost == 0 && s.Server.Promoted == 0 { // This runs for every new record.
+		return nil
+	}
 	topic, known := s.Topics[r.Topic]
 	earliest := max(r.Origin, topic.Started)
 	// The server knows its start only to the second, but a first start on that very server came later.
