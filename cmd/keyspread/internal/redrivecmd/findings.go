@@ -17,12 +17,14 @@ const (
 	UnsafeTopic finding.Code = "unsafe-dead-letter-topic"
 	// DeletedLetters means that the topic deleted up to Count unresolved records; see the field Expired of [Status].
 	DeletedLetters finding.Code = "deleted-dead-letters"
-	// ExpiringLetters means that retention.ms ends within two days for an unresolved record, or has ended.
+	// ExpiringLetters means that retention.ms ends within two days for an unresolved record, or has ended. If the
+	// dead letter only refers to its record, Subject can be the original topic, whose setting then applies.
 	ExpiringLetters finding.Code = "expiring-dead-letters"
 	// FullTopic means that a partition with unresolved records may have Value bytes within two days, which reaches the
 	// Limit of retention.bytes.
 	FullTopic finding.Code = "full-dead-letter-topic"
-	// UnknownRetention means that the configuration of the dead-letter topic cannot be read.
+	// UnknownRetention means that the configuration of the dead-letter topic cannot be read, or that of the original
+	// topic Subject, to which an unresolved dead letter only refers.
 	UnknownRetention finding.Code = "unknown-retention"
 	// UnknownFailureTime means that Count records do not say when they failed.
 	UnknownFailureTime finding.Code = "unknown-failure-time"

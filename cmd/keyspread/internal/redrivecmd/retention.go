@@ -1,6 +1,9 @@
 package redrivecmd
 
 import (
+	"cmp"
+	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -8,6 +11,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -26,6 +31,8 @@ type Retention struct {
 	// whole segments, so it can keep the record for longer. Both are zero without such a record or such a limit.
 	FirstLoss   journal.Timestamp `json:"firstLoss,omitzero"`
 	FirstRecord string            `json:"firstRecord,omitempty"`
+	// OriginalTopic is set if that dead letter only refers to its record, and the record's own topic deletes it first.
+	OriginalTopic string `json:"originalTopic,omitempty"`
 	// AtRisk means that the topic may delete an unresolved record within two days. A finding gives the reason.
 	AtRisk bool `json:"atRisk"`
 	// Setting removes the limits, as in retention.ms=-1. It is empty if there is none, or no record is unresolved.
@@ -34,30 +41,50 @@ type Retention struct {
 	Command string `json:"command,omitempty"`
 }
 
-// retentionAt returns the outlook for the unresolved records, and its findings.
-func (t *Topic) retentionAt(now dedup.Time) (r *Retention, findings []finding.Finding) {
-	var oldest *letter
+// readRetention reads the limits of all topics that hold a part of a dead letter.
+func (t *Topic) readRetention(ctx context.Context) {
+	t.retention, t.originals = scan.ReadRetention(ctx, t.client, t.name), map[string]*profile.Retention{}
 	for _, l := range t.letters {
-		// Kafka goes by the record's own timestamp, which for a failed replay is later than its first failure.
-		if t.state(l.id).Unresolved() && (oldest == nil || l.timestamp < oldest.timestamp) {
-			oldest = l
+		if _, read := t.originals[l.topic]; l.hollow && l.topic != "" && !read {
+			t.originals[l.topic] = scan.ReadRetention(ctx, t.client, l.topic)
 		}
 	}
+}
+
+// retentionAt returns the outlook for the unresolved records, and its findings.
+func (t *Topic) retentionAt(now dedup.Time) (r *Retention, findings []finding.Finding) {
+	unresolved := slices.DeleteFunc(slices.Clone(t.letters), func(l *letter) bool { return !t.state(l.id).Unresolved() })
 	if t.retention == nil {
-		return &Retention{AtRisk: oldest != nil}, []finding.Finding{{Code: UnknownRetention}}
+		return &Retention{AtRisk: len(unresolved) > 0}, []finding.Finding{{Code: UnknownRetention}}
 	}
 	age, size := t.retention.Milliseconds, t.retention.Bytes
 	r = &Retention{Milliseconds: &age, Bytes: &size}
-	if oldest == nil {
+	if len(unresolved) == 0 {
 		return r, nil
 	}
 	var settings []string
-	if loss, expires := endOfRetention(oldest, age, now); expires {
-		settings = append(settings, "retention.ms=-1")
-		r.FirstLoss, r.FirstRecord = journal.Timestamp(loss), oldest.id
-		if loss < now.Add(lossNotice) {
-			findings = append(findings, finding.Finding{Code: ExpiringLetters})
+	var unknown string // an original topic whose configuration cannot be read
+	for _, l := range unresolved {
+		// Kafka goes by the record's own timestamp, which for a failed replay is later than its first failure.
+		if loss, expires := endOfRetention(l.timestamp, age, now); expires {
+			settings = append(settings[:0], "retention.ms=-1")
+			r.expect(loss, l, "")
 		}
+		switch original, read := t.originals[l.topic]; {
+		case !l.hollow || !read:
+		case original == nil:
+			unknown = l.topic
+		default:
+			if loss, expires := endOfRetention(cmp.Or(l.produced, l.timestamp), original.Milliseconds, now); expires {
+				r.expect(loss, l, l.topic)
+			}
+		}
+	}
+	if r.FirstLoss != 0 && dedup.Time(r.FirstLoss) < now.Add(lossNotice) {
+		findings = append(findings, finding.Finding{Code: ExpiringLetters, Subject: r.OriginalTopic})
+	}
+	if unknown != "" {
+		findings = append(findings, finding.Finding{Code: UnknownRetention, Subject: unknown})
 	}
 	if size >= 0 {
 		settings = append(settings, "retention.bytes=-1")
@@ -70,15 +97,22 @@ func (t *Topic) retentionAt(now dedup.Time) (r *Retention, findings []finding.Fi
 	return r, findings
 }
 
+// expect notes the loss of a dead letter, unless an earlier one is known.
+func (r *Retention) expect(loss dedup.Time, l *letter, originalTopic string) {
+	if r.FirstLoss == 0 || journal.Timestamp(loss) < r.FirstLoss {
+		r.FirstLoss, r.FirstRecord, r.OriginalTopic = journal.Timestamp(loss), l.id, originalTopic
+	}
+}
+
 // endOfRetention reports false if retention.ms sets no limit, or one beyond the range of a [dedup.Time].
-func endOfRetention(l *letter, milliseconds int64, now dedup.Time) (dedup.Time, bool) {
+func endOfRetention(timestamp dedup.Time, milliseconds int64, now dedup.Time) (dedup.Time, bool) {
 	switch {
-	case milliseconds < 0 || milliseconds > time.Duration(dedup.MaxTime-l.timestamp).Milliseconds():
+	case milliseconds < 0 || milliseconds > time.Duration(dedup.MaxTime-timestamp).Milliseconds():
 		return 0, false
-	case l.timestamp == 0: // Kafka then goes by the time of a file, which no client can see.
+	case timestamp == 0: // Kafka then goes by the time of a file, which no client can see.
 		return now, true
 	}
-	return l.timestamp.Add(time.Duration(milliseconds) * time.Millisecond), true
+	return timestamp.Add(time.Duration(milliseconds) * time.Millisecond), true
 }
 
 // largestPartition returns the bytes that the largest partition with an unresolved record would have after lossNotice,

@@ -2,9 +2,7 @@ package redrivecmd_test
 
 import (
 	"fmt"
-	"maps"
 	"math"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -133,6 +131,34 @@ func TestRetention(t *testing.T) {
 	}
 }
 
+// A reference has no value, so it is lost as soon as either topic deletes its part.
+func TestRetentionOfAReference(t *testing.T) {
+	f := newFixture(t)
+	now := time.Now().Truncate(time.Millisecond)
+	age := func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = now.Add(-6 * day) }
+	f.fail("copied", age)
+	f.refer("referred", age)
+	f.configure("retention.ms=-1")
+
+	s := f.status(now)
+	assert.Equal(t, s.Retention.FirstLoss, journal.Timestamp(now.Add(day).UnixNano()))
+	assert.Equal(t, s.Retention.FirstRecord, id(1))
+	assert.Equal(t, s.Retention.OriginalTopic, source)
+	assert.DeepEqual(t, failedRules(s), []finding.Code{redrivecmd.ExpiringLetters})
+
+	_, err := f.client.Admin.AlterTopicConfigs(f.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new("-1")}}, source)
+	assert.NilError(t, err)
+	r := f.status(now).Retention
+	assert.Assert(t, !r.AtRisk && r.FirstLoss == 0)
+
+	_, err = f.client.Admin.DeleteTopic(f.Context(), source)
+	assert.NilError(t, err)
+	assert.DeepEqual(t, failedRules(f.status(now)), []finding.Code{redrivecmd.UnknownRetention})
+
+	f.states(f.archive(id(1)))
+	assert.Assert(t, !f.status(now).Retention.AtRisk)
+}
+
 func TestUnreadableRetentionOfAnEmptyTopicOnlyWarns(t *testing.T) {
 	f := newFixture(t)
 	f.denyConfigs()
@@ -158,21 +184,26 @@ func TestRetentionWording(t *testing.T) {
 	now := journal.Timestamp(redrivecmd.DemoNow())
 	week, none := new((7 * day).Milliseconds()), new(int64(-1))
 	const command = "kafka-configs.sh --alter"
-	cases := map[finding.Code]redrivecmd.Retention{
-		redrivecmd.ExpiringLetters: {
-			Milliseconds: week, Bytes: none, FirstLoss: journal.Timestamp(dedup.Time(now).Add(-day)), FirstRecord: id(0), Command: command,
-		},
-		redrivecmd.FullTopic:        {Milliseconds: none, Bytes: new(int64(1e6)), Command: command},
-		redrivecmd.UnknownRetention: {},
-	}
+	overdue := journal.Timestamp(dedup.Time(now).Add(-day))
 	var screens strings.Builder
-	for _, code := range slices.Sorted(maps.Keys(cases)) {
-		r := cases[code]
+	for _, row := range []struct {
+		code     finding.Code
+		original string
+		r        redrivecmd.Retention
+	}{
+		{redrivecmd.ExpiringLetters, "", redrivecmd.Retention{Milliseconds: week, Bytes: none, FirstLoss: overdue, Command: command}},
+		{redrivecmd.FullTopic, "", redrivecmd.Retention{Milliseconds: none, Bytes: new(int64(1e6)), Command: command}},
+		{redrivecmd.UnknownRetention, "", redrivecmd.Retention{}},
+		{redrivecmd.ExpiringLetters, source, redrivecmd.Retention{Milliseconds: none, Bytes: none, FirstLoss: overdue, OriginalTopic: source}},
+		{redrivecmd.UnknownRetention, source, redrivecmd.Retention{Milliseconds: none, Bytes: none}},
+	} {
+		r := row.r
+		r.FirstRecord = id(0)
 		r.AtRisk = true
 		d := redrivecmd.StatusView(remedy.All, &redrivecmd.Status{
 			Topic: dlt, Time: now, WindowSeconds: 3600, Retention: &r,
 			Records:  []*redrivecmd.Pending{{ID: id(0), Group: "ledger", Class: "defect"}},
-			Findings: []finding.Finding{{Code: code, Value: 1.2e6, Limit: 1e6}},
+			Findings: []finding.Finding{{Code: row.code, Subject: row.original, Value: 1.2e6, Limit: 1e6}},
 		})
 		fmt.Fprintf(&screens, "%s%s\n\n", cmdtest.Encode(t, document.Text, d), d.Checks[0].Message)
 	}

@@ -20,6 +20,10 @@ func describeRetention(d *document.Document, s *Status) {
 	default:
 		d.Summarize("Kafka can delete the first of them at any moment, because its retention ended at %s.", date)
 	}
+	if r.OriginalTopic != "" {
+		d.Note("%s is only a reference to its record, so the date is that of topic %s. "+
+			"Resolve it before then, or raise the retention.ms of that topic.", r.FirstRecord, r.OriginalTopic)
+	}
 	if r.Milliseconds != nil {
 		describeLimits(d, *r.Milliseconds, *r.Bytes)
 	}
@@ -55,10 +59,12 @@ func describeLimits(d *document.Document, milliseconds, bytes int64) {
 
 // lossMessage is for standard error, which is all that a scheduler shows of a status that goes to a file.
 func lossMessage(f finding.Finding, r *Retention, date string) string {
-	switch f.Code {
-	case ExpiringLetters:
+	switch {
+	case f.Code == ExpiringLetters && r.OriginalTopic != "":
+		return r.FirstRecord + " refers to a record whose retention ends at " + date + "; to keep it, raise retention.ms of topic " + r.OriginalTopic
+	case f.Code == ExpiringLetters:
 		return "the retention of " + r.FirstRecord + " ends at " + date + "; to keep it, run " + r.Command
-	case FullTopic:
+	case f.Code == FullTopic:
 		return "a partition is near its retention.bytes; to keep its records, run " + r.Command
 	}
 	return words.Risk(f)

@@ -48,7 +48,8 @@ type Topic struct {
 	letters []*letter // by partition and offset
 	expired int64     // see [Status]
 
-	retention *profile.Retention // nil if it is unknown
+	retention *profile.Retention            // nil if it is unknown
+	originals map[string]*profile.Retention // the same for each topic to which a hollow dead letter refers
 
 	findings []finding.Finding // reasons why records may be missing
 	flags    remedy.Flags      // of the command, for the remedies in errors
@@ -79,6 +80,7 @@ type writer struct {
 	round                      int  // see package outcome
 	keyed                      bool // The headers have the dedup key.
 	partial                    bool // The dead letter may not be a full copy of the record.
+	hollow                     bool // It is partial and has no value, so a replay needs the original.
 	inDoubt                    bool // An attempt has an unknown outcome.
 	untimed                    bool // Its timestamp is not the time of the failure.
 	connector                  bool // The group is the name of a Kafka Connect connector.
@@ -138,7 +140,7 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *journal.Queu
 	if err := consumer.CheckDeadLetterTopic(ctx, c.Client, name); err != nil {
 		t.warn(finding.Finding{Code: UnsafeTopic, Description: err.Error()})
 	}
-	t.retention = t.log.Retention(ctx)
+	t.readRetention(ctx)
 	deleted, unseen, err := t.findDeleted(ranges)
 	if err != nil {
 		return nil, err
@@ -253,7 +255,7 @@ func newLetter(r *kgo.Record) *letter {
 		l.size += len(header.Value)
 		l.connector = l.connector || header.Key == connectorHeader && h.Scope == "" && string(header.Value) == h.Group
 	}
-	if l.partial && r.Value == nil {
+	if l.hollow = l.partial && r.Value == nil; l.hollow {
 		l.size += 1 << 20 // The original can be as large as Kafka allows by default.
 	}
 	if l.keyed {

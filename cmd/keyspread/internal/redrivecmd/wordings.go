@@ -22,7 +22,7 @@ var wordings = words.Table{
 	ExpiringLetters: {
 		Harm:   document.Loss,
 		Risk:   "Kafka can delete unresolved records in less than two days, and they can then no longer be replayed.",
-		Advice: "Raise the topic's retention.ms now, or resolve them.",
+		Advice: "Raise {{with .Subject}}the retention.ms of topic {{.}}{{else}}the topic's retention.ms{{end}} now, or resolve them.",
 	},
 	FullTopic: {
 		Harm: document.Loss,
@@ -31,9 +31,11 @@ var wordings = words.Table{
 		Advice: "Raise that limit now, or resolve the records.",
 	},
 	UnknownRetention: {
-		Harm:   document.Loss,
-		Risk:   "The topic's configuration cannot be read, so Kafka may delete unresolved records at any time.",
-		Advice: "Ask for the DescribeConfigs ACL on the dead-letter topic.",
+		Harm: document.Loss,
+		Risk: "{{with .Subject}}Some dead letters are only references to records in topic {{.}}. That{{else}}The{{end}} " +
+			"topic's configuration cannot be read, so Kafka may delete unresolved records at any time.",
+		Advice: "{{if .Subject}}Check that it exists, and ask for the DescribeConfigs ACL on it." +
+			"{{else}}Ask for the DescribeConfigs ACL on the dead-letter topic.{{end}}",
 	},
 	UnknownFailureTime: {
 		Risk: `The time of the failure is unknown for {{plural .Count "record"}}, as with Kafka Connect and Streams, ` +

@@ -94,10 +94,10 @@ func (l Log) Compacted(ctx context.Context) (compacted, known bool) {
 	return readConfig(ctx, l.client, l.topic).compacted()
 }
 
-// Retention returns the limits at which the topic deletes records, or nil without the DescribeConfigs ACL. A negative
+// ReadRetention returns the limits at which the topic deletes records, or nil without the DescribeConfigs ACL. A negative
 // value is no limit. Neither limit applies unless cleanup.policy includes delete.
-func (l Log) Retention(ctx context.Context) *profile.Retention {
-	config := readConfig(ctx, l.client, l.topic)
+func ReadRetention(ctx context.Context, c *kafka.Client, topic string) *profile.Retention {
+	config := readConfig(ctx, c, topic)
 	if policy, known := config["cleanup.policy"]; known && !strings.Contains(policy, "delete") {
 		return &profile.Retention{Milliseconds: -1, Bytes: -1}
 	}
