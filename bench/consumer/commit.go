@@ -49,7 +49,7 @@ func (c *consumer) commit(ctx context.Context, revoked []*assignment) error {
 		if refused == 0 {
 			return err
 		}
-		c.scheduler.limitMetadata(refused / 2)
+		c.scheduler.limitMetadata(refused * 3 / 4) // Half of a small limit could leave room only for the stamp.
 		c.Logger.Warn("the broker has refused the metadata of a commit, so threads will get less far ahead of a waiting "+
 			"record; raise the broker's offset.metadata.max.bytes", "characters", refused)
 	}
