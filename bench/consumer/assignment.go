@@ -72,7 +72,7 @@ func (a *assignment) hasRoom(t *task, limit int) bool {
 	if a.unfinished.Len() == 0 || t.record.Offset < a.inherited.end.Offset { // The previous owner has found room.
 		return true
 	}
-	return fits(int64(a.unfinished.Len()+1), t.record.Offset+1-a.position().Offset, limit-limit/waitsShare-stampLength)
+	return fits(int64(a.unfinished.Len()+1), t.record.Offset+1-a.position().Offset, limit-limit/waitsShare-plainStampRoom)
 }
 
 // add tracks a task, and reports whether the task has to run.

@@ -48,8 +48,8 @@
 // most half of the threads. Other keys wait only if the partition's buffer is full, or in an outage; see below.
 //
 // The metadata of a commit lists the records that are finished beyond its offset. No record starts unless that list has
-// room for it. With the default of the broker's offset.metadata.max.bytes, the list holds any 22,000 offsets. It holds
-// about 44,000 if a waiting key has a tenth of them, and any number if only a few records wait. Kafka's tools erase that
+// room for it. With the default of the broker's offset.metadata.max.bytes, the list holds any 23,000 offsets. It holds
+// about 45,000 if a waiting key has a tenth of them, and any number if only a few records wait. Kafka's tools erase that
 // list when they shift or copy an offset, and the finished records are then delivered again. [ParseCommit] reads the list.
 //
 // Memory is bounded whatever the lag is. A partition is paused when it has 10,000 unfinished records, when it

@@ -114,8 +114,8 @@ func fits(unfinished, span int64, limit int) bool {
 
 // within returns as much of p as fits in limit characters. The waits get the room that the finished offsets leave.
 func (p progress) within(limit int) progress {
-	if p.stamp.Version != 0 { // The stamp can grow before it is sent, so it gets room for its largest form.
-		limit -= stampLength
+	if p.stamp.Version != 0 {
+		limit -= stampRoom(p.stamp)
 	}
 	cut := p.finishedWithin(limit)
 	cut.waits, cut.store, cut.stamp = nil, p.store, coverage.Stamp{}

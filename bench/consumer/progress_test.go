@@ -119,7 +119,7 @@ func TestPartitionIsPausedBeforeItsMetadataIsFull(t *testing.T) {
 			synctest.Wait()
 		}
 		assert.Assert(t, source.paused)
-		assert.Assert(t, last > 44_000, last)
+		assert.Assert(t, last > 45_000, last)
 		assert.Equal(t, roundTrip(t, s).end.Offset, last+1)
 
 		// The full metadata can still name the record that holds the partition up.

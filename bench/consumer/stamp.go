@@ -3,12 +3,14 @@ package consumer
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/coverage"
 )
 
-// A stamp is encoded as a [Wait] with the offset -1 and without a start. A member that knows no stamps passes over such a
+// A stamp is encoded as a [Wait] with the offset -1, whose start means nothing. A member that knows no stamps passes over such a
 // wait, and still reads the finished offsets, which it would discard under another format.
 //
 // In place of the sealed key, it has the store's name in 8 bytes, and then unsigned varints: twice the version, plus one
@@ -16,9 +18,16 @@ import (
 const (
 	stampOffset = -1
 	nameBytes   = 8
-	// stampLength is the most characters that a stamp takes: ten bytes for the fields of the wait, and those of the key.
-	stampLength = ((10+nameBytes+3*binary.MaxVarintLen64)*4 + 2) / 3
 )
+
+// stampRoom returns the most characters that a stamp takes with any version, because that can grow before it is sent.
+func stampRoom(s coverage.Stamp) int {
+	s.Version = math.MaxInt64
+	return metadataEncoding.EncodedLen(len(encodeStamp(s)))
+}
+
+// plainStampRoom is the room for a stamp without a rewind. A rewind takes its few characters from the share of the waits.
+var plainStampRoom = stampRoom(coverage.Stamp{})
 
 func encodeStamp(s coverage.Stamp) []byte {
 	version := uint64(s.Version) << 1
@@ -29,7 +38,7 @@ func encodeStamp(s coverage.Stamp) []byte {
 	for _, field := range []uint64{version, uint64(s.Rewind.Version), uint64(s.Rewind.Offset)} {
 		data = binary.AppendUvarint(data, field)
 	}
-	return Wait{Offset: stampOffset}.encodeWith(data)
+	return Wait{Offset: stampOffset, Since: time.Unix(0, 0)}.encodeWith(data)
 }
 
 // cutStamp removes the stamp from the waits of a commit. The stamp is zero if they have none.
