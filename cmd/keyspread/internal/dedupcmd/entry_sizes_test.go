@@ -145,7 +145,7 @@ func measurePostgres(t *testing.T, keyBytes, n int) int64 {
 	pool, err := pgxpool.New(ctx, servertest.Postgres(t))
 	assert.NilError(t, err)
 	defer pool.Close()
-	store, err := postgres.New(pool, postgres.Options{Lifetimes: oneDay, Table: "claims"})
+	store, err := postgres.New(pool, postgres.Options{Lifetimes: oneDay, Table: "claims", CallerClock: true})
 	assert.NilError(t, err)
 	assert.NilError(t, store.Migrate(ctx))
 	// Otherwise the size would depend on when autovacuum happens to run.
