@@ -45,7 +45,7 @@ type Retention struct {
 func (t *Topic) readRetention(ctx context.Context) {
 	t.retention, t.originals = scan.ReadRetention(ctx, t.client, t.name), map[string]*profile.Retention{}
 	for _, l := range t.letters {
-		if _, read := t.originals[l.topic]; l.hollow && l.topic != "" && !read {
+		if _, read := t.originals[l.topic]; l.reference && !read {
 			t.originals[l.topic] = scan.ReadRetention(ctx, t.client, l.topic)
 		}
 	}
@@ -70,8 +70,8 @@ func (t *Topic) retentionAt(now dedup.Time) (r *Retention, findings []finding.Fi
 			settings = append(settings[:0], "retention.ms=-1")
 			r.expect(loss, l, "")
 		}
-		switch original, read := t.originals[l.topic]; {
-		case !l.hollow || !read:
+		switch original := t.originals[l.topic]; {
+		case !l.reference:
 		case original == nil:
 			unknown = l.topic
 		default:

@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// describeRetention adds the date of the first loss, the topic's limits, and the command that removes them.
+// describeRetention adds the date of the first loss, the topic's limits, and how to remove them.
 func describeRetention(d *document.Document, s *Status) {
 	r := s.Retention
 	date := time.Unix(0, int64(r.FirstLoss)).UTC().Format(time.RFC3339)
@@ -27,14 +27,17 @@ func describeRetention(d *document.Document, s *Status) {
 	if r.Milliseconds != nil {
 		describeLimits(d, *r.Milliseconds, *r.Bytes)
 	}
+	if !r.AtRisk {
+		if r.Setting != "" {
+			d.Note("To prevent a loss, set %s on topic %s.", r.Setting, s.Topic)
+		}
+		return
+	}
 	if r.Command != "" {
 		d.Steps = []document.Step{{
 			Action: "keep-dead-letters", Command: r.Command,
 			Text: "To prevent a loss, have the topic keep its records for ever:",
 		}}
-	}
-	if !r.AtRisk {
-		return
 	}
 	d.Failure = "unresolved records may be lost within two days"
 	for _, code := range []finding.Code{ExpiringLetters, FullTopic, UnknownRetention, UnsafeTopic} {

@@ -49,7 +49,7 @@ type Topic struct {
 	expired int64     // see [Status]
 
 	retention *profile.Retention            // nil if it is unknown
-	originals map[string]*profile.Retention // the same for each topic to which a hollow dead letter refers
+	originals map[string]*profile.Retention // the same for each topic to which a dead letter only refers
 
 	findings []finding.Finding // reasons why records may be missing
 	flags    remedy.Flags      // of the command, for the remedies in errors
@@ -80,7 +80,7 @@ type writer struct {
 	round                      int  // see package outcome
 	keyed                      bool // The headers have the dedup key.
 	partial                    bool // The dead letter may not be a full copy of the record.
-	hollow                     bool // It is partial and has no value, so a replay needs the original.
+	reference                  bool // It only refers to the record; see [headers.Reference].
 	inDoubt                    bool // An attempt has an unknown outcome.
 	untimed                    bool // Its timestamp is not the time of the failure.
 	connector                  bool // The group is the name of a Kafka Connect connector.
@@ -249,13 +249,13 @@ func newLetter(r *kgo.Record) *letter {
 	l.writer = &writer{
 		topic: h.Topic, group: h.Group, scope: h.Scope, store: h.Store, class: h.Class, ttl: h.DedupTTL, round: h.Round,
 		keyed: len(h.DedupKey) > 0, partial: h.Lossy || h.Reference != "", untimed: h.Failed.IsZero(),
-		inDoubt: h.TimedOut || h.Class == deadletter.UnknownOutcome,
+		inDoubt: h.TimedOut || h.Class == deadletter.UnknownOutcome, reference: h.Reference != "",
 	}
 	for _, header := range r.Headers {
 		l.size += len(header.Value)
 		l.connector = l.connector || header.Key == connectorHeader && h.Scope == "" && string(header.Value) == h.Group
 	}
-	if l.hollow = l.partial && r.Value == nil; l.hollow {
+	if l.partial && r.Value == nil {
 		l.size += 1 << 20 // The original can be as large as Kafka allows by default.
 	}
 	if l.keyed {
