@@ -233,6 +233,7 @@ func (r *race) run(handler consumer.Handler, threads int) func(context.Context) 
 	return func(ctx context.Context) {
 		config := r.defaults(handler)
 		config.Concurrency, config.Hook = threads, r
+		config.Scope = r.group // Each group processes the whole topic again.
 		assert.NilError(r, consumer.Run(ctx, config, r.seeds, kgo.WithHooks(r)))
 	}
 }
