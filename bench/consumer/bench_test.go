@@ -61,7 +61,7 @@ func BenchmarkKafka(b *testing.B) {
 			r.run(handler, 0)(ctx)
 			roundTrips += db.writes.Load() - before
 		}, r.poll(oneByOne(db.book)))
-		// A run has about ten round trips that do not belong to a record.
+		// A run has about 50 round trips that do not belong to a record, mostly for its audits.
 		perRecord := float64(roundTrips) / float64(r.records) / float64(b.N)
 		b.ReportMetric(math.Round(100*perRecord)/100, "round-trips/record")
 	})
