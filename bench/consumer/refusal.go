@@ -50,15 +50,15 @@ type StoreError struct {
 func (e *StoreError) Error() string {
 	const oneInstance = "A store in a file serves only one instance, so if another instance is running, " +
 		"stop this one, or give all of them one store in Postgres"
-	const inDoubt = "set Config.ReplacesStore to %q. The records that the group has yet to finish at that start then get " +
-		"dead letters of the class unknown-outcome, and an old event that a producer sends again later counts as new"
+	const inDoubt = "set Config.ReplacesStore to %q. The group's whole backlog then gets dead letters of the class " +
+		"unknown-outcome, and an old event that a producer sends again later is processed a second time"
 	var text string
 	switch {
 	case e.Store == "":
 		return fmt.Sprintf("group %q has another member, which cannot see the IDs in this dedup store. %s", e.Group, oneInstance)
 	case e.Scope != "":
 		return fmt.Sprintf("group %q keeps its IDs under the scope %q, so with another scope it could process records again. "+
-			"Set Config.Scope to %[2]q. To do without those IDs instead, ", e.Group, e.Scope) + fmt.Sprintf(inDoubt, e.Store)
+			"Set Config.Scope to %[2]q. Only to give up the protection of those IDs, ", e.Group, e.Scope) + fmt.Sprintf(inDoubt, e.Store)
 	case e.local:
 		text = oneInstance + ". "
 	case e.transactional:

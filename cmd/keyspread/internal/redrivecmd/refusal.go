@@ -75,10 +75,10 @@ func (r *Refusal) reasons() (sentences []string) {
 // advice returns the sentences that lead to the flag.
 func (r *Refusal) advice() string {
 	if len(r.Unnamed) == 0 {
-		return "Name each other group that may receive the replays. If there is none, repeat the command with this flag:"
+		return "Every group of the topic gets the replays, so name each other one. Only if none exists, repeat the command with this flag:"
 	}
 	return "A group repeats its effects unless it is idempotent, or is keyspread's consumer. " +
-		"If each of them may receive the replays, repeat the command with this flag:"
+		"Only if a replay is safe for each of them, repeat the command with this flag:"
 }
 
 func quoteEach(names []string) string {

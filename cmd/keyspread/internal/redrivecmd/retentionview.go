@@ -22,7 +22,7 @@ func describeRetention(d *document.Document, s *Status) {
 	}
 	if r.OriginalTopic != "" {
 		d.Note("%s is only a reference to its record, so the date is that of topic %s. "+
-			"Resolve it before then, or raise the retention.ms of that topic.", r.FirstRecord, r.OriginalTopic)
+			"To keep the record, raise retention.ms on topic %[2]s.", r.FirstRecord, r.OriginalTopic)
 	}
 	if r.Milliseconds != nil {
 		describeLimits(d, *r.Milliseconds, *r.Bytes)

@@ -388,7 +388,7 @@ func describeRefusal(d *document.Document, topic string, r *Refusal) {
 	d.Steps = []document.Step{{Action: "name-other-groups", Text: r.advice(), Properties: []string{r.Flag}}}
 	d.Checks = append(d.Checks, document.Check{
 		Subject: topic, Rule: "other-groups", Status: document.Failed,
-		Message: "other groups could process the records a second time; if they may receive them, add " + r.Flag,
+		Message: "other groups could process the records a second time; if that is safe, add " + r.Flag,
 	})
 }
 
