@@ -133,11 +133,19 @@ func (a *audit) isSecondInstance() bool {
 	if len(a.holdings) == 0 {
 		return false
 	}
+	// A partition is owned before its assignment begins, and a shutdown can end that ownership during the audit.
+	isOfAnother := func(p coverage.Partition) bool {
+		return !a.holds(p) && !a.scheduler.owns(topicPartition{p.Topic, p.Number})
+	}
 	if !a.isNamed() { // Of two instances that start together, only one can own the first partition.
-		return !a.scheduler.owns(topicPartition{slices.Min(a.Topics), 0})
+		return isOfAnother(coverage.Partition{Topic: slices.Min(a.Topics)})
 	}
 	// A copy of the file has its name, but not its later marks.
 	isCopy := slices.Contains(slices.Collect(maps.Values(a.scope.Compare(a.Topics, a.commits))), coverage.Behind)
-	isOfAnother := func(p coverage.Partition) bool { return !a.scheduler.owns(topicPartition{p.Topic, p.Number}) }
 	return isCopy && slices.ContainsFunc(slices.Collect(maps.Keys(a.commits)), isOfAnother)
+}
+
+// holds reports whether the member had a partition when the audit began.
+func (a *audit) holds(p coverage.Partition) bool {
+	return slices.ContainsFunc(a.holdings, func(h holding) bool { return h.id.public() == p })
 }

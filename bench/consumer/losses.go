@@ -65,9 +65,7 @@ func (a *audit) checkWrites(ctx context.Context) (pending bool, _ error) {
 func (a *audit) gatherEvidence(ctx context.Context) (map[coverage.Partition]coverage.Evidence, error) {
 	found := a.scope.Compare(a.Topics, a.commits)
 	if !a.Handler.isStrict() && dedup.IsLocal(a.Handler.store) { // Each member can have a store of its own.
-		maps.DeleteFunc(found, func(p coverage.Partition, _ coverage.Evidence) bool {
-			return !slices.ContainsFunc(a.holdings, func(h holding) bool { return h.id.public() == p })
-		})
+		maps.DeleteFunc(found, func(p coverage.Partition, _ coverage.Evidence) bool { return !a.holds(p) })
 	}
 	for _, h := range a.holdings {
 		p := h.id.public()
