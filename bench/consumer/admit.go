@@ -90,7 +90,10 @@ func (w *worker) checkNew(t *task) error {
 // It could still be a producer's duplicate of a record whose ID has expired, while the group was down for that long.
 // AtMostOnce takes that risk only for the backlog of a first start, before which the store had nothing to forget.
 func (w *worker) isFirstDelivery(v *view, r coverage.Record) bool {
-	return r.Offset >= w.seen.Load() && (w.Handler.guarantee != atMostOnce || r.Offset < v.Topics[r.Topic].Backlog[r.Partition])
+	if mark := w.published.Load(); mark != nil && v.MayHaveSeen(mark, r.Offset) {
+		return false
+	}
+	return w.Handler.guarantee != atMostOnce || r.Offset < v.Topics[r.Topic].Backlog[r.Partition]
 }
 
 // origin returns since when the store must remember a task's event, or 0 if that is unknown. That is when the record

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/dedup"
 )
 
@@ -175,7 +175,7 @@ func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context
 	switch {
 	case verdict == dedup.Wait:
 		return err
-	case verdict == dedup.Skipped && w.Handler.guarantee == atMostOnce:
+	case verdict == dedup.Skipped && (w.Handler.guarantee == atMostOnce || outcomeOf(result).Kind == outcome.Unknown):
 		return w.recall(t)
 	case verdict == dedup.Skipped:
 		if w.isDuplicate(t, w.tagOf(t, result)) {
@@ -292,7 +292,7 @@ func attemptInTransaction[Tx any](
 		keys[i] = t.storeKey
 	}
 	var others map[string][]byte
-	if w.tag() != "" || w.comparesTags() {
+	if w.tag() != "" || w.comparesTags() || w.auditor.view.Load().Topics[w.id.topic].HasRounds {
 		others, err = store.TransactWithResult(w.owned, keys, w.successResult(tasks[0]), dedup.Now(), effect)
 	} else {
 		err = store.Transact(w.owned, keys, dedup.Now(), effect)
@@ -310,12 +310,30 @@ func attemptInTransaction[Tx any](
 	}
 	w.finish(Processed, processed...)
 	if len(processed) < len(tasks) {
-		w.finish(Duplicate, slices.DeleteFunc(slices.Clone(tasks), func(t *task) bool {
-			result, differs := others[string(t.storeKey)]
-			return t.finished || differs && !w.isDuplicate(t, w.tagOf(t, result))
-		})...)
+		return w.finishKnown(tasks, others)
 	}
 	return nil
+}
+
+// finishKnown ends the tasks of a batch whose keys were done. Results has those that differ from the batch's own.
+func (w *worker) finishKnown(tasks []*task, results map[string][]byte) (err error) {
+	var duplicates []*task
+	for _, t := range tasks {
+		switch result, differs := results[string(t.storeKey)]; {
+		case t.finished:
+		case outcomeOf(result).Kind == outcome.Unknown: // The handler has replaced AtMostOnce.
+			err = cmp.Or(err, w.recall(t))
+		case !differs || w.isDuplicate(t, w.tagOf(t, result)):
+			duplicates = append(duplicates, t)
+		}
+	}
+	w.finish(Duplicate, duplicates...)
+	return err
+}
+
+// outcomeOf returns the outcome of a key that is done.
+func outcomeOf(result []byte) outcome.Outcome {
+	return outcome.Of(dedup.Record{Outcome: dedup.Done, Result: result})
 }
 
 // checkAllNew is like checkNew for a batch. It fails each task that the store does not cover, and then returns errUncovered.

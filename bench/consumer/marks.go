@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync/atomic"
@@ -22,8 +23,8 @@ type custody struct {
 	marked      int         // how many of those came before the mark
 	latest      []dedup.Key // a ring with the keys of the last completions
 
-	seen     atomic.Int64 // as in the mark
-	admitted atomic.Bool  // The group's commit names the store, so effects may begin.
+	published atomic.Pointer[coverage.Mark] // a copy of mark for the threads, or nil
+	admitted  atomic.Bool                   // The group's commit names the store, so effects may begin.
 }
 
 // noteCompletion notes that the store has confirmed the completion of a key.
@@ -122,6 +123,9 @@ func (a *audit) takeOver(ctx context.Context, revoked []*assignment) error {
 		if err != nil {
 			return err
 		}
+		if h.mark.Crash, err = a.crashOf(h.id.public()); err != nil {
+			return err
+		}
 		h.mark.Seen, h.mark.End, h.mark.Rewind = seen, previous.End, previous.Rewind
 		if commit := a.commits[h.id.public()]; !a.isOwn(commit) && commit.Offset < previous.End {
 			h.mark.Rewind = coverage.Rewind{Version: h.issued + 1, Offset: commit.Offset}
@@ -141,17 +145,30 @@ func (a *audit) seenOffset(p coverage.Partition) (int64, error) {
 	previous, marked := a.scope.Marks[p]
 	commit, committed := a.commits[p]
 	wasReset := !a.isOwn(commit) || commit.Offset < previous.Offset
-	// After a crash, the records that were processed and not committed come first. So half the TTL is time enough for them.
-	isOverdue := previous.TTL > 0 && dedup.Expired(previous.Time.Add(previous.TTL/2), a.scope.Now())
 	hasUnknownPast := !marked && a.scope.Topics[p.Topic].Started == 0 && !commit.Consumed
 	switch {
-	case previous.Open && (committed || previous.End > 0) && (wasReset || isOverdue), hasUnknownPast:
+	case previous.Open && (committed || previous.End > 0) && wasReset, hasUnknownPast:
 		ends, err := a.ends()
 		return ends[p], err
 	case wasReset:
 		return max(previous.Seen, previous.End, commit.Offset), nil
 	}
 	return max(previous.Seen, commit.Offset), nil
+}
+
+// crashOf returns [coverage.Mark.Crash] for a partition that the member has just been assigned.
+func (a *audit) crashOf(p coverage.Partition) (crash coverage.Crash, _ error) {
+	previous := a.scope.Marks[p]
+	if a.commits[p].Offset < previous.Crash.End {
+		crash = previous.Crash
+	}
+	if !previous.Open || previous.TTL == 0 {
+		return crash, nil
+	}
+	// A record can be finished a little before the last mark, and still miss the commit. Half the TTL allows for that.
+	overdue := previous.Time.Add(previous.TTL / 2)
+	ends, err := a.ends()
+	return coverage.Crash{End: ends[p], Overdue: min(overdue, cmp.Or(crash.Overdue, overdue))}, err
 }
 
 // writeMarks adds the next marks of some assignments to an update, and writes it. It closes the marks of those that are
@@ -168,7 +185,7 @@ func (c *consumer) writeMarks(
 		h.mark = coverage.Mark{
 			Version: h.issued, Time: now, Lineage: scope.Server.Lineage, TTL: c.Handler.ttl,
 			Open: !slices.Contains(revoked, h.assignment), Offset: h.offset, End: max(h.end, h.mark.End), Seen: h.mark.Seen,
-			Rewind: h.mark.Rewind,
+			Crash: h.mark.Crash, Rewind: h.mark.Rewind,
 		}
 		update.SetMark(h.id.public(), h.mark)
 	}
@@ -229,7 +246,7 @@ func (s *scheduler) noteMarks(holdings []holding, confirmed bool) {
 		a.issued = h.issued
 		if confirmed {
 			a.mark, a.store, a.marked = h.mark, h.store, h.completions
-			a.seen.Store(h.mark.Seen)
+			a.published.Store(new(h.mark))
 		}
 	}
 }

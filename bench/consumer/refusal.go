@@ -19,14 +19,26 @@ func isRefusal(err error) bool {
 	return is
 }
 
-// A ScopeError means that a group without a Config.Scope is new to a store, in which another scope has read its topics.
-// The group may be that service under a new name, and would then process every record again.
+// A ScopeError means that a group is new to a store, in which another scope has read its topics. The group may be that
+// service under a new name, and would then process every record again. Config.Scope is unset, or names no scope but a group.
 type ScopeError struct {
 	Group, Topic string
-	Other        string // the scope that has read the topic
+	// Scopes has the scope of each service that has read the group's topics, by the last group of that service.
+	Scopes map[string]string
+	Other  string // the one scope in Scopes, or "" if it has several
 }
 
 func (e *ScopeError) Error() string {
+	if e.Other == "" {
+		var choices []string
+		for _, group := range slices.Sorted(maps.Keys(e.Scopes)) {
+			choices = append(choices, fmt.Sprintf("to %q if it was group %q", e.Scopes[group], group))
+		}
+		return fmt.Sprintf("group %q is new to the dedup store, but other services have already processed its topics with that store. "+
+			"If this is one of them under a new name, keep its IDs and its offsets: set Config.Scope %s. "+
+			"Only if this is a further service, which must process all those records too, set Config.Scope to %[1]q",
+			e.Group, strings.Join(choices, ", or "))
+	}
 	return fmt.Sprintf("group %q is new to the dedup store, but %q has already processed topic %q with that store. "+
 		"If this is the same service under a new name, set Config.Scope to %[2]q, which keeps its IDs and its offsets. "+
 		"Only if this is a second service, which must process all those records too, set Config.Scope to %[1]q", e.Group, e.Other, e.Topic)

@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,10 +16,17 @@ import (
 // adoptOffsets lets a group continue where the last group with its scope has stopped, after a rename or its rollback.
 // Otherwise it would read records again, and repeat those that were dead-lettered. The metadata is copied too.
 func (c *consumer) adoptOffsets(ctx context.Context) error {
-	last, isNoted := c.lastGroup(ctx) // first, because another member copies the offsets before it changes that
-	if last == c.Group {
-		return nil
+	groups, isNoted := c.lastGroups(ctx) // first, because another member copies the offsets before it changes those
+	delete(groups, c.Group)
+	for last, topics := range groups {
+		if err := c.adoptFrom(ctx, last, topics, isNoted); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+func (c *consumer) adoptFrom(ctx context.Context, last string, topics []string, isNoted bool) error {
 	own, err := c.offsetsOf(ctx, c.Group)
 	if err != nil {
 		return err
@@ -27,7 +35,7 @@ func (c *consumer) adoptOffsets(ctx context.Context) error {
 	if !isNew && !isNoted { // The group with the name of the scope can be an unrelated one, with another store.
 		return nil
 	}
-	newer, err := c.offsetsOf(ctx, last)
+	newer, err := readOffsets(ctx, c.client, last, topics)
 	if errors.Is(err, kerr.GroupAuthorizationFailed) { // The scope need not be a group.
 		c.Logger.Warn("the new group cannot continue from the offsets of its scope", "error", err)
 		return nil
@@ -41,7 +49,7 @@ func (c *consumer) adoptOffsets(ctx context.Context) error {
 	}
 	if err := kadm.NewClient(c.client).CommitAllOffsets(ctx, c.Group, newer); err != nil {
 		// The broker refuses this once another member has copied the offsets and joined.
-		if own, _ := c.offsetsOf(ctx, c.Group); len(own) == 0 {
+		if own, _ := readOffsets(ctx, c.client, c.Group, topics); len(own) == 0 {
 			return fmt.Errorf("copy the offsets of group %q to group %q: %w", last, c.Group, err)
 		}
 		return nil
@@ -52,20 +60,26 @@ func (c *consumer) adoptOffsets(ctx context.Context) error {
 
 // isStale reports whether a commit must give way to the offset of a later group. One that an operator has set stands.
 func isStale(commit coverage.Commit, later int64) bool {
-	return commit.Stamp == coverage.Provisional || commit.Offset < later && (commit.Consumed || commit.Stamp.Store != 0)
+	return commit.Stamp == coverage.Provisional || commit.Offset <= later && (commit.Consumed || commit.Stamp.Store != 0)
 }
 
-// lastGroup returns the group that has last read with the consumer's scope, and whether the store has noted that.
-// Otherwise it returns the group with the name of the scope, whose offsets are at worst older.
-func (c *consumer) lastGroup(ctx context.Context) (group string, isNoted bool) {
+// lastGroups returns the consumer's topics by the group that has last read them with its scope, and whether the store has
+// noted any. Otherwise it names the group with the name of the scope, whose offsets are at worst older.
+func (c *consumer) lastGroups(ctx context.Context) (groups map[string][]string, isNoted bool) {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
+	var noted map[string]coverage.Topic
 	if scope, err := coverage.Read(ctx, c.auditor.notebook, "", c.Scope); err == nil {
-		for _, name := range c.Topics {
-			if topic, known := scope.Topics[name]; known {
-				return topic.Group, true
-			}
-		}
+		noted = scope.Topics
 	}
-	return c.Scope, false
+	usual := c.Scope // for a topic without a note
+	if i := slices.IndexFunc(c.Topics, func(name string) bool { return noted[name].Group != "" }); i >= 0 {
+		usual, isNoted = noted[c.Topics[i]].Group, true
+	}
+	groups = map[string][]string{}
+	for _, name := range c.Topics {
+		last := cmp.Or(noted[name].Group, usual)
+		groups[last] = append(groups[last], name)
+	}
+	return groups, isNoted
 }

@@ -3,10 +3,12 @@ package consumer_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer"
+	"github.com/keyspread/keyspread/bench/consumer/coverage"
 )
 
 const newGroup = group + "-v2"
@@ -167,5 +169,100 @@ func TestRollbackOfARenameContinuesFromTheLastGroup(t *testing.T) {
 		s.reset(0, "")
 		s.catchUp(config)
 		assert.Equal(s, len(s.eventsOf(consumer.Duplicate)), 3)
+	})
+}
+
+// The name of the last group is no scope, so it would lose the IDs.
+func TestScopeThatNamesARenamedGroupIsRefused(t *testing.T) {
+	onStacks(t, anyStack, 1, func(_ *testing.T, s *service) {
+		config, paid := s.configOn(s.newStorage()(longLease)), series("paid", 5)
+		s.produce(0, paid...)
+		for _, config.Group = range []string{group, "second", "third"} {
+			config.Scope = group
+			s.catchUp(config)
+		}
+		s.produce(0, paid...)
+		config.Group = "fourth"
+		for _, config.Scope = range []string{"second", "third"} {
+			config.Scope = refusal[*consumer.ScopeError](s, config).Other
+		}
+		s.catchUp(config)
+		s.wantEffects(paid)
+		s.wantNoLetters()
+	})
+}
+
+func TestRenameOfOneOfTwoServicesNamesBothScopes(t *testing.T) {
+	onStacks(t, anyStack, 1, func(_ *testing.T, s *service) {
+		store, paid, waiting := s.newStorage()(longLease), series("paid", 5), series("waiting", 5)
+		config, audit := s.configOn(store), s.config(s.handlerOn(store, "audit "))
+		audit.Group, audit.Scope = "audit", "audit"
+		s.produce(0, paid...)
+		s.catchUp(config)
+		s.produce(0, waiting...)
+		s.catchUp(audit)
+
+		config.Group = newGroup
+		refused := refusal[*consumer.ScopeError](s, config)
+		assert.Equal(s, refused.Other, "")
+		assert.ErrorContains(s, refused, `to "audit" if it was group "audit", or to "mailer" if it was group "mailer"`)
+		config.Scope = refused.Scopes[group]
+		s.catchUp(config)
+		s.wantEffects(paid, waiting, prefixed("audit ", paid, waiting))
+	})
+}
+
+func TestRenameNamesTheLatestScopeOfAGroup(t *testing.T) {
+	onStacks(t, stack.neverRepeats, 1, func(_ *testing.T, s *service) {
+		config := s.configOn(s.newStorage()(longLease))
+		s.produce(0, "paid")
+		s.catchUp(config)
+		config.Scope = "payments"
+		config.ReplacesStore = refusal[*consumer.StoreError](s, config).Store
+		s.produce(0, "later")
+		s.catchUp(config)
+
+		config.Group, config.Scope, config.ReplacesStore = newGroup, "", ""
+		assert.Equal(s, refusal[*consumer.ScopeError](s, config).Other, "payments")
+	})
+}
+
+// The first group's commit has the same offset, but names the lost store.
+func TestRollbackOfARenameKeepsTheReplacedStore(t *testing.T) {
+	onStacks(t, stack.neverRepeats, 1, func(_ *testing.T, s *service) {
+		config := s.configOn(s.newStorage()(longLease))
+		s.produce(0, "paid")
+		s.catchUp(config)
+		config = s.configOn(s.newStorage()(longLease))
+		config.Group, config.Scope = newGroup, group
+		config.ReplacesStore = refusal[*consumer.StoreError](s, config).Store
+		in := s.deploy(config)
+		in.await("a commit that names the new store", func() bool {
+			commits, err := consumer.ReadCommits(s.Context(), s.client, newGroup, topic)
+			return err == nil && commits[coverage.Partition{Topic: topic}].Stamp.Store.String() != config.ReplacesStore
+		})
+		in.stop()
+
+		config.Group, config.Scope, config.ReplacesStore = group, "", ""
+		s.produceAt(time.Now().Add(time.Second), 0, "later")
+		s.catchUp(config)
+		s.wantEffects([]string{"later", "paid"})
+		s.wantNoLetters()
+	})
+}
+
+func TestTopicThatARenameHasDroppedKeepsItsOffsets(t *testing.T) {
+	onStacks(t, anyStack, 1, func(_ *testing.T, s *service) {
+		config, both := s.configOn(s.newStorage()(longLease)), []string{topic, refundTopic}
+		s.createRefunds()
+		s.produceRefunds("refunded")
+		config.Topics = both
+		s.catchUp(config)
+		config.Group, config.Scope = newGroup, group
+		for _, config.Topics = range [][]string{{topic}, both} {
+			s.catchUp(config)
+		}
+		s.wantEffects(asRefunds([]string{"refunded"}))
+		assert.Equal(s, len(s.eventsOf(consumer.Duplicate)), 0)
 	})
 }

@@ -37,7 +37,7 @@ func (w *worker) successResult(t *task) []byte {
 // tagOf returns the tag of the completion that has made a task a duplicate, and that has a result.
 func (w *worker) tagOf(t *task, result []byte) outcome.Tag {
 	if w.Handler.keepsResults || !w.comparesTags() {
-		return outcome.Of(dedup.Record{Outcome: dedup.Done, Result: result}).Tag
+		return outcomeOf(result).Tag
 	}
 	for topic := range w.auditor.view.Load().Topics {
 		if _, found, _ := w.Handler.store.Peek(w.work, outcome.TagKey(t.storeKey, outcome.TagOf(topic)), dedup.Now()); found {
@@ -55,8 +55,8 @@ func (w *worker) isDuplicate(t *task, tag outcome.Tag) bool {
 	}
 	if !t.unknown { // An unknown outcome of the task's own call matters more.
 		t.fail(deadletter.IDConflict, fmt.Errorf("the ID is already used by %s. If these are different events, let Config.DedupKey "+
-			"add a prefix for %s alone, and replay the record. Only if they are the same event, set Config.SharedIDs, "+
-			"which skips such records", cmp.Or(other, "another topic"), w.id.topic))
+			"add a prefix to the IDs of %s, except those that it has already processed, and replay the record. "+
+			"Only if they are the same event, set Config.SharedIDs, which skips such records", cmp.Or(other, "another topic"), w.id.topic))
 	}
 	return false
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
@@ -156,5 +158,51 @@ func TestRunningMemberLearnsOfATopicThatAnotherAdds(t *testing.T) {
 		added.drain()
 		s.wantEffects([]string{"first"}, asRefunds(ids))
 		s.wantLetters(deadletter.IDConflict, ids)
+	})
+}
+
+// Neither history gives the refunds completions without a tag.
+func TestAddedTopicWithAHistoryHasConflictsToo(t *testing.T) {
+	t.Parallel()
+	for name, history := range map[string]func(*service, consumer.Config){
+		"shared IDs": func(s *service, config consumer.Config) {
+			config.SharedIDs = true
+			s.catchUp(config)
+		},
+		"read by another client": func(s *service, _ consumer.Config) {
+			s.produceRefunds("old")
+			commit := kadm.Offsets{}
+			commit.AddOffset(refundTopic, 0, 1, 0)
+			assert.NilError(s, s.admin.CommitAllOffsets(s.Context(), group, commit))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onStacks(t, anyStack, 1, func(_ *testing.T, s *service) {
+				config, ids := s.configOn(s.newStorage()(longLease)), series("", 5)
+				s.createRefunds()
+				s.produce(0, ids...)
+				s.catchUp(config)
+				config.Topics = []string{topic, refundTopic}
+				history(s, config)
+				s.produceRefunds(ids...)
+				s.catchUp(config)
+				s.wantEffects(ids)
+				s.wantLetters(deadletter.IDConflict, asRefunds(ids))
+			})
+		})
+	}
+}
+
+func TestSharedIDsKeepTheBacklogOfACommonFirstStart(t *testing.T) {
+	onStacks(t, stack.neverRepeats, 1, func(_ *testing.T, s *service) {
+		config, old := s.configOn(s.newStorage()(longLease)), series("old", 5)
+		s.createRefunds()
+		s.produceAt(time.Now().Add(-3*longLease.TTL), 0, old...)
+		config.Topics = []string{topic, refundTopic}
+		s.waitOnce(config)
+		config.SharedIDs = true
+		s.catchUp(config)
+		s.wantEffects(old)
+		s.wantNoLetters()
 	})
 }

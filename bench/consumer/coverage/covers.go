@@ -67,6 +67,11 @@ func (s *Scope) Expired(r Record, ttl time.Duration) error {
 	return nil
 }
 
+// MayHaveSeen reports whether a record may have been processed so long ago that its ID has expired, by its partition's mark.
+func (s *Scope) MayHaveSeen(mark *Mark, offset int64) bool {
+	return offset < mark.Seen || offset < mark.Crash.End && s.Now() >= mark.Crash.Overdue
+}
+
 // Uncovered is the reason why a store does not cover a record.
 type Uncovered string
 
@@ -89,7 +94,7 @@ func (s *Scope) Tag(topic string) outcome.Tag {
 // CompletedElsewhere reports whether a completion with a tag was made for a record of another topic than the given one,
 // and returns that topic if it is known. A completion that is older than the notes counts as one of the given topic.
 func (s *Scope) CompletedElsewhere(topic string, tag outcome.Tag) (other string, elsewhere bool) {
-	if tag == "" && (s.Topics[topic].Untagged || s.Topics[topic].Started == 0) || tag == outcome.TagOf(topic) {
+	if tag == "" && (s.Topics[topic].Untagged || s.Topics[topic].Adopted) || tag == outcome.TagOf(topic) {
 		return "", false
 	}
 	for name := range s.Topics {

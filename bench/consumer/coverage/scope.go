@@ -65,6 +65,10 @@ type Topic struct {
 	Lineage string `json:"lineage,omitempty"`
 	// Untagged means that the scope began with only this topic, whose completions therefore need no tag.
 	Untagged bool `json:"untagged,omitempty"`
+	// Adopted means that the scope may have completions of the topic from before the notes, which have no tag either.
+	Adopted bool `json:"adopted,omitempty"`
+	// HasRounds means that AtMostOnce has read the topic, so a completion can stand for an unknown outcome.
+	HasRounds bool `json:"hasRounds,omitempty"`
 
 	Group     string `json:"group"`               // the last one that has read the topic
 	SharedIDs bool   `json:"sharedIDs,omitempty"` // as in that group's Config
@@ -83,8 +87,17 @@ type Mark struct {
 	End    int64 `json:"end"`    // after the last record that was ever finished
 	// Seen is the offset from which on no record comes again after it was processed, unless that was within the TTL.
 	Seen int64 `json:"seen"`
+	// Crash is zero unless an owner has crashed, and the group has yet to pass the records that it may have processed.
+	Crash Crash `json:"crash,omitzero"`
 	// Rewind is zero unless the group has ever gone back.
 	Rewind Rewind `json:"rewind,omitzero"`
+}
+
+// A Crash says that the records before the offset End may have been processed without a commit. They count as seen
+// from the time Overdue on, because their IDs may then expire.
+type Crash struct {
+	End     int64      `json:"end"`
+	Overdue dedup.Time `json:"overdue"`
 }
 
 // A Rewind says that a group has gone back, so that records before the offset of an earlier mark can have later effects.
