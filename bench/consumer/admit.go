@@ -31,7 +31,7 @@ func (c *consumer) checkView(v *view) error {
 // admit returns nil once the records of the job's partition may reach the handler. For that, the store has to pass an
 // audit, and the group's commit has to name it. Otherwise nothing would show the store's loss after a crash.
 func (w *worker) admit() error {
-	if w.admitted.Load() && w.checkView(w.auditor.view.Load()) == nil {
+	if w.admitted.Load() && !w.awaitsRecheck() && w.checkView(w.auditor.view.Load()) == nil {
 		return nil
 	}
 	if last := w.auditor.failure.Load(); last != nil && w.unlessFailOpen(last.err) == nil {
@@ -39,7 +39,7 @@ func (w *worker) admit() error {
 	}
 	err := w.auditInTurn(w.owned, func(ctx context.Context) error {
 		v := w.auditor.view.Load()
-		isContested := !v.named && w.Handler.isStrict() && dedup.IsLocal(w.Handler.store) && !w.admitted.Load() // See checkIdentity.
+		isContested := !v.named && w.Handler.isStrict() && w.Handler.isLocal && !w.admitted.Load() // See checkIdentity.
 		if w.checkView(v) == nil && w.scheduler.isOpen(w.assignment) && !isContested {
 			return nil
 		}
@@ -58,7 +58,26 @@ func (w *worker) admit() error {
 	case !w.admitted.Load():
 		return fmt.Errorf("the commit that names the dedup store has failed: %w", cmp.Or(err, context.Canceled))
 	}
-	return cmp.Or(w.checkView(w.auditor.view.Load()), w.owned.Err())
+	err = w.recheck()
+	return cmp.Or(err, w.checkView(w.auditor.view.Load()), w.owned.Err())
+}
+
+// awaitsRecheck reports whether the member may still have a rival with a copy of its file. Two copies pass the same
+// audit. But if each member commits first and then reads the commits again, at least one of them sees the other.
+func (w *worker) awaitsRecheck() bool {
+	return w.Handler.isStrict() && !w.rechecked.Load() && w.Handler.isLocal
+}
+
+func (w *worker) recheck() error {
+	if !w.awaitsRecheck() {
+		return nil
+	}
+	return w.auditInTurn(w.owned, func(ctx context.Context) error {
+		if !w.awaitsRecheck() {
+			return nil
+		}
+		return w.audit(ctx, nil)
+	})
 }
 
 // checkNew returns an error unless the handler may be called for a task whose key the store did not have. The error is a

@@ -31,6 +31,7 @@ func (c *consumer) audit(ctx context.Context, revoked []*assignment) (err error)
 		starts: sync.OnceValues(func() (coverage.Offsets, error) { return c.offsetsAt(ctx, earliestTimestamp) }),
 		ends:   sync.OnceValues(func() (coverage.Offsets, error) { return c.offsetsAt(ctx, latestTimestamp) }),
 	}
+	admitted := slices.DeleteFunc(slices.Clone(a.holdings), func(h holding) bool { return !h.assignment.admitted.Load() })
 	if a.identity, err = dedup.Identity(ctx, c.Handler.store); err != nil {
 		return storeError(err)
 	}
@@ -59,6 +60,9 @@ func (c *consumer) audit(ctx context.Context, revoked []*assignment) (err error)
 	}
 	// The view comes first, because the records of a new assignment can begin once that has its mark.
 	c.auditor.view.Store(&view{Scope: a.scope, valid: true, pending: pending, named: a.isNamed()})
+	for _, h := range admitted {
+		h.assignment.rechecked.Store(true)
+	}
 	return a.takeOver(ctx, revoked)
 }
 
@@ -91,7 +95,7 @@ func (a *audit) isNamed() bool {
 
 // checkIdentity refuses a store that is not the group's, unless the handler may repeat effects.
 func (a *audit) checkIdentity(ctx context.Context) error {
-	refusal := &StoreError{Group: a.Group, local: dedup.IsLocal(a.Handler.store), transactional: a.Handler.guarantee == exactlyOnce}
+	refusal := &StoreError{Group: a.Group, local: a.Handler.isLocal, transactional: a.Handler.guarantee == exactlyOnce}
 	var names []string
 	others := sync.OnceValues(func() ([]*coverage.Scope, error) { return a.scope.Others(ctx, a.identity) })
 	for p, evidence := range a.scope.Compare(a.Topics, a.commits) {

@@ -40,6 +40,7 @@ type Handler struct {
 	dedupTTL     time.Duration   // for dead letters
 	ttl          time.Duration   // after which the store forgets an ID; 0 if it never does, or does not say
 	keepsResults bool
+	isLocal      bool // see [dedup.IsLocal]
 	failOpen     bool
 	batchSize    int // 0 without transactions
 	transactions int // how many may be open at a time
@@ -127,6 +128,7 @@ func guarded(
 	h := Handler{guarantee: guarantee, store: store, dedupTTL: guard.CompletionTTL(), failOpen: policy == dedup.FailOpen}
 	h.lifetimes, _ = dedup.LifetimesOf(store)
 	h.ttl, h.keepsResults = finite(cmp.Or(guard.Retention(), h.lifetimes.TTL)), dedup.KeepsResults(store)
+	h.isLocal = dedup.IsLocal(store)
 	h.attempt = func(w *worker, tasks []*task) error { return w.attemptGuarded(guard, tasks[0], handle) }
 	return h
 }

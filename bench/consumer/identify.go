@@ -29,7 +29,7 @@ func (w *worker) identify(t *task) error {
 		return nil
 	}
 	switch err := w.readKey(t); {
-	case err == nil && isReplay && w.isAddressee(address):
+	case err == nil && isReplay && w.isAddressee(address, t.record.Topic):
 		return w.beginReplay(t, address)
 	case err == nil:
 		t.storeKey = t.scopedKey
@@ -44,14 +44,14 @@ func (w *worker) identify(t *task) error {
 }
 
 // isAddressee reports whether the decision in a replay is about this consumer. An equal scope is not enough, because
-// unrelated groups can have one in different stores.
-func (c *consumer) isAddressee(a headers.Address) bool {
-	return a.Group == c.Group || a.Group == c.Scope
+// unrelated groups can have one in different stores. The store knows the names that the group has had.
+func (c *consumer) isAddressee(a headers.Address, topic string) bool {
+	return a.Group == c.Group || a.Group == c.Scope || a.Scope == c.Scope && c.auditor.view.Load().Topics[topic].HasGroup(a.Group)
 }
 
 // roundOf returns the last round in which a record can run.
 func (c *consumer) roundOf(r *kgo.Record) int {
-	if address, isReplay := headers.AddressOf(r); isReplay && c.isAddressee(address) {
+	if address, isReplay := headers.AddressOf(r); isReplay && c.isAddressee(address, r.Topic) {
 		return address.Round
 	}
 	return 0

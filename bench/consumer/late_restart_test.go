@@ -51,6 +51,39 @@ func TestCrashIsRememberedUntilItsRecordsComeAgain(t *testing.T) {
 	}
 }
 
+// The first new record shows how far the crashed member has got, so the rest of an old backlog stays covered.
+func TestCrashIsForgottenAtTheFirstNewRecord(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	lifetimes := dedup.Lifetimes{Lease: time.Hour, TTL: 6 * time.Second}
+	onStacks(t, func(s stack) bool { return s.neverRepeats() && !s.tiered() }, 1, func(_ *testing.T, s *service) {
+		open, cutOff := s.newSeverableStorage()
+		old := series("old", 10)
+		s.produceAt(time.Now().Add(-time.Hour), 0, old...)
+		processUpTo := func(end int) *instance {
+			config := s.configOn(open(lifetimes))
+			config.DedupKey = func(ctx context.Context, r *kgo.Record) (dedup.Key, error) {
+				if r.Offset >= int64(end) {
+					return nil, errOutage
+				}
+				return dedupKey(ctx, r)
+			}
+			in := s.deploy(config)
+			in.awaitProcessed(end)
+			s.awaitCommit(0, int64(end))
+			return in
+		}
+		in := processUpTo(4)
+		s.crashing.Store(true)
+		cutOff()
+		in.crash()
+		processUpTo(8).stop()
+		time.Sleep(lifetimes.TTL)
+		s.catchUp(s.configOn(open(lifetimes)))
+		s.wantEffects(old)
+		s.wantNoLetters()
+	})
+}
+
 // newSeverableStorage returns a storage, and a function after which the store that it has opened last takes no writes.
 func (s *service) newSeverableStorage() (open storage, cutOff func()) {
 	if !s.onPostgres() {

@@ -64,7 +64,7 @@ func (a *audit) checkWrites(ctx context.Context) (pending bool, _ error) {
 // gatherEvidence returns the partitions that are not intact, by the commits and by what the member knows itself.
 func (a *audit) gatherEvidence(ctx context.Context) (map[coverage.Partition]coverage.Evidence, error) {
 	found := a.scope.Compare(a.Topics, a.commits)
-	if !a.Handler.isStrict() && dedup.IsLocal(a.Handler.store) { // Each member can have a store of its own.
+	if !a.Handler.isStrict() && a.Handler.isLocal { // Each member can have a store of its own.
 		maps.DeleteFunc(found, func(p coverage.Partition, _ coverage.Evidence) bool { return !a.holds(p) })
 	}
 	for _, h := range a.holdings {

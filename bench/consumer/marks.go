@@ -25,6 +25,7 @@ type custody struct {
 
 	published atomic.Pointer[coverage.Mark] // a copy of mark for the threads, or nil
 	admitted  atomic.Bool                   // The group's commit names the store, so effects may begin.
+	rechecked atomic.Bool                   // An audit that began after that commit has passed.
 }
 
 // noteCompletion notes that the store has confirmed the completion of a key.
@@ -182,6 +183,9 @@ func (c *consumer) writeMarks(
 		h := &holdings[i]
 		h.issued++
 		h.store = scope.Store
+		if h.completions > 0 { // A record was new, so an owner that has crashed had not got past it, except with other threads.
+			h.mark.Crash.End = min(h.mark.Crash.End, h.end+int64(min(c.Concurrency, 1))*maxUncommitted)
+		}
 		h.mark = coverage.Mark{
 			Version: h.issued, Time: now, Lineage: scope.Server.Lineage, TTL: c.Handler.ttl,
 			Open: !slices.Contains(revoked, h.assignment), Offset: h.offset, End: max(h.end, h.mark.End), Seen: h.mark.Seen,

@@ -24,12 +24,12 @@ func (a *audit) checkScope(ctx context.Context) error {
 	if err != nil {
 		return storeError(err)
 	}
-	if a.hasScope {
-		return a.checkOldName(ctx, others)
-	}
-	refusal := &ScopeError{Group: a.Group, Scopes: map[string]string{}}
 	// A group that has had several scopes keeps its IDs in the latest.
 	slices.SortStableFunc(others, func(s, t *coverage.Scope) int { return cmp.Compare(lastMark(s), lastMark(t)) })
+	if a.hasScope {
+		return a.checkOldName(others)
+	}
+	refusal := &ScopeError{Group: a.Group, Scopes: map[string]string{}}
 	for _, other := range others {
 		for _, name := range a.Topics {
 			if topic, read := other.Topics[name]; read {
@@ -59,21 +59,10 @@ func lastMark(s *coverage.Scope) (last dedup.Time) {
 }
 
 // checkOldName refuses a Config.Scope that is the name of a group with another scope, as after a second rename.
-func (a *audit) checkOldName(ctx context.Context, others []*coverage.Scope) error {
-	if len(others) == 0 {
-		return nil
-	}
-	commits, err := ReadCommits(ctx, a.client, a.Scope, a.Topics...)
-	if err != nil && !errors.Is(err, kerr.GroupAuthorizationFailed) { // The scope need not be a group.
-		return err
-	}
-	for _, other := range others {
+func (a *audit) checkOldName(others []*coverage.Scope) error {
+	for _, other := range slices.Backward(others) {
 		for _, name := range a.Topics {
-			isNamed := other.Topics[name].Group == a.Scope
-			for p, commit := range commits {
-				isNamed = isNamed || p.Topic == name && commit.Stamp.Store == other.Store
-			}
-			if isNamed {
+			if other.Topics[name].HasGroup(a.Scope) {
 				return &ScopeError{Group: a.Group, Topic: name, Other: other.Name, Scopes: map[string]string{a.Scope: other.Name}}
 			}
 		}

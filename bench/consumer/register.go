@@ -50,7 +50,8 @@ func (a *audit) register(ctx context.Context, update *coverage.Update) error {
 		if a.SharedIDs && isLater { // Its events may have been processed from the other topics, long ago.
 			topic.Started, topic.Backlog = 0, nil
 		}
-		topic.Group, topic.SharedIDs, topic.HasRounds = a.Group, a.SharedIDs, hasRounds
+		topic.SetGroup(a.Group)
+		topic.SharedIDs, topic.HasRounds = a.SharedIDs, hasRounds
 		update.SetTopic(name, topic)
 	}
 	return nil

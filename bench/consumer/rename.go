@@ -42,7 +42,7 @@ func (c *consumer) adoptFrom(ctx context.Context, last string, topics []string, 
 	}
 	newer.KeepFunc(func(o kadm.Offset) bool {
 		mine, committed := own.Lookup(o.Topic, o.Partition)
-		return !committed || isStale(commitOf(mine), o.At)
+		return !committed || isStale(commitOf(mine), commitOf(o))
 	})
 	if err != nil || len(newer) == 0 {
 		return err
@@ -58,9 +58,10 @@ func (c *consumer) adoptFrom(ctx context.Context, last string, topics []string, 
 	return nil
 }
 
-// isStale reports whether a commit must give way to the offset of a later group. One that an operator has set stands.
-func isStale(commit coverage.Commit, later int64) bool {
-	return commit.Stamp == coverage.Provisional || commit.Offset <= later && (commit.Consumed || commit.Stamp.Store != 0)
+// isStale reports whether a commit must give way to that of a later group. One that an operator has set stands.
+func isStale(commit, later coverage.Commit) bool {
+	isOlder := cmp.Or(cmp.Compare(commit.Offset, later.Offset), cmp.Compare(commit.Stamp.Version, later.Stamp.Version)) < 0
+	return commit.Stamp == coverage.Provisional || isOlder && (commit.Consumed || commit.Stamp.Store != 0)
 }
 
 // lastGroups returns the consumer's topics by the group that has last read them with its scope, and whether the store has

@@ -3,6 +3,7 @@ package consumer_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -103,4 +104,38 @@ func TestRecordsWaitWhileTheStoreIsAStandby(t *testing.T) {
 	s.catchUp(config)
 	s.wantEffects(safeIDs, lostIDs, laterIDs)
 	s.wantNoLetters()
+}
+
+// Neither copy is behind the other, so both may refuse.
+func TestCopiesOfAFileThatStartTogetherRepeatNothing(t *testing.T) {
+	s, original, copied := fileAndCopy(t)
+	s.produce(0, laterIDs...)
+	s.produce(1, laterIDs...)
+	one, other := s.launch(original, noPeriodicCommit), s.launch(copied, noPeriodicCommit)
+	repeats := func() bool {
+		effects := s.effects()
+		return len(slices.Compact(effects)) < len(effects)
+	}
+	s.await("a refusal", func() bool { return one.hasEnded() || other.hasEnded() || repeats() })
+	assert.Assert(t, !repeats(), "both instances work")
+	if one.hasEnded() {
+		one, other = other, one
+	}
+	errorOf[*consumer.StoreError](other)
+	one.cancel()
+	receive(s, one.ended)
+	assert.Assert(t, !repeats())
+}
+
+// The backup names the old group as the last one. Its commits have the same offsets, but not the evidence of the loss.
+func TestRestoreAfterARenameIsNoticed(t *testing.T) {
+	s, original, backup := fileAndCopy(t)
+	original.Group, original.Scope, backup.Group, backup.Scope = newGroup, group, newGroup, group
+	s.produce(0, lostIDs...)
+	in := s.deploy(original, noPeriodicCommit)
+	in.awaitProcessed(len(safeIDs) + len(lostIDs))
+	in.crash()
+	s.catchUp(backup)
+	s.wantEffects(safeIDs, lostIDs)
+	s.wantLetters(deadletter.UnknownOutcome, lostIDs)
 }

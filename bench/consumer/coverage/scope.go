@@ -72,6 +72,22 @@ type Topic struct {
 
 	Group     string `json:"group"`               // the last one that has read the topic
 	SharedIDs bool   `json:"sharedIDs,omitempty"` // as in that group's Config
+	// Earlier has the groups that have read the topic before that one, from the oldest on.
+	Earlier []string `json:"earlier,omitempty"`
+}
+
+// maxEarlier keeps the note small if each deploy has a group of its own.
+const maxEarlier = 20
+
+// SetGroup makes a group the last one that has read the topic.
+func (t *Topic) SetGroup(group string) {
+	names := slices.DeleteFunc(append(slices.Clone(t.Earlier), t.Group), func(name string) bool { return name == group || name == "" })
+	t.Group, t.Earlier = group, names[max(0, len(names)-maxEarlier):]
+}
+
+// HasGroup reports whether a group has read the topic in this scope.
+func (t Topic) HasGroup(group string) bool {
+	return group != "" && (group == t.Group || slices.Contains(t.Earlier, group))
 }
 
 // A Mark is the progress of a partition, as its owner has written it after the effects.

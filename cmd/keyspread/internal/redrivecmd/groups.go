@@ -1,6 +1,7 @@
 package redrivecmd
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -27,7 +28,7 @@ func (r *run) findGroups(consumer *writer) {
 		running = running || own[name] && len(group.Samples[0].Members) > 0
 	}
 	if consumer.group != "" && !running && r.cluster != demoCluster { // The demo runs no consumer.
-		r.note(finding.Finding{Code: IdleGroup, Subject: t.Topic, Other: consumer.group})
+		r.note(finding.Finding{Code: IdleGroup, Subject: t.Topic, Other: cmp.Or(r.target.noted.Group, consumer.group)})
 	}
 }
 
@@ -45,10 +46,12 @@ func (r *run) ownGroups(consumer *writer) map[string]bool {
 			own[l.group] = true
 		}
 	}
-	// A renamed group has its old name as its scope. If a group of that name is running, it can be any program.
-	old := r.target.readers.Groups[consumer.scope]
-	if consumer.scope != "" && old != nil && !old.Share && len(old.Samples[0].Members) == 0 {
-		own[consumer.scope] = true
+	// The scope and the store's notes have the old names of a renamed group. If such a group is running, it can be any program.
+	for name, group := range r.target.readers.Groups {
+		isOld := name == consumer.scope || r.target.noted.HasGroup(name)
+		if !group.Share && (name == r.target.noted.Group || isOld && len(group.Samples[0].Members) == 0) {
+			own[name] = true
+		}
 	}
 	return own
 }

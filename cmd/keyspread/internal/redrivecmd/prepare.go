@@ -53,6 +53,9 @@ func (r *run) prepare(ctx context.Context, letters []*letter) error {
 	if consumer.store == "" && r.Store.Lookup == "" && r.Store.URL != "" {
 		r.note(finding.Finding{Code: UnverifiedStore})
 	}
+	if cover, err := r.knownCover(ctx, r.Store, consumer); err == nil && consumer.store != "" { // Each record reports an error.
+		r.target.noted = cover.Topics[consumer.topic]
+	}
 	r.findGroups(consumer)
 	if r.rehearsal && r.refusal == nil {
 		return nil

@@ -399,14 +399,9 @@ func (r *run) send(ctx context.Context, p *payload, value []byte) error {
 	}
 	replay := headers.Replay(p.id, p.record, p.headers)
 	replay.Value = value
-	cover, err := r.knownCover(ctx, r.Store, p.writer)
-	if err != nil {
-		return err
-	}
+	// A dead letter of an unknown format can be from any group.
 	address := headers.Address{
-		Group: cmp.Or(cover.Topics[p.topic].Group, p.group), // The group may have been renamed since the dead letter.
-		Scope: p.scope, Round: p.headers.Round,
-		Shared: r.target.compacted || !p.from.known(), // A dead letter of an unknown format can be from any group.
+		Group: p.group, Scope: p.scope, Round: p.headers.Round, Shared: r.target.compacted || !p.from.known(),
 	}
 	if r.NotApplied != nil {
 		address.NotApplied = r.started

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/keyspread/keyspread/bench/consumer/coverage"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/detect"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
@@ -38,6 +39,7 @@ type target struct {
 	ranges    []profile.Range // by partition, at the start of the run
 	compacted bool
 	readers   scan.Readers
+	noted     coverage.Topic // what the store knows about the consumer of this topic
 
 	producers *partition.Client // their partitioner, if it was needed and found
 
@@ -82,11 +84,15 @@ func (w *writer) isGroup(name string) bool {
 
 // backlog returns the offsets that the consumer of the dead letters has not committed yet.
 func (t *target) backlog(of *writer) []profile.Range {
+	isReader := func(name string) bool { return of.group == "" || of.isGroup(name) }
+	if present := t.noted.Group; t.readers.Groups[present] != nil { // The offsets of its earlier names stand still.
+		isReader = func(name string) bool { return name == present }
+	}
 	backlog := slices.Clone(t.ranges)
 	for p, r := range backlog {
 		var commits []int64
 		for name, group := range t.readers.Groups {
-			if of.group == "" || of.isGroup(name) {
+			if isReader(name) {
 				commits = append(commits, group.Samples[0].Committed[p])
 			}
 		}
