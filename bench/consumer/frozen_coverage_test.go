@@ -67,3 +67,24 @@ func TestFrozenNotesAndStamp(t *testing.T) {
 	other, _ := scope.CompletedElsewhere("emails", tag)
 	assert.Equal(t, other, "refunds")
 }
+
+// The sample's store had IDs before it had notes. AtMostOnce has crashed there, and its group was then renamed.
+func TestFrozenNotesOfACrashAndARename(t *testing.T) {
+	text, err := os.ReadFile("testdata/frozen/06848911/notes.json")
+	assert.NilError(t, err)
+	var notes map[string]dedup.Note
+	assert.NilError(t, json.Unmarshal(text, &notes))
+	notebook := new(dedup.MemoryNotebook)
+	assert.NilError(t, notebook.Write(t.Context(), "scope=mailer", notes, dedup.Server{}))
+	scope, err := coverage.Read(t.Context(), notebook, "", "mailer")
+	assert.NilError(t, err)
+
+	assert.DeepEqual(t, scope.Topics, map[string]coverage.Topic{
+		"emails": {Untagged: true, Adopted: true, HasRounds: true, Group: "mailer-v2", Earlier: []string{"mailer"}},
+	})
+	assert.DeepEqual(t, scope.Marks, map[coverage.Partition]coverage.Mark{{Topic: "emails"}: {
+		Version: 131076, Time: 1799217236312785195, TTL: 24 * time.Hour, Seen: 3,
+		Crash: coverage.Crash{End: 3, Overdue: 1799260436289461646},
+	}})
+	assert.Assert(t, scope.Topics["emails"].HasGroup("mailer"))
+}
