@@ -21,7 +21,7 @@ func (t *replication) defaultQuotas(s strategy.Strategy) (*metrics.Quotas, error
 		if err != nil {
 			return nil, err
 		}
-		return loads.Describe(loads.Quotas(metrics.UtilisationLimit)), nil
+		return loads.Describe(loads.Quotas(t.spec.target())), nil
 	})
 }
 

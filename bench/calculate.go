@@ -355,9 +355,9 @@ func (t *replication) bound(load *keyload.Traffic) metrics.Bound {
 		fastest = max(fastest, s.Factor)
 	}
 	g.Rate *= fastest
-	b := load.MeanBound(g, metrics.UtilisationLimit)
+	b := load.MeanBound(g, e.target())
 	if e.ofPeak > 0 { // The imbalance of a window is relative to the mean at the peak.
-		b = load.Bound(g, metrics.UtilisationLimit)
+		b = load.Bound(g, e.target())
 	}
 	// If a user or a tenant has several keys, all of its records must share a thread to stay in order.
 	var split int64
@@ -366,7 +366,7 @@ func (t *replication) bound(load *keyload.Traffic) metrics.Bound {
 		utilisation := share * max(load.Mean.Total(), e.ofPeak*load.PeakRate()) / g.Rate
 		b.Utilisation = max(b.Utilisation, utilisation)
 		b.Imbalance = max(b.Imbalance, share*float64(e.Topic.Partitions))
-		if utilisation > metrics.UtilisationLimit {
+		if utilisation > e.target() {
 			split += records
 		}
 	}

@@ -94,7 +94,7 @@ func (s *sharedStream) noisyTenants(spec replicationSpec) (names []string) {
 			hashing.Routing = s.hashing(load, e.Topic.Client, n)
 		}
 		tenants := s.tenantsOf(e)
-		return []string{tenants.Names[tenants.Noisy(hashing, metrics.UtilisationLimit)]}
+		return []string{tenants.Names[tenants.Noisy(hashing, e.target())]}
 	})
 }
 

@@ -78,6 +78,7 @@ func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, er
 	if t.config.Kafka == nil || !t.config.Kafka.Share {
 		r.CommittedLagMax = new(int(m.CommittedLagMax))
 	}
+	r.complete(e, t.spec.Strategies[0])
 	return r, nil
 }
 

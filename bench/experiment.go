@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -48,6 +49,16 @@ type Experiment struct {
 	// that one first, because reports take the first result as the baseline. For a strategy of your own, see
 	// [strategy.FromFunc].
 	Strategies []strategy.Strategy
+	// Target is the highest utilisation that counts as healthy, from 0.01 to 1. Strategies that choose their own parameters aim
+	// for it, and reports judge the results by it. The default is [metrics.UtilisationLimit], which is 0.8.
+	Target float64
+
+	// KeysLoseOrder says that the keys of Traffic were built with a random part or a time bucket, so that the key itself gives up
+	// the order. A run sees only the finished keys, and cannot tell. Every result then has a SplitShare of 1.
+	KeysLoseOrder bool
+	// TablesFromTraffic says that the keys which a [strategy.Pinned], [strategy.Isolated] or [strategy.Salted] in Strategies
+	// lists were taken from this very traffic, as for a saved plan on its own input. It affects only [Result.Hindsight].
+	TablesFromTraffic bool
 
 	// Changes add partitions or resize the consumer group during the run. They must be in time order.
 	Changes []Change
@@ -64,7 +75,7 @@ type Experiment struct {
 	// NoisyTenants names the tenants from which the others need protection; see [partition.TenantName]. They never count as
 	// delayed. The field must be nil if the traffic has no tenants.
 	//
-	// The default is the tenant with the most load on the busiest consumer under key hashing. If that consumer exceeds the 80%
+	// The default is the tenant with the most load on the busiest consumer under key hashing. If that consumer exceeds the
 	// target only because of skew, just the part of a tenant's load above its own mean per consumer counts. A large, evenly
 	// spread customer is thus not blamed for another tenant's bot.
 	NoisyTenants []partition.Name
@@ -150,6 +161,9 @@ func (e Experiment) withDefaults() *Experiment {
 	return &e
 }
 
+// target returns Target or its default. It does not rely on withDefaults, which [AtPeak] must not apply to its result.
+func (e *Experiment) target() float64 { return cmp.Or(e.Target, metrics.UtilisationLimit) }
+
 // maxPartitions returns the partition count at the end of the run.
 func (e *Experiment) maxPartitions() int {
 	highest := e.Topic.Partitions
@@ -179,7 +193,7 @@ func (e *Experiment) Validate() error {
 			"%s counts records, but the counts of the traffic are durations", strategy.Name(e.Strategies[i]))
 	}
 	e = e.withDefaults()
-	for _, check := range []func() error{e.checkTopic, e.checkChanges, e.checkGroup} {
+	for _, check := range []func() error{e.checkTopic, e.checkChanges, e.checkGroup, e.checkTarget} {
 		if err := check(); err != nil {
 			return err
 		}
@@ -225,6 +239,14 @@ func (e *Experiment) checkTopic() error {
 	if limit := maxProducerCounts / e.maxPartitions(); e.Traffic.Producers > limit {
 		return finding.Invalid("Traffic.Producers", fmt.Sprintf("use at most %d", limit),
 			"%d producers with %d partitions need too much memory", e.Traffic.Producers, e.maxPartitions())
+	}
+	return nil
+}
+
+func (e *Experiment) checkTarget() error {
+	const lowest = 0.01 // Tables show whole percentages, so a lower target would read as 0%.
+	if target := e.target(); !(lowest <= target && target <= 1) {
+		return finding.Invalid("Target", "use a value such as 0.8", "%g is not between %g and 1", target, lowest)
 	}
 	return nil
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -26,10 +25,11 @@ type loadKey struct {
 	peak    time.Duration
 	inBytes bool
 	limit   float64 // the rate that one thread may receive
+	target  float64 // a faster thread with a lower target can have the same limit, but other findings
 }
 
 func (e *Experiment) loadKey() loadKey {
-	return loadKey{e.Topic.Client, e.Peak, e.Group.Service.PerByte, metrics.UtilisationLimit * e.threadRate()}
+	return loadKey{e.Topic.Client, e.Peak, e.Group.Service.PerByte, e.target() * e.threadRate(), e.target()}
 }
 
 // threadRate returns what one thread processes per second, in records or in bytes.

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -50,6 +51,9 @@ type Result struct {
 	// Timings is the number of simulations for each seed, which differ in the moments at which the clients' timers fire. It is
 	// 0 if there was only one.
 	Timings int `json:"timings,omitempty"`
+	// Target is the utilisation by which the result is judged; see [Experiment.Target]. [Run] and [Evaluate] always set it. In a
+	// result that is built by hand, 0 means [metrics.UtilisationLimit].
+	Target float64 `json:"-"`
 
 	// ExtraPartitions and ExtraConsumers count what the strategy adds in separate topics, such as one for hot keys.
 	ExtraPartitions int `json:"extraPartitions"`
@@ -103,6 +107,10 @@ type Result struct {
 	// KnewHotKeys is true if the strategy was given the largest keys or tenants of this very traffic in advance. If the hot
 	// keys change over time, it would do worse in production; see [finding.HotKeysChange].
 	KnewHotKeys bool `json:"-"`
+	// Hindsight is true if the strategy had its list of hot keys or large tenants from this very traffic, although the hot keys
+	// change over time. Nobody could have made that list in advance, so the figures are better than they would be in
+	// production. See also [Experiment.TablesFromTraffic].
+	Hindsight bool `json:"-"`
 
 	// BufferSeconds is how long the buffer of a [strategy.FairQueue] absorbs the overload of the busiest consumer. After that,
 	// all tenants of that consumer wait. It is 0 without a fair queue, or if no other key is delayed.
@@ -134,12 +142,12 @@ type Result struct {
 	// LargestKey is the key with the highest peak rate, before any salting. It is nil if the client places no record by its
 	// key.
 	LargestKey *KeyPeak `json:"largestKey"`
-	// TooLarge lists the keys that alone take a consumer thread above the 80% target, largest first. It has at most
+	// TooLarge lists the keys that alone take a consumer thread above the target, largest first. It has at most
 	// [strategy.MaxListed] entries.
 	TooLarge []KeyPeak `json:"tooLargeKeys,omitempty"`
 
 	// The fields from ConsumerLoads to Speeds are for charts. For them, a key is hot if its peak rate is above half the mean
-	// load of a partition, or takes a thread above the 80% target. At most [strategy.MaxListed] keys count as hot.
+	// load of a partition, or takes a thread above the target. At most [strategy.MaxListed] keys count as hot.
 	//
 	// ConsumerLoads has the utilisation of each consumer that is not idle, and the highest of them equals Utilisation. With
 	// generated keys, the loads are those of the key set with the median utilisation. If OwnWindow is true and the keys alone
@@ -181,7 +189,7 @@ func (r *Result) String() string {
 	if r.Basis == "measured" { // Evaluate gives none of the other figures.
 		return fmt.Sprintf("%s: imbalance %.2f", r.Label, *r.Imbalance)
 	}
-	busiest := units.FormatUtilisation(r.Utilisation, metrics.UtilisationLimit)
+	busiest := units.FormatUtilisation(r.Utilisation, cmp.Or(r.Target, metrics.UtilisationLimit))
 	text := fmt.Sprintf("%s: busiest consumer %s, imbalance %.2f, ordering loss %s",
 		r.Label, busiest, *r.Imbalance, units.FormatPercent(r.SplitShare))
 	if r.SplitObserved || r.SplitsAnyKey {
@@ -191,6 +199,33 @@ func (r *Result) String() string {
 		text += ", churn " + units.FormatPercent(*r.RecordsMovedShare)
 	}
 	return text
+}
+
+// complete sets the fields that follow from the experiment as the caller has stated it, with s as one of its strategies. A
+// replication cannot do that: it may have only one window of the traffic, and a strategy whose lists are already filled in.
+func (r *Result) complete(e *Experiment, s strategy.Strategy) {
+	r.Target = e.target()
+	r.Hindsight = r.hasHindsight(e, s)
+	if e.KeysLoseOrder {
+		r.SplitShare = 1
+		if _, ranges := r.Intervals["splitShare"]; ranges {
+			r.Intervals["splitShare"] = [2]float64{1, 1}
+		}
+	}
+}
+
+// hasHindsight returns [Result.Hindsight].
+func (r *Result) hasHindsight(e *Experiment, s strategy.Strategy) bool {
+	hotKeysChange := finding.Has(r.Findings, finding.HotKeysChange)
+	if r.KnewHotKeys || strategy.MakesList(s) {
+		// Each time bucket has new keys, so a list of keys is out of date in the next one.
+		return hotKeysChange || e.Traffic.Bucket() > 0 && r.HotKeys != nil
+	}
+	switch s.(type) {
+	case *strategy.Pinned, *strategy.Isolated, *strategy.Salted:
+		return e.TablesFromTraffic && hotKeysChange && !r.SplitsAnyKey // A router that detects its hot keys needs no list.
+	}
+	return false
 }
 
 func (r *Result) add(f finding.Finding) { r.Findings = append(r.Findings, f) }

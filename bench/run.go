@@ -60,7 +60,7 @@ func Sized(e *Experiment) (_ []strategy.Strategy, err error) {
 }
 
 // HasHotKey reports whether the traffic of an experiment has a key that is worth salting or isolating. That is so if a key's
-// peak rate exceeds half the mean load of a partition, or alone takes a consumer thread above the 80% target. It is also so if
+// peak rate exceeds half the mean load of a partition, or alone takes a consumer thread above e.Target. It is also so if
 // the chosen salts of [strategy.Salted] would move a key, with today's partition count or with the largest count of the
 // experiment. The errors are those of [Run].
 func HasHotKey(e *Experiment) (_ bool, err error) {
@@ -156,6 +156,13 @@ func (o Runner) Run(ctx context.Context, experiments ...*Experiment) (results []
 			return nil, err
 		}
 		results = append(results, more...)
+	}
+	next := 0
+	for _, e := range experiments {
+		for _, s := range e.withDefaults().Strategies {
+			results[next].complete(e, s)
+			next++
+		}
 	}
 	return results, nil
 }

@@ -348,11 +348,14 @@ type PeakOptions struct {
 // A trace that has all records of the topic is replayed. Any other traffic gets a duration that gives enough records for
 // Topic.Partitions, and a warm-up. AtPeak replaces the fields Traffic, Peak and Warmup.
 //
-// It returns a [*finding.FieldError] if the traffic is invalid, if neither the options nor the traffic give a rate, or if that
-// rate is too high or too low to simulate. The error is plan.ErrNoKeys if no record has a key, and a plain error if there are
-// no records. A faulty partitioner gives a [*partition.Fault], and any other panic a [*partition.PanicError].
+// It returns a [*finding.FieldError] if the traffic or the target is invalid, if neither the options nor the traffic give a rate,
+// or if that rate is too high or too low to simulate. The error is plan.ErrNoKeys if no record has a key, and a plain error if
+// there are no records. A faulty partitioner gives a [*partition.Fault], and any other panic a [*partition.PanicError].
 func AtPeak(e Experiment, o PeakOptions) (_ *Experiment, err error) {
 	defer fault.Recover(&err)
+	if err := e.checkTarget(); err != nil {
+		return nil, err
+	}
 	in, err := keyload.Read(e.Traffic, e.Topic.Resized(0), keyload.Options{
 		InBytes: e.Group.Service.PerByte, RecordBytes: o.RecordBytes, PeakRate: o.PeakRate, Window: e.Peak,
 	})

@@ -75,9 +75,8 @@ type Comparison struct {
 func NewComparison(results ...*bench.Result) *Comparison {
 	c := &Comparison{PartitionsToday: results[0].Partitions}
 	for _, result := range results {
-		r := &Row{Result: result}
+		r := new(NewRow(result))
 		r.Today = r.Hashes() && r.Partitions == c.PartitionsToday
-		r.Hindsight = finding.Has(r.Findings, finding.HotKeysChange) && r.KnewHotKeys
 		c.Results = append(c.Results, r)
 	}
 	return c
@@ -105,7 +104,8 @@ type Row struct {
 	Today bool `json:"today,omitempty"`
 
 	// Hindsight is true if the strategy was given the hot keys of this very traffic in advance, although the hot keys change
-	// over time. Its figures are then better than they would be in production, and the text says so.
+	// over time. Its figures are then better than they would be in production, and the text says so. [NewRow] takes it from
+	// [bench.Result.Hindsight].
 	Hindsight bool `json:"hindsight,omitempty"`
 
 	// UnableClient is the name of the producers' client if that client cannot run the strategy, and otherwise empty. The row
@@ -126,6 +126,9 @@ type Row struct {
 	// Result has the figures of the row. It is required.
 	*bench.Result
 }
+
+// NewRow returns the row for a result, with the result's Hindsight. The other fields are left for the caller to set.
+func NewRow(result *bench.Result) Row { return Row{Result: result, Hindsight: result.Hindsight} }
 
 // A Setting is the value that a parameter sweep gave to one parameter; see [Row.Situation].
 type Setting struct {

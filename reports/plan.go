@@ -211,7 +211,7 @@ func (c *PlanCharts) option(p *plan.Proposal, writes bool) Option {
 		Utilisation: p.Utilisation, Loads: p.Loads, Imbalance: p.Imbalance, Delay: p.Delay,
 		Even:         c.evenLoad(a.Need.Rate, p.Partitions, p.Consumers*p.Threads, writes),
 		OrderingLoss: orNaN(p.SplitShare), AnyKey: p.SplitsAnyKey, OutOfOrder: orNaN(p.ReorderedShare), Churn: orNaN(p.RecordsMovedShare),
-		Hindsight: len(p.HotKeys) > 0 && finding.Has(a.Findings, finding.HotKeysChange),
+		Hindsight: c.hindsight(len(p.HotKeys) > 0),
 	}
 	switch p.Choice {
 	case plan.Today:
@@ -235,6 +235,11 @@ func (c *PlanCharts) option(p *plan.Proposal, writes bool) Option {
 		}
 	}
 	return o
+}
+
+// hindsight returns [Option.Hindsight]. The planner always takes its lists from the traffic on which it judges them.
+func (c *PlanCharts) hindsight(listsKeys bool) bool {
+	return listsKeys && finding.Has(c.advice.Findings, finding.HotKeysChange)
 }
 
 // baseline returns the option for Evidence.Hashing or Evidence.Formula.
@@ -273,7 +278,7 @@ func (c *PlanCharts) capacityOption(at plan.Capacity, writes bool) Option {
 	o := Option{
 		Noun: ChoiceNoun(choice), Colour: colourOfChoice(choice), Partitions: at.Partitions, Consumers: at.Partitions, Threads: at.Threads,
 		Utilisation: at.Utilisation, Even: c.evenLoad(c.advice.Need.Rate, at.Partitions, at.Partitions*at.Threads, writes),
-		Hashes: at.Remedy == "", AnyKey: choice.Reorders(), Hindsight: choice.ListsKeys() && finding.Has(c.advice.Findings, finding.HotKeysChange),
+		Hashes: at.Remedy == "", AnyKey: choice.Reorders(), Hindsight: c.hindsight(choice.ListsKeys()),
 	}
 	switch {
 	case choice == plan.ShareGroup:
