@@ -45,9 +45,9 @@
 //
 // # Terms
 //
-// The utilisation of a consumer is its load divided by its capacity. Above 1, its lag grows. The 80% target,
-// [metrics.UtilisationLimit], is the highest utilisation that counts as healthy. A window is the period over which rates are
-// averaged, by default a minute, and a peak rate is that of the busiest window. A share is a fraction from 0 to 1.
+// The utilisation of a consumer is its load divided by its capacity. Above 1, its lag grows. The target is the highest
+// utilisation that counts as healthy. It is 80%, unless [Experiment.Target] states another. A window is the period over which
+// rates are averaged, by default a minute, and a peak rate is that of the busiest window. A share is a fraction from 0 to 1.
 //
 // "Today" means key hashing on the topic's present partition count, and the rollout is the change from that to a strategy. A
 // router is the part of a strategy that picks the partition of each record. A finding is a note or a warning that comes with a

@@ -44,6 +44,7 @@ func TestInvalidExperiments(t *testing.T) {
 		"Changes[0].At":           func(e *bench.Experiment) { e.Changes = []bench.Change{{At: time.Hour, Partitions: 12}} },
 		"Changes[0].Partitions":   func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Partitions: 3}} },
 		"Peak":                    func(e *bench.Experiment) { e.Peak = -1 },
+		"Target":                  func(e *bench.Experiment) { e.Target = 60 },
 		"Strategies[0]":           func(e *bench.Experiment) { e.Strategies = []strategy.Strategy{nil} },
 		"PartitionsToday":         func(e *bench.Experiment) { e.PartitionsToday = -1 },
 		"Traffic.Producers":       func(e *bench.Experiment) { e.Traffic.Producers, e.Topic.Partitions = 100_001, 1000 },

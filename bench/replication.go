@@ -78,6 +78,7 @@ func (t *replication) streamInfo() strategy.StreamInfo {
 		Tenants:     t.stream.tenants,
 		Producers:   e.Traffic.Producers,
 		Seed:        t.stream.seed,
+		Target:      e.target(),
 		RecordBytes: e.Traffic.MeanSize(),
 		Throughput:  units.Rate{PerSecond: e.threadRate(), Bytes: e.Group.Service.PerByte},
 	}

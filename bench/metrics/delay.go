@@ -3,8 +3,8 @@ package metrics
 // A Delay says who waits because of an overload. The busiest consumer cannot show that. For example, salts take a flood
 // from 2,027% on one consumer to 194% on all twelve, and so from 9% of the users to all of them.
 //
-// These figures are about the "other keys", which are all keys except those that alone need more than [UtilisationLimit] of a
-// consumer thread. Such a key is delayed if any of its records go to a consumer above 100%, or if its tenant exceeds a quota.
+// These figures are about the "other keys", which are all keys except those that alone take a consumer thread above the
+// target. Such a key is delayed if any of its records go to a consumer above 100%, or if its tenant exceeds a quota.
 // Each figure is that of the period in which it is worst.
 type Delay struct {
 	// DelayedKeyShare is the fraction of the other keys that are delayed. It is nil if there are no other keys.

@@ -58,7 +58,7 @@ type Bound struct {
 	// and the mean of the group, in the worst window. Imbalance is the same for the partitions over the whole period.
 	Utilisation float64 `json:"utilisation"`
 	Imbalance   float64 `json:"imbalance"`
-	// EvenUtilisation is that mean alone. If it is above [UtilisationLimit], no routing meets that target.
+	// EvenUtilisation is that mean alone. If it is above the target, which is [UtilisationLimit] by default, no routing meets it.
 	EvenUtilisation float64 `json:"evenUtilisation"`
 	// SplitShare is the lowest ordering loss with which the target can be met, from 0 to 1. It is the share of the records
 	// whose key alone exceeds the target.

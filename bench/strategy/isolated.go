@@ -22,7 +22,7 @@ import (
 // hot keys move to a separate topic instead, and no other key moves; see [salting.SeparateTopic].
 //
 // The zero value isolates as many keys as it takes to protect the others. It starts with every key that alone takes a consumer
-// thread above the 80% target. It then adds the next largest keys, until the consumers of the remaining keys have the
+// thread above the target. It then adds the next largest keys, until the consumers of the remaining keys have the
 // utilisation that chosen salts aim for; see [Salted]. The hot keys get at most half of the partitions. If the traffic is
 // even, no key is isolated.
 type Isolated struct {

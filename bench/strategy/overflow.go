@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
@@ -20,7 +21,7 @@ import (
 // algorithm.
 //
 // The default rates are fractions of a partition's capacity, which is the throughput of a consumer thread divided by the
-// number of partitions that share the thread.
+// number of partitions that share the thread. A [StreamInfo.Target] below 80% lowers them in proportion.
 type Overflow struct {
 	// KeyRate is the rate below which a key is never diverted. It is in records/s, or in bytes/s with ByBytes. The default is
 	// 3.2% of a partition's capacity.
@@ -165,6 +166,8 @@ func (s *Overflow) Builder(info StreamInfo) (routers.Builder, error) {
 	return func(keys *keytable.Table, partitions int) (routers.Router, error) {
 		// A producer does not know the assignment, so each partition gets an equal part of its consumer's throughput.
 		capacity := consumer.PerSecond / float64(info.partitionsPerThread(partitions))
+		// The defaults aim below the usual target, so a stricter one lowers them in proportion, as it does in a plan.
+		capacity *= min(1, info.target()/metrics.UtilisationLimit)
 		o := DefaultOverflow(capacity, recordBytes)
 		if 0 < info.Window && info.Window < length { // A window of the whole run says nothing about a deployment.
 			o.Decay = min(o.Decay, LongestOverflowDecay(info.Window, o.PartitionRate/cmp.Or(recordBytes, 1)))

@@ -20,7 +20,7 @@ import (
 // consumer, but not if a single key is too much for one. See [salting.Table] for the router.
 //
 // By default, Pinned moves one key at a time from the busiest consumer to the quietest, until the utilisation is as low as
-// chosen salts aim for; see [Salted]. If that misses the 80% target, or if a large key has bursts, it first assigns each large
+// chosen salts aim for; see [Salted]. If that misses the target, or if a large key has bursts, it first assigns each large
 // key to the least loaded consumer.
 type Pinned struct {
 	// Top, if above 0, assigns this many of the largest keys to the least loaded consumers, and moves no other key.

@@ -9,7 +9,6 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/internal/sizing"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/routers"
@@ -29,7 +28,7 @@ func Protections(partitions int) []Strategy {
 }
 
 // TenantRoom is the headroom with which [Dedicated] and [PerTenant] size a tenant's own partitions: the tenant can send 1.2
-// times its peak rate before its consumers exceed the 80% target. With less, the next busy day would exceed the target. More
+// times its peak rate before its consumers exceed the target. With less, the next busy day would exceed the target. More
 // would take further consumers.
 const TenantRoom = 1.2
 
@@ -41,6 +40,7 @@ type TenantPeaks struct {
 	total    float64           // in the topic's busiest period
 	atTotal  map[int32]float64 // by tenant, in that period
 	capacity float64           // of one consumer
+	limit    float64           // the part of that capacity which the target allows
 
 	// These amounts are for the whole run. Maps for all keys would take longer than the simulation does.
 	owned  []float64           // by key, if that has one tenant
@@ -61,6 +61,7 @@ func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duratio
 		capacity:   info.Throughput.PerSecond * float64(max(1, info.ThreadsEach)),
 		partitions: len(owners), consumers: slices.Max(owners) + 1,
 	}
+	p.limit = info.target() * p.capacity
 	for range p.rates {
 		p.shared = append(p.shared, map[int32]float64{})
 	}
@@ -114,7 +115,7 @@ func (p *TenantPeaks) add(rates map[int32]float64) {
 }
 
 // usable returns the peak rate that one consumer of a pool may have.
-func (p *TenantPeaks) usable() float64 { return metrics.UtilisationLimit * p.capacity / TenantRoom }
+func (p *TenantPeaks) usable() float64 { return p.limit / TenantRoom }
 
 // consumersFor returns the fewest consumers that a tenant needs to itself, if each reads so many consecutive partitions.
 func (p *TenantPeaks) consumersFor(info StreamInfo, tenant int32, each int) int {
@@ -175,7 +176,7 @@ func (p *TenantPeaks) pools(info StreamInfo) []Pool {
 	free, shared := p.consumers, p.total
 	for _, tenant := range traffic.Largest(p.consumers, len(p.rates), func(i int) float64 { return p.rates[i] }) {
 		name := partition.TenantName(info.Tenants.Names[tenant])
-		if name.IsZero() || !sizing.NeedsPool(p.rates[tenant], metrics.UtilisationLimit*p.capacity) {
+		if name.IsZero() || !sizing.NeedsPool(p.rates[tenant], p.limit) {
 			continue
 		}
 		rest := shared - p.atTotal[int32(tenant)]

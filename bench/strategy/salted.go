@@ -27,11 +27,11 @@ import (
 // partitioners of package deploy reach the same partitions without changing the key, so chosen salts also suit keys that
 // cannot take a suffix, such as int64 keys.
 //
-// By default, chosen salts aim for a utilisation of 72%, which is nine tenths of the 80% target. If the mean utilisation of
-// the consumers is too high for that, they aim for 1.1 times that mean, but not for more than 80% while that is within reach.
-// They salt as few of the largest keys as it takes. A further large key that does not fit on its partition gets a single salt,
-// so that it moves but keeps its order. If the outcome misses the 80% target, other aims are tried. With Top or Keys, exactly
-// those keys are salted, and no other key moves.
+// By default, chosen salts aim for nine tenths of the target, so for a utilisation of 72% if the target is 80%. If the mean
+// utilisation of the consumers is too high for that, they aim for 1.1 times that mean, but not for more than the target while
+// that is within reach. They salt as few of the largest keys as it takes. A further large key that does not fit on its partition
+// gets a single salt, so that it moves but keeps its order. If the outcome misses the target, other aims are tried. With Top or
+// Keys, exactly those keys are salted, and no other key moves.
 //
 // With Above or online detection, a key is salted only while it is hot, and the loads of the partitions at that time are not
 // known in advance. Chosen salts then go to evenly spaced partitions. The same applies within a tenant's partitions; see

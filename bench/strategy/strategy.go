@@ -57,12 +57,13 @@
 // # Terms
 //
 // The utilisation of a consumer is its load divided by its capacity. Strategies that choose their own parameters try to keep
-// it within the 80% target, [metrics.UtilisationLimit]. A peak rate is the mean rate in the busiest window, which by default
-// lasts a minute. A share is a fraction from 0 to 1. A finding is a note or a warning that comes with a result; see
-// [finding.Finding].
+// it within the target, which is 80% unless the experiment states another; see [StreamInfo.Target]. A peak rate is the mean
+// rate in the busiest window, which by default lasts a minute. A share is a fraction from 0 to 1. A finding is a note or a
+// warning that comes with a result; see [finding.Finding].
 package strategy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -161,6 +162,7 @@ type StreamInfo struct {
 	RecordBytes float64     // the mean size of a record in bytes; 0 if the records have no sizes
 
 	Throughput  units.Rate // what one consumer thread can process, in records/s or bytes/s
+	Target      float64    // the highest utilisation that a consumer should have; 0 means [metrics.UtilisationLimit]
 	Threads     int        // the threads of all consumers together, at the start; 0 means one per partition
 	ThreadsEach int        // the threads of one consumer, which process different keys in parallel; 0 means 1
 	// Owners returns the group's initial assignment for a topic of n partitions. Element i is the index of the consumer that
@@ -182,8 +184,10 @@ func (s StreamInfo) fit(n int) *sizing.Fit {
 	return fit
 }
 
+func (s StreamInfo) target() float64 { return cmp.Or(s.Target, metrics.UtilisationLimit) }
+
 // limit returns the highest rate that a thread should have.
-func (s StreamInfo) limit() float64 { return metrics.UtilisationLimit * s.Throughput.PerSecond }
+func (s StreamInfo) limit() float64 { return s.target() * s.Throughput.PerSecond }
 
 func (s StreamInfo) reportHotKeys(keys int) {
 	if s.OnHotKeys != nil {

@@ -25,7 +25,9 @@ func tenantsWith(t *testing.T, n int, rates ...float64) (StreamInfo, *TenantPeak
 	info := streamWith(t, n, rates...)
 	info.Tenants = &TenantInfo{Rates: rates, Noisy: []int32{1}, Owner: func(key int) (int32, bool) { return int32(key), true }}
 	// A consumer of a pool can take 150 × 0.8 / 1.2 = 100/s, and a tenant needs a pool from 60/s.
-	p := &TenantPeaks{rates: rates, total: floats.Sum(rates), atTotal: map[int32]float64{}, capacity: 150, partitions: n, consumers: n}
+	p := &TenantPeaks{
+		rates: rates, total: floats.Sum(rates), atTotal: map[int32]float64{}, capacity: 150, limit: 120, partitions: n, consumers: n,
+	}
 	for i, rate := range rates {
 		info.Tenants.Names = append(info.Tenants.Names, strconv.Itoa(i))
 		p.atTotal[int32(i)] = rate

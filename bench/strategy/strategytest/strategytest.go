@@ -91,7 +91,7 @@ func BenchmarkOn(b *testing.B, workloads []Workload, subjects ...Subject) {
 			for i, s := range suited {
 				s.run(b, w, problems[w.Name], stream, simulations[i])
 			}
-			b.Run("strategy="+metrics.BoundBenchmark, func(b *testing.B) { reportBound(b, stream.result.Bound, stream.result.Consumers) })
+			b.Run("strategy="+metrics.BoundBenchmark, func(b *testing.B) { reportBound(b, stream.result) })
 		})
 	}
 }
@@ -248,13 +248,14 @@ func (s Subject) run(b *testing.B, w Workload, shown Problem, stream *recording,
 	})
 }
 
-func reportBound(b *testing.B, bound metrics.Bound, consumers int) {
+func reportBound(b *testing.B, r *bench.Result) {
+	bound := r.Bound
 	b.StopTimer()
 	b.ReportMetric(0, "ns/op") // Package testing then prints no time.
 	b.ReportMetric(bound.Utilisation, "utilisation")
 	b.ReportMetric(bound.Imbalance, "imbalance")
-	b.ReportMetric(float64(consumers), "consumers")
-	if bound.EvenUtilisation <= metrics.UtilisationLimit {
+	b.ReportMetric(float64(r.Consumers), "consumers")
+	if bound.EvenUtilisation <= r.Target {
 		b.ReportMetric(bound.SplitShare, "split-share")
 	}
 }
