@@ -5,13 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // Answer returns the sentences that open a comparison, for [document.Document.Summary]. They say how loaded the busiest
-// consumer is today, what causes that load, and which rows meet the 80% target. If the simulation adds partitions while it
+// consumer is today, what causes that load, and which rows meet the target. If the simulation adds partitions while it
 // runs, they say how many records each way of doing so reorders and loses.
 //
 // The sentences recommend no strategy. A recommendation has to weigh the effort of a change against the chance of overload,
@@ -46,16 +45,16 @@ func (c *Comparison) load(rows []*Row) string {
 		name = c.Noun(first) + c.on(first)
 	}
 	name = strings.TrimSpace(name + " " + c.When)
-	load := span(rows, percent, func(r *Row) float64 { return r.Utilisation })
+	load := loadSpan(rows, func(r *Row) float64 { return r.Utilisation })
 	switch {
 	case every(rows, func(r *Row) bool { return r.Utilisation > 1 }):
 		return fmt.Sprintf("With %s, the busiest consumer is overloaded: it gets %s of what it can process.", name, load)
 	case every(rows, (*Row).holds):
-		return fmt.Sprintf("With %s, the busiest consumer runs at %s of its capacity, within %s.", name, load, target)
+		return fmt.Sprintf("With %s, the busiest consumer runs at %s of its capacity, within %s.", name, load, theTarget(rows))
 	case slices.ContainsFunc(rows, func(r *Row) bool { return r.Utilisation > 1 }):
 		return fmt.Sprintf("With %s, the busiest consumer gets %s of what it can process, and so can be overloaded.", name, load)
-	case every(rows, func(r *Row) bool { return r.Utilisation > metrics.UtilisationLimit }):
-		return fmt.Sprintf("With %s, the busiest consumer runs at %s of its capacity, above %s.", name, load, target)
+	case every(rows, func(r *Row) bool { return r.Utilisation > r.target() }):
+		return fmt.Sprintf("With %s, the busiest consumer runs at %s of its capacity, above %s.", name, load, theTarget(rows))
 	case every(rows, func(r *Row) bool { return r.Hindsight }):
 		return fmt.Sprintf("With %s, the busiest consumer runs at %s of its capacity, if the hot keys are known in advance.", name, load)
 	case every(rows, func(r *Row) bool { return r.HoldsBack() > 0 }):
@@ -82,10 +81,10 @@ func (c *Comparison) causes(rows []*Row) (sentences []string) {
 	if rows[0].Threads > 1 {
 		worker = "a consumer thread"
 	}
-	keyLoad := span(rows, percent, func(r *Row) float64 { return r.LargestKey.Utilisation })
-	evenLoad := span(rows, percent, func(r *Row) float64 { return r.Bound.EvenUtilisation })
-	largeKey := func(r *Row) bool { return r.LargestKey.Utilisation > metrics.UtilisationLimit }
-	smallGroup := func(r *Row) bool { return r.Bound.EvenUtilisation > metrics.UtilisationLimit }
+	keyLoad := loadSpan(rows, func(r *Row) float64 { return r.LargestKey.Utilisation })
+	evenLoad := loadSpan(rows, func(r *Row) float64 { return r.Bound.EvenUtilisation })
+	largeKey := func(r *Row) bool { return r.LargestKey.Utilisation > r.target() }
+	smallGroup := func(r *Row) bool { return r.Bound.EvenUtilisation > r.target() }
 	const notable = 0.1 // A smaller part of a consumer's load explains nothing.
 
 	switch {
@@ -99,7 +98,7 @@ func (c *Comparison) causes(rows []*Row) (sentences []string) {
 		add("Even a perfect balance would load every consumer to %s, so the group needs more capacity.", evenLoad)
 	case every(rows, largeKey):
 		return sentences
-	case !c.SeveralCounts() && every(rows, func(r *Row) bool { return r.Utilisation > metrics.UtilisationLimit && !largeKey(r) }):
+	case !c.SeveralCounts() && every(rows, func(r *Row) bool { return r.Utilisation > r.target() && !largeKey(r) }):
 		add("A perfect balance would load every consumer to %s. More partitions and consumers could help.", evenLoad)
 	default:
 		add("A perfect balance would load every consumer to %s.", evenLoad)
@@ -214,10 +213,10 @@ func (v verdict) main() string {
 		for _, r := range v.holding {
 			nouns = append(nouns, "with "+v.Noun(r))
 		}
-		return fmt.Sprintf("%s is met %s.", wording.Capitalise(target)+v.on(v.holding[0])+v.situations, wording.Series(nouns, "or"))
+		return fmt.Sprintf("%s is met %s.", wording.Capitalise(theTarget(v.holding))+v.on(v.holding[0])+v.situations, wording.Series(nouns, "or"))
 	}
-	goal := target + v.situations
-	low := where(v.rows, func(r *Row) bool { return r.Utilisation <= metrics.UtilisationLimit })
+	goal := theTarget(v.rows) + v.situations
+	low := where(v.rows, func(r *Row) bool { return r.Utilisation <= r.target() })
 	switch {
 	case len(low) == 0:
 		return fmt.Sprintf("No option meets %s.", goal)

@@ -139,7 +139,7 @@ type Charts struct {
 	When string
 
 	// Target is the highest utilisation that counts as healthy, where 1 is full capacity. The default is
-	// [metrics.UtilisationLimit], which is 0.8.
+	// [metrics.UtilisationLimit], which is 0.8. [ChartsOf] sets it to the target of the results.
 	Target float64
 
 	// OrderedBy is the field whose records must stay in order, such as "user". Empty means the record key.
@@ -157,6 +157,8 @@ type Charts struct {
 
 // ChartsOf returns a [Charts] that describes the workload of a comparison. A fact in which the rows differ, such as the peak
 // rate in a sweep over rates, stays zero, so that no subtitle states it. Notes is set to the [Cautions] of the first row.
+//
+// Target is that of the rows. If theirs differ, it is the lowest, so that no chart passes a row that the table marks.
 func ChartsOf(c *Comparison) *Charts {
 	first := c.Results[0]
 	charts := &Charts{
@@ -164,7 +166,10 @@ func ChartsOf(c *Comparison) *Charts {
 		HotKeys: shared(c, func(r *Row) int { return r.HotKeyCount }), Tenants: shared(c, func(r *Row) int { return r.Tenants }),
 		ThreadRate:    shared(c, func(r *Row) units.Rate { return r.ThreadRate }),
 		WindowSeconds: shared(c, func(r *Row) float64 { return r.WindowSeconds }),
-		When:          c.When, OrderedBy: c.OrderedBy,
+		When:          c.When, OrderedBy: c.OrderedBy, Target: first.target(),
+	}
+	for _, r := range c.Results {
+		charts.Target = min(charts.Target, r.target())
 	}
 	if len(distinctBy(c.Results, func(r *Row) units.Rate { return rounded(r.PeakRate) })) == 1 {
 		charts.PeakRate = first.PeakRate
@@ -248,9 +253,7 @@ const (
 func (c *Charts) target() float64 { return cmp.Or(c.Target, metrics.UtilisationLimit) }
 
 // theTarget is "the 80% target".
-func (c *Charts) theTarget() string {
-	return fmt.Sprintf("the %s target", units.FormatLimit(c.target()))
-}
+func (c *Charts) theTarget() string { return targetName(c.target()) }
 
 func (c *Charts) percent(utilisation float64) string {
 	return units.FormatUtilisation(utilisation, c.target())

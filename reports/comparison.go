@@ -44,7 +44,7 @@ func Compare(results ...*bench.Result) *document.Document {
 // return the parts of the document that [Compare] assembles, and the input for [Charts].
 //
 // Use it in place of Compare to get only some of those parts, or to add facts that the results do not record. Call
-// [NewComparison], and then set fields of the comparison or of its rows.
+// [NewComparison], and then set fields of the comparison or of its rows. Each row is judged by its [bench.Result.Target].
 type Comparison struct {
 	// Results has the rows of the table, in order. There must be at least one.
 	Results []*Row
@@ -168,7 +168,7 @@ func (r *Row) HoldsBack() float64 {
 	return float64(kept) / max(1, float64(kept)+float64(r.Records))
 }
 
-// withinTarget reports whether the consumers process all of the traffic within [metrics.UtilisationLimit].
+// withinTarget reports whether the consumers process all of the traffic within the target.
 func (r *Row) withinTarget() bool {
 	return r.tone() == document.Fine && r.ClearsBacklog() && r.HoldsBack() == 0
 }
@@ -177,7 +177,7 @@ func (r *Row) withinTarget() bool {
 func (r *Row) splitsAnyKey() bool { return r.SplitsAnyKey && !r.SplitObserved }
 
 // tone judges the utilisation alone.
-func (r *Row) tone() document.Tone { return document.ToneOf(r.Utilisation, metrics.UtilisationLimit) }
+func (r *Row) tone() document.Tone { return document.ToneOf(r.Utilisation, r.target()) }
 
 // holds reports whether a row is within the target with today's client, and can be expected to stay there.
 func (r *Row) holds() bool { return r.withinTarget() && !r.Hindsight && r.UnableClient == "" }
@@ -293,11 +293,34 @@ func (c *Comparison) hindsight() string {
 		wording.Series(distinct(families), "and"))
 }
 
-// target is the same in every sentence.
-var target = fmt.Sprintf("the %s target", units.FormatLimit(metrics.UtilisationLimit))
+// targetOf returns the utilisation by which a result is judged. One that was built by hand may state none.
+func targetOf(r *bench.Result) float64 { return cmp.Or(r.Target, metrics.UtilisationLimit) }
 
-func percent(utilisation float64) string {
-	return units.FormatUtilisation(utilisation, metrics.UtilisationLimit)
+func (r *Row) target() float64 { return targetOf(r.Result) }
+
+// percent formats a utilisation, so that rounding does not take it to the other side of the row's target.
+func (r *Row) percent(utilisation float64) string {
+	return units.FormatUtilisation(utilisation, r.target())
+}
+
+// targetName is "the 80% target", in the same words for every sentence.
+func targetName(target float64) string {
+	return fmt.Sprintf("the %s target", units.FormatLimit(target))
+}
+
+// theTarget names the target of some rows. In a sweep over targets, no number would be true of all of them.
+func theTarget(rows []*Row) string {
+	if len(distinctBy(rows, (*Row).target)) > 1 {
+		return "the target"
+	}
+	return targetName(rows[0].target())
+}
+
+// loadSpan is like span for a utilisation, which each row formats against its own target.
+func loadSpan(rows []*Row, utilisation func(*Row) float64) string {
+	byLoad := func(a, b *Row) int { return cmp.Compare(utilisation(a), utilisation(b)) }
+	low, high := slices.MinFunc(rows, byLoad), slices.MaxFunc(rows, byLoad)
+	return fromTo(low.percent(utilisation(low)), high.percent(utilisation(high)))
 }
 
 // span formats the lowest and the highest value that some rows have, as "58% to 154%", or as "58%" if those agree.

@@ -108,7 +108,7 @@ func TestChangingHotKeysGiveOneWarning(t *testing.T) {
 	results := []*bench.Result{resultOf(&strategy.KeyHash{}, 1.2), resultOf(&strategy.Salted{Salts: 8}, 0.7), resultOf(&strategy.Isolated{}, 0.9)}
 	for _, r := range results {
 		r.Findings = []finding.Finding{{Code: finding.HotKeysChange, Severity: finding.Warning, Value: 1}}
-		r.KnewHotKeys = strategy.MakesList(r.Strategy)
+		r.Hindsight = strategy.MakesList(r.Strategy)
 	}
 	d := Compare(results...)
 	assert.Assert(t, is.Len(d.Findings, 1))
@@ -168,4 +168,37 @@ func TestTheChartOfTheLoadKeepsACallersStrategy(t *testing.T) {
 	assert.Assert(t, is.Len(names, MaxPanels))
 	assert.Equal(t, names[0], "Key hashing (today)")
 	assert.Equal(t, names[MaxPanels-1], "mine")
+}
+
+func TestTheTextFollowsTheTarget(t *testing.T) {
+	results := []*bench.Result{resultOf(&strategy.KeyHash{}, 0.7), resultOf(&strategy.Salted{Salts: 8}, 0.55)}
+	assert.Check(t, is.Contains(textOf(t, Compare(results...)), "✓ 70%"))
+	for _, r := range results {
+		r.Target = 0.6
+	}
+	d := Compare(results...)
+	d.Verbose = true
+	text := textOf(t, d)
+	for _, want := range []string{"! 70%", "✓ 55%", "above the 60% target", "The 60% target is met with", "✓ within the 60% target"} {
+		assert.Check(t, is.Contains(text, want))
+	}
+	assert.Check(t, !strings.Contains(text, "80%"), text)
+	assert.Check(t, is.Equal(MetricCell("", "utilisation", results[0]).Limit, 0.6))
+	assert.Check(t, is.Equal(ChartsOf(NewComparison(results...)).Target, 0.6))
+}
+
+func TestASweepOverTargetsJudgesEachRowByItsOwn(t *testing.T) {
+	c := &Comparison{PartitionsToday: 12}
+	for _, target := range []float64{0.9, 0.6} {
+		r := NewRow(resultOf(&strategy.KeyHash{}, 0.7))
+		r.Today, r.Target, r.Situation = true, target, []Setting{{"utilisation", "Target", units.FormatLimit(target)}}
+		c.Results = append(c.Results, &r)
+	}
+	d := &document.Document{Summary: c.Answer()}
+	c.AddTable(d)
+	text := textOf(t, d)
+	for _, want := range []string{"90% ✓ 70%", "60% ! 70%", "The 90% target at", "No option meets the 60% target", "✓ within the target"} {
+		assert.Check(t, is.Contains(text, want))
+	}
+	assert.Check(t, is.Equal(ChartsOf(c).Target, 0.6))
 }

@@ -21,7 +21,7 @@
 // The table has a row for each result, and is followed by a legend. Its main columns are:
 //
 //   - Busiest consumer: the utilisation of the consumer with the most work, which is its load divided by its capacity. Above
-//     100%, its lag grows. The sentences around the table hold it against a target of 80%.
+//     100%, its lag grows. The sentences around the table hold it against the experiment's target, by default 80%.
 //   - Imbalance: the load of the busiest partition, divided by the mean of all partitions. A perfect balance gives 1.
 //   - Ordering loss: the share of the records whose key is no longer guaranteed to stay in order.
 //   - Churn: the share of the records whose key goes to another partition than today. "Today" means key hashing on the topic's

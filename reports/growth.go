@@ -91,7 +91,7 @@ func (c *Comparison) circumstances() (sentences []string) {
 	if c.MovesKeys() {
 		add("The keys of %s of the records move.", units.FormatPercent(valueOf(c.Results[0], "recordsMovedShare")))
 	}
-	add("The busiest consumer reaches %s of its capacity.", percent(load))
+	add("The busiest consumer reaches %s of its capacity.", c.Results[0].percent(load))
 	if backlog > 0 {
 		add("The pause drains a backlog of %s.", units.Plural(backlog, "record"))
 	}

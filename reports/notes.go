@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/wording"
@@ -133,13 +132,13 @@ func (c *Comparison) ranges() string {
 		return ""
 	}
 	ends := func(r *Row) [2]float64 { return r.Intervals["utilisation"] }
-	text := func(r *Row) string { return fromTo(percent(ends(r)[0]), percent(ends(r)[1])) }
+	text := func(r *Row) string { return fromTo(r.percent(ends(r)[0]), r.percent(ends(r)[1])) }
 	ranged := where(c.Results, func(r *Row) bool {
-		return r.RangesOverNames("utilisation") && percent(ends(r)[0]) != percent(ends(r)[1])
+		return r.RangesOverNames("utilisation") && r.percent(ends(r)[0]) != r.percent(ends(r)[1])
 	})
 	today := where(ranged, func(r *Row) bool { return r == c.Today()[0] })
 	crossing := where(ranged, func(r *Row) bool {
-		return r != c.Today()[0] && ends(r)[0] <= metrics.UtilisationLimit && metrics.UtilisationLimit < ends(r)[1]
+		return r != c.Today()[0] && ends(r)[0] <= r.target() && r.target() < ends(r)[1]
 	})
 	crossing = append(where(crossing, (*Row).holds), crossing...)
 	rows := append(today, crossing[:min(1, len(crossing))]...)
@@ -164,7 +163,7 @@ func (c *Comparison) explanations() (sentences []string) {
 	}
 	if c.ShowsDelay() {
 		add("A key is delayed if it goes to an overloaded consumer, or if its tenant exceeds a quota. Ordinary keys are those that "+
-			"alone are within %s. A tenant is delayed if it has a delayed key, and is not the noisy tenant.", target)
+			"alone are within %s. A tenant is delayed if it has a delayed key, and is not the noisy tenant.", theTarget(c.Results))
 	}
 	if c.Results[0].KeySets > 0 {
 		add("Generated keys hash to arbitrary partitions. So the load is the median over many sets of keys, and its range is from " +

@@ -16,8 +16,7 @@ import (
 type column struct{ upper, lower, meaning string }
 
 var (
-	busiestColumn = column{"Busiest", "consumer",
-		fmt.Sprintf("its load against its capacity: ✓ within %s, ! above it, ✗ overloaded", target)}
+	busiestColumn       = column{"Busiest", "consumer", busiestMeaning(targetName(metrics.UtilisationLimit))}
 	imbalanceColumn     = column{"", "Imbalance", "the busiest partition's load, divided by the mean"}
 	byteImbalanceColumn = column{"Byte", "imbalance", "the busiest partition's bytes, divided by the mean"}
 	keysColumn          = column{"Keys", "delayed", "the share of the ordinary keys that queue behind an overload"}
@@ -38,8 +37,13 @@ var (
 	}
 )
 
+func busiestMeaning(target string) string {
+	return fmt.Sprintf("its load against its capacity: ✓ within %s, ! above it, ✗ overloaded", target)
+}
+
 // ColumnMeaning returns the explanation that the legend of the comparison table gives for a column, such as "ordering loss".
-// The case of the heading does not matter. It returns "" if the table has no such column.
+// The case of the heading does not matter. It returns "" if the table has no such column. The explanation of "busiest
+// consumer" names the default target, whereas a legend names that of its results.
 func ColumnMeaning(heading string) string {
 	if i := slices.IndexFunc(columns, func(c column) bool { return strings.EqualFold(c.name(), heading) }); i >= 0 {
 		return columns[i].meaning
@@ -239,7 +243,7 @@ func MetricCell(heading, metric string, r *bench.Result) document.Cell {
 	m, _ := metrics.Lookup(metric)
 	c := document.Cell{Column: heading, Unit: m.Unit}
 	if metric == "utilisation" || metric == "meanUtilisation" {
-		c.Limit = metrics.UtilisationLimit
+		c.Limit = targetOf(r)
 	}
 	switch x, ends := r.Value(metric), r.Intervals[metric]; {
 	case x == nil || math.IsNaN(*x):
@@ -298,6 +302,8 @@ func (t *table) legend(main *document.Table) (terms []document.Term) {
 func (t *table) meaning(c column) string {
 	unlikePeak := t.hasBursts() || t.has(func(r *Row) bool { return r.OwnWindow })
 	switch {
+	case c == busiestColumn:
+		return busiestMeaning(theTarget(t.Results))
 	case c == orderingColumn && unlikePeak:
 		return fmt.Sprintf("the share of the whole input, not of the peak, whose %s is not guaranteed to stay in order", Entity(t.OrderedBy))
 	case c == orderingColumn && t.OrderedBy != "":
@@ -361,11 +367,11 @@ func (c *Comparison) bounds() *document.Table {
 		return t
 	}
 	for _, setup := range c.Setups() {
-		b, name := setup[0].Bound, SetupName(setup)
-		loss := document.Cell{Value: b.SplitShare, Unit: units.KindShare}.If(b.EvenUtilisation <= metrics.UtilisationLimit)
+		b, name, target := setup[0].Bound, SetupName(setup), setup[0].target()
+		loss := document.Cell{Value: b.SplitShare, Unit: units.KindShare}.If(b.EvenUtilisation <= target)
 		t.Add(document.Cell{Column: "The best possible", Value: name},
 			column{upper: "Busiest consumer", lower: "with all in order"}.
-				of(document.Cell{Value: b.Utilisation, Unit: units.KindShare, Limit: metrics.UtilisationLimit}),
+				of(document.Cell{Value: b.Utilisation, Unit: units.KindShare, Limit: target}),
 			column{upper: "Imbalance", lower: "with all in order"}.of(document.Cell{Value: b.Imbalance, Unit: units.KindRatio}),
 			column{upper: "Ordering loss", lower: "to meet the target"}.of(noneForZero(loss)))
 	}
