@@ -59,6 +59,10 @@ type Experiment struct {
 	// TablesFromTraffic says that the keys which a [strategy.Pinned], [strategy.Isolated] or [strategy.Salted] in Strategies
 	// lists were taken from this very traffic, as for a saved plan on its own input. It affects only [Result.Hindsight].
 	TablesFromTraffic bool
+	// KeysRenamed says that the generated keys of Traffic already have the names of one key set, as those do for which a plan has
+	// made its table. The run then keeps those names, and calculates the balance from their rates, as it does for recorded keys.
+	// With [Runner.KeepNames], the balance is still taken from the records of the run.
+	KeysRenamed bool
 
 	// Changes add partitions or resize the consumer group during the run. They must be in time order.
 	Changes []Change

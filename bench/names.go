@@ -76,7 +76,7 @@ func (m *medians) fill(t *replication, r *Result) {
 // renames reports whether a replication's strategy is evaluated over key sets, instead of with the keys' original names.
 func (s *sharedStream) renames(spec replicationSpec) bool {
 	hasOwnWindow := (spec.ofPeak > 0 || spec.inWindows()) && spec.recording().Bursty
-	return s.isGenerated != nil && !spec.keepNames && !hasOwnWindow
+	return s.isGenerated != nil && !spec.keepNames && !spec.KeysRenamed && !hasOwnWindow
 }
 
 // mediansFor returns the medians of a replication's strategy, or nil if the keys keep their names. They are calculated once

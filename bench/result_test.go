@@ -58,3 +58,29 @@ func TestHindsight(t *testing.T) {
 		assert.Check(t, is.Equal(quickly(t, e)[0].Hindsight, c.want), name)
 	}
 }
+
+func TestRenamedKeysHaveTheBalanceOfRecordedOnes(t *testing.T) {
+	e := withTopKey(0)
+	keys, err := e.Traffic.Expected(e.Seed, time.Minute, traffic.EveryKey)
+	assert.NilError(t, err)
+	keys.Duration = e.Traffic.Duration
+	e.Traffic = keys
+	counted := results(t, e)[0]
+
+	asRecorded := *e
+	asRecorded.Traffic = new(*keys)
+	asRecorded.Traffic.Origin = nil
+	want := quickly(t, &asRecorded)[0]
+	assert.Assert(t, want.Utilisation != counted.Utilisation)
+
+	e.KeysRenamed = true
+	got := quickly(t, e)[0]
+	assert.Check(t, got.KeySets == 0 && got.GeneratedKeys)
+	assert.Check(t, got.Utilisation == want.Utilisation && *got.Imbalance == *want.Imbalance, "%v, want %v", got, want)
+	assert.Assert(t, is.Len(got.ConsumerLoads, len(want.ConsumerLoads)))
+	for i, l := range got.ConsumerLoads {
+		assert.Check(t, is.Equal(l.Utilisation, want.ConsumerLoads[i].Utilisation))
+	}
+	assert.Check(t, is.Equal(*got.LatencyP99Seconds, *counted.LatencyP99Seconds))
+	assert.Check(t, is.Equal(asJSON(t, results(t, e)[0]), asJSON(t, counted)), "a comparison with real clients needs the records")
+}
