@@ -332,6 +332,13 @@ var wordings = map[finding.Code]wording.Wording{
 			"{{else}}The trace covers only {{seconds .Duration}}, so it may miss the peak.{{end}}",
 		Advice: "Use a longer trace.",
 	},
+	finding.ScaledDown: {
+		Risk: wording.If(finding.InBytes) +
+			"The input shows a peak of at least {{bytes .Value}}/s, but it is scaled down to the stated {{bytes .Limit}}/s." +
+			"{{else}}The input shows a peak of at least {{rate .Value}}, but it is scaled down to the stated {{rate .Limit}}.{{end}} " +
+			"The real loads are higher than these.",
+		Advice: "Unless the traffic will fall, use the input's rate.",
+	},
 	finding.HiddenBursts: {
 		Risk: "{{if .With}}It is unclear which column is the time, if any, and the answer may depend on that." +
 			"{{else if and .Duration .Count}}The input is so sparse that its rates are averaged over {{seconds .Duration}}, so " +

@@ -35,6 +35,9 @@ const (
 	// ShortTrace means that the trace covers only Duration, which is at most one window. If Value is set, the
 	// trace is instead too short for the daily peak, and has supplied that peak factor.
 	ShortTrace Code = "short-trace"
+	// ScaledDown means that the stated peak rate Limit is more than 5% below the rate Value, which the traffic itself shows.
+	// All loads are for the stated rate. The Variant is [InBytes] if both rates are in bytes/s.
+	ScaledDown Code = "scaled-down"
 	// HiddenBursts means that the traffic lacks the exact time of some records. Duration, if set, is the step of its
 	// times. Total, if set, is the number of records, of which Count have no usable time. That is a blocker if
 	// the other records show a burst. Otherwise the traffic lists only hot keys per time window, and Count, if set,
@@ -63,5 +66,5 @@ const AtQuota Variant = "at-quota"
 // locks, or take all locks of a partition. It has no Value and no Limit, and applies to every share group.
 const ShareConsumer Variant = "share-consumer"
 
-// InBytes is the variant of [NoisyPlan] for loads in bytes. A sample of any size can miss a few large records.
+// InBytes is the variant of [NoisyPlan] and [ScaledDown] for loads in bytes. A sample of any size can miss a few large records.
 const InBytes Variant = "in-bytes"

@@ -45,6 +45,7 @@ var detailUnits = map[Code]map[string]string{
 	PlanMovesKeys:    {"Value": "% of the traffic"},
 	NoisyPlan:        {"Count": "records", "Total": "records", "Value": "% error"},
 	ShortTrace:       {"Value": "times the mean rate"},
+	ScaledDown:       {"Value": "per second", "Limit": "per second"},
 	HiddenBursts:     {"Count": "records", "Total": "records"},
 	BacktestFailed:   {"Value": "% utilisation"},
 	HotKeysChange:    {"Value": "% of a thread"},

@@ -44,7 +44,7 @@ func (t *Traffic) Doubts() (list []finding.Finding) {
 	return list
 }
 
-// RateDoubts lists the reasons to doubt a peak rate that comes from the times.
+// RateDoubts lists the reasons to doubt a peak rate that comes from the times, or that they contradict.
 func (s Sample) RateDoubts() (list []finding.Finding) {
 	for _, code := range []finding.Code{finding.SparseRecords, finding.UnusedCount} {
 		if f, found := finding.Find(s.Counted.Findings, code); found && s.Measured {
@@ -57,7 +57,7 @@ func (s Sample) RateDoubts() (list []finding.Finding) {
 	if s.Measured && s.Width == s.Covered() {
 		list = append(list, finding.Finding{Code: finding.ShortTrace, Duration: time.Duration(s.Width)})
 	}
-	return list
+	return append(list, s.scaledDown()...)
 }
 
 // LongWindows returns a doubt if the windows are longer than was asked for, because the times are too coarse or too few.

@@ -24,6 +24,7 @@ type Options struct {
 	InBytes     bool          // the rates are in bytes, and not in records
 	RecordBytes float64       // the mean size, for traffic that has no sizes or no counts; 0 if unknown
 	PeakRate    float64       // in the busiest window; 0 means that of the traffic
+	Rule        RateRule      // when the rate of the traffic takes the place of PeakRate
 	Window      time.Duration // 0 means DefaultWindow
 }
 
@@ -59,24 +60,25 @@ func Read(t *traffic.Traffic, topic partition.Topic, o Options) (_ *Input, err e
 	if t.Keys, err = withRecordCounts(t, o.RecordBytes); err != nil {
 		return nil, err
 	}
-	in.dropPartialTimes(t, o.Window)
+	known := in.dropPartialTimes(t, o)
 	in.Sample = newSample(t, o)
+	in.Known = known
 	in.Digests = keytable.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding))
 	in.Encoding = topic.Encoding
-	in.findRate(o)
-	in.Whole = in.others == nil && (in.Measured || in.nearOwnRate(o))
+	recorded := in.findRate(o)
+	in.Whole = in.others == nil && (in.Measured || in.nearOwnRate(o, recorded))
 	return in, nil
 }
 
 // nearOwnRate reports whether a stated rate leaves a trace its own counts and bursts.
-func (in *Input) nearOwnRate(o Options) bool {
+func (in *Input) nearOwnRate(o Options, recorded float64) bool {
 	const rounding = 1e-5 // A scenario states the measured rate with six digits.
-	factor := in.PeakRate / in.RecordedRate()
+	factor := in.PeakRate / recorded
 	if math.Abs(factor-1) < rounding {
 		return true
 	}
 	o.InBytes = in.InBytes // An assumed size is good enough here.
-	return 1/NearFactor <= factor && factor <= NearFactor && in.Origin == nil && !in.Aggregated() && in.falsePeak(o) == ""
+	return 1/NearFactor <= factor && factor <= NearFactor && in.Origin == nil && !in.Aggregated() && in.falsePeak(o, in.coarseness()) == ""
 }
 
 // OfCounts returns the traffic of a table without times, at the given rate of all records.
@@ -114,7 +116,8 @@ func withRecordCounts(s *traffic.Traffic, recordBytes float64) (*keytable.Table,
 }
 
 // dropPartialTimes keeps the times only if nearly all records have one. A peak from only some of the records is too low.
-func (in *Input) dropPartialTimes(t *traffic.Traffic, width time.Duration) {
+// If it drops the times, it returns the rate that they have shown.
+func (in *Input) dropPartialTimes(t *traffic.Traffic, o Options) KnownRate {
 	total, _ := t.Keys.Total()
 	untimed := total
 	for _, row := range t.Trace {
@@ -135,16 +138,18 @@ func (in *Input) dropPartialTimes(t *traffic.Traffic, width time.Duration) {
 		in.NoRate = fmt.Sprintf("%d of %d records have no time", untimed, total)
 		f := finding.Finding{Code: finding.HiddenBursts, Count: untimed, Total: total}
 		// The average would hide a burst that the other records are known to have.
-		known := newSample(t, Options{Window: width})
+		known := newSample(t, Options{Window: o.Window})
 		if len(known.bursts(known.Totals())) > 0 {
 			f.Severity = finding.Blocker
 		}
 		in.Gaps = []finding.Finding{f}
 		t.Findings = append(slices.Clone(t.Findings), f)
 	default:
-		return
+		return KnownRate{}
 	}
+	known := knownRateOfPart(t, o)
 	t.Trace, t.Timeline = nil, nil
+	return known
 }
 
 // newSample returns the rows of counted traffic, in the narrowest windows that its times allow.
@@ -193,29 +198,57 @@ func newSample(t *traffic.Traffic, o Options) Sample {
 	return s
 }
 
-// findRate sets the peak rate: the stated one, that of the traffic, or else the one that the times show.
-func (in *Input) findRate(o Options) {
+// findRate sets the known rate, and the peak rate: the stated one, that of the traffic, or else the one that the times show. It
+// returns the RecordedRate of a timed sample, because that takes a pass over the rows.
+func (in *Input) findRate(o Options) (recorded float64) {
 	t := in.Counted
+	var coarseness int64
+	if in.Timed() {
+		recorded, coarseness = in.RecordedRate(), in.coarseness()
+	}
+	described := t.PeakRate > 0 || t.Rate > 0
 	switch {
-	case o.PeakRate == 0 && t.PeakRate == 0 && t.Rate == 0:
-		in.Measured = true
-		if in.NoRate = cmp.Or(in.NoRate, in.falsePeak(o)); in.NoRate == "" {
-			in.PeakRate = in.RecordedRate()
+	case !described:
+		if in.Timed() {
+			in.Known = in.knownRate(o, recorded, coarseness)
+			in.Known.LowerBound = in.Known.LowerBound || in.hasOutliers()
 		}
-		return
-	case o.PeakRate == 0 && o.InBytes != in.InBytes && o.RecordBytes == 0:
+		if o.PeakRate == 0 || o.Rule == OwnPeakFirst {
+			in.NoRate = cmp.Or(in.NoRate, in.falsePeak(o, coarseness))
+		}
+		hasPeak := in.NoRate == "" && in.Known.Rate > 0
+		if o.Rule == AsStated && o.PeakRate == 0 || o.Rule == OwnPeakFirst && hasPeak {
+			if in.Measured = true; in.NoRate == "" {
+				in.PeakRate = recorded
+			}
+			return recorded
+		}
+	case o.InBytes != in.InBytes && o.RecordBytes == 0:
+		in.Known = KnownRate{}
 		in.NoRate = "the rate of the traffic is in records, but that of the consumers is in bytes"
-		return
+	default:
+		in.Known = KnownRate{Rate: cmp.Or(t.PeakRate, t.Rate) * in.RecordSize}
+		own := o.PeakRate == 0 || o.Rule == OwnPeakFirst
+		if own && in.Timed() { // The width of the windows decides how far the peak is above the mean.
+			recorded = in.scaleFrom(recorded, in.Known.Rate)
+		}
+		if t.PeakRate == 0 && in.Timed() {
+			in.Known.Rate *= in.PeakFactor()
+		}
+		if own {
+			in.PeakRate = in.Known.Rate
+			return recorded
+		}
 	}
-	peak, mean := cmp.Or(o.PeakRate, t.PeakRate*in.RecordSize), t.Rate*in.RecordSize
-	in.PeakRate = cmp.Or(peak, mean)
-	if !in.Timed() {
-		return
+	if in.PeakRate = o.PeakRate; o.Rule != AsStated {
+		in.PeakRate = max(o.PeakRate, in.Known.Rate)
 	}
-	in.ScaleTo(in.PeakRate)
-	if peak == 0 {
-		in.PeakRate *= in.PeakFactor()
+	if in.stated = in.PeakRate; in.PeakRate == 0 {
+		in.NoRate = cmp.Or(in.NoRate, "the input has no timestamps, or only one")
+	} else if in.Timed() {
+		recorded = in.scaleFrom(recorded, in.PeakRate)
 	}
+	return recorded
 }
 
 // PeakFactor returns the rate in the busiest window, divided by the mean rate.
@@ -239,7 +272,7 @@ func (in *Input) Check(rateField string) error {
 }
 
 // falsePeak says why the times would give a false peak, and with it an answer that looks as sound as any other.
-func (s Sample) falsePeak(o Options) string {
+func (s Sample) falsePeak(o Options, coarseness int64) string {
 	switch {
 	case finding.Has(s.Counted.Findings, finding.RelativeWeights):
 		return "the input has only the proportions of its keys"
@@ -249,9 +282,9 @@ func (s Sample) falsePeak(o Options) string {
 		return fmt.Sprintf("the input covers only %v", units.Duration(s.Covered()))
 	case s.hasOutliers():
 		return fmt.Sprintf("a few timestamps are far from the others, so the input has only totals per %v", units.Duration(s.Bucket))
-	case s.coarseness() > 0:
+	case coarseness > 0:
 		return fmt.Sprintf("the input has only totals per %v, which hide the peak of %v",
-			units.Duration(s.coarseness()), units.Duration(s.requested))
+			units.Duration(coarseness), units.Duration(s.requested))
 	case s.InBytes != o.InBytes:
 		return "the input has no sizes, so its rate in bytes is unknown"
 	}

@@ -46,6 +46,9 @@ type Sample struct {
 	// Measured is true if the times give the rate, so that the rows are all of the topic's records. Otherwise they are
 	// scaled to a stated rate.
 	Measured bool
+	// Known is the rate that the input shows by itself, and stated the one to which it was scaled instead, or 0.
+	Known  KnownRate
+	stated float64
 	// Whole is true if the rows are a trace that is used at its recorded rate, or within [NearFactor] of it. The loads are
 	// then counted exactly, in every sliding window. Otherwise only the bursty keys are counted, and the steady keys get their
 	// mean shares.
@@ -82,11 +85,19 @@ const NearFactor = 2.0
 
 // ScaleTo prepares the sample for another peak rate than its own. Far above that rate, a handful of records would look like
 // a hot key, so the windows are widened. Near that rate, such records are a hot key.
-func (s *Sample) ScaleTo(rate float64) {
-	if rate > NearFactor*s.RecordedRate() {
-		s.Measured, s.Whole = false, false
-		s.Widen(WindowRecords)
+func (s *Sample) ScaleTo(rate float64) { s.scaleFrom(s.RecordedRate(), rate) }
+
+// scaleFrom is like ScaleTo for a known RecordedRate. It returns that rate in the new windows.
+func (s *Sample) scaleFrom(recorded, rate float64) float64 {
+	if !(rate > NearFactor*recorded) {
+		return recorded
 	}
+	width := s.Width
+	s.Measured, s.Whole = false, false
+	if s.Widen(WindowRecords); s.Width == width {
+		return recorded
+	}
+	return s.RecordedRate()
 }
 
 // MeanAmount returns the amount in an average window. Of a long recording, only whole days count: two working days and the
