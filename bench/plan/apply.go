@@ -1,31 +1,26 @@
 package plan
 
 import (
-	"cmp"
-	"math"
 	"slices"
 	"time"
 
-	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/partition/fault"
-	"github.com/keyspread/keyspread/partition/keytable"
-	"github.com/keyspread/keyspread/salting"
 )
 
 // This file judges a saved plan under later traffic. It uses the planner's own estimate and loads, so that a check and
-// a plan cannot disagree about the same traffic. It reads only what survives in a plan file.
+// a plan cannot disagree about the same traffic.
 
-// A Load is the result of [Advice.Apply]: the load that later traffic puts on the first plan of an advice. Fits is the verdict.
-// Rates are per second in the unit of the plan's demand. For a plan with a [Containment], Utilisation and Rate leave out the
-// keys that the plan leaves overloaded.
+// A Load is the result of [Advice.ApplyUnder]: the load that later traffic puts on the first plan of an advice. Fits is the
+// verdict. Rates are per second in the unit of the plan's demand. For a plan with a [Containment], Utilisation and Rate leave out
+// the keys that the plan leaves overloaded.
 type Load struct {
 	// Utilisation is the load of the busiest consumer in its busiest window, divided by its capacity.
 	Utilisation float64
@@ -54,8 +49,27 @@ type Load struct {
 	// Rate is the peak rate of the topic for which these figures were calculated.
 	Rate float64
 
-	// Scaled is true if the traffic was scaled to a rate that follows from the plan, and false if Rate is the traffic's own.
+	// TodayRate is the peak rate of the whole topic before any growth. It includes any keys that the plan leaves overloaded.
+	TodayRate float64
+
+	// KnownRate is the peak rate that the traffic itself shows, or 0 if it shows none. If LowerBound is true, its times are too
+	// coarse or incomplete for a peak, and the real one can be far higher.
+	KnownRate  float64
+	LowerBound bool
+
+	// Scaled is false if the times of the traffic gave the rate, as they did for the plan. Otherwise the traffic counts as a
+	// sample, and was scaled to TodayRate, which can still be the KnownRate.
 	Scaled bool
+
+	// Partitions, Consumers and Threads are the sizes that were judged. Consumers includes any that have no partition.
+	Partitions, Consumers, Threads int
+
+	// HorizonFits is true if the load does not fit, but would with the group that the plan has for its horizon.
+	HorizonFits bool
+
+	// EnoughConsumers is the fewest consumers, with the same Threads, with which a load that does not fit would. It is 0 if more
+	// consumers do not help, or if a short search finds no such group.
+	EnoughConsumers int
 
 	// Start is when the window with the highest utilisation begins. It is zero if the traffic has no timestamps.
 	Start time.Time
@@ -84,44 +98,75 @@ type Load struct {
 // from such traffic, because they would leave the other tenants little room.
 func (l *Load) HasSurge() bool { return l.Surging != nil || l.Outgrown != nil }
 
-// Apply checks whether the first plan still holds under other traffic, such as next week's. It calculates the load as the
+// Apply is [Advice.ApplyUnder] for the plan as it starts, with the zero [Conditions].
+func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error) {
+	return a.ApplyUnder(Conditions{}, t, topic)
+}
+
+// ApplyUnder checks whether the first plan still holds under other traffic, such as next week's. It calculates the load as the
 // planner did, but runs no search and no simulation. [Load.Fits] is the verdict. The topic supplies the client and the key
-// encoding, and the partition count comes from the plan.
+// encoding. The partition count and the group come from the conditions, or else from the plan. The traffic may be nil only if
+// a.AssumedKeys is true.
 //
-// The rate of the traffic is determined as it was for the plan:
+// Unless the conditions state a rate, or say that this is the planned input, the rate is at least [Load.KnownRate]:
 //
-//   - If the plan took its rate from the timestamps of a trace, so does Apply. Timestamps that are too coarse for that give a
-//     blocker.
-//   - If the plan has a stated PeakRate, or the traffic has no timestamps, the traffic counts as a sample, and is scaled to the
-//     rate of the plan. A trace that is busier than both that rate and the planned trace raises the rate in proportion.
-//   - If the plan lets bursts wait, a trace with smaller bursts is scaled to the plan's mean rate instead.
+//   - If the plan took its rate from the timestamps of a trace, so does ApplyUnder. Timestamps that are too coarse for that give
+//     a blocker, unless they already show that the load does not fit.
+//   - If the plan has a stated PeakRate, or the traffic shows no peak, the traffic counts as a sample. It is scaled up to the
+//     rate of the plan.
+//   - If the plan has quotas, leaves keys overloaded or lets bursts wait, that excess may have changed. So a sample is scaled
+//     until the rest of it has the planned rate.
 //
-// Apply also works on an advice that was read from JSON, because it uses only a.Demand, a.Window, a.Routing and the saved
-// fields of the first plan. The JSON has no Routing, so save that separately, and restore it with [deploy.Load].
+// ApplyUnder also works on an advice that was read from JSON, because it uses only a.Demand, a.Need, a.Window, a.Routing and the
+// saved fields of the first plan. The JSON has no Routing, so save that separately, and restore it with deploy.Load.
 //
-// Apply returns a [*finding.FieldError] if the first plan is infeasible or a.Routing is nil. Its other errors are those of
-// [Advise].
-func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err error) {
+// It returns a [*finding.FieldError] if the first plan is infeasible, if a.Routing is nil, or if the conditions are invalid or
+// do not suit the plan, such as a count that lacks a partition of its routing table. Its other errors are those of [Advise].
+func (a *Advice) ApplyUnder(c Conditions, t *traffic.Traffic, topic partition.Topic) (_ *Load, err error) {
 	defer fault.Recover(&err)
-	p, alloc, err := a.deploy(t, topic)
+	s, err := a.situate(c, t, topic)
 	if err != nil {
 		return nil, err
 	}
-	best, whole := a.Plans[0], p
-	written := whole.written(alloc)
+	best, judged := a.Plans[0], s.planner
 	if best.Containment != nil {
-		if p = a.others(whole, alloc); p == nil {
+		if judged = a.others(s.planner, s.alloc); judged == nil {
 			return nil, finding.Invalid("Traffic", "use a larger sample", "the input has only the keys that the plan leaves overloaded")
 		}
+	}
+	// A plan that was accepted above the target would otherwise fail its first check, on unchanged traffic. That was no consent
+	// to the same load under another target or with other consumers.
+	if d := judged.demand; a.Need.ConsumerRate == 0 || scalar.EqualWithinRel(a.Need.ConsumerRate, d.consumerLimit(), roundingSlack) {
+		d.Utilisation = max(d.Utilisation, best.UtilisationLimit)
+	}
+	load := s.load(best, judged)
+	if !load.Fits {
+		s.findLargerGroups(load, best, judged)
+	}
+	load.Findings = append(s.doubts(), load.Findings...)
+	if err := a.judgeTimes(c, s, judged, load); err != nil {
+		return nil, err
+	}
+	return load, nil
+}
+
+// load returns the load and the verdict, without the doubts about the traffic. p is the planner of the situation, or that of the
+// other keys if the plan leaves some overloaded.
+func (s *situation) load(best *Proposal, p *planner) *Load {
+	whole, alloc := s.planner, s.alloc
+	written := whole.written(alloc)
+	if p != whole {
 		alloc = p.typical(alloc)
 	}
-	// A plan that was accepted above the limit would otherwise fail its first check, on unchanged traffic.
-	p.demand.Utilisation = max(p.demand.Utilisation, best.UtilisationLimit)
 	d := p.demand
+	defer func(rate float64) { d.ConsumerRate = rate }(d.ConsumerRate)
+	d.ConsumerRate *= s.capacityShare()
 	result := &Load{
 		Utilisation: p.utilisation(alloc), Limit: d.consumerLimit() / d.ConsumerRate,
 		HottestRate: written, PartitionLimit: p.partitionLimit(alloc),
-		Rate: d.designRate(), Scaled: !p.Measured, Findings: whole.doubts(),
+		Rate: d.designRate(), TodayRate: whole.demand.PeakRate, Scaled: !p.Measured,
+		KnownRate: whole.Known.Rate, LowerBound: whole.Known.LowerBound,
+		Partitions: alloc.partitions, Consumers: s.consumers, Threads: alloc.threadsEach(),
 	}
 	result.OneKey = alloc.hasThreads() && alloc.overflow == nil &&
 		p.busiestKey(alloc) > p.busiestConsumer(alloc)/float64(alloc.threads)
@@ -139,308 +184,90 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 	if alloc.quotas != nil {
 		p.applyQuotas(result, alloc, best)
 	}
-	if f, hidden := p.HiddenPeak(); hidden && !p.Measured {
-		if a.measured() { // The planner would not take a rate from these times either.
-			f.Severity = finding.Blocker
-			result.Fits = false
+	return result
+}
+
+// findLargerGroups says in a load that does not fit which groups would.
+func (s *situation) findLargerGroups(load *Load, best *Proposal, p *planner) {
+	fits := func(consumers, threads int) bool { return s.withGroup(consumers, threads).load(best, p).Fits }
+	if consumers, threads := best.group(true); best.ConsumersToday > 0 && (consumers != load.Consumers || threads != load.Threads) {
+		load.HorizonFits = fits(consumers, threads)
+	}
+	// A group that shares a consumer with an overloaded key is no way out, and each try for waiting bursts replays the trace.
+	most := s.alloc.partitions
+	if best.Containment != nil || best.LetsBurstsWait() || !s.alloc.shared && (load.Consumers >= most || !fits(most, load.Threads)) {
+		return
+	}
+	fewest := load.Consumers + 1
+	if s.alloc.quotas == nil { // No group does better than an even load, and no overload fits.
+		fewest = max(fewest, ceil(load.Rate/p.capacity(load.Threads)))
+	}
+	// A bisection would not do, because one more consumer can put two hot partitions together.
+	const tries = 32 // Each can take a pass over a trace.
+	for n := fewest; n < fewest+tries && load.EnoughConsumers == 0; n++ {
+		if fits(n, load.Threads) {
+			load.EnoughConsumers = n
 		}
-		result.Findings = slices.DeleteFunc(result.Findings, func(old finding.Finding) bool { return old.Code == f.Code })
-		result.Findings = append(result.Findings, f)
+	}
+}
+
+// judgeTimes adds the busiest window to a load, and withdraws an all-clear that the times of the traffic cannot support.
+func (a *Advice) judgeTimes(c Conditions, s *situation, p *planner, load *Load) error {
+	needsPeak := c.PeakRate == 0 && a.measured() && load.Fits
+	if f, hidden := p.HiddenPeak(); hidden && !p.Measured {
+		if needsPeak { // The planner would not take a rate from these times either.
+			f.Severity = finding.Blocker
+			load.Fits = false
+		}
+		load.Findings = slices.DeleteFunc(load.Findings, func(old finding.Finding) bool { return old.Code == f.Code })
+		load.Findings = append(load.Findings, f)
+	} else if needsPeak && a.Demand.PeakRate == 0 && load.LowerBound {
+		return finding.Invalid("Demand.PeakRate", "give the peak rate", "the input shows only a part of the topic's rate")
 	}
 	if p.RecordedInTime() {
-		result.Start = p.StartOf(p.worstWindow(alloc).Span)
-		result.Window = time.Duration(p.Width)
+		alloc := s.alloc
+		if p != s.planner {
+			alloc = p.typical(alloc)
+		}
+		load.Start = p.StartOf(p.worstWindow(alloc).Span)
+		load.Window = time.Duration(p.Width)
 	} else if p.gaps != nil {
-		result.Findings = append(result.Findings, p.gaps...)
-		result.Fits = result.Fits && !finding.Blocked(p.gaps)
+		load.Findings = append(load.Findings, p.gaps...)
+		load.Fits = load.Fits && !finding.Blocked(p.gaps)
 	} else if a.Window != nil && !p.Timed() {
 		records, _ := p.Table.Total()
-		untimed := finding.Finding{Code: finding.HiddenBursts, Count: records, Total: records}
-		result.Findings = append(result.Findings, untimed)
-	}
-	return result, nil
-}
-
-// Utilisations returns the utilisation of each consumer on today's topic, and the limit for those, which is that of
-// [Advice.ConsumerTarget]. It is much quicker than [Advise], because it runs no search and no simulation.
-//
-// The utilisations are those of the plan [Today], except that Demand.Base is ignored if its option acts on the number of
-// records, as [Overflow] and quotas do. The results for traffic that counts records and for traffic that counts processing time
-// can therefore be compared.
-//
-// The traffic must not be nil, and the topic or the demand must have a partition count. The errors are those of Advise.
-func Utilisations(t *traffic.Traffic, topic partition.Topic, d Demand) (byConsumer []float64, limit float64, err error) {
-	defer fault.Recover(&err)
-	d.Choice, d.LatencyP99Seconds = "", 0
-	if d.deployedRemedy().countsRecords() {
-		d.Base = nil
-	}
-	p, err := newPlanner(t, topic, d)
-	if err != nil {
-		return nil, 0, err
-	}
-	return p.consumerLoads(p.today()), p.demand.consumerLimit() / p.demand.ConsumerRate, nil
-}
-
-// ConsumersFor returns the size that another consumer group needs to read the topic of the first plan, with that plan's
-// routing. Each consumer of that group has one thread and the throughput consumerRate, in the unit of the demand. The argument
-// today is the group's present size.
-//
-// The result is the smallest size, but at least today, at which the group is within the target or no busier than the plan's own
-// group. It is 0 if even a consumer for each partition is not enough. The traffic, the topic and the errors are as for
-// [Advice.Apply].
-func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consumerRate float64, today int) (_ int, err error) {
-	defer fault.Recover(&err)
-	p, alloc, err := a.deploy(t, topic)
-	if err != nil {
-		return 0, err
-	}
-	var admitted *throttled
-	if a.Plans[0].Quotas.HeldBack() != nil {
-		admitted = p.throttle(alloc)
-	}
-	// The other group shares only the topic and its producers with the plan. It is taken to have plain consumers.
-	alloc.shared = false
-	alloc.threads = 1
-	best, allowed := a.Plans[0], a.ConsumerTarget()
-	if best.Containment == nil {
-		allowed = max(allowed, best.Utilisation)
-	}
-	limit := consumerRate * allowed * (1 + roundingSlack)
-	fewest := max(today, ceil(p.PeakRate()/limit))
-	busiest := p.busiestConsumer
-	if admitted != nil {
-		fewest = max(today, 1)
-		busiest = func(a allocation) float64 { return admitted.with(p.owners(a).group()).Utilisation }
-	}
-	// A bisection would not do: one more consumer changes the assignment, and can put two hot partitions together.
-	for n := min(fewest, alloc.partitions); n <= alloc.partitions; n++ {
-		alloc.consumers = n
-		if busiest(alloc) <= limit {
-			return max(today, n), nil
-		}
-	}
-	if best.Containment != nil { // This group can contain the overload too.
-		if others := a.others(p, alloc); others != nil && others.busiestConsumer(others.typical(alloc)) <= limit {
-			return max(today, alloc.partitions), nil
-		}
-	}
-	return 0, nil
-}
-
-// Experiment returns the experiment that simulates the first plan under some traffic, for example to run it with other
-// strategies or settings. With the traffic that was planned for, running it with [Runner] reproduces [Proposal.Simulation].
-//
-// The traffic may be nil only if a.AssumedKeys is true. Experiment uses the same fields of the advice as [Advice.Apply], and
-// has the same errors.
-func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *bench.Experiment, err error) {
-	defer fault.Recover(&err)
-	if err := a.checkDeployable(); err != nil {
-		return nil, err
-	}
-	d := a.savedDemand()
-	if a.measured() {
-		// The saved demand has the rate that was measured. If that were stated, other traffic would be scaled to it.
-		d.PeakRate = 0
-	}
-	if t == nil && a.AssumedKeys {
-		t = assumedTraffic()
-	}
-	p, err := newPlanner(t, topic.Resized(0), d)
-	if err != nil {
-		return nil, err
-	}
-	alloc, err := a.allocation(p)
-	if err != nil {
-		return nil, err
-	}
-	return a.anchored(p, alloc).experimentFor(alloc, d.Seed), nil
-}
-
-// savedDemand returns the demand under which other traffic is read.
-func (a *Advice) savedDemand() Demand {
-	d := a.Demand
-	d.Base = nil
-	if a.Plans[0].Remedy() == NoKey { // Later records may then all be without a key.
-		d.Choice = NoKey
-	}
-	if a.Plans[0].Keeps == PerTenant { // Later records must have tenants.
-		d.Choice = PerTenant
-	}
-	return d
-}
-
-// checkDeployable returns an error unless the first plan could run in production. An infeasible plan has no routing,
-// and JSON leaves the routing out, because it holds real keys.
-func (a *Advice) checkDeployable() error {
-	switch {
-	case len(a.Plans) == 0 || a.Plans[0].Obstacle != "" || a.Plans[0].Consumers < 1:
-		return finding.Invalid("Plans", "resolve its obstacle, and plan again", "the first plan is not feasible")
-	case a.Routing == nil:
-		return finding.Invalid("Routing", "save it separately, and restore it with deploy.Load",
-			"missing, as in an advice that was read from JSON")
+		load.Findings = append(load.Findings, finding.Finding{Code: finding.HiddenBursts, Count: records, Total: records})
 	}
 	return nil
 }
 
-// deploy returns a planner for other traffic, and the allocation that the first plan gives it.
-func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *planner, alloc allocation, err error) {
-	if err := a.checkDeployable(); err != nil {
-		return nil, alloc, err
-	}
-	topic = topic.Resized(0) // The count comes from the plan.
-	p, rate := a.laterRate(t, topic)
-	if p == nil {
-		stated := a.savedDemand()
-		if rate > stated.designRate() { // Up to there, the growth that was planned for covers the rise.
-			stated.PeakRate, stated.GrowthPerYear = rate, 0
-		}
-		if p, err = newPlanner(t, topic, stated); err != nil {
-			return nil, alloc, err
-		}
-	}
-	if alloc, err = a.allocation(p); err != nil {
-		return nil, alloc, err
-	}
-	return a.anchored(p, alloc), alloc, nil
+// Experiment is [Advice.ExperimentUnder] for the input of the plan, at its horizon. Running it with [Runner] reproduces
+// [Proposal.Simulation].
+func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (*bench.Experiment, error) {
+	return a.ExperimentUnder(Conditions{AtHorizon: true, PlannedInput: true}, t, topic)
 }
 
-// allocation returns what the first plan does with the keys of a planner. It starts from the saved routing, which names keys by
-// their bytes, because the same key has another index in each input.
-func (a *Advice) allocation(p *planner) (allocation, error) {
-	// The loads would mix two partitioners, and a topic without a client would silently get those of murmur2.
-	if client := p.client; (a.Routing.Custom != nil || client.IsFunc()) && !a.Routing.HasClient(client) {
-		return allocation{}, finding.Invalid("Topic.Client", "pass the client that was planned for",
-			"the plan is for %s", a.Routing.Client)
+// ExperimentUnder returns the experiment that simulates the first plan under some traffic, for example to run it with other
+// strategies or settings. It has the rate, the partitions and the group that [Advice.ApplyUnder] judges for the same arguments,
+// and it has the same errors.
+func (a *Advice) ExperimentUnder(c Conditions, t *traffic.Traffic, topic partition.Topic) (_ *bench.Experiment, err error) {
+	defer fault.Recover(&err)
+	s, err := a.situate(c, t, topic)
+	if err != nil {
+		return nil, err
 	}
-	best := a.Plans[0]
-	alloc, err := deployed(a.Routing, a.Routing.Partitions, p.Table)
-	if err := cmp.Or(err, checkDurations(p.Counted, best.Choice, best.Keeps)); err != nil {
-		return alloc, err
+	e := s.experimentFor(s.alloc, s.demand.Seed)
+	if s.alloc.shared {
+		e.Strategies = []strategy.Strategy{&strategy.ShareGroup{Consumers: s.consumers}}
+	} else if c.Consumers > 0 { // Idle consumers change no load, but the result should name the group that was asked for.
+		e.Group.Consumers = s.consumers
 	}
-	alloc.consumers = min(alloc.partitions, best.Consumers)
-	alloc.threads = max(1, best.Threads)
-	alloc.fitting = best.Fit.fitting(best.Remedy(), p.demand, alloc.partitions)
-	alloc.keyless = best.Remedy() == NoKey
-	if best.Remedy() == ShareGroup {
-		alloc.shared = true
-		alloc.threads = max(1, best.Consumers/alloc.partitions)
+	if e.PartitionsToday > s.alloc.partitions { // Kafka cannot remove partitions, so this is another topic.
+		e.PartitionsToday = 0
 	}
-	if cmp.Or(best.Keeps, best.Choice).LimitsTenants() {
-		alloc.quotas, err = p.demand.savedQuotas(a.Routing)
+	if f, found := finding.Find(s.RateDoubts(), finding.ScaledDown); found { // A run sees only the rate that it is given.
+		e.Traffic = new(*e.Traffic)
+		e.Traffic.Findings = finding.Merge(e.Traffic.Findings, []finding.Finding{f})
 	}
-	return p.typical(alloc), err
-}
-
-// measured reports whether the plan took its rate from the times of a trace.
-func (a *Advice) measured() bool { return a.Window != nil && !a.Window.Scaled }
-
-// laterRate returns a planner for the traffic's own rate if the plan also took its rate from times. Otherwise it
-// returns the stated rate, raised in proportion if the traffic is busier than both that rate and the planned trace.
-func (a *Advice) laterRate(t *traffic.Traffic, topic partition.Topic) (recorded *planner, rate float64) {
-	// Later traffic may be a sample, and a quiet sample would hide an overload. So a stated rate is never lowered.
-	stated, own := a.Demand.PeakRate, a.savedDemand()
-	own.PeakRate, own.GrowthPerYear = 0, 0
-	p, err := newPlanner(t, topic, own)
-	switch {
-	case err != nil: // The traffic has no rate of its own. Any other error recurs with the stated rate.
-		return nil, stated
-	case a.measured():
-		return p, 0
-	}
-	// For example, a plan for 5,000/s meets a trace of 6,000/s, and is judged at 6,000/s. But if it was planned from a
-	// trace of 6,000/s, the user has chosen to scale that down, and only a busier trace is news.
-	expected := max(stated, cmp.Or(a.Window, new(Window)).Rate)
-	return nil, stated * max(1, p.demand.PeakRate/expected)
-}
-
-// deployed returns the allocation that a routing gives the keys on n partitions. A nil routing hashes all keys.
-func deployed(routing *deploy.Plan, n int, keys *keytable.Table) (a allocation, err error) {
-	if n > len(partitionNumbers) {
-		return a, finding.Invalid("", "", "%d partitions are too many for a plan", n)
-	}
-	a = keyHash(n)
-	if routing == nil || !routing.Routes() {
-		return a, nil
-	}
-	a.deployed = routing
-	// Overflow gives no key a fixed place, so its loads must be calculated as in a plan. Every other routing is asked
-	// where it sends each key, with the code that producers run.
-	if o := routing.Overflow; o != nil {
-		a.overflow = &salting.Overflow{
-			KeyRate: o.KeyRate, PartitionRate: o.PartitionRate, Decay: time.Duration(o.DecaySeconds * 1e9),
-			ByBytes: o.ByBytes,
-		}
-		return a, routing.Check()
-	}
-	if a.fixed, err = routing.PartitionsOf(keys); err != nil {
-		return a, err
-	}
-	if routing.Isolated != nil {
-		var isolated []int
-		for _, r := range routing.Isolated {
-			isolated = append(isolated, r.Partitions...)
-		}
-		a.reserve(keys, isolated)
-	}
-	return a, nil
-}
-
-// partitionLimit returns the highest rate for one partition, which one consumer reads.
-func (r ranker) partitionLimit(a allocation) float64 {
-	return min(r.demand.consumerLimit()*float64(a.threads), r.demand.writeLimit())
-}
-
-// nearLimit reports whether a rate is less than three standard deviations above its limit.
-func nearLimit(rate, variance, limit float64) bool {
-	// Chance alone takes a load three standard deviations above its mean about once in 740 samples. With two, a healthy
-	// topic at its limit would fail once in 44. With more, a real rise would be noticed later.
-	const deviations = 3
-	// Without the cap, a tiny sample would excuse any load.
-	deviation := min(math.Sqrt(max(0, variance)), weights.maxSamplingError*limit)
-	return rate <= limit*(1+roundingSlack)+deviations*deviation
-}
-
-// withinError reports whether sampling error can explain every load that is above its limit.
-func (r ranker) withinError(a allocation) bool {
-	d := r.demand
-	consumers, partitions := r.owners(a), a.eachPartition()
-	if !nearLimit(r.highestRate(a, consumers), r.busiestVariance(a, consumers), d.consumerLimit()*float64(a.threads)) ||
-		!nearLimit(r.highestRate(a, partitions), r.busiestVariance(a, partitions), r.partitionLimit(a)) {
-		return false
-	}
-	// The variances above are for records. The load in bytes gets a fixed allowance instead.
-	if r.inBytes != nil && r.written(a) > d.writeLimit()*(1+weights.maxSamplingError) {
-		return false
-	}
-	if !a.hasThreads() || len(r.Top) == 0 {
-		return true
-	}
-	// With threads, the consumer may have room while the thread of the largest key has none.
-	largest := r.LoadOf(r.Top[0].Key, r.Windows[floats.MaxIdx(r.Top[0].Rates)])
-	return nearLimit(r.busiestKey(a), largest.Variance, d.consumerLimit())
-}
-
-// busiestVariance returns the variance of the highest load of any owner, from one sample to another.
-func (r ranker) busiestVariance(a allocation, o owners) float64 {
-	var w *keyload.Window
-	var highest float64
-	var owner int
-	for i, rates := range r.partitionRates(a) {
-		if sums := keyload.ByOwner(rates, o); floats.Max(sums) >= highest {
-			w, owner, highest = r.Windows[i], floats.MaxIdx(sums), floats.Max(sums)
-		}
-	}
-	variances, partitionsOf := make([]float64, a.partitions), a.router(r.Digests)
-	for key := range r.Keys {
-		keyload.Divide(variances, partitionsOf(key), r.LoadOf(key, w).Variance)
-	}
-	variance := keyload.ByOwner(variances, o)[owner]
-	if r.Measured {
-		return variance
-	}
-	// The total rate is given, so only the shares vary. For a part X with the share s of a total T, the
-	// variance is that of X − sT, which is Var X − 2s Var X + s² Var T (the delta method for a ratio).
-	share := highest / r.demand.designRate()
-	return variance + share*(share*w.Sum.Variance-2*variance)
+	return e, nil
 }

@@ -40,7 +40,7 @@ func TestLoadUnderASavedPlan(t *testing.T) {
 		return l
 	}
 	assert.Check(t, apply(withBurst(t)).Scaled)
-	assert.DeepEqual(t, apply(withBurst(t)).Rate, 10.0, rounding) // The planned growth covers 9/s.
+	assert.DeepEqual(t, apply(withBurst(t)).Rate, 9.0, rounding) // The growth to 10/s is still to come.
 	assert.DeepEqual(t, apply(byMinute(t, []float64{12}, []float64{12})).Rate, 12.0, rounding)
 	assert.DeepEqual(t, []float64{a.LaterRate(withBurst(t), partition.Topic{}), a.LaterRate(keysWith(t, 1), partition.Topic{})},
 		[]float64{9, 5}, rounding)
@@ -50,7 +50,7 @@ func TestLoadUnderASavedPlan(t *testing.T) {
 	assert.DeepEqual(t, a.LaterRate(withBurst(t), partition.Topic{}), 0.0, rounding)
 	want := &Load{
 		Utilisation: 0.6, OneKey: true, Limit: 0.9, Fits: true, HottestRate: 6, PartitionLimit: 18, Rate: 9,
-		Start: time.Unix(60, 0), Window: time.Minute,
+		TodayRate: 9, KnownRate: 9, Partitions: 3, Consumers: 1, Threads: 2, Start: time.Unix(60, 0), Window: time.Minute,
 	}
 	assert.DeepEqual(t, apply(withBurst(t)), want, rounding)
 	assert.Check(t, !apply(byMinute(t, []float64{10.1}, []float64{10.1})).Fits, "chance never excuses an overload")

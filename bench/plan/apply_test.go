@@ -49,8 +49,8 @@ func TestApply(t *testing.T) {
 		"no times":                  {0, untimed, 0.5},
 		"a sample of a stated rate": {70, trace(t, 0, sparse), 0.7},
 		"above a stated rate":       {70, trace(t, 0, calm, burst), 1.5},
-		"a trace that was slowed":   {40, trace(t, 0, calm), 0.4},
-		"a burst in a slowed trace": {40, trace(t, 0, calm, burst), 1.2},
+		"a trace that was slowed":   {40, trace(t, 0, calm), 0.5},
+		"a burst in a slowed trace": {40, trace(t, 0, calm, burst), 1.5},
 	} {
 		a := plans[c.rate]
 		assert.Equal(t, a.Plans[0].Consumers, 1)

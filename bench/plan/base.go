@@ -7,8 +7,6 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/partition/keytable"
@@ -83,22 +81,6 @@ func (a *Advice) Deployed() (Demand, error) {
 	d.AllowReorder = d.AllowReorder || remedy.Reorders() && remedy != Salted
 	d.Unordered = d.Unordered || remedy.IgnoresOrder()
 	return d, nil
-}
-
-// LaterRate returns the Demand.PeakRate with which to plan again for later traffic; see [Advice.Deployed]. It follows the rules
-// of [Advice.Apply], so that a new plan does not call a topic healthy that fails that check. The result is 0 if the rate is to
-// come from the timestamps of the traffic.
-func (a *Advice) LaterRate(t *traffic.Traffic, topic partition.Topic) float64 {
-	_, rate := a.laterRate(t, topic.Resized(0))
-	if rate == 0 || len(a.Plans) == 0 || a.Plans[0].Containment == nil && a.Plans[0].UnthrottledRate == 0 && !a.Plans[0].LetsBurstsWait() {
-		return rate
-	}
-	// The other keys get the rate that they have in Apply. An error recurs when the caller plans.
-	if p, _, err := a.deploy(t, topic); err == nil {
-		const digits = 5 // People read this rate.
-		return units.Round(p.demand.PeakRate, digits)
-	}
-	return rate
 }
 
 // Remedy returns the option that changes how records are routed or read under the plan, whether the plan introduces it or keeps

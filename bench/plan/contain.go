@@ -7,7 +7,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
-	"github.com/keyspread/keyspread/bench/units"
 )
 
 // This file has the plan for a key that no consumer can keep up with. Isolation cannot remove that overload, but it can keep
@@ -327,53 +326,4 @@ func (f *flood) describe(out *Proposal, others *remedy) {
 // others returns a planner for the later traffic of p without the keys that the first plan contains, or nil if there is none.
 func (a *Advice) others(p *planner, alloc allocation) *planner {
 	return p.without(alloc.isolatedOn(a.Plans[0].Containment.partitions()))
-}
-
-// anchored returns the planner for a later sample, at the scale at which the other keys have their planned rate.
-//
-// A sample is usually scaled to the planned peak. But most of that peak was the flood, which may since have grown, ended or
-// changed its key. The other keys would then seem to have shrunk, or to send all of the flood themselves. The same
-// goes for a tenant that is held back, whose excess no longer reaches the topic, and for a burst that the plan lets wait.
-func (a *Advice) anchored(p *planner, alloc allocation) *planner {
-	best := a.Plans[0]
-	if others := p.notHeldBack(best.Quotas); len(others.Rows) > 0 && best.UnthrottledRate > 0 && !p.Measured {
-		return a.scaled(p, others, best.UnthrottledRate)
-	}
-	if best.LetsBurstsWait() && p.RecordedInTime() && !p.Measured { // A quiet hour has the planned mean, and not the burst's rate.
-		return a.scaled(p, p.Sample, min(p.PeakRate(), best.Wait.MeanRate*p.PeakFactor()))
-	}
-	c := best.Containment
-	if c == nil || p.Measured {
-		return p
-	}
-	isContained := alloc.isolatedOn(c.partitions())
-	floods := map[int]bool{}
-	for known := -1; known < len(floods); { // Leaving out a new flood raises the scale, which can show the next one.
-		known = len(floods)
-		others := p.Only(func(key int) bool { return !isContained(key) && !floods[key] })
-		if len(others.Rows) == 0 {
-			break
-		}
-		p = a.scaled(p, others, c.OtherRate)
-		for _, k := range p.Top[:p.KeysAbove(p.demand.consumerLimit())] {
-			floods[k.Key] = true
-		}
-	}
-	return p
-}
-
-// scaled returns a planner in which a part of the sample has its planned rate.
-func (a *Advice) scaled(p *planner, part keyload.Sample, rate float64) *planner {
-	if p.RecordedInTime() { // As in laterRate, the user may have chosen to scale a trace down.
-		stated := a.Demand.PeakRate
-		rate = max(rate, part.RecordedRate()*stated/max(stated, cmp.Or(a.Window, new(Window)).Rate))
-	}
-	const digits = 6 // An unchanged input then keeps the saved rate, despite rounding errors.
-	factor := units.Round(rate/(part.Peak()*p.Scale), digits)
-	if factor == 1 {
-		return p
-	}
-	d := *p.demand
-	d.PeakRate *= factor
-	return p.forSample(p.Sample, d)
 }

@@ -98,8 +98,8 @@ import (
 //     given (backtest.go). None of this changes the ranking.
 //
 // The other files ask further questions of the same estimate: what a review shows (evidence.go, surge.go), and what happens to
-// a saved plan (apply.go, base.go). The weights and thresholds of the ranking are in the variable weights in cost.go, with
-// their reasons.
+// a saved plan (situation.go, laterrate.go, apply.go, tolerance.go, othergroups.go, base.go). The weights and thresholds of the
+// ranking are in the variable weights in cost.go, with their reasons.
 //
 // In the unexported code, a "remedy" is an option with its cheapest candidate, "the limit" is the target in
 // Demand.Utilisation, and the "risk" is the chance of overload.
@@ -270,14 +270,21 @@ type planner struct {
 
 // newPlanner returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
 // possible. Invalid parameters yield a [*finding.FieldError].
-func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner, err error) {
+func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (*planner, error) {
+	return newPlannerBy(keyload.AsStated, t, topic, d)
+}
+
+// newPlannerBy is like newPlanner, with a rule for when the rate of the traffic takes the place of the demand's.
+func newPlannerBy(rule keyload.RateRule, t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner, err error) {
 	defer fault.Recover(&err)
 	// The demand is completed in two stages. What does not depend on the traffic is checked first, so that a typing
 	// error is reported before the passes over a large input.
 	if err := d.Complete(topic); err != nil {
 		return nil, err
 	}
-	in, err := keyload.Read(t, topic, d.reading())
+	reading := d.reading()
+	reading.Rule = rule
+	in, err := keyload.Read(t, topic, reading)
 	if err != nil {
 		return nil, err
 	}
