@@ -23,9 +23,10 @@ import (
 
 // arguments has the roots of the paths in the errors of functions.
 type arguments struct {
-	Demand  plan.Demand
-	Topic   partition.Topic
-	Traffic traffic.Traffic
+	Demand     plan.Demand
+	Conditions plan.Conditions
+	Topic      partition.Topic
+	Traffic    traffic.Traffic
 }
 
 // Every path that is spelled out in an error must exist. The tests of each package cover the paths that are assembled.
