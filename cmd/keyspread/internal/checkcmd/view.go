@@ -133,8 +133,11 @@ func View(flags remedy.Flags, s *Result) *document.Document {
 	for _, v := range s.Verdicts {
 		for _, r := range v.Rules {
 			if r.Rule == contract.RuleTopic && r.Passed && *r.Observed != *r.Limit && *r.Observed != float64(v.Partitions) {
-				d.Summary[0] += fmt.Sprintf(" This is for %s with the planned %d partitions, and not with today's %.0f.",
-					v.Topic, v.Partitions, *r.Observed)
+				sentence := " This is for %s with the planned %d partitions, and not with today's %.0f."
+				if slices.ContainsFunc(v.Rules, func(o contract.RuleResult) bool { return float64(o.Partitions) == *r.Observed }) {
+					sentence = " Apart from the utilisation, this is for %s with the planned %d partitions, and not with today's %.0f."
+				}
+				d.Summary[0] += fmt.Sprintf(sentence, v.Topic, v.Partitions, *r.Observed)
 			}
 		}
 	}
@@ -144,7 +147,7 @@ func View(flags remedy.Flags, s *Result) *document.Document {
 	if len(layout.GroupBy(s.Verdicts, checkBasis)) > 1 {
 		d.Basis = ""
 		for _, v := range s.Verdicts {
-			d.Note("%s: %s", cmp.Or(v.Resource, v.Topic), checkBasis(v))
+			d.Note("%s: %s", cmp.Or(v.Resource, names[v]), checkBasis(v))
 		}
 	}
 	return d

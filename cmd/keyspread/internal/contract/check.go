@@ -37,7 +37,7 @@ const (
 
 	// RulePlacement has no YAML field. It applies to a plan file, if the sample has partitions.
 	RulePlacement = "placement"
-	// RuleUtilisation has no YAML field. It applies to the contract of a plan file.
+	// RuleUtilisation has no YAML field. It applies to the contract of a plan file, and to any with a [Situation].
 	RuleUtilisation = "utilisation"
 	// RuleChange has no YAML field. It applies whenever a baseline is given, and to any change if keys must stay.
 	RuleChange = "change"
@@ -63,6 +63,9 @@ type Options struct {
 	// Simulation is the result of [Contract.Simulate]. The maxReorderedShare rule fails without
 	// it.
 	Simulation *Simulation
+
+	// Situation, if set, is what the utilisation rule judges. The default is a plan file's own plan, as it starts.
+	Situation *Situation
 }
 
 // Check evaluates the contract's rules after applying any proposal in o. The keys must be in the
@@ -108,10 +111,12 @@ type checker struct {
 	readerFindings []finding.Finding
 	baseline       *Baseline
 	simulation     *Simulation
+	situation      *Situation // nil unless the utilisation rule applies
 }
 
 func newChecker(c *Contract, keys *keytable.Table, o Options) *checker {
 	k := &checker{Contract: c, keys: cmp.Or(keys, new(keytable.Table)), baseline: o.Baseline, simulation: o.Simulation}
+	k.situation = c.situationOf(o)
 	k.traffic = &traffic.Traffic{Keys: k.keys}
 	if o.Input != nil {
 		k.traffic = o.Input.Traffic
@@ -167,8 +172,8 @@ func (k *checker) check(sampled bool) *Verdict {
 	}
 	k.warn(k.readerFindings...)
 	k.warn(k.sampleFindings()...)
-	// The rule of a plan finds the worst window itself, even without a trace.
-	if f, found := finding.Find(k.spread.Findings, finding.TimeBucket); found && k.advice == nil {
+	// The utilisation rule finds the worst window itself, even without a trace.
+	if f, found := finding.Find(k.spread.Findings, finding.TimeBucket); found && k.situation == nil {
 		k.warn(f)
 	}
 	for _, f := range k.spread.Findings {
@@ -220,7 +225,7 @@ func (k *checker) check(sampled bool) *Verdict {
 // settleCoverage drops the doubt whether a table is complete, if its keys pass as they are listed. A remainder could
 // only lower their shares. With times, it would also raise the rate.
 func (k *checker) settleCoverage() {
-	if !k.verdict.Passed || k.keys.HasRemainder() || k.advice != nil && k.traffic.Timeline != nil {
+	if !k.verdict.Passed || k.keys.HasRemainder() || k.situation != nil && k.traffic.Timeline != nil {
 		return
 	}
 	k.verdict.Findings = without(k.verdict.Findings, finding.Coverage)
@@ -239,7 +244,7 @@ func (k *checker) evaluate(rules ...func() *RuleResult) {
 // warnUnchecked lists the rules that were skipped for lack of a sample.
 func (k *checker) warnUnchecked() {
 	var stated []string
-	if k.advice != nil {
+	if k.situation != nil {
 		stated = append(stated, RuleUtilisation)
 	}
 	for _, rule := range []string{RuleMaxImbalance, RuleMaxKeyShare, RuleMinDistinctKeys, RuleAllowedClients} {

@@ -337,5 +337,8 @@ func (c *Contract) readPlan(text []byte) error {
 	return nil
 }
 
+// IsPlan reports whether the contract is that of a saved plan with a recommendation, so that it has an [Contract.Advice].
+func (c *Contract) IsPlan() bool { return c.advice != nil }
+
 // Advice returns what a plan file has of its recommendation, or nil for any other contract.
 func (c *Contract) Advice() *plan.Advice { return c.advice }

@@ -1,9 +1,11 @@
 package contract
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -59,26 +61,21 @@ func ForPlan(name string, today partition.Topic, t *traffic.Traffic, a *plan.Adv
 	return c
 }
 
-// utilisation applies a plan to the sample.
+// utilisation judges the load that the sample puts on the consumers of the situation.
 func (k *checker) utilisation() *RuleResult {
-	if k.advice == nil {
+	if k.situation == nil {
 		return nil
 	}
 	r := k.result(RuleUtilisation, Share)
-	a := *k.advice
-	a.Routing = k.routing(k.checked.Partitions)
-	if saved := k.advice.Routing; k.Routing == nil { // Quotas alone are no routing.
+	a := *k.situation.Advice
+	saved := a.Routing
+	a.Routing = k.routing(saved.Partitions)
+	if k.Routing == nil { // Quotas alone are no routing.
 		a.Routing.Tenants, a.Routing.Others, a.Routing.QuotaBy = saved.Tenants, saved.Others, saved.QuotaBy
 	}
-	load, err := a.Apply(k.traffic, k.checked)
-	if invalid, ok := errors.AsType[*finding.FieldError](err); ok { // Its field is not one of the contract.
-		err = errors.New(invalid.Problem)
-		if invalid.Field == "Traffic.Tenants" {
-			err = fmt.Errorf("%w; name their field with --tenant", err)
-		}
-	}
+	load, err := a.ApplyUnder(k.conditions(), k.traffic, k.checked)
 	if err != nil {
-		r.Message = fmt.Sprintf("The load of the busiest consumer cannot be calculated: %v.", err)
+		r.Message = fmt.Sprintf("The load of the busiest consumer cannot be calculated: %s.", k.explain(err))
 		return r
 	}
 	k.warn(load.Findings...)
@@ -87,10 +84,9 @@ func (k *checker) utilisation() *RuleResult {
 	if load.OneKey {
 		subject = "The one thread that the largest key can use"
 	}
-	best, sample := a.Plans[0], "The sample is"
+	best := a.Plans[0]
 	if best.Containment != nil {
 		subject = "Without the keys that the plan leaves overloaded, the busiest consumer"
-		sample = "The other keys are"
 	}
 	judged := load.Utilisation
 	if load.Wait != nil {
@@ -98,12 +94,13 @@ func (k *checker) utilisation() *RuleResult {
 	}
 	limit := units.Round(load.Limit, 15) // The limit is a quotient, whose last digit is floating-point error.
 	r = k.limitResult(RuleUtilisation, Share, subject, &judged, limit)
+	r.Rate, r.RateUnit = load.TodayRate, string(cmp.Or(a.Demand.By, placement.Records))+"/s"
+	r.Partitions, r.Consumers, r.Threads = load.Partitions, load.Consumers, load.Threads
 	if finding.Blocked(load.Findings) {
+		r.Message += k.describeSituation(load)
 		return r
 	}
-	rate := func(x float64) string {
-		return units.Rate{PerSecond: x, Bytes: a.Demand.By == placement.Bytes}.InWords()
-	}
+	rate := k.situation.inWords
 	switch {
 	case load.Wait != nil:
 		r.Message += fmt.Sprintf(" Bursts wait, with a p99 latency of %s for a target of %s. The peak is %s of capacity.",
@@ -114,43 +111,64 @@ func (k *checker) utilisation() *RuleResult {
 	case load.Fits && !r.Passed:
 		r.Message += " Sampling error can explain the excess."
 	case !load.Fits && r.Passed && load.Outgrown == nil:
-		r.Message += fmt.Sprintf(" But a partition receives %s, and the plan allows it %s.",
+		r.Message += fmt.Sprintf(" But a partition receives %s, and the target allows it %s.",
 			rate(load.HottestRate), rate(load.PartitionLimit))
 	}
 	r.Passed = load.Fits
 	r.mentionTenants(load.Outgrown, "has outgrown its quota of", rate)
 	r.mentionTenants(load.HeldBack, "is held back as planned, to", rate)
 	r.mentionTenants(load.Uncontained, "can overload a consumer within its quota of", rate)
-	if k.scan != nil || best.ConsumersToday > 0 { // The group that runs may be another.
-		group := units.Plural(best.Consumers, "consumer")
-		if best.Threads > 1 {
-			group += fmt.Sprintf(" with %d threads each", best.Threads)
-		}
-		r.Message += fmt.Sprintf(" This assumes the plan's %s.", group)
-	}
-	if best.ConsumersToday > 0 && best.Headroom != nil {
-		r.Message += fmt.Sprintf(" The %d to start with are enough only up to %s.", best.ConsumersToday,
-			rate(units.Round(best.Headroom.TodayRate, 3)))
-	}
 	if load.Window > 0 && load.HeldBack == nil && !load.HasSurge() { // The window is the worst one without quotas.
 		r.Message += fmt.Sprintf(" That is %s.", describeWindow(load.Start, load.Window.Seconds()))
 	}
-	if load.Scaled {
-		r.Message += fmt.Sprintf(" %s scaled to a peak of %s.", sample, rate(load.Rate))
-	}
+	r.Message += k.describeSituation(load)
 	if !k.missalted.IsZero() {
 		r.mention(" Key ", k.missalted)
 		r.Message += " has suffixes, but not the plan's salts in turn. Append those that the plan has under chosenSalts."
-	} else if !r.Passed && load.HasSurge() {
-		r.Message += fmt.Sprintf(" Check that every producer enforces the quotas. If the rise is to last, plan with --base %s from "+
-			"a normal period, because a surge would lower the other quotas.", words.ShellQuote(k.Name))
 	} else if !r.Passed {
-		r.Message += fmt.Sprintf(" Plan again with this traffic and --base %s.", words.ShellQuote(k.Name))
-		if k.scan != nil && k.scan.Since.IsZero() {
-			r.Message += " If the load is from before the plan, leave those records out with --since."
-		}
+		r.Message += k.waysOut(load)
 	}
 	return r
+}
+
+// explain words an error of the planner. Its field is not one of the contract.
+func (k *checker) explain(err error) string {
+	invalid, ok := errors.AsType[*finding.FieldError](err)
+	switch {
+	case !ok:
+		return err.Error()
+	case invalid.Field == "Traffic.Tenants":
+		return invalid.Problem + "; name their field with --tenant"
+	case invalid.Field == "Demand.PeakRate" && k.situation.PeakRate == 0:
+		return invalid.Problem + "; give the peak rate with --rate"
+	case invalid.Field == "Conditions.Partitions" && k.realCount() > 0:
+		return fmt.Sprintf("the topic has %s, and %s", units.Plural(k.realCount(), "partition"), invalid.Problem)
+	case strings.HasPrefix(invalid.Field, "Conditions."):
+		return invalid.Problem + "; " + invalid.Fix
+	}
+	return invalid.Problem
+}
+
+// waysOut says what to do about a load that does not fit.
+func (k *checker) waysOut(load *plan.Load) string {
+	name, text := words.ShellQuote(k.Name), k.situation.describeLargerGroups(load)
+	switch {
+	case load.HasSurge():
+		return fmt.Sprintf(" Check that every producer enforces the quotas. If the rise is to last, plan with --base %s from "+
+			"a normal period, because a surge would lower the other quotas.", name)
+	case !k.IsPlan():
+		return text + ` To compare the options, run "keyspread plan" on this input.`
+	case k.realCount() > 0: // The rule placement or topic says how to bring the plan and the topic together.
+		return text
+	case text != "":
+		text += fmt.Sprintf(" Enlarge the group, or plan again with this traffic and --base %s.", name)
+	default:
+		text = fmt.Sprintf(" Plan again with this traffic and --base %s.", name)
+	}
+	if k.scan != nil && k.scan.Since.IsZero() {
+		text += " If the load is from before the plan, leave those records out with --since."
+	}
+	return text
 }
 
 // mentionTenants names the largest of some tenants that are above their quotas.

@@ -276,6 +276,8 @@ func (k *checker) realTopic() *RuleResult {
 	switch {
 	case k.newTopic:
 		r.Message += " The plan is for a new topic."
+	case observed < limit && k.realCount() > 0:
+		r.Message += " The other rules, apart from utilisation, assume that it has grown."
 	case observed < limit:
 		r.Message += " The other rules assume that it has grown."
 	case observed > limit && k.planned:

@@ -51,6 +51,13 @@ type RuleResult struct {
 	Blocked  bool     `json:"blocked,omitempty"` // the rule would have passed, but the verdict has a blocker
 	Line     int      `json:"line"`              // line of the rule in the contract file
 
+	// Only the utilisation rule sets these, to what it has judged. Rate is today's peak of the whole topic.
+	Rate       float64 `json:"rate,omitempty"`
+	RateUnit   string  `json:"rateUnit,omitempty"` // records/s or bytes/s
+	Partitions int     `json:"partitions,omitempty"`
+	Consumers  int     `json:"consumers,omitempty"`
+	Threads    int     `json:"threads,omitempty"` // in each consumer
+
 	// A message mentions keys only through Keys, so that they can be redacted. Until [RuleResult.CompleteMessage] is
 	// called, Message has only the words after the last of them.
 	Message string           `json:"message"`
