@@ -2,6 +2,7 @@ package contract
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"path/filepath"
 	"regexp"
@@ -51,7 +52,7 @@ var (
 	kafkaTopicKind = regexp.MustCompile(`kind["']? *: *["']?KafkaTopic\b`)
 	strimziVersion = regexp.MustCompile(`apiVersion["']? *: *["']?kafka\.strimzi\.io`)
 	topicSetting   = regexp.MustCompile(`(?m)(^|[\s{,"'])(partit\w+|replicationFactor|retentionMinutes)["']? *:`)
-	savedPlan      = regexp.MustCompile(`schema"?: *"keyspread/plan/`)
+	savedPlan      = regexp.MustCompile(`schema"?\s*:\s*"` + planSchemas)
 	templateAction = regexp.MustCompile(`(?m)^[^#\n]*[{$]\{`)
 	patchesTopic   = regexp.MustCompile(`path"?: *["']?/(spec/partitions|spec/topicName|metadata/name)`)
 )
@@ -61,8 +62,37 @@ func isKustomize(text []byte, name string) bool {
 	return strings.HasPrefix(filepath.Base(name), "kustomization.") || patchesTopic.Match(text)
 }
 
+// isSavedPlan reports whether a file is a plan of any version, even a damaged one. A result of another command is none,
+// although it may quote a plan.
+func isSavedPlan(text []byte) bool {
+	if bytes.HasPrefix(text, []byte("\xff\xfe")) { // Windows PowerShell redirects output as UTF-16.
+		text = bytes.ReplaceAll(text, []byte{0}, nil)
+	}
+	if !bytes.Contains(text, []byte(planSchemas)) || !savedPlan.Match(text) { // The first test is quick for a large sample.
+		return false
+	}
+	schema := schemaOf(text)
+	return schema == "" || strings.HasPrefix(schema, planSchemas)
+}
+
+// schemaOf returns the schema at the top level of a JSON file, or "" if the file has none or is not valid.
+func schemaOf(text []byte) string {
+	var file struct{ Schema string }
+	_ = json.Unmarshal(text, &file)
+	return file.Schema
+}
+
+// planSchemas starts the schema of every version of a plan file.
+const planSchemas = "keyspread/plan/"
+
 // recognise never goes by one word, because other tools have fields such as meta and topic too.
 func recognise(text []byte, name string) (best resemblance) {
+	if filepath.Ext(name) == ".json" && isSavedPlan(text) {
+		return definition
+	}
+	if strings.HasPrefix(schemaOf(text), "keyspread/") && !isSavedPlan(text) { // A result has a topic, a client and partitions too.
+		return foreign
+	}
 	for _, document := range documentStart.Split(comment.ReplaceAllString(string(text), ""), -1) {
 		fields := outerFields(document)
 		best = max(best, resemblesManifest(document, fields), resemblesContract(fields))
@@ -101,7 +131,7 @@ func resemblesManifest(document string, fields map[string]string) resemblance {
 	hasSetting, isStrimzi := topicSetting.MatchString(document), strimziVersion.MatchString(document)
 	holdsTopic := kafkaTopicKind.MatchString(document) && (isStrimzi || hasSetting)
 	switch {
-	case savedPlan.MatchString(document), config.IsTypo(kind, strimziKind), holdsTopic && strings.HasSuffix(kind, "List"):
+	case isSavedPlan([]byte(document)), config.IsTypo(kind, strimziKind), holdsTopic && strings.HasSuffix(kind, "List"):
 		return definition
 	case hasSetting && (hasMeta && hasSpec || isStrimzi && hasSpec && !hasKind):
 		return definition

@@ -64,7 +64,7 @@ func (s *Sources) Changes(ctx context.Context) ([]*TopicChange, error) {
 	return append(changes, unchecked...), checkLinks(remaining)
 }
 
-// walk reads a file, or the YAML files and manifests below a directory, or those that match a pattern.
+// walk reads a file, or the YAML files, manifests and saved plans below a directory, or those that match a pattern.
 func (s *Sources) walk(pattern string) error {
 	matches, _ := doublestar.FilepathGlob(pattern) // A malformed pattern is an ordinary name.
 	if exists(pattern) || matches == nil && (s.Base == "" || isFile(s.Base)) {
@@ -75,7 +75,7 @@ func (s *Sources) walk(pattern string) error {
 			match += string(filepath.Separator) // This makes WalkDir follow a link.
 		}
 		err := filepath.WalkDir(match, func(path string, entry fs.DirEntry, err error) error {
-			found := err == nil && !entry.IsDir() && (isYAML(path) || isTFSource(path) || isJSONManifest(path))
+			found := err == nil && !entry.IsDir() && (isYAML(path) || isTFSource(path) || isJSONSource(path))
 			if found || path == match && !isDir(path) {
 				return s.read(path, path == pattern)
 			}
@@ -163,11 +163,23 @@ func checkLinks(contracts []*Contract) error {
 	return nil
 }
 
-// IsSource reports whether a path is for a YAML or Terraform file, a pattern or a directory. With a base, it may be deleted.
+// IsSource reports whether a path is for a YAML or Terraform file, a saved plan, a pattern or a directory. With a base, it may be
+// deleted.
 func (s *Sources) IsSource(path string) bool {
 	deleted := s.Base != "" && path != "-" && !exists(path) && !strings.Contains(path, ":") && filepath.Ext(path) == ""
 	pattern := strings.ContainsAny(path, "*?[") && !exists(path) && !strings.Contains(path, ":")
-	return isYAML(path) || isTFSource(path) || isDir(path) || deleted || pattern
+	return isYAML(path) || isTFSource(path) || isDir(path) || deleted || pattern || isPlanFile(path)
+}
+
+// isPlanFile looks only at small regular files, because a sample can be huge, and a pipe cannot be read twice.
+func isPlanFile(path string) bool {
+	const maxPlanBytes = 16 << 20 // A plan lists only its hot keys, so it is far smaller.
+	info, err := os.Stat(path)
+	if err != nil || filepath.Ext(path) != ".json" || !info.Mode().IsRegular() || info.Size() > maxPlanBytes {
+		return false
+	}
+	text, _ := os.ReadFile(path) // The reader of the sample reports an error.
+	return isSavedPlan(text)
 }
 
 func isYAML(path string) bool {
@@ -175,14 +187,14 @@ func isYAML(path string) bool {
 	return extension == ".yaml" || extension == ".yml"
 }
 
-// isJSONManifest tells a Strimzi topic or a Terraform plan from the samples in the same directory.
-func isJSONManifest(path string) bool {
+// isJSONSource tells a Strimzi topic, a Terraform plan or a saved plan from the samples and results in the same directory.
+func isJSONSource(path string) bool {
 	if filepath.Ext(path) != ".json" {
 		return false
 	}
 	text, err := os.ReadFile(path)
 	hasTopics := bytes.Contains(text, []byte(`"KafkaTopic"`)) || bytes.Contains(text, []byte(`"resource_changes"`))
-	return hasTopics || err != nil // The next read reports the error.
+	return hasTopics || isSavedPlan(text) || err != nil // The next read reports the error.
 }
 
 func exists(path string) bool {

@@ -158,10 +158,10 @@ func (c *Contract) overwrites(other *Contract) bool {
 	return c.cluster != cluster{} && c.cluster == other.cluster && path.Dir(c.path) == path.Dir(other.path)
 }
 
-// likeness ranks the candidates for an earlier version: by kind, file and cluster, then by similar paths, and last by
-// equal settings.
+// likeness ranks the candidates for an earlier version: by kind, file, whether they are plans, and cluster, then by similar
+// paths, and last by equal settings.
 func likeness(old, c *Contract) (score int) {
-	for _, same := range []bool{old.source == c.source, old.path == c.path, old.cluster == c.cluster} {
+	for _, same := range []bool{old.source == c.source, old.path == c.path, old.planned == c.planned, old.cluster == c.cluster} {
 		score *= 2
 		if same {
 			score += 100 // more than the parts of any path
