@@ -71,6 +71,9 @@ func (o *Draft) Read(ctx context.Context) error {
 		return err
 	}
 	o.Demand.Compacted = o.Demand.Compacted || o.compacted()
+	if !o.Demand.PerThread { // The stated rate of a whole consumer includes the threads of a scenario or a deployed plan.
+		o.Demand.Threads = 0
+	}
 	if o.Demand.RetentionSeconds > 0 && o.Demand.Cluster == nil {
 		return exit.Usagef("--retention also needs --brokers; see keyspread plan --help")
 	}
