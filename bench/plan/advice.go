@@ -308,12 +308,12 @@ type Count struct {
 	// SmallerRate is the rate that Smaller would handle, with the routing and the threads of the plan.
 	SmallerRate float64 `json:"smallerRate,omitempty"`
 
-	// WithoutThreads is the size that the same routing would need with single-threaded consumers. It is nil for an existing
-	// topic, for a plan without threads, and if no such group would work.
+	// WithoutThreads is the size that the same routing would need with only the threads of Demand.Threads, which is usually one.
+	// It is nil for an existing topic, for a plan that adds no threads, and if no such group would work.
 	WithoutThreads *Size `json:"withoutThreads,omitempty"`
 }
 
-// A Size is a partition count with a group of single-threaded consumers; see [Count.WithoutThreads].
+// A Size is a partition count with a group whose consumers get no further threads; see [Count.WithoutThreads].
 type Size struct {
 	// Partitions is the partition count of the topic.
 	Partitions int `json:"partitions"`

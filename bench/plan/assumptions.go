@@ -58,15 +58,18 @@ func (p *planner) assumedOfGroup(given Demand, a *Advice) (list []finding.Assump
 	if a.Today != nil && d.PerThread && given.Threads == 0 {
 		list = append(list, finding.Assumption{Setting: finding.ThreadsToday, Value: 1})
 	}
-	if d.mostThreads() > 1 {
-		unused := best.Feasible && best.Threads == 1
-		list = append(list, finding.Assumption{Setting: finding.WaitingHandler, Minor: unused})
+	if today := d.threadsToday(); d.mostThreads() > today {
+		waits := finding.Assumption{Setting: finding.WaitingHandler, Minor: best.Feasible && best.Threads <= today}
+		if today > 1 { // The assumption is then only about further threads.
+			waits.Value = float64(today)
+		}
+		list = append(list, waits)
 	}
 	if d.PerThread && given.MaxThreads == 0 {
 		binds := a.Binding != nil && a.Binding.Limit == MaxThreadsLimit
 		// A plan that adds partitions or consumers may do so only because it cannot add threads.
 		staysBelow := 2*best.Threads <= d.MaxThreads && (best.Feasible || a.Oversized != nil)
-		list = append(list, finding.Assumption{Setting: finding.MaxThreads, Value: DefaultMaxThreads, Minor: staysBelow && !binds})
+		list = append(list, finding.Assumption{Setting: finding.MaxThreads, Value: float64(d.MaxThreads), Minor: staysBelow && !binds})
 	}
 	if given.Assignor == "" {
 		sharesPartitions := func(p *Proposal) bool { return 1 < p.Consumers && p.Consumers < p.Partitions }

@@ -177,7 +177,7 @@ func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 	case a.overflow != nil: // The budget of the router is for one number of threads.
 		return a.threads, a.threads
 	case r.isNew: // Plain consumers have a search of their own.
-		return min(2, d.mostThreads()), d.mostThreads()
+		return min(d.threadsToday()+1, d.mostThreads()), d.mostThreads()
 	case choice == Today, choice == Consumers, choice == Partitions && d.To > 0:
 		return d.threadsToday(), d.threadsToday() // The same sizes with more threads are candidates of Threads.
 	}
@@ -214,10 +214,11 @@ func (r ranker) overflows(a allocation) (list []allocation) {
 	// count that is settled, or that the write limit demands.
 	d := r.demand
 	each := a.partitionsPerConsumer()
-	if each == 1 || r.isSettled(a.partitions) || d.writeRate() < d.ConsumerRate {
+	a.threads = d.threadsToday()
+	if each <= a.threads || r.isSettled(a.partitions) || d.writeRate() < d.ConsumerRate {
 		list = append(list, r.withOverflow(a))
 	}
-	if threads := min(each, d.mostThreads()); threads > 1 && (threads == each || d.isFinal(a.partitions)) {
+	if threads := min(each, d.mostThreads()); threads > a.threads && (threads == each || d.isFinal(a.partitions)) {
 		a.threads = threads
 		list = append(list, r.withOverflow(a))
 	}

@@ -222,8 +222,8 @@ func (f *flood) partitionCounts() []int {
 	if given := cmp.Or(d.Partitions, d.To); given > 0 {
 		return []int{given}
 	}
-	first := f.firstCarrying(1)
-	if first > weights.plainPartitions && d.mostThreads() > 1 {
+	first := f.firstCarrying(d.threadsToday())
+	if first > weights.plainPartitions && d.mostThreads() > d.threadsToday() {
 		first = max(weights.threadedPartitions, f.firstCarrying(d.mostThreads()))
 	}
 	staffed := f.with(func(d *Demand) { d.MaxPartitions = min(d.MaxPartitions, cmp.Or(d.MaxConsumers, MaxPartitions)) })

@@ -23,7 +23,7 @@ func (r ranker) newTopic(ctx context.Context, choice Choice) *candidate {
 	}
 	var threaded *candidate
 	// Hashing with threads is the remedy Threads, and the members of a share group have none.
-	if r.demand.mostThreads() > 1 && choice != Partitions && choice != ShareGroup {
+	if r.demand.mostThreads() > r.demand.threadsToday() && choice != Partitions && choice != ShareGroup {
 		threaded = r.groupFrom(ctx, choice, count)
 	}
 	// Most clients have no pool of threads that keeps keys in order, so plain consumers come first on a moderate count. A
@@ -31,7 +31,7 @@ func (r ranker) newTopic(ctx context.Context, choice Choice) *candidate {
 	moderate := r.countsFrom(weights.plainPartitions)[0]
 	prefersPlain := r.demand.To > 0 || plainCount <= max(moderate, weights.plainPartitions)
 	// This only saves the search among hundreds of plain consumers, each of which costs 1.
-	if !prefersPlain && threaded != nil && threaded.cost < r.PeakRate()/r.demand.ConsumerRate {
+	if !prefersPlain && threaded != nil && threaded.cost < r.PeakRate()/r.capacity(r.demand.threadsToday()) {
 		return threaded
 	}
 	plain := r.withoutThreads().groupFrom(ctx, choice, plainCount)
@@ -119,7 +119,8 @@ func (r ranker) withoutThreads() ranker {
 // lastingCounts returns the counts that a remedy needs with plain consumers, and with threads where those are possible.
 func (r ranker) lastingCounts(choice Choice) (plain, threaded int) {
 	plain = r.withoutThreads().firstCount(choice)
-	if plain <= weights.threadedPartitions || r.demand.mostThreads() == 1 || choice == Overflow { // A budget is for one thread.
+	canAdd := r.demand.mostThreads() > r.demand.threadsToday()
+	if plain <= weights.threadedPartitions || !canAdd || choice == Overflow { // A budget is for one thread.
 		return plain, plain
 	}
 	return plain, max(weights.threadedPartitions, r.firstCount(choice))
@@ -398,7 +399,7 @@ func (p *planner) explainCount(ctx context.Context, c *candidate) (*Count, error
 	}
 	count.Irregular = !slices.Contains(d.listedCounts(), c.partitions)
 	count.ForConsumers = p.countWithoutWriteLimit(c)
-	if !p.isNew || !c.hasThreads() {
+	if !p.isNew || !p.addsThreads(c) {
 		return count, nil
 	}
 	plain := *p
@@ -424,7 +425,7 @@ func (r ranker) countWithoutWriteLimit(c *candidate) int {
 		d.PartitionRate.PerSecond = UnlimitedRate
 	})
 	count, threaded := unlimited.lastingCounts(c.choice)
-	if c.hasThreads() {
+	if r.addsThreads(c) || c.hasThreads() && !r.isNew {
 		count = threaded
 	}
 	if count = unlimited.countsFrom(count)[0]; count >= c.partitions {

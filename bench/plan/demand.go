@@ -140,7 +140,8 @@ type Demand struct {
 	// one consumer for each partition, but at most MaxConsumers.
 	Consumers int `json:"consumers,omitempty"`
 
-	// Threads is the number of threads in each consumer today. The default is 1. It applies only with PerThread.
+	// Threads is the number of threads in each consumer today, also for a new topic. They keep each key in order, so a key gets
+	// only one of them. No plan has fewer, except with a share group. The default is 1, and more need PerThread.
 	Threads int `json:"threads,omitempty"`
 
 	// Base is what an earlier plan has put into production; see [Advice.Deployed]. If it is nil, the producers hash their keys
@@ -172,7 +173,8 @@ type Demand struct {
 	// MaxConsumers is the largest consumer group that a feasible plan may have. With 0, there is no such limit.
 	MaxConsumers int `json:"maxConsumers,omitempty"`
 
-	// MaxThreads is the largest number of threads in one consumer. The default is 32. It applies only with PerThread.
+	// MaxThreads is the largest number of threads in one consumer, and must not be below Threads. The default is 32, or Threads
+	// if that is higher. It applies only with PerThread.
 	MaxThreads int `json:"maxThreads"`
 
 	// Cluster has the brokers and the replicas of the existing partitions, for [Advice.Brokers]. It may be nil.
@@ -221,8 +223,10 @@ func (d *Demand) setDefaults() {
 	if d.MaxPartitions > 0 { // A proposed count is meant, so a lower maximum must not rule it out.
 		d.MaxPartitions = max(d.MaxPartitions, d.To)
 	}
-	d.MaxThreads = cmp.Or(d.MaxThreads, DefaultMaxThreads)
+	d.MaxThreads = cmp.Or(d.MaxThreads, d.defaultMaxThreads())
 }
+
+func (d *Demand) defaultMaxThreads() int { return max(DefaultMaxThreads, d.Threads) }
 
 // useLibrary applies what follows from the library of the consumers.
 func (d *Demand) useLibrary(producer *partition.Client) (err error) {
@@ -334,6 +338,26 @@ func (d *Demand) check() error {
 		if err := b.check(); err != nil && b.value != 0 {
 			return err
 		}
+	}
+	return nil
+}
+
+// checkThreads rejects threads that a plan could not take into account. The demand must have its defaults.
+func (d *Demand) checkThreads() error {
+	switch consumer := d.Consumer(); {
+	case d.Threads <= 1:
+	case consumer.Threads == clientlib.StreamThreads:
+		return finding.Invalid("Demand.Threads", "count each stream thread as a consumer",
+			"%s processes each partition in order, so it has no threads that share keys", consumer.Title)
+	case !d.PerThread:
+		return finding.Conflict("Demand.PerThread", "Demand.Threads", "set it, and give the ConsumerRate of one thread",
+			"a key gets only one thread, so threads need the time for one record")
+	case d.Threads > d.MaxThreads:
+		return finding.Conflict("Demand.MaxThreads", "Demand.Threads", fmt.Sprintf("use %d or more", d.Threads),
+			"each consumer already has %d threads, and a plan never removes any", d.Threads)
+	case d.Threads == d.MaxThreads && d.Choice == Threads:
+		return finding.Conflict("Demand.MaxThreads", "Demand.Choice", fmt.Sprintf("use %d or more", d.Threads+1),
+			"each consumer already has the most threads that a plan may give it")
 	}
 	return nil
 }
@@ -492,7 +516,7 @@ func (d *Demand) groupToday() int { return min(d.fewestConsumers(), d.Partitions
 // threadsToday returns the number of threads in each of today's consumers, which a plan does not lower. Without a
 // processing time, the rate is that of a whole consumer, which therefore counts as one thread.
 func (d *Demand) threadsToday() int {
-	if d.PerThread && d.Partitions > 0 {
+	if d.PerThread {
 		return max(1, d.Threads)
 	}
 	return 1
@@ -582,6 +606,15 @@ type Lag struct {
 // for the first invalid field. [Advise] does the same, so call Complete only to find a mistake before you read a large input,
 // or to learn the defaults.
 func (d *Demand) Complete(topic partition.Topic) error {
+	if err := d.complete(topic); err != nil {
+		return err
+	}
+	return d.checkThreads()
+}
+
+// complete is like Complete, but accepts any Threads. A saved plan is judged with the threads of its own group, so those of
+// its demand must not keep it from being read.
+func (d *Demand) complete(topic partition.Topic) error {
 	d.Partitions = cmp.Or(d.Partitions, topic.Partitions)
 	d.setDefaults()
 	if err := d.useLibrary(topic.WithDefaults().Client); err != nil {

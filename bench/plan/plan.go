@@ -144,15 +144,7 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	if ctx == nil {
 		return nil, finding.Invalid("ctx", "", "is missing")
 	}
-	assumed := t == nil && d.AssumeEvenLoad
-	if assumed {
-		if d.PeakRate == 0 {
-			return nil, finding.Invalid("Demand.PeakRate", "give the peak rate", "there is no input with timestamps")
-		}
-		t = assumedTraffic()
-	}
-
-	p, err := newPlanner(t, topic, d)
+	p, err := plannerFor(t, topic, d)
 	if err != nil {
 		return nil, err
 	}
@@ -163,9 +155,24 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	if err != nil {
 		return nil, err
 	}
-	a.AssumedKeys = assumed
+	a.AssumedKeys = t == nil
 	a.Assumptions = p.assumptions(d, a)
 	return a, nil
+}
+
+// plannerFor is like newPlanner for the arguments of [Advise], whose traffic may be nil.
+func plannerFor(t *traffic.Traffic, topic partition.Topic, d Demand) (*planner, error) {
+	assumed := t == nil && d.AssumeEvenLoad
+	if assumed && d.PeakRate == 0 {
+		return nil, finding.Invalid("Demand.PeakRate", "give the peak rate", "there is no input with timestamps")
+	}
+	if err := d.Complete(topic); err != nil {
+		return nil, err
+	}
+	if assumed {
+		t = assumedTraffic()
+	}
+	return newPlanner(t, topic, d)
 }
 
 // AssumedKeyCount is the number of equally busy keys that take the place of the traffic under [Demand.AssumeEvenLoad]. So many
@@ -279,7 +286,7 @@ func newPlannerBy(rule keyload.RateRule, t *traffic.Traffic, topic partition.Top
 	defer fault.Recover(&err)
 	// The demand is completed in two stages. What does not depend on the traffic is checked first, so that a typing
 	// error is reported before the passes over a large input.
-	if err := d.Complete(topic); err != nil {
+	if err := d.complete(topic); err != nil {
 		return nil, err
 	}
 	reading := d.reading()

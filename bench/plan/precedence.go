@@ -176,7 +176,7 @@ func (r ranker) needsLess(hashing, c *candidate) bool {
 	if hashing.choice.Routes() || hashing.choice.IgnoresOrder() || !r.withinLimit(hashing) {
 		return false
 	}
-	if c.hasThreads() && hashing.needsNoThreads && (r.isNew || c.choice == Threads && r.grows(c)) {
+	if r.addsThreads(c) && hashing.needsNoThreads && (r.isNew || c.choice == Threads && r.grows(c)) {
 		return true
 	}
 	listsGenerated := c.fitting != nil || slices.ContainsFunc(c.table, func(listed route) bool { return r.isGenerated(listed.key) })

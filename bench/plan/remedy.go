@@ -329,7 +329,9 @@ func (p *planner) size(ctx context.Context, choice Choice) *remedy {
 	case choice == Consumers && d.LimitsCount() && largest > d.groupToday(): // This is as far as today's topic goes.
 		r.candidate = p.judge(Consumers, p.today().resized(largest))
 	case choice == Partitions && d.To > 0:
-		r.candidate = p.judge(Partitions, withGroup(d.To, min(d.To, cmp.Or(d.MaxConsumers, d.To))))
+		proposed := withGroup(d.To, min(d.To, cmp.Or(d.MaxConsumers, d.To)))
+		proposed.threads = d.threadsToday()
+		r.candidate = p.judge(Partitions, proposed)
 	case r.obstacle == Overloaded && p.forbids(choice) == "": // A refusal must say so if only the waits rule out every size.
 		r.candidate = p.withoutWaits().cheapest(ctx, choice, math.Inf(1))
 	}

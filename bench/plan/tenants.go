@@ -66,7 +66,8 @@ func (r ranker) tenantPools(limit float64) *poolSet {
 func (r ranker) perTenant(ctx context.Context) *candidate {
 	d := r.demand
 	// The quotas come out of the spare capacity, so here the limit is a constraint.
-	limit := min(d.partitionLimit(), r.ceiling*d.ConsumerRate)
+	threads := d.threadsToday()
+	limit := r.poolLimit(threads)
 	t := r.tenantPools(limit)
 	safe := 1.0 // the probability that no pool is overloaded
 	counts, total := make([]int, len(t.pools)), 0
@@ -105,17 +106,22 @@ func (r ranker) perTenant(ctx context.Context) *candidate {
 		pool.partitions, free = free[:counts[i]], free[counts[i]:]
 	}
 	// Every partition has its own consumer. Otherwise a noisy tenant would still delay the others.
-	a := allocation{partitions: total, consumers: total, threads: 1, hashed: partitionNumbers[:counts[0]], tenants: t}
+	a := allocation{partitions: total, consumers: total, threads: threads, hashed: partitionNumbers[:counts[0]], tenants: t}
 	if total > cmp.Or(d.MaxConsumers, total) {
 		return nil
 	}
 	// A surge must also stay below the write limit, and here a partition receives what its consumer does.
-	slowest := r.with(func(d *Demand) { d.ConsumerRate = min(d.ConsumerRate, d.writeRate()) })
+	slowest := r.with(func(d *Demand) { d.ConsumerRate = min(d.ConsumerRate, d.writeRate()/float64(threads)) })
 	a.quotas = ratesOf(slowest.quotasOn(a).Quotas)
 	return &candidate{
 		choice: PerTenant, allocation: a, utilisation: r.utilisation(a), written: r.writeUtilisation(a), risk: 1 - safe,
 		slowdown: r.slowdown(a),
 	}
+}
+
+// poolLimit returns the rate that a partition of a pool may receive, if its consumer has so many threads.
+func (r ranker) poolLimit(threads int) float64 {
+	return min(r.partitionLimit(allocation{threads: threads}), r.ceiling*r.demand.ConsumerRate*float64(threads))
 }
 
 // size returns the cheapest of the counts at which the pool has room for its quotas, or nil.
@@ -127,19 +133,21 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 	} else if len(s.Rows) == 0 {
 		return &candidate{allocation: keyHash(counts[0])}
 	}
-	alone := *whole.demand // The pool is ranked like a new topic with plain consumers.
+	alone := *whole.demand // The pool is ranked like a new topic with consumers like today's.
 	alone.Partitions = 0
-	alone.PerThread = false
-	r := newRanker(newEstimate(s, whole.Scale, limit, alone.MaxKeySets), &alone)
+	alone.MaxThreads = alone.threadsToday()
+	keyLimit := whole.poolLimit(1)
+	r := newRanker(newEstimate(s, whole.Scale, keyLimit, alone.MaxKeySets), &alone)
 	r.isNew = false                                             // Each partition of a pool has its own consumer, so there is no group to select.
 	usable := limit / strategy.TenantRoom * (1 + roundingSlack) // Every tenant can then grow within its quota.
 	for _, n := range counts {
 		a := keyHash(n)
+		a.threads = alone.threadsToday()
 		if best != nil && r.costs(&candidate{allocation: a}).Running >= best.cost || ctx.Err() != nil {
 			break
 		}
 		// The first two tests follow from the third, but are much quicker.
-		if r.evenRate(a) > usable || r.busiestKey(a) > usable || r.busiestConsumer(a) > usable {
+		if r.evenRate(a) > usable || r.busiestKey(a) > usable*(keyLimit/limit) || r.busiestConsumer(a) > usable {
 			continue
 		}
 		if c := r.judge(Partitions, a); best == nil || c.cost < best.cost {

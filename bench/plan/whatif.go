@@ -12,7 +12,7 @@ import (
 // isDefault reports whether the user may never have chosen a limit. Such a limit must not silently force added
 // partitions, whereas the advice should not begin with what the user has ruled out.
 func (d *Demand) isDefault(limit Limit) bool {
-	return limit == MaxThreadsLimit && d.MaxThreads == DefaultMaxThreads ||
+	return limit == MaxThreadsLimit && d.MaxThreads == d.defaultMaxThreads() ||
 		limit == PartitionLimit && d.PartitionRate.PerSecond == 0
 }
 
