@@ -111,6 +111,7 @@ var demandFlags = map[string]struct{ flag, example string }{
 	"Demand.Replication":       {"replication", "--replication 3"},
 	"Demand.Partitions":        {"partitions", "-p 12"},
 	"Demand.To":                {"to", ""},
+	"Demand.Threads":           {"threads", ""},
 	"Demand.MaxThreads":        {"max-threads", ""},
 	"Demand.MaxPartitions":     {"max-partitions", ""},
 	"Traffic.Tenants":          {"choice", "--tenant merchant_id"},

@@ -57,7 +57,8 @@ func (a alternatives) otherGroup() string {
 	case p.LetsBurstsWait():
 	case p.Headroom.FewestConsumers > 0 && live != nil && live.Status != lag.KeepsUp: // An incident is no time to scale down.
 	case p.Headroom.FewestConsumers > 0:
-		return fmt.Sprintf("Scale down to %s, which would also be enough.", units.Plural(p.Headroom.FewestConsumers, "consumer"))
+		return fmt.Sprintf("Scale down to %s, which would also be enough.",
+			groupOf(&plan.Proposal{Consumers: p.Headroom.FewestConsumers, Threads: p.Threads}))
 	case a.Faster != nil && (a.Faster.Threads == 0 || a.Faster.Threads > a.Demand.MaxThreads):
 		return a.faster()
 	}
@@ -81,14 +82,17 @@ func (a alternatives) speedUp() string {
 	if f == nil {
 		return ""
 	}
-	size := sizeOf(&plan.Proposal{Partitions: a.Today.Partitions, Consumers: a.Today.Consumers})
+	size := sizeOf(&plan.Proposal{Partitions: a.Today.Partitions, Consumers: a.Today.Consumers, Threads: a.Today.Threads})
 	threaded := fmt.Sprintf("Keep today's partitions, and run %s.", groupOf(&plan.Proposal{Consumers: f.Consumers, Threads: f.Threads}))
 	switch {
 	case f.Threads > d.MaxThreads:
 		return words.Paragraph(threaded, a.hint("For that plan, add --max-threads %d.", f.Threads))
 	case f.Threads > 0:
 		return threaded
-	case d.PerThread && f.KeyUtilisation > a.limit() && d.MaxThreads > 1 && d.LatencyP99Seconds == 0:
+	case a.threadsToday() > 1 && f.KeyUtilisation > a.limit() && times(f.KeyUtilisation/a.limit()) == times(f.Factor):
+		// Only the largest key sets the factor, so further threads would gain nothing.
+		return fmt.Sprintf("Keep %s, and process each record %s as fast.", size, times(f.Factor))
+	case d.PerThread && f.KeyUtilisation > a.limit() && d.MaxThreads > a.threadsToday() && d.LatencyP99Seconds == 0:
 		// Threads can do the rest, so only the largest key sets the factor.
 		return fmt.Sprintf("To reach %s with every key in order, process each record %s as fast, and add threads to the consumers.",
 			a.target(), times(f.KeyUtilisation/a.limit()))

@@ -75,7 +75,7 @@ func (c capacity) whyNotFewer() string {
 		return fmt.Sprintf("%d partitions would handle that, but would leave some of your %d consumers idle.", n.Smaller, d.Consumers)
 	case p.DecidedBy == plan.LatencyLimit:
 		return fmt.Sprintf("%d partitions would handle that, but would miss the latency target.", n.Smaller)
-	case p.Threads > 1:
+	case c.addsThreads(p) || p.Threads > 1 && c.Today != nil:
 		return "With threads, fewer partitions would handle that, but you would then always depend on the threads."
 	}
 	return fmt.Sprintf("%d partitions would handle that, but no allowed group would stay within %s on them.", n.Smaller, c.target())
@@ -186,10 +186,13 @@ func (c capacity) largestKey() string {
 
 // withoutThreads returns the sentences that say how many partitions and single-threaded consumers could replace the thread pool
 // in the plan for a new topic. If the group starts without threads, they also say from which rate it needs them. The result is
-// empty for an existing topic, and for a plan without threads.
+// empty for an existing topic, and for a plan that adds no threads.
 func (c capacity) withoutThreads() string {
-	if c.Count == nil || c.Today != nil || c.best.Threads == 1 {
+	if c.Count == nil || c.Today != nil || !c.addsThreads(c.best) {
 		return ""
+	}
+	if c.threadsToday() > 1 {
+		return c.withTodaysThreads()
 	}
 	var later, flag string
 	if first := c.best.AtStart(); first.Threads == 1 { // The user's maximum for the group can bring that moment forward.
@@ -204,6 +207,21 @@ func (c capacity) withoutThreads() string {
 	}
 	size := sizeOf(&plan.Proposal{Partitions: plain.Partitions, Consumers: plain.Consumers})
 	return words.Paragraph(later, fmt.Sprintf("Without threads, it takes %s, of which the busiest runs at %s %s.",
+		size, c.utilisation(plain.Utilisation), c.when()), flag)
+}
+
+// withTodaysThreads is like withoutThreads for consumers that already have some.
+func (c capacity) withTodaysThreads() string {
+	today, plain := c.threadsToday(), c.Count.WithoutThreads
+	if plain == nil {
+		return fmt.Sprintf("The consumers need more than their %d threads %s, because no group would work with those.", today, c.when())
+	}
+	var flag string
+	if c.Demand.Choice != plan.Threads { // The flag would contradict that choice.
+		flag = c.hint("For that plan, add --max-threads %d.", today)
+	}
+	size := sizeOf(&plan.Proposal{Partitions: plain.Partitions, Consumers: plain.Consumers, Threads: today})
+	return words.Paragraph(fmt.Sprintf("Without more threads, it takes %s, of which the busiest runs at %s %s.",
 		size, c.utilisation(plain.Utilisation), c.when()), flag)
 }
 

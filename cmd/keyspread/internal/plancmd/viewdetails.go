@@ -138,6 +138,8 @@ func (v details) verdict(p *plan.Proposal) string {
 		return "works"
 	case p.Cost < v.best.Cost && v.Demand.Choice == "" && p.ListsGeneratedKeys():
 		return "needs the real keys"
+	case p.Cost < v.best.Cost && v.Demand.Choice == "" && v.addsThreads(p) && v.threadsToday() > 1:
+		return "needs more threads"
 	case p.Cost < v.best.Cost && v.Demand.Choice == "" && v.addsThreads(p):
 		return "needs a thread pool"
 	case p.Cost < v.best.Cost && v.Demand.Choice != "" && v.worstTone(p) == document.Fine:

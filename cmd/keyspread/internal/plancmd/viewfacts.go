@@ -98,14 +98,19 @@ func (f facts) today() string {
 	busiest, load, when := "The busiest of "+groupOf(p), f.utilisation(p.Utilisation), f.startsAt(today)
 	if p.Consumers == 1 {
 		busiest = "The only consumer"
+		if p.Threads > 1 {
+			busiest = fmt.Sprintf("The only consumer, with its %d threads,", p.Threads)
+		}
 	} else if p.Remedy() == plan.ShareGroup {
 		busiest = "The busiest consumer of the share group"
 	}
 	var text string
-	switch f.toneOf(p) {
-	case document.Overloaded:
+	switch tone := f.toneOf(p); {
+	case tone == document.Overloaded && p.Threads > 1 && f.Oversized != nil && f.Oversized.Limit == plan.ConsumerLimit:
+		text = fmt.Sprintf("%s is overloaded: %s, its busiest thread gets %s of what it can process.", busiest, when, load)
+	case tone == document.Overloaded:
 		text = fmt.Sprintf("%s is overloaded: %s, it gets %s of what it can process.", busiest, when, load)
-	case document.AtRisk:
+	case tone == document.AtRisk:
 		text = fmt.Sprintf("%s runs at %s of its capacity %s, which is above %s.", busiest, load, when, f.target())
 	default:
 		text = fmt.Sprintf("%s runs at %s of its capacity %s.", busiest, load, when)

@@ -136,11 +136,11 @@ func (o options) name(p *plan.Proposal) string {
 		if o.hasHorizon() {
 			return "Change nothing"
 		}
-		return fmt.Sprintf("Today: %s, %s", units.Plural(p.Partitions, "partition"), units.Plural(p.Consumers, "consumer"))
+		return fmt.Sprintf("Today: %s, %s", units.Plural(p.Partitions, "partition"), o.consumers(p))
 	case plan.NewKey:
 		return "Change only the key"
 	case plan.Consumers:
-		return "Run " + units.Plural(p.Consumers, "consumer")
+		return "Run " + o.consumers(p)
 	case plan.Threads:
 		return fmt.Sprintf("Give each consumer %d threads", p.Threads)
 	case plan.Partitions:
@@ -168,6 +168,11 @@ func (o options) name(p *plan.Proposal) string {
 		return "Dedicate partitions to tenants"
 	}
 	return "Give every tenant a quota"
+}
+
+// consumers names a group with any threads, and leaves out its kind.
+func (o options) consumers(p *plan.Proposal) string {
+	return groupOf(&plan.Proposal{Consumers: p.Consumers, Threads: p.Threads})
 }
 
 // noCost is the cost of an option against which nothing speaks.
@@ -214,6 +219,8 @@ func (o options) effort(p *plan.Proposal) string {
 		return fmt.Sprintf("moves %s of the records", units.FormatPercent(moved))
 	case p.Choice.Routes() || p.Choice == plan.Quota:
 		return "changes every producer"
+	case o.addsThreads(p) && o.threadsToday() > 1:
+		return "enlarges the thread pools"
 	case o.addsThreads(p):
 		return "changes the consumers' code"
 	}

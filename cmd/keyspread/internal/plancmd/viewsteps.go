@@ -28,7 +28,7 @@ func (r rollout) springGroup() string {
 	switch {
 	case !r.Site.Spring || !p.Feasible || p.Remedy() == plan.ShareGroup:
 		return ""
-	case p.Threads > 1:
+	case p.Threads > 1: // This is also for a team that has taken its concurrency for such threads.
 		return steps.SpringThreads
 	}
 	instances, each, rest := steps.SplitGroup(p.Consumers)

@@ -79,7 +79,11 @@ func (a TimedAdvice) row() document.Row {
 		row[1].Value = planWords(p)
 		row = append(row, cell.Utilisation(loadColumn, p.Utilisation, v.limit()).Judged(v.toneOf(p)))
 	}
-	return append(row, cell.Text("Without threads", a.withoutThreads()).If(v.best.Threads > 1 || !v.best.Feasible))
+	heading := "Without threads"
+	if v.threadsToday() > 1 {
+		heading = "Without more threads"
+	}
+	return append(row, cell.Text(heading, a.withoutThreads()).If(v.addsThreads(v.best) || !v.best.Feasible))
 }
 
 // withoutThreads is empty for an existing topic, whose every option may use threads.

@@ -16,7 +16,7 @@ func (c Change) settings() *clientlib.Library { return wording.Library(c.Consume
 // withSettings adds settings to a step. Descriptions go into its text, because nobody can paste them.
 func (c Change) withSettings(s document.Step, settings ...string) document.Step {
 	switch {
-	case c.Spring && c.To.Threads <= 1: // Spring Boot ignores a bare property. With threads, SmallRye gets the settings.
+	case c.Spring && (c.To.Threads <= 1 || c.hasOwnPool()): // Spring Boot ignores a bare property. Otherwise SmallRye gets the settings.
 		for _, setting := range settings {
 			s.Properties = append(s.Properties, "spring.kafka.consumer.properties."+setting)
 		}

@@ -155,7 +155,7 @@ func (c Change) needsOrder() bool {
 }
 
 func (c Change) changesGroup() bool {
-	return c.To.Consumers > 0 && (c.IsNew() || c.Shares() || c.To.Threads > max(1, c.Today.Threads) ||
+	return c.To.Consumers > 0 && (c.IsNew() || c.Shares() || c.addsThreads() ||
 		c.To.Consumers != c.Today.Consumers) ||
 		len(c.LiveGroups.Growing()) > 0
 }
@@ -178,7 +178,7 @@ func (c Change) hint(text string) string {
 // drain, the group comes first so that no moved key lands on the consumer of the flood.
 func (c Change) runsEarly() bool {
 	fillsGroup := c.Today.Consumers < min(c.To.Consumers, c.Today.Partitions)
-	return c.Pauses() && (c.To.Threads > 1 || fillsGroup) || c.SkipsDrain() && c.changesGroup()
+	return c.Pauses() && (c.addsThreads() || fillsGroup) || c.SkipsDrain() && c.changesGroup()
 }
 
 // Procedure puts the steps in a safe order. Partitions cannot be removed, so the first step has every reason to stop.

@@ -13,12 +13,24 @@ import (
 // commitRule is for a pool of the team's own. Automatic commits would pass records that are still in the pool.
 const commitRule = "Turn off automatic commits, and commit an offset only when all earlier records of its partition are done."
 
+// addsThreads reports whether each consumer gets more threads than it has today.
+func (c Change) addsThreads() bool { return c.To.Threads > max(1, c.Today.Threads) }
+
+// hasOwnPool reports whether the consumers have threads that do not come from the steps of an earlier plan.
+func (c Change) hasOwnPool() bool { return c.Today.Threads > 1 && c.Today.Base == nil }
+
 // withThreads adds to the step that runs the consumers how they get their threads. The simulator gives each consumer
 // one pool for all its partitions and keys, so a library that binds keys to threads does not deliver the plan.
 func (c Change) withThreads(s document.Step) document.Step {
 	ordered := !c.Today.Unordered && !c.DropsKey()
 	var how string
 	switch {
+	case !c.addsThreads():
+		s.Text += " They already have these threads."
+		return s
+	case c.hasOwnPool():
+		how = fmt.Sprintf("For that, enlarge each consumer's thread pool from %d to %d. The plan assumes that any free thread "+
+			"takes the next key that no other thread has.", c.Today.Threads, c.To.Threads)
 	case c.Consumer == clientlib.FranzGo:
 		how = fmt.Sprintf("With keyspread's Go package bench/consumer, set Config.Concurrency = %d.", c.To.Threads)
 	case c.Consumer == clientlib.Java:
@@ -30,9 +42,11 @@ func (c Change) withThreads(s document.Step) document.Step {
 		if ordered {
 			how += " Do not read keys as byte[], or they lose their order."
 		}
-		how = words.Paragraph(how, SpringThreads,
-			cmp.Or(c.hint("To stay with Spring's listeners, plan again with --max-threads 1."),
-				"Spring's listeners need a plan without threads."))
+		if c.Today.Threads <= 1 {
+			how = words.Paragraph(how, SpringThreads,
+				cmp.Or(c.hint("To stay with Spring's listeners, plan again with --max-threads 1."),
+					"Spring's listeners need a plan without threads."))
+		}
 		s.Properties = c.smallRyeProperties(s.Properties, ordered)
 	case ordered:
 		how = "Each consumer needs one thread pool, in which any free thread takes the next key that no other thread has. " +

@@ -80,7 +80,7 @@ func wayToChange(a finding.Assumption) string {
 	case finding.MaxThreads:
 		return "--max-threads"
 	case finding.WaitingHandler:
-		return "--max-threads 1"
+		return fmt.Sprintf("--max-threads %.0f", max(1, a.Value))
 	case finding.ConsumerClient:
 		return "--consumer-client"
 	}
