@@ -68,6 +68,10 @@ type Advice struct {
 	// Today describes the existing topic and its load without any change. It is nil for a new topic.
 	Today *Baseline `json:"today,omitempty"`
 
+	// Stated says how the group of Demand.Consumers would do on a new topic. It is nil for an existing topic, and without that
+	// field.
+	Stated *StatedGroup `json:"statedGroup,omitempty"`
+
 	// Faster says how much faster today's consumers would have to be to meet the target on today's topic. It is nil if they are
 	// fast enough, or if their speed is not the problem.
 	Faster *Faster `json:"faster,omitempty"`
@@ -214,6 +218,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	a.Evidence = nil
 	a.Brokers = nil
 	a.Count = nil
+	a.Stated = nil
 	a.Faster = nil
 	a.Binding = nil
 	a.Drain = nil
@@ -313,7 +318,8 @@ type Count struct {
 	WithoutThreads *Size `json:"withoutThreads,omitempty"`
 }
 
-// A Size is a partition count with a group whose consumers get no further threads; see [Count.WithoutThreads].
+// A Size is a partition count with a group whose consumers get no further threads; see [Count.WithoutThreads] and
+// [StatedGroup.FewestToKeepUp].
 type Size struct {
 	// Partitions is the partition count of the topic.
 	Partitions int `json:"partitions"`
@@ -323,6 +329,9 @@ type Size struct {
 
 	// Utilisation is that of the busiest consumer.
 	Utilisation float64 `json:"utilisation"`
+
+	// UtilisationOneDown is like [Proposal.UtilisationOneDown]. Only [StatedGroup.FewestToKeepUp] has it.
+	UtilisationOneDown *float64 `json:"utilisationOneDown,omitempty"`
 }
 
 // A Need is the result of the usual formula, which divides the rate of the topic by the throughput of one consumer or

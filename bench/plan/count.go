@@ -31,11 +31,11 @@ func (r ranker) newTopic(ctx context.Context, choice Choice) *candidate {
 	moderate := r.countsFrom(weights.plainPartitions)[0]
 	prefersPlain := r.demand.To > 0 || plainCount <= max(moderate, weights.plainPartitions)
 	// This only saves the search among hundreds of plain consumers, each of which costs 1.
-	if !prefersPlain && threaded != nil && threaded.cost < r.PeakRate()/r.capacity(r.demand.threadsToday()) {
+	if !prefersPlain && r.demand.Consumers == 0 && threaded != nil && threaded.cost < r.PeakRate()/r.capacity(r.demand.threadsToday()) {
 		return threaded
 	}
 	plain := r.withoutThreads().groupFrom(ctx, choice, plainCount)
-	if prefersPlain && plain != nil && r.withinLimit(plain) && plain.partitions <= moderate {
+	if r.keepsStated(plain) || prefersPlain && plain != nil && r.withinLimit(plain) && plain.partitions <= moderate {
 		plain.needsNoThreads = true
 		return plain
 	}
@@ -253,6 +253,11 @@ func (r ranker) firstGroup(ctx context.Context, choice Choice, counts []int) *ca
 // groupOn returns the cheapest group for n partitions, or nil. If any group can lose a consumer, so can
 // the result. The cost alone would miss that wherever all trials fail, as they do for a list of keys that come and go.
 func (r ranker) groupOn(choice Choice, n int) *candidate {
+	if d := r.demand; r.isNew && d.Consumers > 0 && d.MaxConsumers != d.Consumers { // A stated group comes before the cost.
+		if c := r.withinLimitOf(d.Consumers).groupOn(choice, n); r.keepsStated(c) {
+			return c
+		}
+	}
 	cheapest := func(mustSurvive bool) *candidate {
 		s := r.newSearch(choice, math.Inf(1))
 		s.mustSurvive = mustSurvive

@@ -137,7 +137,7 @@ type Demand struct {
 	Partitions int `json:"partitions,omitempty"`
 
 	// Consumers is the size of the consumer group today. A plan never shrinks the group. For an existing topic, the default is
-	// one consumer for each partition, but at most MaxConsumers.
+	// one consumer for each partition, but at most MaxConsumers. For a new topic, see [Advice.Stated].
 	Consumers int `json:"consumers,omitempty"`
 
 	// Threads is the number of threads in each consumer today, also for a new topic. They keep each key in order, so a key gets

@@ -94,8 +94,8 @@ import (
 //     large for any plan, isolation may still protect the other keys (contain.go). Quotas come only on request (quota.go,
 //     quotarates.go). A latency target is judged on the bursts of a trace, and may allow a backlog during them (bursts.go).
 //  5. It describes the result (proposal.go, delay.go, findings.go, whatif.go, faster.go, margin.go, switch.go, rollout.go,
-//     oldkey.go, unfit.go, assumptions.go), and tests on the second half of a trace the plan that the first half would have
-//     given (backtest.go). None of this changes the ranking.
+//     oldkey.go, stated.go, unfit.go, assumptions.go), and tests on the second half of a trace the plan that the first half
+//     would have given (backtest.go). None of this changes the ranking.
 //
 // The other files ask further questions of the same estimate: what a review shows (evidence.go, surge.go), and what happens to
 // a saved plan (situation.go, laterrate.go, apply.go, tolerance.go, othergroups.go, base.go). The weights and thresholds of the

@@ -171,10 +171,13 @@ func (r ranker) threadsAloneDo() bool {
 }
 
 // needsLess reports whether a candidate needs what the team may not have, and plain hashing does well enough without it:
-// a pool of threads for a new or grown topic, or the names of keys that are only described.
+// another group than the stated one, a pool of threads for a new or grown topic, or the names of keys that are only described.
 func (r ranker) needsLess(hashing, c *candidate) bool {
 	if hashing.choice.Routes() || hashing.choice.IgnoresOrder() || !r.withinLimit(hashing) {
 		return false
+	}
+	if r.isStated(hashing) && c.partitions > 0 && !r.isStated(c) { // A candidate without a size could still have that group.
+		return true
 	}
 	if r.addsThreads(c) && hashing.needsNoThreads && (r.isNew || c.choice == Threads && r.grows(c)) {
 		return true

@@ -57,6 +57,7 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 		a.Plans[0].Headroom.FewestConsumers = p.fewestConsumers(ctx, best.candidate)
 	}
 	p.addRollout(ctx, a, best)
+	a.Stated = p.statedGroup(ctx, a.Plans[0], best)
 	var err error
 	if a.Faster, err = p.present().faster(ctx, best); err != nil {
 		return nil, err

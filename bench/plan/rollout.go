@@ -116,6 +116,9 @@ func (r ranker) groupUpTo(ctx context.Context, choice Choice, largest allocation
 		c := r.judge(choice, a)
 		// A group that runs today, or that the user has stated, has the margin that its team has chosen.
 		given := a.members() == d.fewestConsumers() && (r.isNew || a.threadsEach() == d.threadsToday() && !r.grows(c))
+		if r.catchesUp(c) && r.keepsStated(c) {
+			return c
+		}
 		if r.catchesUp(c) && (given || r.survives(c.allocation)) {
 			best = cheaper(best, c)
 		}

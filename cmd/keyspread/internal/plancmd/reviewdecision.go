@@ -26,7 +26,7 @@ func (v decision) decide() (*document.Decision, []document.Fact) {
 	if v.best.Feasible {
 		change := rollout(v).to(v.best)
 		a, p := answer(v), change.To
-		d.Action = words.Paragraph(a.repair(), a.hashing(p), v.recommendation(p))
+		d.Action = words.Paragraph(a.repair(), stated(v).verdict(), a.hashing(p), v.recommendation(p))
 		if text := words.Paragraph(append([]string{routingOf(p), spare(p), growsLater(p)}, a.conditions()...)...); text != "" {
 			how = []document.Fact{{Label: "Details", Text: text}}
 		}

@@ -20,9 +20,9 @@ type answer struct{ planView }
 // sentences starts with the recommendation or, without a feasible plan, with the reason for that.
 func (a answer) sentences() []string {
 	if !a.best.Feasible {
-		return refusal(a).sentences()
+		return words.NonEmpty(append(refusal(a).sentences(), stated(a).verdict()))
 	}
-	return words.NonEmpty(slices.Concat([]string{a.repair()}, a.changes(rollout(a).to(a.best).To), a.conditions()))
+	return words.NonEmpty(slices.Concat([]string{a.repair(), stated(a).verdict()}, a.changes(rollout(a).to(a.best).To), a.conditions()))
 }
 
 // repair comes before any change. It is usually empty.

@@ -38,7 +38,8 @@ func (f facts) list() []document.Fact {
 	} else {
 		list = append(list, document.Fact{Label: "Hot key", Text: f.oversizedKey()})
 	}
-	list = append(list, document.Fact{Label: "Groups", Text: groups{v}.others()}, document.Fact{Label: alternative, Text: alternatives{v}.text()})
+	list = append(list, document.Fact{Label: "Groups", Text: groups{v}.others()},
+		document.Fact{Label: alternative, Text: words.Paragraph(stated{v}.alternatives(), alternatives{v}.text())})
 	return slices.DeleteFunc(list, func(fact document.Fact) bool { return fact.Text == "" })
 }
 

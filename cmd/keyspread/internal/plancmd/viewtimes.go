@@ -61,6 +61,10 @@ func TimesView(c *TimeComparison) *document.Document {
 		csv.Add(a.csvRow()...)
 	}
 	d.Legend = []document.Term{options{(&File{Advice: first.Advice}).view()}.loadTerm()}
+	if g := first.Stated; g != nil {
+		d.Legend = append(d.Legend, document.Term{Name: statedColumn, Meaning: fmt.Sprintf(
+			"the same for your %s on the plan's partitions, without added threads", units.Plural(g.Consumers, "consumer"))})
+	}
 	if i := slices.IndexFunc(c.Times, func(a TimedAdvice) bool { return !a.Plans[0].Feasible && a.Oversized != nil }); i >= 0 {
 		d.Note("If a record takes %s or more, %s alone is too much for one thread.",
 			units.FormatSeconds(c.Times[i].ProcessingSeconds), keyNames(c.Times[i].Oversized.HotKey))
@@ -72,12 +76,18 @@ func TimesView(c *TimeComparison) *document.Document {
 	return d
 }
 
+// statedColumn is for the group that the user has given for a new topic.
+const statedColumn = "Your group"
+
 func (a TimedAdvice) row() document.Row {
 	v := (&File{Advice: a.Advice}).view()
 	row := document.Row{cell.Text("Processing time", units.FormatSeconds(a.ProcessingSeconds)), cell.Text("Plan", "no plan works")}
 	if p := v.best; p.Feasible {
 		row[1].Value = planWords(p)
 		row = append(row, cell.Utilisation(loadColumn, p.Utilisation, v.limit()).Judged(v.toneOf(p)))
+	}
+	if g := a.Stated; g != nil {
+		row = append(row, cell.Utilisation(statedColumn, g.Utilisation, v.limit()).Judged(document.ToneOf(g.Utilisation, v.limit())))
 	}
 	heading := "Without threads"
 	if v.threadsToday() > 1 {
@@ -122,6 +132,9 @@ func (a TimedAdvice) csvRow() document.Row {
 	}
 	if plain := a.withoutThreads(); plain != "" {
 		row = append(row, cell.Text("without threads", plain))
+	}
+	if g := a.Stated; g != nil {
+		row = append(row, cell.Utilisation("stated group", g.Utilisation, a.Advice.ConsumerTarget()))
 	}
 	return row
 }

@@ -26,7 +26,7 @@ func (c Change) withThreads(s document.Step) document.Step {
 	var how string
 	switch {
 	case !c.addsThreads():
-		s.Text += " They already have these threads."
+		s.Text += " The consumers keep the threads that they have."
 		return s
 	case c.hasOwnPool():
 		how = fmt.Sprintf("For that, enlarge each consumer's thread pool from %d to %d. The plan assumes that any free thread "+
