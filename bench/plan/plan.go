@@ -21,7 +21,8 @@
 //	}
 //	fmt.Println(best.Choice, best.Partitions, best.Consumers, best.Utilisation)
 //
-// That workload has 5,000 equally busy generated keys. The package's example plans for real key counts instead.
+// That workload has 5,000 equally busy generated keys. The package's example plans for real key counts instead. If the speed of
+// the consumers is unknown, [SizeForWrites] gives the count that the writes alone need.
 //
 // # Reading the advice
 //
@@ -97,9 +98,9 @@ import (
 //     oldkey.go, stated.go, unfit.go, assumptions.go), and tests on the second half of a trace the plan that the first half
 //     would have given (backtest.go). None of this changes the ranking.
 //
-// The other files ask further questions of the same estimate: what a review shows (evidence.go, surge.go), and what happens to
-// a saved plan (situation.go, laterrate.go, apply.go, tolerance.go, othergroups.go, base.go). The weights and thresholds of the
-// ranking are in the variable weights in cost.go, with their reasons.
+// The other files ask further questions of the same estimate: what a review shows (evidence.go, surge.go), what the writes alone
+// need (writes.go), and what happens to a saved plan (situation.go, laterrate.go, apply.go, tolerance.go, othergroups.go,
+// base.go). The weights and thresholds of the ranking are in the variable weights in cost.go, with their reasons.
 //
 // In the unexported code, a "remedy" is an option with its cheapest candidate, "the limit" is the target in
 // Demand.Utilisation, and the "risk" is the chance of overload.
@@ -166,7 +167,7 @@ func plannerFor(t *traffic.Traffic, topic partition.Topic, d Demand) (*planner, 
 	if assumed && d.PeakRate == 0 {
 		return nil, finding.Invalid("Demand.PeakRate", "give the peak rate", "there is no input with timestamps")
 	}
-	if err := d.Complete(topic); err != nil {
+	if err := new(d).Complete(topic); err != nil { // On a copy, so that no default is later taken for the caller's value.
 		return nil, err
 	}
 	if assumed {
