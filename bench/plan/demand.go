@@ -141,7 +141,8 @@ type Demand struct {
 	Consumers int `json:"consumers,omitempty"`
 
 	// Threads is the number of threads in each consumer today, also for a new topic. They keep each key in order, so a key gets
-	// only one of them. No plan has fewer, except with a share group. The default is 1, and more need PerThread.
+	// only one of them. No plan has fewer, except with a share group. The default is 1, and more need PerThread. With Base, they
+	// are instead taken to be included in the ConsumerRate of a whole consumer.
 	Threads int `json:"threads,omitempty"`
 
 	// Base is what an earlier plan has put into production; see [Advice.Deployed]. If it is nil, the producers hash their keys
@@ -349,6 +350,7 @@ func (d *Demand) checkThreads() error {
 	case consumer.Threads == clientlib.StreamThreads:
 		return finding.Invalid("Demand.Threads", "count each stream thread as a consumer",
 			"%s processes each partition in order, so it has no threads that share keys", consumer.Title)
+	case !d.PerThread && d.Base != nil: // These come from Advice.Deployed, and the caller has since rated the whole consumer.
 	case !d.PerThread:
 		return finding.Conflict("Demand.PerThread", "Demand.Threads", "set it, and give the ConsumerRate of one thread",
 			"a key gets only one thread, so threads need the time for one record")

@@ -30,7 +30,8 @@ func TestGroupToStartWith(t *testing.T) {
 		{Demand{Partitions: 12, Consumers: 1, PerThread: true}, setup(12, 12, 2), 2},
 		{Demand{Partitions: 1}, shareGroup(1, 4), 3},
 		{Demand{}, setup(12, 13, 1), 3},
-		{Demand{Consumers: 2}, withGroup(12, 4), 3},
+		{Demand{Consumers: 1}, withGroup(12, 4), 3},
+		{Demand{Consumers: 2}, withGroup(12, 4), 2}, // A stated group within the target stays, even without a spare.
 		{Demand{Partitions: 12}, keyHash(12), 0},
 	} {
 		c.d.PeakRate, c.d.GrowthPerYear, c.d.HorizonYears = 150, 1, 1
