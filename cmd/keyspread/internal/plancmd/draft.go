@@ -71,9 +71,6 @@ func (o *Draft) Read(ctx context.Context) error {
 		return err
 	}
 	o.Demand.Compacted = o.Demand.Compacted || o.compacted()
-	if !o.Demand.PerThread { // The stated rate of a whole consumer includes the threads of a scenario or a deployed plan.
-		o.Demand.Threads = 0
-	}
 	if o.Demand.RetentionSeconds > 0 && o.Demand.Cluster == nil {
 		return exit.Usagef("--retention also needs --brokers; see keyspread plan --help")
 	}
@@ -212,7 +209,9 @@ func (o *Draft) useScenario(ctx context.Context) error {
 		}
 	}
 	d.ConstantTimes = group.Service.Distribution == sim.Constant
-	d.Threads = group.Threads
+	if d.PerThread || group.Threads <= 1 { // The stated rate of a whole consumer includes its threads.
+		d.Threads = group.Threads
+	}
 	if !o.Stated.MaxThreads && group.Threads > plan.DefaultMaxThreads {
 		d.MaxThreads = group.Threads
 	}
