@@ -103,11 +103,16 @@ func (c capacity) bottleneck() string {
 	return words.Paragraph(limit, fmt.Sprintf("Allowing for uneven hashing, %d partitions handle only %s.", n.Smaller, c.roughRate(n.SmallerRate)))
 }
 
-func (c capacity) nextCount() string {
-	next := fmt.Sprintf("%d is the next of the usual counts (6, 12, 24, 48, 96, 144 and so on).", c.best.Partitions)
-	if c.Today != nil {
-		next = fmt.Sprintf("%d is the next of the usual multiples of today's count (2, 3, 4, 6, 8 and so on).", c.best.Partitions)
+// nextUsualCount names the series from which a count comes.
+func nextUsualCount(partitions int, exists bool) string {
+	if exists {
+		return fmt.Sprintf("%d is the next of the usual multiples of today's count (2, 3, 4, 6, 8 and so on).", partitions)
 	}
+	return fmt.Sprintf("%d is the next of the usual counts (6, 12, 24, 48, 96, 144 and so on).", partitions)
+}
+
+func (c capacity) nextCount() string {
+	next := nextUsualCount(c.best.Partitions, c.Today != nil)
 	if n := c.Count.ForConsumers; n > 0 {
 		return words.Paragraph(next, fmt.Sprintf("For the consumers alone, %d partitions would be enough.", n))
 	}
