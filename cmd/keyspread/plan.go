@@ -223,6 +223,8 @@ func (o *planOptions) run(r *runner) (*document.Document, error) {
 		return nil, writeKeys(r, answer.Keys)
 	case answer.Times != nil:
 		return show(r, plancmd.TimesView, answer.Times), nil
+	case answer.Writes != nil:
+		return show(r, plancmd.WritesView, answer.Writes), nil
 	case answer.Unplanned != nil:
 		answer.Unplanned.Verbose = r.out.Verbose
 		return show(r, plancmd.UnplannedView, answer.Unplanned), nil

@@ -61,7 +61,7 @@ func (o *Draft) measuresThroughput() bool {
 
 // Read reads the input and the cluster, without planning. [Request.Run] calls it.
 func (o *Draft) Read(ctx context.Context) error {
-	if o.Demand.ConsumerRate == 0 {
+	if o.Demand.ConsumerRate == 0 && !onlyLimitsWrites(o.Demand) {
 		return exit.Usagef(demand.GiveRate)
 	}
 	if err := o.readCluster(ctx); err != nil {

@@ -52,6 +52,7 @@ type Answer struct {
 	Plan      *File
 	Keys      *KeyChoice      // for several keys, or for one that breaks the order
 	Times     *TimeComparison // if only the throughput of a consumer is unknown
+	Writes    *Writes         // if that is unknown, but the write limit of a partition is given
 	Unplanned *Unplanned      // for a live topic that shows no throughput, or has no keys
 }
 
@@ -96,6 +97,9 @@ func (o *Request) Prepare(ctx context.Context) error {
 func (o *Request) Run(ctx context.Context) (*Answer, error) {
 	if err := o.useScenario(ctx); err != nil {
 		return nil, err
+	}
+	if o.asksForWrites() {
+		return o.adviseForWrites(ctx)
 	}
 	if d := &o.Demand; d.ConsumerRate == 0 && d.RecordBytes > 0 { // Processing times and measured groups are in records.
 		if err := o.ConvertRate(placement.Records); err != nil {
