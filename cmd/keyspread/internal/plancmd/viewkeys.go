@@ -53,6 +53,7 @@ type KeyCandidate struct {
 	Plan         *plan.Proposal    `json:"plan"`
 	Limit        float64           `json:"-"` // see consumerLimit
 	Oversized    *plan.Oversized   `json:"oversizedKey,omitempty"`
+	Stated       *plan.StatedGroup `json:"statedGroup,omitempty"` // under the plan of this key
 	Findings     []finding.Finding `json:"-"`
 
 	unchanged  *plan.Baseline // today's topic and group under this key; nil for a new topic
@@ -128,6 +129,8 @@ func (k *KeyChoice) document() *document.Document {
 		k.refuse(d)
 	} else {
 		k.recommend(d, best)
+		v.best, v.Stated = best.Plan, best.Stated
+		d.Summary = append(d.Summary, stated{v}.verdict())
 	}
 	d.Summary = words.NonEmpty(append(d.Summary, scope(k.Groups)))
 	options := table.Options(table.Comparison.Results...)
