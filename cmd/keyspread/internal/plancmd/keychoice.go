@@ -145,7 +145,7 @@ func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *c
 	c := &KeyCandidate{
 		Key: key.String(), detected: key.Today, Order: key.Order, Keys: balance.Keys, UnkeyedShare: advice.UnkeyedShare,
 		Plan: advice.Plans[0], Reorders: !advice.Plans[0].KeepsOrder, Limit: advice.ConsumerTarget(), Oversized: advice.Oversized,
-		Findings: advice.Findings, unchanged: advice.Today,
+		Stated: advice.Stated, Findings: advice.Findings, unchanged: advice.Today,
 		uniqueness: uniqueness(key.Template, balance.Keys, float64(balance.Records)*(1-advice.UnkeyedShare)),
 	}
 	if i := slices.IndexFunc(balance.TopKeys, func(k placement.TopKey) bool { return !k.Key.IsZero() }); i >= 0 {
