@@ -1,8 +1,8 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
-	"io"
 	"strings"
 	"testing"
 
@@ -10,28 +10,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/urfave/cli/v2"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/testsupport/testmode"
-	"github.com/keyspread/keyspread/reports/document"
 )
 
 // readsCompacted reports whether plan finds a compacted topic in its arguments.
 func readsCompacted(t *testing.T, args string) bool {
 	t.Helper()
-	var o planOptions
-	read := command{name: "plan", args: "[INPUT]", define: func(r *runner) action {
-		o.flags(r)
-		return func() (*document.Document, error) {
-			assert.NilError(t, o.prepare(r))
-			return nil, o.Read(r.ctx)
-		}
-	}}
-	built := read.build("")
-	app := &cli.App{Commands: []*cli.Command{built}, ErrWriter: io.Discard}
-	assert.NilError(t, app.RunContext(t.Context(), strings.Fields("keyspread plan --consumer-rate 1/s "+args)))
-	return o.Demand.Compacted
+	var out, remarks strings.Builder
+	runQuickly(t.Context(), strings.Fields("plan --rate 0.1/s --consumer-rate 1/s --format json "+args), nil, &out, &remarks)
+	var saved struct{ Parameters *struct{ Compacted bool } }
+	assert.NilError(t, json.Unmarshal([]byte(out.String()), &saved), &remarks)
+	return saved.Parameters.Compacted
 }
 
 // No record has been removed from these topics, so only their configuration shows the policy.

@@ -3,6 +3,7 @@ package main
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/checkcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -23,26 +24,32 @@ unless that is acknowledged. See "keyspread guide contracts".
   maxImbalance: 1.5
   allowedGrowth: [24, 48]
 
+For a saved plan, check also judges the busiest consumer of the group that runs now, at the plan's
+rate or at the input's, whichever is higher. For any other contract, --consumer-rate adds that rule.
+
 ` + inputHelp,
 	define: defineCheck,
 }
 
 func defineCheck(r *runner) action {
-	o := checkcmd.Request{Annotate: r.out.ReportToGitHub, ReadAsPlanned: r.readAsPlanned}
+	o := checkcmd.Request{Annotate: r.out.ReportToGitHub}
+	r.ask(&o.Setup, setup.Checking)
 	r.out.Decides = true
 	bind(r, &o.Base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
 	bind(r, &o.Partitions, intRange(1, contract.MaxPartitions), "to N", "check a proposed partition count")
 	bind(r, &o.Client, parseClient, "to-client NAME", "check a proposed client")
-	bind(r, &o.DefaultClient, parseClient, "client,c NAME", "producer client of the topics whose files name none")
 	bind(r, &o.Topic, nonEmpty, "topic NAME", "check only this topic")
 	r.warnOnlyFlag()
-	r.seedFlag()
+	r.stateSeed("seed for generated keys and random sampling")
+	r.setupFlags(func() {
+		r.partitionsFlag(single(partitionCount), "N", "partition count today, on which the consumers' load is judged")
+	})
+	r.option("client").usage = "producer client of the topics whose files name none"
 	r.inputFlags()
 	r.outputFlags(document.JUnit)
 	r.githubFlag()
 	r.redactFlags()
 	return func() (*document.Document, error) {
-		o.Source = r.source
 		if err := r.conflict("base", "to", "to-client"); err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports/document"
@@ -60,7 +61,7 @@ func defineChurn(r *runner) action {
 	r.group = "To estimate the pause and the records at risk"
 	bind(r, &e.Lag, units.ParseCount, "lag N", "lag of the partition that is furthest behind, in records").requires("consumer-rate")
 	bind(r, &e.Rate, positiveRate, "rate RATE", "peak rate of the topic in records, such as 5k/s")
-	r.peakFactorFlag(&e.Rate, new(float64))
+	r.peakFactorFlag(&e.Rate)
 	bind(r, &e.ConsumerRate, positiveRate, "consumer-rate RATE", "the most records that one consumer can process, such as 1k/s")
 	bind(r, &e.Consumers, consumerCount, "consumers N", "number of consumers (default: one per partition today)").
 		requires("consumer-rate")
@@ -87,4 +88,22 @@ func defineChurn(r *runner) action {
 		results.Brief = r.out.Format == document.Text && !r.out.Verbose
 		return show(r, withFlags(r, spreadcmd.ChurnView), results), nil
 	}
+}
+
+// peakFactorFlag declares the flag that turns --rate from a mean into the peak. Declare --rate first, and pass on
+// [runner.meanRate] for the case that the flag is missing.
+func (r *runner) peakFactorFlag(rate *float64) {
+	r.flag("peak-factor F", peakFactorUsage, func(text string) error {
+		factor, err := parsePeakFactor(text)
+		*rate *= factor
+		return err
+	}).requires("rate")
+}
+
+// meanRate returns --rate if that is a mean whose peak no flag states.
+func (r *runner) meanRate() setup.Mean {
+	if rate := r.cli.String("rate"); units.IsMeanRate(rate) && !r.isSet("peak-factor") {
+		return setup.Mean(rate)
+	}
+	return ""
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
@@ -56,6 +57,9 @@ type runner struct {
 	reading      input.Options // the flags fill these in
 	source       *input.Reader // made from those options before the action runs
 
+	setup *setup.Setup // the flags fill it in; nil for a command that has none
+	built *setup.Setup // an action sets it to the setup of its result, for the origins in JSON
+
 	// Only tests set these, to shorten the simulations. See plan.Demand.MaxSimulatedRecords and bench.Runner.
 	maxRecords, maxTimings, maxKeySets int
 }
@@ -76,10 +80,7 @@ func (c command) build(parent string) *cli.Command {
 		act := c.define(r)
 		built.Action = func(ctx *cli.Context) error {
 			r.attach(ctx)
-			if err := r.checkArguments(c.args); err != nil {
-				return err
-			}
-			return r.run(act)
+			return r.run(c.args, act)
 		}
 	}
 	for _, o := range r.options {
@@ -141,7 +142,16 @@ func (r *runner) applyFlags(encodings bool) error {
 	return nil
 }
 
-func (r *runner) run(act action) error {
+func (r *runner) run(args string, act action) error {
+	r.source = input.NewReader(r.ctx, r.cli.App.Reader, r.console, r.reading)
+	if r.setup != nil {
+		if err := r.useSavedSetup(); err != nil {
+			return err
+		}
+	}
+	if err := r.checkArguments(args); err != nil {
+		return err
+	}
 	if err := r.applyFlags(false); err != nil {
 		return err
 	}
@@ -151,12 +161,15 @@ func (r *runner) run(act action) error {
 		r.reading.Files.Redacted = true
 		r.reading.Files.Note = func(string) {} // A reader's remarks quote the header, which may be a record.
 	}
-	r.source = input.NewReader(r.ctx, r.cli.App.Reader, r.console, r.reading)
+	r.source = r.source.Configured(r.ctx, r.reading)
 	if err := r.applyFlags(true); err != nil { // Key encodings need the schemas of the source.
 		return err
 	}
 	if err := r.reading.Files.Check(); err != nil {
 		return exit.UsageError(err)
+	}
+	if r.setup != nil {
+		r.completeSetup()
 	}
 	d, err := act()
 	if err = cmp.Or(err, r.source.CheckUnused()); err == nil && d != nil {

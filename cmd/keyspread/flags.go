@@ -12,7 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -29,6 +29,7 @@ type option struct {
 	needs        string // another flag that must be set with this one
 	repeatable   bool
 	set          func(string) error
+	give         study.Flag // the same for any setup; nil unless the flag states a value of the setup
 }
 
 // flag declares a flag. The spec has the form "name,alias PLACEHOLDER".
@@ -87,27 +88,6 @@ func (r *runner) isSet(names ...string) bool {
 // the same answer, but runs a regular expression on the name of every other flag.
 func (r *runner) isGiven(name string) bool { return slices.Contains(r.cli.LocalFlagNames(), name) }
 
-// setFlags applies values as if the user had given them, and derives a Reader that has them too. That Reader becomes
-// the source of the command, so that the values are also checked for being unused.
-func (r *runner) setFlags(source *input.Reader, values map[string]string) (*input.Reader, error) {
-	r.reading = source.Options()
-	for _, o := range r.options {
-		value, given := values[o.names[0]]
-		if !given {
-			continue
-		}
-		if err := r.cli.Set(o.names[0], value); err != nil {
-			return nil, err
-		}
-		if err := o.apply(r); err != nil {
-			return nil, err
-		}
-	}
-	r.describeInput()
-	r.source = source.With(func(options *input.Options) { *options = r.reading })
-	return r.source, nil
-}
-
 // commandLine returns the command for the user to repeat. It leaves out the flags that can hold secrets, and an output
 // path outside the working directory.
 func (r *runner) commandLine() words.CommandLine {
@@ -155,22 +135,30 @@ func (o *option) flag() cli.Flag {
 	return &cli.StringFlag{Name: o.names[0], Aliases: o.names[1:], Usage: o.usage, TakesFile: true}
 }
 
+// given returns the texts that the user has given for the flag.
+func (o *option) given(r *runner) []string {
+	if o.repeatable {
+		return r.cli.StringSlice(o.names[0])
+	}
+	return []string{r.cli.String(o.names[0])}
+}
+
 // apply parses the flag's value or its default.
 func (o *option) apply(r *runner) error {
 	name := o.names[0]
 	var values []string
 	switch set := r.isSet(name); {
-	case o.repeatable:
-		values = r.cli.StringSlice(name)
-	case set:
-		values = []string{r.cli.String(name)}
+	case o.repeatable, set, o.give != nil && r.isGiven(name): // In a setup, --joined=false overrides a plan or an input.
+		values = o.given(r)
 	case o.example != "":
 		return exit.Usagef("--%s is required (%s), for example --%[1]s %[3]s", name, o.usage, o.example)
 	case o.defaultValue != "" && !o.onlyShown:
 		values = []string{o.defaultValue}
 	}
 	for _, value := range values {
-		if err := o.set(value); err != nil {
+		if err := o.set(value); exit.Code(err) == exit.Usage { // It names its flags itself.
+			return err
+		} else if err != nil {
 			return exit.Usagef("--%s: %w", name, err)
 		}
 	}

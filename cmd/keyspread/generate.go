@@ -1,10 +1,7 @@
 package main
 
 import (
-	"cmp"
-	"fmt"
-
-	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -30,12 +27,14 @@ Examples:
 
 func defineGenerate(r *runner) action {
 	var o simulatecmd.Generation
+	r.ask(&o.Setup, setup.Generating)
 	o.HandlesInterrupt = &handlesInterrupt
-	bind(r, &o.Strategies, single(nonEmpty), "strategy,s NAME", "strategy that selects the partitions (default: the first)")
-	bind(r, &o.Partitions, single(intRange(1, 10000)), "partitions,p N", "partition count (default: the scenario's, or 12)")
-	bind(r, &o.Demand.PeakRate, positive(parseRecordRate), "rate RATE", "peak rate of the topic, such as 1k/s")
-	r.peakFactorFlag(&o.Demand.PeakRate, &o.Demand.PeakFactor)
-	r.overrideFlags(&o.Options)
+	bind(r, &o.Edits.Strategies, single(nonEmpty), "strategy,s NAME", "strategy that selects the partitions (default: the first)")
+	r.partitionsFlag(single(intRange(1, 10000)), "N", "partition count (default: the scenario's, or 12)")
+	r.rateFlags()
+	r.option("rate").usage = "peak rate of the topic, such as 1k/s"
+	r.setFlag()
+	r.stateSeed("the random seed")
 	bind(r, &r.out.Path, nonEmpty, "output,o FILE", "write the records to FILE, which may end in .gz or .zst")
 	bind(r, &o.TopicName, nonEmpty, "topic TOPIC", "write to this topic, or to kafka://HOST:PORT/TOPIC")
 	bind(r, &o.Address, nonEmpty, "bootstrap-server,b ADDRESS",
@@ -43,30 +42,12 @@ func defineGenerate(r *runner) action {
 	r.boolFlag(&o.DryRun, "dry-run", "show what would be written, and check the topic")
 	r.inputFlags()
 	return func() (*document.Document, error) {
-		o.Source = r.source
-		if err := cmp.Or(r.conflict("topic", "output"), r.meanRate().Refuse()); err != nil {
+		if err := r.conflict("topic", "output"); err != nil {
 			return nil, err
 		}
-		o.Path = r.args[0]
-		r.describePlanInput(&o.Request)
+		o.Args = r.args
 		err := o.Run(r.ctx, &r.out)
-		r.findings = o.InputFindings
+		r.findings = o.Findings
 		return nil, err
 	}
-}
-
-// single parses one value for a field that is a list.
-func single[T any](parse func(string) (T, error)) func(string) ([]T, error) {
-	return func(text string) ([]T, error) {
-		value, err := parse(text)
-		return []T{value}, err
-	}
-}
-
-func parseRecordRate(text string) (float64, error) {
-	rate, err := units.ParseRate(text)
-	if err == nil && rate.Bytes {
-		err = fmt.Errorf("%q is in bytes; give records, as in 1k/s", text)
-	}
-	return rate.PerSecond, err
 }

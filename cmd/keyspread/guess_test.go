@@ -26,7 +26,8 @@ func TestWrongGuessesLeadToACommandThatRuns(t *testing.T) {
 	for guess, want := range map[string]string{
 		"simulate KEYS RATES --salts 4":                 "simulate KEYS RATES --strategy salted --sweep salts=4",
 		"simulate KEYS RATES -s salting --set salts=4":  "simulate KEYS RATES --strategy salted --sweep salts=4",
-		"simulate KEYS RATES --threads 8":               "simulate KEYS RATES --set consumers.threads=8",
+		"simulate KEYS RATES --num-threads 8":           "simulate KEYS RATES --threads 8",
+		"simulate KEYS RATES --model fifo":              "simulate KEYS RATES --set consumers.model=fifo",
 		"simulate KEYS RATES --duration 5s":             "simulate KEYS RATES --set workload.duration=5s --set workload.warmup=0s",
 		"simulate --json KEYS RATES":                    "simulate KEYS --format json RATES",
 		"simulate KEYS RATES --to 8 -p 4":               "simulate KEYS RATES --partitions 4,8",

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -20,6 +21,12 @@ const (
 	recordsGroup    = "Records of a topic"
 	connectionGroup = "Connection"
 	brokersGroup    = "Brokers, only for plan"
+)
+
+// Help headings of the flags that are no part of a question.
+const (
+	outputGroup   = "Output"
+	scenarioGroup = "Scenario files"
 )
 
 // under puts commands under one heading of the help.
@@ -72,6 +79,7 @@ See "keyspread guide inputs" and "keyspread guide connect".
 `)
 	r := new(runner)
 	r.inputFlags()
+	r.ask(new(setup.Setup), setup.Planning)
 	new(planOptions).brokerFlags(r)
 	writeFlags(&b, r.options)
 	return b.String()

@@ -3,22 +3,15 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
@@ -168,18 +161,20 @@ func (r *runner) encodingFlag(s *formats.Settings) {
 }
 
 func (r *runner) clientFlag(s *formats.Settings) {
-	r.flag("client,c NAME", clientUsage, func(name string) error {
-		if strings.Contains(name, ",") {
-			return fmt.Errorf("give one client; all producers of a topic must hash alike, as keyspread map --client %s shows", name)
-		}
-		client, err := parseClient(name)
-		s.Clients = []*partition.Client{client}
-		return err
-	})
+	bind(r, &s.Clients, single(parseOneClient), "client,c NAME", clientUsage)
 }
 
+func parseOneClient(name string) (*partition.Client, error) {
+	if strings.Contains(name, ",") {
+		return nil, fmt.Errorf("give one client; all producers of a topic must hash alike, as keyspread map --client %s shows", name)
+	}
+	return parseClient(name)
+}
+
+const consumerClientUsage = "client library of the consumers, such as kafka-streams (default: --client)"
+
 func (r *runner) consumerClientFlag() {
-	r.flag("consumer-client NAME", "client library of the consumers, such as kafka-streams (default: --client)",
+	r.flag("consumer-client NAME", consumerClientUsage,
 		func(name string) error {
 			_, err := clientlib.Lookup(name)
 			return err
@@ -214,9 +209,6 @@ func (r *runner) describeInput() {
 	s.AllClients = r.cli.String("client") == "all"
 	s.ComparesClients = s.AllClients || strings.Contains(r.cli.String("client"), ",")
 	s.Generated.OverridesSeed = r.isSet("seed")
-	s.Generated.RecordSize = r.cli.String("record-size")
-	// The flag has been checked, unless the command has none.
-	s.Generated.Peak, _ = units.ParseDuration(r.cli.String("peak-window"))
 	s.Generated.ScenarioFix = func(path string) string {
 		reading := append([]string{words.ShellQuote(path)}, r.readingFlags()...)
 		if r.isSet("peak-factor") {
@@ -225,118 +217,4 @@ func (r *runner) describeInput() {
 		return fmt.Sprintf("make one with keyspread simulate %s --rate %s --consumer-rate 2500/s --show",
 			strings.Join(reading, " "), cmp.Or(r.cli.String("rate"), "10000/s"))
 	}
-}
-
-// readAsPlanned selects the fields of a later input that a plan has selected in its own, unless flags say otherwise.
-func (r *runner) readAsPlanned(source *input.Reader, planPath, later string) (*input.Reader, error) {
-	flags := input.PlannedFields(planPath, later)
-	for _, name := range slices.Sorted(maps.Keys(flags)) {
-		if flags[name] == "" || r.isSet(name) {
-			delete(flags, name)
-			continue
-		}
-		r.console.Notef("reading with --%s %s, as for %s", name, words.ShellQuote(flags[name]), planPath)
-	}
-	return r.setFlags(source, flags)
-}
-
-// trafficFlags defines the rates. The demand has the unit of --rate, until describeQuestion gives it that of the consumers.
-func trafficFlags(r *runner, d *plan.Demand) {
-	d.MaxSimulatedRecords, d.MaxKeySets = r.maxRecords, r.maxKeySets
-	rate := positive(func(text string) (float64, error) {
-		rate, err := units.ParseRate(text)
-		d.By = unitOf(rate)
-		return rate.PerSecond, err
-	})
-	bind(r, &d.ConsumerRate, rate, "consumer-rate RATE",
-		"the most that one consumer can process, in records (10k/s) or bytes (20MB/s)")
-	const processingTime = "mean time that one thread needs for a record, such as 5ms; instead of --consumer-rate"
-	r.flag("processing-time TIME", processingTime, func(text string) error {
-		seconds, err := parseSeconds(text)
-		d.By = placement.Records
-		d.ConsumerRate = 1 / seconds
-		d.PerThread = true
-		return err
-	})
-	bind(r, &d.PeakRate, rate, "rate RATE",
-		"peak rate of the topic, in records (5k/s) or bytes (40MB/s) (default: from the input's timestamps)")
-	r.peakFactorFlag(&d.PeakRate, &d.PeakFactor)
-	bind(r, &d.WindowSeconds, parseSeconds, "peak-window TIME",
-		"if the input has timestamps, the peak is its busiest period of this length (default: 1m)")
-	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",
-		"compound growth of the traffic, such as 30%/y or 2%/mo; needs --horizon").requires("horizon")
-	bind(r, &d.HorizonYears, parseYears, "horizon TIME", "how long the growth lasts, such as 2y").requires("growth")
-	r.flag("record-size SIZE", "mean size of a record, such as 1kB, which converts between records and bytes",
-		func(text string) error {
-			size, err := positiveSize(text)
-			d.RecordBytes = float64(size)
-			return err
-		})
-}
-
-func unitOf(rate units.Rate) placement.Weight {
-	if rate.Bytes {
-		return placement.Bytes
-	}
-	return placement.Records
-}
-
-// peakFactorFlag declares the flag that turns --rate from a mean into the peak. Declare --rate first, and pass on
-// [runner.meanRate] for the case that the flag is missing.
-func (r *runner) peakFactorFlag(rate, factor *float64) {
-	r.flag("peak-factor F", "if --rate is a mean, such as 50M/day: the peak is F times that", func(text string) (err error) {
-		*factor, err = parsePeakFactor(text)
-		*rate *= *factor
-		return err
-	}).requires("rate")
-}
-
-// meanRate returns --rate if that is a mean whose peak no flag states.
-func (r *runner) meanRate() demand.Mean {
-	if rate := r.cli.String("rate"); units.IsMeanRate(rate) && !r.isSet("peak-factor") {
-		return demand.Mean(rate)
-	}
-	return ""
-}
-
-// describeQuestion gives a question its input, and the text of its flags.
-func (r *runner) describeQuestion(q *demand.Question) error {
-	q.Source = r.source
-	q.Path = r.cli.Args().First()
-	q.Demand.AssumeEvenLoad = len(r.args) == 0
-	q.Mean = r.meanRate()
-	if q.Mean != "" && q.Demand.AssumeEvenLoad {
-		return q.Mean.Refuse()
-	}
-	q.Flags = demand.Flags{
-		Rate:           r.cli.String("rate"),
-		ConsumerRate:   r.cli.String("consumer-rate"),
-		ProcessingTime: r.cli.String("processing-time"),
-		Peak:           r.cli.String("peak-window"),
-	}
-	if !r.isSet("processing-time", "consumer-rate") {
-		return nil
-	}
-	consumer, _ := units.ParseRate(q.Flags.ConsumerRate) // Without that flag, the unit is records.
-	return cmp.Or(r.conflict("processing-time", "consumer-rate"), q.ConvertRate(unitOf(consumer)))
-}
-
-// describeDraft gives a draft its input, and tells it what the user has stated.
-func (r *runner) describeDraft(d *plancmd.Draft) error {
-	d.Stated = plancmd.Stated{
-		Partitions:     r.isSet("partitions"),
-		Replication:    r.isSet("replication"),
-		Joined:         r.isGiven("joined"), // Unlike isSet, this counts --joined=false.
-		Rate:           r.isSet("rate"),
-		ConsumerClient: r.isSet("consumer-client"),
-		Assignor:       r.isSet("assignor"),
-		MaxThreads:     r.isSet("max-threads"),
-		Watch:          r.isSet("group", "observe"),
-	}
-	return r.describeQuestion(&d.Question)
-}
-
-func (r *runner) overrideFlags(o *scenario.Options) {
-	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field of the scenario, such as workload.rate=8000/s")
-	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
 }

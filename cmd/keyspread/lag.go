@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lagcmd"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -31,8 +32,10 @@ Examples:
 func (r *runner) groupFlags(o *input.Groups, groupUsage string) {
 	bind(r, &o.Group, nonEmpty, "group NAME", groupUsage)
 	bind(r, &o.Observe, units.ParseDuration, "observe TIME",
-		"watch live groups for at least this long, to measure their rates; 0s skips that").def("30s")
+		observeUsage).def(units.Duration(setup.UsualWatch))
 }
+
+const observeUsage = "watch live groups for at least this long, to measure their rates; 0s skips that"
 
 func defineLag(r *runner) action {
 	var o lagcmd.Request

@@ -32,12 +32,15 @@ func (r *runner) inputFindings() []document.Finding {
 // emit writes a document with the findings of the inputs.
 func (r *runner) emit(d *document.Document) error {
 	d.Findings = append(r.inputFindings(), d.Findings...)
+	if r.setup != nil && !r.out.Redacted { // A flag such as --set can name a key.
+		d.Setup = r.savedSetup(r.built)
+	}
 	return r.out.Emit(d)
 }
 
 // outputFlags declares the output flags. Every command has text, Markdown, HTML, CSV and JSON.
 func (r *runner) outputFlags(more ...document.Format) {
-	r.group = "Output"
+	r.group = outputGroup
 	formats := append([]document.Format{document.Text, document.Markdown, document.HTML, document.CSV, document.JSON}, more...)
 	parse := func(s string) (document.Format, error) {
 		if s == "md" {

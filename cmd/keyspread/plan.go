@@ -1,23 +1,19 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
+	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -54,30 +50,18 @@ func definePlan(r *runner) action {
 }
 
 func (o *planOptions) flags(r *runner) {
-	d := &o.Demand
-	r.group = "Traffic and topic"
-	trafficFlags(r, d)
-	bind(r, &d.Partitions, intRange(0, placement.MaxPartitions), "partitions,p N",
-		"partition count today, or 0 for a new topic (default: detected, or 0)")
-	bind(r, &o.BasePath, nonEmpty, "base FILE", "the saved plan that is deployed today; it gives the defaults of the other flags")
-	bind(r, &d.To, intRange(1, plan.MaxPartitions), "to N", "plan for exactly this partition count")
-	bind(r, &d.Consumers, consumerCount, "consumers N", "number of consumers today (default: detected, or one per partition)")
-	bind(r, &d.Assignor, assignor.Parse, "assignor NAME",
-		"partition assignor of the group, such as range (default: detected, or the client's)")
-	r.groupFlags(&o.Watch, "consumer group of a live topic (default: all that read it)")
-	r.boolFlag(&d.Compacted, "compacted", "the topic is compacted, so keys must not move (default: detected)")
-	r.boolFlag(&d.Joined, "joined", "the topic is joined or has state by partition, so keys must not move")
-	bind(r, &o.Name, nonEmpty, "topic NAME", "name of the topic in the steps and in the saved plan (default: from the input)")
-	r.clientFlag(&o.Settings)
-	r.consumerClientFlag()
-	r.encodingFlag(&o.Settings)
-	limitFlags(r, d)
+	r.ask(&o.Setup, setup.Planning)
 	r.comparesKeys = true
-	bind(r, &o.OrderedBy, nonEmpty, "ordered-by FIELD",
-		"field whose records must stay in order, or none (default: the key); to compare several keys, give --key A,B")
+	r.setupFlags(func() {
+		r.partitionsFlag(single(intRange(0, placement.MaxPartitions)), "N", "partition count today, or 0 for a new topic (default: detected, or 0)")
+		bind(r, &o.BasePath, nonEmpty, "base FILE", "the saved plan that is deployed today; it gives the defaults of the other flags")
+		state(r, func(s *setup.Setup) *setup.Value[string] { return &s.Name }, nonEmpty, "topic NAME",
+			"name of the topic in the steps and in the saved plan (default: from the input)")
+	})
+	limitFlags(r)
 	r.inputFlags()
 	r.group = inputGroup
-	bind(r, &d.Seed, parseSeed, "seed SEED", "seed for the simulation; sizes do not depend on it").def(1)
+	r.stateSeed("seed for the simulation; sizes do not depend on it")
 	o.brokerFlags(r)
 	r.outputFlags()
 	r.boolFlag(&o.steps, "steps", "print the steps and commands that carry out the plan")
@@ -85,64 +69,53 @@ func (o *planOptions) flags(r *runner) {
 	r.redactFlags()
 }
 
-func limitFlags(r *runner, d *plan.Demand) {
-	r.group = "Target and limits"
-	bind(r, &d.Utilisation, positive(units.ParseShare), "utilisation,utilization SHARE",
-		"the target: the highest load that a consumer or partition should have, against its capacity").libraryDefault(units.FormatLimit(metrics.UtilisationLimit))
-	bind(r, &d.PartitionRate, parsePartitionRate, "partition-rate RATE",
-		"the writes that one partition accepts, which can decide the count (default: 10MB/s, if the size of the records is known)")
-	r.flag("recover OUTAGE/DRAIN", "30m/2h means that the consumers must catch up within 2h after an outage of 30m",
-		func(text string) (err error) {
-			outage, drain, _ := strings.Cut(text, "/")
-			if d.OutageSeconds, err = parseSeconds(outage); err == nil {
-				d.DrainSeconds, err = parseSeconds(drain)
-			}
-			if err != nil {
+func limitFlags(r *runner) {
+	r.group = "Limits"
+	state(r, func(s *setup.Setup) *setup.Value[int] { return &s.To }, intRange(1, plan.MaxPartitions), "to N", "plan for exactly this partition count")
+	r.setting("recover OUTAGE/DRAIN", "30m/2h means that the consumers must catch up within 2h after an outage of 30m",
+		func(s *setup.Setup, text string) error {
+			first, second, _ := strings.Cut(text, "/")
+			outage, outageErr := parseSeconds(first)
+			drain, drainErr := parseSeconds(second)
+			if outageErr != nil || drainErr != nil {
 				return fmt.Errorf("%q is not OUTAGE/DRAIN; write it like 30m/2h", text)
 			}
+			s.Outage.Offer(outage, setup.FromFlag)
+			s.Drain.Offer(drain, setup.FromFlag)
 			return nil
 		})
-	bind(r, &d.LatencyP99Seconds, parseSeconds, "latency-p99 TIME", "99% of the records must be processed within this time")
-	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N",
+	state(r, func(s *setup.Setup) *setup.Value[float64] { return &s.LatencyP99 }, parseSeconds, "latency-p99 TIME",
+		"99% of the records must be processed within this time")
+	state(r, func(s *setup.Setup) *setup.Value[int] { return &s.MaxPartitions }, partitionCount, "max-partitions N",
 		"largest partition count to consider").libraryDefault(plan.MaxPartitions)
-	bind(r, &d.MaxConsumers, consumerCount, "max-consumers N", "largest consumer group to allow")
-	bind(r, &d.MaxThreads, intRange(1, 10_000), "max-threads N",
-		"most threads per consumer, with --processing-time").libraryDefault(plan.DefaultMaxThreads)
-	r.boolFlag(&d.AllowReorder, "allow-reorder",
-		"allow options that give up order: salting the hot keys, and overflow, a partitioner that diverts the excess load "+
-			"of any key")
-	bind(r, &d.Choice, oneOf(plan.Choices()...), "choice NAME",
+	state(r, func(s *setup.Setup) *setup.Value[int] { return &s.MaxConsumers }, consumerCount, "max-consumers N",
+		"largest consumer group to allow")
+	state(r, func(s *setup.Setup) *setup.Value[int] { return &s.MaxThreads }, threadCount, "max-threads N",
+		"most threads that a plan may give a consumer, with --processing-time").libraryDefault(plan.DefaultMaxThreads)
+	state(r, func(s *setup.Setup) *setup.Value[bool] { return &s.AllowReorder }, strconv.ParseBool, "allow-reorder",
+		"allow options that give up order: salting the hot keys, and overflow, a partitioner that diverts the excess load of any key")
+	state(r, func(s *setup.Setup) *setup.Value[plan.Choice] { return &s.Choice }, oneOf(plan.Choices()...), "choice NAME",
 		"plan this option instead of the cheapest: "+joinNames(plan.Choices())+"; no-key sends the records with a null key")
 }
 
 func (o *planOptions) brokerFlags(r *runner) {
-	d := &o.Demand
 	r.group = brokersGroup
 	bind(r, &o.Brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
-	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").
-		libraryDefault(plan.DefaultReplication)
-	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d, which gives the disk space")
+	state(r, func(s *setup.Setup) *setup.Value[int] { return &s.Replication }, partitionCount, "replication,replication-factor N",
+		"replication factor").libraryDefault(plan.DefaultReplication)
+	state(r, func(s *setup.Setup) *setup.Value[float64] { return &s.Retention }, parseSeconds, "retention TIME",
+		"retention time, such as 7d, which gives the disk space")
 }
 
 // prepare checks the flags, and completes the request from them.
 func (o *planOptions) prepare(r *runner) error {
-	err := cmp.Or(r.describeDraft(&o.Draft), r.conflict("to", "max-partitions"))
-	if err != nil {
+	if err := r.conflict("to", "max-partitions"); err != nil {
 		return err
 	}
 	if !r.isSet("since", "until", "sample") {
-		o.Source = o.Source.With(func(options *input.Options) { options.Topics.Scan.Recent = scan.RecentRecords })
+		o.Reader = o.Reader.With(func(options *input.Options) { options.Topics.Scan.Recent = scan.RecentRecords })
 	}
-	o.Keys = r.keys
-	o.ConsumerAlias = r.consumerClient()
-	if err := o.Prepare(r.ctx); err != nil {
-		return err
-	}
-	if o.Base != nil {
-		if err := o.inheritBase(r); err != nil {
-			return err
-		}
-	}
+	o.Args = r.args
 	hasCharts := r.out.IsImage() || r.out.Figures != ""
 	o.Review = hasCharts || r.writesReview()
 	o.OnePlan = hasCharts || o.steps
@@ -154,68 +127,12 @@ func (o *planOptions) prepare(r *runner) error {
 	return nil
 }
 
-// inheritBase takes from --base whatever no flag states. The group and the rate come later, because the input can show
-// them.
-func (o *planOptions) inheritBase(r *runner) error {
-	source, err := r.readAsPlanned(o.Source, o.BasePath, r.args[0])
-	if err != nil {
-		return err
-	}
-	o.Source = source
-	o.Keys = r.keys // The plan may have selected the key.
-	d, base := &o.Demand, o.Base.Demand
-	inherit(r, &o.Settings.Clients, []*partition.Client{o.Base.Client}, "client")
-	if r.isSet("growth") { // The user has set a new horizon.
-		d.Base.HorizonRate = 0
-	}
-	inherit(r, &d.Partitions, base.Partitions, "partitions")
-	inherit(r, &d.ConsumerClient, base.ConsumerClient, "consumer-client")
-	inherit(r, &d.ConsumerRate, base.ConsumerRate, "consumer-rate", "processing-time")
-	inherit(r, &d.MeasuredRate, base.MeasuredRate, "consumer-rate", "processing-time")
-	inherit(r, &d.PerThread, base.PerThread, "consumer-rate", "processing-time")
-	inherit(r, &d.WindowSeconds, base.WindowSeconds, "peak-window")
-	if o.Mean != "" || !r.isSet("rate") { // A stated peak says nothing about the mean.
-		d.PeakFactor = base.PeakFactor
-	}
-	if d.Choice != plan.Quota { // Quotas are for today's rate.
-		inherit(r, &d.GrowthPerYear, base.GrowthPerYear, "growth")
-		inherit(r, &d.HorizonYears, base.HorizonYears, "growth")
-	}
-	inherit(r, &d.Compacted, base.Compacted, "compacted")
-	inherit(r, &d.Joined, base.Joined || d.Joined, "joined")
-	inherit(r, &d.Utilisation, base.Utilisation, "utilisation")
-	inherit(r, &d.PartitionRate, base.PartitionRate, "partition-rate")
-	inherit(r, &d.OutageSeconds, base.OutageSeconds, "recover")
-	inherit(r, &d.DrainSeconds, base.DrainSeconds, "recover")
-	inherit(r, &d.LatencyP99Seconds, base.LatencyP99Seconds, "latency-p99")
-	inherit(r, &d.MaxPartitions, base.MaxPartitions, "max-partitions")
-	inherit(r, &d.MaxConsumers, base.MaxConsumers, "max-consumers")
-	inherit(r, &d.MaxThreads, base.MaxThreads, "max-threads")
-	inherit(r, &d.AllowReorder, base.AllowReorder, "allow-reorder")
-	inherit(r, &d.AllowSalting, base.AllowSalting, "allow-reorder")
-	inherit(r, &d.Unordered, base.Unordered, "ordered-by")
-	choosing := []string{"choice"}
-	if base.Choice == plan.Quota { // These flags ask for capacity, which quotas do not add.
-		choosing = append(choosing, "to", "growth", "max-threads")
-	}
-	inherit(r, &d.Choice, base.Choice, choosing...)
-	inherit(r, &d.Replication, base.Replication, "replication")
-	return nil
-}
-
-// inherit sets a field, unless the user has given one of its flags.
-func inherit[T any](r *runner, field *T, value T, flags ...string) {
-	if !slices.ContainsFunc(flags, r.isGiven) { // Unlike isSet, this counts --joined=false.
-		*field = value
-	}
-}
-
 func (o *planOptions) run(r *runner) (*document.Document, error) {
 	if err := o.prepare(r); err != nil {
 		return nil, err
 	}
 	answer, err := o.Run(r.ctx)
-	r.findings = o.InputFindings
+	r.findings, r.built = o.Findings, &o.Setup
 	switch {
 	case err != nil:
 		return nil, err

@@ -95,7 +95,7 @@ func TestBlockerWithdrawsEveryVerdict(t *testing.T) {
 	const check = "check orders.yaml mixed.csv"
 	for line, verdicts := range map[string][]string{
 		plan:                        {"kafka-topics", "recommended", "fits"},
-		plan + " --format json":     {"kafka-topics", `"feasible": true`, `"contract"`, `"client"`},
+		plan + " --format json":     {"kafka-topics", `"feasible": true`, `"contract"`, `"client": `},
 		plan + " --format csv":      {"today,true", "partitions,true"},
 		plan + " --format markdown": {"kafka-topics", "keeps up", "recommended"},
 		plan + " -o review.html":    {"keeps up", "The plan has room"},

@@ -3,8 +3,8 @@ package main
 import (
 	"cmp"
 	"errors"
-	"slices"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
@@ -17,7 +17,7 @@ var plotCommand = command{
 	args:    "[INPUT|SCENARIO|PLAN...]",
 	summary: "Draw the charts for a design review",
 	help: `plot draws every chart that applies to the traffic, as PNG and SVG, with a page that shows them all.
-It takes the inputs and the traffic flags of simulate, and its figures are those of simulate.
+It takes the inputs and the flags of simulate, and its figures are those of simulate.
 
   load        What does the hot key do, and what does each fix change?
   strategies  How do all the strategies compare?
@@ -62,13 +62,12 @@ type plotOptions struct {
 }
 
 func (o *plotOptions) flags(r *runner) {
-	o.MaxTimings, o.MaxKeySets = r.maxTimings, r.maxKeySets
+	r.ask(&o.Setup, setup.Plotting)
 	o.destination = simulatecmd.Folder(simulatecmd.DefaultFolder)
-	r.simulationFlags(&o.Request, func() {})
-	growth := r.options[slices.IndexFunc(r.options, func(f *option) bool { return f.names[0] == "growth" })]
-	growth.needs, growth.usage = "", "compound growth of the traffic, such as 30%/y; its chart shows 3 years, or the --horizon"
+	r.studyFlags(&o.Study, func() {})
+	r.option("growth").usage = "compound growth of the traffic, such as 30%/y; its chart shows 3 years, or the --horizon"
 	r.inputFlags()
-	r.group = "Output"
+	r.group = outputGroup
 	bind(r, &o.destination, simulatecmd.ParseDestination, "output,o PATH",
 		"a folder, FILE.pdf with a slide for each chart, FILE.html, or FILE.png or FILE.svg for one chart")
 	bind(r, &o.Charts, listOf(oneOf(reports.ChartNames()...)), "chart NAME,...", "draw only these charts (default: all, or load for one image)")
@@ -82,13 +81,13 @@ func (o *plotOptions) gallery(r *runner) (_ *simulatecmd.Gallery, err error) {
 	if o.Charts, err = o.destination.Select(o.Charts); err != nil {
 		return nil, err
 	}
-	if err := describeSimulation(r, &o.Request); err != nil {
+	if err := r.completeStudy(&o.Study); err != nil {
 		return nil, err
 	}
 	if err := o.destination.Check(); err != nil {
 		return nil, err
 	}
-	plots, err := o.Run(r.ctx, r.names)
+	plots, err := o.Run(r.ctx)
 	if err = cmp.Or(err, r.source.CheckUnused()); err != nil {
 		return nil, err
 	}

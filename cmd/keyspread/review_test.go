@@ -513,7 +513,7 @@ func TestShownScenarioIsEquivalent(t *testing.T) {
 	}
 }
 
-// With --set, the scenario of an INPUT goes through a file. An override that changes nothing must not show that.
+// An override that changes nothing shows only in the setup, which repeats the flags.
 func TestOverrideOfInputChangesOnlyItsField(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -524,7 +524,9 @@ func TestOverrideOfInputChangesOnlyItsField(t *testing.T) {
 			args = append([]string{"simulate", filepath.Join(dir, "tenants.csv")}, args...)
 			var out, remarks strings.Builder
 			assert.Equal(t, runQuickly(t.Context(), args, nil, &out, &remarks), exitOK, &remarks)
-			return decode[map[string]any](t, out.String())
+			result := decode[map[string]any](t, out.String())
+			delete(*result, "setup")
+			return result
 		}
 		assertSameJSON(t, flags, simulate(" --set workload.nullShare=0"), simulate(""))
 	}

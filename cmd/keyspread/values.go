@@ -18,6 +18,7 @@ import (
 const (
 	maxPartitions = 1_000_000
 	maxConsumers  = 10_000
+	maxThreads    = 10_000
 	maxListLength = 100_000
 )
 
@@ -25,6 +26,7 @@ const (
 var (
 	partitionCount   = intRange(1, maxPartitions)
 	consumerCount    = intRange(1, maxConsumers)
+	threadCount      = intRange(1, maxThreads)
 	partitionCounts  = distinct(countList(maxPartitions))
 	positiveCount    = positive(units.ParseCount)
 	positiveSize     = positive(units.ParseSize)
@@ -50,6 +52,11 @@ func parseSeed(text string) (uint64, error) {
 func parseSeconds(text string) (float64, error) {
 	d, err := positiveDuration(text)
 	return d.Seconds(), err
+}
+
+func parseBytes(text string) (float64, error) {
+	size, err := positiveSize(text)
+	return float64(size), err
 }
 
 // intRange accepts no thousands separators, because "12,240" could also be a list.
@@ -222,4 +229,12 @@ func parseGrowth(text string) (float64, error) {
 	}
 	years := period.Seconds() / units.Year.Seconds()
 	return math.Pow(1+growth, 1/years) - 1, nil
+}
+
+// single parses one value for a field that is a list.
+func single[T any](parse func(string) (T, error)) func(string) ([]T, error) {
+	return func(text string) ([]T, error) {
+		value, err := parse(text)
+		return []T{value}, err
+	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -22,28 +23,28 @@ Examples:
 
 func defineVerify(r *runner) action {
 	var o simulatecmd.Verification
+	r.ask(&o.Setup, setup.Verifying)
 	o.HandlesInterrupt = &handlesInterrupt
 	bind(r, &o.Address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: in-process kfake)")
 	r.boolFlag(&o.DryRun, "dry-run", "show what would be written, without connecting")
-	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
+	bind(r, &o.Edits.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
 		"strategies to run in turn (default: those in the scenario)")
-	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "override the partition counts")
-	r.overrideFlags(&o.Options)
+	r.setFlag()
+	r.stateSeed("the random seed")
+	r.setupFlags(func() { r.partitionsFlag(partitionCounts, "N,...", "partition counts (default: the scenario's)") })
 	r.inputFlags()
 	r.outputFlags()
 	r.chartFlags()
 	return func() (*document.Document, error) {
-		o.Source = r.source
 		if err := r.out.CheckPath(); err != nil {
 			return nil, err
 		}
-		o.Path = r.args[0]
-		r.describePlanInput(&o.Request)
+		o.Args = r.args
 		report, err := o.Run(r.ctx)
 		if err != nil {
 			return nil, err
 		}
-		r.findings = o.InputFindings
+		r.findings = o.Findings
 		if o.DryRun {
 			return show(r, simulatecmd.DryRunView, report), nil
 		}

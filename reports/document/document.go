@@ -55,6 +55,8 @@ type Document struct {
 	// If the value has a member "findings" itself, the document must have no findings.
 	// A func(io.Writer) error is called to stream the JSON.
 	Result any
+	// Setup, if not nil, becomes the member "setup" of that JSON, and says how to get the result again.
+	Setup any
 	// Rows produces the CSV output. All rows must have the same columns.
 	Rows RowSource
 	// Benchmarks are the lines of the Go benchmark output.

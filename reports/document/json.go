@@ -94,7 +94,7 @@ func encodeJSON(w io.Writer, d *Document) error {
 	return err
 }
 
-// openingJSON returns the start of an object, with the findings and any assumptions as its first members.
+// openingJSON returns the start of an object, with the findings and any assumptions and setup as its first members.
 func openingJSON(d *Document) ([]byte, error) {
 	type member struct {
 		Code     finding.Code `json:"code"`
@@ -112,7 +112,11 @@ func openingJSON(d *Document) ([]byte, error) {
 	// The most severe finding is on the first line.
 	opening := fmt.Appendf(nil, `{"findings": [%s],`, bytes.Join(lines, []byte(",\n    ")))
 	assumptions, err := assumptionsJSON(d.allAssumptions())
-	return append(opening, assumptions...), err
+	if err != nil || d.Setup == nil {
+		return append(opening, assumptions...), err
+	}
+	setup, err := MarshalJSON(d.Setup, "")
+	return fmt.Appendf(opening, "%s\n  \"setup\": %s,", assumptions, bytes.TrimSpace(setup)), err
 }
 
 // assumptionsJSON returns the member "assumptions" with a comma after it, or nothing for an empty list.

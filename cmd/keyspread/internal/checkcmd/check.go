@@ -12,80 +12,72 @@ import (
 	"os"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
 // A Request says which contracts to check.
 type Request struct {
-	contract.Options // the proposed change
-	Source           *input.Reader
-	Args             []string          // contracts and at most one INPUT; the first is a contract
-	Base             string            // an earlier file or git revision to compare with; may be empty
-	Topic            string            // if not empty, the only one to check
-	DefaultClient    *partition.Client // today's producer for the files that name none; may be nil
+	contract.Options             // the proposed change
+	Setup            setup.Setup // has only the flags; its client is that of the files that name none
+	Args             []string    // contracts and at most one INPUT; the first is a contract
+	Base             string      // an earlier file or git revision to compare with; may be empty
+	Topic            string      // if not empty, the only one to check
 
 	// Annotate receives the mistake in an invalid contract as a failed check, so that CI can show it at its line.
 	Annotate func(*document.Document) error
-	// ReadAsPlanned derives a Reader for the sample, with the flags with which a saved plan has read its input.
-	ReadAsPlanned func(source *input.Reader, plan, sample string) (*input.Reader, error)
 
 	// Run sets these.
 	sources contract.Sources
 	sample  string // the INPUT; may be empty
 	changes []*contract.TopicChange
-	sampled []*contract.Contract // those to which the sample applies
 }
 
 // Run reads the contracts and the sample, and returns a verdict for each selected contract.
 func (o *Request) Run(ctx context.Context) (*Result, error) {
-	if err := o.sortArgs(); err != nil {
+	defer o.Setup.Reader.RemoveCopies()
+	if err := o.sortArgs(ctx); err != nil {
 		return nil, exit.UsageError(err)
 	}
 	if err := o.readContracts(ctx); err != nil {
 		return nil, exit.UsageError(o.annotated(err))
 	}
-	keys, err := o.readSample(ctx)
+	samples, err := o.readSamples(ctx)
 	if err != nil {
 		return nil, err
 	}
 	result := &Result{Verdicts: []*contract.Verdict{}}
 	for _, t := range o.changes {
-		verdict, err := checkChange(ctx, o.Source, t, keys, o.Options)
+		verdict, err := o.check(ctx, t, samples[t.After])
 		if err != nil {
 			return nil, err
-		}
-		if t.UsesSample {
-			verdict.Input = input.Name(o.sample)
 		}
 		result.Verdicts = append(result.Verdicts, verdict)
 	}
 	return result, nil
 }
 
-// sortArgs takes the first argument, and all YAML files, directories and Terraform plans, as contracts. The one
+// sortArgs takes the first argument, and all YAML files, directories, saved plans and Terraform plans, as contracts. The one
 // remaining argument is the sample.
-func (o *Request) sortArgs() error {
+func (o *Request) sortArgs(ctx context.Context) error {
 	if o.Args[0] == "-" {
 		return errors.New("the contract must be a file; standard input is for the keys")
 	}
 	o.sources.Base = o.Base
-	if err := o.Source.Protect(o.Base); err != nil {
+	if err := o.Setup.Reader.Protect(o.Base); err != nil {
 		return err
 	}
 	for i, path := range o.Args {
 		switch plan, err := isTerraformFile(path); {
 		case err != nil:
 			return err
-		case i == 0 || plan || o.sources.IsSource(path) && !hasWorkload(path):
+		case i == 0 || plan || o.sources.IsSource(path) && !hasWorkload(path) || o.isPlan(ctx, path):
 			o.sources.Paths = append(o.sources.Paths, path)
 		case o.sample != "":
 			return fmt.Errorf("%s and %s both look like key files; give one, and name contracts *.yaml", o.sample, path)
@@ -99,7 +91,7 @@ func (o *Request) sortArgs() error {
 // readContracts reads the contracts, and selects the changes to check.
 func (o *Request) readContracts(ctx context.Context) error {
 	o.sources.ReadFile = func(path string) ([]byte, error) {
-		return input.ReadFile(ctx, o.Source, path, func(file io.Reader, _ string) ([]byte, error) {
+		return input.ReadFile(ctx, o.Setup.Reader, path, func(file io.Reader, _ string) ([]byte, error) {
 			return io.ReadAll(io.LimitReader(file, maxSourceBytes))
 		})
 	}
@@ -107,12 +99,8 @@ func (o *Request) readContracts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o.changes, err = o.prepare(all, o.sample != "")
-	for _, t := range o.changes {
-		if t.UsesSample {
-			o.sampled = append(o.sampled, t.After)
-		}
-	}
+	// A plan can be judged under other rates on its own input.
+	o.changes, err = o.prepare(all, o.sample != "" || loadFlag(&o.Setup) != "")
 	return err
 }
 
@@ -121,12 +109,17 @@ func (o *Request) prepare(all []*contract.TopicChange, hasSample bool) (selected
 	if o.sources.Terraform && o.Partitions > 0 {
 		return nil, errors.New("the Terraform plan already sets the partition count; remove --to")
 	}
-	if err := contract.AssumeClient(all, o.DefaultClient); err != nil {
+	if err := contract.AssumeClient(all, o.Setup.Client.V); err != nil {
 		return nil, err
 	}
 	for _, t := range all {
 		c := t.Contract()
-		c.KeyEncoding, err = o.Source.ResolveEncoding(c.KeyEncoding)
+		if cmp.Or(o.Topic, c.Topic) == c.Topic {
+			if err := c.Assume(o.Setup.Encoding.V, o.Setup.Compacted.V, o.Setup.Joined.V); err != nil {
+				return nil, err
+			}
+		}
+		c.KeyEncoding, err = o.Setup.Reader.ResolveEncoding(c.KeyEncoding)
 		if err != nil && hasSample && t.HasPartitions() && cmp.Or(o.Topic, c.Topic) == c.Topic {
 			return nil, fmt.Errorf("%s:%d: %w", c.Name, c.LineOf("keyEncoding"), err)
 		}
@@ -134,7 +127,7 @@ func (o *Request) prepare(all []*contract.TopicChange, hasSample bool) (selected
 	selected, err = contract.Select(all, o.Topic, hasSample)
 	// In a directory of manifests, finding and validating them is a check in itself, and the user has set no rule.
 	validates := !slices.ContainsFunc(o.sources.Paths, input.IsFile) &&
-		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().IsManifest() })
+		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().IsManifest() && !t.Contract().IsPlan() })
 	if err == nil && !hasSample && o.Base == "" && !o.sources.Terraform && !validates &&
 		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().NeedsKeys() }) {
 		err = errors.New("nothing to check; add a file of keys, or compare revisions with --base")
@@ -154,84 +147,59 @@ func (o *Request) annotated(err error) error {
 	return errors.Join(err, o.Annotate(&document.Document{Checks: []document.Check{check}}))
 }
 
-// readSample returns the keys of the sample, or nil if it applies to no contract.
-func (o *Request) readSample(ctx context.Context) (*keytable.Table, error) {
-	if len(o.sampled) == 0 {
-		return nil, nil
-	}
-	first, alone := o.sampled[0], len(o.sampled) == 1
-	if alone && isPlan(first) {
-		source, err := o.ReadAsPlanned(o.Source, first.Name, o.sample)
-		if err != nil {
-			return nil, err
-		}
-		o.Source = source
-	}
-	o.Source = o.Source.With(func(options *input.Options) {
-		options.Files.Newest = true
-		if slices.ContainsFunc(o.sampled, isPlan) {
-			options.Generated.Detail = traffic.HeavyKeys // The plan was made for these keys.
-		}
-	})
-	in, err := o.Source.ReadKeys(ctx, o.sample, contract.Settings(o.sampled), formats.Rows)
-	if _, ok := errors.AsType[*formats.ReadError](err); ok && first.KeyEncoding != partition.Raw {
-		err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if alone && o.Partitions == 0 && o.Client == nil { // After a change, the salts hash elsewhere.
-		if err := first.StripSalts(in.Input); err != nil {
-			return nil, err
-		}
-	}
-	if alone && isPlan(first) { // The rules of other contracts state their own unit.
-		if err := in.CheckPlanMeasures(ctx, first.Advice()); err != nil {
-			return nil, err
-		}
-	}
-	o.Input = in.Input // The verdicts take the findings that apply to their contracts, and no others are shown.
-	o.Premise = in.Premise
-	for _, c := range o.sampled {
-		c.UseDetected(in.Input)
-	}
-	return in.Traffic.Keys, nil
-}
-
-func isPlan(c *contract.Contract) bool { return c.Advice() != nil }
-
-func checkChange(
-	ctx context.Context, r *input.Reader, t *contract.TopicChange, keys *keytable.Table, o contract.Options,
-) (*contract.Verdict, error) {
-	if !t.UsesSample {
-		keys, o.Input = nil, nil
-	}
+// check returns the verdict on one topic. The sample is nil if none applies to it.
+func (o *Request) check(ctx context.Context, t *contract.TopicChange, sample *setup.Setup) (_ *contract.Verdict, err error) {
+	options, r := o.Options, o.Setup.Reader
 	if !t.HasPartitions() {
-		return t.Check(nil, o), nil
+		return t.Check(nil, options), nil
 	}
 	c := t.After
-	o.Baseline = t.Baseline()
-	if b := o.Baseline; b != nil && b.Contract != nil { // Without the old schema, a formula gives the keys that move.
+	options.Baseline = t.Baseline()
+	if b := options.Baseline; b != nil && b.Contract != nil { // Without the old schema, a formula gives the keys that move.
 		b.Contract.KeyEncoding, _ = r.ResolveEncoding(b.Contract.KeyEncoding)
 	}
-	if err := c.Allows(o); err != nil {
+	if err := c.Allows(options); err != nil {
 		return nil, exit.Usagef("topic %s: %w", c.Topic, err)
 	}
-	if c.Scenario != "" {
-		bar := r.Console.Progress(c.Scenario, 100)
-		defer bar.Close()
-		var read scenario.Options
-		file, err := r.ReadScenario(ctx, c.ScenarioPath(), &read)
-		if err == nil {
-			run := scenario.Runner(r.Options().Files.Memory)
-			run.Progress = bar.Step
-			o.Simulation, err = c.Simulate(ctx, file, keys, o, read, run)
+	var keys *keytable.Table
+	if sample != nil {
+		if options.Situation, err = situationOf(ctx, *sample, c); err != nil {
+			return nil, err
 		}
-		if err != nil {
+		// The verdict takes the findings that apply to its contract, and no others are shown.
+		options.Input, options.Premise, keys = sample.Input.Input, sample.Input.Premise, sample.Input.Traffic.Keys
+	}
+	if c.Scenario != "" {
+		if options.Simulation, err = simulate(ctx, r, c, keys, options); err != nil {
 			return nil, fmt.Errorf("%s:%d: scenario: %w", c.Name, c.LineOf("scenario"), input.ConfigError(err))
 		}
 	}
-	return t.Check(keys, o), nil
+	verdict := t.Check(keys, options)
+	if sample != nil {
+		verdict.Input = input.Name(sample.Source.Path)
+	}
+	return verdict, nil
+}
+
+// simulate runs the scenario that a contract names.
+func simulate(ctx context.Context, r *input.Reader, c *contract.Contract, keys *keytable.Table, o contract.Options) (*contract.Simulation, error) {
+	bar := r.Console.Progress(c.Scenario, 100)
+	defer bar.Close()
+	file, err := r.ReadScenario(ctx, c.ScenarioPath())
+	if err != nil {
+		return nil, err
+	}
+	run := scenario.Runner(r.Options().Files.Memory)
+	run.Progress = bar.Step
+	return c.Simulate(ctx, file, keys, o, r.ScenarioOptions(ctx, c.ScenarioPath(), scenario.Options{}), run)
+}
+
+func (o *Request) isPlan(ctx context.Context, path string) bool {
+	if !input.IsFile(path) { // A contract is read twice, which a pipe cannot be.
+		return false
+	}
+	source, _ := o.Setup.Reader.Identify(ctx, path) // The reader of the sample reports any error.
+	return source.Kind == input.Plan
 }
 
 // hasWorkload tells a scenario from the contracts and manifests, which are also YAML.

@@ -11,10 +11,10 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports/document"
@@ -23,18 +23,28 @@ import (
 const balanced = "{topic: orders, client: java, partitions: 2, maxImbalance: 1.5}"
 
 func newRequest(t *testing.T, stdin string, args ...string) *Request {
-	source, _ := cmdtest.Reader(t, stdin)
-	return &Request{Source: source, Args: args}
+	o := &Request{Args: args}
+	useReader(t, o, stdin)
+	return o
+}
+
+// useReader gives a request the setup that the command has, and keeps its client.
+func useReader(t *testing.T, o *Request, stdin string) {
+	client := o.Setup.Client
+	o.Setup = setup.New(setup.Checking)
+	o.Setup.Client = client
+	o.Setup.Reader, _ = cmdtest.Reader(t, stdin)
+	o.Setup.WithFields = func(r *input.Reader, _ map[string]string) (*input.Reader, error) { return r, nil }
 }
 
 func TestScenarioIsASample(t *testing.T) {
 	first, second := cmdtest.File(t, "a.yaml", balanced), cmdtest.File(t, "b.yaml", balanced)
 	sample := cmdtest.File(t, "c.yaml", "workload: {rate: 1/s}")
 	o := newRequest(t, "", first, sample, second)
-	assert.NilError(t, o.sortArgs())
+	assert.NilError(t, o.sortArgs(t.Context()))
 	assert.DeepEqual(t, o.sources.Paths, []string{first, second})
 	assert.Equal(t, o.sample, sample)
-	assert.ErrorContains(t, newRequest(t, "", first, sample, "keys.csv").sortArgs(), "keys.csv")
+	assert.ErrorContains(t, newRequest(t, "", first, sample, "keys.csv").sortArgs(t.Context()), "keys.csv")
 }
 
 func TestSampleDecides(t *testing.T) {
@@ -97,8 +107,8 @@ func runAmongFiles(t *testing.T, o *Request) (result *Result, err error) {
 		}
 		t.Chdir(t.TempDir())
 		assert.NilError(t, os.CopyFS(".", all))
-		if o.Source == nil {
-			o.Source, _ = cmdtest.Reader(t, "")
+		if o.Setup.Reader == nil {
+			useReader(t, o, "")
 		}
 		if o.Annotate == nil {
 			o.Annotate = func(*document.Document) error { return nil }
@@ -121,7 +131,7 @@ func TestErrors(t *testing.T) {
 		{args: "orders.yaml orders.csv placed.csv", code: exit.Usage, want: "orders.csv and placed.csv both look like key files"},
 		{args: "one.yaml", code: exit.Usage, want: "nothing to check"},
 		{"grow.json", Request{Options: contract.Options{Partitions: 1}}, exit.Usage, "remove --to"},
-		{"orders.yaml orders.csv", Request{DefaultClient: sarama}, exit.Usage, "already names client java"},
+		{"orders.yaml orders.csv", Request{Setup: setup.Setup{Topic: setup.Topic{Client: setup.Value[*partition.Client]{V: sarama}}}}, exit.Usage, "already names client java"},
 		{"orders.yaml orders.csv", Request{Topic: "order"}, exit.Usage, `no contract for "order"`},
 		{args: "avro.yaml orders.csv", code: exit.Usage, want: "avro.yaml:4: "},
 		{args: "flink.yaml orders.csv", code: exit.Usage, want: "topic orders: "},
@@ -172,7 +182,7 @@ func TestWhichContractsGetTheSample(t *testing.T) {
 
 func TestABuiltInScenarioIsASample(t *testing.T) {
 	o := newRequest(t, "", "orders.yaml", "quiet-baseline")
-	assert.NilError(t, o.sortArgs())
+	assert.NilError(t, o.sortArgs(t.Context()))
 	assert.Equal(t, o.sample, "quiet-baseline")
 }
 
@@ -180,22 +190,22 @@ func TestABuiltInScenarioIsASample(t *testing.T) {
 func TestSampleOfASavedPlan(t *testing.T) {
 	const salted = "key,count\nbot-7#0,25\nbot-7#2,25\nbot-7#4,25\na,5\nb,5\n"
 	for to, keys := range map[int]int{0: 3, 8: 5} {
-		var asked []string
+		var asked map[string]string
 		o := newRequest(t, salted, "plan.json", "-")
 		o.Partitions = to
-		o.ReadAsPlanned = func(source *input.Reader, plan, sample string) (*input.Reader, error) {
-			asked = []string{plan, sample}
+		o.Setup.WithFields = func(source *input.Reader, flags map[string]string) (*input.Reader, error) {
+			asked = flags
 			return source, nil
 		}
 		result, err := runAmongFiles(t, o)
 		assert.NilError(t, err)
-		assert.DeepEqual(t, asked, o.Args)
-		assert.Check(t, o.Source.Options().Generated.Detail == traffic.HeavyKeys && o.Source.Options().Files.Newest)
+		assert.DeepEqual(t, asked, map[string]string{"key": "key"})
 		assert.Equal(t, result.Verdicts[0].Keys, keys)
 	}
+
 	unknownFlag := errors.New("unknown flag")
 	o := newRequest(t, salted, "plan.json", "-")
-	o.ReadAsPlanned = func(*input.Reader, string, string) (*input.Reader, error) { return nil, unknownFlag }
+	o.Setup.WithFields = func(*input.Reader, map[string]string) (*input.Reader, error) { return nil, unknownFlag }
 	_, err := runAmongFiles(t, o)
 	assert.ErrorIs(t, err, unknownFlag)
 }

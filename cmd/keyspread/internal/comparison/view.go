@@ -1,3 +1,6 @@
+// Package comparison words the central table, which has balance, ordering loss and churn for each row. The command simulate
+// shows that table for strategies or for keys, and plan shows it for keys. A [View] adds a [study.Table] to a document, with
+// package reports.
 package comparison
 
 import (
@@ -5,11 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -22,13 +26,13 @@ type View struct {
 	*document.Document
 	reports.Comparison
 	Results []*scenario.Row // the rows of the Comparison, with their labels
-	Assumed *scenario.AssumedRates
-	outcome *scenario.Outcome // nil for a surge
-	origin  string            // the routing from which keys move
+	Assumed *setup.AssumedRates
+	outcome *study.Table // nil for a surge
+	origin  string       // the routing from which keys move
 }
 
 // NewView sets the basis and the assumptions of a document.
-func NewView(d *document.Document, o *scenario.Outcome) View {
+func NewView(d *document.Document, o *study.Table) View {
 	v := viewOf(d, o.Results)
 	v.PartitionsToday = o.Scenario.PartitionsToday()
 	v.OrderedBy = o.OrderedBy
@@ -78,12 +82,12 @@ func viewOf(d *document.Document, rows []*scenario.Row) View {
 }
 
 // sharesRates reports whether all rows have the same rates, and those were given.
-func sharesRates(o *scenario.Outcome) bool {
+func sharesRates(o *study.Table) bool {
 	return o.Assumed == nil && o.Results[0].Situation == nil && o.Scenario.Consumers.Service.Rate != nil && !o.WorstWindows
 }
 
 // basis returns sentences on what was simulated, apart from the assumptions.
-func basis(o *scenario.Outcome) (sentences []string) {
+func basis(o *study.Table) (sentences []string) {
 	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
 	r := o.Results[0]
 	if sharesRates(o) {
@@ -166,7 +170,7 @@ func Entity(orderedBy string) string { return reports.Entity(orderedBy) }
 
 // FinerKey says that no key can keep the order within the target, and what to try instead. It is empty if the bound does not
 // show that.
-func FinerKey(o *scenario.Outcome) string {
+func FinerKey(o *study.Table) string {
 	r := o.Results[len(o.Results)-1]
 	if len(o.Bounds) == 0 || r.Bound.SplitShare == 0 {
 		return ""
@@ -176,9 +180,5 @@ func FinerKey(o *scenario.Outcome) string {
 	const suffixesPerPartition = 4
 	finer := fmt.Sprintf("{%s}:{random%%%d}", strings.Join(order.Fields(), "}:{"), suffixesPerPartition*r.Partitions)
 	return fmt.Sprintf("While each %s stays in order, no key gets the busiest consumer below %s. Make the consumers faster, or give up "+
-		"that order with a key such as %s.", Entity(o.OrderedBy), percent(r.Bound.Utilisation), finer)
-}
-
-func percent(utilisation float64) string {
-	return units.FormatUtilisation(utilisation, metrics.UtilisationLimit)
+		"that order with a key such as %s.", Entity(o.OrderedBy), units.FormatUtilisation(r.Bound.Utilisation, r.Target), finer)
 }

@@ -104,7 +104,19 @@ func (d *Document) choice(n *Node, path string, c Choice) error {
 	if !slices.Contains(names, name) {
 		return d.errorAtNode(at, path, "unknown value "+Quote(name), Suggest(name, names))
 	}
-	to := reflect.ValueOf(c.Choose(name))
+	var chosen any
+	if present, ok := c.(changeable); ok && n.partial {
+		var old string
+		if old, chosen = present.own(); old != "" && old != name && parameters.partial {
+			return d.errorAtNode(at, path, "is "+old+", and not "+name, "set "+path+" as a whole")
+		} else if old != name || !parameters.partial {
+			chosen = nil
+		}
+	}
+	if chosen == nil {
+		chosen = c.Choose(name)
+	}
+	to := reflect.ValueOf(chosen)
 	if parameters == nil {
 		parameters = &Node{Kind: Map, Line: n.Line, Column: n.Column, Origin: n.Origin}
 		if takesValue(to) {

@@ -80,6 +80,9 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 		if n.Kind != List {
 			return d.errorAtNode(n, path, n.describe()+" is not a list", "use brackets, as in [a, b]")
 		}
+		if n.partial {
+			return d.patchItems(n, path, v)
+		}
 		v.Set(reflect.MakeSlice(v.Type(), len(n.Items), len(n.Items)))
 		var errs Errors
 		for i, item := range n.Items {
@@ -193,11 +196,16 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 			errs.Add(d.errorAtNode(entry.keyNode(), path, "unknown field "+Quote(entry.Name), Suggest(entry.Name, names)))
 			continue
 		}
-		errs.Add(d.checkedField(entry.Value, Join(path, entry.Name), fields[i], v.FieldByIndex(fields[i].Index)))
+		field := v.FieldByIndex(fields[i].Index)
+		if n.partial {
+			clearUnlessPartial(entry.Value, field)
+		}
+		errs.Add(d.checkedField(entry.Value, Join(path, entry.Name), fields[i], field))
 	}
 	for _, f := range fields {
+		present := n.field(f.name) != nil || n.partial && !v.FieldByIndex(f.Index).IsZero()
 		// An unknown field is probably a misspelling of the missing one, so do not report both.
-		if f.required && n.field(f.name) == nil && !unknown {
+		if f.required && !present && !unknown {
 			errs.Add(d.ErrorAt(Join(path, f.name), "is missing", cmp.Or(f.exampleFix(), fieldsFix(f.Type))))
 		}
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -37,20 +38,11 @@ func (d *Document) Set(path, value, origin string) error {
 	if list == nil {
 		return fail("invalid path "+Quote(path), "use a path such as workload.rate or strategies[1].salted.salts")
 	}
-	set := &Node{Origin: origin}
-	tokens := splitDocuments(value)
-	if len(tokens) > 1 {
-		return fail("the value contains several YAML documents", "pass one value")
-	}
-	body, err := (&Document{Name: origin}).parse(tokens[0])
+	set, err := ParseValue(value, origin)
 	if err != nil {
-		return fail(err.(*Error).Problem, "put quotes around it")
+		return err
 	}
-	if body != nil {
-		if set, err = d.convert(body, origin); err != nil {
-			return err
-		}
-	}
+
 	at := &d.Root
 	walked := ""
 	for len(list) > 0 {
@@ -61,10 +53,13 @@ func (d *Document) Set(path, value, origin string) error {
 		case s.name == "":
 			walked = Item(walked, s.index)
 			if n.Kind == Null {
-				n.Kind, n.Origin = List, origin
+				n.Kind, n.Origin, n.partial = List, origin, d.Root.partial
 			}
 			if n.Kind != List {
 				return fail(fmt.Sprintf("cannot set %s: its parent is %s", walked, n.describe()), "")
+			}
+			for n.partial && len(n.Items) < min(s.index, maxKeptItems) {
+				n.Items = append(n.Items, &Node{Kind: kept})
 			}
 			if s.index > len(n.Items) {
 				return fail(fmt.Sprintf("cannot set %s: the list has length %d, and indexes start at 0", walked, len(n.Items)), "")
@@ -80,8 +75,8 @@ func (d *Document) Set(path, value, origin string) error {
 					Name: s.name, Line: n.Line, Column: n.Column, Value: &Node{Line: n.Line, Column: n.Column, Origin: n.Origin},
 				}}}
 			}
-			if n.Kind == Null {
-				n.Kind, n.Origin = Map, origin
+			if n.Kind == Null || n.Kind == kept {
+				n.Kind, n.Origin, n.partial = Map, origin, d.Root.partial
 			}
 			if n.Kind != Map {
 				fix := ""
@@ -100,6 +95,26 @@ func (d *Document) Set(path, value, origin string) error {
 	}
 	*at = set
 	return nil
+}
+
+// maxKeptItems keeps a mistyped index from exhausting the memory. No list that people edit is nearly as long.
+const maxKeptItems = 100_000
+
+// ParseValue parses one YAML value. The origin is as for [Document.Set].
+func ParseValue(value, origin string) (*Node, error) {
+	tokens := splitDocuments(value)
+	if len(tokens) > 1 {
+		return nil, &Error{Name: origin, Problem: "the value contains several YAML documents", Fix: "pass one value"}
+	}
+	d := &Document{Name: origin}
+	body, err := d.parse(tokens[0])
+	if e, ok := errors.AsType[*Error](err); ok {
+		return nil, &Error{Name: origin, Problem: e.Problem, Fix: "put quotes around it"}
+	}
+	if body == nil {
+		return &Node{Origin: origin}, nil
+	}
+	return d.convert(body, origin)
 }
 
 // nextStep returns the first step and the others. It joins steps that together name a field of n,
@@ -150,14 +165,9 @@ func (d *Document) Select(path string, items []*Node, origin string) {
 	if before, exact := d.find(path); exact && before.Kind == List {
 		list.Line, list.Column, list.Origin = before.Line, before.Column, before.Origin
 	}
-	d.Put(path, list)
-}
-
-// Put adds or replaces a top-level field.
-func (d *Document) Put(name string, value *Node) {
-	if f := d.Root.field(name); f != nil {
-		f.Value = value
+	if f := d.Root.field(path); f != nil {
+		f.Value = list
 	} else {
-		d.Root.Fields = append(d.Root.Fields, Field{Name: name, Value: value})
+		d.Root.Fields = append(d.Root.Fields, Field{Name: path, Value: list})
 	}
 }

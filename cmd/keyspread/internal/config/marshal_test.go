@@ -26,8 +26,4 @@ func TestMarshalKeepsAwkwardValues(t *testing.T) {
 	got, _, err := config.Load(bytes.NewReader(text), "t.yaml", file{})
 	assert.NilError(t, err, "%s", text)
 	assert.DeepEqual(t, got, want)
-
-	got = new(file)
-	assert.NilError(t, config.NewDocument("t", want).Decode(got))
-	assert.DeepEqual(t, got, want)
 }

@@ -21,6 +21,8 @@ const (
 	String
 	List
 	Map
+
+	kept // an item of a partial list that no edit names
 )
 
 var exponential = regexp.MustCompile(`^-?(0|[1-9][0-9_]*)(\.[0-9]+)?[eE][+-]?[0-9]+$`)
@@ -34,6 +36,8 @@ type Node struct {
 
 	Line, Column int    // 1-based; 0 if a flag set the value
 	Origin       string // the flag that set the value, if any
+
+	partial bool // a list or a mapping of [Patch], which has only what changes
 }
 
 // A Field is one entry of a mapping.

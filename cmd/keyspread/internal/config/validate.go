@@ -34,6 +34,9 @@ func (d *Document) validate(n *Node, path string, f structField, v reflect.Value
 		return d.ErrorAt(path, fmt.Sprintf("has %d items", len(n.Items)), fmt.Sprintf("list at most %d", limit))
 	}
 	for i, item := range n.Items {
+		if item.Kind == kept {
+			continue
+		}
 		if err := d.validate(item, Item(path, i), f, v.Index(i)); err != nil {
 			return err
 		}

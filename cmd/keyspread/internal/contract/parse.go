@@ -285,7 +285,12 @@ func (c *Contract) readPlan(text []byte) error {
 		Window      *plan.Window
 		Today       *plan.Baseline
 		AssumedKeys bool
-		Plans       []struct {
+		Source      *PlanInput
+		Groups      []struct {
+			Name    string
+			Planned bool
+		}
+		Plans []struct {
 			Choice, Keeps                                    plan.Choice
 			Consumers, ConsumersToday, Threads, ThreadsToday int
 			Headroom                                         *plan.Headroom
@@ -308,6 +313,12 @@ func (c *Contract) readPlan(text []byte) error {
 		return err
 	}
 	c.Topic = cmp.Or(file.Topic, c.Topic) // Producers read only this name, so users correct only this one.
+	c.Input = file.Source
+	for _, g := range file.Groups {
+		if g.Planned {
+			c.Group = g.Name
+		}
+	}
 	c.before = file.Parameters.Partitions
 	c.joined = file.Parameters.Joined
 	if file.Parameters.Compacted {

@@ -9,12 +9,10 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
@@ -35,14 +33,20 @@ type Simulation struct {
 // its clients see new partitions at once, and a short scenario is enough. With several, the refresh interval is the cause.
 func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *keytable.Table, o Options,
 	read scenario.Options, runner bench.Runner) (*Simulation, error) {
-	read.Topic = &partition.Topic{Client: cmp.Or(o.Client, c.Client), Encoding: c.KeyEncoding}
-	read.Partitions = []int{cmp.Or(o.Partitions, c.Partitions)}
 	read.Strategies = []string{cmp.Or(c.Strategy, DefaultStrategy)}
-	if keys != nil {
-		read.Sample = &traffic.Traffic{Keys: keys}
-	}
-	s, err := file.Scenario(read)
+	s, err := file.Decode(read)
 	if err != nil {
+		return nil, err
+	}
+	s.Topic.Partitions = []int{cmp.Or(o.Partitions, c.Partitions)}
+	s.Topic.Client, s.Topic.KeyEncoding = scenario.ClientName(cmp.Or(o.Client, c.Client).Name), c.KeyEncoding.String()
+	s.Attribute("topic", c.Name)
+	if keys != nil {
+		s.UseKeys(keys)
+	} else {
+		s.UseKey(read.Files.Columns.Key, "")
+	}
+	if err := s.Resolve(read); err != nil {
 		return nil, err
 	}
 	cases := s.Cases()

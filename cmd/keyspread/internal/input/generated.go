@@ -8,9 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -34,15 +32,6 @@ type Library struct {
 // BuiltIn has the scenarios that can be simulated.
 var BuiltIn = Library{scenario.Examples(), scenario.OpenExample}
 
-// IsScenario reports whether an INPUT is a built-in scenario or a YAML file.
-func IsScenario(path string) bool {
-	extension := strings.ToLower(filepath.Ext(path))
-	return slices.Contains(BuiltIn.Names, path) || extension == ".yaml" || extension == ".yml"
-}
-
-// IsGenerated reports whether an INPUT describes traffic instead of recording it.
-func IsGenerated(path string) bool { return traffic.IsKeySpace(path) || IsScenario(path) }
-
 // OpenScenario opens a built-in scenario or a file. Built-in names win, so that a command means
 // the same in every directory.
 func (r *Reader) OpenScenario(ctx context.Context, builtins Library, path string) (io.ReadCloser, string, error) {
@@ -63,29 +52,17 @@ func (r *Reader) OpenScenario(ctx context.Context, builtins Library, path string
 	return file, name, err
 }
 
-// ReadScenario parses a scenario file, and sets the options for reading the files that it names.
-func (r *Reader) ReadScenario(ctx context.Context, path string, o *scenario.Options) (*scenario.File, error) {
-	dir := filepath.Dir(path)
-	o.Files, o.Note = r.options.Files, r.options.Files.Note
-	o.Order = r.options.Generated.Order
-	o.Open = func(name string) (io.ReadCloser, string, error) {
-		if IsTopic(name) {
-			return r.openTopic(ctx, name)
-		}
-		file, resolved, err := scenario.Opener(dir)(name)
-		if err == nil {
-			if err = r.Protect(resolved); err != nil {
-				file.Close()
-			}
-		}
-		return file, resolved, err
+// ReadScenario returns the text of a scenario. It reads the file only once, so that may be a pipe.
+func (r *Reader) ReadScenario(ctx context.Context, path string) (*scenario.File, error) {
+	if read := r.shared.scenarios[path]; read != nil {
+		return read, nil
 	}
-	holdsKeys, err := r.HoldsKeys(ctx, path)
+	source, err := r.Identify(ctx, path)
 	if err != nil {
 		return nil, err
 	}
-	if holdsKeys {
-		if strings.Contains(path, "@") && IsTopic(path) { // The address may hold a password.
+	if source.Kind == File || source.Kind == Topic || source.Kind == Description {
+		if source.Kind == Topic && strings.Contains(path, "@") { // The address may hold a password.
 			path = "the topic"
 		}
 		return nil, exit.Usagef("%s holds keys, not a scenario; %s", path, r.options.Generated.ScenarioFix(path))
@@ -95,23 +72,42 @@ func (r *Reader) ReadScenario(ctx context.Context, path string, o *scenario.Opti
 		return nil, err
 	}
 	defer file.Close()
-	return scenario.ReadFile(file, name)
+	r.shared.scenarios[path], err = scenario.ReadFile(file, name)
+	return r.shared.scenarios[path], err
 }
 
-// scenarioField matches a field of a scenario in YAML or JSON. A record's own field "workload" is rarely an object.
-var scenarioField = regexp.MustCompile(`(?m)\bworkload"?:\s*(\{|#|$)|^(consumers|strategies):\s`)
-
-// HoldsKeys reports whether an argument is an INPUT rather than a scenario. Unless the name decides that, the start of the
-// content does. The errors are those of [Reader.OpenScenario].
-func (r *Reader) HoldsKeys(ctx context.Context, path string) (bool, error) {
-	switch {
-	case IsTopic(path), traffic.IsKeySpace(path), strings.HasPrefix(path, scenario.ExamplePrefix):
-		return true, nil
-	case IsScenario(path):
-		return false, nil
+// DecodeScenario is like [scenario.File.Decode] for a path. Generated users get the key and the order of the Reader.
+func (r *Reader) DecodeScenario(ctx context.Context, path string, o scenario.Options) (*scenario.Scenario, error) {
+	file, err := r.ReadScenario(ctx, path)
+	if err != nil {
+		return nil, err
 	}
-	start, err := r.peek(ctx, path)
-	return !scenarioField.Match(start), err
+	s, err := file.Decode(o)
+	if err != nil {
+		return nil, ConfigError(err)
+	}
+	if !o.Overrides("workload.key") && !o.Overrides("workload.order") {
+		s.UseKey(r.options.Files.Columns.Key, r.options.Generated.Order)
+	}
+	return s, nil
+}
+
+// ScenarioOptions completes the options with those for reading the files that the scenario at a path names.
+func (r *Reader) ScenarioOptions(ctx context.Context, path string, o scenario.Options) scenario.Options {
+	o.Files = r.options.Files
+	o.Open = func(name string) (io.ReadCloser, string, error) {
+		if IsTopic(name) {
+			return r.openTopic(ctx, name)
+		}
+		file, resolved, err := scenario.Opener(filepath.Dir(path))(name)
+		if err == nil {
+			if err = r.Protect(resolved); err != nil {
+				file.Close()
+			}
+		}
+		return file, resolved, err
+	}
+	return o
 }
 
 // ConfigError turns a mistake in a YAML file into a usage error, unless the file only refers to
@@ -128,56 +124,45 @@ func ConfigError(err error) error {
 	return exit.UsageError(errs.Err())
 }
 
-// ScenarioDefaults reads the file of a scenario that is given as an INPUT.
-func (r *Reader) ScenarioDefaults(
-	ctx context.Context, path string, o *scenario.Options,
-) (*scenario.File, *scenario.Defaults, error) {
-	file, err := r.ReadScenario(ctx, path, o)
-	if err != nil {
-		return nil, nil, ConfigError(err)
-	}
-	defaults, err := file.Defaults()
-	return file, defaults, ConfigError(err)
-}
-
 // scenarioKeys returns the traffic and the topic of a scenario. What the user has stated overrides them.
 func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.Settings) (*Result, error) {
 	generated := r.options.Generated
-	var o scenario.Options
-	file, defaults, err := r.ScenarioDefaults(ctx, path, &o)
+	o := r.ScenarioOptions(ctx, path, scenario.Options{HasSpeed: true}) // Only the traffic is read.
+	s, err := r.DecodeScenario(ctx, path, o)
 	if err != nil {
 		return nil, err
 	}
-	if defaults.Synthetic && r.options.NeedsColumns {
+	if !s.Workload.IsRecorded() && r.options.NeedsColumns {
 		return nil, exit.Usagef("the users of %s have no columns; remove --tenant and --columns", path)
 	}
-	if generated.RecordSize != "" {
-		o.Set = append(o.Set, "workload.sizes={fixed: "+generated.RecordSize+"}")
+	if generated.RecordSize > 0 {
+		s.Workload.Sizes = scenario.FixedSize(generated.RecordSize)
 	}
 	if stated.Encoding != nil {
-		o.Set = append(o.Set, "topic.keyEncoding="+strconv.Quote(stated.Encoding.String()))
+		s.Topic.KeyEncoding = stated.Encoding.String()
+		s.Attribute("topic.keyEncoding", "--key-encoding")
 	}
 	if generated.OverridesSeed && generated.Detail == traffic.EveryKey { // A plan must not change with --seed.
-		o.Seed = new(r.options.Seed)
+		s.Seed = scenario.Seed(r.options.Seed)
 	}
-	s, err := file.Scenario(o)
-	if err != nil {
+	own := s.Topic
+	if err := s.Resolve(o); err != nil {
 		return nil, ConfigError(err)
 	}
-	t, topic, err := s.Expected(cmp.Or(generated.Peak, defaults.Peak), generated.Detail)
+	t, topic, err := s.Expected(cmp.Or(generated.Peak, time.Duration(s.Workload.Peak)), generated.Detail)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
 	if len(stated.Clients) > 0 {
 		topic.Client = stated.Clients[0]
 	}
-	if counts := defaults.Partitions; counts != nil {
+	if counts := own.Partitions; counts != nil {
 		topic.Partitions = counts[0]
 		if len(counts) > 1 && stated.Partitions == nil && r.options.Files.Compared == nil {
 			r.Console.Notef("using the first partition count of %s, %d; select another with -p", path, counts[0])
 		}
 	}
-	if defaults.HasClient {
+	if own.Client != "" {
 		stated.Clients = []*partition.Client{topic.Client}
 	}
 	result := newResult(generatedInput(path, t, topic), s.Premise(), stated)

@@ -1,5 +1,6 @@
 // Package input turns an INPUT into traffic. An INPUT is a file, standard input, a live topic, a built-in example, a
-// scenario, or a description such as keys=5M,top-key=0.3%. Start with [Reader.ReadKeys].
+// scenario, or a description such as keys=5M,top-key=0.3%. A [Source] says which of those an argument is, and
+// [Reader.ReadKeys] reads it.
 //
 // This package finds and opens the data, and package formats parses it.
 package input
@@ -27,11 +28,12 @@ import (
 )
 
 // DefaultPartitions is assumed for a topic whose count is neither stated nor detected.
-const DefaultPartitions = 12
+const DefaultPartitions = scenario.DefaultPartitions
 
 // A Result is what one read has learnt about an input.
 type Result struct {
 	*formats.Input
+	Source    Source
 	Premise   words.Premise // with the times that were read
 	LostOrder string        // whose order the key gives up for every value, such as ad for {ad}:{random%16}
 	Stopped   error         // why a scan ended early, if KeepPartial has kept its records
@@ -72,7 +74,7 @@ func (r *Reader) Open(ctx context.Context, path string) (file io.ReadCloser, nam
 	if IsTopic(path) {
 		return r.openTopic(ctx, path)
 	}
-	if strings.HasPrefix(path, scenario.ExamplePrefix) {
+	if r.source(path).IsExample() {
 		content, _, err := scenario.OpenInput(path)
 		if err != nil {
 			return nil, "", exit.UsageError(err)
@@ -165,7 +167,7 @@ func IsFile(path string) bool {
 func (r *Reader) IsRepeatable(path string) bool {
 	info, err := os.Stat(path)
 	isRegular := err == nil && info.Mode().IsRegular()
-	return isRegular || strings.HasPrefix(path, scenario.ExamplePrefix) || r.shared.copies[path] != nil
+	return isRegular || r.source(path).IsExample() || r.shared.copies[path] != nil
 }
 
 // Distinct drops repeated paths, which overlapping shell patterns can produce.
@@ -183,20 +185,33 @@ func (r *Reader) Distinct(given []string) (paths []string) {
 // Load reads a source, and detects the settings that are not stated from its partitions. It can return a result with
 // an error; see [formats.Load].
 func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*Result, error) {
-	if traffic.IsKeySpace(path) && r.options.Files.Coverage > 0 {
-		return nil, exit.Usagef("%s: %w", path, formats.ErrNoCounts)
+	var in *Result
+	var err error
+	source := r.source(path)
+	switch {
+	case source.Kind == Description && r.options.Files.Coverage > 0:
+		err = exit.Usagef("%s: %w", path, formats.ErrNoCounts)
+	case source.Kind == Description:
+		in, err = r.describedKeys(path, stated)
+	case source.Kind == Scenario:
+		in, err = r.scenarioKeys(ctx, path, stated)
+	default:
+		in, err = r.recordedKeys(ctx, source, stated, times)
 	}
-	if traffic.IsKeySpace(path) {
-		return r.describedKeys(path, stated)
+	if in != nil {
+		in.Source = source
 	}
-	if IsScenario(path) {
-		return r.scenarioKeys(ctx, path, stated)
-	}
+	return in, err
+}
+
+// recordedKeys reads a file or a topic.
+func (r *Reader) recordedKeys(ctx context.Context, source Source, stated formats.Settings, times formats.Times) (*Result, error) {
+	path := source.Path
 	return ReadFile(ctx, r, path, func(file io.Reader, name string) (*Result, error) {
 		options := scenario.InputOptions(path, r.options.Files)
 		options.Stated = stated
 		options.Times = times
-		if strings.HasPrefix(path, scenario.ExamplePrefix) {
+		if source.IsExample() {
 			options.Note = nil // The format of an example is not in doubt.
 		}
 		if r.IsRepeatable(path) {
@@ -328,18 +343,18 @@ func (r *Reader) SupportedClients(
 	return supported, nil
 }
 
-// TopicName returns the name of a scanned topic, or guesses one from the path of an input.
-func TopicName(path string, in *formats.Input) string {
+// TopicName returns the name of a scanned topic, or guesses one from the path of the input.
+func (in *Result) TopicName() string {
 	switch {
 	case in.Scan != nil:
 		return in.Scan.Topic
-	case path == "-" || traffic.IsKeySpace(path):
+	case in.Source.Path == "-" || in.Source.Kind == Description:
 		return words.UnnamedTopic
 	}
-	return fileStem(path)
+	return fileStem(in.Source.Path)
 }
 
-// HasOwnCount reports whether the partition count of an input is known, and not only a guess from its highest partition.
-func HasOwnCount(path string, in *formats.Input) bool {
-	return in.Detected || in.Scan != nil || IsScenario(path)
+// HasOwnCount reports whether the partition count of the input is known, and not only a guess from its highest partition.
+func (in *Result) HasOwnCount() bool {
+	return in.Detected || in.Scan != nil || in.Source.Kind == Scenario
 }

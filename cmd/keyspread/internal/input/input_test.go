@@ -126,16 +126,6 @@ func TestFindingsBelongToTheirOwnRead(t *testing.T) {
 	assert.Assert(t, slices.Equal(findings(orders), clean))
 }
 
-func TestFlagsOfASavedPlan(t *testing.T) {
-	path := tempFile(t, "plan.json", `{"source": {"path": "a.csv",
-	"flags": {"key": "shop", "columns": "count=n,partition=-", "coverage": "30%", "output": "x"}}}`)
-	assert.DeepEqual(t, slices.Sorted(maps.Keys(PlannedFlags(path))), []string{"columns", "coverage", "key"})
-	assert.DeepEqual(t, PlannedFields(path, "b.csv"),
-		map[string]string{"key": "shop", "columns": "count=n", "tenant": "", "null-marker": ""})
-	assert.Equal(t, PlannedFields(path, "later/a.csv")["coverage"], "30%")
-	assert.Assert(t, PlannedFields(path, "kafka://host/orders") == nil)
-}
-
 func TestCopyOfATopicServesTemplates(t *testing.T) {
 	testmode.SkipUnlessLong(t) // The test starts the demo cluster three times.
 	const topic = "kafka://demo/orders"

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
@@ -50,7 +51,7 @@ type GeneratedOptions struct {
 	Detail        traffic.Detail           // commands that simulate need only the heavy keys
 	OverridesSeed bool                     // Options.Seed also replaces that of a scenario
 	Peak          time.Duration            // if not 0, it replaces that of a scenario
-	RecordSize    string                   // likewise, such as "1kB"
+	RecordSize    int64                    // likewise, in bytes
 	ScenarioFix   func(path string) string // says what to do with keys that are given in place of a scenario
 }
 
@@ -67,18 +68,28 @@ type Reader struct {
 // once for each schema, and [Reader.CheckUnused] must know of a connection that any of the Readers has made.
 type resources struct {
 	stdin     io.Reader
-	copies    map[string]*inputCopy    // by path
-	peeked    map[string]io.ReadCloser // by path, the pipes that peek has opened
+	sources   map[string]Source         // by path, those that Identify has decided
+	scenarios map[string]*scenario.File // by path
+	copies    map[string]*inputCopy     // by path
+	peeked    map[string]io.ReadCloser  // by path, the pipes that peek has opened
 	connected bool
-	registry  func() (*serde.Schemas, error) // the one that the options of NewReader name
+	registry  func() (*serde.Schemas, error) // the one that the options of Configured name
 }
 
 // NewReader returns the first Reader of a command. The context is for the Schema Registry.
 func NewReader(ctx context.Context, stdin io.Reader, console *ui.Console, o Options) *Reader {
-	shared := &resources{stdin: stdin, copies: map[string]*inputCopy{}, peeked: map[string]io.ReadCloser{}}
-	r := newReader(console, o, shared)
-	shared.registry = sync.OnceValues(func() (*serde.Schemas, error) { return r.Registry(ctx, o.Topics.RegistryURL) })
-	return r
+	shared := &resources{
+		stdin: stdin, sources: map[string]Source{}, scenarios: map[string]*scenario.File{},
+		copies: map[string]*inputCopy{}, peeked: map[string]io.ReadCloser{},
+	}
+	return newReader(console, o, shared).Configured(ctx, o)
+}
+
+// Configured returns a Reader with all new options, including those for the Schema Registry. It keeps the pipes that r has opened.
+func (r *Reader) Configured(ctx context.Context, o Options) *Reader {
+	configured := newReader(r.Console, o, r.shared)
+	r.shared.registry = sync.OnceValues(func() (*serde.Schemas, error) { return configured.Registry(ctx, o.Topics.RegistryURL) })
+	return configured
 }
 
 func newReader(console *ui.Console, o Options, shared *resources) *Reader {

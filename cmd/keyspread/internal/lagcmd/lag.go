@@ -87,7 +87,7 @@ func (o *Request) inTables(ctx context.Context) ([]*lag.Group, error) {
 	}
 	var tables []*formats.Input
 	for _, path := range o.Sources {
-		if input.IsScenario(path) {
+		if input.Named(path).Kind == input.Scenario {
 			return nil, exit.Usagef("%s has no consumer lag; %s", path, formats.LagFix)
 		}
 		in, err := o.Source.Load(ctx, path, formats.Settings{}, formats.NoTimes)

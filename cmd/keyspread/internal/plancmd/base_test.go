@@ -30,23 +30,21 @@ func readWithBase(t *testing.T, name, path string, d plan.Demand) *Request {
 	d.ConsumerRate = 100
 	o := ask(t, path, d)
 	o.BasePath = savedPlan(t, name)
-	assert.NilError(t, o.Prepare(t.Context()))
-	assert.NilError(t, o.Read(t.Context()))
-	return o
+	return readFor(t, o)
 }
 
 func TestBaseSuppliesToday(t *testing.T) {
 	o := readWithBase(t, "threads", hotKey, plan.Demand{Partitions: 2})
-	best, d := pageOf(t, "threads").Plans[0], o.Demand
-	assert.Check(t, o.Name == "even" && o.Source.Options().Files.Newest && o.Settings.Encoding != nil && d.Base != nil)
+	best, d := pageOf(t, "threads").Plans[0], o.demand
+	assert.Check(t, o.Name.V == "even" && o.Reader.Options().Files.Newest && o.Encoding.Known() && d.Base != nil)
 	assert.Check(t, d.Consumers == best.Consumers && d.Threads == best.Threads && d.Assignor != "")
 	assert.Check(t, is.Equal(d.PeakRate, 300.0))
-	assert.Check(t, !finding.Has(o.InputFindings, contract.NotDeployed))
+	assert.Check(t, !finding.Has(o.Findings, contract.NotDeployed))
 	site := o.site(pageOf(t, "threads").Advice, true)
 	assert.Check(t, site.SavedRate && site.PlanFile == "new-old.json")
 
 	o = readWithBase(t, "threads", hotKey, plan.Demand{Partitions: 5, Consumers: 1, PeakRate: 7})
-	assert.Check(t, o.Demand.Partitions == 5 && o.Demand.Consumers == 1 && o.Demand.PeakRate == 7)
+	assert.Check(t, o.demand.Partitions == 5 && o.demand.Consumers == 1 && o.demand.PeakRate == 7)
 	assert.Check(t, !o.site(pageOf(t, "threads").Advice, true).SavedRate)
 }
 
@@ -56,21 +54,21 @@ func TestBaseThatIsNotDeployed(t *testing.T) {
 		want finding.Severity
 	}{{partitionedOrders(t), finding.Warning}, {liveTopic, finding.Blocker}} {
 		o := readWithBase(t, "salted", c.path, plan.Demand{Partitions: 6})
-		f, found := finding.Find(o.InputFindings, contract.NotDeployed)
+		f, found := finding.Find(o.Findings, contract.NotDeployed)
 		assert.Check(t, found && f.Severity == c.want && f.Subject == o.BasePath, c.path)
-		assert.Check(t, o.traffic.Observed == nil && o.input.Traffic.Observed != nil)
+		assert.Check(t, o.traffic.Observed == nil && o.Input.Traffic.Observed != nil)
 	}
 }
 
 func TestBaseReplacesTheFindingsAboutHashing(t *testing.T) {
 	o := readWithBase(t, "fine", evenKeys, plan.Demand{Partitions: 4})
 	findings := []finding.Finding{{Code: formats.SplitKeys}, {Code: finding.Coverage}}
-	o.input.Traffic.Findings = slices.Clone(findings)
-	o.input.Missalted = partition.KeyName("whale")
-	o.InputFindings = slices.Clone(findings)
-	o.applyBase(o.input.Input)
+	o.Input.Traffic.Findings = slices.Clone(findings)
+	o.Input.Missalted = partition.KeyName("whale")
+	o.Findings = slices.Clone(findings)
+	o.compareWithBase(o.Input.Input)
 	assert.Check(t, len(o.traffic.Findings) == 1 && o.traffic.Findings[0].Code == finding.Coverage)
-	assert.Assert(t, len(o.InputFindings) == 2)
-	added := o.InputFindings[1]
-	assert.Check(t, added.Code == contract.NotDeployed && added.Name == o.input.Missalted && added.Severity == finding.Warning)
+	assert.Assert(t, len(o.Findings) == 2)
+	added := o.Findings[1]
+	assert.Check(t, added.Code == contract.NotDeployed && added.Name == o.Input.Missalted && added.Severity == finding.Warning)
 }

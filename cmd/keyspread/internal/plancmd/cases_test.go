@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
@@ -22,37 +23,30 @@ import (
 
 // This file has the requests that the tests share, and what they need to compare views.
 
-// ask returns a request as the command would fill it in, but with short simulations and few counts to search.
+// ask returns the request in which flags have stated a demand.
 func ask(t *testing.T, path string, d plan.Demand) *Request {
-	o := new(Request)
-	o.Source, _ = cmdtest.Reader(t, "")
-	o.Path = path
+	o := &Request{Setup: setup.New(setup.Planning), Args: words.NonEmpty([]string{path})}
+	o.Reader, _ = cmdtest.Reader(t, "")
 	o.Command.Words = words.NonEmpty([]string{"keyspread", "plan", path})
-	o.Stated = Stated{Partitions: d.Partitions > 0, Rate: d.PeakRate > 0}
-	if d.ConsumerRate > 0 {
-		o.Flags.ConsumerRate = fmt.Sprint(d.ConsumerRate, "/s")
-	}
-	d.AssumeEvenLoad = path == ""
-	d.By = cmp.Or(d.By, placement.Records)
-	d.MaxPartitions = cmp.Or(d.MaxPartitions, 24)
-	d.Replication = plan.DefaultReplication
+	o.Effort = setup.Effort{MaxRecords: 2000, MaxKeySets: 5}
 	d.Seed = 1
-	d.MaxSimulatedRecords = 2000
-	d.MaxKeySets = 5
-	o.Demand = d
+	o.OfferDemand(d, setup.FromFlag)
+	o.MaxPartitions.Offer(24, setup.FromInput)
+	o.Replication.Offer(plan.DefaultReplication, setup.FromInput)
 	return o
 }
 
-func try(t *testing.T, o *Request) (*Answer, error) {
-	if err := o.Prepare(t.Context()); err != nil {
-		return nil, err
-	}
-	return o.Run(t.Context())
+// readFor reads the input of a request, as Run does before it plans.
+func readFor(t *testing.T, o *Request) *Request {
+	t.Helper()
+	assert.NilError(t, o.Build(t.Context(), o.Args...))
+	assert.NilError(t, o.read(t.Context()))
+	return o
 }
 
 func run(t *testing.T, o *Request) *Answer {
 	t.Helper()
-	answer, err := try(t, o)
+	answer, err := o.Run(t.Context())
 	assert.NilError(t, err)
 	return answer
 }
@@ -116,7 +110,7 @@ func pageOf(t *testing.T, name string) *ReviewPage {
 		assert.Assert(t, found, name)
 		o := ask(t, c.path, c.demand)
 		if c.path == liveTopic {
-			o.Watch.Observe = 30 * time.Second // on the demo's own clock
+			o.Observe.Offer(30*time.Second, setup.FromFlag) // on the demo's own clock
 		}
 		o.Review = true
 		pages[name] = o.ReviewPage(run(t, o).Plan, "v1")

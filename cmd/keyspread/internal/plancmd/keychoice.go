@@ -3,7 +3,6 @@ package plancmd
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"slices"
 
@@ -12,39 +11,33 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 // chooseKey compares the keys in --key, and checks them against --ordered-by. One key that passes gets a full plan.
 func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
-	defer o.Source.RemoveCopies()
-	if err := o.Source.Copy(ctx, o.Brokers, nil); err != nil {
+	defer o.Reader.RemoveCopies()
+	if err := o.Reader.Copy(ctx, o.Brokers, nil); err != nil {
 		return nil, err
 	}
-	orderedBy := o.OrderedBy
-	if o.Demand.Unordered {
-		orderedBy = comparison.NoOrder
-	}
-	survey, err := comparison.NewSurvey(ctx, &o.Question, o.Keys, orderedBy)
+	survey, err := study.NewSurvey(ctx, &o.Setup)
 	if err != nil {
 		return nil, err
 	}
-	if !o.Stated.Partitions {
-		o.Demand.Partitions = cmp.Or(survey.Partitions, o.Demand.Partitions)
-	}
 	if first := survey.Keys[0]; len(survey.Keys) == 1 && !first.Order.Lost {
-		o.Source = survey.Reader(first)
-		o.InputFindings = finding.Merge(o.InputFindings, first.Findings)
+		o.Reader = survey.Reader(first)
+		o.Findings = finding.Merge(o.Findings, first.Findings)
 		return o.advise(ctx)
 	}
 
 	// Today has the first key, unless the partitions of the input show otherwise.
-	slices.SortStableFunc(survey.Keys, func(a, b *comparison.Key) int { return cmp.Compare(oneIf(b.Today), oneIf(a.Today)) })
+	slices.SortStableFunc(survey.Keys, func(a, b *study.Key) int { return cmp.Compare(oneIf(b.Today), oneIf(a.Today)) })
 	result := &KeyChoice{
-		Input: input.Name(o.Path), OrderedBy: survey.OrderedBy, NeedsOrder: o.OrderedBy != "", Groups: o.measuredGroups(),
+		Input: input.Name(o.Source.Path), OrderedBy: survey.OrderedBy, NeedsOrder: o.needsOrder(), Groups: o.measuredGroups(),
 	}
 	for _, key := range survey.Keys {
 		if err := o.evaluate(ctx, survey, key, result); err != nil {
@@ -71,19 +64,19 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 }
 
 // adviseChosen returns the full plan for the best of several keys.
-func (o *Request) adviseChosen(ctx context.Context, survey *comparison.Survey, k *KeyChoice, best *KeyCandidate) (*Answer, error) {
+func (o *Request) adviseChosen(ctx context.Context, survey *study.Survey, k *KeyChoice, best *KeyCandidate) (*Answer, error) {
 	o.choice = k
 	if r := k.row(best); !best.Today && k.Demand.Partitions > 0 {
 		if k.Demand.KeysMustStay() {
 			return nil, exit.Usagef("the keys of this topic must not move, so the key %s needs a new topic; use -p 0", best.Key)
 		}
-		o.Demand.OldKey = &k.oldKey
+		o.oldKey = &k.oldKey
 		k.oldKey.KeysMovedShare = *cmp.Or(r.KeysMovedShare, new(0.0))
 		k.oldKey.RecordsMovedShare = *cmp.Or(r.RecordsMovedShare, new(0.0))
 	}
 	key := survey.Keys[slices.Index(k.Candidates, best)]
-	o.Source = survey.Reader(key)
-	o.InputFindings = finding.Merge(o.InputFindings, key.Findings)
+	o.Reader = survey.Reader(key)
+	o.Findings = finding.Merge(o.Findings, key.Findings)
 	return o.advise(ctx)
 }
 
@@ -93,20 +86,20 @@ func (o *Request) addOrderOfKey(f *File) {
 	switch {
 	case o.traffic == nil:
 		return
-	case o.Demand.Unordered || o.OrderedBy != "": // A key that loses a stated order gets no plan.
+	case o.demand.Unordered || o.needsOrder(): // A key that loses a stated order gets no plan.
 	case o.choice != nil:
 		best := o.choice.cheapest()
 		split = o.choice.row(best).SplitShare
 		if best.Order.Lost {
 			f.LostOrder = o.choice.OrderedBy
 		}
-	case o.input.LostOrder != "":
-		f.LostOrder, split = o.input.LostOrder, 1-f.UnkeyedShare
+	case o.Input.LostOrder != "":
+		f.LostOrder, split = o.Input.LostOrder, 1-f.UnkeyedShare
 	case o.traffic.Origin != nil && o.traffic.Origin.Traffic.KeepsOrder() != keytemplate.Always:
 		f.LostOrder = o.traffic.Origin.Traffic.OrderedBy()
 	}
 	for _, p := range f.Plans {
-		if p.Choice == plan.Today && o.Demand.OldKey != nil {
+		if p.Choice == plan.Today && o.demand.OldKey != nil {
 			p.SplitShare = &o.choice.Comparison.Results[0].SplitShare
 		} else if p.SplitShare != nil {
 			p.SplitShare = new(max(*p.SplitShare, split))
@@ -115,21 +108,21 @@ func (o *Request) addOrderOfKey(f *File) {
 }
 
 // evaluate adds the plan for one key to the result. It has a copy of the request, because reading changes that.
-func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *comparison.Key, result *KeyChoice) error {
-	o.Source = survey.Reader(key)
-	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
+func (o Request) evaluate(ctx context.Context, survey *study.Survey, key *study.Key, result *KeyChoice) error {
+	o.Reader = survey.Reader(key)
+	if err := o.read(ctx); err != nil {
 		return err
 	}
-	spinner := o.Source.Console.Progress("planning for "+key.String(), 0)
+	spinner := o.Reader.Console.Progress("planning for "+key.String(), 0)
 	defer spinner.Close()
-	advice, err := plan.Advise(ctx, o.traffic, o.topic, o.Demand)
+	advice, err := plan.Advise(ctx, o.traffic, o.topic, o.demand)
 	if err == nil {
 		err = o.checkMeasures(ctx, advice)
 	}
 	if err != nil {
 		return o.Explain(err)
 	}
-	advice.AddFindings(slices.Concat(o.InputFindings, key.Findings)...)
+	advice.AddFindings(slices.Concat(o.Findings, key.Findings)...)
 	(&File{Advice: advice}).markGenerated(o.traffic)
 
 	result.Source = o.origin()
@@ -181,36 +174,24 @@ func uniqueness(key *keytemplate.Template, values int, records float64) float64 
 
 // compareKeys returns the table of simulate. All keys get today's topic and group. A new topic has neither, so they get
 // those of the cheapest plan, or else the count that even load would need.
-func (o *Request) compareKeys(ctx context.Context, survey *comparison.Survey, result *KeyChoice) (*scenario.Outcome, error) {
+func (o *Request) compareKeys(ctx context.Context, survey *study.Survey, result *KeyChoice) (*study.Table, error) {
 	d, best := result.Demand, result.cheapest()
-	setup := best.Plan
+	size := best.Plan
 	switch today := best.unchanged; {
 	case today != nil:
-		setup = &plan.Proposal{Partitions: today.Partitions, Consumers: today.Consumers, Threads: today.Threads}
-	case !setup.Feasible:
-		setup = &plan.Proposal{Partitions: max(input.DefaultPartitions, int(math.Ceil(d.PeakRate/d.ConsumerRate/best.Limit)))}
+		size = &plan.Proposal{Partitions: today.Partitions, Consumers: today.Consumers, Threads: today.Threads}
+	case !size.Feasible:
+		size = &plan.Proposal{Partitions: max(input.DefaultPartitions, int(math.Ceil(d.PeakRate/d.ConsumerRate/best.Limit)))}
 	}
-	r := comparison.Request{Question: o.Question, HasKeys: !input.IsScenario(o.Path)}
-	r.Partitions = []int{setup.Partitions}
-	r.Demand = trafficOf(o.Demand)
-	r.Demand.Consumers = setup.Consumers
-	r.Demand.Assignor = d.Assignor
-	r.Seed = &d.Seed
-	if setup.Threads > 1 {
-		r.Set = []string{fmt.Sprint("consumers.threads=", setup.Threads)}
-	}
-	simulator := scenario.Runner(o.Source.Options().Files.Memory)
-	simulator.MaxTimings, simulator.MaxKeySets = plan.Runner().MaxTimings, o.Demand.MaxKeySets
-	return r.CompareKeys(ctx, survey, simulator)
-}
-
-// trafficOf returns the part of a demand that simulate has too. The limits and the wishes of a plan are left out.
-func trafficOf(d plan.Demand) plan.Demand {
-	return plan.Demand{
-		By: d.By, PeakRate: d.PeakRate, PeakFactor: d.PeakFactor, WindowSeconds: d.WindowSeconds, RecordBytes: d.RecordBytes,
-		ConsumerRate: d.ConsumerRate, PerThread: d.PerThread, GrowthPerYear: d.GrowthPerYear, HorizonYears: d.HorizonYears,
-		MaxSimulatedRecords: d.MaxSimulatedRecords, MaxKeySets: d.MaxKeySets,
-	}
+	s := o.Setup
+	s.Purpose, s.Limits = setup.Simulating, setup.Limits{Target: o.Target} // A simulation has none of the other limits.
+	s.OfferDemand(plan.Demand{
+		Partitions: size.Partitions, Consumers: size.Consumers, Threads: size.Threads, Assignor: d.Assignor,
+		By: d.By, ConsumerRate: d.ConsumerRate, PerThread: true, Seed: d.Seed,
+	}, setup.FromFlag)
+	simulator := scenario.Runner(o.Reader.Options().Files.Memory)
+	simulator.MaxTimings, simulator.MaxKeySets = plan.Runner().MaxTimings, o.Effort.MaxKeySets
+	return survey.Compare(ctx, s, simulator)
 }
 
 // cheapest returns the best candidate, which is the first of equal ones.

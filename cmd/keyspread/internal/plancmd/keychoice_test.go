@@ -12,11 +12,11 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
@@ -66,7 +66,7 @@ func TestOneKeyIsTodaysKey(t *testing.T) {
 	path := partitionedOrders(t)
 	site := func(partitions int) steps.Site {
 		o := ask(t, path, plan.Demand{Partitions: partitions, PeakRate: 100, ConsumerRate: 100})
-		o.Source = o.Source.WithKey("{shop}:{order}")
+		o.Reader = o.Reader.WithKey("{shop}:{order}")
 		return run(t, o).Plan.Site
 	}
 	existing, created := site(6), site(0)
@@ -95,13 +95,13 @@ func TestCandidateThatReorders(t *testing.T) {
 func TestMissingFieldNamesItsFlag(t *testing.T) {
 	o := ask(t, partitionedOrders(t), plan.Demand{PeakRate: 1, ConsumerRate: 100})
 	o.OrderedBy = "absent"
-	_, err := try(t, o)
+	_, err := o.Run(t.Context())
 	assert.ErrorContains(t, err, "--ordered-by ")
 }
 
 // choiceOf returns a choice whose candidates split the given shares of the traffic.
 func choiceOf(candidates []*KeyCandidate, splits ...float64) *KeyChoice {
-	k := &KeyChoice{Candidates: candidates, Comparison: new(scenario.Outcome)}
+	k := &KeyChoice{Candidates: candidates, Comparison: new(study.Table)}
 	for _, split := range splits {
 		r := &scenario.Row{Row: reports.Row{Result: new(bench.Result)}}
 		r.SplitShare = split
@@ -112,7 +112,7 @@ func choiceOf(candidates []*KeyCandidate, splits ...float64) *KeyChoice {
 
 func TestRankingOfKeys(t *testing.T) {
 	cheap, dear := &plan.Proposal{Cost: 1}, &plan.Proposal{Cost: 9, SplitShare: new(0.2)}
-	kept, lost := comparison.Order{Implied: true}, comparison.Order{Lost: true}
+	kept, lost := study.Order{Implied: true}, study.Order{Lost: true}
 	k := choiceOf([]*KeyCandidate{
 		{Works: true, Order: kept, detected: true, Plan: dear, uniqueness: 1},
 		{Works: true, Order: kept, Plan: cheap},
@@ -134,7 +134,7 @@ func TestRankingOfKeys(t *testing.T) {
 
 func TestWordsOfAKeyChoice(t *testing.T) {
 	feasible := &plan.Proposal{Feasible: true, Choice: plan.Salted, Partitions: 6, Consumers: 2, Threads: 4, Utilisation: 0.5}
-	own := comparison.Order{Repeated: 9, Implied: true}
+	own := study.Order{Repeated: 9, Implied: true}
 	blocker := finding.Finding{Code: finding.Coverage, Severity: finding.Blocker, Value: 0.5}
 	var text string
 	for _, c := range []struct {
@@ -144,7 +144,7 @@ func TestWordsOfAKeyChoice(t *testing.T) {
 		{"no order", "", KeyCandidate{Works: true, Reorders: true, Order: own, UnkeyedShare: 0.1}},
 		{"reorders with permission", "order", KeyCandidate{Works: true, Reorders: true, Order: own}},
 		{"untested", "user", KeyCandidate{Works: true}},
-		{"tested", "user", KeyCandidate{Works: true, Order: comparison.Order{Repeated: 9}}},
+		{"tested", "user", KeyCandidate{Works: true, Order: study.Order{Repeated: 9}}},
 		{"ignored", "order", KeyCandidate{Reorders: true}},
 		{"no plan", "", KeyCandidate{}},
 		{"blocked", "", KeyCandidate{Findings: []finding.Finding{{Code: scan.UnknownPolicy}, blocker}}},

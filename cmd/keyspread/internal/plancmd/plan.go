@@ -1,37 +1,35 @@
 package plancmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
-	"time"
 	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/placement/cluster"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // A Request is a question for the planner.
 type Request struct {
-	Draft
-	Keys      []string // the templates to compare as keys; nil means the input's own key
-	OrderedBy string   // the field whose order must be kept, or "none"; may be empty
+	setup.Setup
+	Args    []string // the INPUT, if there is one
+	Brokers string   // their number, or a file that describes the topic; may be empty
 
 	Review   bool // also collect the evidence for a review and its charts
 	OnePlan  bool // the caller needs steps or charts, so a comparison of processing times will not do
@@ -39,12 +37,18 @@ type Request struct {
 	Redacted bool // the output has pseudonyms, so it cannot route keys
 
 	// The steps of a plan refer to these.
-	Output        string // the output file; may be empty
-	SavesPlan     bool   // that file gets the plan as JSON
-	ConsumerAlias string // the consumers' library as the user named it, such as spring-kafka
-	Command       words.CommandLine
+	Output    string // the output file; may be empty
+	SavesPlan bool   // that file gets the plan as JSON
+	Command   words.CommandLine
 
-	choice *KeyChoice // nil unless the plan is for the best of several keys
+	choice *KeyChoice   // nil unless the plan is for the best of several keys
+	oldKey *plan.OldKey // nil unless that key replaces today's
+
+	// The method read sets these.
+	demand  plan.Demand
+	traffic *traffic.Traffic // nil without an INPUT
+	topic   partition.Topic  // today, without its partition count
+	cluster *cluster.Assignment
 }
 
 // An Answer has exactly one field that is not nil.
@@ -56,66 +60,57 @@ type Answer struct {
 	Unplanned *Unplanned      // for a live topic that shows no throughput, or has no keys
 }
 
-// Prepare rejects a request that contradicts itself, and reads the deployed plan into Base if there is a BasePath.
-// Call it before [Request.Run]. In between, the caller can take its defaults from Base.
-func (o *Request) Prepare(ctx context.Context) error {
-	d := &o.Demand
-	if o.OrderedBy == comparison.NoOrder {
-		d.Unordered = true
-		o.OrderedBy = ""
-	}
-	if o.OrderedBy != "" && d.Choice.IgnoresOrder() {
-		return exit.Usagef("--choice %s keeps no order, but --ordered-by %s needs it; remove one of them", d.Choice, o.OrderedBy)
-	}
-	if d.Choice == plan.Quota && len(o.Keys) > 1 {
+// checkChoice rejects an option that contradicts other flags.
+func (o *Request) checkChoice() error {
+	switch choice := o.Choice.V; {
+	case o.needsOrder() && choice.IgnoresOrder():
+		return exit.Usagef("--choice %s keeps no order, but --ordered-by %s needs it; remove one of them", choice, o.OrderedBy)
+	case choice == plan.Quota && len(o.Keys) > 1:
 		return exit.Usagef("--choice quota keeps today's key; give only that one with --key")
+	case choice == plan.Quota && o.MaxThreads.Stated() && o.MaxThreads.V > 1: // The user probably means threads that run today.
+		return exit.Usagef("--choice quota adds no threads, so remove --max-threads; if the consumers have threads today, give --threads")
 	}
-	if d.Choice == plan.Quota && o.Stated.MaxThreads && d.MaxThreads > 1 { // The user probably means threads that run today.
-		return exit.Usagef("--choice quota adds no threads, so remove --max-threads; if the consumers have threads today, " +
-			"give their plan with --base, or the speed of a whole consumer with --consumer-rate")
-	}
-	if consumer, _ := clientlib.Lookup(o.ConsumerAlias); consumer != nil {
-		d.ConsumerClient = consumer.Name
-		// Most Streams applications have state, and those do not start again after partitions have been added.
-		if !o.Stated.Joined {
-			d.Joined = consumer == clientlib.KafkaStreams
-		}
-	}
-	switch {
-	case o.BasePath == "":
-		return nil
-	case d.AssumeEvenLoad:
-		return exit.Usagef("--base needs today's traffic; give an INPUT, as in keyspread plan keys.csv --base %s",
-			words.ShellQuote(o.BasePath))
-	case len(o.Keys) > 1:
-		return exit.Usagef("a deployed plan is for one key; give one --key, or remove --base")
-	}
-	return o.readBase(ctx)
+	return nil
 }
 
-// Run answers a prepared request. It changes the request, so call it once.
+// needsOrder reports whether the user has named a field whose records must stay in order.
+func (o *Request) needsOrder() bool { return o.OrderedBy != "" && o.OrderedBy != setup.NoOrder }
+
+// offerThreads says how to let the planner add threads to the consumers of a scenario.
+func (o *Request) offerThreads() {
+	// A handler that takes under a millisecond hardly waits, so threads would not help it.
+	speed := o.Speed.V
+	if seconds := 1 / speed.PerSecond; o.Speed.Origin == setup.FromScenario && o.Threads.V <= 1 && !speed.Bytes && seconds >= 0.001 {
+		o.Notef("the consumers of %s have no threads; to allow them, add --processing-time %v", o.Source.Path,
+			units.Duration(units.Round(seconds*1e9, 3)))
+	}
+}
+
+// Run answers a request. It changes the request, so call it once.
 func (o *Request) Run(ctx context.Context) (*Answer, error) {
-	if err := o.useScenario(ctx); err != nil {
+	if err := o.checkChoice(); err != nil {
 		return nil, err
 	}
+	if err := o.Build(ctx, o.Args...); err != nil {
+		return nil, err
+	}
+	o.offerThreads()
 	if o.asksForWrites() {
 		return o.adviseForWrites(ctx)
 	}
-	if d := &o.Demand; d.ConsumerRate == 0 && d.RecordBytes > 0 { // Processing times and measured groups are in records.
+	if !o.Speed.Known() && o.RecordSize.Known() { // Processing times are in records.
 		if err := o.ConvertRate(placement.Records); err != nil {
 			return nil, err
 		}
 	}
-	if o.lacksOnlyTime() {
+	switch {
+	case o.lacksOnlyTime():
 		return o.compareTimes(ctx)
-	}
-	if err := o.watchGroups(ctx); err != nil {
-		return nil, err
-	}
-	if o.Demand.ConsumerRate == 0 {
+	case !o.Speed.Known() && o.Live.All != nil:
 		return o.noPlan(nil), nil
-	}
-	if len(o.Keys) > 1 || o.OrderedBy != "" {
+	case !o.Speed.Known():
+		return nil, exit.Usagef(setup.GiveRate)
+	case len(o.Keys) > 1 || o.needsOrder():
 		return o.chooseKey(ctx)
 	}
 	return o.advise(ctx)
@@ -123,19 +118,19 @@ func (o *Request) Run(ctx context.Context) (*Answer, error) {
 
 // advise plans for one key.
 func (o *Request) advise(ctx context.Context) (*Answer, error) {
-	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
+	if err := o.read(ctx); err != nil {
 		return nil, err
 	}
-	if o.planned != nil && o.traffic.Keys.Len() == 1 && o.traffic.Keys.HasNull() {
-		return o.noPlan(&o.Demand), nil
+	if o.Live.Planned != nil && o.traffic.Keys.Len() == 1 && o.traffic.Keys.HasNull() {
+		return o.noPlan(&o.demand), nil
 	}
 	advise := plan.Advise
 	if o.Review {
 		advise = plan.Review
 	}
-	spinner := o.Source.Console.Progress("planning", 0)
+	spinner := o.Reader.Console.Progress("planning", 0)
 	advice, err := o.adviseBothReadings(ctx, func(t *traffic.Traffic) (*plan.Advice, error) {
-		return advise(ctx, t, o.topic, o.Demand)
+		return advise(ctx, t, o.topic, o.demand)
 	})
 	if err == nil {
 		err = o.checkTimeColumn(ctx, advice)
@@ -156,13 +151,13 @@ func (o *Request) advise(ctx context.Context) (*Answer, error) {
 func (o *Request) adviseBothReadings(
 	ctx context.Context, advise func(*traffic.Traffic) (*plan.Advice, error),
 ) (*plan.Advice, error) {
-	if o.input == nil {
+	if o.Input == nil {
 		return advise(o.traffic)
 	}
 	isDoubt := func(f finding.Finding) bool { return f.Code == finding.Coverage }
 	listed := *o.traffic
 	listed.Findings = slices.DeleteFunc(slices.Clone(listed.Findings), isDoubt)
-	doubt, isOpen := o.input.OpenCoverage()
+	doubt, isOpen := o.Input.OpenCoverage()
 	if !isOpen {
 		return advise(o.traffic)
 	}
@@ -170,17 +165,17 @@ func (o *Request) adviseBothReadings(
 	if err != nil || finding.Blocked(advice.Findings) {
 		return advice, err
 	}
-	o.InputFindings = slices.DeleteFunc(o.InputFindings, isDoubt)
+	o.Findings = slices.DeleteFunc(o.Findings, isDoubt)
 	// At a stated rate, a remainder only evens out the load. Without one, it adds to the rate, and so to every figure.
 	best := advice.Plans[0]
-	stated := o.Demand.PeakRate > 0
+	stated := o.demand.PeakRate > 0
 	agree := stated && best.Feasible && best.Choice == plan.Today
 	if !agree && (stated || doubt.Value > 0) {
-		cut, err := o.input.SecondReading(&listed, doubt)
+		cut, err := o.Input.SecondReading(&listed, doubt)
 		if err != nil {
 			return nil, err
 		}
-		other, err := plan.Advise(ctx, cut, o.topic, o.Demand)
+		other, err := plan.Advise(ctx, cut, o.topic, o.demand)
 		agree = err == nil && sameAdvice(best, other.Plans[0]) // A failure of the other reading is a difference too.
 	}
 	switch {
@@ -201,13 +196,13 @@ func (o *Request) adviseBothReadings(
 // checkTimeColumn blocks advice that depends on which column is the time. Equal loads do not rule that out, because the
 // times also show whether the same keys stay hot.
 func (o *Request) checkTimeColumn(ctx context.Context, advice *plan.Advice) error {
-	if o.input == nil || finding.Blocked(advice.Findings) {
+	if o.Input == nil || finding.Blocked(advice.Findings) {
 		return nil
 	}
-	readings, question := o.input.OtherTimes(o.traffic)
+	readings, question := o.Input.OtherTimes(o.traffic)
 	for _, t := range readings {
 		// Times that the planner rejects, such as dates, give no verdict that could differ.
-		if other, err := plan.Advise(ctx, t, o.topic, o.Demand); err == nil && !sameAdvice(advice.Plans[0], other.Plans[0]) {
+		if other, err := plan.Advise(ctx, t, o.topic, o.demand); err == nil && !sameAdvice(advice.Plans[0], other.Plans[0]) {
 			advice.AddFindings(question)
 			break
 		}
@@ -226,29 +221,29 @@ func sameAdvice(a, b *plan.Proposal) bool {
 
 // checkMeasures blocks advice that a column of sizes or durations would reverse, or warns of uneven bytes.
 func (o *Request) checkMeasures(ctx context.Context, advice *plan.Advice) error {
-	if o.input == nil || finding.Blocked(advice.Findings) {
+	if o.Input == nil || finding.Blocked(advice.Findings) {
 		return nil
 	}
-	found, err := o.input.CheckMeasures(ctx, o.Demand, formats.SetupOf(advice, o.Demand.PeakRate))
+	found, err := setup.CheckMeasures(ctx, o.Input.Input, o.demand, setup.DemandOf(advice, o.demand.PeakRate))
 	advice.AddFindings(found...)
 	return err
 }
 
 // publish adds what deploys and checks a feasible plan.
 func (o *Request) publish(a *plan.Advice) (*File, error) {
-	a.AddFindings(o.InputFindings...) // A doubt from reading the input can block the plan too.
-	o.InputFindings = nil             // The advice has them, in the order of their importance for the plan.
+	a.AddFindings(o.Findings...) // A doubt from reading the input can block the plan too.
+	o.Findings = nil             // The advice has them, in the order of their importance for the plan.
 	planned, err := o.plannedGroups(a)
 	if err != nil {
 		return nil, err
 	}
 	best := a.Plans[0]
 	file := &File{
-		Schema: deploy.Schema, Topic: o.Name, Input: input.Name(o.Path), Basis: "simulated", Advice: a,
+		Schema: deploy.Schema, Topic: o.Name.V, Input: input.Name(o.Source.Path), Basis: "simulated", Advice: a,
 		Hashing: o.topic, Groups: planned, Source: o.origin(), Premise: o.premise(a), Keys: o.choice,
 	}
 	// After a plan from a mean, the user could take --rate for a mean again.
-	file.StatedRate = o.Stated.Rate && (o.Base == nil || o.Base.Demand.PeakFactor == 0)
+	file.StatedRate = o.Rate.Stated() && (o.Plan == nil || o.Plan.Deployed.PeakFactor == 0)
 	a.Assumptions = o.assumptions(a)
 	file.markGenerated(o.traffic)
 	o.addOrderOfKey(file)
@@ -266,7 +261,7 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	} else {
 		file.Plan = a.Routing
 		file.chooseSalts()
-		file.Contract = contract.ForPlan(o.Name, o.topic.Resized(a.Demand.Partitions), o.traffic, a)
+		file.Contract = contract.ForPlan(o.Name.V, o.topic.Resized(a.Demand.Partitions), o.traffic, a)
 	}
 	for i, f := range a.Findings {
 		if f.Code == scan.UnknownPolicy && best.KeysMovedShare != nil && (*best.KeysMovedShare > 0 || best.Choice.Routes()) {
@@ -282,24 +277,24 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 
 // assumptions returns the defaults behind an advice, with those of the input.
 func (o *Request) assumptions(a *plan.Advice) []finding.Assumption {
-	if o.input == nil {
+	if o.Input == nil {
 		return a.Assumptions
 	}
-	return finding.MergeAssumptions(a.Assumptions, o.input.Assumptions)
+	return finding.MergeAssumptions(a.Assumptions, o.Input.Assumptions)
 }
 
 // premise returns what the planner has taken the input to be.
 func (o *Request) premise(a *plan.Advice) words.Premise {
 	var p words.Premise
-	if o.input != nil {
-		p = o.input.Premise
+	if o.Input != nil {
+		p = o.Input.Premise
 	}
 	switch {
 	case a.Window != nil:
 		p.Load, p.WindowSeconds = words.BusiestWindow, a.Window.Seconds
 	case a.Generated != nil && a.Generated.PeakSeconds > 0:
 		p.Load, p.WindowSeconds = words.BusiestWindow, a.Generated.PeakSeconds
-	case o.input != nil && !input.IsGenerated(o.Path): // The planner could not use any times that the input has.
+	case o.Input != nil && !o.Source.IsGenerated(): // The planner could not use any times that the input has.
 		p.Load = words.Averaged
 	}
 	return p
@@ -311,7 +306,7 @@ func (o *Request) plannedGroups(a *plan.Advice) (steps.Groups, error) {
 	result := o.measuredGroups()
 	for _, g := range result.All {
 		g.Consumers = g.Readers
-		switch capacity := g.Capacity(o.liveTopic); {
+		switch capacity := g.Capacity(o.Live.Topic); {
 		case !a.Plans[0].Feasible:
 			g.Consumers = 0
 		case g.Planned:
@@ -327,70 +322,25 @@ func (o *Request) plannedGroups(a *plan.Advice) (steps.Groups, error) {
 			}
 		}
 	}
-	if o.planned != nil {
-		a.AddFindings(o.planned.Doubts(a, o.liveTopic, result.Measured)...)
+	if o.Live.Planned != nil {
+		a.AddFindings(o.Live.Planned.Doubts(a, o.Live.Topic, result.Measured)...)
 	}
 	return result, nil
 }
 
+// measuresThroughput reports whether nothing states how fast a consumer is.
+func (o *Request) measuresThroughput() bool { return o.Speed.Origin < setup.FromScenario }
+
 // measuredGroups returns the groups for a view.
 func (o *Request) measuredGroups() steps.Groups {
 	result := steps.Groups{Measured: o.measuresThroughput()}
-	for _, g := range o.groups {
-		result.All = append(result.All, &steps.Group{Group: g, Planned: g == o.planned, Readers: g.Readers(o.liveTopic)})
+	for _, g := range o.Live.All {
+		result.All = append(result.All, &steps.Group{Group: g, Planned: g == o.Live.Planned, Readers: g.Readers(o.Live.Topic)})
 	}
 	return result
 }
 
 // noPlan returns the diagnosis instead of a plan. The demand is set if only the keys are missing.
 func (o *Request) noPlan(unkeyed *plan.Demand) *Answer {
-	return &Answer{Unplanned: &Unplanned{Topic: o.liveTopic, Groups: o.measuredGroups(), Unkeyed: unkeyed}}
-}
-
-// typicalTimes span what handlers take: work in memory, one database write, several of them, and a remote service.
-var typicalTimes = []time.Duration{time.Millisecond, 5 * time.Millisecond, 20 * time.Millisecond, 100 * time.Millisecond}
-
-// lacksOnlyTime reports whether the request would be complete with a processing time.
-func (o *Request) lacksOnlyTime() bool {
-	d := o.Demand
-	live := input.IsTopic(o.Path)
-	return d.ConsumerRate == 0 && d.PeakRate > 0 && d.By == placement.Records && !live && len(o.Keys) < 2 && o.OrderedBy == "" &&
-		!o.Stated.Watch
-}
-
-// compareTimes plans for each typical processing time. People often know their rate before they have a consumer.
-func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
-	if o.OnePlan {
-		return nil, exit.Usagef("steps and charts are for one plan; " + demand.GiveRate)
-	}
-	if o.Demand.Choice == plan.Quota { // Every row would fit, by holding back more.
-		return nil, exit.Usagef("quotas divide what the consumers can do; " + demand.GiveRate)
-	}
-	o.Demand.PerThread = true
-	o.Demand.ConsumerRate = 1 / typicalTimes[0].Seconds()
-	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
-		return nil, err
-	}
-	result := &TimeComparison{Input: input.Name(o.Path)}
-	bar := o.Source.Console.Progress("planning", len(typicalTimes))
-	defer bar.Close()
-	for _, t := range typicalTimes {
-		o.Demand.ConsumerRate = 1 / t.Seconds()
-		advice, err := plan.Advise(ctx, o.traffic, o.topic, o.Demand)
-		if err == nil {
-			err = o.checkMeasures(ctx, advice)
-		}
-		if err != nil {
-			return nil, o.Explain(err)
-		}
-		advice.AddFindings(o.InputFindings...)
-		advice.Assumptions = o.assumptions(advice)
-		result.Times = append(result.Times, TimedAdvice{ProcessingSeconds: t.Seconds(), Advice: advice})
-		if f, found := finding.Find(advice.Findings, finding.UnusedMeasure); found && !finding.Blocked(result.Times[0].Advice.Findings) {
-			result.Times[0].Advice.AddFindings(f) // The first row has the findings about the input.
-		}
-		bar.Step()
-	}
-	result.Premise = o.premise(result.Times[0].Advice)
-	return &Answer{Times: result}, nil
+	return &Answer{Unplanned: &Unplanned{Topic: o.Live.Topic, Groups: o.measuredGroups(), Unkeyed: unkeyed}}
 }

@@ -10,45 +10,43 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
 func TestRepeatedCommandStatesWhatWasMeasured(t *testing.T) {
 	var o Request
-	o.Path = "kafka://host/orders"
+	o.Source = input.Named("kafka://host/orders")
 	o.Command = words.CommandLine{
-		Words: []string{"plan", o.Path},
+		Words: []string{"plan", o.Source.Path},
 		Flags: []words.Flag{{Name: "to", Value: "24"}, {Name: "since", Value: "1h"}, {Name: "output", Value: "a.html"}},
 	}
-	o.input = &input.Result{Input: &formats.Input{Scan: &profile.Scan{Since: time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)}}}
-	o.Demand = plan.Demand{MeasuredRate: true, ConsumerRate: 70, To: 24}
-	o.planned = &lag.Group{Name: "billing", Assignor: "range"}
-	o.groups = []*lag.Group{o.planned, {Name: "audit"}}
-	assert.Equal(t, o.repeatCommand(&plan.Advice{Demand: o.Demand}), "plan kafka://host/orders --to 24 "+
+	o.Input = &input.Result{Input: &formats.Input{Scan: &profile.Scan{Since: time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)}}}
+	o.demand = plan.Demand{MeasuredRate: true, ConsumerRate: 70, To: 24}
+	o.Live.Planned = &lag.Group{Name: "billing", Assignor: "range"}
+	o.Live.All = []*lag.Group{o.Live.Planned, {Name: "audit"}}
+	assert.Equal(t, o.repeatCommand(&plan.Advice{Demand: o.demand}), "plan kafka://host/orders --to 24 "+
 		"--since 2026-01-05T12:00:00Z --consumer-rate 70/s --group billing --assignor range --observe 0s")
 }
 
 func TestOnePlanNeedsAThroughput(t *testing.T) {
-	o := Request{OnePlan: true}
-	o.Demand = plan.Demand{AssumeEvenLoad: true, By: placement.Records, PeakRate: 100}
+	o := ask(t, "", plan.Demand{PeakRate: 100})
+	o.OnePlan = true
 	_, err := o.Run(t.Context())
-	assert.ErrorContains(t, err, demand.GiveRate)
+	assert.ErrorContains(t, err, setup.GiveRate)
 }
 
 func TestLine(t *testing.T) {
@@ -63,69 +61,47 @@ func TestLine(t *testing.T) {
 	assert.Equal(t, line.Only("to", "rate", "key"), " --to 24 --key 'a b'")
 }
 
-func TestPrepare(t *testing.T) {
-	prepared := func(change func(*Request)) *Request {
-		o := ask(t, evenKeys, plan.Demand{})
-		change(o)
-		assert.NilError(t, o.Prepare(t.Context()))
-		return o
-	}
-	o := prepared(func(o *Request) { o.OrderedBy, o.Demand.Choice = "none", plan.NoKey })
-	assert.Check(t, o.Demand.Unordered && o.OrderedBy == "")
-	o = prepared(func(o *Request) { o.ConsumerAlias = "spring-kafka" })
-	assert.Check(t, o.Demand.ConsumerClient == "java" && !o.Demand.Joined)
-	for _, stated := range []bool{false, true} {
-		o = prepared(func(o *Request) { o.ConsumerAlias, o.Stated.Joined = clientlib.KafkaStreams.Name, stated })
-		assert.Check(t, o.Demand.Joined != stated)
-	}
-}
-
 func TestUsageErrors(t *testing.T) {
 	saved := savedPlan(t, "fine")
 	int64Keys, err := partition.ParseKeyEncoding("int64")
 	assert.NilError(t, err)
 	described := cmdtest.File(t, "topic.txt", describedTopic)
+	var noSpeed setup.Value[setup.Speed]
 	for i, c := range []struct {
 		path, want string
 		change     func(*Request)
 	}{
-		{evenKeys, "--ordered-by id needs it", func(o *Request) { o.OrderedBy, o.Demand.Choice = "id", plan.NoKey }},
+		{evenKeys, "--ordered-by id needs it", func(o *Request) { o.OrderedBy, o.Choice.V = "id", plan.NoKey }},
 		{"", "--base needs today's traffic", func(o *Request) { o.BasePath = saved }},
 		{evenKeys, "is for one key", func(o *Request) { o.BasePath, o.Keys = saved, []string{"a", "b"} }},
-		{evenKeys, "only to even", func(o *Request) { o.BasePath, o.Name = saved, "other" }},
-		{evenKeys, "--key-encoding with --base", func(o *Request) { o.BasePath, o.Settings.Encoding = saved, &int64Keys }},
+		{evenKeys, "only to even", func(o *Request) { o.BasePath = saved; o.Name.Offer("other", setup.FromFlag) }},
+		{evenKeys, "--key-encoding with --base", func(o *Request) { o.BasePath = saved; o.Encoding.Offer(&int64Keys, setup.FromFlag) }},
 		{evenKeys, "was made for generated keys", func(o *Request) { o.BasePath = savedPlan(t, "invented") }},
-		{evenKeys, "needed in records", func(o *Request) {
-			o.BasePath = saved
-			o.Demand = plan.Demand{By: placement.Bytes}
-		}},
-		{evenKeys, "--retention also needs --brokers", func(o *Request) { o.Demand.RetentionSeconds = 1 }},
+		{evenKeys, "needed in records", func(o *Request) { o.BasePath, o.Speed, o.Rate.V.Bytes = saved, noSpeed, true }},
+		{evenKeys, "--retention also needs --brokers", func(o *Request) { o.Retention.Offer(1, setup.FromFlag) }},
 		{evenKeys, "has 1 partitions, not 2", func(o *Request) { o.Brokers = described }},
-		{evenKeys, "apply only to a topic", func(o *Request) { o.Stated.Watch, o.Demand.ConsumerRate = true, 0 }},
-		{evenKeys, "--to", func(o *Request) { o.Demand.To = 1 }},
-		{evenKeys, "--to", func(o *Request) { o.Demand.To, o.Demand.ConsumerRate = 1, 0 }},
-		{evenKeys, demand.GiveRate, func(o *Request) { o.Demand.PeakRate, o.Demand.ConsumerRate = 0, 0 }},
-		{evenKeys, demand.GiveRate, func(o *Request) { o.Demand.By, o.Demand.ConsumerRate = placement.Bytes, 0 }},
-		{evenKeys, demand.GiveRate, func(o *Request) { o.OrderedBy, o.Demand.ConsumerRate = "id", 0 }},
-		{evenKeys, demand.GiveRate, func(o *Request) { o.Keys, o.Demand.ConsumerRate = []string{"a", "b"}, 0 }},
-		{liveTopic, demand.GiveRate, func(o *Request) { o.Demand.ConsumerRate = 0 }},
-		{liveTopic, "groups are measured in records", func(o *Request) {
-			o.Watch.Observe = time.Second
-			o.Demand = plan.Demand{By: placement.Bytes}
-		}},
-		{"", "need keys", func(o *Request) { o.Settings.Encoding = &int64Keys }},
+		{evenKeys, "apply only to a topic", func(o *Request) { o.GroupName.Origin, o.Speed = setup.FromFlag, noSpeed }},
+		{evenKeys, "--to", func(o *Request) { o.To.V = 1 }},
+		{evenKeys, "--to", func(o *Request) { o.To.V, o.Speed = 1, noSpeed }},
+		{evenKeys, setup.GiveRate, func(o *Request) { o.Rate, o.Speed = setup.Value[setup.Rate]{}, noSpeed }},
+		{evenKeys, setup.GiveRate, func(o *Request) { o.Rate.V.Bytes, o.Speed = true, noSpeed }},
+		{evenKeys, setup.GiveRate, func(o *Request) { o.OrderedBy, o.Speed = "id", noSpeed }},
+		{evenKeys, setup.GiveRate, func(o *Request) { o.Keys, o.Speed = []string{"a", "b"}, noSpeed }},
+		{liveTopic, setup.GiveRate, func(o *Request) { o.Observe.Origin, o.Speed = setup.FromFlag, noSpeed }},
+		{liveTopic, "groups are measured in records", func(o *Request) { o.Rate.V.Bytes, o.Speed = true, noSpeed }},
+		{"", "need keys", func(o *Request) { o.Encoding.Offer(&int64Keys, setup.FromFlag) }},
 		{"", "need keys", func(o *Request) {
-			o.Source = o.Source.With(func(options *input.Options) { options.Files.Coverage = 0.5 })
+			o.Reader = o.Reader.With(func(options *input.Options) { options.Files.Coverage = 0.5 })
 		}},
-		{"", "need keys", func(o *Request) { o.Flags.Peak = "1m" }},
-		{"", "needs keys with tenants", func(o *Request) { o.Demand.Choice = plan.PerTenant }},
+		{"", "need keys", func(o *Request) { o.Window.Offer(time.Minute, setup.FromFlag) }},
+		{"", "needs keys with tenants", func(o *Request) { o.Choice.V = plan.PerTenant }},
 		{"", "choosing a key needs an INPUT", func(o *Request) { o.OrderedBy = "id" }},
 		{"keys=9", "a description has no field", func(o *Request) { o.Keys = []string{"a", "b"} }},
 		{cmdtest.File(t, "a.csv", "a,b\n1,\n2,\n"), "has a value for b", func(o *Request) { o.Keys = []string{"a", "b"} }},
 	} {
 		o := ask(t, c.path, plan.Demand{Partitions: 2, PeakRate: 10, ConsumerRate: 100})
 		c.change(o)
-		_, err := try(t, o)
+		_, err := o.Run(t.Context())
 		assert.Check(t, is.ErrorContains(err, c.want), i)
 		assert.Check(t, is.Equal(exit.Code(err), exit.Usage), i)
 	}
@@ -149,7 +125,7 @@ func TestTimes(t *testing.T) {
 	cmdtest.Golden(t, "times", fourDecimals(text))
 
 	o := ask(t, evenKeys, plan.Demand{PeakRate: 1, MaxPartitions: 1, MaxThreads: 1})
-	o.InputFindings = []finding.Finding{{Code: finding.Coverage, Severity: finding.Blocker, Value: 0.5}}
+	o.Findings = []finding.Finding{{Code: finding.Coverage, Severity: finding.Blocker, Value: 0.5}}
 	d := TimesView(run(t, o).Times)
 	assert.Check(t, d.Tables == nil && d.Findings[0].Code == finding.Coverage)
 }
@@ -171,13 +147,13 @@ func TestDoubtAboutCoverage(t *testing.T) {
 		"unknown, without a rate":          {0, 0, false, finding.Warning},
 	} {
 		o := ask(t, hotKey, plan.Demand{Partitions: 2, PeakRate: c.rate, ConsumerRate: 100, MaxPartitions: 2})
-		assert.NilError(t, o.Read(t.Context()))
+		readFor(t, o)
 		doubt := finding.Finding{Code: finding.Coverage, Value: c.coverage, Limit: 1}
-		o.input.Assumption = &doubt
+		o.Input.Assumption = &doubt
 		o.traffic.Findings = []finding.Finding{doubt}
-		o.InputFindings = []finding.Finding{doubt}
+		o.Findings = []finding.Finding{doubt}
 		advice, err := o.adviseBothReadings(t.Context(), func(listed *traffic.Traffic) (*plan.Advice, error) {
-			d := o.Demand
+			d := o.demand
 			d.PeakRate = max(d.PeakRate, 10)
 			a, err := plan.Advise(t.Context(), listed, o.topic, d)
 			if err == nil && c.differs {
@@ -190,7 +166,7 @@ func TestDoubtAboutCoverage(t *testing.T) {
 		if !found {
 			got.Severity = dropped
 		}
-		assert.Check(t, got.Severity == c.want && len(o.InputFindings) == 0, "%s: %v", name, got.Severity)
+		assert.Check(t, got.Severity == c.want && len(o.Findings) == 0, "%s: %v", name, got.Severity)
 	}
 }
 
@@ -219,12 +195,12 @@ func TestUnevenBytes(t *testing.T) {
 func published(t *testing.T, name string, change func(*Request, *plan.Advice)) *File {
 	t.Helper()
 	o := ask(t, cases[name].path, cases[name].demand)
-	assert.NilError(t, o.Read(t.Context()))
+	readFor(t, o)
 	advice := pageOf(t, name).Advice
 	change(o, advice)
 	f, err := o.publish(advice)
 	assert.NilError(t, err)
-	assert.Check(t, o.InputFindings == nil)
+	assert.Check(t, o.Findings == nil)
 	return f
 }
 
@@ -252,9 +228,9 @@ func TestPublish(t *testing.T) {
 		{"overflow", false, finding.Warning, finding.Warning},
 	} {
 		f := published(t, c.name, func(o *Request, _ *plan.Advice) {
-			o.InputFindings = []finding.Finding{{Code: scan.UnknownPolicy, Severity: finding.Note}, {Code: scan.Aborted}}
+			o.Findings = []finding.Finding{{Code: scan.UnknownPolicy, Severity: finding.Note}, {Code: scan.Aborted}}
 			if c.measured {
-				o.Flags = demand.Flags{}
+				o.Speed.Origin = setup.FromInput
 			}
 		})
 		policy, _ := finding.Find(f.Findings, scan.UnknownPolicy)
@@ -266,14 +242,14 @@ func TestPublish(t *testing.T) {
 func TestEveryGroupIsSized(t *testing.T) {
 	sizes := func(name string) (consumers []int, unserved string) {
 		f := published(t, name, func(o *Request, _ *plan.Advice) {
-			o.liveTopic = "orders"
+			o.Live.Topic = "orders"
 			for _, rate := range []float64{100, 0, 1000, 1} {
 				g := group(fmt.Sprint("at-", rate), lag.Behind)
 				g.ConsumerTopic = "orders"
 				g.ConsumerRate = rate
-				o.groups = append(o.groups, g)
+				o.Live.All = append(o.Live.All, g)
 			}
-			o.planned = o.groups[0]
+			o.Live.Planned = o.Live.All[0]
 		})
 		for _, g := range f.All {
 			consumers = append(consumers, g.Consumers)
@@ -304,7 +280,8 @@ func TestUnplanned(t *testing.T) {
 		{atLeast, &plan.Demand{Partitions: 6, ConsumerRate: 50, PerThread: true}},
 		{atLeast, &plan.Demand{Partitions: 6, Consumers: 2, PeakRate: 90, ConsumerRate: 12.5, MeasuredRate: true}},
 	} {
-		o := &Request{Draft: Draft{liveTopic: "orders", groups: []*lag.Group{c.group}, planned: c.group}}
+		o := new(Request)
+		o.Live = setup.LiveGroups{Topic: "orders", All: []*lag.Group{c.group}, Planned: c.group}
 		u := o.noPlan(c.unkeyed).Unplanned
 		d := UnplannedView(u)
 		assert.Check(t, d.Result == u && d.Rows != nil && u.Schema == layout.Schema("lag"))

@@ -186,6 +186,9 @@ func (v review) assumptions() (list []document.Assumption) {
 	} else {
 		add("--consumer-rate", "one consumer processes %s", v.rate(v.Demand.ConsumerRate))
 	}
+	if n := v.threadsToday(); n > 1 {
+		add("--threads", "each consumer already has %d threads, which keep each key in order", n)
+	}
 	if !slices.ContainsFunc(v.Assumptions, func(a finding.Assumption) bool { return a.Setting == finding.Client }) {
 		add("--client", "the producers use %s", reports.Partitioner(v.Hashing.Client.Name))
 	}

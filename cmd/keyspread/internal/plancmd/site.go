@@ -12,7 +12,6 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
@@ -20,8 +19,8 @@ import (
 
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
 func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
-	read := cmp.Or(o.input, new(input.Result))
-	s := steps.NewSite(o.Source.Options().Topics.Connection, o.Name, read.Input, o.ConsumerAlias)
+	read := cmp.Or(o.Input, new(input.Result))
+	s := steps.NewSite(o.Reader.Options().Topics.Connection, o.Name.V, read.Input, o.Library.V)
 	s.PlanFile = o.Output
 	if a.Demand.MeasuredRate {
 		s.Stated = o.Command.Without("output", "format", "figures", "chart") + o.measuredFlags()
@@ -30,17 +29,17 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 		s.QuickerClients = o.repeatCommand(a, "latency-p99") + " -o trial.json && keyspread simulate trial.json " +
 			"--set kafka.producer.linger.ms=0 --set kafka.transportDelay=0.5ms"
 	}
-	s.SavedRate = o.Base != nil && !o.Stated.Rate && o.traffic.Trace == nil && o.traffic.Timeline == nil
-	if in := o.input; in != nil {
+	s.SavedRate = o.Plan != nil && !o.Rate.Stated() && o.traffic.Trace == nil && o.traffic.Timeline == nil
+	if in := o.Input; in != nil {
 		p := in.Profile.Producer
 		hashed := p != nil && p.Exact && p.Client == o.topic.Client.Name
 		s.KeyField = o.keyToBuild(hashed)
 		s.Switches = s.KeyField != "" && (in.Scan != nil || a.Demand.Partitions > 0) ||
-			o.Source.Options().Files.IgnoresPartitions() && !hashed && o.Base == nil
+			o.Reader.Options().Files.IgnoresPartitions() && !hashed && o.Plan == nil
 	}
 	if o.choice != nil {
 		s.KeyField = ""
-		s.Switches = o.Demand.OldKey != nil
+		s.Switches = o.demand.OldKey != nil
 		if s.Switches || a.Today == nil {
 			s.KeyField = o.choice.Recommended
 		}
@@ -52,25 +51,25 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 		s.PlanFile = "plan.json"
 		if s.Switches { // The deployed plan may have that name, and is needed to go back.
 			s.PlanFile = "new-plan.json"
-		} else if o.Base != nil {
+		} else if o.Plan != nil {
 			s.PlanFile = "new-" + filepath.Base(o.BasePath)
 		}
 		s.Save = o.repeatCommand(a) + " -o " + s.PlanFile
 	}
-	if o.Watch.Group == "" { // The steps concern every group, and not only a selected one.
-		for _, g := range o.groups {
+	if !o.GroupName.Known() { // The steps concern every group, and not only a selected one.
+		for _, g := range o.Live.All {
 			if g.HasOffsets() && !g.Share { // Otherwise kafka-consumer-groups.sh has no lag to show.
 				s.Groups = append(s.Groups, g.Name)
 			}
 		}
 		slices.Sort(s.Groups)
 	}
-	s.ShareGroups = o.shareGroups
-	s.Live = input.IsTopic(o.Path)
+	s.ShareGroups = o.Live.ShareGroups
+	s.Live = o.Source.Kind == input.Topic
 	if !s.Live {
 		return s
 	}
-	if t := o.traffic.Timeline; t != nil && !o.Stated.Rate && o.Demand.By != placement.Bytes {
+	if t := o.traffic.Timeline; t != nil && !o.Rate.Stated() && o.demand.By != placement.Bytes {
 		// The last bucket is usually incomplete, so the minute ends before it.
 		whole := t.Records[:len(t.Records)-1]
 		minute := whole[max(0, len(whole)-int(max(1, 60/t.Width))):]
@@ -86,17 +85,17 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 // keyToBuild returns the planned key if the producers have yet to build it. One key in --key is today's key, unless the topic
 // is new, or its records, their partitions or a deployed plan show another. With hashed, the partitions confirm the key.
 func (o *Request) keyToBuild(hashed bool) (key string) {
-	in := o.input
+	in := o.Input
 	if in.KeyConfirmed {
 		return ""
 	}
 	if in.Scan != nil {
 		key = in.Scan.KeyField
 	}
-	if in.Template == nil || hashed || input.PlannedFlags(o.BasePath)["key"] == in.Template.String() {
+	if in.Template == nil || hashed || o.Plan != nil && o.Plan.Input != nil && o.Plan.Input.Flags["key"] == in.Template.String() {
 		return key
 	}
-	if in.Scan != nil || o.Demand.Partitions == 0 || o.Base != nil || o.Source.Options().Files.StalePartitions {
+	if in.Scan != nil || o.demand.Partitions == 0 || o.Plan != nil || o.Reader.Options().Files.StalePartitions {
 		return in.Template.String()
 	}
 	return key
@@ -115,22 +114,20 @@ func (o *Request) exampleKey() (none partition.Name) {
 
 // origin returns what simulate needs to read the input of a plan again, or nil without an input.
 func (o *Request) origin() *contract.PlanInput {
-	if o.input == nil {
+	if o.Input == nil {
 		return nil
 	}
-	s := &contract.PlanInput{Path: o.Path, Flags: map[string]string{}}
-	if path, err := scenario.RelativeSource(o.Output, s.Path); err == nil { // Standard input has no other name.
+	s := &contract.PlanInput{Path: o.Source.Path, Flags: map[string]string{}}
+	if path, err := o.Source.RelativeTo(o.Output); err == nil { // Standard input has no other name.
 		s.Path = path
 	}
-	for _, flag := range o.Command.Flags {
-		if slices.Contains(input.SavedFlags, flag.Name) {
-			s.Flags[flag.Name] = flag.Value
-		}
+	for name, field := range o.Fields {
+		s.Flags[name] = field.V
 	}
 	if o.choice != nil {
 		s.Flags["key"] = o.choice.Recommended
 	}
-	if scan := o.input.Scan; scan != nil && input.IsTopic(s.Path) { // A relative time would mean other records tomorrow.
+	if scan := o.Input.Scan; scan != nil && o.Source.Kind == input.Topic { // A relative time would mean other records tomorrow.
 		for flag, at := range map[string]time.Time{"since": scan.Since, "until": scan.Until} {
 			if !at.IsZero() {
 				s.Flags[flag] = at.Format(time.RFC3339Nano)
@@ -146,7 +143,7 @@ func (o *Request) origin() *contract.PlanInput {
 // periodFlags returns the flags that select the same records of a live topic again, each after a space. No flags
 // select two periods without all the records between them, so a later run must find those periods again.
 func (o *Request) periodFlags() (flags string) {
-	scan := o.input.Scan
+	scan := o.Input.Scan
 	if len(scan.Periods) > 1 {
 		return ""
 	}
@@ -163,7 +160,7 @@ func (o *Request) periodFlags() (flags string) {
 // states all that was measured.
 func (o *Request) repeatCommand(a *plan.Advice, without ...string) string {
 	without = append(without, "output", "format", "figures", "chart", "verbose", "redact", "steps")
-	if !input.IsTopic(o.Path) {
+	if o.Source.Kind != input.Topic {
 		return o.Command.Without(without...)
 	}
 	var limit string
@@ -172,19 +169,19 @@ func (o *Request) repeatCommand(a *plan.Advice, without ...string) string {
 		limit = fmt.Sprint(" --max-partitions ", a.Plans[0].Partitions)
 	}
 	command := o.Command.Without(append(without, "observe", "since", "until")...) + o.periodFlags() + o.measuredFlags() + limit
-	if o.planned != nil && o.planned.Assignor != "" && !o.Stated.Assignor {
-		command += " --assignor " + string(o.planned.Assignor)
+	if o.Live.Planned != nil && o.Live.Planned.Assignor != "" && !o.Assignor.Stated() {
+		command += " --assignor " + string(o.Live.Planned.Assignor)
 	}
 	return command + " --observe 0s"
 }
 
 // measuredFlags states a measured throughput, and the group that the plan is for. Each flag follows a space.
 func (o *Request) measuredFlags() (flags string) {
-	if o.Demand.MeasuredRate {
-		flags = fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.Demand.ConsumerRate, 'f', -1, 64))
+	if o.demand.MeasuredRate {
+		flags = fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.demand.ConsumerRate, 'f', -1, 64))
 	}
-	if len(o.groups) > 1 && o.planned != nil {
-		flags += " --group " + words.ShellQuote(o.planned.Name)
+	if len(o.Live.All) > 1 && o.Live.Planned != nil {
+		flags += " --group " + words.ShellQuote(o.Live.Planned.Name)
 	}
 	return flags
 }
@@ -195,7 +192,7 @@ func (o *Request) ReviewPage(file *File, version string) *ReviewPage {
 	if file.Site.Live {
 		page.Command = o.Command.Without("since", "until") + o.periodFlags()
 	}
-	if o.input != nil {
+	if o.Input != nil {
 		page.Records, _ = o.traffic.Keys.Total()
 		page.Keys = o.traffic.Keys.Distinct()
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
@@ -26,20 +27,21 @@ import (
 // scanned returns a request that has read two hours of a live topic, whose last whole minute had 5 records per second.
 func scanned(t *testing.T) *Request {
 	o := ask(t, "kafka://host/orders", plan.Demand{Partitions: 6, ConsumerRate: 70, MeasuredRate: true})
-	o.Name = "orders"
+	o.Source, o.demand, o.Name.V = input.Named(o.Args[0]), o.Demand(), "orders"
+	o.Fields = map[string]setup.Value[string]{"key": {V: "id"}, "since": {V: "2h"}}
 	o.Command.Flags = []words.Flag{
 		{Name: "key", Value: "id"}, {Name: "since", Value: "2h"}, {Name: "output", Value: "a.html"},
 		{Name: "max-partitions", Value: "99"},
 	}
 	o.topic.Client, _ = partition.Lookup("java")
 	o.traffic = &traffic.Traffic{Timeline: &traffic.Timeline{Width: 30, Records: []int64{9000, 100, 200, 1}}}
-	o.input = &input.Result{Input: &formats.Input{Profile: new(profile.Profile), Scan: &profile.Scan{
+	o.Input = &input.Result{Input: &formats.Input{Profile: new(profile.Profile), Scan: &profile.Scan{
 		Since: noon, Until: noon.Add(2 * time.Hour), Periods: []profile.Period{{Since: noon}}, Idle: 150 * time.Second,
 		Assignment: &cluster.Assignment{Compacted: true},
 	}}}
-	o.input.Profile.Sources = []profile.Source{{Name: o.Path}}
-	o.planned = group("billing", lag.Behind)
-	o.groups = []*lag.Group{o.planned, {Name: "console"}, group("audit", lag.KeepsUp)}
+	o.Input.Profile.Sources = []profile.Source{{Name: o.Source.Path}}
+	o.Live.Planned = group("billing", lag.Behind)
+	o.Live.All = []*lag.Group{o.Live.Planned, {Name: "console"}, group("audit", lag.KeepsUp)}
 	return o
 }
 
@@ -51,33 +53,33 @@ func TestSite(t *testing.T) {
 	}{
 		{"measured", func(*Request) {}},
 		{"stated", func(o *Request) {
-			o.Demand.MeasuredRate = false
-			o.Stated = Stated{Rate: true, Assignor: true}
-			o.planned.Assignor = "range"
-			o.Watch.Group = "billing"
-			o.groups = o.groups[:1]
+			o.demand.MeasuredRate = false
+			o.Rate.Origin, o.Assignor.Origin = setup.FromFlag, setup.FromFlag
+			o.Live.Planned.Assignor = "range"
+			o.GroupName.Offer("billing", setup.FromFlag)
+			o.Live.All = o.Live.All[:1]
 		}},
-		{"saved", func(o *Request) { o.SavesPlan, o.Output, o.Demand.By = true, "mine.json", placement.Bytes }},
+		{"saved", func(o *Request) { o.SavesPlan, o.Output, o.demand.By = true, "mine.json", placement.Bytes }},
 		{"keyed by a field", func(o *Request) {
-			o.input.Scan.KeyField = "id"
+			o.Input.Scan.KeyField = "id"
 			o.traffic.Keys = new(keytable.Table)
 		}},
 		{"two periods", func(o *Request) {
-			o.input.Scan.Periods = append(o.input.Scan.Periods, profile.Period{Since: noon.Add(time.Hour)})
+			o.Input.Scan.Periods = append(o.Input.Scan.Periods, profile.Period{Since: noon.Add(time.Hour)})
 		}},
 		{"file whose partitions are ignored", func(o *Request) {
-			o.Path = "a.csv"
-			o.Source = o.Source.With(func(options *input.Options) { options.Files.Columns.Partition = "-" })
+			o.Source = input.Named("a.csv")
+			o.Reader = o.Reader.With(func(options *input.Options) { options.Files.Columns.Partition = "-" })
 		}},
 		{"file that the client has hashed", func(o *Request) {
-			o.Path = "a.csv"
-			o.Source = o.Source.With(func(options *input.Options) { options.Files.Columns.Partition = "-" })
-			o.input.Profile.Producer = &profile.Producer{Client: "java", Exact: true}
+			o.Source = input.Named("a.csv")
+			o.Reader = o.Reader.With(func(options *input.Options) { options.Files.Columns.Partition = "-" })
+			o.Input.Profile.Producer = &profile.Producer{Client: "java", Exact: true}
 		}},
 	} {
 		o := scanned(t)
 		c.change(o)
-		site := o.site(&plan.Advice{Demand: o.Demand, Plans: []*plan.Proposal{{Partitions: 6}}}, true)
+		site := o.site(&plan.Advice{Demand: o.demand, Plans: []*plan.Proposal{{Partitions: 6}}}, true)
 		text += fmt.Sprintf("# %s\n%s\n", c.name, cmdtest.Dump(site))
 	}
 	cmdtest.Golden(t, "sites", text)
@@ -90,7 +92,7 @@ func TestOriginHasAbsoluteTimes(t *testing.T) {
 		Periods: []profile.Period{{Since: noon}}, IdleSeconds: 120, Compacted: true,
 	})
 	o := scanned(t)
-	o.Path = "data/orders.csv"
+	o.Source = input.Named("data/orders.csv")
 	o.Output = "data/plan.json"
 	assert.DeepEqual(t, o.origin(), &contract.PlanInput{Path: "orders.csv", Flags: map[string]string{"key": "id", "since": "2h"}})
 }

@@ -293,7 +293,7 @@ func TestGeneratedTenantsAreRanked(t *testing.T) {
 
 func TestFindingsNameOnlyStatedKeys(t *testing.T) {
 	o := ask(t, "keys=60,top-key=40%", plan.Demand{ConsumerRate: 1})
-	assert.NilError(t, o.Read(t.Context()))
+	readFor(t, o)
 	o.traffic.Origin.Traffic.Hot = []traffic.HotKey{{Key: "whale"}}
 	whale, user := partition.KeyName("whale"), partition.KeyName("user-0")
 	f := &File{Advice: &plan.Advice{Findings: []finding.Finding{

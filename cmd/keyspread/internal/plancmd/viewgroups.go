@@ -56,6 +56,9 @@ func (u *Unplanned) request() string {
 		if d.PerThread {
 			throughput = fmt.Sprintf("--processing-time %.4gms", 1000/d.ConsumerRate)
 		}
+		if d.Threads > 1 {
+			throughput += fmt.Sprint(" --threads ", d.Threads)
+		}
 		var doubt string
 		if d.LimitsCount() {
 			throughput += fmt.Sprint(" --max-partitions ", d.Partitions)

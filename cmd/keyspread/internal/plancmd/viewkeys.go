@@ -13,8 +13,8 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -34,7 +34,7 @@ type KeyChoice struct {
 	NeedsOrder  bool                 `json:"needsOrder"`            // the user has named OrderedBy, so a key that loses it is ruled out
 	Recommended string               `json:"recommended,omitempty"` // empty if no candidate works
 	Candidates  []*KeyCandidate      `json:"candidates"`            // today's key, and then the others in the order given
-	Comparison  *scenario.Outcome    `json:"comparison"`            // of those keys with key hashing, as simulate gives it
+	Comparison  *study.Table         `json:"comparison"`            // of those keys with key hashing, as simulate gives it
 	Groups      steps.Groups         `json:"-"`                     // of a live topic
 
 	oldKey plan.OldKey // the first candidate
@@ -48,7 +48,7 @@ type KeyCandidate struct {
 	Keys         int               `json:"keys"`
 	TopShare     float64           `json:"topShare"`
 	UnkeyedShare float64           `json:"unkeyedShare"`
-	Order        comparison.Order  `json:"order"`    // with key hashing
+	Order        study.Order       `json:"order"`    // with key hashing
 	Reorders     bool              `json:"reorders"` // the plan does not keep the order of each key
 	Plan         *plan.Proposal    `json:"plan"`
 	Limit        float64           `json:"-"` // see consumerLimit

@@ -1,51 +1,46 @@
 package plancmd
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // This file answers a request that has the write limit of a partition, but not the speed of the consumers.
 
-// asksForWrites reports whether the write limit is all that the request has to size the topic by. A group that will be measured
+// asksForWrites reports whether the write limit is all that the request has to size the topic by. A group that is measured
 // gives the speed, and keys are compared by their plans.
 func (o *Request) asksForWrites() bool {
-	measures := input.IsTopic(o.Path) && o.Watch.Observe != 0
-	return onlyLimitsWrites(o.Demand) && !measures && len(o.Keys) < 2 && o.OrderedBy == ""
+	return onlyLimitsWrites(o.Demand()) && o.Live.All == nil && len(o.Keys) < 2 && !o.needsOrder()
 }
 
 // adviseForWrites reads the input, and sizes the topic for its writes.
 func (o *Request) adviseForWrites(ctx context.Context) (*Answer, error) {
 	if o.OnePlan {
-		return nil, exit.Usagef("steps and charts are for a whole plan; " + demand.GiveRate)
+		return nil, exit.Usagef("steps and charts are for a whole plan; " + setup.GiveRate)
 	}
-	if o.Stated.Watch && !input.IsTopic(o.Path) {
-		return nil, exit.Usagef("--group and --observe apply only to a topic, such as kafka://localhost:9092/orders; remove them")
-	}
-	if err := refuseConsumerFlags(o.Demand); err != nil {
+	if err := refuseConsumerFlags(o.Demand()); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
+	if err := o.read(ctx); err != nil {
 		return nil, err
 	}
-	q := writesQuestion{traffic: o.traffic, topic: o.topic, demand: o.Demand, input: input.Name(o.Path), findings: o.InputFindings}
-	if o.input != nil {
-		q.assumptions = o.input.Assumptions
+	q := writesQuestion{traffic: o.traffic, topic: o.topic, demand: o.demand, input: input.Name(o.Source.Path), findings: o.Findings}
+	if o.Input != nil {
+		q.assumptions = o.Input.Assumptions
 	}
 	writes, err := q.answer(ctx)
 	if err != nil {
 		return nil, o.Explain(err)
 	}
-	o.InputFindings = nil // The result has them.
+	o.Findings = nil // The result has them.
 	return &Answer{Writes: writes}, nil
 }
 

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
@@ -20,35 +20,6 @@ import (
 func HasWorkload(text []byte, name string) bool {
 	documents, err := config.ParseDocuments(bytes.NewReader(text), name)
 	return err == nil && len(documents) > 0 && documents[0].At("workload") != nil
-}
-
-// Defaults are the settings that a scenario supplies to a command that takes it in place of keys.
-type Defaults struct {
-	Partitions []int // nil unless the file states them
-	Group      bench.Group
-	Peak       time.Duration // likewise
-	HasClient  bool          // the file states the client
-	Synthetic  bool          // the scenario reads no file of keys
-	Key, Order string        // empty unless the file states or implies them
-}
-
-// Defaults returns the defaults without opening the inputs of the scenario. The errors are those of [Read].
-func (f *File) Defaults() (*Defaults, error) {
-	s, d, err := f.decode()
-	if err != nil {
-		return nil, err
-	}
-	s.Consumers.Changes = nil // They need the Kafka properties, and are not a part of the group's size or speed.
-	w := s.Workload
-	w.completeUsers()
-	defaults := &Defaults{
-		Group: s.group(), Peak: time.Duration(w.Peak), Synthetic: w.Profile == "" && w.Replay == nil, Key: w.Key, Order: w.Order,
-		HasClient: d.At("topic.client") != nil,
-	}
-	if d.At("topic.partitions") != nil {
-		defaults.Partitions = s.Topic.Partitions
-	}
-	return defaults, nil
 }
 
 // Expected returns the workload as [traffic.Traffic.Expected] does, with encoded keys. The topic has the client and the
@@ -106,22 +77,31 @@ func changesWithTime(t *traffic.Traffic) bool {
 	return t.Timeline != nil || len(t.Hot) > 0 || t.Trends != traffic.Trends{} || err == nil && key.Bucket() > 0
 }
 
-// ScaledBy returns the values for [Options.Set] that multiply every rate of the workload by a factor.
-func (s *Scenario) ScaledBy(factor float64) (set []string) {
-	add := func(path string, value float64) {
-		set = append(set, fmt.Sprintf("workload.%s=%.6g", path, factor*value))
-	}
-	w := s.Workload
+// Scale multiplies every rate of the workload by a factor.
+func (w *Workload) Scale(factor float64) {
+	const digits = 6 // People read the result.
+	scale := func(rate *config.RecordRate) { *rate = config.RecordRate(units.Round(factor*float64(*rate), digits)) }
+	scale(&w.Rate)
 	if w.Replay != nil {
-		add("replay.speed", cmp.Or(w.Replay.Speed, 1))
-	} else {
-		add("rate", float64(w.Rate))
+		w.Replay.Speed = units.Round(factor*cmp.Or(w.Replay.Speed, 1), digits)
 	}
-	for i, hot := range w.Hot {
-		add(config.Item("hot", i)+".rate", float64(hot.Rate))
+	for i := range w.Hot {
+		scale(&w.Hot[i].Rate)
 	}
 	if w.Trends != nil {
-		add("trends.rate", float64(w.Trends.Rate))
+		scale(&w.Trends.Rate)
 	}
-	return set
+}
+
+// UseKey replaces the key and the order of generated users, unless they are empty. Recorded keys get theirs as they are read.
+func (s *Scenario) UseKey(key, order string) {
+	w := &s.Workload
+	if key != "" && !w.IsRecorded() {
+		w.Key = key
+		s.Attribute("workload.key", "--key")
+	}
+	if order != "" && !w.IsRecorded() {
+		w.Order = order
+		s.Attribute("workload.order", "--ordered-by")
+	}
 }

@@ -83,7 +83,7 @@ func parseLimitValue(text string, unit units.Kind) (float64, error) {
 // checkAsserts sets s.limits and resolves their strategies. It drops assertions about strategies
 // that --strategy excludes. In a sweep, a label may name parameter values that are not in the
 // file.
-func (s *Scenario) checkAsserts(o Options, swept bool) *finding.FieldError {
+func (s *Scenario) checkAsserts(o Options) *finding.FieldError {
 	labels := map[string]string{} // maps each way to name a strategy to its limit.label
 	for _, spec := range s.Strategies {
 		full := spec.Label(spec.Differences(s.Strategies)...)
@@ -105,7 +105,7 @@ func (s *Scenario) checkAsserts(o Options, swept bool) *finding.FieldError {
 		switch {
 		case known || l.Strategy == "":
 			l.label = label
-		case swept && listed:
+		case o.Varied && listed:
 			l.label = l.Strategy
 		case !listed && o.Strategies != nil && slices.Contains(registry.Names(), name):
 			s.add(finding.Finding{Code: AssertionSkipped, Description: string(text)})
@@ -138,4 +138,56 @@ func (l limit) allows(value float64) bool {
 		return value >= l.Value
 	}
 	return value > l.Value
+}
+
+// A Violation is an assertion that a result fails.
+type Violation struct {
+	Assertion   string   `json:"assertion"`
+	Label       string   `json:"label"`
+	Partitions  int      `json:"partitions"`
+	Metric      string   `json:"figure"`
+	Value       *float64 `json:"value"` // nil if the metric does not apply
+	Operator    string   `json:"operator"`
+	Limit       float64  `json:"limit"`
+	Incomplete  bool     `json:"incomplete,omitempty"`  // the limit fails only because of [bench.Result.IncompleteLatencies]
+	WorstTiming bool     `json:"worstTiming,omitempty"` // the median meets the limit, and Value is from the worst timing
+}
+
+// Violations checks the rows of [Scenario.Cases] against the assertions.
+func (s *Scenario) Violations(rows []*Row) (list []Violation) {
+	for _, l := range s.limits {
+		for i, r := range rows {
+			if v, violated := l.check(r); violated && l.appliesTo(s.Variants[i%len(s.Variants)]) {
+				list = append(list, v)
+			}
+		}
+	}
+	return list
+}
+
+// check compares a row with the limit, which must hold for every timing, and for the median over key names.
+// A metric without a value violates it.
+func (l limit) check(r *Row) (v Violation, violated bool) {
+	v = Violation{
+		Assertion: l.Text, Label: r.Label, Partitions: r.Partitions,
+		Metric: l.Metric, Value: r.Value(l.Metric), Operator: l.Operator, Limit: l.Value,
+	}
+	if v.Value == nil || !l.allows(*v.Value) {
+		v.Incomplete = v.Value == nil && l.failsIfIncomplete(r)
+		return v, true
+	}
+	for _, end := range r.Intervals[l.Metric] {
+		if r.Timings > 1 && !r.RangesOverNames(l.Metric) && !l.allows(end) {
+			v.Value = &end
+			v.WorstTiming = true
+			return v, true
+		}
+	}
+	v.Incomplete = l.failsIfIncomplete(r)
+	return v, v.Incomplete
+}
+
+// failsIfIncomplete reports whether l is an upper limit for a latency of which r has only a lower bound.
+func (l limit) failsIfIncomplete(r *Row) bool {
+	return l.Operator[0] == '<' && slices.Contains(r.IncompleteLatencies, l.Metric)
 }

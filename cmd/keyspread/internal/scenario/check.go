@@ -18,21 +18,10 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// check validates constraints that span sections of the file. It reports the first error in each
-// section.
-func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
-	var errs config.Errors
-	for _, check := range []func() *finding.FieldError{
-		s.checkNames, s.checkConsumerChanges, s.checkExperiments, s.checkListedKeys,
-		func() *finding.FieldError { return s.checkStrategies(swept || o.Strategies != nil) },
-		func() *finding.FieldError { return s.checkAsserts(o, swept) },
-	} {
-		if problem := check(); problem != nil {
-			errs.Add(d.ErrorAt(problem.Field, problem.Problem, problem.Fix))
-		}
-	}
-	return errs.Err()
-}
+// This file validates the constraints that span sections of a scenario. Each check reports its first error.
+
+// maxPartitions is the largest count that is simulated. The time of a run grows with it.
+const maxPartitions = 10_000
 
 func (s *Scenario) checkExperiments() *finding.FieldError {
 	if s.Workload.Users == nil && s.topic.Encoding != partition.Raw && s.traffic.KeyedBy() != traffic.ByUser {
@@ -44,6 +33,9 @@ func (s *Scenario) checkExperiments() *finding.FieldError {
 		return finding.Invalid("migrations", "add changes: [{at: 5m, partitions: 24}]", "no change adds partitions")
 	}
 	for _, n := range s.Topic.Partitions {
+		if n > maxPartitions {
+			return finding.Invalid("topic.partitions", "use a value such as 12", "%d must be at most %d", n, maxPartitions)
+		}
 		err := s.experiment(n).Validate()
 		if invalid, ok := errors.AsType[*finding.FieldError](err); ok {
 			return restate(invalid, s.pathOf(invalid.Field))

@@ -41,17 +41,26 @@ func (s *Scenario) PartitionsToday() int {
 
 // experiment converts all but the strategies and migrations, for n partitions.
 func (s *Scenario) experiment(n int) *bench.Experiment {
+	if e := s.rescaled[n]; e != nil {
+		e = new(*e)
+		e.PartitionsToday = s.PartitionsToday()
+		return e
+	}
 	e := &bench.Experiment{
-		Traffic:         s.traffic,
-		Topic:           s.topic.Resized(n),
-		PartitionsToday: s.PartitionsToday(),
-		Group:           s.group(),
-		Kafka:           s.kafkaConfig(),
-		Unkeyed:         s.unkeyed(),
-		Warmup:          time.Duration(s.Workload.Warmup),
-		Peak:            time.Duration(s.Workload.Peak),
-		SplitPeriod:     s.SplitPeriod,
-		Seed:            uint64(s.Seed),
+		Target:            float64(s.Consumers.Target),
+		KeysRenamed:       s.KeysRenamed,
+		KeysLoseOrder:     s.KeysLoseOrder,
+		TablesFromTraffic: s.TablesFromTraffic,
+		Traffic:           s.traffic,
+		Topic:             s.topic.Resized(n),
+		PartitionsToday:   s.PartitionsToday(),
+		Group:             s.group(),
+		Kafka:             s.kafkaConfig(),
+		Unkeyed:           s.unkeyed(),
+		Warmup:            time.Duration(s.Workload.Warmup),
+		Peak:              time.Duration(s.Workload.Peak),
+		SplitPeriod:       s.SplitPeriod,
+		Seed:              uint64(s.Seed),
 	}
 	for _, c := range s.Changes {
 		e.Changes = append(e.Changes, bench.Change{At: time.Duration(c.At), Partitions: c.Partitions, Consumers: c.Consumers})

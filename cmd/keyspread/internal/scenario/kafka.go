@@ -218,6 +218,16 @@ func (s *Scenario) resolveAssignor() *finding.FieldError {
 	return nil
 }
 
+// StatedAssignor returns the assignor that consumers.assignor or a Kafka property selects, or "" if none does.
+func (s *Scenario) StatedAssignor() assignor.Assignor {
+	selecting := []string{"consumer.partition.assignment.strategy", "consumer.group.protocol", "consumer.group.remote.assignor"}
+	resolved := *s
+	if slices.ContainsFunc(selecting, s.Kafka.isSet) {
+		_ = resolved.resolveAssignor() // Resolve reports a contradiction.
+	}
+	return assignor.Assignor(resolved.Consumers.Assignor)
+}
+
 // checkGroupProtocol rejects the combinations with which the Java consumer refuses to start.
 func (s *Scenario) checkGroupProtocol() *finding.FieldError {
 	k := &s.Kafka

@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 )
 
 // The scenario saved in a result must reproduce that result.
@@ -20,13 +21,13 @@ topic: {partitions: [6]}
 consumers: {count: 2, service: {rate: 200/s}}
 strategies: [key-hash, salted: {keys: ["$HOME"]}]
 `
-	run := func(text string) *scenario.Outcome {
+	run := func(text string) *study.Table {
 		t.Helper()
 		s, err := scenario.Read(strings.NewReader(text), "again.yaml", scenario.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		o, err := scenario.Run(t.Context(), bench.Runner{}, s)
+		o, err := study.Tabulate(t.Context(), bench.Runner{}, s)
 		if err != nil {
 			t.Fatal(err)
 		}

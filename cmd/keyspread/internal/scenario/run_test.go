@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 )
 
 // sized returns short in a quick run, and full otherwise.
@@ -92,14 +93,14 @@ func TestEmbeddedScenarios(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			options := scenario.Options{}
-			s, err := parsed.Scenario(options)
+			var options scenario.Options
+			s, err := scenario.Read(strings.NewReader(parsed.Text()), file, options)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if rate := s.Workload.Rate; rate > 0 {
 				options.Set = []string{"workload.rate=" + sized(rate/100, rate/10).String()}
-				if s, err = parsed.Scenario(options); err != nil {
+				if s, err = scenario.Read(strings.NewReader(parsed.Text()), file, options); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -139,7 +140,7 @@ assert:
 func TestRunStops(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := scenario.Run(ctx, bench.Runner{}, read(t, small())); err != context.Canceled {
+	if _, err := study.Tabulate(ctx, bench.Runner{}, read(t, small())); err != context.Canceled {
 		t.Error(err)
 	}
 }
@@ -191,12 +192,12 @@ func randomScenario(t *rapid.T) string {
 // Invariants must hold for any scenario, and the saved scenario must reproduce the result with
 // more workers.
 func TestRandomScenarios(t *testing.T) {
-	simulate := func(t *rapid.T, text string, workers int) *scenario.Outcome {
+	simulate := func(t *rapid.T, text string, workers int) *study.Table {
 		s, err := scenario.Read(strings.NewReader(text), "random.yaml", scenario.Options{})
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
-		o, err := scenario.Run(context.Background(), bench.Runner{Workers: workers, MaxTimings: sized(1, 3), MaxKeySets: keySets()}, s)
+		o, err := study.Tabulate(context.Background(), bench.Runner{Workers: workers, MaxTimings: sized(1, 3), MaxKeySets: keySets()}, s)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
@@ -255,7 +256,7 @@ strategies: [key-hash, {salted: {top: 2, salts: 3}}, {isolated: {top: 1}}, pinne
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, err := scenario.Run(t.Context(), bench.Runner{MaxTimings: 1}, s)
+	o, err := study.Tabulate(t.Context(), bench.Runner{MaxTimings: 1}, s)
 	if err != nil {
 		t.Fatal(err)
 	}

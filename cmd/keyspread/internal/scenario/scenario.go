@@ -1,7 +1,7 @@
 // Package scenario reads and validates YAML descriptions of simulations.
 //
-// Use [Read] for one scenario, or [ReadFile] and [File.Sweep] to vary its settings. [Examples] lists
-// the embedded scenarios. [Scenario.Cases] turns a scenario into experiments, and [Run] runs them.
+// A scenario comes from [File.Decode] or from [Build], and [Scenario.Resolve] makes it ready to run. [Read] does all of that
+// for a file, and [Examples] lists the embedded ones. [Scenario.Cases] turns a scenario into experiments, and [RunCases] runs them.
 package scenario
 
 import (
@@ -10,6 +10,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -18,8 +19,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Scenario describes a workload, a topic, its consumers and the strategies to compare. Create
-// one with [Read] or [File.Scenario]. The json tags are the YAML field names.
+// A Scenario describes a workload, a topic, its consumers and the strategies to compare. The
+// json tags are the YAML field names.
 type Scenario struct {
 	Name       string        `json:"name" jsonschema:"minLength=1,example=black-friday" help:"Short name, such as black-friday."`
 	Question   string        `json:"question,omitempty" help:"The question that the scenario answers."`
@@ -35,16 +36,27 @@ type Scenario struct {
 
 	NoisyTenants []partition.Name `json:"noisyTenants,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=tenant-0" help:"Tenants that never count as delayed. Default: the one that loads the busiest consumer most."`
 
-	// The remaining fields are resolved when the scenario is read.
-	Variants []Variant `json:"-"`
-	// SplitPeriod is as in [bench.Experiment]. Only the scenario of a saved plan has one, which the caller sets.
-	SplitPeriod time.Duration `json:"-"`
+	// No file has these four, which are as in [bench.Experiment].
+	SplitPeriod       time.Duration `json:"-"`
+	KeysLoseOrder     bool          `json:"-"`
+	TablesFromTraffic bool          `json:"-"`
+	KeysRenamed       bool          `json:"-"`
 
+	document  *config.Document  // gives errors their place
+	flags     map[string]string // by path; see Attribute
+	builtFrom *bench.Experiment // nil for a file
+	recorded  *recording        // nil unless the input has been read already
+
+	// Resolve sets the remaining fields.
+	Variants    []Variant `json:"-"`
+	HasStandard bool      `json:"-"` // nobody has named the strategies, so they are the usual ones
 	limits      []limit
 	assumptions []finding.Assumption
-	keyedBy     string           // of the trace or profile; see formats.Input
-	topic       partition.Topic  // without the partition count
-	traffic     *traffic.Traffic // with the findings about the scenario
+	detected    bool
+	keyedBy     string                    // of the trace or profile; see formats.Input
+	topic       partition.Topic           // without the partition count
+	traffic     *traffic.Traffic          // with the findings about the scenario
+	rescaled    map[int]*bench.Experiment // by partition count; see rescaleLargest
 }
 
 // Findings about a scenario file.
@@ -75,13 +87,13 @@ type Workload struct {
 	Rate      config.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
 	Arrivals  *Arrivals         `json:"arrivals,omitempty" help:"Arrival process. Default poisson."`
 	Keys      int               `json:"keys,omitempty" unit:"count" jsonschema:"minimum=1,maximum=20000000,example=1000000" help:"Number of generated users, such as 5M. Short for users: {count: N}."`
-	TopKey    config.Share      `json:"topKey,omitempty" positive:"true" jsonschema:"maximum=1,example=0.003" help:"Share of the records that the most active user has, such as 0.3%. Replaces the users' distribution."`
+	TopKey    config.Share      `json:"topKey,omitempty" positive:"true" jsonschema:"maximum=1,example=0.003" help:"Share of the records that the most active user has, such as 0.3%. Replaces the users' distribution. In a profile or a trace, the largest key is scaled to it."`
 	Users     *Population       `json:"users,omitempty" help:"Generated users; user-0 is the most active."`
 	Profile   string            `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
 	Coverage  config.Share      `json:"coverage,omitempty" positive:"true" jsonschema:"maximum=1,example=0.3" help:"Share of the traffic that the keys in profile have, if it lists only the largest. Default: what the file shows, or 100%."`
 	Replay    *ReplaySpec       `json:"replay,omitempty" help:"Trace to replay instead of users."`
 	Tenants   *Population       `json:"tenants,omitempty" help:"Tenants, or their number. The distribution sets each tenant's share of the users."`
-	TopTenant config.Share      `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution."`
+	TopTenant config.Share      `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution. In a profile or a trace, the largest tenant is scaled to it."`
 	Others    Others            `json:"others,omitempty" help:"The users after topKey, and the tenants after topTenant. Default zipf."`
 	Groups    *Groups           `json:"groups,omitempty" help:"Another grouping of users, such as country."`
 	Key       string            `json:"key,omitempty" help:"The record key: user, session, tenant, group, or a template in quotes such as '{tenant}:{user%8}'. Default user, or tenant if the workload has only tenants."`
@@ -96,17 +108,22 @@ type Workload struct {
 	Peak      units.Duration    `json:"peak,omitempty" positive:"true" jsonschema:"example=1m" help:"Window over which a consumer's load is averaged, in whole seconds. Default: 1m, or the length of the shortest burst that the workload describes."`
 }
 
+// IsRecorded reports whether the keys come from a profile or a trace, and are not generated.
+func (w *Workload) IsRecorded() bool { return w.Profile != "" || w.Replay != nil }
+
 // Check implements config.Checker.
 func (w *Workload) Check() error {
 	switch {
 	case w.Keys > 0 && w.Users != nil:
 		return finding.Invalid("keys", "remove one", "cannot be combined with users")
-	case w.TopKey > 0 && w.Keys == 0 && w.Users == nil:
-		return finding.Invalid("topKey", "add keys: 1M", "applies only to generated users")
+	case w.TopKey > 0 && w.Keys == 0 && w.Users == nil && !w.IsRecorded():
+		return finding.Invalid("topKey", "add keys: 1M", "needs the number of users")
 	case w.Coverage > 0 && w.Profile == "":
 		return finding.Invalid("coverage", "remove it", "applies only to a profile")
-	case w.TopTenant > 0 && w.Tenants == nil:
+	case w.TopTenant > 0 && w.Tenants == nil && !w.IsRecorded():
 		return finding.Invalid("topTenant", "add tenants: 400", "needs the number of tenants")
+	case w.Others != "" && w.IsRecorded() && w.Tenants == nil:
+		return finding.Invalid("others", "remove it", "applies only to generated users and tenants")
 	case w.Others != "" && w.TopKey == 0 && w.TopTenant == 0:
 		return finding.Invalid("others", "add topKey: 25%, or remove others", "needs topKey or topTenant")
 	case w.Replay != nil && w.Rate != 0 && w.Users == nil: // With users, the traffic has a better error.
@@ -181,6 +198,7 @@ type Consumers struct {
 	Threads  int              `json:"threads,omitempty" jsonschema:"minimum=1,maximum=100000,example=16" help:"Threads per consumer, which process different keys in parallel under every strategy. Default 1."`
 	Assignor Assignor         `json:"assignor,omitempty" help:"Partition assignor. Default range, or uniform with group.protocol: consumer."`
 	Service  Service          `json:"service" help:"Processing speed."`
+	Target   config.Share     `json:"target,omitempty" jsonschema:"minimum=0.01,maximum=1,example=0.7" help:"Highest load that a consumer should have, against its capacity. Default 80%."`
 	Changes  []ConsumerChange `json:"changes,omitempty" help:"Consumers that slow down or stop."`
 
 	ParallelPartitions bool `json:"parallelPartitions,omitempty" help:"Each consumer processes its partitions in parallel, each at the full service rate."`
@@ -246,14 +264,6 @@ func (c *TopicChange) Check() error {
 		return finding.Invalid("", "add partitions or consumers", "the change is empty")
 	}
 	return nil
-}
-
-func defaultScenario() *Scenario {
-	return &Scenario{
-		Seed:      1,
-		Topic:     TopicSpec{Partitions: []int{12}, Client: "java", KeyEncoding: "raw"},
-		Consumers: Consumers{Model: KafkaClients},
-	}
 }
 
 // Schema returns the JSON schema of scenario files, for use in editors. Reading a scenario makes

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -40,34 +41,51 @@ func formsOf(kind strategy.Kind) []strategy.Kind {
 // SelectsAll reports whether the options ask for [AllStrategies].
 func (o Options) SelectsAll() bool { return slices.Equal(o.Strategies, []string{AllStrategies}) }
 
-// selectStrategies checks, expands and applies [Options.Strategies].
-func (o Options) selectStrategies(d *config.Document) error {
-	names, err := o.selectedNames(d)
-	if err != nil || names == nil {
-		return err
-	}
-	var items []*config.Node
-	for _, name := range names {
-		listed := d.Choices("strategies", name)
-		if listed == nil {
-			listed = []*config.Node{defaultItem(name)}
-		}
-		items = append(items, listed...)
-	}
-	d.Select("strategies", items, strategyFlag)
-	return nil
+// startsFromStandard reports whether the rows include the usual strategies, unless a scenario has its own.
+func (o Options) startsFromStandard() bool {
+	return o.Standard && (o.Strategies == nil || o.SelectsAll())
 }
 
-// defaultItem returns one of [Selectable] as a scenario would list it.
-func defaultItem(name string) *config.Node {
-	item := config.NewNode(name)
-	for _, form := range strategy.Forms() {
-		if form.Name == name {
-			item = config.NewNode(SpecOf(form.Default))
-		}
+// selectInFile applies [Options.Strategies] to a file before that is decoded, so that it can leave out an invalid strategy.
+func (o Options) selectInFile(d *config.Document) error {
+	asks := func(field string) bool { return d.At(field) != nil || o.Overrides(field) }
+	if o.Strategies == nil || o.startsFromStandard() && !slices.ContainsFunc(questionFields, asks) {
+		return nil
 	}
-	item.Origin = strategyFlag
-	return item
+	items, err := selected(o, func(name string) []*config.Node { return d.Choices("strategies", name) }, func(s Spec) *config.Node {
+		text, _ := json.Marshal(s) // Neither fails for the defaults of a strategy.
+		item, _ := config.ParseValue(string(text), strategyFlag)
+		return item
+	})
+	d.Select("strategies", items, strategyFlag)
+	return err
+}
+
+// selectStrategies applies [Options.Strategies] to the strategies that a scenario has.
+func (s *Scenario) selectStrategies(o Options) (err error) {
+	if o.Strategies == nil {
+		return nil
+	}
+	listed := func(name string) []Spec {
+		return slices.DeleteFunc(slices.Clone(s.Strategies), func(spec Spec) bool { return spec.Name != name })
+	}
+	s.Strategies, err = selected(o, listed, func(spec Spec) Spec { return spec })
+	return err
+}
+
+// selected returns, for each name of the options, the items that are listed under it, or else a new one with its defaults.
+func selected[T any](o Options, listed func(name string) []T, newItem func(Spec) T) (items []T, _ error) {
+	names, err := o.selectedNames(func(name string) bool { return len(listed(name)) > 0 })
+	kinds := Selectable()
+	for _, name := range names {
+		found := listed(name)
+		if len(found) == 0 {
+			kind := kinds[slices.IndexFunc(kinds, func(k strategy.Kind) bool { return k.Name == name })]
+			found = []T{newItem(SpecOf(kind.Default))}
+		}
+		items = append(items, found...)
+	}
+	return items, err
 }
 
 // replaces reports whether the options select a further form of a strategy, and not the strategy as a scenario lists it.
@@ -78,9 +96,9 @@ func (o Options) replaces(name string) bool {
 }
 
 // selectedNames returns [Options.Strategies] as names of [Selectable].
-func (o Options) selectedNames(d *config.Document) (names []string, _ error) {
+func (o Options) selectedNames(isListed func(name string) bool) (names []string, _ error) {
 	if o.SelectsAll() {
-		return allNames(d), nil
+		return allNames(isListed), nil
 	}
 	for _, name := range o.Strategies {
 		// These rows of a plan are plain hashing, and differ only in the sizes of the topic and the group.
@@ -108,9 +126,9 @@ func (o Options) selectedNames(d *config.Document) (names []string, _ error) {
 }
 
 // allNames returns the names for which [AllStrategies] stands in a scenario.
-func allNames(d *config.Document) (names []string) {
+func allNames(isListed func(name string) bool) (names []string) {
 	for _, kind := range strategy.Kinds() {
-		if d.Choices("strategies", kind.Name) != nil {
+		if isListed(kind.Name) {
 			names = append(names, kind.Name)
 		} else if routesKeys(kind.Name) {
 			for _, form := range formsOf(kind) {

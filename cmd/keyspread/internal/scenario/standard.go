@@ -8,7 +8,6 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -16,10 +15,10 @@ import (
 // standardRows is the most strategies that are compared by default. With the bound, a count then has seven rows.
 const standardRows = 6
 
-// Standard returns the strategies that are compared if the user names none. Those are hashing, the strategies for hot keys
+// standard returns the strategies that are compared if the user names none. Those are hashing, the strategies for hot keys
 // if a key is hot on any of the counts, and the protections if the traffic has tenants. If all is set, the list has no limit,
 // and also every form of each strategy that only places keys. The errors are those of [bench.Run].
-func Standard(e *bench.Experiment, counts []int, all bool) (list []Spec, err error) {
+func standard(e *bench.Experiment, counts []int, all bool) (list []Spec, err error) {
 	largest := *e
 	largest.Topic.Partitions = slices.Max(counts)
 	largest.Strategies = nil
@@ -87,17 +86,6 @@ func runsOn(client *partition.Client, s strategy.Strategy) bool {
 	return !overflows || plan.Overflow.RunsOn(client, nil)
 }
 
-// WithStrategies returns a file that lists the given strategies in place of its own.
-func (f *File) WithStrategies(list []Spec) *File {
-	return &File{f.name, func() (*config.Document, error) {
-		d, err := f.document()
-		if err == nil {
-			d.Put("strategies", config.NewNode(list))
-		}
-		return d, err
-	}}
-}
-
 // DropSuffixes leaves out the variants that append #0, #1 and so on, if the largest keys cannot take a suffix, and
 // reports whether it did. If no variant has chosen salts, those take their place. A scenario with assertions stays as it
 // is, because a limit must not pass for another strategy than it names.
@@ -132,9 +120,20 @@ func takesSuffix(t *traffic.Traffic, encoding partition.KeyEncoding) bool {
 	})
 }
 
-// DescribesOnlyTraffic reports whether the file asks no question of its own, and so can stand in for a file of keys. It
-// then has no strategies, no changes and no assertions.
-func (f *File) DescribesOnlyTraffic(o Options) bool {
-	s, _, err := f.decode(config.Overrides(o.Set))
-	return err == nil && s.Strategies == nil && s.Changes == nil && s.Consumers.Changes == nil && s.Assert == nil
+// questionFields are those with which a scenario asks a question of its own.
+var questionFields = []string{"strategies", "changes", "consumers.changes", "assert"}
+
+// describesOnlyTraffic reports whether a scenario has none of the questionFields, and so can stand in for a file of keys.
+func (s *Scenario) describesOnlyTraffic() bool {
+	return s.Strategies == nil && s.Changes == nil && s.Consumers.Changes == nil && s.Assert == nil
+}
+
+// useStandard gives the scenario the usual strategies for an experiment.
+func (s *Scenario) useStandard(e *bench.Experiment, o Options) (err error) {
+	s.HasStandard = !o.SelectsAll()
+	s.Strategies, err = standard(e, s.Topic.Partitions, o.SelectsAll())
+	if err != nil || finding.Has(e.Traffic.Findings, finding.CountedDurations) { // The selection would add overflow again.
+		return err
+	}
+	return s.selectStrategies(o)
 }

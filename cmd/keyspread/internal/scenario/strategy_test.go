@@ -54,26 +54,16 @@ strategies: [{salted: {keys: [%s], chosen: true}}]
 func TestSkewCurves(t *testing.T) {
 	testmode.SkipUnlessLong(t)
 	const n, keys = 20, 10_000
-	file, err := scenario.ReadFile(strings.NewReader(`
+	const text = `
 name: skew
 workload: {duration: 20s, rate: 10000/s, users: {count: 10000, distribution: "zipf:1"}, producers: 5}
 topic: {partitions: [20], client: java}
 consumers: {count: 20, service: {rate: 100000/s}}
 strategies: [key-hash, two-choices, d-choices, w-choices]
-`), "skew.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	sweep, err := scenario.ParseSweep("workload.users.distribution=zipf:0.1..2.0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	scs, err := file.Sweep(scenario.Options{}, []scenario.Sweep{sweep})
-	if err != nil || len(scs) != 20 {
-		t.Fatalf("%d scenarios, %v", len(scs), err)
-	}
+`
 	before := 0.0 // previous imbalance of two-choices
-	for i, s := range scs {
+	for i := range 20 {
+		s := read(t, text, fmt.Sprintf("workload.users.distribution=zipf:%.1f", float64(i+1)/10))
 		z, sum := float64(i+1)/10, 0.0
 		for k := range keys {
 			sum += math.Pow(float64(k+1), -z)

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 )
 
 // setVariants combines each strategy with each migration, removes duplicates and makes the labels
@@ -56,7 +58,7 @@ type Variant struct {
 	ordinal        int       // 2, 3, … if an earlier variant has the same label
 }
 
-// A Setting is one value of a [Sweep].
+// A Setting is one value of a sweep.
 type Setting struct {
 	Path  string `json:"path"`
 	Value string `json:"value"`
@@ -144,13 +146,54 @@ var headings = map[string]string{
 	"rate": "Topic rate", "workload.rate": "Base rate", "peak-factor": "Peak factor", "peak-window": "Peak window",
 	"consumer-rate": "Consumer rate", "consumers.service.rate": "Consumer rate", "processing-time": "Processing time",
 	"consumers": "Consumers", "consumers.count": "Consumers", "growth": "Growth", "horizon": "Horizon",
+	"threads": "Threads", "consumers.threads": "Threads", "assignor": "Assignor", "utilisation": "Target", "consumers.target": "Target",
 	"record-size": "Record size", "client": "Client", "key-encoding": "Key encoding",
 }
 
-// MarkSwept says for which values of a sweep the scenario was built, so that its labels and results show them.
-func (s *Scenario) MarkSwept(settings []Setting) {
-	for i := range s.Variants {
-		s.Variants[i].scenarioSweep = slices.Concat(settings, s.Variants[i].scenarioSweep)
+// Vary makes the scenario one of a sweep. The situation has the swept values for which it was built, and its labels show those.
+// Each strategy gets a variant for every item that parametersOf returns. The errors are those of [Read].
+func (s *Scenario) Vary(situation []Setting, parametersOf func(Spec) [][]Setting) error {
+	var variants []Variant
+	for i, spec := range s.Strategies {
+		for _, parameters := range parametersOf(spec) {
+			varied, err := s.withParameters(i, parameters)
+			if err != nil {
+				return err
+			}
+			variants = append(variants, Variant{Spec: varied, parameterSweep: parameters, scenarioSweep: situation})
+		}
+	}
+	s.setVariants(variants)
+	return nil
+}
+
+// withParameters returns the strategy at an index with other parameters.
+func (s *Scenario) withParameters(i int, parameters []Setting) (_ Spec, err error) {
+	if parameters == nil {
+		return s.Strategies[i], nil
+	}
+	varied := *s
+	edits := sweepEdits(parameters, fmt.Sprintf("strategies[%d].%s.", i, s.Strategies[i].Name))
+	if varied.document, err = config.Patch(&varied, s.document.Name, edits...); err != nil {
+		return Spec{}, err
+	}
+	varied.markTenants()
+	errs := varied.check(varied.checkListedKeys, func() *finding.FieldError { return varied.checkStrategies(true) })
+	return varied.Strategies[i], errs.Err()
+}
+
+// WarnOfSkippedAssertions adds a finding to the scenarios of a sweep for each assertion that matches no variant of any.
+func WarnOfSkippedAssertions(sweep []*Scenario) {
+	for i, l := range sweep[0].limits {
+		matches := func(s *Scenario) bool {
+			return i >= len(s.limits) || slices.ContainsFunc(s.Variants, s.limits[i].appliesTo)
+		}
+		if slices.ContainsFunc(sweep, matches) {
+			continue
+		}
+		for _, s := range sweep {
+			s.add(finding.Finding{Code: AssertionSkipped, Description: l.Text})
+		}
 	}
 }
 
@@ -178,3 +221,6 @@ func (s *Scenario) RenameSwept(rename func(value string) string) error {
 	}
 	return nil
 }
+
+// Situation returns the swept values of the variant that are not parameters of its strategy.
+func (r Variant) Situation() []Setting { return r.scenarioSweep }

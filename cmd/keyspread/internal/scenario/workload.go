@@ -114,23 +114,6 @@ func (g *Groups) population() *Population {
 	return &Population{g.Count, g.Distribution}
 }
 
-// useProfile replaces the synthetic population with [Options.Sample]. Replayed traces are
-// unaffected.
-func (s *Scenario) useProfile() {
-	if w := &s.Workload; w.Replay == nil {
-		w.Users = nil
-		w.Tenants = nil
-		w.TopKey = 0
-		w.TopTenant = 0
-		w.Others = ""
-		w.Groups = nil
-		w.Sessions = nil
-		w.Key = ""
-		w.Order = ""
-		w.Profile = cmp.Or(w.Profile, "keys")
-	}
-}
-
 // Arrivals selects the arrival process.
 type Arrivals struct {
 	config.Selected[arrivalsOption]
@@ -255,4 +238,11 @@ func (q Quantiles) MarshalJSON() ([]byte, error) {
 // JSONSchema accepts any non-empty mapping.
 func (Quantiles) JSONSchema() *jsonschema.Schema {
 	return &jsonschema.Schema{Type: "object", MinProperties: new(uint64(1))}
+}
+
+// FixedSize returns the sizes of records that all have so many bytes.
+func FixedSize(bytes int64) *Sizes {
+	s := new(Sizes)
+	s.Choose("fixed").(*fixedSize).Size = config.Size(bytes)
+	return s
 }

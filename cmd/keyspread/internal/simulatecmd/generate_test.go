@@ -19,8 +19,10 @@ import (
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
@@ -33,27 +35,31 @@ const twentyRecords = `{name: s, workload: {duration: 200ms, rate: 100/s, arriva
 func newLive(t *testing.T, set ...string) (Live, *strings.Builder) {
 	source, stderr := cmdtest.Reader(t, twentyRecords)
 	o := Live{HandlesInterrupt: new(atomic.Bool)}
-	o.Source, o.Path, o.Set = source, "-", set
+	o.Setup, o.Args = setup.New(setup.Generating), []string{"-"}
+	o.Reader, o.Edits.Set = source, set
 	return o, stderr
 }
 
 func TestTrace(t *testing.T) {
 	var text strings.Builder
 	for _, change := range []func(*Generation){
-		func(o *Generation) { o.Set = []string{"workload.duration=30ms", "topic.partitions=[2,3]"} },
+		func(o *Generation) { o.Edits.Set = []string{"workload.duration=30ms", "topic.partitions=[2,3]"} },
 		func(o *Generation) { o.DryRun = true },
-		func(o *Generation) { o.Path, o.Demand.PeakRate, o.Partitions = "uniform,keys=3,records=4", 2, []int{2} },
 		func(o *Generation) {
-			o.Set = []string{
+			o.Args[0] = "uniform,keys=3,records=4"
+			state(&o.Study, plan.Demand{PeakRate: 2, Partitions: 2})
+		},
+		func(o *Generation) {
+			o.Edits.Set = []string{
 				"workload={duration: 20ms, rate: 100/s, arrivals: constant, users: {count: 1}}", "topic.keyEncoding=json",
 			}
 		},
 	} {
 		live, _ := newLive(t)
 		o := Generation{Live: live}
-		o.Source.Console = ui.NewConsole(&text, "keyspread")
+		o.Reader.Console = ui.NewConsole(&text, "keyspread")
 		change(&o)
-		assert.NilError(t, o.Run(t.Context(), &ui.Writer{Stdout: &text, Console: o.Source.Console}))
+		assert.NilError(t, o.Run(t.Context(), &ui.Writer{Stdout: &text, Console: o.Reader.Console}))
 	}
 	cmdtest.Golden(t, "trace", text.String())
 }
@@ -65,7 +71,7 @@ func TestCompressedTrace(t *testing.T) {
 		"t.csv.zst": func(r io.Reader) (io.Reader, error) { return zstd.NewReader(r, zstd.WithDecoderConcurrency(1)) },
 	} {
 		live, stderr := newLive(t)
-		out := &ui.Writer{Path: filepath.Join(t.TempDir(), name), Console: live.Source.Console}
+		out := &ui.Writer{Path: filepath.Join(t.TempDir(), name), Console: live.Reader.Console}
 		assert.NilError(t, (&Generation{Live: live}).Run(t.Context(), out))
 		assert.Equal(t, stderr.String(), "keyspread: wrote 20 records to "+out.Path+"\n")
 		file, err := os.ReadFile(out.Path)
@@ -85,21 +91,21 @@ func TestUsageErrorsOfGenerate(t *testing.T) {
 		"use -o T.csv.gz":    func(_ *Generation, out *ui.Writer) { out.Path = "T.json.gz" },
 		"remove -b":          func(o *Generation, _ *ui.Writer) { o.TopicName, o.Address = "kafka://b/t", "b" },
 		"names no topic":     func(o *Generation, _ *ui.Writer) { o.TopicName = "kafka://b" },
-		"keys=3 has no rate": func(o *Generation, _ *ui.Writer) { o.Path = "keys=3" },
-		"many":               func(o *Generation, _ *ui.Writer) { o.Path = "keys=many" },
+		"keys=3 has no rate": func(o *Generation, _ *ui.Writer) { o.Args[0] = "keys=3" },
+		"many":               func(o *Generation, _ *ui.Writer) { o.Args[0] = "keys=many" },
 		"keys=3: ": func(o *Generation, _ *ui.Writer) {
-			o.Path = "keys=3"
-			o.Source = o.Source.With(func(options *input.Options) { options.Files.Coverage = 0.5 })
+			o.Args[0] = "keys=3"
+			o.Reader = o.Reader.With(func(options *input.Options) { options.Files.Coverage = 0.5 })
 		},
 		"not valid int64 keys": func(o *Generation, _ *ui.Writer) {
-			o.Set = []string{
+			o.Edits.Set = []string{
 				fmt.Sprintf("workload={duration: 1s, rate: 9/s, profile: %q, coverage: 50%%}", profile),
 				"topic.keyEncoding=int64",
 			}
 		},
 	} {
 		live, _ := newLive(t)
-		o, out := &Generation{Live: live}, &ui.Writer{Stdout: io.Discard, Console: live.Source.Console}
+		o, out := &Generation{Live: live}, &ui.Writer{Stdout: io.Discard, Console: live.Reader.Console}
 		change(o, out)
 		err := o.Run(t.Context(), out)
 		assert.Check(t, is.ErrorContains(err, want))
@@ -142,7 +148,10 @@ func TestGenerateAndVerifyOnCluster(t *testing.T) {
 	} {
 		live, stderr := newLive(t)
 		o := Generation{Live: live, TopicName: c.topic}
-		o.Address, o.Partitions, o.DryRun = c.address, c.partitions, c.dryRun
+		o.Address, o.DryRun = c.address, c.dryRun
+		if c.partitions != nil {
+			o.Partitions.Offer(c.partitions, setup.FromFlag)
+		}
 		if err := o.Run(t.Context(), new(ui.Writer)); c.failure == "" {
 			assert.NilError(t, err)
 		} else {

@@ -5,40 +5,34 @@ import (
 	"context"
 	"errors"
 	"math"
-	"reflect"
-	"runtime"
 	"slices"
-	"strconv"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// This file runs what the command plot needs: the simulation that simulate would run, and variations of its first experiment.
+// This file runs the variations that the charts of the command plot need, after plotinput.go has run the study as simulate would.
 // plotskew.go does that for the largest key, plotvalues.go chooses the values, plotview.go makes the charts, and plotfiles.go writes them.
 
 // A Plotting says what to draw.
 type Plotting struct {
-	Request
+	study.Study
 	Charts []reports.ChartName // nil means every chart that applies
 }
 
 // Plots has the results for all charts. A list is nil if its chart does not apply or was not asked for.
 type Plots struct {
-	Outcome  *scenario.Outcome   // of the input as it was given
-	Swept    []*scenario.Outcome // one for each chart that --sweep gives its values
-	Implied  []scenario.Setting  // the flags that have only the first value of their sweep
-	Asked    []reports.ChartName
-	Findings []finding.Finding // about the input
+	Outcome *study.Table       // of the input as it was given
+	Swept   []*study.Table     // one for each chart that --sweep gives its values
+	Implied []scenario.Setting // the flags that have only the first value of their sweep
+	Asked   []reports.ChartName
 
 	Plan           *SavedPlan      // nil unless the input is a plan
 	Counts         []*bench.Result // for several partition counts
@@ -75,34 +69,33 @@ type Growth struct {
 // defaultYears is how far the chart of growth looks without a horizon.
 const defaultYears = 3
 
+func (p *Plots) wants(name reports.ChartName) bool {
+	return p.Asked == nil || slices.Contains(p.Asked, name)
+}
+
 // A plotter adds results to the plots.
 type plotter struct {
-	*Plotting
 	*Plots
-	runner   bench.Runner
-	base     *bench.Experiment // the first of the outcome
-	advice   *plan.Advice      // saved, or made to choose the count; may be nil
-	salts    []int             // from --sweep; nil if the chart chooses its own
-	shares   []float64         // likewise, for the largest key or tenant of a recording
-	ofTenant bool              // those shares are the tenant's
+	study  study.Study
+	table  *study.Table      // the same as Outcome
+	setup  *setup.Setup      // of that table
+	base   *bench.Experiment // its first
+	saved  *plan.Advice      // with all that flags have changed; nil unless the input is a plan
+	advice *plan.Advice      // saved, or made to choose the count; may be nil
+	salts  []int             // from --sweep; nil if the chart chooses its own
 }
 
-func (o *Plotting) wants(name reports.ChartName) bool {
-	return o.Charts == nil || slices.Contains(o.Charts, name)
-}
-
-// Run simulates the input as [Request.Run] does, and then what the wanted charts need.
-func (o *Plotting) Run(ctx context.Context, names *redact.Redactor) (*Plots, error) {
-	defer o.Source.RemoveCopies()
-	p := &plotter{Plotting: o, Plots: &Plots{Asked: o.Charts}}
-	if err := p.simulateInput(ctx, names); err != nil {
+// Run simulates the input as simulate does, and then what the wanted charts need.
+func (o *Plotting) Run(ctx context.Context) (*Plots, error) {
+	defer o.Reader.RemoveCopies()
+	p := &plotter{Plots: &Plots{Asked: o.Charts}, study: o.Study}
+	if err := p.simulateInput(ctx); err != nil {
 		return nil, err
 	}
-	p.Findings = o.InputFindings
-	if o.cases == nil || finding.Blocked(o.InputFindings) {
+	p.table, p.setup, p.base = p.Outcome, p.Outcome.Setup(), p.Outcome.Base()
+	if p.base == nil || finding.Blocked(p.table.Findings) {
 		return p.Plots, nil
 	}
-	p.runner, p.base = o.Request.runner(), o.cases[0].Experiment
 	p.Unchanged = p.base.Changes == nil
 	steps := []func(context.Context) error{p.addPlan, p.addTimeline, p.addResizes}
 	if p.Unchanged {
@@ -116,208 +109,33 @@ func (o *Plotting) Run(ctx context.Context, names *redact.Redactor) (*Plots, err
 	return p.Plots, nil
 }
 
-// simulateInput runs the request with its sweeps, and without them. Only the chart of a sweep is about the swept values.
-func (p *plotter) simulateInput(ctx context.Context, names *redact.Redactor) (err error) {
-	if err := p.chooseCount(ctx); err != nil {
-		return err
-	}
-	p.Sweeps = slices.DeleteFunc(p.Sweeps, p.takeValues)
-	for _, chart := range []reports.ChartName{reports.Salts, reports.Skew, reports.Sweep} {
-		if err := p.addSweep(ctx, names, chart); err != nil {
-			return err
-		}
-	}
-	p.Implied = p.FlagSweep.Implied
-	p.Sweeps, p.FlagSweep = nil, FlagSweep{}
-	if p.Outcome, err = p.simulate(ctx, names); err != nil {
-		return err
-	}
-	if p.saved != nil {
-		p.advice = p.saved
-	}
-	return nil
-}
-
-// takeValues reports whether a sweep only replaces the values that a chart would choose, and keeps those values. The chart then has
-// its usual form. It also works for recorded keys, whose shares a scenario cannot set.
-func (p *plotter) takeValues(s scenario.Sweep) bool {
-	const plausibleSalts = 1 << 10 // Salting accepts more, and says where its limit is.
-	recorded := p.HasKeys && !traffic.IsKeySpace(p.Path)
-	var salts []int
-	var shares []float64
-	for _, value := range s.Values {
-		n, err := strconv.Atoi(value)
-		if s.Path == "salts" && err == nil && 1 <= n && n <= plausibleSalts {
-			salts = append(salts, n)
-		}
-		share, err := units.ParseShare(value)
-		if (s.Path == "top-key" || s.Path == "top-tenant") && recorded && err == nil && 0 < share && share < 1 {
-			shares = append(shares, share)
-		}
-	}
-	switch len(s.Values) { // Any other sweep runs as in simulate, which also explains a bad value.
-	case len(salts):
-		p.salts = salts
-	case len(shares):
-		p.shares, p.ofTenant = slices.Sorted(slices.Values(shares)), s.Path == "top-tenant"
-	default:
-		return false
-	}
-	return true
-}
-
-// addSweep runs the sweeps that belong to one chart, if there are any.
-func (p *plotter) addSweep(ctx context.Context, names *redact.Redactor, chart reports.ChartName) error {
-	swept := p.Request
-	swept.Sweeps = slices.DeleteFunc(slices.Clone(p.Sweeps), func(s scenario.Sweep) bool { return chartOfSweep(s.Path) != chart })
-	if chart != reports.Sweep {
-		swept.FlagSweep = FlagSweep{}
-	}
-	if len(swept.Sweeps)+len(swept.FlagSweep.Sweeps) == 0 {
-		return nil
-	}
-	if err := p.Source.Copy(ctx, p.Path, nil); err != nil {
-		return err
-	}
-	outcome, err := swept.simulate(ctx, names)
-	p.Swept = append(p.Swept, outcome)
-	return err
-}
-
-// chooseCount lets the planner choose the partition count for a growth, unless the user or the input has one. Assumed rates
-// follow the count, and so cannot decide it.
-func (p *plotter) chooseCount(ctx context.Context) error {
-	if p.Demand.GrowthPerYear == 0 || p.Partitions != nil || !p.HasKeys || p.Demand.ConsumerRate == 0 || len(p.Keys) > 1 {
-		return nil
-	}
-	if err := p.Source.Copy(ctx, p.Path, nil); err != nil {
-		return err
-	}
-	question := p.Question
-	in, err := question.ReadKeys(ctx)
-	if err != nil || in.Topic.Partitions > 0 {
-		return err
-	}
-	spinner := p.Source.Console.Progress("choosing the partition count", 0)
-	defer spinner.Close()
-	demand := question.Demand
-	demand.HorizonYears = cmp.Or(demand.HorizonYears, defaultYears)
-	demand.Consumers = 0 // A new topic has no group yet.
-	advice, err := plan.Advise(ctx, in.Traffic, in.Topic.Resized(0), demand)
-	if err != nil {
-		return question.Explain(err)
-	}
-	best := advice.Plans[0]
-	p.Planned, p.NoPlan = best.Feasible, !best.Feasible
-	if p.NoPlan {
-		return nil
-	}
-	p.advice, p.Partitions = advice, []int{best.Partitions}
-	p.PlannedThreads = best.Threads
-	return nil
-}
-
-// vary returns a copy of the base experiment with other strategies.
-func (p *plotter) vary(strategies ...strategy.Strategy) *bench.Experiment {
-	e := *p.base
-	e.Strategies = strategies
-	return &e
-}
-
-// onCount is like vary for another partition count.
-func (p *plotter) onCount(partitions int, strategies ...strategy.Strategy) *bench.Experiment {
-	e := p.vary(strategies...)
-	e.Topic = e.Topic.Resized(partitions)
-	if p.saved != nil { // The group of a plan fits only its own count.
-		e.Group.Consumers = 0
-	}
-	return e
-}
-
-// runEach returns the results of some experiments, in order. An experiment whose values are our own choice may be impossible,
-// as isolation on one partition is, and then has none.
-func (p *plotter) runEach(ctx context.Context, chart reports.ChartName, experiments ...*bench.Experiment) ([][]*bench.Result, error) {
-	bar := p.Source.Console.Progress("chart "+string(chart), len(experiments))
-	defer bar.Close()
-	results := make([][]*bench.Result, len(experiments))
-	for i, e := range experiments {
-		var err error
-		if results[i], err = p.run(ctx, e); err != nil && !isImpossible(err) {
-			return nil, err
-		}
-		bar.Step()
-	}
-	return results, nil
-}
-
-func isImpossible(err error) bool {
-	_, invalid := errors.AsType[*finding.FieldError](err)
-	_, unsuitable := errors.AsType[*bench.StrategyError](err)
-	_, faulty := errors.AsType[*partition.Fault](err)
-	return (invalid || unsuitable) && !faulty
-}
-
-// run takes the results from the outcome if that has all of them, which saves their time.
-func (p *plotter) run(ctx context.Context, e *bench.Experiment) (results []*bench.Result, err error) {
-	for _, s := range e.Strategies {
-		results = append(results, p.known(e, s))
-	}
-	if slices.Contains(results, nil) {
-		runner := p.runner
-		// A plan's table is for those very names. Key hashing has no table, and other names are typical on another count or group.
-		runner.KeepNames = p.keepNames && e.Strategies[0] == p.base.Strategies[0] && !isA[*strategy.KeyHash](e.Strategies[0])
-		results, err = runner.Run(ctx, e)
-		runtime.GC() // Otherwise the next table of keys is built before this one is freed, which doubles the memory.
-	}
-	for _, r := range results {
-		if p.Outcome.LostOrder != "" {
-			r.SplitShare = 1
-		}
-	}
-	return results, err
-}
-
-// known returns the result that the outcome has for a strategy in an experiment, or nil.
-func (p *plotter) known(e *bench.Experiment, s strategy.Strategy) *bench.Result {
-	sameGroup := e.Group.Consumers == p.base.Group.Consumers && e.Group.Threads == p.base.Group.Threads
-	if e.Traffic != p.base.Traffic || !sameGroup || p.keepNames {
-		return nil
-	}
-	for _, c := range p.cases {
-		if c.Topic.Partitions != e.Topic.Partitions || !reflect.DeepEqual(c.Value, s) {
-			continue
-		}
-		for _, r := range p.Outcome.Results {
-			if r.Label == c.FullLabel() && r.Partitions == e.Topic.Partitions {
-				return r.Result
-			}
-		}
-	}
-	return nil
-}
-
 // addPlan simulates what would happen without a saved plan.
 func (p *plotter) addPlan(ctx context.Context) error {
-	if p.saved == nil {
+	if p.setup.Plan == nil {
 		return nil
 	}
+	now, err := p.setup.Situation()
+	if err != nil {
+		return err
+	}
+	p.saved, p.advice = now.Advice, now.Advice
 	today := p.saved.Today
 	p.Plan = &SavedPlan{NewTopic: today == nil, Unordered: p.saved.Demand.Unordered}
 	if today == nil {
 		return nil
 	}
-	e := p.onCount(today.Partitions, new(strategy.KeyHash))
+	e := p.table.OnCount(today.Partitions, new(strategy.KeyHash))
 	e.Group.Consumers, e.Group.Threads, e.Kafka = today.Consumers, today.Threads, nil
-	results, err := p.runner.Run(ctx, e)
+	results, err := p.table.Runner().Run(ctx, e)
 	if err == nil {
-		p.Plan.Before, p.Plan.IsToday = results[0], today.Remedy == "" && p.saved.Demand.HorizonYears == 0
+		p.Plan.Before, p.Plan.IsToday = results[0], today.Remedy == "" && p.table.Horizon == 0
 	}
 	return err
 }
 
 // today returns the experiment for key hashing on today's topic and group.
 func (p *plotter) today() *bench.Experiment {
-	e := p.vary(new(strategy.KeyHash))
+	e := p.table.With(new(strategy.KeyHash))
 	if p.Plan != nil && p.Plan.Before != nil {
 		before := p.Plan.Before
 		e.Topic = e.Topic.Resized(before.Partitions)
@@ -331,12 +149,12 @@ func (p *plotter) addTimeline(ctx context.Context) (err error) {
 		return nil
 	}
 	e := p.today()
-	if p.Timeline, err = p.runner.Timeline(ctx, e); errors.Is(err, bench.ErrNoTimes) || errors.Is(err, bench.ErrNoTimeline) {
+	if p.Timeline, err = p.table.Runner().Timeline(ctx, e); errors.Is(err, bench.ErrNoTimes) || errors.Is(err, bench.ErrNoTimeline) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	results, err := p.run(ctx, e)
+	results, err := p.table.Result(ctx, e)
 	if err == nil {
 		p.Hashing = results[0]
 	}
@@ -346,7 +164,7 @@ func (p *plotter) addTimeline(ctx context.Context) (err error) {
 func (p *plotter) addResizes(ctx context.Context) (err error) {
 	if p.wants(reports.Churn) {
 		from := cmp.Or(p.base.PartitionsToday, p.base.Topic.Partitions)
-		p.Resizes, err = p.runner.Resizes(ctx, p.base, max(reports.ChurnMultiples*from, slices.Max(p.Outcome.Scenario.Topic.Partitions)))
+		p.Resizes, err = p.table.Runner().Resizes(ctx, p.base, max(reports.ChurnMultiples*from, slices.Max(p.Outcome.Scenario.Topic.Partitions)))
 	}
 	return err
 }
@@ -354,7 +172,7 @@ func (p *plotter) addResizes(ctx context.Context) (err error) {
 // salting returns the first form of salting that the outcome has, or nil. A table of keys fits only the topic and the traffic
 // that it was made for.
 func (p *plotter) salting() *strategy.Salted {
-	for _, c := range p.cases {
+	for _, c := range p.table.Cases() {
 		if s, salts := c.Value.(*strategy.Salted); salts && s.Table == nil {
 			return s
 		}
@@ -364,11 +182,11 @@ func (p *plotter) salting() *strategy.Salted {
 
 // lines returns the strategies for a chart with a line for each. Those are the user's, or else key hashing and the usual fix.
 func (p *plotter) lines(fix ...strategy.Strategy) []strategy.Strategy {
-	if p.Strategies == nil || p.SelectsAll() || p.saved != nil {
+	if p.setup.Edits.Strategies == nil || p.setup.Edits.SelectsAll() || p.saved != nil {
 		return append([]strategy.Strategy{new(strategy.KeyHash)}, fix...)
 	}
 	var list []strategy.Strategy
-	for _, c := range p.cases {
+	for _, c := range p.table.Cases() {
 		if c.Topic.Partitions == p.base.Topic.Partitions && len(list) < reports.MaxPanels {
 			list = append(list, c.Value)
 		}
@@ -383,11 +201,11 @@ func (p *plotter) addCounts(ctx context.Context) error {
 	}
 	own, first := p.base.Topic.Partitions, p.Outcome.Results[0]
 	group := 0
-	if p.saved == nil {
+	if p.setup.Consumers.Origin != setup.FromPlan {
 		group = p.base.Group.Consumers
 	}
 	busy := first.PeakRate.PerSecond / first.ThreadRate.PerSecond / float64(max(1, p.base.Group.Threads))
-	counts := partitionCounts(own, group, busy/cmp.Or(p.Outcome.Target, metrics.UtilisationLimit))
+	counts := partitionCounts(own, group, busy/first.Target)
 	if today := p.today().Topic.Partitions; !slices.Contains(counts, today) {
 		counts = append(counts, today)
 	}
@@ -398,20 +216,17 @@ func (p *plotter) addCounts(ctx context.Context) error {
 	var experiments []*bench.Experiment
 	for _, n := range counts {
 		for _, s := range strategies { // One strategy may be impossible on a count, and the others not.
-			experiments = append(experiments, p.onCount(n, s))
+			experiments = append(experiments, p.table.OnCount(n, s))
 		}
 	}
-	results, err := p.runEach(ctx, reports.Partitions, experiments...)
+	results, err := p.table.Vary(ctx, label(reports.Partitions), experiments...)
 	p.Counts = slices.Concat(results...)
 	return err
 }
 
 func (p *plotter) addGrowth(ctx context.Context) error {
-	demand := p.Demand
-	if p.saved != nil {
-		demand = p.saved.Demand
-	}
-	if !p.wants(reports.Growth) || demand.GrowthPerYear == 0 {
+	perYear := p.setup.Growth.V
+	if !p.wants(reports.Growth) || perYear == 0 {
 		return nil
 	}
 	own := p.base.Topic.Partitions
@@ -427,23 +242,23 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 	threads := max(1, p.base.Group.Threads, p.PlannedThreads)
 	var experiments []*bench.Experiment
 	for _, n := range counts {
-		e := p.onCount(n, routing)
+		e := p.table.OnCount(n, routing)
 		e.Group.Consumers = 0
 		if p.PlannedThreads > 1 {
 			e.Group.Threads = threads
 		}
 		experiments = append(experiments, e)
 	}
-	results, err := p.runEach(ctx, reports.Growth, experiments...)
+	results, err := p.table.Vary(ctx, label(reports.Growth), experiments...)
 	if err != nil || results[0] == nil {
 		return err
 	}
 	p.Growth = &Growth{
-		PerYear: demand.GrowthPerYear, Years: cmp.Or(demand.HorizonYears, defaultYears),
-		Factor: math.Pow(1+demand.GrowthPerYear, demand.HorizonYears), Counts: slices.Concat(results...),
+		PerYear: perYear, Years: cmp.Or(p.setup.Horizon.V, defaultYears),
+		Factor: math.Pow(1+perYear, p.table.Horizon), Counts: slices.Concat(results...),
 	}
-	group := p.vary(routing)
-	if p.advice != nil && p.Demand.Consumers == 0 {
+	group := p.table.With(routing)
+	if p.advice != nil && p.setup.Consumers.Origin <= setup.FromPlan && !p.setup.Threads.Stated() {
 		best := p.advice.Plans[0]
 		group.Group.Consumers, group.Group.Threads = cmp.Or(best.ConsumersToday, best.Consumers), cmp.Or(best.ThreadsToday, best.Threads)
 		p.Growth.Recommended = true
@@ -451,7 +266,7 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 	if n := group.Group.Consumers; (n == 0 || n >= own) && max(1, group.Group.Threads) == threads {
 		return nil
 	}
-	ofGroup, err := p.run(ctx, group)
+	ofGroup, err := p.table.Result(ctx, group)
 	if err == nil {
 		p.Growth.Group = ofGroup[0]
 	}
@@ -462,25 +277,24 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 // would otherwise look needless. The planner knows only an INPUT and its flags, and has its own choice of protections.
 func (p *plotter) addSurge(ctx context.Context) (err error) {
 	healthy := func(r *bench.Result) bool { return r.DelayedTenants != nil && *r.DelayedTenants == 0 }
-	plain := p.Input != nil && (p.HasKeys || p.saved != nil) && p.Set == nil && p.Strategies == nil
+	plain := p.setup.Input != nil && p.setup.Edits.Paths() == nil && p.setup.Edits.Strategies == nil
 	if !p.wants(reports.Tenants) || !plain || !healthy(p.Outcome.Results[0].Result) {
 		return nil
 	}
-	demand := p.Demand
+	demand := p.setup.Demand()
+	demand.Partitions = p.base.Topic.Partitions
 	if p.saved != nil {
 		best := p.saved.Plans[0]
 		routesKeys := best.Remedy() != "" && !best.Choice.LimitsTenants() // A protection cannot be combined with that router.
 		if routesKeys || p.Plan.Before != nil && !healthy(p.Plan.Before) {
 			return nil
 		}
-		demand = p.saved.Demand
-		demand.Partitions, demand.Consumers, demand.Threads = p.base.Topic.Partitions, best.Consumers, best.Threads
-		demand.To, demand.Choice = 0, ""
+		demand.Choice, demand.HorizonYears = "", p.table.Horizon
 	}
-	spinner := p.Source.Console.Progress("chart "+string(reports.Tenants), 0)
+	spinner := p.setup.Reader.Console.Progress(label(reports.Tenants), 0)
 	defer spinner.Close()
-	if p.Surge, err = plan.SimulateSurge(ctx, p.Input.Traffic, p.base.Topic, demand); err != nil {
-		return p.Explain(err)
+	if p.Surge, err = plan.SimulateSurge(ctx, p.setup.Input.Traffic, p.base.Topic, demand); err != nil {
+		return p.setup.Explain(err)
 	}
 	return nil
 }
@@ -499,7 +313,7 @@ func (p *plotter) addSalts(ctx context.Context) error {
 	if own.Salts == 0 && !p.Outcome.NoSuffixes { // Such chosen salts have no single number.
 		own.Chosen = false
 	}
-	experiments := []*bench.Experiment{p.vary(new(strategy.KeyHash))}
+	experiments := []*bench.Experiment{p.table.With(new(strategy.KeyHash))}
 	counts := p.salts
 	if counts == nil {
 		counts = saltCounts(own.Salts)
@@ -511,17 +325,17 @@ func (p *plotter) addSalts(ctx context.Context) error {
 			continue
 		}
 		if !s.Chosen || n <= p.base.Topic.Partitions { // Each chosen salt has a partition of its own.
-			experiments = append(experiments, p.vary(&s))
+			experiments = append(experiments, p.table.With(&s))
 		}
 	}
-	results, err := p.runEach(ctx, reports.Salts, experiments...)
+	results, err := p.table.Vary(ctx, label(reports.Salts), experiments...)
 	p.Salts = slices.Concat(results...)
 	return err
 }
 
 // sweepOf returns the outcome of the sweep that gives a chart its values, or nil. The empty name stands for a sweep whose values
 // are words, and so have no axis.
-func (p *Plots) sweepOf(name reports.ChartName) *scenario.Outcome {
+func (p *Plots) sweepOf(name reports.ChartName) *study.Table {
 	for _, swept := range p.Swept {
 		if chartsOf(swept).sweepName() == name {
 			return swept
@@ -529,3 +343,6 @@ func (p *Plots) sweepOf(name reports.ChartName) *scenario.Outcome {
 	}
 	return nil
 }
+
+// label names a chart in a progress bar.
+func label(chart reports.ChartName) string { return "chart " + string(chart) }

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -44,8 +45,6 @@ func (p *plotter) addSkew(ctx context.Context) error {
 	swept := p.sweepOf(reports.Skew)
 	if swept != nil {
 		ofTenant = chartsOf(swept).sweptNoun() == "tenant"
-	} else if p.shares != nil {
-		ofTenant = p.ofTenant
 	}
 	s := skewing{p, p.lines(p.anySalting()), (*bench.Experiment).WithLargestKey}
 	p.Skew = &Skew{Noun: "key", Own: key}
@@ -68,14 +67,11 @@ func (p *plotter) addSkew(ctx context.Context) error {
 	if swept != nil { // The sweep has the results, and needs only the mark.
 		return nil
 	}
-	if p.shares != nil {
-		shares = p.shares
-	}
 	return s.addShares(ctx, shares)
 }
 
 func (s skewing) addShares(ctx context.Context, shares []float64) error {
-	bar := s.Source.Console.Progress("chart "+string(reports.Skew), len(shares))
+	bar := s.setup.Reader.Console.Progress(label(reports.Skew), len(shares))
 	defer bar.Close()
 	for _, share := range shares { // Each has its own table of keys, so they are made in turn.
 		if err := s.addShare(ctx, share); err != nil {
@@ -101,16 +97,16 @@ func (s skewing) addShares(ctx context.Context, shares []float64) error {
 // addShare adds a result for each strategy, unless the traffic cannot have that share. For example, the largest of 10 keys sends
 // at least 10%.
 func (s skewing) addShare(ctx context.Context, share float64) (err error) {
-	e := s.vary(s.strategies...)
+	e := s.table.With(s.strategies...)
 	if share != s.Skew.Own {
 		e, err = s.withShare(e, share)
 	}
 	var results []*bench.Result
 	if err == nil {
-		results, err = s.run(ctx, e)
+		results, err = s.table.Result(ctx, e)
 	}
 	s.Skew.HasFloor = s.Skew.HasFloor || errors.Is(err, bench.ErrImpossibleShare) && share < s.Skew.Own
-	if errors.Is(err, bench.ErrImpossibleShare) || errors.Is(err, bench.ErrCannotScale) || isImpossible(err) {
+	if errors.Is(err, bench.ErrImpossibleShare) || errors.Is(err, bench.ErrCannotScale) || study.IsImpossible(err) {
 		return nil
 	}
 	s.Skew.Results = append(s.Skew.Results, results...)

@@ -34,13 +34,13 @@ type LeftOut struct {
 // NewGallery makes the charts that were asked for, or else all that apply. With a blocker, there are none.
 func NewGallery(flags remedy.Flags, p *Plots) *Gallery {
 	screen := Screen(flags, p.Outcome)
-	screen.Findings = append(words.Findings(flags, p.Findings), screen.Findings...)
+	screen.Findings = append(words.Findings(flags, p.Outcome.Findings), screen.Findings...)
 	v := plotView{chartsOf(p.Outcome), p}
 	g := &Gallery{Title: "Charts for a design review", Findings: screen.AllFindings(), Assumptions: screen.Assumptions}
 	if p.Outcome.Source != "" {
 		g.Title += ": " + p.Outcome.Scenario.Name
 	}
-	g.Premises = words.NonEmpty([]string{v.AssumedRates(), v.plannedCount(), v.impliedFlags()})
+	g.Premises = words.NonEmpty([]string{v.AssumedRates(), startOfPlan(p.Outcome), v.plannedCount(), v.impliedFlags()})
 	if screen.Blockers() != nil {
 		return g
 	}
@@ -71,7 +71,7 @@ func (v plotView) plannedCount() string {
 	switch {
 	case v.plots.PlannedThreads > v.Results[0].Threads:
 		return fmt.Sprintf("No partition count was given, so the planner chose %s for this growth, with up to %d threads in each consumer. "+
-			"Only the growth chart uses those threads, unless you add --set consumers.threads=%[2]d.", count, v.plots.PlannedThreads)
+			"Only the growth chart uses those threads, unless you add --threads %[2]d.", count, v.plots.PlannedThreads)
 	case v.plots.Planned:
 		return fmt.Sprintf("No partition count was given, so the planner chose %s for this growth. Use -p for another count.", count)
 	case v.plots.NoPlan:
@@ -288,10 +288,10 @@ func (v plotView) whyNot(name reports.ChartName) string {
 		return "The scenario has only one strategy. Name several, as in --strategy key-hash,salted."
 	case name == reports.Strategies && v.outcome.NoHotKey:
 		return "No key is hot, so only key hashing was simulated. To compare anyway, add --strategy all."
-	case name == reports.Growth && p.Plan != nil && v.outcome.Horizon > 0:
+	case name == reports.Growth && p.Plan != nil && (v.outcome.Horizon > 0 || v.outcome.Start != nil):
 		return "For this option, only the planner can tell. Plan again with -o review.html."
 	case name == reports.Growth && p.Plan != nil:
-		return "The plan expects no growth. Plan again with --growth 50%/y --horizon 2y."
+		return "The plan expects no growth. Add one, as in --growth 50%/y."
 	case name == reports.Sweep && p.sweepOf("") != nil:
 		return "The swept values are not numbers, so the chart strategies shows them."
 	case name == reports.Skew && p.Skew != nil && p.Skew.HasFloor:

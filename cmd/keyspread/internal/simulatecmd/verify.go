@@ -10,12 +10,13 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd/verify"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 // Live is a request that may write to a broker.
 type Live struct {
-	Request
+	study.Study
 	Address string // of the brokers, as HOST:PORT,...
 	DryRun  bool
 
@@ -29,13 +30,14 @@ type Verification struct{ Live }
 
 // Run simulates each strategy, and then measures it. The report of a dry run has no measurements.
 func (o *Verification) Run(ctx context.Context) (*verify.Report, error) {
-	loaded, err := o.load(ctx)
+	loaded, s, err := o.Study.Scenario(ctx)
 	if err != nil {
 		return nil, err
 	}
-	simulator := scenario.Runner(o.Source.Options().Files.Memory)
-	announce(o.Source.Console, simulator.Estimate(scenario.Experiments(loaded[0].Cases())...))
-	report, err := verify.Prepare(ctx, loaded[0], simulator)
+	o.Findings = s.Findings
+	simulator := scenario.Runner(o.Reader.Options().Files.Memory)
+	study.Announce(o.Reader.Console, simulator.Estimate(scenario.Experiments(loaded.Cases())...))
+	report, err := verify.Prepare(ctx, loaded, simulator)
 	if err != nil {
 		return nil, err
 	}
@@ -62,14 +64,14 @@ func (o *Verification) measure(ctx context.Context, report *verify.Report) (err 
 	}
 	for _, c := range report.Comparisons {
 		if c.Skipped == "" {
-			o.Source.Console.Notef("%s: will write %s to the temporary topic %s on %s, for about %s", c.Label,
+			o.Reader.Console.Notef("%s: will write %s to the temporary topic %s on %s, for about %s", c.Label,
 				describeWorkload(c.Workload), c.Topic, cmp.Or(report.Broker, "kfake"),
 				units.FormatSeconds(c.ExpectedSeconds))
 		}
 	}
 	o.HandlesInterrupt.Store(true)
 	for _, c := range report.Comparisons {
-		bar := o.Source.Console.Timer(c.Label) // An estimate would include the time in which the group forms.
+		bar := o.Reader.Console.Timer(c.Label) // An estimate would include the time in which the group forms.
 		err := c.Measure(ctx, cluster, bar.Reach)
 		bar.Close()
 		if err != nil {
@@ -80,8 +82,8 @@ func (o *Verification) measure(ctx context.Context, report *verify.Report) (err 
 }
 
 func (o *Live) cluster() (*verify.Cluster, error) {
-	config, err := o.Source.KafkaConfig()
-	return &verify.Cluster{Config: config, Address: o.Address, Timeout: o.Source.Options().Topics.Connection.Timeout}, err
+	config, err := o.Reader.KafkaConfig()
+	return &verify.Cluster{Config: config, Address: o.Address, Timeout: o.Reader.Options().Topics.Connection.Timeout}, err
 }
 
 func describeWorkload(w *verify.Workload) string {

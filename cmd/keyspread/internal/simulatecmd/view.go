@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
@@ -20,12 +21,12 @@ import (
 )
 
 // View compares the strategies of a simulation. Each violated assertion becomes a failed check.
-func View(flags remedy.Flags, o *scenario.Outcome) *document.Document {
+func View(flags remedy.Flags, o *study.Table) *document.Document {
 	return newSimulation(flags, o).Document
 }
 
 // Screen is like [View] for people, and has no warning that only repeats the table.
-func Screen(flags remedy.Flags, o *scenario.Outcome) *document.Document {
+func Screen(flags remedy.Flags, o *study.Table) *document.Document {
 	v := newSimulation(flags, o)
 	v.Findings = v.Warnings(worder(flags))
 	switch {
@@ -46,7 +47,7 @@ func worder(flags remedy.Flags) reports.Worder {
 // A simulation is the document of an outcome while it is being built.
 type simulation struct{ comparison.View }
 
-func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
+func newSimulation(flags remedy.Flags, o *study.Table) simulation {
 	name := o.Scenario.Name
 	v := simulation{comparison.NewView(&document.Document{Title: "Simulation: " + name, Result: o}, o)}
 	if name == words.UnnamedTopic {
@@ -62,7 +63,9 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	if o.Assumed != nil {
 		v.Summary = append(v.Summary, v.AssumedRates())
 	}
-	if o.Grown {
+	if start := startOfPlan(o); start != "" {
+		v.Summary = append(v.Summary, start)
+	} else if o.Grown {
 		v.Summarize("All figures are for the traffic at the end of the growth, and not for today's.")
 	}
 	v.AddAnswer()
@@ -78,8 +81,23 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	return v
 }
 
+// startOfPlan says which of its groups a plan with growth has in the table. It is empty for any other source.
+func startOfPlan(o *study.Table) string {
+	s := o.Start
+	switch {
+	case s == nil:
+		return ""
+	case o.Horizon > 0:
+		return fmt.Sprintf("The figures are for the traffic %s, at the end of the growth. For today and the plan's first %s, add --rate.",
+			reports.InYears(o.Horizon), words.Group(s.Consumers, s.Threads))
+	case s.Simulated:
+		return fmt.Sprintf("The figures are for today, and for the %s with which the plan starts.", words.Group(s.Consumers, s.Threads))
+	}
+	return fmt.Sprintf("The figures are for today, and for your group. The plan itself starts with %s.", words.Group(s.Consumers, s.Threads))
+}
+
 // remarks adds the notes and the details that the rows do not account for.
-func (v simulation) remarks(o *scenario.Outcome) {
+func (v simulation) remarks(o *study.Table) {
 	if o.NoHotKey {
 		v.Note("No key stays hot, so there is nothing to salt or isolate.")
 	}
@@ -102,14 +120,10 @@ func (v simulation) remarks(o *scenario.Outcome) {
 	v.Explain(`"keyspread guide metrics" defines every metric.`)
 }
 
-// waysToChange offers --set for the defaults of a scenario, and for those that no flag of simulate replaces.
-func (v simulation) waysToChange(o *scenario.Outcome) {
+// waysToChange offers --set for the defaults of a scenario or a plan, and for those that no flag or description replaces.
+func (v simulation) waysToChange(o *study.Table) {
 	for i, a := range v.Assumptions {
-		override := scenario.Override(a.Setting)
-		switch {
-		case a.Setting == finding.Seed:
-			v.Assumptions[i].Change = "--seed"
-		case override != "" && (!o.OfInput || a.Change == "" || a.Setting == finding.Assignor):
+		if override := scenario.Override(a.Setting); override != "" && (!o.OfInput || a.Change == "") {
 			v.Assumptions[i].Change = "--set " + words.ShellQuote(override)
 		}
 	}
@@ -164,6 +178,7 @@ func (v simulation) allMetrics(name string) {
 			t.Add(row...)
 		}
 	}
+	swept := sweptPaths(v.Results)
 	for _, r := range v.Results {
 		row := document.Row{
 			cell.Text("strategy", r.Strategy), cell.Text("label", r.Label), cell.Count("partitions", r.Partitions),
@@ -178,10 +193,38 @@ func (v simulation) allMetrics(name string) {
 				b.Add(unit, string(m.Better), r.Value(m.Name))
 			}
 		}
-		csv.Add(row...)
+		csv.Add(append(row, sweptCells(r, row, swept)...)...)
 		v.Benchmarks = append(v.Benchmarks, b)
 	}
 	v.Rows = csv.Each
+}
+
+// sweptPaths returns the settings that any of the rows has a swept value for.
+func sweptPaths(rows []*scenario.Row) (paths []string) {
+	for _, r := range rows {
+		for _, s := range r.Sweep {
+			if !slices.Contains(paths, s.Path) {
+				paths = append(paths, s.Path)
+			}
+		}
+	}
+	return paths
+}
+
+// sweptCells returns a column for the key and for each swept path. The cell is empty if a strategy lacks the parameter. A name that
+// another column has, such as consumers, gets the prefix "swept-".
+func sweptCells(r *scenario.Row, others document.Row, paths []string) (cells document.Row) {
+	if r.Key != "" {
+		cells = append(cells, cell.Text("key", r.Key))
+	}
+	for _, path := range paths {
+		column := path
+		if slices.ContainsFunc(others, func(c document.Cell) bool { return c.Column == path }) {
+			column = "swept-" + path
+		}
+		cells = append(cells, cell.Text(column, settingOf(r, path)))
+	}
+	return cells
 }
 
 func (v simulation) changes() {

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
@@ -61,21 +62,21 @@ func (e example) swept(sweeps ...string) example {
 	return e
 }
 
-func (e example) request(t *testing.T) *Request {
-	o := newRequest("-", e.text)
-	o.Set = e.set
+func (e example) request(t *testing.T) *study.Study {
+	o := newStudy("-", e.text)
+	o.Edits.Set = e.set
 	o.Runs = e.runs
 	for _, text := range e.sweeps {
-		sweep, err := scenario.ParseSweep(text)
+		sweep, err := study.ParseSweep(text)
 		assert.NilError(t, err)
 		o.Sweeps = append(o.Sweeps, sweep)
 	}
 	return o
 }
 
-func simulate(t *testing.T, o *Request) *scenario.Outcome {
+func simulate(t *testing.T, o *study.Study) *study.Table {
 	t.Helper()
-	outcome, err := o.Run(t.Context(), nil)
+	outcome, err := Run(t.Context(), *o)
 	assert.NilError(t, err)
 	return outcome
 }
@@ -133,10 +134,10 @@ func TestRareResults(t *testing.T) {
 	var text strings.Builder
 	for _, c := range []struct {
 		name    string
-		outcome *scenario.Outcome
-		change  func(o *scenario.Outcome, first, second *scenario.Row)
+		outcome *study.Table
+		change  func(o *study.Table, first, second *scenario.Row)
 	}{
-		{"livelock", bot, func(o *scenario.Outcome, first, _ *scenario.Row) {
+		{"livelock", bot, func(o *study.Table, first, _ *scenario.Row) {
 			first.Livelock, first.LostRecords, first.DuplicateRecords, first.CommittedLagMax = true, new(1), new(1), new(7)
 			o.NoSuffixes = true
 			o.Violations = []scenario.Violation{
@@ -145,25 +146,25 @@ func TestRareResults(t *testing.T) {
 				{Label: "c", Partitions: 4, Metric: "m", Operator: "<", Limit: 2, Value: new(3.0), WorstTiming: true},
 			}
 		}},
-		{"timings", bot, func(_ *scenario.Outcome, first, second *scenario.Row) {
+		{"timings", bot, func(_ *study.Table, first, second *scenario.Row) {
 			first.Timings = 3
 			first.Changes = []bench.ChangeCost{{AtSeconds: 1, Consumers: 2}}
 			first.Intervals = map[string][2]float64{"reorderedShare": {0, 0.005}}
 			second.Utilisation, second.ReorderedShare = 0.8, 0.2
 			second.Intervals = map[string][2]float64{"reorderedShare": {0.19, 0.21}}
 		}},
-		{"colliding salts", bot, func(_ *scenario.Outcome, first, second *scenario.Row) {
+		{"colliding salts", bot, func(_ *study.Table, first, second *scenario.Row) {
 			second.Utilisation = 0.81
 			second.HeavyKeys[0].Salting[0].Reached = 1
 		}},
-		{"pinned", bot, func(_ *scenario.Outcome, _, second *scenario.Row) {
+		{"pinned", bot, func(_ *study.Table, _, second *scenario.Row) {
 			second.Utilisation, second.SplitShare, second.ExtraConsumers = 0.5, 0, 1
 		}},
-		{"other groups", bot, func(_ *scenario.Outcome, first, second *scenario.Row) {
+		{"other groups", bot, func(_ *study.Table, first, second *scenario.Row) {
 			first.Threads, second.Threads = 2, 3
 			first.Consumers++
 		}},
-		{"no delayed tenants", tenants, func(_ *scenario.Outcome, first, _ *scenario.Row) {
+		{"no delayed tenants", tenants, func(_ *study.Table, first, _ *scenario.Row) {
 			first.DelayedTenants = new(0)
 			first.NoisyTenants = make([]partition.Name, 2)
 			first.IncompleteLatencies = []string{"tenantP99MaxSeconds"}

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
@@ -21,10 +22,10 @@ import (
 // outcomeCharts selects the rows of an outcome for each chart that needs no further simulation. Package reports makes the charts.
 type outcomeCharts struct {
 	comparison.View
-	outcome *scenario.Outcome
+	outcome *study.Table
 }
 
-func chartsOf(o *scenario.Outcome) outcomeCharts {
+func chartsOf(o *study.Table) outcomeCharts {
 	return outcomeCharts{comparison.NewView(new(document.Document), o), o}
 }
 

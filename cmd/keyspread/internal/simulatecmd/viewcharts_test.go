@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
@@ -32,7 +33,7 @@ strategies: [key-hash, round-robin]
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, err := scenario.Run(t.Context(), bench.Runner{}, s)
+	o, err := study.Tabulate(t.Context(), bench.Runner{}, s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +69,7 @@ func TestSweepChartHasEveryRow(t *testing.T) {
 		return r
 	}
 	sweepOf := func(first, second string) *document.Chart {
-		v := outcomeCharts{outcome: new(scenario.Outcome)}
+		v := outcomeCharts{outcome: new(study.Table)}
 		v.Results = []*scenario.Row{
 			row(new(strategy.KeyHash), 3), // It has no salts.
 			row(&strategy.Salted{Salts: 2}, 0.9, scenario.Setting{Path: "salts", Value: first}),

@@ -36,7 +36,7 @@ type AssignRequest struct {
 
 // Run compares the assignors. Each path is an input with one or more topics. The findings are about those inputs.
 func (o AssignRequest) Run(ctx context.Context, paths []string) (*assignment.Comparison, []finding.Finding, error) {
-	if len(paths) > 0 && input.IsScenario(paths[0]) {
+	if len(paths) > 0 && input.Named(paths[0]).Kind == input.Scenario {
 		if err := o.takeDefaults(ctx, paths[0]); err != nil {
 			return nil, nil, err
 		}
@@ -66,14 +66,14 @@ func (o AssignRequest) Run(ctx context.Context, paths []string) (*assignment.Com
 
 // takeDefaults completes the request with the consumer group of a scenario.
 func (o *AssignRequest) takeDefaults(ctx context.Context, path string) error {
-	_, defaults, err := o.Source.ScenarioDefaults(ctx, path, new(scenario.Options))
+	s, err := o.Source.DecodeScenario(ctx, path, scenario.Options{HasSpeed: true})
 	if err != nil {
 		return err
 	}
-	if n := defaults.Group.Consumers; o.Consumers == nil && n > 0 {
+	if n := s.Consumers.Count; o.Consumers == nil && n > 0 {
 		o.Consumers = []int{n}
 	}
-	if own := defaults.Group.Assignor; own != "" && !o.StatedAssignors {
+	if own := s.StatedAssignor(); own != "" && !o.StatedAssignors {
 		o.Assignors = []assignor.Assignor{own}
 	}
 	return nil

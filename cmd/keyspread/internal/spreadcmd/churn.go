@@ -10,9 +10,9 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -35,8 +35,8 @@ type ChurnRequest struct {
 	ToClient   *partition.Client      // nil keeps the client
 	ToEncoding *partition.KeyEncoding // nil keeps the encoding
 	Effects    placement.EffectParameters
-	Mean       demand.Mean // set if Effects.Rate is a mean
-	StatedLag  bool        // Effects.Lag is given, even if it is 0
+	Mean       setup.Mean // set if Effects.Rate is a mean
+	StatedLag  bool       // Effects.Lag is given, even if it is 0
 
 	Format document.Format // of the output
 	Charts bool            // the output has charts
@@ -103,7 +103,7 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 	if input.Undecoded(in, stated) && o.ToEncoding != nil {
 		return nil, exit.Usagef("--to-key-encoding needs the values of the keys; %s", o.Source.DecodeHint(in))
 	}
-	if input.HasOwnCount(path, in) {
+	if read.HasOwnCount() {
 		o.From = cmp.Or(o.From, in.Topic.Partitions)
 	}
 	if o.From == 0 {
@@ -135,7 +135,7 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 	}
 	results.Consumer, _ = clientlib.Lookup(o.ConsumerClient) // It is nil if the name is not a library.
 	if !finding.Blocked(read.AllFindings) {
-		results.Site = new(steps.NewSite(o.Source.Options().Topics.Connection, input.TopicName(path, in), in, o.ConsumerClient))
+		results.Site = new(steps.NewSite(o.Source.Options().Topics.Connection, read.TopicName(), in, o.ConsumerClient))
 	}
 	clients := input.ClientsOrDefault(stated.Clients, in.Topic)
 	bar := o.Source.Console.Progress("partition counts", len(clients)*len(o.To)+max(0, o.Sweep-o.From))

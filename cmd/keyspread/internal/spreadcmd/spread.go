@@ -10,9 +10,9 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/placement/cluster"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -121,8 +121,8 @@ func (o *SpreadRequest) checkMeasures(ctx context.Context, in *formats.Input) er
 		n = o.Settings.Partitions[0]
 	}
 	const throughput = 1000 // Only its ratio to the topic's rate matters.
-	rate := comparison.HalfBusy * throughput * float64(n)
-	found, err := in.CheckMeasures(ctx, plan.Demand{Partitions: n, PeakRate: rate, ConsumerRate: throughput})
+	rate := setup.HalfBusy * throughput * float64(n)
+	found, err := setup.CheckMeasures(ctx, in, plan.Demand{Partitions: n, PeakRate: rate, ConsumerRate: throughput})
 	if len(found) > 0 && found[0].Value == 0 { // The balance of the records holds, even if a pipe is too long to be read again.
 		found[0].Severity = finding.Warning
 	}
@@ -147,7 +147,7 @@ const windowResults = 16
 func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *formats.Input, all *SpreadResults) error {
 	results := all.Results
 	t := in.Traffic
-	unread := !o.namesTimes() && !input.IsTopic(path) && !input.IsGenerated(path) && t.Timeline == nil
+	unread := !o.namesTimes() && input.Named(path).Kind == input.File && t.Timeline == nil
 	untimed := in.Format == formats.Keys || in.Format == formats.Uniq || !unread && t.Timeline == nil
 	if untimed || len(results) > windowResults || results[0].WorstBucket != nil {
 		return nil

@@ -364,7 +364,7 @@ func (c Change) doubts() (list []string) {
 	}
 	if finding.Has(c.Findings, lag.ParallelPartitions) {
 		list = append(list, "Confirm that a consumer processes one record at a time. If not, stop here.",
-			c.hint("For consumers with threads, plan again with --processing-time."))
+			c.hint("For consumers with threads, plan again with --threads and --processing-time."))
 	}
 	if f, found := finding.Find(c.Findings, finding.SharedLimit); found && f.Partitions == 0 {
 		list = append(list, words.SharedLimitCheck(f), "If there is such a limit, stop here.")

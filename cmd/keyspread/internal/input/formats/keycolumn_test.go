@@ -41,3 +41,12 @@ func TestSuggestedKeys(t *testing.T) {
 		})
 	}
 }
+
+// tableOf returns a header and n rows.
+func tableOf(header string, n int, row func(i int) string) string {
+	lines := []string{header}
+	for i := range n {
+		lines = append(lines, row(i))
+	}
+	return strings.TrimPrefix(strings.Join(lines, "\n"), "\n") + "\n"
+}

@@ -11,27 +11,25 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	benchmetrics "github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // This file reads a table again with each unused measure, as --columns would select it. Unlike a doubted count, a measure
 // nearly always gives other shares than the records do. So the user is asked only if the verdict changes.
 
-// CheckMeasures returns at most one finding about the unused columns of sizes and durations. Each of the setups is a demand
-// whose topic and group today have a verdict. Setups without partitions are left out.
+// A Reversal returns the factor by which another reading of an input changes a load that decides a verdict, or 0 if all
+// verdicts stay.
+type Reversal func(other *traffic.Traffic) (factor float64, err error)
+
+// CheckMeasures returns at most one finding about the unused columns of sizes and durations.
 //
-// The finding is a [finding.UnusedMeasure] if a column reverses one of the verdicts, or cannot be compared. Sizes can do so only
-// for rates in bytes. For rates in records, the finding is any [finding.UnevenBytes] on the last setup, from a column that is
-// used or not. Each unused column takes one or two passes over the input. The errors are those of ctx and of [placement.Spread].
-func (in *Input) CheckMeasures(ctx context.Context, setups ...plan.Demand) ([]finding.Finding, error) {
-	setups = slices.DeleteFunc(setups, func(d plan.Demand) bool { return d.Partitions == 0 })
-	if len(setups) == 0 {
-		return nil, nil
-	}
-	inBytes, topic := setups[0].By == placement.Bytes, in.Topic.Resized(setups[len(setups)-1].Partitions)
+// The finding is a [finding.UnusedMeasure] if a column reverses a verdict, or cannot be compared. Sizes can do so only for rates
+// in bytes. For rates in records, the finding is any [finding.UnevenBytes] on so many partitions, from a column that is used or
+// not. Each unused column takes one or two passes over the input. The errors are those of ctx and of [placement.Spread].
+func (in *Input) CheckMeasures(ctx context.Context, inBytes bool, partitions int, reversal Reversal) ([]finding.Finding, error) {
+	topic := in.Topic.Resized(partitions)
 	if inBytes && in.Traffic.HasSizes() { // The sizes decide the load, whatever the count is.
 		return nil, nil
 	}
@@ -42,7 +40,11 @@ func (in *Input) CheckMeasures(ctx context.Context, setups ...plan.Demand) ([]fi
 			sizes = append(sizes, m)
 			continue
 		}
-		factor, err := in.reversal(m, setups)
+		var factor float64
+		other, err := in.readBy(m, in.roleOf(m))
+		if err == nil {
+			factor, err = reversal(other.Traffic)
+		}
 		if factor > 0 || err != nil {
 			f := in.question(m)
 			f.Value = factor
@@ -71,64 +73,12 @@ func (in *Input) CheckMeasures(ctx context.Context, setups ...plan.Demand) ([]fi
 // HasUnusedMeasures reports whether the input is a table with a column of sizes or durations that no flag has settled.
 func (in *Input) HasUnusedMeasures() bool { return in.unused != nil }
 
-// SetupOf returns the first plan of an advice as a setup for [Input.CheckMeasures], with the given Demand.PeakRate. Without a
-// feasible plan, the setup has no partitions.
-func SetupOf(a *plan.Advice, peakRate float64) plan.Demand {
-	d, _ := a.Deployed()
-	d.PeakRate = peakRate
-	d.Consumers, d.Threads = a.Plans[0].Consumers, a.Plans[0].Threads // These carry any growth.
-	return d
-}
-
 func (in *Input) unevenBytes(ctx context.Context, topic partition.Topic) ([]finding.Finding, error) {
 	balance, err := placement.Spread(ctx, in.Traffic, topic, placement.Options{})
 	if err != nil {
 		return nil, err
 	}
 	return slices.DeleteFunc(balance.Findings, func(f finding.Finding) bool { return f.Code != finding.UnevenBytes }), nil
-}
-
-// distinctLoad is the factor by which two loads must differ to reverse a verdict. It is the room that the usual limit leaves.
-// Real durations vary from key to key, and a plan is often just below the limit, so a lower factor would question most plans.
-// With a higher factor, a column could take a topic from within the limit to an overload without a word.
-const distinctLoad = 1 / benchmetrics.UtilisationLimit
-
-// reversal returns the factor by which a measure changes a load that decides a verdict, or 0 if all verdicts stay.
-func (in *Input) reversal(m measure, setups []plan.Demand) (float64, error) {
-	other, err := in.readBy(m, in.roleOf(m))
-	if err != nil {
-		return 0, err
-	}
-	crosses := func(limit, a, b float64) bool {
-		return min(a, b) <= limit && limit < max(a, b) && max(a, b) > distinctLoad*min(a, b)
-	}
-	topic := in.Topic
-	if topic.Client.System != "Kafka" { // The planner knows only Kafka, and one hash shows a costly key as well as another.
-		topic.Client = nil
-	}
-	for _, d := range setups {
-		first, limit, err := plan.Utilisations(in.Traffic, topic, d)
-		if err != nil { // Then there is no verdict to reverse.
-			continue
-		}
-		second, _, err := plan.Utilisations(other.Traffic, topic, d)
-		if err != nil {
-			return 0, err
-		}
-		a, b := slices.Max(first), slices.Max(second)
-		// A plan can have accepted a load above the limit, and then has less room.
-		outgrowsPlan := d.Base != nil && (a <= 1 && b > 1 || b > max(limit, distinctLoad*a))
-		if crosses(limit, a, b) || crosses(1, a, b) || outgrowsPlan {
-			return b / a, nil
-		}
-		// A key with many records can hide a costly one, and the remedy for the former would not help.
-		for i := range first {
-			if 0 < first[i] && first[i] <= limit && second[i] > 1 {
-				return second[i] / first[i], nil
-			}
-		}
-	}
-	return 0, nil
 }
 
 // roleOf returns the role in which the user selects a measure. Beside rates or shares, the size of a record is unknown, so

@@ -61,6 +61,10 @@ func wayToChange(a finding.Assumption) string {
 		return "--consumer-rate"
 	case finding.Assignor:
 		return "--assignor"
+	case finding.Threads, finding.ThreadsToday:
+		return "--threads"
+	case finding.Seed:
+		return "--seed"
 
 	// A plan
 	case finding.Target:
@@ -75,8 +79,6 @@ func wayToChange(a finding.Assumption) string {
 		return "--max-partitions"
 	case finding.Replication:
 		return "--replication"
-	case finding.ThreadsToday:
-		return "--consumer-rate, not --processing-time"
 	case finding.MaxThreads:
 		return "--max-threads"
 	case finding.WaitingHandler:

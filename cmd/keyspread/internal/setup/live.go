@@ -1,0 +1,187 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/partition/clientlib"
+	"github.com/keyspread/keyspread/reports/wording"
+)
+
+// LiveGroups are the consumer groups that read a live topic.
+type LiveGroups struct {
+	Topic       string       // empty unless groups were watched
+	All         []*lag.Group // the worst first
+	Planned     *lag.Group   // the one that the question is about; nil if none has a suitable type
+	ShareGroups []string     // all that read the topic, even if another group is selected
+	streams     bool         // a Kafka Streams application reads the topic
+}
+
+// UsualWatch is how long the groups are watched to measure their rates, unless the user says otherwise.
+const UsualWatch = 30 * time.Second
+
+// watchesGroups reports whether the groups of a live topic are a part of the question. A plan that is only tried on a topic,
+// whose partitions are then ignored, is not about today's group.
+func (s *Setup) watchesGroups() bool {
+	switch {
+	case s.Source.Kind != input.Topic:
+		return false
+	case s.Purpose == Checking && s.Speed.Known() && !s.Consumers.Stated() && !s.Reader.Options().Files.IgnoresPartitions():
+		return true
+	}
+	return s.Purpose == Planning || s.GroupName.Stated() || s.Observe.Stated()
+}
+
+// useLiveGroups offers the size, the assignor and the speed of the group that the question is about. The speed stays unknown if
+// it cannot be measured.
+func (s *Setup) useLiveGroups(ctx context.Context) error {
+	if !s.watchesGroups() {
+		return nil
+	}
+	watch := input.Groups{Group: s.GroupName.V, Observe: s.Observe.V}
+	measures := !s.Speed.Known()
+	if !s.Observe.Stated() && (measures || s.Purpose == Planning) {
+		watch.Observe = UsualWatch
+	}
+	switch {
+	case measures && watch.Observe == 0 && s.Purpose == Planning: // Without a speed, the size of a group says nothing.
+		return nil
+	case measures && s.Rate.V.Bytes && !s.RecordSize.Known():
+		return exit.Usagef("groups are measured in records; give --rate in records, or add --consumer-rate in bytes")
+	}
+	if s.shared.live == nil {
+		live, err := s.diagnoseGroups(ctx, watch, !measures)
+		if err != nil {
+			return err
+		}
+		s.shared.live = live
+	}
+	if s.Live = *s.shared.live; s.Live.All == nil && measures && s.Purpose == Planning && !s.WriteRate.Stated() {
+		return exit.Usagef("found no consumer group on %s that you may describe; %s", s.Source.Path, GiveRate)
+	} else if s.Live.All == nil {
+		return nil
+	}
+	order := s.slowestFirst
+	if s.Purpose == Checking && !measures {
+		order = s.smallestFirst
+	}
+	if g := slices.MinFunc(s.Live.All, order); !g.Share || s.plansShareGroup() {
+		s.offerGroup(g)
+	}
+	return nil
+}
+
+func (s *Setup) offerGroup(g *lag.Group) {
+	s.Live.Planned = g
+	if !s.isNewTopic() {
+		offer(&s.Consumers, g.Readers(s.Live.Topic), Observed)
+	}
+	offer(&s.Assignor, g.Assignor, Observed)
+	if rate := units.Round(g.Capacity(s.Live.Topic), 3); rate > 0 {
+		s.Speed.Offer(Speed{Rate: units.Rate{PerSecond: rate}, Measured: true}, FromInput)
+	}
+	// An application with state does not start again after partitions have been added, whichever group the plan is for.
+	offer(&s.Joined, s.Live.streams, Observed)
+	if g.Streams {
+		s.Library.Offer(clientlib.KafkaStreams.Name, Observed)
+	}
+	if s.Library.Stated() {
+		g.Clients = []string{wording.Library(s.Demand().ConsumerClient).Name}
+	}
+}
+
+// plansShareGroup reports whether today's group is a share group. Only a saved plan can describe such a group, because a watch
+// shows nothing but its lag.
+func (s *Setup) plansShareGroup() bool {
+	return s.Plan != nil && s.Plan.Deployed.Base.Remedy == plan.ShareGroup
+}
+
+// diagnoseGroups watches the groups of the topic. With lagOnly, it does not wait for their throughput.
+func (s *Setup) diagnoseGroups(ctx context.Context, watch input.Groups, lagOnly bool) (*LiveGroups, error) {
+	address, topic, err := input.ParseTopicURL(s.Source.Path)
+	if err != nil {
+		return nil, err
+	}
+	live := &LiveGroups{Topic: topic}
+	return live, s.Reader.WithCluster(ctx, address, func(c input.Cluster) error {
+		options := scan.WatchOptions{Topic: topic, LagOnly: lagOnly, ShareGroups: watch.Group == "" || s.plansShareGroup()}
+		histories, err := watch.Collect(ctx, s.Reader, c, options)
+		live.All = lag.Diagnose(histories)
+		isStreams := func(h *lag.History) bool { return h.Streams }
+		live.streams = slices.ContainsFunc(histories, isStreams)
+		if err == nil && watch.Group != "" { // Added partitions also affect the groups that are not selected.
+			histories, err = scan.AllGroups(ctx, c.Client, topic)
+			live.streams = live.streams || slices.ContainsFunc(histories, isStreams)
+		}
+		for _, h := range histories {
+			if h.Share {
+				live.ShareGroups = append(live.ShareGroups, h.Name)
+			}
+		}
+		return err
+	})
+}
+
+// runningFirst puts the groups first that run, and that have the type of the plan's.
+func (s *Setup) runningFirst(a, b *lag.Group) int {
+	return cmp.Or(
+		falseFirst(a.Share != s.plansShareGroup(), b.Share != s.plansShareGroup()),
+		falseFirst(a.Readers(s.Live.Topic) == 0, b.Readers(s.Live.Topic) == 0),
+	)
+}
+
+// slowestFirst orders the running groups by their capacity. Those without one follow.
+func (s *Setup) slowestFirst(a, b *lag.Group) int {
+	topic := s.Live.Topic
+	return cmp.Or(
+		s.runningFirst(a, b),
+		falseFirst(a.Capacity(topic) == 0, b.Capacity(topic) == 0),
+		cmp.Compare(a.Capacity(topic), b.Capacity(topic)),
+		falseFirst(b.HasOffsets(), a.HasOffsets()), // A console consumer has none.
+		lag.WorstFirst(a, b),
+	)
+}
+
+// smallestFirst orders the running groups by their size, after any group for which a saved plan was made. At one speed, the
+// smallest group is the first to fall behind.
+func (s *Setup) smallestFirst(a, b *lag.Group) int {
+	planned := func(g *lag.Group) bool { return s.Plan != nil && g.Name == s.Plan.Group }
+	return cmp.Or(
+		s.runningFirst(a, b),
+		falseFirst(planned(b), planned(a)),
+		falseFirst(b.HasOffsets(), a.HasOffsets()),
+		cmp.Compare(a.Readers(s.Live.Topic), b.Readers(s.Live.Topic)),
+	)
+}
+
+// lagOn returns the lag of a group by partition, or nil unless all of it is known.
+func lagOn(g *lag.Group, topic string) *plan.Lag {
+	if g.LagIsPartial || !g.HasOffsets() {
+		return nil
+	}
+	byPartition := map[int]int64{}
+	for _, p := range g.Partitions {
+		if p.Topic == topic {
+			byPartition[p.Partition] = p.Lag
+		}
+	}
+	return &plan.Lag{Records: byPartition}
+}
+
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
+}

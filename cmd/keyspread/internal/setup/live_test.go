@@ -1,0 +1,116 @@
+package setup
+
+import (
+	"io"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+)
+
+// The plan is for the group billing, but the stopped Streams application counts reads the topic too.
+func TestStreamsInAnotherGroup(t *testing.T) {
+	look := func(listing *kerr.Error) (bool, error) {
+		cluster := kfake.MustCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders", "counts-store-changelog"))
+		defer cluster.Close()
+		client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...))
+		assert.NilError(t, err)
+		defer client.Close()
+		var start kadm.Offsets
+		start.AddOffset("orders", 0, 0, -1)
+		for _, group := range []string{"billing", "counts"} {
+			assert.NilError(t, kadm.NewClient(client).CommitAllOffsets(t.Context(), group, start))
+		}
+		if listing != nil {
+			cluster.ControlKey(int16(kmsg.ListGroups), func(request kmsg.Request) (kmsg.Response, error, bool) {
+				cluster.KeepControl()
+				return &kmsg.ListGroupsResponse{Version: request.GetVersion(), ErrorCode: listing.Code}, nil, true
+			})
+		}
+		var options input.Options
+		options.Topics.Connection.Timeout = time.Minute
+		r := input.NewReader(t.Context(), nil, ui.NewConsole(io.Discard, ""), options)
+		s := Setup{Reader: r, Source: input.Named("kafka://" + cluster.ListenAddrs()[0] + "/orders")}
+		live, err := s.diagnoseGroups(t.Context(), input.Groups{Group: "billing"}, true)
+		return live.streams, err
+	}
+	streams, err := look(nil)
+	assert.Check(t, streams && err == nil, err)
+	streams, err = look(kerr.ClusterAuthorizationFailed)
+	assert.Check(t, !streams && err == nil, err)
+	_, err = look(kerr.UnknownServerError)
+	assert.ErrorContains(t, err, "Kafka Streams")
+}
+
+// The demo's group has two members that each process 70 records/s.
+func TestGroupOfALiveTopic(t *testing.T) {
+	const topic = "kafka://demo/orders"
+	d := built(t, Planning, nil, topic).Demand()
+	assert.Check(t, d.Lag != nil && d.Assignor != "" && !d.Joined && d.Consumers == 2 && d.ConsumerRate == 70 && d.MeasuredRate)
+
+	s := built(t, Planning, func(s *Setup) { // A new topic has neither today's group nor its lag.
+		s.OfferDemand(plan.Demand{ConsumerRate: 5}, FromFlag)
+		s.Partitions.Offer([]int{0}, FromFlag)
+	}, topic)
+	d = s.Demand()
+	assert.Check(t, d.ConsumerRate == 5 && !d.MeasuredRate && d.Consumers == 0 && d.Lag == nil)
+	assert.Check(t, d.Assignor == s.Live.Planned.Assignor)
+
+	// The remedy for an uneven assignment is then in the terms of that library.
+	s = built(t, Planning, stating(plan.Demand{ConsumerRate: 5, ConsumerClient: "sarama"}), topic)
+	assert.DeepEqual(t, s.Live.Planned.Clients, []string{"sarama"})
+
+	assert.Check(t, built(t, Simulating, nil, topic).Live.All == nil, "nobody has asked for the group")
+	s = built(t, Simulating, func(s *Setup) { s.GroupName.Offer("billing", FromFlag) }, topic)
+	assert.Check(t, s.Consumers == Value[int]{2, Observed} && s.Speed.V.PerSecond == 70)
+}
+
+func TestCheckTakesThePlansGroupOrElseTheSmallest(t *testing.T) {
+	group := func(name string, members int) *lag.Group {
+		return &lag.Group{Name: name, Members: slices.Repeat([]*lag.Member{{}}, members), Partitions: []*lag.Partition{{}}}
+	}
+	groups := []*lag.Group{group("large", 5), group("stopped", 0), group("small", 2)}
+	for planned, want := range map[string]string{"": "small", "large": "large", "stopped": "small"} {
+		s := Setup{Plan: &SavedPlan{Contract: &contract.Contract{Group: planned}, Deployed: plan.Demand{Base: new(plan.Deployment)}}}
+		assert.Equal(t, slices.MinFunc(groups, s.smallestFirst).Name, want)
+	}
+}
+
+func TestLagOnATopic(t *testing.T) {
+	g := &lag.Group{Partitions: []*lag.Partition{{TopicPartition: lag.TopicPartition{Topic: "orders"}}}}
+	g.Partitions[0].Lag = 500
+	g.Partitions = append(g.Partitions, &lag.Partition{TopicPartition: lag.TopicPartition{Topic: "refunds", Partition: 1}})
+	assert.DeepEqual(t, lagOn(g, "orders"), &plan.Lag{Records: map[int]int64{0: 500}})
+	g.LagIsPartial = true
+	assert.Check(t, lagOn(g, "orders") == nil)
+	assert.Check(t, lagOn(new(lag.Group), "orders") == nil)
+}
+
+func TestSlowestRunningGroupComesFirst(t *testing.T) {
+	running := []*lag.Member{{}}
+	ordered := []*lag.Group{
+		{Name: "slow", Members: running, ConsumerTopic: "orders", ConsumerRate: 10},
+		{Name: "fast", Members: running, ConsumerTopic: "orders", ConsumerRate: 90},
+		{Name: "unmeasured", Members: running, Partitions: []*lag.Partition{{}}},
+		{Name: "without offsets", Members: running},
+		{Name: "stopped", ConsumerTopic: "orders", ConsumerRate: 1},
+	}
+	d := Setup{Live: LiveGroups{Topic: "orders"}}
+	for i, a := range ordered {
+		for _, b := range ordered[i+1:] {
+			assert.Check(t, d.slowestFirst(a, b) < 0 && d.slowestFirst(b, a) > 0, "%s, %s", a.Name, b.Name)
+		}
+	}
+}

@@ -1,0 +1,200 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+)
+
+// This file makes a saved plan a part of a setup. For the planner, the plan is what runs today. For all other commands, its
+// partitions, group and routing stay fixed, and flags change the world around them.
+
+// A SavedPlan is a file that the command plan has written.
+type SavedPlan struct {
+	*contract.Contract
+	Deployed  plan.Demand // with the plan's topic and starting group as today's
+	OwnInput  bool        // the traffic is the one that the plan was made from
+	AtHorizon bool        // the question is about the end of a growth, and the group for that time
+}
+
+// runsPlan reports whether a saved plan is the subject of the command, and not its starting point.
+func (s *Setup) runsPlan() bool { return s.Plan != nil && s.Purpose != Planning }
+
+func (s *Setup) readPlan(ctx context.Context, path string) error {
+	contracts, err := input.ReadFile(ctx, s.Reader, path, contract.Parse)
+	if err != nil {
+		return input.ConfigError(err)
+	}
+	saved := contracts[0]
+	if saved.Advice() == nil {
+		return exit.Usagef("%s is not a whole plan; make one with keyspread plan -o plan.json", path)
+	}
+	if saved.KeyEncoding, err = s.Reader.ResolveEncoding(saved.KeyEncoding); err != nil {
+		return exit.Usagef("%s: %w", path, err)
+	}
+	return s.SetPlan(saved)
+}
+
+// SetPlan gives the setup a plan that has been read already. Call it before [Setup.Build].
+func (s *Setup) SetPlan(saved *contract.Contract) error {
+	deployed, err := saved.Advice().Deployed()
+	if err != nil {
+		return fmt.Errorf("%s: %w", saved.Name, err)
+	}
+	s.Plan = &SavedPlan{Contract: saved, Deployed: deployed}
+	return nil
+}
+
+// usePlan offers the values of any saved plan, and finds its input.
+func (s *Setup) usePlan(ctx context.Context) error {
+	if s.Plan == nil {
+		return nil
+	}
+	s.Plan = new(*s.Plan)
+	p := s.Plan
+	if p.OwnInput = s.Source.Kind == input.None && s.runsPlan(); p.OwnInput {
+		if err := s.findOwnInput(ctx); err != nil {
+			return err
+		}
+	}
+	if err := cmp.Or(s.checkPlan(), s.useFields()); err != nil {
+		return err
+	}
+	d := p.Deployed
+	d.RetentionSeconds = 0 // It needs the brokers, which a plan does not save.
+	if s.Choice.V == plan.Quota { // Quotas are for today's rate.
+		d.GrowthPerYear, d.HorizonYears = 0, 0
+	}
+	if d.Choice == plan.Quota && (s.To.Stated() || s.Growth.Stated() || s.MaxThreads.Stated()) {
+		d.Choice = "" // These flags ask for capacity, which quotas do not add.
+	}
+	if s.AllowReorder.Stated() {
+		d.AllowSalting = false
+	}
+	s.OfferDemand(d, FromPlan)
+	s.Name.Offer(p.Topic, FromPlan)
+	s.Client.Offer(p.Client, FromPlan)
+	s.Encoding.Offer(&p.KeyEncoding, FromPlan)
+	s.chooseGroup()
+	return nil
+}
+
+// chooseGroup offers the plan's group for the time that the question is about. Call it again once the input has been read.
+func (s *Setup) chooseGroup() {
+	p := s.Plan
+	consumers, threads := p.Deployed.Consumers, p.Deployed.Threads
+	if p.AtHorizon = s.runsPlan() && s.asksForHorizon(); p.AtHorizon {
+		best := p.Advice().Plans[0]
+		consumers, threads = best.Consumers, best.Threads
+	}
+	offer(&s.Consumers, consumers, FromPlan)
+	offer(&s.Threads, threads, FromPlan)
+}
+
+// asksForHorizon reports whether the question is about the end of a growth, for which the plan was sized. A given rate and a
+// given group are today's, and so is a later input with a rate of its own.
+func (s *Setup) asksForHorizon() bool {
+	if s.Growth.Stated() && s.Purpose != Plotting || s.Horizon.Stated() {
+		return true
+	}
+	today := s.Rate.Stated() || s.Consumers.Stated() || s.Threads.Stated() || s.watchesGroups() ||
+		slices.ContainsFunc([]string{"workload.rate", "consumers.count", "consumers.threads"}, s.Edits.Overrides)
+	if in := s.Input; in != nil && !s.Plan.OwnInput {
+		today = today || in.Traffic.Trace != nil || in.Traffic.Timeline != nil || in.Traffic.PeakRate > 0
+	}
+	return s.Purpose != Checking && !today
+}
+
+// checkPlan refuses what contradicts the routing of a plan.
+func (s *Setup) checkPlan() error {
+	p := s.Plan
+	otherEncoding := s.Encoding.Stated() && !s.Encoding.V.Equal(p.KeyEncoding)
+	switch {
+	case s.runsPlan() && otherEncoding && (p.Routing != nil || s.Purpose == Checking):
+		return exit.Usagef("--key-encoding: %s is for %v keys; remove the flag, or plan again with it", p.Name, p.KeyEncoding)
+	case s.runsPlan():
+	case s.Source.Kind == input.None:
+		return exit.Usagef("--base needs today's traffic; give an INPUT, as in keyspread plan keys.csv --base %s", words.ShellQuote(p.Name))
+	case len(s.Keys) > 1:
+		return exit.Usagef("a deployed plan is for one key; give one --key, or remove --base")
+	case p.Deployed.Base.Routing.InventedNames && !s.Source.IsGenerated():
+		return exit.Usagef("--base: %s was made for generated keys or tenants, so no producer follows it; remove --base, and give "+
+			"the flags of that plan", p.Name)
+	case otherEncoding:
+		return exit.Usagef("--key-encoding with --base: the deployed plan is for %v; remove one of them", p.KeyEncoding)
+	case s.Name.Stated() && s.Name.V != p.Topic:
+		return exit.Usagef("--topic with --base: producers apply the deployed plan only to %s; remove one of them", p.Topic)
+	}
+	return nil
+}
+
+// Situation returns the topic and the group whose load is to be judged, as an advice under some conditions. That is the saved
+// plan with all that the setup changes or, without one, key hashing on today's topic. The input must have been read.
+func (s *Setup) Situation() (*contract.Situation, error) {
+	d := s.Demand()
+	now := &contract.Situation{SeveralGroups: len(s.Live.All) > 1 && !s.GroupName.Stated()}
+	if s.Consumers.Origin == Observed {
+		now.Group = s.Live.Planned.Name
+	}
+	if s.Rate.Stated() {
+		now.PeakRate = d.PeakRate
+	}
+	if s.Partitions.Origin > FromPlan {
+		now.Partitions = d.Partitions
+	}
+	if s.Plan == nil {
+		var err error
+		now.AtHorizon = s.Growth.Known()
+		now.Advice, err = plan.Existing(s.Hashing(), d)
+		return now, s.Explain(err)
+	}
+	now.AtHorizon = s.Plan.AtHorizon
+	now.PlannedInput = s.Plan.OwnInput && s.Purpose != Checking
+	if s.Consumers.Origin > FromPlan {
+		now.Consumers = d.Consumers
+	}
+	if s.Threads.Origin > FromPlan {
+		now.Threads = d.Threads
+	}
+
+	now.Advice = new(*s.Plan.Advice())
+	a := now.Advice
+	a.Demand.ConsumerRate, a.Demand.PerThread, a.Demand.ConstantTimes = d.ConsumerRate, d.PerThread, d.ConstantTimes
+	a.Demand.Assignor, a.Demand.ConsumerClient, a.Demand.MaxThreads = d.Assignor, d.ConsumerClient, d.MaxThreads
+	a.Demand.WindowSeconds, a.Demand.RecordBytes, a.Demand.PartitionRate = d.WindowSeconds, d.RecordBytes, d.PartitionRate
+	a.Demand.GrowthPerYear, a.Demand.HorizonYears, a.Demand.Utilisation = d.GrowthPerYear, d.HorizonYears, d.Utilisation
+	a.Demand.Seed, a.Demand.MaxSimulatedRecords, a.Demand.MaxKeySets = d.Seed, d.MaxSimulatedRecords, d.MaxKeySets
+	if s.Target.Stated() { // It also replaces any higher load that the plan has accepted.
+		a.Plans = []*plan.Proposal{new(*a.Plans[0])}
+		a.Plans[0].UtilisationLimit = 0
+	}
+	if s.Client.Stated() {
+		a.Routing = new(*a.Routing)
+		a.Routing.Client = s.Client.V.Name
+	}
+	return now, nil
+}
+
+// CheckSituation adds a blocker if an unused column of sizes or durations reverses the verdict on a situation.
+func (s *Setup) CheckSituation(ctx context.Context, now *contract.Situation) error {
+	in := s.Input
+	if in == nil || !in.HasUnusedMeasures() {
+		return nil
+	}
+	d := DemandOf(now.Advice, cmp.Or(now.PeakRate, now.Advice.LaterRate(in.Traffic, in.Topic)))
+	if !now.AtHorizon {
+		d.Consumers, d.Threads, d.GrowthPerYear = s.Consumers.V, s.Threads.V, 0
+	}
+	found, err := CheckMeasures(ctx, in.Input, d)
+	in.Traffic.Findings = append(in.Traffic.Findings, found...)
+	s.Findings = finding.Merge(s.Findings, found)
+	return err
+}
