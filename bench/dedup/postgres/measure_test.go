@@ -7,8 +7,7 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
@@ -56,8 +55,8 @@ func TestBytesPerEntry(t *testing.T) {
 	ids := func(n int) []dedup.Key {
 		keys := make([]dedup.Key, n)
 		for i := range keys {
-			id, err := uuid.NewRandomFromReader(random)
-			if err != nil {
+			var id uuid.UUID
+			if _, err := random.Read(id[:]); err != nil {
 				t.Fatal(err)
 			}
 			keys[i] = []byte(id.String())

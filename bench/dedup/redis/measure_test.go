@@ -7,8 +7,7 @@ import (
 	"os"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/testsupport/servertest"
@@ -56,8 +55,8 @@ func load(t testing.TB, store dedup.Store, random *rand.ChaCha8, n int) {
 		keys := make([]dedup.Key, min(batch, n))
 		claims := make([]dedup.Claim, len(keys))
 		for i := range keys {
-			id, err := uuid.NewRandomFromReader(random)
-			if err != nil {
+			var id uuid.UUID
+			if _, err := random.Read(id[:]); err != nil {
 				t.Fatal(err)
 			}
 			keys[i] = []byte(id.String())

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
-	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/keyspread/keyspread/bench/traffic"
