@@ -811,4 +811,4 @@ type Window struct {
 
 // ConsumerTarget returns the utilisation that a consumer should not exceed, such as 0.8. That is Demand.Utilisation, or less if
 // the group needs more spare capacity to recover from an outage within Demand.DrainSeconds.
-func (a *Advice) ConsumerTarget() float64 { return a.Need.ConsumerRate / a.Demand.ConsumerRate }
+func (a *Advice) ConsumerTarget() float64 { return a.Demand.consumerTarget() }

@@ -468,7 +468,10 @@ func (d *Demand) recovery() float64 {
 
 // consumerLimit returns the highest rate that a plan may give a consumer with one thread. The margin below
 // Utilisation also serves to recover from an outage, so the stricter of the two applies, and not their product.
-func (d *Demand) consumerLimit() float64 { return d.ConsumerRate * min(d.Utilisation, 1/d.recovery()) }
+func (d *Demand) consumerLimit() float64 { return d.ConsumerRate * d.consumerTarget() }
+
+// consumerTarget returns that limit as a share of a consumer's capacity.
+func (d *Demand) consumerTarget() float64 { return min(d.Utilisation, 1/d.recovery()) }
 
 // writeRate returns the throughput of one partition. It is infinite if that is unknown.
 func (d *Demand) writeRate() float64 {
