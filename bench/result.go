@@ -221,11 +221,8 @@ func (r *Result) hasHindsight(e *Experiment, s strategy.Strategy) bool {
 		// Each time bucket has new keys, so a list of keys is out of date in the next one.
 		return hotKeysChange || e.Traffic.Bucket() > 0 && r.HotKeys != nil
 	}
-	switch s.(type) {
-	case *strategy.Pinned, *strategy.Isolated, *strategy.Salted:
-		return e.TablesFromTraffic && hotKeysChange && !r.SplitsAnyKey // A router that detects its hot keys needs no list.
-	}
-	return false
+	lister, canList := s.(strategy.KeyLister)
+	return canList && lister.ListsKeys() && e.TablesFromTraffic && hotKeysChange
 }
 
 func (r *Result) add(f finding.Finding) { r.Findings = append(r.Findings, f) }

@@ -55,3 +55,19 @@ type RateFollower interface {
 	// routing in one window of a recorded trace also holds in the others.
 	FollowsRates() bool
 }
+
+// A KeyLister is a [Strategy] that can be given its hot keys, as a plan gives them to [Pinned], [Isolated] and [Salted]. If that
+// list comes from the traffic of the run, and the hot keys change, the result is marked as hindsight.
+type KeyLister interface {
+	// ListsKeys reports whether the strategy has been given its hot keys.
+	ListsKeys() bool
+}
+
+// ListsKeys implements [KeyLister].
+func (s *Pinned) ListsKeys() bool { return s.Table != nil }
+
+// ListsKeys implements [KeyLister].
+func (s *Isolated) ListsKeys() bool { return s.Table != nil || s.Keys != nil }
+
+// ListsKeys implements [KeyLister].
+func (s *Salted) ListsKeys() bool { return s.Table != nil || s.Keys != nil }
