@@ -104,7 +104,9 @@ func parse(r io.Reader, name string, committed bool) ([]*Contract, error) {
 	}
 	var text bytes.Buffer
 	docs, err := config.ParseDocuments(io.TeeReader(buffered, &text), name)
-	if err != nil {
+	if err != nil && isSavedPlan(text.Bytes()) && !json.Valid(text.Bytes()) {
+		return nil, &config.Error{Name: name, Problem: "the plan is cut off, or is not valid JSON", Fix: "regenerate it with keyspread plan"}
+	} else if err != nil {
 		return nil, err
 	}
 	var contracts []*Contract
@@ -303,7 +305,10 @@ func (c *Contract) readPlan(text []byte) error {
 			UnthrottledRate                                  float64
 		}
 	}
-	if err := json.Unmarshal(text, &file); err != nil {
+	err := json.Unmarshal(text, &file)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok { // Its text has the Go type.
+		return fmt.Errorf("%s must not be a JSON %s", wrong.Field, wrong.Value)
+	} else if err != nil {
 		return err
 	}
 	if file.Partitions == 0 {

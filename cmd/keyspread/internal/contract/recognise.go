@@ -68,12 +68,21 @@ func isSavedPlan(text []byte) bool {
 	if bytes.HasPrefix(text, []byte("\xff\xfe")) { // Windows PowerShell redirects output as UTF-16.
 		text = bytes.ReplaceAll(text, []byte{0}, nil)
 	}
+	if resultStart.Match(text) && !anySchema.Match(text) && !json.Valid(text) { // It is cut off before it says what it is.
+		return true
+	}
 	if !bytes.Contains(text, []byte(planSchemas)) || !savedPlan.Match(text) { // The first test is quick for a large sample.
 		return false
 	}
 	schema := schemaOf(text)
 	return schema == "" || strings.HasPrefix(schema, planSchemas)
 }
+
+// These match the first member of every result, and the schema of a result.
+var (
+	resultStart = regexp.MustCompile(`^\{\s*"findings":`)
+	anySchema   = regexp.MustCompile(`"schema": "keyspread/`)
+)
 
 // schemaOf returns the schema at the top level of a JSON file, or "" if the file has none or is not valid.
 func schemaOf(text []byte) string {
