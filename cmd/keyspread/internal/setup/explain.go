@@ -61,6 +61,14 @@ var flagFixes = map[string]string{
 	"Traffic.Trace":    "ignore the times",
 }
 
+// explainFlag is like [Setup.Explain], but leaves an error that no flag causes, such as that of a damaged plan.
+func (s *Setup) explainFlag(err error) error {
+	if invalid, ok := errors.AsType[*finding.FieldError](err); ok && demandFlags[invalid.Field].flag != "" {
+		return s.Explain(err)
+	}
+	return err
+}
+
 // Explain turns an invalid field of a demand into a usage error that names its flag.
 func (s *Setup) Explain(err error) error {
 	if errors.Is(err, plan.ErrNoKeys) {

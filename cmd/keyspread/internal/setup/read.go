@@ -68,6 +68,9 @@ func (s *Setup) ReadAs(ctx context.Context, stated formats.Settings) error {
 	if in.Traffic.Timeline == nil && s.Window.Origin == FromFlag && s.Rate.Known() && s.Source.Kind != input.Scenario {
 		return exit.Usagef("%s has no timestamps for its keys; remove --peak-window", in.Name)
 	}
+	if s.RecordSize.Origin == FromFlag && !s.Source.IsGenerated() && in.Traffic.MeanSize() > 0 {
+		s.Notef("--record-size is not used: %s has the sizes of its records", in.Name)
+	}
 	s.offerInput(in)
 	if mean := s.Rate.V.Mean; mean != "" {
 		d := s.Demand()

@@ -69,7 +69,7 @@ func (s *Setup) usePlan(ctx context.Context) error {
 		return err
 	}
 	d := p.Deployed
-	d.RetentionSeconds = 0 // It needs the brokers, which a plan does not save.
+	d.RetentionSeconds = 0        // It needs the brokers, which a plan does not save.
 	if s.Choice.V == plan.Quota { // Quotas are for today's rate.
 		d.GrowthPerYear, d.HorizonYears = 0, 0
 	}

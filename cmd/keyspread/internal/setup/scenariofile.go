@@ -34,6 +34,7 @@ func (s *Setup) useScenario(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.generatesKeys = !file.Workload.IsRecorded()
 	group := s.Group
 	s.offerFields(file, o, FromScenario)
 	if s.Purpose != Planning && s.Purpose != Checking {

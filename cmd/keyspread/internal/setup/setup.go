@@ -50,8 +50,9 @@ type Setup struct {
 
 	Assumed *AssumedRates // set by Scenario if nothing gives the consumers' speed
 
-	assumed []finding.Assumption // the defaults of a run that Scenario has chosen
-	shared  *shared
+	generatesKeys bool                 // the source is a scenario without recorded keys
+	assumed       []finding.Assumption // the defaults of a run that Scenario has chosen
+	shared        *shared
 }
 
 // Traffic says which records the topic gets, and how many.

@@ -183,7 +183,7 @@ func (s *Setup) ofPlan(ctx context.Context) (*scenario.Scenario, error) {
 	}
 	e, err := now.Advice.ExperimentUnder(now.Conditions, t, s.Hashing())
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.Plan.Name, s.Explain(err))
+		return nil, fmt.Errorf("%s: %w", s.Plan.Name, s.explainFlag(err))
 	}
 	s.Findings = finding.Merge(s.Findings, e.Traffic.Findings)
 	// Unless the experiment asks for names, its keys have ones that are typical on its count, and the output must not show those.

@@ -1,12 +1,25 @@
 package setup
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+)
 
 // noteUnused says why a flag that the command accepts changes nothing in its answer.
 func (s *Setup) noteUnused() {
 	note := func(stated bool, flag, reason string) {
 		if stated {
 			s.Notef("--%s is not used: %s", flag, reason)
+		}
+	}
+	if s.Source.Kind == input.Description || s.generatesKeys {
+		unread := []string{"input-format", "null-marker", "totals", "skip-bad", "key-schema", "value-schema"}
+		if s.simulatesFile() || s.Purpose == Generating { // Otherwise the reader of the keys refuses these.
+			unread = append(unread, "columns", "tenant")
+		}
+		for _, name := range unread {
+			note(s.Fields[name].Stated(), name, "the keys are generated, so no file is read")
 		}
 	}
 	switch s.Purpose {

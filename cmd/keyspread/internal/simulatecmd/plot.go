@@ -126,6 +126,9 @@ func (p *plotter) addPlan(ctx context.Context) error {
 	}
 	e := p.table.OnCount(today.Partitions, new(strategy.KeyHash))
 	e.Group.Consumers, e.Group.Threads, e.Kafka = today.Consumers, today.Threads, nil
+	if p.saved.Plans[0].Choice == plan.Today { // What flags change is then today's, and is no merit of the plan.
+		e.Topic, e.Group.Consumers, e.Group.Threads = p.base.Topic, p.base.Group.Consumers, p.base.Group.Threads
+	}
 	results, err := p.table.Runner().Run(ctx, e)
 	if err == nil {
 		p.Plan.Before, p.Plan.IsToday = results[0], today.Remedy == "" && p.table.Horizon == 0

@@ -17,6 +17,11 @@ import (
 
 // simulateInput runs the study with its sweeps, and without them. Only the chart of a sweep is about the swept values.
 func (p *plotter) simulateInput(ctx context.Context) (err error) {
+	for _, s := range p.study.Sweeps {
+		if chart := chartOfSweep(s.Path); chart != "" && !p.wants(chart) && s.Path != "partitions" {
+			p.study.Notef("--sweep %s is not drawn; for its chart, give --chart %s", s.Path, chart)
+		}
+	}
 	sweeps := slices.DeleteFunc(slices.Clone(p.study.Sweeps), p.takeSalts)
 	p.study.Sweeps = nil
 	if sweeps != nil || p.study.Growth.Stated() {

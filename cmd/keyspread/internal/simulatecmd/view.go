@@ -88,8 +88,12 @@ func startOfPlan(o *study.Table) string {
 	case s == nil:
 		return ""
 	case o.Horizon > 0:
-		return fmt.Sprintf("The figures are for the traffic %s, at the end of the growth. For today and the plan's first %s, add --rate.",
-			reports.InYears(o.Horizon), words.Group(s.Consumers, s.Threads))
+		how := "add --rate"
+		if s.StatedGrowth {
+			how = "give --rate without --growth and --horizon"
+		}
+		return fmt.Sprintf("The figures are for the traffic %s, at the end of the growth. For today and the plan's first %s, %s.",
+			reports.InYears(o.Horizon), words.Group(s.Consumers, s.Threads), how)
 	case s.Simulated:
 		return fmt.Sprintf("The figures are for today, and for the %s with which the plan starts.", words.Group(s.Consumers, s.Threads))
 	}

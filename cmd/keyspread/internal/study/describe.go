@@ -18,6 +18,7 @@ import (
 type Start struct {
 	Consumers, Threads int
 	Simulated          bool // the rows have that group; otherwise they are for the horizon, or for a stated group
+	StatedGrowth       bool // flags ask for the horizon
 }
 
 // describe completes a table with what the setups of its rows know.
@@ -94,7 +95,8 @@ func (t *Table) describeTime(s *setup.Setup) {
 	}
 	if s.Plan.Deployed.GrowthPerYear != 0 {
 		t.Start = &Start{
-			Consumers: s.Plan.Deployed.Consumers, Threads: s.Plan.Deployed.Threads,
+			StatedGrowth: s.Growth.Stated() || s.Horizon.Stated(),
+			Consumers:    s.Plan.Deployed.Consumers, Threads: s.Plan.Deployed.Threads,
 			Simulated: !s.Plan.AtHorizon && s.Consumers.Origin == setup.FromPlan && s.Threads.Origin <= setup.FromPlan,
 		}
 	}
