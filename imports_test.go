@@ -190,6 +190,37 @@ func TestNoPackageImportsAnotherFeature(t *testing.T) {
 	}
 }
 
+// layers has the shared packages through which a question passes, from the reader of YAML to the view of a result.
+var layers = []string{"config", "scenario", "input", "contract", "setup", "study", "comparison"}
+
+func TestAQuestionPassesInOneDirection(t *testing.T) {
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}};{{join .Imports " "}};{{join .Deps " "}}`, "./"+internal+"...").Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	found := 0
+	for line := range strings.Lines(strings.ReplaceAll(string(out), module+internal, "")) {
+		fields := strings.Split(line, ";")
+		pkg, imports, dependencies := fields[0], strings.Fields(fields[1]), strings.Fields(fields[2])
+		if matches(`input(/.*)?`, pkg) && (slices.Contains(imports, module+"bench/plan") || slices.Contains(dependencies, "contract")) {
+			t.Errorf("%s imports the planner or package contract; it only says what was read", pkg)
+		}
+		level := slices.Index(layers, pkg)
+		if level < 0 {
+			continue
+		}
+		found++
+		for _, later := range layers[level+1:] {
+			if slices.Contains(dependencies, later) {
+				t.Errorf("%s depends on %s, which comes later in %v", pkg, later, layers)
+			}
+		}
+	}
+	if found != len(layers) {
+		t.Errorf("only %d of the packages %v exist", found, layers)
+	}
+}
+
 // Without package testmode, rapid draws a new seed in every run, and the kits have their full size and start servers.
 func TestSeedsAreFixed(t *testing.T) {
 	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{.TestImports}} {{.XTestImports}}`, "./...").Output()
