@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
@@ -27,7 +26,7 @@ func outline(v reflect.Value, indent string) string {
 	switch x := v.Interface().(type) {
 	case float64:
 		// The factor keeps a value such as 0.8125 from being rounded differently on another processor.
-		return fmt.Sprint(units.Round(scalar.Round(x, 9)*(1+1e-6), 3))
+		return fmt.Sprint(units.Round(math.Round(x*1e9)/1e9*(1+1e-6), 3))
 	case partition.Name:
 		return x.Reveal()
 	case time.Time:

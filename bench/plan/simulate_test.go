@@ -104,7 +104,7 @@ func TestOnlyWholeTracesAreReplayed(t *testing.T) {
 func ratesIn(sent *traffic.Traffic) (rates []float64) {
 	total, _ := sent.Keys.Total()
 	for key := range sent.Keys.Len() {
-		rates = append(rates, scalar.Round(sent.Rate*float64(sent.Keys.Records(key))/float64(total), 3))
+		rates = append(rates, math.Round(sent.Rate*float64(sent.Keys.Records(key))/float64(total)*1e3)/1e3)
 	}
 	return rates
 }
