@@ -83,19 +83,19 @@ var registry = []Client{
 	},
 	{
 		Name: "franz-go", hash: murmur2Hash, reduction: mask, Null: Sticky,
-		Default: true, Option: "UniformBytesPartitioner", Checked: VerifiedByRunning, Version: "1.22.3", Source: franzSource,
+		Default: true, Option: "UniformBytesPartitioner", Checked: VerifiedByRunning, Version: "1.22.6", Source: franzSource,
 		Notes: []string{"Null keys change partition every 64 KiB, preferring partitions with a short queue."},
 	},
 	{
 		Name: "franz-go-sarama-hasher", hash: fnv1aHash, reduction: unsigned, Null: Sticky,
-		Option: "StickyKeyPartitioner(SaramaHasher(fnv))", Checked: VerifiedByRunning, Version: "1.22.3",
+		Option: "StickyKeyPartitioner(SaramaHasher(fnv))", Checked: VerifiedByRunning, Version: "1.22.6",
 		Source: franzSource,
 		Caveats: []string{"SaramaHasher does not match sarama; SaramaCompatHasher does. " +
 			"These results apply to 64-bit platforms only."},
 	},
 	{
 		Name: "sarama", hash: fnv1aHash, reduction: absAfter, Null: Random,
-		Default: true, Option: "NewHashPartitioner", Checked: VerifiedByRunning, Version: "1.61.1", Source: saramaSource,
+		Default: true, Option: "NewHashPartitioner", Checked: VerifiedByRunning, Version: "1.63.0", Source: saramaSource,
 		Notes: []string{
 			"ByteEncoder(nil) and StringEncoder(\"\") are hashed as empty keys, not treated as null.",
 			"NewCustomHashPartitioner(crc32.NewIEEE) does not match librdkafka for negative hashes.",
@@ -103,16 +103,16 @@ var registry = []Client{
 	},
 	{
 		Name: "sarama-reference", hash: fnv1aHash, reduction: mask, Null: Random,
-		Option: "NewReferenceHashPartitioner", Checked: VerifiedByRunning, Version: "1.61.1", Source: saramaSource,
+		Option: "NewReferenceHashPartitioner", Checked: VerifiedByRunning, Version: "1.63.0", Source: saramaSource,
 		Caveats: []string{"Does not match the Java client, because it hashes with FNV-1a."},
 	},
 	{
 		Name: "sarama-crc32", hash: crc32Hash, reduction: unsigned, Null: Random, Empty: PartitionZero,
-		Option: "NewConsistentCRCHashPartitioner", Checked: VerifiedByRunning, Version: "1.61.1", Source: saramaSource,
+		Option: "NewConsistentCRCHashPartitioner", Checked: VerifiedByRunning, Version: "1.63.0", Source: saramaSource,
 	},
 	{
 		Name: "sarama-murmur2", hash: murmur2Hash, reduction: mask, Null: Random,
-		Option: "NewMurmur2Partitioner", Checked: VerifiedByRunning, Version: "1.61.1", Source: saramaSource,
+		Option: "NewMurmur2Partitioner", Checked: VerifiedByRunning, Version: "1.63.0", Source: saramaSource,
 	},
 	{
 		Name: "kafka-go", hash: hasher{Name: "none"}, reduction: reduction{Name: "none", Formula: "the key is not used"},
@@ -147,12 +147,12 @@ var registry = []Client{
 	},
 	{
 		Name: "kafka-python", hash: murmur2Hash, reduction: mask, Null: RandomAvailable,
-		Default: true, Checked: VerifiedByRunning, Version: "3.0.12",
+		Default: true, Checked: VerifiedByRunning, Version: "3.0.13",
 		Source: "https://github.com/dpkp/kafka-python/blob/master/kafka/partitioner/default.py",
 	},
 	{
 		Name: "aiokafka", hash: murmur2Hash, reduction: mask, Null: RandomAvailable,
-		Default: true, Checked: VerifiedByRunning, Version: "0.14.0",
+		Default: true, Checked: VerifiedByRunning, Version: "0.15.0",
 		Source: "https://github.com/aio-libs/aiokafka/blob/master/aiokafka/partitioner.py",
 	},
 	{
@@ -175,9 +175,13 @@ var registry = []Client{
 	{
 		Name: "spring-hashcode", hash: newHashCode("javahash", javaStringHash), reduction: zeroMinAbs, Null: Refused,
 		Text: true, Explicit: true,
-		Option: "Spring Cloud Stream with a partition key expression", Checked: VerifiedByRunning, Version: "5.0.4",
+		Option: "Spring Cloud Stream with a partition key expression", Checked: VerifiedByRunning, Version: "5.0.6",
 		Source: "https://github.com/spring-cloud/spring-cloud-stream/blob/main/core/spring-cloud-stream/src/main/java/org/springframework/cloud/stream/binder/PartitionHandler.java",
-		Notes:  []string{"The default when a partition key expression is set. A null partition key is an error."},
+		Notes: []string{
+			"The default up to 5.0 when a partition key expression is set. A null partition key is an error.",
+			"From 5.1, the default is murmur2 of the key's text. It matches the java preset for string keys, " +
+				"so an upgrade moves most keys.",
+		},
 	},
 	{
 		Name: "unmasked-murmur2", hash: murmur2Hash, reduction: unsigned, Null: Random,
@@ -189,7 +193,7 @@ var registry = []Client{
 	{
 		Name: "pulsar-java", System: "Pulsar", hash: newHashCode("javahash", javaStringHash), reduction: mask,
 		Null: RoundRobin, Text: true,
-		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "5.0.1",
+		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "5.0.2",
 		Source: "https://github.com/apache/pulsar/blob/master/pulsar-client/src/main/java/org/apache/pulsar/client/impl/JavaStringHash.java",
 		Notes: []string{"Binary keys (int32, int64 and uuid-binary) are hashed as Base64 text.",
 			"The C++ and Python clients default to a different hash. All clients agree with Murmur3Hash."},
@@ -197,7 +201,7 @@ var registry = []Client{
 	{
 		Name: "pulsar-go", System: "Pulsar", hash: newHashCode("javahash-utf8", pulsarGoHash), reduction: unsigned,
 		Null: RoundRobin, Empty: RoundRobin,
-		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "0.19.0",
+		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "0.21.0",
 		Source: "https://github.com/apache/pulsar-client-go/blob/master/pulsar/internal/hash.go",
 		Caveats: []string{"Differs from pulsar-java for non-ASCII keys. Negative hashes also differ, " +
 			"unless the partition count is a power of two."},

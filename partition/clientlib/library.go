@@ -153,7 +153,7 @@ var (
 	// Sarama is from NewConfig in config.go, and from consumer_group.go. Heartbeats run beside the handlers, so there is
 	// no deadline. The group reads the cached metadata on a timer of its own, so a discovery can take two intervals.
 	Sarama = &Library{
-		Name: "sarama", Title: "sarama", Version: "1.61.1",
+		Name: "sarama", Title: "sarama", Version: "1.63.0",
 		names:          []string{"sarama-reference", "sarama-crc32", "sarama-murmur2"},
 		NamesPartition: "a config.Producer.Partitioner, because the default overwrites ProducerMessage.Partition",
 		MetadataAge:    10 * time.Minute,
@@ -170,7 +170,7 @@ var (
 	// FranzGo is from pkg/kgo/config.go. The group is managed apart from polling, so there is no deadline, and only with
 	// BlockRebalanceOnPoll does a rebalance wait.
 	FranzGo = &Library{
-		Name: "franz-go", Title: "franz-go", Version: "1.22.3", names: []string{"franz-go-sarama-hasher"},
+		Name: "franz-go", Title: "franz-go", Version: "1.22.6", names: []string{"franz-go-sarama-hasher"},
 		Overflow: true, NamesPartition: "a kgo.RecordPartitioner", MetadataAge: 5 * time.Minute,
 		Member:     "a kgo.Client with a goroutine that polls it",
 		Assignor:   "cooperative-sticky",

@@ -31,21 +31,24 @@ lacks() {
 need() { # command, Debian package
 	command -v "$1" >/dev/null || lacks "$1: install the Debian package $2"
 }
+toolchain() { # names for .ci/require
+	local problem
+	while read -r problem; do
+		lacks "toolchain: $problem"
+	done < <("$repository/.ci/require" "$@" 2>&1)
+}
 
 command -v go >/dev/null || lacks "go: install Go as new as go.mod says"
 for client in "${clients[@]}"; do
 	case $client in
-	java | flink | spring | pulsar-java)
-		need javac default-jdk-headless
-		need mvn maven
-		;;
+	java | flink | spring | pulsar-java) toolchain jdk maven ;;
 	librdkafka)
 		need cc gcc
 		need pkg-config pkg-config
 		pkg-config --exists rdkafka 2>/dev/null || lacks "librdkafka's headers: install the Debian package librdkafka-dev"
 		;;
-	kafkajs) need node nodejs && need npm npm ;;
-	python) python3 -c 'import ensurepip, venv' 2>/dev/null || lacks "python3 with venv: install the Debian package python3-venv" ;;
+	kafkajs) toolchain node ;;
+	python) toolchain python ;;
 	go) ;;
 	ruby) need ruby ruby ;;
 	*) fail "unknown client \"$client\"; choose from: ${all[*]}" ;;

@@ -7,10 +7,11 @@
   <version>1</version>
   <packaging>pom</packaging>
   <dependencies>
+    <!-- The preset is for 5.0. From 5.1, the default selector uses murmur2 and not hashCode. -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-stream</artifactId>
-      <version>5.0.4</version>
+      <version>5.0.6</version>
     </dependency>
   </dependencies>
   <build>
@@ -18,7 +19,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.11.0</version>
       </plugin>
     </plugins>
   </build>
