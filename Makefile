@@ -83,13 +83,13 @@ dist: ## build binaries for Linux, macOS and Windows, and the Java partitioner i
 		CGO_ENABLED=0 GOOS=$$os GOARCH=$$arch $(GO) build -trimpath -ldflags '-s -w -X main.release=$(VERSION)' \
 			-o dist/keyspread-$(VERSION)-$$os-$$arch$$suffix ./cmd/keyspread || exit 1; \
 	done
-	@if ! javac -version >/dev/null 2>&1; then echo 'skipped the Java partitioner: install a JDK and Maven'; \
+	@if ! javac -version >/dev/null 2>&1; then echo 'skipped the Java partitioner: install JDK 25 and Maven 3.10'; \
 	elif ! command -v mvn >/dev/null; then echo 'skipped the Java partitioner: there is a JDK, but Maven is missing'; \
 	else $(MAKE) --no-print-directory jar; fi
 	cp LICENSE dist
 	cd dist && $(SHA256) keyspread-* > SHA256SUMS
 
-jar: ## build only the Java partitioner, in dist/; needs a JDK and Maven
+jar: ## build only the Java partitioner, in dist/; needs JDK 25 and Maven 3.10
 	mvn -B -q -f partition/deploy/java -Drevision=$(VERSION) package
 	mkdir -p dist
 	cp partition/deploy/java/target/keyspread-partitioner.jar dist/keyspread-partitioner-$(VERSION).jar
@@ -104,7 +104,7 @@ test-random: ## run the quick tests with random seeds; repeat a failure with RAP
 	RAPID_SEED=0 $(GO_TEST) -count 1 ./...
 	RAPID_SEED=0 KEYSPREAD_LONG=1 $(GO_TEST) -count 1 -run 'TestReplaySafety' ./cmd/keyspread/internal/redrivecmd/journal -rapid.checks 2000
 
-test-long: ## run the tests that make test skips or makes smaller; needs git, Python and the servers of .ci/services
+test-long: ## run the tests that make test skips or makes smaller; needs git, Python 3.15 and the servers of .ci/services
 	$(GO) test -C .ci/tools -vet=off ./...
 	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 45m $$long
 	$(GO_TEST) -short -tags purego ./partition/internal/bulkhash ./partition/keytable
@@ -120,7 +120,7 @@ test-platforms: ## compile the tests for other systems
 	GOOS=windows GOARCH=386 $(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/testsupport/servertest
 
-test-release: ## check make dist, and go install of the last commit; needs a JDK and Maven
+test-release: ## check make dist, and go install of the last commit; needs JDK 25 and Maven 3.10
 	.ci/release-test
 
 test-image: image ## check that the image reports its version, and can write a review
@@ -128,7 +128,7 @@ test-image: image ## check that the image reports its version, and can write a r
 	$(DOCKER) run --rm $(IMAGE):$(VERSION) plan kafka://demo/orders -o review.html
 
 # These tests mostly wait, so three groups of them run side by side on one broker.
-test-kafka: ## run the tests against Apache Kafka; needs JDK 17, Maven, Python, OpenSSL, Redis and Postgres
+test-kafka: ## run the tests against Apache Kafka; needs JDK 25, Maven 3.10, Python 3.15, OpenSSL, Redis and Postgres
 	$(GO) run ./bench/testsupport/servertest/withkafka $(MAKE) --no-print-directory -k -j 3 kafka-timed kafka-others kafka-payments
 
 kafka-timed:
@@ -141,10 +141,10 @@ kafka-others:
 kafka-payments:
 	nice -n 5 $(GO) test -C $(PAYMENTS) -vet=off -tags kafka -count 1 -timeout 20m .
 
-test-spark: ## compare the Spark job with scan, and run the SQL query on Spark; needs JDK 17, Maven and Python
+test-spark: ## compare the Spark job with scan, and run the SQL query on Spark; needs JDK 25, Maven 3.10 and Python 3.15
 	$(GO_TEST) -tags spark -count 1 -timeout 20m -run '^TestSparkAgrees' ./cmd/keyspread
 
-test-browser: ## test the HTML output in Chromium; needs npm; SCREENSHOTS=DIR saves the pages
+test-browser: ## test the HTML output in Chromium; needs Node.js 26; SCREENSHOTS=DIR saves the pages
 	$(GO) test -C reports/html/browser -vet=off -count 1 -timeout 20m . -screenshots '$(abspath $(SCREENSHOTS))'
 
 fidelity: ## measure the CASES with Java clients, RUNS times and AT_ONCE at a time, and update the accuracy table

@@ -23,15 +23,12 @@ jobs:
       GH_TOKEN: ${{ github.token }}
     steps:
       - run: test -n "$IMAGE" || { echo '::error::Set the repository variable IMAGE. See CONTRIBUTING.md.'; exit 1; }
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
-      - uses: actions/setup-java@v4
-        with:
-          distribution: temurin
-          java-version: 17
-      - uses: docker/setup-buildx-action@v3
+      - uses: ./.github/actions/toolchains
+      - uses: docker/setup-buildx-action@v4
       - run: make dist
       - run: test -f "dist/keyspread-partitioner-$VERSION.jar"
       - run: make test-image
@@ -60,7 +57,7 @@ jobs:
       run:
         shell: bash
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: download and verify the binary, as the Action does at this tag
         env:
           ACTION_REF: ${{ github.ref_name }}

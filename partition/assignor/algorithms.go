@@ -119,7 +119,7 @@ func assignUniform(topics []Topic, topicHash []uint64, byHash []*member) {
 	}
 }
 
-// sortAsHashSets gives the partitions of each topic the iteration order of a java.util.HashSet in JDK 17. The broker
+// sortAsHashSets gives the partitions of each topic the iteration order of a java.util.HashSet in JDK 25. The broker
 // stores them in such sets, so this order decides which partitions a member keeps in the next rebalance.
 func sortAsHashSets(byTopic []topicPartition) {
 	for len(byTopic) > 0 {

@@ -103,7 +103,7 @@ func Run(tb testing.TB, cmd *exec.Cmd) string {
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		tb.Fatalf("%s: %v (.ci/services installs missing programs)\n%s%s", cmd, err, out, &stderr)
+		tb.Fatalf("%s: %v (.ci/services installs or names missing programs)\n%s%s", cmd, err, out, &stderr)
 	}
 	return string(out)
 }

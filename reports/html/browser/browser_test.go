@@ -202,13 +202,13 @@ func TestBrowser(t *testing.T) {
 
 // fetchAxe returns the source of axe-core. Npm keeps the package in its cache.
 func fetchAxe(t *testing.T) string {
-	const version, sum = "4.14.1", "29348999450cdf2849a8e70b7912fc2da85a849da39c0d0d5394f51d4a9ed95c"
+	const version, sum = "4.14.2", "4f9b0b180ddb9182920e95d5ae9cf1c4d55b71b9ceacf1d1cf42b06b13de7e34"
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec",
 		`tar -xzOf "$(npm pack --prefer-offline axe-core@`+version+`)" package/axe.min.js`)
 	var stderr bytes.Buffer
 	cmd.Dir, cmd.Stderr = t.TempDir(), &stderr
 	source, err := cmd.Output()
-	assert.NilError(t, err, "fetch axe-core; .ci/services installs npm\n%s", &stderr)
+	assert.NilError(t, err, "fetch axe-core with the npm of Node.js 26\n%s", &stderr)
 	assert.Equal(t, fmt.Sprintf("%x", sha256.Sum256(source)), sum)
 	return string(source)
 }

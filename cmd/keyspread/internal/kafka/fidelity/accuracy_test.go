@@ -259,7 +259,7 @@ Of the histories with three commits per partition and 5,000 records between them
 ## Method
 
 ` + "`make fidelity`" + ` measures all cases in about 45 minutes and writes this page.
-It needs JDK 17, Maven and an idle machine.
+It needs JDK 25, Maven 3.10 and an idle machine.
 ` + "`make test-long`" + ` compares the simulator with the [recorded runs](../../cmd/keyspread/internal/kafka/fidelity/testdata/measured.json).
 
 The model has two parameters that are not Kafka settings:

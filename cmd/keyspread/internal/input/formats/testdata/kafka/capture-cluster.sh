@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Regenerates captured/describe-*.txt from a cluster of three brokers. Needs JDK 17, Maven and Python.
+# Regenerates captured/describe-*.txt from a cluster of three brokers. Needs JDK 25, Maven 3.10 and Python 3.15.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)

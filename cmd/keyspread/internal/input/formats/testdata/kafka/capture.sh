@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Regenerates captured/ from a real Kafka broker. Needs JDK 17, Maven, kcat, zstd and Python.
+# Regenerates captured/ from a real Kafka broker. Needs JDK 25, Maven 3.10, kcat, zstd and Python 3.15.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 out=$here/captured
