@@ -34,6 +34,9 @@ type Conditions struct {
 	// is no growth, and the group is the one with which the plan starts.
 	AtHorizon bool
 
+	// FirstGroup keeps the group with which the plan starts, even at the horizon.
+	FirstGroup bool
+
 	// PlannedInput says that the traffic is the one that the plan was made from. It then keeps the plan's rate, even if the
 	// user has scaled it down for that plan.
 	PlannedInput bool
@@ -110,7 +113,7 @@ func (a *Advice) situate(c Conditions, t *traffic.Traffic, topic partition.Topic
 	if err != nil {
 		return nil, err
 	}
-	consumers, threads := a.Plans[0].group(c.AtHorizon)
+	consumers, threads := a.Plans[0].group(c.AtHorizon && !c.FirstGroup)
 	consumers, threads = cmp.Or(c.Consumers, consumers), cmp.Or(c.Threads, threads)
 	switch library := p.demand.Consumer(); {
 	case c.Threads > 1 && alloc.shared:

@@ -25,6 +25,8 @@ type savedSetup struct {
 	Flags     map[string]flagValues `json:"flags"`
 	// Origins says where the values that are no defaults came from. It is only for the reader, because they are found again.
 	Origins map[string]string `json:"origins,omitempty"`
+
+	inResult bool // it was read from a whole result
 }
 
 // flagValues are the texts of a flag. In JSON, they are a list only if there are several.
@@ -94,6 +96,10 @@ func (r *runner) useSavedSetup() error {
 	if err != nil {
 		return err
 	}
+	if saved.inResult && saved.Command == "plan" && r.setup.Purpose != setup.Planning {
+		return exit.Usagef("%s is an answer of keyspread plan, but has no consumers to judge; plan again with one key, and with "+
+			"--consumer-rate or --processing-time", path)
+	}
 	if len(r.args) > 1 {
 		return exit.Usagef("%s names its own input; remove %q", path, r.args[1])
 	}
@@ -160,5 +166,6 @@ func readSetup(file io.Reader, name string) (*savedSetup, error) {
 	if saved.Schema != input.SetupSchema {
 		return nil, exit.Usagef("%s has no setup to run again; to start from this plan, give an INPUT and --base %s", name, words.ShellQuote(name))
 	}
+	saved.inResult = result.Setup != nil
 	return saved, nil
 }

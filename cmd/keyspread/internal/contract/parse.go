@@ -288,6 +288,7 @@ func (c *Contract) readPlan(text []byte) error {
 		Today       *plan.Baseline
 		AssumedKeys bool
 		Source      *PlanInput
+		Setup       struct{ Flags struct{ Rate string } }
 		Groups      []struct {
 			Name    string
 			Planned bool
@@ -318,7 +319,7 @@ func (c *Contract) readPlan(text []byte) error {
 		return err
 	}
 	c.Topic = cmp.Or(file.Topic, c.Topic) // Producers read only this name, so users correct only this one.
-	c.Input = file.Source
+	c.Input, c.GivenRate = file.Source, file.Setup.Flags.Rate
 	for _, g := range file.Groups {
 		if g.Planned {
 			c.Group = g.Name

@@ -104,7 +104,7 @@ func (k *checker) describeGroup(load *plan.Load) string {
 		return fmt.Sprintf("This assumes %s, one for each partition; --consumers changes that.", consumers)
 	case s.Consumers > 0 || !k.IsPlan():
 		return fmt.Sprintf("The group has the stated %s.", consumers)
-	case grows && s.AtHorizon:
+	case grows && s.AtHorizon && !s.FirstGroup:
 		return fmt.Sprintf("The plan has %s at its horizon.", consumers)
 	case grows:
 		return fmt.Sprintf("The plan starts with %s.", consumers)
@@ -164,6 +164,8 @@ func (k *checker) describeRate(load *plan.Load) string {
 		return fmt.Sprintf("The input is scaled to a peak of %s, at which it has the plan's mean rate.", judged)
 	case !sameRate(load.TodayRate, expected):
 		return fmt.Sprintf("The input is scaled to a peak of %s, at which the keys that keep up have their planned rate.", judged)
+	case load.KnownRate == 0 && s.Advice.Demand.By == placement.Bytes && k.traffic.Timeline != nil:
+		return fmt.Sprintf("The input has no sizes, so it is scaled to %s peak of %s; --record-size gives it its own rate.", whose, judged)
 	case load.KnownRate == 0:
 		return fmt.Sprintf("The input shows no rate, so it is scaled to %s peak of %s.", whose, judged)
 	case load.KnownRate > load.TodayRate:

@@ -142,6 +142,10 @@ func (o *Request) advise(ctx context.Context) (*Answer, error) {
 	if err := o.checkMeasures(ctx, advice); err != nil {
 		return nil, err
 	}
+	if o.Horizon.Origin == setup.FromPlan && o.Growth.V > 0 && advice.Demand.HorizonYears == 0 {
+		o.Notef("the traffic has reached the horizon of %s, so no further growth is planned; to allow for more, give --growth and --horizon",
+			o.Plan.Name)
+	}
 	file, err := o.publish(advice)
 	return &Answer{Plan: file}, err
 }

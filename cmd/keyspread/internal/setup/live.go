@@ -37,7 +37,8 @@ func (s *Setup) watchesGroups() bool {
 	case s.Purpose == Checking && s.Speed.Known() && !s.Consumers.Stated() && !s.Reader.Options().Files.IgnoresPartitions():
 		return true
 	}
-	return s.Purpose == Planning || s.GroupName.Stated() || s.Observe.Stated()
+	// --observe 0s only saves the wait, and must not replace the group of a plan.
+	return s.Purpose == Planning || s.GroupName.Stated() || s.Observe.Stated() && (s.Observe.V > 0 || !s.runsPlan())
 }
 
 // useLiveGroups offers the size, the assignor and the speed of the group that the question is about. The speed stays unknown if

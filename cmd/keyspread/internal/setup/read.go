@@ -65,8 +65,11 @@ func (s *Setup) ReadAs(ctx context.Context, stated formats.Settings) error {
 	}
 	s.Input = in
 	s.Findings = finding.Merge(s.Findings, in.AllFindings)
-	if in.Traffic.Timeline == nil && s.Window.Origin == FromFlag && s.Rate.Known() && s.Source.Kind != input.Scenario {
+	switch hasWindow := s.Window.Origin == FromFlag && s.Source.Kind != input.Scenario; {
+	case hasWindow && in.Traffic.Timeline == nil && s.Rate.Known():
 		return exit.Usagef("%s has no timestamps for its keys; remove --peak-window", in.Name)
+	case hasWindow && in.Traffic.Timeline == nil:
+		s.Notef("--peak-window is not used: %s has no timestamps for its keys", in.Name)
 	}
 	if s.RecordSize.Origin == FromFlag && !s.Source.IsGenerated() && in.Traffic.MeanSize() > 0 {
 		s.Notef("--record-size is not used: %s has the sizes of its records", in.Name)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -20,9 +21,10 @@ import (
 // A SavedPlan is a file that the command plan has written.
 type SavedPlan struct {
 	*contract.Contract
-	Deployed  plan.Demand // with the plan's topic and starting group as today's
-	OwnInput  bool        // the traffic is the one that the plan was made from
-	AtHorizon bool        // the question is about the end of a growth, and the group for that time
+	Deployed   plan.Demand // with the plan's topic and starting group as today's
+	OwnInput   bool        // the traffic is the one that the plan was made from
+	AtHorizon  bool        // the question is about the end of a growth
+	FirstGroup bool        // unless a flag names another, the group is the one with which the plan starts, and not that for its horizon
 }
 
 // runsPlan reports whether a saved plan is the subject of the command, and not its starting point.
@@ -91,7 +93,9 @@ func (s *Setup) usePlan(ctx context.Context) error {
 func (s *Setup) chooseGroup() {
 	p := s.Plan
 	consumers, threads := p.Deployed.Consumers, p.Deployed.Threads
-	if p.AtHorizon = s.runsPlan() && s.asksForHorizon(); p.AtHorizon {
+	p.FirstGroup = !s.runsPlan() || s.startsFromToday()
+	p.AtHorizon = !p.FirstGroup || s.runsPlan() && (s.Horizon.Stated() || s.Growth.Stated() && s.Purpose != Plotting)
+	if !p.FirstGroup {
 		best := p.Advice().Plans[0]
 		consumers, threads = best.Consumers, best.Threads
 	}
@@ -99,18 +103,15 @@ func (s *Setup) chooseGroup() {
 	offer(&s.Threads, threads, FromPlan)
 }
 
-// asksForHorizon reports whether the question is about the end of a growth, for which the plan was sized. A given rate and a
-// given group are today's, and so is a later input with a rate of its own.
-func (s *Setup) asksForHorizon() bool {
-	if s.Growth.Stated() && s.Purpose != Plotting || s.Horizon.Stated() {
-		return true
-	}
+// startsFromToday reports whether the question is about what runs now, and not about the end of the growth for which the plan
+// was sized. A given rate and a given group are today's, and so is a later input with a rate of its own.
+func (s *Setup) startsFromToday() bool {
 	today := s.Rate.Stated() || s.Consumers.Stated() || s.Threads.Stated() || s.watchesGroups() ||
 		slices.ContainsFunc([]string{"workload.rate", "consumers.count", "consumers.threads"}, s.Edits.Overrides)
 	if in := s.Input; in != nil && !s.Plan.OwnInput {
 		today = today || in.Traffic.Trace != nil || in.Traffic.Timeline != nil || in.Traffic.PeakRate > 0
 	}
-	return s.Purpose != Checking && !today
+	return s.Purpose == Checking || today
 }
 
 // checkPlan refuses what contradicts the routing of a plan.
@@ -156,7 +157,7 @@ func (s *Setup) Situation() (*contract.Situation, error) {
 		now.Advice, err = plan.Existing(s.Hashing(), d)
 		return now, s.Explain(err)
 	}
-	now.AtHorizon = s.Plan.AtHorizon
+	now.AtHorizon, now.FirstGroup = s.Plan.AtHorizon, s.Plan.FirstGroup
 	now.PlannedInput = s.Plan.OwnInput && s.Purpose != Checking
 	if s.Consumers.Origin > FromPlan {
 		now.Consumers = d.Consumers
@@ -167,6 +168,7 @@ func (s *Setup) Situation() (*contract.Situation, error) {
 
 	now.Advice = new(*s.Plan.Advice())
 	a := now.Advice
+	a.Demand.PeakRate *= s.resizing()
 	a.Demand.ConsumerRate, a.Demand.PerThread, a.Demand.ConstantTimes = d.ConsumerRate, d.PerThread, d.ConstantTimes
 	a.Demand.Assignor, a.Demand.ConsumerClient, a.Demand.MaxThreads = d.Assignor, d.ConsumerClient, d.MaxThreads
 	a.Demand.WindowSeconds, a.Demand.RecordBytes, a.Demand.PartitionRate = d.WindowSeconds, d.RecordBytes, d.PartitionRate
@@ -183,6 +185,24 @@ func (s *Setup) Situation() (*contract.Situation, error) {
 	return now, nil
 }
 
+// resizing returns the factor by which --record-size changes a plan's rate. That rate stays the same in the unit in which the user
+// gave it, but the plan has it in the unit of the consumers' speed.
+func (s *Setup) resizing() float64 {
+	saved := s.Plan.Advice().Demand
+	hasOwnSizes := s.Input != nil && !s.Source.IsGenerated() && s.Input.Traffic.MeanSize() > 0
+	if !s.RecordSize.Stated() || saved.RecordBytes == 0 || hasOwnSizes {
+		return 1
+	}
+	given, _ := ParseRate(s.Plan.GivenRate) // Without that text, the rate is from counted records.
+	switch inBytes := saved.By == placement.Bytes; {
+	case inBytes == given.Bytes:
+		return 1
+	case inBytes:
+		return s.RecordSize.V / saved.RecordBytes
+	}
+	return saved.RecordBytes / s.RecordSize.V
+}
+
 // CheckSituation adds a blocker if an unused column of sizes or durations reverses the verdict on a situation.
 func (s *Setup) CheckSituation(ctx context.Context, now *contract.Situation) error {
 	in := s.Input
@@ -190,8 +210,11 @@ func (s *Setup) CheckSituation(ctx context.Context, now *contract.Situation) err
 		return nil
 	}
 	d := DemandOf(now.Advice, cmp.Or(now.PeakRate, now.Advice.LaterRate(in.Traffic, in.Topic)))
+	if !now.AtHorizon || now.FirstGroup {
+		d.Consumers, d.Threads = s.Consumers.V, s.Threads.V
+	}
 	if !now.AtHorizon {
-		d.Consumers, d.Threads, d.GrowthPerYear = s.Consumers.V, s.Threads.V, 0
+		d.GrowthPerYear = 0
 	}
 	found, err := CheckMeasures(ctx, in.Input, d)
 	in.Traffic.Findings = append(in.Traffic.Findings, found...)

@@ -37,6 +37,9 @@ func (s *Setup) Scenario(ctx context.Context) (*scenario.Scenario, error) {
 	o := s.scenarioOptions(ctx)
 	if o.Paths() != nil { // An override can add a hot key after that period.
 		sc.SplitPeriod = 0
+		if !s.Window.Known() && (s.Input == nil || s.Input.Traffic.Timeline == nil) { // Or bursts, which the default window follows.
+			sc.Workload.Peak = 0
+		}
 	}
 	if err := sc.Override(o); err != nil {
 		return nil, input.ConfigError(err)

@@ -84,20 +84,20 @@ func newSimulation(flags remedy.Flags, o *study.Table) simulation {
 // startOfPlan says which of its groups a plan with growth has in the table. It is empty for any other source.
 func startOfPlan(o *study.Table) string {
 	s := o.Start
-	switch {
-	case s == nil:
+	if s == nil {
 		return ""
-	case o.Horizon > 0:
-		how := "add --rate"
-		if s.StatedGrowth {
-			how = "give --rate without --growth and --horizon"
-		}
-		return fmt.Sprintf("The figures are for the traffic %s, at the end of the growth. For today and the plan's first %s, %s.",
-			reports.InYears(o.Horizon), words.Group(s.Consumers, s.Threads), how)
-	case s.Simulated:
-		return fmt.Sprintf("The figures are for today, and for the %s with which the plan starts.", words.Group(s.Consumers, s.Threads))
 	}
-	return fmt.Sprintf("The figures are for today, and for your group. The plan itself starts with %s.", words.Group(s.Consumers, s.Threads))
+	first, when := words.Group(s.Consumers, s.Threads), "today"
+	if o.Horizon > 0 {
+		when = "the traffic " + reports.InYears(o.Horizon)
+	}
+	switch {
+	case s.Later:
+		return fmt.Sprintf("The figures are for %s, at the end of the growth. For today and the plan's first %s, add --rate.", when, first)
+	case s.Simulated:
+		return fmt.Sprintf("The figures are for %s, and for the %s with which the plan starts.", when, first)
+	}
+	return fmt.Sprintf("The figures are for %s, and for your group. The plan itself starts with %s.", when, first)
 }
 
 // remarks adds the notes and the details that the rows do not account for.

@@ -17,8 +17,8 @@ import (
 // A Start is the group with which a saved plan begins, before its growth.
 type Start struct {
 	Consumers, Threads int
-	Simulated          bool // the rows have that group; otherwise they are for the horizon, or for a stated group
-	StatedGrowth       bool // flags ask for the horizon
+	Simulated          bool // the rows have that group
+	Later              bool // the rows have the group for the horizon
 }
 
 // describe completes a table with what the setups of its rows know.
@@ -95,9 +95,9 @@ func (t *Table) describeTime(s *setup.Setup) {
 	}
 	if s.Plan.Deployed.GrowthPerYear != 0 {
 		t.Start = &Start{
-			StatedGrowth: s.Growth.Stated() || s.Horizon.Stated(),
-			Consumers:    s.Plan.Deployed.Consumers, Threads: s.Plan.Deployed.Threads,
-			Simulated: !s.Plan.AtHorizon && s.Consumers.Origin == setup.FromPlan && s.Threads.Origin <= setup.FromPlan,
+			Later:     !s.Plan.FirstGroup,
+			Consumers: s.Plan.Deployed.Consumers, Threads: s.Plan.Deployed.Threads,
+			Simulated: s.Plan.FirstGroup && s.Consumers.Origin == setup.FromPlan && s.Threads.Origin <= setup.FromPlan,
 		}
 	}
 }
