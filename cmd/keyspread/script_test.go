@@ -189,7 +189,7 @@ func runScripts(t *testing.T, scripts []script, quick bool) {
 					return err
 				}
 			}
-			s := &session{quick: quick, codes: codes}
+			s := &session{quick: quick, codes: codes, followed: map[string]bool{}}
 			env.Values[sessionKey{}] = s
 			env.Defer(func() {
 				name := strings.TrimPrefix(filepath.Base(env.WorkDir), "script-")

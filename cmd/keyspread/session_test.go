@@ -52,6 +52,7 @@ import (
 type session struct {
 	quick      bool
 	codes      map[string]bool // of all findings
+	followed   map[string]bool // the advice that has been tried; see [session.followAdvice]
 	transcript strings.Builder
 
 	command        []string // the last one that exits or golden has run
@@ -97,6 +98,7 @@ func (s *session) exits(ts *testscript.TestScript, args []string) {
 	want := s.run(ts, args[0], args[1:])
 	if want == exitFailure || want == exitUsage {
 		s.record(false)
+		s.followAdvice(ts)
 	}
 }
 
@@ -110,6 +112,7 @@ func (s *session) golden(ts *testscript.TestScript, args []string) {
 	}
 	s.run(ts, args[1], args[2:])
 	s.record(withStdout)
+	s.followAdvice(ts)
 }
 
 // run runs a command, and fails unless it has the exit code, which it returns as a number.
