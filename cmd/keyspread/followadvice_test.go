@@ -30,7 +30,7 @@ var (
 // valuesForAdvice complete a flag that a screen names without a value.
 var valuesForAdvice = map[string]string{
 	"-p": "16", "--consumers": "2", "--threads": "2", "--client": "java", "--consumer-client": "franz-go", "--assignor": "round-robin",
-	"--key-encoding": "raw", "--utilisation": "70%", "--growth": "10%/y", "--horizon": "1y", "--peak-window": "2m", "--seed": "2",
+	"--key-encoding": "raw", "--utilisation": "70%", "--growth": "50%/y", "--horizon": "2y", "--peak-window": "2m", "--seed": "2",
 	"--record-size": "700B", "--rate": "900/s", "--consumer-rate": "800/s", "--partition-rate": "20MB/s", "--replication": "2",
 	"--max-threads": "12", "--max-partitions": "1000",
 }

@@ -91,7 +91,7 @@ func kindOf(start []byte) Kind {
 		return File
 	case strings.HasPrefix(schema, "keyspread/plan/"):
 		return Plan
-	case schema == SetupSchema, hasSetup && strings.HasPrefix(schema, "keyspread/"):
+	case schema == SetupSchema, hasSetup:
 		return SavedSetup
 	case scenarioField.Match(start):
 		return Scenario
@@ -111,7 +111,8 @@ func readHeader(start []byte) (schema string, hasSetup, isList bool) {
 		if d.Decode(&value) != nil {
 			return schema, hasSetup, false
 		}
-		if hasSetup = hasSetup || name == "setup"; name == "schema" {
+		hasSetup = hasSetup || name == "setup" && bytes.Contains(value, []byte(SetupSchema))
+		if name == "schema" {
 			_ = json.Unmarshal(value, &schema) // Another type is not one of our schemas.
 		}
 	}
