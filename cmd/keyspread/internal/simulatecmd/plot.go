@@ -203,7 +203,10 @@ func (p *plotter) addCounts(ctx context.Context) error {
 		return nil
 	}
 	own, first := p.base.Topic.Partitions, p.Outcome.Results[0]
-	group := p.base.Group.Consumers
+	group := 0
+	if p.setup.Consumers.Origin != setup.FromPlan {
+		group = p.base.Group.Consumers
+	}
 	busy := first.PeakRate.PerSecond / first.ThreadRate.PerSecond / float64(max(1, p.base.Group.Threads))
 	counts := partitionCounts(own, group, busy/first.Target)
 	if today := p.today().Topic.Partitions; !slices.Contains(counts, today) {
@@ -216,9 +219,7 @@ func (p *plotter) addCounts(ctx context.Context) error {
 	var experiments []*bench.Experiment
 	for _, n := range counts {
 		for _, s := range strategies { // One strategy may be impossible on a count, and the others not.
-			e := p.table.OnCount(n, s)
-			e.Group.Consumers = group // That of a saved plan stays too, so that its own count has the load of the other charts.
-			experiments = append(experiments, e)
+			experiments = append(experiments, p.table.OnCount(n, s))
 		}
 	}
 	results, err := p.table.Vary(ctx, label(reports.Partitions), experiments...)

@@ -187,7 +187,13 @@ func (v plotView) partitions() *document.Chart {
 	case saved != nil && own != v.PartitionsToday:
 		marks = append(marks, planned)
 	}
-	return charts.Partitions(marks, v.optionsOf(v.plots.Counts...)...)
+	chart := charts.Partitions(marks, v.optionsOf(v.plots.Counts...)...)
+	// The title would otherwise seem to be about the plan's own group, as those of the other charts are.
+	hasOwnConsumers := !slices.ContainsFunc(v.plots.Counts, func(r *bench.Result) bool { return r.Consumers != r.Partitions })
+	if chart != nil && v.plots.Plan != nil && hasOwnConsumers && v.Results[0].Consumers < own {
+		chart.Title += ", if each partition has its own consumer"
+	}
+	return chart
 }
 
 // ownValue marks the value that the input has for the setting of a chart, if it has one.
