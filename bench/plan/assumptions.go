@@ -63,6 +63,9 @@ func (p *planner) assumedOfGroup(given Demand, a *Advice) (list []finding.Assump
 		if today > 1 { // The assumption is then only about further threads.
 			waits.Value = float64(today)
 		}
+		if given.Choice == Threads {
+			waits.Name = string(Threads)
+		}
 		list = append(list, waits)
 	}
 	if d.PerThread && given.MaxThreads == 0 {

@@ -55,7 +55,7 @@ var cannotMatter = map[string]string{
 	`(check|plot) .* --seed|plot .* --runs`:                                  "the load is calculated, so no chance is involved",
 	`(check|verify) .* --verbose`:                                            "the screen has left nothing out",
 	`plot .* --record-size`:                                                  "the chart of the load counts records",
-	`(plot|simulate) topic --observe`:                                        "the flags state the group, so none is watched",
+	`(check|plot|simulate) topic --observe`:                                  "the flags state the group, so none is watched",
 	`plan .* --allow-reorder`:                                                "the options that keep the order are enough",
 	`plan topic --consumer-client`:                                           "the live group shows its assignor",
 	`.* --redact`:                                                            "the output names no key",
@@ -193,7 +193,7 @@ func unusedFlags(t *testing.T, usual question, dir string) map[string]question {
 		}
 		value, _, _ := strings.Cut(other, " ")
 		q := usual.with(strings.TrimPrefix(other, value))
-		if name == "verbose" || name == "steps" { // JSON always has everything.
+		if name == "verbose" || name == "steps" || name == "utilisation" && q.args[0] == "simulate" { // Only a screen shows these.
 			delete(q.flags, "format")
 		}
 		if name == "processing-time" || q.flags["processing-time"] != "" {

@@ -20,7 +20,7 @@ import (
 
 var (
 	// printedCommand matches a command line that stands alone, or follows "Try:".
-	printedCommand = regexp.MustCompile(`(?m)^(?:Try:)? +keyspread ((?:plan|simulate|plot|check) .*)$`)
+	printedCommand = regexp.MustCompile(`(?m)^(?:Try:)? +keyspread ((?:plan|simulate|plot|check) .*[^.\n])$`)
 	// assumptionRow matches an assumption and the way to change it.
 	assumptionRow = regexp.MustCompile(`(?m)^  (\S.*?)  +(\S.*)$`)
 	// namedFile matches an argument that is a file or a real cluster.
@@ -115,11 +115,11 @@ func changed(args []string, change string) string {
 	return strings.Join(line, " ")
 }
 
-// tryCommand runs keyspread in a shell, expects an answer that uses every flag, and returns the screen. It writes no file.
+// tryCommand runs keyspread in a shell, expects an answer that uses every flag, and returns the screen. It replaces no file of the script.
 func tryCommand(ts *testscript.TestScript, line string) string {
 	line = regexp.MustCompile(` (-o|--output|--figures|--format) \S+`).ReplaceAllString(line, "")
 	if strings.HasPrefix(line, "plot ") {
-		line += " -o .advice"
+		line += " -o followed-advice/"
 	} else {
 		line = regexp.MustCompile(` --chart \S+`).ReplaceAllString(line, "")
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -12,6 +13,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
+
+var randomTopic = regexp.MustCompile(`keyspread-verify-\w+`)
 
 // A result, or only its setup, gives the same figures when its command gets it back.
 func TestAResultRunsAgain(t *testing.T) {
@@ -46,7 +49,7 @@ func TestAResultRunsAgain(t *testing.T) {
 				}
 				second := ask(t, fewestRecords, again...)
 				assert.Check(t, is.Equal(second.code, first.code), "%s from %s: %s", line, name, second.stderr)
-				assert.Check(t, is.Equal(second.stdout, first.stdout), "%s from %s", line, name)
+				assert.Check(t, is.Equal(randomTopic.ReplaceAllString(second.stdout, ""), randomTopic.ReplaceAllString(first.stdout, "")), "%s from %s", line, name)
 			}
 		})
 	}

@@ -3,6 +3,7 @@ package words
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -13,8 +14,12 @@ import (
 // Assumptions words the assumptions in the lists, each with the way to change it.
 func Assumptions(lists ...[]finding.Assumption) []document.Assumption {
 	worded := reports.Assumptions(lists...)
+	lacksRate := slices.ContainsFunc(slices.Concat(lists...), func(a finding.Assumption) bool { return a.Setting == finding.PeakRate })
 	for i, a := range worded {
 		worded[i].Change = cmp.Or(otherDescription(a.Assumption), wayToChange(a.Assumption))
+		if a.Setting == finding.ConsumerRate && lacksRate { // A speed alone says nothing about the load.
+			worded[i].Change = "--rate and --consumer-rate"
+		}
 	}
 	return worded
 }
@@ -82,6 +87,9 @@ func wayToChange(a finding.Assumption) string {
 	case finding.MaxThreads:
 		return "--max-threads"
 	case finding.WaitingHandler:
+		if a.Name != "" { // The user has asked for threads.
+			return "another --choice"
+		}
 		return fmt.Sprintf("--max-threads %.0f", max(1, a.Value))
 	case finding.ConsumerClient:
 		return "--consumer-client"
