@@ -218,6 +218,8 @@ func (v verdict) main() string {
 	goal := theTarget(v.rows) + v.situations
 	low := where(v.rows, func(r *Row) bool { return r.Utilisation <= r.target() })
 	switch {
+	case len(low) == 0 && v.situations != "" && every(v.rows, func(r *Row) bool { return v.Noun(r) == v.Noun(v.rows[0]) }):
+		return fmt.Sprintf("With %s, %s is missed%s.", v.Noun(v.rows[0]), theTarget(v.rows), v.situations) // No other option was tried.
 	case len(low) == 0:
 		return fmt.Sprintf("No option meets %s.", goal)
 	case every(low, func(r *Row) bool { return r.Hindsight }):

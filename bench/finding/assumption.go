@@ -89,7 +89,7 @@ const (
 	Replication    Setting = "replication"     // Value: the replication factor
 	ThreadsToday   Setting = "threads-today"   // Value: the threads in each of today's consumers
 	MaxThreads     Setting = "max-threads"     // Value: the most threads that a consumer may get
-	WaitingHandler Setting = "waiting-handler" // no value: the handler mostly waits, so threads multiply its throughput
+	WaitingHandler Setting = "waiting-handler" // threads multiply the throughput; Value is any that run today, and Name any choice that needs them
 	ConsumerClient Setting = "consumer-client" // Name: the title of the consumers' library
 )
 

@@ -25,7 +25,8 @@ unless that is acknowledged. See "keyspread guide contracts".
   allowedGrowth: [24, 48]
 
 For a saved plan, check also judges the busiest consumer of the group that runs now, at the plan's
-rate or at the input's, whichever is higher. For any other contract, --consumer-rate adds that rule.
+rate or at the input's, whichever is higher, unless you give --rate. For any other contract,
+--consumer-rate adds that rule.
 
 ` + inputHelp,
 	define: defineCheck,

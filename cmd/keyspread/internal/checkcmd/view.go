@@ -117,6 +117,9 @@ func View(flags remedy.Flags, s *Result) *document.Document {
 	})
 	if s.Passed && checked != nil {
 		d.Summarize("%s passed for %s.", units.Plural(len(csv.Rows), "check"), words.List(slices.Compact(checked), 4))
+		if slices.ContainsFunc(s.Verdicts, func(v *contract.Verdict) bool { return finding.Has(v.Findings, finding.ScaledDown) }) {
+			d.Summarize("That holds only for the stated rate, which is below the input's own.")
+		}
 	}
 	switch v := s.Verdicts[0]; {
 	case checked == nil && v.NoKeys && v.Change == nil && len(d.Checks) == 0:

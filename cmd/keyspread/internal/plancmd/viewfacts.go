@@ -73,7 +73,7 @@ func (f facts) peak() string {
 	case d.PeakFactor > 1:
 		return fmt.Sprintf("The topic gets %s at its peak, which is %.3g times the mean of %s.",
 			f.rate(d.PeakRate), d.PeakFactor, f.rate(d.PeakRate/d.PeakFactor))
-	case f.Window != nil && !f.StatedRate && f.Window.Scaled && d.Base != nil:
+	case f.ScaledToBase:
 		return fmt.Sprintf("The input may be a sample, so its busiest %s are scaled to the deployed plan's %s; --rate changes that.",
 			units.FormatSeconds(f.Window.Seconds), f.rate(d.PeakRate))
 	case f.Window != nil && !f.StatedRate:

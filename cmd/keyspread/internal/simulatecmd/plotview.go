@@ -178,6 +178,12 @@ func (v plotView) partitions() *document.Chart {
 	own := v.Results[0].Partitions
 	marks := []document.Mark{charts.TodayMark(v.PartitionsToday)}
 	planned := document.Mark{Name: "the plan", Point: document.Point{X: float64(own)}}
+	// The other charts are about the plan's own group, which this one would otherwise seem to contradict.
+	otherGroup := v.plots.Plan != nil && v.Results[0].Consumers < own &&
+		!slices.ContainsFunc(v.plots.Counts, func(r *bench.Result) bool { return r.Consumers != r.Partitions })
+	if otherGroup {
+		planned.Name = "the plan's count"
+	}
 	switch saved := v.plots.Plan; {
 	case v.plots.Planned: // Without a horizon, the line is for today's traffic, which needs fewer partitions.
 		planned.Name = "planned for the growth"
@@ -188,9 +194,7 @@ func (v plotView) partitions() *document.Chart {
 		marks = append(marks, planned)
 	}
 	chart := charts.Partitions(marks, v.optionsOf(v.plots.Counts...)...)
-	// The title would otherwise seem to be about the plan's own group, as those of the other charts are.
-	hasOwnConsumers := !slices.ContainsFunc(v.plots.Counts, func(r *bench.Result) bool { return r.Consumers != r.Partitions })
-	if chart != nil && v.plots.Plan != nil && hasOwnConsumers && v.Results[0].Consumers < own {
+	if chart != nil && otherGroup {
 		chart.Title += ", if each partition has its own consumer"
 	}
 	return chart

@@ -93,7 +93,8 @@ func startOfPlan(o *study.Table) string {
 	}
 	switch {
 	case s.Later:
-		return fmt.Sprintf("The figures are for %s, at the end of the growth. For today and the plan's first %s, add --rate.", when, first)
+		return fmt.Sprintf("The figures are for %s, at the end of the growth. For today and the plan's first %s, add --rate %s.",
+			when, first, s.Rate)
 	case s.Simulated:
 		return fmt.Sprintf("The figures are for %s, and for the %s with which the plan starts.", when, first)
 	}

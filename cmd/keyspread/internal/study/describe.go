@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
@@ -17,8 +18,9 @@ import (
 // A Start is the group with which a saved plan begins, before its growth.
 type Start struct {
 	Consumers, Threads int
-	Simulated          bool // the rows have that group
-	Later              bool // the rows have the group for the horizon
+	Rate               units.Rate // the peak that the plan expects at first
+	Simulated          bool       // the rows have that group
+	Later              bool       // the rows have the group for the horizon
 }
 
 // describe completes a table with what the setups of its rows know.
@@ -95,6 +97,7 @@ func (t *Table) describeTime(s *setup.Setup) {
 	}
 	if s.Plan.Deployed.GrowthPerYear != 0 {
 		t.Start = &Start{
+			Rate:      s.Rate.V.Rate,
 			Later:     !s.Plan.FirstGroup,
 			Consumers: s.Plan.Deployed.Consumers, Threads: s.Plan.Deployed.Threads,
 			Simulated: s.Plan.FirstGroup && s.Consumers.Origin == setup.FromPlan && s.Threads.Origin <= setup.FromPlan,
