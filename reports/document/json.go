@@ -3,6 +3,8 @@ package document
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -19,37 +21,18 @@ var errInvalidUTF8 = errors.New("a string is not valid UTF-8")
 // control characters. Invalid UTF-8 is an error, because encoding/json would silently change the
 // string. Use partition.KeyText for binary keys.
 func MarshalJSON(v any, indent string) ([]byte, error) {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	enc.SetIndent("", indent)
-	if err := enc.Encode(v); err != nil {
-		return nil, fmt.Errorf("write JSON: %w", err)
+	options := []jsonv2.Options{json.DefaultOptionsV1(), jsontext.EscapeForHTML(false), jsontext.AllowInvalidUTF8(false)}
+	if indent != "" {
+		options = append(options, jsontext.WithIndent(indent))
 	}
-	if at := indexReplacement(b.Bytes()); at >= 0 {
-		line := b.Bytes()[bytes.LastIndexByte(b.Bytes()[:at], '\n')+1:]
-		line, _, _ = bytes.Cut(line, []byte("\n"))
-		if len(line) > 200 {
-			line = append(line[:200:200], "..."...)
-		}
-		return nil, fmt.Errorf("write JSON: %w: %s", errInvalidUTF8, bytes.TrimSpace(line))
+	text, err := jsonv2.Marshal(v, options...)
+	if err == nil {
+		return escapeJSON(append(text, '\n')), nil
 	}
-	return escapeJSON(b.Bytes()), nil
-}
-
-// indexReplacement returns the offset at which encoding/json replaced invalid UTF-8, or -1. Such a
-// replacement is written as the escape \ufffd, while a real U+FFFD is written unescaped.
-func indexReplacement(text []byte) int {
-	for i := 0; i < len(text); i++ {
-		if text[i] != '\\' {
-			continue
-		}
-		if bytes.HasPrefix(text[i:], []byte(`\ufffd`)) {
-			return i
-		}
-		i++ // Skip the escaped character, which may be a backslash.
+	if _, other := json.Marshal(v); other == nil { // The library has no exported error for this, and only this option differs.
+		err = fmt.Errorf("%w: %w", errInvalidUTF8, err)
 	}
-	return -1
+	return nil, fmt.Errorf("write JSON: %w", err)
 }
 
 // escapeJSON replaces invisible characters with JSON escapes. They can only occur inside strings.
