@@ -63,8 +63,11 @@ func (o *option) isSaved() bool {
 // savedSetup returns the question of the command line, with the origins of a setup that was built from it. That may be nil.
 func (r *runner) savedSetup(built *setup.Setup) *savedSetup {
 	s := &savedSetup{
-		Schema: input.SetupSchema, Command: r.cli.Command.Name, Arguments: append([]string{}, r.args...),
+		Schema: input.SetupSchema, Command: r.cli.Command.Name, Arguments: []string{},
 		Flags: map[string]flagValues{}, Origins: map[string]string{},
+	}
+	for _, arg := range r.args { // JSON cannot hold every file name, which must not cost the user the result.
+		s.Arguments = append(s.Arguments, strings.ToValidUTF8(arg, "\uFFFD"))
 	}
 	for _, o := range r.options {
 		if name := o.names[0]; o.isSaved() && r.isGiven(name) {

@@ -248,7 +248,7 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	}
 	// After a plan from a mean, the user could take --rate for a mean again.
 	file.StatedRate = o.Rate.Stated() && (o.Plan == nil || o.Plan.Deployed.PeakFactor == 0)
-	file.ScaledToBase = o.Rate.Origin == setup.FromPlan && a.Demand.PeakRate == o.Rate.V.PerSecond && a.Window != nil && a.Window.Scaled
+	file.ScaledToBase = o.Plan != nil && !o.Rate.Stated() && a.Demand.PeakRate == o.Plan.Deployed.PeakRate && a.Window != nil && a.Window.Scaled
 	a.Assumptions = o.assumptions(a)
 	file.markGenerated(o.traffic)
 	o.addOrderOfKey(file)

@@ -47,7 +47,7 @@ func (s *Setup) Assumptions(sc *scenario.Scenario, windowSeconds float64) []find
 	})
 	list = append(list, slices.DeleteFunc(slices.Clone(s.assumed), func(a finding.Assumption) bool { return s.Edits.Replaces(a.Setting) })...)
 	assume(!s.Assignor.Known(), finding.Assumption{Setting: finding.Assignor, Name: string(e.Group.Assignor), Minor: !sharesPartitions})
-	assume(!s.Threads.Known(), finding.Assumption{Setting: finding.Threads, Value: 1, Minor: true})
+	assume(!s.Threads.Known() && !e.Group.IdealQueues, finding.Assumption{Setting: finding.Threads, Value: 1, Minor: true})
 	list = append(list, ofModel...)
 	assume(!s.Target.Known(), finding.Assumption{Setting: finding.Target, Value: metrics.UtilisationLimit, Unit: finding.Share, Minor: true})
 	assume(!s.Seed.Known(), finding.Assumption{Setting: finding.Seed, Value: float64(s.Seed.V), Minor: true})

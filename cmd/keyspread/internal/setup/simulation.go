@@ -37,9 +37,9 @@ func (s *Setup) Scenario(ctx context.Context) (*scenario.Scenario, error) {
 	o := s.scenarioOptions(ctx)
 	if o.Paths() != nil { // An override can add a hot key after that period.
 		sc.SplitPeriod = 0
-		if !s.Window.Known() && (s.Input == nil || s.Input.Traffic.Timeline == nil) { // Or bursts, which the default window follows.
-			sc.Workload.Peak = 0
-		}
+	}
+	if !s.Window.Known() && slices.ContainsFunc([]string{"workload.arrivals", "workload.hot", "workload.trends"}, o.Overrides) {
+		sc.Workload.Peak = 0 // The default of a scenario follows the shortest burst, and so does not average that away.
 	}
 	if err := sc.Override(o); err != nil {
 		return nil, input.ConfigError(err)
