@@ -126,7 +126,7 @@ func TestASweepHasOneVerdictForNeighbouringValues(t *testing.T) {
 	}
 	sentences := c.Answer()
 	assert.DeepEqual(t, sentences[len(sentences)-2:], []string{
-		"The 80% target at top-key=1% to 2% is met with key hashing.", "No option meets the 80% target at top-key=3% to 4%.",
+		"The 80% target at top-key=1% to 2% is met with key hashing.", "With key hashing, the 80% target is missed at top-key=3% to 4%.",
 	})
 }
 
@@ -197,7 +197,7 @@ func TestASweepOverTargetsJudgesEachRowByItsOwn(t *testing.T) {
 	d := &document.Document{Summary: c.Answer()}
 	c.AddTable(d)
 	text := textOf(t, d)
-	for _, want := range []string{"90% ✓ 70%", "60% ! 70%", "The 90% target at", "No option meets the 60% target", "✓ within the target"} {
+	for _, want := range []string{"90% ✓ 70%", "60% ! 70%", "The 90% target at", "the 60% target is missed", "✓ within the target"} {
 		assert.Check(t, is.Contains(text, want))
 	}
 	assert.Check(t, is.Equal(ChartsOf(c).Target, 0.6))

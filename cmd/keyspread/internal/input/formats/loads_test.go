@@ -165,7 +165,7 @@ func TestReadLoadsErrors(t *testing.T) {
 		{"topics-describe", Options{Format: TopicsDescribe}, "Topic: a Leader: 1\n", `x:1: "Topic: a Leader: 1": does not name a partition; pass the output of kafka-topics --describe`},
 		{"log-dirs, cut off", Options{Format: LogDirs}, logDirsOutput[:300], `x:3: the JSON ends in the middle of a value; check whether the input was truncated`},
 		{"log-dirs, name", Options{Format: LogDirs}, `{"brokers":[{"logDirs":[{"partitions":[{"partition":"7"}]}]}]}`, `x:1: partition "7": want topic-partition`},
-		{"log-dirs, nested", Options{Format: LogDirs}, deep, `x:1: invalid character '[' exceeded max depth; pass the unmodified output of kafka-log-dirs --describe`},
+		{"log-dirs, nested", Options{Format: LogDirs}, deep, `x:1: exceeded max depth; pass the unmodified output of kafka-log-dirs --describe`},
 		{"log-dirs, nothing", Options{Format: LogDirs}, "Querying\n", `no partitions in x; the input is empty`},
 		{"prometheus", Options{Format: Prometheus}, "kafka_log_log_size{b=\"c} 1\n", `x:1: "kafka_log_log_size{b=\"c} 1": label value "c} 1" contains unescaped new-line`},
 		{"prometheus", Options{Format: Prometheus}, `kafka_log_log_size{b="c\`, `x:1: "kafka_log_log_size{b=\"c\\": invalid escape sequence '\·'`},
