@@ -127,7 +127,8 @@ func sortAsHashSets(byTopic []topicPartition) {
 		for n < len(byTopic) && byTopic[n].topic == byTopic[0].topic {
 			n++
 		}
-		mask := int32(1)<<max(4, bits.Len(uint(n*4/3))) - 1
+		capacity := (4*n + 2) / 3 // JDK 17 has one more, and so another order for exactly 12, 24, 48 and so on.
+		mask := int32(1)<<max(4, bits.Len(uint(capacity-1))) - 1
 		bucket := func(p topicPartition) int32 { return (p.partition ^ p.partition>>16) & mask }
 		slices.SortStableFunc(byTopic[:n], func(a, b topicPartition) int { return cmp.Compare(bucket(a), bucket(b)) })
 		byTopic = byTopic[n:]
