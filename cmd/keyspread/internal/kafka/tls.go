@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto"
+	"crypto/sha1"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -153,14 +154,17 @@ func (s *store) readPEM(data []byte) error {
 }
 
 func (s *store) readJKS(data []byte) error {
+	// Java skips the integrity check without a password. The library cannot, so it gets the digest for an empty one.
+	if body := len(data) - sha1.Size; s.password == "" && body > 0 {
+		const whitener = "Mighty Aphrodite" // JKS hashes this between the password and the entries.
+		digest := sha1.Sum(slices.Concat([]byte(whitener), data[:body]))
+		data = slices.Concat(data[:body], digest[:])
+	}
 	jks := keystore.New(keystore.WithOrderedAliases())
-	if err := jks.Load(bytes.NewReader(data), []byte(s.password)); err != nil {
-		if !strings.Contains(err.Error(), "invalid digest") {
-			return err
-		}
-		if s.password != "" { // Java also skips the integrity check without a password.
-			return pkcs12.ErrIncorrectPassword
-		}
+	if err := jks.Load(bytes.NewReader(data), []byte(s.password)); err != nil && strings.Contains(err.Error(), "invalid digest") {
+		return pkcs12.ErrIncorrectPassword
+	} else if err != nil {
+		return err
 	}
 	for _, alias := range jks.Aliases() {
 		if s.withKey && jks.IsPrivateKeyEntry(alias) {
