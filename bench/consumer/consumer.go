@@ -56,9 +56,8 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 
 // errEvicted ends a client whose partitions are out of date.
 //
-// Suppose that a member's session expires just as it rejoins for a cooperative rebalance. The client then joins under a
-// new member ID, but reports no loss, and keeps its partitions and their positions. Another member may have processed
-// those partitions meanwhile. Only a new client reads that member's commits.
+// A client should report the loss of its partitions before it joins under a new member ID. If it has not, another member may have
+// processed those partitions meanwhile, and only a new client reads that member's commits.
 var errEvicted = errors.New("the group has evicted this member during a rebalance")
 
 // run consumes with one client. It returns nil after parent has ended.

@@ -238,7 +238,7 @@ func TestKafkaEvictedWhileRejoining(t *testing.T) {
 	awaitCommits(12)
 
 	cut.Store(false)
-	c.awaitLog("has evicted this member", 1)
+	c.awaitLog("unable to join group session: UNKNOWN_MEMBER_ID", 1)
 	stopSecond()
 	produce(12, 13)
 	awaitCommits(13)
