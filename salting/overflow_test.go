@@ -73,9 +73,9 @@ func TestOverflowReadsOffsets(t *testing.T) {
 		moves   bool
 	}{
 		"below the budget, from a large first offset": {rate: 95},
-		"above the budget":                            {rate: 110, moves: true},
-		"below the budget in bytes":                   {byBytes: true, rate: 5},
-		"above the budget in bytes":                   {byBytes: true, rate: 20, moves: true},
+		"above the budget":          {rate: 110, moves: true},
+		"below the budget in bytes": {byBytes: true, rate: 5},
+		"above the budget in bytes": {byBytes: true, rate: 20, moves: true},
 	} {
 		// One record in six goes home, to get a fresh offset.
 		if moved := newWatcher(t, c.byBytes).run(60, c.rate); c.moves && (moved < 230 || moved > 250) || !c.moves && moved > 0 {

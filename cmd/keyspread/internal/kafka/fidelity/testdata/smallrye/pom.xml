@@ -23,7 +23,7 @@
     <dependency>
       <groupId>org.jboss.weld.se</groupId>
       <artifactId>weld-se-core</artifactId>
-      <version>7.0.1.Final</version>
+      <version>6.0.5.Final</version>
     </dependency>
   </dependencies>
 </project>
