@@ -331,10 +331,3 @@ func TestOnlySomeStrategies(t *testing.T) {
 		t.Error("the unknown strategy salty was accepted")
 	}
 }
-
-func labelsOf(s *scenario.Scenario) (labels []string) {
-	for _, v := range s.Variants {
-		labels = append(labels, v.FullLabel())
-	}
-	return labels
-}
