@@ -3,22 +3,17 @@ package formats
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"runtime"
-	runtimemetrics "runtime/metrics"
 	"strings"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
-
-	"github.com/keyspread/keyspread/bench/units"
 )
 
-// This file opens and decompresses inputs, and limits the memory that reading them may use.
+// This file opens and decompresses inputs.
 
 // A compression is a supported file compression format.
 type compression struct {
@@ -172,117 +167,3 @@ func (e *compressionError) Error() string {
 }
 
 func (e *compressionError) Unwrap() error { return e.err }
-
-// ErrMemory reports that an input does not fit a [MemoryLimit].
-var ErrMemory = errors.New("the data does not fit in memory")
-
-// A MemoryLimit bounds the memory for reading. Key counts are sampled to fit [MemoryLimit.ForKeys]. Other
-// data, such as a trace, causes [ErrMemory] if the whole Go heap grows too much.
-// The limit is approximate. A nil limit allows everything. It is not safe for concurrent use.
-type MemoryLimit struct {
-	bytes   int64
-	maxHeap int64
-	nextGC  int64 // heap size at which to measure the live heap
-	pending int   // bytes read since the last measurement
-}
-
-// NewMemoryLimit returns a limit of the given number of bytes. Inputs may fill half of
-// it. The other half is for building the key table and for garbage.
-func NewMemoryLimit(bytes int64) *MemoryLimit {
-	// The limit applies to growth, so that what the process already holds does not count against this input.
-	maxHeap := heapBytes() + bytes/2
-	return &MemoryLimit{bytes: bytes, maxHeap: maxHeap, nextGC: maxHeap}
-}
-
-// ForKeys returns the bytes that one table of key counts may use, or 0 for no limit. It is a fifth of the limit,
-// because merging holds up to three tables and a file.
-func (m *MemoryLimit) ForKeys() int64 {
-	if m == nil {
-		return 0
-	}
-	return max(1, m.bytes/memoryShares)
-}
-
-// memoryShares is the ratio of the limit to [MemoryLimit.ForKeys].
-const memoryShares = 5
-
-func heapBytes() int64 { return readMetric("/memory/classes/heap/objects:bytes") }
-
-func readMetric(name string) int64 {
-	sample := []runtimemetrics.Sample{{Name: name}}
-	runtimemetrics.Read(sample)
-	return int64(sample[0].Value.Uint64())
-}
-
-// Fits returns an error that wraps [ErrMemory] if the given number of bytes exceeds the limit.
-func (m *MemoryLimit) Fits(bytes int64) error {
-	if m == nil || bytes <= m.bytes {
-		return nil
-	}
-	return fmt.Errorf("%w: the limit is %s; use less data, or raise the limit, for example with --memory %dGiB",
-		ErrMemory, units.FormatBytes(float64(m.bytes)), bytes>>30+1)
-}
-
-// CheckLive returns an error that wraps [ErrMemory] if the live heap has grown by more than the whole limit, as of
-// the last garbage collection. Use it during the work that follows reading. It is safe for concurrent use.
-func (m *MemoryLimit) CheckLive() error {
-	if m == nil || readMetric("/gc/heap/live:bytes") <= m.maxHeap+m.bytes/2 {
-		return nil
-	}
-	return m.exceeded()
-}
-
-// exceeded returns an [ErrMemory] error that suggests four times the limit, because the size needed is unknown.
-func (m *MemoryLimit) exceeded() error { return m.Fits(4*m.bytes - 1) }
-
-// check counts n more bytes of input. After every 64 KiB it measures the heap and fails if the limit is exceeded.
-func (m *MemoryLimit) check(n int) error {
-	if m == nil {
-		return nil
-	}
-	// Measuring the heap after every short read would be slow. A longer interval would overshoot the limit by more.
-	const measureEvery = 64 << 10
-	m.pending += n
-	if m.pending < measureEvery {
-		return nil
-	}
-	m.pending = 0
-	if heapBytes() <= m.nextGC {
-		return nil
-	}
-	// The heap includes garbage, and an input must not fail because of garbage. Only a collection shows what is live.
-	runtime.GC()
-	live := heapBytes()
-	if live > m.maxHeap {
-		return m.exceeded()
-	}
-	// Just below the limit, every measurement would force a collection. So the heap may first grow by an eighth of the
-	// limit, which comes out of the half that is reserved for garbage.
-	m.nextGC = max(m.maxHeap, live+m.bytes/8)
-	return nil
-}
-
-// Reader returns a reader of r that fails with [ErrMemory] once the limit is exceeded.
-func (m *MemoryLimit) Reader(r io.Reader) io.Reader { return limitedReader{r, m} }
-
-type limitedReader struct {
-	r     io.Reader
-	limit *MemoryLimit
-}
-
-func (l limitedReader) Read(p []byte) (int, error) {
-	n, err := l.r.Read(p)
-	return n, cmp.Or(l.limit.check(n), err)
-}
-
-// checkMemory checks the size of a trace in formats that decompress their own data. It is called
-// with the approximate size of each row or batch.
-func (in *collector) checkMemory(bytes int) error {
-	if in.Times != Replay {
-		return nil
-	}
-	if err := in.Memory.check(rowBytes + bytes); err != nil {
-		in.fatal = fmt.Errorf("%s: %w", in.name, err)
-	}
-	return in.fatal
-}
