@@ -45,7 +45,7 @@ var (
 		`github.com/hashicorp/.*`:            internal + `contract`,
 		`github.com/aws/.*`:                  internal + `kafka`,
 		`github.com/(twmb/avro|bufbuild/.*)`: internal + `kafka/serde`,
-		`golang.org/x/text/encoding.*`:       internal + `textfile`,
+		`golang.org/x/text/encoding.*`:       internal + `textfile|partition/deploy`,
 		`gonum.org/v1/plot.*`:                `reports/figures`,
 		`reports/prometheus`:                 `cmd/.*`, // It brings in protobuf, which a program that prints a table does not need.
 

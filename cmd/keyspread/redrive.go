@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -223,7 +224,7 @@ func parseTransform(text string) (*redrivecmd.Transform, error) {
 	if filepath.Ext(text) != ".jq" {
 		return redrivecmd.ParseTransform(text)
 	}
-	program, err := os.ReadFile(text)
+	program, err := textfile.ReadFile(text)
 	if err != nil {
 		return nil, err
 	}

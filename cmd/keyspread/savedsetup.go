@@ -1,8 +1,10 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"io"
 	"maps"
 	"os"
@@ -10,7 +12,9 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -162,7 +166,11 @@ func readSetup(file io.Reader, name string) (*savedSetup, error) {
 		savedSetup
 		Setup *savedSetup
 	}
-	if err := json.NewDecoder(file).Decode(&result); err != nil {
+	text, err := textfile.ReadAll(file, limits.Report)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	if err := json.NewDecoder(bytes.NewReader(text)).Decode(&result); err != nil {
 		return nil, exit.Usagef("%s: %w; save the JSON of the command again", name, err)
 	}
 	saved := cmp.Or(result.Setup, &result.savedSetup)

@@ -10,6 +10,10 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
@@ -125,12 +129,15 @@ func KeyOf(serialised []byte, e partition.KeyEncoding) partition.KeyText {
 
 // Load reads and validates a plan file. An unknown field is an error, except at the top level of a file from
 // "keyspread plan", which also explains itself there. The sections of earlier plans become a [Plan.Table] or [Plan.Earlier].
+// The file is UTF-8, or UTF-16 with a byte order mark, as Windows PowerShell redirects output.
 func Load(r io.Reader) (*Plan, error) {
-	text, err := io.ReadAll(r)
+	text, err := io.ReadAll(transform.NewReader(r, unicode.BOMOverride(transform.Nop)))
 	if err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
-	text = bytes.TrimPrefix(text, []byte("\ufeff")) // Windows editors add a byte order mark.
+	if !utf8.Valid(text) { // Package json would replace the bytes, and so route another key.
+		return nil, errors.New("plan: the file is not UTF-8: save it as UTF-8, or write it with keyspread plan -o plan.json")
+	}
 	var file struct {
 		Schema        string
 		Plans         []proposal

@@ -2,12 +2,14 @@ package deploy_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf16"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
@@ -47,6 +49,20 @@ func advice(choice string) string {
 	return fmt.Sprintf(`"plans":[{"choice":%q,"feasible":true}],"aFutureField":[{"a":1}]`, choice)
 }
 
+// inUTF16 returns text as Windows PowerShell redirects it.
+func inUTF16(text string) string {
+	wide, _ := binary.Append(nil, binary.LittleEndian, utf16.Encode([]rune("\ufeff"+text)))
+	return string(wide)
+}
+
+func TestPlanInUTF16(t *testing.T) {
+	want, err := deploy.Load(strings.NewReader(planWith(tableField)))
+	assert.NilError(t, err)
+	got, err := deploy.Load(strings.NewReader(inUTF16(planWith(tableField))))
+	assert.NilError(t, err)
+	assert.Equal(t, fmt.Sprint(json.Marshal(got)), fmt.Sprint(json.Marshal(want)))
+}
+
 // Both Go and Java must accept these plans.
 var validPlans = []string{
 	planWith(`"table":[],"isolated":null,"topic":null`),
@@ -54,6 +70,8 @@ var validPlans = []string{
 	planWith(isolatedField),
 	planWith(overflowField),
 	planWith(int64Fields),
+	"\ufeff" + planWith(tableField),
+	inUTF16(planWith(tableField)),
 	planWith(`"keyEncoding":"protobuf:7:shop.Order"`),
 	planWith(`"Overflow":{"keyrate":1e3,"decaySeconds":1}`),
 	planWith(advice("threads")),
@@ -95,6 +113,8 @@ var invalidPlans = map[string]string{
 	planWith(`"partitions":12.5`):          `partitions`,
 	planWith(`"partitions":4294967308`):    `4294967308`,
 	planWith(`"tenants":{"t":{"rate":1}}`): `tenant`,
+
+	strings.ReplaceAll(planWith(tableField), "ü", "\xfc"): `the file is not UTF-8`,
 
 	planWith(advice("pinned") + `,"inventedNames":true,` + tableField): `are generated ones`,
 

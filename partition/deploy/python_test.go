@@ -26,6 +26,7 @@ type pythonCase struct {
 	Plan        string
 	Partitioner string // of the producer; empty for the default
 	Records     []pythonRecord
+	Encoding    string // of the plan's file, as Python names it; empty for UTF-8
 }
 
 type pythonRecord struct {
@@ -142,11 +143,19 @@ func TestPythonFollowsThePartitionCount(t *testing.T) {
 	assert.DeepEqual(t, runPython(t, c)[0], pythonResult{Partitions: []int{-1, -1, 11, 11, -1}, Warnings: 3})
 }
 
+func TestPythonFollowsAByteOrderMark(t *testing.T) {
+	c := pythonCase{Plan: planWith(`"client":"librdkafka",` + isolatedField)}
+	c.Records = []pythonRecord{{Key: new(hex.EncodeToString([]byte("Zürich"))), Partitions: 12}}
+	for _, c.Encoding = range []string{"utf-8-sig", "utf-16"} {
+		assert.DeepEqual(t, runPython(t, c)[0], pythonResult{Partitions: []int{5}})
+	}
+}
+
 func TestPythonRefuses(t *testing.T) {
 	var cases []pythonCase
 	var patterns []string
 	add := func(plan, partitioner, pattern string) {
-		cases = append(cases, pythonCase{plan, partitioner, []pythonRecord{{Partitions: 12}}})
+		cases = append(cases, pythonCase{Plan: plan, Partitioner: partitioner, Records: []pythonRecord{{Partitions: 12}}})
 		patterns = append(patterns, pattern)
 	}
 	add(planWith(tableField), "", `--client librdkafka$`)

@@ -12,7 +12,7 @@ class Router:
     """
 
     def __init__(self, path, topic, producer, config):
-        with open(path, encoding="utf-8-sig") as file:
+        with open(path, "rb") as file:  # json follows a byte order mark.
             plan = json.load(file)
         self._partitioner = {**config.get("default.topic.config", {}), **config}.get("partitioner", "consistent_random")
         problem = _problem(plan, topic, self._partitioner)

@@ -10,6 +10,9 @@ import (
 
 	"golang.org/x/perf/benchfmt"
 	"golang.org/x/perf/benchmath"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 )
 
 // failure matches the lines with which go test reports a failed, crashed or interrupted run. The benchmark format has
@@ -19,7 +22,7 @@ var failure = regexp.MustCompile(`(?m)^(FAIL\b|panic: |fatal error: |signal: ).*
 // Read calls add for each result, which is valid only during the call. It fails if a run failed, if a result is
 // malformed, or if add fails. Errors start with the name and the line. Read returns what the "Unit" lines declare.
 func Read(r io.Reader, name string, add func(*benchfmt.Result) error) (benchfmt.UnitMetadataMap, error) {
-	data, err := io.ReadAll(r)
+	data, err := textfile.ReadAll(r, limits.Report)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/reports/document"
@@ -91,9 +91,7 @@ func (o *Request) sortArgs(ctx context.Context) error {
 // readContracts reads the contracts, and selects the changes to check.
 func (o *Request) readContracts(ctx context.Context) error {
 	o.sources.ReadFile = func(path string) ([]byte, error) {
-		return input.ReadFile(ctx, o.Setup.Reader, path, func(file io.Reader, _ string) ([]byte, error) {
-			return io.ReadAll(io.LimitReader(file, maxSourceBytes))
-		})
+		return input.ReadFile(ctx, o.Setup.Reader, path, contract.ReadSource)
 	}
 	all, err := o.sources.Changes(ctx)
 	if err != nil {
@@ -207,12 +205,9 @@ func hasWorkload(path string) bool {
 	if !input.IsFile(path) {
 		return slices.Contains(input.BuiltIn.Names, path)
 	}
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadFile(path)
 	return err == nil && scenario.HasWorkload(text, path)
 }
-
-// maxSourceBytes is enough for a Terraform plan, and bounds the memory if a key file is given first by mistake.
-const maxSourceBytes = 512 << 20
 
 // isTerraformFile looks only at regular files, because a pipe cannot be read twice.
 func isTerraformFile(path string) (bool, error) {

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
@@ -57,6 +59,9 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 	if n.Kind == Null {
 		return d.errorAtNode(n, path, "has no value", "add a value or remove the field")
 	}
+	if err := d.checkUTF8(n, path); err != nil {
+		return err
+	}
 	switch to := v.Addr().Interface().(type) {
 	case *time.Duration:
 		return d.decode(n, path, reflect.ValueOf((*units.Duration)(to)).Elem())
@@ -87,10 +92,21 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 		var errs Errors
 		for i, item := range n.Items {
 			errs.Add(d.decode(item, Item(path, i), v.Index(i)))
+			if errs.isFull() {
+				break
+			}
 		}
 		return errs.Err()
 	}
 	return d.scalar(n, path, v)
+}
+
+// checkUTF8 refuses a value that was saved in a code page, because a key would then hash differently.
+func (d *Document) checkUTF8(n *Node, path string) error {
+	if d.notUTF8 && strings.ContainsRune(n.Text, utf8.RuneError) {
+		return d.errorAtNode(n, path, n.describe()+" is not UTF-8", saveAsUTF8)
+	}
+	return nil
 }
 
 // valueError adds the position of n to a parse error.
@@ -187,6 +203,9 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 	var errs Errors
 	unknown := false
 	for _, entry := range n.Fields {
+		if errs.isFull() {
+			return errs.Err()
+		}
 		i := slices.Index(names, entry.Name)
 		if i < 0 && d.IgnoreUnknown {
 			continue
@@ -279,6 +298,11 @@ func (d *Document) setEntries(n *Node, path, prefix string, to Entries) error {
 		case f.Value.Kind != String && f.Value.Kind != Number && f.Value.Kind != Bool:
 			return d.errorAtNode(f.Value, Join(path, name), f.Value.describe()+" is not a single value", "")
 		default:
+			entry := f.keyNode()
+			entry.Kind, entry.Text = String, name
+			if err := cmp.Or(d.checkUTF8(entry, path), d.checkUTF8(f.Value, Join(path, name))); err != nil {
+				return err
+			}
 			if err := to.SetEntry(name, f.Value.Text); err != nil {
 				return d.valueError(f.Value, path, err)
 			}
@@ -301,17 +325,21 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 		v.SetString(n.Text)
 		return nil
 	case reflect.Bool:
-		if n.Kind != Bool || n.Text != "true" && n.Text != "false" {
+		if n.Kind != Bool {
 			return d.errorAtNode(n, path, n.describe()+" is not a boolean", "use true or false without quotes")
 		}
-		v.SetBool(n.Text == "true")
+		v.SetBool(strings.EqualFold(n.Text, "true"))
 		return nil
 	}
 	const fix = "use a number without quotes"
-	if n.Kind != Number {
+	x, plain := parseNumber(n.Text)
+	hasComma := n.Kind == String && commaInNumber.MatchString(n.Text)
+	switch {
+	case hasComma && (!plain || v.Kind() == reflect.Float64): // In a whole number, 1,500 has only one meaning.
+		return d.valueError(n, path, commaError(n.Text))
+	case n.Kind != Number && !hasComma:
 		return d.errorAtNode(n, path, n.describe()+" is not a number", fix)
 	}
-	x, plain := parseNumber(n.Text)
 	if !plain {
 		return d.errorAtNode(n, path, n.describe()+" is not a finite decimal number", fix)
 	}
@@ -322,7 +350,7 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	if x != math.Trunc(x) {
 		return d.errorAtNode(n, path, n.describe()+" is not a whole number", fmt.Sprintf("use %.0f", x))
 	}
-	digits := strings.ReplaceAll(n.Text, "_", "")
+	digits := strings.NewReplacer("_", "", ",", "").Replace(n.Text)
 	if strings.ContainsAny(digits, ".eE") {
 		digits = strconv.FormatFloat(x, 'f', 0, 64)
 	}
@@ -343,6 +371,16 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 		panic("config: cannot decode into " + v.Type().String())
 	}
 	return nil
+}
+
+var commaInNumber = regexp.MustCompile(`^-?[0-9]+(,[0-9]+)+$`)
+
+// commaError is for a number such as 1,500, which is 1.5 in much of Europe.
+func commaError(text string) error {
+	return &units.Error{
+		Problem: "the comma in " + Quote(text) + " can separate decimals, thousands or values",
+		Fix:     "write one number, with a point for any decimals and without commas",
+	}
 }
 
 // parseNumber rejects leading zeros, because YAML 1.1 reads 012 as octal and YAML 1.2 as decimal.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -14,11 +15,10 @@ import (
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
-
-// MaxFileSize is the size limit for a YAML file, in bytes.
-const MaxFileSize = 1 << 20
 
 // A Document is a parsed YAML document with source positions.
 type Document struct {
@@ -28,27 +28,33 @@ type Document struct {
 	IgnoreUnknown bool
 
 	text       []byte
+	notUTF8    bool       // the parser has then replaced some bytes, which is harmless in a comment
 	translator Translator // set while the parameters of such a choice are decoded
 }
 
+const saveAsUTF8 = "save the file as UTF-8"
+
 // ParseDocuments parses a file and skips documents that contain only comments.
 func ParseDocuments(r io.Reader, name string) ([]*Document, error) {
-	text, err := io.ReadAll(io.LimitReader(r, MaxFileSize+1))
-	if err != nil {
+	text, err := textfile.ReadAll(r, limits.Document)
+	switch {
+	case len(text) > limits.Document:
+		return nil, &Error{Name: name, Problem: err.Error(), Fix: "check that this is the right file, or divide it"}
+	case err != nil:
 		return nil, fmt.Errorf("read %s: %w", name, err)
+	case bytes.IndexByte(text, 0) >= 0:
+		return nil, &Error{Name: name, Problem: "this is not UTF-8 text, because it has zero bytes", Fix: saveAsUTF8}
 	}
-	text = bytes.TrimPrefix(text, []byte("\ufeff")) // byte-order mark
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 	text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // YAML also treats CR as a line break.
-	if len(text) > MaxFileSize {
-		return nil, &Error{Name: name, Problem: "larger than 1 MiB", Fix: "check that this is the YAML file"}
-	}
+	text = withPlainSpaces(text)
+	notUTF8 := !utf8.Valid(text)
 	var list []*Document
 	for _, tokens := range splitDocuments(string(text)) {
-		d := &Document{Name: name, text: text}
+		d := &Document{Name: name, text: text, notUTF8: notUTF8}
 		if deep := tooDeep(tokens); deep != nil {
 			return nil, d.errorAtNode(&Node{Line: deep.Position.Line, Column: deep.Position.Column}, "",
-				fmt.Sprintf("nested more than %d deep", maxDepth), "check for unclosed brackets")
+				fmt.Sprintf("nested more than %d deep", limits.Depth), "check for unclosed brackets")
 		}
 		body, err := d.parse(tokens)
 		if err != nil {
@@ -81,9 +87,6 @@ func splitDocuments(text string) []token.Tokens {
 	return list
 }
 
-// maxDepth limits nesting, because the parser's memory use is quadratic in the depth.
-const maxDepth = 100
-
 // tooDeep returns the first token that is nested too deeply, or nil. For indented blocks, it
 // estimates the depth from the column.
 func tooDeep(tokens token.Tokens) *token.Token {
@@ -95,11 +98,11 @@ func tooDeep(tokens token.Tokens) *token.Token {
 		case token.SequenceEndType, token.MappingEndType:
 			brackets--
 		case token.SequenceEntryType, token.MappingKeyType:
-			if t.Position.Column > 10*maxDepth {
+			if t.Position.Column > 10*limits.Depth {
 				return t
 			}
 		}
-		if brackets > maxDepth {
+		if brackets > limits.Depth {
 			return t
 		}
 	}

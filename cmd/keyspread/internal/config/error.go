@@ -64,6 +64,9 @@ func (e *Errors) Add(err error) {
 	}
 }
 
+// isFull reports whether further errors would not be shown. Each takes a pass over the file for its excerpt.
+func (e Errors) isFull() bool { return len(e) >= maxErrors }
+
 // Err returns nil, the single error, or a list of at most ten errors.
 func (e Errors) Err() error {
 	switch len(e) {

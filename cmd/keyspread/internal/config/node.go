@@ -27,6 +27,8 @@ const (
 
 var exponential = regexp.MustCompile(`^-?(0|[1-9][0-9_]*)(\.[0-9]+)?[eE][+-]?[0-9]+$`)
 
+var dividedNumber = regexp.MustCompile(`^[^,]*[0-9],[0-9]`)
+
 // A Node is a YAML value with its position.
 type Node struct {
 	Kind   Kind
@@ -88,9 +90,11 @@ func (d *Document) convert(v ast.Node, origin string) (*Node, error) {
 		n.Kind, n.Text = Number, v.GetToken().Value
 	case *ast.StringNode:
 		n.Kind, n.Text = String, v.Value
-		quoted := v.Token.Type == token.SingleQuoteType || v.Token.Type == token.DoubleQuoteType
+		quoted := isQuoted(v.Token)
 		if !quoted && exponential.MatchString(n.Text) { // The library reads 1e3 as a string.
 			n.Kind = Number
+		} else if !quoted {
+			n.Text, err = d.uncurled(n, n.Text)
 		}
 	case *ast.LiteralNode:
 		n.Kind, n.Text = String, v.Value.Value
@@ -107,6 +111,10 @@ func (d *Document) convert(v ast.Node, origin string) (*Node, error) {
 	return n, err
 }
 
+func isQuoted(t *token.Token) bool {
+	return t.Type == token.SingleQuoteType || t.Type == token.DoubleQuoteType
+}
+
 func (d *Document) convertList(n *Node, list *ast.SequenceNode) error {
 	for _, v := range list.Values {
 		item, err := d.convert(v, n.Origin)
@@ -119,6 +127,7 @@ func (d *Document) convertList(n *Node, list *ast.SequenceNode) error {
 }
 
 func (d *Document) convertMap(n *Node, values []*ast.MappingValueNode) error {
+	lines := make(map[string]int, len(values)) // of the fields so far
 	for _, v := range values {
 		key := v.Key.GetToken()
 		f := Field{Name: key.Value}
@@ -126,24 +135,36 @@ func (d *Document) convertMap(n *Node, values []*ast.MappingValueNode) error {
 			f.Line, f.Column = key.Position.Line, key.Position.Column
 		}
 		at := &Node{Line: f.Line, Column: f.Column, Origin: n.Origin}
+		var err error
 		switch k := v.Key.(type) {
 		case *ast.StringNode:
-			f.Name = k.Value
+			if f.Name = k.Value; !isQuoted(key) {
+				f.Name, err = d.uncurled(at, f.Name)
+			}
+			if err != nil {
+				return err
+			}
 		case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.NullNode:
 		default:
 			return d.errorAtNode(at, "",
 				"unsupported field name of type "+strings.ToLower(v.Key.Type().String()), "list the fields explicitly")
 		}
-		if before := n.field(f.Name); before != nil {
+		if before, found := lines[f.Name]; found {
 			problem := "is set twice"
-			if before.Line > 0 {
-				problem = "is already set on line " + strconv.Itoa(before.Line)
+			if before > 0 {
+				problem = "is already set on line " + strconv.Itoa(before)
 			}
 			return d.errorAtNode(at, f.Name, problem, "remove one")
 		}
-		var err error
+		lines[f.Name] = f.Line
 		if f.Value, err = d.convert(v.Value, n.Origin); err != nil {
 			return err
+		}
+		if f.Value.Kind == Null && len(n.Fields) > 0 {
+			last := n.Fields[len(n.Fields)-1]
+			if whole := last.Value.Text + "," + f.Name; dividedNumber.MatchString(whole) {
+				return d.errorAtNode(last.Value, last.Name, "within braces, the comma divides "+Quote(whole), "put the value in quotes")
+			}
 		}
 		n.Fields = append(n.Fields, f)
 	}

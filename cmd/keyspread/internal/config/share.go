@@ -31,6 +31,9 @@ func (f Factor) String() string { return strconv.FormatFloat(float64(f), 'f', -1
 
 // UnmarshalText implements encoding.TextUnmarshaler using [units.ParseFactor].
 func (f *Factor) UnmarshalText(text []byte) error {
+	if commaInNumber.Match(text) {
+		return commaError(string(text))
+	}
 	value, err := units.ParseFactor(string(text))
 	*f = Factor(value)
 	return err

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -102,9 +103,12 @@ func parse(r io.Reader, name string, committed bool) ([]*Contract, error) {
 		return nil, &config.Error{Name: name, Problem: "this is Terraform output, not a contract",
 			Fix: "pass a plan as the first argument, without --base"}
 	}
-	var text bytes.Buffer
-	docs, err := config.ParseDocuments(io.TeeReader(buffered, &text), name)
-	if err != nil && isSavedPlan(text.Bytes()) && !json.Valid(text.Bytes()) {
+	text, err := ReadSource(buffered, name)
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", name, err)
+	}
+	docs, err := config.ParseDocuments(bytes.NewReader(text), name)
+	if err != nil && len(text) <= limits.Document && isSavedPlan(text) && !json.Valid(text) {
 		return nil, &config.Error{Name: name, Problem: "the plan is cut off, or is not valid JSON", Fix: "regenerate it with keyspread plan"}
 	} else if err != nil {
 		return nil, err
@@ -126,7 +130,7 @@ func parse(r io.Reader, name string, committed bool) ([]*Contract, error) {
 			c.lines[f.Name] = f.Line
 		}
 		if c.planned {
-			if err := c.readPlan(text.Bytes()); err != nil {
+			if err := c.readPlan(text); err != nil {
 				return nil, &config.Error{Name: name, Problem: err.Error(), Fix: "regenerate it with keyspread plan"}
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -19,6 +20,15 @@ func parseVersion(text []byte, name string, named, committed bool) ([]*Contract,
 	contracts, err := parse(bytes.NewReader(text), name, committed)
 	if err == nil || errors.Is(err, errNoContract) {
 		return contracts, nil
+	}
+	if len(text) > limits.Document { // The patterns below would take seconds, and the rest of the file was not read.
+		switch {
+		case named:
+			return nil, err
+		case isYAML(name) || hasTopicsInJSON(text):
+			return unreadableFile(name), nil
+		}
+		return nil, nil
 	}
 	guess := definition
 	if !named {
@@ -45,7 +55,7 @@ const (
 // These patterns work on text, because the file need not be valid YAML.
 var (
 	documentStart  = regexp.MustCompile(`(?m)^---`)
-	comment        = regexp.MustCompile(`(?m)(^|\s)#.*|^\x{feff}`)
+	comment        = regexp.MustCompile(`(?m)(^|\s)#.*`)
 	blockField     = regexp.MustCompile(`(?m)^([ \t-]*)["']?([\w.-]+)["']? *:[ "']*([\w.-]*)`)
 	flowField      = regexp.MustCompile(`[{,]\s*()["']?([\w.-]+)["']? *:[ "']*([\w.-]*)`)
 	flowStart      = regexp.MustCompile(`^[\s-]*[\[{][^{]`)
@@ -65,9 +75,6 @@ func isKustomize(text []byte, name string) bool {
 // isSavedPlan reports whether a file is a plan of any version, even a damaged one. A result of another command is none,
 // although it may quote a plan.
 func isSavedPlan(text []byte) bool {
-	if bytes.HasPrefix(text, []byte("\xff\xfe")) { // Windows PowerShell redirects output as UTF-16.
-		text = bytes.ReplaceAll(text, []byte{0}, nil)
-	}
 	if resultStart.Match(text) && !anySchema.Match(text) && !json.Valid(text) { // It is cut off before it says what it is.
 		return true
 	}

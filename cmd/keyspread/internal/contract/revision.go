@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -86,8 +85,9 @@ var partitionsField = regexp.MustCompile(`(?im)^[^#\n]*partition(s|s?[-_.]?count
 // resize one. Kustomize can, and so can any tool whose file states a partition count, as a Helm chart's values do.
 func (r *revision) mayChangeTopics(ctx context.Context, path string) bool {
 	// Either version can be missing.
-	now, _ := os.ReadFile(filepath.Join(r.root, path))
-	earlier, _ := git.Run(ctx, r.root, "show", r.name+":"+path)
+	now, _ := readSourceFile(filepath.Join(r.root, path))
+	blob, _ := git.Run(ctx, r.root, "show", r.name+":"+path)
+	earlier, _ := ReadSource(bytes.NewReader(blob), path)
 	if bytes.Equal(now, earlier) { // Only the index or the file's mode has changed.
 		return false
 	}
@@ -150,7 +150,7 @@ func (r *revision) versions(
 	for _, path := range r.changed {
 		if !slices.Contains(paths, path) {
 			paths = append(paths, path)
-			text, _ := os.ReadFile(filepath.Join(r.root, path)) // A deleted file has no topics.
+			text, _ := readSourceFile(filepath.Join(r.root, path)) // A deleted file has no topics.
 			after = append(after, r.parse(text, path)...)
 		}
 	}
@@ -169,8 +169,9 @@ func (r *revision) versions(
 // topics returns the topics in a file of the commit, which may be a symbolic link.
 func (r *revision) topics(ctx context.Context, path string) ([]*Contract, error) {
 	output, err := git.Pipe(ctx, r.root, r.name+":"+path+"\n", "cat-file", "--batch=%(objecttype)", "--follow-symlinks")
-	if text, isFile := bytes.CutPrefix(output, []byte("blob\n")); isFile {
-		return r.parse(text, path), nil
+	if blob, isFile := bytes.CutPrefix(output, []byte("blob\n")); isFile {
+		text, err := ReadSource(bytes.NewReader(bytes.TrimSuffix(blob, []byte("\n"))), path) // git adds that byte.
+		return r.parse(text, path), err
 	}
 	unknown := unreadableFile(r.display(path)) // The link is broken, or leaves the repository.
 	unknown[0].path = path

@@ -12,6 +12,9 @@ import (
 	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 )
 
 // Sources names the files that define topics.
@@ -132,7 +135,7 @@ func (s *Sources) compare(ctx context.Context) ([]*TopicChange, error) {
 		}
 		return changes, nil
 	}
-	text, err := os.ReadFile(s.Base)
+	text, err := readSourceFile(s.Base)
 	if err != nil {
 		return nil, err
 	}
@@ -171,14 +174,13 @@ func (s *Sources) IsSource(path string) bool {
 	return isYAML(path) || isTFSource(path) || isDir(path) || deleted || pattern || isPlanFile(path)
 }
 
-// isPlanFile looks only at small regular files, because a sample can be huge, and a pipe cannot be read twice.
+// isPlanFile looks only at regular files, because a pipe cannot be read twice.
 func isPlanFile(path string) bool {
-	const maxPlanBytes = 16 << 20 // A plan lists only its hot keys, so it is far smaller.
 	info, err := os.Stat(path)
-	if err != nil || filepath.Ext(path) != ".json" || !info.Mode().IsRegular() || info.Size() > maxPlanBytes {
+	if err != nil || filepath.Ext(path) != ".json" || !info.Mode().IsRegular() || info.Size() > limits.Document {
 		return false
 	}
-	text, _ := os.ReadFile(path) // The reader of the sample reports an error.
+	text, _ := textfile.ReadFile(path) // The reader of the sample reports an error.
 	return isSavedPlan(text)
 }
 
@@ -192,9 +194,13 @@ func isJSONSource(path string) bool {
 	if filepath.Ext(path) != ".json" {
 		return false
 	}
-	text, err := os.ReadFile(path)
-	hasTopics := bytes.Contains(text, []byte(`"KafkaTopic"`)) || bytes.Contains(text, []byte(`"resource_changes"`))
-	return hasTopics || isSavedPlan(text) || err != nil // The next read reports the error.
+	text, err := readSourceFile(path)
+	return hasTopicsInJSON(text) || len(text) <= limits.Document && isSavedPlan(text) || err != nil // The next read reports the error.
+}
+
+func hasTopicsInJSON(text []byte) bool {
+	return bytes.Contains(text, []byte(`"KafkaTopic"`)) || bytes.Contains(text, []byte(`"resource_changes"`)) ||
+		len(text) > limits.Report // Only Terraform's output is read that far.
 }
 
 func exists(path string) bool {

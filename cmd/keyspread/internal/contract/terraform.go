@@ -2,17 +2,19 @@ package contract
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/terraform-json"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
@@ -33,6 +35,9 @@ var (
 	possibleCount   = regexp.MustCompile(`partition(s|_count|_num)\w*[\\"]*: ?[\\"]*\d+`)
 )
 
+// neededMembers is a jq program. The rest of a plan repeats the whole state and configuration.
+const neededMembers = `{format_version, terraform_version, errored, resource_changes, planned_values: {}}`
+
 const showPlan = "run terraform plan -out=tfplan && terraform show -json tfplan > plan.json"
 
 // IsTerraform reports whether r starts like the output of Terraform or OpenTofu, without consuming it. It returns a
@@ -43,7 +48,8 @@ func IsTerraform(r *bufio.Reader, name string) (bool, error) {
 		return true, &config.Error{Name: name, Problem: "this is a binary Terraform plan",
 			Fix: "run terraform show -json " + words.ShellQuote(name) + " > plan.json"}
 	}
-	return terraformOutput.MatchString(strings.ReplaceAll(string(start), "\x00", "")), nil // PowerShell writes UTF-16.
+	text, _ := textfile.ReadAll(bytes.NewReader(start), limits.Document) // The start is far shorter.
+	return terraformOutput.Match(text), nil
 }
 
 // parseTerraform reads the output of "terraform show -json PLAN". A replaced topic is a removal and an addition.
@@ -54,6 +60,9 @@ func IsTerraform(r *bufio.Reader, name string) (bool, error) {
 func parseTerraform(text []byte, name string) (changes []*TopicChange, err error) {
 	invalid := func(problem, fix string) ([]*TopicChange, error) {
 		return nil, &config.Error{Name: name, Problem: problem, Fix: fix}
+	}
+	if len(text) > limits.Report {
+		return invalid(textfile.TooLarge(limits.Report).Error(), "remove what check does not read with jq '"+neededMembers+"'")
 	}
 	var plan tfjson.Plan
 	var status struct{ Errored bool } // tfjson omits this field.

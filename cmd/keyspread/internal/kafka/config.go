@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 )
 
 const registryPrefix = "schema.registry."
@@ -123,7 +123,7 @@ func LoadConfig(file string, overrides, environ []string) (*Config, error) {
 		}
 	}
 	if file != "" {
-		data, err := os.ReadFile(file)
+		data, err := textfile.ReadFile(file)
 		if err != nil {
 			return nil, err
 		}
@@ -148,7 +148,7 @@ func (c *Config) setFile(data []byte) error {
 	if !utf8.Valid(data) {
 		loader.Encoding = properties.ISO_8859_1
 	}
-	p, err := loader.LoadBytes([]byte(strings.NewReplacer("\ufeff", "", "\r\n", "\n").Replace(string(data)) + "\n"))
+	p, err := loader.LoadBytes([]byte(strings.ReplaceAll(string(data), "\r\n", "\n") + "\n"))
 	if err != nil {
 		// The rest of the message can quote the file.
 		line := strings.ToLower(regexp.MustCompile(`Line \d+: `).FindString(err.Error()))

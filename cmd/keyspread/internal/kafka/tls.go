@@ -10,7 +10,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,6 +17,8 @@ import (
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"github.com/youmark/pkcs8"
 	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 )
 
 // tls builds the configuration from the ssl.* properties after a prefix.
@@ -74,7 +75,7 @@ func (c *Config) store(name, password, keyPassword string) (out []byte, err erro
 		if len(value) < 256 { // A longer value may be a key in base64.
 			place += fmt.Sprintf(" %q", value)
 		}
-		if data, err = os.ReadFile(value); err != nil {
+		if data, err = textfile.ReadFile(value); err != nil {
 			return nil, fmt.Errorf("%s: %w; give the path of a file", place, errors.Unwrap(err))
 		}
 	}

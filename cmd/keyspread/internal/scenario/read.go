@@ -10,6 +10,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 )
 
 // Options say how a scenario is changed, and how its inputs are read. The zero value uses a file as it is written.
@@ -96,8 +98,8 @@ type File struct {
 
 // ReadFile reads a scenario file into memory without decoding it. The name appears in errors.
 func ReadFile(r io.Reader, name string) (*File, error) {
-	text, err := io.ReadAll(io.LimitReader(r, config.MaxFileSize+1))
-	if err != nil {
+	text, err := textfile.ReadAll(r, limits.Document)
+	if err != nil && len(text) <= limits.Document { // Decode refuses a longer text.
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
 	return &File{name, text}, nil

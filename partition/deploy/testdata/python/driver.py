@@ -19,7 +19,7 @@ class Producer:
 
 def run(case):
     path = pathlib.Path(sys.argv[1], "plan.json")
-    path.write_text(case["Plan"], encoding="utf-8")
+    path.write_text(case["Plan"], encoding=case["Encoding"] or "utf-8")
     producer = Producer()
     producer.count = case["Records"][0]["Partitions"]
     config = {"partitioner": case["Partitioner"]} if case["Partitioner"] else {}

@@ -6,11 +6,12 @@
 package serde
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -20,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -38,16 +40,21 @@ type schema struct {
 	proto protoreflect.FileDescriptor
 }
 
+func openText(path string) (io.ReadCloser, error) {
+	text, err := textfile.ReadFile(path)
+	return io.NopCloser(bytes.NewReader(text)), err
+}
+
 // Open reads a Protobuf schema from a file named *.proto, or an Avro schema from any other file. The schema
 // stands for every ID. Protobuf imports are relative to the file's directory or to the working directory.
 func Open(path string) (*Schemas, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
 	var only schema
 	if filepath.Ext(path) == ".proto" {
-		files := &protocompile.SourceResolver{ImportPaths: []string{filepath.Dir(path), "."}}
+		files := &protocompile.SourceResolver{ImportPaths: []string{filepath.Dir(path), "."}, Accessor: openText}
 		only, err = compileProto(filepath.Base(path), files)
 	} else {
 		only, err = compileAvro(string(text))

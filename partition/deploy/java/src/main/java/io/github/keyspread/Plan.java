@@ -1,5 +1,6 @@
 package io.github.keyspread;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.Gson;
@@ -9,12 +10,14 @@ import com.google.gson.JsonNull;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonSyntaxException;
 import com.google.gson.Strictness;
+import java.io.BufferedInputStream;
 import java.io.FileInputStream;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.Reader;
+import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -44,11 +47,15 @@ final class Plan {
 
   /** Reads a file or a resource, and throws a ConfigException unless it is a plan that can run here. */
   static Plan load(String name) {
-    try (Reader reader = new InputStreamReader(open(name), UTF_8)) {
+    try (Reader reader = text(open(name))) {
       Gson strict = new GsonBuilder().setStrictness(Strictness.STRICT).create();
       JsonElement file = strict.fromJson(reader, JsonElement.class);
       return new Plan(new Field("", file == null ? JsonNull.INSTANCE : file));
     } catch (JsonSyntaxException e) {
+      if (e.getCause() instanceof CharacterCodingException) {
+        throw new ConfigException(PlanPartitioner.PLAN_CONFIG, name,
+            "the file is not UTF-8: save it as UTF-8, or write it with keyspread plan -o plan.json");
+      }
       // Apart from the position, Gson's message is advice for programmers.
       Matcher position = Pattern.compile(" at line \\d+ column \\d+").matcher(e.getMessage());
       String where = position.find() ? position.group() : "";
@@ -57,6 +64,15 @@ final class Plan {
     } catch (IOException | JsonParseException e) {
       throw new ConfigException(PlanPartitioner.PLAN_CONFIG, name, e.getMessage());
     }
+  }
+
+  /** Follows a byte order mark: Windows PowerShell redirects output as UTF-16. Gson skips the mark of UTF-8. */
+  private static Reader text(InputStream file) throws IOException {
+    InputStream bytes = new BufferedInputStream(file);
+    bytes.mark(1);
+    boolean isUtf16 = bytes.read() >= 0xFE; // UTF-8 has neither byte of that mark.
+    bytes.reset();
+    return new InputStreamReader(bytes, (isUtf16 ? UTF_16 : UTF_8).newDecoder());
   }
 
   private static InputStream open(String name) throws IOException {
