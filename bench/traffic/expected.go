@@ -237,6 +237,10 @@ func (s *Stream) records(start time.Time) iter.Seq[Record] {
 // keeps a key that exists for one minute from being averaged over the whole run.
 func (s *Stream) tally(origin *Origin, peak time.Duration) (*Traffic, error) {
 	t := s.traffic
+	if records := t.Records(); records > MaxCountedRecords {
+		return nil, finding.Invalid("Duration", "use a shorter run", "the keys must be counted in %s records, and the limit is %s",
+			units.FormatCount(int64(records)), units.FormatCount(MaxCountedRecords))
+	}
 	total := &Rates{Base: []float64{t.Rate}, Duration: s.duration} // The peak does not depend on the keys.
 	total.arrivals, _ = t.arrivals().(varying)
 	for _, h := range s.hot {

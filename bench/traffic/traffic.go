@@ -135,6 +135,9 @@ const (
 	MinRate = 1e-6
 	// MaxRate is the highest rate in records/s. It is one record per nanosecond, which is the resolution of the times.
 	MaxRate = 1e9
+	// MaxCountedRecords is the most records that [Traffic.Expected] generates, which it must if the key has a time or a random
+	// part. They take a few minutes.
+	MaxCountedRecords = 1_000_000_000
 
 	// The limits on Producers and BatchSize are far above any need. They turn a mistyped number into an error before memory
 	// runs out.

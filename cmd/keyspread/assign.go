@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
 	"github.com/keyspread/keyspread/partition/assignor"
@@ -29,12 +30,12 @@ Examples:
 
 func defineAssign(r *runner) action {
 	var o spreadcmd.AssignRequest
-	bind(r, &o.Consumers, countList(maxConsumers), "consumers N,...",
+	bind(r, &o.Consumers, countList(limits.Consumers), "consumers N,...",
 		"number of consumers; required unless a scenario has it")
 	bind(r, &o.Assignors, distinct(listOf(assignor.Parse)), "assignor NAME,...",
 		"assignors to compare").def(joinNames(assignor.All()))
 	bindRepeated(r, &o.Topics, parseTopic, "topic NAME=PARTITIONS", "a topic with even load, instead of INPUT")
-	bind(r, &o.Settings.Partitions, countList(spreadcmd.MaxGroupPartitions), "partitions,p N,...",
+	bind(r, &o.Settings.Partitions, countList(limits.GroupPartitions), "partitions,p N,...",
 		"one partition count, or one per INPUT (default: detected, or 12)")
 	r.clientFlag(&o.Settings)
 	r.encodingFlag(&o.Settings)
@@ -57,7 +58,7 @@ func defineAssign(r *runner) action {
 
 func parseTopic(text string) (assignment.Topic, error) {
 	name, count, _ := strings.Cut(text, "=")
-	n, err := intRange(1, spreadcmd.MaxGroupPartitions)(count)
+	n, err := intRange(1, limits.GroupPartitions)(count)
 	if err != nil || name == "" {
 		return assignment.Topic{}, fmt.Errorf("%q is not NAME=PARTITIONS; write it like orders=12", text)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -29,7 +30,6 @@ Examples:
 }
 
 func defineChurn(r *runner) action {
-	const maxSweep = 10_000 // Each count takes one pass over the keys.
 	var o spreadcmd.ChurnRequest
 	e := &o.Effects
 	r.group = "Today"
@@ -55,7 +55,7 @@ func defineChurn(r *runner) action {
 	r.seedFlag()
 	r.group = "Change"
 	bind(r, &o.To, partitionCounts, "to N,...", "new partition counts")
-	bind(r, &o.Sweep, intRange(2, maxSweep), "sweep MAX", "rank all larger counts up to MAX by the keys that they move")
+	bind(r, &o.Sweep, intRange(2, limits.ListLength), "sweep MAX", "rank all larger counts up to MAX by the keys that they move")
 	bind(r, &o.ToClient, parseClient, "to-client NAME", "the producers' new client")
 	bind(r, &o.ToEncoding, optional(r.parseEncoding), "to-key-encoding NAME", "new key encoding")
 	r.group = "To estimate the pause and the records at risk"

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
 	"github.com/keyspread/keyspread/reports/document"
@@ -30,7 +31,7 @@ func defineGenerate(r *runner) action {
 	r.ask(&o.Setup, setup.Generating)
 	o.HandlesInterrupt = &handlesInterrupt
 	bind(r, &o.Edits.Strategies, single(nonEmpty), "strategy,s NAME", "strategy that selects the partitions (default: the first)")
-	r.partitionsFlag(single(intRange(1, 10000)), "N", "partition count (default: the scenario's, or 12)")
+	r.partitionsFlag(single(intRange(1, limits.SimulatedPartitions)), "N", "partition count (default: the scenario's, or 12)")
 	r.rateFlags()
 	r.option("rate").usage = "peak rate of the topic, such as 1k/s"
 	r.setFlag()

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/clientlib"
@@ -93,6 +94,10 @@ func (r *runner) memoryFlag() {
 		size, err := positiveSize(text)
 		o.Memory = formats.NewMemoryLimit(size)
 		limitHeap(size)
+		if err == nil && r.setup != nil && r.setup.Purpose == setup.Planning {
+			o.Memory.ReserveForPlanning()
+			limitProcess(o.Memory)
+		}
 		return err
 	}).def("2GiB")
 }

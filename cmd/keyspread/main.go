@@ -47,20 +47,8 @@ Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check 
 // handlesInterrupt is set by a command that needs time to save its work after a signal.
 var handlesInterrupt atomic.Bool
 
-// limitHeap gives the garbage collector a memory limit. Only main sets it, because tests share one process.
-var limitHeap = func(bytes int64) {}
-
-// limitGarbage sets how far the heap may grow between collections, in percent. Only main sets it, as for limitHeap.
-var limitGarbage = func(percent int) {}
-
 func main() {
-	if os.Getenv("GOGC") == "" {
-		limitGarbage = func(percent int) { debug.SetGCPercent(percent) }
-	}
-	if os.Getenv("GOMEMLIMIT") == "" {
-		// The rest is for the executable, and for large allocations between collections.
-		limitHeap = func(bytes int64) { debug.SetMemoryLimit(max(64<<20, bytes/4*3)) }
-	}
+	ownProcess()
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // nohup ignores it.
 		signals = append(signals, syscall.SIGHUP)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
@@ -86,7 +87,7 @@ func (r *runner) studyFlags(st *study.Study, own func()) {
 	r.setFlag()
 	bindRepeated(r, &st.Sweeps, study.ParseSweep, "sweep NAME=VALUE,...",
 		"run once per value, such as top-key=1%..30%, rate=2k/s,4k/s or salts=1..8")
-	bind(r, &st.Runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
+	bind(r, &st.Runs, intRange(1, limits.Runs), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
 	r.stateSeed("the random seed")
 	own()
 	r.setupFlags(func() {

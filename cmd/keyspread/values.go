@@ -11,23 +11,16 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/partition"
-)
-
-// These limits are far above any real cluster. They keep a typing error from exhausting memory.
-const (
-	maxPartitions = 1_000_000
-	maxConsumers  = 10_000
-	maxThreads    = 10_000
-	maxListLength = 100_000
 )
 
 // Parsers for common flag values.
 var (
-	partitionCount   = intRange(1, maxPartitions)
-	consumerCount    = intRange(1, maxConsumers)
-	threadCount      = intRange(1, maxThreads)
-	partitionCounts  = distinct(countList(maxPartitions))
+	partitionCount   = intRange(1, limits.Partitions)
+	consumerCount    = intRange(1, limits.Consumers)
+	threadCount      = intRange(1, limits.Threads)
+	partitionCounts  = distinct(countList(limits.Partitions))
 	positiveCount    = positive(units.ParseCount)
 	positiveSize     = positive(units.ParseSize)
 	positiveRate     = positive(units.ParseRecordRate)
@@ -150,8 +143,9 @@ func intList(lowest, limit int) func(string) ([]int, error) {
 				return nil, fmt.Errorf("%w; write a list like 6,12 or a range like 24..48", err)
 			case low > high:
 				return nil, fmt.Errorf("the range %q is reversed; write %d..%d", part, high, low)
-			case high-low >= maxListLength-len(counts):
-				return nil, fmt.Errorf("%q has more than %d values; use a shorter range", text, maxListLength)
+			case high-low >= limits.ListLength-len(counts):
+				return nil, fmt.Errorf("%.60q has %s; use a shorter range", text,
+					limits.Over(float64(len(counts)+high-low+1), "values", limits.ListLength))
 			}
 			for i := range high - low + 1 {
 				counts = append(counts, low+i)

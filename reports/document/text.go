@@ -280,9 +280,12 @@ func splitColumns(columns []column, write func([]column)) {
 func wrapColumns(columns []column) {
 	wrapHeaders(columns)
 	for _, c := range slices.Backward(columns) {
-		excess := tableWidth(columns) - lineWidth
-		if c.numeric || excess <= 0 {
+		if c.numeric { // A table can have thousands, and each width takes a pass over all.
 			continue
+		}
+		excess := tableWidth(columns) - lineWidth
+		if excess <= 0 {
+			return
 		}
 		width := max(maxWidth(c.cells)-excess, minWrapWidth)
 		for i := 1; i < len(c.cells); i++ {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 )
 
 // Deep nesting must be rejected before parsing, which needs quadratic memory.
@@ -15,9 +17,9 @@ func TestDepth(t *testing.T) {
 		text string
 		deep bool
 	}{
-		{brackets(maxDepth), false}, {brackets(maxDepth + 1), true}, {brackets(50_000), true},
-		{braces(maxDepth), false}, {braces(maxDepth + 1), true}, {braces(50_000), true},
-		{dashes(maxDepth), false}, {dashes(50_000), true},
+		{brackets(limits.Depth), false}, {brackets(limits.Depth + 1), true}, {brackets(50_000), true},
+		{braces(limits.Depth), false}, {braces(limits.Depth + 1), true}, {braces(50_000), true},
+		{dashes(limits.Depth), false}, {dashes(50_000), true},
 	} {
 		_, err := ParseDocuments(strings.NewReader(row.text), "deep.yaml")
 		var configErr *Error

@@ -32,14 +32,17 @@ type Document struct {
 	translator Translator // set while the parameters of such a choice are decoded
 }
 
-const saveAsUTF8 = "save the file as UTF-8"
+const (
+	saveAsUTF8 = "save the file as UTF-8"
+	divideFile = "check that this is the right file, or divide it"
+)
 
 // ParseDocuments parses a file and skips documents that contain only comments.
 func ParseDocuments(r io.Reader, name string) ([]*Document, error) {
 	text, err := textfile.ReadAll(r, limits.Document)
 	switch {
 	case len(text) > limits.Document:
-		return nil, &Error{Name: name, Problem: err.Error(), Fix: "check that this is the right file, or divide it"}
+		return nil, &Error{Name: name, Problem: err.Error(), Fix: divideFile}
 	case err != nil:
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	case bytes.IndexByte(text, 0) >= 0:
@@ -48,13 +51,15 @@ func ParseDocuments(r io.Reader, name string) ([]*Document, error) {
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 	text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // YAML also treats CR as a line break.
 	text = withPlainSpaces(text)
+	if n := countWords(text); n > limits.Words {
+		return nil, &Error{Name: name, Problem: "has " + limits.Over(float64(n), "words and punctuation marks", limits.Words), Fix: divideFile}
+	}
 	notUTF8 := !utf8.Valid(text)
 	var list []*Document
 	for _, tokens := range splitDocuments(string(text)) {
 		d := &Document{Name: name, text: text, notUTF8: notUTF8}
-		if deep := tooDeep(tokens); deep != nil {
-			return nil, d.errorAtNode(&Node{Line: deep.Position.Line, Column: deep.Position.Column}, "",
-				fmt.Sprintf("nested more than %d deep", limits.Depth), "check for unclosed brackets")
+		if err := d.checkShape(tokens); err != nil {
+			return nil, err
 		}
 		body, err := d.parse(tokens)
 		if err != nil {
@@ -85,28 +90,6 @@ func splitDocuments(text string) []token.Tokens {
 		}
 	}
 	return list
-}
-
-// tooDeep returns the first token that is nested too deeply, or nil. For indented blocks, it
-// estimates the depth from the column.
-func tooDeep(tokens token.Tokens) *token.Token {
-	brackets := 0
-	for _, t := range tokens {
-		switch t.Type {
-		case token.SequenceStartType, token.MappingStartType:
-			brackets++
-		case token.SequenceEndType, token.MappingEndType:
-			brackets--
-		case token.SequenceEntryType, token.MappingKeyType:
-			if t.Position.Column > 10*limits.Depth {
-				return t
-			}
-		}
-		if brackets > limits.Depth {
-			return t
-		}
-	}
-	return nil
 }
 
 // parse returns the syntax tree of a document, or nil if it is empty.

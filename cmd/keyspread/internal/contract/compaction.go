@@ -87,12 +87,13 @@ func (t *TopicChange) cleanup() (c cleanup) {
 // shareCleanup gives the policy of the manifests and resources with a topic to the other files with that topic that state
 // none: a contract, or a Kustomize patch that only sets the count. A manifest for another cluster is another topic.
 func shareCleanup(changes []*TopicChange) {
+	byTopic := groupBy(changes, (*TopicChange).topic)
 	for _, t := range changes {
 		c := t.Contract()
 		takes := c.address == "" && (c.source == native || t.cleanup() == unstated)
-		for _, other := range changes {
+		for _, other := range byTopic[c.Topic] {
 			o := other.Contract()
-			if takes && o.source != native && o.Topic == c.Topic && (c.cluster == cluster{} || c.cluster == o.cluster) {
+			if takes && o.source != native && (c.cluster == cluster{} || c.cluster == o.cluster) {
 				c.cleanup = max(c.cleanup, other.cleanup())
 			}
 		}

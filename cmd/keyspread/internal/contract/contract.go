@@ -20,12 +20,13 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // MaxPartitions is the largest partition count that a contract may declare.
-const MaxPartitions = 1_000_000
+const MaxPartitions = limits.Partitions
 
 // A Contract describes a topic and the limits that it must satisfy. In YAML:
 //
@@ -82,8 +83,8 @@ type Contract struct {
 	Name          string       `json:"-"` // path of the file
 	Line          int          `json:"-"` // first line of the contract in the file
 
-	lines            map[string]int // line of each field that the file sets
-	others           []*Contract    // contracts that this one can refer to; see Link
+	lines            map[string]int         // line of each field that the file sets
+	others           map[string][]*Contract // by topic, those that this one can refer to; see Link
 	source           source
 	cluster          cluster
 	cleanup          cleanup
@@ -130,15 +131,16 @@ func (c *Contract) place() string {
 // Link lets contracts refer to each other by topic name. [Parse] links the contracts within one
 // file; call Link to combine several files.
 func Link(contracts []*Contract) {
+	byTopic := groupBy(contracts, (*Contract).topic)
 	for _, c := range contracts {
-		c.others = contracts
+		c.others = byTopic
 	}
 }
 
 // other returns the linked contract for a topic, or nil. It prefers a contract in the same file as c.
 func (c *Contract) other(topic string) (found *Contract) {
-	for _, o := range c.others {
-		if o.Topic == topic && (found == nil || found.Name != c.Name) {
+	for _, o := range c.others[topic] {
+		if found == nil || found.Name != c.Name {
 			found = o
 		}
 	}

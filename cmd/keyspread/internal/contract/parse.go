@@ -114,6 +114,7 @@ func parse(r io.Reader, name string, committed bool) ([]*Contract, error) {
 		return nil, err
 	}
 	var contracts []*Contract
+	byTopic := map[string][]*Contract{}
 	for _, d := range expandLists(docs) {
 		d.IgnoreUnknown = committed
 		c, err := decode(d)
@@ -134,13 +135,14 @@ func parse(r io.Reader, name string, committed bool) ([]*Contract, error) {
 				return nil, &config.Error{Name: name, Problem: err.Error(), Fix: "regenerate it with keyspread plan"}
 			}
 		}
-		for _, other := range contracts {
-			if other.Topic == c.Topic && other.cluster == c.cluster && other.source == c.source && c.source != consent {
+		for _, other := range byTopic[c.Topic] {
+			if other.cluster == c.cluster && other.source == c.source && c.source != consent {
 				problem := fmt.Sprintf("%s already has a contract on line %d", config.Quote(c.Topic), other.Line)
 				return nil, d.ErrorAt("topic", problem, "remove one")
 			}
 		}
 		contracts = append(contracts, c)
+		byTopic[c.Topic] = append(byTopic[c.Topic], c)
 	}
 	if len(contracts) == 0 {
 		return nil, noContract(name)

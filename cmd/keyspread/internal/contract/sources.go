@@ -52,10 +52,11 @@ func (s *Sources) Changes(ctx context.Context) ([]*TopicChange, error) {
 	changes = merge(changes, s.resources)
 	shareCleanup(changes)
 	var remaining []*Contract
+	byTopic := groupBy(s.contracts, (*Contract).topic)
 	for _, t := range changes {
 		c := t.Contract()
-		for _, other := range s.contracts {
-			if other.Topic == c.Topic && (other.source == consent || other.source == native && c.source != native) {
+		for _, other := range byTopic[c.Topic] {
+			if other.source == consent || other.source == native && c.source != native {
 				c.Acknowledged = slices.Concat(c.Acknowledged, other.Acknowledged)
 			}
 		}
@@ -155,8 +156,8 @@ func topicsOf(contracts []*Contract) []*Contract {
 func checkLinks(contracts []*Contract) error {
 	for _, c := range contracts {
 		for _, related := range c.related() {
-			for _, o := range contracts {
-				if o.Topic == related.Topic && o.Partitions != related.Partitions && o.address != "" {
+			for _, o := range c.others[related.Topic] {
+				if o.Partitions != related.Partitions && o.address != "" {
 					return fmt.Errorf("%s:%d: topic %s is ambiguous, because %s and %s differ; "+
 						"check one plan for each cluster", c.Name, c.Line, o.Topic, related.place(), o.place())
 				}

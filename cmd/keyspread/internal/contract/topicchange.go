@@ -25,6 +25,8 @@ type TopicChange struct {
 // Contract returns the latest version of the topic.
 func (t *TopicChange) Contract() *Contract { return cmp.Or(t.After, t.Before) }
 
+func (t *TopicChange) topic() string { return t.Contract().Topic }
+
 // HasPartitions reports whether the topic is checked, remains and has a known partition count. All rules about keys
 // require that.
 func (t *TopicChange) HasPartitions() bool {
@@ -89,10 +91,11 @@ func pair(since string, before, after []*Contract) (changes []*TopicChange, err 
 		likeness int
 	}
 	var matches []match
+	earlier := newIndex(before)
 	for _, c := range after {
 		t := &TopicChange{Since: since, After: c}
 		changes = append(changes, t)
-		for _, old := range before {
+		for _, old := range earlier.candidates(c) {
 			if c.continues(old) {
 				matches = append(matches, match{t, old, likeness(old, c)})
 			}
@@ -185,11 +188,10 @@ func merge(files, resources []*TopicChange) (all []*TopicChange) {
 		return t.Contract().source == native || t.Before == nil || !t.HasPartitions() || t.unchanged()
 	})
 	merged := map[*TopicChange]bool{}
+	byTopic := groupBy(slices.Concat(resources, resized), (*TopicChange).topic)
 	for _, file := range files {
 		c := file.Contract()
-		same := slices.DeleteFunc(slices.Concat(resources, resized), func(r *TopicChange) bool {
-			return r.Contract().Topic != c.Topic
-		})
+		same := byTopic[c.Topic]
 		if c.source != native || len(same) == 0 || file.excluded && file.After != nil {
 			if c.source == native && file.After != nil && len(resources) > 0 {
 				file.warn(finding.Finding{Code: NotInTerraform})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
@@ -67,13 +68,14 @@ func NewSimulateRequest() *SimulateRequest {
 	}
 }
 
-// maxRuns bounds the time and the table, because each run handles all messages and gets a row.
-const maxRuns = 64
-
 // Run simulates the combinations. An invalid parameter is a usage error.
 func (o *SimulateRequest) Run(ctx context.Context) (*SimulateResult, error) {
-	if n := len(o.Keys) * len(o.Tiers) * len(o.TTLs) * len(o.Policies); n > maxRuns {
-		return nil, exit.Usagef("the lists give %d combinations, and the limit is %d; use shorter lists", n, maxRuns)
+	if n := len(o.Keys) * len(o.Tiers) * len(o.TTLs) * len(o.Policies); n > limits.DedupRuns {
+		return nil, exit.Usagef("the lists give %d combinations, and the limit is %d; use shorter lists", n, limits.DedupRuns)
+	}
+	if n := float64(len(o.setups())) * float64(o.Scenario.Messages); n > limits.DedupWork && o.Scenario.Messages <= limits.DedupMessages {
+		return nil, exit.Usagef("all combinations together have %s; use shorter lists, or fewer --messages",
+			limits.Over(n, "messages", limits.DedupWork))
 	}
 	if (o.StatedTTL || len(o.Scenario.Flushes) > 0) && slices.Equal(o.Tiers, []Tiers{DurableTier}) {
 		return nil, exit.Usagef("--ttl and --flush apply to the hot tier; use --tiers hot or --tiers both")

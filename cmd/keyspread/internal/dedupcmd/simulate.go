@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 )
 
 // simulateSchema identifies the JSON format of a [SimulateResult].
@@ -126,8 +127,6 @@ type TierUse struct {
 const (
 	// resolution is the default resolution of the in-memory table. Arrivals are multiples of it, so expiry is exact.
 	resolution = Duration(time.Millisecond)
-	// maxMessages keeps the durable tier below about 2 GB.
-	maxMessages = 10_000_000
 	// maxDuration keeps sums of times within int64.
 	maxDuration = Duration(5 * 365 * units.Day)
 )
@@ -171,8 +170,8 @@ func simulateSetups(ctx context.Context, s Scenario, setups []Setup, progress fu
 func (s Scenario) validate() error {
 	deliveryRate := s.Rate * (1 + s.Redelivered)
 	switch {
-	case s.Messages < 1 || s.Messages > maxMessages:
-		return fmt.Errorf("%d messages: must be between 1 and %s", s.Messages, units.FormatCount(maxMessages))
+	case s.Messages < 1 || s.Messages > limits.DedupMessages:
+		return fmt.Errorf("%d messages: must be between 1 and %s", s.Messages, units.FormatCount(limits.DedupMessages))
 	case !(s.Rate > 0):
 		return fmt.Errorf("rate %g: must be positive", s.Rate)
 	case float64(s.Messages)/s.Rate > maxDuration.Seconds():

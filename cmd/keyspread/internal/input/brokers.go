@@ -9,11 +9,12 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement/cluster"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 // maxBrokers bounds the time to try the failure of every broker.
-const maxBrokers = 1000
+const maxBrokers = limits.Brokers
 
 // ReadAssignment reads the value of --brokers. A number gives an assignment without partitions. Anything else
 // names the output of kafka-topics --describe. The topic may be empty if that file has only one. If the

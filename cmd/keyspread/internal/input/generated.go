@@ -15,9 +15,11 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
@@ -175,8 +177,7 @@ func (r *Reader) describedKeys(spec string, stated formats.Settings) (*Result, e
 	topic := stated.Topic()
 	generated := r.options.Generated
 	key := r.options.Files.Columns.Key
-	// Generating takes a few seconds for this many keys. Each has a name and a count, or only a weight and a tenant.
-	const maxKeys = 100_000_000
+	// Each key has a name and a count, or only a weight and a tenant.
 	bytesPerKey := map[traffic.Detail]int64{traffic.EveryKey: 50, traffic.HeavyKeys: 16}[generated.Detail]
 	space, err := traffic.ParseKeySpace(spec)
 	if err == nil {
@@ -191,8 +192,11 @@ func (r *Reader) describedKeys(spec string, stated formats.Settings) (*Result, e
 		return nil, exit.Usagef("generated keys have no columns; remove --tenant and --columns, and use --key user or --key tenant")
 	case topic.Encoding != partition.Raw:
 		return nil, exit.Usagef("generated keys are strings such as user-0; remove the key encoding %v", topic.Encoding)
-	case space.KeyCount > maxKeys:
-		return nil, exit.Usagef("%s has too many keys; use at most keys=%d", spec, maxKeys)
+	case space.KeyCount > limits.DescribedKeys:
+		// More memory does not help here, so the advice is a count that needs none.
+		fits := min(limits.DescribedKeys, r.options.Files.Memory.Holds(bytesPerKey))
+		return nil, exit.Usagef("%s has %s; use keys=%d, because further small keys hardly change the loads", spec,
+			limits.Over(float64(space.KeyCount), "keys", limits.DescribedKeys), int64(units.Round(float64(fits)/2, 1)))
 	}
 	if err := r.options.Files.Memory.Fits(int64(space.KeyCount) * bytesPerKey); err != nil {
 		return nil, fmt.Errorf("%s: %w", spec, err)

@@ -14,14 +14,12 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file validates the constraints that span sections of a scenario. Each check reports its first error.
-
-// maxPartitions is the largest count that is simulated. The time of a run grows with it.
-const maxPartitions = 10_000
 
 func (s *Scenario) checkExperiments() *finding.FieldError {
 	if s.Workload.Users == nil && s.topic.Encoding != partition.Raw && s.traffic.KeyedBy() != traffic.ByUser {
@@ -32,9 +30,12 @@ func (s *Scenario) checkExperiments() *finding.FieldError {
 	if len(s.Migrations) > 0 && !grows {
 		return finding.Invalid("migrations", "add changes: [{at: 5m, partitions: 24}]", "no change adds partitions")
 	}
+	if n := len(s.Topic.Partitions); n > limits.Results {
+		return finding.Invalid("topic.partitions", "give fewer", "has %s", limits.Over(float64(n), "counts", limits.Results))
+	}
 	for _, n := range s.Topic.Partitions {
-		if n > maxPartitions {
-			return finding.Invalid("topic.partitions", "use a value such as 12", "%d must be at most %d", n, maxPartitions)
+		if n > limits.SimulatedPartitions {
+			return finding.Invalid("topic.partitions", "use a value such as 12", "%d must be at most %d", n, limits.SimulatedPartitions)
 		}
 		err := s.experiment(n).Validate()
 		if invalid, ok := errors.AsType[*finding.FieldError](err); ok {

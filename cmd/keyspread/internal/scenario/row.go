@@ -14,6 +14,8 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -69,8 +71,20 @@ func Experiments(cases []Case) (list []*bench.Experiment) {
 	return list
 }
 
-// RunCases returns one row per case. Its errors are those of [bench.Run].
+// CheckRecords returns a usage error if a command would simulate or generate too many records.
+func CheckRecords(records float64) error {
+	if records <= limits.SimulatedRecords {
+		return nil
+	}
+	return exit.Usagef("all runs together have %s; shorten the scenario's workload.duration, or ask for fewer results",
+		limits.Over(records, "records", limits.SimulatedRecords))
+}
+
+// RunCases returns one row per case. Its errors are those of [bench.Run] and [CheckRecords].
 func RunCases(ctx context.Context, runner bench.Runner, cases []Case) (rows []*Row, err error) {
+	if err := CheckRecords(runner.Estimate(Experiments(cases)...).Records); err != nil {
+		return nil, err
+	}
 	results, err := runner.Run(ctx, Experiments(cases)...)
 	if failed, ok := errors.AsType[*bench.StrategyError](err); ok {
 		return nil, cases[failed.Experiment].fail(failed.Err)

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -132,6 +133,9 @@ func (w *Workload) Check() error {
 		return finding.Invalid("profile", "remove one", "cannot be combined with a trace")
 	case w.Replay == nil && w.Duration == 0:
 		return finding.Invalid("duration", "use a value such as 10m", "is missing")
+	case time.Duration(w.Duration) > limits.Duration:
+		return finding.Invalid("duration", "use a value such as 10m", "%v is longer than %d years, which is the limit %s",
+			w.Duration, limits.Duration/units.Year, limits.Guide)
 	case w.Replay == nil && w.Rate == 0:
 		return finding.Invalid("rate", "use a value such as 50000/s", "is missing")
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -39,6 +40,9 @@ func (o *Generation) Run(ctx context.Context, out *ui.Writer) error {
 	}
 	cases := loaded.Cases()
 	first := cases[0]
+	if err := scenario.CheckRecords(first.Traffic.Records()); err != nil {
+		return err
+	}
 	if keys := first.Traffic.Keys; keys != nil && keys.HasRemainder() && first.Topic.Encoding != partition.Raw {
 		return exit.Usagef("the unlisted keys get generated names, which are not valid %v keys; "+
 			"add --set topic.keyEncoding=raw, or --coverage 100%% for only the listed keys", first.Topic.Encoding)

@@ -10,19 +10,13 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/assignor"
-)
-
-// Larger groups would take minutes to assign.
-const (
-	// MaxGroupPartitions is the most partitions that all topics of a group may have together.
-	MaxGroupPartitions = 100_000
-	maxAssignments     = 10_000
 )
 
 // An AssignRequest asks how assignors distribute the load of some topics over a consumer group.
@@ -52,9 +46,16 @@ func (o AssignRequest) Run(ctx context.Context, paths []string) (*assignment.Com
 	for _, t := range g.topics {
 		partitions += len(t.Load)
 	}
-	if assignments := len(o.Consumers) * len(o.Assignors); partitions > MaxGroupPartitions || assignments > maxAssignments {
-		return nil, nil, exit.Usagef("%d partitions and %d assignments are too many; the limits are %d and %d",
-			partitions, assignments, MaxGroupPartitions, maxAssignments)
+	if partitions > limits.GroupPartitions {
+		return nil, nil, exit.Usagef("the topics have %s; give fewer", limits.Over(float64(partitions), "partitions", limits.GroupPartitions))
+	}
+	assigned := 0.0
+	for _, consumers := range o.Consumers {
+		assigned += float64(len(o.Assignors) * (partitions + consumers))
+	}
+	if assigned > limits.Assigned {
+		return nil, nil, exit.Usagef("the assignments would have %s; give fewer sizes in --consumers, or fewer assignors",
+			limits.Over(assigned, "partitions and consumers together", limits.Assigned))
 	}
 	result, err := assignment.Compare(ctx, g.topics, g.by, o.Assignors, o.Consumers)
 	if err != nil {

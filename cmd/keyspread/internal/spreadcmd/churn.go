@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
@@ -72,8 +73,8 @@ func (o *ChurnRequest) validate() error {
 	switch {
 	case clients > 1 && (o.ToClient != nil || o.Sweep > 0):
 		return exit.Usagef("--to-client and --sweep need a single --client")
-	case clients*len(o.To) > maxResults:
-		return exit.Usagef("--client and --to give more than %d combinations; use fewer", maxResults)
+	case clients*len(o.To) > limits.Combinations:
+		return exit.Usagef("--client and --to give more than %d combinations; use fewer", limits.Combinations)
 	case o.Sweep > 0 && o.To != nil && o.Format == document.CSV:
 		return exit.Usagef("--format csv holds one table; remove --to or --sweep")
 	case o.Effects.ConsumerRate > 0 && !o.StatedLag && o.Effects.Rate == 0:
@@ -138,6 +139,11 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 		results.Site = new(steps.NewSite(o.Source.Options().Topics.Connection, read.TopicName(), in, o.ConsumerClient))
 	}
 	clients := input.ClientsOrDefault(stated.Clients, in.Topic)
+	swept := slices.Repeat([]int{0}, max(0, o.Sweep-o.From)) // A sweep keeps no loads.
+	err = cmp.Or(checkWork(in.Traffic, len(clients), o.To, limits.Moves), checkWork(in.Traffic, 1, swept, limits.Placements))
+	if err != nil {
+		return nil, err
+	}
 	bar := o.Source.Console.Progress("partition counts", len(clients)*len(o.To)+max(0, o.Sweep-o.From))
 	defer bar.Close()
 	for _, client := range clients {

@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -41,6 +42,9 @@ func (o *Placement) balances(ctx context.Context, in *formats.Input, onlyInput b
 	clients, err := o.Source.SupportedClients(input.ClientsOrDefault(o.Settings.Clients, in.Topic),
 		func(c *partition.Client) error { return c.Allows(slices.Max(partitions)) })
 	if err != nil {
+		return nil, err
+	}
+	if err := checkWork(in.Traffic, len(clients), partitions, limits.Placements); err != nil {
 		return nil, err
 	}
 	bar := o.Source.Console.Progress("partition counts", len(clients)*len(partitions))

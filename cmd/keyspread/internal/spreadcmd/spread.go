@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
@@ -38,13 +39,10 @@ type SpreadResults struct {
 	Assumptions   []finding.Assumption `json:"-"`
 }
 
-// maxResults bounds the combinations of clients and partition counts, which are all kept in memory.
-const maxResults = 200_000
-
 // Run returns the balance of an input for each client and partition count.
 func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, error) {
-	if len(o.Settings.Clients)*len(o.Settings.Partitions) > maxResults {
-		return nil, exit.Usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
+	if len(o.Settings.Clients)*len(o.Settings.Partitions) > limits.Combinations {
+		return nil, exit.Usagef("--client and --partitions give more than %d combinations; use fewer", limits.Combinations)
 	}
 	o.Source = o.Source.With(func(options *input.Options) { options.Files.Topic = o.Topic })
 	times := formats.NoTimes

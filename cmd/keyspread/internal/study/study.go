@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
@@ -70,6 +71,9 @@ func (st Study) Run(ctx context.Context) (*Table, error) {
 	}
 	runner := st.runner(first.Setup)
 	work := runner.Estimate(experiments...)
+	if err := scenario.CheckRecords(work.Records); err != nil {
+		return nil, err
+	}
 	Announce(st.Reader.Console, work)
 	bar := st.Reader.Console.Progress(first.scenario.Name, work.Steps)
 	defer bar.Close()
@@ -124,7 +128,7 @@ func (st *Study) points(ctx context.Context) (points []point, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		if rows += len(p.scenario.Variants) * len(p.scenario.Topic.Partitions); rows > maxSweep && st.Sweeps != nil {
+		if rows += len(p.scenario.Variants) * len(p.scenario.Topic.Partitions); rows > limits.Results && st.Sweeps != nil {
 			return nil, input.ConfigError(tooManyRows())
 		}
 		points, scenarios = append(points, p), append(scenarios, p.scenario)
@@ -199,7 +203,7 @@ func (st *Study) divideSweeps() (ofSetup, ofStrategies []Sweep, _ error) {
 			ofSetup = append(ofSetup, s)
 		}
 	}
-	if product(ofSetup) > maxSweep || product(ofStrategies) > maxSweep {
+	if product(ofSetup) > limits.Results || product(ofStrategies) > limits.Results {
 		return nil, nil, tooManyRows()
 	}
 	return ofSetup, ofStrategies, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
 
@@ -71,8 +72,8 @@ func expandRange(value string) ([]string, error) {
 		return nil, finding.Invalid("", "use one unit, as in 1k/s..5k/s, or list the values", "%s has two units", config.Quote(value))
 	case to < from:
 		return nil, finding.Invalid("", "use "+prefix+end+".."+start+suffix, "%s is a descending range", config.Quote(value))
-	case to-from >= maxSweep:
-		return nil, finding.Invalid("", "sweep fewer values", "%s has more than %d values", config.Quote(value), maxSweep)
+	case to-from >= limits.Results:
+		return nil, finding.Invalid("", "sweep fewer values", "%s has more than %d values", config.Quote(value), limits.Results)
 	}
 	var list []string
 	for i := from; i <= to; i++ {
@@ -123,9 +124,6 @@ func joinDistributions(split []string) (values []string) {
 	return values
 }
 
-// maxSweep limits the number of results in a sweep.
-const maxSweep = 1000
-
 func checkDistinct(sweeps []Sweep) error {
 	for i, s := range sweeps {
 		if slices.ContainsFunc(sweeps[:i], func(other Sweep) bool { return other.Path == s.Path }) {
@@ -137,15 +135,15 @@ func checkDistinct(sweeps []Sweep) error {
 
 func tooManyRows() error {
 	return &config.Error{Name: "--sweep",
-		Problem: fmt.Sprintf("more than %d results", maxSweep), Fix: "sweep fewer values"}
+		Problem: fmt.Sprintf("more than %d results", limits.Results), Fix: "sweep fewer values"}
 }
 
-// product counts the combinations. It stops above maxSweep to avoid overflow.
+// product counts the combinations. It stops above limits.Results to avoid overflow.
 func product(sweeps []Sweep) int {
 	n := 1
 	for _, s := range sweeps {
 		n *= len(s.Values)
-		if n > maxSweep {
+		if n > limits.Results {
 			break
 		}
 	}

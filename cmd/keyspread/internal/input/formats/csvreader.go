@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"encoding/csv"
 	"io"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 )
 
 // maxFields limits the number of columns of a table, and of fields in a line of kafka-console-consumer. The limit is
 // well above the 1,600 columns that PostgreSQL allows.
-const maxFields = 4096
+const maxFields = limits.Columns
 
 // maxSeparators limits the fields of any record, because the parser allocates about 40 bytes for each.
 const maxSeparators = 1_000_000

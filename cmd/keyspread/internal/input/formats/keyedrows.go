@@ -1,7 +1,6 @@
 package formats
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -54,11 +53,10 @@ func (k *keyedRows) renumber(index func(int) int) {
 // reportRows calls Options.OnRows.
 func (in *collector) reportRows(input *Input) error {
 	k := &in.keyed
-	err := in.Memory.Fits(k.needed)
-	if k.sampled {
-		err = cmp.Or(err, in.Memory.exceeded())
+	if keys := input.Traffic.Keys; k.sampled { // The kept keys have filled from half to all of their share.
+		k.needed = max(k.needed, in.Memory.bytes*int64(keys.Sampling().Keys/max(1, keys.Len())+2))
 	}
-	if err != nil {
+	if err := in.Memory.Fits(k.needed); err != nil {
 		return fmt.Errorf("%s: %w", in.name, err)
 	}
 	if input.Traffic.Trace == nil {

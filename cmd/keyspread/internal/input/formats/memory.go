@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"runtime"
 	runtimemetrics "runtime/metrics"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 )
 
 // ErrMemory reports that an input does not fit a [MemoryLimit].
@@ -19,6 +22,7 @@ var ErrMemory = errors.New("the data does not fit in memory")
 // The limit is approximate. A nil limit allows everything. It is not safe for concurrent use.
 type MemoryLimit struct {
 	bytes   int64
+	shares  int64 // its ratio to [MemoryLimit.ForKeys]
 	maxHeap int64
 	nextGC  int64 // heap size at which to measure the live heap
 	pending int   // bytes read since the last measurement
@@ -29,7 +33,7 @@ type MemoryLimit struct {
 func NewMemoryLimit(bytes int64) *MemoryLimit {
 	// The limit applies to growth, so that what the process already holds does not count against this input.
 	maxHeap := heapBytes() + bytes/2
-	return &MemoryLimit{bytes: bytes, maxHeap: maxHeap, nextGC: maxHeap}
+	return &MemoryLimit{bytes: bytes, shares: memoryShares, maxHeap: maxHeap, nextGC: maxHeap}
 }
 
 // ForKeys returns the bytes that one table of key counts may use, or 0 for no limit. It is a fifth of the limit,
@@ -38,11 +42,62 @@ func (m *MemoryLimit) ForKeys() int64 {
 	if m == nil {
 		return 0
 	}
-	return max(1, m.bytes/memoryShares)
+	return max(1, m.bytes/m.shares)
 }
 
 // memoryShares is the ratio of the limit to [MemoryLimit.ForKeys].
 const memoryShares = 5
+
+// ReserveForPlanning lowers [MemoryLimit.ForKeys], because the planner and its simulations hold several tables of the keys.
+func (m *MemoryLimit) ReserveForPlanning() { m.shares = 8 }
+
+// ForHeap returns what the Go runtime may hold if the whole process is to stay within the limit.
+func (m *MemoryLimit) ForHeap() int64 {
+	const executable = 48 << 20 // the part of it that is resident
+	// The rest is for large allocations between collections.
+	return max(0, m.bytes-executable) / 6 * 5
+}
+
+// CheckProcess returns an error that wraps [ErrMemory] if the live heap, as of the last garbage collection, exceeds
+// [MemoryLimit.ForHeap]. It is safe for concurrent use.
+func (m *MemoryLimit) CheckProcess() error {
+	if readMetric("/gc/heap/live:bytes") < m.ForHeap() {
+		return nil
+	}
+	return m.exceeded()
+}
+
+// Holds returns how many items of a size [MemoryLimit.Fits].
+func (m *MemoryLimit) Holds(bytes int64) int64 {
+	if m == nil {
+		return math.MaxInt64
+	}
+	return m.bytes / bytes
+}
+
+// forDocument returns the size of the largest input that is decoded whole. Decoding takes several times that size.
+func (m *MemoryLimit) forDocument() int64 {
+	const copies = 8
+	return max(limits.Report, m.Holds(copies))
+}
+
+// readAll returns the unread input, for formats that are a single JSON document.
+func (s *source) readAll(m *MemoryLimit) ([]byte, error) {
+	var text chunks // A buffer that doubles would take three times the limit before the refusal.
+	most := cmp.Or(m, new(MemoryLimit)).forDocument()
+	fix := fmt.Sprintf("that is the limit for one JSON document %s: check that this is the right file, or raise --memory", limits.Guide)
+	if _, err := s.copyTo(&text, most, fix); err != nil {
+		return nil, err
+	}
+	return slices.Concat(text...), nil
+}
+
+type chunks [][]byte
+
+func (c *chunks) Write(p []byte) (int, error) {
+	*c = append(*c, slices.Clone(p))
+	return len(p), nil
+}
 
 func heapBytes() int64 { return readMetric("/memory/classes/heap/objects:bytes") }
 
@@ -57,7 +112,7 @@ func (m *MemoryLimit) Fits(bytes int64) error {
 	if m == nil || bytes <= m.bytes {
 		return nil
 	}
-	return fmt.Errorf("%w: the limit is %s; use less data, or raise the limit, for example with --memory %dGiB",
+	return fmt.Errorf("%w: the limit is %s; raise it with --memory %dGiB",
 		ErrMemory, units.FormatBytes(float64(m.bytes)), bytes>>30+1)
 }
 

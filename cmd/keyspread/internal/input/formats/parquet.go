@@ -21,6 +21,8 @@ import (
 	"github.com/parquet-go/parquet-go/encoding"
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	parquetformat "github.com/parquet-go/parquet-go/format"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 )
 
 // This file reads Parquet. Apart from a sample, it decodes only the columns that have a role, so a large column of
@@ -45,7 +47,7 @@ var parquetMagic = []byte("PAR1")
 
 // maxSpool limits the temporary copy of a piped or compressed Parquet file, in bytes, so that an endless pipe cannot
 // fill the disk. A regular file is read in place, and has no limit.
-const maxSpool = 16 << 30
+const maxSpool = limits.Spool
 
 // readParquet copies anything but a regular file to a temporary file. The schema of a Parquet file is in its footer, so
 // the file cannot be read as a stream.
@@ -338,8 +340,8 @@ func (p *parquetReader) addBatch(b *parquetBatch) error {
 const (
 	// The limits are far above what ordinary writers produce. Lower limits would refuse valid files, and higher limits
 	// would let a damaged file exhaust the memory.
-	maxFooter     = 256 << 20 // bytes
-	maxPage       = 128 << 20 // bytes; typical pages have 1 MiB
+	maxFooter     = limits.ParquetFooter
+	maxPage       = limits.ParquetPage
 	maxPageValues = 64 << 20
 )
 

@@ -131,7 +131,7 @@ func damagedProfile(name string, text []byte, err error) error {
 }
 
 func readProfile(src *source, in *collector) error {
-	text, err := src.readAll()
+	text, err := src.readAll(in.Memory)
 	if err != nil {
 		return err
 	}

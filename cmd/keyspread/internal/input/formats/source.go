@@ -158,15 +158,6 @@ func (s *source) copyTo(w io.Writer, limit int64, fix string) (size int64, err e
 	}
 }
 
-// readAll returns the unread input, for formats that are a single JSON document.
-func (s *source) readAll() ([]byte, error) {
-	// The limit, in bytes, only stops an endless pipe. It is twice the default of --memory.
-	const maxDocument = 4 << 30
-	var b bytes.Buffer
-	_, err := s.copyTo(&b, maxDocument, "split the data into several files")
-	return b.Bytes(), err
-}
-
 // Lines reads one key per line. Range over [Lines.All], then check [Lines.Err].
 //
 // It removes LF or CR LF line endings and a leading UTF-8 byte-order mark, and preserves all other bytes. It yields

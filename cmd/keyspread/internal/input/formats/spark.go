@@ -48,7 +48,7 @@ type sparkSummary struct {
 }
 
 func readSpark(src *source, in *collector) error {
-	text, err := src.readAll()
+	text, err := src.readAll(in.Memory)
 	if err != nil {
 		return err
 	}

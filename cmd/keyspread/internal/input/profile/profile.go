@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
@@ -120,6 +121,6 @@ func (p *Profile) counted(i int) int64 {
 
 // Limits on the contents of a profile.
 const (
-	MaxPartitions = 1_000_000 // about five times the size of a large cluster
-	MaxKeySize    = 16 << 20  // bytes; 16 times the batch that a broker accepts by default (message.max.bytes)
+	MaxPartitions = limits.Partitions
+	MaxKeySize    = limits.Line // bytes
 )

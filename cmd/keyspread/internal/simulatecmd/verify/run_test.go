@@ -7,6 +7,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
 
@@ -24,7 +25,7 @@ func TestLimitsOnRecords(t *testing.T) {
 	c := prepareTiny(t)
 	for records, want := range map[int]string{
 		0: "the workload has no records", 1: "", maxRecords: "",
-		maxRecords + 1: "a measurement can have at most 50,000,000 records; add --set workload.duration=1m",
+		limits.MeasuredRecords + 1: "a measurement can have at most 50,000,000 records; add --set workload.duration=1m",
 	} {
 		c.Records = int64(records)
 		assert.Equal(t, c.unsupported(), want)

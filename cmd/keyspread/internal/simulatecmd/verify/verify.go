@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
 
@@ -77,9 +78,6 @@ type Comparison struct {
 	Measured        *scenario.Row `json:"measured"` // nil until measured; its findings are about the run
 }
 
-// maxRecords limits a measurement, which keeps 28 bytes per record, to about 1.4 GB.
-const maxRecords = 50_000_000
-
 // Prepare simulates every strategy of a scenario, and marks those that cannot be measured as skipped. It does not
 // connect to Kafka. Its errors are those of [bench.Run] and [bench.Generate].
 func Prepare(ctx context.Context, s *scenario.Scenario, runner bench.Runner) (*Report, error) {
@@ -123,8 +121,8 @@ func (c *Comparison) unsupported() string {
 		return evicted
 	case c.Records == 0:
 		return "the workload has no records"
-	case c.Records > maxRecords:
-		return fmt.Sprintf("a measurement can have at most %s records; add --set workload.duration=1m", units.FormatCount(maxRecords))
+	case c.Records > limits.MeasuredRecords:
+		return fmt.Sprintf("a measurement can have at most %s records; add --set workload.duration=1m", units.FormatCount(limits.MeasuredRecords))
 	}
 	return ""
 }
