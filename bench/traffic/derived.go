@@ -8,7 +8,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
@@ -42,10 +44,17 @@ func (s *streamPlan) derive(text string) (*derivedKeys, error) {
 			return d, err
 		}
 	}
+	if err := s.traffic.checkCounted(); err != nil {
+		return nil, err
+	}
 	for st := s.bareStream(); ; {
 		r, ok := st.next()
 		if !ok {
 			return d, nil
+		}
+		if s.replay == nil && d.index.Len() > MaxDerivedKeys {
+			return nil, finding.Invalid("Duration", "use a shorter run", "the run has more than %s distinct keys, which is the limit",
+				units.FormatCount(MaxDerivedKeys))
 		}
 		for i, key := range b.keys(st, r) {
 			if _, err := b.add(key, r.tenantAt(i)); err != nil {

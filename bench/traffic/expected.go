@@ -237,9 +237,8 @@ func (s *Stream) records(start time.Time) iter.Seq[Record] {
 // keeps a key that exists for one minute from being averaged over the whole run.
 func (s *Stream) tally(origin *Origin, peak time.Duration) (*Traffic, error) {
 	t := s.traffic
-	if records := t.Records(); records > MaxCountedRecords {
-		return nil, finding.Invalid("Duration", "use a shorter run", "the keys must be counted in %s records, and the limit is %s",
-			units.FormatCount(int64(records)), units.FormatCount(MaxCountedRecords))
+	if err := t.checkCounted(); err != nil {
+		return nil, err
 	}
 	total := &Rates{Base: []float64{t.Rate}, Duration: s.duration} // The peak does not depend on the keys.
 	total.arrivals, _ = t.arrivals().(varying)
@@ -260,6 +259,15 @@ func (s *Stream) tally(origin *Origin, peak time.Duration) (*Traffic, error) {
 		Keys: counter.Table(), Timeline: timeline, PeakRate: total.steps().peak(peak), Origin: origin, KeyBucket: t.Bucket(),
 		Findings: t.Findings,
 	}, nil
+}
+
+// checkCounted refuses a run that is too long for a pass over its records.
+func (t *Traffic) checkCounted() error {
+	if records := t.Records(); records > MaxCountedRecords {
+		return finding.Invalid("Duration", "use a shorter run", "the keys must be counted in %s records, and the limit is %s",
+			units.FormatCount(int64(records)), units.FormatCount(MaxCountedRecords))
+	}
+	return nil
 }
 
 // sharesChange reports whether any key's share of the traffic depends on the time.

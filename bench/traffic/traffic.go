@@ -135,9 +135,11 @@ const (
 	MinRate = 1e-6
 	// MaxRate is the highest rate in records/s. It is one record per nanosecond, which is the resolution of the times.
 	MaxRate = 1e9
-	// MaxCountedRecords is the most records that [Traffic.Expected] generates, which it must if the key has a time or a random
-	// part. They take a few minutes.
+	// MaxCountedRecords is the most records of a run whose keys must be found by generating them all, as for a key with a time
+	// bucket. They take a few minutes.
 	MaxCountedRecords = 1_000_000_000
+	// MaxDerivedKeys is the most distinct keys that such a run may have, unless it is a replay. They take about 2.5 GB.
+	MaxDerivedKeys = 30_000_000
 
 	// The limits on Producers and BatchSize are far above any need. They turn a mistyped number into an error before memory
 	// runs out.

@@ -228,6 +228,8 @@ func generate(t *testing.T, section string) (text string) {
 			}
 		}
 		return text
+	case "limits":
+		return limitsTable()
 	case "python":
 		return "```python\n" + readText(t, "../../partition/deploy/python/keyspread.py") + "```\n"
 	case "strategybenchmark":

@@ -24,7 +24,7 @@ var guideSections = []struct {
 		"new-topic", "choose-key", "hot-key", "noisy-tenant", "design-review", "lag", "ci", "consume", "replay", "repair",
 	}},
 	{"Reference", "reference", []string{
-		"glossary", "worked-examples", "inputs", "large-inputs", "scan", "connect", "clients", "plan", "plot", "add-partitions",
+		"glossary", "worked-examples", "inputs", "large-inputs", "limits", "scan", "connect", "clients", "plan", "plot", "add-partitions",
 		"deploy", "lag-causes", "contracts", "benchmarks", "scenarios", "metrics", "kafka-model", "dedup-sizing",
 		"redrive", "rebuild",
 	}},

@@ -180,7 +180,7 @@ func TestSet(t *testing.T) {
 // Load must not panic, and its errors must be printable and point into the file.
 func FuzzDecode(f *testing.F) {
 	for _, text := range []string{"name: a\nlimits: {rate: 1}\n", "- a\n- b: [c]", "a: |\n  x\n", "---\n...\n",
-		"a: &b c\nd: *b", "? a\n: b", "{"} {
+		"a: &b c\nd: *b", "name:\u00a0“a”\nlimits: {rate: 1,000}", "\xff\xfea\x00", "? a\n: b", "{"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

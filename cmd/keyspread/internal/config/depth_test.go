@@ -2,8 +2,11 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
+
+	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 )
@@ -30,4 +33,23 @@ func TestDepth(t *testing.T) {
 			t.Errorf("%.20s…: missing position or fix in %v", row.text, configErr)
 		}
 	}
+}
+
+func TestLongMappings(t *testing.T) {
+	var fields strings.Builder
+	for i := range limits.Fields + 1 {
+		fmt.Fprintf(&fields, "a%d: 1\n", i)
+	}
+	_, err := ParseDocuments(strings.NewReader(fields.String()), "long.yaml")
+	assert.ErrorContains(t, err, "more than 10,000 fields")
+	// The fix of that error works, and the items of a list do not add up.
+	for _, text := range []string{"{" + strings.ReplaceAll(fields.String(), "\n", ",") + "}", strings.Repeat("- a: 1\n", limits.Fields+1)} {
+		_, err = ParseDocuments(strings.NewReader(text), "long.yaml")
+		assert.NilError(t, err)
+	}
+}
+
+func TestManyWords(t *testing.T) {
+	_, err := ParseDocuments(strings.NewReader("["+strings.Repeat("1,", limits.Words/2)), "long.yaml")
+	assert.ErrorContains(t, err, "1,500,001 words and punctuation marks, and the limit is 1,500,000")
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
@@ -153,8 +154,8 @@ func TestParseErrors(t *testing.T) {
 	if err == nil || err.Error() != want {
 		t.Errorf("error:\n%v\nwant:\n%s", err, want)
 	}
-	if _, err := contract.Parse(strings.NewReader(strings.Repeat("#", 1<<20+1)), "orders.yaml"); err == nil ||
-		!strings.Contains(err.Error(), "larger than 1 MiB") {
+	if _, err := contract.Parse(strings.NewReader(strings.Repeat("#", limits.Document+1)), "orders.yaml"); err == nil ||
+		!strings.Contains(err.Error(), "larger than 16 MiB") {
 		t.Errorf("a large file: %v", err)
 	}
 	if _, err := contract.Parse(brokenReader{}, "orders.yaml"); !errors.Is(err, errBroken) {

@@ -1,9 +1,13 @@
 package rebuildcmd
 
 import (
+	"errors"
 	"io"
+	"os"
 	"strings"
 	"testing"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 )
 
 func TestInvalidScenarios(t *testing.T) {
@@ -60,4 +64,18 @@ func TestDays(t *testing.T) {
 			t.Errorf("%v is written %s, want %s", float64(d), got, want)
 		}
 	}
+}
+
+func FuzzReadScenario(f *testing.F) {
+	ledger, err := os.ReadFile("ledger.yaml")
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(string(ledger))
+	f.Fuzz(func(t *testing.T, text string) {
+		s, err := readScenario(strings.NewReader(text), "fuzz.yaml", nil)
+		if _, placed := errors.AsType[*config.Error](err); !placed && (err != nil || s.History.Entities.Count < 1) {
+			t.Errorf("got %+v, %v", s, err)
+		}
+	})
 }

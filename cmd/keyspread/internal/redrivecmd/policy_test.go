@@ -33,3 +33,20 @@ func TestErrorPositions(t *testing.T) {
 		}
 	}
 }
+
+// A policy that is accepted must be valid, because it approves the replay of records.
+func FuzzReadPolicies(f *testing.F) {
+	f.Add("name: a\napprovedBy: b\nservice: c\nclass: dependency-down\nfrom: 2026-03-01T10:00:00Z\nto: 2026-03-01T11:30:00Z\nmax: 500\n")
+	f.Add("name: a\n---\nname: a\nmax: -1")
+	f.Fuzz(func(t *testing.T, text string) {
+		policies, err := ReadPolicies(strings.NewReader(text), "policy.yaml", false)
+		if (err == nil) == (len(policies) == 0) {
+			t.Fatalf("got %d policies, and %v", len(policies), err)
+		}
+		for _, p := range policies {
+			if p.Unsafe || p.Validate() != nil {
+				t.Errorf("accepted %+v", p)
+			}
+		}
+	})
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/detect"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
@@ -111,6 +112,10 @@ func (o *MapRequest) newMapper() (m *mapper, err error) {
 	m.clients, err = o.Source.SupportedClients(input.ClientsOrDefault(o.Clients, topic), func(c *partition.Client) error {
 		return c.Allows(slices.Max(m.partitions))
 	})
+	if n := len(m.clients) * len(m.partitions); n > limits.ListLength {
+		return nil, exit.Usagef("each key would have %s; give fewer partition counts or clients",
+			limits.Over(float64(n), "placements", limits.ListLength))
+	}
 	for i, client := range m.clients {
 		m.clients[i] = client.ForEncoding(m.encoding)
 	}

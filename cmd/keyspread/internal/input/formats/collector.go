@@ -297,7 +297,7 @@ func (in *collector) shrink() {
 	if in.Memory == nil || in.Times == Replay {
 		return
 	}
-	if index := in.counter.Shrink(max(1, in.Memory.ForKeys()-in.placed.Size())); index != nil {
+	if index := in.counter.Shrink(max(1, in.Memory.forCounts()-in.placed.Size())); index != nil {
 		// Sampling has dropped keys and renumbered the others, so everything that holds key indexes must follow. A
 		// trace needs the key of every record, and cannot.
 		in.keyed.sampled = true

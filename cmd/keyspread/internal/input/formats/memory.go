@@ -21,11 +21,11 @@ var ErrMemory = errors.New("the data does not fit in memory")
 // data, such as a trace, causes [ErrMemory] if the whole Go heap grows too much.
 // The limit is approximate. A nil limit allows everything. It is not safe for concurrent use.
 type MemoryLimit struct {
-	bytes   int64
-	shares  int64 // its ratio to [MemoryLimit.ForKeys]
-	maxHeap int64
-	nextGC  int64 // heap size at which to measure the live heap
-	pending int   // bytes read since the last measurement
+	bytes    int64
+	planning bool // see [MemoryLimit.ReserveForPlanning]
+	maxHeap  int64
+	nextGC   int64 // heap size at which to measure the live heap
+	pending  int   // bytes read since the last measurement
 }
 
 // NewMemoryLimit returns a limit of the given number of bytes. Inputs may fill half of
@@ -33,7 +33,7 @@ type MemoryLimit struct {
 func NewMemoryLimit(bytes int64) *MemoryLimit {
 	// The limit applies to growth, so that what the process already holds does not count against this input.
 	maxHeap := heapBytes() + bytes/2
-	return &MemoryLimit{bytes: bytes, shares: memoryShares, maxHeap: maxHeap, nextGC: maxHeap}
+	return &MemoryLimit{bytes: bytes, maxHeap: maxHeap, nextGC: maxHeap}
 }
 
 // ForKeys returns the bytes that one table of key counts may use, or 0 for no limit. It is a fifth of the limit,
@@ -42,14 +42,27 @@ func (m *MemoryLimit) ForKeys() int64 {
 	if m == nil {
 		return 0
 	}
-	return max(1, m.bytes/m.shares)
+	if m.planning && m.ForHeap() > 0 {
+		const copies = 6 // A plan was measured at about 4 times its trace.
+		return max(1, m.ForHeap()/copies)
+	}
+	return max(1, m.bytes/memoryShares)
 }
 
 // memoryShares is the ratio of the limit to [MemoryLimit.ForKeys].
 const memoryShares = 5
 
-// ReserveForPlanning lowers [MemoryLimit.ForKeys], because the planner and its simulations hold several tables of the keys.
-func (m *MemoryLimit) ReserveForPlanning() { m.shares = 8 }
+// ReserveForPlanning makes the readers keep fewer keys and rows, so that a plan for them stays within [MemoryLimit.ForHeap].
+func (m *MemoryLimit) ReserveForPlanning() { m.planning = true }
+
+// forCounts is [MemoryLimit.ForKeys] for the table that a reader returns.
+func (m *MemoryLimit) forCounts() int64 {
+	if m == nil || !m.planning || m.ForHeap() == 0 {
+		return m.ForKeys()
+	}
+	const copies = 9 // The planner and its simulations were measured at up to 7 times the table.
+	return max(1, m.ForHeap()/copies)
+}
 
 // ForHeap returns what the Go runtime may hold if the whole process is to stay within the limit.
 func (m *MemoryLimit) ForHeap() int64 {

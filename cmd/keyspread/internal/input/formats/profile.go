@@ -150,7 +150,7 @@ func readProfile(src *source, in *collector) error {
 	if in.Times == Replay {
 		return errNotTrace(in.name)
 	}
-	p, f, err := profile.Decode(text, in.Memory.ForKeys())
+	p, f, err := profile.Decode(text, in.Memory.forCounts())
 	if err != nil {
 		return damagedProfile(in.name, text, err)
 	}
