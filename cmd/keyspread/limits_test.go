@@ -88,14 +88,14 @@ func TestWorkIsLimited(t *testing.T) {
 		"years.yaml":    "name: a\nworkload: {duration: 100000h, rate: 1/s, keys: 100}\nconsumers: {service: {rate: 1k/s}}",
 		"months.yaml":   "name: a\nworkload: {duration: 8000h, rate: 1k/s, keys: 100}\nconsumers: {service: {rate: 1k/s}}",
 		"buckets.yaml":  "name: a\nworkload: {duration: 8000h, rate: 1k/s, keys: 100, key: '{user}:{time/1s}'}",
-		"contract.yaml": "{topic: a, client: java, partitions: 12, scenario: months.yaml}",
+		"contract.yaml": "{topic: a, client: java, partitions: 12, scenario: months.yaml, maxReorderedShare: 1%}",
 	} {
 		assert.NilError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
 	const records = "records, and the limit is 10,000,000,000"
 	for line, want := range map[string]string{
 		"spread keys=1M -p 1..100000":                "100,000 values, and the limit is 10,000",
-		"spread keys=100k -p 1..10000 --client all":  "placements, and the limit is 5,000,000,000",
+		"spread keys=600k -p 1..10000":               "placements, and the limit is 5,000,000,000",
 		"spread keys=100 -p 1..10000":                "50,005,000 partitions together, and the limit is 10,000,000",
 		"spread example:airports -p 990001..1000000": "partitions together, and the limit is 100,000,000",
 		"spread keys=200M":                           "200,000,000 keys, and the limit is 100,000,000",
@@ -164,7 +164,7 @@ func TestAdviceForTooManyKeysWorks(t *testing.T) {
 	}{
 		{[]string{"spread", "keys=200M", "--memory", "1MB"}, 1, `use (keys=\d+)`},
 		{[]string{"spread", "keys=50k", "--memory", "1MB"}, 3, `--memory (\w+)`},
-		{[]string{"simulate", keys, "--memory", "1MB", "--key", "id,shop", "-p", "2", "-s", "key-hash"}, 3, `--memory (\w+)`},
+		{[]string{"simulate", keys, "--memory", "1MB", "--key", "id,shop", "-p", "2"}, 3, `--memory (\w+)`},
 	} {
 		_, message := tryLimit(t, nil, c.args...)
 		advice := regexp.MustCompile(c.advice).FindStringSubmatch(message)

@@ -337,6 +337,8 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	switch {
 	case hasComma && (!plain || v.Kind() == reflect.Float64): // In a whole number, 1,500 has only one meaning.
 		return d.valueError(n, path, commaError(n.Text))
+	case spaceInNumber.MatchString(n.Text):
+		return d.errorAtNode(n, path, n.describe()+" is not one number", "remove the spaces")
 	case n.Kind != Number && !hasComma:
 		return d.errorAtNode(n, path, n.describe()+" is not a number", fix)
 	}
@@ -373,7 +375,10 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	return nil
 }
 
-var commaInNumber = regexp.MustCompile(`^-?[0-9]+(,[0-9]+)+$`)
+var (
+	commaInNumber = regexp.MustCompile(`^-?[0-9]+(,[0-9]+)+$`)
+	spaceInNumber = regexp.MustCompile(`^-?[0-9]+( [0-9]+)+$`)
+)
 
 // commaError is for a number such as 1,500, which is 1.5 in much of Europe.
 func commaError(text string) error {

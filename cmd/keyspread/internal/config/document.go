@@ -118,6 +118,9 @@ func (d *Document) syntaxError(err error) *Error {
 			at.Column = column
 			return d.errorAtNode(at, "", "invalid YAML: the line is indented with a tab", "indent with spaces")
 		}
+		if slip := d.slipAt(at); slip != nil {
+			return slip
+		}
 		return d.errorAtNode(at, "", "invalid YAML: "+words.Printable(syntax.GetMessage()), syntaxFix(syntax.GetMessage()))
 	}
 	problem, _, _ := strings.Cut(err.Error(), "\n")

@@ -10,22 +10,50 @@ import (
 // This file undoes what word processors, wikis and chat programs do to YAML that is pasted through them. Text in straight
 // quotes stays as it is, so a key can still hold any character.
 
-const noBreakSpaces = "\u00a0\u2007\u202f"
+const (
+	noBreakSpaces   = "\u00a0\u2007\u202f"
+	zeroWidthSpaces = "\u200b\u2060\ufeff" // The last is also left between files that cat has joined.
+)
 
-// keptOrSpace matches text in quotes, a non-breaking space inside a name, or else such a space alone.
-var keptOrSpace = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|\B'[^'\n]*'|\pL(?:[` + noBreakSpaces + `][\pL\pN]+)+|[` + noBreakSpaces + `]`)
+// keptOrSpace matches text in quotes, a non-breaking space inside a name, or else one special space.
+var keptOrSpace = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|\B'[^'\n]*'|\pL(?:[` + noBreakSpaces + `][\pL\pN]+)+|[` + noBreakSpaces + zeroWidthSpaces + `]`)
 
-// withPlainSpaces replaces non-breaking spaces. YAML takes them for letters, so they would move a field out of its section.
+// withPlainSpaces replaces non-breaking spaces, and removes those without a width. YAML takes both for letters, so they would
+// move a field out of its section, or make another key of a name.
 func withPlainSpaces(text []byte) []byte {
-	if !bytes.ContainsAny(text, noBreakSpaces) {
+	if !bytes.ContainsAny(text, noBreakSpaces+zeroWidthSpaces) {
 		return text
 	}
 	return keptOrSpace.ReplaceAllFunc(text, func(match []byte) []byte {
-		if utf8.RuneCount(match) == 1 {
-			return []byte(" ")
+		switch {
+		case utf8.RuneCount(match) > 1:
+			return match
+		case bytes.ContainsAny(match, zeroWidthSpaces):
+			return nil
 		}
-		return match
+		return []byte(" ")
 	})
+}
+
+// slips are lines on which the parser fails with a message that does not name the cause.
+var slips = []struct {
+	line         *regexp.Regexp
+	problem, fix string
+}{
+	{regexp.MustCompile("^\\s*```"), "the line is Markdown", "remove the lines with ```"},
+	{regexp.MustCompile(`^\s*[–—•]\s`), "the item starts with a long dash or a bullet", "start it with a hyphen (-)"},
+	{regexp.MustCompile(`^[\s-]*\pL[\w.-]*:[^\s:][^:]*$`), "no space follows the colon", "add one"},
+}
+
+// slipAt returns the error for a line with one of the slips, or nil.
+func (d *Document) slipAt(at *Node) *Error {
+	lines := bytes.Split(d.text, []byte("\n"))
+	for _, slip := range slips {
+		if at.Line >= 1 && at.Line <= len(lines) && slip.line.Match(lines[at.Line-1]) {
+			return d.errorAtNode(at, "", "invalid YAML: "+slip.problem, slip.fix)
+		}
+	}
+	return nil
 }
 
 const curlyQuotes = "“”„‘’‚"

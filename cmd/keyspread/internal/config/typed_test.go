@@ -26,6 +26,7 @@ func TestAsPeopleSaveAndType(t *testing.T) {
 		"CR":                       strings.ReplaceAll(clean, "\n", "\r"),
 		"non-breaking spaces":      strings.ReplaceAll(clean, " ", "\u00a0"),
 		"those at the line's end":  strings.ReplaceAll(clean, "\n", "\u00a0\n"),
+		"zero-width spaces":        strings.ReplaceAll(clean, "\n", "\u200b\n\ufeff"),
 		"tabs after colons":        strings.ReplaceAll(clean, ": ", ":\t"),
 		"curly quotes":             strings.Replace(clean, "name: Søren", "“name”: ‘Søren’", 1),
 		"a capital":                strings.Replace(clean, "true", "True", 1),
@@ -59,6 +60,9 @@ func TestAmbiguousText(t *testing.T) {
 	for _, c := range []struct{ text, want, fixed string }{
 		{"name: S\xf8ren", `t.yaml:1:7: name: "S�ren" is not UTF-8; save the file as UTF-8`, "name: Søren"},
 		{"n\x00a\x00", "it has zero bytes; save the file as UTF-8", "name: a"},
+		{"```yaml\nname: a\n```", "t.yaml:1:1: invalid YAML: the line is Markdown", "name: a"},
+		{"name: a\non:true\nlist: []", "t.yaml:2:1: invalid YAML: no space follows the colon", "name: a\non: true\nlist: []"},
+		{"name: a\nlimits: {rate: 1 000}", `"1 000" is not one number; remove the spaces`, "name: a\nlimits: {rate: 1000}"},
 		{"{name: “a, b”}", `t.yaml:1:8: "“a" starts with a curly quote`, `{name: "a, b"}`},
 		{"name: a\nlimits: {rate: 1,000}", `t.yaml:2:16: rate: within braces, the comma divides "1,000"`, "name: a\nlimits: {rate: '1,000'}"},
 		{"name: a\nlimits:\n  rate: 1\n  share: 1,500", `t.yaml:4:10: limits.share: the comma in "1,500"`, "name: a\nlimits: {rate: 1, share: 1.5}"},

@@ -19,7 +19,7 @@ import (
 // failures checks files in the working directory, and returns the messages of the rules that fail.
 func failures(t *testing.T, base string, paths ...string) (messages []string) {
 	t.Helper()
-	s := contract.Sources{Paths: paths, Base: base, ReadFile: os.ReadFile}
+	s := contract.Sources{Paths: paths, Base: base, ReadFile: readSource}
 	changes, err := s.Changes(t.Context())
 	assert.NilError(t, err)
 	for _, c := range changes {

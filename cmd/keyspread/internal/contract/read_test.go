@@ -12,15 +12,22 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 )
 
+func readSource(path string) ([]byte, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return contract.ReadSource(file, path)
+}
+
 // changesBelow reads a directory with the given files.
 func changesBelow(t *testing.T, files map[string]string) ([]*contract.TopicChange, error) {
 	dir := t.TempDir()
 	for name, text := range files {
 		assert.NilError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
-	s := contract.Sources{Paths: []string{dir}, ReadFile: func(path string) ([]byte, error) {
-		return contract.ReadSource(strings.NewReader(files[filepath.Base(path)]), path)
-	}}
+	s := contract.Sources{Paths: []string{dir}, ReadFile: readSource}
 	return s.Changes(t.Context())
 }
 

@@ -1,7 +1,6 @@
 package contract_test
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -16,7 +15,7 @@ func besideATopic(t *testing.T, name, text string, paths ...string) string {
 	t.Chdir(t.TempDir())
 	writeFile(t, "a.yaml", manifest("a", "partitions: 6"))
 	writeFile(t, name, text)
-	s := contract.Sources{Paths: append(paths, "."), ReadFile: os.ReadFile}
+	s := contract.Sources{Paths: append(paths, "."), ReadFile: readSource}
 	changes, err := s.Changes(t.Context())
 	if err != nil {
 		assert.ErrorContains(t, err, name)

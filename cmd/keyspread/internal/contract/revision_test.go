@@ -61,7 +61,7 @@ func commit(t *testing.T, files map[string]string) {
 func baselines(t *testing.T, revision, path, text string) string {
 	t.Helper()
 	writeFile(t, path, text)
-	s := contract.Sources{Paths: []string{path}, Base: revision, ReadFile: os.ReadFile}
+	s := contract.Sources{Paths: []string{path}, Base: revision, ReadFile: readSource}
 	changes, err := s.Changes(t.Context())
 	if err != nil {
 		return err.Error()
@@ -148,7 +148,7 @@ func manifest(name, spec string) string {
 // acknowledgements that the failures suggest.
 func outcomes(t *testing.T, paths string) (text string, fixes []string) {
 	t.Helper()
-	s := contract.Sources{Paths: strings.Fields(paths), Base: "HEAD", ReadFile: os.ReadFile}
+	s := contract.Sources{Paths: strings.Fields(paths), Base: "HEAD", ReadFile: readSource}
 	changes, err := s.Changes(t.Context())
 	assert.NilError(t, err)
 	for _, c := range changes {

@@ -21,7 +21,7 @@ import (
 type Sources struct {
 	Paths     []string                          // files, directories or patterns; may exist only in a git Base
 	Base      string                            // an earlier file or a git revision such as "main"; may be empty
-	ReadFile  func(path string) ([]byte, error) // reads the files of Paths
+	ReadFile  func(path string) ([]byte, error) // returns what [ReadSource] does for a file of Paths
 	Terraform bool                              // set by [Sources.Changes] if a file is a Terraform plan
 
 	files     []string // all that were read
