@@ -26,14 +26,13 @@ func ownProcess() {
 	if os.Getenv("GOGC") == "" {
 		limitGarbage = func(percent int) { debug.SetGCPercent(percent) }
 	}
-	setLimit := func(int64) {}
-	if os.Getenv("GOMEMLIMIT") == "" {
-		setLimit = func(bytes int64) { debug.SetMemoryLimit(bytes) }
+	if os.Getenv("GOMEMLIMIT") != "" {
+		return
 	}
 	// The rest is for the executable, and for large allocations between collections.
-	limitHeap = func(bytes int64) { setLimit(max(64<<20, bytes/4*3)) }
+	limitHeap = func(bytes int64) { debug.SetMemoryLimit(max(64<<20, bytes/4*3)) }
 	limitProcess = func(m *formats.MemoryLimit) {
-		setLimit(m.ForHeap())
+		debug.SetMemoryLimit(m.ForHeap())
 		go watchMemory(m)
 	}
 }

@@ -16,7 +16,7 @@ const (
 	// Document is for a file that is parsed whole, such as a scenario. The manifests of 30,000 Strimzi topics fit.
 	Document = 16 << 20
 	// Report is for what a program writes about a whole project: a Terraform plan, a saved result, or the output of go test -bench.
-	Report = 256 << 20
+	Report = 128 << 20
 	// Line is for a line or a record, and so for a key. It is 16 times the batch that a broker accepts by default.
 	Line = 16 << 20
 	// Spool is for Parquet from a pipe or an archive, which is copied to a temporary file.
