@@ -32,6 +32,7 @@ func limitsTable() string {
 		{"", "A profile, or another input that is one JSON document", size(limits.Report) + ", or an eighth of `--memory` if that is more"},
 		{"", "A line, a record or a key", size(limits.Line)},
 		{"", "The columns of a table", count(limits.Columns)},
+		{"", "Levels of nesting in JSON", count(jsonDepth)},
 		{"", "Parquet that is piped or compressed", size(limits.Spool)},
 		{"", "The footer of a Parquet file", size(limits.ParquetFooter)},
 		{"", "A page of a Parquet file", size(limits.ParquetPage)},
@@ -68,6 +69,17 @@ func limitsTable() string {
 	return text + "\n"
 }
 
+// jsonDepth is the limit of Go's JSON packages.
+const jsonDepth = 10_000
+
+func TestJSONDepth(t *testing.T) {
+	for depth, want := range map[int]int{jsonDepth: exit.OK, jsonDepth + 1: exit.Failure} {
+		record := `{"key":"a","b":` + strings.Repeat("[", depth-1) + strings.Repeat("]", depth-1) + "}\n"
+		code, message := tryLimit(t, strings.NewReader(record), "spread", "-")
+		assert.Check(t, cmp.Equal(code, want), message)
+	}
+}
+
 // scenarioUsers returns the maximum in the tag that validates the users of a scenario.
 func scenarioUsers() (most int64) {
 	field, _ := reflect.TypeFor[scenario.Population]().FieldByName("Count")
@@ -99,6 +111,7 @@ func TestWorkIsLimited(t *testing.T) {
 		"spread keys=100 -p 1..10000":                "50,005,000 partitions together, and the limit is 10,000,000",
 		"spread example:airports -p 990001..1000000": "partitions together, and the limit is 100,000,000",
 		"spread keys=200M":                           "200,000,000 keys, and the limit is 100,000,000",
+		"generate keys=200M --rate 1k/s":             "200,000,000 keys, and the limit is 100,000,000",
 		"churn keys=100k -p 12 --to 13..9000":        "placements, and the limit is 500,000,000",
 		"churn keys=600k -p 12 --sweep 10000":        "placements, and the limit is 5,000,000,000",
 		"map a -p 1..10000 --client java,sarama":     "20,000 placements, and the limit is 10,000",

@@ -279,15 +279,13 @@ func splitColumns(columns []column, write func([]column)) {
 // columns from right to left.
 func wrapColumns(columns []column) {
 	wrapHeaders(columns)
+	excess := tableWidth(columns) - lineWidth // It is updated below, because a table can have thousands of columns.
 	for _, c := range slices.Backward(columns) {
-		if c.numeric { // A table can have thousands, and each width takes a pass over all.
+		if c.numeric || excess <= 0 {
 			continue
 		}
-		excess := tableWidth(columns) - lineWidth
-		if excess <= 0 {
-			return
-		}
-		width := max(maxWidth(c.cells)-excess, minWrapWidth)
+		before := maxWidth(c.cells)
+		width := max(before-excess, minWrapWidth)
 		for i := 1; i < len(c.cells); i++ {
 			lines := strings.Split(c.cells[i], "\n")
 			for j, line := range lines {
@@ -295,6 +293,7 @@ func wrapColumns(columns []column) {
 			}
 			c.cells[i] = strings.Join(lines, "\n")
 		}
+		excess -= before - maxWidth(c.cells)
 	}
 }
 

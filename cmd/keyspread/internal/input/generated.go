@@ -192,14 +192,9 @@ func (r *Reader) describedKeys(spec string, stated formats.Settings) (*Result, e
 		return nil, exit.Usagef("generated keys have no columns; remove --tenant and --columns, and use --key user or --key tenant")
 	case topic.Encoding != partition.Raw:
 		return nil, exit.Usagef("generated keys are strings such as user-0; remove the key encoding %v", topic.Encoding)
-	case space.KeyCount > limits.DescribedKeys:
-		// More memory does not help here, so the advice is a count that needs none.
-		fits := min(limits.DescribedKeys, r.options.Files.Memory.Holds(bytesPerKey))
-		return nil, exit.Usagef("%s has %s; use keys=%d, because further small keys hardly change the loads", spec,
-			limits.Over(float64(space.KeyCount), "keys", limits.DescribedKeys), int64(units.Round(float64(fits)/2, 1)))
 	}
-	if err := r.options.Files.Memory.Fits(int64(space.KeyCount) * bytesPerKey); err != nil {
-		return nil, fmt.Errorf("%s: %w", spec, err)
+	if err := r.CheckKeyCount(spec, space.KeyCount, bytesPerKey); err != nil {
+		return nil, err
 	}
 	var t *traffic.Traffic
 	// Only the shares matter, but those of a time bucket under a minute are counted from the records of that minute. At this
@@ -225,6 +220,20 @@ func (r *Reader) describedKeys(spec string, stated formats.Settings) (*Result, e
 	result := newResult(generatedInput(spec, t, topic), scenario.PremiseOf(&keyed, ""), stated)
 	result.Assumptions = slices.Concat(traffic.Assumptions(spec, key), result.Assumptions)
 	return result, nil
+}
+
+// CheckKeyCount refuses a description whose keys exceed their limit or --memory. The error has one fix, which satisfies both.
+func (r *Reader) CheckKeyCount(spec string, keys int, bytesPerKey int64) error {
+	memory := r.options.Files.Memory
+	if keys > limits.DescribedKeys {
+		fits := min(limits.DescribedKeys, memory.Holds(bytesPerKey)) / 2 // The half leaves room for rounding, and for the work.
+		return exit.Usagef("%s has %s; use keys=%d, because further small keys hardly change the loads", spec,
+			limits.Over(float64(keys), "keys", limits.DescribedKeys), int64(units.Round(float64(fits), 1)))
+	}
+	if err := memory.Fits(int64(keys) * bytesPerKey); err != nil {
+		return fmt.Errorf("%s: %w", spec, err)
+	}
+	return nil
 }
 
 // checkDescribed returns an error unless a description has the fields of the template that a flag gives, which may be empty.

@@ -218,7 +218,9 @@ func (s *Setup) ofDescription() (*scenario.Scenario, error) {
 	case !s.Rate.Known():
 		return nil, exit.Usagef("%s has no rate; add one, as in --rate 1k/s", path)
 	}
-	if err := cmp.Or(s.Rate.V.Mean.Refuse(), s.ConvertRate(placement.Records)); err != nil {
+	const bytesPerKey = 90 // Every key has its name and its place in the sampler.
+	err = cmp.Or(s.Reader.CheckKeyCount(path, space.KeyCount, bytesPerKey), s.Rate.V.Mean.Refuse(), s.ConvertRate(placement.Records))
+	if err != nil {
 		return nil, err
 	}
 	t := &traffic.Traffic{
