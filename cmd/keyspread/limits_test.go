@@ -115,7 +115,7 @@ func TestWorkIsLimited(t *testing.T) {
 		"churn keys=100k -p 12 --to 13..9000":        "placements, and the limit is 500,000,000",
 		"churn keys=600k -p 12 --sweep 10000":        "placements, and the limit is 5,000,000,000",
 		"map a -p 1..10000 --client java,sarama":     "20,000 placements, and the limit is 10,000",
-		"assign --topic a=100000 --consumers 1..100": "consumers together, and the limit is 5,000,000",
+		"assign --topic a=100000 --consumers 1..100": "consumers together, and the limit is 3,000,000",
 		"simulate keys=100 -p 1..2000":               "2,000 counts, and the limit is 1,000",
 		"simulate DIR/years.yaml":                    "longer than 10 years",
 		"simulate DIR/months.yaml":                   records,

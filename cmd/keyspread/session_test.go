@@ -257,7 +257,7 @@ func (s *session) repeat(ts *testscript.TestScript, args []string) (code int, st
 	}
 	cmd := exec.Command(s.command[0], args...)
 	cmd.Dir = ts.MkAbs(".")
-	cmd.Env = append(cmd.Environ(), secretVariable+"="+ts.Getenv(secretVariable))
+	cmd.Env = append(cmd.Environ(), secretVariable+"="+ts.Getenv(secretVariable), "GOMEMLIMIT="+ts.Getenv("GOMEMLIMIT"))
 	output, err := cmd.Output()
 	return exitCodeOf(ts, err), string(output)
 }

@@ -68,7 +68,7 @@ const (
 	// GeneratedLoads is like Loads for generated keys, which are placed in up to 1,001 key sets.
 	GeneratedLoads = 10_000_000
 	// Assigned is the number of partitions and consumers in all assignments together. They all stay in memory.
-	Assigned = 5_000_000
+	Assigned = 3_000_000
 
 	DedupMessages = 10_000_000  // in one run, which keeps the durable tier below about 2 GB
 	DedupRuns     = 64          // Each gets a row.

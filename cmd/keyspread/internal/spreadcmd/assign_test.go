@@ -90,7 +90,7 @@ func TestAssignErrors(t *testing.T) {
 		{"", AssignRequest{Consumers: two, Topics: append(topic, topic...)}, "orders"},
 		{"", AssignRequest{Consumers: two, Topics: append(evenTopic(99_998), topic...)}, "100,001 partitions, and the limit is 100,000"},
 		{"", AssignRequest{Consumers: counts(1, 2001), Assignors: assignor.All()[:5], Topics: topic},
-			"10,045,020 partitions and consumers together, and the limit is 5,000,000"},
+			"10,045,020 partitions and consumers together, and the limit is 3,000,000"},
 		{"two.csv four.csv", AssignRequest{Consumers: two, Placement: on(2, 3, 4)}, "3 counts for 2 inputs"},
 		{"two.csv sizes.csv", AssignRequest{Consumers: two}, "sizes.csv is measured in bytes, but earlier topics in records"},
 		{"offsets.txt", AssignRequest{Consumers: two, Placement: on(4)}, "no keys to place"},
