@@ -24,7 +24,7 @@ func prepareTiny(t *testing.T, set ...string) *Comparison {
 func TestLimitsOnRecords(t *testing.T) {
 	c := prepareTiny(t)
 	for records, want := range map[int]string{
-		0: "the workload has no records", 1: "", maxRecords: "",
+		0: "the workload has no records", 1: "", limits.MeasuredRecords: "",
 		limits.MeasuredRecords + 1: "a measurement can have at most 50,000,000 records; add --set workload.duration=1m",
 	} {
 		c.Records = int64(records)
