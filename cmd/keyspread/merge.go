@@ -1,6 +1,7 @@
 package main
 
 import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scancmd"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -21,13 +22,15 @@ Examples:
 }
 
 func defineMerge(r *runner) action {
+	var stated formats.Settings
 	r.inputFlags()
+	bind(r, &stated.Encoding, optional(r.parseEncoding), "key-encoding NAME", "raw, if the keys of a file are binary, or only look changed")
 	r.seedFlag()
 	r.out.Format = document.JSON
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*document.Document, error) {
-		merged, err := scancmd.Merge(r.ctx, r.source, &r.out, r.args)
+		merged, err := scancmd.Merge(r.ctx, r.source, &r.out, stated, r.args)
 		if err != nil {
 			return nil, err
 		}

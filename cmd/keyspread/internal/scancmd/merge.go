@@ -26,14 +26,17 @@ type MergeResult struct {
 }
 
 // Merge combines inputs into one profile. The format of out decides which field of the result is set.
-func Merge(ctx context.Context, r *input.Reader, out *ui.Writer, paths []string) (*MergeResult, error) {
+func Merge(ctx context.Context, r *input.Reader, out *ui.Writer, stated formats.Settings, paths []string) (*MergeResult, error) {
+	if stated.Encoding != nil && !stated.AllowsAnyBytes() {
+		return nil, exit.Usagef("a profile keeps the text of its keys; give --key-encoding %s to the command that reads it", stated.Encoding)
+	}
 	if out.Format == document.CSV {
 		return nil, exit.Usagef("--format csv would list only the top keys; use --format json")
 	}
 	if err := checkRedaction(out); err != nil {
 		return nil, err
 	}
-	merged, findings, err := addUp(ctx, r, paths)
+	merged, findings, err := addUp(ctx, r, stated, paths)
 	if err != nil {
 		return nil, err
 	}
@@ -52,14 +55,14 @@ func Merge(ctx context.Context, r *input.Reader, out *ui.Writer, paths []string)
 }
 
 // addUp reads the inputs, and returns their sum with the findings about it.
-func addUp(ctx context.Context, r *input.Reader, paths []string) (*profile.Profile, []finding.Finding, error) {
+func addUp(ctx context.Context, r *input.Reader, stated formats.Settings, paths []string) (*profile.Profile, []finding.Finding, error) {
 	if i := slices.Index(paths, "-"); i >= 0 && slices.Contains(paths[i+1:], "-") {
 		return nil, nil, exit.Usagef("- is given twice, but standard input can be read only once")
 	}
 	merger := &profile.Merger{Limit: r.Options().Files.Memory.ForKeys()}
 	var piles []finding.Finding // of records without a key
 	for _, path := range r.Distinct(paths) {
-		in, err := r.Load(ctx, path, formats.Settings{}, formats.Buckets)
+		in, err := r.Load(ctx, path, stated, formats.Buckets)
 		if err == nil || in != nil && in.Profile != nil { // The keys are saved as they are, and need not fit an encoding.
 			err = in.RequireKeys()
 		}

@@ -23,7 +23,7 @@ func TestMergeReadsARepeatedFileOnce(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.csv")
 	assert.NilError(t, os.WriteFile(path, []byte("key,shop,count\na,x,3\nb,x,2\nc,y,1\n"), 0o644))
 	r := input.NewReader(t.Context(), strings.NewReader("key,count\nd,10\n"), ui.NewConsole(io.Discard, ""), input.Options{})
-	merged, _, err := addUp(t.Context(), r, []string{path, "-", path})
+	merged, _, err := addUp(t.Context(), r, formats.Settings{}, []string{path, "-", path})
 	assert.NilError(t, err)
 	records, _ := merged.Keys.Total()
 	assert.Equal(t, records, int64(6+10))
@@ -31,7 +31,7 @@ func TestMergeReadsARepeatedFileOnce(t *testing.T) {
 
 func merge(t *testing.T, out ui.Writer, stdin string, paths ...string) (*MergeResult, error) {
 	source, _ := cmdtest.Reader(t, stdin)
-	return Merge(t.Context(), source, &out, paths)
+	return Merge(t.Context(), source, &out, formats.Settings{}, paths)
 }
 
 func TestMergeView(t *testing.T) {

@@ -37,7 +37,7 @@ func (s *Setup) settings() (stated formats.Settings) {
 		stated.Clients = []*partition.Client{s.Client.V}
 	}
 	if tells(s.Encoding.Origin) {
-		stated.Encoding = s.Encoding.V
+		stated.Encoding, stated.AssumedEncoding = s.Encoding.V, s.Encoding.Origin == FromPlan
 	}
 	if tells(s.Partitions.Origin) && s.Count() > 0 && !s.runsPlan() {
 		stated.Partitions = s.Partitions.V

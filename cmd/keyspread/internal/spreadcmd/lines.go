@@ -5,24 +5,27 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
-	"github.com/keyspread/keyspread/partition"
 )
 
 // eachKey yields the text and bytes of each argument or, without arguments, of each input line.
 // The bytes of the null key are nil. The redactor applies to the remarks about invalid lines.
 func eachKey(
-	ctx context.Context, r *input.Reader, args []string, encoding partition.KeyEncoding, names *redact.Redactor,
+	ctx context.Context, r *input.Reader, args []string, stated formats.Settings, names *redact.Redactor,
 	yield func(text string, key []byte) bool,
 ) error {
-	files := r.Options().Files
+	files, encoding := r.Options().Files, stated.Topic().Encoding
 	encode := func(text string) ([]byte, *formats.ReadError) {
 		if files.HasNullMarker && text == files.NullMarker {
 			return nil, nil
+		}
+		if !utf8.ValidString(text) && !stated.AllowsAnyBytes() {
+			return nil, formats.NotUTF8([]byte(text))
 		}
 		key, err := encoding.AppendKey(nil, text)
 		if err != nil {

@@ -119,7 +119,8 @@ func (o *MapRequest) newMapper() (m *mapper, err error) {
 
 // placeKeys yields the placements of each key, and then prints the remarks about all of them.
 func (o *MapRequest) placeKeys(ctx context.Context, m *mapper, yield func([]keyPlacement) bool) error {
-	err := eachKey(ctx, o.Source, o.Args, m.encoding, o.Names, func(text string, key []byte) bool {
+	stated := formats.Settings{Encoding: &m.encoding, AssumedEncoding: o.Encodings == nil}
+	err := eachKey(ctx, o.Source, o.Args, stated, o.Names, func(text string, key []byte) bool {
 		name := partition.KeyName(text)
 		if o.Names != nil && key != nil && text != "" {
 			name = o.Names.Name(partition.KeyName(m.encoding.Text(key)))

@@ -46,12 +46,9 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	if len(o.Settings.Clients)*len(o.Settings.Partitions) > maxResults {
 		return nil, exit.Usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
 	}
-	o.Source = o.Source.With(func(options *input.Options) { options.Files.Topic = o.Topic })
-	times := formats.NoTimes
-	switch {
-	case o.namesTimes():
-		times = formats.Rows
-	case input.IsTopic(path): // The times of a topic need no parsing, and buckets take bounded memory.
+	o.Source = o.Source.With(func(options *input.Options) { options.Files.Topic, options.Files.SharesOnly = o.Topic, true })
+	times := formats.Rows
+	if input.IsTopic(path) && !o.namesTimes() { // Buckets take bounded memory, however long the scan is.
 		times = formats.Buckets
 	}
 	read, err := o.Source.Read(ctx, path, o.Settings, times)
@@ -79,7 +76,7 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	results.KeyedBy = read.Premise.Key
 	results.InputFindings = read.AllFindings
 	if in.Traffic != nil && o.Source.Options().Files.Columns.Time != "-" {
-		if err := o.addBusiestWindows(ctx, path, in, results); err != nil {
+		if err := o.addBusiestWindows(in, results); err != nil {
 			return nil, err
 		}
 	}
@@ -94,15 +91,18 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	for _, s := range results.Results {
 		s.Input = cmp.Or(s.Input, input.Name(path))
 	}
-	results.Assumptions = append(results.Assumptions, withWindow(read.Assumptions, results.Results[0])...)
+	results.Assumptions = append(results.Assumptions, withWindow(read, results.Results[0])...)
 	return results, nil
 }
 
-// withWindow returns the assumptions of an input that was first read without its times, given a result that may have used them.
-func withWindow(assumptions []finding.Assumption, r *placement.Balance) []finding.Assumption {
+// withWindow returns the assumptions of an input, given a result that may not have used its times.
+func withWindow(in *input.Result, r *placement.Balance) []finding.Assumption {
 	w := r.BusiestWindow
-	if w != nil || r.WorstBucket != nil {
-		assumptions = slices.DeleteFunc(assumptions, func(a finding.Assumption) bool { return a.Setting == finding.SteadyTraffic })
+	assumptions := slices.DeleteFunc(in.Assumptions, func(a finding.Assumption) bool {
+		return a.Setting == finding.SteadyTraffic && (w != nil || r.WorstBucket != nil)
+	})
+	if w == nil && r.WorstBucket == nil && in.Traffic != nil && in.Traffic.Timeline != nil && in.Source.Kind == input.File {
+		assumptions = finding.MergeAssumptions([]finding.Assumption{{Setting: finding.SteadyTraffic}}, assumptions)
 	}
 	if w != nil && w.Seconds > 0 {
 		assumptions = append(assumptions, finding.Assumption{Setting: finding.PeakWindow, Value: w.Seconds, Unit: finding.Seconds})
@@ -135,44 +135,18 @@ func (o *SpreadRequest) namesTimes() bool {
 	return column != "" && column != "-"
 }
 
-// windowRows bounds the work on windows that the user has not asked for. Times make reading several times slower, and
-// take memory for each row. This many rows cost about a second, and a higher limit would cost more in proportion.
-const windowRows = 500_000
-
 // windowResults is the most results that get a window, because each takes several passes over the rows.
 const windowResults = 16
 
-// addBusiestWindows sets the busiest window of each result. A small file is read again for its times, so that neither
-// their cost nor their faults can affect the result for the whole period.
-func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *formats.Input, all *SpreadResults) error {
-	results := all.Results
+// addBusiestWindows sets the busiest window of each result.
+func (o *SpreadRequest) addBusiestWindows(in *formats.Input, all *SpreadResults) error {
 	t := in.Traffic
-	unread := !o.namesTimes() && input.Named(path).Kind == input.File && t.Timeline == nil
-	untimed := in.Format == formats.Keys || in.Format == formats.Uniq || !unread && t.Timeline == nil
-	if untimed || len(results) > windowResults || results[0].WorstBucket != nil {
+	if t.Timeline == nil || len(all.Results) > windowResults || all.Results[0].WorstBucket != nil {
 		return nil
 	}
-	tooLarge := t.Keys.Len() > windowRows || unread && in.Rows > windowRows
-	if unread && !o.Source.IsRepeatable(path) || tooLarge && !o.namesTimes() {
-		o.Source.Console.Note("any times in the input are ignored; keyspread plan finds its busiest window")
-		return nil
-	}
-	if unread {
-		timed, err := o.Source.Load(ctx, path, o.Settings, formats.Rows)
-		if err != nil {
-			o.Source.Console.Note("the times cannot be read, so they are ignored; keyspread plan says why")
-			return ctx.Err()
-		}
-		t = timed.Traffic
-		if doubt, found := finding.Find(timed.Findings, finding.HiddenBursts); found {
-			doubt.Severity = finding.Warning // The verdict is about the whole period, and only the window is left out.
-			all.InputFindings = append(all.InputFindings, doubt)
-		}
-		t.Observed = in.Traffic.Observed // It knows whether the clients are a what-if.
-	}
-	for _, b := range results {
+	for _, b := range all.Results {
 		client, err := partition.Lookup(b.Client)
-		if err != nil || t.Timeline == nil || b.Imbalance == nil { // Without a client, the keys do not give the loads.
+		if err != nil || b.Imbalance == nil { // Without a client, the keys do not give the loads.
 			continue
 		}
 		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding, Partitions: b.Partitions}

@@ -214,15 +214,14 @@ func TestWhichResultsGetAWindow(t *testing.T) {
 		path, timeColumn string
 		counts           int
 		window           bool
-		remark           string
 	}{
-		{"burst.csv", "", 16, true, ""},
-		{"burst.csv", "", 17, false, ""},
-		{"burst.csv", "-", 1, false, ""},
-		{"-", "time", 1, true, ""},
-		{"-", "", 1, false, "plan finds its busiest window"},
-		{"badtime.csv", "", 1, false, "the times cannot be read"},
-		{"bare.txt", "", 1, false, ""},
+		{"burst.csv", "", 16, true},
+		{"burst.csv", "", 17, false},
+		{"burst.csv", "-", 1, false},
+		{"-", "time", 1, true},
+		{"-", "", 1, true},
+		{"badtime.csv", "-", 1, false},
+		{"bare.txt", "", 1, false},
 	} {
 		o := SpreadRequest{Placement: on(counts(2, c.counts+1)...)}
 		source, stderr := cmdtest.Reader(t, burst)
@@ -230,11 +229,43 @@ func TestWhichResultsGetAWindow(t *testing.T) {
 		got, err := o.Run(t.Context(), c.path)
 		assert.NilError(t, err)
 		assert.Check(t, (got.Results[0].BusiestWindow != nil) == c.window, "%+v", c)
-		assert.Check(t, strings.Contains(stderr.String(), c.remark), "%+v: %s", c, stderr)
-		assert.Check(t, c.remark != "" || stderr.Len() == 0, stderr.String())
+		assert.Check(t, stderr.Len() == 0, stderr.String())
 		if c.path == "burst.csv" { // Many counts share one chart.
 			assert.Equal(t, len(SpreadView(remedy.All, got).Charts), map[int]int{1: 1, 16: 4, 17: 1}[c.counts])
 		}
+	}
+
+	// Times that cannot be read may hide a burst, so the load is not called even without them.
+	o := SpreadRequest{Placement: on(2)}
+	o.Source, _ = cmdtest.Reader(t, "")
+	_, err := o.Run(t.Context(), "badtime.csv")
+	assert.ErrorContains(t, err, "badtime.csv:3:3")
+}
+
+// TestWindowOfLargeTrace has a burst of one minute in two hours, through a pipe, and also with too little memory for the trace.
+func TestWindowOfLargeTrace(t *testing.T) {
+	window := func(rows int, memory int64) *placement.Window {
+		var trace strings.Builder
+		trace.WriteString("time,key\n")
+		for row := range rows {
+			second, key := row*7200/rows, row*7919%5000
+			if second >= 4230 && second < 4290 && row%2 == 0 {
+				key = -1
+			}
+			fmt.Fprintf(&trace, "%d,k%d\n", 1799056800+second, key)
+		}
+		o := SpreadRequest{Placement: on(12)}
+		source, _ := cmdtest.Reader(t, trace.String())
+		o.Source = source.With(func(options *input.Options) { options.Files.Memory = formats.NewMemoryLimit(memory) })
+		got, err := o.Run(t.Context(), "-")
+		assert.NilError(t, err)
+		return got.Results[0].BusiestWindow
+	}
+	small := window(150_000, 2<<30)
+	assert.Assert(t, small.Imbalance > 6)
+	for _, memory := range []int64{2 << 30, 32 << 20} {
+		large := window(600_000, memory)
+		assert.Check(t, large.Partition == small.Partition && math.Abs(large.Imbalance/small.Imbalance-1) < 0.05, "%+v, %+v", large, small)
 	}
 }
 

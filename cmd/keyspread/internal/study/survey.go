@@ -191,8 +191,9 @@ func (s *Survey) readField(ctx context.Context, path string, k *Key) (*input.Res
 		k.Order = s.orderUnder(k, keys, rows)
 		return nil
 	}
+	asWritten := formats.Settings{Encoding: &partition.Raw} // This pass only compares values, and hashes none.
 	source := s.source.WithKey(k.Name).With(func(options *input.Options) { options.Files.OnRows = onRows })
-	in, err := source.Load(ctx, path, formats.Settings{}, formats.NoTimes)
+	in, err := source.Load(ctx, path, asWritten, formats.NoTimes)
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,9 @@ func TestNewReader(t *testing.T) {
 		"UTF-16, big-endian":    {"\xFE\xFF\x00S\x00\xF8\x00\n", "Sø\n"},
 		"a code page":           {"S\xF8\n", "S\xF8\n"},
 		"binary after a mark":   {"\xEF\xBB\xBF\xFF\x00", "\xFF\x00"},
+		"two marks":             {"\xEF\xBB\xBF\xEF\xBB\xBFa", "\ufeffa"},
+		"half a mark":           {"\xEF\xBBa", "\xEF\xBBa"},
+		"only a mark":           {"\xEF\xBB\xBF", ""},
 		"one byte":              {"a", "a"},
 	} {
 		got, err := io.ReadAll(NewReader(iotest.OneByteReader(strings.NewReader(c.saved))))

@@ -54,6 +54,7 @@ type batch struct {
 	rowFacts
 
 	weighting weighting
+	dateOrder dateOrder
 }
 
 // rowFacts holds what is known about rows and does not depend on their order.
@@ -95,10 +96,10 @@ func (t *rowFacts) noteTopic(name []byte) {
 	}
 }
 
-func (b *batch) reset(w weighting) {
+func (b *batch) reset(w weighting, order dateOrder) {
 	*b = batch{
 		rows: b.rows[:0], hints: b.hints[:0], encoded: b.encoded[:0], fields: b.fields[:0], values: b.values[:0],
-		text: b.text[:0], weighting: w,
+		text: b.text[:0], weighting: w, dateOrder: order,
 	}
 }
 
@@ -160,7 +161,7 @@ func (b *batch) setField(r *row, column role, text []byte, null bool) (readErr *
 		r.observed++
 	case column == timeRole:
 		var err error
-		if r.at, err = parseTime(text); err != nil {
+		if r.at, err = parseTimeIn(text, b.dateOrder); err != nil {
 			return timeError(text, err)
 		}
 	}
@@ -182,6 +183,12 @@ func (in *collector) findKeys(b *batch) {
 		if r.values == nil && isRounded(r.key) || r.values != nil && slices.ContainsFunc(r.values.Fields, isRounded) {
 			b.rounded += r.records
 		}
+	}
+	if in.keyPart != nil {
+		in.takeKeyParts(b)
+	}
+	if in.checksUTF8() {
+		b.checkUTF8()
 	}
 	if in.encoding != partition.Raw || in.derived != nil {
 		var buffer []byte
@@ -209,6 +216,9 @@ func (in *collector) findKeys(b *batch) {
 func (in *collector) encodeKey(buffer, text []byte) ([]byte, *ReadError) {
 	if text == nil || in.encoding == partition.Raw {
 		return text, nil
+	}
+	if in.encoding == partition.Int32 || in.encoding == partition.Int64 {
+		text = plainInteger(text)
 	}
 	key, err := in.encoding.AppendKey(buffer[:0], string(text))
 	if err != nil {

@@ -29,6 +29,7 @@ type collector struct {
 	mayHaveCount bool    // the input has ignored columns and no count column
 	unixTimes    bool    // an unambiguous time has been read; see checkTime
 	percent      int64   // calls of Progress so far
+	notes        int     // likewise for Note
 
 	format   Format
 	encoding partition.KeyEncoding // applied to the keys while they are counted
@@ -47,6 +48,8 @@ type collector struct {
 	labels     *keytable.Table // what derived has counted, after the last row; see listedKeys
 	fieldNames []string        // the header, if there is one
 	keyed      keyedRows
+	keyPart    *cellPart  // nil unless the key is a part of its column
+	spellings  []spelling // by field of the key
 
 	reading  reading   // of a table
 	other    []float64 // by key, the sum of a doubted count column
@@ -61,6 +64,8 @@ type collector struct {
 	timeColumn  int             // the one that is read
 	keyTimes    keyTimes
 	otherTimes  otherTimes
+	dayAndMonth dateColumn
+	otherOrder  bool // see disprovesGuess
 
 	sums      int64            // rows that repeat the records of other rows
 	sumRows   map[string]int64 // by label, the records of a row of Options.Totals; 0 if the label has several rows
@@ -102,6 +107,9 @@ func newCollector(name string, o Options) *collector {
 	}
 	if o.Times >= Rows {
 		in.trace = traffic.Trace{}
+		// Counts by minute, and a trace that is too large to keep, should keep their minutes for up to a week. A profile has wider
+		// buckets, so that merging the parts of an input gives the same profile as reading all of it.
+		in.timeline.Fine = o.Times == Rows
 	}
 	return in
 }
@@ -111,6 +119,7 @@ func (in *collector) keepKeys() { in.encoding = partition.Raw }
 
 func (in *collector) note(line string) {
 	if in.Note != nil {
+		in.notes++
 		in.Note(line)
 	}
 }
@@ -203,7 +212,9 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 	if readErr != nil {
 		return readErr
 	}
-	in.rows++
+	if in.rows++; in.rows <= sampleRows {
+		in.watchSpelling(r)
+	}
 	in.counts.add(r, in.rows)
 	if r.isRest && r.records > in.restSize {
 		in.restKey, in.restName, in.restSize = slices.Clone(key), string(r.key), r.records
@@ -245,12 +256,7 @@ func (in *collector) noteTime(key int, at int64, r *row) {
 	if in.timeColumns != nil {
 		in.keyTimes.add(key, r.at.second)
 	}
-	if r.counted {
-		// The SQL query in the guide on inputs counts by minute, and a plan should keep those minutes for up to a week.
-		// A profile keeps wider buckets, so that merging the parts of an input gives the same profile as reading all of
-		// it.
-		in.timeline.Fine = in.timeline.Fine || in.Times == Rows
-	}
+	in.dayAndMonth.add(r.at)
 	if r.counted || r.values != nil {
 		// Euclid's algorithm finds the period by which the table was grouped: if all times are multiples of 3,600, the
 		// rows are hours. See period.
@@ -338,7 +344,7 @@ func (in *collector) run(src *source, f format) error {
 		src.memory = nil // The counter limits itself.
 	}
 	err := f.read(src, in)
-	if in.firstBad == nil {
+	if in.firstBad == nil || in.otherOrder {
 		return err
 	}
 	// In a warehouse, a column named partition often holds a date. Then every row fails, and the fix is to ignore the
@@ -349,14 +355,14 @@ func (in *collector) run(src *source, f format) error {
 		names.Partition = noColumn
 		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with " + names.flags()
 	}
-	if in.firstBad.Field == timeColumn && in.timeColumns != nil && !in.needsTimes() {
-		fixes := []string{in.firstBad.Fix, "if the column is not the time, use " + in.timeFlag(noColumn)}
-		in.firstBad.Fix = strings.Join(words.NonEmpty(fixes), "; ")
-	}
 	bad := in.skipped + in.badLines
 	// In a table of loads, each line is a whole partition, so skipping any line would change the imbalance.
 	if err == nil && in.rows > 0 && in.counts.safeToSkip(bad) && !f.loadsOnly {
 		in.firstBad.skippable = bad
+	}
+	if in.firstBad.Field == timeColumn && (in.timeColumns != nil || f.columns && in.firstBad.skippable == 0) && !in.needsTimes() {
+		fixes := []string{in.firstBad.Fix, "if the column is not the time, use " + in.timeFlag(noColumn)}
+		in.firstBad.Fix = strings.Join(words.NonEmpty(fixes), "; ")
 	}
 	return in.firstBad
 }
@@ -367,7 +373,7 @@ func (in *collector) tolerate(err *ReadError) error {
 	if err == nil {
 		return in.fatal
 	}
-	if err.fatal {
+	if in.otherOrder = in.disprovesGuess(err); err.fatal || in.otherOrder {
 		return err
 	}
 	in.counts.addBad(err)
@@ -397,11 +403,19 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	} else if keys.Len() == 0 {
 		return nil, in.emptyError("no keys")
 	}
+	if in.keyPart != nil && keys.Len() == 1 && keys.Key(0) == nil { // Null keys would show a perfect balance.
+		return nil, &ReadError{Name: in.name, Problem: "the selector " + quote(in.keyPart.name) + " matches no key", Fix: "correct it, or remove it"}
+	}
 	if err := in.checkBucket(); err != nil {
 		return nil, err
 	}
 	if in.derived != nil && in.derived.labels.Len() > 0 {
 		in.labels = in.derived.labels.Table()
+	}
+	if in.timeColumns == nil || !in.hasOnlyTotals(keys) { // Otherwise the column describes the keys, and is not used.
+		if readErr := in.checkDates(); readErr != nil {
+			return nil, readErr
+		}
 	}
 	in.addWarnings()
 	in.warnOfPartitionNumbers(keys)
@@ -461,16 +475,7 @@ func (in *collector) addWarnings() {
 		}
 		in.warn(f)
 	}
-	// Excel shows the ID 4000021234567890 as 4.00002E+15, and saves it so in CSV. Many IDs then become one false hot
-	// key. The output of Kafka's tools is exempt, because it has the key that the producer sent, however odd that key
-	// is.
-	if in.rounded > 0 && slices.Contains([]Format{CSV, TSV, Keys, Uniq, NDJSON, Parquet}, in.format) {
-		f := finding.Finding{Code: RoundedKeys, Count: in.rounded, Total: in.counts.records}
-		if in.rounded > in.counts.records/negligibleOneIn {
-			f.Severity = finding.Blocker
-		}
-		in.warn(f)
-	}
+	in.warnOfSpelling()
 	in.warnOfRows(UncountedLines, in.blank, blankLines)
 	in.warnOfRows(QuotedNull, in.quotedNull, "")
 	in.warnOfRows(MissingValues, in.noBytes, missingSize)

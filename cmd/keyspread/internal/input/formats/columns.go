@@ -229,8 +229,10 @@ func (c Columns) flags() string {
 
 // Check returns an error if options contradict each other.
 func (o Options) Check() error {
+	_, partErr := o.cutKeyPart()
+	_, formatErr := ParseFormat(string(o.Format))
 	t, err := ParseKey(o.Columns.Key)
-	if err != nil {
+	if err := cmp.Or(err, partErr, formatErr); err != nil {
 		return err
 	}
 	o.Columns = o.columnsFor(t)

@@ -255,11 +255,3 @@ func (in *collector) period() int64 {
 func (in *collector) hasRowPerKey(keys *keytable.Table) bool {
 	return in.rows == int64(in.listedKeys(keys).Len())
 }
-
-// roundedKey matches a long number as a spreadsheet or a data frame writes it, also as a part of a composite key.
-var roundedKey = regexp.MustCompile(`(^|:)\d([.,]\d+)?[eE]\+\d\d($|:)`)
-
-func isRounded(key []byte) bool {
-	plus := bytes.IndexByte(key, '+') // The regular expression is too slow for every key.
-	return plus > 0 && (key[plus-1] == 'E' || key[plus-1] == 'e') && roundedKey.Match(key)
-}

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -108,12 +107,15 @@ type tableReader struct {
 	in         *collector
 	sample     table
 	columns    columnIndex
-	roles      []role // those that have a column
-	keyParts   []int  // columns of the fields of a template
-	countParts []int  // columns of a count that is a range
-	offset     int    // the column of the offsets, or -1
-	topic      int    // likewise for the topics
-	width      int    // fields per record
+	roles      []role     // those that have a column
+	keyParts   []int      // columns of the fields of a template
+	countParts []int      // columns of a count that is a range
+	offset     int        // the column of the offsets, or -1
+	topic      int        // likewise for the topics
+	width      int        // fields per record
+	parts      []cellPart // the columns from width on
+	needsValue bool       // the table has counts or times
+	padded     []bool     // by column; see findPadding
 }
 
 func readDelimited(src *source, in *collector) error {
@@ -156,7 +158,7 @@ func (d *tableReader) readHeader(src *source) error {
 		scanner := newCSVScanner(s.text, d.sample.separator, s.whole && src.err == io.EOF)
 		found := scanner.scan()
 		switch {
-		case found && len(scanner.record.raw) == 0:
+		case found && (len(scanner.record.raw) == 0 || len(scanner.record.fields) > 1 && isEmptyRow(scanner.record.raw)):
 			src.consume(scanner.length)
 		case found:
 			err := d.start(&scanner.record, src.line)
@@ -181,21 +183,31 @@ type tableBatch struct {
 }
 
 func (d *tableReader) fill(b *tableBatch, text []byte, err error) {
-	b.reset(d.in.reading.weighting)
+	b.reset(d.in.reading.weighting, d.in.dayAndMonth.order)
 	b.starts = b.starts[:0]
 	b.scanner = newCSVScanner(text, d.sample.separator, err == io.EOF)
 	record := &b.scanner.record
 	for start := 0; b.scanner.scan(); start = b.scanner.length {
-		// In a single column, databases write the null key as a blank line and the empty key as "".
-		if len(record.raw) > 0 || d.width == 1 && d.in.isNull(nil) {
+		if !isEmptyRow(record.raw) || d.isRecord(b, record) {
 			r := b.newRow()
 			r.err = d.setRow(&b.batch, r, record)
 			b.starts = append(b.starts, int32(start))
-		} else if d.width == 1 {
-			b.blank++
 		}
 	}
 	d.in.findKeys(&b.batch)
+}
+
+// isRecord reports whether a row that looks empty is a record, and not an unused row of a spreadsheet. A record needs its count
+// or its time. In a table without those, databases write the null key as nothing, and the empty key as "".
+func (d *tableReader) isRecord(b *tableBatch, record *csvRecord) bool {
+	if len(record.fields) != d.width || d.needsValue || bytes.HasPrefix(record.raw, []byte("`")) {
+		return false
+	}
+	if key, quoted := record.field(min(d.columns[keyRole], d.width-1)); len(key) > 0 || quoted || d.in.isNull(nil) {
+		return true
+	}
+	b.blank++
+	return false
 }
 
 func (d *tableReader) addBatch(src *source, b *tableBatch) error {
@@ -229,7 +241,12 @@ func (d *tableReader) start(first *csvRecord, line int) error {
 	if in.header {
 		with = "with"
 		header = first.texts()
+		d.findPadding(header)
+		for _, part := range d.parts {
+			header = append(header, part.name)
+		}
 	}
+	d.needsValue = d.columns[countRole] >= 0 || d.columns[timeRole] >= 0 || in.reading.hasTimes
 	in.layout = fmt.Sprintf("%s %s a header: %s", in.format, with, in.describe(d.columns, header))
 	in.reportFormat()
 	if in.timeline == nil {
@@ -237,6 +254,17 @@ func (d *tableReader) start(first *csvRecord, line int) error {
 	}
 	d.roles = slices.DeleteFunc(slices.Clone(roleOrder), func(r role) bool { return d.columns[r] < 0 })
 	return nil
+}
+
+// findPadding notes the columns whose names have spaces around them. A person types "time, key", or aligns the columns, so the
+// spaces around the cells of such a column are not theirs either.
+func (d *tableReader) findPadding(header []string) {
+	for i, name := range header {
+		if name != strings.TrimSpace(name) {
+			d.padded = append(d.padded, make([]bool, len(header)-len(d.padded))...)
+			d.padded[i] = true
+		}
+	}
 }
 
 // findColumns sets the columns from the header, from the user's positions or by default.
@@ -255,6 +283,10 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 		t.headerless = true
 	}
 	in.Columns = in.Columns.resolve(header)
+	if !isData && slices.Equal(t.first(), header) {
+		d.parts = t.addParts(in.Columns)
+		header = t.first()
+	}
 	in.ignoreStalePartitions(header)
 	in.settleKey(t)
 	// The first row may be data, and the sample can end within a very long header.
@@ -287,12 +319,6 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	d.countParts = in.Columns.countParts(header)
 	in.reading.summed = d.countParts != nil // The sample may have been too short for infer.
 	d.offset = findColumn(header, offsetColumn)
-	// A file that is written as "120, user-7" has a space before every key. The space changes the hash, but trimming it
-	// would be wrong if the producer really sends it. So the keys stay as they are, with a warning.
-	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
-	if cells := t.column(d.columns[keyRole]); len(cells) > 1 && every(cells[1:], padded) {
-		in.warn(finding.Finding{Code: DecoratedKeys, Variant: spacesAround})
-	}
 	return nil
 }
 
@@ -359,7 +385,9 @@ func (d *tableReader) setRow(b *batch, r *row, record *csvRecord) *ReadError {
 	}
 	for i, column := range d.keyParts {
 		if i > 0 { // The first part has the role.
-			_ = d.setField(b, r, keyRole, record, column) // Any text is a key.
+			if readErr := d.setField(b, r, keyRole, record, column); readErr != nil {
+				return readErr
+			}
 		}
 		b.fieldsOf(len(b.rows)-1, len(d.keyParts))[i] = r.rawKey()
 	}
@@ -367,8 +395,16 @@ func (d *tableReader) setRow(b *batch, r *row, record *csvRecord) *ReadError {
 }
 
 func (d *tableReader) setField(b *batch, r *row, role role, record *csvRecord, column int) *ReadError {
-	text, quoted := record.field(column)
+	part, isPart := partFor(d.parts, column, d.width)
+	text, quoted := record.field(part.column)
+	if d.padded != nil && d.padded[part.column] && !quoted {
+		text, quoted = trimField(text)
+	}
 	null := string(text) == nullText || d.in.isNull(text)
+	if isPart {
+		text, readErr := part.of(text, null && !quoted, role)
+		return cmp.Or(readErr, b.setField(r, role, text, text == nil))
+	}
 	// Quotes make the marker an ordinary key. But some tools quote every field, and their nulls would be one hot key.
 	if null && quoted && role == keyRole {
 		b.quotedNull++
@@ -382,7 +418,8 @@ func (d *tableReader) locate(record *csvRecord, err *ReadError) {
 		return
 	}
 	role := slices.Index(roleNames[:], cmp.Or(err.Field, countColumn))
-	field := max(d.columns[role], 0)
+	part, _ := partFor(d.parts, max(d.columns[role], 0), d.width)
+	field := part.column
 	for _, part := range d.countParts {
 		if text, _ := record.field(part); err.Field == countColumn && quote(text) == err.Text {
 			field = part
@@ -404,6 +441,9 @@ func (d *tableReader) widthError(record *csvRecord) *ReadError {
 	var fix []string
 	if len(record.fields) > d.width {
 		fix = append(fix, "put a field that contains a "+separatorNames[d.sample.separator]+" in double quotes")
+	}
+	if len(record.fields) == 1 {
+		fix = append(fix, "if the line is a remark and not a row, remove it")
 	}
 	if d.in.guessed && !d.in.header {
 		fix = append(fix, wholeLinesFix)

@@ -68,7 +68,7 @@ func TestReadAgainstStandard(t *testing.T) {
 		if rapid.Bool().Draw(t, "byte by byte") {
 			r = iotest.OneByteReader(r)
 		}
-		table, sum, err := keysFrom(newSource(r, "-", rapid.IntRange(1, 4000).Draw(t, "buffer")), "-", Options{})
+		table, sum, err := keysFrom(newSource(r, "-", rapid.IntRange(1, 4000).Draw(t, "buffer")), "-", Options{Stated: anyBytes})
 		if err != nil {
 			t.Fatal(err)
 		}

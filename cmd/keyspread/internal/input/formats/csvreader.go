@@ -31,6 +31,15 @@ func (r *csvRecord) field(i int) (text []byte, quoted bool) {
 	return text, quoted
 }
 
+// trimField is like field for unquoted text with spaces around it.
+func trimField(padded []byte) (text []byte, quoted bool) {
+	text = bytes.TrimSpace(padded)
+	if inside, length := unquote(text); length > 0 && length == len(text) && text[0] == '"' {
+		return inside, true
+	}
+	return text, false
+}
+
 func (r *csvRecord) texts() (texts []string) {
 	for i := range r.fields {
 		text, _ := r.field(i)

@@ -1,6 +1,6 @@
 // Package formats reads keys, traces and partition loads from files and from the output of Kafka tools.
 //
-// Call [Open] to open and decompress an input, and [Load] to read it as traffic:
+// Call [Open] to open, decompress and decode an input, and [Load] to read it as traffic:
 //
 //	in, err := formats.Open("orders.csv.gz", os.Stdin)
 //	...
@@ -15,14 +15,14 @@
 //
 // # How an input becomes traffic
 //
-// First, the format is chosen from a sample, which is the start of the input (open.go, source.go, format.go). Each
+// First, the format is chosen from a sample, which is the start of the input (open.go, source.go, format.go, title.go). Each
 // format has a sniff function that recognises the sample, and a read function. Keys come from csv.go, json.go,
 // parquet.go, keys.go, kcat.go and console.go, from saved counts (profile.go, spark.go), or from a live topic
 // (records.go). The loads of partitions come from loads.go, loadtable.go, admintools.go, describe.go and grouptable.go,
 // and histories.go turns those loads into the history of a consumer group.
 //
 // Second, the columns of a table get their roles, such as key and count (columns.go, table.go, grouped.go, times.go,
-// keycolumn.go). A column of sizes or durations can weigh the rows (measures.go, measurereadings.go).
+// keycolumn.go, selectors.go). A column of sizes or durations can weigh the rows (measures.go, measurereadings.go).
 //
 // Third, the rows are counted in batches (batch.go, parallel.go, collector.go). All cores parse the batches, encode
 // their keys and look the keys up in one shared table of counts. One goroutine then adds the batches in input order,
@@ -30,7 +30,7 @@
 // formats, because a line can depend on earlier lines.
 //
 // Fourth, the counts are checked for signs that they are not the traffic of the topic, such as a row of totals
-// (counts.go) or records that compaction has removed (offsets.go).
+// (counts.go), keys or dates that a spreadsheet has changed (keytext.go, dates.go), or records that compaction has removed (offsets.go).
 //
 // Last, if the records have partitions, those partitions identify the producer's client, the key encoding and the
 // partition count (producer.go, window.go, newest.go, topic.go).

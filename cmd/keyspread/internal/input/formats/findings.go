@@ -15,7 +15,8 @@ const (
 	MaybeNull finding.Code = "maybe-null"
 	// QuotedNull means that Count rows have a quoted null marker, which is an ordinary key.
 	QuotedNull finding.Code = "quoted-null"
-	// DecoratedKeys means that every key has characters around it. The Variant says which characters.
+	// DecoratedKeys means that keys such as Name have characters that the producer may not send. The Variant says which, and
+	// With holds any flag that removes them.
 	DecoratedKeys finding.Code = "decorated-keys"
 	// WholeLines means that each line is one key, but seems to have parts. With holds the flags that select one.
 	WholeLines finding.Code = "whole-lines"
@@ -56,10 +57,11 @@ const (
 	missingLag       finding.Variant = "lag"
 )
 
-// The variants of [DecoratedKeys] are the characters around each key.
+// The variants of [DecoratedKeys] are those characters.
 const (
 	quotesAround finding.Variant = "double quotes"
 	spacesAround finding.Variant = "spaces"
+	numberFormat finding.Variant = "number format"
 )
 
 // Findings about the topic that the records come from.

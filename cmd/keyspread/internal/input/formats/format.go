@@ -150,6 +150,41 @@ func (s sample) firstLine() []byte {
 	return nil
 }
 
+// chooseFormat returns the stated or the detected format, and skips any title above a table.
+func (in *collector) chooseFormat(src *source, ext string) (format, error) {
+	src.sample(sampleSize)
+	src.findLineEnds()
+	s := in.sampleOf(src)
+	f, readErr := in.formatOf(s, ext)
+	// A title makes a table look like bare keys.
+	mayBeTable := f.name == CSV || f.name == TSV || f.name == LoadTable || f.name == Keys && in.Format != Keys
+	if mayBeTable {
+		if src.consume(s.titleLength()); src.line > 1 {
+			in.note(fmt.Sprintf("%s: reading the table from line %d, below its title", in.name, src.line))
+			f, readErr = in.formatOf(in.sampleOf(src), ext)
+		}
+	}
+	if readErr != nil {
+		return f, src.sampleError(readErr)
+	}
+	return f, nil
+}
+
+func (in *collector) sampleOf(src *source) sample {
+	s := src.sample(sampleSize)
+	s.names, s.needsPartitions = in.Columns, in.onSample != nil
+	return s
+}
+
+func (in *collector) formatOf(s sample, ext string) (f format, readErr *ReadError) {
+	if in.Format == Auto || in.Format == "" {
+		f, in.reason, readErr = detectFormat(s, ext)
+	} else {
+		f, _ = formatNamed(in.Format) // Options.Check has found it.
+	}
+	return f, readErr
+}
+
 // detectFormat returns the format of an input with the given file extension, and the reason.
 func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadError) {
 	named := s.names.isSet()

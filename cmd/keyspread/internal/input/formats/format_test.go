@@ -82,7 +82,7 @@ func TestFormats(t *testing.T) {
 				"byte by byte":  iotest.OneByteReader(strings.NewReader(test.input)),
 				"data with EOF": iotest.DataErrReader(strings.NewReader(test.input)),
 			} {
-				table, sum, err := loadKeys(r, "-", Options{Format: test.format})
+				table, sum, err := loadKeys(r, "-", Options{Format: test.format, Stated: anyBytes})
 				if err != nil {
 					t.Fatalf("%s: %v", mode, err)
 				}
@@ -93,7 +93,7 @@ func TestFormats(t *testing.T) {
 					t.Errorf("%s: format %s, layout %q", mode, sum.Format, sum.Layout)
 				}
 			}
-			table, sum, err := loadKeys(strings.NewReader(test.input), "-", Options{})
+			table, sum, err := loadKeys(strings.NewReader(test.input), "-", Options{Stated: anyBytes})
 			if test.detected == "" && err != nil { // Detection must reject this ambiguous input.
 				return
 			}
@@ -122,7 +122,7 @@ func TestFormatErrors(t *testing.T) {
 		{"uniq, encoding", Options{Format: Uniq, Stated: encoded(t, "int32").Stated}, "      1 7\n      1 x\n", `x:2:9: key "x": not a decimal integer, which int32 requires; the key encoding is int32: choose the encoding that matches the keys, or skip bad lines with --skip-bad 1`},
 
 		{"ndjson, no key", Options{}, `{"key":1}` + "\n" + ` {"count":1}`, `x:2:2: "{\"count\":1}": the object has no member "key"; write "key":null for the null key, or skip bad lines with --skip-bad 1`},
-		{"ndjson, key of another kind", Options{}, `{"key":"a"} {"key":{"id":7}}`, `x:1:20: key "{\"id\":7}": not a string or number; convert it to a string with jq -c '.["key"] |= tojson', or skip bad lines with --skip-bad 1`},
+		{"ndjson, key of another kind", Options{}, `{"key":"a"} {"key":{"id":7}}`, `x:1:20: key "{\"id\":7}": not a string or number; select one field, as in --key key.id; if the whole object is meant, convert it to a string with jq -c '.["key"] |= tojson', or skip bad lines with --skip-bad 1`},
 		{"ndjson, key twice", Options{}, `{"key":"a","KEY":"b"}`, `x:1:18: duplicate member "KEY"`},
 		{"ndjson, text", Options{}, `{"key":"a","count":"many"}`, `x:1:20: count "many": not a whole number of records; write digits only`},
 		{"ndjson, missing rate", Options{}, `{"key":"a","rate":1.5}{"key":"b","rate":null}`, `x:1:41: count "null": not a rate or a share; write it like 1234.5, 3.4k/s or 12.5%`},

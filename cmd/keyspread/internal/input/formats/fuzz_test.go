@@ -37,7 +37,7 @@ func FuzzRead(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, data []byte, mode, size uint8) {
-		o := Options{Format: []Format{CSV, TSV, Auto, Keys}[mode&3]}
+		o := Options{Format: []Format{CSV, TSV, Auto, Keys}[mode&3], Stated: anyBytes}
 		if mode&4 != 0 {
 			o.HasNullMarker = true
 			o.NullMarker = []string{"", "NULL"}[mode>>3&1]
@@ -59,7 +59,10 @@ func FuzzRead(f *testing.F) {
 		if sum.Format == Auto {
 			t.Error("the format is auto")
 		}
-		// The reference parser supports neither detection nor partitions.
+		// The reference parser supports neither detection nor partitions, nor what FuzzSavedTables covers.
+		if isResaved(data, sum) {
+			return
+		}
 		if sum.Format == CSV || sum.Format == TSV || sum.Format == Keys {
 			o.Format = sum.Format
 			table, sum, err = keysFrom(fuzzReader(data, false, size), "x", o)
@@ -93,6 +96,14 @@ func FuzzRead(f *testing.F) {
 			t.Errorf("%s (-slow +read):\n%s", sum.Format, diff)
 		}
 	})
+}
+
+// resavedSyntax matches an empty row with separators, a padded name in the header, and lines that end in CR.
+var resavedSyntax = regexp.MustCompile("(?m)^[\t,;| \"\r]+$|```|\\A\\s*.*([\\pZ\\pC][,\t\"]|[,\t\"][\\pZ\\pC]\\PC|[ \t\r]\r?$)|\\A\\s*[ \t\r]|\r[^\n]*\r")
+
+func isResaved(data []byte, sum summary) bool {
+	return sum.Format != Keys && (resavedSyntax.Match(data) || (sample{text: data, whole: true}).titleLength() > 0) ||
+		bytes.Count(data, []byte("\r")) > 1+bytes.Count(data, []byte("\r\n"))
 }
 
 func checkMessage(t *testing.T, err error) {
@@ -174,7 +185,7 @@ func (y *tally) content() ([]string, bool) {
 }
 
 func referenceKeys(data []byte, o Options) ([]string, bool) {
-	text := strings.TrimPrefix(string(data), "\xEF\xBB\xBF")
+	text := string(data)
 	var y tally
 	for text != "" {
 		var line string
@@ -269,7 +280,7 @@ func referenceRecords(text string, separator byte) (records [][]cell, ok bool) {
 }
 
 func referenceRead(data []byte, separator byte, o Options) ([]string, bool) {
-	records, ok := referenceRecords(strings.TrimPrefix(string(data), "\xEF\xBB\xBF"), separator)
+	records, ok := referenceRecords(string(data), separator)
 	if !ok {
 		return nil, false
 	}

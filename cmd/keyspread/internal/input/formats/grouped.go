@@ -111,6 +111,7 @@ func (t table) read(c Columns) reading {
 		case isTime && (isFree || role == timeRole) && !t.isBucket(i):
 			perRecordTimes = true
 		case !isFree || isTime:
+		case name == "" && len(t.values(i)) == 0: // A spreadsheet also saves the unused columns beside a table.
 		case meaningOf(name) == unknown && t.mostCells(i, numeric.MatchString),
 			meaningOf(name) >= proportion && slices.ContainsFunc(t.column(i), numeric.MatchString): // <1% is then an error.
 			numbers = append(numbers, i)

@@ -3,12 +3,10 @@ package formats
 import (
 	"bytes"
 	"cmp"
-	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -127,9 +125,16 @@ type jsonReader struct {
 	firstNames []string // members of the first object
 	seen       roleSet
 	inRange    map[string]bool // by member of the first object; nil unless the count is a range
+	parts      []memberPart
 
 	skipping, lineStart bool   // see skipBadObject
 	reportFormat        func() // does so only once
+}
+
+// A memberPart is a [cellPart] of JSON, in which the members have names and no fixed positions.
+type memberPart struct {
+	cellPart
+	member string
 }
 
 // A roleSet has one bit for each role that some member has had.
@@ -141,8 +146,14 @@ func readJSON(src *source, in *collector, columns *Columns) error {
 	j.columns.Store(columns)
 	if columns == nil {
 		t := src.sample(sampleSize).objects()
+		parts := t.addParts(in.Columns, t.nestedTimes()...)
 		in.settleKey(t)
 		in.infer(t)
+		for i, part := range parts {
+			if in.Columns.hasRole(t.first(), len(t.first())-len(parts)+i) {
+				j.parts = append(j.parts, memberPart{part, t.first()[part.column]})
+			}
+		}
 		if readErr := in.Columns.checkRange(t.first()); readErr != nil {
 			return src.sampleError(readErr)
 		}
@@ -159,7 +170,9 @@ func readJSON(src *source, in *collector, columns *Columns) error {
 	// Some tools omit null members, so a selected member counts as missing only if no object had it.
 	for _, r := range in.Columns.roles() {
 		if j.seen&(1<<r) == 0 && j.firstNames != nil {
-			return src.sampleError(in.Columns.missingColumnError(r, j.firstNames))
+			readErr := in.Columns.missingColumnError(r, j.firstNames)
+			readErr.Name = in.name
+			return readErr
 		}
 	}
 	// If only some objects have a count, the others have counted as one record each, which may be far too low.
@@ -196,6 +209,7 @@ type jsonBatch struct {
 	times   bool
 	columns *Columns
 	inRange map[string]bool // as in jsonReader
+	parts   []memberPart    // likewise
 	roles   []memberRole    // cached role of each member position, because most objects have the same members
 	layout  jsonLayout      // of the last object
 }
@@ -219,7 +233,7 @@ type memberRole struct {
 
 // reset empties a batch.
 func (j *jsonReader) reset(b *jsonBatch) {
-	b.reset(j.in.reading.weighting)
+	b.reset(j.in.reading.weighting, j.in.dayAndMonth.order)
 	b.places = b.places[:0]
 	b.length = 0
 	b.seen = 0
@@ -227,6 +241,7 @@ func (j *jsonReader) reset(b *jsonBatch) {
 	b.times = j.in.Times != NoTimes
 	b.columns = j.columns.Load()
 	b.inRange = j.inRange
+	b.parts = j.parts
 }
 
 func (j *jsonReader) fill(b *jsonBatch, text []byte, _ error) {
@@ -258,6 +273,8 @@ func (j *jsonReader) addSingle(object []byte) error {
 	in, b := j.in, &j.single
 	j.reset(b)
 	if b.columns == nil {
+		scanned := len(b.members)
+		b.addParts(object)
 		j.firstNames = jsonNames(b.members)
 		in.ignoreStalePartitions(j.firstNames)
 		b.columns = new(in.Columns)
@@ -265,6 +282,7 @@ func (j *jsonReader) addSingle(object []byte) error {
 			in.layout += ": " + in.describe(b.findLayout().index, j.firstNames)
 			j.columns.Store(b.columns)
 		}
+		b.members = b.members[:scanned]
 	}
 	b.addObject(object)
 	b.length = len(object)
@@ -434,6 +452,8 @@ func (b *jsonBatch) sameLayout() bool {
 
 // addObject appends a row for the object whose members have just been scanned.
 func (b *jsonBatch) addObject(object []byte) {
+	scanned := len(b.members)
+	b.addParts(object)
 	if !b.sameLayout() {
 		b.layout = b.findLayout()
 	}
@@ -441,6 +461,18 @@ func (b *jsonBatch) addObject(object []byte) {
 	var place []byte
 	place, r.err = b.setRow(r, object)
 	b.places = append(b.places, place)
+	b.members = b.members[:scanned]
+}
+
+// addParts appends a member for each selected part, whose value is that of the member which contains the part.
+func (b *jsonBatch) addParts(object []byte) {
+	for i := range b.parts {
+		m := jsonMember{name: []byte(b.parts[i].name), value: object[:0], part: &b.parts[i].cellPart}
+		if at := slices.IndexFunc(b.members, func(m jsonMember) bool { return string(m.name) == b.parts[i].member }); at >= 0 {
+			m.value = b.members[at].value
+		}
+		b.members = append(b.members, m)
+	}
 }
 
 // setRow returns the part of the object that is wrong, or else its key.
@@ -509,15 +541,21 @@ func (b *jsonBatch) setRow(r *row, object []byte) (place []byte, _ *ReadError) {
 func (b *jsonBatch) setMember(r *row, column role, m *jsonMember) *ReadError {
 	text, ok := jsonText(m.value)
 	switch {
+	case ok && m.part != nil:
+		text, readErr := m.part.of(text, string(m.value) == "null", column)
+		return cmp.Or(readErr, b.setField(r, column, text, text == nil))
 	case !ok:
 		return &ReadError{Field: roleNames[column], Text: quote(m.value), Problem: "invalid surrogate pair"}
 	// These bytes start an object, an array, true and false. The spaces and the order of members in an object change
 	// its hash, so the user has to decide on its text.
 	case (column == keyRole || column == tenantRole) && m.value[0] != '"' && strings.IndexByte("{[tf", m.value[0]) >= 0:
-		return &ReadError{
-			Field: roleNames[column], Text: quote(m.value), Problem: "not a string or number",
-			Fix: fmt.Sprintf("convert it to a string with jq -c '.[%s] |= tojson'", quote(m.name)),
+		fix := fmt.Sprintf("convert it to a string with jq -c '.[%s] |= tojson'", quote(m.name))
+		if m.value[0] == '{' {
+			var c Columns
+			*c.field(column) = c.guess(fieldNames([]jsonMember{*m}), keyRole)
+			fix = "select one field, as in " + c.flags() + "; if the whole object is meant, " + fix
 		}
+		return &ReadError{Field: roleNames[column], Text: quote(m.value), Problem: "not a string or number", Fix: fix}
 	// kcat and rpk print Kafka's timestamp, which is always in milliseconds.
 	case column == timeRole && b.format != NDJSON && isDigits(text):
 		return r.setMillis(text, text)
@@ -531,176 +569,9 @@ func (b *jsonBatch) missingKey(object []byte) *ReadError {
 	fix := "write " + key + ":null for the null key"
 	names.Key = ""
 	e := &ReadError{Text: quote(object), Problem: "the object has no member " + key, Fix: fix}
-	if likely := names.likely(jsonNames(members), keyRole); b.format == NDJSON && likely != "" {
+	if likely := names.likely(fieldNames(members), keyRole); b.format == NDJSON && likely != "" {
 		e.Likely = likely
-		e.Fix = "choose the key member, as in " + names.suggest(jsonNames(members), keyRole) + " or " + fix
+		e.Fix = "choose the key member, as in " + names.suggest(fieldNames(members), keyRole) + " or " + fix
 	}
 	return e
 }
-
-// A jsonScanner splits JSON values into members. It accepts invalid UTF-8 and control characters in strings,
-// because tools such as kcat print the raw bytes of keys. It rejects line feeds, which indicate a truncated line.
-type jsonScanner struct {
-	decoder jsontext.Decoder
-	unread  []byte
-	members []jsonMember // members of the last scanned object, up to the first error
-
-	sameNames bool // the object before it, in the same text, had the same names in the same order
-}
-
-// A jsonMember is a member of an object. Its label and value are raw JSON, and point into the scanned text.
-type jsonMember struct {
-	label       []byte // the name with any comma and spaces before it
-	name, value []byte
-}
-
-// Read passes one line to the decoder. It replaces each control character with one byte, so offsets do not change.
-func (s *jsonScanner) Read(p []byte) (int, error) {
-	if len(s.unread) == 0 {
-		return 0, io.EOF
-	}
-	text := s.unread[:min(len(s.unread), len(p))]
-	if i := bytes.IndexByte(text, '\n'); i >= 0 {
-		text = text[:i+1]
-	}
-	s.unread = s.unread[copy(p, text):]
-	for i, c := range text {
-		switch {
-		case c >= ' ' || c == '\n':
-		case c == '\t' || c == '\r':
-			p[i] = ' '
-		default:
-			p[i] = '?'
-		}
-	}
-	return len(text), nil
-}
-
-var lenientJSON = []jsontext.Options{jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true)}
-
-// scan parses the JSON value at the start of text and returns its length. On failure it returns
-// the offset of the error instead. Truncated text yields [io.ErrUnexpectedEOF].
-func (s *jsonScanner) scan(text []byte) (int, error) {
-	s.unread = text
-	s.members = s.members[:0]
-	s.decoder.Reset(s, lenientJSON...)
-	var err error
-	if s.decoder.PeekKind() == '{' {
-		err = s.readObject(text)
-	} else {
-		err = s.decoder.SkipValue()
-	}
-	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
-		return int(syntax.ByteOffset), syntax.Err
-	}
-	return int(s.decoder.InputOffset()), err
-}
-
-// readObject sets the members from the next value of the decoder, which must be an object in text.
-func (s *jsonScanner) readObject(text []byte) error {
-	d := &s.decoder
-	previous := s.members
-	s.members = s.members[:0]
-	s.sameNames = len(previous) > 0
-	if _, err := d.ReadToken(); err != nil {
-		return err
-	}
-	for i := 0; ; i++ {
-		start := d.InputOffset()
-		if _, err := d.ReadToken(); err != nil {
-			return err
-		}
-		label := text[start:d.InputOffset()]
-		if label[len(label)-1] == '}' {
-			s.sameNames = s.sameNames && i == len(previous)
-			return nil
-		}
-		value, err := d.ReadValue()
-		if err != nil {
-			return err
-		}
-		// Most objects have the same members as the previous object, so the decoded name is reused.
-		if i < len(previous) && bytes.Equal(label, previous[i].label) {
-			s.members = s.members[:i+1]
-		} else {
-			name, _ := jsonText(label[bytes.IndexByte(label, '"'):])
-			s.members = append(s.members, jsonMember{label: label, name: name})
-			s.sameNames = false
-		}
-		end := int(d.InputOffset())
-		s.members[i].value = text[end-len(value) : end]
-	}
-}
-
-func jsonNames(members []jsonMember) (names []string) {
-	for _, m := range members {
-		names = append(names, string(m.name))
-	}
-	return names
-}
-
-var jsonEscapes = regexp.MustCompile(`(\\u....|\\.)+`)
-
-// jsonText returns the contents of a string, or any other value unchanged. It fails on an unpaired surrogate.
-func jsonText(value []byte) (text []byte, ok bool) {
-	if value[0] != '"' {
-		return value, true
-	}
-	text = value[1 : len(value)-1]
-	ok = true
-	if bytes.IndexByte(text, '\\') >= 0 {
-		// Decode only the escapes, because unquoting the whole string would replace invalid UTF-8.
-		text = jsonEscapes.ReplaceAllFunc(text, func(escapes []byte) []byte {
-			decoded, err := jsontext.AppendUnquote(nil, `"`+string(escapes)+`"`)
-			ok = ok && err == nil
-			return decoded
-		})
-	}
-	return text, ok
-}
-
-func memberNames(object []byte) []string {
-	var s jsonScanner
-	_, _ = s.scan(object) // The names before an error are enough for a hint.
-	return jsonNames(s.members)
-}
-
-// scanners avoids allocating a decoder for every line of console output.
-var scanners = sync.Pool{New: func() any { return new(jsonScanner) }}
-
-// jsonLength returns the length of the JSON object or array that text starts with, or 0.
-func jsonLength(text []byte) int {
-	if len(text) > 0 && (text[0] == '{' || text[0] == '[') {
-		s := scanners.Get().(*jsonScanner)
-		defer scanners.Put(s)
-		if n, err := s.scan(text); err == nil {
-			return n
-		}
-	}
-	return 0
-}
-
-func isJSON(text []byte) bool { return len(text) > 0 && jsonLength(text) == len(text) }
-
-var arrayOfObjects = regexp.MustCompile(`^\[\s*\{\s*"`)
-
-// sniffDocument recognises JSON that is not one key per line: an array of objects, or a value that spans lines.
-func sniffDocument(s sample) (reason string, ok bool) {
-	// Read as bare keys, indented JSON would have hot keys such as "}," and a one-line array would be a single key. The
-	// JSON reader reads such input or explains how to convert it.
-	text := bytes.Trim(s.text, jsonSpace)
-	if len(text) == 0 || text[0] != '{' && text[0] != '[' {
-		return "", false
-	}
-	if arrayOfObjects.Match(text) {
-		return "because it starts like an array of JSON objects", true
-	}
-	end, err := new(jsonScanner).scan(text)
-	if err == io.ErrUnexpectedEOF {
-		end = len(text)
-		err = nil
-	}
-	return "because it starts with multi-line JSON", err == nil && bytes.Contains(text[:end], newlineByte)
-}
-
-const jsonSpace = " \t\r\n"

@@ -150,7 +150,8 @@ func (s sample) checkText() *ReadError {
 	// table, whatever its fields contain.
 	if !s.names.has(t.first(), keyRole) {
 		if line := s.find(someLines, hasControl); line != nil {
-			return s.errorAt(line, "this is binary data", "export the keys as text, for example with kcat -C -e -J")
+			return s.errorAt(line, "this is binary data, or UTF-16 without a byte order mark",
+				"export the keys as UTF-8 text, for example with kcat -C -e -J")
 		}
 	}
 	if line := s.find(mostLines, seriesLine.Match); line != nil && s.names.Key == "" && !s.names.has(t.first(), keyRole) {
@@ -273,6 +274,9 @@ func CheckKeys(text []byte, name string) error {
 	readErr := cmp.Or(s.checkText(), s.checkKeys())
 	if line := s.find(oddLine, isRounded); line != nil {
 		readErr = s.errorAt(line, "a spreadsheet has rounded this number, so it is not the real key", "")
+	}
+	if line := s.find(nearlyAll, dressedInteger.Match); line != nil {
+		readErr = s.errorAt(line, "a spreadsheet or a data frame may have added to the digits of this number, which changes its partition", "")
 	}
 	if readErr == nil {
 		return nil

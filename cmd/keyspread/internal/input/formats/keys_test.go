@@ -22,7 +22,7 @@ func manyLines(n int, line func(i int) string) string {
 func TestBareKeysAreAccepted(t *testing.T) {
 	for _, input := range []string{
 		"user-7\nuser-8\n", "77\n78\n", "100:48069\nuser:17:3\n", "{user1}.a\n{user2}.b\n", "a@example.com\n/a/b?c=d\n",
-		"Paris\nNew York\nZ\xfcrich\n", `{"id": 1}` + "\n" + `{"id": 2}` + "\n", strings.Repeat(`{"db":1,"id":2}`+"\n", 3),
+		"Paris\nNew York\nZürich\n", `{"id": 1}` + "\n" + `{"id": 2}` + "\n", strings.Repeat(`{"db":1,"id":2}`+"\n", 3),
 	} {
 		_, sum, err := loadKeys(iotest.HalfReader(strings.NewReader(input)), "x", Options{})
 		if err != nil || sum.Format != Keys || sum.Rows != int64(strings.Count(input, "\n")) {
@@ -41,7 +41,7 @@ func TestAmbiguousKeysGetAWarning(t *testing.T) {
 		"topic,key\nt,a\nu,a\n":  "mixed-exports",
 		"a\nnull\n":              "maybe-null 1 null",
 		"     90 0\n     10 1\n": "keys-like-partitions",
-		"time, key\n1, a\n":      "decorated-keys 0 spaces",
+		"time,key\n1, a\n":       "decorated-keys 0 spaces",
 		manyLines(20, func(i int) string { return fmt.Sprint("a-value", i) }): "no-repeated-keys",
 	} {
 		_, sum, err := loadKeys(strings.NewReader(input), "x", Options{})
@@ -83,7 +83,7 @@ func TestDocuments(t *testing.T) {
 		if err != nil || table.Len() == 0 {
 			t.Errorf("%s, as keys: %v", label, err)
 		}
-		_, err = Samples(strings.NewReader(test.input), test.name, Options{}, func(Sample) error { return nil })
+		_, err = Samples(decoded(strings.NewReader(test.input)), test.name, Options{}, func(Sample) error { return nil })
 		if err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s, for pairs: error %v, want %s", label, err, test.want)
 		}
@@ -119,12 +119,8 @@ func TestLines(t *testing.T) {
 		{"CR LF", "a\r\n\r\nb\n", []string{`1 "a"`, `2 ""`, `3 "b"`}, 1},
 		{"two CRs", "a\r\r\n", []string{`1 "a\r"`}, 1},
 		{"CR within", "a\rb\n", []string{`1 "a\rb"`}, 0},
+		{"a mark within", "a\n\xEF\xBB\xBFb\n", []string{`1 "a"`, `2 "\ufeffb"`}, 0},
 		{"CR at the end", "a\r", []string{`1 "a"`}, 1},
-		{"mark", "\xEF\xBB\xBFa\n\xEF\xBB\xBFb\n", []string{`1 "a"`, `2 "\ufeffb"`}, 1},
-		{"two marks", "\xEF\xBB\xBF\xEF\xBB\xBFa", []string{`1 "\ufeffa"`}, 1},
-		{"partial BOM", "\xEF\xBBa", []string{`1 "\xef\xbba"`}, 0},
-		{"mark alone", "\xEF\xBB\xBF", nil, 1},
-		{"mark and newline", "\xEF\xBB\xBF\r\n", []string{`1 ""`}, 2},
 	} {
 		for mode, r := range map[string]io.Reader{
 			"at once":      strings.NewReader(test.input),

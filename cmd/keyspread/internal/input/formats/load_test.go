@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
@@ -23,6 +24,18 @@ type summary struct {
 }
 
 func encodedAs(e partition.KeyEncoding) Settings { return Settings{Encoding: &e} }
+
+// decoded returns the text of an input, as Open does. It leaves alone what Open has returned, and inputs that are no text.
+func decoded(r io.Reader) io.Reader {
+	switch r.(type) {
+	case *opened, Records:
+		return r
+	}
+	return textfile.NewReader(r)
+}
+
+// anyBytes is how the user states binary keys.
+var anyBytes = encodedAs(partition.Raw)
 
 // summarize is like Load.
 func summarize(src *source, name string, o Options) (_ *Input, sum summary, _ error) {
@@ -62,7 +75,7 @@ func keysOrLoadsFrom(src *source, name string, o Options) (*keytable.Table, []Pa
 }
 
 func keysOrLoads(r io.Reader, name string, o Options) (*keytable.Table, []PartitionLoads, summary, error) {
-	return keysOrLoadsFrom(newSource(r, name, bufferSize), name, o)
+	return keysOrLoadsFrom(newSource(decoded(r), name, bufferSize), name, o)
 }
 
 func withKeys(src *source, name string, o Options) (*Input, summary, error) {
@@ -85,17 +98,17 @@ func keysFrom(src *source, name string, o Options) (*keytable.Table, summary, er
 }
 
 func loadKeys(r io.Reader, name string, o Options) (*keytable.Table, summary, error) {
-	return keysFrom(newSource(r, name, bufferSize), name, o)
+	return keysFrom(newSource(decoded(r), name, bufferSize), name, o)
 }
 
 func loadProfile(r io.Reader, name string, o Options) (*profile.Profile, summary, error) {
 	o.Times = Buckets
-	in, sum, err := withKeys(newSource(r, name, bufferSize), name, o)
+	in, sum, err := withKeys(newSource(decoded(r), name, bufferSize), name, o)
 	return in.Profile, sum, err
 }
 
 func loadTrace(r io.Reader, name string, o Options) (*traffic.Traffic, summary, error) {
 	o.Times = Replay
-	in, sum, err := withKeys(newSource(r, name, bufferSize), name, o)
+	in, sum, err := withKeys(newSource(decoded(r), name, bufferSize), name, o)
 	return in.Traffic, sum, err
 }

@@ -85,6 +85,9 @@ func readLoadTable(src *source, in *collector) error {
 	}
 	src.skipExcelSeparator()
 	return forEachLine(src, in, func(line []byte) *ReadError {
+		if isEmptyRow(line) {
+			return nil
+		}
 		if c.hasHeader && !in.header {
 			in.header = true
 			return nil

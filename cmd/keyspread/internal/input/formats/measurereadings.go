@@ -1,14 +1,9 @@
 package formats
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"errors"
-	"io"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
@@ -113,42 +108,4 @@ func (in *Input) readBy(m measure, r role) (*Input, error) {
 	*o.Columns.field(r) = m.selector
 	o.tried = m
 	return loadAgain(in.Name, o)
-}
-
-// loadAgain is like [Load] for an input that has been read before.
-func loadAgain(name string, o Options) (*Input, error) {
-	if o.Reopen == nil {
-		return nil, errors.ErrUnsupported
-	}
-	file, err := o.Reopen()
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	return Load(file, name, o)
-}
-
-// keptBytes is the most of a pipe that is kept for a second reading. It holds about a million rows. A higher value would
-// take memory from the keys.
-const keptBytes = 64 << 20
-
-// keepPipe makes a pipe readable again, if the pipe is short and its first line names a measure.
-func (in *collector) keepPipe(src *source, f format) {
-	if in.Reopen != nil || !f.columns {
-		return
-	}
-	isSeparator := func(c rune) bool { return strings.ContainsRune(",;|:\t\"", c) } // These also surround the names of JSON.
-	names := strings.FieldsFunc(string(src.sample(sampleSize).firstLine()), isSeparator)
-	isMeasure := func(name string) bool {
-		return measureNamed(name).role != unused && !slices.Contains(roleNames[:], columnName(name))
-	}
-	if f.name != Parquet && !slices.ContainsFunc(names, isMeasure) { // The names of Parquet are at its end.
-		return
-	}
-	const copies = 4 // The buffer doubles as it grows, and the reader later overwrites it.
-	if all := src.sample(int(min(keptBytes, cmp.Or(in.Memory.ForKeys()/copies, keptBytes)))); all.whole && src.err == io.EOF {
-		text := bytes.Clone(all.text)
-		in.Reopen = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(text)), nil }
-		in.given.Reopen = in.Reopen
-	}
 }

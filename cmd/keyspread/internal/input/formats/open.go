@@ -11,6 +11,8 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 )
 
 // This file opens and decompresses inputs.
@@ -48,7 +50,7 @@ var unsupportedFiles = []struct{ name, magic, fix string }{
 const zstdWindow = 128 << 20
 
 // Open opens a file, or stdin if path is "-". It detects gzip and zstd from the content and
-// decompresses them. It fails for other archive formats, and for uncompressed files named .gz or
+// decompresses them, and then decodes the text with package textfile. It fails for other archive formats, and for uncompressed files named .gz or
 // .zst. Closing the result does not close stdin.
 func Open(path string, stdin io.Reader) (io.ReadCloser, error) {
 	if path == "-" {
@@ -81,7 +83,8 @@ func decompress(file io.ReadCloser, path string) (io.ReadCloser, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", displayName(path), c.wrap(err))
 		}
-		return &decompressor{c, r, file}, nil
+		d := &decompressor{c, r, file}
+		return &opened{Reader: textfile.NewReader(d), Closer: d, file: file}, nil
 	}
 	for _, other := range unsupportedFiles {
 		if bytes.HasPrefix(start, []byte(other.magic)) {
@@ -95,7 +98,7 @@ func decompress(file io.ReadCloser, path string) (io.ReadCloser, error) {
 				path, c.extension, c.name)
 		}
 	}
-	return &plainFile{buffered, file}, nil
+	return &opened{Reader: textfile.NewReader(buffered), Closer: file, file: file}, nil
 }
 
 func (c compression) matches(start []byte) bool { return bytes.HasPrefix(start, []byte(c.magic)) }
@@ -110,19 +113,17 @@ func openZstd(r io.Reader) (io.ReadCloser, error) {
 	return d.IOReadCloser(), nil
 }
 
-// A plainFile is an uncompressed input.
-type plainFile struct {
+// An opened is the result of [Open].
+type opened struct {
 	io.Reader
 	io.Closer
+	file io.Closer // is the Closer, unless the input is compressed
 }
 
 // regularFile returns the file behind a result of [Open] and its size, or nil if it is not a regular file.
 func regularFile(r io.Reader) (file *os.File, size int64) {
-	switch r := r.(type) {
-	case *plainFile:
-		file, _ = r.Closer.(*os.File)
-	case *decompressor:
-		file, _ = r.file.(*os.File)
+	if o, ok := r.(*opened); ok {
+		file, _ = o.file.(*os.File)
 	}
 	// Stat returns an error for a nil file, which covers all other readers.
 	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {

@@ -116,7 +116,7 @@ func TestChunks(t *testing.T) {
 		t.Run(string(format), testmode.MakeCheck(func(t *rapid.T) {
 			good := rapid.SampledFrom(input.good)
 			piece := rapid.OneOf(good, good, good, good, good, good, good, rapid.SampledFrom(input.bad))
-			text := rapid.SampledFrom([]string{"", string(byteOrderMark)}).Draw(t, "mark") + input.header +
+			text := rapid.SampledFrom([]string{"", "", "A title\n\n"}).Draw(t, "title") + input.header +
 				strings.Join(rapid.SliceOfN(piece, 5, 60).Draw(t, "pieces"), "")
 			end := rapid.SampledFrom([]error{io.EOF, io.EOF, errors.New("broken")}).Draw(t, "end")
 			o := Options{Format: format, SkipBad: rapid.SampledFrom([]int{0, 2, 100}).Draw(t, "skip")}

@@ -10,15 +10,13 @@ import (
 	"fmt"
 	"io"
 	"math/big"
-	"os"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
-	"uuid"
 
 	"github.com/parquet-go/parquet-go"
-	"github.com/parquet-go/parquet-go/deprecated"
-	"github.com/parquet-go/parquet-go/encoding"
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	parquetformat "github.com/parquet-go/parquet-go/format"
 )
@@ -43,29 +41,24 @@ var parquetFormat = format{
 
 var parquetMagic = []byte("PAR1")
 
-// maxSpool limits the temporary copy of a piped or compressed Parquet file, in bytes, so that an endless pipe cannot
-// fill the disk. A regular file is read in place, and has no limit.
-const maxSpool = 16 << 30
-
 // readParquet copies anything but a regular file to a temporary file. The schema of a Parquet file is in its footer, so
 // the file cannot be read as a stream.
 func readParquet(src *source, in *collector) error {
-	if _, plain := src.r.(*plainFile); plain {
-		if file, size := regularFile(src.r); file != nil {
-			return readParquetFile(file, size, in)
-		}
+	if file, size := regularFile(src.r); file != nil && src.r.(*opened).Closer == io.Closer(file) {
+		return readParquetFile(file, size, in)
 	}
-	file, err := os.CreateTemp("", "keyspread-*")
-	if err != nil {
-		return fmt.Errorf("%s: %w", src.name, err)
+	kept, isPipe := src.r.(*spool)
+	if !isPipe {
+		kept = &spool{pipe: io.MultiReader(bytes.NewReader(src.window()), src.r), isNeeded: in.mayReadAgain}
+		src = newSource(kept, src.name, bufferSize)
 	}
-	defer os.Remove(file.Name())
-	defer file.Close()
-	size, err := src.copyTo(file, maxSpool, "save the Parquet file uncompressed and pass its name")
-	if err != nil {
+	if _, err := src.copyTo(io.Discard, maxSpool, "save the Parquet file uncompressed and pass its name"); err != nil {
 		return err
 	}
-	return readParquetFile(file, size, in)
+	if kept.err != nil {
+		return fmt.Errorf("%s: %w", src.name, kept.err)
+	}
+	return readParquetFile(kept.content(), kept.size, in)
 }
 
 func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
@@ -140,13 +133,12 @@ type parquetBatch struct {
 }
 
 func (p *parquetReader) columns(root *parquet.Column) *ReadError {
-	var header []string
-	for _, c := range root.Columns() {
-		header = append(header, c.Name())
-	}
-	p.in.Columns = p.in.Columns.resolve(header)
+	columns := slices.Concat(root.Columns(), nestedColumns(root))
+	sample := p.sample(columns)
+	p.in.Columns = p.in.Columns.resolve(sample.first())
+	parts := sample.addParts(p.in.Columns)
+	header := sample.first()
 	p.in.ignoreStalePartitions(header)
-	sample := p.sample(header)
 	p.in.settleKey(sample)
 	p.in.infer(sample)
 	index, readErr := p.in.Columns.index(header, p.in.timeline != nil)
@@ -154,7 +146,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 		return readErr
 	}
 	// pandas gives the type NULL to a column without any value, as deleted_at often is.
-	if i := index[timeRole]; i >= 0 && root.Columns()[i].Type().String() == "NULL" {
+	if i := index[timeRole]; i >= 0 && i < len(columns) && columns[i].Type().String() == "NULL" {
 		index[timeRole] = -1
 	}
 	for _, r := range roleOrder {
@@ -167,9 +159,13 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 			continue
 		}
 		for _, i := range positions {
-			column, readErr := newParquetColumn(root.Columns()[i], r)
+			part, isPart := partFor(parts, i, len(columns))
+			column, readErr := newParquetColumn(columns[part.column], r)
 			if readErr != nil {
 				return readErr
+			}
+			if isPart {
+				column.part = &part
 			}
 			p.used = append(p.used, column)
 		}
@@ -179,10 +175,26 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	return nil
 }
 
+// nestedColumns returns the fields of the structs in a group of columns.
+func nestedColumns(group *parquet.Column) (fields []*parquet.Column) {
+	for _, c := range group.Columns() {
+		if !c.Leaf() && !c.Repeated() {
+			fields = append(fields, nestedColumns(c)...)
+		} else if len(c.Path()) > 1 && !c.Repeated() {
+			fields = append(fields, c)
+		}
+	}
+	return fields
+}
+
 // sample returns the first rows as text. A column that cannot be read stays empty, which is an error only if it is used.
-func (p *parquetReader) sample(header []string) table {
+func (p *parquetReader) sample(columns []*parquet.Column) table {
+	var header []string
+	for _, c := range columns {
+		header = append(header, strings.Join(c.Path(), "."))
+	}
 	t := table{rows: [][]string{header}}
-	for i, c := range p.parquet.Root().Columns() {
+	for i, c := range columns {
 		for row, cell := range p.firstCells(c) {
 			if row+1 == len(t.rows) {
 				t.rows = append(t.rows, make([]string, len(header)))
@@ -303,7 +315,7 @@ func (p *parquetReader) start(b *parquetBatch) (work func()) {
 
 func (p *parquetReader) fill(b *parquetBatch, rows int) (err error) {
 	defer recoverParquet(p.in.name, &err)
-	b.reset(p.in.reading.weighting)
+	b.reset(p.in.reading.weighting, p.in.dayAndMonth.order)
 	for range rows {
 		b.newRow()
 	}
@@ -380,229 +392,3 @@ func checkPages(file io.ReaderAt, c *parquetformat.ColumnMetaData) error {
 		r.Reset(chunk)
 	}
 }
-
-// A parquetColumn reads the values of one column that has a role.
-type parquetColumn struct {
-	name     string
-	role     role
-	index    int // leaf column index
-	kind     parquet.Kind
-	unsigned bool
-	uuid     bool
-	unit     int64  // timestamp units per second, or perDay; 0 for other types
-	exponent string // follows the digits of a measure that is a DECIMAL, as in 12345e-2
-
-	pages chan parquet.Page
-	err   error        // why pages is closed
-	page  parquet.Page // the last one that was received
-	taken int64        // its rows that are in batches
-}
-
-// newParquetColumn checks that a column can be read in its role.
-func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
-	column := &parquetColumn{name: columnName(c.Name()), role: r, index: c.Index()}
-	var problem string
-	switch {
-	case !c.Leaf() || c.Repeated():
-		problem = "repeated or nested"
-	case r == timeRole && !column.setTimeType(c.Type()):
-		problem = "a " + escaped(c.Type().String()) + ", not a time"
-	case r != timeRole && !column.setType(c.Type()):
-		problem = "a " + escaped(c.Type().String())
-	default:
-		return column, nil
-	}
-	fix := "cast it to a BIGINT when exporting"
-	switch r {
-	case keyRole, tenantRole:
-		fix = "cast it to a string or an integer when exporting"
-	case countRole, measureRole:
-		fix = "cast it to a BIGINT or a DOUBLE when exporting"
-	case timeRole:
-		fix = "cast it to a TIMESTAMP when exporting, or ignore it with --columns time=-"
-	}
-	return nil, &ReadError{Problem: fmt.Sprintf("column %s is %s", column.name, problem), Fix: fix}
-}
-
-// setType prepares c to read values of a type, and reports whether those suit its role.
-func (c *parquetColumn) setType(t parquet.Type) bool {
-	c.kind = t.Kind()
-	whole, decimal := true, false // Dates, times and decimals may also be stored as integers.
-	switch l := cmp.Or(t.LogicalType(), new(parquetformat.LogicalType)).Value.(type) {
-	case *parquetformat.UUIDType:
-		c.uuid = true
-	case *parquetformat.IntType:
-		c.unsigned = !l.IsSigned
-	case *parquetformat.DecimalType:
-		whole, decimal = l.Scale == 0, true
-		if c.role == measureRole { // Warehouses give the result of SUM this type.
-			c.exponent = fmt.Sprint("e-", l.Scale)
-			return true
-		}
-	case *parquetformat.DateType, *parquetformat.TimeType, *parquetformat.TimestampType, *parquetformat.Float16Type:
-		whole = false
-	}
-	isText := c.role == keyRole || c.role == tenantRole
-	switch c.kind {
-	case parquet.ByteArray, parquet.FixedLenByteArray:
-		return (isText || c.role == countRole || c.role == measureRole) && whole && !decimal // A count can be text such as 12.5%.
-	case parquet.Double, parquet.Float:
-		return !isText // DuckDB writes sum() as a double.
-	}
-	return c.integer() && whole
-}
-
-// setTimeType is like setType for a time column, which may hold timestamps, dates, strings or numbers.
-func (c *parquetColumn) setTimeType(t parquet.Type) bool {
-	c.kind = t.Kind()
-	if l := t.LogicalType(); l != nil { // parquet-go also derives one from the converted type of an older writer.
-		switch l := l.Value.(type) {
-		case *parquetformat.TimestampType:
-			if l.Unit.Value == nil {
-				return false
-			}
-			c.unit = int64(time.Second / l.Unit.Value.Duration())
-		case *parquetformat.DateType:
-			c.unit = perDay
-		case *parquetformat.DecimalType:
-			return c.integer() && l.Scale == 0
-		case *parquetformat.StringType, *parquetformat.IntType:
-		default:
-			return false
-		}
-	}
-	return c.integer() || c.kind == parquet.ByteArray || c.kind == parquet.Double || c.kind == parquet.Int96
-}
-
-func (c *parquetColumn) integer() bool { return c.kind == parquet.Int32 || c.kind == parquet.Int64 }
-
-// awaitRows makes sure that the current page has rows left.
-func (c *parquetColumn) awaitRows() error {
-	for c.page == nil || c.taken == c.page.NumRows() {
-		parquet.Release(c.page)
-		c.page = <-c.pages
-		c.taken = 0
-		if c.page == nil {
-			return c.err
-		}
-	}
-	return nil
-}
-
-// setAll sets the column's field in all rows of a batch. It reads the arrays that parquet-go has decoded, because
-// a parquet.Value for each field would take as long as the decoding. It panics if a damaged page has too few values.
-func (c *parquetColumn) setAll(b *batch, page parquet.Page) {
-	values := page.Data() // without nulls
-	var indexes []int32
-	dictionary := page.Dictionary()
-	if dictionary != nil {
-		indexes = values.Int32()
-		values = dictionary.Page().Data()
-	}
-	set := c.setter(b, &values)
-	defined := page.DefinitionLevels() // empty for a required column
-	next := 0
-	for i := range b.rows {
-		r := &b.rows[i]
-		var readErr *ReadError
-		switch {
-		// In a flat optional column, definition level 0 means null. A null has no entry in the values, so next stays.
-		case len(defined) > 0 && defined[i] == 0:
-			readErr = b.setField(r, c.role, nullWord, true)
-		case dictionary != nil:
-			readErr = set(r, int(indexes[next]))
-			next++
-		default:
-			readErr = set(r, next)
-			next++
-		}
-		if readErr != nil && r.err == nil {
-			r.err = readErr
-		}
-	}
-}
-
-var nullWord = []byte("null")
-
-// setter returns a function that sets the column's field to value i. A value means what its text would in a CSV file.
-func (c *parquetColumn) setter(b *batch, values *encoding.Values) func(r *row, i int) *ReadError {
-	switch c.kind {
-	case parquet.Int32:
-		numbers := values.Int32()
-		if c.unsigned {
-			return func(r *row, i int) *ReadError { return c.setInteger(b, r, int64(uint32(numbers[i]))) }
-		}
-		return func(r *row, i int) *ReadError { return c.setInteger(b, r, int64(numbers[i])) }
-	case parquet.Int64:
-		numbers := values.Int64()
-		return func(r *row, i int) *ReadError { return c.setInteger(b, r, numbers[i]) }
-	case parquet.Int96:
-		times := values.Int96()
-		return func(r *row, i int) *ReadError { return b.setField(r, c.role, int96Text(times[i]), false) }
-	case parquet.Float:
-		numbers := values.Float()
-		return func(r *row, i int) *ReadError { return c.setFloat(b, r, float64(numbers[i])) }
-	case parquet.Double:
-		numbers := values.Double()
-		return func(r *row, i int) *ReadError { return c.setFloat(b, r, numbers[i]) }
-	case parquet.FixedLenByteArray:
-		data, size := values.FixedLenByteArray()
-		return func(r *row, i int) *ReadError { return c.setBytes(b, r, data[i*size:(i+1)*size]) }
-	}
-	data, offsets := values.ByteArray()
-	return func(r *row, i int) *ReadError { return c.setBytes(b, r, data[offsets[i]:offsets[i+1]]) }
-}
-
-// int96Text formats the timestamp that Spark and Hive write by default: the nanoseconds since midnight in 64 bits, and
-// then the Julian day.
-func int96Text(v deprecated.Int96) []byte {
-	const unixEpoch = 2_440_588 // the Julian day of 1970-01-01
-	midnight := (int64(v[2]) - unixEpoch) * secondsPerDay
-	return time.Unix(midnight, v.Int64()).UTC().AppendFormat(nil, time.RFC3339Nano)
-}
-
-func (c *parquetColumn) setBytes(b *batch, r *row, text []byte) *ReadError {
-	if c.exponent != "" {
-		text = fmt.Append(nil, new(big.Int).SetBytes(text), c.exponent)
-	} else if c.uuid {
-		text = []byte(uuid.UUID(text).String())
-	} else if len(text) > maxLine {
-		return &ReadError{Field: c.name, Text: quote(text), Problem: fmt.Sprintf("longer than %d MiB", maxLine>>20)}
-	}
-	return b.setField(r, c.role, text, false)
-}
-
-func (c *parquetColumn) setFloat(b *batch, r *row, x float64) *ReadError {
-	return b.setField(r, c.role, strconv.AppendFloat(nil, x, 'f', -1, 64), false)
-}
-
-func (c *parquetColumn) setInteger(b *batch, r *row, n int64) *ReadError {
-	var err error
-	switch {
-	case c.role == bytesRole && n >= 0: // This avoids a conversion to text and back.
-		r.bytes = n
-	case c.exponent != "":
-		return b.setField(r, c.role, fmt.Append(nil, n, c.exponent), false)
-	case c.unit == 0:
-		return b.setField(r, c.role, c.digits(b, n), false)
-	case c.unit == perDay:
-		r.at, err = newTimestamp(n*secondsPerDay, 0)
-	default:
-		r.at, err = fromUnix(n, c.unit)
-	}
-	if err != nil {
-		return timeError(c.digits(b, n), err)
-	}
-	return nil
-}
-
-func (c *parquetColumn) digits(b *batch, n int64) []byte {
-	var buffer [20]byte
-	if c.unsigned {
-		return b.keep(strconv.AppendUint(buffer[:0], uint64(n), 10))
-	}
-	return b.keep(strconv.AppendInt(buffer[:0], n, 10))
-}
-
-// perDay is the value of parquetColumn.unit for date columns.
-const perDay = -1

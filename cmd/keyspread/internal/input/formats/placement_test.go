@@ -112,7 +112,7 @@ func TestProfileMatchesSource(t *testing.T) {
 			e, key = partition.Int64, rapid.OneOf(rapid.StringMatching(`0?[1-9]`), rapid.StringMatching(`-?[1-9][0-9]{0,17}`))
 		}
 		list := keyList(t, key)
-		in, err := formats.Load(strings.NewReader(list), "-", formats.Options{})
+		in, err := formats.Load(strings.NewReader(list), "-", formats.Options{Stated: formats.Settings{Encoding: &partition.Raw}})
 		if err != nil {
 			t.Fatal(err)
 		}

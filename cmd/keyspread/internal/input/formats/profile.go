@@ -17,30 +17,6 @@ import (
 // This file reads the profiles that keyspread has saved. Package profile decodes them. The code here recognises them
 // even if they are damaged, and adds their keys to a collector.
 
-// isUTF16JSON reports whether text starts like JSON in UTF-16, with either byte order.
-func isUTF16JSON(text []byte) bool {
-	// Without a byte-order mark, UTF-16 shows as ASCII characters that alternate with zero bytes. One such character
-	// could be the start of a binary key, so two are required.
-	const prefixLen = 2 // characters
-	text = bytes.TrimPrefix(bytes.TrimPrefix(text, []byte(utf16LittleEndian)), []byte(utf16BigEndian))
-	for low := range 2 {
-		var characters []byte
-		for at := 0; at+1 < len(text) && len(characters) < prefixLen; at += 2 {
-			c, high := text[at+low], text[at+1-low]
-			if high != 0 || c == 0 || c > '~' {
-				break
-			}
-			if len(characters) > 0 || !bytes.ContainsRune([]byte(jsonSpace), rune(c)) {
-				characters = append(characters, c)
-			}
-		}
-		if len(characters) == prefixLen && (characters[0] == '{' || characters[0] == '[') {
-			return true
-		}
-	}
-	return false
-}
-
 // profileFormat is the output of keyspread merge.
 var profileFormat = format{
 	name:  ProfileFormat,
@@ -49,12 +25,9 @@ var profileFormat = format{
 	read:  readProfile,
 }
 
-// sniffProfile also matches saved results, damaged profiles, empty JSON and UTF-16 JSON. They then
+// sniffProfile also matches saved results, damaged profiles and empty JSON. They then
 // cause an error instead of being read as bare keys.
 func sniffProfile(s sample) (reason string, ok bool) {
-	if isUTF16JSON(s.text) {
-		return "because it is JSON in UTF-16", true
-	}
 	text := bytes.Trim(s.text, jsonSpace)
 	if s.whole && slices.Contains([]string{"{}", "[]", "null"}, string(text)) {
 		return "because it is empty JSON", true
@@ -137,9 +110,6 @@ func readProfile(src *source, in *collector) error {
 	}
 	if err := in.Memory.Fits(2 * int64(len(text))); err != nil { // The text and its block are held whole.
 		return fmt.Errorf("%s: %w", in.name, err)
-	}
-	if isUTF16JSON(text) {
-		return &ReadError{Name: in.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
 	}
 	if s := (sample{text: text, whole: true}); !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
 		return &ReadError{

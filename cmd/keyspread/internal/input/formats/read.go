@@ -85,8 +85,11 @@ type Options struct {
 	// Memory limits the memory used for reading. Nil means no limit.
 	Memory *MemoryLimit
 
-	// Reopen, if set, returns the input again from its start. Without it, Load cannot compare several columns that may be
-	// the time, and adds a blocker instead.
+	// SharesOnly means that the caller uses no rates, so columns that may be the time need not agree on those.
+	SharesOnly bool
+
+	// Reopen, if set, returns the input again from its start. Without it, Load copies a pipe to a temporary file if the
+	// columns call for another pass.
 	Reopen func() (io.ReadCloser, error)
 
 	// Progress, if set, is called after each percent of a regular file from [Open].
@@ -100,6 +103,8 @@ type Options struct {
 	tried         measure // the unused one that Columns selects for this pass
 	perAmount     float64 // see weigher
 	asProportions bool    // the durations are an ordinary count, because the number of records is unknown
+
+	dateOrder dateOrder // set for a further pass if the first has guessed wrong
 }
 
 // IgnoresPartitions reports whether the caller or the user has ruled out the partitions in the input.
@@ -113,9 +118,11 @@ type Settings struct {
 	Encoding   *partition.KeyEncoding // converts the text of a key to bytes
 	Partitions []int
 	WhatIf     bool // see [traffic.Observed]
+
+	AssumedEncoding bool // Encoding may be a default, as it is in a saved plan
 }
 
-// Times says how much of the timing [Load] keeps. A time is RFC 3339, a date, or a Unix time whose unit is inferred
+// Times says how much of the timing [Load] keeps. A time is a date, or a Unix time whose unit is inferred
 // from its size. An empty time or -1 means unknown.
 type Times int
 
@@ -173,7 +180,7 @@ type Input struct {
 // Window returns the length of the windows for which the input was read. Zero stands for the usual minute.
 func (in *Input) Window() time.Duration { return in.given.Windows.Window }
 
-// Load reads keys with their counts, or the loads of partitions. The input must be uncompressed; see [Open]. The name
+// Load reads keys with their counts, or the loads of partitions. The input must be uncompressed and decoded; see [Open]. The name
 // is used for messages and format detection, and "-" means standard input.
 //
 // Tables and JSON use the names listed for [Columns]. A table without a header is
@@ -187,10 +194,13 @@ func (in *Input) Window() time.Duration { return in.given.Windows.Window }
 // Invalid or empty input causes a [*ReadError]. If the keys only do not fit the topic's encoding, Load returns the
 // input as well, so that the profile of a long scan is not lost.
 func Load(r io.Reader, name string, o Options) (*Input, error) {
-	src := newSource(r, name, bufferSize)
+	src := newSource(o.reopenable(r), name, bufferSize)
 	in, f, err := begin(src, name, o, nil)
 	if err != nil {
 		return nil, err
+	}
+	if pipe, ok := src.r.(*spool); ok {
+		pipe.isNeeded = in.mayReadAgain
 	}
 	return in.load(src, f)
 }
@@ -202,8 +212,9 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		}
 	}()
 	statedKey := in.Columns.Key
-	in.keepPipe(src, f)
-	if err := in.run(src, f); err != nil {
+	if err := in.run(src, f); in.otherOrder {
+		return in.loadInOtherOrder()
+	} else if err != nil {
 		return nil, err
 	}
 	input := &Input{Name: in.name, Format: f.name, Rows: in.rows, Scan: in.scan, Topic: in.Stated.Topic()}
@@ -276,14 +287,18 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	if o.Coverage > 0 && (isTopic || use != nil) {
 		return nil, format{}, fmt.Errorf("%s: %w", src.name, ErrNoCounts)
 	}
-	key, _ := ParseKey(o.Columns.Key) // Check has parsed it.
 	given := o
+	var keyPart *cellPart
+	if !isTopic { // A scan has selected the fields.
+		keyPart, _ = o.cutKeyPart() // Check has parsed it.
+	}
+	key, _ := ParseKey(o.Columns.Key)
 	if o.IgnoresPartitions() {
 		o.Columns.Partition = noColumn
 	}
 	o.Columns = o.columnsFor(key)
 	in := newCollector(src.name, o)
-	in.given = given
+	in.given, in.keyPart = given, keyPart
 	if key != nil && (isTopic || key.Field() == "") {
 		in.derive(key)
 	}
@@ -304,38 +319,15 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 		in.format, in.layout = topicFormat.name, topicFormat.layout()
 		return in, topicFormat, nil
 	}
-	// Excel starts "CSV UTF-8" with a byte-order mark, which would become part of the first column name or key.
-	src.skipBOM()
-	// Windows PowerShell 5 redirects output as UTF-16. Read as bytes, each key would be full of zeros, and would hash
-	// to another partition than the real key.
-	if start := string(src.sample(len(utf16LittleEndian)).text); start == utf16LittleEndian || start == utf16BigEndian {
-		return nil, format{}, &ReadError{Name: src.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
-	}
-	var f format
-	if o.Format == Auto || o.Format == "" {
-		s := src.sample(sampleSize)
-		s.names, s.needsPartitions = o.Columns, use != nil
-		var readErr *ReadError
-		if f, in.reason, readErr = detectFormat(s, extension(name)); readErr != nil {
-			return nil, f, src.sampleError(readErr)
-		}
-	} else {
-		var err error
-		if f, err = formatNamed(o.Format); err != nil {
-			return nil, f, err
-		}
+	f, err := in.chooseFormat(src, extension(name))
+	if err != nil {
+		return nil, f, err
 	}
 	in.format, in.layout = f.name, f.layout()
 	// Only a guess from the content can be blamed for a bad line, so only then do errors suggest another format.
 	in.guessed = in.reason != "" && in.reason != byName
 	return in, f, nil
 }
-
-const (
-	utf16Fix          = "convert it to UTF-8: iconv -f UTF-16 -t UTF-8"
-	utf16LittleEndian = "\xFF\xFE"
-	utf16BigEndian    = "\xFE\xFF"
-)
 
 const traceFix = "a trace has the columns time,key[,tenant][,bytes]; name them in a header, or with --key, --tenant and --columns"
 

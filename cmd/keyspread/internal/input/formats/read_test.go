@@ -62,7 +62,7 @@ func TestRead(t *testing.T) {
 		{label: "a newline alone is one empty key", input: "\n", format: Keys, want: `"" 1 0`},
 		{label: "kcat's `%p %k`", options: as(Keys), input: "3 user-7\n3 user-8\n", format: Keys, want: `"3 user-7" 1 0 | "3 user-8" 1 0`},
 		{label: "redis keys", input: "100:48069\n", format: Keys, want: `"100:48069" 1 0`},
-		{label: "NUL and invalid UTF-8", options: as(Keys), input: "a\x00b\n\xff\xfea\n", format: Keys, want: `"a\x00b" 1 0 | "\xff\xfea" 1 0`},
+		{label: "NUL and invalid UTF-8", options: Options{Format: Keys, Stated: anyBytes}, input: "a\x00b\n\xff\xfea\n", format: Keys, want: `"a\x00b" 1 0 | "\xff\xfea" 1 0`},
 		{label: "spaces are part of a key", options: as(Keys), input: " a\na \n", format: Keys, want: `" a" 1 0 | "a " 1 0`},
 		{label: "quotes are part of a bare key", input: "\"a\"\n", format: Keys, want: `"\"a\"" 1 0`},
 		{label: "backslash N is a bare key", input: "\\N\n", format: Keys, want: `"\\N" 1 0`},
@@ -79,7 +79,8 @@ func TestRead(t *testing.T) {
 		{label: "header", input: "key,count\na,3\nb,4\na,5\n", format: CSV, want: `"a" 8 0 | "b" 4 0`},
 		{label: "columns in any order and case", input: "Tenant,BYTES,x,Count,KEY\nacme,10,?,2,a\n", format: CSV, want: `"a" 2 10 acme`},
 		{label: "tabs", input: "key\tcount\ta,b\na,b\t2\t1\n", format: TSV, want: `"a,b" 2 0`},
-		{label: "spaces around names and numbers", input: "key , count\na, 2\nb ,3 \n", format: CSV, want: `"a" 2 0 | "b " 3 0`},
+		{label: "spaces around names and numbers", input: "key , count\na, 2\nb ,3 \n", format: CSV, want: `"a" 2 0 | "b" 3 0`},
+		{label: "spaces around a key alone", input: "key,count\na, 2\nb ,3 \n", format: CSV, want: `"a" 2 0 | "b " 3 0`},
 		{label: "trace", input: "time,key,tenant,bytes\nt,a,x,5\nt,b,y,1\nt,a,x,7\n", format: CSV, want: `"a" 2 12 x | "b" 1 1 y`},
 		{label: "one column", input: "key\na\nb\na\n", format: CSV, want: `"a" 2 0 | "b" 1 0`},
 		{label: "byte-order mark and CR LF", input: "\xEF\xBB\xBFkey,count\r\na,1\r\n", format: CSV, want: `"a" 1 0`},
@@ -104,7 +105,7 @@ func TestRead(t *testing.T) {
 		{label: "largest count", input: "key,count\na,9223372036854775807\n", format: CSV, want: `"a" 9223372036854775807 0`},
 		{label: "no bytes", input: "key,bytes\na,\nb,\\N\nc,3\n", format: CSV, want: `"a" 1 0 | "b" 1 0 | "c" 1 3`},
 		{label: "one key, two tenants", input: "key,tenant\na,x\nb,y\na,y\na,z\n", format: CSV, want: `"a" 3 0 x | "b" 1 0 y`},
-		{label: "invalid UTF-8", input: "key,count\n\xff\x00,1\n\"\xfe\",1\n", format: CSV, want: `"\xff\x00" 1 0 | "\xfe" 1 0`},
+		{label: "invalid UTF-8", options: Options{Stated: anyBytes}, input: "key,count\n\xff\x00,1\n\"\xfe\",1\n", format: CSV, want: `"\xff\x00" 1 0 | "\xfe" 1 0`},
 		{label: "named .csv.gz", name: "a/orders.CSV.gz", input: "key,count\na,1\n", format: CSV, want: `"a" 1 0`},
 		{label: "named .tsv.zst", name: "orders.tsv.zst", input: "key\tcount\na\t1\n", format: TSV, want: `"a" 1 0`},
 
@@ -176,7 +177,7 @@ func TestReadErrors(t *testing.T) {
 		{label: "overflow", input: "key,count\na,9223372036854775808\n", want: `orders.csv:2:3: count "9223372036854775808": larger than 9223372036854775807`},
 		{label: "overflow of the total", input: "key,count\na,9223372036854775807\nb,1\n", want: `orders.csv:3:3: "1": the total number of records exceeds 9223372036854775807; skip bad lines with --skip-bad 1`},
 		{label: "bytes", input: "key,bytes\na,x\n", want: `orders.csv:2:3: bytes "x": not a whole number of bytes; write digits only`},
-		{label: "too few fields", input: "key,count\na\n", want: `orders.csv:2: "a": 1 field, but the header has 2`},
+		{label: "too few fields", input: "key,count\na\n", want: `orders.csv:2: "a": 1 field, but the header has 2; if the line is a remark and not a row, remove it`},
 		{label: "too many fields", input: "key,count\na,b,1\r\n", want: `orders.csv:2: "a,b,1": 3 fields, but the header has 2; put a field that contains a comma in double quotes`},
 		{label: "too many fields without a header", name: "-", input: manyLines(20000, func(i int) string { return fmt.Sprintf("a%d,1", i) }) + "a,1,2\n", want: `standard input:20001: "a,1,2": 3 fields, but the first row has 2; put a field that contains a comma in double quotes, or read whole lines as keys with --input-format keys`},
 		{label: "tab in a TSV key", name: "a.tsv", input: "key\tcount\na\tb\t1\n", want: `a.tsv:2: "a\tb\t1": 3 fields, but the header has 2; put a field that contains a tab in double quotes`},
@@ -197,7 +198,7 @@ func TestReadErrors(t *testing.T) {
 		{label: "byte-order mark alone", name: "-", input: "\xEF\xBB\xBF", want: `no keys in standard input; the input is empty`},
 		{label: "header alone", input: "key,count\n", want: `no keys in orders.csv; it has a header and no rows`},
 		{label: "all skipped", options: Options{SkipBad: 2}, input: "key,count\na,x\n", want: `no keys in orders.csv; bad lines skipped: 1`},
-		{label: "too many bad lines", options: Options{SkipBad: 1}, input: "key,count\na,x\nb,1\nc\n", want: `orders.csv:4: "c": 1 field, but the header has 2`},
+		{label: "too many bad lines", options: Options{SkipBad: 1}, input: "key,count\na,x\nb,1\nc\n", want: `orders.csv:4: "c": 1 field, but the header has 2; if the line is a remark and not a row, remove it`},
 	} {
 		t.Run(test.label, func(t *testing.T) {
 			if test.name == "" {
@@ -239,7 +240,7 @@ func TestReadFailingReader(t *testing.T) {
 }
 
 func TestReadStuckReader(t *testing.T) {
-	_, _, err := loadKeys(stuckReader{}, "-", Options{})
+	_, _, err := keysFrom(newSource(stuckReader{}, "-", bufferSize), "-", Options{})
 	if !errors.Is(err, io.ErrNoProgress) {
 		t.Errorf("error %v, want no progress", err)
 	}
@@ -279,7 +280,6 @@ func TestNotes(t *testing.T) {
 		{label: "chosen", name: "x.csv", input: "a\n", format: Keys},
 		{label: "stripped", name: "-", input: "\xEF\xBB\xBFa\r\nb\r\n", want: []string{
 			"standard input: because no other format matches, assuming bare keys, one per line; select another format with --input-format",
-			"standard input: removed the byte-order mark before the first key",
 			"standard input: lines end with CR LF; the CR is removed from the keys",
 		}},
 	} {
@@ -322,10 +322,6 @@ func TestSummary(t *testing.T) {
 		t.Errorf("total %d records, %d bytes, want 5 and 13", records, size)
 	}
 
-	_, sum, err = loadKeys(strings.NewReader("\xFF\xFEa\x00\n\x00"), "-", Options{})
-	if err == nil || !strings.Contains(err.Error(), "UTF-16") {
-		t.Errorf("UTF-16: %v, %q", err, sum.Warnings)
-	}
 	_, sum, err = loadKeys(strings.NewReader("key\na\n\n\nb\n"), "-", Options{})
 	if err != nil || len(sum.Warnings) != 1 ||
 		sum.Warnings[0] != "uncounted-lines 2 blank" {
@@ -415,7 +411,7 @@ func TestSamples(t *testing.T) {
 		"map":        "key,client,partitions,partition\nuser-7,java,12,3\nx,librdkafka,12,\n\"a,b\",java,12,0\n\\N,java,12,5\n,java,12,2\n",
 	} {
 		var got []Sample
-		findings, err := Samples(strings.NewReader(text), "-", Options{}, func(s Sample) error {
+		findings, err := Samples(decoded(strings.NewReader(text)), "-", Options{}, func(s Sample) error {
 			got = append(got, s)
 			return nil
 		})

@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 )
 
-// This file buffers an input, and splits it into lines. Detection looks at the start of the input before a reader
+// This file buffers an input. Detection looks at the start of the input before a reader
 // consumes it, and standard input cannot be read twice, so both work on the same buffer.
 
 // maxLine is the maximum length of a line or multi-line record, in bytes. Without a limit, a file that has no line
@@ -22,8 +21,6 @@ var maxLine = profile.MaxKeySize
 
 // bufferSize is the initial buffer size in bytes. The buffer grows to fit long lines.
 const bufferSize = 256 << 10
-
-var byteOrderMark = []byte("\xEF\xBB\xBF")
 
 // A source is a buffered input. Unlike bufio.Reader, it can grow its buffer to look ahead, and it
 // tracks the line number and memory limit.
@@ -39,8 +36,8 @@ type source struct {
 	err      error // first error from r, including io.EOF
 	line     int   // number of the line at pos, from 1
 
-	chunkSize       int  // see readChunks
-	started, hasBOM bool // skipBOM has been called, and has found a byte-order mark
+	chunkSize int  // see readChunks
+	endsInCR  bool // see findLineEnds
 }
 
 func newSource(r io.Reader, name string, size int) *source {
@@ -72,6 +69,9 @@ func (s *source) extend() {
 	}
 	for range emptyReads {
 		n, err := limitedReader{s.r, s.memory}.Read(s.buf[s.end:])
+		if s.endsInCR {
+			replaceCR(s.buf[s.end:][:n])
+		}
 		s.end += n
 		s.err = err
 		if n > 0 || err != nil {
@@ -90,23 +90,24 @@ func (s *source) sample(n int) sample {
 	return sample{text: w[:min(n, len(w))], whole: s.err != nil && len(w) <= n}
 }
 
-// skipBOM removes a leading UTF-8 byte-order mark and reports whether it found one. Repeated calls
-// return the same result.
-func (s *source) skipBOM() (marked bool) {
-	if s.started {
-		return s.hasBOM
+// findLineEnds turns the CRs of the whole input into line feeds, if the buffered text has lines that end so. Excel does that in
+// "CSV (Macintosh)". A cell can still contain a line feed, and binary data has about as many of either.
+func (s *source) findLineEnds() {
+	text := s.window()[:min(len(s.window()), sampleSize)]
+	alone := bytes.Count(text, []byte("\r")) - bytes.Count(text, []byte("\r\n"))
+	lineFeeds := bytes.Count(bytes.TrimRight(text, "\n"), newlineByte)
+	s.endsInCR = alone > max(1, rowsPerOutlier*lineFeeds) && !hasControl(text)
+	if s.endsInCR {
+		replaceCR(s.window())
 	}
-	s.started = true
-	// Wait for more bytes only while they could still be a mark. A user who types a key of one letter expects an answer
-	// at once.
-	for s.err == nil && len(s.window()) < len(byteOrderMark) && bytes.HasPrefix(byteOrderMark, s.window()) {
-		s.extend()
+}
+
+func replaceCR(text []byte) {
+	for i, c := range text {
+		if c == '\r' {
+			text[i] = '\n'
+		}
 	}
-	if bytes.HasPrefix(s.window(), byteOrderMark) {
-		s.hasBOM = true
-		s.pos += len(byteOrderMark)
-	}
-	return s.hasBOM
 }
 
 // failure returns any read error other than io.EOF, with the current line number.
@@ -134,6 +135,9 @@ func lineTooLong(text []byte) *ReadError {
 // error instead, because the failure may have truncated the sample.
 func (s *source) sampleError(readErr *ReadError) error {
 	readErr.Name = s.name
+	if readErr.Line > 0 { // The sample starts below any title.
+		readErr.Line += s.line - 1
+	}
 	s.line += bytes.Count(s.window(), newlineByte)
 	return cmp.Or(s.failure(), error(readErr))
 }
@@ -165,168 +169,6 @@ func (s *source) readAll() ([]byte, error) {
 	var b bytes.Buffer
 	_, err := s.copyTo(&b, maxDocument, "split the data into several files")
 	return b.Bytes(), err
-}
-
-// Lines reads one key per line. Range over [Lines.All], then check [Lines.Err].
-//
-// It removes LF or CR LF line endings and a leading UTF-8 byte-order mark, and preserves all other bytes. It yields
-// each line as soon as it arrives, so it suits interactive input.
-type Lines struct {
-	src     *source
-	note    func(string)
-	started bool
-	crlf    bool // CR LF endings have been reported
-	err     error
-}
-
-// NewLines returns the lines of r. The name appears in messages, and "-" means standard input. If
-// note is not nil, it is called when a byte-order mark or the first CR is removed, because a
-// producer that keeps them hashes different keys.
-func NewLines(r io.Reader, name string, note func(string)) *Lines {
-	return linesOf(newSource(r, name, bufferSize), note)
-}
-
-func linesOf(src *source, note func(string)) *Lines {
-	if note == nil {
-		note = func(string) {}
-	}
-	return &Lines{src: src, note: note}
-}
-
-// All yields line numbers, from 1, and texts. A text is never nil and is valid until the next
-// iteration. Calling All again resumes after the last line that it yielded.
-func (l *Lines) All() iter.Seq2[int, []byte] {
-	return func(yield func(int, []byte) bool) {
-		for {
-			number := l.src.line
-			text, ok := l.next()
-			if !ok || !yield(number, text) {
-				return
-			}
-		}
-	}
-}
-
-// Err returns the error that stopped All, a [*ReadError], or nil at the end of
-// the input.
-func (l *Lines) Err() error { return l.err }
-
-func (l *Lines) next() (text []byte, ok bool) {
-	s := l.src
-	if !l.started {
-		l.started = true
-		if s.skipBOM() {
-			l.note(s.name + ": removed the byte-order mark before the first key")
-		}
-	}
-	searched := 0 // length of the prefix that has no line feed
-	for l.err == nil {
-		w := s.window()
-		if i := bytes.IndexByte(w[searched:], '\n'); i >= 0 {
-			return l.take(w[:searched+i], 1)
-		}
-		searched = len(w)
-		switch {
-		case searched > maxLine+len("\r"):
-			l.err = s.tooLong()
-		case s.err == nil:
-			s.extend()
-		// After a read error, the rest of the buffer may be half a key, so it is not a last line.
-		case s.failure() != nil:
-			l.err = s.failure()
-		case len(w) > 0:
-			return l.take(w, 0)
-		default:
-			return nil, false
-		}
-	}
-	return nil, false
-}
-
-// take consumes line and the following end bytes (1 for a line feed, 0 at EOF). It returns line without a final CR.
-func (l *Lines) take(line []byte, end int) ([]byte, bool) {
-	text := dropCR(line)
-	if len(text) > maxLine {
-		l.err = l.src.tooLong()
-		return nil, false
-	}
-	if len(text) < len(line) && !l.crlf {
-		l.crlf = true
-		l.note(l.src.name + ": lines end with CR LF; the CR is removed from the keys")
-	}
-	l.src.pos += len(line) + end
-	l.src.line++
-	l.src.cut = end == 0
-	return text, true
-}
-
-func dropCR(line []byte) []byte { return bytes.TrimSuffix(line, []byte("\r")) }
-
-// A lineParser parses a line into r, whose count is preset to 1. It returns false for a valid line
-// that is not a record. The caller adds the name and line number to an error.
-type lineParser func(line []byte, r *row) (ok bool, readErr *ReadError)
-
-// readRows reads the output of a tool that prints one record per line. It skips blank lines and status messages.
-func readRows(src *source, in *collector, parse lineParser) error {
-	return readLines(linesOf(src, nil), in, func(line []byte, r *row) (bool, *ReadError) {
-		if len(line) == 0 || isToolMessage(line) {
-			return false, nil
-		}
-		return parse(line, r)
-	})
-}
-
-// readLines counts the rows that parse finds. It calls parse in order, because a line can depend on earlier ones.
-func readLines(lines *Lines, in *collector, parse lineParser) error {
-	in.reportFormat()
-	start := func(b *lineBatch) func() {
-		b.fill(lines, parse)
-		if len(b.text) == 0 && len(b.rows) == 0 {
-			return nil
-		}
-		return func() { in.findKeys(&b.batch) }
-	}
-	err := inOrder(in.batches(), start, func(b *lineBatch) error { return in.addBatch(&b.batch, b.locate) })
-	return cmp.Or(err, lines.Err())
-}
-
-// A lineBatch holds rows of one line each.
-type lineBatch struct {
-	batch
-	places []linePlace // by row
-}
-
-// A linePlace is the line of a row, and the column of its key or its error.
-type linePlace struct{ line, column int }
-
-func (b *lineBatch) fill(lines *Lines, parse lineParser) {
-	b.reset(weighting{})
-	b.places = b.places[:0]
-	for number, line := range lines.All() {
-		// The row points into the line, and must outlive the next read from the source.
-		line = b.keep(line)
-		r := b.newRow()
-		isRecord, readErr := parse(line, r)
-		switch {
-		case readErr != nil:
-			readErr.Text = cmp.Or(readErr.Text, quote(line))
-			r.err = readErr
-			b.places = append(b.places, linePlace{number, readErr.Column})
-		case isRecord:
-			b.places = append(b.places, linePlace{number, offset(line, r.key) + 1})
-		default:
-			b.rows = b.rows[:len(b.rows)-1]
-		}
-		if len(b.text) >= lines.src.chunkSize || len(b.rows) == batchRows {
-			return
-		}
-	}
-}
-
-func (b *lineBatch) locate(row int, err *ReadError) {
-	err.Line = b.places[row].line
-	err.Column = b.places[row].column
-	err.Text = cmp.Or(err.Text, quote(b.rows[row].key))
 }
 
 // offset returns the position of the subslice part in line. Both slices reach to the end of the same array, so their

@@ -45,7 +45,9 @@ func (s sample) split(separator byte) table {
 	r.FieldsPerRecord = -1
 	t := table{separator: separator}
 	for row, err := r.Read(); err == nil && len(t.rows) < sampleRows; row, err = r.Read() {
-		t.rows = append(t.rows, row)
+		if !isEmptyRow([]byte(strings.Join(row, ""))) {
+			t.rows = append(t.rows, row)
+		}
 	}
 	return t
 }

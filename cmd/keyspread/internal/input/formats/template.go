@@ -122,6 +122,7 @@ func (in *collector) keepTimes() {
 func (in *collector) settleKey(t table) {
 	c, header := &in.Columns, t.first()
 	c.sample = &t
+	in.guessDateOrder(t)
 	column := findColumn(header, c.Key)
 	switch {
 	case c.template != nil && column >= 0: // A column is named a+b.
@@ -148,6 +149,8 @@ func (in *collector) keyedBy(stated string) string {
 		return r == unused || r == tenantRole
 	}
 	switch {
+	case in.keyPart != nil:
+		return in.keyPart.name
 	case in.derived != nil:
 		return cmp.Or(in.derived.Field(), in.derived.String())
 	case in.scan != nil:
@@ -310,13 +313,13 @@ func shareOf(n, part, whole int64) int64 {
 // checkTemplate returns an error if a format cannot supply the rows that a template needs.
 func (in *collector) checkTemplate(f format) error {
 	switch d := in.derived; {
-	case d == nil:
+	case d == nil && in.keyPart == nil:
 	case f.loadsOnly || f.name == ProfileFormat || f.name == Spark:
 		return &ReadError{
-			Name: in.name, Problem: fmt.Sprintf("the key %s needs records, but there is only a summary", d),
+			Name: in.name, Problem: fmt.Sprintf("the key %s needs records, but there is only a summary", in.given.Columns.Key),
 			Fix: "give the topic or an export of its keys, or remove --key",
 		}
-	case in.onSample != nil && d.Draws() > 1:
+	case in.onSample != nil && d != nil && d.Draws() > 1:
 		return &ReadError{
 			Name: in.name, Problem: fmt.Sprintf("the random key %s cannot explain the partitions", d),
 			Fix: "select the key that the producer sent",

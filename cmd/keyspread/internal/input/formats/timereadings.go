@@ -147,7 +147,7 @@ func (in *collector) settleTime(t *traffic.Traffic) (*collector, *traffic.Traffi
 	return best.collector, best.traffic
 }
 
-// reread is like judgeTime for another candidate. The reading is nil if the input is a pipe, or if the column has a
+// reread is like judgeTime for another candidate. The reading is nil if the input is gone, or if the column has a
 // fault, which the user sees after choosing that column.
 func (in *collector) reread(candidate int) (_ *timeReading, possible bool) {
 	o := in.given
@@ -239,7 +239,7 @@ func (r *timeReading) agrees(other *timeReading) bool {
 	}
 	// The times give the peak and mean rates, unless the user has stated the peak. A reading without times gives no rate,
 	// and so no wrong one.
-	givesRates := r.Rate == 0 && other.timeline != nil
+	givesRates := r.Rate == 0 && !r.SharesOnly && other.timeline != nil
 	sameRates := alike(r.peak.Rate, other.peak.Rate) && alike(float64(r.span), float64(other.span))
 	return slices.EqualFunc(r.peak.Imbalances, other.peak.Imbalances, alike) && (sameRates || !givesRates)
 }

@@ -15,31 +15,37 @@ import (
 // These are the parts of anyDate.
 const (
 	yearFirst = `[12]\d{3}[-/.]\d\d?[-/.]\d\d?`
-	yearLast  = `(\d\d?[-/. ](\d\d?|\pL{3})|\pL{3,9} \d\d?,?)[-/. ](19|20)\d\d|\d\d?/\d\d?/\d\d`
-	andTime   = `[ T:,@]+\d\d?(:\d\d\S*( \S+){0,2})?` // Words such as PM and CET can follow.
+	yearLast  = `(\d\d?[-/. ](\d\d?|\pL{3,9})|\pL{3,9} \d\d?,?)[-/. ](19|20)\d\d|\d\d?(/\d\d?/|-\pL{3}-)\d\d`
+	andTime   = `[ T:,@]+\d\d?(:\d\d\S*( \S+){0,3})?` // Words such as PM and CET can follow.
 )
 
 var (
 	// unixTime matches a Unix time from 2011, when Kafka appeared, to 2033, in seconds or a smaller unit. A wider range
 	// would match the many IDs that count from 1000000000. parseTime accepts other years.
 	unixTime = regexp.MustCompile(`^1[3-9]\d{8}(\d{3}){0,3}(\.\d+)?$`)
-	// anyDate matches a cell such as 03/01/2026, [01/Mar/2026:10:00:00] or Mar 1, 2026, as well as the dates that can be
-	// read. For the former, an error is better than ignoring their column.
-	anyDate   = regexp.MustCompile(`^\[?(\pL{3},? )?((` + yearFirst + `|` + yearLast + `)(` + andTime + `)?|\pL{3} +\d\d?` + andTime + `)$`)
+	// anyDate matches a cell such as 03/01/2026, [01/Mar/2026:10:00:00] or Mar 1, 2026. If one cannot be read, an
+	// error is better than ignoring its column.
+	anyDate   = regexp.MustCompile(`^\[?(\pL{3,9},? )?((` + yearFirst + `|` + yearLast + `)(` + andTime + `)?|\pL{3} +\d\d?` + andTime + `)$`)
 	onlyDate  = regexp.MustCompile(`^(` + yearFirst + `|` + yearLast + `)$`)
 	yearPart  = regexp.MustCompile(`\b(19|20)\d\d\b`)
 	clockPart = regexp.MustCompile(`\d:\d\d:\d\d`)
 
 	// These match a word in snake case or camel case, as in created_at, eventTime and orderID.
 	timeWord = regexp.MustCompile(`(?i:time|stamp|epoch|(^|\PL)(t|ts|at|date|when|created|updated|sent|received)($|\PL))|\p{Ll}(At|Ts|Date)`)
-	idWord   = regexp.MustCompile(`(?i:(^|\PL)(id|offset)$)|\p{Ll}I[dD]$`)
+	// sendingWord matches the names for the moment at which a record came about, and otherMoment those for a moment that the record
+	// only mentions.
+	sendingWord = regexp.MustCompile(`(?i)event|creat|sent|send|receiv|produc|publish|occur|record|log|kafka|^\PL*(time|date|ts|stamp|\PL)*$`)
+	otherMoment = regexp.MustCompile(`(?i)expir|\bdue|deadline|schedul|planned|promised|expected|estimated|\beta\b|until|valid|renew|` +
+		`birth|sign.?(ed)?.?up|regist|joined|deliver|\b(next|first|last|prev)`)
+	idWord = regexp.MustCompile(`(?i:(^|\PL)(id|offset)$)|\p{Ll}I[dD]$`)
 )
 
 // looksLikeTime matches a Unix time or a date. It leaves out 20260301, because too many IDs have eight digits.
 func looksLikeTime(cell string) bool {
 	cell = strings.TrimSpace(cell)
 	_, isCompact := parseCompactDate([]byte(cell))
-	return isCompact && len(cell) > len("20060102") || unixTime.MatchString(cell) || anyDate.MatchString(cell)
+	return isCompact && len(cell) > len("20060102") || unixTime.MatchString(cell) || anyDate.MatchString(cell) ||
+		serialTime.MatchString(cell) || isDateTime([]byte(cell))
 }
 
 // hasTimes reports whether a column has values like times, other than numbers that are named as an ID or a count.
@@ -84,7 +90,7 @@ func (t table) mayBeTime(column int) bool {
 		numbers = append(numbers, x)
 	}
 	advances := len(numbers) >= minRows && slices.IsSorted(numbers) && numbers[0] < numbers[len(numbers)-1]
-	return advances || len(cells) == 0 || t.mostCells(column, clockPart.MatchString)
+	return advances || len(cells) == 0 || t.mostCells(column, clockPart.MatchString) || t.mostCells(column, serialDate.MatchString)
 }
 
 // A timeCandidate is a column that may say when each row was sent.
@@ -116,7 +122,10 @@ func (t table) timeCandidates(r reading, selector func(column int) string) (list
 		cells := t.column(i)[1:]
 		first := slices.IndexFunc(cells, func(cell string) bool { return !isEmptyCell(cell) })
 		isSparse := first < 0 || 2*len(t.values(i)) < len(cells)-first
-		c.doubtful = !fits || !t.hasClearTimes(i)
+		// An export has its rows in the order of their sending, unless it was sorted or joined. Without that evidence, the name must
+		// say what the column is.
+		isVouchedFor := !c.shuffled || sendingWord.MatchString(name) || hasWord(name, periodWords)
+		c.doubtful = !fits || !t.hasClearTimes(i) || !isVouchedFor || otherMoment.MatchString(spaced(name))
 		c.minor = c.dates || isSparse || inKey || idWord.MatchString(name)
 		list = append(list, c)
 	}
@@ -141,8 +150,13 @@ func (c timeCandidate) rank() (rank int) {
 // and in a sorted export hardly any go against the order. The limit lies midway.
 func isShuffled(times []string) bool {
 	steps := map[int]int{}
-	for i := 1; i < len(times); i++ {
-		steps[cmp.Compare(times[i], times[i-1])]++ // Readable times of one layout sort as their text does.
+	var before timestamp
+	for _, text := range times {
+		at, _ := parseTime([]byte(text))
+		if before.known {
+			steps[cmp.Or(cmp.Compare(at.second, before.second), cmp.Compare(at.nano, before.nano))]++
+		}
+		before = at
 	}
 	return 4*min(steps[-1], steps[1]) > len(times)
 }
@@ -159,6 +173,21 @@ func (t table) hasDates(column int) bool {
 
 const secondsPerDay = 86400
 
+// suspectTime returns the column with a standard name such as time as a mere candidate, if its values suggest something else.
+func (t table) suspectTime(r reading) (_ timeCandidate, isSuspect bool) {
+	header := t.first()
+	index, _ := r.index(header, true) // The reader reports any error.
+	column, key, count := index[timeRole], index[keyRole], index[countRole]
+	if column < 0 || key < 0 || len(t.rows) <= minRows {
+		return timeCandidate{}, false
+	}
+	// Small numbers in no order may say how long each record took. Beside one count for each key, a time may say when that key was
+	// last seen, which the whole table will show.
+	isDuration := isShuffled(t.values(column)) && !t.mostCells(column, looksLikeTime)
+	describesKey := count >= 0 && !r.doubted && distinct(t.values(count)) > 1 && distinct(t.column(key)) == len(t.rows) && !t.isBucket(column)
+	return timeCandidate{selector: header[column], doubtful: isDuration}, isDuration || describesKey
+}
+
 // inferTime chooses the time column for this reading of a table.
 func (in *collector) inferTime(t table) {
 	c, header := &in.Columns, t.first()
@@ -166,8 +195,13 @@ func (in *collector) inferTime(t table) {
 		return
 	}
 	list := t.timeCandidates(in.reading, func(column int) string { return in.selectorOf(header, column) })
+	named, isSuspect := t.suspectTime(in.reading)
+	if isSuspect = isSuspect && in.Times != Replay; isSuspect {
+		list = append(list, named)
+		slices.SortStableFunc(list, func(a, b timeCandidate) int { return cmp.Compare(a.rank(), b.rank()) })
+	}
 	switch {
-	case c.has(header, timeRole):
+	case c.has(header, timeRole) && !isSuspect:
 		chosen := timeNames[c.timeRank(header)]
 		for _, name := range header {
 			if role, _ := c.role(name); role == timeRole && columnName(name) != chosen {

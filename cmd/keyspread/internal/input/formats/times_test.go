@@ -114,10 +114,17 @@ func TestTimeColumns(t *testing.T) {
 		{"due,count", steady, []filler{func(row, _ int) any { return text(row%49*4*86400, 0).(string)[:10] }, small}, "none", "not used"},
 		{"hour,count", steady, []filler{func(row, _ int) any { return in("2006-01-02 15")(row/20*50*7200, 0) }, small}, sent, "hour"},
 		{"deleted_at", burst, []filler{func(int, int) any { return "" }}, "none", ""},
-		{"created_at,paid_at", burst, []filler{nullsFirst, shuffled}, "time=created_at or time=paid_at or time=-?", "paid_at"},
+		{"created_at,paid_at", burst, []filler{nullsFirst, shuffled}, "time=created_at or time=paid_at or time=-?", "not used"},
 		{"birth_date,minute,count", burst, []filler{birth, minute, small}, sent, `using the column "minute"`},
 
-		{"created_at", burst, []filler{in("01/02/2006")}, `x:2:4: time "03/01/2026": not a time; ` + timeFix +
+		// A column is not trusted just because it is the only one, or because of its standard name.
+		{"expires_at", burst, []filler{text}, "time=expires_at or time=-?", "not used"},
+		{"shipped", burst, []filler{func(row, _ int) any { return text(row+row%2*3, 0) }}, "time=shipped or time=-?", "not used"},
+		{"time", burst, []filler{func(row, _ int) any { return float64(row*227%600) / 2 }}, "none", "not used"},
+		{"time,created_at", burst, []filler{func(row, _ int) any { return row * 227 % 600 / 2 }, text}, "time=created_at or time=time or time=-?", `"created_at"`},
+
+		{"created_at", burst, []filler{in("01/02/2006 15:04:05")}, "2026-01-03 10:00:00", "3 January 2026"},
+		{"created_at", burst, []filler{in("2006/01/99")}, `x:2:4: time "2026/03/99": not a time; ` + timeFix +
 			"; if the column is not the time, use --columns time=-", ""},
 	} {
 		rows := shopRows(c.header, c.burst, c.cells...)
@@ -143,9 +150,13 @@ func TestTimeColumns(t *testing.T) {
 	got, _ = timeOf(paces, Options{Rate: 2})
 	assert.Equal(t, got, sent)
 
-	// A pipe cannot be read again, and a replay cannot do without times.
+	// The last time that each key was seen is not when all its records came.
+	got, _ = timeOf("key,count,timestamp\n"+manyLines(50, func(i int) string { return fmt.Sprint("k", i, ",", 900-i, ",", text(7*i, 0)) }), Options{})
+	assert.Equal(t, got, "none")
+
+	// A pipe gets the answer of a file, and a replay cannot do without times.
 	piped, err := Load(strings.NewReader(paces), "-", Options{Times: Rows, Rate: 2})
-	assert.Check(t, err == nil && finding.Blocked(piped.Traffic.Findings))
+	assert.Check(t, err == nil && !finding.Blocked(piped.Traffic.Findings))
 	got, _ = timeOf(shopRows("invoice", steady, id), Options{Times: Replay})
 	assert.Equal(t, got, "time=invoice or ?")
 

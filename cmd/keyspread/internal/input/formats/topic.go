@@ -154,6 +154,7 @@ func replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (in
 func (in *collector) savedFindings() []finding.Finding {
 	return slices.DeleteFunc(profile.Findings(in.sources), func(f finding.Finding) bool {
 		return f.Code == IntegerKeys && in.Stated.Encoding != nil ||
+			f.Code == DecoratedKeys && in.Stated.keysAreExact() ||
 			f.Code == finding.UnevenNullKeys && in.Columns.Partition == noColumn
 	})
 }

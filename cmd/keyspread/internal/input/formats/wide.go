@@ -143,7 +143,7 @@ func listsPeriods(row []string) bool {
 	for _, cell := range row {
 		if n, ok := parseUint([]byte(cell)); ok {
 			values = append(values, n)
-		} else if at, err := parseDate([]byte(cell)); err == nil {
+		} else if at, err := parseDate([]byte(cell), eitherOrder); err == nil {
 			values = append(values, at.second)
 		}
 	}

@@ -24,12 +24,16 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 	"github.com/keyspread/keyspread/partition"
 )
 
 func load(r io.Reader, name string, o formats.Options) (*profile.Profile, *formats.Input, error) {
 	o.Times = formats.Buckets
-	in, err := formats.Load(r, name, o)
+	if o.Stated.Encoding == nil {
+		o.Stated.Encoding = &partition.Raw // Some of the keys are binary.
+	}
+	in, err := formats.Load(textfile.NewReader(r), name, o)
 	if err != nil {
 		return nil, new(formats.Input), err
 	}
@@ -355,18 +359,18 @@ func TestDamagedProfileDetection(t *testing.T) {
 		"an object":              {"{}\n", "schema is missing"},
 		"a list":                 {"[]", "a profile must start with {"},
 		"null":                   {" null\r\n", "a profile must start with {"},
-		"UTF-16, little":         {"\xff\xfe" + wide(good, 0), "this is UTF-16 text"},
-		"UTF-16, big":            {"\xfe\xff" + wide(good, 1), "this is UTF-16 text"},
-		"UTF-16 without BOM":     {wide("\n"+short, 0), "this is UTF-16 text"},
-		"big-endian without BOM": {wide(short, 1), "this is UTF-16 text"},
+		"UTF-16 without BOM":     {wide("\n"+short, 0), "UTF-16 without a byte order mark"},
+		"big-endian without BOM": {wide(short, 1), "UTF-16 without a byte order mark"},
 	} {
 		_, sum, err := load(strings.NewReader(row.text), "x", formats.Options{})
 		if err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s: read as %s, %v, want %s", what, sum.Format, err, row.want)
 		}
 	}
-	if _, _, err := load(strings.NewReader("\xef\xbb\xbf"+good), "x", formats.Options{}); err != nil {
-		t.Errorf("with a byte-order mark: %v", err)
+	for _, text := range []string{"\xef\xbb\xbf" + good, "\xff\xfe" + wide(good, 0), "\xfe\xff" + wide(good, 1)} {
+		if _, _, err := load(strings.NewReader(text), "x", formats.Options{}); err != nil {
+			t.Errorf("with the byte-order mark %q: %v", text[:2], err)
+		}
 	}
 	for _, keys := range []string{
 		"{}\n{}\n", "null\nnull\n", "[]\n[]\n", "user \"topKeys\": x\n", `{"schema":"x","a":1}` + "\n" + `{"schema":"x","a":2}` + "\n", "{\x00}\n{a}\n",

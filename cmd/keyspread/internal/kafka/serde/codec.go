@@ -96,7 +96,7 @@ func (c codec) Text(key []byte) string {
 	}
 	texts := [][]byte{document}
 	if c.field != "" || document[0] == '"' {
-		bare, _ := fieldText(document, strings.Fields(c.field))
+		bare, _ := FieldText(document, strings.Fields(c.field))
 		texts = [][]byte{bare, document}
 	}
 	for _, text := range texts {

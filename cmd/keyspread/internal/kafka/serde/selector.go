@@ -78,6 +78,17 @@ func (s Selector) String() string {
 	return s.template.String()
 }
 
+// FromText applies a selector from [ParseField] to a key or a value that is already text. The result is as for [Selector.Bind].
+func (s Selector) FromText(text []byte) ([]byte, error) {
+	if s.pattern == nil {
+		return FieldText(text, strings.Split(s.name, "."))
+	}
+	if match := s.pattern.FindSubmatch(text); match != nil {
+		return match[1], nil
+	}
+	return nil, nil
+}
+
 // A Field reads a part of a record.
 type Field func(*kgo.Record) ([]byte, error)
 
@@ -101,10 +112,10 @@ func (s Selector) Bind(keys, values *Schemas, flags remedy.Flags) Field {
 	case s.pattern != nil:
 		return func(r *kgo.Record) ([]byte, error) {
 			text, err := keys.KeyText(r)
-			if match := s.pattern.FindSubmatch(text); match != nil && r.Key != nil {
-				return match[1], err
+			if err != nil || r.Key == nil {
+				return nil, err
 			}
-			return nil, err
+			return s.FromText(text)
 		}
 	case s.part == "key":
 		return s.bindField(keys, flags, func(r *kgo.Record) []byte { return r.Key })
@@ -162,7 +173,7 @@ func (s Selector) bindField(schemas *Schemas, flags remedy.Flags, part func(*kgo
 			}
 			data = document
 		}
-		text, err := fieldText(data, path)
+		text, err := FieldText(data, path)
 		if err != nil {
 			return nil, fmt.Errorf("cannot read field %s of the %s %.40q; fields need a JSON object or a record "+
 				"in the Confluent wire format, so select header:NAME or key:/REGEX/", s.name, s.part, data)
@@ -171,8 +182,8 @@ func (s Selector) bindField(schemas *Schemas, flags remedy.Flags, part func(*kgo
 	}
 }
 
-// fieldText returns the text of the value at path, or nil if it is missing or null. Numbers keep their digits.
-func fieldText(value jsontext.Value, path []string) ([]byte, error) {
+// FieldText returns the text of the value at path, or nil if it is missing or null. Numbers keep their digits.
+func FieldText(value jsontext.Value, path []string) ([]byte, error) {
 	for _, name := range path {
 		var object map[string]jsontext.Value
 		if err := json.Unmarshal(value, &object, jsontext.AllowDuplicateNames(true)); err != nil {

@@ -1,0 +1,152 @@
+package formats
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file doubts keys that the program which saved a file has changed. A producer hashes bytes, so 7001.0 for 7001, a space
+// or a letter in another code page gives another partition.
+
+// keysAreExact reports whether the user has vouched for the text of the keys, by stating their encoding.
+func (s Settings) keysAreExact() bool { return s.Encoding != nil && !s.AssumedEncoding }
+
+// isResaved reports whether a spreadsheet or a data frame may have written the input. The output of Kafka's tools has the
+// key that the producer sent, however odd that key is.
+func (in *collector) isResaved() bool {
+	return slices.Contains([]Format{CSV, TSV, Keys, Uniq, NDJSON, Parquet}, in.format)
+}
+
+// checksUTF8 reports whether each key must be UTF-8. Parquet has a type for binary data.
+func (in *collector) checksUTF8() bool {
+	return in.isResaved() && in.format != Parquet && !in.Stated.AllowsAnyBytes()
+}
+
+// AllowsAnyBytes reports whether the user has said that the keys of a file are the very bytes that the producer sends.
+func (s Settings) AllowsAnyBytes() bool { return s.keysAreExact() && *s.Encoding == partition.Raw }
+
+// NotUTF8 returns the error for a key in another encoding, without its position.
+func NotUTF8(key []byte) *ReadError {
+	return &ReadError{
+		Field: keyColumn, Text: quote(key), Problem: "the key is not UTF-8, so it would hash to another partition than the real key",
+		Fix: `save the file as UTF-8, which Excel calls "CSV UTF-8"; if the producer sends these very bytes, state the key encoding raw, as in --key-encoding raw`,
+	}
+}
+
+// checkUTF8 makes each row of a batch bad whose key is not UTF-8.
+func (b *batch) checkUTF8() {
+	for i := range b.rows {
+		r := &b.rows[i]
+		switch {
+		case r.observed > 0: // This is a dump of a topic, and the partition will show whether these are the real bytes.
+		case r.values == nil && !utf8.Valid(r.key):
+			r.err = cmp.Or(r.err, NotUTF8(r.key))
+		case r.values != nil && !every(r.values.Fields, utf8.Valid):
+			r.err = cmp.Or(r.err, NotUTF8(bytes.Join(r.values.Fields, []byte(","))))
+		}
+	}
+}
+
+// roundedKey matches a long number as a spreadsheet or a data frame writes it, also as a part of a composite key.
+var roundedKey = regexp.MustCompile(`(^|:)\d([.,]\d+)?[eE]\+\d\d($|:)`)
+
+func isRounded(key []byte) bool {
+	plus := bytes.IndexByte(key, '+') // The regular expression is too slow for every key.
+	return plus > 0 && (key[plus-1] == 'E' || key[plus-1] == 'e') && roundedKey.Match(key)
+}
+
+// dressedInteger matches 7001.0, as pandas writes a column of integers that has a gap, and ="007001", which keeps Excel from
+// dropping the zeros.
+var dressedInteger = regexp.MustCompile(`^(-?\d+)[.,]0+$|^="(\d+)"$`)
+
+// plainInteger returns the digits of a key that is an integer in any format. It returns other text unchanged.
+func plainInteger(key []byte) []byte {
+	if isDigits(key) {
+		return key
+	}
+	if m := dressedInteger.FindSubmatch(key); m != nil {
+		return slices.Concat(m[1], m[2])
+	}
+	return withoutSeparators(key)
+}
+
+// A spelling counts how one field of the key is written in the first rows. A program formats all rows alike, so those suffice.
+type spelling struct {
+	rows, formatted, others int // the others are no integers
+	records, padded         int64
+	number, paddedKey       []byte // examples
+}
+
+// watchSpelling adds a good row to in.spellings.
+func (in *collector) watchSpelling(r *row) {
+	fields := [][]byte{r.rawKey()}
+	if r.values != nil {
+		fields = r.values.Fields
+	}
+	in.spellings = append(in.spellings, make([]spelling, max(0, len(fields)-len(in.spellings)))...)
+	for i, text := range fields {
+		s := &in.spellings[i]
+		s.records += r.records
+		if len(bytes.TrimSpace(text)) < len(text) {
+			s.padded += r.records
+			s.paddedKey = bytes.Clone(text)
+		}
+		if isEmptyCell(string(text)) || r.isRest {
+			continue
+		}
+		s.rows++
+		if !bytes.Equal(plainInteger(text), text) {
+			s.formatted++
+			s.number = bytes.Clone(text)
+		} else if !isInteger(text) {
+			s.others++
+		}
+	}
+}
+
+// warnOfSpelling adds the findings about keys that may not be those of the producer.
+func (in *collector) warnOfSpelling() {
+	if !in.isResaved() {
+		return
+	}
+	// Excel shows the ID 4000021234567890 as 4.00002E+15, and saves it so in CSV. Many IDs then become one false hot key.
+	if in.rounded > 0 {
+		f := finding.Finding{Code: RoundedKeys, Count: in.rounded, Total: in.counts.records}
+		if in.rounded > in.counts.records/negligibleOneIn {
+			f.Severity = finding.Blocker
+		}
+		in.warn(f)
+	}
+	if in.Stated.keysAreExact() || len(in.totals) > 0 || in.onSample != nil { // The partitions show whether the keys are the real ones.
+		return
+	}
+	for _, s := range in.spellings {
+		f := finding.Finding{Code: DecoratedKeys, Severity: finding.Blocker}
+		pattern := ""
+		switch {
+		case s.formatted*negligibleOneIn > s.rows && s.others*rowsPerOutlier < s.rows:
+			f.Variant, f.Name = numberFormat, partition.KeyName(string(s.number))
+			if dressedInteger.Match(s.number) {
+				pattern = `(-?\d\d*)`
+			}
+		case s.padded > 0 && (in.format == CSV || in.format == TSV || in.format == Keys):
+			f.Variant, f.Name, pattern = spacesAround, partition.KeyName(string(s.paddedKey)), `^\s*(.*?)\s*$`
+			if s.padded <= s.records/negligibleOneIn {
+				f.Severity = finding.Warning
+			}
+		default:
+			continue
+		}
+		if pattern != "" && in.derived == nil && in.keyPart == nil {
+			f.With = Columns{Key: cmp.Or(in.given.Columns.Key, OwnKey) + ":/" + pattern + "/"}.flags()
+		}
+		in.warn(f)
+		return
+	}
+}
