@@ -65,7 +65,12 @@ func (o *Request) readSample(ctx context.Context, contracts []*contract.Contract
 	if s.Source.Kind == input.None {
 		s.Source = setup.EvenKeys()
 	}
-	err := s.ReadAs(ctx, contract.Settings(contracts))
+	stated := contract.Settings(contracts)
+	if s.Encoding.Stated() && stated.Encoding == nil {
+		stated.Encoding = s.Encoding.V
+	}
+	stated.AssumedEncoding = first.IsPlan() && !s.Encoding.Stated()
+	err := s.ReadAs(ctx, stated)
 	if _, ok := errors.AsType[*formats.ReadError](err); ok && first.KeyEncoding != partition.Raw {
 		err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
 	}

@@ -273,6 +273,9 @@ func (in *collector) noteTime(key int, at int64, r *row) {
 	}
 	if in.trace != nil {
 		tenant := in.counter.TenantIndex(r.tenant)
+		if len(in.trace) == cap(in.trace) && in.Memory.ForKeys() > 4*int64(len(in.trace))*rowBytes { // append grows by only a quarter.
+			in.trace = slices.Grow(in.trace, len(in.trace))
+		}
 		in.trace = append(in.trace, traffic.Row{Time: at, Key: int32(key), Tenant: tenant, Records: r.records, Bytes: r.bytes})
 	}
 }

@@ -104,18 +104,19 @@ func isKeyListRow(row []string) bool {
 
 // A tableReader converts CSV or TSV records to rows. It does not change after the header.
 type tableReader struct {
-	in         *collector
-	sample     table
-	columns    columnIndex
-	roles      []role     // those that have a column
-	keyParts   []int      // columns of the fields of a template
-	countParts []int      // columns of a count that is a range
-	offset     int        // the column of the offsets, or -1
-	topic      int        // likewise for the topics
-	width      int        // fields per record
-	parts      []cellPart // the columns from width on
-	needsValue bool       // the table has counts or times
-	padded     []bool     // by column; see findPadding
+	in            *collector
+	sample        table
+	columns       columnIndex
+	roles         []role     // those that have a column
+	keyParts      []int      // columns of the fields of a template
+	countParts    []int      // columns of a count that is a range
+	offset        int        // the column of the offsets, or -1
+	topic         int        // likewise for the topics
+	width         int        // fields per record
+	parts         []cellPart // the columns from width on
+	decimalCommas []int      // the columns that have them
+	needsValue    bool       // the table has counts or times
+	padded        []bool     // by column; see findPadding
 }
 
 func readDelimited(src *source, in *collector) error {
@@ -143,7 +144,7 @@ func readDelimited(src *source, in *collector) error {
 		}
 	}
 	src.skipExcelSeparator()
-	d := &tableReader{in: in, sample: t, offset: -1, topic: -1}
+	d := &tableReader{in: in, sample: t, offset: -1, topic: -1, decimalCommas: t.useDecimalPoints()}
 	if err := d.readHeader(src); err != nil {
 		return err
 	}
@@ -399,6 +400,9 @@ func (d *tableReader) setField(b *batch, r *row, role role, record *csvRecord, c
 	text, quoted := record.field(part.column)
 	if d.padded != nil && d.padded[part.column] && !quoted {
 		text, quoted = trimField(text)
+	}
+	if d.decimalCommas != nil && role != keyRole && role != tenantRole && slices.Contains(d.decimalCommas, column) {
+		text = withDecimalPoint(text)
 	}
 	null := string(text) == nullText || d.in.isNull(text)
 	if isPart {

@@ -171,6 +171,9 @@ func (s sample) checkText() *ReadError {
 
 // checkKeys returns an error unless the lines look like bare keys.
 func (s sample) checkKeys() *ReadError {
+	if r, _ := new(Columns).role(string(s.firstLine())); r != unused && r != keyRole && r != tenantRole && s.find(mostLines, isValue) != nil {
+		return s.errorAt(s.firstLine(), "this is the only column, and it has no keys", keyForms+"; "+bareKeysFix)
+	}
 	if line := s.find(nearlyAll, isJSON); line != nil {
 		return s.checkJSONKeys(line)
 	}
@@ -211,6 +214,8 @@ func (s sample) checkKeys() *ReadError {
 	}
 	return s.errorAt(line, "the lines have several fields in an unknown format", fix+"; "+bareKeysFix)
 }
+
+func isValue(line []byte) bool { return isNumberOrTime(string(line)) }
 
 // checkJSONKeys distinguishes JSON keys from JSON records, which have several members and rarely
 // repeat.

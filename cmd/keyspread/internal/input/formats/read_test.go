@@ -167,7 +167,7 @@ func TestReadErrors(t *testing.T) {
 		input   string
 		want    string
 	}{
-		{label: "decimal comma", input: "key;count\nuser-7;1,5\n", want: `orders.csv:2:8: count "1,5": not a whole number of records; write digits only`},
+		{label: "decimal comma among commas", input: "key,count\nuser-7,\"1,5\"\n", want: `orders.csv:2:8: count "1,5": not a whole number of records; write digits only`},
 		{label: "late fraction", input: "key,count\n" + strings.Repeat("a,1\n", sampleRows) + "a,1.5\n", want: `orders.csv:1002:3: count "1.5": not a whole number of records; write digits only`},
 		{label: "infinite", input: "key,count\na,Inf\n", want: `orders.csv:2:3: count "Inf": not a whole number of records; write digits only`},
 		{label: "text", input: "key,count\na,\x1b[2Jx\n", want: `orders.csv:2:3: count "\x1b[2Jx": not a whole number of records; write digits only`},

@@ -212,6 +212,22 @@ func TestTitles(t *testing.T) {
 	assert.Equal(t, answerOf("a\rb\ra\r", "-", Options{}), `"a" 2 0 | "b" 1 0`)
 }
 
+func TestDecimalCommas(t *testing.T) {
+	for saved, clean := range map[string]string{
+		"key;share\na;87,5%\nb;12,5%\n":          "key,share\na,87.5%\nb,12.5%\n",
+		"key;rate\na;1,250\nb;0,5\nc;1.200,25\n": "key,rate\na,1.25\nb,0.5\nc,1200.25\n",
+		"key\tcount\na\t1,250\nb\t5\n":           "key,count\na,1250\nb,5\n",
+		"key;count\n1,5;7\n2,5;9\n":              "key,count\n\"1,5\",7\n\"2,5\",9\n",
+	} {
+		assert.Check(t, answerOf(saved, "x", Options{}) == answerOf(clean, "x", Options{}), "%q: %s", saved, answerOf(saved, "x", Options{}))
+	}
+}
+
+func TestColumnWithoutKeys(t *testing.T) {
+	assert.Check(t, strings.Contains(answerOf("count\n900\n7\n", "x.csv", Options{}), "it has no keys"))
+	assert.Equal(t, answerOf("count\na\na\n", "x", Options{}), `"count" 1 0 | "a" 2 0`)
+}
+
 func TestAmbiguousTimes(t *testing.T) {
 	trace := func(header string, rows int, cell func(row int) any) string {
 		return header + ",key\n" + manyLines(rows, func(i int) string { return fmt.Sprint(cell(i), ",k", i%5) })

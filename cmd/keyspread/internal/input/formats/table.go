@@ -114,6 +114,28 @@ func (t table) column(i int) (cells []string) {
 	return cells
 }
 
+// useDecimalPoints rewrites the columns that have decimal commas, and returns them. One number such as 12,5 shows that 1,250 in
+// the same column is not over a thousand. A spreadsheet in such a country does not separate its fields by commas.
+func (t table) useDecimalPoints() (columns []int) {
+	if t.separator == ',' || len(t.rows) < 2 {
+		return nil
+	}
+	for column := range t.first() {
+		cells := t.values(column)
+		hasPoint := func(cell string) bool { return fraction.MatchString(cell) && !oneDot.MatchString(cell) }
+		if !slices.ContainsFunc(cells, decimalComma.MatchString) || slices.ContainsFunc(cells, hasPoint) || !t.mostCells(column, amountCell.MatchString) {
+			continue
+		}
+		columns = append(columns, column)
+		for _, row := range t.rows[1:] {
+			if column < len(row) {
+				row[column] = string(withDecimalPoint([]byte(row[column])))
+			}
+		}
+	}
+	return columns
+}
+
 func distinct(cells []string) int { return len(slices.Compact(slices.Sorted(slices.Values(cells)))) }
 
 func isNumberOrTime(cell string) bool {

@@ -40,28 +40,28 @@ func parseTimeIn(text []byte, order dateOrder) (timestamp, error) {
 	if len(text) <= len("NULL") && isEmptyCell(string(text)) || string(text) == "-1" {
 		return timestamp{}, nil
 	}
-	if n, ok := parseUint(text); ok {
-		t, isDate := parseCompactDate(text)
-		if isDate && len(text) >= len(compactDate) {
-			return newTimestamp(t.Unix(), int64(nanos(text[len(compactDate):])))
-		}
-		m, err := fromUnix(n, unitsPerSecond(n))
-		m.ambiguous = isDate
-		return m, err
-	}
-	// The comma in 1,234 can separate thousands, but not that in 0,25 or 1772359200,123.
-	if whole, rest := cutNumber(text); len(rest) > 0 && isDigits(rest[1:]) && (rest[0] == '.' || rest[0] == ',' && !groupedDigits.Match(text)) {
-		fraction := rest[1:]
-		if t, ok := parseCompactDate(whole); ok && len(whole) == len(compactDate) {
-			return newTimestamp(t.Unix(), int64(nanos(fraction)))
-		}
-		if n, ok := parseUint(whole); ok {
-			m, err := fromUnix(n, unitsPerSecond(n))
-			m.nano += nanos(fraction) / int32(unitsPerSecond(n))
-			return m, err
+	whole, rest := cutNumber(text)
+	var fraction []byte
+	if len(rest) > 0 {
+		// The comma in 1,234 can separate thousands, but not that in 0,25 or 1772359200,123.
+		if fraction = rest[1:]; rest[0] != '.' && rest[0] != ',' || !isDigits(fraction) || rest[0] == ',' && groupedDigits.Match(text) {
+			return parseDate(text, order)
 		}
 	}
-	return parseDate(text, order)
+	n, ok := parseUint(whole)
+	date, isDate := parseCompactDate(whole)
+	switch {
+	case !ok:
+		return timestamp{}, errTime
+	case isDate && len(whole) == len(compactDate):
+		return newTimestamp(date.Unix(), int64(nanos(fraction)))
+	case isDate && len(whole) > len(compactDate) && fraction == nil:
+		return newTimestamp(date.Unix(), int64(nanos(whole[len(compactDate):])))
+	}
+	m, err := fromUnix(n, unitsPerSecond(n))
+	m.nano += nanos(fraction) / int32(unitsPerSecond(n))
+	m.ambiguous = isDate && fraction == nil
+	return m, err
 }
 
 // unitsPerSecond infers the unit of a Unix time from its magnitude.
@@ -110,6 +110,9 @@ func (in *collector) checkTime(m timestamp) *ReadError {
 
 // fromUnix converts a Unix time with the given number of units per second.
 func fromUnix(n, perSecond int64) (timestamp, error) {
+	if perSecond == 1 { // Divisions are slow.
+		return newTimestamp(n, 0)
+	}
 	second, nano := n/perSecond, n%perSecond*(1e9/perSecond)
 	t := time.Unix(second, nano)
 	return newTimestamp(t.Unix(), int64(t.Nanosecond()))

@@ -98,5 +98,8 @@ func (t table) canHaveAbove(title sample, hasHeader bool) bool {
 
 // isEmptyRow matches a line with only separators, as a spreadsheet writes for an unused row, and the fence of a code block.
 func isEmptyRow(line []byte) bool {
+	if len(line) > 0 && line[0] >= '0' && line[0] != ';' && line[0] != '|' && line[0] != '`' { // This is asked for every row.
+		return false
+	}
 	return len(bytes.TrimLeft(line, "\t,;| \"\r\n")) == 0 || string(bytes.TrimSpace(line)) == "```"
 }

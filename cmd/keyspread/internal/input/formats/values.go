@@ -15,17 +15,21 @@ import (
 
 // parseUint parses a non-negative decimal integer and ignores surrounding spaces.
 func parseUint(text []byte) (int64, bool) {
+	const safeDigits = 18 // So many cannot overflow, and package strconv would need a copy of the text.
 	if !isDigits(text) {
-		text = bytes.Trim(text, " ")
-		if !isDigits(text) {
-			return 0, false // An error from strconv would allocate, for every date in a time column.
+		if text = bytes.Trim(text, " "); !isDigits(text) {
+			return 0, false
 		}
 	}
-	if n, err := strconv.Atoi(string(text)); err == nil { // It is faster than ParseInt, but may have only 32 bits.
-		return int64(n), true
+	if len(text) > safeDigits {
+		n, err := strconv.ParseInt(string(text), 10, 64)
+		return n, err == nil
 	}
-	n, err := strconv.ParseInt(string(text), 10, 64)
-	return n, err == nil
+	var n int64
+	for _, digit := range text {
+		n = 10*n + int64(digit-'0')
+	}
+	return n, true
 }
 
 // isInteger matches a decimal integer of any size or sign and ignores surrounding spaces.
@@ -62,6 +66,14 @@ func withoutSeparators(text []byte) []byte {
 		return text
 	}
 	return slices.DeleteFunc(slices.Clone(text), func(c byte) bool { return c < '0' || c > '9' })
+}
+
+// decimalComma matches the start of a number such as 12,5 or 1.234,56, whose comma cannot separate thousands.
+var decimalComma = regexp.MustCompile(`^ *(0,\d|\d+(\.\d{3})*,(\d\d?|\d{4,})([^\d,.]|$))`)
+
+// withDecimalPoint rewrites a number from a column with decimal commas, in which a dot separates thousands.
+func withDecimalPoint(text []byte) []byte {
+	return bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("."), nil), []byte(","), []byte("."))
 }
 
 // explainBadCount returns the problem and fix for text that parseUint rejected.
