@@ -9,13 +9,17 @@ import (
 
 // compileAvro compiles the last text. Each text can refer to the types of earlier ones.
 func compileAvro(texts ...string) (s schema, err error) {
-	var cache avro.SchemaCache
-	s.avro = new(avroFormat)
+	l := lenientAvro{shapes: map[string]string{}, byMeaning: map[string]*avroDefault{}}
 	for _, text := range texts {
-		if s.avro.Schema, err = cache.Parse(text); err != nil {
+		if err := l.add(text); err != nil {
 			return s, err
 		}
 	}
+	parsed, err := l.parse()
+	if err != nil {
+		return s, err
+	}
+	s.avro = &avroFormat{Schema: parsed, lostDefault: l.lostDefault, lostAlias: l.lostAlias}
 	if fields := s.avro.Root().Fields; len(fields) == 1 {
 		s.field = fields[0].Name
 	}
@@ -26,6 +30,8 @@ func compileAvro(texts ...string) (s schema, err error) {
 type avroFormat struct {
 	*avro.Schema
 	bytes bool // Confluent's serialisers write the schema "bytes" without its length.
+
+	lostDefault, lostAlias bool // see [lenientAvro]
 }
 
 func (f avroFormat) decode(payload []byte) (value any, err error) {

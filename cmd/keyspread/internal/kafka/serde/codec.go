@@ -46,7 +46,7 @@ func (s schema) codec(id int, index []int) (codec, error) {
 		if err != nil {
 			return c, err
 		}
-		c.name.Format, c.format = "protobuf", protoFormat{message}
+		c.name.Format, c.format = "protobuf", protoFormat{message, s.proto.types}
 		if !slices.Equal(index, []int{0}) {
 			c.name.Message = string(message.FullName())
 		}

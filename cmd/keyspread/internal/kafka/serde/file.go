@@ -101,7 +101,7 @@ func (f avroFormat) plainBody(value []byte, flags remedy.Flags) ([]byte, error) 
 	return nil, fmt.Errorf("%w: not Avro of the schema", ErrIncompatible)
 }
 
-func (s *ValueSchema) useMessage(file protoreflect.FileDescriptor, path, name string) error {
+func (s *ValueSchema) useMessage(file *protoFile, path, name string) error {
 	if all := file.Messages(); name == "" && all.Len() > 1 {
 		return fmt.Errorf("the file has %d messages; name one, as in %s:%s", all.Len(), path, all.Get(0).FullName())
 	}
@@ -113,7 +113,7 @@ func (s *ValueSchema) useMessage(file protoreflect.FileDescriptor, path, name st
 	if err != nil {
 		return err
 	}
-	s.format = protoFormat{message}
+	s.format = protoFormat{message, file.types}
 	s.body = func(value []byte) ([]byte, error) {
 		// No plain message begins with a zero byte, because field numbers start at 1.
 		if _, rest, err := header.DecodeID(value); err == nil {
@@ -124,14 +124,14 @@ func (s *ValueSchema) useMessage(file protoreflect.FileDescriptor, path, name st
 			}
 			value = body
 		}
-		return value, checkProto(message, value)
+		return value, checkProto(message, file.types, value)
 	}
 	return nil
 }
 
 // checkProto is stricter than a consumer. Protobuf skips a field with an unknown number or another wire type, so almost
 // any message parses with almost any schema. Only schemas with the same numbers and wire types cannot be told apart.
-func checkProto(message protoreflect.MessageDescriptor, payload []byte) error {
+func checkProto(message protoreflect.MessageDescriptor, types protoTypes, payload []byte) error {
 	fail := func(problem string) error {
 		return fmt.Errorf("%w: not a %s, because %s", ErrIncompatible, message.FullName(), problem)
 	}
@@ -143,7 +143,7 @@ func checkProto(message protoreflect.MessageDescriptor, payload []byte) error {
 		return fail("it is malformed or lacks a required field")
 	}
 	var field protoreflect.FieldDescriptor // The elements of a list or a map follow their field.
-	return protorange.Range(m, func(path protopath.Values) error {
+	return protorange.Options{Resolver: types}.Range(m, func(path protopath.Values) error {
 		last := path.Index(-1)
 		if last.Step.Kind() == protopath.UnknownAccessStep {
 			return fail("it has a field of another number or type")
@@ -158,5 +158,5 @@ func checkProto(message protoreflect.MessageDescriptor, payload []byte) error {
 			return fail(fmt.Sprintf("%s has an undeclared value", field.FullName()))
 		}
 		return nil
-	})
+	}, nil)
 }

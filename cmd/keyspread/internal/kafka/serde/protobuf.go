@@ -15,13 +15,20 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
-func compileProto(name string, files protocompile.Resolver) (schema, error) {
-	compiler := protocompile.Compiler{Resolver: protocompile.WithStandardImports(files)}
+// A protoFile is a compiled schema.
+type protoFile struct {
+	protoreflect.FileDescriptor
+	types protoTypes
+}
+
+func compileProto(name string, files *protocompile.SourceResolver) (schema, error) {
+	compiler := protocompile.Compiler{Resolver: asRegistry(files)}
 	compiled, err := compiler.Compile(context.Background(), name)
 	if err != nil {
 		return schema{}, err
 	}
-	return schema{proto: compiled[0]}, nil
+	types, err := typesOf(compiled[0])
+	return schema{proto: &protoFile{compiled[0], types}}, err
 }
 
 // messageIndex returns the message indexes for a name, with or without its package.
@@ -53,38 +60,48 @@ func messageAt(file protoreflect.FileDescriptor, index []int) (message protorefl
 	return message, nil
 }
 
-type protoFormat struct{ protoreflect.MessageDescriptor }
+type protoFormat struct {
+	protoreflect.MessageDescriptor
+	types protoTypes
+}
 
 func (f protoFormat) toJSON(payload []byte) ([]byte, error) {
 	m := dynamicpb.NewMessage(f.MessageDescriptor)
 	if err := proto.Unmarshal(payload, m); err != nil {
 		return nil, err
 	}
-	return protojson.MarshalOptions{UseProtoNames: true, EmitDefaultValues: true}.Marshal(m)
+	return f.types.marshalJSON(protojson.MarshalOptions{UseProtoNames: true, EmitDefaultValues: true}, m)
 }
 
 func (f protoFormat) appendPayload(dst, document []byte) ([]byte, error) {
 	m := dynamicpb.NewMessage(f.MessageDescriptor)
-	if err := protojson.Unmarshal(document, m); err != nil {
+	if err := (protojson.UnmarshalOptions{Resolver: f.types}).Unmarshal(document, m); err != nil {
 		return nil, err
 	}
 	payload, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
-	return appendSorted(dst, payload, f), err
+	return f.appendSorted(dst, payload, f), err
 }
 
 // appendSorted appends a valid message with its fields in numerical order, as Java and Python write it.
 // Go writes the fields of a oneof last, which changes the hash.
-func appendSorted(dst, payload []byte, message protoreflect.MessageDescriptor) []byte {
+func (f protoFormat) appendSorted(dst, payload []byte, message protoreflect.MessageDescriptor) []byte {
 	fields := map[protowire.Number][]byte{}
 	for len(payload) > 0 {
 		number, _, size := protowire.ConsumeField(payload)
 		field := payload[:size]
 		if d := message.Fields().ByNumber(number); d != nil && d.Kind() == protoreflect.MessageKind {
 			nested, _ := protowire.ConsumeBytes(field[protowire.SizeTag(number):])
-			copy(nested, appendSorted(nil, nested, d.Message()))
+			copy(nested, f.appendSorted(nil, nested, d.Message()))
 		}
 		fields[number] = append(fields[number], field...)
 		payload = payload[size:]
+	}
+	if message.FullName() == anyName && fields[anyTypeURL] != nil && fields[anyValue] != nil {
+		url, _ := protowire.ConsumeString(fields[anyTypeURL][protowire.SizeTag(anyTypeURL):])
+		nested, _ := protowire.ConsumeBytes(fields[anyValue][protowire.SizeTag(anyValue):])
+		if held, err := f.types.FindMessageByURL(url); err == nil {
+			copy(nested, f.appendSorted(nil, nested, held.Descriptor()))
+		}
 	}
 	for _, number := range slices.Sorted(maps.Keys(fields)) {
 		dst = append(dst, fields[number]...)

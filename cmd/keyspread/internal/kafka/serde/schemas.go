@@ -18,7 +18,6 @@ import (
 
 	"github.com/bufbuild/protocompile"
 	"github.com/twmb/franz-go/pkg/sr"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -35,7 +34,7 @@ type Schemas struct {
 type schema struct {
 	avro  *avroFormat
 	field string // the name of the field, if avro is a record that has only one
-	proto protoreflect.FileDescriptor
+	proto *protoFile
 }
 
 // Open reads a Protobuf schema from a file named *.proto, or an Avro schema from any other file. The schema

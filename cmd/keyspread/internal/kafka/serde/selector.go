@@ -3,6 +3,7 @@ package serde
 import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -174,6 +175,10 @@ func (s Selector) bindField(schemas *Schemas, flags remedy.Flags, part func(*kgo
 			data = document
 		}
 		text, err := FieldText(data, path)
+		if errors.Is(err, errUndecoded) {
+			return nil, fmt.Errorf("cannot read field %s of the %s: %w; select a field outside the Any, or header:NAME",
+				s.name, s.part, err)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("cannot read field %s of the %s %.40q; fields need a JSON object or a record "+
 				"in the Confluent wire format, so select header:NAME or key:/REGEX/", s.name, s.part, data)
@@ -189,7 +194,11 @@ func FieldText(value jsontext.Value, path []string) ([]byte, error) {
 		if err := json.Unmarshal(value, &object, jsontext.AllowDuplicateNames(true)); err != nil {
 			return nil, err
 		}
-		if value = object[name]; value == nil {
+		value = object[name]
+		switch {
+		case value == nil && object["@type"] != nil && object[undecodedField] != nil:
+			return nil, errUndecoded
+		case value == nil:
 			return nil, nil
 		}
 	}

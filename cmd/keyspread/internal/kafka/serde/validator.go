@@ -19,7 +19,6 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
@@ -92,6 +91,7 @@ func jsonValidator(reader *jsonschema.Schema, name string) Validator {
 //
 //   - a payload whose schema is not a version of the subject, because the registry or the subject may be wrong;
 //   - Avro whose schemas conflict only in a name, or in a union, enum, array or map that the payload may not use;
+//   - Avro whose latest version relies on an invalid default or an ambiguous alias;
 //   - Protobuf with a field that the latest version has removed or changed.
 func (s *Schemas) Validator(ctx context.Context, subject string) (_ Validator, id int, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
@@ -153,6 +153,9 @@ func validateAvro(writer, reader *avroFormat, payload []byte) error {
 	if _, err := writer.decode(payload); err != nil {
 		return errMalformed
 	}
+	if reader.lostAlias && !bytes.Equal(writer.Canonical(), reader.Canonical()) {
+		return errors.New("cannot check a schema in which an alias also names another field")
+	}
 	err := avro.CheckCompatibility(writer.Schema, reader.Schema)
 	conflict, ok := errors.AsType[*avro.CompatibilityError](err)
 	if !ok {
@@ -173,14 +176,15 @@ func validateAvro(writer, reader *avroFormat, payload []byte) error {
 			want = ""
 		}
 	}
-	if node.Type != want {
+	// Java can make use of some invalid defaults, such as a fixed that is too short.
+	if node.Type != want || conflict.WriterType == "" && reader.lostDefault {
 		return fmt.Errorf("cannot check whether this conflict affects the payload: %w", err)
 	}
 	return fmt.Errorf("%w: %w", ErrIncompatible, err)
 }
 
 // validateProto compares what both schemas read, because Protobuf skips a changed field without an error.
-func validateProto(writer, reader protoreflect.FileDescriptor, payload []byte) error {
+func validateProto(writer, reader *protoFile, payload []byte) error {
 	index, payload, err := header.DecodeIndex(payload, len(payload))
 	if err != nil {
 		return errMalformed
@@ -201,8 +205,8 @@ func validateProto(writer, reader protoreflect.FileDescriptor, payload []byte) e
 	if proto.Unmarshal(payload, read) != nil {
 		return fmt.Errorf("%w: it does not decode as the latest %s", ErrIncompatible, message.FullName())
 	}
-	before, err1 := protojson.Marshal(written)
-	after, err2 := protojson.Marshal(read)
+	before, err1 := writer.types.marshalJSON(protojson.MarshalOptions{}, written)
+	after, err2 := reader.types.marshalJSON(protojson.MarshalOptions{}, read)
 	if err1 != nil || err2 != nil || !bytes.Equal(before, after) {
 		return fmt.Errorf("cannot check whether both versions of %s read the same fields", message.FullName())
 	}
