@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -180,7 +181,7 @@ func (s *scanner) fetch(ctx context.Context, leader int32, cursors []*cursor, si
 		request.IsolationLevel = 1
 		options.IsolationLevel = kgo.ReadCommitted()
 	}
-	response, err := request.RequestWith(ctx, s.client.Broker(int(leader)))
+	response, err := s.send(ctx, leader, request)
 	if err != nil {
 		return nil, err
 	}
@@ -200,6 +201,22 @@ func (s *scanner) fetch(ctx context.Context, leader int32, cursors []*cursor, si
 	}
 	return batches, kerr.ErrorForCode(response.ErrorCode)
 }
+
+// send names the topic by its ID, unless the metadata has none. A broker can offer the newer versions all the same.
+func (s *scanner) send(ctx context.Context, leader int32, request *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
+	broker := s.client.Broker(int(leader))
+	if s.detail.ID != (kadm.TopicID{}) {
+		return request.RequestWith(ctx, broker)
+	}
+	response, err := broker.Request(ctx, fetchByName{request})
+	fetched, _ := response.(*kmsg.FetchResponse)
+	return fetched, err
+}
+
+// fetchByName is limited to the versions that have the name of a topic. Later ones have only its ID (KIP-516).
+type fetchByName struct{ *kmsg.FetchRequest }
+
+func (fetchByName) MaxVersion() int16 { return 12 }
 
 var decompressor = kgo.DefaultDecompressor()
 

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
@@ -36,8 +37,8 @@ type testCluster struct {
 	compact func()
 }
 
-func startFake(t *testing.T) (testCluster, *kfake.Cluster) {
-	c := kfake.MustCluster(kfake.NumBrokers(3))
+func startFake(t *testing.T, opts ...kfake.Opt) (testCluster, *kfake.Cluster) {
+	c := kfake.MustCluster(append(opts, kfake.NumBrokers(3))...)
 	t.Cleanup(c.Close)
 	create := func(tb testing.TB, topic string, partitions, _ int, configs ...string) {
 		settings := map[string]string{}
@@ -380,6 +381,19 @@ func TestLeaderChange(t *testing.T) {
 		assert.Check(t, fake.MoveTopicPartition(topic.name, 0, (fake.LeaderFor(topic.name, 0)+1)%3))
 	}))
 	assert.DeepEqual(t, got, tally{"a": 3000})
+}
+
+func TestMetadataWithoutTopicIDs(t *testing.T) {
+	versions := kversion.Stable()
+	versions.SetMaxKeyVersion(int16(kmsg.Metadata), 9) // the last without topic IDs
+	versions.SetMaxKeyVersion(int16(kmsg.Produce), 12)
+	c, _ := startFake(t, kfake.MaxVersions(versions))
+	topic := c.topic(t, 2)
+	topic.write(3, record(1, "a", 1))
+	topic.client.Timeout = 5 * time.Second
+	got, s := topic.read(Options{})
+	assert.DeepEqual(t, got, tally{"a": 3})
+	assert.Equal(t, s.TopicID, "")
 }
 
 func TestClusterLost(t *testing.T) {
