@@ -60,7 +60,16 @@ func TestSecurity(t *testing.T) {
 	server.Close()
 	_, addr := fake(t, kfake.TLS(server.TLS), kfake.EnableSASL(), kfake.Superuser("SCRAM-SHA-512", "me", secret))
 	localhost := "bootstrap.servers=" + strings.Replace(addr, "127.0.0.1", "localhost", 1)
+	plain, hashed := t.TempDir(), t.TempDir()
+	assert.NilError(t, os.WriteFile(plain+"/ca.pem", []byte(certificatePEM(server)), 0o600))
+	assert.NilError(t, os.WriteFile(hashed+"/1a2b3c4d.1", []byte(certificatePEM(server)), 0o600))
+	assert.NilError(t, os.WriteFile(hashed+"/1a2b3c4d.0", []byte("damaged"), 0o600))
 	for overrides, want := range map[string]string{
+		"ssl.ca.location=" + hashed:         "",
+		"ssl.ca.location=" + plain:          "openssl rehash",
+		"ssl.truststore.location=" + hashed: "give the path of a file",
+		"ssl.ca.location=probe":             "unknown CA",
+
 		"":        "",
 		localhost: "another host name",
 		localhost + " ssl.endpoint.identification.algorithm=": "",

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -70,6 +71,14 @@ func (c *Config) store(name, password, keyPassword string) (out []byte, err erro
 		return nil, nil
 	}
 	place, data := c.settings[name].name, []byte(value)
+	if strings.HasSuffix(place, "ssl.ca.location") {
+		if value == "probe" { // librdkafka then looks for the CAs of the system.
+			return nil, nil
+		}
+		if info, err := os.Stat(value); err == nil && info.IsDir() {
+			return readCADirectory(place, value)
+		}
+	}
 	if strings.HasSuffix(place, ".location") && !pemBoundary.Match(data) {
 		if len(value) < 256 { // A longer value may be a key in base64.
 			place += fmt.Sprintf(" %q", value)
@@ -97,6 +106,32 @@ func (c *Config) store(name, password, keyPassword string) (out []byte, err erro
 		return nil, fmt.Errorf("%s: wrong password; check %s", place, password)
 	case err != nil || s.pem == nil:
 		return nil, fmt.Errorf("%s: found no usable certificate or key; use PEM, PKCS#12 or JKS", place)
+	}
+	return s.pem, nil
+}
+
+// hashedName matches the files that OpenSSL, and so librdkafka, trusts in a directory.
+var hashedName = regexp.MustCompile(`^[0-9a-f]{8}\.\d+$`)
+
+// readCADirectory returns the certificates of a directory as PEM. Like OpenSSL, it skips what it cannot read, such as
+// the link to a CA that was removed.
+func readCADirectory(property, directory string) ([]byte, error) {
+	entries, err := os.ReadDir(directory)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", property, err)
+	}
+	var s store
+	for _, entry := range entries {
+		if !hashedName.MatchString(entry.Name()) {
+			continue
+		}
+		if data, err := os.ReadFile(filepath.Join(directory, entry.Name())); err == nil {
+			_ = s.readPEM(data) // Only a key can fail, and this store skips keys.
+		}
+	}
+	if s.pem == nil {
+		return nil, fmt.Errorf("%s %q: the directory has no certificate with a hashed name, such as 1a2b3c4d.0;\n"+
+			"run openssl rehash on it, or give the path of a file", property, directory)
 	}
 	return s.pem, nil
 }
