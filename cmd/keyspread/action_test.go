@@ -170,6 +170,18 @@ func TestActionChecksTopics(t *testing.T) {
 	}
 }
 
+func TestActionAnnotatesFromTheRepositoryRoot(t *testing.T) {
+	t.Parallel()
+	directory := topicsWorkspace(t)
+	workspace, name := filepath.Dir(directory), filepath.Base(directory)
+	step := actionStep{
+		workspace: workspace, ref: goodRelease, env: []string{"GITHUB_WORKSPACE=" + workspace},
+		with: with{"files": "my orders.yaml", "base": "orders.yaml", "working-directory": name},
+	}
+	output, _ := step.execute(t, exitCheckFailed)
+	assert.Check(t, is.Contains(output, "::error file="+name+"/my orders.yaml,line=3,"))
+}
+
 func TestActionComparesBenchmarks(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)

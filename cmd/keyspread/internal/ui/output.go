@@ -149,28 +149,6 @@ func CopyFrom(source io.Reader) func(io.Writer) error {
 // Print writes text as it is.
 func (o *Writer) Print(text string) error { return o.Write(CopyFrom(strings.NewReader(text))) }
 
-// ReportToGitHub writes annotations and appends the document to the job summary.
-func (o *Writer) ReportToGitHub(d *document.Document) error {
-	if !o.GitHub {
-		return nil
-	}
-	path := os.Getenv("GITHUB_STEP_SUMMARY")
-	if err := document.Encode(o.Console.Stderr, document.GitHub, d); err != nil || path == "" {
-		return err
-	}
-	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-	if err != nil {
-		return fmt.Errorf("append to $GITHUB_STEP_SUMMARY: %w", err)
-	}
-	for _, c := range d.Charts {
-		c.Link = "" // A job summary cannot show local files.
-	}
-	if err = document.Encode(file, document.Markdown, d); err == nil {
-		_, err = fmt.Fprintln(file)
-	}
-	return errors.Join(err, file.Close())
-}
-
 // ToFile reports whether the output goes to a file, and not to standard output.
 func (o *Writer) ToFile() bool { return o.Path != "" && o.Path != "-" }
 
