@@ -55,7 +55,11 @@ func (g *Group) Summary() []string {
 
 // Brief gives the status and the first cause in a few words.
 func (g *Group) Brief() string {
-	text := fmt.Sprintf("%s, with a lag of %s", g.Status, units.FormatCount(g.Lag))
+	backlog := units.FormatCount(g.Lag)
+	if g.LagIsPartial {
+		backlog = "at least " + backlog
+	}
+	text := fmt.Sprintf("%s, with a lag of %s", g.Status, backlog)
 	if len(g.Causes) > 0 {
 		text += fmt.Sprintf(" (%s)", g.Causes[0].Kind)
 	}
@@ -91,17 +95,33 @@ func (g *Group) finished() string {
 
 // withoutLag says why the lag of some partitions is unknown.
 func (g *Group) withoutLag(partitions []*Partition) string {
-	if g.NoOffsets {
-		return fmt.Sprintf("No lag is reported for %s.", partitionNames(partitions))
+	var leaderless, others []*Partition
+	for _, p := range partitions {
+		if p.Leaderless {
+			leaderless = append(leaderless, p)
+		} else {
+			others = append(others, p)
+		}
 	}
-	return fmt.Sprintf("There are records but no committed offset on %s.", partitionNames(partitions))
+	var sentences []string
+	if leaderless != nil {
+		sentences = append(sentences, fmt.Sprintf("No broker reports the end of %s.", partitionNames(leaderless)))
+	}
+	switch {
+	case others == nil:
+	case g.NoOffsets:
+		sentences = append(sentences, fmt.Sprintf("No lag is reported for %s.", partitionNames(others)))
+	default:
+		sentences = append(sentences, fmt.Sprintf("There are records but no committed offset on %s.", partitionNames(others)))
+	}
+	return words.Paragraph(sentences...)
 }
 
 // heading says how large the lag is, and where it is heading.
 func (g *Group) heading() string {
 	growth := g.ArrivalRate - g.Rate
 	// Unless a standstill is a fault, the records may have been processed and not yet committed.
-	faulty := g.Growth > 0 && len(g.Causes) > 0 && g.Causes[0].Kind != CannotTell
+	faulty := g.Growth > 0 && len(g.Causes) > 0 && g.Causes[0].Kind != CannotTell && g.Causes[0].Kind != NoLeader
 	switch {
 	case g.Status == KeepsUp && g.Rebalances > 1:
 		return fmt.Sprintf("Group %s keeps up, although it rebalanced %d times. Its lag is %s.", g.Name, g.Rebalances,
@@ -149,6 +169,7 @@ var CauseNames = map[Kind]string{
 	DeadMember:       "a consumer that has died",
 	Schedule:         "a job that runs on a schedule",
 	SharedLimit:      "a limit that the consumers share",
+	NoLeader:         "a partition without a leader",
 	NoMembers:        "a lack of members",
 	RebalanceLoop:    "a rebalance loop",
 	GroupStopped:     "a stop of the whole group",
@@ -179,6 +200,8 @@ func (g *Group) evidence(c Cause) string {
 				units.FormatCount(c.Skipped))
 		}
 		return text
+	case NoLeader:
+		return fmt.Sprintf("There is no leader for %s, so no client can read or write there.", partitionNames(c.Partitions))
 	case NoMembers:
 		if len(g.Members) == 0 {
 			return "The group has no members at the moment."
@@ -309,6 +332,8 @@ func (g *Group) Remedy(c Cause) string {
 	switch c.Kind {
 	case RecordsLost:
 		return "To lose no more, raise retention.ms or retention.bytes. Only the producers can send those records again."
+	case NoLeader:
+		return "Start the brokers that have the replicas, which kafka-topics.sh --describe --unavailable-partitions lists."
 	case NoMembers:
 		if len(g.Members) > 0 {
 			return "If the group still needs that topic, start its consumers."

@@ -2,6 +2,7 @@ package lag
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -71,6 +72,7 @@ func (h *History) diagnose() *diagnosis {
 	d.track()
 	d.describe()
 	d.askLosses()
+	d.askLeaders()
 	// A fault of the whole group would make every member look faulty, so its answer ends the questions.
 	if !d.askRebalancing() && !d.askSnapshot() && !d.askStopped() {
 		d.askStalls()
@@ -113,6 +115,17 @@ func (d *diagnosis) add(c Cause) *Cause {
 // cannotTell adds an open question about a member, which may be nil.
 func (d *diagnosis) cannotTell(t *track, check Check, candidates ...Kind) *Cause {
 	return d.add(Cause{Kind: CannotTell, Member: d.members[t], Check: check, Candidates: candidates})
+}
+
+// askLeaders reports the partitions without a leader. The other questions are about the rest.
+func (d *diagnosis) askLeaders() {
+	c := Cause{Kind: NoLeader}
+	for _, p := range slices.Sorted(maps.Keys(d.Leaderless)) {
+		c.Partitions = append(c.Partitions, d.partitions[p])
+	}
+	if c.Partitions != nil {
+		d.add(c)
+	}
 }
 
 // askRebalancing answers for a group whose members have not had the time to show anything.
@@ -383,8 +396,9 @@ func (d *diagnosis) askUnclear() {
 
 // neverCommitted reports whether a member has partitions with records, and no committed offset in any.
 func (d *diagnosis) neverCommitted(t *track) bool {
-	return slices.ContainsFunc(t.Partitions, d.lagIsUnknown) &&
-		!slices.ContainsFunc(t.Partitions, func(p int) bool { return d.last().Committed[p] >= 0 })
+	led := slices.DeleteFunc(slices.Clone(t.Partitions), d.isLeaderless)
+	return slices.ContainsFunc(led, d.lagIsUnknown) &&
+		!slices.ContainsFunc(led, func(p int) bool { return d.last().Committed[p] >= 0 })
 }
 
 // askUncommitted withholds the all-clear from a group with partitions whose lag is unknown. Their consumer may have
@@ -429,13 +443,13 @@ func (d *diagnosis) conclude() {
 	}
 	g.Causes = merged
 
+	showsLag := func(c Cause) bool { return c.Kind != CannotTell && c.Kind != NoLeader }
 	switch {
 	case len(g.Causes) == 0 && g.Trend == Shrinks:
 		g.Status = CatchingUp
 	case len(g.Causes) == 0:
 		g.Status = KeepsUp
-	case g.Inactive && g.Lag > 0, slices.ContainsFunc(g.Causes, func(c Cause) bool { return c.Kind != CannotTell }),
-		g.Trend == Grows || g.Trend == Stalled && !d.open:
+	case g.Inactive && g.Lag > 0, slices.ContainsFunc(g.Causes, showsLag), g.Trend == Grows || g.Trend == Stalled && !d.open:
 		g.Status = Behind
 	default:
 		g.Status = Unknown

@@ -139,3 +139,29 @@ func TestIncidentAmongAbandonedGroups(t *testing.T) {
 		assert.Check(t, strings.Count(screen.String(), text) == times, "%q in\n%s", text, &screen)
 	}
 }
+
+func TestPartitionWithoutLeader(t *testing.T) {
+	// Partition 0 receives 100 records per second, and member b has only the partition without a leader.
+	watch := func(speed int64) *lag.History {
+		h := history(func(second int64) lag.Sample {
+			return lag.Sample{
+				Members: members("a", "b"), Committed: []int64{speed * second, -1}, Start: []int64{0, -1},
+				End: []int64{100*second + 50*(100-speed), -1},
+			}
+		})
+		h.Leaderless = map[int]int64{1: 700}
+		return h
+	}
+	h := watch(100)
+	g := h.Diagnose()
+	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.NoLeader})
+	assert.Check(t, g.Status == lag.Unknown && g.Trend == lag.Unclear && g.LagIsPartial && !h.CaughtUp(), "%+v", g)
+	assert.Check(t, g.Partitions[0].Leaderless && g.Partitions[0].Offset == 700, "%+v", g.Partitions[0])
+	assert.Check(t, h.Settled(), "more time would not change the answer")
+	checkScreen(t, g)
+
+	g = watch(50).Diagnose()
+	assert.Check(t, g.Status == lag.Behind && len(g.Causes) == 2 && g.Causes[0].Kind == lag.NoLeader, kinds(g))
+	checkScreen(t, g)
+	t.Log(g.Summary(), h.Diagnose().Summary())
+}

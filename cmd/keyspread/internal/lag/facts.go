@@ -36,6 +36,9 @@ func (d *diagnosis) describe() {
 		if m.Trend != Stalled {
 			m.Trend = t.trend
 		}
+		if slices.ContainsFunc(t.Partitions, d.isLeaderless) {
+			m.Trend = worse(m.Trend, Unclear)
+		}
 		m.Ratio = d.ratio(d.flow(t.from, t.to, t.Partitions...))
 		if m.Trend == Shrinks && m.Rate > m.ArrivalRate {
 			m.GoneSeconds = d.density * float64(m.Lag) / (m.Rate - m.ArrivalRate)
@@ -67,6 +70,9 @@ func (p *Partition) atMost() int64 {
 func (d *diagnosis) describePartition(t *track, p int) *Partition {
 	out := &Partition{TopicPartition: d.Partitions[p], Offset: d.last().Committed[p], Waiting: slices.Contains(t.waiting, p)}
 	out.LagIsUnknown = d.lagIsUnknown(p)
+	if offset, leaderless := d.Leaderless[p]; leaderless {
+		out.Offset, out.Leaderless = offset, true
+	}
 	out.Finished = d.last().Finished[p]
 	if wait, waits := d.last().Waits[p]; waits {
 		out.Wait = &wait

@@ -39,6 +39,9 @@ type History struct {
 	Share bool
 	// Standalone means that no consumer has ever joined the group. Flink, for one, commits without joining.
 	Standalone bool
+	// Leaderless has the partitions that had no leader in any sample, with their committed offsets or -1. No broker
+	// knows where their logs end, so the samples have -1 for all their offsets.
+	Leaderless map[int]int64
 
 	// Ages has, by partition, the age of the oldest record that was waiting at the last sample. It is nil if the
 	// source has no timestamps, and 0 for a partition without lag or with an unknown age.
@@ -194,7 +197,12 @@ func (s *Sample) start(p int) int64 {
 	return max(0, s.Start[p])
 }
 
-// lagIsUnknown reports whether a partition has no committed offset, and is not known to be empty.
+func (h *History) isLeaderless(p int) bool {
+	_, found := h.Leaderless[p]
+	return found
+}
+
+// lagIsUnknown reports whether the last sample has no committed offset for a partition that is not known to be empty.
 func (h *History) lagIsUnknown(p int) bool {
 	s := h.last()
 	return s.Committed[p] < 0 && (s.End[p] < 0 || s.End[p] > s.start(p))

@@ -72,7 +72,7 @@ type Status string
 // The verdicts, from the worst to the best.
 const (
 	Behind     Status = "behind"  // some of its lag grows, or shows no sign of being worked on
-	Unknown    Status = "unknown" // it has lag, but the evidence does not show where that is heading
+	Unknown    Status = "unknown" // the evidence does not show all of its lag, or where that is heading
 	CatchingUp Status = "catching-up"
 	KeepsUp    Status = "keeps-up"
 )
@@ -150,8 +150,9 @@ type Partition struct {
 	Member partition.Name `json:"member,omitzero"`
 	Offset int64          `json:"offset"` // committed; -1 for none
 	Facts
-	// LagIsUnknown means that the partition has records, but no committed offset. Lag is then 0.
+	// LagIsUnknown means that the partition has records but no committed offset, or is Leaderless. Lag is then 0.
 	LagIsUnknown bool `json:"lagIsUnknown,omitempty"`
+	Leaderless   bool `json:"leaderless,omitempty"`
 	// Waiting means that the partition stood still while its member worked on the backlog of another.
 	Waiting bool `json:"waiting,omitempty"`
 	// Finished and Wait are what keyspread's consumer reports; see [Sample].
@@ -165,6 +166,7 @@ type Kind string
 // The kinds of causes, in the order in which they are reported.
 const (
 	RecordsLost      Kind = "records-lost" // they were deleted before the group had read them
+	NoLeader         Kind = "no-leader"    // nobody can read or write some partitions, whose lag is unknown
 	NoMembers        Kind = "no-members"   // the group has none, or some partitions have none
 	RebalanceLoop    Kind = "rebalance-loop"
 	GroupStopped     Kind = "group-stopped"
@@ -188,14 +190,14 @@ const (
 )
 
 var kinds = []Kind{
-	RecordsLost, NoMembers, RebalanceLoop, GroupStopped, OpenTransaction, StuckPartition, SlowMember, UnevenAssignment,
-	HotKey, HotPartition, TooFewConsumers, CannotTell,
+	RecordsLost, NoLeader, NoMembers, RebalanceLoop, GroupStopped, OpenTransaction, StuckPartition, SlowMember,
+	UnevenAssignment, HotKey, HotPartition, TooFewConsumers, CannotTell,
 }
 
 // IsFault reports whether the cause of a lag needs a repair, because no capacity cures it. Lost records are a
 // consequence of the lag, and so no fault.
 func (k Kind) IsFault() bool {
-	return slices.Contains(kinds[slices.Index(kinds, NoMembers):slices.Index(kinds, HotKey)], k)
+	return slices.Contains(kinds[slices.Index(kinds, NoLeader):slices.Index(kinds, HotKey)], k)
 }
 
 // A Check is an observation that would separate the candidates of [CannotTell].

@@ -46,7 +46,7 @@ func (o *Request) Run(ctx context.Context) (report *Report, err error) {
 		address, _ := input.SplitTopicURL(first)
 		report.Cluster = input.TopicScheme + address
 		report.Flags = o.Flags
-		report.Groups, err = o.onCluster(ctx, first)
+		err = o.onCluster(ctx, first, report)
 	case o.StatedObserve:
 		err = exit.Usagef("--observe applies only to a live group; for the time between two tables, use --interval")
 	default:
@@ -59,25 +59,30 @@ func (o *Request) Run(ctx context.Context) (report *Report, err error) {
 }
 
 // onCluster diagnoses the groups of a cluster, or of one topic.
-func (o *Request) onCluster(ctx context.Context, url string) (groups []*lag.Group, err error) {
+func (o *Request) onCluster(ctx context.Context, url string, report *Report) (err error) {
 	address, topic := input.SplitTopicURL(url)
 	if input.HasCredentials(url) {
 		_, _, err = input.ParseTopicURL(url)
-		return nil, err
+		return err
 	}
 	options := scan.WatchOptions{Topic: topic, ShareGroups: true}
 	if o.Observe > 0 && address != input.DemoAddress { // The demo needs no real time.
 		options.First = func(histories []*lag.History) { o.Preview(lag.Diagnose(histories)) }
 	}
 	err = o.Source.WithCluster(ctx, address, func(c input.Cluster) error {
+		report.GroupsArePartial = o.Group == "" && scan.LacksCoordinators(ctx, c.Client)
 		histories, err := o.Collect(ctx, o.Source, c, options)
-		groups = lag.Diagnose(histories)
+		report.Groups = lag.Diagnose(histories)
 		return err
 	})
-	if err == nil && groups == nil {
-		err = fmt.Errorf("found no consumer group on %s that you may describe; name one with --group to see why", url)
+	switch {
+	case err != nil, report.Groups != nil:
+		return err
+	case report.GroupsArePartial:
+		return fmt.Errorf("found no consumer group on %s, but a partition of __consumer_offsets has no leader; "+
+			"start its brokers and try again", url)
 	}
-	return groups, err
+	return fmt.Errorf("found no consumer group on %s that you may describe; name one with --group to see why", url)
 }
 
 // inTables diagnoses the consumer groups in one or two saved tables; see [formats.Histories].

@@ -2,6 +2,7 @@ package lagcmd
 
 import (
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -95,4 +96,16 @@ func TestErrors(t *testing.T) {
 	_, err = run(t, Request{Sources: []string{damaged}})
 	assert.ErrorContains(t, err, "kafka-consumer-groups.sh")
 	assert.Assert(t, !strings.Contains(err.Error(), "--skip-bad"), err)
+}
+
+func TestMissingGroupsAreNoAllClear(t *testing.T) {
+	table := cmdtest.File(t, "table.txt", groupHeader+"audit orders 0 9000 9000 0 a /192.0.2.1 a\n")
+	report, err := run(t, Request{Sources: []string{table}})
+	assert.NilError(t, err)
+	failed := func(c document.Check) bool { return c.Status == document.Failed }
+	assert.Assert(t, !slices.ContainsFunc(View(report).Checks, failed))
+	report.GroupsArePartial = true
+	d := View(report)
+	assert.Assert(t, slices.ContainsFunc(d.Checks, failed))
+	assert.Assert(t, strings.Contains(d.Summary[0], "__consumer_offsets"), d.Summary)
 }

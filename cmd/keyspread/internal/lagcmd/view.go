@@ -12,9 +12,11 @@ import (
 
 // A Report is the result of the lag command.
 type Report struct {
-	Schema  string       `json:"schema"`
-	Groups  []*lag.Group `json:"groups,omitempty"` // the worst first
-	Verbose bool         `json:"-"`
+	Schema string       `json:"schema"`
+	Groups []*lag.Group `json:"groups,omitempty"` // the worst first
+	// GroupsArePartial means that the brokers cannot list all groups.
+	GroupsArePartial bool `json:"groupsArePartial,omitempty"`
+	Verbose          bool `json:"-"`
 	// Cluster is the URL of the brokers, and Flags those that connect to them, each after a space. Saved tables have
 	// neither.
 	Cluster, Flags string `json:"-"`
@@ -42,6 +44,15 @@ func View(r *Report) *document.Document {
 		d.Title = "Consumer lag on " + r.Cluster
 	}
 	d.Failure = units.Plural(lagging, "group") + " with lag"
+	if r.GroupsArePartial {
+		const partial = "Groups may be missing here, because a partition of __consumer_offsets has no leader. " +
+			"The groups that it stores cannot commit or rebalance until you start its brokers."
+		d.Summary = slices.Insert(d.Summary, 0, partial)
+		d.Checks = append(d.Checks, document.Check{Subject: r.Cluster, Rule: "groups", Status: document.Failed, Message: partial})
+		if lagging == 0 {
+			d.Failure = "groups may be missing"
+		}
+	}
 	return d
 }
 

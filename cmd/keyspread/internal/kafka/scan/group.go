@@ -78,6 +78,18 @@ func AllGroups(ctx context.Context, c *kafka.Client, topic string) (histories []
 	return histories, nil
 }
 
+// offsetsTopic stores the consumer groups. The leader of each partition coordinates some of them.
+const offsetsTopic = "__consumer_offsets"
+
+// LacksCoordinators reports whether the brokers leave groups out of their lists, because a partition of the topic
+// that stores them has no leader. That stays unknown without the Describe ACL on that topic.
+func LacksCoordinators(ctx context.Context, c *kafka.Client) bool {
+	ctx, cancel := context.WithTimeout(kadm.WithAuthorizedOps(ctx), c.Timeout) // This option bypasses the cache.
+	defer cancel()
+	m, _ := c.Admin.Metadata(ctx, offsetsTopic)
+	return slices.ContainsFunc(m.Topics[offsetsTopic].Partitions.Sorted(), func(p kadm.PartitionDetail) bool { return p.Leader < 0 })
+}
+
 // describeGroup returns the assignment and lag of a group on a topic with n partitions.
 func describeGroup(ctx context.Context, c *kafka.Client, name, topic string, n int) (*profile.Group, error) {
 	groups, err := groupsOnTopic(ctx, c, WatchOptions{Topic: topic, Group: name})
@@ -340,6 +352,9 @@ func (w *watcher) describeShare(ctx context.Context, groups map[string]*group) e
 // lag of a share group since Kafka 4.2.
 func (g *group) setShareLag(s *lag.Sample) {
 	for i, p := range g.Partitions {
+		if _, unknown := g.Leaderless[i]; unknown {
+			continue
+		}
 		s.End[i] -= s.Start[i]
 		if o, ok := g.shares.Lookup(p.Topic, int32(p.Partition)); ok && o.Err == nil && o.Lag >= 0 {
 			s.Committed[i], s.End[i] = 0, o.Lag

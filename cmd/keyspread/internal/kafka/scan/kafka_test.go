@@ -5,12 +5,14 @@ package scan
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/placement/cluster"
 	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 )
@@ -61,10 +63,17 @@ func TestKafkaBrokerKilled(t *testing.T) {
 		topic.write(3000, record(p, fmt.Sprint(p), 1000))
 		want[fmt.Sprint(p)] = 3000
 	}
+	unreplicated := c.topic(t, 3) // Each broker has one partition.
+	unreplicated.caughtUp()
+	_, placed := unreplicated.read(Options{})
 	_, before := topic.read(Options{})
-	got, s := topic.read(midScan(t, func() { brokers.Kill(before.Assignment.Partitions[0].Leader) }))
+	victim := before.Assignment.Partitions[0].Leader
+	got, s := topic.read(midScan(t, func() { brokers.Kill(victim) }))
 	assert.DeepEqual(t, got, want)
 	assert.Equal(t, len(s.AllFindings()), 0)
+
+	wasOnVictim := func(p cluster.Partition) bool { return p.Leader == victim }
+	unreplicated.withoutLeader(slices.IndexFunc(placed.Assignment.Partitions, wasOnVictim))
 }
 
 // BenchmarkKafkaScan builds a full profile, and reports its rate relative to a franz-go loop that only polls.

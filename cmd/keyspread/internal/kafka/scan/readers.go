@@ -3,6 +3,7 @@ package scan
 import (
 	"context"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
@@ -20,11 +21,15 @@ type Readers struct {
 	Complete bool
 }
 
-// Readers returns the groups that read the topic, and what prevents a certain answer.
+// Readers returns the groups that read the topic, and what prevents a certain answer. It fails if a partition
+// without a leader hides an offset or a group.
 func (l Log) Readers(ctx context.Context) (Readers, error) {
-	w, err := sampleTopic(ctx, l.client, WatchOptions{Topic: l.topic, ShareGroups: true})
+	w, err := sampleTopic(ctx, l.client, WatchOptions{Topic: l.topic, ShareGroups: true, needsLeaders: true})
 	if err != nil {
 		return Readers{}, err
+	}
+	if LacksCoordinators(ctx, l.client) {
+		return Readers{}, l.client.Explain(kerr.LeaderNotAvailable, offsetsTopic)
 	}
 	r := Readers{Groups: map[string]*lag.History{}, Undescribed: w.undescribed, Complete: l.mayDescribeCluster(ctx)}
 	for _, g := range w.groups {

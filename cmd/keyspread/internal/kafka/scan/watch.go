@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -44,6 +45,8 @@ type WatchOptions struct {
 	Progress func(elapsed, limit time.Duration)
 	// First, if set, receives the histories as soon as they have one sample and its ages. They change after the call.
 	First func([]*lag.History)
+
+	needsLeaders bool // A partition without a leader is an error.
 }
 
 const (
@@ -66,7 +69,8 @@ type watcher struct {
 }
 
 // Watch returns the histories of the selected groups, in the order of their names. Each history covers all topics of
-// its group, and has at least one partition. It starts again if the group gains or loses a partition.
+// its group, and has at least one partition. It starts again if the group gains or loses a partition, or if a
+// partition gains or loses its leader.
 //
 // Watch writes nothing. It needs the Describe ACL on the groups and their topics, and uses the Read ACL if it has it.
 func Watch(ctx context.Context, c *kafka.Client, o WatchOptions) (histories []*lag.History, _ error) {
@@ -168,13 +172,15 @@ func (w *watcher) watch(ctx context.Context, histories []*lag.History) error {
 // those are read before the ends, so that an offset never passes the one that limits it.
 func (w *watcher) sample(ctx context.Context) error {
 	now := w.Clock.Now()
-	partitions, err := w.partitions(ctx)
+	partitions, leaderless, err := w.partitions(ctx)
 	if err != nil {
 		return err
 	}
 	earliest, latest := map[lag.TopicPartition]int64{}, map[lag.TopicPartition]int64{}
 	for _, p := range slices.Concat(partitions...) {
-		earliest[p], latest[p] = earliestOffset, latestOffset
+		if !leaderless[p] {
+			earliest[p], latest[p] = earliestOffset, latestOffset
+		}
 	}
 	starts, err := w.listOffsets(ctx, readUncommitted, earliest)
 	if err != nil {
@@ -192,15 +198,15 @@ func (w *watcher) sample(ctx context.Context) error {
 		if partitions[i] == nil {
 			continue
 		}
-		if !slices.Equal(g.Partitions, partitions[i]) {
-			g.Partitions, g.Samples = partitions[i], nil
-		}
+		g.setPartitions(partitions[i], leaderless)
 		s := lag.Sample{Time: now, Rebalancing: g.rebalancing(), Members: g.assignments()}
-		for _, p := range g.Partitions {
-			commit, ok := g.commits.Lookup(p.Topic, int32(p.Partition))
-			if !ok {
-				commit.At = -1
+		for index, p := range g.Partitions {
+			if _, unknown := g.Leaderless[index]; unknown {
+				s.AddCommit(p, -1, "")
+				s.Start, s.Stable, s.End = append(s.Start, -1), append(s.Stable, -1), append(s.End, -1)
+				continue
 			}
+			commit := g.commit(p)
 			s.AddCommit(p, commit.At, commit.Metadata)
 			s.Start = append(s.Start, starts[p].Offset)
 			s.Stable = append(s.Stable, stable[p].Offset)
@@ -218,8 +224,32 @@ func (w *watcher) sample(ctx context.Context) error {
 	return nil
 }
 
-// partitions returns the partitions of each group, without those of deleted topics.
-func (w *watcher) partitions(ctx context.Context) ([][]lag.TopicPartition, error) {
+// setPartitions starts the history again if the samples so far are about other partitions.
+func (g *group) setPartitions(partitions []lag.TopicPartition, leaderless map[lag.TopicPartition]bool) {
+	committed := map[int]int64{}
+	for i, p := range partitions {
+		if leaderless[p] {
+			committed[i] = g.commit(p).At
+		}
+	}
+	anyOffset := func(_, _ int64) bool { return true }
+	if !slices.Equal(g.Partitions, partitions) || !maps.EqualFunc(g.Leaderless, committed, anyOffset) {
+		g.Partitions, g.Samples = partitions, nil
+	}
+	g.Leaderless = committed
+}
+
+// commit has the offset -1 for a partition without one.
+func (g *group) commit(p lag.TopicPartition) kadm.OffsetResponse {
+	commit, ok := g.commits.Lookup(p.Topic, int32(p.Partition))
+	if !ok {
+		commit.At = -1
+	}
+	return commit
+}
+
+// partitions returns the partitions of each group, without those of deleted topics, and says which have no leader.
+func (w *watcher) partitions(ctx context.Context) (_ [][]lag.TopicPartition, leaderless map[lag.TopicPartition]bool, _ error) {
 	topics := map[string]kmsg.MetadataResponseTopic{}
 	request := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}
 	for _, g := range w.groups {
@@ -235,29 +265,35 @@ func (w *watcher) partitions(ctx context.Context) ([][]lag.TopicPartition, error
 	}
 	response, err := w.client.RequestCachedMetadata(ctx, request, 0) // kadm would not say which topic is denied.
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	leaderless = map[lag.TopicPartition]bool{}
 	for _, t := range response.Topics {
 		topics[*t.Topic] = t
+		for _, p := range t.Partitions {
+			if p.Leader < 0 && !w.needsLeaders {
+				leaderless[lag.TopicPartition{Topic: *t.Topic, Partition: int(p.Partition)}] = true
+			}
+		}
 	}
 	partitions := make([][]lag.TopicPartition, len(w.groups))
 	for i, g := range w.groups {
 		if g.hidden {
-			return nil, g.denied("every topic")
+			return nil, nil, g.denied("every topic")
 		}
 		for _, name := range slices.Sorted(maps.Keys(g.topics)) {
 			switch err := kerr.ErrorForCode(topics[name].ErrorCode); {
 			case err == kerr.TopicAuthorizationFailed && g.topics[name]:
-				return nil, g.denied(fmt.Sprintf("the topic %q", name))
+				return nil, nil, g.denied(fmt.Sprintf("the topic %q", name))
 			case err == kerr.LeaderNotAvailable:
-				return nil, w.client.Explain(err, name)
+				return nil, nil, w.client.Explain(err, name)
 			}
 			for p := range topics[name].Partitions {
 				partitions[i] = append(partitions[i], lag.TopicPartition{Topic: name, Partition: p})
 			}
 		}
 	}
-	return partitions, nil
+	return partitions, leaderless, nil
 }
 
 // assignments returns the members, with their partitions as indexes.

@@ -131,6 +131,7 @@ func TestKafkaWatchStreams(t *testing.T) {
 			return nil
 		})
 	}
+	assert.DeepEqual(t, names(topic.watch(WatchOptions{})), []string{"classic", "streams"})
 }
 
 // BenchmarkKafkaWatch reports the time to connect and get the first figures of a group with their ages, relative to
