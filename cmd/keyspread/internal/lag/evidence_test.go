@@ -157,11 +157,12 @@ func TestPartitionWithoutLeader(t *testing.T) {
 	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.NoLeader})
 	assert.Check(t, g.Status == lag.Unknown && g.Trend == lag.Unclear && g.LagIsPartial && !h.CaughtUp(), "%+v", g)
 	assert.Check(t, g.Partitions[0].Leaderless && g.Partitions[0].Offset == 700, "%+v", g.Partitions[0])
-	assert.Check(t, h.Settled(), "more time would not change the answer")
+	h.Samples = h.Samples[:31]
+	assert.Check(t, h.Settled(), "more time than the period would not change the answer")
 	checkScreen(t, g)
 
 	g = watch(50).Diagnose()
-	assert.Check(t, g.Status == lag.Behind && len(g.Causes) == 2 && g.Causes[0].Kind == lag.NoLeader, kinds(g))
+	assert.Equal(t, g.Status, lag.Behind)
+	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.NoLeader, lag.CannotTell}) // No other partition shows that partition 0 is hot.
 	checkScreen(t, g)
-	t.Log(g.Summary(), h.Diagnose().Summary())
 }

@@ -198,7 +198,7 @@ func (d *diagnosis) askHot(t *track) (excess float64, hot bool) {
 	p := d.busiest(t)
 	var others []float64
 	for q, other := range d.Partitions {
-		if q != p && other.Topic == d.Partitions[p].Topic {
+		if q != p && other.Topic == d.Partitions[p].Topic && !d.isLeaderless(q) {
 			others = append(others, d.arrivalRate(q))
 		}
 	}
