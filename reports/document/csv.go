@@ -24,7 +24,7 @@ func encodeCSV(w io.Writer, d *Document) error {
 		}
 		if record == nil {
 			for _, c := range cells {
-				record = append(record, escapeFormula(EscapeControls(c.Column)))
+				record = append(record, csvValue(c.Column))
 			}
 			out.Write(record)
 		}
@@ -45,16 +45,12 @@ func csvValue(value any) string {
 	switch v := value.(type) {
 	case nil:
 		return ""
-	case Key:
-		return EscapeControls(string(v))
-	case string:
-		return escapeFormula(EscapeControls(v))
 	case float64:
 		return formatFloat(v, -1)
 	case Interval:
 		return formatFloat(v.Median, -1)
 	}
-	return fmt.Sprint(value)
+	return escapeFormula(EscapeControls(fmt.Sprint(value))) // A value of any type can hold a key.
 }
 
 // formatFloat writes whole numbers in full, and other numbers with the given significant digits.

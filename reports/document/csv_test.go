@@ -41,11 +41,22 @@ func FuzzCSV(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		table := Table{Rows: []Row{{{Column: "key", Value: Key(s)}, {Column: "=text", Value: s}}}}
+		table := Table{Rows: []Row{{{Column: "key", Value: List{s}}, {Column: "=text", Value: s}}}}
 		got, err := csv.NewReader(strings.NewReader(encode(t, CSV, &Document{Rows: table.Each}))).ReadAll()
-		want := [][]string{{"key", "'=text"}, {EscapeControls(s), escapeFormula(EscapeControls(s))}}
+		want := [][]string{{"key", "'=text"}, {escapeFormula(EscapeControls(s)), escapeFormula(EscapeControls(s))}}
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("got %q, %v, want %q", got, err, want)
 		}
 	})
+}
+
+func TestCSVEscapesTextOfAnyType(t *testing.T) {
+	type named string
+	table := Table{Rows: []Row{{
+		{Column: "a", Value: "=1+1"}, {Column: "b", Value: named("@x")}, {Column: "c", Value: List{"-x", "y"}},
+		{Column: "d", Value: "-5"}, {Column: "e", Value: -5}, {Column: "f", Value: -0.5},
+	}}}
+	if got, want := encode(t, CSV, &Document{Rows: table.Each}), "a,b,c,d,e,f\n'=1+1,'@x,'-x; y,-5,-5,-0.5\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }

@@ -37,7 +37,7 @@ type RowSource func(add func(cells ...Cell) bool) error
 // A Cell is one value in a table.
 type Cell struct {
 	Column string // the heading of the column that the cell belongs to
-	// Value is a string, bool, int64, float64, [Interval], [List] or [Key]. It is nil if the value is unknown.
+	// Value is a string, bool, int64, float64, [Interval] or [List]. It is nil if the value is unknown.
 	Value any
 	// Unit selects the formatting of a number.
 	Unit units.Kind
@@ -74,10 +74,6 @@ type Interval struct {
 type List []string
 
 func (l List) String() string { return strings.Join(l, "; ") }
-
-// A Key is a string that CSV output does not protect against spreadsheet formulas, so that scripts
-// can join the output with their input.
-type Key string
 
 // Add appends a row.
 func (t *Table) Add(cells ...Cell) { t.Rows = append(t.Rows, cells) }

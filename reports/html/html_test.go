@@ -40,7 +40,7 @@ func TestEveryStringIsEscaped(t *testing.T) {
 		Checks: []document.Check{{Subject: s, Rule: s, Message: s, Status: document.Failed}},
 		Charts: []*document.Chart{chart(s)},
 	}
-	section.Table(s).Add(document.Cell{Column: s, Value: document.Key(s), Gloss: s})
+	section.Table(s).Add(document.Cell{Column: s, Value: s, Gloss: s})
 	d := section
 	d.Decision = nil // It would hide the failed check.
 	d.Sections = []*document.Document{&section, &section}

@@ -74,7 +74,7 @@ func mapView(m *mapper, source keySource) *document.Document {
 
 func keyCell(k partition.KeyText) document.Cell {
 	key, err := k.Bytes()
-	return document.Cell{Column: "key", Value: document.Key(key)}.If(err == nil)
+	return document.Cell{Column: "key", Value: string(key)}.If(err == nil)
 }
 
 // streamMapJSON writes the header, the mappings with one placement per line, and the notes.
