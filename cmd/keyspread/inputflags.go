@@ -210,11 +210,11 @@ func (r *runner) describeInput() {
 	s.ComparesClients = s.AllClients || strings.Contains(r.cli.String("client"), ",")
 	s.Generated.OverridesSeed = r.isSet("seed")
 	s.Generated.ScenarioFix = func(path string) string {
-		reading := append([]string{words.ShellQuote(path)}, r.readingFlags()...)
+		reading := append([]string{words.ShellPath(path)}, r.readingFlags()...)
 		if r.isSet("peak-factor") {
-			reading = append(reading, "--peak-factor", r.cli.String("peak-factor"))
+			reading = append(reading, "--peak-factor", words.ShellQuote(r.cli.String("peak-factor")))
 		}
 		return fmt.Sprintf("make one with keyspread simulate %s --rate %s --consumer-rate 2500/s --show",
-			strings.Join(reading, " "), cmp.Or(r.cli.String("rate"), "10000/s"))
+			strings.Join(reading, " "), words.ShellQuote(cmp.Or(r.cli.String("rate"), "10000/s")))
 	}
 }

@@ -48,7 +48,7 @@ func defineScan(r *runner) action {
 	return func() (*document.Document, error) {
 		o.Source = r.source
 		if path := r.cli.Args().First(); input.IsFile(path) && !r.isSet("bootstrap-server", "command-config", "X") {
-			return nil, exit.Usagef("scan reads a live topic; for the hot keys of a file, use keyspread spread %s --verbose", words.ShellQuote(path))
+			return nil, exit.Usagef("scan reads a live topic; for the hot keys of a file, use keyspread spread %s --verbose", words.ShellPath(path))
 		}
 		o.Args = r.args
 		o.StatedTop = r.isSet("top")

@@ -343,11 +343,11 @@ func alignColumns(columns []column) string {
 }
 
 // Wrap breaks s at spaces into lines of at most width columns, and starts each new line with indent.
-// It never splits a word or merges spaces, because that would change how a key reads.
+// It never splits a word, even one in a shell's quotes, or merges spaces, because that would change how a key reads.
 func Wrap(s string, width int, indent string) string {
 	var b strings.Builder
 	used := 0
-	for i, word := range strings.Split(s, " ") {
+	for i, word := range splitWords(s) {
 		size := len(word)
 		if strings.ContainsFunc(word, func(r rune) bool { return r < ' ' || r > '~' }) {
 			size = text.StringWidth(word) // This is slow, and printable ASCII does not need it.
@@ -363,30 +363,4 @@ func Wrap(s string, width int, indent string) string {
 		used += size
 	}
 	return b.String()
-}
-
-// code returns the command and the properties as indented lines.
-func (s Step) code(indent string) []string {
-	lines := commandLines(s.Command, indent)
-	for _, property := range s.Properties {
-		lines = append(lines, indent+EscapeText(property))
-	}
-	return lines
-}
-
-// commandLines indents a shell command, and continues it on a new line before a flag that does not fit.
-func commandLines(command, indent string) (lines []string) {
-	if command == "" {
-		return nil
-	}
-	for i, part := range strings.Split(EscapeText(command), " --") {
-		if last := len(lines) - 1; i == 0 {
-			lines = []string{indent + part}
-		} else if longer := lines[last] + " --" + part; len(longer) <= lineWidth-2 {
-			lines[last] = longer
-		} else {
-			lines = append(lines[:last], lines[last]+` \`, indent+"  --"+part)
-		}
-	}
-	return lines
 }

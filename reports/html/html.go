@@ -38,7 +38,7 @@ var (
 // table, the page shows the first 1,000 rows and the number of all rows.
 // Encode returns an error if a chart cannot be drawn, or if a row source or w fails.
 func Encode(w io.Writer, d *document.Document) error {
-	funcs := template.FuncMap{"text": document.EscapeText, "commandParts": commandParts, "input": newInput}
+	funcs := template.FuncMap{"text": document.EscapeText, "code": document.EscapeCode, "commandParts": document.CommandParts, "input": newInput}
 	page, err := template.New("page").Funcs(funcs).Parse(markup)
 	if err != nil {
 		return err
@@ -106,9 +106,6 @@ func newSection(d *document.Page, id string, level int, verbose bool) (*section,
 	}
 	return s, nil
 }
-
-// commandParts splits a command before each flag and drops its dashes, so that lines break between flags.
-func commandParts(command string) []string { return strings.Split(document.EscapeText(command), " --") }
 
 // An input is a control as the template needs it.
 type input struct {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -48,7 +49,7 @@ func (o *Request) Run(ctx context.Context) (*document.Document, error) {
 		return o.compareRevision(ctx)
 	case slices.ContainsFunc(o.Args, isPackagePattern):
 		return nil, exit.Usagef("packages need a commit to compare with, as in keyspread compare --base main %s",
-			strings.Join(o.Args, " "))
+			words.CommandLine{Words: o.Args}.Without())
 	case len(o.Args) == 1:
 		return o.showFile(ctx)
 	}

@@ -41,7 +41,7 @@ func IsTerraform(r *bufio.Reader, name string) (bool, error) {
 	start, _ := r.Peek(r.Size()) // The next read reports any error.
 	if binaryPlan.Match(start) {
 		return true, &config.Error{Name: name, Problem: "this is a binary Terraform plan",
-			Fix: "run terraform show -json " + words.ShellQuote(name) + " > plan.json"}
+			Fix: "run terraform show -json " + words.ShellPath(name) + " > plan.json"}
 	}
 	return terraformOutput.MatchString(strings.ReplaceAll(string(start), "\x00", "")), nil // PowerShell writes UTF-16.
 }

@@ -28,7 +28,7 @@ var wordings = words.Table{
 		Risk: "{{if .Name.IsZero}}The records of the input are not where {{shell .Subject}} puts them, so that plan may not be " +
 			"what runs today.{{else}}Key {{name .Name}} does not have the salts of {{shell .Subject}} in turn, so its suffixes " +
 			"count as keys of their own.{{end}}",
-		Advice: "{{if .Name.IsZero}}To see what differs, run keyspread check {{shell .Subject}} on this input.{{else}}" +
+		Advice: "{{if .Name.IsZero}}To see what differs, run keyspread check {{path .Subject}} on this input.{{else}}" +
 			"Append the salts under chosenSalts in that file.{{end}}",
 		Remedies: []remedy.Remedy{
 			{Text: "{{if .Name.IsZero}}if the producers hash their keys, remove --base{{end}}", Flag: "base"},
@@ -65,7 +65,7 @@ var wordings = words.Table{
 		Risk: "The topic in {{.Subject}} was checked as a new one, but {{.Other}} has it with another partition count.",
 		Remedies: []remedy.Remedy{
 			{
-				Text: "if both are for the same cluster, run keyspread check {{.Subject}} --base {{.Other}}",
+				Text: "if both are for the same cluster, run keyspread check {{path .Subject}} --base {{shell .Other}}",
 				Flag: "base", Command: "keyspread check",
 			},
 		},

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement/cluster"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // maxBrokers bounds the time to try the failure of every broker.
@@ -60,14 +61,14 @@ func (r *Reader) ReadAssignment(
 func SelectTopic(loads []formats.PartitionLoads, name, topic string) ([]formats.PartitionLoads, error) {
 	last := loads[len(loads)-1].Topic // Internal topics, such as __consumer_offsets, tend to sort first.
 	if topic == "" && loads[0].Topic != last {
-		return nil, exit.Usagef("%s has several topics; select one, such as --topic %q", name, last)
+		return nil, exit.Usagef("%s has several topics; select one, such as --topic %s", name, words.ShellQuote(last))
 	}
 	if topic == "" || last == "" {
 		return loads, nil
 	}
 	loads = slices.DeleteFunc(loads, func(l formats.PartitionLoads) bool { return l.Topic != topic })
 	if len(loads) == 0 {
-		return nil, exit.Usagef("%s has no topic %q; select one that it has, such as --topic %q", name, topic, last)
+		return nil, exit.Usagef("%s has no topic %q; select one that it has, such as --topic %s", name, topic, words.ShellQuote(last))
 	}
 	return loads, nil
 }

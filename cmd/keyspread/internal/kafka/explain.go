@@ -15,6 +15,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // An explained error replaces the message of its cause.
@@ -83,8 +85,8 @@ func (c *Client) denied(err error, topic string) error {
 	}
 	return explainf(err, problem+"an administrator can run:\n"+
 		"  kafka-acls.sh --bootstrap-server %s --command-config admin.properties --add \\\n"+
-		"    --allow-principal %q --operation Describe --operation Read --topic %q",
-		c.seed, "User:"+c.principal, cmp.Or(topic, "TOPIC"))
+		"    --allow-principal %s --operation Describe --operation Read --topic %s",
+		words.ShellQuote(c.seed), words.ShellQuote("User:"+c.principal), words.ShellQuote(cmp.Or(topic, "TOPIC")))
 }
 
 func (c *Client) explainAttempt(a attempt) error {

@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/document"
 )
 
@@ -63,7 +64,7 @@ func (r *Report) next() string {
 	several := len(r.Groups) > 1
 	switch {
 	case worst.ConsumerRate > 0 && r.Cluster != "" && !slices.ContainsFunc(worst.Causes, isFault):
-		return fmt.Sprintf("Next: keyspread plan %s/%s%s", r.Cluster, worst.ConsumerTopic, r.Flags)
+		return fmt.Sprintf("Next: keyspread plan %s%s", words.ShellQuote(r.Cluster+"/"+worst.ConsumerTopic), r.Flags)
 	case several && r.Verbose:
 		return "Next: add --group NAME for another group."
 	case several:

@@ -54,7 +54,7 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 		} else if o.Plan != nil {
 			s.PlanFile = "new-" + filepath.Base(o.BasePath)
 		}
-		s.Save = o.repeatCommand(a) + " -o " + s.PlanFile
+		s.Save = o.repeatCommand(a) + " -o " + words.ShellQuote(s.PlanFile)
 	}
 	if !o.GroupName.Known() { // The steps concern every group, and not only a selected one.
 		for _, g := range o.Live.All {

@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // selectLetters returns the records of the run in the order of their replay. It skips the IDs of finished records,
@@ -124,10 +125,10 @@ func (r *run) consumerOf(letters []*letter) (*writer, error) {
 			first.topic = topic
 		case !sameConsumer(first, l.writer):
 			return nil, fmt.Errorf("the records are from the groups %q and %q, and each can have its own dedup store; "+
-				"select one at a time, as with --group %q", first.group, l.group, cmp.Or(first.group, l.group))
+				"select one at a time, as with --group %s", first.group, l.group, words.ShellQuote(cmp.Or(first.group, l.group)))
 		case topic != first.topic:
 			return nil, fmt.Errorf("the records are from the topics %q and %q, and each has its own schema; "+
-				"select one at a time, as with --source %q", first.topic, topic, cmp.Or(l.topic, first.topic))
+				"select one at a time, as with --source %s", first.topic, topic, words.ShellQuote(cmp.Or(l.topic, first.topic)))
 		}
 	}
 	for _, l := range letters {

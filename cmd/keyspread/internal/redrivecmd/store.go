@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup/redis"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // A Store is what a consumer has processed. Only a settlement writes to it.
@@ -203,7 +204,7 @@ func (s *Store) checkOwner(w *writer) error {
 	}
 	wrong := fmt.Errorf("this is not the dedup store of group %q: its dead letters name the store %q, and this one is %q",
 		w.group, w.store, cmp.Or(s.identity, "unnamed"))
-	lost := fmt.Sprintf("add --lost-store %q only if the group has lost its store", w.store)
+	lost := fmt.Sprintf("add --lost-store %s only if the group has lost its store", words.ShellQuote(w.store))
 	return s.flags.Fix(wrong, remedy.Remedy{Text: "correct --store or --store-name", Flag: "store"},
 		remedy.Remedy{Text: lost, Flag: "lost-store", Or: true})
 }

@@ -32,7 +32,7 @@ func (s *Setup) findOwnInput(ctx context.Context) (err error) {
 	path := input.Named(made.Path).FoundFrom(s.Plan.Name)
 	if path == "" {
 		return exit.Usagef("%s was made from %s, which cannot be read again; give the input after the plan, "+
-			"as in %s keys.csv", s.Plan.Name, cmp.Or(input.Name(made.Path), "standard input"), words.ShellQuote(s.Plan.Name))
+			"as in %s keys.csv", s.Plan.Name, cmp.Or(input.Name(made.Path), "standard input"), words.ShellPath(s.Plan.Name))
 	}
 	s.Source, err = s.Reader.Identify(ctx, path)
 	return err

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -25,7 +26,7 @@ func writeTrace(ctx context.Context, out *ui.Writer, c scenario.Case) error {
 	}
 	switch filepath.Ext(name) {
 	case ".tsv", ".parquet", ".ndjson", ".jsonl", ".json":
-		return exit.Usagef("a trace is CSV; use -o %s", out.Path[:len(name)-len(filepath.Ext(name))]+".csv"+compression)
+		return exit.Usagef("a trace is CSV; use -o %s", words.ShellQuote(out.Path[:len(name)-len(filepath.Ext(name))]+".csv"+compression))
 	}
 	var records int64
 	err := out.Write(func(w io.Writer) (err error) {

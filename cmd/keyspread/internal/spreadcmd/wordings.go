@@ -11,7 +11,7 @@ var wordings = words.Table{
 	UnusedLag: {
 		Risk: `The input also shows a lag of {{plural .Total "record"}}, with {{number .Count}} on partition {{.Partition}}. ` +
 			"{{with .Subject}}That is the lag of group {{.}}. {{end}}This result does not show it.",
-		Advice: "To analyse it, run keyspread lag {{shell .Other}}",
+		Advice: "To analyse it, run keyspread lag {{path .Other}}",
 	},
 	unexplainedPairs: {
 		Risk: "{{with .Subject}}Only keys with non-negative hashes match {{.}}." +

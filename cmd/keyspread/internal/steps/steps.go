@@ -596,7 +596,7 @@ func (c Change) checkPlan() document.Step {
 		text += " The command does not test how the keys are built."
 	}
 	flags := fmt.Sprint(" --since ", units.Duration(period), c.FieldFlags, c.configFlag())
-	return document.Step{Text: text, Command: fmt.Sprintf("keyspread check %s %s%s", words.ShellQuote(c.PlanFile), url, flags)}
+	return document.Step{Text: text, Command: fmt.Sprintf("keyspread check %s %s%s", words.ShellPath(c.PlanFile), url, flags)}
 }
 
 // checkedPeriod returns how much traffic a check needs. Two windows hold a whole one even if the traffic has gaps.

@@ -171,7 +171,7 @@ func (in *Input) histories(group string) (histories []*lag.History, _ error) {
 		histories = append(histories, h)
 	}
 	if histories == nil {
-		return nil, fmt.Errorf("%s has no group %q; select one that it has, such as --group %q", in.Name, group, names[0])
+		return nil, fmt.Errorf("%s has no group %q; select one that it has, such as --group %s", in.Name, group, words.ShellQuote(names[0]))
 	}
 	return histories, nil
 }
@@ -282,7 +282,7 @@ func prepend(h, old *lag.History, a, b *Input) error {
 	// rate between the tables would be valid.
 	if backwards != "" && !forwards {
 		return fmt.Errorf("%s, and no offset advances; give the older table first: %s %s", backwards,
-			words.ShellQuote(b.Name), words.ShellQuote(a.Name))
+			words.ShellPath(b.Name), words.ShellPath(a.Name))
 	} else if backwards != "" {
 		return fmt.Errorf("%s in %s; the group was reset or the topic was recreated, so save two new tables",
 			backwards, b.Name)

@@ -255,7 +255,7 @@ func (in *Input) RequireKeys() error {
 }
 
 // LagCommand returns the command that analyses the lag in the input.
-func (in *Input) LagCommand() string { return "keyspread lag " + words.ShellQuote(in.Argument()) }
+func (in *Input) LagCommand() string { return "keyspread lag " + words.ShellPath(in.Argument()) }
 
 // Argument returns the name by which a command takes the input, which is "-" for standard input.
 func (in *Input) Argument() string {

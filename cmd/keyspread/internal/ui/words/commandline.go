@@ -31,7 +31,7 @@ func (f Flag) String() string {
 func (l CommandLine) Without(names ...string) string {
 	var parts []string
 	for _, word := range l.Words {
-		parts = append(parts, ShellQuote(word))
+		parts = append(parts, ShellPath(word))
 	}
 	for _, f := range l.Flags {
 		if !slices.Contains(names, f.Name) {

@@ -59,6 +59,7 @@ func All() iter.Seq2[finding.Code, Wording] { return maps.All(wordings) }
 // templateFuncs are the functions that only the command's templates call.
 var templateFuncs = template.FuncMap{
 	"shell":    ShellQuote,
+	"path":     ShellPath,
 	"series":   func(names string) string { return wording.Series(strings.Split(names, ", "), "and") },
 	"totals":   totalsValue,
 	"coverage": coverageValue,
