@@ -256,6 +256,7 @@ var wordings = map[finding.Code]wording.Wording{
 		Harm: document.Disruption,
 		Risk: wording.If(finding.ShareConsumer) + "The share group may never clear a backlog unless you set {{poll .}}. Larger " +
 			"polls can take all record locks of a partition, which leaves the other consumers idle, or can outlast their locks." +
+			"{{if .Limit}} The locks must also last {{timespan .Limit}}, or slow records are processed twice.{{end}}" +
 			"{{else}}Consumers can be evicted unless you set {{poll .}}. With the defaults of {{(library .Subject).Title}}, a " +
 			"full poll takes about {{timespan .Value}} and must end within {{timespan .Limit}}. " +
 			"{{if not (library .Subject).Known}}Those defaults are assumed to be the Java client's. {{end}}" +

@@ -64,6 +64,7 @@ const AtQuota Variant = "at-quota"
 
 // ShareConsumer is the variant of [PollTooSlow] for the members of a share group. Large polls can outlast their record
 // locks, or take all locks of a partition. It has no Value and no Limit, and applies to every share group.
+// Limit is then the seconds that a lock must last, or 0 if the default will do.
 const ShareConsumer Variant = "share-consumer"
 
 // InBytes is the variant of [NoisyPlan] and [ScaledDown] for loads in bytes. A sample of any size can miss a few large records.

@@ -88,6 +88,7 @@ func simulate(t *testing.T, a *plan.Advice, p *plan.Proposal, sent *traffic.Traf
 	if p.Poll != nil {
 		e.Kafka.MaxPollRecords = p.Poll.Records
 		e.Kafka.MaxPollInterval = cmp.Or(p.Poll.IntervalMS*1e6, e.Kafka.MaxPollInterval)
+		e.Kafka.LockDuration = cmp.Or(p.Poll.LockMS*1e6, e.Kafka.LockDuration)
 	}
 	if p.Choice == plan.ShareGroup {
 		e.Group.Consumers = 0

@@ -32,6 +32,9 @@ type Poll struct {
 
 	// IntervalMS is the longest time between two polls in milliseconds, as in max.poll.interval.ms.
 	IntervalMS int64 `json:"intervalMs,omitempty"`
+
+	// LockMS is how long a member of a share group may hold a record in milliseconds, as in share.record.lock.duration.ms.
+	LockMS int64 `json:"lockMs,omitempty"`
 }
 
 // defaults holds the settings of the Java clients. It is read-only.
@@ -63,6 +66,7 @@ func (r ranker) kafka(a allocation) *sim.Kafka {
 	if poll != nil {
 		polling.Records = cmp.Or(poll.Records, polling.Records)
 		polling.Deadline = cmp.Or(time.Duration(poll.IntervalMS)*time.Millisecond, polling.Deadline)
+		k.LockDuration = cmp.Or(poll.LockMS*int64(time.Millisecond), k.LockDuration)
 	} else if polling.Records == 1 {
 		// The model sends the next fetch only with the last poll of the previous one, so polls of one record would wait
 		// for the network, which these libraries hide by fetching ahead. No record comes near the deadline here.
@@ -127,6 +131,11 @@ func (r ranker) safePoll(a allocation) *Poll {
 			return poll
 		}
 	}
+	if lock := time.Duration(defaults.LockDuration); a.shared && r.longestPoll(1) > lock.Seconds() {
+		const longestLock = time.Hour // that a broker allows in group.share.max.record.lock.duration.ms
+		locks := min(math.Ceil(r.longestPoll(1)/lock.Seconds()), float64(longestLock/lock))
+		poll.LockMS = int64(locks) * lock.Milliseconds()
+	}
 	// A longer interval is the last resort, because it also delays the detection of a consumer that hangs.
 	if interval := polling.Deadline; interval > 0 && r.longestPoll(1) > interval.Seconds() {
 		// A whole multiple of the default is a round number too, such as 10 or 15 minutes.
@@ -164,7 +173,7 @@ func (p *planner) pollFinding(a allocation, poll *Poll) finding.Finding {
 	if a.shared {
 		return finding.Finding{
 			Code: finding.PollTooSlow, Variant: finding.ShareConsumer, Subject: p.demand.ConsumerClient,
-			Count: poll.Records, Duration: time.Duration(poll.IntervalMS) * time.Millisecond,
+			Count: poll.Records, Duration: time.Duration(poll.IntervalMS) * time.Millisecond, Limit: float64(poll.LockMS) / 1000,
 		}
 	}
 	polling, deadline := p.polling(a)

@@ -36,6 +36,16 @@ func TestLargestSafePoll(t *testing.T) {
 	assert.Equal(t, withRates(t, Demand{ConsumerClient: "librdkafka"}, 1).kafka(keyHash(1)).MaxPollRecords, int64(500))
 }
 
+// One exponential time in a billion exceeds its mean by a factor of ln 10⁹, which is 20.7.
+func TestLocksOutlastSlowRecords(t *testing.T) {
+	for seconds, want := range map[float64]int64{1: 0, 2: 60_000, 10: 210_000, 600: 3_600_000} {
+		p := withRates(t, Demand{ConsumerRate: 1 / seconds}, 1)
+		assert.Equal(t, p.safePoll(shareGroup(1, 2)).LockMS, want)
+		assert.Equal(t, p.kafka(shareGroup(1, 2)).LockDuration, max(want, 30_000)*1e6)
+		assert.Equal(t, p.safePoll(keyHash(1)).LockMS, int64(0))
+	}
+}
+
 func TestPollOfLargeRecords(t *testing.T) {
 	p := plannerOf(t, Demand{By: placement.Bytes, PeakRate: 1000, ConsumerRate: 1000}, withLargeRecords(t))
 	for limit, want := range map[int64]float64{500: 500, 10_000: 7490} { // 50 MiB / 7,000 bytes

@@ -71,7 +71,7 @@ type Polling struct {
 // A ShareConsumer describes a library's consumer for share groups (KIP-932).
 type ShareConsumer struct {
 	API      string  // its name in the library
-	SetGroup string  // the setting that names the group, with %s for the name
+	SetGroup string  // the setting that names the group, with %s or %q for the name
 	Poll     Polling // the default limits of one poll
 	// Strict is the setting that keeps a poll within its size. By default, the broker hands out whole batches (KIP-1206).
 	Strict string
@@ -176,7 +176,7 @@ var (
 		Assignor:   "cooperative-sticky",
 		RoundRobin: "kgo.Balancers(kgo.RoundRobinBalancer(), kgo.RangeBalancer())",
 		Share: &ShareConsumer{
-			API: "franz-go", SetGroup: `kgo.ShareGroup("%s")`,
+			API: "franz-go", SetGroup: "kgo.ShareGroup(%q)",
 			Poll: Polling{Records: 500, SetRecords: "kgo.ShareMaxRecords(%d)"}, Strict: "kgo.ShareMaxRecordsStrict()",
 		},
 		Earliest:  "kgo.ConsumeStartOffset(kgo.NewOffset().AtStart())",

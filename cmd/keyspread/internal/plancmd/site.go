@@ -20,8 +20,8 @@ import (
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
 func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 	read := cmp.Or(o.Input, new(input.Result))
-	s := steps.NewSite(o.Reader.Options().Topics.Connection, o.Name.V, read.Input, o.Library.V)
-	s.PlanFile = o.Output
+	s := steps.NewSite(o.Reader.Options().Topics.Connection, o.Name, read.Input, o.Library.V)
+	s.PlanFile, s.Producer = o.Output, o.Command.Value("client")
 	if a.Demand.MeasuredRate {
 		s.Stated = o.Command.Without("output", "format", "figures", "chart") + o.measuredFlags()
 	}
@@ -55,6 +55,9 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 			s.PlanFile = "new-" + filepath.Base(o.BasePath)
 		}
 		s.Save = o.repeatCommand(a) + " -o " + words.ShellQuote(s.PlanFile)
+	}
+	if s.Unnamed { // Producers and check apply a plan only to the topic that it names.
+		s.Save = fmt.Sprintf("%s --topic %s -o %s", o.repeatCommand(a, "topic"), s.Topic, words.ShellQuote(s.PlanFile))
 	}
 	if !o.GroupName.Known() { // The steps concern every group, and not only a selected one.
 		for _, g := range o.Live.All {

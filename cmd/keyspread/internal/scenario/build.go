@@ -51,10 +51,13 @@ func Build(name, source string, e *bench.Experiment) *Scenario {
 	standard := sim.DefaultKafka(sim.Eager)
 	k := cmp.Or(e.Kafka, standard)
 	if k.MaxPollRecords != standard.MaxPollRecords || k.MaxPollInterval != standard.MaxPollInterval {
-		s.Kafka.Consumer = Properties{ // The planner changes no others.
+		s.Kafka.Consumer = Properties{
 			"max.poll.records":     fmt.Sprint(k.MaxPollRecords),
 			"max.poll.interval.ms": fmt.Sprint(time.Duration(k.MaxPollInterval).Milliseconds()),
 		}
+	}
+	if k.LockDuration != standard.LockDuration { // The planner changes no other settings.
+		s.Kafka.Broker = Properties{"group.share.record.lock.duration.ms": fmt.Sprint(time.Duration(k.LockDuration).Milliseconds())}
 	}
 	for _, listed := range e.Strategies {
 		s.Strategies = append(s.Strategies, SpecOf(listed))

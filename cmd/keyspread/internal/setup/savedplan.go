@@ -131,7 +131,7 @@ func (s *Setup) checkPlan() error {
 			"the flags of that plan", p.Name)
 	case otherEncoding:
 		return exit.Usagef("--key-encoding with --base: the deployed plan is for %v; remove one of them", p.KeyEncoding)
-	case s.Name.Stated() && s.Name.V != p.Topic:
+	case s.Name.Stated() && s.Name.V != p.Topic && words.NamesTopic(p.Topic):
 		return exit.Usagef("--topic with --base: producers apply the deployed plan only to %s; remove one of them", p.Topic)
 	}
 	return nil

@@ -135,7 +135,8 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 	}
 	results.Consumer, _ = clientlib.Lookup(o.ConsumerClient) // It is nil if the name is not a library.
 	if !finding.Blocked(read.AllFindings) {
-		results.Site = new(steps.NewSite(o.Source.Options().Topics.Connection, read.TopicName(), in, o.ConsumerClient))
+		name := setup.Value[string]{V: read.TopicName(), Origin: setup.FromInput}
+		results.Site = new(steps.NewSite(o.Source.Options().Topics.Connection, name, in, o.ConsumerClient))
 	}
 	clients := input.ClientsOrDefault(stated.Clients, in.Topic)
 	bar := o.Source.Console.Progress("partition counts", len(clients)*len(o.To)+max(0, o.Sweep-o.From))

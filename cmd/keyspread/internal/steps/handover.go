@@ -201,6 +201,7 @@ func (c Change) NewTopicProcedure() document.Procedure {
 		Command: c.tool("kafka-consumer-groups.sh", fmt.Sprintf("--reset-offsets --to-latest --execute %s --topic %s",
 			c.groupArgument(), words.ShellQuote(next.Topic))),
 	})
+	add(c.configuresShareGroup(), "configure-share-group", next.configureShareGroup())
 	run := document.Step{Text: "Run the consumers."}
 	if c.To.Consumers > 0 {
 		// Unlike the group of any other new topic, this one must not start at the beginning if it has no offsets.
@@ -216,5 +217,5 @@ func (c Change) NewTopicProcedure() document.Procedure {
 	add(true, "verify", c.checkLag())
 	undo := fmt.Sprintf("Until the producers write to %s, you can return to %s, which is unchanged. After that, going "+
 		"back is another move.", next.Topic, c.Topic)
-	return document.Procedure{Steps: steps, Undo: undo}
+	return document.Procedure{Steps: c.withRemarks(steps), Undo: undo}
 }

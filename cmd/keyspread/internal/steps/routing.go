@@ -2,6 +2,7 @@ package steps
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -68,16 +69,21 @@ func (c Change) deployFile() string {
 
 func (c Change) deployPartitioner() document.Step {
 	s := document.Step{Text: c.deployFile()}
-	if !c.Live {
+	if !c.Live && !c.Unnamed {
 		s.Text = words.Paragraph(s.Text, fmt.Sprintf("The plan applies only to the topic named %q.", c.Topic),
 			c.hint("For another name, plan again with --topic."))
 	}
 	if c.usesJar() {
-		s.Properties = []string{"partitioner.class=io.github.keyspread.PlanPartitioner", "keyspread.plan=" + c.PlanFile}
+		file := strings.ReplaceAll(c.PlanFile, ",", "-")
+		if file != c.PlanFile {
+			s.Text += fmt.Sprintf(" Rename the file to %s, because keyspread.plan is a list with commas.", file)
+		}
+		settings := []string{"partitioner.class=io.github.keyspread.PlanPartitioner", "keyspread.plan=" + words.PropertyValue(file)}
 		if c.To.Choice == plan.Overflow {
-			s.Properties = append(s.Properties, "interceptor.classes=io.github.keyspread.PlanInterceptor")
+			settings = append(settings, "interceptor.classes=io.github.keyspread.PlanInterceptor")
 			s.Text += " Keep any other interceptors in interceptor.classes."
 		}
+		s = c.withProducerSettings(s, settings...)
 	}
 	return s
 }

@@ -28,6 +28,30 @@ func (c Change) withSettings(s document.Step, settings ...string) document.Step 
 	return s
 }
 
+// The prefixes with which frameworks pass a setting to their producers. Spring Boot ignores a bare property. Kafka Streams
+// gives one to every client that knows its name, and a consumer does not start with a producer's interceptor.
+const (
+	springProducer  = "spring.kafka.producer.properties."
+	streamsProducer = "producer."
+)
+
+// withProducerSettings adds settings of the Java producer to a step.
+func (c Change) withProducerSettings(s document.Step, settings ...string) document.Step {
+	var prefix string
+	switch c.Producer {
+	case "spring-kafka":
+		prefix = springProducer
+	case clientlib.KafkaStreams.Name:
+		prefix = streamsProducer
+	default: // The records do not show which framework has sent them.
+		s.Text += fmt.Sprintf(" Put %q before each name in Spring Boot, and %q in Kafka Streams.", springProducer, streamsProducer)
+	}
+	for _, setting := range settings {
+		s.Properties = append(s.Properties, prefix+setting)
+	}
+	return s
+}
+
 // staleCount says how long a producer that was not restarted goes on using the old partition count.
 func (c Change) staleCount() string {
 	old := units.Plural(c.Today.Partitions, "partition")

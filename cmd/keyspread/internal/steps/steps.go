@@ -16,10 +16,6 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
@@ -28,58 +24,6 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/wording"
 )
-
-// A Site holds the names that the commands in the steps need.
-type Site struct {
-	Topic, Bootstrap string
-	CommandConfig    string   // file of client properties; may be empty
-	HasProperties    bool     // the user also gave properties with -X, which are never printed
-	Groups           []string // all groups that read the topic; nil if they are unknown
-	// ShareGroups are the share groups that are known to read the topic.
-	ShareGroups []string
-	Spring      bool // the user has said that the consumers use spring-kafka, whose library is Java
-
-	// Retention is that of a live topic, or nil if it is unknown.
-	Retention *profile.Retention
-
-	// Switches means that the producers may not hash the planned key today, so that any key can move.
-	Switches bool
-	KeyField string // the planned key, if it is not the record's own
-	// KeyExample is one value of KeyField. It may be zero.
-	KeyExample partition.Name
-
-	PlanFile       string  // where the plan is, or will be, saved as JSON
-	QuickerClients string  // commands that simulate the request without linger.ms, and with a shorter network delay
-	Stated         string  // this command with its measured throughput as a flag; empty if the user has stated that
-	Save           string  // the command that writes PlanFile; empty if this run does
-	LatestRate     float64 // records per second in the last minute of a live topic; 0 if unknown, or with a stated rate
-	SavedRate      bool    // the rate is that of an earlier plan, because the input has none
-	Live           bool    // the input is the topic itself
-	FieldFlags     string  // the flags that decode its records and select their tenants, each after a space
-}
-
-// NewSite returns what the steps need to address a topic. The input may be nil.
-func NewSite(c input.Connection, topic string, in *formats.Input, consumerClient string) Site {
-	s := Site{
-		Topic: topic, Bootstrap: "localhost:9092", CommandConfig: c.ConfigFile,
-		HasProperties: c.Properties != nil, Spring: consumerClient == "spring-kafka",
-	}
-	if in == nil || in.Scan == nil || !input.IsTopic(in.Profile.Sources[0].Name) {
-		return s
-	}
-	s.Retention = in.Scan.Retention
-	address, _ := input.SplitTopicURL(in.Profile.Sources[0].Name)
-	if address == "" {
-		// Only the file is read, because -X and the environment are never printed.
-		if config, err := kafka.LoadConfig(s.CommandConfig, nil, nil); err == nil {
-			address = config.Get("bootstrap.servers")
-		}
-	}
-	if address != "" && address != input.DemoAddress {
-		s.Bootstrap = address
-	}
-	return s
-}
 
 // A Change describes what is to be done to a topic, its producers and its consumers.
 type Change struct {
@@ -224,6 +168,7 @@ func (c Change) Procedure() document.Procedure {
 	add(c.To.Choice == plan.Quota, "deploy-quotas", c.deployQuotas)
 	add(c.Salts != nil, "append-salts", c.appendSalts)
 	add(c.DropsKey(), "drop-key", c.dropKey)
+	add(c.configuresShareGroup(), "configure-share-group", c.configureShareGroup)
 	add(c.Shares() && !c.IsNew(), "export-offsets", c.exportOffsets)
 	add(c.Shares() && !c.IsNew(), "import-offsets", c.importOffsets)
 	add(runs && !c.runsEarly(), "run-consumers", c.runConsumers)
@@ -235,11 +180,7 @@ func (c Change) Procedure() document.Procedure {
 	add(!c.contains(), "verify", c.checkLag)
 	add(c.contains(), "verify", c.checkOthers)
 	steps[len(steps)-1].Text = words.Paragraph(steps[len(steps)-1].Text, c.Later)
-	if c.HasProperties {
-		first := slices.IndexFunc(steps, func(s document.Step) bool { return s.Command != "" }) // The last step has one.
-		steps[first].Text += " The commands leave out your -X properties, so put those in a file for --command-config."
-	}
-	return document.Procedure{Steps: steps, Undo: c.undo()}
+	return document.Procedure{Steps: c.withRemarks(steps), Undo: c.undo()}
 }
 
 // needsFile reports whether the plan must be saved: for the producers, or to check their new key.
@@ -247,42 +188,6 @@ func (c Change) needsFile() bool { return c.Routes() || c.limitsTenants() || c.C
 
 func (c Change) sharesPartitions() bool {
 	return c.To.Consumers > 1 && c.To.Consumers < c.To.Partitions && c.To.Remedy() != plan.ShareGroup
-}
-
-func (s Site) configFlag() string {
-	if s.CommandConfig == "" {
-		return ""
-	}
-	return " --command-config " + words.ShellQuote(s.CommandConfig)
-}
-
-// tool returns a call of one of Kafka's scripts.
-func (s Site) tool(name, arguments string) string {
-	return fmt.Sprintf("%s --bootstrap-server %s%s %s", name, words.ShellQuote(s.Bootstrap), s.configFlag(), arguments)
-}
-
-func (s Site) describeGroups() string {
-	arguments := "--describe"
-	for _, group := range s.Groups {
-		arguments += " --group " + words.ShellQuote(group)
-	}
-	if len(s.Groups) == 0 {
-		arguments += " --all-groups"
-	}
-	return s.tool("kafka-consumer-groups.sh", arguments)
-}
-
-// shareGroup names the share group. It cannot have the ID of a consumer group.
-func (c Change) shareGroup() string {
-	if g := c.LiveGroups.Planned(); g != nil && g.Share {
-		return g.Name
-	}
-	return c.Topic + "-share"
-}
-
-func (c Change) topicCommand(verb string) string {
-	arguments := fmt.Sprintf("--%s --topic %s --partitions %d", verb, words.ShellQuote(c.Topic), c.To.Partitions)
-	return c.tool("kafka-topics.sh", arguments)
 }
 
 func (c Change) savePlan() document.Step {
@@ -383,7 +288,8 @@ func (c Change) repairConsumers() document.Step {
 }
 
 func (c Change) createTopic() document.Step {
-	command := fmt.Sprintf("%s --replication-factor %d", c.topicCommand("create"), c.Today.Replication)
+	command := c.tool("kafka-topics.sh", fmt.Sprintf("--create --topic %s --partitions %d --replication-factor %d",
+		words.ShellQuote(c.Topic), c.To.Partitions, c.Today.Replication))
 	if c.Today.RetentionSeconds > 0 {
 		command += fmt.Sprintf(" --config retention.ms=%.0f", 1000*c.Today.RetentionSeconds)
 	}
@@ -438,9 +344,7 @@ func (c Change) configureConsumers() document.Step {
 			"the following settings, so restart only the consumers of any other group with them."
 		var commands []string
 		for _, group := range shareGroups {
-			arguments := "--alter --entity-type groups --entity-name " + words.ShellQuote(group) +
-				" --add-config share.auto.offset.reset=earliest"
-			commands = append(commands, c.tool("kafka-configs.sh", arguments))
+			commands = append(commands, c.configureGroup(group, "share.auto.offset.reset=earliest"))
 		}
 		s.Command = strings.Join(commands, " && ")
 	}
@@ -477,23 +381,6 @@ func (c Change) runConsumers() document.Step {
 	return s
 }
 
-func (c Change) runShareGroup() document.Step {
-	const defaultMaxSize = 200
-	text := fmt.Sprintf("Run %s (%s).", GroupOf(c.To), c.Consumer.Share.API)
-	switch {
-	case c.IsNew():
-		text += " It starts at the end of the topic, so let it fetch before any producer starts."
-	case c.Shares():
-		text += " It takes the place of today's group."
-	}
-	if c.To.Consumers > defaultMaxSize {
-		text += fmt.Sprintf(" The brokers need group.share.max.size=%d.", c.To.Consumers)
-	}
-	group := fmt.Sprintf(c.Consumer.Share.SetGroup, c.shareGroup())
-	properties := append([]string{group}, words.PollSettings(c.Consumer, true, c.To.Poll)...)
-	return document.Step{Text: text, Properties: properties}
-}
-
 // drain waits for more than a lag of 0, because automatic commits can run ahead of the handler. On a real broker, a
 // Java consumer with group.protocol=consumer showed a lag of 0 with 229 records of its last poll still to process.
 func (c Change) drain() document.Step {
@@ -504,7 +391,8 @@ func (c Change) drain() document.Step {
 }
 
 func (c Change) addPartitions() document.Step {
-	return document.Step{Text: "Add the partitions. This cannot be undone.", Command: c.topicCommand("alter")}
+	arguments := fmt.Sprintf("--alter --topic %s --partitions %d", words.ShellTopicPattern(c.Topic), c.To.Partitions)
+	return document.Step{Text: "Add the partitions. This cannot be undone.", Command: c.tool("kafka-topics.sh", arguments)}
 }
 
 // awaitPartitions is needed because kafka-topics.sh returns when the controller has stored the change, and each broker
@@ -517,7 +405,7 @@ func (c Change) awaitPartitions() document.Step {
 		"client that starts sooner still uses only %d."
 	return document.Step{
 		Text:    fmt.Sprintf(text, c.To.Partitions, c.Today.Partitions),
-		Command: c.tool("kafka-get-offsets.sh", "--topic "+words.ShellQuote(c.Topic)),
+		Command: c.tool("kafka-get-offsets.sh", "--topic "+words.ShellTopicPattern(c.Topic)),
 	}
 }
 

@@ -202,7 +202,7 @@ func moveToShareGroup(r *rehearsal) {
 	r.keyspread(0, "plan", "--consumer-rate 45/s --ordered-by none --observe 0s -o plan.json")
 	p := r.read("plan.json")
 	assert.Assert(r.t, p.Plans[0].Choice == "share-group" && !r.take(p, "pause-producers"))
-	assert.Assert(r.t, r.take(p, "export-offsets") && r.take(p, "import-offsets"))
+	assert.Assert(r.t, r.take(p, "configure-share-group") && r.take(p, "export-offsets") && r.take(p, "import-offsets"))
 	r.send(producer, r.topic)
 	r.expectFrom(r.client(kgo.ShareGroup(r.topic+"-share"), kgo.ConsumeTopics(r.topic)), processed)
 }

@@ -41,6 +41,14 @@ func (l CommandLine) Without(names ...string) string {
 	return strings.Join(parts, " ")
 }
 
+// Value returns the value of a flag, or "" if the line lacks that flag.
+func (l CommandLine) Value(name string) string {
+	if i := slices.IndexFunc(l.Flags, func(f Flag) bool { return f.Name == name }); i >= 0 {
+		return l.Flags[i].Value
+	}
+	return ""
+}
+
 // Only returns those of the named flags that the line has, each after a space.
 func (l CommandLine) Only(names ...string) (flags string) {
 	for _, name := range names {

@@ -2,6 +2,7 @@ package words
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/keyspread/keyspread/partition"
@@ -36,3 +37,11 @@ func NameInCell(n partition.Name) string {
 
 // UnnamedTopic stands in for the name of a topic whose input suggests none.
 const UnnamedTopic = "topic"
+
+// legalTopic has the rules of org.apache.kafka.common.internals.Topic, which also refuses . and .. by themselves.
+var legalTopic = regexp.MustCompile(`^[\w.-]{1,249}$`)
+
+// NamesTopic reports whether Kafka accepts a name for a topic, and that name is not [UnnamedTopic].
+func NamesTopic(name string) bool {
+	return legalTopic.MatchString(name) && name != "." && name != ".." && name != UnnamedTopic
+}
