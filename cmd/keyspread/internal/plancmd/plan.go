@@ -237,6 +237,7 @@ func (o *Request) checkMeasures(ctx context.Context, advice *plan.Advice) error 
 func (o *Request) publish(a *plan.Advice) (*File, error) {
 	a.AddFindings(o.Findings...) // A doubt from reading the input can block the plan too.
 	o.Findings = nil             // The advice has them, in the order of their importance for the plan.
+	o.checkUnread(a)
 	planned, err := o.plannedGroups(a)
 	if err != nil {
 		return nil, err

@@ -144,7 +144,7 @@ func (o *Request) origin() *contract.PlanInput {
 }
 
 // periodFlags returns the flags that select the same records of a live topic again, each after a space. No flags
-// select two periods without all the records between them, so a later run must find those periods again.
+// select several periods without all the records between them, so a later run must find those periods again.
 func (o *Request) periodFlags() (flags string) {
 	scan := o.Input.Scan
 	if len(scan.Periods) > 1 {

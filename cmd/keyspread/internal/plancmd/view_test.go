@@ -328,8 +328,8 @@ func TestPeriodsRead(t *testing.T) {
 	assert.Equal(t, periodsRead(&contract.PlanInput{Periods: []profile.Period{newest}, IdleSeconds: 120}),
 		"The sample is the newest 10 min from 2026-01-05T13:00:00Z. The topic has had no record for 2 min.")
 	assert.Equal(t, periodsRead(&contract.PlanInput{Periods: []profile.Period{busiest, newest}, Compacted: true}),
-		"The sample is the day's busiest 5 min from 2026-01-05T12:00:00Z, and the newest 10 min from 2026-01-05T13:00:00Z. "+
-			"Compaction hides any earlier peak.")
+		"The sample is the newest 10 min from 2026-01-05T13:00:00Z, and the times at which the topic or one partition was "+
+			"busiest: 5 min from 2026-01-05T12:00:00Z. Compaction hides any earlier peak.")
 }
 
 var noon = time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)

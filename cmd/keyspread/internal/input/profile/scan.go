@@ -26,9 +26,9 @@ type Scan struct {
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
 
-	// Periods is set if the scan chose recent traffic by itself. The last period has the newest records. If there is
-	// one before it, that has the busiest minute of the last day, and the times of the newest records are moved back
-	// to follow it. Idle is the age of the newest record. No saved profile has either.
+	// Periods is set if the scan chose recent traffic by itself. The last period has the newest records. Any others
+	// have busy minutes of the last day, and the times of each period are moved back to follow the one before
+	// it. Idle is the age of the newest record. No saved profile has either.
 	Periods []Period      `json:"-"`
 	Idle    time.Duration `json:"-"`
 

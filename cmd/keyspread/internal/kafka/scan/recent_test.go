@@ -194,3 +194,82 @@ func TestRecentWithWrongTimes(t *testing.T) {
 		assert.ErrorContains(t, err, "--sample 100 ")
 	}
 }
+
+// burst writes one key to one partition, some time before the present.
+func (t testTopic) burst(key string, partition int32, ago time.Duration, count int) {
+	records := make([]*kgo.Record, count)
+	for i := range records {
+		records[i] = new(record(partition, key, 10))
+		records[i].Timestamp = present.Add(time.Duration(i)*time.Minute/time.Duration(count) - ago)
+	}
+	assert.NilError(t, t.client.ProduceSync(t.Context(), records...).FirstErr())
+}
+
+// quietDay writes a quiet time, a peak of 600 records in each minute, and another quiet time. The peak has an even load.
+// The function night writes the records from between 5 and 4 hours ago.
+func (t testTopic) quietDay(night func()) {
+	t.stream("early", 6*time.Hour, time.Hour, 0.2)
+	night()
+	t.stream("quiet", 4*time.Hour, time.Hour, 0.2)
+	t.stream("noon", 3*time.Hour, 5*time.Minute, 10)
+	t.stream("late", 2*time.Hour, 2*time.Hour, 0.2)
+}
+
+// Each key is below the topic's peak, and lies across two of the survey's minutes.
+func TestRecentReadsHotKeysOfQuietHours(t *testing.T) {
+	c, _ := startFake(t)
+	topic := c.topic(t, 2)
+	topic.quietDay(func() {
+		topic.burst("bot", 0, 5*time.Hour-30*time.Second, 500)
+		topic.burst("cron", 1, 270*time.Minute-15*time.Second, 200)
+	})
+	got, s := topic.readRecent(2000)
+	assert.Check(t, got["bot"] == 500 && got["cron"] == 200 && got["noon"] >= 600 && got["late"] > 0, "%v", got)
+	assert.Check(t, got["noon"] < 1000 && len(s.Periods) > 2, "%v %v", got, s.Periods)
+	assert.Equal(t, len(s.AllFindings()), 0, "%+v", s.AllFindings())
+}
+
+// A hot key of another field is on all partitions, so only the topic's rate shows it.
+func TestRecentReadsSurgesForAnotherKey(t *testing.T) {
+	c, _ := startFake(t)
+	topic := c.topic(t, 2)
+	topic.quietDay(func() { topic.stream("bot", 5*time.Hour, time.Minute, 4) })
+	for key, want := range map[string]int64{"": 0, "value:user": 240} {
+		got, _ := topic.read(Options{Recent: 2000, Now: present, KeyName: key})
+		assert.Equal(t, got["bot"], want, key)
+	}
+}
+
+// A part of a minute would share the plan's window with the quiet records that follow it.
+func TestRecentReadsWholeMinutesOrSaysSo(t *testing.T) {
+	c, _ := startFake(t)
+	topic := c.topic(t, 2)
+	topic.quietDay(func() { topic.burst("bot", 0, 5*time.Hour, 500) })
+	got, s := topic.readRecent(300)
+	assert.Check(t, got["bot"] == 500 && got["noon"] == 600 && len(s.AllFindings()) == 0, "%v %+v", got, s.AllFindings())
+
+	got, s = topic.readRecent(150)
+	f, _ := finding.Find(s.Findings, UnreadHotKey)
+	assert.Check(t, got["bot"] == 0 && got["noon"] == 600, "%v", got)
+	assert.Check(t, f.Value == 500.0/60 && f.Limit < 1 && f.Count == 500 && f.Total == 600, "%+v", f)
+	got, _ = topic.read(Options{Since: f.Time, Until: f.Time.Add(f.Duration)})
+	assert.Equal(t, got["bot"], int64(500))
+
+	_, s = topic.readRecent(100)
+	f, _ = finding.Find(s.Findings, UnreadPeak)
+	assert.Check(t, f.Variant == RegularPeak && f.Value == 10 && f.Limit < 1, "%+v", f)
+}
+
+func TestRecentTellsWeekdaysFromABackfill(t *testing.T) {
+	c, _ := startFake(t)
+	for days, want := range map[int]finding.Variant{1: "", 2: RegularPeak} {
+		topic := c.topic(t, 2)
+		for day := range days {
+			topic.stream("weekday", time.Duration(4-day)*units.Day, time.Minute, 10)
+		}
+		topic.stream("sunday", 2*time.Minute, 2*time.Minute, 2)
+		_, s := topic.readRecent(RecentRecords)
+		f, found := finding.Find(s.Findings, UnreadPeak)
+		assert.Check(t, found && f.Variant == want, "%+v", f)
+	}
+}

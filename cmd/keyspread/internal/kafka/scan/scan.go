@@ -34,8 +34,8 @@ type Options struct {
 	Partitions   []int // ascending; nil means all
 	Uncommitted  bool  // include aborted and open transactions
 
-	// Recent, if above 0, selects about that many records at most from the last day of traffic, instead of a time
-	// range or a sample; see [profile.Scan.Periods]. Now is the present, and defaults to that of the real clock.
+	// Recent, if above 0, selects about that many records from the last day of traffic, or more for whole busy minutes,
+	// instead of a time range or a sample; see [profile.Scan.Periods]. Now is the present, and defaults to that of the real clock.
 	Recent int64
 	Now    time.Time
 
@@ -67,8 +67,6 @@ type scanner struct {
 
 	offsets int64 // in the snapshot
 	latest  int64 // the present or Until, whichever is later, in Unix seconds
-
-	gap time.Duration // between the two periods of a scan of recent traffic
 
 	// These fields belong to the fetching goroutine.
 	detail    kadm.TopicDetail
@@ -275,10 +273,7 @@ func (s *scanner) convert(c *cursor, r *kgo.Record, weight int64) (err error) {
 	switch {
 	case s.result.SampleWeight > 0: // The weighted blocks of a sample would look like bursts.
 	case s.plausible(c, r.Timestamp.Unix()):
-		out.Time = r.Timestamp
-		if r.Offset >= c.afterGap { // The unread time must not look like silence, which would lower the mean rate.
-			out.Time = out.Time.Add(-s.gap)
-		}
+		out.Time = r.Timestamp.Add(-c.unreadBefore(r.Offset))
 	default:
 		s.noTime += weight
 	}

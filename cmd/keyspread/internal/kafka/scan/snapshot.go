@@ -23,10 +23,10 @@ type cursor struct {
 	next   int64   // the offset to fetch
 	blocks []block // the blocks that end after next
 
-	hidden        int64 // offsets after End that an open transaction hides
-	removedBefore int64 // offsets before Start that compaction may have removed from the selected period
-	skipped       int64 // offsets between the two periods of a scan of recent traffic
-	afterGap      int64 // the first offset of the second period
+	hidden        int64   // offsets after End that an open transaction hides
+	removedBefore int64   // offsets before Start that compaction may have removed from the selected period
+	skipped       int64   // offsets between the periods of a scan of recent traffic
+	shifts        []shift // for each period but the first
 
 	// These fields belong to the counting goroutine.
 	records  int64 // data records, weighted

@@ -10,6 +10,8 @@ import (
 
 func init() { words.Register(wordings) }
 
+const planForIt = "to plan for it, add --since {{time .Time}} --until {{time (.Time.Add .Duration)}}"
+
 var wordings = words.Table{
 	UnknownPolicy: {
 		Harm: document.Disruption,
@@ -25,7 +27,17 @@ var wordings = words.Table{
 		Risk: `The plan leaves out a peak on {{.Time.Format "2006-01-02"}}, when the topic received {{rate .Value}} ` +
 			"for a minute (measured by offsets), against {{rate .Limit}} recently. It can be too small for such a peak.",
 		Remedies: []remedy.Remedy{
-			{Text: "to plan for it, add --since {{time .Time}} --until {{time (.Time.Add .Duration)}}", Flag: "since"},
+			{Text: planForIt, Flag: "since"},
+			{Text: "{{if blocks .}}state the peak with --rate{{end}}", Flag: "rate", Or: true},
+		},
+	},
+	UnreadHotKey: {
+		Harm: document.Disruption,
+		Risk: `The plan leaves out a minute on {{.Time.Format "2006-01-02"}} in which one key may have sent {{rate .Value}} ` +
+			"(measured by offsets).{{if blocks .}} Such a key would overload its consumer.{{end}}",
+		Remedies: []remedy.Remedy{
+			{Text: planForIt, Flag: "since"},
+			{Text: "read the whole day with --since 1d", Flag: "since", Or: true},
 		},
 	},
 	StrayTimes: {
