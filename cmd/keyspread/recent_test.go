@@ -129,3 +129,19 @@ func TestPlanWithAbortedTransactions(t *testing.T) {
 	p = topic.plan("-X", "isolation.level=read_uncommitted")
 	assert.Check(t, scalar.EqualWithinAbs(p.Need.Rate, 100, 1) && p.severity(scan.Aborted) == "", "%+v", p)
 }
+
+// Over the whole period, the bot is too small to make the load uneven.
+func TestScanShowsAHotKeyOfAQuietHour(t *testing.T) {
+	t.Parallel()
+	topic, start := startLiveTopic(t), time.Date(2025, 3, 10, 12, 0, 0, 0, time.UTC)
+	topic.stream(start, 3600, 10)
+	var burst []*kgo.Record
+	for i := range 500 {
+		burst = append(burst, &kgo.Record{Key: []byte("bot"), Timestamp: start.Add(time.Hour + time.Duration(i)*time.Minute/500)})
+	}
+	assert.NilError(t, topic.producer.ProduceSync(t.Context(), burst...).FirstErr())
+	var out strings.Builder
+	assert.Equal(t, runQuickly(t.Context(), []string{"scan", "kafka://" + topic.address + "/orders"}, nil, &out, io.Discard), exitOK)
+	assert.Check(t, cmp.Contains(out.String(), "(from 2025-03-10T13:00:00Z)"))
+	assert.Check(t, !strings.Contains(out.String(), "counts as even"), out.String())
+}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -178,6 +179,14 @@ func (o *Request) analyse(ctx context.Context, in *input.Result, file *profile.F
 		return nil, err
 	}
 	balance.Input = in.Name
+	// An even day can hide a key that is hot for an hour. A sample has no times, and so no window.
+	window, _, err := placement.BusiestWindow(in.Traffic, in.Topic, nil, placement.WindowOptions{By: balance.By})
+	if err != nil {
+		return nil, err
+	}
+	if window != nil && balance.Imbalance != nil && *balance.Imbalance <= metrics.UnevenImbalance && window.Imbalance > metrics.UnevenImbalance {
+		balance.BusiestWindow = window
+	}
 	summary, err := summarizeProfile(file, in.Topic.Encoding)
 	if err != nil {
 		return nil, err

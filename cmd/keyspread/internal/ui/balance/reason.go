@@ -41,7 +41,12 @@ func Reason(r *placement.Balance) string {
 	return why
 }
 
-var evenEnough = fmt.Sprintf("The load counts as even, like any imbalance up to %s.", units.FormatRatio(metrics.UnevenImbalance))
+func evenEnough(r *placement.Balance) string {
+	if w := r.BusiestWindow; w != nil && w.Imbalance > metrics.UnevenImbalance {
+		return "The load is even only on average over the whole period."
+	}
+	return fmt.Sprintf("The load counts as even, like any imbalance up to %s.", units.FormatRatio(metrics.UnevenImbalance))
+}
 
 func largestKey(r *placement.Balance, share float64) string {
 	return fmt.Sprintf("The largest key sends %s.", shareOfLoad(r, share))
@@ -62,7 +67,7 @@ func loadsReason(r *placement.Balance) string {
 		return fmt.Sprintf("The first %d of %s hold %s, so the topic has probably grown.", r.GrownFrom,
 			units.Plural(r.Partitions, r.Unit), shareOfLoad(r, share))
 	case r.By == placement.Bytes && *r.Verdict == placement.Fair:
-		return evenEnough
+		return evenEnough(r)
 	case r.By == placement.Bytes:
 		return "Byte totals alone cannot show the cause."
 	}
@@ -77,7 +82,7 @@ func loadsReason(r *placement.Balance) string {
 	case uneven:
 		chance = fmt.Sprintf("With only %s, the imbalance could be chance.", units.Plural(r.Records, "record"))
 	case p < placement.Significance:
-		chance = evenEnough
+		chance = evenEnough(r)
 	default:
 		chance = fmt.Sprintf("The imbalance is normal for hashing %s.", units.Plural(r.Records, "record"))
 	}
@@ -164,7 +169,7 @@ func chance(r *placement.Balance) string {
 	case finding.Has(r.Findings, finding.UnevenBytes):
 		return ""
 	case *r.Verdict == placement.Fair:
-		return evenEnough
+		return evenEnough(r)
 	case cell.OrNaN(r.PValue) < placement.Significance:
 		return "The keys are spread less evenly than chance explains."
 	case p < placement.Significance:
