@@ -25,7 +25,7 @@ func (m Mean) Refuse() error {
 
 // RaiseToPeak multiplies d.PeakRate by the peak factor of the traffic, and sets d.PeakFactor. A factor that d already has
 // from a saved plan is never lowered, because the traffic may be from a quiet day. Without either factor, the result is
-// a usage error. Any doubt about the factor is added to t. An empty Mean changes nothing.
+// a usage error. Any doubt about the factor is added to t as a blocker. An empty Mean changes nothing.
 func (m Mean) RaiseToPeak(d *plan.Demand, t *traffic.Traffic) error {
 	if m == "" {
 		return nil
@@ -35,6 +35,9 @@ func (m Mean) RaiseToPeak(d *plan.Demand, t *traffic.Traffic) error {
 		return exit.Usagef("--rate: %s is a mean, and %v; %s", m, err, giveFactor)
 	}
 	if d.PeakFactor == 0 {
+		for i := range doubts { // A part of a day can lack the peak, and so understate every load by any factor.
+			doubts[i].Severity = finding.Blocker
+		}
 		t.Findings = finding.Merge(t.Findings, doubts)
 	}
 	d.PeakFactor = max(d.PeakFactor, factor)
