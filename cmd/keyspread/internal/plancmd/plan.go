@@ -237,7 +237,7 @@ func (o *Request) checkMeasures(ctx context.Context, advice *plan.Advice) error 
 func (o *Request) publish(a *plan.Advice) (*File, error) {
 	a.AddFindings(o.Findings...) // A doubt from reading the input can block the plan too.
 	o.Findings = nil             // The advice has them, in the order of their importance for the plan.
-	o.checkUnread(a)
+	o.checkScan(a)
 	planned, err := o.plannedGroups(a)
 	if err != nil {
 		return nil, err
@@ -270,9 +270,6 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 		file.Contract = contract.ForPlan(o.Name.V, o.topic.Resized(a.Demand.Partitions), o.traffic, a)
 	}
 	for i, f := range a.Findings {
-		if f.Code == scan.UnknownPolicy && best.KeysMovedShare != nil && (*best.KeysMovedShare > 0 || best.Choice.Routes()) {
-			a.Findings[i].Severity = finding.Warning
-		}
 		if f.Code == scan.Aborted && o.measuresThroughput() { // Both rates count committed records, so they agree.
 			a.Findings[i].Severity = finding.Note
 		}

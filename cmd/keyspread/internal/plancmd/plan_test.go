@@ -224,8 +224,8 @@ func TestPublish(t *testing.T) {
 		policy, aborted finding.Severity
 	}{
 		{"fine", true, finding.Note, finding.Note},
-		{"grow", false, finding.Warning, finding.Warning},
-		{"overflow", false, finding.Warning, finding.Warning},
+		{"grow", false, finding.Blocker, finding.Warning},
+		{"overflow", false, finding.Blocker, finding.Warning},
 	} {
 		f := published(t, c.name, func(o *Request, _ *plan.Advice) {
 			o.Findings = []finding.Finding{{Code: scan.UnknownPolicy, Severity: finding.Note}, {Code: scan.Aborted}}
@@ -237,6 +237,11 @@ func TestPublish(t *testing.T) {
 		aborted, _ := finding.Find(f.Findings, scan.Aborted)
 		assert.Check(t, policy.Severity == c.policy && aborted.Severity == c.aborted, c.name)
 	}
+	f = published(t, "grow", func(o *Request, _ *plan.Advice) {
+		o.Findings = []finding.Finding{{Code: scan.UnknownPolicy, Severity: finding.Note}}
+		o.Compacted.Offer(false, setup.FromFlag)
+	})
+	assert.Check(t, f.Plan != nil && !finding.Blocked(f.Findings))
 }
 
 func TestEveryGroupIsSized(t *testing.T) {

@@ -9,13 +9,16 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 )
 
-// checkUnread blocks a plan that a minute of a live topic could overload, if the scan has left that minute out.
-func (o *Request) checkUnread(a *plan.Advice) {
+// checkScan blocks a plan that could be overturned by what the scan of a topic has not seen: a busy minute, or the topic's
+// cleanup policy.
+func (o *Request) checkScan(a *plan.Advice) {
 	best := a.Plans[0]
 	i := slices.IndexFunc(a.Findings, func(f finding.Finding) bool {
 		switch f.Code {
 		case scan.UnreadPeak:
 			return f.Variant == scan.RegularPeak && !o.Rate.Stated() && best.Utilisation*f.Value > f.Limit
+		case scan.UnknownPolicy: // A compacted topic would keep the old value of a moved key for good.
+			return !o.Compacted.Stated() && best.KeysMovedShare != nil && (*best.KeysMovedShare > 0 || best.Choice.Routes())
 		case scan.UnreadHotKey:
 			return couldOverload(f, &a.Demand, best)
 		}

@@ -46,7 +46,7 @@ func TestUnreadMinuteBlocksOnlyAPlanThatItCouldOverload(t *testing.T) {
 		best := &plan.Proposal{Choice: c.choice, Feasible: true, Partitions: 4, Consumers: 4, Threads: c.threads, Utilisation: 0.75}
 		a := &plan.Advice{Plans: []*plan.Proposal{best}, Findings: []finding.Finding{c.unread}}
 		a.Demand = plan.Demand{PeakRate: 300, ConsumerRate: 100}
-		o.checkUnread(a)
+		o.checkScan(a)
 		assert.Check(t, len(a.Findings) == 1 && finding.Blocked(a.Findings) == c.blocks && best.Feasible != c.blocks, name)
 	}
 }

@@ -19,7 +19,7 @@ var wordings = words.Table{
 			"would stay on the old partition.",
 		Remedies: []remedy.Remedy{
 			{Text: "ask for the DescribeConfigs ACL"},
-			{Text: "add --compacted if it is", Flag: "compacted", Or: true},
+			{Text: "add --compacted if it is, and --compacted=false if not", Flag: "compacted", Or: true},
 		},
 	},
 	UnreadPeak: {
