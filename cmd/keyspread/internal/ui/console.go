@@ -147,6 +147,11 @@ const ShareSteps = 1000
 
 // Reach records that a share of the work is finished. Unlike Step, it is not safe for concurrent use.
 func (p *Bar) Reach(share float64) {
+	if share == 0 { // The work starts now, and its preparation says nothing about the time left.
+		p.mutex.Lock()
+		p.started = time.Now()
+		p.mutex.Unlock()
+	}
 	// The steps are taken at once. After only the first of them, the estimate would be far too long.
 	if steps := int(share*float64(p.total)) - p.done; steps > 0 {
 		p.advance(steps)

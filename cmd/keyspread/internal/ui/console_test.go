@@ -78,6 +78,20 @@ func TestEstimateAfterALargeStep(t *testing.T) {
 	})
 }
 
+func TestEstimateLeavesOutThePreparation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes []string
+		p := &Bar{note: func(line string) { notes = append(notes, line) }, total: ShareSteps, started: time.Now()}
+		time.Sleep(time.Hour)
+		p.Reach(0)
+		time.Sleep(time.Minute)
+		p.Reach(0.25)
+		if len(notes) != 1 || !strings.HasSuffix(notes[0], " 3 min") {
+			t.Errorf("got %q, want an estimate of 3 min", notes)
+		}
+	})
+}
+
 func TestNoteAppearsOnce(t *testing.T) {
 	var stderr strings.Builder
 	c := NewConsole(&stderr, "keyspread map")

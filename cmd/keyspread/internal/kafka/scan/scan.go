@@ -98,6 +98,9 @@ func Read(
 	if err := s.prepare(ctx); err != nil {
 		return nil, err
 	}
+	if s.Recent > 0 && s.Progress != nil { // Choosing the periods can take longer than reading them.
+		s.Progress(0)
+	}
 	fetchErr, countErr := s.each(ctx, func(b batch) error { return s.count(b, add) })
 	if countErr != nil {
 		return nil, countErr
