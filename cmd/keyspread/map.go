@@ -12,6 +12,7 @@ var mapCommand = command{
 	summary: "Show the partition of each key, or detect which client wrote a topic",
 	help: `Without KEY arguments, each line of standard input is one key.
 With --detect, the argument is a file of keys with their observed partitions.
+CSV puts an apostrophe before a key that a spreadsheet would run, such as =1+1.
 
 Examples:
   keyspread map -p 12 user-1042

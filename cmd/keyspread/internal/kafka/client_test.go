@@ -127,7 +127,7 @@ func TestExplain(t *testing.T) {
 	assert.NilError(t, err)
 	for cause, want := range map[error]string{
 		nil: "", context.Canceled: "context canceled", context.DeadlineExceeded: "--timeout 2m0s",
-		&kadm.AuthError{Err: kerr.TopicAuthorizationFailed}:                        `--operation Read --topic "orders"`,
+		&kadm.AuthError{Err: kerr.TopicAuthorizationFailed}:                        "--operation Read --topic orders",
 		&kadm.ShardErrors{Errs: []kadm.ShardError{{Err: kerr.LeaderNotAvailable}}}: "has no leader",
 	} {
 		err := client.Explain(cause, "orders")

@@ -142,7 +142,7 @@ func TestReferenceNeedsTheReadACL(t *testing.T) {
 	f.approveAll()
 	f.fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: source, Err: kerr.TopicAuthorizationFailed})
 	_, err := f.run()
-	assert.ErrorContains(t, err, `--operation Read --topic "payments"`)
+	assert.ErrorContains(t, err, "--operation Read --topic payments")
 	assert.Equal(t, f.states(f.run()), "replayed")
 	f.wantCopy(original)
 }

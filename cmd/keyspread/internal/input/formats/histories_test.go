@@ -229,7 +229,7 @@ func TestHistoriesErrors(t *testing.T) {
 		assert.Check(t, err != nil && strings.Contains(err.Error(), want), "want %q, got %v", want, err)
 	}
 	_, err := historiesOf("shop", 0, first)
-	assert.ErrorContains(t, err, `--group "store"`)
+	assert.ErrorContains(t, err, "--group store")
 }
 
 func TestHistoriesKeepStartsAndStaticMembers(t *testing.T) {
