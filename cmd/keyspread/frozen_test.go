@@ -208,6 +208,13 @@ func TestFrozenPlans(t *testing.T) {
 				fmt.Sprintf("[%q, %q, %d, %d, %d]", want.rate, want.strategy, want.partitions, want.consumers, want.threads))
 		})
 	}
+	t.Run("slow-share-group", func(t *testing.T) { // With the default locks, its records would be delivered twice.
+		t.Parallel()
+		plan := frozenPlans + "../9f8fb7cd/slow-share-group.json"
+		expectFrozen(t, frozenJSON(t, exitOK, "simulate", plan, frozenDir+"51b57908/skewed.csv"),
+			`[.scenario.kafka.broker["group.share.record.lock.duration.ms"], (.results[] | .strategy, .consumers)]`,
+			`["210000", "share-group", 36]`)
+	})
 	t.Run("invented", func(t *testing.T) { // The file has the description of its keys.
 		t.Parallel()
 		expectFrozen(t, frozenJSON(t, exitOK, "simulate", frozenPlans+"invented.json"),

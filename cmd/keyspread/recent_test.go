@@ -142,6 +142,6 @@ func TestScanShowsAHotKeyOfAQuietHour(t *testing.T) {
 	assert.NilError(t, topic.producer.ProduceSync(t.Context(), burst...).FirstErr())
 	var out strings.Builder
 	assert.Equal(t, runQuickly(t.Context(), []string{"scan", "kafka://" + topic.address + "/orders"}, nil, &out, io.Discard), exitOK)
-	assert.Check(t, cmp.Contains(out.String(), "(from 2025-03-10T13:00:00Z)"))
+	assert.Check(t, cmp.Contains(out.String(), "2 min (from 2025-03-10T12:59:00Z)")) // The sparse traffic widens the window.
 	assert.Check(t, !strings.Contains(out.String(), "counts as even"), out.String())
 }

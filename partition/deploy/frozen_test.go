@@ -60,6 +60,8 @@ func TestFrozenPlansRoute(t *testing.T) {
 		"a1ee2578/salted":      {"hot": {0, 1, 3, 5}, "user-1": {2}},
 		"e6432d87/isolated":    {"hot": {5}, "warm": {1}, "user-1": {3}, "user-3": {2}, "user-6": {3}},
 
+		"9f8fb7cd/slow-share-group": hashed,
+
 		"51b57908/today":       hashed,
 		"51b57908/consumers":   hashed,
 		"51b57908/threads":     hashed,
@@ -80,7 +82,7 @@ func TestFrozenPlansRoute(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			plan, err := loadFrozen(t, name)
 			assert.NilError(t, err)
-			named := name[:8] == "51b57908" || name[:8] == "6755f69e" || name == "a1ee2578/salted" || name == "e6432d87/isolated"
+			named := name[:8] == "51b57908" || name[:8] == "9f8fb7cd" || name[:8] == "6755f69e" || name == "a1ee2578/salted" || name == "e6432d87/isolated"
 			assert.Equal(t, plan.Topic, map[bool]string{true: "orders"}[named])
 			assert.DeepEqual(t, routesOf(t, plan, want), want)
 
