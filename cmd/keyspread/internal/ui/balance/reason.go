@@ -42,11 +42,10 @@ func Reason(r *placement.Balance) string {
 }
 
 func evenEnough(r *placement.Balance) string {
-	limit := units.FormatRatio(metrics.UnevenImbalance)
-	if w := r.BusiestWindow; w != nil && w.Bursty && w.Imbalance > metrics.UnevenImbalance {
-		return fmt.Sprintf("The load is even only on average: the whole period stays within %s, but a burst does not.", limit)
+	if w := r.BusiestWindow; w != nil && w.Imbalance > metrics.UnevenImbalance {
+		return "The load is even only on average over the whole period."
 	}
-	return fmt.Sprintf("The load counts as even, like any imbalance up to %s.", limit)
+	return fmt.Sprintf("The load counts as even, like any imbalance up to %s.", units.FormatRatio(metrics.UnevenImbalance))
 }
 
 func largestKey(r *placement.Balance, share float64) string {

@@ -31,7 +31,7 @@ func (f Flag) String() string {
 func (l CommandLine) Without(names ...string) string {
 	var parts []string
 	for _, word := range l.Words {
-		parts = append(parts, ShellQuote(word))
+		parts = append(parts, ShellPath(word))
 	}
 	for _, f := range l.Flags {
 		if !slices.Contains(names, f.Name) {
@@ -39,6 +39,14 @@ func (l CommandLine) Without(names ...string) string {
 		}
 	}
 	return strings.Join(parts, " ")
+}
+
+// Value returns the value of a flag, or "" if the line lacks that flag.
+func (l CommandLine) Value(name string) string {
+	if i := slices.IndexFunc(l.Flags, func(f Flag) bool { return f.Name == name }); i >= 0 {
+		return l.Flags[i].Value
+	}
+	return ""
 }
 
 // Only returns those of the named flags that the line has, each after a space.
