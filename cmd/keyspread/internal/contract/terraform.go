@@ -46,7 +46,7 @@ func IsTerraform(r *bufio.Reader, name string) (bool, error) {
 	start, _ := r.Peek(r.Size()) // The next read reports any error.
 	if binaryPlan.Match(start) {
 		return true, &config.Error{Name: name, Problem: "this is a binary Terraform plan",
-			Fix: "run terraform show -json " + words.ShellQuote(name) + " > plan.json"}
+			Fix: "run terraform show -json " + words.ShellPath(name) + " > plan.json"}
 	}
 	text, _ := textfile.ReadAll(bytes.NewReader(start), limits.Document) // The start is far shorter.
 	return terraformOutput.Match(text), nil

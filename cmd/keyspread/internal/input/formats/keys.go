@@ -150,7 +150,8 @@ func (s sample) checkText() *ReadError {
 	// table, whatever its fields contain.
 	if !s.names.has(t.first(), keyRole) {
 		if line := s.find(someLines, hasControl); line != nil {
-			return s.errorAt(line, "this is binary data", "export the keys as text, for example with kcat -C -e -J")
+			return s.errorAt(line, "this is binary data, or UTF-16 without a byte order mark",
+				"export the keys as UTF-8 text, for example with kcat -C -e -J")
 		}
 	}
 	if line := s.find(mostLines, seriesLine.Match); line != nil && s.names.Key == "" && !s.names.has(t.first(), keyRole) {
@@ -170,6 +171,9 @@ func (s sample) checkText() *ReadError {
 
 // checkKeys returns an error unless the lines look like bare keys.
 func (s sample) checkKeys() *ReadError {
+	if r, _ := new(Columns).role(string(s.firstLine())); r != unused && r != keyRole && r != tenantRole && s.find(mostLines, isValue) != nil {
+		return s.errorAt(s.firstLine(), "this is the only column, and it has no keys", keyForms+"; "+bareKeysFix)
+	}
 	if line := s.find(nearlyAll, isJSON); line != nil {
 		return s.checkJSONKeys(line)
 	}
@@ -210,6 +214,8 @@ func (s sample) checkKeys() *ReadError {
 	}
 	return s.errorAt(line, "the lines have several fields in an unknown format", fix+"; "+bareKeysFix)
 }
+
+func isValue(line []byte) bool { return isNumberOrTime(string(line)) }
 
 // checkJSONKeys distinguishes JSON keys from JSON records, which have several members and rarely
 // repeat.
@@ -273,6 +279,9 @@ func CheckKeys(text []byte, name string) error {
 	readErr := cmp.Or(s.checkText(), s.checkKeys())
 	if line := s.find(oddLine, isRounded); line != nil {
 		readErr = s.errorAt(line, "a spreadsheet has rounded this number, so it is not the real key", "")
+	}
+	if line := s.find(nearlyAll, dressedInteger.Match); line != nil {
+		readErr = s.errorAt(line, "a spreadsheet or a data frame may have added to the digits of this number, which changes its partition", "")
 	}
 	if readErr == nil {
 		return nil

@@ -46,7 +46,7 @@ func (s schema) codec(id int, index []int) (codec, error) {
 		if err != nil {
 			return c, err
 		}
-		c.name.Format, c.format = "protobuf", protoFormat{message}
+		c.name.Format, c.format = "protobuf", protoFormat{message, s.proto.types}
 		if !slices.Equal(index, []int{0}) {
 			c.name.Message = string(message.FullName())
 		}
@@ -96,7 +96,7 @@ func (c codec) Text(key []byte) string {
 	}
 	texts := [][]byte{document}
 	if c.field != "" || document[0] == '"' {
-		bare, _ := fieldText(document, strings.Fields(c.field))
+		bare, _ := FieldText(document, strings.Fields(c.field))
 		texts = [][]byte{bare, document}
 	}
 	for _, text := range texts {

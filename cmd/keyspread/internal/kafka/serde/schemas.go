@@ -19,7 +19,6 @@ import (
 
 	"github.com/bufbuild/protocompile"
 	"github.com/twmb/franz-go/pkg/sr"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 	"github.com/keyspread/keyspread/partition"
@@ -37,7 +36,7 @@ type Schemas struct {
 type schema struct {
 	avro  *avroFormat
 	field string // the name of the field, if avro is a record that has only one
-	proto protoreflect.FileDescriptor
+	proto *protoFile
 }
 
 func openText(path string) (io.ReadCloser, error) {

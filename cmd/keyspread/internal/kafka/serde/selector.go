@@ -3,6 +3,7 @@ package serde
 import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -78,6 +79,17 @@ func (s Selector) String() string {
 	return s.template.String()
 }
 
+// FromText applies a selector from [ParseField] to a key or a value that is already text. The result is as for [Selector.Bind].
+func (s Selector) FromText(text []byte) ([]byte, error) {
+	if s.pattern == nil {
+		return FieldText(text, strings.Split(s.name, "."))
+	}
+	if match := s.pattern.FindSubmatch(text); match != nil {
+		return match[1], nil
+	}
+	return nil, nil
+}
+
 // A Field reads a part of a record.
 type Field func(*kgo.Record) ([]byte, error)
 
@@ -101,10 +113,10 @@ func (s Selector) Bind(keys, values *Schemas, flags remedy.Flags) Field {
 	case s.pattern != nil:
 		return func(r *kgo.Record) ([]byte, error) {
 			text, err := keys.KeyText(r)
-			if match := s.pattern.FindSubmatch(text); match != nil && r.Key != nil {
-				return match[1], err
+			if err != nil || r.Key == nil {
+				return nil, err
 			}
-			return nil, err
+			return s.FromText(text)
 		}
 	case s.part == "key":
 		return s.bindField(keys, flags, func(r *kgo.Record) []byte { return r.Key })
@@ -162,7 +174,11 @@ func (s Selector) bindField(schemas *Schemas, flags remedy.Flags, part func(*kgo
 			}
 			data = document
 		}
-		text, err := fieldText(data, path)
+		text, err := FieldText(data, path)
+		if errors.Is(err, errUndecoded) {
+			return nil, fmt.Errorf("cannot read field %s of the %s: %w; select a field outside the Any, or header:NAME",
+				s.name, s.part, err)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("cannot read field %s of the %s %.40q; fields need a JSON object or a record "+
 				"in the Confluent wire format, so select header:NAME or key:/REGEX/", s.name, s.part, data)
@@ -171,14 +187,18 @@ func (s Selector) bindField(schemas *Schemas, flags remedy.Flags, part func(*kgo
 	}
 }
 
-// fieldText returns the text of the value at path, or nil if it is missing or null. Numbers keep their digits.
-func fieldText(value jsontext.Value, path []string) ([]byte, error) {
+// FieldText returns the text of the value at path, or nil if it is missing or null. Numbers keep their digits.
+func FieldText(value jsontext.Value, path []string) ([]byte, error) {
 	for _, name := range path {
 		var object map[string]jsontext.Value
 		if err := json.Unmarshal(value, &object, jsontext.AllowDuplicateNames(true)); err != nil {
 			return nil, err
 		}
-		if value = object[name]; value == nil {
+		value = object[name]
+		switch {
+		case value == nil && object["@type"] != nil && object[undecodedField] != nil:
+			return nil, errUndecoded
+		case value == nil:
 			return nil, nil
 		}
 	}
