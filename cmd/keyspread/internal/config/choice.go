@@ -101,6 +101,10 @@ func (d *Document) choice(n *Node, path string, c Choice) error {
 	default:
 		return d.errorAtNode(n, path, n.describe()+" is not one of "+strings.Join(names, ", "), "")
 	}
+	if n.Kind == String {
+		name = respelled(name, names)
+		n.Text = name
+	}
 	if !slices.Contains(names, name) {
 		return d.errorAtNode(at, path, "unknown value "+Quote(name), Suggest(name, names))
 	}

@@ -243,6 +243,7 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 }
 
 func (d *Document) checkedField(n *Node, path string, f structField, v reflect.Value) error {
+	n.Text = respelled(n.Text, f.enum())
 	if err := d.field(n, path, f, v); err != nil {
 		return err
 	}
@@ -318,8 +319,8 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 			return d.errorAtNode(n, path, n.describe()+" is not a string", "put it in quotes")
 		}
 		if e, ok := v.Addr().Interface().(Enum); ok {
-			if names := e.Names(); !slices.Contains(names, n.Text) {
-				return d.errorAtNode(n, path, "unknown value "+Quote(n.Text), Suggest(n.Text, names))
+			if n.Text = respelled(n.Text, e.Names()); !slices.Contains(e.Names(), n.Text) {
+				return d.errorAtNode(n, path, "unknown value "+Quote(n.Text), Suggest(n.Text, e.Names()))
 			}
 		}
 		v.SetString(n.Text)

@@ -75,3 +75,14 @@ func (d *Document) uncurled(at *Node, text string) (string, error) {
 	}
 	return text, nil
 }
+
+// respelled returns the one of names that differs from a value only in its letter case, or else the value. The names of
+// fields must be exact, because paths and the published schema refer to them.
+func respelled(value string, names []string) string {
+	for _, name := range names {
+		if strings.EqualFold(name, value) {
+			return name
+		}
+	}
+	return value
+}

@@ -75,3 +75,9 @@ func TestAmbiguousText(t *testing.T) {
 	// As 1500, this limit on an imbalance would never fail.
 	assert.ErrorContains(t, new(config.Factor).UnmarshalText([]byte("1,500")), "can separate decimals")
 }
+
+func TestValuesInAnyCase(t *testing.T) {
+	got, err := decode("name: Red\ncolor: Red\nkind: HEAVY")
+	assert.NilError(t, err)
+	assert.Check(t, got.Name == "Red" && got.Color == "red" && got.Kind.name == "heavy", "%+v", got)
+}
