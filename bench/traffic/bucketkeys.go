@@ -27,12 +27,15 @@ const (
 	hotDeviance = 5
 )
 
+// BucketBytes is the most memory that a bucket of a [Timeline] takes.
+const BucketBytes = 4 << 10
+
 // A hotTable finds the heavy keys of one bucket. Each key maps to one set of four Space-Saving counters, so an update
 // takes constant time. A key stays if it has more than about 1% of the bucket.
 //
 // Space-Saving is from Metwally, Agrawal and El Abbadi, "Efficient Computation of Frequent and Top-k Elements in Data
 // Streams", ICDT 2005. It keeps every key that has more than a quarter of its set's score, and a set gets about 1/32 of
-// the bucket. More sets would find lighter keys, but a table must stay within 4 KiB for [maxHotBuckets].
+// the bucket. More sets would find lighter keys, but a table must stay within [BucketBytes].
 type hotTable [32]struct {
 	key            [4]int32 // 1 + index, or 0 if free
 	score          [4]int64 // see hotScore; includes the scores of the keys that had this counter before
@@ -86,7 +89,7 @@ func (h *hotTable) all(yield func(Row) bool) {
 
 // addHot counts a key in a bucket. It ignores a negative key.
 func (t *Timeline) addHot(bucket int64, key int, records, bytes int64) {
-	if key < 0 || len(t.Records) > maxHotBuckets {
+	if key < 0 || len(t.Records) > t.mostBuckets() {
 		return
 	}
 	// Tables are allocated on first use, so empty buckets and timelines without keys need none.

@@ -33,6 +33,9 @@ type Timeline struct {
 	Bytes   []int64 // their total size in each bucket
 	Fine    bool    // allows 11,000 buckets once they are a minute wide, so that a week keeps its minutes
 
+	// MaxBuckets, if it is above 2,000, allows so many buckets of any width. Each takes up to [BucketBytes] of memory.
+	MaxBuckets int
+
 	hot []*hotTable // per bucket; may be shorter than Records
 }
 
@@ -93,7 +96,7 @@ func (t *Timeline) cover(from, to int64) error {
 	}
 	need := func(width int64) int64 { return floorDiv(to, width) - floorDiv(from, width) + 1 }
 	const minute = 60 // the narrowest width, in seconds, for which Fine allows more buckets
-	fits := func(w int64) bool { return need(w) <= maxBuckets || t.Fine && w >= minute && need(w) <= maxHotBuckets }
+	fits := func(w int64) bool { return need(w) <= int64(max(maxBuckets, t.MaxBuckets)) || t.Fine && w >= minute && need(w) <= maxHotBuckets }
 	if !fits(t.Width) {
 		at := slices.IndexFunc(widths, func(w int64) bool { return w%t.Width == 0 && fits(w) })
 		if at < 0 {
@@ -115,6 +118,8 @@ func (t *Timeline) cover(from, to int64) error {
 	t.First = first
 	return nil
 }
+
+func (t *Timeline) mostBuckets() int { return max(maxHotBuckets, t.MaxBuckets) }
 
 // shifted moves the contents of list right by before positions, and pads it with zeros to length n.
 func shifted[T any](list []T, before, n int) []T {
@@ -148,7 +153,7 @@ func (t *Timeline) widen(width int64) {
 	t.Records = t.Records[:n]
 	t.Bytes = t.Bytes[:n]
 	t.hot = nil
-	if len(narrow.Records) <= maxHotBuckets {
+	if len(narrow.Records) <= t.mostBuckets() {
 		t.mergeHot(&narrow, sameIndex)
 	}
 }
@@ -193,8 +198,8 @@ func (t *Timeline) Validate(records, bytes int64) error {
 	switch {
 	case t.Width < 1 || t.Width > widths[len(widths)-1]:
 		return finding.Invalid("Width", "", "is %d: want 1 to %d", t.Width, widths[len(widths)-1])
-	case len(t.Records) == 0 || len(t.Records) > maxHotBuckets:
-		return finding.Invalid("Records", "", "has %d buckets: want 1 to %d", len(t.Records), maxHotBuckets)
+	case len(t.Records) == 0 || len(t.Records) > t.mostBuckets():
+		return finding.Invalid("Records", "", "has %d buckets: want 1 to %d", len(t.Records), t.mostBuckets())
 	case t.First*t.Width < MinSecond-t.Width || t.Start(len(t.Records)-1).Unix() > MaxSecond:
 		return finding.Invalid("First", "", "is %s: all buckets must have four-digit years", timeText(t.First*t.Width))
 	}

@@ -33,7 +33,7 @@ func limitsTable() string {
 		{"", "A line, a record or a key", size(limits.Line)},
 		{"", "The columns of a table", count(limits.Columns)},
 		{"", "Levels of nesting in JSON", count(jsonDepth)},
-		{"", "Parquet that is piped or compressed", size(limits.Spool)},
+		{"", "A pipe that is read twice, and Parquet that is piped or compressed", size(limits.Spool)},
 		{"", "The footer of a Parquet file", size(limits.ParquetFooter)},
 		{"", "A page of a Parquet file", size(limits.ParquetPage)},
 		{"YAML", "Words and punctuation marks in a file", count(limits.Words)},

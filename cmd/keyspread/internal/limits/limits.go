@@ -19,7 +19,7 @@ const (
 	Report = 128 << 20
 	// Line is for a line or a record, and so for a key. It is 16 times the batch that a broker accepts by default.
 	Line = 16 << 20
-	// Spool is for Parquet from a pipe or an archive, which is copied to a temporary file.
+	// Spool is for a pipe or a compressed Parquet file that is copied to a temporary file.
 	Spool = 16 << 30
 	// ParquetFooter and ParquetPage are held in memory. Typical pages have 1 MiB.
 	ParquetFooter, ParquetPage = 256 << 20, 128 << 20

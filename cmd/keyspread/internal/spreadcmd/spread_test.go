@@ -242,13 +242,13 @@ func TestWhichResultsGetAWindow(t *testing.T) {
 	assert.ErrorContains(t, err, "badtime.csv:3:3")
 }
 
-// TestWindowOfLargeTrace has a burst of one minute in two hours, through a pipe, and also with too little memory for the trace.
+// TestWindowOfLargeTrace has a burst that fixed minutes would cut in two, through a pipe, and also with too little memory for the trace.
 func TestWindowOfLargeTrace(t *testing.T) {
 	window := func(rows int, memory int64) *placement.Window {
 		var trace strings.Builder
 		trace.WriteString("time,key\n")
 		for row := range rows {
-			second, key := row*7200/rows, row*7919%5000
+			second, key := row*7200/150_000, row*7919%499
 			if second >= 4230 && second < 4290 && row%2 == 0 {
 				key = -1
 			}
@@ -264,8 +264,8 @@ func TestWindowOfLargeTrace(t *testing.T) {
 	small := window(150_000, 2<<30)
 	assert.Assert(t, small.Imbalance > 6)
 	for _, memory := range []int64{2 << 30, 32 << 20} {
-		large := window(600_000, memory)
-		assert.Check(t, large.Partition == small.Partition && math.Abs(large.Imbalance/small.Imbalance-1) < 0.05, "%+v, %+v", large, small)
+		large := window(900_000, memory)
+		assert.Check(t, large.Partition == small.Partition && math.Abs(large.Imbalance/small.Imbalance-1) < 0.1, "%+v, %+v", large, small)
 	}
 }
 

@@ -249,48 +249,6 @@ func (in *collector) count(r *row, key []byte, hint traffic.Hint, at int64) *Rea
 	return nil
 }
 
-const rowBytes = 32 // the size of a traffic.Row
-
-// noteTime adds a row to the timeline, and to the trace at a time in nanoseconds.
-func (in *collector) noteTime(key int, at int64, r *row) {
-	if in.timeColumns != nil {
-		in.keyTimes.add(key, r.at.second)
-	}
-	in.dayAndMonth.add(r.at)
-	if r.counted || r.values != nil {
-		// Euclid's algorithm finds the period by which the table was grouped: if all times are multiples of 3,600, the
-		// rows are hours. See period.
-		for rest := r.at.second; rest != 0; {
-			in.timeStep, rest = rest, in.timeStep%rest
-		}
-	}
-	if err := in.timeline.AddKey(r.at.second, key, r.records, r.bytes); err != nil {
-		in.fatal = fmt.Errorf("%s: %w", in.name, err)
-	}
-	// A trace grows with the records, and the timeline does not. The trace gets as much memory as the keys.
-	if in.Memory != nil && int64(len(in.trace))*rowBytes > in.Memory.ForKeys() {
-		in.dropTrace()
-	}
-	if in.trace != nil {
-		tenant := in.counter.TenantIndex(r.tenant)
-		if len(in.trace) == cap(in.trace) && in.Memory.ForKeys() > 4*int64(len(in.trace))*rowBytes { // append grows by only a quarter.
-			in.trace = slices.Grow(in.trace, len(in.trace))
-		}
-		in.trace = append(in.trace, traffic.Row{Time: at, Key: int32(key), Tenant: tenant, Records: r.records, Bytes: r.bytes})
-	}
-}
-
-// dropTrace gives up a trace that is optional.
-func (in *collector) dropTrace() {
-	if in.Times == Replay {
-		return
-	}
-	if len(in.trace) > 0 {
-		in.note(in.name + ": the trace does not fit in --memory; keeping only the hot keys of each time window")
-	}
-	in.trace = nil
-}
-
 // notePartition records the partition of a row with the given key index.
 func (in *collector) notePartition(key int, r *row) {
 	load := traffic.Load{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
@@ -310,10 +268,10 @@ func (in *collector) shrink() {
 		// Sampling has dropped keys and renumbered the others, so everything that holds key indexes must follow. A
 		// trace needs the key of every record, and cannot.
 		in.keyed.sampled = true
+		in.dropTrace()
 		in.placed.Renumber(index)
 		in.newest.renumber(func(i int) int { return int(index[i]) })
 		in.timeline = in.timeline.Renumber(func(i int) int { return int(index[i]) })
-		in.dropTrace()
 	}
 }
 
