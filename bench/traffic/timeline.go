@@ -96,7 +96,9 @@ func (t *Timeline) cover(from, to int64) error {
 	}
 	need := func(width int64) int64 { return floorDiv(to, width) - floorDiv(from, width) + 1 }
 	const minute = 60 // the narrowest width, in seconds, for which Fine allows more buckets
-	fits := func(w int64) bool { return need(w) <= int64(max(maxBuckets, t.MaxBuckets)) || t.Fine && w >= minute && need(w) <= maxHotBuckets }
+	fits := func(w int64) bool {
+		return need(w) <= int64(max(maxBuckets, t.MaxBuckets)) || t.Fine && w >= minute && need(w) <= maxHotBuckets
+	}
 	if !fits(t.Width) {
 		at := slices.IndexFunc(widths, func(w int64) bool { return w%t.Width == 0 && fits(w) })
 		if at < 0 {

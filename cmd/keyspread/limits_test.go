@@ -32,6 +32,8 @@ func limitsTable() string {
 		{"", "A profile, or another input that is one JSON document", size(limits.Report) + ", or an eighth of `--memory` if that is more"},
 		{"", "A line, a record or a key", size(limits.Line)},
 		{"", "The columns of a table", count(limits.Columns)},
+		{"", "Lines of a title above a table", count(limits.TitleLines)},
+		{"", "Lines of one record of CSV", count(limits.RecordLines)},
 		{"", "Levels of nesting in JSON", count(jsonDepth)},
 		{"", "A pipe that is read twice, and Parquet that is piped or compressed", size(limits.Spool)},
 		{"", "The footer of a Parquet file", size(limits.ParquetFooter)},

@@ -29,6 +29,10 @@ const (
 const (
 	// Columns is well above the 1,600 that PostgreSQL allows.
 	Columns = 4096
+	// RecordLines is for quoted fields with line feeds, and stops a quote that was never closed.
+	RecordLines = 100_000
+	// TitleLines is for the lines above a table. Each costs a parse of the following lines in an input without a header.
+	TitleLines = 30
 	// Depth limits the nesting of YAML, because the parser's memory is quadratic in it.
 	Depth = 100
 	// Fields limits an indented YAML mapping, because the parser's time is quadratic in it.

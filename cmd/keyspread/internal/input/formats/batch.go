@@ -218,7 +218,7 @@ func (in *collector) encodeKey(buffer, text []byte) ([]byte, *ReadError) {
 		return text, nil
 	}
 	if in.encoding == partition.Int32 || in.encoding == partition.Int64 {
-		text = plainInteger(text)
+		text, _, _ = undress(text)
 	}
 	key, err := in.encoding.AppendKey(buffer[:0], string(text))
 	if err != nil {

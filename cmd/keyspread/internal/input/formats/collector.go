@@ -65,6 +65,7 @@ type collector struct {
 	keyTimes    keyTimes
 	otherTimes  otherTimes
 	dayAndMonth dateColumn
+	lostTrace   bool // it has exceeded the memory limit
 	otherOrder  bool // see disprovesGuess
 
 	sums      int64            // rows that repeat the records of other rows
@@ -376,6 +377,9 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	if in.timeColumns == nil || !in.hasOnlyTotals(keys) { // Otherwise the column describes the keys, and is not used.
 		if readErr := in.checkDates(); readErr != nil {
 			return nil, readErr
+		}
+		if err := in.checkResolution(keys); err != nil && !in.hasDateOfEachKey() {
+			return nil, err
 		}
 	}
 	in.addWarnings()

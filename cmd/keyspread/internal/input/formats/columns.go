@@ -515,6 +515,14 @@ func (c Columns) likely(header []string, r role) string {
 		countRole:     {looksLikeCount},
 		partitionRole: {func(name string) bool { return strings.Contains(name, "part") }},
 	}[r]
+	if r == keyRole && c.sample != nil && len(c.sample.rows) > minRows {
+		// A constant column may be the topic, and is the last resort.
+		if varying := slices.DeleteFunc(slices.Clone(header), c.sample.isConstant); len(varying) < len(header) {
+			if name := c.likely(varying, r); name != "" {
+				return name
+			}
+		}
+	}
 	for _, fit := range fits {
 		for _, name := range header {
 			plain := columnName(name)

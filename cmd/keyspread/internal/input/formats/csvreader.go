@@ -3,8 +3,10 @@ package formats
 import (
 	"bytes"
 	"encoding/csv"
+	"fmt"
 	"io"
 
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 )
 
@@ -110,7 +112,7 @@ func (s *csvScanner) scan() bool {
 	raw = dropCR(raw)
 	lines, err := s.setFields(raw[:min(len(raw), maxLine+1)], cells)
 	// A record at the end of a chunk is in doubt: its last field may go on, or its quote may close, in the next chunk.
-	if !s.last && end == len(s.text) && len(raw) <= maxLine && (!terminated || err != nil) {
+	if !s.last && end == len(s.text) && len(raw) <= maxLine && !isOverlong(raw) && (!terminated || err != nil) {
 		return false
 	}
 	if err != nil {
@@ -122,6 +124,10 @@ func (s *csvScanner) scan() bool {
 	s.length = end
 	s.lines += lines
 	return true
+}
+
+func isOverlong(raw []byte) bool {
+	return len(raw) > limits.RecordLines && bytes.Count(raw, newlineByte) > limits.RecordLines
 }
 
 // blankLine returns the length of the blank line at the start of text, or 0. The text must not be empty.
@@ -137,6 +143,10 @@ func blankLine(text []byte) int {
 
 // setFields locates the cells in a raw record, and returns its number of lines. A record that is too long may be cut.
 func (s *csvScanner) setFields(raw []byte, cells []string) (lines int, err *ReadError) {
+	if isOverlong(raw) {
+		problem := fmt.Sprintf("this quote is not closed within %s lines", units.FormatCount(limits.RecordLines))
+		return 0, quoteError(raw, bytes.IndexByte(raw, '"'), problem, "close it; "+bareKeysFix)
+	}
 	if len(raw) > maxSeparators && bytes.Count(raw, []byte{s.separator}) > maxSeparators {
 		return 0, &ReadError{Problem: "a record has over a million separators", Fix: bareKeysFix}
 	}

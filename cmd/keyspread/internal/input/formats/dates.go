@@ -35,8 +35,26 @@ var (
 	logSyntax = strings.NewReplacer(" @ ", " ", "[", "", "]", "", "\u202f", " ", "\u00a0", " ")
 )
 
+// respellings rewrite what the library does not know: the dots in the clock of Oracle and Db2, the basic format of ISO 8601, and
+// the JSON of Windows PowerShell.
+var respellings = []struct {
+	*regexp.Regexp
+	as string
+}{
+	{regexp.MustCompile(`^(\S{8,})[- ](\d\d?)\.(\d\d)\.(\d\d)\b`), "$1 $2:$3:$4"},
+	{regexp.MustCompile(`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)`), "$1-$2-${3}T$4:$5:$6"},
+	{regexp.MustCompile(`^/Date\((\d+)([-+]\d{4})?\)/$`), "$1"},
+}
+
 // parseSpelledDate parses any date that is not written like RFC 3339.
 func parseSpelledDate(text []byte, order dateOrder) (timestamp, error) {
+	if bytes.IndexByte(text, ':') < 0 {
+		for _, r := range respellings {
+			if r.Match(text) {
+				return parseTimeIn(r.ReplaceAll(text, []byte(r.as)), order)
+			}
+		}
+	}
 	spelled := string(text)
 	first, second, separator, year := cutDayAndMonth(text)
 	switch {
@@ -188,6 +206,8 @@ func (in *collector) checkDates() *ReadError {
 	case from.Unix() >= firstSerialDate && to.Unix() <= lastSerialDate:
 		readErr.Problem = fmt.Sprintf("times such as %d seem to be a spreadsheet's serial dates, which count days and not seconds,", from.Unix())
 		readErr.Fix += "; if they are seconds, let them start at 0"
+	case in.hasDateOfEachKey():
+		return nil
 	case d.shortYear && to.Sub(from) >= 360*secondsPerDay*time.Second:
 		readErr.Problem = "the dates could also start with the year, which has only two digits,"
 	case !d.settled && d.varies:

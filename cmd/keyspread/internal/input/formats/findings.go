@@ -16,7 +16,7 @@ const (
 	// QuotedNull means that Count rows have a quoted null marker, which is an ordinary key.
 	QuotedNull finding.Code = "quoted-null"
 	// DecoratedKeys means that keys such as Name have characters that the producer may not send. The Variant says which, and
-	// With holds any flag that removes them.
+	// With holds any flag that removes them. Other names any key encodings that do.
 	DecoratedKeys finding.Code = "decorated-keys"
 	// WholeLines means that each line is one key, but seems to have parts. With holds the flags that select one.
 	WholeLines finding.Code = "whole-lines"

@@ -159,7 +159,11 @@ func (in *collector) chooseFormat(src *source, ext string) (format, error) {
 	// A title makes a table look like bare keys.
 	mayBeTable := f.name == CSV || f.name == TSV || f.name == LoadTable || f.name == Keys && in.Format != Keys
 	if mayBeTable {
-		if src.consume(s.titleLength()); src.line > 1 {
+		start, titleErr := s.findTable()
+		if titleErr != nil {
+			return f, src.sampleError(titleErr)
+		}
+		if src.consume(start); start > 0 {
 			in.note(fmt.Sprintf("%s: reading the table from line %d, below its title", in.name, src.line))
 			f, readErr = in.formatOf(in.sampleOf(src), ext)
 		}

@@ -102,7 +102,8 @@ func FuzzRead(f *testing.F) {
 var resavedSyntax = regexp.MustCompile("(?m)^[\t,;| \"\r]+$|```|\\A\\s*.*([\\pZ\\pC][,\t\"]|[,\t\"][\\pZ\\pC]\\PC|[ \t\r]\r?$)|\\A\\s*[ \t\r]|\r[^\n]*\r")
 
 func isResaved(data []byte, sum summary) bool {
-	return sum.Format != Keys && (resavedSyntax.Match(data) || (sample{text: data, whole: true}).titleLength() > 0) ||
+	title, readErr := sample{text: data, whole: true}.findTable()
+	return title > 0 || readErr != nil || sum.Format != Keys && resavedSyntax.Match(data) ||
 		bytes.Count(data, []byte("\r")) > 1+bytes.Count(data, []byte("\r\n"))
 }
 

@@ -17,6 +17,9 @@ var (
 	// seriesLine matches a series with its value, which may be NaN or Inf, or an answer of Prometheus's HTTP API.
 	seriesLine = regexp.MustCompile(seriesPattern + `"?([\s,;]| => )\s*[-+.\dNI]|^\{"status": ?"success", ?"data": ?\{"resultType"`)
 
+	// pandas writes the numbers of the rows under an empty name, and calls that column "Unnamed: 0" when it reads it again.
+	rowNumberName = regexp.MustCompile(`^(|#|unnamed: \d+|index|rank|row|n[or]\.?)$`)
+
 	// Nobody keys a topic by these numbers, or by one with a fraction.
 	amountName = regexp.MustCompile(`\b(value|price|amount|cost|quantity|qty)$`)
 	amountCell = regexp.MustCompile(`^[ $€£-]*\.?\d[\d.,: ]*([eE][-+]?\d+|[\pL/% ]*)$`) // such as 7, $12.30 or 350ms
@@ -37,16 +40,25 @@ func isAmountName(name string) bool {
 
 // mayBeKey reports whether a column could hold keys. The table has a header, and may be nil if only the name is known.
 func (t *table) mayBeKey(name string) bool {
-	isID := idWord.MatchString(name) || columnName(name) == keyColumn
+	isID := idWord.MatchString(name) && !looksLikeCount(name) || columnName(name) == keyColumn
 	if t == nil || len(t.rows) < 2 || findName(t.first(), name) < 0 {
 		return isID || !isAmountName(name)
 	}
 	column := findName(t.first(), name)
+	if rowNumberName.MatchString(columnName(name)) && t.mostCells(column, isCount) && distinct(t.column(column)) == len(t.rows) {
+		return false
+	}
 	// A version or a code can look like a fraction.
 	hasFractions := meaningOf(name) != attribute && t.mostCells(column, numeric.MatchString) &&
 		slices.ContainsFunc(t.values(column), func(cell string) bool { return fraction.MatchString(cell) || isRate(cell) })
 	hasAmounts := hasFractions || isAmountName(name) && t.mostCells(column, amountCell.MatchString)
 	return !t.mostCells(column, seriesName.MatchString) && (isID || !hasAmounts && !t.hasClearTimes(column) && !t.hasKeysAsColumns())
+}
+
+// isConstant reports whether the named column has the same value in all rows.
+func (t *table) isConstant(name string) bool {
+	column := findName(t.first(), name)
+	return column >= 0 && distinct(t.values(column)) == 1
 }
 
 // hasKeysAsColumns reports whether a table has a row for each period, and only numbers beside that, as the export of a

@@ -280,8 +280,8 @@ func CheckKeys(text []byte, name string) error {
 	if line := s.find(oddLine, isRounded); line != nil {
 		readErr = s.errorAt(line, "a spreadsheet has rounded this number, so it is not the real key", "")
 	}
-	if line := s.find(nearlyAll, dressedInteger.Match); line != nil {
-		readErr = s.errorAt(line, "a spreadsheet or a data frame may have added to the digits of this number, which changes its partition", "")
+	if line := s.find(nearlyAll, isDressed); line != nil {
+		readErr = s.errorAt(line, "a spreadsheet or a script may have added characters to this key, which changes its partition", "")
 	}
 	if readErr == nil {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -61,20 +62,46 @@ func isRounded(key []byte) bool {
 	return plus > 0 && (key[plus-1] == 'E' || key[plus-1] == 'e') && roundedKey.Match(key)
 }
 
-// dressedInteger matches 7001.0, as pandas writes a column of integers that has a gap, and ="007001", which keeps Excel from
-// dropping the zeros.
-var dressedInteger = regexp.MustCompile(`^(-?\d+)[.,]0+$|^="(\d+)"$`)
-
-// plainInteger returns the digits of a key that is an integer in any format. It returns other text unchanged.
-func plainInteger(key []byte) []byte {
-	if isDigits(key) {
-		return key
-	}
-	if m := dressedInteger.FindSubmatch(key); m != nil {
-		return slices.Concat(m[1], m[2])
-	}
-	return withoutSeparators(key)
+// A dressing is what a program puts around a key.
+type dressing struct {
+	*regexp.Regexp        // its group is the key
+	selector       string // a pattern for --key that removes it, and keeps all other keys; may be empty
 }
+
+// dressings has 7001.0, as pandas writes a column of integers that has a gap; ="007001" and '7001, which keep Excel from
+// changing the digits; and b'acme', as Python prints bytes.
+var dressings = []dressing{
+	{regexp.MustCompile(`^(-?\d+)\.0+$`), `^(.*?)(?:\.00*)?$`},
+	{regexp.MustCompile(`^(-?\d+),0+$`), ""},
+	{regexp.MustCompile(`^="(\d+)"$`), `^(?:=")?(.*?)"?$`},
+	{regexp.MustCompile(`^'(\d+)$`), `^'?(.*)$`},
+	{regexp.MustCompile(`^b'(.*)'$`), `^(?:b')?(.*?)'?$`},
+}
+
+// undress returns a key without its dressing or its thousands separators, and any selector that does the same. It reports
+// whether there was something to remove. The key 7.000 is returned as it is, because it can be 7 or 7000.
+func undress(key []byte) (plain []byte, selector string, dressed bool) {
+	if isDigits(key) || oneDot.Match(key) {
+		return key, "", !isDigits(key)
+	}
+	if plain = withoutSeparators(key); len(plain) < len(key) {
+		return plain, "", true
+	}
+	for _, d := range dressings {
+		if m := d.FindSubmatch(key); m != nil {
+			return m[1], d.selector, true
+		}
+	}
+	return key, "", false
+}
+
+func isDressed(key []byte) bool {
+	_, _, dressed := undress(key)
+	return dressed
+}
+
+// isPadding matches spaces, and invisible characters such as the byte order mark between two files that cat has joined.
+func isPadding(c rune) bool { return unicode.IsSpace(c) || unicode.Is(unicode.Cf, c) }
 
 // A spelling counts how one field of the key is written in the first rows. A program formats all rows alike, so those suffice.
 type spelling struct {
@@ -93,7 +120,7 @@ func (in *collector) watchSpelling(r *row) {
 	for i, text := range fields {
 		s := &in.spellings[i]
 		s.records += r.records
-		if len(bytes.TrimSpace(text)) < len(text) {
+		if len(bytes.TrimFunc(text, isPadding)) < len(text) {
 			s.padded += r.records
 			s.paddedKey = bytes.Clone(text)
 		}
@@ -101,7 +128,7 @@ func (in *collector) watchSpelling(r *row) {
 			continue
 		}
 		s.rows++
-		if !bytes.Equal(plainInteger(text), text) {
+		if isDressed(text) {
 			s.formatted++
 			s.number = bytes.Clone(text)
 		} else if !isInteger(text) {
@@ -132,11 +159,12 @@ func (in *collector) warnOfSpelling() {
 		switch {
 		case s.formatted*negligibleOneIn > s.rows && s.others*rowsPerOutlier < s.rows:
 			f.Variant, f.Name = numberFormat, partition.KeyName(string(s.number))
-			if dressedInteger.Match(s.number) {
-				pattern = `(-?\d\d*)`
+			var plain []byte
+			if plain, pattern, _ = undress(s.number); isInteger(plain) && in.derived == nil {
+				f.Other = "int64 or int32"
 			}
 		case s.padded > 0 && (in.format == CSV || in.format == TSV || in.format == Keys):
-			f.Variant, f.Name, pattern = spacesAround, partition.KeyName(string(s.paddedKey)), `^\s*(.*?)\s*$`
+			f.Variant, f.Name, pattern = spacesAround, partition.KeyName(string(s.paddedKey)), `^[\pZ\pC]*(.*?)[\pZ\pC]*$`
 			if s.padded <= s.records/negligibleOneIn {
 				f.Severity = finding.Warning
 			}

@@ -3,6 +3,7 @@ package formats
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -62,6 +63,7 @@ var dateLayouts = []string{
 	"02.01.2006 15:04:05", "2.1.2006 15:04:05", "02-01-2006 15:04:05", "2 Jan 2006 15:04:05", "02-Jan-06 15:04:05",
 	"January 2, 2006 3:04:05 PM", "Jan 2, 2006 @ 15:04:05.000", "[02/Jan/2006:15:04:05 -0700]", time.RFC1123, time.UnixDate,
 	"2006-01-02 3:04:05 PM", "2006-01-02 15:04:05 -0700 MST", "1/2/2006 3:04:05\u202fPM",
+	"02-Jan-06 03.04.05.000000 PM", "2006-01-02-15.04.05.000000", "20060102T150405Z", "2.1.2006 15.04.05",
 }
 
 // drawTable returns a header and rows, whose cells are text, counts or times.
@@ -190,20 +192,26 @@ func FuzzSavedTables(f *testing.F) {
 func TestTitles(t *testing.T) {
 	const clean = `"hot" 900 0 | "b" 7 0`
 	for saved, want := range map[string]string{
-		"Sales\n\nhot,900\nb,7\n":                         clean,
-		"Shops,Figures\nkey,count\nhot,900\nb,7\n":        clean,
-		"Report,\nRows,2\n,\nkey,count\nhot,900\nb,7\n":   clean,
-		"```csv\nkey,count\nhot,900\nb,7\n```\n":          clean,
-		",,\n,key,count\n,hot,900\n,b,7\n":                clean,
-		"key , count\nhot , 900\nb   ,   7\n":             clean,
-		"count, key\n900, \"hot\"\n7, b\n":                clean,
-		"#TYPE System.Object\n\"key\"\n\"a\"\n\"a\"\n":    `"a" 2 0`,
-		"Loads\n\npartition,count\n0,5\n,\n1,7\n":         answerOf("partition,count\n0,5\n1,7\n", "x.csv", Options{}),
-		"Sales\n\nkey,count\nhot,900\nb,x\n":              "x.csv:5:3: count",
-		"Sales\n\nshop,price\nhot,x\nb,y\n":               "x.csv:",
-		"hot,900\nkey,count\nb,7\n":                       "x.csv:2:5: count", // sort has moved the header.
-		"Sales\nhot,900\nkey,count\nb,7\n":                "x.csv:",
-		"shop,events\nhot,900\n\nshop,events\nb,7\nc,8\n": "x.csv:",
+		"Sales\n\nhot,900\nb,7\n":                              clean,
+		"Shops,Figures\nkey,count\nhot,900\nb,7\n":             clean,
+		"Report,\nRows,2\n,\nkey,count\nhot,900\nb,7\n":        clean,
+		"```csv\nkey,count\nhot,900\nb,7\n```\n":               clean,
+		",,\n,key,count\n,hot,900\n,b,7\n":                     clean,
+		"key , count\nhot , 900\nb   ,   7\n":                  clean,
+		"count, key\n900, \"hot\"\n7, b\n":                     clean,
+		"#TYPE System.Object\n\"key\"\n\"a\"\n\"a\"\n":         `"a" 2 0`,
+		"Loads\n\npartition,count\n0,5\n,\n1,7\n":              answerOf("partition,count\n0,5\n1,7\n", "x.csv", Options{}),
+		"Sales\n\nkey,count\nhot,900\nb,x\n":                   "x.csv:5:3: count",
+		"Sales\n\nshop,price\nhot,x\nb,y\n":                    "x.csv:",
+		"Key:,id\n,\nkey,count\nhot,900\nb,7\n":                clean,
+		"topic,orders\nkey,shop\n,\nkey,count\nhot,900\nb,7\n": clean,
+		"Shop,Events\nhot,900\n,\nkey,count\nb,7\n":            `x.csv:2: "hot,900": this may be a remark or a row`,
+		"Acme Inc,90k\nkey,count\nb,7\n":                       "x.csv:",
+		"hot,900\n\nb,7,70\nc,8,80\n":                          "x.csv:",
+		"key,count\nhot,n/a\nb,7\nc,8\n":                       "x.csv:2:5: count",
+		"hot,900\nkey,count\nb,7\n":                            "x.csv:2:5: count", // sort has moved the header.
+		"Sales\nhot,900\nkey,count\nb,7\n":                     "x.csv:",
+		"shop,events\nhot,900\n\nshop,events\nb,7\nc,8\n":      "x.csv:",
 	} {
 		got := answerOf(saved, "x.csv", Options{})
 		assert.Check(t, got == want || strings.HasPrefix(want, "x.csv:") && strings.HasPrefix(got, want), "%q: %s", saved, got)
@@ -221,6 +229,23 @@ func TestDecimalCommas(t *testing.T) {
 	} {
 		assert.Check(t, answerOf(saved, "x", Options{}) == answerOf(clean, "x", Options{}), "%q: %s", saved, answerOf(saved, "x", Options{}))
 	}
+}
+
+func TestAdvisedKey(t *testing.T) {
+	for header, row := range map[string]string{
+		"shop,Count of id": "s%d,5", "rank,shop,price": "%d,s%[1]d,5", "Values,Count,shop": "list,5,s%d", "Unnamed: 0,shop,count": "%d,700%[1]d,5",
+	} {
+		got := answerOf(header+"\n"+manyLines(30, func(i int) string { return fmt.Sprintf(row, i) }), "x.csv", Options{})
+		assert.Check(t, strings.Contains(got, "--key shop"), "%s: %.200s", header, got)
+	}
+	assert.Check(t, strings.Contains(answerOf(",0,1\n0,7000,50\n1,7001,25\n", "x.csv", Options{}), "--key 2 --columns count=3"))
+}
+
+func TestUnclosedQuoteIsRefusedEarly(t *testing.T) {
+	rest := strings.NewReader(strings.Repeat("a\n", 4<<20))
+	_, err := Load(io.MultiReader(strings.NewReader("key,count\n\""), rest), "x.csv", Options{Memory: NewMemoryLimit(64 << 20)})
+	assert.ErrorContains(t, err, `x.csv:2:1: "\"a": this quote is not closed`)
+	assert.Check(t, rest.Len() > 6<<20)
 }
 
 func TestColumnWithoutKeys(t *testing.T) {
@@ -247,11 +272,28 @@ func TestAmbiguousTimes(t *testing.T) {
 		{"time,key\n19/01/2027 10:00,a\n01/20/2027 10:00,a\n", `x:3:1: time "01/20/2027 10:00": ` + errDateOrder.Error()},
 		{"time,key\n19/01/2027 10:00:00 CET,a\n", errZoneName.Error()},
 		{"time,key\n1.79906E+09,a\n", "a spreadsheet has rounded"},
+		{trace("created_at", 50, func(int) any { return "1.77348E+12" }), "a spreadsheet has rounded"},
+		{trace("created_at", 50, every(time.Second, "04:05.0")), "a time without a date"},
+		{trace("Datum,Uhrzeit", 50, every(time.Second, "02.01.2006,15:04:05")), "join the two"},
 	} {
 		got := answerOf(c.saved, "x", Options{})
 		assert.Check(t, strings.Contains(got, c.want), "%.60q: %.200s", c.saved, got)
 	}
 	assert.Equal(t, answerOf("time;key\n0,25;a\n46391,5;a\n", "x", Options{}), `"a" 2 0 | 0s 0 | 12h53m11.25s 0`)
+
+	assert.Equal(t, answerOf("time,key\n/Date(1773482400000)/,a\n/Date(1773482401000)/,a\n", "x", Options{}), `"a" 2 0 | 0s 0 | 1s 0`)
+
+	// Columns that cannot be the time of the records need not be readable.
+	for _, saved := range []string{
+		trace("response_time", 50, every(time.Second, time.TimeOnly)),
+		trace("time_spent", 50, func(i int) any { return 44_000 + i*37%900 }),
+		trace("date_of_birth", 50, func(i int) any { return fmt.Sprint("1/", 1+i%5, "/", 80+i%5) }),
+		trace("signup_date", 50, func(i int) any { return fmt.Sprint("1/", 1+i%5, "/2025") }),
+		"key,count,updated\na,9,2026-03-01 10:00:00 CET\nb,7,2026-03-01 10:01:00 CET\n",
+	} {
+		in, err := loadSaved(saved, "x", Options{})
+		assert.Check(t, err == nil && in.Traffic.Timeline == nil && !finding.Blocked(in.Traffic.Findings), "%.40q: %v", saved, err)
+	}
 
 	// Only a row far beyond the first ones shows the order, and the pipe is too long to stay in memory.
 	const rows, step = 200_000, 6 * time.Second
@@ -265,7 +307,10 @@ func TestChangedKeys(t *testing.T) {
 	as := func(e partition.KeyEncoding) Options { return Options{Stated: encodedAs(e)} }
 	for saved, plain := range map[string]string{
 		"key,count\n7001.0,90\n7002.0,7\n":                                   "key,count\n7001,90\n7002,7\n",
-		"key;count\n7001,00;90\n7002,00;7\n":                                 "key,count\n7001,90\n7002,7\n",
+		"key,count\n'7001,90\n'7002,7\n":                                     "key,count\n7001,90\n7002,7\n",
+		"key,count\nb'acme',90\nb'b',7\n":                                    "key,count\nacme,90\nb,7\n",
+		"key,count\nacme\u00a0,90\n\ufeffb,7\n":                              "key,count\nacme,90\nb,7\n",
+		"guest\n" + strings.Repeat("7001.0\n", 20):                           "guest\n" + strings.Repeat("7001\n", 20),
 		"7001.0,90\n7002.0,7\n":                                              "key,count\n7001,90\n7002,7\n",
 		"7001.0\n7001.0\n":                                                   "7001\n7001\n",
 		"   2 7001.0\n   1 7002.0\n":                                         "7001\n7001\n7002\n",
@@ -278,16 +323,18 @@ func TestChangedKeys(t *testing.T) {
 		assert.NilError(t, err)
 		f, _ := finding.Find(in.Traffic.Findings, DecoratedKeys)
 		assert.Check(t, f.Severity == finding.Blocker, "%q", saved)
-		selector := strings.Trim(strings.TrimPrefix(f.With, "--key "), "'")
+		selector := strings.ReplaceAll(strings.Trim(strings.TrimPrefix(f.With, "--key "), "'"), `'\''`, "'")
 		assert.Check(t, answerOf(saved, "x", Options{Columns: Columns{Key: selector}}) == answerOf(plain, "x", Options{}), "%q with %s", saved, f.With)
 		assert.Check(t, !strings.Contains(answerOf(saved, "x", as(partition.Raw)), string(DecoratedKeys)), "%q", saved)
-		if f.Variant == numberFormat {
+		if f.Other != "" && !strings.HasPrefix(saved, "guest") {
 			assert.Check(t, answerOf(saved, "x", as(partition.Int64)) == answerOf(plain, "x", as(partition.Int64)), "%q", saved)
 		}
 	}
 	inPlan := Options{Stated: Settings{Encoding: &partition.Raw, AssumedEncoding: true}}
 	for saved, o := range map[string]Options{
 		"key,count\n\"7,001\",90\n12,7\n":   {},
+		"key;count\n7.000;90\n7.001;7\n":    {},
+		"key;count\n7001,00;90\n":           {},
 		"key,count\n7001.0,90\n":            inPlan,
 		"shop,id,count\na,7.0,9\nb,8.0,7\n": {Columns: Columns{Key: "{shop}:{id}"}},
 	} {

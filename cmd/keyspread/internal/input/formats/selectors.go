@@ -204,10 +204,10 @@ func nestedFields(header, row []string) map[string]string {
 	return fields
 }
 
-// nestedTimes returns the selectors of the nested fields that look like times in the first row. A table whose own columns have
-// a time needs none.
+// nestedTimes returns the selectors of the nested fields that look like times in the first row. A table with a column named
+// time needs none.
 func (t table) nestedTimes() []string {
-	if len(t.rows) < 2 || slices.ContainsFunc(t.rows[1], looksLikeTime) || (Columns{}).has(t.first(), timeRole) {
+	if len(t.rows) < 2 || (Columns{}).has(t.first(), timeRole) {
 		return nil
 	}
 	fields := nestedFields(t.first(), t.rows[1])

@@ -1,9 +1,11 @@
 package formats
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"gotest.tools/v3/assert"
 )
@@ -66,4 +68,8 @@ func TestNestedTime(t *testing.T) {
 		return `{"key":"a","event":{"sent_at":` + strconv.FormatInt(sentAt(row).UnixMilli(), 10) + "}}"
 	}), Options{})
 	assert.Equal(t, got, "2026-03-01 10:00:00")
+	got, _ = timeOf(manyLines(600, func(row int) string {
+		return fmt.Sprintf(`{"key":"a","synced":%q,"event":{"sent_at":%d}}`, sentAt(3*row).Format(time.DateTime), sentAt(row).UnixMilli())
+	}), Options{})
+	assert.Equal(t, got, "time=event.sent_at or time=synced or time=-?")
 }

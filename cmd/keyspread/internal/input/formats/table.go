@@ -230,6 +230,8 @@ func (t table) checkKeyList() *ReadError {
 	// Rows such as 0,5120 and 1,4980 are the loads of partitions. As keys, they would be hashed a second time.
 	case isSequence(first):
 		problem, other = "the first column counts from 0", "--columns partition=1,count=2"
+	case first[0] == "" && len(t.first()) > 2 && isSequence(first[1:]): // pandas writes ,0,1 above columns without names.
+		problem, other = "the first column has the numbers of the rows", "--key 2 --columns count=3"
 	// In the trace 1767225600,42, the time would be the key, and the user ID would be its count.
 	case every(first, unixTime.MatchString):
 		problem, other = "the first column looks like a time", "--key 2 --columns time=1"

@@ -1,11 +1,13 @@
 package formats
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file keeps when the rows were sent: in a trace while that fits in memory, and always in a timeline.
@@ -48,20 +50,44 @@ func (in *collector) dropTrace() {
 	}
 	if len(in.trace) > 0 {
 		in.note(in.name + ": the trace does not fit in --memory; keeping only the hot keys of each time window")
-		in.refineTimeline()
+		if in.lostTrace = in.Times == Rows; in.lostTrace { // A profile has a limit on its buckets.
+			in.refineTimeline()
+		}
 	}
 	in.trace = nil
 }
 
+// mostBuckets lets a month keep buckets of 15 s. Narrower ones would have too few records to show their hot keys.
+const mostBuckets = 200_000
+
 // refineTimeline counts the trace again in as many buckets as its memory holds. A window slides over a trace, but only from
 // bucket to bucket over a timeline, so buckets of a minute could cut a burst in two, and halve its load.
 func (in *collector) refineTimeline() {
-	const (
-		fewest = 6000    // A day keeps buckets of 15 s.
-		most   = 200_000 // So does a month. Narrower buckets would have too few records to show their hot keys.
-	)
-	in.timeline = &traffic.Timeline{Fine: in.timeline.Fine, MaxBuckets: int(min(max(fewest, in.Memory.ForKeys()/traffic.BucketBytes), most))}
+	const fewest = 6000 // A day keeps buckets of 15 s.
+	in.timeline = &traffic.Timeline{Fine: in.timeline.Fine, MaxBuckets: int(min(max(fewest, in.Memory.ForKeys()/traffic.BucketBytes), mostBuckets))}
 	for _, r := range in.trace { // The first timeline has taken the same times without an error.
 		_ = in.timeline.AddKey(time.Unix(0, r.Time).Unix(), int(r.Key), r.Records, r.Bytes)
 	}
+}
+
+// checkResolution returns an error if the buckets that have replaced a trace are too wide to show its busiest window.
+func (in *collector) checkResolution(keys *keytable.Table) error {
+	const bucketsPerWindow = 4 // A burst as long as the window then loses at most an eighth.
+	t := in.timeline
+	widest := max(1, int64(cmp.Or(in.Windows.Window, time.Minute)/time.Second)/bucketsPerWindow)
+	if !in.lostTrace || t.Width <= widest || in.counts.present && t.Width <= in.period() {
+		return nil
+	}
+	// Either the whole trace must fit with all its keys, or enough buckets.
+	factor := float64(in.rows*rowBytes) / float64(in.Memory.ForKeys())
+	if s := keys.Sampling(); s != nil {
+		factor = max(factor, float64(s.Keys)/float64(max(1, keys.Len()))+2)
+	}
+	if buckets := t.Width * int64(len(t.Records)) / min(widest, 15); buckets <= mostBuckets && widest >= 15 {
+		factor = min(factor, float64(buckets*traffic.BucketBytes)/float64(in.Memory.ForKeys()))
+	}
+	const margin = 1.1
+	return fmt.Errorf("%s: the times from %s to %s are needed for the busiest window, but %w, or read a shorter period", in.name,
+		t.Start(0).Format(time.DateOnly), t.Start(len(t.Records)-1).Format(time.DateOnly),
+		in.Memory.Fits(int64(margin*max(1, factor)*float64(in.Memory.bytes))))
 }

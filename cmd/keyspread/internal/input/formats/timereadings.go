@@ -80,6 +80,11 @@ func (in *collector) hasOnlyTotals(keys *keytable.Table) bool {
 	return in.counts.present && in.hasRowPerKey(keys)
 }
 
+// hasDateOfEachKey reports whether the column that is tried as the time has only one day for each key, and so will not be used.
+func (in *collector) hasDateOfEachKey() bool {
+	return in.timeColumns != nil && in.timeColumns[in.timeColumn].dates && !in.keyTimes.varies && !in.needsTimes()
+}
+
 // needsTimes reports whether the table has no reading without times.
 func (in *collector) needsTimes() bool {
 	return in.Times == Replay || in.unlisted > 0 || in.derived != nil && in.derived.Bucket() > 0

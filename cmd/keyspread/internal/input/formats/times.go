@@ -25,10 +25,12 @@ var (
 	unixTime = regexp.MustCompile(`^1[3-9]\d{8}(\d{3}){0,3}(\.\d+)?$`)
 	// anyDate matches a cell such as 03/01/2026, [01/Mar/2026:10:00:00] or Mar 1, 2026. If one cannot be read, an
 	// error is better than ignoring its column.
-	anyDate   = regexp.MustCompile(`^\[?(\pL{3,9},? )?((` + yearFirst + `|` + yearLast + `)(` + andTime + `)?|\pL{3} +\d\d?` + andTime + `)$`)
-	onlyDate  = regexp.MustCompile(`^(` + yearFirst + `|` + yearLast + `)$`)
-	yearPart  = regexp.MustCompile(`\b(19|20)\d\d\b`)
-	clockPart = regexp.MustCompile(`\d:\d\d:\d\d`)
+	anyDate  = regexp.MustCompile(`^\[?(\pL{3,9},? )?((` + yearFirst + `|` + yearLast + `)(` + andTime + `)?|\pL{3} +\d\d?` + andTime + `)$`)
+	onlyDate = regexp.MustCompile(`^(` + yearFirst + `|` + yearLast + `)$`)
+	yearPart = regexp.MustCompile(`\b(19|20)\d\d\b`)
+	// clockPart also matches 1.77348E+12, to which a spreadsheet has rounded a Unix time.
+	clockPart = regexp.MustCompile(`\d:\d\d[:.]\d|^1[.,]\d+E\+(09|12)$`)
+	onlyClock = regexp.MustCompile(`^\d\d?:\d\d(:\d\d)?([.,]\d+)?( ?[AP]M)?$`)
 
 	// These match a word in snake case or camel case, as in created_at, eventTime and orderID.
 	timeWord = regexp.MustCompile(`(?i:time|stamp|epoch|(^|\PL)(t|ts|at|date|when|created|updated|sent|received)($|\PL))|\p{Ll}(At|Ts|Date)`)
@@ -36,8 +38,10 @@ var (
 	// only mentions.
 	sendingWord = regexp.MustCompile(`(?i)event|creat|sent|send|receiv|produc|publish|occur|record|log|kafka|^\PL*(time|date|ts|stamp|\PL)*$`)
 	otherMoment = regexp.MustCompile(`(?i)expir|\bdue|deadline|schedul|planned|promised|expected|estimated|\beta\b|until|valid|renew|` +
-		`birth|sign.?(ed)?.?up|regist|joined|deliver|\b(next|first|last|prev)`)
-	idWord = regexp.MustCompile(`(?i:(^|\PL)(id|offset)$)|\p{Ll}I[dD]$`)
+		`sign.?(ed)?.?up|regist|joined|deliver|\b(next|first|last|prev)`)
+	// noMoment matches the names of durations, and of dates that are long past.
+	noMoment = regexp.MustCompile(`\b(avg|mean|max|min|total|response|spent|elapsed|duration|latency|wait\w*|processing|birth\w*|dob)\b`)
+	idWord   = regexp.MustCompile(`(?i:(^|\PL)(id|offset)$)|\p{Ll}I[dD]$`)
 )
 
 // looksLikeTime matches a Unix time or a date. It leaves out 20260301, because too many IDs have eight digits.
@@ -70,6 +74,9 @@ func (t table) hasClearTimes(column int) bool {
 // mayBeTime reports whether a column could say when each row was sent, even if its values cannot be read.
 func (t table) mayBeTime(column int) bool {
 	cells := t.values(column)
+	if noMoment.MatchString(spaced(t.first()[column])) && !t.mostCells(column, isMoment) {
+		return false
+	}
 	if t.mostCells(column, looksLikeTime) {
 		// Dates of birth spread over decades. A lower limit would rule out long histories of daily counts.
 		const mostYears = 10
@@ -82,7 +89,7 @@ func (t table) mayBeTime(column int) bool {
 	// Other values need the support of a name. The seconds since the start of a trace are in order, unlike a response_time.
 	// There may be no value yet, because ORDER BY puts the nulls first.
 	if !timeWord.MatchString(t.first()[column]) {
-		return false
+		return column > 0 && t.mostCells(column, onlyClock.MatchString) && t.hasDates(column-1) // as in Datum;Uhrzeit
 	}
 	var numbers []float64
 	for _, cell := range cells {
@@ -92,6 +99,13 @@ func (t table) mayBeTime(column int) bool {
 	advances := len(numbers) >= minRows && slices.IsSorted(numbers) && numbers[0] < numbers[len(numbers)-1]
 	return advances || len(cells) == 0 || t.mostCells(column, clockPart.MatchString) || t.mostCells(column, serialDate.MatchString)
 }
+
+func isReadable(cell string) bool {
+	_, err := parseTime([]byte(cell))
+	return err == nil
+}
+
+func isMoment(cell string) bool { return isDateTime([]byte(cell)) || unixTime.MatchString(cell) }
 
 // A timeCandidate is a column that may say when each row was sent.
 type timeCandidate struct {
@@ -112,6 +126,10 @@ func (t table) timeCandidates(r reading, selector func(column int) string) (list
 		inKey := t.isKeyField(r.Columns, i)
 		isTaken := role != unused || slices.Contains(r.countParts(header), i) || inKey && !t.hasClearTimes(i)
 		if isTaken || findName(header, name) != i || !t.mayBeTime(i) {
+			continue
+		}
+		// Beside one count for each key, a time describes that key, so it does not matter if it cannot be read.
+		if key := r.find(header, keyRole); hasCounts && key >= 0 && distinct(t.column(key)) == len(t.rows) && !t.repeats(i) && !t.mostCells(i, isReadable) {
 			continue
 		}
 		c := timeCandidate{selector: selector(i), dates: t.hasDates(i), shuffled: isShuffled(t.values(i))}

@@ -2,49 +2,67 @@ package formats
 
 import (
 	"bytes"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 )
 
 // This file finds where a table starts. A spreadsheet can have a title and remarks above it, and PowerShell writes a line
 // such as #TYPE System.Object there. The first row of a table of counts is often the hot key, so whatever could be a row is
 // not skipped, and causes an error later.
 
-// maxTitleLines is the most lines above a table. Each costs a parse of the following lines in an input without a header.
-const maxTitleLines = 30
-
-// titleLength returns the number of bytes above the table, or 0.
-func (s sample) titleLength() int {
+// findTable returns the number of bytes above the table, or 0. It fails if a line above the header may be a row.
+func (s sample) findTable() (int, *ReadError) {
 	const tableLines = 50 // These show the shape of the rows.
 	var starts []int
-	end := 0
+	end, lines := 0, 0
 	for line := range bytes.Lines(s.text) {
-		if !isEmptyRow(line) && len(starts) <= maxTitleLines {
+		if !isEmptyRow(line) && len(starts) <= limits.TitleLines {
 			starts = append(starts, end)
 		}
-		if end += len(line); bytes.Count(s.text[:end], newlineByte) > maxTitleLines+tableLines {
+		if end, lines = end+len(line), lines+1; lines > limits.TitleLines+tableLines {
 			break
 		}
 	}
-	headerless := 0
+	// A remark such as "Key:,customer_id" can pass for a header, so a doubtful start only stands if no better one follows.
+	doubtful, hasHeader := 0, false
 	for i, start := range starts {
 		below := s
 		below.text = s.text[start:end]
 		t, isTable := below.table()
 		isTable = isTable && t.separator != ' ' && len(t.rows) > 1 // Any sentence has spaces.
-		switch above := (sample{text: s.text[:start], whole: true}); {
+		above := sample{text: s.text[:start], whole: true}
+		known := countFunc(t.first(), isKnownName)
+		switch named := t.namesKey(s.names) && (isTable || len(t.first()) == 1); {
 		case excelSeparator.Match(below.text):
-			return 0
-		case t.namesKey(s.names) && (isTable || len(t.first()) == 1), isTable && t.labelsValues():
-			if i > 0 && t.canHaveAbove(above, true) {
-				return start
+			return 0, nil
+		case named && known > 1, isTable && t.labelsValues() && (!hasHeader || known > 0):
+			if i == 0 {
+				return 0, nil
+			} else if t.canHaveAbove(above) {
+				return start, nil
 			}
-			return 0
-		case i > 0 && headerless == 0 && isTable && t.fits(t.first()) && t.canHaveAbove(above, false):
-			headerless = start // A header further down would show that this line is a remark too.
+			return doubtful, t.rowAboveHeader(above, named)
+		case hasHeader || i > 0 && !t.canHaveAbove(above):
+		case named:
+			doubtful, hasHeader = start, true
+		case doubtful == 0 && i > 0 && isTable && t.fits(t.first()) && above.endsInEmptyRow():
+			doubtful = start
 		}
 	}
-	return headerless
+	if len(starts) > 0 && doubtful == starts[0] {
+		return 0, nil
+	}
+	return doubtful, nil
+}
+
+// isKnownName matches the names of columns that have a role without a flag.
+func isKnownName(name string) bool {
+	r, _ := new(Columns).role(name)
+	return r != unused || meaningOf(name) >= proportion
 }
 
 // namesKey reports whether the first row has the name of the key column.
@@ -79,21 +97,48 @@ func (t table) fits(cells []string) bool {
 	return countFunc(cells, func(cell string) bool { return cell != "" }) > 1
 }
 
+// remarkLabel matches the first cell of a remark that has a number or a time, such as "Rows,120".
+var remarkLabel = regexp.MustCompile(`(?i):\s*$|^#|^\W*(rows|records|row count|pages?|year|date|period|from|to|version|(exported|generated|created|printed)( \pL+)?)\W*$`)
+
+// mayBeRow reports whether cells above the table could be a key with its count, or a row of the table in any other way.
+func mayBeRow(cells []string) bool {
+	cells = slices.DeleteFunc(slices.Clone(cells), func(cell string) bool { return cell == "" })
+	isValue := func(cell string) bool { return numeric.MatchString(cell) || isNumberOrTime(cell) }
+	return len(cells) > 1 && slices.ContainsFunc(cells, isValue) && !remarkLabel.MatchString(cells[0])
+}
+
 // canHaveAbove reports whether some lines can only be a title and remarks, and are no part of the table.
-func (t table) canHaveAbove(title sample, hasHeader bool) bool {
+func (t table) canHaveAbove(title sample) bool {
 	rows := title.split(t.separator).rows
-	lines := slices.Collect(bytes.Lines(title.text))
-	setApart := isEmptyRow(lines[len(lines)-1])
-	switch fitting := countFunc(rows, t.fits); {
-	case slices.ContainsFunc(rows, func(row []string) bool { return slices.Equal(row, t.first()) }): // Two exports were joined.
+	hasValues := slices.ContainsFunc(t.rows, func(row []string) bool { return slices.ContainsFunc(row, isNumberOrTime) })
+	switch {
+	case slices.ContainsFunc(rows, mayBeRow):
 		return false
 	case len(t.first()) == 1: // Any line fits one column, and key can be a key.
-		return every(rows, func(row []string) bool { return strings.Contains(row[0], " ") }) || setApart && len(rows) == 1
-	case fitting == 0:
-		return hasHeader || setApart
-	default: // One of several remarks can be "Rows,120".
-		return hasHeader && setApart && fitting == 1 && len(rows) > 1
+		return every(rows, func(row []string) bool { return strings.Contains(row[0], " ") }) || title.endsInEmptyRow() && len(rows) == 1
 	}
+	return hasValues || !slices.ContainsFunc(rows, t.fits) // Among text, a remark cannot be told from a row.
+}
+
+func (s sample) endsInEmptyRow() bool {
+	lines := slices.Collect(bytes.Lines(s.text))
+	return isEmptyRow(lines[len(lines)-1])
+}
+
+// rowAboveHeader returns the error for lines that canHaveAbove has refused. It is nil if the supposed header is rather a bad row,
+// or if it is among the rows, as it is after sort. The reader then reports that line.
+func (t table) rowAboveHeader(title sample, namesKey bool) *ReadError {
+	rows := title.split(t.separator).rows
+	if !namesKey || len(rows) == 0 || every(rows, t.fits) || slices.Equal(rows[0], t.first()) {
+		return nil
+	}
+	for line := range title.lines() {
+		if cells := (sample{text: line, whole: true}).split(t.separator).first(); mayBeRow(cells) {
+			problem := fmt.Sprintf("this may be a remark or a row, but the header is only in line %d", 1+bytes.Count(title.text, newlineByte))
+			return title.errorAt(line, problem, "remove it, or move it below the header")
+		}
+	}
+	return nil
 }
 
 // isEmptyRow matches a line with only separators, as a spreadsheet writes for an unused row, and the fence of a code block.

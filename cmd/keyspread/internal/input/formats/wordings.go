@@ -74,16 +74,16 @@ var wordings = words.Table{
 	DecoratedKeys: {
 		Risk: wording.If(quotesAround) + "In {{.Subject}}, the double quotes around each key are read as part of it, and change its partition." +
 			wording.ElseIf(spacesAround) + "In {{.Subject}}, a key such as {{name .Name}} starts or ends with a space, which changes its partition." +
-			"{{else}}The keys of {{.Subject}} are whole numbers that are written like {{name .Name}}. A spreadsheet or a data frame " +
-			"may have done that, and the plain digits have other partitions.{{end}}",
+			"{{else}}The keys of {{.Subject}} are written like {{name .Name}}. A spreadsheet or a script " +
+			"may have added to them, which changes their partitions.{{end}}",
 		Advice: wording.If(quotesAround) + "If the producers do not send them, remove them, as jq -r does." +
 			"{{else}}Say which text the producers send, or export the keys again as they are sent.{{end}}",
 		Remedies: []remedy.Remedy{
 			{
-				Text: "{{if .With}}" + wording.If(spacesAround) + "for the key without spaces{{else}}for the plain digits{{end}}, use {{.With}}{{end}}",
+				Text: "{{if .With}}" + wording.If(spacesAround) + "for the key without spaces{{else}}for the plain key{{end}}, use {{.With}}{{end}}",
 				Flag: "key",
 			},
-			{Text: wording.If(numberFormat) + "for a long or an int, use --key-encoding int64 or int32{{end}}", Flag: "key-encoding"},
+			{Text: "{{with .Other}}for a long or an int, use --key-encoding {{.}}{{end}}", Flag: "key-encoding"},
 			{Text: wording.If(quotesAround) + "{{else}}for the text as it is in the file, use --key-encoding raw{{end}}", Flag: "key-encoding"},
 		},
 	},
