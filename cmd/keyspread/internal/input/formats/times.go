@@ -36,7 +36,7 @@ var (
 	timeWord = regexp.MustCompile(`(?i:time|stamp|epoch|(^|\PL)(t|ts|at|date|when|created|updated|sent|received)($|\PL))|\p{Ll}(At|Ts|Date)`)
 	// sendingWord matches the names for the moment at which a record came about, and otherMoment those for a moment that the record
 	// only mentions.
-	sendingWord = regexp.MustCompile(`(?i)event|creat|sent|send|receiv|produc|publish|occur|record|log|kafka|^\PL*(time|date|ts|stamp|\PL)*$`)
+	sendingWord = regexp.MustCompile(`(?i)event|creat|sent|send|receiv|produc|publish|occur|record|logged|kafka|^\PL*(time|date|ts|stamp|\PL)*$`)
 	otherMoment = regexp.MustCompile(`(?i)expir|\bdue|deadline|schedul|planned|promised|expected|estimated|\beta\b|until|valid|renew|` +
 		`sign.?(ed)?.?up|regist|joined|deliver|\b(next|first|last|prev)`)
 	// noMoment matches the names of durations, and of dates that are long past.
@@ -129,7 +129,9 @@ func (t table) timeCandidates(r reading, selector func(column int) string) (list
 			continue
 		}
 		// Beside one count for each key, a time describes that key, so it does not matter if it cannot be read.
-		if key := r.find(header, keyRole); hasCounts && key >= 0 && distinct(t.column(key)) == len(t.rows) && !t.repeats(i) && !t.mostCells(i, isReadable) {
+		// The first rows of a table by period can have each key once too.
+		key, mayBePeriod := r.find(header, keyRole), t.repeats(i) && distinct(t.values(i)) <= 2 || hasWord(name, periodWords) || sendingWord.MatchString(name)
+		if hasCounts && key >= 0 && distinct(t.column(key)) == len(t.rows) && !mayBePeriod && !t.mostCells(i, isReadable) {
 			continue
 		}
 		c := timeCandidate{selector: selector(i), dates: t.hasDates(i), shuffled: isShuffled(t.values(i))}
