@@ -30,6 +30,7 @@ func defineMerge(r *runner) action {
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*document.Document, error) {
+		delete(r.source.Options().Flags, "key-encoding") // Remedies name encodings that only the reader of a profile can apply.
 		merged, err := scancmd.Merge(r.ctx, r.source, &r.out, stated, r.args)
 		if err != nil {
 			return nil, err

@@ -13,9 +13,9 @@ func TestEstimateComesFirst(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for flags, want := range map[string]string{
-		"":                            "",
-		"--set workload.duration=30d": "simulating 2,592,000 million records; estimated time",
-		"--sweep workload.duration=1s,999s --runs 1000 -p 2,3": "simulating 2,000,000 million records; estimated time",
+		"":                           "",
+		"--set workload.duration=2h": "simulating 7,200 million records; estimated time",
+		"--sweep workload.duration=1s,999s --runs 4 -p 2,3": "simulating 8,000 million records; estimated time",
 	} {
 		var stderr bytes.Buffer
 		run(ctx, strings.Fields("simulate - -s key-hash "+flags), strings.NewReader(scenario), io.Discard, &stderr)

@@ -238,8 +238,10 @@ func TestWhichResultsGetAWindow(t *testing.T) {
 	// Times that cannot be read may hide a burst, so the load is not called even without them.
 	o := SpreadRequest{Placement: on(2)}
 	o.Source, _ = cmdtest.Reader(t, "")
-	_, err := o.Run(t.Context(), "badtime.csv")
-	assert.ErrorContains(t, err, "badtime.csv:3:3")
+	got, err := o.Run(t.Context(), "badtime.csv")
+	assert.NilError(t, err)
+	f, _ := finding.Find(got.Results[0].Findings, formats.UnreadableTimes)
+	assert.Check(t, f.Severity == finding.Blocker && f.Count == 3, "%+v", f)
 }
 
 // TestWindowOfLargeTrace has a burst that fixed minutes would cut in two, through a pipe, and also with too little memory for the trace.

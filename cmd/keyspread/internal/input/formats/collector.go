@@ -20,16 +20,16 @@ import (
 // A collector receives the rows of one input from any format, and tracks errors and findings.
 type collector struct {
 	Options
-	given        Options // as the caller has set them, before any inference
-	name         string  // display name of the input
-	reason       string  // reason for the detected format; empty if the user chose it
-	guessed      bool    // the format was detected from the content
-	layout       string  // description, such as "csv with a header: key, count"
-	header       bool    // a header has been read
-	mayHaveCount bool    // the input has ignored columns and no count column
-	unixTimes    bool    // an unambiguous time has been read; see checkTime
-	percent      int64   // calls of Progress so far
-	notes        int     // likewise for Note
+	given        Options  // as the caller has set them, before any inference
+	name         string   // display name of the input
+	reason       string   // reason for the detected format; empty if the user chose it
+	guessed      bool     // the format was detected from the content
+	layout       string   // description, such as "csv with a header: key, count"
+	header       bool     // a header has been read
+	mayHaveCount bool     // the input has ignored columns and no count column
+	unixTimes    bool     // an unambiguous time has been read; see checkTime
+	percent      int64    // calls of Progress so far
+	notes        []string // those so far
 
 	format   Format
 	encoding partition.KeyEncoding // applied to the keys while they are counted
@@ -120,7 +120,7 @@ func (in *collector) keepKeys() { in.encoding = partition.Raw }
 
 func (in *collector) note(line string) {
 	if in.Note != nil {
-		in.notes++
+		in.notes = append(in.notes, line)
 		in.Note(line)
 	}
 }

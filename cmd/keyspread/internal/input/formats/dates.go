@@ -171,14 +171,8 @@ func (in *collector) disprovesGuess(err *ReadError) bool {
 
 // loadInOtherOrder reads the input again after disprovesGuess.
 func (in *collector) loadInOtherOrder() (*Input, error) {
-	o, repeated := in.given, in.notes
+	o := in.restarted()
 	o.dateOrder = dayFirst + monthFirst - in.dayAndMonth.order
-	o.Progress = nil
-	o.Note = func(line string) {
-		if repeated--; repeated < 0 {
-			in.note(line)
-		}
-	}
 	return loadAgain(in.name, o)
 }
 
@@ -201,17 +195,17 @@ func (in *collector) checkDates() *ReadError {
 		return nil
 	}
 	from, to := t.Start(0), t.Start(len(t.Records)-1)
-	readErr := &ReadError{Name: in.name, Fix: isoFix}
+	readErr := &ReadError{Name: in.name, Field: timeColumn, Fix: isoFix}
 	switch {
 	case from.Unix() >= firstSerialDate && to.Unix() <= lastSerialDate:
-		readErr.Problem = fmt.Sprintf("times such as %d seem to be a spreadsheet's serial dates, which count days and not seconds,", from.Unix())
+		readErr.Problem = fmt.Sprintf("times such as %d seem to be a spreadsheet's serial dates, which count days and not seconds", from.Unix())
 		readErr.Fix += "; if they are seconds, let them start at 0"
 	case in.hasDateOfEachKey():
 		return nil
 	case d.shortYear && to.Sub(from) >= 360*secondsPerDay*time.Second:
-		readErr.Problem = "the dates could also start with the year, which has only two digits,"
+		readErr.Problem = "the dates could also start with the year, which has only two digits"
 	case !d.settled && d.varies:
-		readErr.Problem = "day and month can be swapped in every date, which changes the order of the rows or their gaps,"
+		readErr.Problem = "day and month can be swapped in every date, which changes the order of the rows or their gaps"
 	case !d.settled && d.first != 0:
 		in.note(fmt.Sprintf("%s: day and month can be swapped, which changes no load; reading the date as %s", in.name, from.Format("2 January 2006")))
 		return nil

@@ -33,7 +33,9 @@ func (e *ReadError) Error() string {
 	// The problem may be the message of a parser library, which repeats bytes of the input as they are.
 	problem := words.Printable(e.Problem)
 	var b strings.Builder
-	if e.Line == 0 {
+	if e.Line == 0 && e.Field == timeColumn { // The problem is a whole sentence about that column.
+		fmt.Fprintf(&b, "%s: %s", e.Name, problem)
+	} else if e.Line == 0 {
 		fmt.Fprintf(&b, "%s in %s", problem, e.Name)
 	} else {
 		fmt.Fprintf(&b, "%s:%d:", e.Name, e.Line)

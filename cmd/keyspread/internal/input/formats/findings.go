@@ -22,6 +22,9 @@ const (
 	WholeLines finding.Code = "whole-lines"
 	// RoundedKeys means that Count of Total records have a key such as 4.00002E+15. It is a blocker unless they are few.
 	RoundedKeys finding.Code = "rounded-keys"
+	// UnreadableTimes means that the times have the fault Description, in line Count unless that is 0. Without holds the flag
+	// that ignores them.
+	UnreadableTimes finding.Code = "unreadable-times"
 	// NoRepeats means that nearly every row has its own key, and counts as one record.
 	NoRepeats finding.Code = "no-repeated-keys"
 	// UntestedOrder means that the key Other may break the order of a field, whose values never repeat. Subject is the

@@ -163,7 +163,7 @@ func (in *collector) warnOfSpelling() {
 			if plain, pattern, _ = undress(s.number); isInteger(plain) && in.derived == nil {
 				f.Other = "int64 or int32"
 			}
-		case s.padded > 0 && (in.format == CSV || in.format == TSV || in.format == Keys):
+		case s.padded > 0 && (in.format == CSV || in.format == TSV || in.format == Keys && in.reason != ""):
 			f.Variant, f.Name, pattern = spacesAround, partition.KeyName(string(s.paddedKey)), `^[\pZ\pC]*(.*?)[\pZ\pC]*$`
 			if s.padded <= s.records/negligibleOneIn {
 				f.Severity = finding.Warning

@@ -85,7 +85,8 @@ type Options struct {
 	// Memory limits the memory used for reading. Nil means no limit.
 	Memory *MemoryLimit
 
-	// SharesOnly means that the caller uses no rates, so columns that may be the time need not agree on those.
+	// SharesOnly means that the caller reports the shares of the whole period, and needs the times only for bursts. Columns
+	// that may be the time then need not agree on the rate, and a fault in the times is an [UnreadableTimes] instead of an error.
 	SharesOnly bool
 
 	// Reopen, if set, returns the input again from its start. Without it, Load copies a pipe to a temporary file if the
@@ -202,7 +203,11 @@ func Load(r io.Reader, name string, o Options) (*Input, error) {
 	if pipe, ok := src.r.(*spool); ok {
 		pipe.isNeeded = in.mayReadAgain
 	}
-	return in.load(src, f)
+	input, err := in.load(src, f)
+	if readErr, ok := errors.AsType[*ReadError](err); ok && readErr.Field == timeColumn && in.canIgnoreTimes() {
+		return in.loadWithoutTimes(readErr)
+	}
+	return input, err
 }
 
 func (in *collector) load(src *source, f format) (_ *Input, err error) {

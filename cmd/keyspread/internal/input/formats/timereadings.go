@@ -80,6 +80,28 @@ func (in *collector) hasOnlyTotals(keys *keytable.Table) bool {
 	return in.counts.present && in.hasRowPerKey(keys)
 }
 
+// canIgnoreTimes reports whether the caller has a use for the input if its times cannot be read.
+func (in *collector) canIgnoreTimes() bool {
+	return in.SharesOnly && in.given.Columns.Time == "" && !in.needsTimes() && in.keyBucket() == 0
+}
+
+// loadWithoutTimes reads the input again after a fault in its times, which becomes a blocker.
+func (in *collector) loadWithoutTimes(fault *ReadError) (*Input, error) {
+	o := in.restarted()
+	o.Times = NoTimes
+	input, err := loadAgain(in.name, o)
+	if err != nil {
+		return nil, fault
+	}
+	f := finding.Finding{
+		Code: UnreadableTimes, Severity: finding.Blocker, Subject: in.name, Count: int64(fault.Line),
+		Description: fault.Problem, Without: in.timeFlag(noColumn),
+	}
+	input.Findings = append(input.Findings, f)
+	input.Traffic.Findings = append(input.Traffic.Findings, f)
+	return input, nil
+}
+
 // hasDateOfEachKey reports whether the column that is tried as the time has only one day for each key, and so will not be used.
 func (in *collector) hasDateOfEachKey() bool {
 	return in.timeColumns != nil && in.timeColumns[in.timeColumn].dates && !in.keyTimes.varies && !in.needsTimes()

@@ -32,6 +32,14 @@ var wordings = words.Table{
 			"rounded. These are not the real keys, and the real ones have other partitions.",
 		Advice: "Export the keys again as text, and do not save the file from a spreadsheet.",
 	},
+	UnreadableTimes: {
+		Risk: "The times of {{.Subject}} cannot be read, so these loads can hide a burst. The fault{{with .Count}} in line {{.}}{{end}}: " +
+			"{{.Description}}.",
+		Advice: "Write the times as yyyy-mm-dd hh:mm:ss.",
+		Remedies: []remedy.Remedy{
+			{Text: "for the mean load of the whole period, use {{.Without}}", Flag: "columns"},
+		},
+	},
 	CappedPartitions: {
 		Risk: "{{.Partitions}} partitions have exactly {{number .Count}} records each, which hides their skew. {{.Subject}} " +
 			"seems to hold only the first or last records of each partition.",
