@@ -33,7 +33,7 @@ var wordings = words.Table{
 		Advice: "Export the keys again as text, and do not save the file from a spreadsheet.",
 	},
 	UnreadableTimes: {
-		Risk: "The times of {{.Subject}} cannot be read, so these loads can hide a burst. The fault{{with .Count}} in line {{.}}{{end}}: " +
+		Risk: "The times of {{.Subject}} cannot be read, so these loads can hide a burst. {{with .Count}}In line {{.}}{{else}}The reason{{end}}: " +
 			"{{.Description}}.",
 		Advice: "Write the times as yyyy-mm-dd hh:mm:ss.",
 		Remedies: []remedy.Remedy{
