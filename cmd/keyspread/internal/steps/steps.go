@@ -392,7 +392,11 @@ func (c Change) drain() document.Step {
 
 func (c Change) addPartitions() document.Step {
 	arguments := fmt.Sprintf("--alter --topic %s --partitions %d", words.ShellTopicPattern(c.Topic), c.To.Partitions)
-	return document.Step{Text: "Add the partitions. This cannot be undone.", Command: c.tool("kafka-topics.sh", arguments)}
+	text := "Add the partitions. This cannot be undone."
+	if strings.Contains(c.Topic, ".") {
+		text += " Keep the backslash: this tool reads the name as a regular expression, so a bare dot would also grow other topics."
+	}
+	return document.Step{Text: text, Command: c.tool("kafka-topics.sh", arguments)}
 }
 
 // awaitPartitions is needed because kafka-topics.sh returns when the controller has stored the change, and each broker

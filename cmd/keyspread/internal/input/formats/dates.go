@@ -199,13 +199,13 @@ func (in *collector) checkDates() *ReadError {
 	switch {
 	case from.Unix() >= firstSerialDate && to.Unix() <= lastSerialDate:
 		readErr.Problem = fmt.Sprintf("times such as %d seem to be a spreadsheet's serial dates, which count days and not seconds", from.Unix())
-		readErr.Fix += "; if they are seconds, let them start at 0"
+		readErr.Fix += "; if they are seconds, subtract the first time from every row"
 	case in.hasDateOfEachKey():
 		return nil
 	case d.shortYear && to.Sub(from) >= 360*secondsPerDay*time.Second:
 		readErr.Problem = "the dates could also start with the year, which has only two digits"
 	case !d.settled && d.varies:
-		readErr.Problem = "day and month can be swapped in every date, which changes the order of the rows or their gaps"
+		readErr.Problem = "day and month can be swapped in every date, as 03/04 can be 3 April or 4 March, and that changes the order of the rows or their gaps"
 	case !d.settled && d.first != 0:
 		in.note(fmt.Sprintf("%s: day and month can be swapped, which changes no load; reading the date as %s", in.name, from.Format("2 January 2006")))
 		return nil

@@ -36,7 +36,7 @@ func (s Settings) AllowsAnyBytes() bool { return s.keysAreExact() && *s.Encoding
 func NotUTF8(key []byte) *ReadError {
 	return &ReadError{
 		Field: keyColumn, Text: quote(key), Problem: "the key is not UTF-8, so it would hash to another partition than the real key",
-		Fix: `save the file as UTF-8, which Excel calls "CSV UTF-8"; if the producer sends these very bytes, state the key encoding raw, as in --key-encoding raw`,
+		Fix: `save the file as UTF-8, which Excel calls "CSV UTF-8"; if the producer sends these very bytes, use --key-encoding raw, or keyEncoding: raw in YAML`,
 	}
 }
 

@@ -205,7 +205,7 @@ func TestTitles(t *testing.T) {
 		"Sales\n\nshop,price\nhot,x\nb,y\n":                    "x.csv:",
 		"Key:,id\n,\nkey,count\nhot,900\nb,7\n":                clean,
 		"topic,orders\nkey,shop\n,\nkey,count\nhot,900\nb,7\n": clean,
-		"Shop,Events\nhot,900\n,\nkey,count\nb,7\n":            `x.csv:2: "hot,900": this may be a remark or a row`,
+		"Shop,Events\nhot,900\n,\nkey,count\nb,7\n":            `x.csv:2: "hot,900": this line looks like data`,
 		"Acme Inc,90k\nkey,count\nb,7\n":                       "x.csv:",
 		"hot,900\n\nb,7,70\nc,8,80\n":                          "x.csv:",
 		"key,count\nhot,n/a\nb,7\nc,8\n":                       "x.csv:2:5: count",

@@ -87,7 +87,7 @@ func (in *collector) checkResolution(keys *keytable.Table) error {
 		factor = min(factor, float64(buckets*traffic.BucketBytes)/float64(in.Memory.ForKeys()))
 	}
 	const margin = 1.1
-	return fmt.Errorf("%s: the times from %s to %s are needed for the busiest window, but %w, or read a shorter period", in.name,
+	return fmt.Errorf("%s: cannot find the busiest window from %s to %s, because %w, or export a shorter period", in.name,
 		t.Start(0).Format(time.DateOnly), t.Start(len(t.Records)-1).Format(time.DateOnly),
 		in.Memory.Fits(int64(margin*max(1, factor)*float64(in.Memory.bytes))))
 }

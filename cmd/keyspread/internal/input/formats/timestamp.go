@@ -204,7 +204,7 @@ func timeError(text []byte, err error) *ReadError {
 	if isRounded(text) {
 		err = errors.New("a spreadsheet has rounded this number")
 	} else if onlyClock.Match(text) {
-		const fix = "if another column has the date, join the two; otherwise " + isoFix
+		const fix = "if another column has the date, join the two columns into one; otherwise " + isoFix
 		return &ReadError{Field: timeColumn, Text: quote(text), Problem: "a time without a date", Fix: fix}
 	}
 	return &ReadError{Field: timeColumn, Text: quote(text), Problem: err.Error(), Fix: timeFix, Err: err}

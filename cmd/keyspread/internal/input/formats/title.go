@@ -134,8 +134,8 @@ func (t table) rowAboveHeader(title sample, namesKey bool) *ReadError {
 	}
 	for line := range title.lines() {
 		if cells := (sample{text: line, whole: true}).split(t.separator).first(); mayBeRow(cells) {
-			problem := fmt.Sprintf("this may be a remark or a row, but the header is only in line %d", 1+bytes.Count(title.text, newlineByte))
-			return title.errorAt(line, problem, "remove it, or move it below the header")
+			problem := fmt.Sprintf("this line looks like data, but is above the header in line %d", 1+bytes.Count(title.text, newlineByte))
+			return title.errorAt(line, problem, "move it below the header, or delete it if it is a remark")
 		}
 	}
 	return nil

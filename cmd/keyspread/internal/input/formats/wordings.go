@@ -37,7 +37,7 @@ var wordings = words.Table{
 			"{{.Description}}.",
 		Advice: "Write the times as yyyy-mm-dd hh:mm:ss.",
 		Remedies: []remedy.Remedy{
-			{Text: "for the mean load of the whole period, use {{.Without}}", Flag: "columns"},
+			{Text: "to ignore the times, and get the mean load of the whole period, use {{.Without}}", Flag: "columns"},
 		},
 	},
 	CappedPartitions: {
@@ -81,18 +81,18 @@ var wordings = words.Table{
 	},
 	DecoratedKeys: {
 		Risk: wording.If(quotesAround) + "In {{.Subject}}, the double quotes around each key are read as part of it, and change its partition." +
-			wording.ElseIf(spacesAround) + "In {{.Subject}}, a key such as {{name .Name}} starts or ends with a space, which changes its partition." +
+			wording.ElseIf(spacesAround) + "In {{.Subject}}, a key such as {{name .Name}} starts or ends with a space or an invisible character, which changes its partition." +
 			"{{else}}The keys of {{.Subject}} are written like {{name .Name}}. A spreadsheet or a script " +
-			"may have added to them, which changes their partitions.{{end}}",
+			"may have added characters, which changes their partitions.{{end}}",
 		Advice: wording.If(quotesAround) + "If the producers do not send them, remove them, as jq -r does." +
-			"{{else}}Say which text the producers send, or export the keys again as they are sent.{{end}}",
+			"{{else}}Export the keys again as the producers send them, or say what they send.{{end}}",
 		Remedies: []remedy.Remedy{
 			{
-				Text: "{{if .With}}" + wording.If(spacesAround) + "for the key without spaces{{else}}for the plain key{{end}}, use {{.With}}{{end}}",
+				Text: "{{if .With}}" + wording.If(spacesAround) + "if they send no spaces{{else}}if they send text without those characters{{end}}, use {{.With}}{{end}}",
 				Flag: "key",
 			},
-			{Text: "{{with .Other}}for a long or an int, use --key-encoding {{.}}{{end}}", Flag: "key-encoding"},
-			{Text: wording.If(quotesAround) + "{{else}}for the text as it is in the file, use --key-encoding raw{{end}}", Flag: "key-encoding"},
+			{Text: "{{with .Other}}if they send a long or an int, use --key-encoding {{.}}{{end}}", Flag: "key-encoding"},
+			{Text: wording.If(quotesAround) + "{{else}}if they send exactly what the file has, use --key-encoding raw{{end}}", Flag: "key-encoding"},
 		},
 	},
 	WholeLines: {
