@@ -307,7 +307,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	if key != nil && (isTopic || key.Field() == "") {
 		in.derive(key)
 	}
-	in.onSample, src.memory = use, o.Memory
+	in.onSample = use
 	// The caller of Samples tries the key encodings itself, so it needs the text of the keys.
 	if use != nil {
 		in.keepKeys()
@@ -328,6 +328,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	if err != nil {
 		return nil, f, err
 	}
+	src.memory = o.Memory // The sample has a fixed size.
 	in.format, in.layout = f.name, f.layout()
 	// Only a guess from the content can be blamed for a bad line, so only then do errors suggest another format.
 	in.guessed = in.reason != "" && in.reason != byName
