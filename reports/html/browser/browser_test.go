@@ -64,13 +64,13 @@ var testPages = []testPage{
 	{name: "spread", charts: true, command: "spread example:npm -p 12,50,1000"},
 	{name: "simulate", charts: true, command: "simulate bot-among-users"},
 	{name: "plot", charts: true, command: "plot example:wikipedia -p 12 --rate 6k/s --consumer-rate 1k/s --growth 30%/y"},
-	{name: "hostile-plot", charts: true, hostile: true, command: "plot hostile.csv -p 3 --rate 100/s --consumer-rate 40/s --chart load,keys,tenants"},
+	{name: "hostile-plot", charts: true, hostile: true, command: "plot hostile.csv --key-encoding raw -p 3 --rate 100/s --consumer-rate 40/s --chart load,keys,tenants"},
 	{name: "churn", charts: true, command: "churn example:flights -p 12 --to 18,24"},
 	{name: "dedup", charts: true, command: "dedup size --rate 5000/s --ttl 24h"},
 	{name: "benchmarks", charts: true, command: "compare bench.txt"},
 	{name: "hostile-review", charts: true, hostile: true,
-		command: "plan hostile.csv -p 3 --rate 100/s --consumer-rate 40/s --choice salted --verbose"},
-	{name: "hostile-check", hostile: true, exit: exitCheckFailed, command: "check contract.yaml hostile.csv"},
+		command: "plan hostile.csv --key-encoding raw -p 3 --rate 100/s --consumer-rate 40/s --choice salted --verbose"},
+	{name: "hostile-check", hostile: true, exit: exitCheckFailed, command: "check contract.yaml hostile.csv --key-encoding raw"},
 }
 
 // Each hostile name contains "sEcret", by which a leak is recognised.
