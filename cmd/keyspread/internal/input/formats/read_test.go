@@ -383,7 +383,7 @@ func TestTooLong(t *testing.T) {
 		{"header of separators", "x.csv", "key" + strings.Repeat(",", 5000) + "\na\n", `x.csv:1: header: 5001 columns, but at most 4096 are read`},
 		{"quoted row that fits", "x.csv", "a,1\n\"" + fits[4:] + "\",2\r\nb,1\n", ""},
 		{"quoted row", "x.csv", "a,1\n\"" + fits + "\",2\nb,1\n", `x.csv:2: "\"` + fits[:59] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
-		{"unclosed quote", "x.csv", "a,1\nb,\"2\n" + strings.Repeat("customer-0000000001,3\n", maxLine/10), `x.csv:2:3: "\"2": this quote is never closed; close it; if each whole line is one key, use --input-format keys`},
+		{"unclosed quote", "x.csv", "a,1\nb,\"2\n" + strings.Repeat("customer-0000000001,3\n", maxLine/10), `x.csv:2:3: "\"2": this quote is not closed within 100,000 lines; close it; if each whole line is one key, use --input-format keys`},
 	} {
 		t.Run(test.label, func(t *testing.T) {
 			_, _, err := loadKeys(strings.NewReader(test.input), test.name, Options{})

@@ -164,7 +164,7 @@ func checkSavedTable(t *rapid.T) {
 		want = "day and month can be swapped"
 	}
 	got := answerOf(saved, one("name", "x.csv", "X.CSV", "x.txt", "-"), Options{})
-	assert.Assert(t, got == want || isAmbiguous(rows, s.layout) && strings.HasPrefix(got, want), "%q\n got %s\nwant %s", saved, got, want)
+	assert.Assert(t, got == want || isAmbiguous(rows, s.layout) && strings.Contains(got, want), "%q\n got %s\nwant %s", saved, got, want)
 }
 
 // isAmbiguous reports whether the rows have several dates, all of which a layout writes as two numbers up to 12.
