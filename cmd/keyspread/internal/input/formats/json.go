@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"unicode/utf8"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 )
 
 // This file reads JSON objects: NDJSON, and the output of kcat -J and rpk topic consume.
@@ -299,6 +301,9 @@ func (j *jsonReader) addChunk(b *jsonBatch) error {
 	}
 	for {
 		j.skipBadObject()
+		if j.skipping && j.column > limits.Line { // Otherwise an array on one line would be read to its end before the refusal.
+			return lineTooLong(nil).onLine(j.src.name, j.src.line)
+		}
 		w := j.src.window()
 		j.consume(len(w) - len(bytes.TrimLeft(w, jsonSpace)))
 		if len(j.src.window()) == 0 {

@@ -248,6 +248,13 @@ func TestUnclosedQuoteIsRefusedEarly(t *testing.T) {
 	assert.Check(t, rest.Len() > 6<<20)
 }
 
+func TestLongArrayIsRefusedEarly(t *testing.T) {
+	array := strings.NewReader("[" + strings.Repeat(`{"key":"a"},`, 3<<20))
+	_, err := Load(array, "x.json", Options{Memory: NewMemoryLimit(64 << 20)})
+	assert.ErrorContains(t, err, "convert the array")
+	assert.Check(t, array.Len() > 16<<20)
+}
+
 func TestColumnWithoutKeys(t *testing.T) {
 	assert.Check(t, strings.Contains(answerOf("count\n900\n7\n", "x.csv", Options{}), "it has no keys"))
 	assert.Equal(t, answerOf("count\na\na\n", "x", Options{}), `"count" 1 0 | "a" 2 0`)
