@@ -216,6 +216,10 @@ func TestTitles(t *testing.T) {
 		got := answerOf(saved, "x.csv", Options{})
 		assert.Check(t, got == want || strings.HasPrefix(want, "x.csv:") && strings.HasPrefix(got, want), "%q: %s", saved, got)
 	}
+	for _, key := range []string{"#kafka", "page", "a:"} {
+		assert.Equal(t, answerOf(key+",900\n\nb,7\nc,8\n", "x.csv", Options{}), `"`+key+`" 900 0 | "b" 7 0 | "c" 8 0`)
+	}
+	assert.Check(t, strings.HasPrefix(answerOf("#kafka,900\n\nkey,count\nb,7\n", "x.csv", Options{}), "x.csv:"))
 	assert.Equal(t, answerOf("hot\nkey\nhot\n", "-", Options{}), `"hot" 2 0 | "key" 1 0`)
 	assert.Equal(t, answerOf("a\rb\ra\r", "-", Options{}), `"a" 2 0 | "b" 1 0`)
 }

@@ -80,13 +80,14 @@ func (in *collector) checkResolution(keys *keytable.Table) error {
 	}
 	// Either the whole trace must fit with all its keys, or enough buckets.
 	factor := float64(in.rows*rowBytes) / float64(in.Memory.ForKeys())
-	if s := keys.Sampling(); s != nil {
+	if s := keys.Sampling(); s != nil { // The kept keys fill from half to all of their share.
 		factor = max(factor, float64(s.Keys)/float64(max(1, keys.Len()))+2)
 	}
-	if buckets := t.Width * int64(len(t.Records)) / min(widest, 15); buckets <= mostBuckets && widest >= 15 {
+	const width = 15 // seconds; the widest that a timeline has below a minute
+	if buckets := t.Width * int64(len(t.Records)) / width; buckets <= mostBuckets && widest >= width {
 		factor = min(factor, float64(buckets*traffic.BucketBytes)/float64(in.Memory.ForKeys()))
 	}
-	const margin = 1.1
+	const margin = 1.1 // The advised value must not fail by a few rows.
 	return fmt.Errorf("%s: cannot find the busiest window from %s to %s, because %w, or export a shorter period", in.name,
 		t.Start(0).Format(time.DateOnly), t.Start(len(t.Records)-1).Format(time.DateOnly),
 		in.Memory.Fits(int64(margin*max(1, factor)*float64(in.Memory.bytes))))

@@ -49,6 +49,8 @@ func (s sample) findTable() (int, *ReadError) {
 		case hasHeader || i > 0 && !t.canHaveAbove(above):
 		case named:
 			doubtful, hasHeader = start, true
+		// Without a header, nothing shows that a line such as page,900 is a remark and not the first row.
+		case slices.ContainsFunc(above.split(t.separator).rows, t.fits):
 		case doubtful == 0 && i > 0 && isTable && t.fits(t.first()) && above.endsInEmptyRow():
 			doubtful = start
 		}
@@ -98,7 +100,7 @@ func (t table) fits(cells []string) bool {
 }
 
 // remarkLabel matches the first cell of a remark that has a number or a time, such as "Rows,120".
-var remarkLabel = regexp.MustCompile(`(?i):\s*$|^#|^\W*(rows|records|row count|pages?|year|date|period|from|to|version|(exported|generated|created|printed)( \pL+)?)\W*$`)
+var remarkLabel = regexp.MustCompile(`(?i):\s*$|^#\s|^\W*(rows|records|row count|pages?|year|date|period|from|to|version|(exported|generated|created|printed)( \pL+)?)\W*$`)
 
 // mayBeRow reports whether cells above the table could be a key with its count, or a row of the table in any other way.
 func mayBeRow(cells []string) bool {

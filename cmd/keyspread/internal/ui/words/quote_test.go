@@ -84,7 +84,7 @@ func TestShellReadsBackWhatIsPrinted(t *testing.T) {
 		for name, script := range scripts {
 			t.Run(shell+"/"+name, func(t *testing.T) {
 				if _, err := exec.LookPath(shell); err != nil {
-					t.Skip(err)
+					t.Skipf("this needs %s, which .ci/run has: %v", shell, err)
 				}
 				run := exec.CommandContext(t.Context(), shell)
 				run.Dir, run.Stdin = t.TempDir(), strings.NewReader(script)
