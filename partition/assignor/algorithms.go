@@ -81,16 +81,16 @@ func assignSticky(topics []Topic, byID, byHash []*member) {
 
 // assignCooperatively runs the two rounds of KIP-429. The first only revokes the partitions that move
 // between members. The second assigns them, not always to the member that the first round intended.
-func assignCooperatively(topics []Topic, byID, byHash []*member) {
+func assignCooperatively(topics []Topic, byID []*member, round func()) {
 	before := ownersOf(topics, byID)
-	assignSticky(topics, byID, byHash)
+	round()
 	for _, m := range byID {
 		m.owned = slices.DeleteFunc(m.owned, func(p topicPartition) bool {
 			owner := before[p.topic][p.partition]
 			return owner != None && owner != m.number
 		})
 	}
-	assignSticky(topics, byID, byHash)
+	round()
 }
 
 // assignUniform lets each member keep its share, and fills one member after the other with the rest.

@@ -64,6 +64,9 @@ const None int32 = -1
 
 // A Group tracks the assignment of one consumer group across rebalances.
 type Group struct {
+	// Library is the client library of the members, as in [Rule]. It does not matter to the broker's assignors.
+	Library string
+
 	random    *rand.Rand
 	members   map[int32]*member
 	topicHash []uint64 // position of each topic ID in the broker's hash tables
@@ -146,16 +149,24 @@ func (g *Group) sizesWhileJoining(n int) []int {
 func (g *Group) assign(a Assignor, topics []Topic, members []*member) Owners {
 	byID := slices.SortedFunc(slices.Values(members), func(a, b *member) int { return cmp.Compare(a.id, b.id) })
 	byHash := slices.SortedFunc(slices.Values(members), func(a, b *member) int { return cmp.Compare(a.hash, b.hash) })
+	sticky := func() { assignSticky(topics, byID, byHash) }
+	if g.Library == franzGo {
+		sticky = func() { assignFranzSticky(topics, g.topicHash, byID) }
+	}
 	switch {
 	case len(members) == 0:
+	case a == Range && g.Library == kafkaGo:
+		assignProportionalRanges(topics, byID)
+	case a == RoundRobin && g.Library == kafkaGo:
+		assignRoundRobinByTopic(topics, byID)
 	case a == Range || a == ServerRange:
 		assignRanges(topics, byID)
 	case a == RoundRobin:
 		assignRoundRobin(topics, byID)
 	case a == Sticky:
-		assignSticky(topics, byID, byHash)
+		sticky()
 	case a == CooperativeSticky:
-		assignCooperatively(topics, byID, byHash)
+		assignCooperatively(topics, byID, sticky)
 	case a == Uniform:
 		assignUniform(topics, g.topicHash, byHash)
 	case a == ByLoad:
@@ -191,16 +202,7 @@ func unowned(topics []Topic, members []*member) (free []topicPartition) {
 	return free
 }
 
-// Owners returns the member, counted from 0, that gets each partition of one topic when a group is formed. Members
-// beyond the partition count stay idle. The result is always the same, although a real group's can depend on the IDs
-// of its members. The assignor must be one of Kafka's.
-func (a Assignor) Owners(partitions, members int) (owners []int) {
-	ids := make([]int32, min(members, partitions))
-	for i := range ids {
-		ids[i] = int32(i)
-	}
-	for _, member := range NewGroup(1).Rebalance(a, []Topic{{Partitions: partitions}}, ids)[0] {
-		owners = append(owners, int(member))
-	}
-	return owners
+// Owners returns [Rule.Owners] for the Java client.
+func (a Assignor) Owners(partitions, members int) []int {
+	return Rule{Assignor: a}.Owners(partitions, members)
 }
