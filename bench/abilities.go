@@ -49,12 +49,18 @@ func shareGroupOf(s strategy.Strategy) *strategy.ShareGroup {
 
 func changesConsumers(s strategy.Strategy) bool { return threadsOf(s) != nil || shareGroupOf(s) != nil }
 
+// shouldDiffer reports whether a strategy is meant to place or schedule records differently than key hashing does.
+func shouldDiffer(s strategy.Strategy) bool {
+	_, byTenant := s.(strategy.TenantPolicy)
+	return byTenant || !keepsPartitioner(s)
+}
+
 // checkDeclarations returns an error if a router contradicts what its strategy declares. The split and the moved keys
 // would otherwise be wrong. A type that embeds a built-in strategy and replaces its Builder can do that by accident.
-func (t *replication) checkDeclarations() error {
-	keeps, drops := keepsPartitioner(t.strategy), dropsKeys(t.strategy)
-	for _, p := range t.producers.phases {
-		if keeps && !p.placesAs(t.stream.digests(t.spec.Topic.Client)) {
+func checkDeclarations(s strategy.Strategy, phases []phase, client *keytable.Digests) error {
+	keeps, drops := keepsPartitioner(s), dropsKeys(s)
+	for _, p := range phases {
+		if keeps && !p.placesAs(client) {
 			return fmt.Errorf("strategy %q declares that it keeps the client's partitioner, but has another router; "+
 				"let KeepsPartitioner return false", p.label)
 		}

@@ -13,19 +13,25 @@ import (
 // This file finds the groups that cannot clear a backlog although their utilisation is below 100%. Utilisation counts only
 // the time for processing, so it misses consumers that wait for record locks, for the broker, or behind a full buffer.
 
-// checkBacklog reports such a group, once the result has its utilisation.
-func (t *replication) checkBacklog(r *Result) {
+// A backlogCheck looks for such a group in a finished run.
+type backlogCheck struct {
+	config  *engine.Config
+	latency *latencyCollector
+}
+
+// check reports such a group, once the result has its utilisation.
+func (b backlogCheck) check(r *Result) {
 	if !r.KeepsUp() || r.Records == 0 {
 		return
 	}
-	if k := t.config.Kafka; k != nil && k.Share {
-		t.checkLocks(r)
+	if k := b.config.Kafka; k != nil && k.Share {
+		b.checkLocks(r)
 	}
 	// A quota at the consumers keeps records waiting on purpose, and a late overload ends with its burst.
-	if t.config.Quota != nil || r.Utilisation > 1 && !r.lacksLocks() {
+	if b.config.Quota != nil || r.Utilisation > 1 && !r.lacksLocks() {
 		return
 	}
-	r.BacklogGrows = t.collectors.latency.keepsGrowing(r)
+	r.BacklogGrows = b.latency.keepsGrowing(r)
 	if r.BacklogGrows && !r.lacksLocks() {
 		r.add(finding.Finding{Code: finding.FallsBehind, Variant: finding.BelowCapacity})
 	}
@@ -33,21 +39,21 @@ func (t *replication) checkBacklog(r *Result) {
 
 // checkLocks reports a share group that would never recover from a backlog, even if the run has none. Such a group keeps up
 // while its polls are small. After any burst, a few full polls take all record locks, and the other members get no records.
-func (t *replication) checkLocks(r *Result) {
+func (b backlogCheck) checkLocks(r *Result) {
 	busiest := slices.MaxFunc(r.Load, func(a, b SlotLoad) int { return cmp.Compare(a.Records, b.Records) })
 	rate := float64(busiest.Records) / r.DurationSeconds
 	if r.Utilisation <= 1 { // The group is to clear a backlog at the peak. After an overload, only the mean rate is left for that.
 		rate *= r.Utilisation / r.MeanUtilisation
 	}
-	record := engine.MeanRecord{Seconds: seconds(t.config.Service.Mean()), Bytes: sim.DefaultRecordBytes}
+	record := engine.MeanRecord{Seconds: seconds(b.config.Service.Mean()), Bytes: sim.DefaultRecordBytes}
 	if busiest.Bytes > 0 {
 		record.Bytes = float64(busiest.Bytes) / float64(busiest.Records)
 	}
-	if t.config.Service.PerByte {
+	if b.config.Service.PerByte {
 		record.Seconds *= record.Bytes
 	}
-	members := (t.config.Members + len(r.Load) - 1) / len(r.Load)
-	throughput, working := engine.ShareThroughput(t.config.Kafka, members, record)
+	members := (b.config.Members + len(r.Load) - 1) / len(r.Load)
+	throughput, working := engine.ShareThroughput(b.config.Kafka, members, record)
 	if working == float64(members) || throughput > rate {
 		return
 	}

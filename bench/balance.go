@@ -25,15 +25,15 @@ type balanceCollector struct {
 	keyLoads  *collect.KeyLoads
 }
 
-func newBalanceCollector(t *replication, createdAt []int64) *balanceCollector {
+func newBalanceCollector(d *deployment, createdAt []int64) *balanceCollector {
 	return &balanceCollector{
-		stream:    t.stream,
-		load:      t.stream.load(t.spec.Experiment, nil),
-		producers: t.producers,
+		stream:    d.stream,
+		load:      d.stream.load(d.experiment, nil),
+		producers: d.producers,
 		createdAt: createdAt,
-		ofPeak:    cmp.Or(t.spec.ofPeak, 1),
+		ofPeak:    cmp.Or(d.experiment.ofPeak, 1),
 		loads:     collect.NewLoads(len(createdAt)),
-		keyLoads:  collect.NewKeyLoads(t.stream.watch, len(createdAt)),
+		keyLoads:  collect.NewKeyLoads(d.stream.watch, len(createdAt)),
 	}
 }
 

@@ -20,20 +20,23 @@ type collectors struct {
 }
 
 // newCollectors returns the collectors that a replication needs.
-func newCollectors(t *replication) collectors {
-	createdAt := t.config.SlotStartTimes()
+func newCollectors(spec replicationSpec, d *deployment, throttle *throttle) collectors {
+	createdAt := d.config.SlotStartTimes()
 	slots := len(createdAt)
-	c := collectors{quota: t.throttled}
-	if t.stream.tenants != nil {
-		c.tenants = newTenantCollector(t, slots)
+	var c collectors
+	if throttle != nil {
+		c.quota = throttle.stats
 	}
-	c.balance = newBalanceCollector(t, createdAt)
-	c.latency = newLatencyCollector(&t.config, slots, t.spec.Warmup)
-	c.order = newOrderCollector(t.stream, slots, t.mayReorder())
-	c.changes = newChangeCollector(&t.config, t.spec.Experiment)
-	t.producers.keys = newKeyTracker(t)
-	if t.producers.quota != nil {
-		t.producers.quota.onUnadmitted = c.addUnadmitted
+	if d.stream.tenants != nil {
+		c.tenants = newTenantCollector(d, slots, d.stream.noisyTenants(spec))
+	}
+	c.balance = newBalanceCollector(d, createdAt)
+	c.latency = newLatencyCollector(&d.config, slots, spec.Warmup)
+	c.order = newOrderCollector(d.stream, slots, mayReorder(d))
+	c.changes = newChangeCollector(&d.config, spec.Experiment)
+	d.producers.keys = newKeyTracker(d)
+	if d.producers.quota != nil {
+		d.producers.quota.onUnadmitted = c.addUnadmitted
 	}
 	return c
 }

@@ -3,16 +3,13 @@ package bench
 import (
 	"slices"
 
-	"gonum.org/v1/gonum/floats/scalar"
-
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
-	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
-// This file fills in the fields of a Result that only charts use, above all the utilisation of each consumer.
+// This file gives a Result the utilisation of each consumer, for the charts.
 //
 // A chart must agree with the table beside it, so those loads have the same source as Result.Utilisation. There are two
 // sources. If the key alone decides where a record goes, and the group does not change, package keyload calculates the loads
@@ -65,24 +62,42 @@ type consumerUsage struct {
 	source int   // the consumer's index in calculation.usages, or among the servers of the simulator
 }
 
-// consumerUsages returns the utilisation of each consumer that is not idle, and the layout that maps their slots to topics and
-// partitions. It uses the replication's calculation if there is one, and otherwise what the simulator has measured.
-func (t *replication) consumerUsages() (list []consumerUsage, _ routers.Layout) {
-	c := t.calculation
+// A usageReader reads the utilisation of each consumer, once the run is over.
+type usageReader struct {
+	deployment  *deployment
+	sim         *engine.Sim
+	calculation *calculation // nil if the meter of the simulator gives the utilisation
+}
+
+// fill sets r.ConsumerLoads. Call it after r.Utilisation has its final value, because it scales the loads to match that.
+func (ur usageReader) fill(r *Result) {
+	usages, layout := ur.usages()
+	for _, u := range usages {
+		l := u.Load(ur.deployment.stream.keyName)
+		l.Partitions, l.OtherTopic = partitionsAt(layout, u.slots)
+		r.ConsumerLoads = append(r.ConsumerLoads, l)
+	}
+	r.fitConsumerLoads()
+}
+
+// usages returns the utilisation of each consumer that is not idle, and the layout that maps their slots to topics and
+// partitions. It uses the calculation if there is one, and otherwise what the simulator has measured.
+func (ur usageReader) usages() (list []consumerUsage, _ routers.Layout) {
+	d, c := ur.deployment, ur.calculation
 	if c == nil {
-		servers := t.sim.Servers()
-		for i, u := range t.sim.Usages() {
-			if mean := servers[i].Load(t.config.Duration); mean > u.Utilisation && meanCounts(&t.config, mean) {
+		servers := ur.sim.Servers()
+		for i, u := range ur.sim.Usages() {
+			if mean := servers[i].Load(d.config.Duration); mean > u.Utilisation && meanCounts(&d.config, mean) {
 				u.Usage = u.At(mean)
 			}
 			if u.Utilisation > 0 || u.Slots != nil {
 				list = append(list, consumerUsage{u.Usage, u.Slots, i})
 			}
 		}
-		return list, t.sim.Layout()
+		return list, ur.sim.Layout()
 	}
 	members := 1
-	if shareGroupOf(t.strategy) != nil { // The model treats the members that share a partition as threads of one consumer.
+	if shareGroupOf(d.strategy) != nil { // The model treats the members that share a partition as threads of one consumer.
 		members = c.setup.Threads
 	}
 	for i, slots := range c.setup.SlotsByConsumer() {
@@ -92,7 +107,7 @@ func (t *replication) consumerUsages() (list []consumerUsage, _ routers.Layout) 
 			list = append(list, slices.Repeat([]consumerUsage{u}, members)...)
 		}
 	}
-	return list, t.producers.layout(0)
+	return list, d.producers.layout(0)
 }
 
 // partitionsAt converts the slots of a consumer, in ascending order, to partition numbers. If they belong to several topics,
@@ -108,42 +123,6 @@ func partitionsAt(layout routers.Layout, slots []int) (partitions []int, otherTo
 	}
 	return partitions, otherTopic
 }
-
-// fillForCharts sets the fields of r from ConsumerLoads to Speeds. Call it after r.Utilisation has its final value, because it
-// scales the loads of the consumers to match that.
-func (t *replication) fillForCharts(r *Result) {
-	e, load := t.spec.Experiment, t.stream.load(t.spec.Experiment, nil)
-	usages, layout := t.consumerUsages()
-	for _, u := range usages {
-		l := u.Load(t.stream.keyName)
-		l.Partitions, l.OtherTopic = partitionsAt(layout, u.slots)
-		r.ConsumerLoads = append(r.ConsumerLoads, l)
-	}
-	r.fitConsumerLoads()
-	if e.followsTime { // Only Runner.Timeline needs this function, which keeps the whole replication in memory.
-		r.timeline = t.timeline
-	}
-
-	for _, k := range load.LargestKeys(largestListed) {
-		r.LargestKeys = append(r.LargestKeys, t.keyPeak(load, k.Key, k.Peak))
-	}
-	r.LargestTenants = t.largestTenants(load)
-	r.HotKeyCount = len(t.stream.hotKeys(e))
-	r.DistinctKeys = t.distinctKeys()
-	r.GeneratedKeys = t.stream.isGenerated != nil
-	r.PeakRate = units.Rate{PerSecond: t.peakRate(load), Bytes: e.Group.Service.PerByte}
-	r.ThreadRate = units.Rate{PerSecond: asStated(e.threadRate()), Bytes: e.Group.Service.PerByte}
-	if e.Group.Service.PerByte {
-		r.RecordBytes = e.Traffic.MeanSize()
-	}
-	if e.Traffic.Replays() {
-		r.ReplaySpeed = e.Traffic.Speed
-	}
-	r.Stops, r.Speeds = e.Group.Stops, e.Group.Speeds
-}
-
-// largestListed is the highest number of entries in Result.LargestKeys and Result.LargestTenants. It affects no metric.
-const largestListed = 10
 
 // fitConsumerLoads scales all of r.ConsumerLoads by the same factor, so that the highest equals r.Utilisation. The two can
 // differ for three reasons: Utilisation is a median that lies between two replications, it has been raised to the lower bound
@@ -162,58 +141,4 @@ func (r *Result) fitConsumerLoads() {
 		l.Utilisation = l.Utilisation / highest * r.Utilisation
 		l.HotUtilisation = l.HotUtilisation / highest * r.Utilisation
 	}
-}
-
-// largestTenants returns the tenants with the highest peak rates, for [Result.LargestTenants]. It returns nil if fewer than
-// two tenants have records.
-func (t *replication) largestTenants(load *keyload.Traffic) (list []KeyPeak) {
-	if t.stream.tenants == nil {
-		return nil
-	}
-	tenants := t.stream.tenantsOf(t.spec.Experiment)
-	peaks := tenants.Peaks()
-	for _, i := range traffic.Largest(largestListed, len(peaks), func(i int) float64 { return peaks[i] }) {
-		if peaks[i] > 0 {
-			name := t.stream.tenantName(slices.Index(t.stream.tenants.Names, tenants.Names[i]))
-			list = append(list, t.peakOf(name, load, peaks[i]))
-		}
-	}
-	if len(list) < 2 {
-		return nil
-	}
-	return list
-}
-
-// distinctKeys returns the number of keys in the traffic, for [Result.DistinctKeys]. That can exceed the length of the key
-// table, because one entry of a recorded table can represent several small keys.
-func (t *replication) distinctKeys() int {
-	e, keys := t.spec.Experiment, t.stream.keys.Len()
-	if e.Traffic.Keys == nil || e.Traffic.KeyedBy() != traffic.ByUser {
-		return keys
-	}
-	table := e.Traffic.Keys
-	if e.ofPeak > 0 { // The run has one window, and only the whole recording knows how many keys an entry represents.
-		table = e.recording().Table
-	}
-	return keys + table.Distinct() - table.Len()
-}
-
-// peakRate returns the rate of the topic in its busiest window. If the run simulates a quieter window of a recording, because
-// the strategy does worst there, it scales that window's rate back up to the peak.
-func (t *replication) peakRate(load *keyload.Traffic) float64 {
-	if e := t.spec.Experiment; e.ofPeak > 0 && load != e.recording() {
-		return asStated(load.PeakRate() / e.ofPeak)
-	}
-	return asStated(load.PeakRate())
-}
-
-// asStated rounds a rate so that a chart shows the number that the user has stated. The rate may have been converted with the
-// speed of a replay or the size of a record. Those factors have six significant digits, so 6,000 records/s can come back as
-// 5,999.98. asStated rounds to five digits if the difference is within that error, and otherwise to six.
-func asStated(rate float64) float64 {
-	const digits, tolerance = 6, 6e-6
-	if rounder := units.Round(rate, digits-1); scalar.EqualWithinRel(rate, rounder, tolerance) {
-		return rounder
-	}
-	return units.Round(rate, digits)
 }

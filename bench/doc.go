@@ -69,9 +69,11 @@ package bench
 //
 //   - A replication (replication.go) is one simulation of one strategy, with one seed and one sim.Timing. A pass generates the
 //     traffic once (stream.go) and feeds it to several replications (feed.go), so strategies are compared on the same records.
+//   - A replication starts from a deployment (deployment.go), which is the sized strategy with its routers and its consumers
+//     (assignment.go). Whatever needs only the routing, such as the choice of a window (windows.go), stops there.
 //   - In each replication, the producers (producers.go, quota.go) route the records to the simulator, and the collectors
 //     (collectors.go) turn its output into a Result. median.go combines the replications of a strategy.
 //   - Some figures follow from the rates of the keys, and need no simulation: the lower bounds, the cost of the rollout, the
-//     balance of a router without state, and which keys are delayed (calculate.go, moves.go, delay.go). For generated keys,
-//     names.go repeats those calculations over many key sets.
+//     balance of a router without state, and which keys are delayed (calculate.go, bound.go, rollout.go, delay.go). For
+//     generated keys, names.go repeats those calculations over many key sets.
 //   - observe.go finds out which keys a router splits if the router does not declare that.

@@ -44,18 +44,19 @@ func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, er
 	if err != nil {
 		return nil, err
 	}
-	if err := t.useMeasuredPhases(m); err != nil {
+	d := t.deployment
+	if err := useMeasuredPhases(d, t.collectors.balance.createdAt, m); err != nil {
 		return nil, err
 	}
 	// Real consumers may reorder any key and any partition.
 	c := &t.collectors
 	c.latency.lag.Unordered()
-	c.order = newOrderCollector(t.stream, len(c.balance.createdAt), nil)
+	c.order = newOrderCollector(d.stream, len(c.balance.createdAt), nil)
 
 	replay := newReplay(m, c)
 	// A measurement has only times and slots. Generating the traffic again supplies each record's key and tenant.
-	works := engine.ServiceTimes(t.config.Service, e.Seed)
-	err = t.drain(ctx, t.stream.Stream, func(b *routers.Batch, _ []int32) error {
+	works := engine.ServiceTimes(d.config.Service, e.Seed)
+	err = d.producers.drain(ctx, d.stream.Stream, func(b *routers.Batch, _ []int32) error {
 		for i, work := range works(b) {
 			replay.next(b.Part(i, i+1), work)
 		}
@@ -71,11 +72,11 @@ func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, er
 		o.Finish()
 	}
 
-	r := t.newResult("measured")
+	r := newResult(d, "measured")
 	c.fill(r, t.sim)
 	r.DuplicateRecords = new(int(m.Duplicates))
 	r.LostRecords = new(replay.lost)
-	if t.config.Kafka == nil || !t.config.Kafka.Share {
+	if d.config.Kafka == nil || !d.config.Kafka.Share {
 		r.CommittedLagMax = new(int(m.CommittedLagMax))
 	}
 	r.complete(e, t.spec.Strategies[0])
@@ -132,8 +133,8 @@ func (r *replay) next(record routers.Batch, work int64) {
 
 // useMeasuredPhases starts each phase when the real producers first used one of its added partitions. Otherwise
 // imbalance would count a partition as idle before they knew of it.
-func (t *replication) useMeasuredPhases(m *Measurement) error {
-	layouts, phases, createdAt := t.config.Layouts(), t.producers.phases, t.collectors.balance.createdAt
+func useMeasuredPhases(d *deployment, createdAt []int64, m *Measurement) error {
+	layouts, phases := d.config.Layouts(), d.producers.phases
 	// Going backwards leaves each slot with the first phase that has it.
 	addedIn := make([]int, len(createdAt))
 	for p, layout := range slices.Backward(layouts) {
@@ -156,6 +157,6 @@ func (t *replication) useMeasuredPhases(m *Measurement) error {
 	for slot, p := range addedIn {
 		createdAt[slot] = phases[p].from
 	}
-	t.producers.enterPhase(0)
+	d.producers.enterPhase(0)
 	return nil
 }

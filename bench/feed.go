@@ -24,7 +24,7 @@ func (o Runner) feed(ctx context.Context, stream *traffic.Stream, replications [
 		generator.Go(func() { next.fill(stream) })
 		_, err := parallelMap(o.Workers, replications, func(t *replication) (struct{}, error) {
 			for i := range current.n {
-				t.producers.push(&current.batches[i].Batch)
+				t.deployment.producers.push(&current.batches[i].Batch)
 			}
 			return struct{}{}, nil
 		})

@@ -5,7 +5,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/fault"
 	"github.com/keyspread/keyspread/partition/routers"
@@ -60,7 +59,7 @@ func SetupOf(e *Experiment) (Setup, error) {
 	if err != nil {
 		return Setup{}, err
 	}
-	c := t.config
+	c := t.deployment.config
 	return Setup{
 		Duration: c.Duration, Layouts: c.Layouts(), Resizes: c.Resizes, Members: c.Members, Stops: c.Stops, Kafka: c.Kafka,
 		ParallelPartitions: c.ParallelPartitions, SchedulesTenants: c.Fair != nil || c.Quota != nil,
@@ -80,23 +79,24 @@ func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err
 	if err != nil {
 		return err
 	}
+	d := t.deployment
 	// Real producers see new partitions at a time that nobody knows in advance, so each record needs a slot for every
 	// layout.
-	routing, err := newAllLayouts(t)
+	routing, err := newAllLayouts(t.spec, d)
 	if err != nil {
 		return err
 	}
-	works := engine.ServiceTimes(t.config.Service, e.Seed)
-	r := Record{Slots: make([]int32, len(t.producers.phases))}
-	return t.drain(ctx, t.stream.Stream, func(b *routers.Batch, current []int32) error {
-		slots := routing.route(b, t.producers.phase, current)
+	works := engine.ServiceTimes(d.config.Service, e.Seed)
+	r := Record{Slots: make([]int32, len(d.producers.phases))}
+	return d.producers.drain(ctx, d.stream.Stream, func(b *routers.Batch, current []int32) error {
+		slots := routing.route(b, d.producers.phase, current)
 		for i, work := range works(b) {
 			r = Record{Time: b.Time[i], Work: work, Slots: r.Slots}
 			if b.Key[i] != routers.NullKey {
-				r.Key = t.stream.keys.Key(int(b.Key[i]))
+				r.Key = d.stream.keys.Key(int(b.Key[i]))
 			}
 			if b.Tenant != nil {
-				r.Tenant = partition.TenantName(t.stream.tenants.Names[b.Tenant[i]])
+				r.Tenant = partition.TenantName(d.stream.tenants.Names[b.Tenant[i]])
 			}
 			if b.Source != nil {
 				r.Producer = int(b.Source[i])
@@ -122,8 +122,8 @@ type allLayouts struct {
 	slots  [][]int32 // by phase, the slots of the current batch
 }
 
-func newAllLayouts(t *replication) (*allLayouts, error) {
-	layouts := t.config.Layouts()
+func newAllLayouts(spec replicationSpec, d *deployment) (*allLayouts, error) {
+	layouts := d.config.Layouts()
 	a := &allLayouts{slots: make([][]int32, len(layouts))}
 	for _, l := range layouts {
 		a.final = append(a.final, l.SlotsIn(layouts[len(layouts)-1]))
@@ -133,11 +133,11 @@ func newAllLayouts(t *replication) (*allLayouts, error) {
 	}
 	// Routers have state, such as counts of load. Routing extra records through the replication's own would change its
 	// choices.
-	second, err := guarded(t.spec, t.stream.asGenerated)
+	second, err := guarded(spec, d.stream.asGenerated)
 	if err != nil {
 		return nil, err
 	}
-	a.others = second.producers.phases
+	a.others = second.deployment.producers.phases
 	return a, nil
 }
 
@@ -171,8 +171,9 @@ func openReplication(e *Experiment) (*replication, error) {
 	if err != nil {
 		return nil, err
 	}
-	for i := range t.producers.phases { // Real producers have moments of their own.
-		t.producers.phases[i].seenBy = nil
+	phases := t.deployment.producers.phases
+	for i := range phases { // Real producers have moments of their own.
+		phases[i].seenBy = nil
 	}
 	return t, nil
 }
@@ -180,23 +181,4 @@ func openReplication(e *Experiment) (*replication, error) {
 // asGenerated returns a replication whose generated keys keep their original names.
 func (s *sharedStream) asGenerated(spec replicationSpec) (*replication, error) {
 	return s.newReplication(spec, nil)
-}
-
-// drain passes a whole stream through the replication's producers to sink, instead of the simulator.
-func (t *replication) drain(ctx context.Context, stream *traffic.Stream, sink func(b *routers.Batch, slots []int32) error) error {
-	var failure error
-	t.producers.sink = func(b *routers.Batch, slots []int32) {
-		if failure == nil {
-			failure = sink(b, slots)
-		}
-	}
-	var b routers.Batch
-	for failure == nil && stream.Next(&b) {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		t.producers.push(&b)
-	}
-	t.producers.close()
-	return failure
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition/assignor"
-	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // simConfig returns the settings of the simulator for a duration in nanoseconds, without the layout and the resizes.
@@ -98,41 +97,6 @@ func (g Group) membership(changes []Change) (largest int, absences []sim.Stop) {
 	return largest, absences
 }
 
-// ownersFunc adapts an assignor for the simulator. Topics with their own consumer group use
-// round-robin assignment.
-//
-// g remembers the previous assignment, which the sticky assignors need, so each replication must have its own.
-func ownersFunc(a assignor.Assignor, g *assignor.Group) engine.Assignor {
-	return func(l routers.Layout, group int, present []bool) []int32 {
-		var members []int32
-		for m := range group {
-			if present[m] {
-				members = append(members, int32(m))
-			}
-		}
-		topics, slots := sharedTopics(l)
-		all := engine.RoundRobin(l, group, present)
-		for t, owners := range g.Rebalance(a, topics, members) {
-			copy(all[slots[t]:], owners)
-		}
-		return all
-	}
-}
-
-// sharedTopics returns the topics that the main consumer group reads, and the index in l of each
-// one's first partition.
-func sharedTopics(l routers.Layout) (topics []assignor.Topic, slots []int) {
-	slot := 0
-	for i, t := range l {
-		if i == 0 || t.Consumers == 0 {
-			topics = append(topics, assignor.Topic{Partitions: t.Partitions})
-			slots = append(slots, slot)
-		}
-		slot += t.Partitions
-	}
-	return topics, slots
-}
-
 // configureGroup applies what a strategy changes for the consumers.
 //
 // Most strategies only route records. Threads and share groups instead change how the records are read.
@@ -168,12 +132,12 @@ type groupCollector struct {
 }
 
 // routerStart returns groupCollector.startUntil.
-func (t *replication) routerStart() time.Duration {
+func routerStart(d *deployment, s *engine.Sim) time.Duration {
 	// The default router has learnt the traffic within its decay time, so a later overload is one of the traffic. The meters
 	// count whole seconds.
-	learning := min(strategy.OverflowDecayInRun(time.Duration(t.config.Duration)), strategy.MaxOverflowDecay)
-	until := time.Duration(t.sim.OverloadedUntil())
-	if !t.producers.keys.adapts() || until > learning+time.Second {
+	learning := min(strategy.OverflowDecayInRun(time.Duration(d.config.Duration)), strategy.MaxOverflowDecay)
+	until := time.Duration(s.OverloadedUntil())
+	if !d.producers.keys.adapts() || until > learning+time.Second {
 		return 0
 	}
 	return until

@@ -4,12 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"gonum.org/v1/gonum/floats"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -166,22 +164,4 @@ func (s *sharedStream) peaks(e *Experiment) *traffic.Peaks {
 		load := s.loadForTables(e)
 		return load.Peaks(inStream(load, s.keys.Key), func(n int) *keyload.Routing { return s.hashing(load, e.Topic.Client, n) })
 	})
-}
-
-// fillDoubts says how a recording was read, and whether the hot keys change.
-func (t *replication) fillDoubts(r *Result) {
-	e, load := t.spec.Experiment, t.spec.recording()
-	if s := t.stream.generated; e.Traffic.Keys == nil && len(s.rates.Windows) > 0 { // The traffic has hot keys or trends.
-		r.Findings = append(r.Findings, s.load(e, nil).HotKeysChangeAs(e.threadRate(), s.keyName)...)
-	}
-	if load == nil || load.Origin != nil || e.Traffic.Replays() && e.recorded() == nil { // Such a replay has other records.
-		return
-	}
-	r.Findings = finding.Merge(r.Findings, once(t.stream, [2]any{"doubts", e.loadKey()}, func() []finding.Finding {
-		return slices.Concat(load.Counted.Findings, load.SuspectKey(), load.Doubts(), load.HotKeysChange(e.threadRate()))
-	}))
-	if load.Timed() {
-		r.WindowSeconds = seconds(load.Width)
-	}
-	r.OwnWindow = e.ofPeak > 0 && load.Bursty
 }

@@ -19,8 +19,12 @@ import (
 // A run of a minute has records of only a few of a million keys, and mostly of the large ones. So the tracker also
 // asks the router where the other keys would go. The shares are then those of all keys, as in a plan.
 type keyTracker struct {
-	replication *replication
-	today       []partition.Placement // by key
+	experiment *Experiment
+	stream     *sharedStream
+	strategy   strategy.Strategy
+	phases     []phase // of the producers
+	shareGroup bool
+	today      []partition.Placement // by key
 
 	keys     []keyState // nil for plain hashing on one count, whose records show nothing new
 	entities []keyState // nil unless order matters for users or tenants that are not the key
@@ -46,20 +50,27 @@ type keyState struct {
 // whenever that record reaches its partition by chance. More would make a router that detects hot keys take it for one.
 const probedRecords = 2
 
-func newKeyTracker(t *replication) *keyTracker {
-	k := &keyTracker{replication: t, today: t.stream.placements(t.spec.Topic.Client, t.spec.PartitionsToday)}
-	if t.shouldDiffer() || len(t.producers.phases) > 1 {
+func newKeyTracker(d *deployment) *keyTracker {
+	e := d.experiment
+	k := &keyTracker{
+		experiment: e, stream: d.stream, strategy: d.strategy, phases: d.producers.phases,
+		shareGroup: d.config.Kafka != nil && d.config.Kafka.Share,
+		today:      d.stream.placements(e.Topic.Client, e.PartitionsToday),
+	}
+	if shouldDiffer(k.strategy) || len(k.phases) > 1 {
 		k.keys = make([]keyState, len(k.today))
 	}
-	if n := t.stream.Entities(); n > 0 {
+	if n := k.stream.Entities(); n > 0 {
 		k.entities = make([]keyState, n)
 		k.byEntity = make([]int64, n)
-		if t.group(0).Threads > 1 {
+		if d.group(0).Threads > 1 {
 			k.firstKey = make([]int32, n)
 		}
 	}
 	return k
 }
+
+func (k *keyTracker) last() *phase { return &k.phases[len(k.phases)-1] }
 
 // enterPhase forgets the slots. A key that follows added partitions has moved, but is not split.
 func (k *keyTracker) enterPhase() {
@@ -72,7 +83,7 @@ func (k *keyTracker) enterPhase() {
 
 // add observes records that were routed during a phase.
 func (k *keyTracker) add(p *phase, b *routers.Batch, slots []int32) {
-	if period := k.replication.spec.SplitPeriod; period > 0 {
+	if period := k.experiment.SplitPeriod; period > 0 {
 		n, _ := slices.BinarySearch(b.Time, int64(period))
 		b, slots = new(b.Part(0, n)), slots[:n]
 	}
@@ -137,8 +148,8 @@ func (k *keyTracker) differs(p *phase, key int, slots []int) bool {
 // probe routes further records of the keys that have had too few. It changes the state of the last router, so the run
 // must be over.
 func (k *keyTracker) probe() {
-	stream, p := k.replication.stream, k.replication.producers.last()
-	if k.keys == nil || dropsKeys(k.replication.strategy) {
+	stream, p := k.stream, k.last()
+	if k.keys == nil || dropsKeys(k.strategy) {
 		return
 	}
 	if p.observed != nil {
@@ -178,7 +189,7 @@ func (k *keyTracker) probe() {
 //
 // Without this, round robin would seem to keep the order of every key that has had only one record.
 func (k *keyTracker) finishObserving() {
-	t, p := k.replication, k.replication.producers.last()
+	p := k.last()
 	if p.observed == nil || k.finished {
 		return
 	}
@@ -187,7 +198,7 @@ func (k *keyTracker) finishObserving() {
 		k.testSmallKeys(p)
 		return
 	}
-	for _, earlier := range t.producers.phases {
+	for _, earlier := range k.phases {
 		if earlier.observed != nil { // A strategy can have another kind of router on each count.
 			earlier.observed.checkSplitKeys()
 		}
@@ -200,8 +211,9 @@ func (k *keyTracker) finishObserving() {
 // testSmallKeys sends test records of the keys that have had few real ones, through a router that decides at run time. Their
 // result counts only if the real records confirm it.
 func (k *keyTracker) testSmallKeys(p *phase) {
-	t, actual := k.replication, p.observed.real
-	tester := t.newTester(t.streamInfo(), t.stream.Duration())
+	actual := p.observed.real
+	info := strategy.StreamInfo{RecordBytes: k.experiment.Traffic.MeanSize(), Tenants: k.stream.tenants}
+	tester := newTester(k.stream, info, k.stream.Duration())
 	tested := actual.clone()
 
 	// Whether a key moves is judged from as many records as with any other router, so that the churn is comparable.
@@ -218,7 +230,7 @@ func (k *keyTracker) testSmallKeys(p *phase) {
 	})
 
 	missingForOrder := func(key int) int { return testRecords - max(probedRecords, actual.records(key)) }
-	tester.producers = max(1, t.spec.Traffic.Producers) // Producers that disagree split a key too.
+	tester.producers = max(1, k.experiment.Traffic.Producers) // Producers that disagree split a key too.
 	tester.testAll(p, missingForOrder, tested.add)
 
 	if actual.confirm(tested) {
@@ -275,13 +287,13 @@ func (s *sharedStream) probes(keys []int32, first int) routers.Batch {
 
 // moves reports whether a key has a record on another partition than today. The keys must have been probed.
 func (k *keyTracker) moves(key int) bool {
-	p := k.replication.producers.last()
+	p := k.last()
 	switch {
 	case !k.today[key].Decided():
 		return false
-	case dropsKeys(k.replication.strategy): // Without its key, a record reaches the key's partition only by chance.
+	case dropsKeys(k.strategy): // Without its key, a record reaches the key's partition only by chance.
 		return true
-	case k.replication.spec.followed.split[key]:
+	case k.experiment.followed.split[key]:
 		return true
 	}
 	return k.keys != nil && k.keys[key].moved || k.differs(p, key, p.slotsOf(key))
@@ -289,36 +301,35 @@ func (k *keyTracker) moves(key int) bool {
 
 // splits reports whether the records of a key have no order any more.
 func (k *keyTracker) splits(key int) bool {
-	t := k.replication
-	if t.config.Kafka != nil && t.config.Kafka.Share || t.spec.followed.split[key] {
+	if k.shareGroup || k.experiment.followed.split[key] {
 		return true
 	}
 	// Quotas and fair queues treat the tenants of a key separately. With entities, order matters only within one of them.
-	if _, byTenant := t.strategy.(strategy.TenantPolicy); byTenant && k.entities == nil {
-		if _, oneTenant := t.stream.tenants.Owner(key); !oneTenant {
+	if _, byTenant := k.strategy.(strategy.TenantPolicy); byTenant && k.entities == nil {
+		if _, oneTenant := k.stream.tenants.Owner(key); !oneTenant {
 			return true
 		}
 	}
 	if k.adapts() {
 		return k.keys[key].split || k.keys[key].splitInTest
 	}
-	return slices.ContainsFunc(t.producers.phases, func(p phase) bool { return routers.SplitsKey(p.router, key) })
+	return slices.ContainsFunc(k.phases, func(p phase) bool { return routers.SplitsKey(p.router, key) })
 }
 
-func (k *keyTracker) adapts() bool { return routers.Adapts(k.replication.producers.phases[0].router) }
+func (k *keyTracker) adapts() bool { return routers.Adapts(k.phases[0].router) }
 
 // splitShare returns the share of all records whose key, user or tenant has no order any more.
 func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
 	k.finishObserving()
-	if k.entities == nil && k.adapts() && k.replication.spec.ofPeak > 0 {
+	if k.entities == nil && k.adapts() && k.experiment.ofPeak > 0 {
 		// The router would split other keys in other windows, so the share of the whole recording would be too low.
 		return k.splitInRun()
 	}
 	if k.entities == nil {
 		return t.Share(inStream(t, k.splits))
 	}
-	source := k.replication.spec.Traffic
-	hasRoom := k.replication.producers.last().slots > 1 || k.firstKey != nil
+	source := k.experiment.Traffic
+	hasRoom := k.last().slots > 1 || k.firstKey != nil
 	if source.KeepsOrder() == keytemplate.Never && hasRoom { // The next key of any entity can land anywhere.
 		return t.Share(func(int) bool { return true })
 	}
@@ -329,9 +340,35 @@ func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
 	return k.splitInRun()
 }
 
+// splitsAnyKey returns [Result.SplitsAnyKey], once the result has its SplitShare.
+func (k *keyTracker) splitsAnyKey(r *Result) bool {
+	if k.mayHaveMoreKeys && r.SplitShare < 1 {
+		return true
+	}
+	// An observed router may decide at run time only where a new key goes, and then keep that key there.
+	return k.adapts() && (!r.SplitObserved || r.SplitShare > 0)
+}
+
+// extendOrder gives the reordered share of a run in one window the period of the split share, which is the whole recording.
+// For example, salted keys have 60% of the window and 24% of the recording. If half of their records were reordered in the
+// window, the result is 12%, and not 30%.
+func (k *keyTracker) extendOrder(r *Result) {
+	if k.experiment.ofPeak == 0 || len(k.phases) > 1 { // Added partitions also reorder keys that are not split.
+		return
+	}
+	if inRun := k.splitInRun(); inRun > 0 && r.SplitShare < 1 {
+		r.ReorderedShare *= r.SplitShare / inRun
+	}
+	// A window can span two time buckets. The run then sends the keys of both at once, although they follow each other.
+	r.ReorderedUnknown = k.entities != nil && r.SplitShare > 0 && k.experiment.recording().Counted.KeyBucket > 0
+	if r.ReorderedUnknown {
+		r.WorstKeys = []ReorderedKey{}
+	}
+}
+
 // shareInRun returns the share of the run's records whose key meets a condition.
 func (k *keyTracker) shareInRun(meets func(key int) bool) float64 {
-	shares, sum := k.replication.stream.shares(), 0.0
+	shares, sum := k.stream.shares(), 0.0
 	for key := range k.today {
 		if meets(key) {
 			sum += shares(key)
@@ -363,10 +400,10 @@ func (k *keyTracker) splitInRun() float64 {
 // addPairs marks the entities whose keys can reach several partitions or threads, although no records of the run did. It
 // returns the share of the pairs that belong to such entities. hasRoom says whether there are several.
 func (k *keyTracker) addPairs(hasRoom bool) (share float64) {
-	t, p := k.replication, k.replication.producers.last()
+	p := k.last()
 	// Two generated keys share a partition only by the luck of their hashes, unless the router places whole tenants.
-	_, byTenant := t.strategy.(strategy.TenantPolicy)
-	apart := k.firstKey != nil || hasRoom && t.stream.isGenerated != nil && !byTenant
+	_, byTenant := k.strategy.(strategy.TenantPolicy)
+	apart := k.firstKey != nil || hasRoom && k.stream.isGenerated != nil && !byTenant
 	slotOf := func(key int32) int32 {
 		if p.observed != nil && p.observed.Adapts() {
 			return p.observed.seen().keys[key].first
@@ -376,7 +413,7 @@ func (k *keyTracker) addPairs(hasRoom bool) (share float64) {
 	}
 	first := slices.Repeat([]int32{-1}, len(k.entities)) // by entity, one of its keys
 	split := make([]bool, len(k.entities))
-	for pair := range t.stream.Pairs() {
+	for pair := range k.stream.Pairs() {
 		entity := pair.Value
 		if pair.Key == routers.NullKey { // The record has an order to keep, but no key that keeps it.
 			split[entity] = hasRoom
@@ -386,12 +423,12 @@ func (k *keyTracker) addPairs(hasRoom bool) (share float64) {
 			first[entity] = pair.Key
 		}
 		several := pair.Key != first[entity]
-		k.mayHaveMoreKeys = k.mayHaveMoreKeys || several && hasRoom && t.spec.Traffic.Ordering != nil
+		k.mayHaveMoreKeys = k.mayHaveMoreKeys || several && hasRoom && k.experiment.Traffic.Ordering != nil
 		if k.splits(int(pair.Key)) || several && (apart || slotOf(pair.Key) != slotOf(first[entity])) {
 			split[entity] = true
 		}
 	}
-	for pair := range t.stream.Pairs() {
+	for pair := range k.stream.Pairs() {
 		if split[pair.Value] {
 			k.entities[pair.Value].split = true
 			share += pair.Share

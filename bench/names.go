@@ -43,36 +43,6 @@ type medians struct {
 	split     *float64         // nil unless the router decides at run time which keys it splits
 }
 
-// fill sets the balance of a result. m may be nil.
-func (m *medians) fill(t *replication, r *Result) {
-	if m == nil {
-		return
-	}
-	r.KeySets = m.keySets
-	if m.split != nil {
-		r.SplitShare = *m.split
-	}
-	if t.holdsBack() { // The study has left out the quota, whose rates fit only the simulated key set.
-		return
-	}
-	if m.imbalance != nil {
-		t.setImbalance(r, *m.imbalance)
-	}
-	if s := m.balance; s != nil {
-		t.calculation = m.median
-		t.setBalance(r, keyload.Balance{
-			Utilisation: s.Utilisation.Median, MeanUtilisation: s.MeanUtilisation.Median, Imbalance: s.Imbalance.Median,
-		})
-		// Small fetches can raise the median above its range.
-		ends := func(x keysets.Range, median float64) [2]float64 { return [2]float64{x.Low, max(x.High, median)} }
-		r.overNames = map[string][2]float64{
-			"utilisation":     ends(s.Utilisation, r.Utilisation),
-			"meanUtilisation": ends(s.MeanUtilisation, r.MeanUtilisation),
-			"imbalance":       ends(s.Imbalance, s.Imbalance.Median),
-		}
-	}
-}
-
 // renames reports whether a replication's strategy is evaluated over key sets, instead of with the keys' original names.
 func (s *sharedStream) renames(spec replicationSpec) bool {
 	hasOwnWindow := (spec.ofPeak > 0 || spec.inWindows()) && spec.recording().Bursty
@@ -106,7 +76,7 @@ func (s *sharedStream) mediansFor(ctx context.Context, spec replicationSpec) (*m
 // A study evaluates one strategy over the key sets.
 type study struct {
 	*keysets.Sets
-	generated *replication // with the keys' original names; it is prepared, but never simulated
+	generated *deployment // with the keys' original names
 	spec      replicationSpec
 
 	// sized is set for a strategy that measures the tenants to find its size. That takes a pass over all records, so it
@@ -123,8 +93,7 @@ func newStudy(s *sharedStream, spec replicationSpec) (*study, error) {
 	st := &study{spec: spec, rates: map[int]*traffic.Rates{}}
 	var named []int
 	measures := false
-	st.generated = &replication{spec: spec, stream: s}
-	info := st.generated.streamInfo()
+	info := streamInfo(spec, s)
 	info.OnNamedKey = func(key int) { named = append(named, key) }
 	peaks := info.Peaks
 	info.Peaks = sync.OnceValue(func() *traffic.Peaks {
@@ -147,7 +116,8 @@ func newStudy(s *sharedStream, spec replicationSpec) (*study, error) {
 			return s.tenants.Names[tenant]
 		}
 	}
-	if err := st.generated.prepare(info); err != nil {
+	var err error
+	if st.generated, err = deploy(spec, s, nil, info); err != nil {
 		return nil, err
 	}
 	if measures {
@@ -160,41 +130,41 @@ func newStudy(s *sharedStream, spec replicationSpec) (*study, error) {
 
 // fixSize gives the strategy the size that has the median number of slots over some key sets. A result describes one consumer
 // group, but a separate topic can need two consumers with one key set, and four with another.
-func (st *study) fixSize() error {
+func (st *study) fixSize() (err error) {
 	const keySets = 51 // Each takes a table. With fewer, chance would more often decide between two sizes.
-	var replications []*replication
+	var deployments []*deployment
 	for i := range min(keySets, cmp.Or(st.Limit, keySets)) {
-		t := &replication{spec: st.spec, stream: st.generated.stream}
 		info := st.reducedInfo(keysets.Set{Index: i}, st.Table(i), func(position int) int { return st.Large[position] })
-		if err := t.prepare(info); err != nil {
+		d, err := deploy(st.spec, st.generated.stream, nil, info)
+		if err != nil {
 			return err
 		}
-		replications = append(replications, t)
+		deployments = append(deployments, d)
 	}
-	slices.SortStableFunc(replications, func(a, b *replication) int {
+	slices.SortStableFunc(deployments, func(a, b *deployment) int {
 		return cmp.Or(a.config.Layout.Slots()-b.config.Layout.Slots(), a.producers.hotKeyCount()-b.producers.hotKeyCount())
 	})
-	st.sized, st.fitsLoads = replications[len(replications)/2].strategy, false
-	st.generated.medians = &medians{strategy: st.sized}
-	return st.generated.prepare(st.generated.streamInfo())
+	st.sized, st.fitsLoads = deployments[len(deployments)/2].strategy, false
+	st.generated, err = deployRoutes(st.spec, st.generated.stream, st.sized)
+	return err
 }
 
 func (st *study) run(ctx context.Context) (m *medians, err error) {
 	defer fault.Recover(&err)
-	t := st.generated
-	if st.fitsLoads && len(t.config.Layout) > 1 {
+	if st.fitsLoads && len(st.generated.config.Layout) > 1 {
 		if err := st.fixSize(); err != nil {
 			return nil, err
 		}
 	}
-	treatsSmallKeys := t.producers.hotKeyCount() > len(st.Large)
-	stateless := t.isStateless(&t.producers.phases[0])
-	if stateless && st.hashesNames && t.producers.observes() { // Every function gets the tenants' names, but few hash them.
+	d := st.generated
+	treatsSmallKeys := d.producers.hotKeyCount() > len(st.Large)
+	stateless := d.prober().isStateless(&d.producers.phases[0])
+	if stateless && st.hashesNames && d.producers.observes() { // Every function gets the tenants' names, but few hash them.
 		if st.hashesNames, err = st.dependsOnTenantNames(); err != nil {
 			return nil, err
 		}
 	}
-	if dropsKeys(t.strategy) || stateless && !st.hashesNames && !treatsSmallKeys {
+	if dropsKeys(d.strategy) || stateless && !st.hashesNames && !treatsSmallKeys {
 		if m, err = st.calculate(ctx); !errors.Is(err, keysets.ErrNeedsRecords) {
 			return m, err
 		}
@@ -205,8 +175,7 @@ func (st *study) run(ctx context.Context) (m *medians, err error) {
 // dependsOnTenantNames reports whether a router without state puts any key elsewhere if only the tenants are renamed.
 func (st *study) dependsOnTenantNames() (bool, error) {
 	stream, before := st.generated.stream, &st.generated.producers.phases[0]
-	renamed := replication{spec: st.spec, stream: stream.named(0, stream.keys)}
-	after, _, err := st.build(renamed.streamInfo())
+	after, _, err := st.build(streamInfo(st.spec, stream.named(0, stream.keys)))
 	if errors.Is(err, keysets.ErrNeedsRecords) { // Even the topics differ.
 		return true, nil
 	} else if err != nil {
@@ -222,7 +191,7 @@ func (st *study) dependsOnTenantNames() (bool, error) {
 
 // today returns plain hashing on today's topic, from which all strategies start.
 func (st *study) today() *keysets.Today {
-	e, change := st.spec.Experiment, st.generated.change()
+	e, change := st.spec.Experiment, newRollout(st.generated).change
 	g := e.groupToday()
 	key := backlogKey{todayKey{st.Traffic, e.Topic.Client, e.PartitionsToday}, e.consumersToday, g.Threads, g.Rate, e.Group.Assignor}
 	return once(st.generated.stream, [2]any{key, change.Transit}, func() *keysets.Today {
@@ -238,8 +207,8 @@ func (st *study) under(m keysets.Set) *sharedStream {
 
 // setup returns the first router of the strategy, which must have no state.
 func (st *study) setup(ctx context.Context) (keysets.Setup, error) {
-	t, first := st.generated, &st.generated.producers.phases[0]
-	if dropsKeys(t.strategy) {
+	d, first := st.generated, &st.generated.producers.phases[0]
+	if dropsKeys(d.strategy) {
 		return keysets.Keyless(first.slots), nil
 	}
 	build := func(m keysets.Set, keys *keytable.Table, keyOf func(int) int) (keysets.Placer, error) {
@@ -247,7 +216,7 @@ func (st *study) setup(ctx context.Context) (keysets.Setup, error) {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return keysets.Placer{}, err
 		}
-		return keysets.Placer{Slots: p.slotsOf, Unkeyed: t.unkeyed(p, st.Traffic), HotKeys: hotKeys}, nil
+		return keysets.Placer{Slots: p.slotsOf, Unkeyed: d.prober().unkeyed(p, st.Traffic), HotKeys: hotKeys}, nil
 	}
 	generated := func(key int) int { return first.slotsOf(key)[0] }
 	return st.Probed(keysets.Setup{Partitions: first.partitions, Fitted: st.fitsLoads, Generated: generated}, first.slots, build)
@@ -255,7 +224,7 @@ func (st *study) setup(ctx context.Context) (keysets.Setup, error) {
 
 // calculate returns the medians of a router without state.
 func (st *study) calculate(ctx context.Context) (*medians, error) {
-	t, group := st.generated, st.generated.group(0)
+	d, group := st.generated, st.generated.group(0)
 	setup, err := st.setup(ctx)
 	if err != nil {
 		return nil, err
@@ -264,11 +233,11 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &medians{stream: t.stream, strategy: st.sized}
-	if len(t.producers.phases) == 1 {
+	m := &medians{stream: d.stream, strategy: st.sized}
+	if len(d.producers.phases) == 1 {
 		m.cost = new(st.today().Switch(routings, group))
 	}
-	if dropsKeys(t.strategy) { // The key sets have mattered only for today's backlog.
+	if dropsKeys(d.strategy) { // The key sets have mattered only for today's backlog.
 		return m, nil
 	}
 	summary := keysets.Summarise(routings.Balances(group))
@@ -277,11 +246,11 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 		return nil, err
 	}
 	m.stream, m.keySets = st.under(typical), len(summary.Nearest)
-	if t.hasStableGroup() {
+	if d.hasStableGroup() {
 		m.balance = &summary
 		median := keyload.Setup{Routing: routings.Routing(summary.Nearest[0]), Group: group}
-		m.median = t.stream.calculate(st.spec.Experiment, st.Traffic, median)
-		m.delay = routings.Delay(t.stream.others(st.spec.Experiment, st.Traffic), group)
+		m.median = d.stream.calculate(st.spec.Experiment, st.Traffic, median)
+		m.delay = routings.Delay(d.stream.others(st.spec.Experiment, st.Traffic), group)
 	}
 	return m, st.confirm(m.stream, summary)
 }
@@ -291,17 +260,16 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 func (st *study) confirm(typical *sharedStream, s keysets.Summary) (err error) {
 	p := &st.generated.producers.phases[0]
 	if typical.keys != st.generated.stream.keys { // Otherwise the names cannot sway the loads, and that router is the same.
-		t := replication{spec: st.spec, stream: typical, producers: new(producers)}
-		if p, _, err = st.build(t.streamInfo()); err != nil {
+		if p, _, err = st.build(streamInfo(st.spec, typical)); err != nil {
 			return err
 		}
-		if !t.isStateless(p) {
+		if !(prober{st.spec.Experiment, typical}).isStateless(p) {
 			return keysets.ErrNeedsRecords
 		}
 	}
 	// The small keys can be unlucky with their original names, but hardly by this much beyond the range of all key sets.
 	const slack = 1.1
-	u := st.Balance(st.Route(p.slotsOf, st.generated.unkeyed(p, st.Traffic)), st.generated.group(0)).Utilisation
+	u := st.Balance(st.Route(p.slotsOf, st.generated.prober().unkeyed(p, st.Traffic)), st.generated.group(0)).Utilisation
 	if u < s.Utilisation.Low/slack || u > s.Utilisation.High*slack {
 		return keysets.ErrNeedsRecords
 	}
@@ -315,7 +283,7 @@ func (st *study) build(info strategy.StreamInfo) (_ *phase, hotKeys int, err err
 		return nil, 0, err
 	}
 	p := producers{phases: []phase{{partitions: st.spec.Topic.Partitions}}}
-	if err := p.buildRouters(s, info, false, st.generated.observe); err != nil {
+	if err := p.buildRouters(s, info, false, surveyor{st.generated.stream, st.spec.assumed}.observe); err != nil {
 		return nil, 0, err
 	}
 	if !slices.Equal(p.layout(0), st.generated.producers.layout(0)) { // The group would differ between the key sets.
@@ -327,7 +295,7 @@ func (st *study) build(info strategy.StreamInfo) (_ *phase, hotKeys int, err err
 // reducedInfo describes a stream that has only the large keys of a key set, and some probes without records.
 func (st *study) reducedInfo(m keysets.Set, keys *keytable.Table, keyOf func(i int) int) strategy.StreamInfo {
 	stream := st.generated.stream
-	info := st.generated.streamInfo()
+	info := streamInfo(st.spec, stream)
 	info.Keys = keys
 	if st.rates[keys.Len()] == nil {
 		st.rates[keys.Len()] = stream.rates.Select(st.Large, keys.Len())
@@ -350,7 +318,7 @@ const (
 
 // route returns the medians of any router, from the records of a few key sets.
 func (st *study) route(ctx context.Context) (*medians, error) {
-	t, e, n := st.generated, st.spec.Experiment, st.spec.Topic.Partitions
+	d, e, n := st.generated, st.spec.Experiment, st.spec.Topic.Partitions
 	hashed := st.StudyHashed(st.Digests, n, keysets.Most)
 	most := int(min(routedRecords/max(1, e.Traffic.Records()), routedKeySets))
 	if large, small := st.Matter(e.maxPartitions()); !large && !small && !st.hashesNames {
@@ -361,7 +329,10 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	var costs []keyload.Cost
 	var splits []float64
 	for _, m := range sample {
-		routed := &replication{spec: st.spec, stream: st.under(m)}
+		routed, err := deployRoutes(st.spec, st.under(m), nil)
+		if err != nil {
+			return nil, err
+		}
 		balance, cost, err := st.judge(ctx, routed)
 		if err != nil {
 			return nil, err
@@ -374,7 +345,7 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	}
 	summary := keysets.Summarise(balances)
 	m, typical := &medians{keySets: len(sample)}, summary.Nearest[0]
-	if len(t.producers.phases) == 1 {
+	if len(d.producers.phases) == 1 {
 		m.imbalance = &summary.Imbalance.Median
 		m.cost = new(st.today().WithBacklog(keysets.MeanCost(costs)))
 	}
@@ -382,7 +353,7 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 		m.split = new(stat.Mean(splits, nil))
 	}
 	// The ordering loss of an observed router includes test records, and so does not show which of the runs is typical.
-	if splits != nil && !t.producers.observes() {
+	if splits != nil && !d.producers.observes() {
 		// A router that holds a budget has the same utilisation with every key set, so choose by the ordering loss as well.
 		for i, b := range balances {
 			asBusy := scalar.EqualWithinRel(b.Utilisation, summary.Utilisation.Median, runNoise-1)
@@ -395,30 +366,27 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	return m, nil
 }
 
-// judge prepares a replication, and returns its balance and the cost of rolling out its strategy.
-func (st *study) judge(ctx context.Context, t *replication) (b keyload.Balance, _ keyload.Cost, err error) {
-	if err := t.prepare(t.streamInfo()); err != nil {
+// judge returns the balance of a deployment, and the cost of rolling out its strategy.
+func (st *study) judge(ctx context.Context, d *deployment) (b keyload.Balance, _ keyload.Cost, err error) {
+	d.producers.keys = newKeyTracker(d)
+	routing := d.routing(d.producers.last(), st.Traffic)
+	if routing != nil && len(d.producers.phases) == 1 { // The router needs all keys or tenants, but no records.
+		b = st.Balance(routing, d.group(0))
+	} else if b, err = meterRecords(ctx, d); err != nil {
 		return b, keyload.Cost{}, err
 	}
-	t.producers.keys = newKeyTracker(t)
-	routing := t.routing(t.producers.last(), st.Traffic)
-	if routing != nil && len(t.producers.phases) == 1 { // The router needs all keys or tenants, but no records.
-		b = st.Balance(routing, t.group(0))
-	} else if b, err = t.meter(ctx); err != nil {
-		return b, keyload.Cost{}, err
-	}
-	return b, t.switchCost(st.Traffic, routing, b.Utilisation), nil
+	return b, switchCost(d, st.Traffic, routing, b.Utilisation), nil
 }
 
-// meter passes the records through the producers, and meters their slots instead of simulating the consumers.
-func (t *replication) meter(ctx context.Context) (keyload.Balance, error) {
-	meter, err := engine.NewMeter(t.config, t.group(0))
+// meterRecords passes the records through the producers, and meters their slots instead of simulating the consumers.
+func meterRecords(ctx context.Context, d *deployment) (keyload.Balance, error) {
+	meter, err := engine.NewMeter(d.config, d.group(0))
 	if err != nil {
-		return keyload.Balance{}, t.spec.fromEngine(err)
+		return keyload.Balance{}, d.experiment.fromEngine(err)
 	}
-	loads := collect.NewLoads(t.config.Layout.Slots())
-	err = t.drain(ctx, t.stream.Again(), func(b *routers.Batch, slots []int32) error {
-		if t.producers.phase > 0 { // The key set should be typical of the setup at the start.
+	loads := collect.NewLoads(d.config.Layout.Slots())
+	err = d.producers.drain(ctx, d.stream.Again(), func(b *routers.Batch, slots []int32) error {
+		if d.producers.phase > 0 { // The key set should be typical of the setup at the start.
 			return nil
 		}
 		meter.Add(b, slots)
@@ -426,7 +394,7 @@ func (t *replication) meter(ctx context.Context) (keyload.Balance, error) {
 		return nil
 	})
 	amounts := loads.Records()
-	if t.config.Service.PerByte {
+	if d.config.Service.PerByte {
 		amounts = loads.Bytes()
 	}
 	return keyload.Balance{Utilisation: meter.Finish(), Imbalance: metrics.Imbalance(amounts)}, err

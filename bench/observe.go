@@ -96,12 +96,18 @@ func promisesNothing(r routers.Router) bool {
 	return true
 }
 
+// A surveyor gives a router that promises nothing the promises that its survey suggests.
+type surveyor struct {
+	stream  *sharedStream
+	assumed assumption
+}
+
 // observe wraps the router of a phase in an observedRouter, if the router promises nothing.
-func (t *replication) observe(p *phase, s strategy.Strategy, info strategy.StreamInfo) {
+func (v surveyor) observe(p *phase, s strategy.Strategy, info strategy.StreamInfo) {
 	if !promisesNothing(p.router) || dropsKeys(s) || keepsPartitioner(s) { // Those strategies have said it for their router.
 		return
 	}
-	r := &observedRouter{Router: p.router, layout: routers.LayoutOf(p.router, p.partitions), assumed: t.spec.assumed}
+	r := &observedRouter{Router: p.router, layout: routers.LayoutOf(p.router, p.partitions), assumed: v.assumed}
 	if followsRates(s) {
 		r.assumed = assumeNothing
 	}
@@ -109,7 +115,7 @@ func (t *replication) observe(p *phase, s strategy.Strategy, info strategy.Strea
 	r.survey = sync.OnceValue(func() *survey {
 		info.OnHotKeys, info.OnFinding = nil, nil // The test records must leave no trace in the result.
 		second.router = mustBuildAgain(s, info, second.partitions)
-		return takeSurvey(&second, t.newTester(info, 0))
+		return takeSurvey(&second, newTester(v.stream, info, 0))
 	})
 	r.real = newSightings(info.Keys.Len())
 	if r.assumed >= assumeSameKeys {
@@ -313,14 +319,14 @@ type tester struct {
 }
 
 // newTester returns a tester for the keys of a stream, whose first record has the given time in ns.
-func (t *replication) newTester(info strategy.StreamInfo, start int64) *tester {
+func newTester(stream *sharedStream, info strategy.StreamInfo, start int64) *tester {
 	const (
 		// At the full rate of the topic, test records could overload a partition, and a router could react to that.
 		shareOfRate = 0.1
 		// With a longer interval, the times for millions of keys would overflow.
 		longestInterval = 10 * time.Second
 	)
-	stream := t.stream.generated
+	stream = stream.generated
 	rate := once(stream, "total rate", func() float64 { return floats.Sum(stream.mean()) + stream.rates.Unkeyed })
 	interval := min(float64(time.Second)/(shareOfRate*rate), float64(longestInterval))
 	return &tester{info: info, now: start, interval: int64(interval), producers: 1}

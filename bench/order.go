@@ -23,28 +23,28 @@ func newOrderCollector(stream *sharedStream, slots int, mayReorder func(key int)
 	return &orderCollector{stream: stream, order: collect.NewOrder(entities, slots, mayReorder)}
 }
 
-// mayReorder returns a function that reports whether the replication can reorder a key's records, or nil if it can reorder
+// mayReorder returns a function that reports whether a deployment can reorder a key's records, or nil if it can reorder
 // those of any key.
 //
 // Tracking order takes memory for each key, and a key that stays on one partition and in one queue cannot be reordered.
 // With plain key hashing, that saves tracking any key.
-func (t *replication) mayReorder() func(key int) bool {
-	byKey := t.stream.Entities() == 0
-	resized := len(t.producers.phases) > 1
+func mayReorder(d *deployment) func(key int) bool {
+	byKey := d.stream.Entities() == 0
+	resized := len(d.producers.phases) > 1
 	// A user or a tenant can have keys on several partitions, and a resize can move any key.
 	if !byKey || resized {
 		return nil
 	}
 	return func(key int) bool {
-		if t.config.Kafka != nil && t.config.Kafka.Share {
+		if d.config.Kafka != nil && d.config.Kafka.Share {
 			return true
 		}
-		if t.config.Fair != nil {
-			if _, oneTenant := t.stream.tenants.Owner(key); !oneTenant {
+		if d.config.Fair != nil {
+			if _, oneTenant := d.stream.tenants.Owner(key); !oneTenant {
 				return true // Its records are in several fair queues.
 			}
 		}
-		return routers.SplitsKey(t.producers.phases[0].router, key)
+		return routers.SplitsKey(d.producers.phases[0].router, key)
 	}
 }
 

@@ -101,14 +101,14 @@ func TestGrowthMatchesMeasuredRuns(t *testing.T) {
 		e.Kafka.ConsumerMetadataAge = 2 * run.group * 1e9 // In the typical timing, the group waits for half of that.
 		replication, err := openReplication(e)
 		assert.NilError(t, err)
-		grown := &replication.producers.phases[1]
+		grown := &replication.deployment.producers.phases[1]
 		for _, after := range run.producers {
 			grown.seenBy = append(grown.seenBy, (30+after)*1e9)
 		}
 		grown.from = grown.seenBy[0]
-		replication.producers.enterPhase(0)
-		for b := new(routers.Batch); replication.stream.Next(b); {
-			replication.producers.push(b)
+		replication.deployment.producers.enterPhase(0)
+		for b := new(routers.Batch); replication.deployment.stream.Next(b); {
+			replication.deployment.producers.push(b)
 		}
 		r, err := replication.result()
 		assert.NilError(t, err)

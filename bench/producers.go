@@ -2,6 +2,7 @@ package bench
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"slices"
@@ -71,8 +72,8 @@ type phase struct {
 	renumbered []int32   // once the phase is over, the number that each of its slots has in the current phase
 	scratch    []int     // for slotsOf
 	oneSlot    [1]int    // likewise
-	unkeyed    []float64 // caches replication.unkeyed
-	probes     int       // counts the records of replication.unkeyedProbes
+	unkeyed    []float64 // caches prober.unkeyed
+	probes     int       // counts the records of prober.unkeyedProbes
 }
 
 // route calls the router, which may be the caller's own, and checks its slots.
@@ -150,7 +151,7 @@ func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, 
 	return nil
 }
 
-// An observer may replace the router of a phase; see [replication.observe].
+// An observer may replace the router of a phase; see [surveyor.observe].
 type observer func(*phase, strategy.Strategy, strategy.StreamInfo)
 
 // observes reports whether the strategy's router promises nothing, so that only its records show which keys it splits.
@@ -199,6 +200,25 @@ func (p *producers) push(b *routers.Batch) {
 		return
 	}
 	p.route(b)
+}
+
+// drain passes a whole stream through the producers to sink, instead of the simulator.
+func (p *producers) drain(ctx context.Context, stream *traffic.Stream, sink func(b *routers.Batch, slots []int32) error) error {
+	var failure error
+	p.sink = func(b *routers.Batch, slots []int32) {
+		if failure == nil {
+			failure = sink(b, slots)
+		}
+	}
+	var b routers.Batch
+	for failure == nil && stream.Next(&b) {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		p.push(&b)
+	}
+	p.close()
+	return failure
 }
 
 // close sends the records that the quota admits after the last batch.

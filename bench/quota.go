@@ -8,67 +8,69 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/minheap"
-	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// applyTenantPolicy installs the strategy's quota and fair queuing, if it has any.
-func (t *replication) applyTenantPolicy(info strategy.StreamInfo) error {
-	policy, ok := t.strategy.(strategy.TenantPolicy)
-	if !ok {
-		return nil
+// A throttle is the quota of a replication. It is nil if the strategy has none.
+type throttle struct {
+	rates    keyload.QuotaRates
+	stats    *quotaStats
+	admitted *admitted // nil if the quota is at the consumers
+}
+
+// installThrottle puts the quota of a deployment, if any, in front of its producers or its consumers.
+func installThrottle(d *deployment, model *quotaModel, info strategy.StreamInfo) (*throttle, error) {
+	quota := d.quota
+	if quota == nil {
+		return nil, nil
 	}
-	sharing, err := policy.Policy().WithDefaults(info, t.strategy)
-	if err != nil {
-		return err
-	}
-	if sharing.Fair {
-		t.config.Fair = &engine.FairQueue{
-			Quantum: quantum(t.config.Service),
-			Buffer:  cmp.Or(sharing.Buffer, strategy.DefaultBuffer),
-		}
-	}
-	quota := sharing.Quota
-	if quota == nil || t.spec.onlyRoutes {
-		return nil
-	}
-	if quota.Rate.Bytes && !t.spec.Traffic.HasSizes() {
-		return errors.New("the quota is in bytes, but the records have no sizes; give them sizes, or use a record rate")
+	if quota.Rate.Bytes && !d.experiment.Traffic.HasSizes() {
+		return nil, errors.New("the quota is in bytes, but the records have no sizes; give them sizes, or use a record rate")
 	}
 	limiter, err := quota.Limiter(info)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	t.quotas = t.spec.quotaRates(quota)
-	t.throttled = newQuotaStats(t.stream)
+	t := &throttle{rates: d.experiment.quotaRates(quota), stats: newQuotaStats(d.stream)}
 	if quota.At != strategy.AtConsumers {
-		t.producers.quota = newProducerQuota(limiter, quota.Rate.Bytes, t.throttled)
-		return t.admit()
+		d.producers.quota = newProducerQuota(limiter, quota.Rate.Bytes, t.stats)
+		t.admitted, err = model.admit(d, t.rates)
+		return t, err
 	}
 	// Consumers share no state, so each has a limiter of its own. A tenant on four consumers gets four times the rate.
-	t.config.Quota = &engine.ConsumerQuota{Bytes: quota.Rate.Bytes, New: func() tenancy.Admission {
+	d.config.Quota = &engine.ConsumerQuota{Bytes: quota.Rate.Bytes, New: func() tenancy.Admission {
 		own, _ := quota.Limiter(info) // The same call succeeded above.
-		return &consumerQuota{own, t.throttled}
+		return &consumerQuota{own, t.stats}
 	}}
-	return nil
+	return t, nil
 }
 
-// quantum returns the processing time in ns that a tenant gets per round of fair queuing: one record, or 16 KiB if
-// the throughput is in bytes.
-//
-// This is the quantum of deficit round-robin (Shreedhar and Varghese, 1995). A larger one makes a small tenant wait
-// longer for its turn. A smaller one needs several rounds for a typical record.
-func quantum(s sim.Service) int64 {
-	ns := s.Mean()
-	if s.PerByte {
-		// Record sizes are not known here, so the quantum is the default batch.size.
-		const quantumBytes = 16 << 10
-		ns *= quantumBytes
+// atProducers reports whether there is a quota, and the producers apply it.
+func (t *throttle) atProducers() bool { return t != nil && t.admitted != nil }
+
+// holdsBack reports whether a quota at the producers is below the peak of some tenant.
+func (t *throttle) holdsBack() bool {
+	return t.atProducers() && slices.Contains(t.admitted.HeldBack, true)
+}
+
+// apply returns the tenants whose peak exceeds the strategy's quota, or nil without a quota. A consumer that throttles a
+// tenant cannot read past that tenant's backlog, and so is added to the overload.
+func (t *throttle) apply(tenants *keyload.Tenants, overload *keyload.Overload, slotsOf func(key int) []int) []bool {
+	switch {
+	case t == nil:
+		return nil
+	case t.atProducers():
+		return t.admitted.HeldBack
 	}
-	return max(1, int64(ns))
+	held, throttling := tenants.AboveOnAny(t.rates, overload.Owners, slotsOf)
+	for _, consumer := range throttling {
+		overload.Set(consumer, true)
+	}
+	return held
 }
 
 // A producerQuota delays or rejects records before they reach the topic. A delayed record keeps

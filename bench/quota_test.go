@@ -92,7 +92,8 @@ func TestQuotaIsEnforced(t *testing.T) {
 		e.Traffic.Order, e.Traffic.Duration = traffic.ByTenant, time.Minute
 		replication, err := openReplication(e)
 		assert.NilError(t, err)
-		assert.NilError(t, replication.drain(t.Context(), replication.stream.Stream, func(b *routers.Batch, _ []int32) error {
+		d := replication.deployment
+		assert.NilError(t, d.producers.drain(t.Context(), d.stream.Stream, func(b *routers.Batch, _ []int32) error {
 			for i, at := range b.Time {
 				each(at, record{b.SendTimes()[i], b.Slice, b.First + i, b.Key[i], b.Entity[i], b.Tenant[i], b.Bytes[i], b.Source[i]})
 			}
@@ -119,7 +120,7 @@ func TestQuotaIsEnforced(t *testing.T) {
 			}
 			delete(left, r)
 			latest = at
-		}).throttled.total()
+		}).throttle.stats.total()
 		assert.Equal(t, int64(len(left)), throttled.Rejected+throttled.Held)
 	}
 }

@@ -50,8 +50,8 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 	if !stream.load(c.Today, nil).HasKeys() { // No key has a partition to leave.
 		return nil
 	}
-	today := &replication{spec: replicationSpec{Experiment: c.Today, onlyRoutes: true}, stream: stream}
-	if err := today.prepare(today.streamInfo()); err != nil {
+	today, err := deployRoutes(replicationSpec{Experiment: c.Today}, stream, nil)
+	if err != nil {
 		return err
 	}
 	group := c.Later.groupOn(routers.Layout{{Partitions: c.Later.Topic.Partitions}}, c.Later.Group.Consumers)
@@ -61,8 +61,8 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 	}
 	var cost keyload.Cost
 	if moves != nil {
-		cost = today.costOf(stream.load(c.Today, nil), keyload.Setup{Group: group}, r.Utilisation, moves)
-	} else if cost, err = c.meanCost(today, group, r.Utilisation); err != nil {
+		cost = newRollout(today).cost(stream.load(c.Today, nil), keyload.Setup{Group: group}, r.Utilisation, moves)
+	} else if cost, err = c.meanCost(stream, group, r.Utilisation); err != nil {
 		return err
 	}
 	r.setCost(cost)
@@ -117,8 +117,8 @@ func (c KeyChange) recordedMoves(s *sharedStream) func(key int) bool {
 }
 
 // meanCost returns the mean cost over the key sets. It takes the backlog of all keys, and the part of those that moves.
-func (c KeyChange) meanCost(today *replication, group keyload.Group, utilisation float64) (keyload.Cost, error) {
-	st, err := newStudy(today.stream, today.spec)
+func (c KeyChange) meanCost(today *sharedStream, group keyload.Group, utilisation float64) (keyload.Cost, error) {
+	st, err := newStudy(today, replicationSpec{Experiment: c.Today})
 	if err != nil {
 		return keyload.Cost{}, err
 	}

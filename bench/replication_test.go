@@ -64,7 +64,7 @@ func infoOf(t *testing.T, e *Experiment) strategy.StreamInfo {
 	t.Helper()
 	replication, err := openReplication(e)
 	assert.NilError(t, err)
-	return replication.streamInfo()
+	return (&quotaModel{spec: replication.spec, stream: replication.deployment.stream}).streamInfo()
 }
 
 func TestWhatAStrategyKnows(t *testing.T) {

@@ -51,8 +51,8 @@ func Sized(e *Experiment) (_ []strategy.Strategy, err error) {
 	}
 	list := slices.Clone(e.Strategies)
 	for i, s := range list {
-		t := replication{spec: replicationSpec{Experiment: e, strategy: i}, stream: stream}
-		if list[i], err = sized(s, t.streamInfo()); err != nil {
+		model := quotaModel{spec: replicationSpec{Experiment: e, strategy: i}, stream: stream}
+		if list[i], err = sized(s, model.streamInfo()); err != nil {
 			return nil, &StrategyError{Strategy: i, Err: err}
 		}
 	}
@@ -80,7 +80,7 @@ func HasHotKey(e *Experiment) (_ bool, err error) {
 	// No key is hot by itself, but several smaller ones can overload a consumer together. Chosen salts would then move some.
 	moves := false
 	stream.tenants = nil // Salts do not need the noisy tenant, and finding it would take a pass over the keys.
-	info := (&replication{spec: replicationSpec{Experiment: e}, stream: stream}).streamInfo()
+	info := streamInfo(replicationSpec{Experiment: e}, stream)
 	info.OnHotKeys = func(keys int) { moves = moves || keys > 0 }
 	for _, n := range slices.Compact([]int{e.PartitionsToday, e.maxPartitions()}) {
 		info.Topic.Partitions = n

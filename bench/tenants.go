@@ -18,14 +18,14 @@ type tenantCollector struct {
 	noisy  []int
 }
 
-func newTenantCollector(t *replication, slots int) *tenantCollector {
-	names, warmup := t.stream.tenants.Names, int64(t.spec.Warmup)
+func newTenantCollector(d *deployment, slots int, noisy []string) *tenantCollector {
+	names, warmup := d.stream.tenants.Names, int64(d.experiment.Warmup)
 	return &tenantCollector{
-		stream: t.stream,
-		config: &t.config,
-		loads:  collect.NewTenants(len(names), slots, warmup, t.stream.Duration()),
+		stream: d.stream,
+		config: &d.config,
+		loads:  collect.NewTenants(len(names), slots, warmup, d.stream.Duration()),
 		warmup: warmup,
-		noisy:  indexesOf[int](names, t.noisyTenants()),
+		noisy:  indexesOf[int](names, noisy),
 	}
 }
 

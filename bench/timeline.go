@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
@@ -52,65 +53,74 @@ func (o Runner) Timeline(ctx context.Context, e *Experiment) (_ *metrics.Timelin
 
 // meterSteps has the simulator follow its meters over time, if the run has the times of the traffic. It returns [ErrNoTimes]
 // before the run, unless the recording has times that the run lacks.
-func (t *replication) meterSteps() (err error) {
-	e := t.spec.Experiment
+func meterSteps(d *deployment) (steps keyload.Steps, err error) {
+	e := d.experiment
 	if e.ofPeak > 0 && e.recording().Timed() {
-		return nil
-	} else if t.stream.rates.Steady() {
-		return ErrNoTimes
+		return steps, nil
+	} else if d.stream.rates.Steady() {
+		return steps, ErrNoTimes
 	}
 	start, speed := int64(0), 1.0
 	if e.Traffic.Replays() {
 		start, speed = e.Traffic.Trace[0].Time, cmp.Or(e.Traffic.Speed, 1)
 	}
 	recorded := func(ns int64) int64 { return int64(math.Round(float64(ns) * speed)) }
-	c := &t.config
-	t.steps, err = keyload.NewSteps(start, start+recorded(c.MeteredFrom()), start+recorded(c.Duration),
+	c := &d.config
+	steps, err = keyload.NewSteps(start, start+recorded(c.MeteredFrom()), start+recorded(c.Duration),
 		recorded(c.WindowLength()), recorded(int64(time.Second)))
-	t.steps.Dated = e.Traffic.Replays()
-	for step := range t.steps.Count {
-		c.StepEnds = append(c.StepEnds, int64(float64(t.steps.End(step)-start)/speed))
+	steps.Dated = e.Traffic.Replays()
+	for step := range steps.Count {
+		c.StepEnds = append(c.StepEnds, int64(float64(steps.End(step)-start)/speed))
 	}
-	return err
+	return steps, err
+}
+
+// A timelineMaker follows the consumers of a run over time.
+type timelineMaker struct {
+	experiment  *Experiment
+	stream      *sharedStream
+	consumers   []consumerUsage
+	calculation *calculation  // nil if the meter of the simulator gives the utilisation
+	sim         *engine.Sim   // nil if its meters have not followed the time
+	steps       keyload.Steps // of those meters
 }
 
 // timeline returns the result of [Timeline], once the run is over. The loads are those of the consumers in a result.
-func (t *replication) timeline(loads []metrics.ConsumerLoad) (*metrics.Timeline, error) {
-	consumers, _ := t.consumerUsages()
+func (m timelineMaker) timeline(loads []metrics.ConsumerLoad) (*metrics.Timeline, error) {
 	var sources []int
-	for _, u := range consumers {
+	for _, u := range m.consumers {
 		sources = append(sources, u.source)
 	}
-	c := t.calculation
+	c := m.calculation
 	if c == nil {
-		return t.meteredTimeline(consumers, sources, loads)
+		return m.meteredTimeline(sources, loads)
 	} else if c.setup.Routing == nil {
 		return nil, ErrNoTimeline
 	}
-	l, err := c.load.Timeline(c.setup, inModel(c.load, t.stream.hotKeys(t.spec.Experiment)))
+	l, err := c.load.Timeline(c.setup, inModel(c.load, m.stream.hotKeys(m.experiment)))
 	if err != nil {
-		if t.spec.ofPeak > 0 && t.spec.recorded() == nil { // The model has only the window of the run.
+		if m.experiment.ofPeak > 0 && m.experiment.recorded() == nil { // The model has only the window of the run.
 			return nil, ErrNoTimeline
 		}
 		return nil, err
 	}
-	return l.Describe(sources, loads, func(key int) partition.Name { return t.stream.keyName(streamKey(c.load, key)) }), nil
+	return l.Describe(sources, loads, func(key int) partition.Name { return m.stream.keyName(streamKey(c.load, key)) }), nil
 }
 
-func (t *replication) meteredTimeline(consumers []consumerUsage, sources []int, loads []metrics.ConsumerLoad) (*metrics.Timeline, error) {
-	if t.config.StepEnds == nil {
+func (m timelineMaker) meteredTimeline(sources []int, loads []metrics.ConsumerLoad) (*metrics.Timeline, error) {
+	if m.sim == nil {
 		return nil, ErrNoTimeline
 	}
-	l := &keyload.Timeline{Steps: t.steps}
-	for _, u := range t.sim.Usages() {
+	l := &keyload.Timeline{Steps: m.steps}
+	for _, u := range m.sim.Usages() {
 		l.Usages = append(l.Usages, u.Steps)
 	}
 	// The mean of a consumer that is stopped for half of the run is twice its busiest window.
 	aboveAllWindows := func(u consumerUsage) bool {
 		return u.Utilisation > keyload.WindowError*keyload.Highest(l.Usages[u.source])
 	}
-	if slices.ContainsFunc(consumers, aboveAllWindows) {
+	if slices.ContainsFunc(m.consumers, aboveAllWindows) {
 		return nil, ErrNoTimeline
 	}
-	return l.Describe(sources, loads, t.stream.keyName), nil
+	return l.Describe(sources, loads, m.stream.keyName), nil
 }

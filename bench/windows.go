@@ -62,13 +62,13 @@ func worstWindows(spec replicationSpec) (list []*Experiment, err error) {
 	if err != nil {
 		return nil, err
 	}
-	spec.onlyRoutes = true
-	t := &replication{spec: spec, stream: stream}
-	setup, calculated, err := t.setupForWindows()
+	d, err := deployRoutes(spec, stream, nil)
 	if err != nil {
 		return nil, err
 	}
-	tenants, noisy := t.protectedFrom()
+	finder := windowFinder{spec, d}
+	setup, calculated := finder.setup()
+	tenants, noisy := finder.protectedFrom()
 	if tenants != nil && tenants.Peak(noisy) != nil { // That is where a protection has to prove itself.
 		window, err := load.Surge(tenants.Peak(noisy), 1)
 		if window == nil {
@@ -101,15 +101,15 @@ func worstWindows(spec replicationSpec) (list []*Experiment, err error) {
 			windows = append(windows, w)
 		}
 	}
-	if p := &t.producers.phases[0]; p.observed != nil && !calculated && spec.hasOtherWindows() {
+	if p := &d.producers.phases[0]; p.observed != nil && !calculated && spec.hasOtherWindows() {
 		// A caller's router may solve the overload of hashing, and cause another one at another time.
 		likely := load.Route(inStream(load, p.observed.survey().likelySlots), keyload.Keyless(p.slots).Unkeyed)
-		w := load.WorstWindow(keyload.Setup{Routing: likely, Group: t.group(0)})
+		w := load.WorstWindow(keyload.Setup{Routing: likely, Group: d.group(0)})
 		if !slices.Contains(windows, w) {
 			windows = append(windows, w)
 		}
 	}
-	followed, err := t.followKeys()
+	followed, err := finder.followKeys()
 	if err != nil {
 		return nil, err
 	}
@@ -140,34 +140,40 @@ type followedKeys struct {
 	worst *keyload.Window
 }
 
+// A windowFinder knows what decides in which windows of a recording a strategy does worst.
+type windowFinder struct {
+	spec  replicationSpec
+	whole *deployment // sized for the whole recording
+}
+
 // followKeys builds the strategy's router for each window of the model, and asks it about every key. Those windows include
 // the busiest ones, and the peak of each hot key. The result is zero if the routing of one window holds in the others, or if
 // only records can show it.
-func (t *replication) followKeys() (followedKeys, error) {
-	if !followsRates(t.strategy) || !t.spec.hasOtherWindows() || routers.Adapts(t.producers.last().router) {
+func (f windowFinder) followKeys() (followedKeys, error) {
+	if !followsRates(f.whole.strategy) || !f.spec.hasOtherWindows() || routers.Adapts(f.whole.producers.last().router) {
 		return followedKeys{}, nil
 	}
-	load := t.spec.recording()
+	load := f.spec.recording()
 	windows := load.Windows
 	var worst *keyload.Window
 	var highest float64
 	split := map[int]bool{}
 	windowsAway := map[int]int{} // by key, in how many windows it is in a separate topic
 	for _, w := range windows {
-		during, err := t.during(w)
+		during, err := f.during(w)
 		if err != nil {
 			return followedKeys{}, err
 		}
 		p := during.producers.last()
-		if during.isStateless(p) {
-			routing := load.Route(inStream(load, p.slotsOf), during.unkeyed(p, load))
+		if during.prober().isStateless(p) {
+			routing := load.Route(inStream(load, p.slotsOf), during.prober().unkeyed(p, load))
 			setup := keyload.Setup{Routing: routing, Group: during.group(len(during.producers.phases) - 1)}
 			if utilisation := setup.UtilisationIn(w); utilisation > highest {
 				worst, highest = w, utilisation
 			}
 		}
-		for key := range t.stream.keys.Len() {
-			if !t.stream.hashes(t.spec.Topic.Client, key) {
+		for key := range f.whole.stream.keys.Len() {
+			if !f.whole.stream.hashes(f.spec.Topic.Client, key) {
 				continue
 			}
 			if routers.SplitsKey(p.router, key) {
@@ -188,49 +194,42 @@ func (t *replication) followKeys() (followedKeys, error) {
 	return followedKeys{split: split, hot: len(split) + alwaysAway, worst: worst}, nil
 }
 
-// during returns the replication with the producers that it would have in one window of the recording.
-func (t *replication) during(w *keyload.Window) (*replication, error) {
-	window, err := t.spec.recording().During(w)
+// during returns the deployment that the strategy would have in one window of the recording.
+func (f windowFinder) during(w *keyload.Window) (*deployment, error) {
+	window, err := f.spec.recording().During(w)
 	if err != nil {
 		return nil, err
 	}
-	spec := t.spec
+	spec := f.spec
 	spec.Experiment = spec.sending(window)
 	stream, err := openStream(spec.Experiment, spec.Seed, spec.maxPartitions())
 	if err != nil {
 		return nil, err
 	}
-	other := &replication{spec: spec, stream: stream}
-	if err := other.prepare(other.streamInfo()); err != nil {
-		return nil, err
-	}
-	return other, nil
+	return deployRoutes(spec, stream, nil)
 }
 
 // protectedFrom returns the tenants of the recording, and the first noisy one. The tenants are nil unless the strategy is a
 // protection, and the recording has that tenant.
-func (t *replication) protectedFrom() (_ *keyload.Tenants, noisy int) {
-	load := t.spec.recording()
-	indexes := indexesOf[int](load.Table.TenantNames(), t.noisyTenants())
-	if _, protects := t.strategy.(strategy.TenantPolicy); !protects || indexes == nil {
+func (f windowFinder) protectedFrom() (_ *keyload.Tenants, noisy int) {
+	load := f.spec.recording()
+	indexes := indexesOf[int](load.Table.TenantNames(), f.whole.stream.noisyTenants(f.spec))
+	if _, protects := f.whole.strategy.(strategy.TenantPolicy); !protects || indexes == nil {
 		return nil, 0
 	}
 	return load.Tenants(), indexes[0]
 }
 
-// setupForWindows returns the routing and the group by which a strategy's window is selected. For a router that decides at run
+// setup returns the routing and the group by which a strategy's window is selected. For a router that decides at run
 // time, calculated is false, and the routing is plain hashing: such a router has most to do where hashing is worst.
-func (t *replication) setupForWindows() (_ keyload.Setup, calculated bool, _ error) {
-	spec, load, n := t.spec, t.spec.recording(), t.spec.Topic.Partitions
-	if err := t.prepare(t.streamInfo()); err != nil {
-		return keyload.Setup{}, false, err
-	}
+func (f windowFinder) setup() (_ keyload.Setup, calculated bool) {
+	spec, load, n := f.spec, f.spec.recording(), f.spec.Topic.Partitions
 	if spec.hasOtherWindows() {
-		if routing := t.routing(&t.producers.phases[0], load); routing != nil {
-			return keyload.Setup{Routing: routing, Group: t.group(0)}, true, nil
+		if routing := f.whole.routing(&f.whole.producers.phases[0], load); routing != nil {
+			return keyload.Setup{Routing: routing, Group: f.whole.group(0)}, true
 		}
 	}
-	return keyload.Setup{Routing: load.Hashing(n), Group: spec.groupOn(routers.Layout{{Partitions: n}}, spec.Group.Consumers)}, false, nil
+	return keyload.Setup{Routing: load.Hashing(n), Group: spec.groupOn(routers.Layout{{Partitions: n}}, spec.Group.Consumers)}, false
 }
 
 // runWindows is like runBatch for such traffic. Each window has a table of keys, so the strategies run in turn.
@@ -267,24 +266,6 @@ func (o Runner) runWindows(ctx context.Context, b batch) (results []*Result, err
 		}
 	}
 	return results, nil
-}
-
-// extendOrder gives the reordered share of a run in one window the period of the split share, which is the whole recording.
-// For example, salted keys have 60% of the window and 24% of the recording. If half of their records were reordered in the
-// window, the result is 12%, and not 30%.
-func (t *replication) extendOrder(r *Result) {
-	k := t.producers.keys
-	if t.spec.ofPeak == 0 || len(t.producers.phases) > 1 { // Added partitions also reorder keys that are not split.
-		return
-	}
-	if inRun := k.splitInRun(); inRun > 0 && r.SplitShare < 1 {
-		r.ReorderedShare *= r.SplitShare / inRun
-	}
-	// A window can span two time buckets. The run then sends the keys of both at once, although they follow each other.
-	r.ReorderedUnknown = k.entities != nil && r.SplitShare > 0 && t.spec.recording().Counted.KeyBucket > 0
-	if r.ReorderedUnknown {
-		r.WorstKeys = []ReorderedKey{}
-	}
 }
 
 // runNoise is the factor by which two runs of equal load can differ in their utilisation. Without it, chance would decide
