@@ -24,3 +24,7 @@ const UnevenImbalance = 1.2
 // UtilisationLimit is the highest utilisation that counts as healthy, unless the user states another. Above it, queues
 // grow quickly, and an outage takes over four times as long to make up.
 const UtilisationLimit = 0.8
+
+// OverloadedShareLimit is the highest share of a group's possible assignments that may overload a consumer. A group gets another
+// assignment with most deployments, so at a higher share, a team would soon meet a bad one.
+const OverloadedShareLimit = 0.02

@@ -33,6 +33,7 @@
 //	choose the busiest windows                   [New] (windows.go), or [OfStream] for generated records (stream.go)
 //	the loads in those windows                   [Traffic.Balance] and [Traffic.Bound] (this file)
 //	the loads in the worst of all windows        [Traffic.Utilisation] and [Traffic.Imbalance] (worst.go)
+//	the loads over all likely assignments        [Traffic.Outcomes] (assignments.go, slotwindows.go)
 //	the hot keys' part of each consumer's load   [Traffic.Usages] (usage.go), and over time [Traffic.Timeline] (timeline.go)
 //	the keys and tenants that are delayed        [Others.Delay] (delay.go, overload.go)
 //	the tenants that cause the delay             [Tenants.Noisy] (noisy.go)

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"sync"
 
-	"gonum.org/v1/gonum/floats"
-
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -85,17 +83,14 @@ func (t *Traffic) withTable(hashed *Routing, table map[int][]int, isolates bool,
 
 // ratesIn returns the rates in a result of ownerPeaks, as that function has counted them.
 func (t *Traffic) ratesIn(at Span, hashed *Routing) traffic.WorstWindow {
-	worst := traffic.WorstWindow{Busiest: t.Scale * at.Amount}
+	worst := traffic.WorstWindow{Busiest: t.Scale * at.Amount, Hashed: t.slotRatesIn(hashed, at)}
 	if !t.Whole {
-		w := t.divided(*t.newWindow(at))
-		worst.Hashed = hashed.In(w).Slots
+		w := t.newWindow(at)
 		for _, k := range t.Top {
 			worst.Keys = append(worst.Keys, t.LoadOf(k.Key, w).Rate)
 		}
 		return worst
 	}
-	worst.Hashed = t.Count(hashed, at)
-	floats.Scale(t.Scale, worst.Hashed)
 	amounts := make([]float64, t.Keys)
 	for _, row := range t.Rows[at.from:at.to] {
 		amounts[row.Key] += t.amount(row)

@@ -5,21 +5,15 @@ import (
 	"math"
 	"slices"
 
-	"gonum.org/v1/gonum/stat"
-
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/metrics"
 )
 
 // A Range is the median of a figure over key sets, with its 10th and 90th percentile.
-type Range struct{ Median, Low, High float64 }
+type Range = keyload.Range
 
 // RangeOf returns the range of a figure that is given by key set.
-func RangeOf(values []float64) Range {
-	sorted := slices.Sorted(slices.Values(values))
-	at := func(share float64) float64 { return stat.Quantile(share, stat.Empirical, sorted, nil) }
-	return Range{Median: at(0.5), Low: at(0.1), High: at(0.9)}
-}
+func RangeOf(values []float64) Range { return keyload.RangeOf(values) }
 
 func rangeOf[T any](list []T, figure func(T) float64) Range {
 	values := make([]float64, len(list))
