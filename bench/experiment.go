@@ -20,6 +20,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/clientlib"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -114,8 +115,20 @@ type Group struct {
 	// Service says how fast one consumer thread processes records. It is enough to set Service.Rate, in records/s. The
 	// processing times are then exponentially distributed.
 	Service sim.Service
-	// Assignor assigns the partitions to the consumers. The default is [assignor.Range].
+	// Assignor assigns the partitions to the consumers. The default is that of Library, which is [assignor.Range] for Java.
+	//
+	// Sticky assignors and the broker's uniform assignor do not guarantee which partitions share a consumer. Such a group is
+	// judged over many assignments; see [Result.Assignments].
 	Assignor assignor.Assignor
+	// Library names the consumers' client library, as for [clientlib.Lookup]. Libraries have their own rules for the same
+	// assignor; see [assignor.Rule]. The default is the Java client.
+	Library string
+	// GrownFrom is the size from which the group has reached this one, because a sticky assignor keeps a part of the earlier
+	// assignment. It is zero for a new group.
+	GrownFrom assignor.Size
+	// Owners is a known assignment, such as that of a live group: the consumer of each partition, counted from 0. It replaces
+	// the assignor whenever the topic has that many partitions, and the group that many consumers.
+	Owners []int
 
 	// Threads is the number of processing threads in each consumer. The records of one key on one partition are processed in
 	// order, and all others in parallel. 0 and 1 both mean an ordinary, single-threaded consumer.
@@ -148,8 +161,10 @@ func (e Experiment) withDefaults() *Experiment {
 	e.PartitionsToday = cmp.Or(e.PartitionsToday, e.Topic.Partitions)
 	e.consumersToday = cmp.Or(e.consumersToday, e.Group.Consumers, e.PartitionsToday)
 	e.Group.Consumers = cmp.Or(e.Group.Consumers, e.Topic.Partitions)
-	// Range comes first in the Java consumer's default partition.assignment.strategy.
-	e.Group.Assignor = cmp.Or(e.Group.Assignor, assignor.Range)
+	if library, err := clientlib.Lookup(cmp.Or(e.Group.Library, clientlib.Java.Name)); err == nil { // Validate reports any other.
+		e.Group.Library = library.Name
+		e.Group.Assignor = cmp.Or(e.Group.Assignor, assignor.Assignor(library.Assignor))
+	}
 	if len(e.Strategies) == 0 {
 		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}}
 	}
@@ -311,8 +326,8 @@ func (e *Experiment) checkGroup() error {
 	if e.Group.Threads > 1 && e.Group.IdealQueues {
 		return finding.Conflict("Group.Threads", "Group.IdealQueues", "unset IdealQueues", "ideal queues have no threads")
 	}
-	if _, err := assignor.Parse(string(e.Group.Assignor)); err != nil {
-		return finding.Invalid("Group.Assignor", "", "%v", err)
+	if err := e.Group.checkAssignment(); err != nil {
+		return err
 	}
 	// The simulator has the rules for service times, speeds and stops. Building one applies them without a second copy.
 	config := e.simConfig(0, 0, int64(e.Traffic.Length()))

@@ -23,7 +23,7 @@ func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) e
 	config := engine.Config{
 		Producers:          e.Traffic.Producers,
 		Members:            members,
-		Assignor:           ownersFunc(g.Assignor, assignor.NewGroup(seed+uint64(timing))),
+		Assignor:           g.newAssignor(seed + uint64(timing)),
 		Service:            g.Service,
 		Speeds:             g.Speeds,
 		Stops:              slices.Concat(g.Stops, absences),

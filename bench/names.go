@@ -193,8 +193,7 @@ func (st *study) dependsOnTenantNames() (bool, error) {
 func (st *study) today() *keysets.Today {
 	e, change := st.spec.Experiment, newRollout(st.generated).change
 	g := e.groupToday()
-	key := backlogKey{todayKey{st.Traffic, e.Topic.Client, e.PartitionsToday}, e.consumersToday, g.Threads, g.Rate, e.Group.Assignor}
-	return once(st.generated.stream, [2]any{key, change.Transit}, func() *keysets.Today {
+	return once(st.generated.stream, [2]any{e.backlogKey(st.Traffic, g), change.Transit}, func() *keysets.Today {
 		return st.StudyHashed(st.Digests, e.PartitionsToday, keysets.Most).Today(g, change)
 	})
 }

@@ -1,11 +1,11 @@
 package bench
 
 import (
+	"fmt"
 	"math"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // A rollout prices a switch from today's key hashing to another setup.
@@ -39,7 +39,7 @@ func (o rollout) cost(load *keyload.Traffic, later keyload.Setup, utilisation fl
 	if !e.Traffic.Replays() || !load.Whole {
 		return load.Switch(c)
 	}
-	key := backlogKey{todayKey{load, e.Topic.Client, e.PartitionsToday}, e.consumersToday, c.From.Threads, c.From.Rate, e.Group.Assignor}
+	key := e.backlogKey(load, c.From.Group)
 	waiting := once(o.stream, key, func() keyload.Waiting { return load.Backlog(c.From) })
 	return load.Replayed(c, waiting, func(key int) bool { return moves != nil && moves(key) })
 }
@@ -67,11 +67,16 @@ type (
 	}
 	backlogKey struct {
 		todayKey
-		consumers, threads int
-		rate               float64
-		assignor           assignor.Assignor
+		threads int
+		rate    float64
+		owners  string
 	}
 )
+
+// backlogKey returns the key for the backlog that today's group has built.
+func (e *Experiment) backlogKey(load *keyload.Traffic, today keyload.Group) backlogKey {
+	return backlogKey{todayKey{load, e.Topic.Client, e.PartitionsToday}, today.Threads, today.Rate, fmt.Sprint(today.Owners)}
+}
 
 func (r *Result) setCost(cost keyload.Cost) {
 	r.KeysMovedShare, r.RecordsMovedShare = &cost.KeysMoved, &cost.RecordsMoved

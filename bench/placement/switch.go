@@ -20,7 +20,7 @@ func (c *churner) switchCost(m int, lag int64) (cost keyload.Cost, utilisation f
 	p, n := c.Effects, c.from.Partitions
 	// Added partitions bring no consumers, so some of today's then have the backlog of several partitions.
 	group := func(partitions int) keyload.Group {
-		owners := c.assignor().Owners(partitions, cmp.Or(p.Consumers, n))
+		owners := assignor.Rule{Assignor: c.assignor(), Library: c.Consumer.Name}.Owners(partitions, cmp.Or(p.Consumers, n))
 		return keyload.Group{Owners: owners, Threads: 1, Rate: cmp.Or(p.ConsumerRate, 1)}
 	}
 	change := keyload.Change{LagMax: float64(lag), Transit: sim.DefaultKafka(sim.Eager).Transit().Seconds()}
