@@ -128,9 +128,10 @@ func (a *Advice) ApplyUnder(c Conditions, t *traffic.Traffic, topic partition.To
 	if err != nil {
 		return nil, err
 	}
-	best, judged := a.Plans[0], s.planner
+	best, judged := a.Plans[0], s.model
 	if best.Containment != nil {
-		if judged = a.others(s.planner, s.alloc); judged == nil {
+		var remains bool
+		if judged, remains = a.others(s.model, s.alloc); !remains {
 			return nil, finding.Invalid("Traffic", "use a larger sample", "the input has only the keys that the plan leaves overloaded")
 		}
 	}
@@ -143,53 +144,53 @@ func (a *Advice) ApplyUnder(c Conditions, t *traffic.Traffic, topic partition.To
 	if !load.Fits {
 		s.findLargerGroups(load, best, judged)
 	}
-	load.Findings = append(s.doubts(), load.Findings...)
+	load.Findings = append(doubter{s.model}.doubts(s.demand.Choice), load.Findings...)
 	if err := a.judgeTimes(c, s, judged, load); err != nil {
 		return nil, err
 	}
 	return load, nil
 }
 
-// load returns the load and the verdict, without the doubts about the traffic. p is the planner of the situation, or that of the
+// load returns the load and the verdict, without the doubts about the traffic. m is the model of the situation, or that of the
 // other keys if the plan leaves some overloaded.
-func (s *situation) load(best *Proposal, p *planner) *Load {
-	whole, alloc := s.planner, s.alloc
+func (s *situation) load(best *Proposal, m model) *Load {
+	whole, alloc := s.model, s.alloc
 	written := whole.written(alloc)
-	if p != whole {
-		alloc = p.typical(alloc)
+	if m.estimate != whole.estimate {
+		alloc = m.typical(alloc)
 	}
-	d := p.demand
+	d := m.demand
 	defer func(rate float64) { d.ConsumerRate = rate }(d.ConsumerRate)
 	d.ConsumerRate *= s.capacityShare()
 	result := &Load{
-		Utilisation: p.utilisation(alloc), Limit: d.consumerLimit() / d.ConsumerRate,
-		HottestRate: written, PartitionLimit: p.partitionLimit(alloc),
-		Rate: d.designRate(), TodayRate: whole.demand.PeakRate, Scaled: !p.Measured,
+		Utilisation: m.utilisation(alloc), Limit: d.consumerLimit() / d.ConsumerRate,
+		HottestRate: written, PartitionLimit: m.partitionLimit(alloc),
+		Rate: d.designRate(), TodayRate: whole.demand.PeakRate, Scaled: !m.Measured,
 		KnownRate: whole.Known.Rate, LowerBound: whole.Known.LowerBound,
 		Partitions: alloc.partitions, Consumers: s.consumers, Threads: alloc.threadsEach(),
 	}
 	result.OneKey = alloc.hasThreads() && alloc.overflow == nil &&
-		p.busiestKey(alloc) > p.busiestConsumer(alloc)/float64(alloc.threads)
+		m.busiestKey(alloc) > m.busiestConsumer(alloc)/float64(alloc.threads)
 	// A plan is often just below its limit, so another sample of the same traffic exceeds that by chance. A check that
 	// failed then would soon be ignored. An overload is never excused.
-	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(alloc)
+	result.Fits = result.Utilisation <= 1+roundingSlack && m.withinError(alloc)
 	if best.LetsBurstsWait() && !result.Fits {
-		p.applyWait(result, alloc)
+		simulator{m, newRuns(m, nil)}.applyWait(result, alloc)
 	}
-	if p != whole && written > d.writeRate() { // See AboveWriteLimit.
+	if m.estimate != whole.estimate && written > d.writeRate() { // See AboveWriteLimit.
 		result.Fits, result.PartitionLimit = false, d.writeRate()
-	} else if p != whole {
-		result.HottestRate = p.written(alloc)
+	} else if m.estimate != whole.estimate {
+		result.HottestRate = m.written(alloc)
 	}
 	if alloc.quotas != nil {
-		p.applyQuotas(result, alloc, best)
+		limiter{m}.applyQuotas(result, alloc, best)
 	}
 	return result
 }
 
 // findLargerGroups says in a load that does not fit which groups would.
-func (s *situation) findLargerGroups(load *Load, best *Proposal, p *planner) {
-	fits := func(consumers, threads int) bool { return s.withGroup(consumers, threads).load(best, p).Fits }
+func (s *situation) findLargerGroups(load *Load, best *Proposal, m model) {
+	fits := func(consumers, threads int) bool { return s.withGroup(consumers, threads).load(best, m).Fits }
 	if consumers, threads := best.group(true); best.ConsumersToday > 0 && (consumers != load.Consumers || threads != load.Threads) {
 		load.HorizonFits = fits(consumers, threads)
 	}
@@ -200,7 +201,7 @@ func (s *situation) findLargerGroups(load *Load, best *Proposal, p *planner) {
 	}
 	fewest := load.Consumers + 1
 	if s.alloc.quotas == nil { // No group does better than an even load, and no overload fits.
-		fewest = max(fewest, ceil(load.Rate/p.capacity(load.Threads)))
+		fewest = max(fewest, ceil(load.Rate/m.capacity(load.Threads)))
 	}
 	// A bisection would not do, because one more consumer can put two hot partitions together.
 	const tries = 32 // Each can take a pass over a trace.
@@ -212,9 +213,9 @@ func (s *situation) findLargerGroups(load *Load, best *Proposal, p *planner) {
 }
 
 // judgeTimes adds the busiest window to a load, and withdraws an all-clear that the times of the traffic cannot support.
-func (a *Advice) judgeTimes(c Conditions, s *situation, p *planner, load *Load) error {
+func (a *Advice) judgeTimes(c Conditions, s *situation, m model, load *Load) error {
 	needsPeak := c.PeakRate == 0 && a.measured() && load.Fits
-	if f, hidden := p.HiddenPeak(); hidden && !p.Measured {
+	if f, hidden := m.HiddenPeak(); hidden && !m.Measured {
 		if needsPeak { // The planner would not take a rate from these times either.
 			f.Severity = finding.Blocker
 			load.Fits = false
@@ -224,18 +225,18 @@ func (a *Advice) judgeTimes(c Conditions, s *situation, p *planner, load *Load) 
 	} else if needsPeak && a.Demand.PeakRate == 0 && load.LowerBound {
 		return finding.Invalid("Demand.PeakRate", "give the peak rate", "the input shows only a part of the topic's rate")
 	}
-	if p.RecordedInTime() {
+	if m.RecordedInTime() {
 		alloc := s.alloc
-		if p != s.planner {
-			alloc = p.typical(alloc)
+		if m.estimate != s.estimate {
+			alloc = m.typical(alloc)
 		}
-		load.Start = p.StartOf(p.worstWindow(alloc).Span)
-		load.Window = time.Duration(p.Width)
-	} else if p.gaps != nil {
-		load.Findings = append(load.Findings, p.gaps...)
-		load.Fits = load.Fits && !finding.Blocked(p.gaps)
-	} else if a.Window != nil && !p.Timed() {
-		records, _ := p.Table.Total()
+		load.Start = m.StartOf(m.worstWindow(alloc).Span)
+		load.Window = time.Duration(m.Width)
+	} else if m.gaps != nil {
+		load.Findings = append(load.Findings, m.gaps...)
+		load.Fits = load.Fits && !finding.Blocked(m.gaps)
+	} else if a.Window != nil && !m.Timed() {
+		records, _ := m.Table.Total()
 		load.Findings = append(load.Findings, finding.Finding{Code: finding.HiddenBursts, Count: records, Total: records})
 	}
 	return nil
@@ -256,7 +257,7 @@ func (a *Advice) ExperimentUnder(c Conditions, t *traffic.Traffic, topic partiti
 	if err != nil {
 		return nil, err
 	}
-	e := s.experimentFor(s.alloc, s.demand.Seed)
+	e := simulator{s.model, newRuns(s.model, nil)}.experimentFor(s.alloc, s.demand.Seed)
 	if s.alloc.shared {
 		e.Strategies = []strategy.Strategy{&strategy.ShareGroup{Consumers: s.consumers}}
 	} else if c.Consumers > 0 { // Idle consumers change no load, but the result should name the group that was asked for.

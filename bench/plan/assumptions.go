@@ -13,13 +13,16 @@ import (
 // This file records the defaults that an advice rests on. A default is minor only if the advice would be the same with half
 // or twice its value.
 
+// An assumer lists those defaults.
+type assumer struct{ model }
+
 // assumptions returns Advice.Assumptions. The given demand is the caller's, in which a zero asks for the default.
-func (p *planner) assumptions(given Demand, a *Advice) []finding.Assumption {
-	return slices.Concat(p.assumedOfTopic(given, a), p.assumedOfGroup(given, a), p.assumedOfTraffic(given, a), p.assumedOfModel())
+func (as assumer) assumptions(given Demand, a *Advice) []finding.Assumption {
+	return slices.Concat(as.assumedOfTopic(given, a), as.assumedOfGroup(given, a), as.assumedOfTraffic(given, a), as.assumedOfModel())
 }
 
-func (p *planner) assumedOfTopic(given Demand, a *Advice) (list []finding.Assumption) {
-	d, best := p.demand, a.Plans[0]
+func (as assumer) assumedOfTopic(given Demand, a *Advice) (list []finding.Assumption) {
+	d, best := as.demand, a.Plans[0]
 	// The count is for twice the peak, and the true limit may be half of the default.
 	const margin = 4
 	switch limit := DefaultPartitionRate().PerSecond; {
@@ -50,8 +53,8 @@ func (p *planner) assumedOfTopic(given Demand, a *Advice) (list []finding.Assump
 	return list
 }
 
-func (p *planner) assumedOfGroup(given Demand, a *Advice) (list []finding.Assumption) {
-	d, best := p.demand, a.Plans[0]
+func (as assumer) assumedOfGroup(given Demand, a *Advice) (list []finding.Assumption) {
+	d, best := as.demand, a.Plans[0]
 	if a.Today != nil && given.Consumers == 0 {
 		list = append(list, finding.Assumption{Setting: finding.Consumers, Value: float64(a.Today.Consumers)})
 	}
@@ -77,7 +80,7 @@ func (p *planner) assumedOfGroup(given Demand, a *Advice) (list []finding.Assump
 	if given.Assignor == "" {
 		sharesPartitions := func(p *Proposal) bool { return 1 < p.Consumers && p.Consumers < p.Partitions }
 		// Generated keys are judged on many random placements, on which all assignors do equally well.
-		decides := !p.Origin.HasGeneratedKeys() && (sharesPartitions(best) || sharesPartitions(a.Find(Today)))
+		decides := !as.Origin.HasGeneratedKeys() && (sharesPartitions(best) || sharesPartitions(a.Find(Today)))
 		list = append(list, finding.Assumption{Setting: finding.Assignor, Name: string(d.Assignor), Minor: !decides})
 	}
 	if given.ConsumerClient == "" && d.Consumer().Title != "" {
@@ -86,8 +89,8 @@ func (p *planner) assumedOfGroup(given Demand, a *Advice) (list []finding.Assump
 	return list
 }
 
-func (p *planner) assumedOfTraffic(given Demand, a *Advice) (list []finding.Assumption) {
-	d := p.demand
+func (as assumer) assumedOfTraffic(given Demand, a *Advice) (list []finding.Assumption) {
+	d := as.demand
 	if a.AssumedKeys {
 		list = append(list, finding.Assumption{Setting: finding.EvenKeys, Value: AssumedKeyCount})
 	}
@@ -103,8 +106,8 @@ func (p *planner) assumedOfTraffic(given Demand, a *Advice) (list []finding.Assu
 }
 
 // assumedOfModel returns the settings of the simulations. They change no load, and so decide only under a latency target.
-func (p *planner) assumedOfModel() (list []finding.Assumption) {
-	d := p.demand
+func (as assumer) assumedOfModel() (list []finding.Assumption) {
+	d := as.demand
 	minor := d.LatencyP99Seconds == 0
 	if !d.ConstantTimes {
 		list = append(list, finding.Assumption{Setting: finding.ProcessingTimes, Name: d.Distribution().String(), Minor: minor})

@@ -40,28 +40,33 @@ const (
 	Failed Outcome = "failed"
 )
 
-// prepareBacktest sets the planners for the two halves, if the traffic was recorded with usable times.
-func (p *planner) prepareBacktest() {
-	halves := p.Split(2)
-	if halves == nil || !p.RecordedInTime() {
-		return
+// A backtester has the models for the two halves of a trace.
+type backtester struct {
+	before, after model
+	measured      bool // the trace is not a scaled sample
+}
+
+// newBacktester returns nil unless the traffic was recorded with usable times.
+func newBacktester(m model) *backtester {
+	halves := m.Split(2)
+	if halves == nil || !m.RecordedInTime() {
+		return nil
 	}
 	first, second := halves[0], halves[1]
 	// The first half is scaled to the peak of the whole trace.
-	first.ScaleTo(p.RecordedRate())
-	p.before = p.forSample(first, *p.demand)
+	first.ScaleTo(m.RecordedRate())
 
 	// The second half keeps its rate relative to the whole. If it was calmer, scaling it up would test the plan against
 	// traffic that never occurred.
-	later := *p.demand
-	later.PeakRate *= min(1, second.Peak()/float64(second.Width)/(p.Peak()/float64(p.Width)))
-	p.after = p.forSample(second, later)
+	later := *m.demand
+	later.PeakRate *= min(1, second.Peak()/float64(second.Width)/(m.Peak()/float64(m.Width)))
+	return &backtester{before: m.forSample(first, *m.demand), after: m.forSample(second, later), measured: m.Measured}
 }
 
 // backtest returns nil without a trace, or if the remedy has no size for the first half.
-func (p *planner) backtest(ctx context.Context, whole *remedy) *Backtest {
+func (bt *backtester) backtest(ctx context.Context, whole *remedy) *Backtest {
 	switch {
-	case p.before == nil, whole.candidate == nil, whole.flood != nil, whole.choice.treatsHotKeys() && len(p.before.Top) == 0:
+	case bt == nil, whole.candidate == nil, whole.flood != nil, whole.choice.treatsHotKeys() && len(bt.before.Top) == 0:
 		return nil
 	case whole.choice == Quota: // A tenant that sends more later would be held back, which no utilisation shows.
 		return nil
@@ -69,31 +74,31 @@ func (p *planner) backtest(ctx context.Context, whole *remedy) *Backtest {
 		return nil
 	case whole.choice == Today:
 		// Today's setup was not fitted to the trace, so there is nothing to size again.
-		return p.testLater(whole.allocation)
+		return bt.testLater(whole.allocation)
 	}
 	// The plan for the whole trace has seen the second half, and would always pass. So the same remedy is sized again
 	// from the first half alone, under the ceiling that any latency target has given it.
-	before := p.before.ranker
+	before := newRanker(bt.before)
 	before.ceiling = whole.ceiling
 	c := before.cheapest(ctx, whole.choice, math.Inf(1))
 	if c == nil {
 		return nil
 	}
-	return p.testLater(c.allocation)
+	return bt.testLater(c.allocation)
 }
 
 // testLater applies an allocation to the second half.
-func (p *planner) testLater(a allocation) *Backtest {
-	b := &Backtest{Partitions: a.partitions, Consumers: a.members(), Utilisation: p.after.utilisation(a)}
+func (bt *backtester) testLater(a allocation) *Backtest {
+	b := &Backtest{Partitions: a.partitions, Consumers: a.members(), Utilisation: bt.after.utilisation(a)}
 	// The margin below the limit exists for traffic that changes. To use it up is no failure, and only an overload is.
-	full := p.after.with(func(d *Demand) {
+	full := with(bt.after, func(d *Demand) {
 		d.Utilisation = 1
 		d.OutageSeconds = 0
 	})
 	switch {
 	case max(b.Utilisation, full.writeUtilisation(a)) <= 1+roundingSlack:
 		b.Outcome = Passed
-	case !p.Measured && full.withinError(a):
+	case !bt.measured && full.withinError(a):
 		b.Outcome = Inconclusive
 	default:
 		b.Outcome = Failed

@@ -134,8 +134,8 @@ func (d *Demand) shortenHorizon() {
 
 // foreseenGroup returns the group that the deployed plan has for its horizon, or nil unless that group is still to come,
 // belongs to the choice, and is still within the limit. Ranked anew, a plain group would give way to threads.
-func (r ranker) foreseenGroup(choice Choice) *candidate {
-	d := r.demand
+func (p pricer) foreseenGroup(choice Choice) *candidate {
+	d := p.demand
 	if d.Base == nil || !scalar.EqualWithinRel(d.designRate(), d.Base.HorizonRate, roundingSlack) {
 		return nil
 	}
@@ -146,10 +146,10 @@ func (r ranker) foreseenGroup(choice Choice) *candidate {
 	if !pending || size > cmp.Or(d.MaxConsumers, size) || threads > d.mostThreads() || d.To > d.Partitions {
 		return nil
 	}
-	a := r.layoutToday.resized(size)
+	a := p.layoutToday.resized(size)
 	a.threads = threads
-	c := r.judge(choice, a)
-	if !r.withinLimit(c) || !r.fits(c) {
+	c := p.judge(choice, a)
+	if !p.withinLimit(c) || !p.fits(c) {
 		return nil
 	}
 	c.foreseen = true
@@ -194,8 +194,8 @@ func layoutToday(d *Demand, client *partition.Client, keys *keytable.Table) (all
 }
 
 // today returns the allocation of an existing topic as it is.
-func (p *planner) today() allocation {
-	d, a := p.demand, p.layoutToday
+func (m model) today() allocation {
+	d, a := m.demand, m.layoutToday
 	a.consumers = d.groupToday()
 	a.threads = d.threadsToday()
 	if a.shared {
@@ -203,21 +203,21 @@ func (p *planner) today() allocation {
 		a.consumers = a.partitions
 		a.threads = max(1, d.Consumers/a.partitions)
 	}
-	return p.typical(a)
+	return m.typical(a)
 }
 
 // unchanged returns plain hashing on n partitions, with today's group.
-func (p *planner) unchanged(n int) allocation {
-	a := withGroup(n, min(n, cmp.Or(p.demand.Consumers, p.demand.groupToday(), n)))
-	a.threads = p.demand.threadsToday()
+func (m model) unchanged(n int) allocation {
+	a := withGroup(n, min(n, cmp.Or(m.demand.Consumers, m.demand.groupToday(), n)))
+	a.threads = m.demand.threadsToday()
 	return a
 }
 
 // baseline returns today's topic or, if there is none, plain hashing on the count for even load. A new topic has no
 // present, and that count is what its team would get from the usual formula.
-func (p *planner) baseline() allocation {
-	if p.demand.Partitions > 0 {
-		return p.today()
+func (m model) baseline() allocation {
+	if m.demand.Partitions > 0 {
+		return m.today()
 	}
-	return p.typical(p.unchanged(p.evenCount()))
+	return m.typical(m.unchanged(m.evenCount()))
 }

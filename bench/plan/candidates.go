@@ -17,10 +17,31 @@ import (
 //
 // A candidate is built in the order of these functions: counts, layout, groups, routed, threadRange and fittings.
 
+// A space is the set of candidates that a search may consider.
+type space struct {
+	model
+	ceiling      float64 // the highest utilisation of a consumer: 1, or less for a recovery or latency target
+	isNew        bool    // the topic does not exist yet
+	chosen       bool    // the remedy for an existing topic is chosen, and is now sized as in groups.go
+	paidCount    int     // a candidate costs at least so many partitions; see existingTopic
+	lowRisk      bool    // only a candidate with at most weights.ordinaryRisk fits
+	evenKeys     bool    // pretend that the keys are spread evenly
+	ignoresWaits bool    // pretend that no consumer waits while it has a backlog; see catchup.go
+
+	fewestTreated int // see Fit.AtLeast
+}
+
+// changeDemand also renews what follows from the demand; see with.
+func (s *space) changeDemand(change func(*Demand)) {
+	s.model.changeDemand(change)
+	s.ceiling = 1 / s.demand.recovery()
+	s.isNew = s.demand.Partitions == 0
+}
+
 // counts lists the partition counts of a remedy, in ascending order. A new or grown topic gets one of these only
 // if no count of count.go has a group.
-func (r ranker) counts(choice Choice) (list []int) {
-	d := r.demand
+func (s space) counts(choice Choice) (list []int) {
+	d := s.demand
 	switch {
 	case choice == Today || choice == Consumers:
 		return []int{d.Partitions}
@@ -46,14 +67,14 @@ func (r ranker) counts(choice Choice) (list []int) {
 	}
 	most := d.MaxPartitions
 	if choice.Routes() {
-		most = min(most, r.mostRouted())
+		most = min(most, s.mostRouted())
 	}
 	return within(list, fewest, most)
 }
 
 // mostRouted returns the count that ends the search for a router, which would be too costly to win beyond it.
-func (r ranker) mostRouted() int {
-	d := r.demand
+func (s space) mostRouted() int {
+	d := s.demand
 	return weights.formulaFactor * max(d.throughputBound(), cmp.Or(d.Partitions, max(d.Consumers, weights.counts[0])))
 }
 
@@ -79,21 +100,21 @@ func within(list []int, lowest, highest int) []int {
 
 // groups lists the numbers of consumers for a partition count, in ascending order. Apart from today's, a size is
 // useful only if it gives the busiest consumer fewer partitions than the next smaller size does.
-func (r ranker) groups(choice Choice, partitions int) []int {
+func (s space) groups(choice Choice, partitions int) []int {
 	// For example, 12 partitions give groups of 12, 6, 4, 3, 2 and 1. With 7 to 11 consumers, some consumer still has
 	// two partitions, as with 6.
-	d := r.demand
+	d := s.demand
 	spares := 0
-	if r.isNew || r.chosen { // 7 consumers are no faster than 6, but are still as fast when one is down.
+	if s.isNew || s.chosen { // 7 consumers are no faster than 6, but are still as fast when one is down.
 		spares = 1
 	}
 	most := min(cmp.Or(d.MaxConsumers, math.MaxInt), partitions+spares)
 	fewest := min(d.fewestConsumers(), most)
-	if r.isNew && d.Consumers == 0 {
+	if s.isNew && d.Consumers == 0 {
 		fewest = min(2, most)
 	}
 	list := []int{fewest}
-	if busy := r.mostBusy(choice); busy < partitions && choice != Today {
+	if busy := s.mostBusy(choice); busy < partitions && choice != Today {
 		most = min(most, max(fewest, busy+spares))
 		list = append(list, busy, busy+spares)
 	}
@@ -105,11 +126,11 @@ func (r ranker) groups(choice Choice, partitions int) []int {
 	case Consumers:
 		fewest++ // Today's size is the candidate of Today.
 	}
-	if r.lowRisk { // A size between the useful ones still relieves some partitions, which can be just enough.
+	if s.lowRisk { // A size between the useful ones still relieves some partitions, which can be just enough.
 		list = append(list, most)
 	}
 	mostEach := partitions
-	if !r.isSettled(partitions) { // Under a write limit, a fast consumer needs several partitions to be kept busy.
+	if !s.isSettled(partitions) { // Under a write limit, a fast consumer needs several partitions to be kept busy.
 		kept := max(1, d.ConsumerRate*float64(d.mostThreads())/d.writeRate())
 		mostEach = min(partitions, ceil(weights.partitionsEach*kept))
 	}
@@ -125,21 +146,21 @@ func (r ranker) groups(choice Choice, partitions int) []int {
 //
 // Other remedies keep a few keys apart only among many idle consumers. Pins do that without any, so those consumers are worth
 // their cost only if the demand rules out pins.
-func (r ranker) mostBusy(choice Choice) int {
-	d := r.demand
-	canPin := d.selects(Pinned) && !d.KeysMustStay() && !r.KeysExpire()
-	if r.evenKeys || d.remedyOf(choice).Reorders() || !canPin && choice != Pinned {
+func (s space) mostBusy(choice Choice) int {
+	d := s.demand
+	canPin := d.selects(Pinned) && !d.KeysMustStay() && !s.KeysExpire()
+	if s.evenKeys || d.remedyOf(choice).Reorders() || !canPin && choice != Pinned {
 		return MaxPartitions
 	}
-	if r.Keys > min(len(r.Top), keyload.LargeKeys) { // No table can list so many keys, or records without a key.
+	if s.Keys > min(len(s.Top), keyload.LargeKeys) { // No table can list so many keys, or records without a key.
 		return MaxPartitions
 	}
-	return r.Keys
+	return s.Keys
 }
 
 // isSettled reports whether a count is selected before its group, by the user or as in count.go.
-func (r ranker) isSettled(partitions int) bool {
-	return r.isNew || r.chosen || r.demand.isGiven(partitions)
+func (s space) isSettled(partitions int) bool {
+	return s.isNew || s.chosen || s.demand.isGiven(partitions)
 }
 
 // isPoolSize reports whether a number of threads is one that people configure: 1, 2, 4, 8, 12, 16, 24, 32, 48 and so on.
@@ -155,10 +176,10 @@ const maxShareGroup = 1000 // the highest value of group.share.max.size
 
 // threadRange returns the fewest and the most threads that each consumer of an allocation can have. For a share group,
 // they are the consumers of each partition.
-func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
+func (s space) threadRange(choice Choice, a allocation) (fewest, most int) {
 	// The ranges keep the remedies apart, so that each row of the table shows what its name says. For example,
 	// Consumers may not add threads, or it would be the same plan as Threads.
-	d := r.demand
+	d := s.demand
 	switch {
 	case choice == Today && a.shared:
 		each := max(1, d.Consumers/a.partitions)
@@ -176,7 +197,7 @@ func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 		return max(a.threads, d.threadsToday()), d.mostThreads()
 	case a.overflow != nil: // The budget of the router is for one number of threads.
 		return a.threads, a.threads
-	case r.isNew: // Plain consumers have a search of their own.
+	case s.isNew: // Plain consumers have a search of their own.
 		return min(d.threadsToday()+1, d.mostThreads()), d.mostThreads()
 	case choice == Today, choice == Consumers, choice == Partitions && d.To > 0:
 		return d.threadsToday(), d.threadsToday() // The same sizes with more threads are candidates of Threads.
@@ -185,54 +206,54 @@ func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 }
 
 // layout returns how a remedy places keys on n partitions, as far as that does not depend on the group.
-func (r ranker) layout(choice Choice, n int) allocation {
+func (s space) layout(choice Choice, n int) allocation {
 	a := keyHash(n)
 	// A change to the group alone leaves the producers as they are, so it is judged under their deployed routing.
-	if r.demand.keeps(choice) != "" && n == r.demand.Partitions && !r.evenKeys {
-		a = r.layoutToday
-		a.threads = r.demand.threadsToday()
+	if s.demand.keeps(choice) != "" && n == s.demand.Partitions && !s.evenKeys {
+		a = s.layoutToday
+		a.threads = s.demand.threadsToday()
 	}
 	a.shared = a.shared || choice == ShareGroup
-	a.keyless = r.demand.remedyOf(choice) == NoKey || r.evenKeys
+	a.keyless = s.demand.remedyOf(choice) == NoKey || s.evenKeys
 	return a
 }
 
 // routed adds any overflow router to a layout that has its group. The router's budget is a consumer's capacity divided
 // among its partitions, so it cannot be built sooner.
-func (r ranker) routed(choice Choice, a allocation) []allocation {
+func (s space) routed(choice Choice, a allocation) []allocation {
 	if choice == Overflow {
-		return r.overflows(a)
+		return s.overflows(a)
 	}
 	return []allocation{a}
 }
 
 // overflows returns an allocation with the overflow router: with its present threads, with a thread for each
 // partition, or both. On a final count, the threads can also be the most that a consumer may have.
-func (r ranker) overflows(a allocation) (list []allocation) {
+func (s space) overflows(a allocation) (list []allocation) {
 	// A key can use one thread on each partition, so each partition should have a thread. Partitions that share a
 	// thread also share its budget, and divert records while the consumer still has room. That is accepted only for a
 	// count that is settled, or that the write limit demands.
-	d := r.demand
+	d := s.demand
 	each := a.partitionsPerConsumer()
 	a.threads = d.threadsToday()
-	if each <= a.threads || r.isSettled(a.partitions) || d.writeRate() < d.ConsumerRate {
-		list = append(list, r.withOverflow(a))
+	if each <= a.threads || s.isSettled(a.partitions) || d.writeRate() < d.ConsumerRate {
+		list = append(list, s.withOverflow(a))
 	}
 	if threads := min(each, d.mostThreads()); threads > a.threads && (threads == each || d.isFinal(a.partitions)) {
 		a.threads = threads
-		list = append(list, r.withOverflow(a))
+		list = append(list, s.withOverflow(a))
 	}
 	return list
 }
 
 // isolate isolates some keys of an allocation that hashes its keys. They must be fewer than its partitions.
-func (r ranker) isolate(a allocation, keys []keyload.TopKey) allocation {
+func (s space) isolate(a allocation, keys []keyload.TopKey) allocation {
 	serialised, homes := make([][]byte, len(keys)), make([]int, len(keys))
 	for i, k := range keys {
-		serialised[i] = r.Table.Key(k.Key)
-		homes[i] = a.home(r.Digests, k.Key)[0]
+		serialised[i] = s.Table.Key(k.Key)
+		homes[i] = a.home(s.Digests, k.Key)[0]
 		// A key stays where a deployed routing has put it. So a key that is isolated today keeps its partition.
-		if today := r.layoutToday; today.partitions == a.partitions && today.fixed != nil && len(today.fixed[k.Key]) == 1 {
+		if today := s.layoutToday; today.partitions == a.partitions && today.fixed != nil && len(today.fixed[k.Key]) == 1 {
 			homes[i] = today.fixed[k.Key][0]
 		}
 	}
@@ -240,6 +261,6 @@ func (r ranker) isolate(a allocation, keys []keyload.TopKey) allocation {
 	for i, k := range keys {
 		a.table = append(a.table, route{k.Key, []int{own[i]}})
 	}
-	a.reserve(r.Table, own)
+	a.reserve(s.Table, own)
 	return a
 }

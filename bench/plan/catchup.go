@@ -23,6 +23,9 @@ import (
 //   - A pool of threads gets the same number of records from each partition. The partition of a hot key is therefore the last
 //     to catch up, on that key's one thread. And if partitions have few keys, those of one fetch can fill the whole buffer.
 
+// backlogs calculates how a group reads while it is behind.
+type backlogs struct{ model }
+
 // promisedOutage is that of Headroom.CatchUpSeconds. The time to catch up is about proportional to it, so an hour is easy to scale.
 const promisedOutage = time.Hour
 
@@ -39,9 +42,9 @@ func (c *candidate) catchUp() float64 { return max(1, c.slowdown) * idealCatchUp
 
 // catchesUp reports whether a candidate clears a backlog. Its waits must leave it enough of its spare capacity, and must not
 // take it beyond the demand's time to recover.
-func (r ranker) catchesUp(c *candidate) bool {
-	d := r.demand
-	if c.slowdown <= 1 || r.ignoresWaits { // A consumer at exactly 100% never catches up, which only a limit of 100% accepts.
+func (p pricer) catchesUp(c *candidate) bool {
+	d := p.demand
+	if c.slowdown <= 1 || p.ignoresWaits { // A consumer at exactly 100% never catches up, which only a limit of 100% accepts.
 		return c.utilisation < 1-roundingSlack || d.Utilisation >= 1
 	}
 	longest := weights.mostSlowdown * idealCatchUp(max(c.utilisation, d.Utilisation))
@@ -59,18 +62,18 @@ func (r ranker) withoutWaits() ranker {
 
 // slowdown returns the factor by which waits lengthen the time to catch up. It is 1 for a group that is overloaded anyway,
 // and infinite for one that would never catch up.
-func (r ranker) slowdown(a allocation) float64 {
+func (b backlogs) slowdown(a allocation) float64 {
 	var utilisation, longest float64
-	settings := r.kafka(a)
-	for _, partitions := range r.backlogsByConsumer(a) {
+	settings := polls{b.model}.kafka(a)
+	for _, partitions := range b.backlogsByConsumer(a) {
 		var rate, busiest, largestKey float64
 		for _, p := range partitions {
 			rate += p.rate
 			busiest = max(busiest, p.rate)
 			largestKey = max(largestKey, p.largestKey)
 		}
-		utilisation = max(utilisation, r.utilisationOf(a, rate, largestKey))
-		consumer := r.reader(a, settings, busiest)
+		utilisation = max(utilisation, b.utilisationOf(a, rate, largestKey))
+		consumer := b.reader(a, settings, busiest)
 		if rate*promisedOutage.Seconds() > consumer.buffer { // Otherwise a pool holds the whole backlog, and never waits.
 			longest = max(longest, consumer.catchUp(partitions))
 		}
@@ -94,8 +97,8 @@ type backlog struct {
 }
 
 // backlogsByConsumer returns the partitions of each consumer, in the window that has the busiest consumer.
-func (r ranker) backlogsByConsumer(a allocation) [][]backlog {
-	owners, byWindow := r.owners(a), r.partitionRates(a)
+func (b backlogs) backlogsByConsumer(a allocation) [][]backlog {
+	owners, byWindow := b.owners(a), b.partitionRates(a)
 	var window int
 	var highest float64
 	for i, rates := range byWindow {
@@ -108,29 +111,29 @@ func (r ranker) backlogsByConsumer(a allocation) [][]backlog {
 		partitions[p].rate = rate
 	}
 	if a.hasThreads() && !a.keyless {
-		r.addKeys(partitions, a, window)
+		b.addKeys(partitions, a, window)
 	}
 	byConsumer := make([][]backlog, slices.Max(owners)+1)
-	for p, b := range partitions {
-		if b.rate > 0 {
-			byConsumer[owners[p]] = append(byConsumer[owners[p]], b)
+	for p, waiting := range partitions {
+		if waiting.rate > 0 {
+			byConsumer[owners[p]] = append(byConsumer[owners[p]], waiting)
 		}
 	}
 	return byConsumer
 }
 
 // addKeys adds the rates that the top keys have in a window to their partitions. Any other key is too small to fill a buffer.
-func (r ranker) addKeys(partitions []backlog, a allocation, window int) {
+func (b backlogs) addKeys(partitions []backlog, a allocation, window int) {
 	add := func(to []int, rate float64) {
 		for _, p := range to {
-			b := &partitions[p]
-			part := min(b.rate, rate/float64(len(to)))
-			b.largestKey = max(b.largestKey, part)
-			b.squaredKeys += part * part
+			waiting := &partitions[p]
+			part := min(waiting.rate, rate/float64(len(to)))
+			waiting.largestKey = max(waiting.largestKey, part)
+			waiting.squaredKeys += part * part
 		}
 	}
-	partitionsOf, diverted := a.router(r.Digests), r.divertedShares(partitions, a, window)
-	for _, k := range r.Top {
+	partitionsOf, diverted := a.router(b.Digests), b.divertedShares(partitions, a, window)
+	for _, k := range b.Top {
 		own, rate := partitionsOf(k.Key), k.Rates[window]
 		moved := diverted(own[0], rate) * rate
 		add(own, rate-moved)
@@ -142,11 +145,11 @@ func (r ranker) addKeys(partitions []backlog, a allocation, window int) {
 
 // divertedShares returns a function that gives the share of a key that the overflow router spreads over all partitions, for
 // the key's own partition and its rate. The partitions have their rates after that.
-func (r ranker) divertedShares(partitions []backlog, a allocation, window int) func(own int, rate float64) float64 {
+func (b backlogs) divertedShares(partitions []backlog, a allocation, window int) func(own int, rate float64) float64 {
 	if a.overflow == nil {
 		return func(int, float64) float64 { return 0 }
 	}
-	hashed := r.splitLoads(r.SlotRates(r.routing(a))[window], a, window)
+	hashed := b.splitLoads(b.SlotRates(b.routing(a))[window], a, window)
 	movableRate := a.overflow.MovableRate(floats.Sum(hashed.rates), a.partitions)
 	return func(own int, rate float64) float64 {
 		if rate <= movableRate {
@@ -171,8 +174,8 @@ type reader struct {
 }
 
 // reader returns how a consumer of an allocation reads, given its settings and the rate of its busiest partition.
-func (r ranker) reader(a allocation, k *sim.Kafka, busiest float64) reader {
-	d, record := r.demand, r.demand.meanRecord()
+func (b backlogs) reader(a allocation, k *sim.Kafka, busiest float64) reader {
+	d, record := b.demand, b.demand.meanRecord()
 	size := d.designRate() / d.recordRate() // of a record, in the unit of the demand
 	records, wait := engine.FullFetch(k, record, busiest/size)
 	c := reader{oneThread: 1 / d.ConsumerRate, fetched: records * size}
@@ -250,7 +253,7 @@ func (c reader) catchUp(partitions []backlog) (seconds float64) {
 }
 
 // promisedCatchUp returns Headroom.CatchUpSeconds, which is infinite for a candidate that never catches up.
-func (r ranker) promisedCatchUp(c *candidate) float64 {
+func (b backlogs) promisedCatchUp(c *candidate) float64 {
 	outage, u := promisedOutage.Seconds(), c.utilisation
 	if !c.keyless || u >= 1 {
 		return outage * c.catchUp()
@@ -258,8 +261,8 @@ func (r ranker) promisedCatchUp(c *candidate) float64 {
 	// Producers send whole batches of records without a key to random partitions. So even over hours, one slow consumer gets
 	// notably more than its share. In t seconds, the unluckiest of n consumers gets about √(2 ln n) standard deviations too
 	// much, or luck × √t seconds of work. It has caught up when (1 − u) × t = outage + luck × √t, a quadratic equation in √t.
-	d := r.demand
-	batch := float64(routers.DefaultUnkeyed(r.Digests.Client()).BatchBytes) / d.meanRecord().Bytes
+	d := b.demand
+	batch := float64(routers.DefaultUnkeyed(b.Digests.Client()).BatchBytes) / d.meanRecord().Bytes
 	variance := batch * u / (d.serviceRate() * float64(c.threads))
 	luck := math.Sqrt(2 * math.Log(float64(c.consumers)) * variance)
 	root := (luck + math.Sqrt(luck*luck+4*(1-u)*outage)) / (2 * (1 - u))

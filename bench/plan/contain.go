@@ -10,7 +10,7 @@ import (
 )
 
 // This file has the plan for a key that no consumer can keep up with. Isolation cannot remove that overload, but it can keep
-// the other keys out of it. A second planner, whose traffic has only those other keys, judges the plan as it would any other.
+// the other keys out of it. A second confirmer, whose traffic has only those other keys, judges the plan as it would any other.
 
 // A Containment describes a plan for keys that are too large for any consumer. The plan isolates each of them on a partition
 // with its own consumer. Their lag still grows, but no other key waits behind them. Such a plan is feasible only if the caller
@@ -77,79 +77,69 @@ const (
 
 // A flood divides the traffic into the keys that are too large, and the others.
 type flood struct {
-	*planner
+	confirmer
 	keys   []keyload.TopKey // largest first
-	others *planner
+	others confirmer
 }
 
 // flood returns nil unless a key that a table can list fills its thread today, and the traffic has other records.
-func (p *planner) flood() *flood {
+func (cf confirmer) flood() *flood {
 	// The peaks are those of the estimate, so that a key is a flood here only if it is one for Advice.Oversized.
 	tooLarge := map[int]bool{}
-	for _, k := range p.otherKeys().TooLarge {
+	for _, k := range cf.otherKeys().TooLarge {
 		tooLarge[k.Key] = true
 	}
-	keys := slices.DeleteFunc(slices.Clone(p.Top), func(k keyload.TopKey) bool { return !tooLarge[k.Key] })
-	if len(keys) == 0 || !p.lagsToday(keys[0]) {
+	keys := slices.DeleteFunc(slices.Clone(cf.Top), func(k keyload.TopKey) bool { return !tooLarge[k.Key] })
+	if len(keys) == 0 || !cf.lagsToday(keys[0]) {
 		return nil
 	}
-	f := &flood{planner: p, keys: keys}
-	if f.others = p.without(f.has); f.others == nil {
+	f := &flood{confirmer: cf, keys: keys}
+	others, remains := cf.without(f.has)
+	if !remains {
 		return nil
 	}
+	f.others = newConfirmer(others, cf.runs.background)
+	f.others.isNew = false // Each partition has its own consumer, so there is no group to select.
 	return f
 }
 
-func (p *planner) lagsToday(k keyload.TopKey) bool {
-	return k.Peak/p.demand.growth() >= weights.fullKey*p.demand.ConsumerRate
+func (m model) lagsToday(k keyload.TopKey) bool {
+	return k.Peak/m.demand.growth() >= weights.fullKey*m.demand.ConsumerRate
 }
 
 func (f *flood) has(key int) bool {
 	return slices.ContainsFunc(f.keys, func(k keyload.TopKey) bool { return k.Key == key })
 }
 
-// without returns a planner in which some keys send nothing, and all others keep their rates. It is nil if nothing is left.
-func (p *planner) without(isLeftOut func(key int) bool) *planner {
-	s := p.Only(func(key int) bool { return !isLeftOut(key) })
-	if len(s.Rows) == 0 {
-		return nil
-	}
-	d := *p.demand
-	d.PeakRate *= s.Peak() / p.Peak()
-	others := p.forSample(s, d)
-	others.background = p.background
-	others.isNew = false // Each partition has its own consumer, so there is no group to select.
-	return others
-}
-
 // contain is for a demand that has no other plan. It makes a remedy feasible if the user has accepted the overload, with the
-// choice [Isolated] or with the deployed plan. The prospect is empty if isolation is not in question.
-func (p *planner) contain(ctx context.Context, remedies []*remedy) (prospect Prospect, err error) {
-	d, f := p.demand, p.flood()
+// choice [Isolated] or with the deployed plan. The prospect is empty if isolation is not in question. An
+// isolation that would work, but is not accepted, is returned as contained.
+func (cf confirmer) contain(ctx context.Context, remedies []*remedy) (prospect Prospect, contained *remedy, err error) {
+	d, f := cf.demand, cf.flood()
 	if f == nil {
-		return "", nil
+		return "", nil, nil
 	}
 	for _, r := range remedies {
 		var others *remedy
 		switch {
 		case !d.selects(r.choice):
 		case r.choice == Today && f.isContainedToday():
-			others, prospect, err = f.try(ctx, Today, p.today())
+			others, prospect, err = f.try(ctx, Today, cf.today())
 		case r.choice == Isolated:
 			others, prospect, err = f.search(ctx)
 		}
 		if err != nil {
-			return "", err
+			return "", nil, err
 		}
 		if others != nil && (r.choice == Today || d.Choice == Isolated) {
-			return prospect, f.accept(ctx, r, others)
+			return prospect, nil, f.accept(ctx, r, others)
 		}
 		if others != nil {
-			p.contained = &remedy{choice: r.choice}
-			f.adopt(p.contained, others)
+			contained = &remedy{choice: r.choice}
+			f.adopt(contained, others)
 		}
 	}
-	return prospect, nil
+	return prospect, contained, nil
 }
 
 // isContainedToday reports whether the deployed plan has accepted the overload of all these keys.
@@ -203,9 +193,7 @@ func (f *flood) search(ctx context.Context) (others *remedy, prospect Prospect, 
 // searchWithout is for a limit of the demand that rules out isolation. It blames that limit only if there would be a plan
 // without it, because the user will try that next. Otherwise it returns the reason that would remain.
 func (f *flood) searchWithout(ctx context.Context, limit Prospect, lift func(*Demand)) (*remedy, Prospect, error) {
-	relaxed := *f.planner
-	relaxed.ranker = f.with(lift)
-	_, remaining, err := relaxed.flood().search(ctx)
+	_, remaining, err := with(f.confirmer, lift).flood().search(ctx)
 	switch remaining {
 	case Contains:
 		return nil, limit, err
@@ -226,7 +214,7 @@ func (f *flood) partitionCounts() []int {
 	if first > weights.plainPartitions && d.mostThreads() > d.threadsToday() {
 		first = max(weights.threadedPartitions, f.firstCarrying(d.mostThreads()))
 	}
-	staffed := f.with(func(d *Demand) { d.MaxPartitions = min(d.MaxPartitions, cmp.Or(d.MaxConsumers, MaxPartitions)) })
+	staffed := with(f.space, func(d *Demand) { d.MaxPartitions = min(d.MaxPartitions, cmp.Or(d.MaxConsumers, MaxPartitions)) })
 	counts := staffed.countsFrom(first)
 	return counts[:min(2, len(counts))]
 }
@@ -235,7 +223,7 @@ func (f *flood) partitionCounts() []int {
 func (f *flood) firstCarrying(threads int) int {
 	for _, n := range f.demand.listedCounts() {
 		for _, a := range f.isolations(n, threads) {
-			if n-len(f.keys) >= f.others.demand.countCap() || f.others.carried(a) >= f.others.requiredRate(Isolated) {
+			if n-len(f.keys) >= f.others.demand.countCap() || (counter{f.others.space}).carried(a) >= (counter{f.others.space}).requiredRate(Isolated) {
 				return n
 			}
 		}
@@ -284,7 +272,7 @@ func (f *flood) try(ctx context.Context, choice Choice, a allocation) (*remedy, 
 func (f *flood) accept(ctx context.Context, r, others *remedy) (err error) {
 	f.adopt(r, others)
 	r.obstacle = ""
-	r.simulated, err = f.simulate(ctx, r.allocation, f.demand.Seed).result()
+	r.simulated, err = f.simulator().simulate(ctx, r.allocation, f.demand.Seed).result()
 	return err
 }
 
@@ -297,8 +285,8 @@ func (f *flood) adopt(r, others *remedy) {
 	r.flood, r.others = f, others
 }
 
-// describe replaces those figures of a plan that are for the other keys.
-func (f *flood) describe(out *Proposal, others *remedy) {
+// describeFlood replaces those figures of a plan that are for the other keys.
+func (de describer) describeFlood(out *Proposal, f *flood, others *remedy) {
 	c := &Containment{OtherRate: f.others.demand.designRate(), OtherP99Seconds: p99(others.simulated)}
 	a := others.allocation
 	a.keySet = nil
@@ -313,17 +301,17 @@ func (f *flood) describe(out *Proposal, others *remedy) {
 		// In other key sets, the listed keys would keep other partitions. No consumer nears this limit, so no key is added.
 		sameKeys := Fit{LimitShare: 2, Consumers: a.consumers, Threads: a.threads, AtLeast: len(a.table)}
 		a.fitting = sameKeys.fitting(Isolated, f.demand, a.partitions)
-		f.addSwitch(out, a)
+		de.rollout.addSwitch(out, a)
 	}
 	out.Containment = c
 	out.OtherUtilisation = &others.utilisation
-	out.Headroom = f.others.headroom(others.candidate)
-	out.CarriedRate = f.others.carried(others.allocation)
+	out.Headroom = margins{f.others.model}.headroom(others.candidate)
+	out.CarriedRate = counter{f.others.space}.carried(others.allocation)
 	out.UtilisationLimit = f.demand.Utilisation
 	out.KeepsOrder = out.RecordsMovedShare == nil || *out.RecordsMovedShare == 0
 }
 
-// others returns a planner for the later traffic of p without the keys that the first plan contains, or nil if there is none.
-func (a *Advice) others(p *planner, alloc allocation) *planner {
-	return p.without(alloc.isolatedOn(a.Plans[0].Containment.partitions()))
+// others returns the model of later traffic without the keys that the first plan contains. It reports whether any key is left.
+func (a *Advice) others(m model, alloc allocation) (model, bool) {
+	return m.without(alloc.isolatedOn(a.Plans[0].Containment.partitions()))
 }

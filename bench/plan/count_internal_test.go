@@ -23,7 +23,7 @@ func TestRequiredRateOfANewTopic(t *testing.T) {
 		{100, Overflow, math.Inf(1), 1000},
 	} {
 		p := oneKey(t, Demand{PeakRate: 1000}, c.key)
-		assert.DeepEqual(t, []float64{p.keyCeiling(c.choice), p.requiredRate(c.choice)}, []float64{c.ceiling, c.required}, rounding)
+		assert.DeepEqual(t, []float64{counter{p.space}.keyCeiling(c.choice), counter{p.space}.requiredRate(c.choice)}, []float64{c.ceiling, c.required}, rounding)
 	}
 }
 
@@ -31,16 +31,16 @@ func TestFirstCountCarriesTwiceThePeak(t *testing.T) {
 	counts := []int{6, 12, 24, 48, 96, 144, 192, 240, 360, 480, 720, 960, 1440, 1920, 2880, 3840, 4000}
 	p := evenLoad(t, Demand{PeakRate: 1000})
 	assert.DeepEqual(t, p.countsFrom(1), counts)
-	assert.Equal(t, p.firstCount(Partitions), 48)
+	assert.Equal(t, counter{p.space}.firstCount(Partitions), 48)
 	// A partition has locks for 25 members. Members of 2,000/s need polls of 200 records, for which it has locks for 6.
-	assert.Equal(t, evenLoad(t, Demand{PeakRate: 10_000}).firstCount(ShareGroup), 12)
-	assert.Equal(t, evenLoad(t, Demand{PeakRate: 200_000, ConsumerRate: 2000}).firstCount(ShareGroup), 48)
-	assert.Equal(t, evenLoad(t, Demand{PeakRate: 950}).firstCount(Partitions), 24)
-	assert.Equal(t, evenLoad(t, Demand{PeakRate: 1e6}).firstCount(Partitions), 4000)
+	assert.Equal(t, counter{evenLoad(t, Demand{PeakRate: 10_000}).space}.firstCount(ShareGroup), 12)
+	assert.Equal(t, counter{evenLoad(t, Demand{PeakRate: 200_000, ConsumerRate: 2000}).space}.firstCount(ShareGroup), 48)
+	assert.Equal(t, counter{evenLoad(t, Demand{PeakRate: 950}).space}.firstCount(Partitions), 24)
+	assert.Equal(t, counter{evenLoad(t, Demand{PeakRate: 1e6}).space}.firstCount(Partitions), 4000)
 	// Overflow needs a quarter more than the peak: 12 × 80 / 1.25 = 768.
-	assert.DeepEqual(t, []int{oneKey(t, Demand{PeakRate: 760}, 200).firstCount(Overflow), oneKey(t, Demand{PeakRate: 770}, 200).firstCount(Overflow)},
+	assert.DeepEqual(t, []int{counter{oneKey(t, Demand{PeakRate: 760}, 200).space}.firstCount(Overflow), counter{oneKey(t, Demand{PeakRate: 770}, 200).space}.firstCount(Overflow)},
 		[]int{12, 24})
-	assert.Equal(t, oneKey(t, Demand{PeakRate: 240}, 79).firstCount(Partitions), 8*3)
+	assert.Equal(t, counter{oneKey(t, Demand{PeakRate: 240}, 79).space}.firstCount(Partitions), 8*3)
 }
 
 func TestUnlistedCountsAreTheLastResort(t *testing.T) {
@@ -57,7 +57,7 @@ func TestUnlistedCountsAreTheLastResort(t *testing.T) {
 
 func TestReasonsForACount(t *testing.T) {
 	explain := func(p *planner, choice Choice, a allocation) *Count {
-		count, err := p.explainCount(t.Context(), p.judge(choice, a))
+		count, err := whatIf{p.describer}.explainCount(t.Context(), p.judge(choice, a))
 		assert.NilError(t, err)
 		count.SmallerRate = math.Round(count.SmallerRate)
 		return count

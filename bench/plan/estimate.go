@@ -28,7 +28,9 @@ type estimate struct {
 	hashings   map[hashing]*keyload.Routing
 	placements []partition.Placement // the result of place
 	overflow   overflowReplay
-	fluid      fluid // the latest result of hashedFluid
+	fluid      fluid          // the latest result of hashedFluid
+	other      keyload.Others // the latest result of otherKeys
+	otherLimit float64        // for which that was calculated
 
 	// inBytes is for a demand in records whose partitions have a limit in bytes, and is otherwise nil. Its rates count
 	// each record by its size relative to the mean.

@@ -122,12 +122,15 @@ type LoadAt struct{ Rate, Utilisation, WriteUtilisation float64 }
 // shownKeys is the highest length of the lists in a Skew. It only keeps the charts readable.
 const shownKeys = 10
 
+// A reviewer collects the [Evidence].
+type reviewer struct{ *planner }
+
 // evidence computes what the charts of a review show, by comparing the best remedy with a baseline. It is separate from
 // the advice, because its further simulations take time that only a review needs. The advice must not be blocked.
-func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) (e *Evidence, err error) {
+func (rv reviewer) evidence(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) (e *Evidence, err error) {
 	e = new(Evidence)
-	baseline := p.unchanged(cmp.Or(p.demand.Partitions, min(p.demand.throughputBound(), p.demand.MaxPartitions)))
-	baseline = p.typical(baseline)
+	baseline := rv.unchanged(cmp.Or(rv.demand.Partitions, min(rv.demand.throughputBound(), rv.demand.MaxPartitions)))
+	baseline = rv.typical(baseline)
 	surged := baseline // See Surge.Partitions.
 	hashed := slices.IndexFunc(remedies, func(r *remedy) bool { return r.choice == Partitions && r.candidate != nil })
 	// A review compares the plan with what would happen without it. That is today's topic or, for a new topic, the
@@ -135,58 +138,58 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	switch {
 	case a.Today != nil:
 		e.Hashing = a.Find(Today)
-		baseline = p.present().today()
+		baseline = rv.present().today()
 	case hashed >= 0 && best.obstacle == "":
-		e.Formula = p.proposal(p.formula(baseline))
+		e.Formula = rv.proposal(rv.formula(baseline))
 		e.Hashing = e.Formula
 	case hashed >= 0:
 		e.Hashing = a.Find(Partitions)
-		e.Formula = p.proposal(p.formula(baseline))
+		e.Formula = rv.proposal(rv.formula(baseline))
 		baseline = remedies[hashed].allocation
 	default: // The table of remedies shows the formula's count instead, so it needs all figures.
-		r := p.formula(baseline)
-		if r.simulated, err = p.simulate(ctx, baseline, p.demand.Seed).result(); err != nil {
+		r := rv.formula(baseline)
+		if r.simulated, err = rv.simulator().simulate(ctx, baseline, rv.demand.Seed).result(); err != nil {
 			return nil, err
 		}
-		if p.before != nil {
-			r.backtest = p.testLater(baseline)
+		if rv.backtester != nil {
+			r.backtest = rv.backtester.testLater(baseline)
 		}
-		e.Formula = p.proposal(r)
+		e.Formula = rv.proposal(r)
 		e.Hashing = e.Formula
 	}
 
-	present := p.present()
-	e.Keys, e.PlannedKeys = present.skew(), p.skew()
-	if a.Today != nil && p.demand.growth() != 1 {
-		e.BeforeGrowth = present.todayBeforeGrowth(e.Hashing)
+	present := rv.present()
+	e.Keys, e.PlannedKeys = reviewer{present}.skew(), rv.skew()
+	if a.Today != nil && rv.demand.growth() != 1 {
+		e.BeforeGrowth = reviewer{present}.todayBeforeGrowth(e.Hashing)
 	}
 	proposal := proposed(best, remedies)
-	e.Loads = present.loadsOverTime(baseline)
+	e.Loads = reviewer{present}.loadsOverTime(baseline)
 	if best.flood == nil {
-		p.addCounts(ctx, e, proposal)
+		rv.addCounts(ctx, e, proposal)
 	}
 	if best.obstacle == "" {
 		first := a.Plans[0].AtStart()
 		group := best.resized(first.Consumers)
 		group.threads = first.Threads
-		e.Course = p.course(group, first.Headroom.Rate)
+		e.Course = rv.course(group, first.Headroom.Rate)
 	}
 	if proposal != nil {
-		p.addResizes(e, proposal.partitions)
+		rv.addResizes(e, proposal.partitions)
 	} else {
-		p.addResizes(e, baseline.partitions)
+		rv.addResizes(e, baseline.partitions)
 	}
 
 	// The protections for tenants are routers themselves, so the surge needs a topic with plain hashing.
-	if best.obstacle == "" && p.demand.remedyOf(best.choice) == "" {
+	if best.obstacle == "" && rv.demand.remedyOf(best.choice) == "" {
 		surged = best.allocation
 		surged.quotas = nil
-	} else if best.obstacle == "" || p.isNew && proposal != nil {
-		surged = p.typical(proposal.withPlainHashing())
-	} else if p.isNew {
+	} else if best.obstacle == "" || rv.isNew && proposal != nil {
+		surged = rv.typical(proposal.withPlainHashing())
+	} else if rv.isNew {
 		surged = baseline
 	}
-	if e.Tenants, err = p.reviewTenants(ctx, a, surged); err != nil {
+	if e.Tenants, err = (tenantReviewer{rv.confirmer}).reviewTenants(ctx, a, surged); err != nil {
 		return nil, err
 	}
 
@@ -195,11 +198,11 @@ func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 		planned = &best.allocation
 	}
 	healthy := planned != nil && a.Plans[0].Choice == Today && a.Plans[0].Poll == nil &&
-		p.demand.fullness(best.utilisation, best.written) <= 1
-	if (healthy || planned != nil && a.Today == nil) && p.replay() == nil {
+		rv.demand.fullness(best.utilisation, best.written) <= 1
+	if (healthy || planned != nil && a.Today == nil) && rv.simulator().replay() == nil {
 		return e, ctx.Err() // The runs would show only the noise of short queues.
 	}
-	return e, cmp.Or(p.addRuns(ctx, e, baseline, planned), ctx.Err())
+	return e, cmp.Or(rv.addRuns(ctx, e, baseline, planned), ctx.Err())
 }
 
 // proposed returns the best remedy or, if that is infeasible, the cheapest that only the order of hot keys rules out.
@@ -227,26 +230,26 @@ func (a allocation) withPlainHashing() allocation {
 }
 
 // formula describes plain hashing on the count for even load, whether or not that fits. It is never feasible.
-func (p *planner) formula(a allocation) *remedy {
-	return &remedy{choice: Partitions, candidate: p.judge(Partitions, a), ceiling: p.ceiling, obstacle: Overloaded}
+func (rv reviewer) formula(a allocation) *remedy {
+	return &remedy{choice: Partitions, candidate: rv.judge(Partitions, a), ceiling: rv.ceiling, obstacle: Overloaded}
 }
 
 // skew describes the keys of the planner's traffic.
-func (p *planner) skew() Skew {
-	s := Skew{Distinct: p.Table.Distinct(), Hot: len(p.hotKeys()), Generated: p.Origin.HasGeneratedKeys()}
-	for _, k := range p.LargestKeys(shownKeys) {
-		key := p.hotKey(k.Key, k.Peak, nil)
-		key.Key = p.nameOf(k.Key)
+func (rv reviewer) skew() Skew {
+	s := Skew{Distinct: rv.Table.Distinct(), Hot: len(breakdown{rv.model}.hotKeys()), Generated: rv.Origin.HasGeneratedKeys()}
+	for _, k := range rv.LargestKeys(shownKeys) {
+		key := rv.hotKey(k.Key, k.Peak, nil)
+		key.Key = rv.nameOf(k.Key)
 		s.Largest = append(s.Largest, key)
 	}
-	tenants := p.Tenants()
+	tenants := rv.Tenants()
 	if tenants == nil || len(tenants.Names) < 2 {
 		return s
 	}
 	peaks := tenants.Peaks()
 	for rank, i := range traffic.Largest(shownKeys, len(peaks), func(i int) float64 { return peaks[i] }) {
-		tenant := HotKey{Key: partition.TenantName(tenants.Names[i]), Rate: peaks[i], Share: peaks[i] / p.PeakRate()}
-		if tenant.Invented = p.Origin != nil && p.Origin.Traffic.Tenants.Count > 0; tenant.Invented {
+		tenant := HotKey{Key: partition.TenantName(tenants.Names[i]), Rate: peaks[i], Share: peaks[i] / rv.PeakRate()}
+		if tenant.Invented = rv.Origin != nil && rv.Origin.Traffic.Tenants.Count > 0; tenant.Invented {
 			tenant.Key = tenant.Key.Generated(rank + 1)
 		}
 		s.Tenants = append(s.Tenants, tenant)
@@ -255,28 +258,28 @@ func (p *planner) skew() Skew {
 }
 
 // todayBeforeGrowth returns Evidence.BeforeGrowth, given today's topic after the growth.
-func (p *planner) todayBeforeGrowth(grown *Proposal) *Proposal {
-	d := *p.demand
+func (rv reviewer) todayBeforeGrowth(grown *Proposal) *Proposal {
+	d := *rv.demand
 	d.GrowthPerYear = 0
-	now, a := p.forSample(p.Sample, d), p.today()
-	usages := p.usages(a, p.hotKeys()) // The same keys must count as hot at both times.
+	now, a := newRanker(rv.forSample(rv.Sample, d)), rv.today()
+	usages := breakdown{rv.model}.usages(a, breakdown{rv.model}.hotKeys()) // The same keys must count as hot at both times.
 	for i, utilisation := range now.consumerLoads(a) {
 		usages[i] = usages[i].At(utilisation)
 	}
 	c := now.judge(Today, a)
 	out := &Proposal{
 		Choice: Today, Keeps: grown.Keeps, Partitions: grown.Partitions, Consumers: grown.Consumers, Threads: grown.Threads,
-		Utilisation: c.utilisation, Loads: p.describeLoads(a, usages), Delay: now.delay(c),
+		Utilisation: c.utilisation, Loads: breakdown{rv.model}.describeLoads(a, usages), Delay: breakdown{now.model}.delay(c),
 		Imbalance: grown.Imbalance, KeepsOrder: grown.KeepsOrder, SplitShare: grown.SplitShare, SplitsAnyKey: grown.SplitsAnyKey,
 	}
-	now.addWrites(out, a)
+	breakdown{now.model}.addWrites(out, a)
 	return out
 }
 
 // addCounts sets Evidence.Counts. The proposal may be nil.
-func (p *planner) addCounts(ctx context.Context, e *Evidence, proposal *remedy) {
-	d := p.demand
-	planned := p.evenCount()
+func (rv reviewer) addCounts(ctx context.Context, e *Evidence, proposal *remedy) {
+	d := rv.demand
+	planned := rv.evenCount()
 	if proposal != nil {
 		planned = proposal.partitions
 	}
@@ -284,7 +287,7 @@ func (p *planner) addCounts(ctx context.Context, e *Evidence, proposal *remedy) 
 	const beyond = 2 // So many larger counts show whether more partitions would help.
 	counts = counts[:min(len(counts), slices.Index(counts, planned)+1+beyond)]
 	const below = 3 // Still smaller counts would leave less of the chart to those that are in question.
-	for p.isNew && slices.Index(counts, planned) > below && counts[1] <= p.evenCount() {
+	for rv.isNew && slices.Index(counts, planned) > below && counts[1] <= rv.evenCount() {
 		counts = counts[1:]
 	}
 
@@ -295,41 +298,41 @@ func (p *planner) addCounts(ctx context.Context, e *Evidence, proposal *remedy) 
 		}
 		hashed := keyHash(n)
 		hashed.threads = d.threadsToday()
-		c := CountEvidence{Hashing: p.describeCount("", p.typical(hashed), p.carried(hashed))}
+		c := CountEvidence{Hashing: rv.describeCount("", rv.typical(hashed), counter{rv.space}.carried(hashed))}
 		if differs {
-			c.Planned = new(p.describeCount(d.remedyOf(proposal.choice), p.onCount(proposal.candidate, n), p.capacityOf(proposal.candidate, n)))
+			c.Planned = new(rv.describeCount(d.remedyOf(proposal.choice), rv.onCount(proposal.candidate, n), counter{rv.space}.capacityOf(proposal.candidate, n)))
 		}
 		e.Counts = append(e.Counts, c)
 	}
 }
 
 // onCount returns the remedy and the threads of a candidate on n partitions, each of which has a consumer of its own.
-func (p *planner) onCount(c *candidate, n int) allocation {
+func (rv reviewer) onCount(c *candidate, n int) allocation {
 	if c.partitions == n && c.consumers == n && (c.overflow == nil || c.threads == 1) {
 		return c.allocation
 	}
-	remedy := cmp.Or(p.demand.remedyOf(c.choice), Partitions)
-	a := p.layout(remedy, n)
+	remedy := cmp.Or(rv.demand.remedyOf(c.choice), Partitions)
+	a := rv.layout(remedy, n)
 	if remedy == Overflow {
-		return p.typical(p.withOverflow(a))
+		return rv.typical(rv.withOverflow(a))
 	}
 	a.threads = c.threads
 	if remedy.ListsKeys() && n > 1 { // A list needs a second partition.
-		return p.withTable(a, p.fittingFor(remedy, a))
+		return rv.withTable(a, rv.fittingFor(remedy, a))
 	}
-	return p.typical(a)
+	return rv.typical(a)
 }
 
-func (p *planner) describeCount(remedy Choice, a allocation, carried float64) Capacity {
+func (rv reviewer) describeCount(remedy Choice, a allocation, carried float64) Capacity {
 	return Capacity{
 		Partitions: a.partitions, Remedy: remedy, Threads: a.threads,
-		Utilisation: p.utilisation(a), WriteUtilisation: p.writeUtilisation(a), CarriedRate: carried, Course: p.course(a, carried),
+		Utilisation: rv.utilisation(a), WriteUtilisation: rv.writeUtilisation(a), CarriedRate: carried, Course: rv.course(a, carried),
 	}
 }
 
 // course returns Capacity.Course for an allocation that reaches a limit at the given rate. Only a chart of the growth needs it.
-func (p *planner) course(a allocation, last float64) (loads []LoadAt) {
-	d := p.demand
+func (rv reviewer) course(a allocation, last float64) (loads []LoadAt) {
+	d := rv.demand
 	if a.overflow == nil || d.growth() == 1 {
 		return nil
 	}
@@ -338,7 +341,7 @@ func (p *planner) course(a allocation, last float64) (loads []LoadAt) {
 		rate := d.PeakRate * math.Pow(last/d.PeakRate, float64(i)/steps)
 		growth := rate / d.designRate()
 		grown := a.afterGrowth(growth)
-		loads = append(loads, LoadAt{rate, growth * p.utilisation(grown), growth * p.writeUtilisation(grown)})
+		loads = append(loads, LoadAt{rate, growth * rv.utilisation(grown), growth * rv.writeUtilisation(grown)})
 		if last <= d.PeakRate {
 			return loads
 		}
@@ -347,51 +350,51 @@ func (p *planner) course(a allocation, last float64) (loads []LoadAt) {
 }
 
 // addResizes sets Evidence.Resizes.
-func (p *planner) addResizes(e *Evidence, planned int) {
-	e.ResizedFrom = cmp.Or(p.demand.Partitions, planned)
+func (rv reviewer) addResizes(e *Evidence, planned int) {
+	e.ResizedFrom = cmp.Or(rv.demand.Partitions, planned)
 	keySets := func(n int) *keysets.Sets {
-		if n > max(MaxPartitions, e.ResizedFrom) || !p.dependsOnKeySet(keyHash(n)) {
+		if n > max(MaxPartitions, e.ResizedFrom) || !rv.dependsOnKeySet(keyHash(n)) {
 			return nil
 		}
-		return p.keySets().Sets
+		return rv.keySets().Sets
 	}
 	g := keysets.Growth{From: e.ResizedFrom, Last: max(keysets.Multiples*e.ResizedFrom, planned), Planned: planned, Sets: keySets}
-	e.Resizes = keysets.Resizes(p.Traffic, g)
+	e.Resizes = keysets.Resizes(rv.Traffic, g)
 }
 
 // comparedTraffic returns the records for Evidence.Before and Evidence.After.
-func (p *planner) comparedTraffic(baseline allocation) (*traffic.Traffic, error) {
+func (rv reviewer) comparedTraffic(baseline allocation) (*traffic.Traffic, error) {
 	// These runs are drawn over time, and one stray timestamp would squeeze the whole replay into a corner.
-	if t := p.replay(); t != nil && len(p.Rows) <= keyload.MaxReplayedRecords && !p.HasStrayTimes() {
+	if t := rv.simulator().replay(); t != nil && len(rv.Rows) <= keyload.MaxReplayedRecords && !rv.HasStrayTimes() {
 		return new(*t), nil
 	}
-	t, err := p.During(p.worstWindow(baseline))
+	t, err := rv.During(rv.worstWindow(baseline))
 	if err != nil {
 		return nil, err
 	}
-	t.Duration = p.ComparedTime(baseline.partitions, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
+	t.Duration = rv.ComparedTime(baseline.partitions, rv.demand.ConsumerRate, rv.demand.MaxSimulatedRecords)
 	return t, nil
 }
 
 // addRuns simulates the baseline, and the plan unless that is nil.
-func (p *planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) error {
-	t, err := p.present().comparedTraffic(baseline)
+func (rv reviewer) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) error {
+	t, err := reviewer{rv.present()}.comparedTraffic(baseline)
 	if err != nil {
 		return err
 	}
 	e.Replayed = t.Replays()
-	before := p.present().experiment(baseline, t, p.demand.Seed)
-	if p.old != nil {
-		if t, err = p.comparedTraffic(p.today()); err != nil {
+	before := rv.present().simulator().experiment(baseline, t, rv.demand.Seed)
+	if rv.old != nil {
+		if t, err = rv.comparedTraffic(rv.today()); err != nil {
 			return err
 		}
 	}
-	if p.demand.Partitions > 0 || planned != nil { // Otherwise no group has, or is told to change, the default settings.
+	if rv.demand.Partitions > 0 || planned != nil { // Otherwise no group has, or is told to change, the default settings.
 		before.Kafka = nil
 	}
-	started := p.background.start(ctx, Runner(), before)
+	started := rv.runs.background.start(ctx, Runner(), before)
 	if planned != nil {
-		if e.After, err = p.runOn(ctx, *planned, t); err != nil {
+		if e.After, err = rv.runOn(ctx, *planned, t); err != nil {
 			return err
 		}
 	}
@@ -400,11 +403,26 @@ func (p *planner) addRuns(ctx context.Context, e *Evidence, baseline allocation,
 }
 
 // runOn simulates a plan with the given traffic. As in the plan's own figures, the router has time to settle.
-func (p *planner) runOn(ctx context.Context, a allocation, t *traffic.Traffic) (*bench.Result, error) {
+func (rv reviewer) runOn(ctx context.Context, a allocation, t *traffic.Traffic) (*bench.Result, error) {
 	if t.Replays() {
-		return p.simulate(ctx, a, p.demand.Seed).result()
+		return rv.simulator().simulate(ctx, a, rv.demand.Seed).result()
 	}
-	e := p.experiment(a, t, p.demand.Seed)
+	e := rv.simulator().experiment(a, t, rv.demand.Seed)
 	e.Warmup = min(a.settling(), t.Duration/2)
-	return p.run(ctx, e)
+	return rv.simulator().run(ctx, e)
+}
+
+// loadsOverTime returns [Evidence.Loads] for an allocation.
+func (rv reviewer) loadsOverTime(a allocation) *metrics.Timeline {
+	if !rv.Timed() || a.keyless || a.overflow != nil || a.quotas != nil {
+		return nil
+	}
+	now, hot := breakdown{rv.rollout.beforeGrowth()}, breakdown{rv.model}.hotKeys()
+	a = now.typical(a)
+	timeline, err := now.Timeline(keyload.Setup{Routing: now.routing(a), Group: now.group(a)}, hot)
+	if err != nil { // The traffic is too short.
+		return nil
+	}
+	loads, sources := now.memberLoads(a, now.usages(a, hot))
+	return timeline.Describe(sources, loads, rv.nameOf)
 }

@@ -23,7 +23,7 @@ func TestCountsOfAReview(t *testing.T) {
 		{Demand{PeakRate: 8000, Partitions: 1}, 16, []int{1, 2, 3, 4, 6, 8, 12, 16, 24, 32}},
 	} {
 		p, e := evenLoad(t, c.d), new(Evidence)
-		p.addCounts(t.Context(), e, remedyWith(p, Threads, setup(c.planned, 2, 2)))
+		reviewer{p}.addCounts(t.Context(), e, remedyWith(p, Threads, setup(c.planned, 2, 2)))
 		var counts []int
 		for _, at := range e.Counts {
 			counts = append(counts, at.Hashing.Partitions)
@@ -39,7 +39,7 @@ func TestCountsOfAReview(t *testing.T) {
 
 func TestResizesOfFourKeys(t *testing.T) {
 	var e Evidence
-	withRates(t, Demand{Partitions: 1}, 1, 1, 1, 1).addResizes(&e, 1)
+	reviewer{withRates(t, Demand{Partitions: 1}, 1, 1, 1, 1)}.addResizes(&e, 1)
 	assert.DeepEqual(t, e.Resizes, []metrics.Resize{
 		{Partitions: 2, KeysMovedShare: 0.5}, {Partitions: 3, KeysMovedShare: 0.5}, {Partitions: 4, KeysMovedShare: 0.75},
 	}, rounding)
@@ -49,13 +49,13 @@ func TestRunsBeforeAndAfter(t *testing.T) {
 	input := singly(withBurst(t))
 	input.Trace[0].Time = -1e14
 	p, e := plannerOf(t, Demand{Partitions: 2}, input), new(Evidence)
-	assert.NilError(t, p.addRuns(t.Context(), e, keyHash(2), new(keyHash(4))))
+	assert.NilError(t, reviewer{p}.addRuns(t.Context(), e, keyHash(2), new(keyHash(4))))
 	assert.Check(t, p.Replayable() && !e.Replayed, "a stray time would squeeze the chart")
 	assert.Check(t, e.Before.Records == e.After.Records && e.Before.Partitions == 2 && e.After.Partitions == 4)
 
 	// Today's consumers have the default poll, which takes them 1,000 s. Those of the plan have a smaller one.
 	p = withRates(t, Demand{Partitions: 1, ConsumerRate: 0.5}, 2)
-	assert.NilError(t, p.addRuns(t.Context(), e, keyHash(1), new(keyHash(1))))
+	assert.NilError(t, reviewer{p}.addRuns(t.Context(), e, keyHash(1), new(keyHash(1))))
 	assert.Check(t, *e.Before.Evictions > 0 && *e.After.Evictions == 0)
 }
 

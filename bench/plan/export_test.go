@@ -23,7 +23,7 @@ func (p *planner) CheapestAdvice(ctx context.Context) *Advice {
 	best := &Proposal{
 		Choice: c.choice, Partitions: c.partitions, Consumers: p.groupSize(c.allocation), Threads: c.threadsEach(),
 		Utilisation: c.utilisation, Risk: c.risk, Cost: c.cost,
-		UtilisationOneDown: p.utilisationOneDown(c.allocation), CarriedRate: p.capacityOf(c, c.partitions),
+		UtilisationOneDown: p.utilisationOneDown(c.allocation), CarriedRate: counter{p.space}.capacityOf(c, c.partitions),
 	}
 	return &Advice{Demand: *p.demand, Plans: []*Proposal{best}, Routing: p.deployable(c.allocation)}
 }
@@ -42,7 +42,7 @@ func (p *planner) LowestCost(ctx context.Context) float64 {
 // CheapestOfAll is like LowestCost, but judges every candidate in full, without the bounds that shorten the search.
 func (p *planner) CheapestOfAll() (cost float64, found bool) {
 	for _, choice := range p.allowed() {
-		grownCount := p.grownCount(choice)
+		grownCount := counter{p.space}.grownCount(choice)
 		for _, n := range p.counts(choice) {
 			p := *p
 			p.paidCount = grownCount(n)

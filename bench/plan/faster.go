@@ -10,35 +10,35 @@ import (
 // size. None of it affects the recommendation.
 
 // faster returns how fast today's consumers must become, or nil if that is not what today's topic lacks.
-func (p *planner) faster(ctx context.Context, best *remedy) (*Faster, error) {
-	d := p.demand
-	if d.Partitions == 0 || p.writeUtilisation(p.today()) > 1 {
+func (w whatIf) faster(ctx context.Context, best *remedy) (*Faster, error) {
+	d := w.demand
+	if d.Partitions == 0 || w.writeUtilisation(w.today()) > 1 {
 		return nil, nil
 	}
-	today := p.today()
-	factor, err := p.neededSpeed(ctx, best)
+	today := w.today()
+	factor, err := w.neededSpeed(ctx, best)
 	if err != nil || factor <= 1+roundingSlack {
 		return nil, err
 	}
-	_, key := p.largestKey()
+	_, key := w.largestKey()
 	if d.deployedRemedy().Reorders() { // Only a part of the key reaches one thread.
-		key = p.busiestKey(today)
+		key = w.busiestKey(today)
 	}
 	f := &Faster{Factor: factor, KeyUtilisation: key / d.ConsumerRate}
 	needed := ceil(factor * float64(today.threads))
 	allowed := needed <= d.MaxThreads || d.isDefault(MaxThreadsLimit)
 	// Threads are an answer only if the largest key fits into one of them.
-	if !d.PerThread || today.shared || f.KeyUtilisation > min(p.ceiling, weights.fullKey) || !allowed || needed > maxThreads {
+	if !d.PerThread || today.shared || f.KeyUtilisation > min(w.ceiling, weights.fullKey) || !allowed || needed > maxThreads {
 		return f, nil
 	}
-	c := p.threadsOnTodaysCount(ctx, needed, factor)
+	c := w.threadsOnTodaysCount(ctx, needed, factor)
 	if c == nil {
 		return f, nil
 	}
 	// Threads shorten neither the time of a record nor the burst of one key, so they can miss a target that the factor meets.
-	met, err := p.meetsLatency(ctx, c.allocation)
+	met, err := w.simulator().meetsLatency(ctx, c.allocation)
 	if met {
-		f.Threads, f.Consumers = c.threads, p.groupSize(c.allocation)
+		f.Threads, f.Consumers = c.threads, w.groupSize(c.allocation)
 	}
 	return f, err
 }
@@ -46,40 +46,40 @@ func (p *planner) faster(ctx context.Context, best *remedy) (*Faster, error) {
 // threadsOnTodaysCount returns the candidate of [Threads] that a plan for today's partitions has, or nil. So a plan that adds
 // partitions names the same group as one that does not. Today's consumers must become faster by a factor, which would take
 // so many threads if no consumer were ever down.
-func (p *planner) threadsOnTodaysCount(ctx context.Context, needed int, factor float64) *candidate {
-	kept := p.with(func(d *Demand) {
+func (w whatIf) threadsOnTodaysCount(ctx context.Context, needed int, factor float64) *candidate {
+	kept := with(w, func(d *Demand) {
 		d.To = 0
 		if needed > d.MaxThreads { // The question is then what that default forbids to today's group.
 			d.Consumers = cmp.Or(d.Consumers, d.groupToday())
 			d.MaxConsumers, d.MaxThreads = d.Consumers, maxThreads
 		}
 	})
-	if p.demand.LatencyP99Seconds > 0 {
-		kept.ceiling = min(kept.ceiling, p.utilisation(p.today())/factor)
+	if w.demand.LatencyP99Seconds > 0 {
+		kept.ceiling = min(kept.ceiling, w.utilisation(w.today())/factor)
 	}
 	return kept.cheapest(ctx, Threads, math.Inf(1))
 }
 
 // neededSpeed returns Faster.Factor, or at most 1 if there is no such advice.
-func (p *planner) neededSpeed(ctx context.Context, best *remedy) (float64, error) {
-	d := p.demand
-	forLimit := d.fullness(p.utilisation(p.today()), 0)
+func (w whatIf) neededSpeed(ctx context.Context, best *remedy) (float64, error) {
+	d := w.demand
+	forLimit := d.fullness(w.utilisation(w.today()), 0)
 	if d.LatencyP99Seconds == 0 {
 		return forLimit, nil
 	}
 	// Each step of the search takes a simulation. That is not worth the wait if a larger group does, or if the advice is to
 	// relax the target.
-	if best.obstacle == TooSlow || best.obstacle == "" && p.changesOnlyGroup(best.candidate) {
+	if best.obstacle == TooSlow || best.obstacle == "" && w.changesOnlyGroup(best.candidate) {
 		return 0, nil
 	}
-	if met, err := p.meetsTargets(ctx); met || err != nil {
+	if met, err := w.meetsTargets(ctx); met || err != nil {
 		return 0, err
 	}
 	// The limit is only a first guess. A group at 104% needs a factor of 1.3 for the limit, but can need 5 to work off a burst
 	// within a short target. With a long target, it can need less than the limit does.
 	const precision = 1.05 // The advice has two digits, and the margin for the latency is wider than this.
 	tooLow, enough := 1.0, math.Inf(1)
-	if !p.mayWait() {
+	if !w.simulator().mayWait() {
 		tooLow = max(1, forLimit)
 	}
 	_, fastest := d.consumerRates()
@@ -87,7 +87,7 @@ func (p *planner) neededSpeed(ctx context.Context, best *remedy) (float64, error
 		if factor*d.ConsumerRate > fastest {
 			return 0, nil
 		}
-		met, err := p.withSpeed(factor).meetsTargets(ctx)
+		met, err := w.withSpeed(factor).meetsTargets(ctx)
 		switch {
 		case err != nil:
 			return 0, err
@@ -100,23 +100,23 @@ func (p *planner) neededSpeed(ctx context.Context, best *remedy) (float64, error
 	return enough, nil
 }
 
-// withSpeed returns a planner whose consumers are so many times faster.
-func (p *planner) withSpeed(factor float64) *planner {
-	faster := *p
-	faster.ranker = p.with(func(d *Demand) { d.ConsumerRate *= factor })
-	faster.simulated = map[string]*simulation{}
-	return &faster
+// withSpeed returns a confirmer whose consumers are so many times faster.
+func (cf confirmer) withSpeed(factor float64) confirmer {
+	faster := with(cf, func(d *Demand) { d.ConsumerRate *= factor })
+	faster.runs = new(*cf.runs)
+	faster.runs.simulated = map[string]*simulation{}
+	return faster
 }
 
 // meetsTargets reports whether today's group meets the latency target, and is above the limit only in bursts that may wait.
-func (p *planner) meetsTargets(ctx context.Context) (bool, error) {
-	today := p.today()
-	if p.demand.fullness(p.utilisation(today), 0) <= 1+roundingSlack {
-		return p.meetsLatency(ctx, today)
+func (cf confirmer) meetsTargets(ctx context.Context) (bool, error) {
+	today := cf.today()
+	if cf.demand.fullness(cf.utilisation(today), 0) <= 1+roundingSlack {
+		return cf.simulator().meetsLatency(ctx, today)
 	}
-	if !p.mayWait() {
+	if !cf.simulator().mayWait() {
 		return false, nil
 	}
-	wait, err := p.acceptedWait(ctx, p.judge(Today, today))
+	wait, err := cf.acceptedWait(ctx, cf.judge(Today, today))
 	return wait != nil, err
 }

@@ -17,8 +17,14 @@ import (
 // This file lists what the reader must know in order to trust a plan. Risks are about the plan, and doubts are about
 // the rates from which it was calculated.
 
+// A warner finds the risks of a plan.
+type warner struct{ describer }
+
+// A doubter finds the doubts about the traffic.
+type doubter struct{ model }
+
 // risks lists the weaknesses of the first plan, the most important first.
-func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
+func (w warner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	if r.obstacle == Contradicted {
 		return []finding.Finding{contradiction(r.simulated, plan.Utilisation)}
 	}
@@ -26,14 +32,14 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 		return nil
 	}
 	add := func(f finding.Finding) { list = append(list, f) }
-	d, a := p.demand, r.allocation
+	d, a := w.demand, r.allocation
 	if plan.Poll != nil {
-		add(p.pollFinding(a, plan.Poll))
+		add(polls{w.model}.pollFinding(a, plan.Poll))
 	}
-	if r.flood == nil && p.costs(r.candidate).Excess > 0 {
+	if r.flood == nil && w.costs(r.candidate).Excess > 0 {
 		add(finding.Finding{Code: finding.AboveLimit, Value: max(r.utilisation, r.written), Limit: d.Utilisation})
 	}
-	list = slices.Concat(list, p.weakHash(a.partitions), p.keyRisks(r))
+	list = slices.Concat(list, w.weakHash(a.partitions), w.keyRisks(r))
 	// Without sizes, the write limit was not applied. That matters only if records of an ordinary size would exceed it.
 	largest := DefaultPartitionRate().PerSecond / plan.HottestRate // record size, in bytes
 	if math.IsInf(d.writeRate(), 1) && largest < keyload.AssumedRecordBytes {
@@ -46,25 +52,25 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	// The plan is for the mean of a window, but a replay also shows shorter overloads. They are real only if the times
 	// are precise to a second: coarser times pile records up by themselves.
 	burst, bursts := finding.Find(cmp.Or(r.others, r).simulated.Findings, finding.TemporaryOverload)
-	if p.Replayable() && bursts && burst.Variant != finding.RouterStart && r.wait == nil &&
-		p.Resolution() <= int64(time.Second) && p.Width > int64(time.Second) {
-		burst.Duration = time.Duration(p.Width)
+	if w.Replayable() && bursts && burst.Variant != finding.RouterStart && r.wait == nil &&
+		w.Resolution() <= int64(time.Second) && w.Width > int64(time.Second) {
+		burst.Duration = time.Duration(w.Width)
 		add(burst)
 	}
 	// Records with the same rounded time arrive at once in a replay, and queue behind each other. That takes more than
 	// one row for each step. A smaller step would warn of waits that few users notice.
 	const noticeableStep = time.Second / 2
-	step := p.Resolution()
-	if p.Replayable() && float64(step)/p.Speed() >= float64(noticeableStep) && len(p.Rows) > int(p.Length()/step) {
+	step := w.Resolution()
+	if w.Replayable() && float64(step)/w.Speed() >= float64(noticeableStep) && len(w.Rows) > int(w.Length()/step) {
 		add(finding.Finding{Code: finding.HiddenBursts, Duration: time.Duration(step)})
 	}
 	if d.Partitions > 0 {
-		list = append(list, placement.GrowthFindings(p.client, d.Consumer(), d.Partitions, a.partitions)...)
+		list = append(list, placement.GrowthFindings(w.client, d.Consumer(), d.Partitions, a.partitions)...)
 		// The change to overflow moves no key by itself. If the count changes too, the finding has the churn of the whole plan,
 		// which includes the keys that the router diverts.
 		moves := *plan.RecordsMovedShare > 0
 		if a.overflow != nil {
-			moves = p.rolloutCost(a.withPlainHashing(), nil).RecordsMoved > 0
+			moves = w.rollout.rolloutCost(a.withPlainHashing(), nil).RecordsMoved > 0
 		}
 		if moves && !d.Unordered && !a.keyless && r.flood == nil { // The finding calls for a drain.
 			add(finding.Finding{Code: finding.PlanMovesKeys, Value: *plan.RecordsMovedShare})
@@ -74,8 +80,8 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 }
 
 // keyRisks says what the trials cannot show about the hot keys of a remedy.
-func (p *planner) keyRisks(r *remedy) (list []finding.Finding) {
-	d := p.demand
+func (w warner) keyRisks(r *remedy) (list []finding.Finding) {
+	d := w.demand
 	if r.backtest != nil && r.backtest.Outcome == Failed {
 		list = append(list, finding.Finding{Code: finding.BacktestFailed, Value: r.backtest.Utilisation})
 	}
@@ -83,20 +89,20 @@ func (p *planner) keyRisks(r *remedy) (list []finding.Finding) {
 	if r.overflow != nil || r.keyless {
 		return list
 	}
-	return append(list, p.withWayOut(Overflow, p.HotKeysChange(d.ConsumerRate))...)
+	return append(list, w.withWayOut(Overflow, w.HotKeysChange(d.ConsumerRate))...)
 }
 
 // keyMistakes returns the finding about a suspect key, unless producers send none.
-func (p *planner) keyMistakes() []finding.Finding {
-	if p.layoutToday.keyless {
+func (w warner) keyMistakes() []finding.Finding {
+	if w.layoutToday.keyless {
 		return nil
 	}
-	return p.withWayOut(NoKey, p.SuspectKey())
+	return w.withWayOut(NoKey, w.SuspectKey())
 }
 
 // withWayOut names a remedy in a list of at most one finding, unless more than a permission is missing for that remedy.
-func (p *planner) withWayOut(c Choice, list []finding.Finding) []finding.Finding {
-	if obstacle := p.forbids(c); list != nil && checkDurations(p.Counted, c) == nil && (obstacle == "" || obstacle == BreaksOrder) {
+func (w warner) withWayOut(c Choice, list []finding.Finding) []finding.Finding {
+	if obstacle := w.forbids(c); list != nil && checkDurations(w.Counted, c) == nil && (obstacle == "" || obstacle == BreaksOrder) {
 		list[0].Subject = string(c)
 	}
 	return list
@@ -120,23 +126,23 @@ func contradiction(simulated *bench.Result, calculated float64) finding.Finding 
 	return f
 }
 
-// doubts lists the reasons to doubt the estimated rates.
-func (p *planner) doubts() []finding.Finding {
-	if p.Bucket > 0 && p.RecordedInTime() && p.limitsTenants { // A timeline lists no tenants.
-		return finding.Merge(p.Doubts(), []finding.Finding{{Code: finding.HiddenBursts}})
+// doubts lists the reasons to doubt the estimated rates, given the option that the user has selected.
+func (q doubter) doubts(selected Choice) []finding.Finding {
+	if q.Bucket > 0 && q.RecordedInTime() && selected.LimitsTenants() { // A timeline lists no tenants.
+		return finding.Merge(q.Doubts(), []finding.Finding{{Code: finding.HiddenBursts}})
 	}
-	return p.Doubts()
+	return q.Doubts()
 }
 
 // inputFindings returns the findings of the traffic, and the blockers that follow from them for a plan.
-func (p *planner) inputFindings(plan *Proposal) []finding.Finding {
+func (q doubter) inputFindings(plan *Proposal) []finding.Finding {
 	n := plan.Partitions
-	list := slices.Clone(p.Counted.Findings)
-	total, _ := p.Table.Total()
+	list := slices.Clone(q.Counted.Findings)
+	total, _ := q.Table.Total()
 	// Keys with several tenants are harmless to other plans. Here the traffic's finding is replaced by a blocker.
 	if plan.Choice == PerTenant {
 		list = slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Code == finding.SharedKeys })
-		list = append(list, p.tenantFindings()...)
+		list = append(list, q.tenantFindings()...)
 	}
 
 	// Sampling noise looks like skew, and could be the only reason to change the partition count.
@@ -145,7 +151,7 @@ func (p *planner) inputFindings(plan *Proposal) []finding.Finding {
 	// records.
 	weight, effectiveWeight := sampled.Count, sampled.Total
 	needed := weights.partitionRecords * int64(n) * effectiveWeight
-	if effectiveWeight > 1 && n != p.demand.Partitions && total < needed {
+	if effectiveWeight > 1 && n != q.demand.Partitions && total < needed {
 		small := finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker, Count: total / weight}
 		// The suggested sample is twice the least, so that the next scan does not just miss it. If that is half of the
 		// topic or more, sampling saves little, and no size is suggested.
@@ -155,19 +161,19 @@ func (p *planner) inputFindings(plan *Proposal) []finding.Finding {
 		list = append(list, small)
 	}
 	// A sample can miss a few large records that hold most of the bytes, and nothing in the sample would show that.
-	if isSample && p.InBytes {
+	if isSample && q.InBytes {
 		list = append(list, finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker, Variant: finding.InBytes})
 	}
 	return list
 }
 
 // tenantFindings returns a blocker if keys have several tenants. The pools are sized as if each key had one.
-func (p *planner) tenantFindings() []finding.Finding {
-	keys := p.Table
+func (t *estimate) tenantFindings() []finding.Finding {
+	keys := t.Table
 	total, _ := keys.Total()
 	shared, found := finding.Find(traffic.KeyFindings(keys), finding.SharedKeys)
 	// The null key is one key in the table, so its records are all counted for one tenant.
-	if !found && (p.Null < 0 || ofOtherTenants(keys, p.Null) <= total/keyload.NegligibleOneIn) {
+	if !found && (t.Null < 0 || ofOtherTenants(keys, t.Null) <= total/keyload.NegligibleOneIn) {
 		return nil
 	}
 	shared.Code = finding.SharedKeys

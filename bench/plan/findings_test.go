@@ -15,9 +15,9 @@ import (
 func TestRisksOfAPlan(t *testing.T) {
 	risks := func(p *planner, a allocation, plan Proposal) []finding.Finding {
 		if p.demand.Partitions > 0 {
-			p.addSwitch(&plan, a)
+			p.rollout.addSwitch(&plan, a)
 		}
-		return p.risks(remedyWith(p, Today, a), &plan)
+		return warner{p.describer}.risks(remedyWith(p, Today, a), &plan)
 	}
 	p := withRates(t, Demand{Partitions: 2, Consumers: 5, Utilisation: 1}, 90, 10)
 	assert.Check(t, risks(p, keyHash(2), Proposal{Consumers: 5, HottestRate: 10_000}) == nil)
@@ -59,28 +59,30 @@ func TestRisksOfAReplay(t *testing.T) {
 		p := plannerOf(t, Demand{}, input)
 		r := remedyWith(p, Partitions, keyHash(2))
 		r.simulated.Findings = []finding.Finding{{Code: finding.TemporaryOverload}}
-		assert.DeepEqual(t, p.risks(r, new(Proposal)), want, rounding)
+		assert.DeepEqual(t, warner{p.describer}.risks(r, new(Proposal)), want, rounding)
 	}
 	p := plannerOf(t, Demand{}, singly(byMinute(t, []float64{1}, []float64{1})))
-	assert.Check(t, p.risks(remedyWith(p, Partitions, keyHash(2)), new(Proposal)) == nil) // No two records share their second.
+	assert.Check(t, warner{p.describer}.risks(remedyWith(p, Partitions, keyHash(2)), new(Proposal)) == nil) // No two records share their second.
 }
 
 func TestSuspectKeys(t *testing.T) {
-	assert.DeepEqual(t, withRates(t, Demand{}, 91, 9).keyMistakes(),
+	assert.DeepEqual(t, warner{withRates(t, Demand{}, 91, 9).describer}.keyMistakes(),
 		[]finding.Finding{{Code: finding.SuspectKey, Name: nameAt(0), Value: 0.91, Subject: "no-key"}}, rounding)
-	assert.Equal(t, withRates(t, Demand{Compacted: true}, 91).keyMistakes()[0].Subject, "")
-	assert.Check(t, withRates(t, Demand{}, 89, 11).keyMistakes() == nil && withRates(t, Demand{}, 7).keyMistakes() == nil)
+	assert.Equal(t, warner{withRates(t, Demand{Compacted: true}, 91).describer}.keyMistakes()[0].Subject, "")
+	assert.Check(t, warner{withRates(t, Demand{}, 89, 11).describer}.keyMistakes() == nil && warner{withRates(t, Demand{}, 7).describer}.keyMistakes() == nil)
 	for key, want := range map[string]int{"": 1, "a": 0} {
 		input := listOf(t, entry{key: []byte(key), records: 60}, entry{key: keyAt(0), records: 40})
-		assert.Equal(t, len(plannerOf(t, Demand{PeakRate: 100}, input).keyMistakes()), want)
+		assert.Equal(t, len(warner{plannerOf(t, Demand{PeakRate: 100}, input).describer}.keyMistakes()), want)
 	}
 	calm, burst := []float64{5, 5}, []float64{5, 5, 190}
-	assert.Check(t, plannerOf(t, Demand{}, byMinute(t, calm, calm, burst, calm, calm, calm)).keyMistakes() == nil, "a burst is no mistake")
-	assert.Equal(t, len(plannerOf(t, Demand{}, byMinute(t, burst, burst, burst)).keyMistakes()), 1)
+	assert.Check(t, warner{plannerOf(t, Demand{}, byMinute(t, calm, calm, burst, calm, calm, calm)).describer}.keyMistakes() == nil, "a burst is no mistake")
+	assert.Equal(t, len(warner{plannerOf(t, Demand{}, byMinute(t, burst, burst, burst)).describer}.keyMistakes()), 1)
 }
 
 func TestDoubtsAboutTheRates(t *testing.T) {
-	doubts := func(d Demand, input *traffic.Traffic) []finding.Finding { return plannerOf(t, d, input).doubts() }
+	doubts := func(d Demand, input *traffic.Traffic) []finding.Finding {
+		return doubter{plannerOf(t, d, input).model}.doubts(d.Choice)
+	}
 	// Ten partitions and 2,500 records give an error of √(9/2500). An error of 2% takes 22,500 records.
 	small := listOf(t, entry{key: keyAt(0), records: 2500})
 	assert.DeepEqual(t, doubts(Demand{PeakRate: 800}, small),
@@ -104,7 +106,7 @@ func TestSampledScanMustBeLargeEnough(t *testing.T) {
 		input := listOf(t, entry{keyAt(0), 100_000, 1e6, ""})
 		input.Findings = []finding.Finding{{Code: finding.SampledRecords, Count: 10, Total: 20}}
 		d.PeakRate, d.ConsumerRate = 1000, 1000
-		list := plannerOf(t, d, input).inputFindings(&Proposal{Partitions: partitions})
+		list := doubter{plannerOf(t, d, input).model}.inputFindings(&Proposal{Partitions: partitions})
 		return slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Severity != finding.Blocker })
 	}
 	assert.Check(t, len(blockers(Demand{}, 5)) == 0 && len(blockers(Demand{Partitions: 12}, 12)) == 0)
@@ -122,8 +124,8 @@ func TestSharedKeysBlockPools(t *testing.T) {
 	}{{keyAt(0), 100, true}, {nil, 11, true}, {nil, 10, false}} {
 		input := listOf(t, entry{c.key, 500, 0, "a"}, entry{c.key, c.records, 0, "b"}, entry{keyAt(1), 500, 0, "b"})
 		p := plannerOf(t, Demand{PeakRate: 10}, input)
-		f, _ := finding.Find(p.inputFindings(&Proposal{Choice: PerTenant}), finding.SharedKeys)
+		f, _ := finding.Find(doubter{p.model}.inputFindings(&Proposal{Choice: PerTenant}), finding.SharedKeys)
 		assert.DeepEqual(t, []bool{f.Severity == finding.Blocker, !p.keepsOrder(PerTenant)}, []bool{c.blocked, c.blocked})
-		assert.Check(t, p.keepsOrder(Pinned) && !finding.Blocked(p.inputFindings(new(Proposal))))
+		assert.Check(t, p.keepsOrder(Pinned) && !finding.Blocked(doubter{p.model}.inputFindings(new(Proposal))))
 	}
 }

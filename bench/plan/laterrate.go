@@ -42,8 +42,8 @@ func (a *Advice) scaledDownBy() float64 {
 	return a.Demand.PeakRate / max(a.Demand.PeakRate, cmp.Or(a.Window, new(Window)).Rate)
 }
 
-// read returns a planner for the traffic at the rate of the whole topic that the conditions give.
-func (a *Advice) read(c Conditions, t *traffic.Traffic, topic partition.Topic) (*planner, error) {
+// read returns a model for the traffic at the rate of the whole topic that the conditions give.
+func (a *Advice) read(c Conditions, t *traffic.Traffic, topic partition.Topic) (model, error) {
 	d, rule := a.savedDemand(), keyload.AtLeastKnown
 	if !c.AtHorizon {
 		d.GrowthPerYear = 0
@@ -56,57 +56,57 @@ func (a *Advice) read(c Conditions, t *traffic.Traffic, topic partition.Topic) (
 	case c.PlannedInput:
 		rule = keyload.AsStated
 	}
-	return newPlannerBy(rule, t, topic.Resized(0), d) // The count comes from the plan.
+	return newModel(rule, t, topic.Resized(0), d) // The count comes from the plan.
 }
 
-// anchored returns the planner for a later sample, at the scale at which the other keys have their planned rate.
+// anchored returns the model for a later sample, at the scale at which the other keys have their planned rate.
 //
 // A sample is usually scaled to the planned peak. But most of that peak was the flood, which may since have grown, ended or
 // changed its key. The other keys would then seem to have shrunk, or to send all of the flood themselves. The same
 // goes for a tenant that is held back, whose excess no longer reaches the topic, and for a burst that the plan lets wait.
-func (a *Advice) anchored(c Conditions, p *planner, alloc allocation) *planner {
-	if p.Measured {
-		return p
+func (a *Advice) anchored(c Conditions, m model, alloc allocation) model {
+	if m.Measured {
+		return m
 	}
 	// The rates in a plan are those at its horizon, and the conditions may have less growth or more.
 	best := a.Plans[0]
-	grown := a.Demand.PeakRate * p.demand.growth() / cmp.Or(a.Need.Rate, a.Demand.designRate())
-	if others := p.notHeldBack(best.Quotas); len(others.Rows) > 0 && best.UnthrottledRate > 0 {
-		return a.scaled(c, p, others, grown*best.UnthrottledRate)
+	grown := a.Demand.PeakRate * m.demand.growth() / cmp.Or(a.Need.Rate, a.Demand.designRate())
+	if others := m.notHeldBack(best.Quotas); len(others.Rows) > 0 && best.UnthrottledRate > 0 {
+		return a.scaled(c, m, others, grown*best.UnthrottledRate)
 	}
-	if best.LetsBurstsWait() && p.RecordedInTime() { // A quiet hour has the planned mean, and not the burst's rate.
-		return a.scaled(c, p, p.Sample, min(p.PeakRate(), grown*best.Wait.MeanRate*p.PeakFactor()))
+	if best.LetsBurstsWait() && m.RecordedInTime() { // A quiet hour has the planned mean, and not the burst's rate.
+		return a.scaled(c, m, m.Sample, min(m.PeakRate(), grown*best.Wait.MeanRate*m.PeakFactor()))
 	}
 	if best.Containment == nil {
-		return p
+		return m
 	}
 	isContained := alloc.isolatedOn(best.Containment.partitions())
 	floods := map[int]bool{}
 	for known := -1; known < len(floods); { // Leaving out a new flood raises the scale, which can show the next one.
 		known = len(floods)
-		others := p.Only(func(key int) bool { return !isContained(key) && !floods[key] })
+		others := m.Only(func(key int) bool { return !isContained(key) && !floods[key] })
 		if len(others.Rows) == 0 {
 			break
 		}
-		p = a.scaled(c, p, others, grown*best.Containment.OtherRate)
-		for _, k := range p.Top[:p.KeysAbove(p.demand.consumerLimit())] {
+		m = a.scaled(c, m, others, grown*best.Containment.OtherRate)
+		for _, k := range m.Top[:m.KeysAbove(m.demand.consumerLimit())] {
 			floods[k.Key] = true
 		}
 	}
-	return p
+	return m
 }
 
-// scaled returns a planner in which a part of the sample has its planned rate, unless the sample itself shows a higher one.
-func (a *Advice) scaled(c Conditions, p *planner, part keyload.Sample, rate float64) *planner {
-	factor := rate / (part.Peak() * p.Scale)
+// scaled returns a model in which a part of the sample has its planned rate, unless the sample itself shows a higher one.
+func (a *Advice) scaled(c Conditions, m model, part keyload.Sample, rate float64) model {
+	factor := rate / (part.Peak() * m.Scale)
 	if !c.PlannedInput {
-		factor = max(factor, p.Known.Rate/p.demand.PeakRate)
+		factor = max(factor, m.Known.Rate/m.demand.PeakRate)
 	}
 	const digits = 6 // An unchanged input then keeps the saved rate, despite rounding errors.
 	if factor = units.Round(factor, digits); factor == 1 {
-		return p
+		return m
 	}
-	d := *p.demand
+	d := *m.demand
 	d.PeakRate *= factor
-	return p.forSample(p.Sample, d)
+	return m.forSample(m.Sample, d)
 }

@@ -42,7 +42,7 @@ func TestUtilisationOfConsumers(t *testing.T) {
 	assert.Check(t, p.utilisationOneDown(setup(4, 1, 1)) == nil)
 	assert.Check(t, p.survives(keyHash(4)) && !p.survives(keyHash(2)) && !p.survives(keyHash(1)))
 	for consumers, want := range map[int][]float64{4: {4, 0.9}, 5: {5, 0.6}, 6: {4, 0.6}} {
-		today := p.with(func(d *Demand) { d.Consumers = consumers })
+		today := with(p.model, func(d *Demand) { d.Consumers = consumers })
 		assert.DeepEqual(t, []float64{float64(today.groupSize(keyHash(4))), *today.utilisationOneDown(keyHash(4))}, want, rounding)
 		assert.Equal(t, today.groupSize(setup(4, 2, 1)), 2)
 	}
@@ -53,7 +53,7 @@ func TestLoadsNameTheirLargestKey(t *testing.T) {
 	salted := route{0, []int{0, 1, 3}}
 	check := func(a allocation, want ...metrics.ConsumerLoad) {
 		t.Helper()
-		assert.DeepEqual(t, p.describeLoads(a, p.usages(a, p.hotKeys())), want, rounding)
+		assert.DeepEqual(t, breakdown{p.model}.describeLoads(a, breakdown{p.model}.usages(a, breakdown{p.model}.hotKeys())), want, rounding)
 	}
 	load := func(utilisation, hot float64, partitions ...int) metrics.ConsumerLoad {
 		l := metrics.ConsumerLoad{Utilisation: utilisation, HotUtilisation: hot, Partitions: partitions}
@@ -90,7 +90,7 @@ func TestLoadsOverTimeHaveTodaysUtilisation(t *testing.T) {
 			d.GrowthPerYear, d.HorizonYears = 1, 1
 			grown := plannerOf(t, d, input)
 			var highest []float64
-			for _, row := range grown.loadsOverTime(grown.today()).Cells {
+			for _, row := range (reviewer{grown}).loadsOverTime(grown.today()).Cells {
 				row = slices.DeleteFunc(row, func(c metrics.TimelineCell) bool { return math.IsNaN(c.Utilisation) })
 				highest = append(highest, slices.MaxFunc(row, func(a, b metrics.TimelineCell) int {
 					return cmp.Compare(a.Utilisation, b.Utilisation)
@@ -100,5 +100,5 @@ func TestLoadsOverTimeHaveTodaysUtilisation(t *testing.T) {
 		}
 	}
 	steady := withRates(t, Demand{Partitions: 2}, 1, 1)
-	assert.Check(t, steady.loadsOverTime(steady.today()) == nil)
+	assert.Check(t, reviewer{steady}.loadsOverTime(steady.today()) == nil)
 }

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"math"
+	"slices"
 
 	"gonum.org/v1/gonum/floats"
 
@@ -29,13 +30,16 @@ type KeyMargin struct {
 	Overload float64 `json:"overloadShare"`
 }
 
+// margins says how much more an allocation can take.
+type margins struct{ model }
+
 // keyMargin returns nil for recorded traffic, and for a plan that no size of a key can overload.
-func (p *planner) keyMargin(c *candidate) *KeyMargin {
+func (m margins) keyMargin(c *candidate) *KeyMargin {
 	// Overflow spreads a key of any size, and the other two ignore keys.
-	if p.Origin == nil || c.overflow != nil || c.keyless || c.shared || p.client.IgnoresKey() {
+	if m.Origin == nil || c.overflow != nil || c.keyless || c.shared || m.client.IgnoresKey() {
 		return nil
 	}
-	assumed, withLargest := p.growingKeys(c.allocation)
+	assumed, withLargest := m.growingKeys(c.allocation)
 	if assumed == 0 {
 		return nil
 	}
@@ -56,13 +60,13 @@ func (p *planner) keyMargin(c *candidate) *KeyMargin {
 	if survives(withLargest(1)) {
 		return nil
 	}
-	withinLimit := func(consumer, written float64) bool { return p.demand.fullness(consumer, written) <= 1 }
+	withinLimit := func(consumer, written float64) bool { return m.demand.fullness(consumer, written) <= 1 }
 	return &KeyMargin{Assumed: assumed, Limit: highest(withinLimit), Overload: highest(survives)}
 }
 
 // hasEqualOthers reports whether the keys after the largest were described as equal.
-func (p *planner) hasEqualOthers() bool {
-	switch o := p.Origin; {
+func (t *estimate) hasEqualOthers() bool {
+	switch o := t.Origin; {
 	case o == nil:
 		return false
 	case o.Traffic.KeyedBy() == traffic.ByTenant:
@@ -77,18 +81,18 @@ func (p *planner) hasEqualOthers() bool {
 //
 // Only the largest keys are placed again, and all others shrink alike. That takes a millisecond, whereas new traffic
 // would take a second for each share.
-func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(share float64) (consumer, written float64)) {
-	w := p.worstWindow(a)
+func (m margins) growingKeys(a allocation) (assumed float64, withLargest func(share float64) (consumer, written float64)) {
+	w := m.worstWindow(a)
 	rateOf := func(key int) float64 {
-		if !p.Routable(key) {
+		if !m.Routable(key) {
 			return 0
 		}
-		return p.LoadOf(key, w).Rate
+		return m.LoadOf(key, w).Rate
 	}
-	keys := traffic.Largest(weights.trialKeys, p.Keys, rateOf)
-	partitionsOf := a.router(p.Digests)
+	keys := traffic.Largest(weights.trialKeys, m.Keys, rateOf)
+	partitionsOf := a.router(m.Digests)
 	// rest is what the partitions hold without the largest keys. It keeps its shape, and fills what those keys leave.
-	rest := p.routing(a).In(w).Slots
+	rest := m.routing(a).In(w).Slots
 	restRate := w.Total()
 	for _, key := range keys {
 		keyload.Divide(rest, partitionsOf(key), -rateOf(key))
@@ -103,27 +107,27 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 	if a.keySet != nil && a.fitting == nil { // A fitted table suits only one key set, so it has no median here.
 		placements = make([][][]int, keysets.Most)
 		for set := range placements {
-			b := p.underKeySet(a, keysets.Set{Index: set})
+			b := m.underKeySet(a, keysets.Set{Index: set})
 			for _, key := range keys {
-				placements[set] = append(placements[set], b.home(p.Digests, key))
+				placements[set] = append(placements[set], b.home(m.Digests, key))
 			}
 		}
 	}
 
-	assumed = rateOf(keys[0]) / p.PeakRate()
+	assumed = rateOf(keys[0]) / m.PeakRate()
 	return assumed, func(share float64) (consumer, written float64) {
 		// If the largest key was underestimated, the next ones probably were too. Under Zipf's law, the key of rank k
 		// (from 1) has share × k^−exponent. To grow only one key would overstate the margin.
 		exponent := 0.0
-		if zipf, ok := traffic.FitZipf(p.Table.Distinct(), share).(traffic.Zipf); ok {
+		if zipf, ok := traffic.FitZipf(m.Table.Distinct(), share).(traffic.Zipf); ok {
 			exponent = zipf.S
 		}
 		rates := make([]float64, len(keys))
 		left, largestPart := w.Total(), 0.0
 		for rank, key := range keys {
-			rate := min(left, share*p.PeakRate()*math.Pow(float64(rank+1), -exponent))
+			rate := min(left, share*m.PeakRate()*math.Pow(float64(rank+1), -exponent))
 			switch {
-			case rank > 0 && p.hasEqualOthers():
+			case rank > 0 && m.hasEqualOthers():
 				rate = min(left, rateOf(key)*(1-share)/(1-assumed))
 			case rank > 0: // Traffic of another shape can have larger keys here, which only give way to the largest.
 				rate = min(left, max(rate, rateOf(key)*(1-share)))
@@ -134,7 +138,7 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		}
 		var byConsumer, byPartition []float64
 		loads, sums := make([]float64, a.partitions), make([]float64, a.consumers)
-		consumers := p.owners(a)
+		consumers := m.owners(a)
 		for _, placement := range placements {
 			floats.ScaleTo(loads, left/max(restRate, roundingSlack), rest)
 			for rank, partitions := range placement {
@@ -144,6 +148,35 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 			byPartition = append(byPartition, floats.Max(loads))
 		}
 		busiest, hottest := keysets.RangeOf(byConsumer).Median, keysets.RangeOf(byPartition).Median
-		return p.utilisationOf(a, busiest, largestPart), hottest / p.demand.writeRate()
+		return m.utilisationOf(a, busiest, largestPart), hottest / m.demand.writeRate()
 	}
+}
+
+// headroom returns what a candidate survives: more traffic, a new key and an outage.
+func (m margins) headroom(c *candidate) *Headroom {
+	h := &Headroom{Rate: m.limitRate(c), NewKeyRate: m.roomForNewKey(c.allocation)}
+	if seconds := (backlogs{m.model}).promisedCatchUp(c); !math.IsInf(seconds, 1) {
+		h.CatchUpSeconds = &seconds
+	}
+	return h
+}
+
+// roomForNewKey returns the highest rate of a new key that overloads nothing, wherever it lands.
+func (m margins) roomForNewKey(a allocation) float64 {
+	d := m.demand
+	if a.overflow != nil { // The key can use what all partitions have left below their budgets.
+		return max(0, float64(a.partitions)*a.overflow.PartitionRate-m.PeakRate())
+	}
+	if a.isolates() && a.consumers == a.partitions { // A new key cannot reach the consumers of the isolated ones.
+		a.table = slices.Clone(a.table)
+		for i := range a.table {
+			a.table[i].partitions = nil
+		}
+	}
+	// The name of the key is unknown, so it is assumed to land on the busiest consumer and the busiest partition.
+	room := min(d.ConsumerRate*float64(a.threads)-m.busiestConsumer(a), d.writeRate()-m.written(a))
+	if a.hasThreads() { // A key can use only one thread, however much room the others have.
+		room = min(room, d.ConsumerRate)
+	}
+	return max(0, room)
 }

@@ -20,10 +20,9 @@ func (d *Demand) LimitsCount() bool {
 
 // justifiedCount returns the highest count that does not depend on the throughput of a consumer. That is today's, the
 // proposed one, or the one that the write limit would call for even with the fastest consumers.
-func (p *planner) justifiedCount(ctx context.Context) int {
-	count := max(p.demand.Partitions, p.demand.To)
-	fast := *p
-	fast.ranker = p.with(func(d *Demand) {
+func (ch chooser) justifiedCount(ctx context.Context) int {
+	count := max(ch.demand.Partitions, ch.demand.To)
+	fast := with(ch, func(d *Demand) {
 		d.ConsumerRate = UnlimitedRate
 		d.To = 0
 		d.Choice = ""
@@ -37,8 +36,8 @@ func (p *planner) justifiedCount(ctx context.Context) int {
 
 // sharedLimit returns a warning if a measured throughput decides the answer: a stated one would give more partitions,
 // or the plan has those that the user has asked for.
-func (p *planner) sharedLimit(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) []finding.Finding {
-	d := p.demand
+func (w whatIf) sharedLimit(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) []finding.Finding {
+	d := w.demand
 	f := finding.Finding{
 		Code: finding.SharedLimit, Value: d.ConsumerRate, Count: int64(d.groupToday()), Total: int64(d.Partitions),
 	}
@@ -48,8 +47,7 @@ func (p *planner) sharedLimit(ctx context.Context, a *Advice, best *remedy, reme
 	case asked && best.obstacle == "", !d.LimitsCount():
 		return []finding.Finding{f}
 	}
-	stated := *p
-	stated.ranker = p.with(func(d *Demand) {
+	stated := with(w, func(d *Demand) {
 		d.MeasuredRate = false
 		d.MaxPartitions = a.Demand.MaxPartitions
 	})

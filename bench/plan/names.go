@@ -83,19 +83,19 @@ func (t *estimate) dependsOnKeySet(a allocation) bool {
 
 // typical returns the allocation under the key set that gives its median utilisation. Any key set that the allocation already
 // has is ignored. If its loads do not depend on the key set, the result has none.
-func (r ranker) typical(a allocation) allocation {
-	if !r.dependsOnKeySet(a) {
+func (m model) typical(a allocation) allocation {
+	if !m.dependsOnKeySet(a) {
 		a.keySet = nil
 		return a
 	}
-	return r.typicalFor(a, r.rankedBy(a))
+	return m.typicalFor(a, m.rankedBy(a))
 }
 
 // rankedBy returns the consumer group whose utilisation decides which key set is the median for an allocation. That group has
 // threads only if keys are salted. Otherwise the largest key gives its thread the same load in every key set, so the same key
 // set is the median for any number of threads.
-func (r ranker) rankedBy(a allocation) keyload.Group {
-	g := r.owners(a).group()
+func (m model) rankedBy(a allocation) keyload.Group {
+	g := m.owners(a).group()
 	if a.fitting != nil && a.fitting.choice == Salted {
 		g.Threads = a.threads
 	}
@@ -245,25 +245,25 @@ func (t *estimate) lists(a allocation) func(key int) bool {
 // forSimulation returns the allocation under a key set for which a simulation shows the median utilisation. That need not be
 // the key set of typical. The medians draw the load of the small keys at random, whereas a simulation sends those keys under
 // their original names, so the large keys need names that suit those.
-func (r ranker) forSimulation(a allocation) allocation {
+func (m model) forSimulation(a allocation) allocation {
 	if a.keySet == nil {
 		return a
 	}
 	if a.fitting != nil { // The partitions of a deployed table suit only the key set for which it was made.
 		a.deployed, a.fixed = nil, nil
 	}
-	g := r.rankedBy(a)
-	m, _ := r.keySets().Typical(r.setup(a), g, r.medians(a, g)) // That setup returns no error.
-	return r.underKeySet(a, m)
+	g := m.rankedBy(a)
+	set, _ := m.keySets().Typical(m.setup(a), g, m.medians(a, g)) // That setup returns no error.
+	return m.underKeySet(a, set)
 }
 
-// withKeySet returns the traffic with its large keys renamed as in the key set of an allocation. The keys that the allocation's
+// withKeySet returns some traffic with its large keys renamed as in the key set of an allocation. The keys that the allocation's
 // routing lists keep their names, because the routing finds them by name.
-func (p *planner) withKeySet(t *traffic.Traffic, a allocation) *traffic.Traffic {
-	if a.keySet == nil || t.Keys == nil {
-		return t
+func (t *estimate) withKeySet(sent *traffic.Traffic, a allocation) *traffic.Traffic {
+	if a.keySet == nil || sent.Keys == nil {
+		return sent
 	}
-	renamed := *t
-	renamed.Keys = p.keySets().Renamed(t.Keys, keysets.Set{Index: a.keySet.Index, AsGenerated: true}, a.partitions, p.lists(a))
+	renamed := *sent
+	renamed.Keys = t.keySets().Renamed(sent.Keys, keysets.Set{Index: a.keySet.Index, AsGenerated: true}, a.partitions, t.lists(a))
 	return &renamed
 }

@@ -28,19 +28,24 @@ type OldKey struct {
 	KeysMovedShare, RecordsMovedShare float64
 }
 
-// planner returns a planner for the old key, or nil if k is nil.
-func (k *OldKey) planner(topic partition.Topic, d Demand) (*planner, error) {
+// useOldKey gives the planner a second one for any old key in the caller's demand.
+func (p *planner) useOldKey(topic partition.Topic, d Demand) (err error) {
+	k := d.OldKey
 	switch {
 	case k == nil:
-		return nil, nil
+		return nil
 	case cmp.Or(d.Partitions, topic.Partitions) == 0 || d.KeysMustStay() || d.Base != nil:
-		return nil, finding.Invalid("Demand.OldKey", "remove it", "needs an existing topic with plain hashing, whose keys may move")
+		return finding.Invalid("Demand.OldKey", "remove it", "needs an existing topic with plain hashing, whose keys may move")
 	case !(0 <= min(k.KeysMovedShare, k.RecordsMovedShare) && max(k.KeysMovedShare, k.RecordsMovedShare) <= 1):
-		return nil, finding.Invalid("Demand.OldKey", "give shares from 0 to 1", "moves %v of the keys and %v of the records",
+		return finding.Invalid("Demand.OldKey", "give shares from 0 to 1", "moves %v of the keys and %v of the records",
 			k.KeysMovedShare, k.RecordsMovedShare)
 	}
 	topic.Encoding = k.Encoding
-	return newPlanner(k.Traffic, topic, d)
+	if p.old, err = newPlanner(k.Traffic, topic, d); err != nil {
+		return err
+	}
+	p.rollout.old = p.old.rollout
+	return nil
 }
 
 // present returns the planner for the key that the producers use today.

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/fault"
@@ -22,11 +23,11 @@ func Utilisations(t *traffic.Traffic, topic partition.Topic, d Demand) (byConsum
 	if d.deployedRemedy().countsRecords() {
 		d.Base = nil
 	}
-	p, err := newPlanner(t, topic, d)
+	m, err := newModel(keyload.AsStated, t, topic, d)
 	if err != nil {
 		return nil, 0, err
 	}
-	return p.consumerLoads(p.today()), p.demand.consumerLimit() / p.demand.ConsumerRate, nil
+	return m.consumerLoads(m.today()), m.demand.consumerLimit() / m.demand.ConsumerRate, nil
 }
 
 // ConsumersFor returns the size that another consumer group needs to read the topic of the first plan, with that plan's
@@ -42,10 +43,10 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	if err != nil {
 		return 0, err
 	}
-	p, alloc := s.planner, s.alloc
+	m, alloc := s.model, s.alloc
 	var admitted *throttled
 	if a.Plans[0].Quotas.HeldBack() != nil {
-		admitted = p.throttle(alloc)
+		admitted = limiter{m}.throttle(alloc)
 	}
 	// The other group shares only the topic and its producers with the plan. It is taken to have plain consumers.
 	alloc.shared = false
@@ -55,11 +56,11 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 		allowed = max(allowed, best.Utilisation)
 	}
 	limit := consumerRate * allowed * (1 + roundingSlack)
-	fewest := max(today, ceil(p.PeakRate()/limit))
-	busiest := p.busiestConsumer
+	fewest := max(today, ceil(m.PeakRate()/limit))
+	busiest := m.busiestConsumer
 	if admitted != nil {
 		fewest = max(today, 1)
-		busiest = func(a allocation) float64 { return admitted.with(p.owners(a).group()).Utilisation }
+		busiest = func(a allocation) float64 { return admitted.with(m.owners(a).group()).Utilisation }
 	}
 	// A bisection would not do: one more consumer changes the assignment, and can put two hot partitions together.
 	for n := min(fewest, alloc.partitions); n <= alloc.partitions; n++ {
@@ -69,7 +70,7 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 		}
 	}
 	if best.Containment != nil { // This group can contain the overload too.
-		if others := a.others(p, alloc); others != nil && others.busiestConsumer(others.typical(alloc)) <= limit {
+		if others, remains := a.others(m, alloc); remains && others.busiestConsumer(others.typical(alloc)) <= limit {
 			return max(today, alloc.partitions), nil
 		}
 	}

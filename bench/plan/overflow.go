@@ -23,8 +23,8 @@ import (
 // trace goes through the real router (overflowReplay).
 
 // withOverflow adds the router to an allocation, with the simulator's defaults for the capacity of its partitions.
-func (r ranker) withOverflow(a allocation) allocation {
-	d := r.demand
+func (m model) withOverflow(a allocation) allocation {
+	d := m.demand
 	// The router sees partitions and not consumers, so a budget must hold even if all partitions of a consumer use
 	// theirs at once. A partition gets the least of: one thread, because all its load may be one key; its part of the
 	// consumer; and its write limit.
@@ -46,9 +46,9 @@ const decaysToSettle = 3
 
 // overflowFullness returns the load of an allocation as a share of its limits, if the traffic grows by a factor. The
 // router keeps a hot partition near its budget, so the load is not proportional to the rate.
-func (r ranker) overflowFullness(a allocation, growth float64) float64 {
+func (m model) overflowFullness(a allocation, growth float64) float64 {
 	a = a.afterGrowth(growth)
-	return growth * r.demand.fullness(r.utilisation(a), r.writeUtilisation(a))
+	return growth * m.demand.fullness(m.utilisation(a), m.writeUtilisation(a))
 }
 
 // afterGrowth returns an allocation whose router diverts as if the traffic had grown by a factor. More traffic is the

@@ -73,9 +73,9 @@ func TestFiguresOfOverflow(t *testing.T) {
 	assert.DeepEqual(t, []float64{c.utilisation, c.risk, c.reordered}, []float64{0.72, 0, (170 - 72) / 200.0}, rounding)
 	assert.DeepEqual(t, a.afterGrowth(2).overflow, &salting.Overflow{KeyRate: 1.6, PartitionRate: 36, Decay: 5 * time.Second}, rounding)
 	assert.DeepEqual(t, []float64{p.overflowFullness(a, 1.2), p.overflowFullness(a, 2)}, []float64{0.9, 1.25}, rounding)
-	assert.DeepEqual(t, p.roomForNewKey(a), float64(4*72-200), rounding)
+	assert.DeepEqual(t, margins{p.model}.roomForNewKey(a), float64(4*72-200), rounding)
 	// Even load reaches the limit at 320/s, and six halvings come within 1/64 of their range.
-	assert.DeepEqual(t, []float64{p.limitRate(c), p.carried(a)}, []float64{320 - 120.0/64, 320 - 320.0/64}, rounding)
+	assert.DeepEqual(t, []float64{p.limitRate(c), counter{p.space}.carried(a)}, []float64{320 - 120.0/64, 320 - 320.0/64}, rounding)
 
 	c = p.judge(Overflow, p.withOverflow(setup(1, 1, 4)))
 	assert.DeepEqual(t, []float64{c.utilisation, c.risk}, []float64{1.6, 1}, rounding) // The key still has only one thread.

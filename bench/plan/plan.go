@@ -68,39 +68,31 @@ package plan
 
 import (
 	"context"
-	"sync"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
-	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/fault"
 )
 
-// The files of this package follow the steps of the planner:
+// The planner has four jobs. Each has types of its own, and can reach only the jobs before it:
 //
-//  1. It takes the rate of every key in the busiest time windows from the same model as bench.Run (estimate.go).
-//  2. It lists the candidates of each option, or Choice (candidates.go, tables.go, overflow.go, tenants.go). A candidate has an
-//     allocation, which assigns keys to partitions and partitions to consumers, and from which the load of every consumer
-//     follows (allocation.go, load.go).
-//  3. It removes the candidates that break a constraint, such as those that cannot clear a backlog (catchup.go), and finds the
-//     cheapest of the others (rank.go). The cost adds up what a candidate takes to run, the effort to get there, and what may
-//     go wrong (cost.go). The chance of overload comes from Monte Carlo trials that vary where the hot keys hash (trials.go,
-//     and uniform.go for a partitioner that is not uniform). Generated keys are judged under the key set with the median load
-//     (names.go). A new topic gets its partition count first, and the cost selects only its group (count.go). A throughput
-//     that was only measured limits the count (measured.go).
-//  4. It simulates the cheapest candidate of each option with the Kafka model of package bench (simulate.go, poll.go), and
-//     recommends the cheapest feasible plan (remedy.go), unless more consumers are enough (precedence.go). If a key is too
-//     large for any plan, isolation may still protect the other keys (contain.go). Quotas come only on request (quota.go,
-//     quotarates.go). A latency target is judged on the bursts of a trace, and may allow a backlog during them (bursts.go).
-//  5. It describes the result (proposal.go, delay.go, findings.go, whatif.go, faster.go, margin.go, switch.go, rollout.go,
-//     oldkey.go, stated.go, unfit.go, assumptions.go), and tests on the second half of a trace the plan that the first half
-//     would have given (backtest.go). None of this changes the ranking.
+//  1. The load of a candidate. An estimate has the rate of every key in the busiest time windows, from the same source as
+//     bench.Run (estimate.go, names.go, trials.go). An allocation assigns keys to partitions, and partitions to consumers
+//     (allocation.go). A model gives the load of an allocation under a demand (model.go, load.go). Small types on top of the
+//     model each add one subject: polls, backlogs, limiter, breakdown and margins.
+//  2. The search. A space lists the candidates of each option, or Choice (candidates.go, tables.go), and a counter says how many
+//     partitions must last (count.go). A pricer gives a candidate its figures and its cost (price.go, cost.go). A ranker finds the
+//     cheapest candidate of one option (rank.go, groups.go), and a chooser the option to recommend (choose.go, precedence.go).
+//  3. The confirmation. A simulator runs an allocation with the Kafka model of package bench (simulate.go, bursts.go). A
+//     confirmer runs the cheapest candidate of each option, and arrives at a decision (confirm.go, contain.go).
+//  4. The explanation, which changes no decision. A describer turns a remedy into a Proposal (proposal.go), with the cost of its
+//     rollout (switch.go). The types whatIf, unfitOptions, warner, doubter, assumer, backtester, reviewer and tenantReviewer each
+//     answer one further question. The planner calls them in turn (planner.go).
 //
-// The other files ask further questions of the same estimate: what a review shows (evidence.go, surge.go), what the writes alone
-// need (writes.go), and what happens to a saved plan (situation.go, laterrate.go, apply.go, tolerance.go, othergroups.go,
-// base.go). The weights and thresholds of the ranking are in the variable weights in cost.go, with their reasons.
+// A saved plan needs only the first job and the simulator (situation.go, apply.go), and the count for the writes alone only the
+// first two (writes.go). The weights and thresholds of the search are in the variable weights in cost.go, with their reasons.
 //
 // In the unexported code, a "remedy" is an option with its cheapest candidate, "the limit" is the target in
 // Demand.Utilisation, and the "risk" is the chance of overload.
@@ -149,7 +141,7 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	if err != nil {
 		return nil, err
 	}
-	if p.old, err = d.OldKey.planner(topic, d); err != nil {
+	if err := p.useOldKey(topic, d); err != nil {
 		return nil, err
 	}
 	a, err := p.advise(ctx, review)
@@ -157,7 +149,7 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 		return nil, err
 	}
 	a.AssumedKeys = t == nil
-	a.Assumptions = p.assumptions(d, a)
+	a.Assumptions = assumer{p.model}.assumptions(d, a)
 	return a, nil
 }
 
@@ -185,172 +177,4 @@ func assumedTraffic() *traffic.Traffic {
 	// The names stay raw, because the topic's encoding may accept only numbers. Nothing else could fail.
 	t, _ := users.Counted(partition.Topic{}, 0, traffic.HeavyKeys)
 	return t
-}
-
-func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
-	// A router for hot keys needs at least one key to list. Without any, the selected remedy would have no row.
-	if c := p.demand.Choice; c.treatsHotKeys() && len(p.Top) == 0 {
-		return nil, finding.Invalid("Demand.Choice", "remove it",
-			"%s has no effect, because the client hashes no frequent key", c)
-	}
-	// No simulation may go on reading the caller's traffic after an error.
-	ctx, cancel := context.WithCancel(ctx)
-	defer p.background.running.Wait()
-	defer cancel()
-
-	if p.needsOnlyNewQuotas() {
-		p.demand.Choice = Quota
-	}
-	requested := *p.demand         // The advice keeps the user's maximum, so that a stated throughput lifts the limit again.
-	requested.OldKey = nil         // A later plan starts from the new key.
-	if requested.Choice == Quota { // The ranking then finds the plan that holds nobody back.
-		p.demand.Choice = ""
-		p.onlyToday = !review && requested.LatencyP99Seconds == 0 && p.withinLimit(p.judge(Today, p.today()))
-	}
-	if requested.LimitsCount() {
-		p.demand.MaxPartitions = p.justifiedCount(ctx)
-	}
-	p.prepareBacktest()
-	if err := p.findIdleLatency(ctx); err != nil {
-		return nil, err
-	}
-	remedies, err := p.remedies(ctx, review)
-	if err != nil {
-		return nil, err
-	}
-	if p.recommend(remedies).obstacle != "" {
-		if p.prospect, err = p.contain(ctx, remedies); err != nil {
-			return nil, err
-		}
-	}
-	best := p.recommend(remedies)
-	if requested.Choice == Quota {
-		if best.obstacle == "" {
-			p.withoutQuotas = best.choice
-		}
-		if best, err = p.quota(ctx); err != nil {
-			return nil, err
-		}
-		remedies = append(remedies, best)
-	}
-	for _, r := range remedies {
-		if r == best || review && r.simulated != nil { // Each back-test is another ranking, and only a review compares them.
-			r.backtest = p.backtest(ctx, r)
-		}
-	}
-	a, err := p.advice(ctx, requested, best, remedies)
-	if err != nil || !review || finding.Blocked(a.Findings) {
-		return a, err
-	}
-	if a.Evidence, err = p.evidence(ctx, a, best, remedies); err != nil {
-		return nil, err
-	}
-	return a, nil
-}
-
-// A planner holds the estimated rate of every key, for several questions about the same traffic.
-// It is not safe for concurrent use.
-type planner struct {
-	ranker
-	client        *partition.Client // of the topic, as the caller has given it
-	gaps          []finding.Finding // set if the times were dropped, because too many records have none
-	before, after *planner          // for the halves of a trace; nil without usable times
-	old           *planner          // for Demand.OldKey; may be nil
-
-	other      keyload.Others // caches otherKeys
-	otherLimit float64        // for which that was calculated
-
-	replayed         func() (*traffic.Traffic, bool) // caches newReplay
-	background       *background
-	simulated        map[string]*simulation // by allocation and seed
-	now              *ranker                // caches beforeGrowth
-	waiting          keyload.Waiting        // at the worst moment of a replay today; nil until it is needed
-	todayByKeySet    *keysets.Today         // see routingCost
-	todayByKeySetLag []float64              // of todayByKeySet
-	idleP99          float64                // see Need.IdleP99Seconds
-	prospect         Prospect               // see Oversized.Isolation
-	contained        *remedy                // the isolation that would contain an overload, unless that is the plan; may be nil
-
-	limitsTenants bool   // the user has asked for quotas
-	onlyToday     bool   // quotas are for a topic that needs no other remedy, so the search for one is saved
-	withoutQuotas Choice // see Advice.WithoutQuotas
-}
-
-// newPlanner returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
-// possible. Invalid parameters yield a [*finding.FieldError].
-func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (*planner, error) {
-	return newPlannerBy(keyload.AsStated, t, topic, d)
-}
-
-// newPlannerBy is like newPlanner, with a rule for when the rate of the traffic takes the place of the demand's.
-func newPlannerBy(rule keyload.RateRule, t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner, err error) {
-	defer fault.Recover(&err)
-	// The demand is completed in two stages. What does not depend on the traffic is checked first, so that a typing
-	// error is reported before the passes over a large input.
-	if err := d.complete(topic); err != nil {
-		return nil, err
-	}
-	reading := d.reading()
-	reading.Rule = rule
-	in, err := keyload.Read(t, topic, reading)
-	if err != nil {
-		return nil, err
-	}
-	p := &planner{client: topic.WithDefaults().Client, gaps: in.Gaps}
-	if err := checkDurations(in.Counted, d.Choice, d.deployedRemedy()); err != nil {
-		return nil, err
-	}
-	// In a queue, one record of 3 s delays far more than 200 separate records of 15 ms do. Only a whole trace shows the former.
-	if f, found := finding.Find(in.Counted.Findings, finding.CountedDurations); found && d.LatencyP99Seconds > 0 && (f.Count == 0 || !in.Whole) {
-		return nil, finding.Invalid("Traffic.Keys", "use a trace at its own rate, or remove the latency target",
-			"the durations of this input do not show how long records wait behind a slow one")
-	}
-	records, size := in.Table.Total()
-	switch client := p.client; {
-	case client.System != "Kafka":
-		return nil, finding.Invalid("Topic.Client", "use a Kafka client", "%s is for %s", client.Name, client.System)
-	case d.Choice.LimitsTenants() && !in.Table.HasTenants():
-		return nil, finding.Invalid("Traffic.Tenants", "set it, or give Traffic.Keys tenants", "the keys have no tenants")
-	case in.Table.Len() == 1 && in.Table.HasNull() && d.Choice != NoKey && d.deployedRemedy() != NoKey:
-		return nil, ErrNoKeys
-	case size > 0:
-		d.RecordBytes = float64(size) / float64(records)
-	}
-	if p.layoutToday, err = layoutToday(&d, p.client, in.Table); err != nil {
-		return nil, err
-	}
-	if err := in.Check("Demand.PeakRate"); err != nil {
-		return nil, err
-	}
-	d.PeakRate = in.PeakRate
-	d.shortenHorizon()
-	if err := d.checkRates(); err != nil {
-		return nil, err
-	}
-	return p.forSample(in.Sample, d), nil
-}
-
-// forSample returns a planner for the same topic, and scales the sample so that its busiest window has the rate to plan
-// for. The demand must be complete and valid.
-func (p *planner) forSample(s keyload.Sample, d Demand) *planner {
-	t := newEstimate(s, d.designRate()/s.Peak(), d.partitionLimit(), d.MaxKeySets)
-	// Consumers may be limited in records while partitions are limited in bytes. A key with few but large records then
-	// matters only for the write limit, which takes a second estimate to see. That estimate is left out if the whole
-	// topic would fit into one partition even with records of largerRecords times the mean size. A higher factor only
-	// costs time, and a lower one could miss a peak of large records.
-	const largerRecords = 2
-	if _, size := s.Table.Total(); size > 0 && !s.InBytes && d.limitsBytes() &&
-		largerRecords*d.designRate() > d.writeLimit() {
-		s.InBytes = true
-		s.Measured, s.Whole = false, false
-		t.inBytes = newEstimate(s, t.Scale/d.RecordBytes, d.writeLimit(), d.MaxKeySets)
-	}
-	r := newRanker(t, &d)
-	r.layoutToday = p.layoutToday
-	scaled := &planner{
-		ranker: r, client: p.client, gaps: p.gaps, background: &background{slots: make(chan struct{}, concurrentRuns)},
-		simulated: map[string]*simulation{}, limitsTenants: d.Choice.LimitsTenants(),
-	}
-	scaled.replayed = sync.OnceValues(scaled.newReplay)
-	return scaled
 }

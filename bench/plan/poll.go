@@ -37,12 +37,15 @@ type Poll struct {
 	LockMS int64 `json:"lockMs,omitempty"`
 }
 
+// polls finds the settings of the consumers.
+type polls struct{ model }
+
 // defaults holds the settings of the Java clients. It is read-only.
 var defaults = sim.DefaultKafka(sim.Eager)
 
 // polling returns how the consumers of an allocation poll, and the seconds that a poll may take, or 0 without a limit.
-func (r ranker) polling(a allocation) (polling clientlib.Polling, deadline float64) {
-	consumer := r.demand.Consumer()
+func (p polls) polling(a allocation) (polling clientlib.Polling, deadline float64) {
+	consumer := p.demand.Consumer()
 	switch {
 	case a.shared: // The records of a poll go to another consumer when their locks expire.
 		share := cmp.Or(consumer.Share, clientlib.Java.Share) // A remedy that is ruled out still gets its figures.
@@ -54,15 +57,15 @@ func (r ranker) polling(a allocation) (polling clientlib.Polling, deadline float
 }
 
 // kafka returns the settings with which an allocation is simulated.
-func (r ranker) kafka(a allocation) *sim.Kafka {
+func (p polls) kafka(a allocation) *sim.Kafka {
 	k := sim.DefaultKafka(sim.Eager)
-	if r.demand.Assignor.ServerSide() {
+	if p.demand.Assignor.ServerSide() {
 		k = sim.DefaultKafka(sim.ServerSide)
 	}
 	// The simulation has the settings that the plan prescribes. With the defaults, it would show the evictions that
 	// those settings prevent, and contradict the plan.
-	polling, _ := r.polling(a)
-	poll := r.safePoll(a)
+	polling, _ := p.polling(a)
+	poll := p.safePoll(a)
 	if poll != nil {
 		polling.Records = cmp.Or(poll.Records, polling.Records)
 		polling.Deadline = cmp.Or(time.Duration(poll.IntervalMS)*time.Millisecond, polling.Deadline)
@@ -115,9 +118,9 @@ func (d *Demand) plannedSharers() int {
 
 // safePoll returns the changes that prevent evictions and idle members, or nil if the defaults do. It assumes full polls,
 // because any outage builds the backlog for them. A consumer with threads polls while they work, and needs none.
-func (r ranker) safePoll(a allocation) *Poll {
-	polling, deadline := r.polling(a)
-	if !a.shared && (a.hasThreads() || deadline == 0 || r.longestPoll(polling.Records) <= deadline) {
+func (p polls) safePoll(a allocation) *Poll {
+	polling, deadline := p.polling(a)
+	if !a.shared && (a.hasThreads() || deadline == 0 || p.longestPoll(polling.Records) <= deadline) {
 		return nil
 	}
 	poll := new(Poll)
@@ -127,19 +130,19 @@ func (r ranker) safePoll(a allocation) *Poll {
 		}
 		poll.Records = records
 		hasLocks := !a.shared || a.threads <= sharersByPoll()[i]
-		if hasLocks && r.longestPoll(records) <= deadline {
+		if hasLocks && p.longestPoll(records) <= deadline {
 			return poll
 		}
 	}
-	if lock := time.Duration(defaults.LockDuration); a.shared && r.longestPoll(1) > lock.Seconds() {
+	if lock := time.Duration(defaults.LockDuration); a.shared && p.longestPoll(1) > lock.Seconds() {
 		const longestLock = time.Hour // that a broker allows in group.share.max.record.lock.duration.ms
-		locks := min(math.Ceil(r.longestPoll(1)/lock.Seconds()), float64(longestLock/lock))
+		locks := min(math.Ceil(p.longestPoll(1)/lock.Seconds()), float64(longestLock/lock))
 		poll.LockMS = int64(locks) * lock.Milliseconds()
 	}
 	// A longer interval is the last resort, because it also delays the detection of a consumer that hangs.
-	if interval := polling.Deadline; interval > 0 && r.longestPoll(1) > interval.Seconds() {
+	if interval := polling.Deadline; interval > 0 && p.longestPoll(1) > interval.Seconds() {
 		// A whole multiple of the default is a round number too, such as 10 or 15 minutes.
-		intervals := math.Ceil(r.longestPoll(1) / interval.Seconds())
+		intervals := math.Ceil(p.longestPoll(1) / interval.Seconds())
 		poll.IntervalMS = min(int64(intervals)*interval.Milliseconds(), polling.MaxDeadline.Milliseconds())
 	}
 	return poll
@@ -147,20 +150,20 @@ func (r ranker) safePoll(a allocation) *Poll {
 
 // longestPoll returns the seconds that a poll of so many records exceeds with the probability weights.evictionRisk.
 // A sum of exponential processing times has a gamma distribution.
-func (r ranker) longestPoll(records int64) float64 {
+func (p polls) longestPoll(records int64) float64 {
 	// The mean would not do: a poll whose mean time just meets the deadline misses it about half the time.
-	n, each := r.fullPoll(records)
+	n, each := p.fullPoll(records)
 	return each * distuv.Gamma{Alpha: n, Beta: 1}.Quantile(1-weights.evictionRisk)
 }
 
 // fullPoll returns the number of records in the slowest kind of poll, and their mean processing time in seconds.
-func (r ranker) fullPoll(limit int64) (records, seconds float64) {
-	d, keys := r.demand, r.Table
+func (p polls) fullPoll(limit int64) (records, seconds float64) {
+	d, keys := p.demand, p.Table
 	if d.By != placement.Bytes {
 		return float64(limit), 1 / d.ConsumerRate
 	}
 	size := d.recordBytes()
-	for _, hot := range r.HotKeys() { // A hot key can fill a poll by itself.
+	for _, hot := range p.HotKeys() { // A hot key can fill a poll by itself.
 		size = max(size, float64(keys.Bytes(hot.Key))/float64(max(1, keys.Records(hot.Key))))
 	}
 	// Large records fill a fetch before they fill a poll, so fetch.max.bytes limits their number too.
@@ -169,7 +172,7 @@ func (r ranker) fullPoll(limit int64) (records, seconds float64) {
 
 // pollFinding reports that a plan depends on its settings. Its details describe the library's default poll, which is
 // what happens if nobody applies those settings.
-func (p *planner) pollFinding(a allocation, poll *Poll) finding.Finding {
+func (p polls) pollFinding(a allocation, poll *Poll) finding.Finding {
 	if a.shared {
 		return finding.Finding{
 			Code: finding.PollTooSlow, Variant: finding.ShareConsumer, Subject: p.demand.ConsumerClient,

@@ -13,34 +13,34 @@ import (
 
 // cheapestOf returns the candidate to recommend among several remedies, or nil. They must be in the order of [Choices].
 // Of equal ones, it returns the first.
-func (r ranker) cheapestOf(ctx context.Context, choices []Choice) *candidate {
+func (ch chooser) cheapestOf(ctx context.Context, choices []Choice) *candidate {
 	var found []*candidate
 	for _, choice := range choices {
 		// This only saves the search for a remedy that would give way at any size.
-		if r.givesWay(cmp.Or(r.foreseenGroup(choice), &candidate{choice: choice}), found) {
+		if ch.givesWay(cmp.Or(ch.foreseenGroup(choice), &candidate{choice: choice}), found) {
 			continue
 		}
 		// With real keys, most remedies can win only by their cost, so their search can end early.
 		bound := math.Inf(1)
-		if best := r.bestOf(found); best != nil && !r.canComeFirst(choice) && !r.isNew && !r.Origin.HasGeneratedKeys() {
+		if best := ch.bestOf(found); best != nil && !ch.canComeFirst(choice) && !ch.isNew && !ch.Origin.HasGeneratedKeys() {
 			bound = best.cost
 		}
-		if c := r.cheapest(ctx, choice, bound); c != nil && !c.isIdle() {
+		if c := ch.cheapest(ctx, choice, bound); c != nil && !c.isIdle() {
 			found = append(found, c)
 		}
 	}
-	return r.bestOf(found)
+	return ch.bestOf(found)
 }
 
 // canComeFirst reports whether a remedy has consumers like today's, on today's count or on the one that the user proposes.
-func (r ranker) canComeFirst(choice Choice) bool {
-	return choice == Consumers || choice == Partitions && !r.isNew && r.demand.To > 0
+func (ch chooser) canComeFirst(choice Choice) bool {
+	return choice == Consumers || choice == Partitions && !ch.isNew && ch.demand.To > 0
 }
 
 // bestOf returns the cheapest candidate that gives way to no other, or nil.
-func (r ranker) bestOf(found []*candidate) (best *candidate) {
+func (ch chooser) bestOf(found []*candidate) (best *candidate) {
 	for _, c := range found {
-		if !r.givesWay(c, found) {
+		if !ch.givesWay(c, found) {
 			best = cheaper(best, c)
 		}
 	}
@@ -49,77 +49,66 @@ func (r ranker) bestOf(found []*candidate) (best *candidate) {
 
 // givesWay reports whether one of the rivals is recommended before a candidate, whatever they cost. The next step of a
 // deployed plan comes before all others.
-func (r ranker) givesWay(c *candidate, rivals []*candidate) bool {
+func (ch chooser) givesWay(c *candidate, rivals []*candidate) bool {
 	return !c.foreseen && slices.ContainsFunc(rivals, func(rival *candidate) bool {
-		return rival != c && (rival.foreseen || r.makesNeedless(rival, c) || r.savesGrowth(rival, c) || r.needsLess(rival, c))
+		return rival != c && (rival.foreseen || ch.makesNeedless(rival, c) || ch.savesGrowth(rival, c) || ch.needsLess(rival, c))
 	})
 }
 
 // makesNeedless reports whether consumers like today's, on today's partitions, do so well that a candidate is not worth
 // its change.
-func (r ranker) makesNeedless(plain, c *candidate) bool {
-	stays := plain.choice == Today && r.mayStay(plain)
-	if !stays && !r.suffices(plain) {
+func (ch chooser) makesNeedless(plain, c *candidate) bool {
+	stays := plain.choice == Today && ch.mayStay(plain)
+	if !stays && !ch.suffices(plain) {
 		return false
 	}
 	switch c.choice {
 	case Consumers:
 		return false
 	case Today:
-		return !r.nearLimit(c)
+		return !ch.nearLimit(c)
 	case Threads:
 		return stays || !plain.farLarger
 	case Overflow:
 		// No trial has a key that is larger than those of the input, and only overflow copes with one. On a real trace, more
 		// consumers reached 186% where overflow reached 66%.
-		enlarges := r.grows(c) || c.threads > r.demand.threadsToday()
-		return stays && enlarges || r.HotKeysChange(r.demand.ConsumerRate) == nil
+		enlarges := ch.grows(c) || c.threads > ch.demand.threadsToday()
+		return stays && enlarges || ch.HotKeysChange(ch.demand.ConsumerRate) == nil
 	}
 	return true
 }
 
 // mayStay reports whether today's setup is good enough to leave its code, its producers and its topic alone.
-func (r ranker) mayStay(today *candidate) bool {
+func (ch chooser) mayStay(today *candidate) bool {
 	// A deployed plan has stated its risk, and passes its check while it is within the limit.
-	accepted := r.demand.Base != nil && r.withinLimit(today)
-	return accepted || r.isTolerable(today)
+	accepted := ch.demand.Base != nil && ch.withinLimit(today)
+	return accepted || ch.isTolerable(today)
 }
 
 // savesGrowth reports whether a change to the group alone leaves the topic in a state that may stay, whereas a candidate adds
 // partitions. Otherwise 3 consumers would get a larger topic because 32 threads each take them only to 84%.
-func (r ranker) savesGrowth(group, c *candidate) bool {
-	return r.changesOnlyGroup(group) && r.isTolerable(group) && r.grows(c) && c.choice != Overflow
+func (ch chooser) savesGrowth(group, c *candidate) bool {
+	return ch.changesOnlyGroup(group) && ch.isTolerable(group) && ch.grows(c) && c.choice != Overflow
 }
 
 // changesOnlyGroup reports whether a candidate adds consumers or threads, and leaves the topic and its producers alone.
-func (r ranker) changesOnlyGroup(c *candidate) bool {
-	return (c.choice == Consumers || c.choice == Threads) && !r.grows(c)
+func (ch chooser) changesOnlyGroup(c *candidate) bool {
+	return (c.choice == Consumers || c.choice == Threads) && !ch.grows(c)
 }
 
 // isTolerable reports whether a candidate is near the limit at a low risk.
-func (r ranker) isTolerable(c *candidate) bool {
-	return r.nearLimit(c) && c.risk <= weights.ordinaryRisk
+func (p pricer) isTolerable(c *candidate) bool {
+	return p.nearLimit(c) && c.risk <= weights.ordinaryRisk
 }
 
 // suffices reports whether a candidate changes at most the size of the group, and is within the limit at a low risk.
-func (r ranker) suffices(c *candidate) bool {
-	return (c.choice == Today || c.choice == Consumers) && r.withinLimit(c) && c.risk <= weights.ordinaryRisk
-}
-
-// enough returns Advice.Enough.
-func (p *planner) enough(remedies []*remedy) Choice {
-	for _, r := range remedies {
-		confirmed := r.simulated != nil && (r.obstacle == "" || r.obstacle == OtherCount)
-		if confirmed && p.suffices(r.candidate) {
-			return r.choice
-		}
-	}
-	return ""
+func (p pricer) suffices(c *candidate) bool {
+	return (c.choice == Today || c.choice == Consumers) && p.withinLimit(c) && c.risk <= weights.ordinaryRisk
 }
 
 // nearLimit reports whether a candidate is within the limit, or so little above it that it may stay there.
-func (r ranker) nearLimit(c *candidate) bool {
-	return max(c.utilisation, c.written) <= r.demand.Utilisation+weights.keptExcess+roundingSlack
+func (p pricer) nearLimit(c *candidate) bool {
+	return max(c.utilisation, c.written) <= p.demand.Utilisation+weights.keptExcess+roundingSlack
 }
 
 // sufficientGroup enlarges a candidate of [Consumers] until it suffices, if any group does. Like resize, it keeps the cost.
@@ -172,17 +161,17 @@ func (r ranker) threadsAloneDo() bool {
 
 // needsLess reports whether a candidate needs what the team may not have, and plain hashing does well enough without it:
 // another group than the stated one, a pool of threads for a new or grown topic, or the names of keys that are only described.
-func (r ranker) needsLess(hashing, c *candidate) bool {
-	if hashing.choice.Routes() || hashing.choice.IgnoresOrder() || !r.withinLimit(hashing) {
+func (ch chooser) needsLess(hashing, c *candidate) bool {
+	if hashing.choice.Routes() || hashing.choice.IgnoresOrder() || !ch.withinLimit(hashing) {
 		return false
 	}
-	if r.isStated(hashing) && c.partitions > 0 && !r.isStated(c) { // A candidate without a size could still have that group.
+	if ch.isStated(hashing) && c.partitions > 0 && !ch.isStated(c) { // A candidate without a size could still have that group.
 		return true
 	}
-	if r.addsThreads(c) && hashing.needsNoThreads && (r.isNew || c.choice == Threads && r.grows(c)) {
+	if ch.addsThreads(c) && hashing.needsNoThreads && (ch.isNew || c.choice == Threads && ch.grows(c)) {
 		return true
 	}
-	listsGenerated := c.fitting != nil || slices.ContainsFunc(c.table, func(listed route) bool { return r.isGenerated(listed.key) })
-	affordable := float64(hashing.members()) <= weights.coarseFactor*float64(c.members()) && (r.grows(c) || !r.grows(hashing))
+	listsGenerated := c.fitting != nil || slices.ContainsFunc(c.table, func(listed route) bool { return ch.isGenerated(listed.key) })
+	affordable := float64(hashing.members()) <= weights.coarseFactor*float64(c.members()) && (ch.grows(c) || !ch.grows(hashing))
 	return listsGenerated && c.deployed == nil && affordable
 }

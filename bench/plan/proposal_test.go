@@ -48,16 +48,16 @@ func TestDecidingLimit(t *testing.T) {
 
 func TestRoomForANewKey(t *testing.T) {
 	p := withRates(t, Demand{}, 90, 20, 10)
-	assert.DeepEqual(t, p.roomForNewKey(keyHash(3)), 10.0, rounding)
-	assert.DeepEqual(t, p.roomForNewKey(keyHash(1)), 0.0, rounding)
-	assert.DeepEqual(t, p.roomForNewKey(p.withOverflow(keyHash(1))), 0.0, rounding)
-	assert.DeepEqual(t, p.roomForNewKey(setup(3, 1, 2)), 80.0, rounding)
-	assert.DeepEqual(t, p.roomForNewKey(setup(3, 1, 3)), 100.0, rounding)
+	assert.DeepEqual(t, margins{p.model}.roomForNewKey(keyHash(3)), 10.0, rounding)
+	assert.DeepEqual(t, margins{p.model}.roomForNewKey(keyHash(1)), 0.0, rounding)
+	assert.DeepEqual(t, margins{p.model}.roomForNewKey(p.withOverflow(keyHash(1))), 0.0, rounding)
+	assert.DeepEqual(t, margins{p.model}.roomForNewKey(setup(3, 1, 2)), 80.0, rounding)
+	assert.DeepEqual(t, margins{p.model}.roomForNewKey(setup(3, 1, 3)), 100.0, rounding)
 	isolated := p.isolate(keyHash(3), p.Top[:1])
-	assert.DeepEqual(t, p.roomForNewKey(isolated), 80.0, rounding)
-	assert.DeepEqual(t, p.roomForNewKey(isolated.resized(2)), 0.0, rounding)
-	assert.DeepEqual(t, withRates(t, Demand{PartitionRate: perSecond(95)}, 90).roomForNewKey(keyHash(3)), 5.0, rounding)
-	assert.Check(t, p.headroom(p.judge(Today, keyHash(1))).CatchUpSeconds == nil)
+	assert.DeepEqual(t, margins{p.model}.roomForNewKey(isolated), 80.0, rounding)
+	assert.DeepEqual(t, margins{p.model}.roomForNewKey(isolated.resized(2)), 0.0, rounding)
+	assert.DeepEqual(t, margins{withRates(t, Demand{PartitionRate: perSecond(95)}, 90).model}.roomForNewKey(keyHash(3)), 5.0, rounding)
+	assert.Check(t, margins{p.model}.headroom(p.judge(Today, keyHash(1))).CatchUpSeconds == nil)
 }
 
 // The key has 300/s, and shares the first of two partitions with 50 of the other 80/s.
@@ -74,16 +74,16 @@ func TestWaitBehindAnOversizedKey(t *testing.T) {
 	} {
 		c.d.Partitions = 2
 		p := withRates(t, c.d, 300, 30, 50)
-		o, delay := p.oversized(), p.delay(p.judge(Today, p.today()))
+		o, delay := p.oversized(""), breakdown{p.model}.delay(p.judge(Today, p.today()))
 		assert.DeepEqual(t, []float64{o.WaitSeconds, *delay.DelayedKeyShare, *delay.OtherUtilisation}, c.want, rounding)
 		assert.DeepEqual(t, []float64{o.Rate, o.Utilisation}, []float64{300, 3}, rounding)
 	}
-	assert.Check(t, withRates(t, Demand{}, 99).oversized() == nil)
+	assert.Check(t, withRates(t, Demand{}, 99).oversized("") == nil)
 }
 
 func TestChurnFromTodaysRouting(t *testing.T) {
 	churn := func(p *planner, a allocation) []float64 {
-		cost := p.rolloutCost(a, nil)
+		cost := p.rollout.rolloutCost(a, nil)
 		return []float64{cost.KeysMoved, cost.RecordsMoved}
 	}
 	p := withRates(t, Demand{Partitions: 2}, 50, 30, 15, 5)
@@ -146,6 +146,6 @@ func TestPeakOfAScenario(t *testing.T) {
 		p := plannerOf(t, Demand{WindowSeconds: window}, input)
 		p.describeTraffic(&a)
 		assert.DeepEqual(t, []any{a.Generated.PeakSeconds, p.Width}, []any{cmp.Or(window, 1), int64(cmp.Or(window, 60) * 1e9)}, rounding)
-		assert.Check(t, p.doubts() == nil)
+		assert.Check(t, doubter{p.model}.doubts("") == nil)
 	}
 }

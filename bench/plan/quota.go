@@ -20,34 +20,34 @@ import (
 // it would always be cheapest to refuse the traffic.
 
 // quota returns today's topic and group, with a quota for each tenant.
-func (p *planner) quota(ctx context.Context) (*remedy, error) {
-	a := p.today()
-	a.quotas = ratesOf(p.quotasOn(a).Quotas)
+func (cf confirmer) quota(ctx context.Context) (*remedy, error) {
+	a := cf.today()
+	a.quotas = ratesOf(limiter{cf.model}.quotasOn(a).Quotas)
 	if a.deployed != nil {
 		a.deployed = new(*a.deployed)
-		p.saveQuotas(a.deployed, a)
+		limiter{cf.model}.saveQuotas(a.deployed, a)
 	}
-	t := p.throttle(a)
-	c := &candidate{choice: Quota, allocation: a, utilisation: t.Utilisation, written: slices.Max(t.written) / p.demand.writeRate()}
-	c.slowdown = p.slowdown(a)
-	r := &remedy{choice: Quota, candidate: c, ceiling: p.ceiling, throttled: t}
-	if !p.fits(c) {
+	t := limiter{cf.model}.throttle(a)
+	c := &candidate{choice: Quota, allocation: a, utilisation: t.Utilisation, written: slices.Max(t.written) / cf.demand.writeRate()}
+	c.slowdown = backlogs{cf.model}.slowdown(a)
+	r := &remedy{choice: Quota, candidate: c, ceiling: cf.ceiling, throttled: t}
+	if !cf.fits(c) {
 		r.obstacle = Overloaded
-	} else if p.demand.LatencyP99Seconds > 0 && t.Quotas.HeldBack() != nil { // A simulation ends before that wait does.
+	} else if cf.demand.LatencyP99Seconds > 0 && t.Quotas.HeldBack() != nil { // A simulation ends before that wait does.
 		r.obstacle = TooSlow
 	}
-	return r, p.confirm(ctx, r, 0)
+	return r, cf.confirm(ctx, r, 0)
 }
 
 // needsOnlyNewQuotas reports whether a tenant has outgrown its quota in deployed pools that still have room. New pools would
 // move most keys, and gain nothing.
-func (p *planner) needsOnlyNewQuotas() bool {
-	d := p.demand
+func (ch chooser) needsOnlyNewQuotas() bool {
+	d := ch.demand
 	if d.Choice != PerTenant || d.deployedRemedy() != PerTenant || d.To > d.Partitions || d.GrowthPerYear != 0 {
 		return false
 	}
-	today := p.today()
-	return p.withinLimit(p.judge(Today, today)) && p.throttle(today).Quotas.HeldBack() != nil
+	today := ch.today()
+	return ch.withinLimit(ch.judge(Today, today)) && limiter{ch.model}.throttle(today).Quotas.HeldBack() != nil
 }
 
 func ratesOf(q *metrics.Quotas) *keyload.QuotaRates {
@@ -69,13 +69,13 @@ type throttled struct {
 }
 
 // throttle applies the quotas of an allocation.
-func (p *planner) throttle(a allocation) *throttled {
-	t := &throttled{tenants: p.Tenants(), setup: p.simulatedSetup(a), rates: *a.quotas}
+func (l limiter) throttle(a allocation) *throttled {
+	t := &throttled{tenants: l.Tenants(), setup: l.simulatedSetup(a), rates: *a.quotas}
 	t.Admitted = t.with(t.setup.Group)
 	t.partitions = t.with(keyload.EachAlone(a.partitions)).Overload.Utilisations
 	t.written = t.partitions
-	if p.inBytes != nil { // The quotas count records, so the limit in bytes must hold without them.
-		t.written = p.writeRates(a)
+	if l.inBytes != nil { // The quotas count records, so the limit in bytes must hold without them.
+		t.written = l.writeRates(a)
 	}
 	return t
 }
@@ -97,26 +97,26 @@ func (t *throttled) relieved() (highest float64) {
 }
 
 // describeThrottled replaces the loads of a plan with those that its quotas admit.
-func (p *planner) describeThrottled(out *Proposal, a allocation, t *throttled) {
+func (de describer) describeThrottled(out *Proposal, a allocation, t *throttled) {
 	out.Quotas = t.Quotas
-	out.Loads = p.describeLoads(a, t.tenants.Under(t.setup, nil).Usages(t.rates, p.hotKeys()))
+	out.Loads = breakdown{de.model}.describeLoads(a, t.tenants.Under(t.setup, nil).Usages(t.rates, breakdown{de.model}.hotKeys()))
 	if out.UtilisationOneDown != nil {
-		a.spare = p.demand.Consumers > a.partitions
-		out.UtilisationOneDown = new(t.with(p.group(a.oneDown())).Utilisation)
+		a.spare = de.demand.Consumers > a.partitions
+		out.UtilisationOneDown = new(t.with(de.group(a.oneDown())).Utilisation)
 	}
 	for i, rate := range descending(t.written)[:len(out.WriteLoads)] {
-		out.WriteLoads[i] = rate / p.demand.writeRate()
+		out.WriteLoads[i] = rate / de.demand.writeRate()
 	}
 	out.HottestRate = slices.Max(t.partitions)
 	out.Imbalance = t.Imbalance
 
-	others := p.otherKeys()
+	others := de.otherKeys()
 	others.Tenants = t.tenants
 	others.HeldBack = t.HeldBack
-	others.Noisy = []int{t.tenants.Noisy(t.setup, p.demand.Utilisation)}
+	others.Noisy = []int{t.tenants.Noisy(t.setup, de.demand.Utilisation)}
 	out.Delay = others.DelayBy(t.Overload, t.setup.SlotsOf)
-	if free := p.notHeldBack(t.Quotas); len(free.Rows) > 0 {
-		out.UnthrottledRate = free.Peak() * p.Scale
+	if free := de.notHeldBack(t.Quotas); len(free.Rows) > 0 {
+		out.UnthrottledRate = free.Peak() * de.Scale
 	}
 }
 
@@ -134,12 +134,12 @@ func heldBackIn(q *metrics.Quotas) map[partition.Name]bool {
 }
 
 // notHeldBack returns the keys of the tenants that are within their quotas. It has no rows if all or none are.
-func (p *planner) notHeldBack(q *metrics.Quotas) keyload.Sample {
+func (t *estimate) notHeldBack(q *metrics.Quotas) keyload.Sample {
 	held := heldBackIn(q)
 	if len(held) == 0 {
 		return keyload.Sample{}
 	}
-	return p.Only(func(key int) bool { return !held[partition.TenantName(p.Table.Tenant(key))] })
+	return t.Only(func(key int) bool { return !held[partition.TenantName(t.Table.Tenant(key))] })
 }
 
 // quotaTolerance is the share by which the rate of a tenant can differ from its quota, and still be at that quota. A full bucket
@@ -147,8 +147,8 @@ func (p *planner) notHeldBack(q *metrics.Quotas) keyload.Sample {
 const quotaTolerance = 0.05
 
 // applyQuotas corrects a load for the quotas of a saved plan.
-func (p *planner) applyQuotas(load *Load, a allocation, planned *Proposal) {
-	t, accepted := p.throttle(a), heldBackIn(planned.Quotas)
+func (l limiter) applyQuotas(load *Load, a allocation, planned *Proposal) {
+	t, accepted := l.throttle(a), heldBackIn(planned.Quotas)
 	for _, tenant := range t.Quotas.HeldBack() {
 		if accepted[tenant.Tenant] {
 			load.HeldBack = append(load.HeldBack, tenant)
@@ -156,9 +156,9 @@ func (p *planner) applyQuotas(load *Load, a allocation, planned *Proposal) {
 			load.Outgrown = append(load.Outgrown, tenant)
 		}
 	}
-	capacity, writeLimit := p.capacity(a.threads), p.demand.writeLimit()
+	capacity, writeLimit := l.capacity(a.threads), l.demand.writeLimit()
 	fits := func(utilisation float64) bool {
-		return utilisation <= 1+roundingSlack && nearLimit(utilisation*capacity, p.busiestVariance(a, p.owners(a)), load.Limit*capacity)
+		return utilisation <= 1+roundingSlack && nearLimit(utilisation*capacity, l.busiestVariance(a, l.owners(a)), load.Limit*capacity)
 	}
 	var onlySurge bool
 	if load.Outgrown == nil {
@@ -173,8 +173,8 @@ func (p *planner) applyQuotas(load *Load, a allocation, planned *Proposal) {
 	ceiling := keyload.SurgeCeiling(load.Limit)
 	if onlySurge { // A surge does not excuse the growth of the other tenants.
 		load.Limit = ceiling
-		writeLimit = keyload.SurgeCeiling(p.demand.Utilisation) * p.demand.writeRate()
-		load.PartitionLimit = min(load.Limit*p.demand.ConsumerRate*float64(a.threads), writeLimit)
+		writeLimit = keyload.SurgeCeiling(l.demand.Utilisation) * l.demand.writeRate()
+		load.PartitionLimit = min(load.Limit*l.demand.ConsumerRate*float64(a.threads), writeLimit)
 	}
 	for _, tenant := range load.Surging {
 		f := finding.Finding{Code: finding.TenantSurge, Name: tenant.Tenant, Value: tenant.Peak / tenant.Rate, Limit: ceiling}
@@ -187,7 +187,7 @@ func (p *planner) applyQuotas(load *Load, a allocation, planned *Proposal) {
 	load.Utilisation = t.Utilisation
 	load.HottestRate = slices.Max(t.written)
 	load.Fits = load.Outgrown == nil && fits(t.Utilisation) &&
-		nearLimit(load.HottestRate, p.busiestVariance(a, a.eachPartition()), writeLimit)
+		nearLimit(load.HottestRate, l.busiestVariance(a, a.eachPartition()), writeLimit)
 }
 
 func isAtQuota(t metrics.TenantQuota) bool { return t.Peak >= t.Rate*(1-quotaTolerance) }
@@ -249,9 +249,9 @@ func withListed(rates keyload.QuotaRates, tenants []metrics.TenantQuota) keyload
 }
 
 // saveQuotas adds the quotas of an allocation to a routing, and the partitions of any pools.
-func (p *planner) saveQuotas(routing *deploy.Plan, a allocation) {
+func (l limiter) saveQuotas(routing *deploy.Plan, a allocation) {
 	bucket := func(rate float64) deploy.TenantPlan {
-		q := tenancy.NewQuota(rate, tenancy.DefaultBurst, p.RecordSize)
+		q := tenancy.NewQuota(rate, tenancy.DefaultBurst, l.RecordSize)
 		return deploy.TenantPlan{Rate: q.Rate, Burst: q.Burst}
 	}
 	pools := map[string]int{} // the partitions by tenant
@@ -263,7 +263,7 @@ func (p *planner) saveQuotas(routing *deploy.Plan, a allocation) {
 			pools[pool.tenant] = len(pool.partitions)
 		}
 	}
-	routing.QuotaBy = string(p.demand.By)
+	routing.QuotaBy = string(l.demand.By)
 	routing.Others = new(bucket(a.quotas.Default))
 	routing.Tenants = map[string]deploy.TenantPlan{}
 	for name, rate := range a.quotas.Listed {
@@ -277,7 +277,7 @@ func (p *planner) saveQuotas(routing *deploy.Plan, a allocation) {
 		}
 	}
 	// A tenant's rate depends on the partitions of its keys.
-	routing.InventedNames = p.Origin.HasGeneratedKeys() || p.Origin != nil && p.Origin.Traffic.Tenants.Count > 0
+	routing.InventedNames = l.Origin.HasGeneratedKeys() || l.Origin != nil && l.Origin.Traffic.Tenants.Count > 0
 }
 
 // savedQuotas returns the quotas of a routing. A missing one is an error, because that tenant could overload any consumer.

@@ -117,7 +117,7 @@ func assumeResult(p *planner, a allocation, p99 float64) (bySeed []*bench.Result
 	for seed := range uint64(4) {
 		r := new(bench.Result)
 		r.LatencyP99Seconds = new(p99)
-		p.simulated[a.id(seed)] = &simulation{func() (*bench.Result, error) { return r, nil }}
+		p.runs.simulated[a.id(seed)] = &simulation{func() (*bench.Result, error) { return r, nil }}
 		bySeed = append(bySeed, r)
 	}
 	return bySeed
@@ -138,7 +138,7 @@ func TestLatencyTargetEnlargesTheGroup(t *testing.T) {
 		{0.36, 99, 0.33, "12 / 3 × 1", TooSlow, 1},
 	} {
 		p := evenLoad(t, Demand{PeakRate: 195, Partitions: 12, Consumers: 1, LatencyP99Seconds: c.target})
-		p.idleP99 = c.idle
+		p.runs.idleP99 = c.idle
 		for _, consumers := range p.groups(Consumers, 12) {
 			assumeResult(p, withGroup(12, consumers), 1/float64(consumers))
 		}

@@ -10,18 +10,18 @@ import (
 
 // This file has the figures for carrying out a plan. A plan is sized for the horizon, but carried out at today's rate.
 
-// beforeGrowth returns a ranker for today's rate.
-func (p *planner) beforeGrowth() ranker {
+// beforeGrowth returns the model for today's rate.
+func (ro *rollout) beforeGrowth() model {
 	// The rates are part of the estimate, so this takes a new estimate, and not only a changed demand.
-	if p.demand.growth() == 1 {
-		return p.ranker
+	if ro.demand.growth() == 1 {
+		return ro.model
 	}
-	if p.now == nil {
-		d := *p.demand
+	if ro.now == nil {
+		d := *ro.demand
 		d.GrowthPerYear = 0
-		p.now = &p.forSample(p.Sample, d).ranker
+		ro.now = new(ro.forSample(ro.Sample, d))
 	}
-	return *p.now
+	return *ro.now
 }
 
 // addRollout sets the group to start with, and the time to drain today's topic.
@@ -29,12 +29,12 @@ func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 	present := p.present()
 	draining := present.today()
 	if today := a.Find(Today); today.Headroom != nil && today.Containment == nil && p.demand.growth() > 1 {
-		present.describeStart(today, present.beforeGrowth().judge(Today, draining))
+		present.describeStart(today, newRanker(present.rollout.beforeGrowth()).judge(Today, draining))
 	}
 	if best.obstacle == "" {
 		first := best.candidate
 		if p.demand.growth() > 1 && best.wait != nil { // Only the plan's own group was replayed.
-			p.describeStart(a.Plans[0], p.beforeGrowth().judge(best.choice, best.allocation))
+			p.describeStart(a.Plans[0], newRanker(p.rollout.beforeGrowth()).judge(best.choice, best.allocation))
 		} else if p.demand.growth() > 1 && best.flood == nil { // A smaller group would share the consumer of the flood.
 			first = p.startingGroup(ctx, best.candidate)
 			p.describeStart(a.Plans[0], first)
@@ -45,35 +45,35 @@ func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 		}
 	}
 	if p.demand.Partitions > 0 {
-		a.Drain = present.drain(draining)
+		a.Drain = present.rollout.drain(draining)
 	}
 }
 
 // describeStart adds the group for today's rate to a plan for the horizon.
 func (p *planner) describeStart(plan *Proposal, first *candidate) {
-	now := p.beforeGrowth()
+	now := p.rollout.beforeGrowth()
 	plan.Headroom.TodayRate = now.limitRate(first)
 	plan.Headroom.TodayUtilisation = first.utilisation
 	plan.Headroom.TodayUtilisationOneDown = now.utilisationOneDown(first.allocation)
 	plan.Headroom.TodayWriteUtilisation = first.written
 	plan.Headroom.TodayCarriedRate = plan.CarriedRate
 	if first.threadsEach() < plan.Threads {
-		plan.Headroom.TodayCarriedRate = p.capacityOf(first, first.partitions)
-		plan.Poll = p.safePoll(first.allocation)
+		plan.Headroom.TodayCarriedRate = counter{p.space}.capacityOf(first, first.partitions)
+		plan.Poll = polls{p.model}.safePoll(first.allocation)
 	} else if p.groupSize(first.allocation) == plan.Consumers {
 		return
 	}
 	plan.ConsumersToday = p.groupSize(first.allocation)
 	plan.ThreadsToday = first.threadsEach()
 	if p.demand.Partitions > 0 {
-		p.addSwitch(plan, first.allocation)
+		p.rollout.addSwitch(plan, first.allocation)
 	}
 }
 
 // startingGroup returns the plan with the cheapest group for today's rate. Partitions are hard to add later, but
 // consumers and threads are not. The group is within the limit, or else no busier than the plan's own group will be.
 func (p *planner) startingGroup(ctx context.Context, plan *candidate) *candidate {
-	d, now := p.demand, p.beforeGrowth()
+	d, now := p.demand, newRanker(p.rollout.beforeGrowth())
 	now.chosen = true
 	now.ceiling = d.consumerLimit() / d.ConsumerRate
 	if d.LatencyP99Seconds > 0 { // Only the plan's threads and utilisation are known to meet the target.
@@ -128,12 +128,12 @@ func (r ranker) groupUpTo(ctx context.Context, choice Choice, largest allocation
 
 // drain estimates how long today's topic takes to empty. Today's group has built the backlog. The group of the allocation
 // clears it, and may already be the plan's larger one.
-func (p *planner) drain(draining allocation) *metrics.Drain {
-	r := p.beforeGrowth()
+func (ro *rollout) drain(draining allocation) *metrics.Drain {
+	r := ro.beforeGrowth()
 	u := r.utilisation(r.typical(draining))
 	d := &metrics.Drain{Seconds: keyload.DrainSeconds(r.demand.Consumer(), u, r.demand.serviceRate())}
 	if u > 1 { // Otherwise the backlog is gone before the pause.
-		d.SecondsPerHour = p.rolloutCost(draining, nil).PerHour.Inherited
+		d.SecondsPerHour = ro.rolloutCost(draining, nil).PerHour.Inherited
 	}
 	return d
 }

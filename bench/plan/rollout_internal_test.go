@@ -12,9 +12,9 @@ import (
 func TestTimeToDrain(t *testing.T) {
 	p := evenLoad(t, Demand{PeakRate: 300, Partitions: 6, Consumers: 1})
 	p99 := math.Log(100) / 100
-	assert.DeepEqual(t, p.drain(keyHash(6)), &metrics.Drain{Seconds: 5 + p99/0.5}, rounding)
+	assert.DeepEqual(t, p.rollout.drain(keyHash(6)), &metrics.Drain{Seconds: 5 + p99/0.5}, rounding)
 	// One consumer leaves 200/s, which two clear in the same time.
-	assert.DeepEqual(t, p.drain(withGroup(6, 2)), &metrics.Drain{Seconds: 5 + 20*p99, SecondsPerHour: 3600}, rounding)
+	assert.DeepEqual(t, p.rollout.drain(withGroup(6, 2)), &metrics.Drain{Seconds: 5 + 20*p99, SecondsPerHour: 3600}, rounding)
 }
 
 func TestGroupToStartWith(t *testing.T) {

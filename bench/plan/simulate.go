@@ -37,19 +37,39 @@ const (
 	maxSimulatedRecords  = 1_000_000 // This limits the time for groups of over 200 consumers.
 )
 
+// A simulator runs allocations under the traffic of a model.
+type simulator struct {
+	model
+	*runs
+}
+
+// runs holds what the simulations of one traffic share.
+type runs struct {
+	background *background
+	replayed   func() (*traffic.Traffic, bool) // caches newReplay
+	simulated  map[string]*simulation          // by allocation and seed
+	idleP99    float64                         // see Need.IdleP99Seconds
+}
+
+func newRuns(m model, b *background) *runs {
+	r := &runs{background: b, simulated: map[string]*simulation{}}
+	r.replayed = sync.OnceValues(simulator{m, r}.newReplay)
+	return r
+}
+
 // meetsLatency reports whether an allocation meets the latency target with a margin for the noise of a simulation.
-func (p *planner) meetsLatency(ctx context.Context, a allocation) (bool, error) {
-	if p.demand.LatencyP99Seconds == 0 {
+func (s simulator) meetsLatency(ctx context.Context, a allocation) (bool, error) {
+	if s.demand.LatencyP99Seconds == 0 {
 		return true, nil
 	}
-	if p.plainlyTooSlow(a) {
+	if s.plainlyTooSlow(a) {
 		return false, nil
 	}
 	// The search keeps the first size that passes, and so favours a lucky run. Every run must therefore pass. The seeds
 	// are fixed, so that the caller's seed cannot change the size.
 	for seed := range uint64(weights.latencyRuns) {
-		r, err := p.simulate(ctx, a, searchSeed+seed).result()
-		if err != nil || p99(r)*weights.latencyMargin > p.demand.LatencyP99Seconds {
+		r, err := s.simulate(ctx, a, searchSeed+seed).result()
+		if err != nil || p99(r)*weights.latencyMargin > s.demand.LatencyP99Seconds {
 			return false, err
 		}
 		// A run of the greatest length need not count exactly that many records, so three quarters are enough.
@@ -62,29 +82,29 @@ func (p *planner) meetsLatency(ctx context.Context, a allocation) (bool, error) 
 }
 
 // findIdleLatency simulates consumers that take no time, if there is a latency target. No remedy can beat them.
-func (p *planner) findIdleLatency(ctx context.Context) error {
-	if p.demand.LatencyP99Seconds == 0 {
+func (s simulator) findIdleLatency(ctx context.Context) error {
+	if s.demand.LatencyP99Seconds == 0 {
 		return nil
 	}
-	e := p.experimentFor(p.baseline(), searchSeed)
+	e := s.experimentFor(s.baseline(), searchSeed)
 	// With the fastest consumers that the simulator allows, only the time of the clients and the network remains.
-	_, e.Group.Service.Rate = p.demand.consumerRates()
-	r, err := p.run(ctx, e)
+	_, e.Group.Service.Rate = s.demand.consumerRates()
+	r, err := s.run(ctx, e)
 	if err != nil {
 		return err
 	}
-	p.idleP99 = p99(r)
+	s.idleP99 = p99(r)
 	return nil
 }
 
 // contradicts reports whether a candidate fails in its simulation.
-func (p *planner) contradicts(r *bench.Result, c *candidate) bool {
+func (s simulator) contradicts(r *bench.Result, c *candidate) bool {
 	// A short run can exceed the calculated value by chance. Arrivals and processing times each add the variance of a
 	// Poisson count. Records without a key arrive in whole batches, each of which counts as one large arrival.
 	variance := 2.0
 	if c.keyless {
 		size := cmp.Or(float64(r.Bytes)/float64(max(1, r.Records)), keyload.AssumedRecordBytes)
-		variance += float64(routers.DefaultUnkeyed(p.client).BatchBytes) / size
+		variance += float64(routers.DefaultUnkeyed(s.client).BatchBytes) / size
 	}
 	// The highest of n normal values is about √(2 ln n) standard deviations above the mean, and rarely one more.
 	members := float64(c.members())
@@ -97,7 +117,7 @@ func (p *planner) contradicts(r *bench.Result, c *candidate) bool {
 	// The simulation can show what the arithmetic leaves out, such as fetches that are too small, evictions and expired
 	// locks. A utilisation above the calculated one is a contradiction only if it is also an overload.
 	overloaded := r.MeanUtilisation > max(1, c.utilisation*(1+tolerance))
-	if c.wait != nil && !p.keepsBursts() { // The run has only the peak, whose overload the candidate accepts.
+	if c.wait != nil && !s.keepsBursts() { // The run has only the peak, whose overload the candidate accepts.
 		overloaded = false
 	}
 	stalls := r.BacklogGrows || r.KeepsUp() && !r.ClearsBacklog()
@@ -127,6 +147,8 @@ type background struct {
 	slots   chan struct{}
 	running sync.WaitGroup
 }
+
+func newBackground() *background { return &background{slots: make(chan struct{}, concurrentRuns)} }
 
 // concurrentRuns limits the memory of a plan: a simulation of a million keys takes over 100 MB.
 const concurrentRuns = 2
@@ -160,39 +182,39 @@ func collectGarbage(e *bench.Experiment) {
 }
 
 // run returns the result of an experiment.
-func (p *planner) run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
-	return p.background.start(ctx, Runner(), e).result()
+func (s simulator) run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
+	return s.background.start(ctx, Runner(), e).result()
 }
 
 // simulate starts the experiment of an allocation.
-func (p *planner) simulate(ctx context.Context, a allocation, seed uint64) *simulation {
+func (s simulator) simulate(ctx context.Context, a allocation, seed uint64) *simulation {
 	// The latency search, the table and a review often ask for the same run.
 	id := a.id(seed)
-	if p.simulated[id] == nil {
-		p.simulated[id] = p.background.start(ctx, Runner(), p.experimentFor(a, seed))
+	if s.simulated[id] == nil {
+		s.simulated[id] = s.background.start(ctx, Runner(), s.experimentFor(a, seed))
 	}
-	return p.simulated[id]
+	return s.simulated[id]
 }
 
 // experimentFor returns the experiment that gives the simulated figures of a plan: a replay of a trace, or else
 // Poisson arrivals at the key rates of the plan's worst window.
-func (p *planner) experimentFor(a allocation, seed uint64) *bench.Experiment {
-	if replay := p.replay(); replay != nil {
-		e := p.experiment(a, new(*replay), seed)
+func (s simulator) experimentFor(a allocation, seed uint64) *bench.Experiment {
+	if replay := s.replay(); replay != nil {
+		e := s.experiment(a, new(*replay), seed)
 		// Only a router needs a warm-up here, and a short one, because the start of a trace may hold its peak.
 		e.Warmup = min(a.settling(), e.Traffic.Length()/keyload.WarmupOneIn)
 		return e
 	}
 	if a.overflow != nil {
-		return p.comparison(a, seed)
+		return s.comparison(a, seed)
 	}
-	t := p.AtPeak()
-	if p.Partial { // The table still has the keys that are left out. A copy with fewer records cannot fail.
-		t, _ = p.During(p.worstWindow(a))
+	t := s.AtPeak()
+	if s.Partial { // The table still has the keys that are left out. A copy with fewer records cannot fail.
+		t, _ = s.During(s.worstWindow(a))
 	}
 	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
-	t.Duration = p.demand.timeFor(records)
-	e := p.experiment(p.forSimulation(a), t, seed)
+	t.Duration = s.demand.timeFor(records)
+	e := s.experiment(s.forSimulation(a), t, seed)
 	e.Warmup = t.Duration / keyload.WarmupOneIn
 	return e
 }
@@ -200,13 +222,13 @@ func (p *planner) experimentFor(a allocation, seed uint64) *bench.Experiment {
 // comparison is like experimentFor for the overflow router, and sends the traffic of [bench.AtPeak]. Only a run shows which
 // keys that router splits, and a longer run or another key set would split other keys. So a plan must run what a comparison of
 // strategies does, and leave the renaming of generated keys to package bench, which takes the mean over several key sets.
-func (p *planner) comparison(a allocation, seed uint64) *bench.Experiment {
-	t := p.Compared(a.partitions, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
+func (s simulator) comparison(a allocation, seed uint64) *bench.Experiment {
+	t := s.Compared(a.partitions, s.demand.ConsumerRate, s.demand.MaxSimulatedRecords)
 	t.Order = ""                    // All rows of a plan judge the order of the key.
 	a.keySet, a.deployed = nil, nil // The router lists no key.
 	period := t.Duration
-	t.Duration = max(period, p.demand.timeFor(minSimulatedRecords)) // A plan promises its latency, which takes more records.
-	e := p.experiment(a, t, seed)
+	t.Duration = max(period, s.demand.timeFor(minSimulatedRecords)) // A plan promises its latency, which takes more records.
+	e := s.experiment(a, t, seed)
 	e.Warmup, e.SplitPeriod = t.Duration/keyload.WarmupOneIn, period
 	return e
 }
@@ -234,26 +256,26 @@ func (a allocation) settling() time.Duration {
 }
 
 // experiment sends traffic through an allocation.
-func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *bench.Experiment {
-	d := p.demand
-	t = p.withKeySet(t, a)
+func (s simulator) experiment(a allocation, t *traffic.Traffic, seed uint64) *bench.Experiment {
+	d := s.demand
+	t = s.withKeySet(t, a)
 	if a.deployed != nil {
 		t = withRouted(t, a.deployed)
 	}
 	e := &bench.Experiment{
 		Traffic: t,
-		Topic:   partition.Topic{Client: p.client, Encoding: p.Encoding, Partitions: a.partitions},
+		Topic:   partition.Topic{Client: s.client, Encoding: s.Encoding, Partitions: a.partitions},
 		Group: bench.Group{
 			Consumers: a.consumers,
 			Assignor:  d.Assignor,
 			Service:   sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes, Distribution: d.Distribution()},
 		},
 		PartitionsToday: d.Partitions,
-		Kafka:           p.kafka(a),
-		Peak:            p.WindowOf(t),
+		Kafka:           polls{s.model}.kafka(a),
+		Peak:            s.WindowOf(t),
 		Seed:            seed,
 	}
-	p.setStrategy(e, a)
+	s.setStrategy(e, a)
 	if a.hasThreads() {
 		e.Group.Threads = a.threads
 	}
@@ -271,34 +293,34 @@ const manyKeys = 100_000
 
 // setStrategy gives an experiment the built-in strategy that routes as an allocation does. A scenario can name such a
 // strategy, and change its parameters.
-func (p *planner) setStrategy(e *bench.Experiment, a allocation) {
-	var s strategy.Strategy = &strategy.KeyHash{}
-	routing := p.deployable(a)
+func (s simulator) setStrategy(e *bench.Experiment, a allocation) {
+	var routes strategy.Strategy = &strategy.KeyHash{}
+	routing := s.deployable(a)
 	switch o := a.overflow; {
 	case a.shared:
-		s = &strategy.ShareGroup{Consumers: a.members()}
-	case a.keyless && NoKey.RunsOn(p.client, p.demand.Consumer()):
-		s = &strategy.NoKey{}
+		routes = &strategy.ShareGroup{Consumers: a.members()}
+	case a.keyless && NoKey.RunsOn(s.client, s.demand.Consumer()):
+		routes = &strategy.NoKey{}
 	case a.keyless: // The row shows what another client would gain.
-		s = &strategy.RoundRobin{}
+		routes = &strategy.RoundRobin{}
 	case o != nil:
 		decay := o.Decay
 		if !e.Traffic.Replays() && decay > strategy.OverflowDecayInRun(e.Traffic.Duration) {
 			decay = 0 // A run of heavy traffic is too short to settle in. The default is a quicker router with the same steady state.
 		}
-		s = &strategy.Overflow{KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: decay, ByBytes: o.ByBytes}
+		routes = &strategy.Overflow{KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: decay, ByBytes: o.ByBytes}
 	case routing.Isolated != nil:
-		s = &strategy.Isolated{Table: tableIn(&e.Topic, salting.Table(routing.Isolated))}
+		routes = &strategy.Isolated{Table: tableIn(&e.Topic, salting.Table(routing.Isolated))}
 	case slices.ContainsFunc(routing.Table, func(r salting.Route) bool { return len(r.Partitions) > 1 }):
-		s = &strategy.Salted{Chosen: true, Table: tableIn(&e.Topic, routing.Table)}
+		routes = &strategy.Salted{Chosen: true, Table: tableIn(&e.Topic, routing.Table)}
 	case routing.Table != nil:
-		s = &strategy.Pinned{Table: tableIn(&e.Topic, routing.Table)}
+		routes = &strategy.Pinned{Table: tableIn(&e.Topic, routing.Table)}
 	case routing.Routes():
-		s = &strategy.PerTenant{Pools: poolsOf(routing.Tenants), Sharing: strategy.Sharing{Quota: p.demand.quotaStrategy(a.quotas)}}
+		routes = &strategy.PerTenant{Pools: poolsOf(routing.Tenants), Sharing: strategy.Sharing{Quota: s.demand.quotaStrategy(a.quotas)}}
 	case a.quotas != nil:
-		s = p.demand.quotaStrategy(a.quotas)
+		routes = s.demand.quotaStrategy(a.quotas)
 	}
-	e.Strategies = []strategy.Strategy{s}
+	e.Strategies = []strategy.Strategy{routes}
 }
 
 // routedKeys returns the serialised keys that a routing names.

@@ -36,23 +36,23 @@ func TestContradictionAllowsForChance(t *testing.T) {
 			r := new(bench.Result)
 			r.Records, r.Bytes, r.DurationSeconds = 20_000, 20_000*1024, 50
 			r.MeanUtilisation = c.highest + excess
-			assert.Equal(t, p.contradicts(r, &candidate{allocation: c.a, utilisation: c.calculated}), excess > 0)
+			assert.Equal(t, p.simulator().contradicts(r, &candidate{allocation: c.a, utilisation: c.calculated}), excess > 0)
 		}
 	}
 	r := &bench.Result{Findings: []finding.Finding{{Code: finding.LocksExpire, Count: 7}}}
-	assert.Check(t, p.contradicts(r, &candidate{allocation: keyHash(1)}))
+	assert.Check(t, p.simulator().contradicts(r, &candidate{allocation: keyHash(1)}))
 	assert.DeepEqual(t, contradiction(r, 0.5), finding.Finding{Code: finding.LocksExpire, Severity: finding.Blocker, Count: 7}, rounding)
 	r.Findings[0].Code = finding.SmallFetches
 	r.MeanUtilisation = 1.5
 	want := finding.Finding{Code: finding.PlanContradicted, Severity: finding.Blocker, Value: 1.5, Limit: 0.5, Subject: "max.partition.fetch.bytes"}
-	assert.DeepEqual(t, p.risks(&remedy{obstacle: Contradicted, simulated: r}, &Proposal{Utilisation: 0.5}),
+	assert.DeepEqual(t, warner{p.describer}.risks(&remedy{obstacle: Contradicted, simulated: r}, &Proposal{Utilisation: 0.5}),
 		[]finding.Finding{want}, rounding)
 }
 
 func experimentOf(t *testing.T, p *planner, a allocation) *bench.Experiment {
 	t.Helper()
 	p.demand.MaxSimulatedRecords = 0
-	return p.experimentFor(a, 7)
+	return p.simulator().experimentFor(a, 7)
 }
 
 func TestLengthOfASimulation(t *testing.T) {
@@ -114,7 +114,7 @@ func TestSimulationHasTheDecidingWindow(t *testing.T) {
 	for _, d := range []Demand{{}, {By: placement.Bytes, PeakRate: 1800, RecordBytes: 200, ConsumerRate: 1e4}} {
 		p := plannerOf(t, d, withBurst(t))
 		rates := func(a allocation) float64 {
-			r, err := p.simulate(t.Context(), a, 1).result()
+			r, err := p.simulator().simulate(t.Context(), a, 1).result()
 			assert.NilError(t, err)
 			return math.Round(float64(r.Records) / r.DurationSeconds)
 		}

@@ -90,9 +90,9 @@ func Existing(topic partition.Topic, d Demand) (*Advice, error) {
 	return &Advice{Demand: d, Need: need, Plans: []*Proposal{today}, Routing: routing, AssumedKeys: d.AssumeEvenLoad}, nil
 }
 
-// A situation is the first plan of an advice under some conditions. Its planner has the traffic at the rate to judge.
+// A situation is the first plan of an advice under some conditions. Its model has the traffic at the rate to judge.
 type situation struct {
-	*planner
+	model
 	alloc     allocation
 	consumers int // including those that have no partition
 }
@@ -105,17 +105,17 @@ func (a *Advice) situate(c Conditions, t *traffic.Traffic, topic partition.Topic
 	if t == nil && a.AssumedKeys {
 		t = assumedTraffic()
 	}
-	p, err := a.read(c, t, topic)
+	m, err := a.read(c, t, topic)
 	if err != nil {
 		return nil, err
 	}
-	alloc, err := a.layout(p, cmp.Or(c.Partitions, a.Routing.Partitions))
+	alloc, err := a.layout(m, cmp.Or(c.Partitions, a.Routing.Partitions))
 	if err != nil {
 		return nil, err
 	}
 	consumers, threads := a.Plans[0].group(c.AtHorizon && !c.FirstGroup)
 	consumers, threads = cmp.Or(c.Consumers, consumers), cmp.Or(c.Threads, threads)
-	switch library := p.demand.Consumer(); {
+	switch library := m.demand.Consumer(); {
 	case c.Threads > 1 && alloc.shared:
 		return nil, finding.Invalid("Conditions.Threads", "count each thread as a consumer",
 			"the plan has a share group, whose members keep no key in order")
@@ -123,9 +123,9 @@ func (a *Advice) situate(c Conditions, t *traffic.Traffic, topic partition.Topic
 		return nil, finding.Invalid("Conditions.Threads", "count each stream thread as a consumer",
 			"%s processes each partition in order, so it has no threads that share keys", library.Title)
 	}
-	s := (&situation{planner: p, alloc: alloc}).withGroup(consumers, threads)
+	s := (&situation{model: m, alloc: alloc}).withGroup(consumers, threads)
 	if c.PeakRate == 0 {
-		s.planner = a.anchored(c, p, s.alloc)
+		s.model = a.anchored(c, m, s.alloc)
 	}
 	return s, nil
 }
@@ -145,7 +145,7 @@ func (s *situation) withGroup(consumers, threads int) *situation {
 	if a.shared { // See members for how an allocation describes a share group, and capacityShare for any remainder.
 		a.threads = (consumers + a.partitions - 1) / a.partitions
 	}
-	return &situation{planner: s.planner, alloc: s.typical(a), consumers: consumers}
+	return &situation{model: s.model, alloc: s.typical(a), consumers: consumers}
 }
 
 // capacityShare returns the share of a member's throughput that each of its partitions gets. A share group gives all partitions
@@ -157,11 +157,11 @@ func (s *situation) capacityShare() float64 {
 	return float64(s.consumers) / float64(s.alloc.members())
 }
 
-// layout returns where the first plan sends the keys of a planner on n partitions. It starts from the saved routing, which names
+// layout returns where the first plan sends the keys of a model on n partitions. It starts from the saved routing, which names
 // keys by their bytes, because the same key has another index in each input.
-func (a *Advice) layout(p *planner, n int) (allocation, error) {
+func (a *Advice) layout(m model, n int) (allocation, error) {
 	// The loads would mix two partitioners, and a topic without a client would silently get those of murmur2.
-	if client := p.client; (a.Routing.Custom != nil || client.IsFunc()) && !a.Routing.HasClient(client) {
+	if client := m.client; (a.Routing.Custom != nil || client.IsFunc()) && !a.Routing.HasClient(client) {
 		return allocation{}, finding.Invalid("Topic.Client", "pass the client that was planned for",
 			"the plan is for %s", a.Routing.Client)
 	}
@@ -169,7 +169,7 @@ func (a *Advice) layout(p *planner, n int) (allocation, error) {
 	if n != routing.Partitions {
 		routing = new(*routing)
 		routing.Partitions = n
-		err := p.client.Allows(n)
+		err := m.client.Allows(n)
 		if err == nil && routing.Routes() {
 			err = routing.Check()
 		}
@@ -179,15 +179,15 @@ func (a *Advice) layout(p *planner, n int) (allocation, error) {
 		}
 	}
 	best := a.Plans[0]
-	alloc, err := deployed(routing, n, p.Table)
-	if err := cmp.Or(err, checkDurations(p.Counted, best.Choice, best.Keeps)); err != nil {
+	alloc, err := deployed(routing, n, m.Table)
+	if err := cmp.Or(err, checkDurations(m.Counted, best.Choice, best.Keeps)); err != nil {
 		return alloc, err
 	}
-	alloc.fitting = best.Fit.fitting(best.Remedy(), p.demand, n)
+	alloc.fitting = best.Fit.fitting(best.Remedy(), m.demand, n)
 	alloc.keyless = best.Remedy() == NoKey
 	alloc.shared = best.Remedy() == ShareGroup
 	if cmp.Or(best.Keeps, best.Choice).LimitsTenants() {
-		alloc.quotas, err = p.demand.savedQuotas(routing)
+		alloc.quotas, err = m.demand.savedQuotas(routing)
 	}
 	return alloc, err
 }

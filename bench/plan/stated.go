@@ -37,22 +37,22 @@ type StatedGroup struct {
 }
 
 // isStated reports whether a candidate for a new topic has exactly the group that the demand states.
-func (r ranker) isStated(c *candidate) bool {
-	return r.isNew && !c.shared && c.members() == r.demand.Consumers && c.threads == r.demand.threadsToday()
+func (p pricer) isStated(c *candidate) bool {
+	return p.isNew && !c.shared && c.members() == p.demand.Consumers && c.threads == p.demand.threadsToday()
 }
 
 // keepsStated reports whether a candidate has the stated group, and is within the limit. Such a group is not changed only to
 // lower the cost, because its team has chosen its margin.
-func (r ranker) keepsStated(c *candidate) bool { return c != nil && r.isStated(c) && r.withinLimit(c) }
+func (p pricer) keepsStated(c *candidate) bool { return c != nil && p.isStated(c) && p.withinLimit(c) }
 
 // statedGroup returns Advice.Stated for the first plan and its remedy.
-func (p *planner) statedGroup(ctx context.Context, first *Proposal, best *remedy) *StatedGroup {
-	d, now := p.demand, p.beforeGrowth()
-	if !p.isNew || d.Consumers == 0 {
+func (w whatIf) statedGroup(ctx context.Context, first *Proposal, best *remedy) *StatedGroup {
+	d, now := w.demand, w.rollout.beforeGrowth()
+	if !w.isNew || d.Consumers == 0 {
 		return nil
 	}
 	g := &StatedGroup{Consumers: d.Consumers, Threads: d.threadsToday()}
-	layout := p.layout(Partitions, max(first.Partitions, d.Consumers-1))
+	layout := w.layout(Partitions, max(first.Partitions, d.Consumers-1))
 	if best.candidate != nil && !best.shared {
 		layout, g.Remedy = best.allocation, first.Remedy()
 	}
@@ -79,20 +79,20 @@ func (p *planner) statedGroup(ctx context.Context, first *Proposal, best *remedy
 }
 
 // fewestToKeepUp returns the smallest group above the stated one that is not overloaded, or nil.
-func (r ranker) fewestToKeepUp(ctx context.Context, withConsumers func(int) allocation) *Size {
+func (m model) fewestToKeepUp(ctx context.Context, withConsumers func(int) allocation) *Size {
 	largest := withConsumers(MaxPartitions)
-	capacity := r.capacity(largest.threads)
-	if r.utilisation(r.typical(largest)) >= 1 { // No smaller group does better.
+	capacity := m.capacity(largest.threads)
+	if m.utilisation(m.typical(largest)) >= 1 { // No smaller group does better.
 		return nil
 	}
 	// Real keys can suit a size that gives the busiest consumer no fewer partitions, so every size is tried.
-	for n := max(r.demand.Consumers+1, ceil(r.PeakRate()/capacity)); n <= largest.partitions && ctx.Err() == nil; n++ {
+	for n := max(m.demand.Consumers+1, ceil(m.PeakRate()/capacity)); n <= largest.partitions && ctx.Err() == nil; n++ {
 		a := withConsumers(n)
-		if a.overflow == nil && r.rateAtLeast(a, r.owners(a)) > capacity {
+		if a.overflow == nil && m.rateAtLeast(a, m.owners(a)) > capacity {
 			continue
 		}
-		if utilisation := r.utilisation(r.typical(a)); utilisation < 1 {
-			return &Size{Partitions: a.partitions, Consumers: n, Utilisation: utilisation, UtilisationOneDown: r.utilisationOneDown(a)}
+		if utilisation := m.utilisation(m.typical(a)); utilisation < 1 {
+			return &Size{Partitions: a.partitions, Consumers: n, Utilisation: utilisation, UtilisationOneDown: m.utilisationOneDown(a)}
 		}
 	}
 	return nil

@@ -100,6 +100,9 @@ type Surge struct {
 // to tell from ordinary queueing.
 const surgeUtilisation = 1.5
 
+// A tenantReviewer makes the [TenantReview].
+type tenantReviewer struct{ confirmer }
+
 // SimulateSurge runs the stress test that [Surge] describes on today's topic and group, without making a plan. Its arguments
 // and errors are those of [Advise], except that the traffic must not be nil, and the topic or the demand must have a partition
 // count.
@@ -118,55 +121,55 @@ func SimulateSurge(ctx context.Context, t *traffic.Traffic, topic partition.Topi
 	if largest == nil {
 		return nil, nil
 	}
-	return p.surge(ctx, p.typical(p.unchanged(p.demand.Partitions)), largest)
+	return tenantReviewer{p.confirmer}.surge(ctx, p.typical(p.unchanged(p.demand.Partitions)), largest)
 }
 
 // largestTenant returns nil with fewer than two tenants.
-func (p *planner) largestTenant() *keyload.TenantPeak {
-	if !p.Table.HasTenants() {
+func (t *estimate) largestTenant() *keyload.TenantPeak {
+	if !t.Table.HasTenants() {
 		return nil
 	}
-	return p.LargestTenant()
+	return t.LargestTenant()
 }
 
 // reviewTenants returns nil with fewer than two tenants.
-func (p *planner) reviewTenants(ctx context.Context, a *Advice, hashed allocation) (r *TenantReview, err error) {
-	peak := p.largestTenant()
+func (tr tenantReviewer) reviewTenants(ctx context.Context, a *Advice, hashed allocation) (r *TenantReview, err error) {
+	peak := tr.largestTenant()
 	if peak == nil {
 		return nil, nil
 	}
 	r = &TenantReview{
 		Tenants: len(peak.Rates),
-		Largest: HotKey{Key: partition.TenantName(peak.Tenant), Rate: peak.Rate, Share: peak.Rate / p.PeakRate()},
+		Largest: HotKey{Key: partition.TenantName(peak.Tenant), Rate: peak.Rate, Share: peak.Rate / tr.PeakRate()},
 	}
 	// The rates are sorted before they are added, because the order of a map would change the last bits of the sum.
 	r.NoTenantShare = max(0, 1-floats.Sum(slices.Sorted(maps.Values(peak.Rates)))/peak.Window.Total())
-	if err := p.compareKeys(ctx, r, a.Plans[0], peak.Window); err != nil {
+	if err := tr.compareKeys(ctx, r, a.Plans[0], peak.Window); err != nil {
 		return nil, err
 	}
-	r.Surge, err = p.surge(ctx, hashed, peak)
+	r.Surge, err = tr.surge(ctx, hashed, peak)
 	return r, err
 }
 
 // compareKeys sets the plans for both keys. The window is that of the largest tenant.
-func (p *planner) compareKeys(ctx context.Context, r *TenantReview, best *Proposal, w *keyload.Window) (err error) {
-	planned := p.keying()
+func (tr tenantReviewer) compareKeys(ctx context.Context, r *TenantReview, best *Proposal, w *keyload.Window) (err error) {
+	planned := tr.keying()
 	planned.Planned = true
 	if best.Feasible {
 		planned.Plan = best
 	}
 	// Keys can always be merged into their tenants. The other direction needs the users, which only a description of
 	// generated traffic still has.
-	if !p.tenantIsKey() {
+	if !tr.tenantIsKey() {
 		r.ByUser = planned
-		t, err := p.keyedByTenant(w)
+		t, err := tr.keyedByTenant(w)
 		if err == nil {
-			r.ByTenant, err = p.planFor(ctx, t, best)
+			r.ByTenant, err = tr.planFor(ctx, t, best)
 		}
 		return err
 	}
 	r.ByTenant = planned
-	origin := p.Origin
+	origin := tr.Origin
 	if origin == nil || origin.Traffic.KeyedBy() != traffic.ByTenant || origin.Traffic.Hot != nil {
 		return nil // The hot keys would be tenants, which say nothing about users.
 	}
@@ -174,39 +177,39 @@ func (p *planner) compareKeys(ctx context.Context, r *TenantReview, best *Propos
 	byUser.Key = traffic.ByUser
 	t, err := byUser.Expected(origin.Seed, 0, traffic.HeavyKeys)
 	if err == nil {
-		r.ByUser, err = p.planFor(ctx, t, best)
+		r.ByUser, err = tr.planFor(ctx, t, best)
 	}
 	return err
 }
 
 // tenantIsKey reports whether each tenant has only one key, whatever that is called.
-func (p *planner) tenantIsKey() bool {
+func (t *estimate) tenantIsKey() bool {
 	// The names cannot be compared, because the key may be an ID while the tenant is a name. The null key is left out,
 	// because any tenant can have records without a key.
-	keys := p.Table
+	keys := t.Table
 	seen := map[string]bool{}
 	for key := range keys.Len() {
 		for load := range keys.Tenants(key) {
-			if key != p.Null && seen[load.Tenant] {
+			if key != t.Null && seen[load.Tenant] {
 				return false
 			}
-			seen[load.Tenant] = seen[load.Tenant] || key != p.Null
+			seen[load.Tenant] = seen[load.Tenant] || key != t.Null
 		}
 	}
 	return true
 }
 
-func (p *planner) keying() *Keying {
-	key, rate := p.largestKey()
-	return &Keying{Keys: p.Table.Distinct(), Largest: p.hotKey(key, rate, nil)}
+func (t *estimate) keying() *Keying {
+	key, rate := t.largestKey()
+	return &Keying{Keys: t.Table.Distinct(), Largest: t.hotKey(key, rate, nil)}
 }
 
 // keyedByTenant returns the traffic with the tenant as its key. A trace keeps its times, because the users of a tenant
 // can have a burst together that none of them has alone. Other traffic has the rates of one window.
-func (p *planner) keyedByTenant(w *keyload.Window) (_ *traffic.Traffic, err error) {
-	keys := p.Table
-	if p.Counted.Trace == nil {
-		busiest, err := p.During(w)
+func (t *estimate) keyedByTenant(w *keyload.Window) (_ *traffic.Traffic, err error) {
+	keys := t.Table
+	if t.Counted.Trace == nil {
+		busiest, err := t.During(w)
 		if err != nil {
 			return nil, err
 		}
@@ -227,31 +230,31 @@ func (p *planner) keyedByTenant(w *keyload.Window) (_ *traffic.Traffic, err erro
 			index[load.Tenant] = int32(i)
 		}
 	}
-	t := &traffic.Traffic{Keys: counter.Table(), Trace: slices.Clone(p.Counted.Trace)}
-	if p.Origin.HasGeneratedKeys() { // The tenants are generated too.
-		t.Origin = new(traffic.Origin)
+	merged := &traffic.Traffic{Keys: counter.Table(), Trace: slices.Clone(t.Counted.Trace)}
+	if t.Origin.HasGeneratedKeys() { // The tenants are generated too.
+		merged.Origin = new(traffic.Origin)
 	}
-	for i, row := range t.Trace {
-		t.Trace[i].Key = index[keys.TenantNames()[row.Tenant]]
-		t.Trace[i].Tenant = 0
+	for i, row := range merged.Trace {
+		merged.Trace[i].Key = index[keys.TenantNames()[row.Tenant]]
+		merged.Trace[i].Tenant = 0
 	}
-	return t, nil
+	return merged, nil
 }
 
 // planFor returns the cheapest plan for the same demand with other keys, on the count of best if that is feasible.
-func (p *planner) planFor(ctx context.Context, t *traffic.Traffic, best *Proposal) (*Keying, error) {
-	d := *p.demand
+func (tr tenantReviewer) planFor(ctx context.Context, t *traffic.Traffic, best *Proposal) (*Keying, error) {
+	d := *tr.demand
 	d.Base = nil // A deployed routing is for the other key.
 	d.Choice = ""
-	if p.Measured && t.Trace != nil {
+	if tr.Measured && t.Trace != nil {
 		d.PeakRate = 0
 	}
-	other, err := newPlanner(t, partition.Topic{Client: p.client}, d)
+	other, err := newPlanner(t, partition.Topic{Client: tr.client}, d)
 	if err != nil {
 		return nil, err
 	}
 	if best.Feasible {
-		other.ranker = other.with(func(d *Demand) { d.To = best.Partitions })
+		other.confirmer = with(other.confirmer, func(d *Demand) { d.To = best.Partitions })
 	}
 	// Only the cheapest plan is shown, so the other remedies are not simulated.
 	k := other.keying()
@@ -269,59 +272,59 @@ func (p *planner) planFor(ctx context.Context, t *traffic.Traffic, best *Proposa
 
 // overloadingTenant returns the noisy tenant of the surged topic or else of today's, or nil if neither is overloaded. With
 // the largest tenant in its place, a review would blame an evenly spread customer for a bot.
-func (p *planner) overloadingTenant(surged allocation) *keyload.TenantPeak {
+func (tr tenantReviewer) overloadingTenant(surged allocation) *keyload.TenantPeak {
 	topics := []allocation{surged}
-	if p.demand.Partitions > 0 {
-		topics = append(topics, p.typical(p.unchanged(p.demand.Partitions)))
+	if tr.demand.Partitions > 0 {
+		topics = append(topics, tr.typical(tr.unchanged(tr.demand.Partitions)))
 	}
-	i := slices.IndexFunc(topics, p.overloads)
+	i := slices.IndexFunc(topics, tr.overloads)
 	if i < 0 {
 		return nil
 	}
-	tenants := p.Tenants()
-	return tenants.Peak(tenants.Noisy(p.simulatedSetup(topics[i]), p.demand.Utilisation))
+	tenants := tr.Tenants()
+	return tenants.Peak(tenants.Noisy(tr.simulatedSetup(topics[i]), tr.demand.Utilisation))
 }
 
-func (p *planner) overloads(a allocation) bool { return p.utilisation(a) > 1+roundingSlack }
+func (m model) overloads(a allocation) bool { return m.utilisation(a) > 1+roundingSlack }
 
 // surge simulates a surge of the noisy or else the largest tenant with plain hashing, and with each protection.
-func (p *planner) surge(ctx context.Context, a allocation, largest *keyload.TenantPeak) (*Surge, error) {
-	if checkDurations(p.Counted, Quota) != nil { // A surge is there to compare quotas with the other protections.
+func (tr tenantReviewer) surge(ctx context.Context, a allocation, largest *keyload.TenantPeak) (*Surge, error) {
+	if checkDurations(tr.Counted, Quota) != nil { // A surge is there to compare quotas with the other protections.
 		return nil, nil
 	}
-	peak := cmp.Or(p.overloadingTenant(a), largest)
-	simulated := p.forSimulation(a) // For generated keys, the quotas suit only this key set.
-	factorFor := p.surgeFactors(simulated, peak)
+	peak := cmp.Or(tr.overloadingTenant(a), largest)
+	simulated := tr.forSimulation(a) // For generated keys, the quotas suit only this key set.
+	factorFor := tr.surgeFactors(simulated, peak)
 	s := &Surge{
 		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads,
 		Tenants: len(largest.Rates), Tenant: partition.TenantName(peak.Tenant),
-		Factor: units.Round(max(1, factorFor(surgeUtilisation)), readableDigits), Quotas: p.quotasOn(a).Quotas,
+		Factor: units.Round(max(1, factorFor(surgeUtilisation)), readableDigits), Quotas: limiter{tr.model}.quotasOn(a).Quotas,
 	}
 	s.Rate = s.Factor * peak.Rate
-	if factor := factorFor(1); factor >= 1 && !p.overloads(a) { // The overload can be in another window than the tenant's peak.
+	if factor := factorFor(1); factor >= 1 && !tr.overloads(a) { // The overload can be in another window than the tenant's peak.
 		s.OverloadFactor = factor
 	}
-	surging, err := p.surgeTraffic(peak, s.Factor, a.partitions)
+	surging, err := tr.surgeTraffic(peak, s.Factor, a.partitions)
 	if surging == nil {
 		return nil, err
 	}
-	protections, err := p.protections(simulated, s, peak)
+	protections, err := tr.protections(simulated, s, peak)
 	if err != nil {
 		return nil, err
 	}
-	e := p.surgeExperiment(simulated, s, surging)
+	e := tr.surgeExperiment(simulated, s, surging)
 	e.Strategies = append(e.Strategies, protections...)
 	e.Warmup = surging.Duration / keyload.WarmupOneIn
 	collectGarbage(e)
 	if s.Results, err = Runner().Run(ctx, e); err != nil {
 		return nil, err
 	}
-	p.markGenerated(s, peak.Rates)
+	tr.markGenerated(s, peak.Rates)
 	return s, nil
 }
 
-func (p *planner) surgeExperiment(a allocation, s *Surge, t *traffic.Traffic) *bench.Experiment {
-	e := p.experiment(a, t, cmp.Or(p.demand.Seed, 1))
+func (tr tenantReviewer) surgeExperiment(a allocation, s *Surge, t *traffic.Traffic) *bench.Experiment {
+	e := tr.simulator().experiment(a, t, cmp.Or(tr.demand.Seed, 1))
 	e.NoisyTenants = []partition.Name{s.Tenant}
 	e.PartitionsToday = a.partitions // The churn is that of a protection, and not that of the plan.
 	return e
@@ -329,14 +332,14 @@ func (p *planner) surgeExperiment(a allocation, s *Surge, t *traffic.Traffic) *b
 
 // protections returns the protections with their sizes for the traffic before a surge. As in a comparison, that is a replay
 // if there can be one, and otherwise the peak of the tenant.
-func (p *planner) protections(a allocation, s *Surge, peak *keyload.TenantPeak) (_ []strategy.Strategy, err error) {
-	ordinary := p.Compared(a.partitions, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
+func (tr tenantReviewer) protections(a allocation, s *Surge, peak *keyload.TenantPeak) (_ []strategy.Strategy, err error) {
+	ordinary := tr.Compared(a.partitions, tr.demand.ConsumerRate, tr.demand.MaxSimulatedRecords)
 	if !ordinary.Replays() {
-		if ordinary, err = p.surgeTraffic(peak, 1, a.partitions); err != nil {
+		if ordinary, err = tr.surgeTraffic(peak, 1, a.partitions); err != nil {
 			return nil, err
 		}
 	}
-	e := p.surgeExperiment(a, s, ordinary)
+	e := tr.surgeExperiment(a, s, ordinary)
 	e.Strategies = strategy.Protections(a.partitions)
 	for i, protection := range e.Strategies {
 		if _, isQuota := protection.(*strategy.Quota); isQuota { // Its own sizing does not know the limit of the demand.
@@ -356,18 +359,18 @@ func hasNoPool(s strategy.Strategy) bool {
 
 // markGenerated marks the generated keys and tenants in the results of a stress test, whose simulations take them for real
 // ones. rates has the rates of the tenants before the surge.
-func (p *planner) markGenerated(s *Surge, rates map[string]float64) {
-	if p.Origin == nil {
+func (t *estimate) markGenerated(s *Surge, rates map[string]float64) {
+	if t.Origin == nil {
 		return
 	}
 	mark := func(name *partition.Name, invents bool, rank int) {
-		stated := slices.ContainsFunc(p.Origin.Traffic.Hot, func(k traffic.HotKey) bool { return name.Equal(name.Replace(k.Key)) })
+		stated := slices.ContainsFunc(t.Origin.Traffic.Hot, func(k traffic.HotKey) bool { return name.Equal(name.Replace(k.Key)) })
 		if invents && !stated {
 			*name = name.Generated(rank)
 		}
 	}
 	ranks := ranksOf(rates)
-	markTenant := func(name *partition.Name) { mark(name, p.Origin.Traffic.Tenants.Count > 0, ranks[name.Generated(0)]) }
+	markTenant := func(name *partition.Name) { mark(name, t.Origin.Traffic.Tenants.Count > 0, ranks[name.Generated(0)]) }
 	markQuotas := func(q *metrics.Quotas) {
 		for i := 0; q != nil && i < len(q.Tenants); i++ {
 			markTenant(&q.Tenants[i].Tenant)
@@ -379,10 +382,10 @@ func (p *planner) markGenerated(s *Surge, rates map[string]float64) {
 		r.NoisyTenants = []partition.Name{s.Tenant}
 		markQuotas(r.Quotas)
 		if r.LargestKey != nil {
-			mark(&r.LargestKey.Key, p.Origin.HasGeneratedKeys(), 1)
+			mark(&r.LargestKey.Key, t.Origin.HasGeneratedKeys(), 1)
 		}
 		for i := range r.TooLarge {
-			mark(&r.TooLarge[i].Key, p.Origin.HasGeneratedKeys(), i+1)
+			mark(&r.TooLarge[i].Key, t.Origin.HasGeneratedKeys(), i+1)
 		}
 	}
 }
@@ -399,54 +402,54 @@ func ranksOf(rates map[string]float64) map[partition.Name]int {
 
 // surgeTraffic returns constant traffic in which a tenant sends factor times its peak rate. It returns nil if the topic
 // would exceed [traffic.MaxRate].
-func (p *planner) surgeTraffic(peak *keyload.TenantPeak, factor float64, n int) (*traffic.Traffic, error) {
-	t, err := p.Surge(peak, factor)
+func (tr tenantReviewer) surgeTraffic(peak *keyload.TenantPeak, factor float64, n int) (*traffic.Traffic, error) {
+	t, err := tr.Surge(peak, factor)
 	if err != nil || t == nil {
 		return nil, err
 	}
-	t.Duration = p.ComparedTime(n, p.demand.ConsumerRate, p.demand.MaxSimulatedRecords)
+	t.Duration = tr.ComparedTime(n, tr.demand.ConsumerRate, tr.demand.MaxSimulatedRecords)
 	if factor > 1 {
-		t.Duration = p.surgeLength(t.Rate)
+		t.Duration = tr.surgeLength(t.Rate)
 	}
 	return t, nil
 }
 
 // surgeLength returns how long a surge with a rate in records per second is simulated.
-func (p *planner) surgeLength(rate float64) time.Duration {
+func (tr tenantReviewer) surgeLength(rate float64) time.Duration {
 	// At 150%, a record waits half as long as the surge has lasted. That wait must stand out from ordinary queueing, and from
 	// the 12 ms of the clients and the network.
 	const (
 		processingTimes = 100 // The last records then wait five times as long as in a queue at 90%.
 		fewestSeconds   = 2   // They then wait a second.
 	)
-	seconds := max(processingTimes*p.demand.processingP99(), fewestSeconds)
+	seconds := max(processingTimes*tr.demand.processingP99(), fewestSeconds)
 	// With fewer records, small tenants would have none. More would take too long, and too much memory for their backlog.
 	const fewestRecords = 100_000
-	seconds = min(max(seconds, fewestRecords/rate), p.demand.shortened(maxSimulatedRecords)/rate)
+	seconds = min(max(seconds, fewestRecords/rate), tr.demand.shortened(maxSimulatedRecords)/rate)
 	return time.Duration(min(units.Round(seconds, readableDigits)*1e9, float64(keyload.LongestRun)))
 }
 
 // surgeFactors returns a function that answers: by what factor must the tenant's peak rate rise until a consumer, or the
 // thread of one key, has this utilisation?
-func (p *planner) surgeFactors(a allocation, peak *keyload.TenantPeak) func(utilisation float64) float64 {
+func (tr tenantReviewer) surgeFactors(a allocation, peak *keyload.TenantPeak) func(utilisation float64) float64 {
 	type load struct{ own, all float64 } // the utilisation that the tenant causes, and that all tenants cause
 	var loads []load
 	own, all := make([]float64, a.partitions), make([]float64, a.partitions)
-	partitionsOf := a.router(p.Digests)
-	for key := range p.Keys {
-		utilisation, partitions := p.LoadOf(key, peak.Window).Rate/p.demand.ConsumerRate, partitionsOf(key)
+	partitionsOf := a.router(tr.Digests)
+	for key := range tr.Keys {
+		utilisation, partitions := tr.LoadOf(key, peak.Window).Rate/tr.demand.ConsumerRate, partitionsOf(key)
 		keyload.Divide(all, partitions, utilisation)
-		for tenant, share := range p.TenantShares(key) {
+		for tenant, share := range tr.TenantShares(key) {
 			if tenant != peak.Tenant {
 				continue
 			}
 			keyload.Divide(own, partitions, share*utilisation)
-			if a.hasThreads() && p.Hashed(key) {
+			if a.hasThreads() && tr.Hashed(key) {
 				loads = append(loads, load{share * utilisation, utilisation})
 			}
 		}
 	}
-	own, all = keyload.ByOwner(own, p.owners(a)), keyload.ByOwner(all, p.owners(a))
+	own, all = keyload.ByOwner(own, tr.owners(a)), keyload.ByOwner(all, tr.owners(a))
 	for consumer := range own {
 		loads = append(loads, load{own[consumer] / float64(a.threads), all[consumer] / float64(a.threads)})
 	}

@@ -18,20 +18,20 @@ func TestFactorsOfASurge(t *testing.T) {
 	peak := p.LargestTenant()
 	assert.DeepEqual(t, peak,
 		&keyload.TenantPeak{Tenant: "big", Rate: 80, Window: p.Windows[0], Rates: map[string]float64{"big": 80, "a": 10, "b": 5}}, rounding)
-	factorFor := p.surgeFactors(keyHash(2), peak)
+	factorFor := tenantReviewer{p.confirmer}.surgeFactors(keyHash(2), peak)
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1.5), (150-15)/40.0, 1e-6))
-	factorFor = p.surgeFactors(setup(2, 2, 4), peak)
+	factorFor = tenantReviewer{p.confirmer}.surgeFactors(setup(2, 2, 4), peak)
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1.5), 150/40.0, 1e-6), "one key fills its thread first")
 
-	surging, err := p.surgeTraffic(peak, 1.5, 2)
+	surging, err := tenantReviewer{p.confirmer}.surgeTraffic(peak, 1.5, 2)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, ratesIn(surging), []float64{60, 60, 10, 5, 5}, rounding)
 	assert.Equal(t, surging.Duration, 710*time.Second) // 100,000 records
-	surging, err = p.surgeTraffic(peak, traffic.MaxRate, 2)
+	surging, err = tenantReviewer{p.confirmer}.surgeTraffic(peak, traffic.MaxRate, 2)
 	assert.Check(t, surging == nil && err == nil)
 
-	assert.DeepEqual(t, []float64{p.surgeLength(1e5).Seconds(), p.surgeLength(2e6).Seconds()}, []float64{4.6, 0.5}, rounding)
-	assert.Equal(t, withRates(t, Demand{ConsumerRate: 1000, MaxSimulatedRecords: -1}, 1).surgeLength(1e5), 2*time.Second)
+	assert.DeepEqual(t, []float64{tenantReviewer{p.confirmer}.surgeLength(1e5).Seconds(), tenantReviewer{p.confirmer}.surgeLength(2e6).Seconds()}, []float64{4.6, 0.5}, rounding)
+	assert.Equal(t, tenantReviewer{withRates(t, Demand{ConsumerRate: 1000, MaxSimulatedRecords: -1}, 1).confirmer}.surgeLength(1e5), 2*time.Second)
 }
 
 func TestTenantsThatShareAKey(t *testing.T) {
@@ -51,7 +51,7 @@ func TestTenantsThatShareAKey(t *testing.T) {
 	run, err = p.Surge(p.LargestTenant(), 1)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, ratesIn(run), []float64{2, 6 + 1.2, 0}, rounding)
-	factorFor := p.surgeFactors(keyHash(1), p.LargestTenant())
+	factorFor := tenantReviewer{p.confirmer}.surgeFactors(keyHash(1), p.LargestTenant())
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1), (100-3.2)/6, 1e-6))
 }
 
@@ -65,21 +65,21 @@ func TestTenantAsTheKey(t *testing.T) {
 
 	p = plannerOf(t, Demand{PeakRate: 100}, listOf(t, entry{nil, 10, 0, "a"}, entry{keyAt(0), 60, 0, "a"}, entry{keyAt(1), 30, 0, "b"}))
 	var r TenantReview
-	assert.NilError(t, p.compareKeys(t.Context(), &r, new(Proposal), p.Windows[0]))
+	assert.NilError(t, tenantReviewer{p.confirmer}.compareKeys(t.Context(), &r, new(Proposal), p.Windows[0]))
 	assert.Check(t, r.ByUser == nil && r.ByTenant.Planned && r.ByTenant.Plan == nil && p.LargestTenant().Tenant == "a")
 	assert.Check(t, plannerOf(t, Demand{PeakRate: 1}, listOf(t, entry{keyAt(0), 9, 0, "a"}, entry{keyAt(1), 9, 0, ""})).LargestTenant() == nil)
 }
 
 func TestPlanForTheOtherKey(t *testing.T) {
 	p := plannerOf(t, Demand{Partitions: 2, Choice: Salted, Base: deployedTable(Pinned, 2, 1)}, withBurst(t))
-	k, err := p.planFor(t.Context(), byMinute(t, []float64{40, 30}, []float64{40, 30}), new(Proposal))
+	k, err := tenantReviewer{p.confirmer}.planFor(t.Context(), byMinute(t, []float64{40, 30}, []float64{40, 30}), new(Proposal))
 	assert.NilError(t, err)
 	assert.DeepEqual(t, []any{k.Keys, k.Largest.Rate, k.Plan.Choice, k.Plan.Utilisation}, []any{2, 40.0, Today, 0.4}, rounding)
-	k, err = p.planFor(t.Context(), keysWith(t, 2, 1), &Proposal{Feasible: true, Partitions: 3})
+	k, err = tenantReviewer{p.confirmer}.planFor(t.Context(), keysWith(t, 2, 1), &Proposal{Feasible: true, Partitions: 3})
 	assert.NilError(t, err)
 	assert.DeepEqual(t, []any{k.Largest.Rate, k.Plan.Partitions}, []any{6.0, 3}, rounding)
 	p.demand.LatencyP99Seconds = 0.001
-	k, err = p.planFor(t.Context(), keysWith(t, 1), new(Proposal))
+	k, err = tenantReviewer{p.confirmer}.planFor(t.Context(), keysWith(t, 1), new(Proposal))
 	assert.Check(t, err == nil && k.Plan == nil)
 }
 
@@ -92,12 +92,12 @@ func TestTenantsOfATimelineAndOfADescription(t *testing.T) {
 	p = plannerOf(t, Demand{PeakRate: 1}, &traffic.Traffic{Users: traffic.Population{Count: 8}, Tenants: traffic.Population{Count: 2}})
 	keyed, err = p.keyedByTenant(p.Windows[0])
 	assert.Check(t, err == nil && keyed.Origin.HasGeneratedKeys())
-	factorFor := p.surgeFactors(keyHash(1), p.LargestTenant())
+	factorFor := tenantReviewer{p.confirmer}.surgeFactors(keyHash(1), p.LargestTenant())
 	assert.Check(t, scalar.EqualWithinRel(factorFor(1), 199, 0.001))
 
 	// A few records can be scaled by a factor that is not whole.
 	p = plannerOf(t, Demand{PeakRate: 4}, listOf(t, entry{keyAt(0), 3, 0, "a"}, entry{keyAt(1), 1, 0, "b"}))
-	surging, err := p.surgeTraffic(p.LargestTenant(), 1.5, 2)
+	surging, err := tenantReviewer{p.confirmer}.surgeTraffic(p.LargestTenant(), 1.5, 2)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, ratesIn(surging), []float64{4.5, 1}, rounding)
 }
@@ -106,7 +106,7 @@ func TestSurgeInBytes(t *testing.T) {
 	// Tenant "a" has a tenth of the records, but two thirds of the bytes.
 	input := listOf(t, entry{keyAt(0), 10, 1800, "a"}, entry{keyAt(1), 90, 900, "b"})
 	p := plannerOf(t, Demand{PeakRate: 2700, ConsumerRate: 5000, By: placement.Bytes}, input)
-	surging, err := p.surgeTraffic(p.LargestTenant(), 3, 2)
+	surging, err := tenantReviewer{p.confirmer}.surgeTraffic(p.LargestTenant(), 3, 2)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, ratesIn(surging), []float64{30, 90}, rounding)
 }

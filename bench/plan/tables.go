@@ -52,19 +52,19 @@ func (f *Fit) fitting(choice Choice, d *Demand, partitions int) *fitting {
 }
 
 // fittingFor returns the fitting of a simulation with the group of an allocation. A latency target can lower the limit.
-func (r ranker) fittingFor(choice Choice, a allocation) fitting {
-	limit := min(r.demand.consumerLimit(), r.ceiling*r.demand.ConsumerRate)
-	fit := Fit{LimitShare: limit / r.PeakRate(), Consumers: a.consumers, Threads: a.threads, AtLeast: r.fewestTreated}
-	return fitting{Fit: fit, choice: choice, owners: r.owners(a), capacityShare: r.demand.ConsumerRate / r.PeakRate()}
+func (s space) fittingFor(choice Choice, a allocation) fitting {
+	limit := min(s.demand.consumerLimit(), s.ceiling*s.demand.ConsumerRate)
+	fit := Fit{LimitShare: limit / s.PeakRate(), Consumers: a.consumers, Threads: a.threads, AtLeast: s.fewestTreated}
+	return fitting{Fit: fit, choice: choice, owners: s.owners(a), capacityShare: s.demand.ConsumerRate / s.PeakRate()}
 }
 
 // fittings returns the result of fittingFor, and one more for each need of a plan that a simulation does not have.
-func (r ranker) fittings(choice Choice, a allocation) []fitting {
-	f := r.fittingFor(choice, a)
+func (s space) fittings(choice Choice, a allocation) []fitting {
+	f := s.fittingFor(choice, a)
 	list := []fitting{f}
 	// If the table leaves a partition above its write limit, the partitions take the place of the consumers.
-	written := r.demand.writeLimit() / r.PeakRate()
-	if written < f.LimitShare*float64(f.Threads) && r.written(r.draft(a, f)) > r.demand.writeLimit() {
+	written := s.demand.writeLimit() / s.PeakRate()
+	if written < f.LimitShare*float64(f.Threads) && s.written(s.draft(a, f)) > s.demand.writeLimit() {
 		f.Consumers, f.owners = a.partitions, a.eachPartition()
 		f.Threads = ceil(written / f.LimitShare)
 		f.LimitShare = written / float64(f.Threads)
@@ -72,7 +72,7 @@ func (r ranker) fittings(choice Choice, a allocation) []fitting {
 	}
 	// A scenario can name its hot keys. Unlike a table that is fitted to generated keys, one for those alone can be
 	// deployed, so it comes first at the same cost.
-	if r.dependsOnKeySet(a) && !r.isGenerated(r.Top[0].Key) {
+	if s.dependsOnKeySet(a) && !s.isGenerated(s.Top[0].Key) {
 		f.onlyReal = true
 		list = slices.Insert(list, 0, f)
 	}
@@ -81,28 +81,28 @@ func (r ranker) fittings(choice Choice, a allocation) []fitting {
 
 // withTable gives an allocation that hashes its keys a table. That takes passes over the records of a trace, or a table for
 // each of many key sets.
-func (r ranker) withTable(a allocation, f fitting) allocation {
-	return r.typical(r.fitTo(*r.largest, a, f))
+func (s space) withTable(a allocation, f fitting) allocation {
+	return s.typical(s.fitTo(*s.largest, a, f))
 }
 
 // draft is like withTable, but quick enough for every candidate. The table is only for the windows of the estimate, and
 // for generated keys under their original names. It evens out most of what another key set would change.
-func (r ranker) draft(a allocation, f fitting) allocation {
-	peaks := *r.largest
+func (s space) draft(a allocation, f fitting) allocation {
+	peaks := *s.largest
 	peaks.Worst = nil
-	return r.fitTo(peaks, a, f)
+	return s.fitTo(peaks, a, f)
 }
 
-func (r ranker) fitTo(peaks traffic.Peaks, a allocation, f fitting) allocation {
-	keys := r.Top
+func (s space) fitTo(peaks traffic.Peaks, a allocation, f fitting) allocation {
+	keys := s.Top
 	if f.onlyReal {
-		peaks, keys = r.realPeaks()
-	} else if r.dependsOnKeySet(a) {
+		peaks, keys = s.realPeaks()
+	} else if s.dependsOnKeySet(a) {
 		a.fitting = &f
 	}
-	routes := r.routes(f, &peaks, keys, a)
+	routes := s.routes(f, &peaks, keys, a)
 	if f.choice == Isolated && routes != nil {
-		return r.isolate(a, keys[:len(routes)])
+		return s.isolate(a, keys[:len(routes)])
 	}
 	a.table = routes
 	return a

@@ -111,11 +111,11 @@ func (r ranker) perTenant(ctx context.Context) *candidate {
 		return nil
 	}
 	// A surge must also stay below the write limit, and here a partition receives what its consumer does.
-	slowest := r.with(func(d *Demand) { d.ConsumerRate = min(d.ConsumerRate, d.writeRate()/float64(threads)) })
-	a.quotas = ratesOf(slowest.quotasOn(a).Quotas)
+	slowest := with(r, func(d *Demand) { d.ConsumerRate = min(d.ConsumerRate, d.writeRate()/float64(threads)) })
+	a.quotas = ratesOf(limiter{slowest.model}.quotasOn(a).Quotas)
 	return &candidate{
 		choice: PerTenant, allocation: a, utilisation: r.utilisation(a), written: r.writeUtilisation(a), risk: 1 - safe,
-		slowdown: r.slowdown(a),
+		slowdown: backlogs{r.model}.slowdown(a),
 	}
 }
 
@@ -137,7 +137,7 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 	alone.Partitions = 0
 	alone.MaxThreads = alone.threadsToday()
 	keyLimit := whole.poolLimit(1)
-	r := newRanker(newEstimate(s, whole.Scale, keyLimit, alone.MaxKeySets), &alone)
+	r := newRanker(whole.withEstimate(newEstimate(s, whole.Scale, keyLimit, alone.MaxKeySets), alone))
 	r.isNew = false                                             // Each partition of a pool has its own consumer, so there is no group to select.
 	usable := limit / strategy.TenantRoom * (1 + roundingSlack) // Every tenant can then grow within its quota.
 	for _, n := range counts {

@@ -11,8 +11,8 @@ import (
 // This file says how far a load may be above its limit, because another sample of the same traffic differs by chance.
 
 // partitionLimit returns the highest rate for one partition, which one consumer reads.
-func (r ranker) partitionLimit(a allocation) float64 {
-	return min(r.demand.consumerLimit()*float64(a.threads), r.demand.writeLimit())
+func (m model) partitionLimit(a allocation) float64 {
+	return min(m.demand.consumerLimit()*float64(a.threads), m.demand.writeLimit())
 }
 
 // nearLimit reports whether a rate is less than three standard deviations above its limit.
@@ -26,45 +26,45 @@ func nearLimit(rate, variance, limit float64) bool {
 }
 
 // withinError reports whether sampling error can explain every load that is above its limit.
-func (r ranker) withinError(a allocation) bool {
-	d := r.demand
-	consumers, partitions := r.owners(a), a.eachPartition()
-	if !nearLimit(r.highestRate(a, consumers), r.busiestVariance(a, consumers), d.consumerLimit()*float64(a.threads)) ||
-		!nearLimit(r.highestRate(a, partitions), r.busiestVariance(a, partitions), r.partitionLimit(a)) {
+func (m model) withinError(a allocation) bool {
+	d := m.demand
+	consumers, partitions := m.owners(a), a.eachPartition()
+	if !nearLimit(m.highestRate(a, consumers), m.busiestVariance(a, consumers), d.consumerLimit()*float64(a.threads)) ||
+		!nearLimit(m.highestRate(a, partitions), m.busiestVariance(a, partitions), m.partitionLimit(a)) {
 		return false
 	}
 	// The variances above are for records. The load in bytes gets a fixed allowance instead.
-	if r.inBytes != nil && r.written(a) > d.writeLimit()*(1+weights.maxSamplingError) {
+	if m.inBytes != nil && m.written(a) > d.writeLimit()*(1+weights.maxSamplingError) {
 		return false
 	}
-	if !a.hasThreads() || len(r.Top) == 0 {
+	if !a.hasThreads() || len(m.Top) == 0 {
 		return true
 	}
 	// With threads, the consumer may have room while the thread of the largest key has none.
-	largest := r.LoadOf(r.Top[0].Key, r.Windows[floats.MaxIdx(r.Top[0].Rates)])
-	return nearLimit(r.busiestKey(a), largest.Variance, d.consumerLimit())
+	largest := m.LoadOf(m.Top[0].Key, m.Windows[floats.MaxIdx(m.Top[0].Rates)])
+	return nearLimit(m.busiestKey(a), largest.Variance, d.consumerLimit())
 }
 
 // busiestVariance returns the variance of the highest load of any owner, from one sample to another.
-func (r ranker) busiestVariance(a allocation, o owners) float64 {
+func (m model) busiestVariance(a allocation, o owners) float64 {
 	var w *keyload.Window
 	var highest float64
 	var owner int
-	for i, rates := range r.partitionRates(a) {
+	for i, rates := range m.partitionRates(a) {
 		if sums := keyload.ByOwner(rates, o); floats.Max(sums) >= highest {
-			w, owner, highest = r.Windows[i], floats.MaxIdx(sums), floats.Max(sums)
+			w, owner, highest = m.Windows[i], floats.MaxIdx(sums), floats.Max(sums)
 		}
 	}
-	variances, partitionsOf := make([]float64, a.partitions), a.router(r.Digests)
-	for key := range r.Keys {
-		keyload.Divide(variances, partitionsOf(key), r.LoadOf(key, w).Variance)
+	variances, partitionsOf := make([]float64, a.partitions), a.router(m.Digests)
+	for key := range m.Keys {
+		keyload.Divide(variances, partitionsOf(key), m.LoadOf(key, w).Variance)
 	}
 	variance := keyload.ByOwner(variances, o)[owner]
-	if r.Measured {
+	if m.Measured {
 		return variance
 	}
 	// The total rate is given, so only the shares vary. For a part X with the share s of a total T, the
 	// variance is that of X − sT, which is Var X − 2s Var X + s² Var T (the delta method for a ratio).
-	share := highest / r.demand.designRate()
+	share := highest / m.demand.designRate()
 	return variance + share*(share*w.Sum.Variance-2*variance)
 }

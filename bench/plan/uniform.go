@@ -59,13 +59,13 @@ func (t *estimate) weakHash(n int) []finding.Finding {
 
 // inseparable returns the rate of the keys that a function keeps on one partition however far the topic may grow, or 0
 // for a uniform hash. For example, the last digit keeps a tenth of the keys together. They limit a topic as one key does.
-func (r ranker) inseparable() float64 {
-	n := min(r.demand.MaxPartitions, max(r.demand.countCap(), weights.formulaFactor*r.demand.Partitions))
-	if r.isUniform(n) {
+func (k counter) inseparable() float64 {
+	n := min(k.demand.MaxPartitions, max(k.demand.countCap(), weights.formulaFactor*k.demand.Partitions))
+	if k.isUniform(n) {
 		return 0
 	}
 	a := keyHash(n)
-	return r.highestRate(a, a.eachPartition())
+	return k.highestRate(a, a.eachPartition())
 }
 
 // countRenamed counts other names for a key by partition. They also show the bias of a function

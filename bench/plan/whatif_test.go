@@ -12,7 +12,7 @@ import (
 
 func TestFasterConsumers(t *testing.T) {
 	faster := func(d Demand) *Faster {
-		f, err := withRates(t, d, 90, 80, 70).faster(t.Context(), &remedy{obstacle: Overloaded})
+		f, err := whatIf{withRates(t, d, 90, 80, 70).describer}.faster(t.Context(), &remedy{obstacle: Overloaded})
 		assert.NilError(t, err)
 		return f
 	}
@@ -29,8 +29,8 @@ func TestFasterConsumers(t *testing.T) {
 
 func TestConsumersThatEvenKeysWouldNeed(t *testing.T) {
 	p := oneKey(t, Demand{PeakRate: 230, Partitions: 12, Consumers: 1}, 70)
-	assert.Equal(t, p.evenConsumers(t.Context(), &remedy{candidate: &candidate{allocation: withGroup(12, 12)}, ceiling: 1}), 0)
-	assert.Equal(t, p.evenConsumers(t.Context(), &remedy{candidate: &candidate{allocation: withGroup(24, 13)}, ceiling: 1}), 4)
+	assert.Equal(t, whatIf{p.describer}.evenConsumers(t.Context(), &remedy{candidate: &candidate{allocation: withGroup(12, 12)}, ceiling: 1}), 0)
+	assert.Equal(t, whatIf{p.describer}.evenConsumers(t.Context(), &remedy{candidate: &candidate{allocation: withGroup(24, 13)}, ceiling: 1}), 4)
 }
 
 func TestSmallerGroupIsMentioned(t *testing.T) {
@@ -39,14 +39,14 @@ func TestSmallerGroupIsMentioned(t *testing.T) {
 	} {
 		d.Partitions = 12
 		p := evenLoad(t, d)
-		assert.Equal(t, p.fewestConsumers(t.Context(), p.judge(Today, p.today())), want)
+		assert.Equal(t, whatIf{p.describer}.fewestConsumers(t.Context(), p.judge(Today, p.today())), want)
 	}
 }
 
 func TestRateAtWhichAChangePays(t *testing.T) {
 	act := func(d Demand) float64 {
 		p := evenLoad(t, d)
-		return p.actRate(t.Context(), p.judge(Today, p.today()))
+		return whatIf{p.describer}.actRate(t.Context(), p.judge(Today, p.today()))
 	}
 	assert.DeepEqual(t, act(Demand{PeakRate: 80, Partitions: 2, Consumers: 1}), 0.0, rounding)
 	// A second thread costs 3 + 1/32, and so does the excess 4 × r/80 × (r − 80)/20 at 93/s. The search has steps of 0.3/s.
@@ -92,7 +92,7 @@ func TestLimitThatBinds(t *testing.T) {
 		assert.Equal(t, got, c.want)
 	}
 	for obstacle, binds := range map[Obstacle]bool{Overloaded: true, TooSlow: false, Contradicted: false} {
-		b, err := evenLoad(t, Demand{PeakRate: 50, Partitions: 1, PerThread: true}).binding(t.Context(), costing(Today, 0, obstacle))
+		b, err := whatIf{evenLoad(t, Demand{PeakRate: 50, Partitions: 1, PerThread: true}).describer}.binding(t.Context(), costing(Today, 0, obstacle))
 		assert.Check(t, err == nil && (b != nil) == binds, obstacle)
 	}
 }

@@ -109,7 +109,7 @@ func SizeForWrites(ctx context.Context, t *traffic.Traffic, topic partition.Topi
 		return nil, err
 	}
 	p.demand.ConsumerRate = 1000 * UnlimitedRate // Only a simulation needs a rate within consumerRates.
-	w, err := p.sizeForWrites(ctx, given, t == nil)
+	w, err := writeSizer{p}.sizeForWrites(ctx, given, t == nil)
 	if err != nil {
 		return nil, err
 	}
@@ -148,88 +148,91 @@ func (w *WriteAdvice) AddFindings(findings ...finding.Finding) {
 	w.Plan, w.Today, w.Unrestricted, w.Count, w.Brokers = nil, nil, nil, nil, nil
 }
 
-func (p *planner) sizeForWrites(ctx context.Context, given Demand, assumedKeys bool) (w *WriteAdvice, err error) {
-	d, c := p.demand, p.countForWrites(ctx)
-	w = &WriteAdvice{Demand: *d, Rate: d.designRate(), Plan: p.writeLoad(c), AssumedKeys: assumedKeys}
+// A writeSizer finds and describes the count.
+type writeSizer struct{ *planner }
+
+func (ws writeSizer) sizeForWrites(ctx context.Context, given Demand, assumedKeys bool) (w *WriteAdvice, err error) {
+	d, c := ws.demand, ws.countForWrites(ctx)
+	w = &WriteAdvice{Demand: *d, Rate: d.designRate(), Plan: ws.writeLoad(c), AssumedKeys: assumedKeys}
 	w.Demand.ConsumerRate = 0
-	if !p.isNew {
-		w.Today = p.writeLoad(p.onlyWrites(d.Partitions))
+	if !ws.isNew {
+		w.Today = ws.writeLoad(ws.onlyWrites(d.Partitions))
 	}
 	// A smaller key is lost among the others, and would only distract.
 	const noticeable = 0.05
-	key, utilisation, _ := p.largestKeyLoad()
+	key, utilisation, _ := ws.largestKeyLoad()
 	if utilisation >= noticeable && !assumedKeys {
-		w.LargestKey, w.KeyUtilisation = new(p.hotKey(key, slices.Max(p.Rates(key)), nil)), utilisation
+		w.LargestKey, w.KeyUtilisation = new(ws.hotKey(key, slices.Max(ws.Rates(key)), nil)), utilisation
 	}
 	switch {
 	case utilisation >= weights.fullKey:
 		w.Obstacle = KeyTooLarge
-	case !p.isNew && d.KeysMustStay() && (p.grows(c) || !acceptsWrites(c)):
+	case !ws.isNew && d.KeysMustStay() && (ws.grows(c) || !acceptsWrites(c)):
 		w.Obstacle = KeysMustStay
 	case !acceptsWrites(c):
 		w.Obstacle = Overloaded
 	}
 	w.Feasible = w.Obstacle == ""
-	if !p.withinLimit(c) {
-		free := p.with(func(d *Demand) { d.To, d.MaxPartitions, d.Compacted, d.Joined = 0, MaxPartitions, false, false })
-		if other := free.lastingForWrites(ctx); p.withinLimit(other) {
-			w.Unrestricted = p.writeLoad(other)
+	if !ws.withinLimit(c) {
+		free := writeSizer{new(with(*ws.planner, func(d *Demand) { d.To, d.MaxPartitions, d.Compacted, d.Joined = 0, MaxPartitions, false, false }))}
+		if other := free.lastingForWrites(ctx); ws.withinLimit(other) {
+			w.Unrestricted = ws.writeLoad(other)
 		}
 	}
 	if w.Feasible {
-		w.Brokers = p.brokers(c.allocation)
-		w.Findings = p.weakHash(c.partitions)
+		w.Brokers = ws.brokers(c.allocation)
+		w.Findings = ws.weakHash(c.partitions)
 	}
 	if w.Feasible && c.partitions > d.Partitions {
-		if w.Count, err = p.explainCount(ctx, c); err != nil {
+		if w.Count, err = (whatIf{ws.describer}).explainCount(ctx, c); err != nil {
 			return nil, err
 		}
 		w.Count.ForConsumers = 0
 	}
-	if w.Feasible && p.grows(c) {
-		w.Findings = append(w.Findings, placement.GrowthFindings(p.client, d.Consumer(), d.Partitions, c.partitions)...)
+	if w.Feasible && ws.grows(c) {
+		w.Findings = append(w.Findings, placement.GrowthFindings(ws.client, d.Consumer(), d.Partitions, c.partitions)...)
 	}
 
 	// The defaults and the doubts are those of a whole plan with this count.
 	a := &Advice{Plans: []*Proposal{{Choice: Partitions, Partitions: c.partitions}}, Count: w.Count, Brokers: w.Brokers, AssumedKeys: assumedKeys}
-	p.describeTraffic(a)
+	ws.describeTraffic(a)
 	w.Window = a.Window
-	w.Assumptions = slices.DeleteFunc(slices.Concat(p.assumedOfTopic(given, a), p.assumedOfTraffic(given, a)),
+	w.Assumptions = slices.DeleteFunc(slices.Concat(assumer{ws.model}.assumedOfTopic(given, a), assumer{ws.model}.assumedOfTraffic(given, a)),
 		func(a finding.Assumption) bool { return a.Setting == finding.RecordSize }) // It only gives the time for a record.
-	w.AddFindings(slices.Concat(p.inputFindings(a.Plans[0]), p.SuspectKey(), p.doubts())...)
+	w.AddFindings(slices.Concat(doubter{ws.model}.inputFindings(a.Plans[0]), ws.SuspectKey(), doubter{ws.model}.doubts(""))...)
 	return w, nil
 }
 
 // countForWrites returns the count to recommend or, if none accepts the writes, the one that best explains why.
-func (r ranker) countForWrites(ctx context.Context) *candidate {
-	d := r.demand
-	if r.isNew || d.To > 0 {
-		return r.lastingForWrites(ctx)
+func (ws writeSizer) countForWrites(ctx context.Context) *candidate {
+	d := ws.demand
+	if ws.isNew || d.To > 0 {
+		return ws.lastingForWrites(ctx)
 	}
-	today := r.onlyWrites(d.Partitions)
-	if acceptsWrites(today) && r.nearLimit(today) || d.KeysMustStay() {
+	today := ws.onlyWrites(d.Partitions)
+	if acceptsWrites(today) && ws.nearLimit(today) || d.KeysMustStay() {
 		return today
 	}
 	// Partitions cannot be removed, so they must end an overload, or take the topic near the target.
-	if grown := r.lastingForWrites(ctx); acceptsWrites(grown) && (r.nearLimit(grown) || !acceptsWrites(today)) {
+	if grown := ws.lastingForWrites(ctx); acceptsWrites(grown) && (ws.nearLimit(grown) || !acceptsWrites(today)) {
 		return grown
 	}
 	return today
 }
 
 // lastingForWrites returns the count of a new or grown topic, as groupFrom finds it for a whole plan.
-func (r ranker) lastingForWrites(ctx context.Context) *candidate {
-	listed := r.countsFrom(r.firstCount(Partitions))
-	first := r.onlyWrites(listed[0])
-	if _, key := cmp.Or(r.inBytes, r.estimate).largestKey(); acceptsWrites(first) || key >= weights.fullKey*r.demand.writeRate() {
+func (ws writeSizer) lastingForWrites(ctx context.Context) *candidate {
+	listed := ws.countsFrom(counter{ws.space}.firstCount(Partitions))
+	first := ws.onlyWrites(listed[0])
+	if _, key := cmp.Or(ws.inBytes, ws.estimate).largestKey(); acceptsWrites(first) || key >= weights.fullKey*ws.demand.writeRate() {
 		return first
 	}
-	larger, smaller := r.unlistedCounts(Partitions, listed[0])
+	larger, smaller := ws.unlistedCounts(Partitions, listed[0])
 	for _, n := range slices.Concat(listed[1:], larger, smaller) { // Large keys can collide on one count, and not on the next.
 		if ctx.Err() != nil {
 			break
 		}
-		if c := r.onlyWrites(n); acceptsWrites(c) {
+		if c := ws.onlyWrites(n); acceptsWrites(c) {
 			return c
 		}
 	}
@@ -237,16 +240,16 @@ func (r ranker) lastingForWrites(ctx context.Context) *candidate {
 }
 
 // onlyWrites returns plain hashing on n partitions, without any figures for the consumers.
-func (r ranker) onlyWrites(n int) *candidate {
-	a := r.typical(keyHash(n))
-	return &candidate{choice: Partitions, allocation: a, written: r.writeUtilisation(a)}
+func (ws writeSizer) onlyWrites(n int) *candidate {
+	a := ws.typical(keyHash(n))
+	return &candidate{choice: Partitions, allocation: a, written: ws.writeUtilisation(a)}
 }
 
 func acceptsWrites(c *candidate) bool { return c.written <= 1+roundingSlack }
 
-func (r ranker) writeLoad(c *candidate) *WriteLoad {
+func (ws writeSizer) writeLoad(c *candidate) *WriteLoad {
 	return &WriteLoad{
-		Partitions: c.partitions, Utilisation: c.written, UtilisationToday: c.written / r.demand.growth(),
-		TargetRate: r.limitRate(c),
+		Partitions: c.partitions, Utilisation: c.written, UtilisationToday: c.written / ws.demand.growth(),
+		TargetRate: ws.limitRate(c),
 	}
 }
