@@ -1,8 +1,11 @@
 // Package assignor computes which member of a consumer group reads each partition.
 //
-// Start with [NewGroup]. The assignors give the results of Apache Kafka 4.4.0 for groups whose members
-// subscribe to the same topics and have no rack (KIP-881). Other clients differ: franz-go, for example,
-// has another sticky algorithm. [ByLoad] shows for comparison how well a load-aware assignor could do.
+// For one topic, start with a [Rule]. It says whether an assignment can be relied on, and otherwise gives the ones that
+// can occur. [NewGroup] follows one group through its rebalances.
+//
+// The assignors give the results of Apache Kafka 4.4.0 for groups whose members subscribe to the same topics and have no
+// rack (KIP-881). For franz-go and kafka-go, they give the results of those libraries. [ByLoad] shows for comparison how
+// well a load-aware assignor could do.
 package assignor
 
 import (
@@ -78,9 +81,19 @@ type member struct {
 	id     uint64 // position in sorted order
 	hash   uint64 // position in hash tables
 	owned  []topicPartition
+
+	had, target int // its partition count before and after the rebalance in progress, for the assignors that need it
 }
 
-type topicPartition struct{ topic, partition int32 }
+// A topicPartition is one number, so that a list of them sorts quickly by topic and then by partition.
+type topicPartition int64
+
+func partitionOf(topic, partition int) topicPartition {
+	return topicPartition(topic)<<32 | topicPartition(partition)
+}
+
+func (p topicPartition) topic() int     { return int(p >> 32) }
+func (p topicPartition) partition() int { return int(int32(p)) }
 
 // NewGroup returns an empty group. The seed decides what is random in Kafka: member IDs, topic IDs,
 // and which members of a new group join together.
@@ -148,11 +161,6 @@ func (g *Group) sizesWhileJoining(n int) []int {
 // assign runs an assignor once.
 func (g *Group) assign(a Assignor, topics []Topic, members []*member) Owners {
 	byID := slices.SortedFunc(slices.Values(members), func(a, b *member) int { return cmp.Compare(a.id, b.id) })
-	byHash := slices.SortedFunc(slices.Values(members), func(a, b *member) int { return cmp.Compare(a.hash, b.hash) })
-	sticky := func() { assignSticky(topics, byID, byHash) }
-	if g.Library == franzGo {
-		sticky = func() { assignFranzSticky(topics, g.topicHash, byID) }
-	}
 	switch {
 	case len(members) == 0:
 	case a == Range && g.Library == kafkaGo:
@@ -163,12 +171,10 @@ func (g *Group) assign(a Assignor, topics []Topic, members []*member) Owners {
 		assignRanges(topics, byID)
 	case a == RoundRobin:
 		assignRoundRobin(topics, byID)
-	case a == Sticky:
-		sticky()
-	case a == CooperativeSticky:
-		assignCooperatively(topics, byID, sticky)
-	case a == Uniform:
-		assignUniform(topics, g.topicHash, byHash)
+	case a == Sticky || a == CooperativeSticky || a == Uniform:
+		byHash := slices.SortedFunc(slices.Values(members), func(a, b *member) int { return cmp.Compare(a.hash, b.hash) })
+		b := balancer{rule: Rule{a, g.Library}, topicHash: g.topicHash[:len(topics)], byID: byID, byHash: byHash}
+		b.rebalance(unowned(topics, members))
 	case a == ByLoad:
 		assignByLoad(topics, members)
 	default:
@@ -184,7 +190,7 @@ func ownersOf(topics []Topic, members []*member) Owners {
 	}
 	for _, m := range members {
 		for _, p := range m.owned {
-			owners[p.topic][p.partition] = m.number
+			owners[p.topic()][p.partition()] = m.number
 		}
 	}
 	return owners
@@ -195,7 +201,7 @@ func unowned(topics []Topic, members []*member) (free []topicPartition) {
 	for t, owners := range ownersOf(topics, members) {
 		for p, owner := range owners {
 			if owner == None {
-				free = append(free, topicPartition{int32(t), int32(p)})
+				free = append(free, partitionOf(t, p))
 			}
 		}
 	}

@@ -1,17 +1,18 @@
 package assignor
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
-// assignFranzSticky is the sticky balancer of franz-go 1.22.6 (pkg/kgo/internal/sticky). It gives each free partition
-// to a member with the fewest, and then moves partitions from the members with the most. The library takes the topics
-// in the order of a Go map, for which topicHash stands.
-func assignFranzSticky(topics []Topic, topicHash []uint64, byID []*member) {
-	free := unowned(topics, byID)
-	slices.SortStableFunc(free, func(a, b topicPartition) int { return cmp.Compare(topicHash[a.topic], topicHash[b.topic]) })
-	heap := slices.Clone(byID)
+// franzSticky is the sticky balancer of franz-go 1.22.6 (pkg/kgo/internal/sticky). It gives each free partition to a
+// member with the fewest, and then moves partitions from the members with the most.
+func (b *balancer) franzSticky(free []topicPartition) {
+	if len(free) > 0 {
+		b.giveToFewest(b.inHashOrder(free)) // The library takes the topics in the order of a Go map.
+	}
+	b.levelOut()
+}
+
+func (b *balancer) giveToFewest(free []topicPartition) {
+	heap := append(b.queue[:0], b.byID...)
 	for i := len(heap)/2 - 1; i >= 0; i-- {
 		siftDown(heap, i)
 	}
@@ -19,7 +20,7 @@ func assignFranzSticky(topics []Topic, topicHash []uint64, byID []*member) {
 		heap[0].owned = append(heap[0].owned, p)
 		siftDown(heap, 0)
 	}
-	levelOut(byID)
+	b.queue = heap
 }
 
 // siftDown restores a heap that has a member with the fewest partitions on top. It breaks ties as franz-go does, which
@@ -38,33 +39,55 @@ func siftDown(heap []*member, i int) {
 
 // levelOut moves the highest partition of a member with the most to a member with the fewest, until their counts
 // differ by at most one. Members with the same count take turns.
-func levelOut(byID []*member) {
-	byCount := func(a, b *member) int { return cmp.Compare(len(a.owned), len(b.owned)) }
-	fewest, most := len(slices.MinFunc(byID, byCount).owned), len(slices.MaxFunc(byID, byCount).owned)
+func (b *balancer) levelOut() {
+	fewest, most := len(b.byID[0].owned), 0
+	for _, m := range b.byID {
+		fewest, most = min(fewest, len(m.owned)), max(most, len(m.owned))
+	}
 	if most <= fewest+1 {
 		return
 	}
-	queues := make([][]*member, most+1)
-	for _, m := range byID {
-		slices.SortFunc(m.owned, func(a, b topicPartition) int {
-			return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.topic, b.topic))
-		})
-		queues[len(m.owned)] = append(queues[len(m.owned)], m)
-	}
-	for most > fewest+1 {
-		n := min(len(queues[fewest]), len(queues[most]))
-		takers, givers := queues[fewest][:n], queues[most][:n]
-		for i, giver := range givers {
-			takers[i].owned = append(takers[i].owned, giver.owned[most-1])
-			giver.owned = giver.owned[:most-1]
+	for _, m := range b.byID {
+		if len(m.owned) > fewest+1 {
+			b.sortByPartition(m.owned)
 		}
-		queues[fewest+1], queues[fewest] = append(queues[fewest+1], takers...), queues[fewest][n:]
-		queues[most-1], queues[most] = append(queues[most-1], givers...), queues[most][n:]
-		if len(queues[fewest]) == 0 {
+	}
+	// A member that arrives at a count queues behind those that had it from the start, so both queues are cut from
+	// one list of the members by their first counts.
+	waiting := b.byCount(fewest, most)
+	takers, givers := b.takers[:0], b.givers[:0]
+	taker, giver := 0, 0
+	for most > fewest+1 {
+		if taker == len(takers) {
+			n := 0
+			for n < len(waiting) && len(waiting[n].owned) == fewest {
+				n++
+			}
+			takers, waiting, taker = slices.Insert(takers, 0, waiting[:n]...), waiting[n:], 0
+		}
+		if giver == len(givers) {
+			n := len(waiting)
+			for n > 0 && len(waiting[n-1].owned) == most {
+				n--
+			}
+			givers, waiting, giver = slices.Insert(givers, 0, waiting[n:]...), waiting[:n], 0
+		}
+		takers[taker].owned = append(takers[taker].owned, givers[giver].owned[most-1])
+		givers[giver].owned = givers[giver].owned[:most-1]
+		taker, giver = taker+1, giver+1
+		if taker == len(takers) {
 			fewest++
 		}
-		if len(queues[most]) == 0 {
+		if giver == len(givers) {
 			most--
 		}
 	}
+	b.takers, b.givers = takers, givers
+}
+
+// byCount returns the members in the order of their partition counts, and then of their IDs.
+func (b *balancer) byCount(fewest, most int) []*member {
+	b.queue = slices.Grow(b.queue[:0], len(b.byID))[:len(b.byID)]
+	b.counts = countingSort(b.queue, b.byID, b.counts, most-fewest+1, func(m *member) int { return len(m.owned) - fewest })
+	return b.queue
 }

@@ -15,7 +15,7 @@ func assignProportionalRanges(topics []Topic, byID []*member) {
 // assignRoundRobinByTopic is the RoundRobinGroupBalancer of kafka-go, which starts each topic at the first member.
 func assignRoundRobinByTopic(topics []Topic, byID []*member) {
 	for _, p := range revokeAll(topics, byID) {
-		m := byID[int(p.partition)%len(byID)]
+		m := byID[p.partition()%len(byID)]
 		m.owned = append(m.owned, p)
 	}
 }
