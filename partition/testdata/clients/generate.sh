@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the real client libraries and writes ../keys.csv and ../vectors/.
+# Runs the real client libraries and writes ../keys.csv, ../vectors/ and the assignments of the Go clients.
 #
 #   generate.sh [client...]      without arguments: all of them
 #
@@ -105,7 +105,11 @@ ask() {
 		"$work/python/bin/pip" install -q --disable-pip-version-check -r "$here/python/requirements.txt" >&2
 		"$work/python/bin/python" "$here/python/generate.py" "$keys" "$counts"
 		;;
-	go) (cd "$here/go" && GOWORK=off GOFLAGS=-mod=readonly go run . "$keys" "$counts") ;;
+	go)
+		GOWORK=off GOFLAGS=-mod=readonly go run -C "$here/go" . "$keys" "$counts"
+		GOWORK=off GOFLAGS=-mod=readonly go run -C "$here/go" ./assignors >"$work/clients.jsonl"
+		mv "$work/clients.jsonl" "$repository/partition/assignor/testdata/clients.jsonl"
+		;;
 	ruby) ruby "$here/ruby/generate.rb" "$keys" "$counts" ;;
 	esac
 }
