@@ -46,3 +46,38 @@ func TestVectors(t *testing.T) {
 		assert.Check(t, steps[a] >= 60 || a == ByLoad, "%s has %d vectors", a, steps[a])
 	}
 }
+
+// TestClientVectors replays the rebalances that partition/testdata/clients/go/assignors recorded from the Go clients.
+func TestClientVectors(t *testing.T) {
+	var g *Group
+	steps := map[Rule]int{}
+	for i, line := range strings.Split(strings.TrimSpace(string(golden.Get(t, "clients.jsonl"))), "\n") {
+		var v struct {
+			Rule
+			Step   int
+			ByID   []int32
+			Owners Owners
+		}
+		assert.NilError(t, json.Unmarshal([]byte(line), &v))
+		if v.Step == 0 {
+			g = NewGroup(0)
+			g.Library, g.topicHash = v.Library, make([]uint64, len(v.Owners))
+		}
+		var read []Topic
+		for _, partitions := range v.Owners {
+			read = append(read, Topic{Partitions: len(partitions)})
+		}
+		members := g.admit(v.ByID)
+		for position, m := range members {
+			m.id = uint64(position)
+		}
+		if got := g.assign(v.Assignor, read, members); fmt.Sprint(got) != fmt.Sprint(v.Owners) {
+			t.Fatalf("line %d, %v:\n got %v\nwant %v", i+1, v.Rule, got, v.Owners)
+		}
+		if v.Step == 0 && len(v.ByID) <= read[0].Partitions {
+			assert.Equal(t, sharing(v.Rule.Owners(read[0].Partitions, len(v.ByID))), sharing(v.Owners[0]), "line %d", i+1)
+		}
+		steps[v.Rule]++
+	}
+	assert.Equal(t, len(steps), 8, "%v", steps)
+}
