@@ -129,7 +129,7 @@ type replica struct {
 
 func readLogDirs(src *source, in *collector) error {
 	in.reportFormat()
-	text, err := src.readAll(in.Memory)
+	text, err := src.readAll(in.given.Memory)
 	start := regexp.MustCompile(`(?m)^\{`).FindIndex(text)
 	if err != nil || start == nil {
 		return err

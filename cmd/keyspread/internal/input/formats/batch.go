@@ -250,7 +250,7 @@ func (in *collector) addBatch(b *batch, locate func(row int, err *ReadError)) er
 			continue
 		}
 		if readErr != nil {
-			readErr.Name = in.name
+			readErr.Name = in.log.name
 			locate(i, readErr)
 			// The count of the bad row is known, and tells whether skipping the row could hide a hot key.
 			if r.counted || r.err == nil {

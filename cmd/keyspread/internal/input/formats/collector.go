@@ -20,21 +20,12 @@ import (
 // A collector receives the rows of one input from any format, and tracks errors and findings.
 type collector struct {
 	Options
-	given        Options  // as the caller has set them, before any inference
-	name         string   // display name of the input
-	reason       string   // reason for the detected format; empty if the user chose it
-	guessed      bool     // the format was detected from the content
-	layout       string   // description, such as "csv with a header: key, count"
-	header       bool     // a header has been read
-	mayHaveCount bool     // the input has ignored columns and no count column
-	unixTimes    bool     // an unambiguous time has been read; see checkTime
-	percent      int64    // calls of Progress so far
-	notes        []string // those so far
+	given        Options // as the caller has set them, before any inference
+	mayHaveCount bool    // the input has ignored columns and no count column
+	unixTimes    bool    // an unambiguous time has been read; see checkTime
 
-	format   Format
 	encoding partition.KeyEncoding // applied to the keys while they are counted
 	rows     int64                 // counted so far; excludes the header, blank lines and skipped lines
-	findings []finding.Finding
 
 	counter  *traffic.Counter
 	finder   atomic.Pointer[traffic.Finder] // knows the keys up to the last batch
@@ -75,17 +66,11 @@ type collector struct {
 	restSize  int64            // its records
 	restIsSum bool             // it cannot be a key
 
-	totals   profile.Totals
-	counts   rowCounts
-	offsets  offsetRanges
-	newest   newestRecords
-	placed   traffic.KeyPartitions
-	producer *profile.Producer // the producer saved in the input, if it is a profile
-	window   window            // set if the input says that its keys are windowed
-	sources  []profile.Source  // nil for a plain file
-
-	scan       *profile.Scan // set for a topic, or a profile of one
-	serialized bool          // the keys are the producer's bytes and need no encoding
+	totals  profile.Totals
+	counts  rowCounts
+	offsets offsetRanges
+	newest  newestRecords
+	placed  traffic.KeyPartitions
 
 	skipped  int        // see Options.SkipBad
 	firstBad *ReadError // first bad line after the SkipBad allowance ran out
@@ -94,11 +79,16 @@ type collector struct {
 	rowFacts
 	emptyKeys   int // rows whose key may be null or empty
 	noPartition int // rows that Samples skipped because they have no partition
+
+	log      remarks
+	progress progress
+	origin   origin
+	facts    topicFacts
 }
 
 func newCollector(name string, o Options) *collector {
 	in := &collector{
-		Options: o, name: name, encoding: o.Stated.Topic().Encoding, counter: traffic.NewCounter(),
+		Options: o, given: o, encoding: o.Stated.Topic().Encoding, counter: traffic.NewCounter(),
 		sumRows: map[string]int64{},
 		totals:  profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}, groups: map[string]*savedGroup{}},
 	}
@@ -112,47 +102,13 @@ func newCollector(name string, o Options) *collector {
 		// buckets, so that merging the parts of an input gives the same profile as reading all of it.
 		in.timeline.Fine = o.Times == Rows
 	}
+	in.log = remarks{name: name, say: o.Note}
+	in.progress = progress{step: o.Progress}
 	return in
 }
 
 // keepKeys counts the keys as they are, whatever encoding is stated.
 func (in *collector) keepKeys() { in.encoding = partition.Raw }
-
-func (in *collector) note(line string) {
-	if in.Note != nil {
-		in.notes = append(in.notes, line)
-		in.Note(line)
-	}
-}
-
-// advance reports that done out of total units of the input have been read.
-func (in *collector) advance(done, total int64) {
-	for ; in.Progress != nil && in.percent < min(100, 100*done/max(1, total)); in.percent++ {
-		in.Progress()
-	}
-}
-
-func (in *collector) warn(f finding.Finding) {
-	f.Subject = in.name
-	in.findings = append(in.findings, f)
-}
-
-// warnOfRows adds a finding about n rows, unless n is 0.
-func (in *collector) warnOfRows(code finding.Code, n int, variant finding.Variant) {
-	if n > 0 {
-		in.warn(finding.Finding{Code: code, Count: int64(n), Variant: variant})
-	}
-}
-
-// warnOfMarker adds a finding about n rows whose key is a common null marker, unless n is 0.
-func (in *collector) warnOfMarker(marker string, n int) {
-	if n > 0 {
-		in.warn(finding.Finding{Code: MaybeNull, Count: int64(n), Other: marker})
-	}
-}
-
-// bySchema is the reason for a format that the file names itself, and that is therefore not in doubt.
-const bySchema = "because of its schema"
 
 // reportFormat tells the user what was guessed: the role of a column, or the meaning of fields that have no names.
 func (in *collector) reportFormat() {
@@ -161,22 +117,22 @@ func (in *collector) reportFormat() {
 		if r == keyRole {
 			flag = "--key"
 		}
-		in.note(fmt.Sprintf("%s: using the column %s as the %s; select another with %s",
-			in.name, quote(*in.reading.field(r)), roleNames[r], flag))
+		in.log.note(fmt.Sprintf("%s: using the column %s as the %s; select another with %s",
+			in.log.name, quote(*in.reading.field(r)), roleNames[r], flag))
 	}
 	byPosition := []Format{Keys, CSV, TSV, Uniq, KcatPK, KcatPOKS, ConsoleConsumer, GetOffsets}
 	switch {
-	case in.reason == "" || in.header || !slices.Contains(byPosition, in.format):
-	case in.guessed:
-		in.note(fmt.Sprintf("%s: %s, assuming %s; select another format with --input-format", in.name, in.reason, in.layout))
+	case in.origin.reason == "" || in.origin.header || !slices.Contains(byPosition, in.origin.format):
+	case in.origin.guessed:
+		in.log.note(fmt.Sprintf("%s: %s, assuming %s; select another format with --input-format", in.log.name, in.origin.reason, in.origin.layout))
 	default:
-		in.note(fmt.Sprintf("%s: assuming %s; if that is wrong, add a header", in.name, in.layout))
+		in.log.note(fmt.Sprintf("%s: assuming %s; if that is wrong, add a header", in.log.name, in.origin.layout))
 	}
 }
 
 // isNull reports whether an unquoted text is the user's null marker.
 func (in *collector) isNull(text []byte) bool {
-	return in.HasNullMarker && string(text) == in.NullMarker
+	return in.given.HasNullMarker && string(text) == in.given.NullMarker
 }
 
 // add counts a row with its encoded key. The hint may be zero. The caller adds the position to the error.
@@ -234,7 +190,7 @@ func (in *collector) count(r *row, key []byte, hint traffic.Hint, at int64) *Rea
 	if err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
-	if in.OnRows != nil && r.records > 0 {
+	if in.given.OnRows != nil && r.records > 0 {
 		in.keepRow(i, at, r.records)
 	}
 	if in.reading.doubted {
@@ -254,7 +210,7 @@ func (in *collector) count(r *row, key []byte, hint traffic.Hint, at int64) *Rea
 func (in *collector) notePartition(key int, r *row) {
 	load := traffic.Load{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
 	if err := in.totals.Add(load); err != nil {
-		in.fatal = fmt.Errorf("%s: %w", in.name, err)
+		in.fatal = fmt.Errorf("%s: %w", in.log.name, err)
 	}
 	in.placed.Add(key, load)
 	in.noteOrder(key, r)
@@ -262,10 +218,10 @@ func (in *collector) notePartition(key int, r *row) {
 
 // shrink samples the keys if they exceed the memory limit. A replay needs all of them, and fails instead.
 func (in *collector) shrink() {
-	if in.Memory == nil || in.Times == Replay {
+	if in.given.Memory == nil || in.Times == Replay {
 		return
 	}
-	if index := in.counter.Shrink(max(1, in.Memory.forCounts()-in.placed.Size())); index != nil {
+	if index := in.counter.Shrink(max(1, in.given.Memory.forCounts()-in.placed.Size())); index != nil {
 		// Sampling has dropped keys and renumbered the others, so everything that holds key indexes must follow. A
 		// trace needs the key of every record, and cannot.
 		in.keyed.sampled = true
@@ -339,7 +295,7 @@ func (in *collector) tolerate(err *ReadError) error {
 		return err
 	}
 	in.counts.addBad(err)
-	if in.skipped >= in.SkipBad {
+	if in.skipped >= in.given.SkipBad {
 		in.firstBad = cmp.Or(in.firstBad, err)
 		in.badLines++
 		if in.badLines > maxBadLines {
@@ -352,7 +308,7 @@ func (in *collector) tolerate(err *ReadError) error {
 	// A note goes to standard error, which must not hold data from records.
 	skipped.Text = ""
 	skipped.Fix = "skipped"
-	in.note(skipped.Error())
+	in.log.note(skipped.Error())
 	return nil
 }
 
@@ -361,12 +317,12 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	in.shrink()
 	keys := in.counter.Table()
 	if keys.Len() == 0 && in.Times == Replay {
-		return nil, &ReadError{Name: in.name, Problem: "no records with a time", Fix: traceFix}
+		return nil, &ReadError{Name: in.log.name, Problem: "no records with a time", Fix: traceFix}
 	} else if keys.Len() == 0 {
 		return nil, in.emptyError("no keys")
 	}
 	if in.keyPart != nil && keys.Len() == 1 && keys.Key(0) == nil { // Null keys would show a perfect balance.
-		return nil, &ReadError{Name: in.name, Problem: "the selector " + quote(in.keyPart.name) + " matches no key", Fix: "correct it, or remove it"}
+		return nil, &ReadError{Name: in.log.name, Problem: "the selector " + quote(in.keyPart.name) + " matches no key", Fix: "correct it, or remove it"}
 	}
 	if err := in.checkBucket(); err != nil {
 		return nil, err
@@ -394,15 +350,15 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 		in.compareReadings(keys)
 	}
 	for _, f := range in.offsets.findings() {
-		in.warn(f)
+		in.log.warn(f)
 	}
 	// If nearly every row has its own key and some column is ignored, the table may be the result of GROUP BY key, with
 	// a count that was not recognised. Every key would then look equally busy. Up to 2% of the rows may repeat a key,
 	// so that a few duplicates do not silence the warning. A higher share would warn about more real traces.
 	const rowsPerRepeat = 50
 	unique := keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/rowsPerRepeat
-	if unique && in.mayHaveCount && !finding.Blocked(in.findings) && in.Times != Replay && in.Compared == nil {
-		in.warn(finding.Finding{Code: NoRepeats})
+	if unique && in.mayHaveCount && !finding.Blocked(in.log.findings) && in.Times != Replay && in.given.Compared == nil {
+		in.log.warn(finding.Finding{Code: NoRepeats})
 	}
 	t := &traffic.Traffic{Keys: keys, KeyBucket: in.keyBucket()}
 	if len(in.trace) > 0 {
@@ -422,8 +378,8 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 func (in *collector) observed(loads []traffic.Load) *traffic.Observed {
 	// An export does not show empty partitions, so a topic with 12 partitions can seem to have 11. See identify.
 	o := &traffic.Observed{Partitions: loads[len(loads)-1].Partition + 1, Loads: loads, Keys: in.placed}
-	if in.scan != nil {
-		o.Partitions = max(o.Partitions, in.scan.Partitions)
+	if in.facts.scan != nil {
+		o.Partitions = max(o.Partitions, in.facts.scan.Partitions)
 	}
 	return o
 }
@@ -431,20 +387,20 @@ func (in *collector) observed(loads []traffic.Load) *traffic.Observed {
 // addWarnings reports the irregular rows that were counted while reading.
 func (in *collector) addWarnings() {
 	if in.severalTopics {
-		in.warn(finding.Finding{Code: MixedExports, Severity: finding.Blocker})
+		in.log.warn(finding.Finding{Code: MixedExports, Severity: finding.Blocker})
 	}
 	if in.skipped > 0 {
 		f := finding.Finding{Code: SkippedLines, Count: int64(in.skipped)}
 		if in.counts.skippedHeavy() {
 			f.Severity = finding.Blocker
 		}
-		in.warn(f)
+		in.log.warn(f)
 	}
 	in.warnOfSpelling()
-	in.warnOfRows(UncountedLines, in.blank, blankLines)
-	in.warnOfRows(QuotedNull, in.quotedNull, "")
-	in.warnOfRows(MissingValues, in.noBytes, missingSize)
-	in.warnOfRows(MissingValues, in.noPartition, missingPartition)
+	in.log.warnOfRows(UncountedLines, in.blank, blankLines)
+	in.log.warnOfRows(QuotedNull, in.quotedNull, "")
+	in.log.warnOfRows(MissingValues, in.noBytes, missingSize)
+	in.log.warnOfRows(MissingValues, in.noPartition, missingPartition)
 }
 
 // warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.
@@ -457,7 +413,7 @@ func (in *collector) warnOfPartitionNumbers(keys *keytable.Table) {
 	n := keys.Len()
 	// There is no doubt if the user has chosen the format or the columns, if a header names the key, or if the records
 	// have partitions as well. Numbers that never repeat are a plain list of keys.
-	if in.reason == "" || in.header || in.Columns.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions ||
+	if in.origin.reason == "" || in.origin.header || in.Columns.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions ||
 		records <= int64(n) || in.derived != nil {
 		return
 	}
@@ -467,17 +423,17 @@ func (in *collector) warnOfPartitionNumbers(keys *keytable.Table) {
 		texts = append(texts, strings.TrimPrefix(string(keys.Key(i)), "Partition:"))
 	}
 	if isSequence(texts) {
-		in.warn(finding.Finding{Code: KeysArePartitions, Partition: n - 1})
+		in.log.warn(finding.Finding{Code: KeysArePartitions, Partition: n - 1})
 	}
 }
 
 // emptyError explains why an input produced no rows.
 func (in *collector) emptyError(problem string) error {
-	err := &ReadError{Name: in.name, Problem: problem, Fix: "the input is empty"}
+	err := &ReadError{Name: in.log.name, Problem: problem, Fix: "the input is empty"}
 	switch {
 	case in.skipped > 0:
 		err.Fix = "bad lines skipped: " + fmt.Sprint(in.skipped)
-	case in.header:
+	case in.origin.header:
 		err.Fix = "it has a header and no rows"
 	}
 	return err

@@ -160,14 +160,14 @@ func readConsole(src *source, in *collector) error {
 		}
 		inValue = offset(line, key)+len(key) < len(line)
 		in.kcatKey(r, key)
-		r.null = r.null || !in.HasNullMarker && string(key) == "null"
+		r.null = r.null || !in.given.HasNullMarker && string(key) == "null"
 		r.setOffset(l.offset)
 		if readErr := in.readMillis(r, line, l.time); readErr != nil || l.partition == nil {
 			return true, readErr
 		}
 		return true, r.setPartition(line, l.partition)
 	})
-	in.warnOfRows(UncountedLines, continued, unlabelledLines)
+	in.log.warnOfRows(UncountedLines, continued, unlabelledLines)
 	return err
 }
 
@@ -470,7 +470,7 @@ func readDumpLog(src *source, in *collector) error {
 		return true, in.readMillis(r, m[1], m[1])
 	})
 	if err == nil && in.rows == 0 {
-		return &ReadError{Name: in.name, Problem: "no records", Fix: fix}
+		return &ReadError{Name: in.log.name, Problem: "no records", Fix: fix}
 	}
 	return err
 }

@@ -149,15 +149,15 @@ func (in *collector) warnOfTotal(keys *keytable.Table) {
 	if key != nil {
 		f.Name = partition.KeyName(string(key))
 	}
-	for _, label := range in.Totals {
+	for _, label := range in.given.Totals {
 		f.Without += label + ","
 	}
-	in.warn(f)
+	in.log.warn(f)
 }
 
 // hasOnlyKeys reports whether no row is a sum, because the user says so, or because uniq -c writes none.
 func (in *collector) hasOnlyKeys() bool {
-	return in.Totals != nil && len(in.Totals) == 0 || in.format == Uniq
+	return in.given.Totals != nil && len(in.given.Totals) == 0 || in.origin.format == Uniq
 }
 
 // classify marks a row with a count whose label may not be a key.
@@ -165,21 +165,21 @@ func (in *collector) classify(r *row) {
 	isTotal := in.isTotal(r.rawKey())
 	// In a table with times, otherKeys repeats other rows. In any other table, it is a label like (other).
 	repeats := in.reading.hasTimes && string(r.key) == otherKeys
-	r.isRest = !repeats && !in.hasOnlyKeys() && in.Coverage != 1 && isRestLabel(r.key)
+	r.isRest = !repeats && !in.hasOnlyKeys() && in.given.Coverage != 1 && isRestLabel(r.key)
 	r.isNoKey = r.isRest && isTotal
 	r.isSum = repeats || isTotal && !r.isRest
 }
 
 // isTotal reports whether the user has named the key of a row as that of a total. The key may contain commas.
 func (in *collector) isTotal(key []byte) bool {
-	if len(in.Totals) == 0 {
+	if len(in.given.Totals) == 0 {
 		return false
 	}
 	label := string(key)
 	if key == nil {
 		label = nullText
 	}
-	return strings.Contains(","+strings.Join(in.Totals, ",")+",", ","+label+",")
+	return strings.Contains(","+strings.Join(in.given.Totals, ",")+",", ","+label+",")
 }
 
 // otherKeys is the key of a row that sums up the light keys of one time bucket. The SQL query on the reference page
@@ -227,7 +227,7 @@ func (in *collector) finishTimes(keys *keytable.Table) error {
 	}
 	if in.unlisted > 0 && untimed != 0 {
 		return &ReadError{
-			Name: in.name, Problem: fmt.Sprintf("the rows of %s and those without a time differ in their sums", otherKeys),
+			Name: in.log.name, Problem: fmt.Sprintf("the rows of %s and those without a time differ in their sums", otherKeys),
 			Fix: "export the whole result of the query, without a limit on its rows, and give every record a time",
 		}
 	}

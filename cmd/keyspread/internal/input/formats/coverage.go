@@ -200,7 +200,7 @@ func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restR
 		restRow = -1
 		l = in.newListing(t.Keys, restRow)
 	}
-	f = finding.Finding{Code: finding.Coverage, Subject: in.name, Count: l.keys}
+	f = finding.Finding{Code: finding.Coverage, Subject: in.log.name, Count: l.keys}
 	all, _ := t.Keys.Total()
 	listed := float64(l.records) / float64(all)
 	isSure := true
@@ -220,9 +220,9 @@ func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restR
 		f.Variant = finding.ByTotal
 		low = float64(all) / float64(in.statedTotal(all))
 		high = low
-	case t.Rate > 0 && in.Rate > 0 && restRow < 0:
+	case t.Rate > 0 && in.given.Rate > 0 && restRow < 0:
 		f.Variant = finding.ByRates
-		low = t.Rate / in.Rate
+		low = t.Rate / in.given.Rate
 		high = max(1, low) // The list may be complete, and the peak a what-if.
 	case restRow < 0 && l.mayBeCut() && !in.counts.hasSingle && in.unlisted == 0:
 		return f, restRow
@@ -263,7 +263,7 @@ func (in *collector) statedTotal(records int64) (total int64) {
 // cover adds the remainder to the traffic of a table of counts, with a finding that says where it comes from.
 func (in *collector) cover(input *Input) (err error) {
 	t := input.Traffic
-	if in.format == ProfileFormat && in.scan == nil {
+	if in.origin.format == ProfileFormat && in.facts.scan == nil {
 		return in.coverProfile(t)
 	}
 	if !in.counts.present || in.Times == Replay {
@@ -272,22 +272,22 @@ func (in *collector) cover(input *Input) (err error) {
 	if in.reading.areRates && in.hasRowPerKey(t.Keys) {
 		t.Rate = float64(in.counts.records) / in.reading.scale
 	}
-	if in.counts.records == 0 || finding.Has(in.findings, TotalRow) { // Nothing adds up until a total is settled.
+	if in.counts.records == 0 || finding.Has(in.log.findings, TotalRow) { // Nothing adds up until a total is settled.
 		return nil
 	}
 	f, restRow := in.shownCoverage(t)
 	switch {
-	case in.Coverage > 0:
+	case in.given.Coverage > 0:
 		return in.coverAsStated(t, f, restRow)
 	case f.Value > 1:
 		return in.excessError(f)
-	case f.Value == 1, f.Value == 0 && in.Complete:
+	case f.Value == 1, f.Value == 0 && in.given.Complete:
 		return nil
 	case f.Value == 0:
 		input.Assumption = &f
 		// A remainder only evens out the load, so it changes nothing for keys that are even already.
 		if in.isUneven(t.Keys) {
-			in.warn(f)
+			in.log.warn(f)
 		}
 		return nil
 	case f.Severity < finding.Blocker:
@@ -298,7 +298,7 @@ func (in *collector) cover(input *Input) (err error) {
 	case in.readingsAgree(t.Keys, f.Value, restRow):
 		f.Severity = finding.Note
 	}
-	in.warn(f)
+	in.log.warn(f)
 	return err
 }
 
@@ -317,7 +317,7 @@ func (in *collector) doubtEvenness(f *finding.Finding, keys *keytable.Table, res
 
 // strictestCount returns the highest of the stated and the usual partition counts, at which a key stands out most.
 func (in *collector) strictestCount() int {
-	return slices.Max(append([]int{usualPartitions}, in.Stated.Partitions...))
+	return slices.Max(append([]int{usualPartitions}, in.given.Stated.Partitions...))
 }
 
 // readingsAgree reports whether a coverage leaves the largest key and the busiest partition about as they are listed.
@@ -342,12 +342,12 @@ func (in *collector) isUneven(keys *keytable.Table) bool {
 
 // coverAsStated applies Options.Coverage in place of what the table shows, which f describes.
 func (in *collector) coverAsStated(t *traffic.Traffic, f finding.Finding, restRow int) error {
-	if in.Coverage == 1 {
+	if in.given.Coverage == 1 {
 		return nil
 	}
-	isNear := func(shown, within float64) bool { return math.Abs(in.Coverage-shown) <= within*shown }
+	isNear := func(shown, within float64) bool { return math.Abs(in.given.Coverage-shown) <= within*shown }
 	stated := finding.Finding{
-		Code: finding.Coverage, Severity: finding.Note, Count: f.Count, Name: f.Name, Value: in.Coverage,
+		Code: finding.Coverage, Severity: finding.Note, Count: f.Count, Name: f.Name, Value: in.given.Coverage,
 		Variant: finding.ByUser,
 	}
 	// A suggested coverage has four digits. The exact one keeps the total of a table that has a row of the rest.
@@ -359,19 +359,19 @@ func (in *collector) coverAsStated(t *traffic.Traffic, f finding.Finding, restRo
 		stated.Severity, stated.Limit = finding.Warning, f.Value
 	}
 	in.doubtEvenness(&stated, t.Keys, restRow)
-	in.warn(stated)
+	in.log.warn(stated)
 	return in.addRemainder(t, stated.Value, restRow)
 }
 
 // coverProfile lets Options.Coverage settle what was left open when a table was saved.
 func (in *collector) coverProfile(t *traffic.Traffic) error {
 	switch {
-	case in.Coverage == 0:
+	case in.given.Coverage == 0:
 		return nil
-	case t.Keys.HasRemainder() || len(in.sources) > 1:
+	case t.Keys.HasRemainder() || len(in.facts.sources) > 1:
 		return errors.New("this profile is merged, or has its remainder already; give the coverage with each original table")
 	}
-	source := &in.sources[0]
+	source := &in.facts.sources[0]
 	f, _ := finding.Find(source.Findings, finding.Coverage)
 	source.Findings = slices.DeleteFunc(source.Findings, func(saved finding.Finding) bool { return saved == f })
 	restRow := restRowOf(t.Keys, f, in.encoding)
@@ -384,7 +384,7 @@ var ErrNoCounts = errors.New("a coverage applies only to a table of keys with th
 
 func (in *collector) refuseCoverage() error {
 	switch {
-	case in.Coverage == 0:
+	case in.given.Coverage == 0:
 		return nil
 	case in.mayHaveCount:
 		return fmt.Errorf("%w, or choose the count with --columns count=NAME", ErrNoCounts)
@@ -398,7 +398,7 @@ func (in *collector) excessError(f finding.Finding) error {
 	switch sum := units.FormatPercent(f.Value); f.Variant {
 	case finding.ByRates:
 		return fmt.Errorf("its rates add up to %s, which is %s of the topic's rate of %s; correct that rate, or %s",
-			units.FormatRate(f.Value*in.Rate), sum, units.FormatRate(in.Rate), asWeights)
+			units.FormatRate(f.Value*in.given.Rate), sum, units.FormatRate(in.given.Rate), asWeights)
 	case finding.ByTotal:
 		return fmt.Errorf("its keys add up to %s of its total; remove any subtotals, or %s", sum, asWeights)
 	default:

@@ -123,13 +123,13 @@ func readDelimited(src *source, in *collector) error {
 	s := src.sample(sampleSize)
 	s.names = in.Columns
 	separator := byte(',')
-	if in.format == TSV {
+	if in.origin.format == TSV {
 		separator = '\t'
 	}
 	t := s.tableOr(separator)
 	// The user has chosen the format, so its separator applies. If that leaves one column although another separator
 	// fits, each whole line would become a key.
-	if in.reason == "" && t.separator != separator {
+	if in.origin.reason == "" && t.separator != separator {
 		found := t.separator
 		if t = s.split(separator); len(t.first()) == 1 {
 			problem := fmt.Sprintf("separated by %ss, not by %ss", separatorNames[found], separatorNames[separator])
@@ -137,7 +137,7 @@ func readDelimited(src *source, in *collector) error {
 		}
 	}
 	// A .csv or .tsv extension does not prove that a single unquoted column holds keys, so check the content.
-	if in.reason != "" && len(t.first()) == 1 && !in.Columns.has(t.first(), keyRole) &&
+	if in.origin.reason != "" && len(t.first()) == 1 && !in.Columns.has(t.first(), keyRole) &&
 		!in.Columns.isSet() && s.text[0] != '"' {
 		if readErr := s.checkKeys(); readErr != nil {
 			return src.sampleError(readErr)
@@ -163,7 +163,7 @@ func (d *tableReader) readHeader(src *source) error {
 			src.consume(scanner.length)
 		case found:
 			err := d.start(&scanner.record, src.line)
-			if d.in.header {
+			if d.in.origin.header {
 				src.consume(scanner.length)
 			}
 			return err
@@ -236,10 +236,10 @@ func (d *tableReader) start(first *csvRecord, line int) error {
 	in := d.in
 	d.width = len(first.fields)
 	if readErr := d.findColumns(first.texts()); readErr != nil {
-		return readErr.onLine(in.name, line)
+		return readErr.onLine(in.log.name, line)
 	}
 	with, header := "without", []string(nil)
-	if in.header {
+	if in.origin.header {
 		with = "with"
 		header = first.texts()
 		d.findPadding(header)
@@ -248,7 +248,7 @@ func (d *tableReader) start(first *csvRecord, line int) error {
 		}
 	}
 	d.needsValue = d.columns[countRole] >= 0 || d.columns[timeRole] >= 0 || in.reading.hasTimes
-	in.layout = fmt.Sprintf("%s %s a header: %s", in.format, with, in.describe(d.columns, header))
+	in.origin.layout = fmt.Sprintf("%s %s a header: %s", in.origin.format, with, in.describe(d.columns, header))
 	in.reportFormat()
 	if in.timeline == nil {
 		d.columns[timeRole] = -1
@@ -304,7 +304,7 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	if !hasKey && in.Columns.Key == "" { // The values, and not the numbers of the columns, show which is the key.
 		return d.noHeaderError()
 	}
-	in.header = !isData
+	in.origin.header = !isData
 	if in.Columns.named(topicMember) == unused {
 		d.topic = findColumn(header, topicMember)
 	}
@@ -343,7 +343,7 @@ func (d *tableReader) defaultColumns(first []string) *ReadError {
 	case !names.isSet() && (d.width == 1 || isKeyListRow(first) || d.width <= headerlessWidth && isInteger([]byte(first[1]))):
 		d.columns = newColumnIndex(roleOrder[:d.width]...)
 		// A user who names the format has accepted its default layout.
-		if d.width > 1 && d.in.reason != "" {
+		if d.width > 1 && d.in.origin.reason != "" {
 			return d.sample.checkKeyList()
 		}
 		return nil
@@ -439,7 +439,7 @@ func (d *tableReader) locate(record *csvRecord, err *ReadError) {
 
 func (d *tableReader) widthError(record *csvRecord) *ReadError {
 	first := "the first row has"
-	if d.in.header {
+	if d.in.origin.header {
 		first = "the header has"
 	}
 	var fix []string
@@ -449,7 +449,7 @@ func (d *tableReader) widthError(record *csvRecord) *ReadError {
 	if len(record.fields) == 1 {
 		fix = append(fix, "if the line is a remark and not a row, remove it")
 	}
-	if d.in.guessed && !d.in.header {
+	if d.in.origin.guessed && !d.in.origin.header {
 		fix = append(fix, wholeLinesFix)
 	}
 	line, _, _ := bytes.Cut(record.raw, newlineByte)

@@ -173,7 +173,7 @@ func (in *collector) disprovesGuess(err *ReadError) bool {
 func (in *collector) loadInOtherOrder() (*Input, error) {
 	o := in.restarted()
 	o.dateOrder = dayFirst + monthFirst - in.dayAndMonth.order
-	return loadAgain(in.name, o)
+	return loadAgain(in.log.name, o)
 }
 
 // A spreadsheet stores a date as the days since 1899. These are the years 2000 to 2064. As seconds, they would be a trace that
@@ -191,11 +191,11 @@ const isoFix = "in the spreadsheet, give the column the format yyyy-mm-dd hh:mm:
 // checkDates returns an error if the times that have been read could as well be others.
 func (in *collector) checkDates() *ReadError {
 	t, d := in.timeline, in.dayAndMonth
-	if t == nil || len(t.Records) == 0 || in.fieldNames == nil && in.format != CSV && in.format != TSV {
+	if t == nil || len(t.Records) == 0 || in.fieldNames == nil && in.origin.format != CSV && in.origin.format != TSV {
 		return nil
 	}
 	from, to := t.Start(0), t.Start(len(t.Records)-1)
-	readErr := &ReadError{Name: in.name, Field: timeColumn, Fix: isoFix}
+	readErr := &ReadError{Name: in.log.name, Field: timeColumn, Fix: isoFix}
 	switch {
 	case from.Unix() >= firstSerialDate && to.Unix() <= lastSerialDate:
 		readErr.Problem = fmt.Sprintf("times such as %d seem to be a spreadsheet's serial dates, which count days and not seconds", from.Unix())
@@ -207,7 +207,7 @@ func (in *collector) checkDates() *ReadError {
 	case !d.settled && d.varies:
 		readErr.Problem = "day and month can be swapped in every date, as 03/04 can be 3 April or 4 March, and that changes the order of the rows or their gaps"
 	case !d.settled && d.first != 0:
-		in.note(fmt.Sprintf("%s: day and month can be swapped, which changes no load; reading the date as %s", in.name, from.Format("2 January 2006")))
+		in.log.note(fmt.Sprintf("%s: day and month can be swapped, which changes no load; reading the date as %s", in.log.name, from.Format("2 January 2006")))
 		return nil
 	default:
 		return nil

@@ -157,14 +157,14 @@ func (in *collector) chooseFormat(src *source, ext string) (format, error) {
 	s := in.sampleOf(src)
 	f, readErr := in.formatOf(s, ext)
 	// A title makes a table look like bare keys.
-	mayBeTable := f.name == CSV || f.name == TSV || f.name == LoadTable || f.name == Keys && in.Format != Keys
+	mayBeTable := f.name == CSV || f.name == TSV || f.name == LoadTable || f.name == Keys && in.given.Format != Keys
 	if mayBeTable {
 		start, titleErr := s.findTable()
 		if titleErr != nil {
 			return f, src.sampleError(titleErr)
 		}
 		if src.consume(start); start > 0 {
-			in.note(fmt.Sprintf("%s: reading the table from line %d, below its title", in.name, src.line))
+			in.log.note(fmt.Sprintf("%s: reading the table from line %d, below its title", in.log.name, src.line))
 			f, readErr = in.formatOf(in.sampleOf(src), ext)
 		}
 	}
@@ -181,10 +181,10 @@ func (in *collector) sampleOf(src *source) sample {
 }
 
 func (in *collector) formatOf(s sample, ext string) (f format, readErr *ReadError) {
-	if in.Format == Auto || in.Format == "" {
-		f, in.reason, readErr = detectFormat(s, ext)
+	if in.given.Format == Auto || in.given.Format == "" {
+		f, in.origin.reason, readErr = detectFormat(s, ext)
 	} else {
-		f, _ = formatNamed(in.Format) // Options.Check has found it.
+		f, _ = formatNamed(in.given.Format) // Options.Check has found it.
 	}
 	return f, readErr
 }

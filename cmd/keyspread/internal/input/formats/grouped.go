@@ -318,7 +318,7 @@ func (in *collector) infer(t table) {
 	if in.onSample != nil { // The partition of a key does not depend on its count.
 		return
 	}
-	t.compared = in.Compared
+	t.compared = in.given.Compared
 	in.durations = in.selectMeasure(t)
 	in.reading = t.read(in.Columns)
 	in.Columns = in.reading.Columns
@@ -332,24 +332,16 @@ func (in *collector) infer(t table) {
 	// Rates and shares give the proportions of the keys, but the number of records is made up; see scaleFor.
 	if in.reading.scale > 0 {
 		in.Columns.Bytes = noColumn // Without a number of records, their size is unknown.
-		in.warn(finding.Finding{Code: finding.RelativeWeights, Severity: finding.Note})
+		in.log.warn(finding.Finding{Code: finding.RelativeWeights, Severity: finding.Note})
 	}
 	in.measures = in.unusedMeasures(t)
 	in.inferTime(t)
 	in.findTimeField(t.first())
 	in.reading.summed = in.Columns.countParts(t.first()) != nil
 	if count := findName(t.first(), in.Columns.Count); count >= 0 && in.Columns.Count != "" {
-		in.reading.countSelector = in.selectorOf(t.first(), count)
+		in.reading.countSelector = in.origin.selectorOf(t.first(), count)
 	}
 	in.reading.hasTimes = in.Columns.has(t.first(), timeRole) || in.Columns.Time != ""
-}
-
-// selectorOf is like selector, except that a single member of JSON is always selected by its name.
-func (in *collector) selectorOf(header []string, column int) string {
-	if in.format == NDJSON {
-		return header[column]
-	}
-	return selector(header, column)
 }
 
 // addOther adds a row to the reading in which a doubted column is the count.
@@ -373,7 +365,7 @@ const tolerance = 0.05
 func (in *collector) compareReadings(keys *keytable.Table) {
 	// A replay takes its rate from the times, and sampling may have omitted the other reading's hot key.
 	differ := in.Times == Replay || keys.Sampling() != nil
-	for _, n := range append([]int{usualPartitions}, in.Stated.Partitions...) {
+	for _, n := range append([]int{usualPartitions}, in.given.Stated.Partitions...) {
 		if differ {
 			break
 		}
@@ -394,7 +386,7 @@ func (in *collector) compareReadings(keys *keytable.Table) {
 	if differ {
 		f.Severity = finding.Blocker
 	}
-	in.findings = append(in.findings, f)
+	in.log.findings = append(in.log.findings, f)
 }
 
 // sharesAgree compares two results of largestShares. A difference between small keys counts only if a partition would

@@ -103,9 +103,9 @@ func readGroups(src *source, in *collector) error {
 		switch summary := rpkSummary.FindStringSubmatch(line); {
 		case isGroupMessage(text):
 		case isGroupHeader(fields):
-			r.heading, r.columns, in.header = line, fields, true
+			r.heading, r.columns, in.origin.header = line, fields, true
 			r.width = 1 + max(r.column("PARTITION"), r.column("LOG-END-OFFSET"), r.column("LAG"))
-		case in.format == RpkGroup && summary != nil && r.inSummary(fields):
+		case in.origin.format == RpkGroup && summary != nil && r.inSummary(fields):
 			r.summary(summary[1], summary[2])
 		case r.isChatter(fields):
 		case r.columns == nil:
@@ -195,7 +195,7 @@ func (r *groupReader) summary(name, value string) {
 func (r *groupReader) cells(line string, fields []string) map[string]string {
 	from := func(name string) string { return line[min(len(line), strings.Index(r.heading, " "+name)+1):] }
 	// Positions can be trusted only if the lag is still under its heading. Pasting can collapse the spaces.
-	aligned := r.format == RpkGroup && strings.HasPrefix(from("LAG")+" ", fields[r.width-1]+" ")
+	aligned := r.origin.format == RpkGroup && strings.HasPrefix(from("LAG")+" ", fields[r.width-1]+" ")
 	cells := map[string]string{}
 	for i, name := range r.columns {
 		if aligned && i >= r.width {
@@ -256,7 +256,7 @@ func (r *groupReader) row(line string, fields []string) (readErr *ReadError) {
 // isCut reports whether a row ends in or before the columns of its member.
 func (r *groupReader) isCut(fields []string, cells map[string]string, member string) bool {
 	host, client := cells["HOST"], cells["CLIENT-ID"]
-	if r.format == RpkGroup { // Here, a row without a member does end after the lag.
+	if r.origin.format == RpkGroup { // Here, a row without a member does end after the lag.
 		return member != "" && host == "" && r.column("HOST") >= 0 || r.src.cut && member == "" && r.before.member != ""
 	}
 	// A client ID can be empty. Otherwise the ID of a dynamic member is the client ID, a hyphen and a UUID. So if the

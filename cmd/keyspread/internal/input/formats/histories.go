@@ -56,7 +56,7 @@ const saveAgain = "the table may be truncated, so save the whole output again"
 
 // damaged notes a fault in the latest line. It matters only to [Histories], because the other commands ignore lag.
 func (in *collector) damaged(src *source, problem string) {
-	err := &ReadError{Name: in.name, Line: src.line - 1, Problem: problem, Fix: saveAgain}
+	err := &ReadError{Name: in.log.name, Line: src.line - 1, Problem: problem, Fix: saveAgain}
 	in.loads.damage = cmp.Or(in.loads.damage, err)
 }
 

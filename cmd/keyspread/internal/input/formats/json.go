@@ -173,15 +173,15 @@ func readJSON(src *source, in *collector, columns *Columns) error {
 	for _, r := range in.Columns.roles() {
 		if j.seen&(1<<r) == 0 && j.firstNames != nil {
 			readErr := in.Columns.missingColumnError(r, j.firstNames)
-			readErr.Name = in.name
+			readErr.Name = in.log.name
 			return readErr
 		}
 	}
 	// If only some objects have a count, the others have counted as one record each, which may be far too low.
 	if in.counts.rows > 0 {
-		in.warnOfRows(MissingValues, int(in.rows-in.counts.rows), missingCount)
+		in.log.warnOfRows(MissingValues, int(in.rows-in.counts.rows), missingCount)
 	}
-	in.warnOfRows(MissingValues, in.noKey, missingKey)
+	in.log.warnOfRows(MissingValues, in.noKey, missingKey)
 	return nil
 }
 
@@ -239,7 +239,7 @@ func (j *jsonReader) reset(b *jsonBatch) {
 	b.places = b.places[:0]
 	b.length = 0
 	b.seen = 0
-	b.format = j.in.format
+	b.format = j.in.origin.format
 	b.times = j.in.Times != NoTimes
 	b.columns = j.columns.Load()
 	b.inRange = j.inRange
@@ -281,7 +281,7 @@ func (j *jsonReader) addSingle(object []byte) error {
 		in.ignoreStalePartitions(j.firstNames)
 		b.columns = new(in.Columns)
 		if len(b.members) > 0 {
-			in.layout += ": " + in.describe(b.findLayout().index, j.firstNames)
+			in.origin.layout += ": " + in.describe(b.findLayout().index, j.firstNames)
 			j.columns.Store(b.columns)
 		}
 		b.members = b.members[:scanned]
@@ -370,7 +370,7 @@ func (j *jsonReader) syntaxError(rest []byte, err error) *ReadError {
 	if err == errNotObject && rest[0] == '[' {
 		fixes = append(fixes, "convert the array to one object per line with jq -c '.[]'")
 	}
-	if err == errNotObject && j.in.reason != "" {
+	if err == errNotObject && j.in.origin.reason != "" {
 		fixes = append(fixes, bareKeysFix)
 	}
 	text, _, _ := bytes.Cut(rest, newlineByte)

@@ -160,7 +160,7 @@ func readKcat(src *source, in *collector, parse lineParser) error {
 	if err := readRows(src, in, parse); err != nil {
 		return err
 	}
-	in.warnOfMarker("", in.emptyKeys)
+	in.log.warnOfMarker("", in.emptyKeys)
 	return nil
 }
 
@@ -229,7 +229,7 @@ func (in *collector) parseUniq(line []byte, r *row) (bool, *ReadError) {
 		return false, readErr.at(line, digits)
 	}
 	// uniq has counted whole records and not keys, so each count would be 1.
-	if in.guessed && bytes.IndexByte(key, '\t') >= 0 {
+	if in.origin.guessed && bytes.IndexByte(key, '\t') >= 0 {
 		return false, &ReadError{Problem: "the line has several fields after the count", Fix: "give uniq -c only the keys"}
 	}
 	r.key = key[1:]

@@ -34,8 +34,8 @@ func (in *collector) keepRow(key int, at, records int64) {
 	k.needed += rowBytes * memoryShares
 	switch {
 	case in.rowNumber() > math.MaxInt32:
-		in.fatal = fmt.Errorf("%s has too many rows to compare keys; use less data", in.name)
-	case in.Memory != nil && k.needed > in.Memory.bytes:
+		in.fatal = fmt.Errorf("%s has too many rows to compare keys; use less data", in.log.name)
+	case in.given.Memory != nil && k.needed > in.given.Memory.bytes:
 		k.list = nil
 	default:
 		k.list = append(k.list, KeyedRow{Time: at, Records: records, Number: int32(in.rowNumber()), Key: int32(key)})
@@ -54,15 +54,15 @@ func (k *keyedRows) renumber(index func(int) int) {
 func (in *collector) reportRows(input *Input) error {
 	k := &in.keyed
 	if keys := input.Traffic.Keys; k.sampled { // The kept keys have filled from half to all of their share.
-		k.needed = max(k.needed, in.Memory.bytes*int64(keys.Sampling().Keys/max(1, keys.Len())+2))
+		k.needed = max(k.needed, in.given.Memory.bytes*int64(keys.Sampling().Keys/max(1, keys.Len())+2))
 	}
-	if err := in.Memory.Fits(k.needed); err != nil {
-		return fmt.Errorf("%s: %w", in.name, err)
+	if err := in.given.Memory.Fits(k.needed); err != nil {
+		return fmt.Errorf("%s: %w", in.log.name, err)
 	}
 	if input.Traffic.Trace == nil {
 		for i := range k.list {
 			k.list[i].Time = 0
 		}
 	}
-	return in.OnRows(input, k.list)
+	return in.given.OnRows(input, k.list)
 }

@@ -43,18 +43,18 @@ const (
 const mostlyDistinct = 0.9
 
 func readKeys(src *source, in *collector) error {
-	detected := in.reason != ""
+	detected := in.origin.reason != ""
 	if detected {
 		s := src.sample(sampleSize)
 		if readErr := s.checkKeys(); readErr != nil {
 			return src.sampleError(readErr)
 		}
 		if f := s.keysWarning(); f.Code != "" {
-			in.warn(f)
+			in.log.warn(f)
 		}
 	}
 	nullTexts := map[string]int{}
-	err := readLines(linesOf(src, in.note), in, func(line []byte, r *row) (bool, *ReadError) {
+	err := readLines(linesOf(src, in.log.note), in, func(line []byte, r *row) (bool, *ReadError) {
 		switch {
 		case !detected:
 		case isToolMessage(line):
@@ -64,7 +64,7 @@ func readKeys(src *source, in *collector) error {
 			return false, &ReadError{Column: 1, Problem: "the line has several fields", Fix: bareKeysFix}
 		// For the null key, kcat prints nothing, kcat -Z prints NULL, and kafka-console-consumer prints null. Each can
 		// also be a real key, and then often the hottest, so the line counts as a key and gets a warning.
-		case !in.HasNullMarker && (len(line) == 0 || string(line) == "null" || string(line) == "NULL"):
+		case !in.given.HasNullMarker && (len(line) == 0 || string(line) == "null" || string(line) == "NULL"):
 			nullTexts[string(line)]++
 		}
 		r.key = line
@@ -76,10 +76,10 @@ func readKeys(src *source, in *collector) error {
 	}
 	// Lines that include record values can look like keys, but they rarely repeat.
 	if detected && in.rows >= minRows && int64(in.counter.Len()) == in.rows {
-		in.warn(finding.Finding{Code: NoRepeats})
+		in.log.warn(finding.Finding{Code: NoRepeats})
 	}
 	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {
-		in.warnOfMarker(text, nullTexts[text])
+		in.log.warnOfMarker(text, nullTexts[text])
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"regexp"
-	"slices"
 	"unicode"
 	"unicode/utf8"
 
@@ -18,15 +17,9 @@ import (
 // keysAreExact reports whether the user has vouched for the text of the keys, by stating their encoding.
 func (s Settings) keysAreExact() bool { return s.Encoding != nil && !s.AssumedEncoding }
 
-// isResaved reports whether a spreadsheet or a data frame may have written the input. The output of Kafka's tools has the
-// key that the producer sent, however odd that key is.
-func (in *collector) isResaved() bool {
-	return slices.Contains([]Format{CSV, TSV, Keys, Uniq, NDJSON, Parquet}, in.format)
-}
-
 // checksUTF8 reports whether each key must be UTF-8. Parquet has a type for binary data.
 func (in *collector) checksUTF8() bool {
-	return in.isResaved() && in.format != Parquet && !in.Stated.AllowsAnyBytes()
+	return in.origin.isResaved() && in.origin.format != Parquet && !in.given.Stated.AllowsAnyBytes()
 }
 
 // AllowsAnyBytes reports whether the user has said that the keys of a file are the very bytes that the producer sends.
@@ -139,7 +132,7 @@ func (in *collector) watchSpelling(r *row) {
 
 // warnOfSpelling adds the findings about keys that may not be those of the producer.
 func (in *collector) warnOfSpelling() {
-	if !in.isResaved() {
+	if !in.origin.isResaved() {
 		return
 	}
 	// Excel shows the ID 4000021234567890 as 4.00002E+15, and saves it so in CSV. Many IDs then become one false hot key.
@@ -148,9 +141,9 @@ func (in *collector) warnOfSpelling() {
 		if in.rounded > in.counts.records/negligibleOneIn {
 			f.Severity = finding.Blocker
 		}
-		in.warn(f)
+		in.log.warn(f)
 	}
-	if in.Stated.keysAreExact() || len(in.totals) > 0 || in.onSample != nil { // The partitions show whether the keys are the real ones.
+	if in.given.Stated.keysAreExact() || len(in.totals) > 0 || in.onSample != nil { // The partitions show whether the keys are the real ones.
 		return
 	}
 	for _, s := range in.spellings {
@@ -163,7 +156,7 @@ func (in *collector) warnOfSpelling() {
 			if plain, pattern, _ = undress(s.number); isInteger(plain) && in.derived == nil {
 				f.Other = "int64 or int32"
 			}
-		case s.padded > 0 && (in.format == CSV || in.format == TSV || in.format == Keys && in.reason != ""):
+		case s.padded > 0 && (in.origin.format == CSV || in.origin.format == TSV || in.origin.format == Keys && in.origin.reason != ""):
 			f.Variant, f.Name, pattern = spacesAround, partition.KeyName(string(s.paddedKey)), `^[\pZ\pC]*(.*?)[\pZ\pC]*$`
 			if s.padded <= s.records/negligibleOneIn {
 				f.Severity = finding.Warning
@@ -174,7 +167,7 @@ func (in *collector) warnOfSpelling() {
 		if pattern != "" && in.derived == nil && in.keyPart == nil {
 			f.With = Columns{Key: cmp.Or(in.given.Columns.Key, OwnKey) + ":/" + pattern + "/"}.flags()
 		}
-		in.warn(f)
+		in.log.warn(f)
 		return
 	}
 }

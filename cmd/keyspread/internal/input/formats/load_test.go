@@ -52,9 +52,9 @@ func summarize(src *source, name string, o Options) (_ *Input, sum summary, _ er
 		return nil, sum, err
 	}
 	input, err := in.load(src, f)
-	sum.Format, sum.Layout, sum.Rows, sum.Skipped = in.format, in.layout, in.rows, in.skipped
+	sum.Format, sum.Layout, sum.Rows, sum.Skipped = in.origin.format, in.origin.layout, in.rows, in.skipped
 	sum.IntegerKeys, sum.Observed = in.integerKeys(), len(in.totals) > 0
-	for _, f := range in.findings {
+	for _, f := range in.log.findings {
 		if f.Code != SkippedLines {
 			warning := fmt.Sprintf("%s %d %s%s%s%s", f.Code, f.Count, f.Variant, f.Other, f.With, f.Without)
 			sum.Warnings = append(sum.Warnings, strings.TrimSpace(warning))

@@ -82,7 +82,7 @@ func (l *load) at(q quantity) *int64 {
 func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 	// The metrics of one broker lack partitions of every topic. A few examples say so, and thousands would hide the result.
 	const examples = 5
-	enough := len(in.findings) + examples
+	enough := len(in.log.findings) + examples
 	byName := func(a, b loadKey) int { return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.group, b.group)) }
 	var all []PartitionLoads
 	lacksStart := false
@@ -100,19 +100,19 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 			p.Partitions = append(p.Partitions, PartitionLoad{Load: load, Lag: max(l.lag, 0)})
 		}
 		all = append(all, p)
-		selected := in.Topic == "" || p.Topic == "" || p.Topic == in.Topic
-		if selected && len(in.findings) < enough {
+		selected := in.given.Topic == "" || p.Topic == "" || p.Topic == in.given.Topic
+		if selected && len(in.log.findings) < enough {
 			t.warnIncomplete(in, p)
 		}
 	}
 	// An end offset counts every record since the partition was created, including those that retention has deleted. A
 	// partition that was added later then looks cold.
 	if lacksStart {
-		in.warn(finding.Finding{Code: EndOffsets})
+		in.log.warn(finding.Finding{Code: EndOffsets})
 	}
 	in.addWarnings()
-	if len(all) == 0 && in.format == Prometheus {
-		return nil, &ReadError{Name: in.name, Problem: "no known metric of partitions", Fix: seriesProblem + "; " + seriesFix}
+	if len(all) == 0 && in.origin.format == Prometheus {
+		return nil, &ReadError{Name: in.log.name, Problem: "no known metric of partitions", Fix: seriesProblem + "; " + seriesFix}
 	}
 	if len(all) == 0 {
 		return nil, in.emptyError("no partitions")
@@ -123,12 +123,12 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
 	last := p.Partitions[len(p.Partitions)-1].Partition
 	if missing := last + 1 - len(p.Partitions); missing > 0 {
-		in.warn(finding.Finding{Code: MissingPartitions, Count: int64(missing), Partitions: last + 1, Other: escaped(p.Topic)})
+		in.log.warn(finding.Finding{Code: MissingPartitions, Count: int64(missing), Partitions: last + 1, Other: escaped(p.Topic)})
 	}
 	loads := slices.Collect(maps.Values(t.topics[loadKey{p.Topic, p.Group}]))
 	warnOfUnknown := func(q quantity, missing finding.Variant) {
 		if n := countFunc(loads, func(l *load) bool { return *l.at(q) == unknownLoad }); n < len(loads) {
-			in.warnOfRows(MissingValues, n, missing)
+			in.log.warnOfRows(MissingValues, n, missing)
 		}
 	}
 	warnOfUnknown(endOffset, missingEndOffset)
@@ -185,7 +185,7 @@ func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
 	// row would mix two moments.
 	case t.topics[key][partition] != nil:
 		fix := "pass the output of a single run"
-		if in.format == LoadTable {
+		if in.origin.format == LoadTable {
 			fix = "use one row per partition, or name the key column with --key"
 		} else if l.lag >= 0 {
 			fix += ", or give two runs to keyspread lag as two files"
@@ -334,7 +334,7 @@ func (in *collector) addMetric(src *source, q quantity, l map[string]string, val
 	// scrapes or clusters are mixed.
 	if known := in.loads.topics[key][n]; known != nil && known.lag >= 0 && known.lag != int64(value) {
 		in.loads.damage = cmp.Or(in.loads.damage, &ReadError{
-			Name: in.name, Line: src.line - 1, Problem: fmt.Sprintf("partition %d has a second lag", n),
+			Name: in.log.name, Line: src.line - 1, Problem: fmt.Sprintf("partition %d has a second lag", n),
 			Fix: "save each scrape of each cluster in a file of its own",
 		})
 	}

@@ -88,8 +88,8 @@ func readLoadTable(src *source, in *collector) error {
 		if isEmptyRow(line) {
 			return nil
 		}
-		if c.hasHeader && !in.header {
-			in.header = true
+		if c.hasHeader && !in.origin.header {
+			in.origin.header = true
 			return nil
 		}
 		r := csv.NewReader(bytes.NewReader(line))

@@ -148,10 +148,10 @@ func (in *collector) unusedMeasures(t table) []measure {
 		if !ok || isSettled || !counted && m.role == countRole && t.mayBeTime(i) {
 			continue
 		}
-		m.selector = in.selectorOf(header, i)
+		m.selector = in.origin.selectorOf(header, i)
 		m.instead = noColumn
 		if counted && m.role == countRole {
-			m.instead = in.selectorOf(header, count)
+			m.instead = in.origin.selectorOf(header, count)
 		}
 		text := spaced(m.name) // A name such as size or latency can stand for totals or for means.
 		m.means = counted && (meanName.MatchString(text) || !totalName.MatchString(text) && t.looksLikeMeans(m, i, count))
@@ -205,42 +205,42 @@ func (in *collector) selectMeasure(t table) (durations bool) {
 			continue
 		}
 		m, isMeasure := t.measureIn(column)
-		m.means = in.tried.means && in.tried.name == name
+		m.means = in.given.tried.means && in.given.tried.name == name
 		// Read as totals, means would make every key look equally busy. The user may have multiplied them already, and kept the name.
-		if isMeasure && in.tried.name == "" && meanName.MatchString(spaced(name)) {
+		if isMeasure && in.given.tried.name == "" && meanName.MatchString(spaced(name)) {
 			others := *c
 			*others.field(selected), others.measure = "", name
 			r := t.read(others)
 			m.means = r.has(header, countRole) && !r.doubted && t.looksLikeMeans(m, column, r.find(header, countRole))
-			if m.means && in.perAmount == 0 { // The second pass does not repeat the remark.
-				in.note(in.name + ": the column " + quote(name) + " has means, and is multiplied by the count")
+			if m.means && in.given.perAmount == 0 { // The second pass does not repeat the remark.
+				in.log.note(in.log.name + ": the column " + quote(name) + " has means, and is multiplied by the count")
 			}
 		}
 		var weighs bool
 		if selected == countRole {
 			durations = isMeasure && m.role == countRole
-			weighs = (durations || m.means) && in.Reopen != nil && in.Times != Replay && !in.asProportions
+			weighs = (durations || m.means) && in.given.Reopen != nil && in.Times != Replay && !in.given.asProportions
 		} else {
-			isPlainBytes := in.tried.name != name && !m.means && m.unit == 1 && every(t.column(column)[1:], isPlain)
+			isPlainBytes := in.given.tried.name != name && !m.means && m.unit == 1 && every(t.column(column)[1:], isPlain)
 			weighs = isMeasure && m.role == bytesRole && !isPlainBytes
 		}
 		if weighs && in.weigher != nil { // A pass has one weigher, and the durations are what decides the load.
 			c.Bytes = noColumn
 		} else if weighs {
-			in.weigher = &weigher{measure: m, perAmount: in.perAmount}
+			in.weigher = &weigher{measure: m, perAmount: in.given.perAmount}
 			in.weigher.role = selected
 			*c.field(selected), c.measure = "", name
 		}
 	}
 	if in.findsMean() { // The next pass gives the answer, and makes the remarks.
-		in.Note = nil
+		in.log.say = nil
 	}
 	return durations
 }
 
 // findsMean reports whether this pass over the input only finds the mean of the measure that is the count.
 func (in *collector) findsMean() bool {
-	return in.weigher != nil && in.weigher.role == countRole && in.perAmount == 0
+	return in.weigher != nil && in.weigher.role == countRole && in.given.perAmount == 0
 }
 
 // loadWeighted reads the input again, after a pass that has found the mean.
@@ -252,7 +252,7 @@ func (in *collector) loadWeighted(keys *keytable.Table) (*Input, error) {
 	if !o.asProportions {
 		o.perAmount = float64(in.counts.records) / in.weigher.total
 	}
-	return loadAgain(in.name, o)
+	return loadAgain(in.log.name, o)
 }
 
 // noteDurations adds the finding that keeps remedies which count records out of the answer.
@@ -261,5 +261,5 @@ func (in *collector) noteDurations() {
 	if in.weigher != nil && !in.counts.present {
 		f.Count = in.rows
 	}
-	in.warn(f)
+	in.log.warn(f)
 }

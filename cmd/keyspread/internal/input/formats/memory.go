@@ -187,8 +187,8 @@ func (in *collector) checkMemory(bytes int) error {
 	if in.Times != Replay {
 		return nil
 	}
-	if err := in.Memory.check(rowBytes + bytes); err != nil {
-		in.fatal = fmt.Errorf("%s: %w", in.name, err)
+	if err := in.given.Memory.check(rowBytes + bytes); err != nil {
+		in.fatal = fmt.Errorf("%s: %w", in.log.name, err)
 	}
 	return in.fatal
 }

@@ -37,7 +37,7 @@ func (in *collector) keptNewest() int {
 	// The partitions share this number of records, which take 6 MiB, and up to four times as much between two trims.
 	// More records would give the placement rule of a contract a longer period to judge.
 	const total = 1 << 18
-	if !in.Newest {
+	if !in.given.Newest {
 		return minNewest
 	}
 	return max(minNewest, total/len(in.newest))

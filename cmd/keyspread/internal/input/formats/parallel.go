@@ -23,12 +23,12 @@ func (in *collector) batches() int {
 		allowance = 32 << 20 // of the memory limit; a batch of very short rows needs a quarter of this
 	)
 	n := min(perCore*runtime.GOMAXPROCS(0), most)
-	if in.Memory != nil {
+	if in.given.Memory != nil {
 		perBatch := int64(allowance)
 		if in.derived != nil { // Each row repeats the literal text of a template.
 			perBatch += int64(len(in.derived.String())) * chunkSize
 		}
-		n = int(min(int64(n), max(2, in.Memory.bytes/perBatch)))
+		n = int(min(int64(n), max(2, in.given.Memory.bytes/perBatch)))
 	}
 	return n
 }

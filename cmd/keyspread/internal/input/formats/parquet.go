@@ -64,20 +64,20 @@ func readParquet(src *source, in *collector) error {
 }
 
 func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
-	defer recoverParquet(in.name, &err)
+	defer recoverParquet(in.log.name, &err)
 	if err := checkFooter(file, size); err != nil {
-		return damagedParquet(in.name, err)
+		return damagedParquet(in.log.name, err)
 	}
 	// Page indexes and Bloom filters only help to skip rows, and every row is needed.
 	f, err := parquet.OpenFile(file, size, &parquet.FileConfig{
 		SkipPageIndex: true, SkipBloomFilters: true, ReadBufferSize: 256 << 10, ReadMode: parquet.ReadModeSync,
 	})
 	if err != nil {
-		return damagedParquet(in.name, err)
+		return damagedParquet(in.log.name, err)
 	}
 	p := &parquetReader{in: in, file: file, parquet: f}
 	if readErr := p.columns(f.Root()); readErr != nil {
-		readErr.Name = in.name
+		readErr.Name = in.log.name
 		return readErr
 	}
 	in.reportFormat()
@@ -172,7 +172,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 			p.used = append(p.used, column)
 		}
 	}
-	p.in.header, p.in.layout = true, "parquet: "+p.in.describe(index, header)
+	p.in.origin.header, p.in.origin.layout = true, "parquet: "+p.in.describe(index, header)
 	p.in.integers = p.used[0].integer()
 	return nil
 }
@@ -210,7 +210,7 @@ func (p *parquetReader) sample(columns []*parquet.Column) table {
 // firstCells returns values from the first page of a column, as they would be in a CSV file.
 func (p *parquetReader) firstCells(c *parquet.Column) (cells []string) {
 	var ignored error
-	defer recoverParquet(p.in.name, &ignored)
+	defer recoverParquet(p.in.log.name, &ignored)
 	if !c.Leaf() || c.Repeated() || p.parquet.NumRows() == 0 ||
 		checkPages(p.file, &p.parquet.Metadata().RowGroups[0].Columns[c.Index()].MetaData) != nil {
 		return nil
@@ -259,10 +259,10 @@ func (p *parquetReader) firstCells(c *parquet.Column) (cells []string) {
 
 // decode sends the pages of a column until stop is closed. It returns io.EOF after the last one.
 func (p *parquetReader) decode(c *parquetColumn, stop <-chan struct{}) (err error) {
-	defer recoverParquet(p.in.name, &err)
+	defer recoverParquet(p.in.log.name, &err)
 	for group := range p.parquet.RowGroups() {
 		if err := p.decodeGroup(c, group, stop); err != nil {
-			return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
+			return damagedParquet(p.in.log.name, fmt.Errorf("column %s: %w", c.name, err))
 		}
 	}
 	return io.EOF
@@ -316,7 +316,7 @@ func (p *parquetReader) start(b *parquetBatch) (work func()) {
 }
 
 func (p *parquetReader) fill(b *parquetBatch, rows int) (err error) {
-	defer recoverParquet(p.in.name, &err)
+	defer recoverParquet(p.in.log.name, &err)
 	b.reset(p.in.reading.weighting, p.in.dayAndMonth.order)
 	for range rows {
 		b.newRow()
@@ -343,7 +343,7 @@ func (p *parquetReader) addBatch(b *parquetBatch) error {
 		parquet.Release(page)
 	}
 	p.line += len(b.rows)
-	p.in.advance(int64(p.line), p.parquet.NumRows())
+	p.in.progress.advance(int64(p.line), p.parquet.NumRows())
 	return cmp.Or(err, p.in.checkMemory(chunkSize))
 }
 

@@ -87,7 +87,7 @@ func (in *collector) identify(t *traffic.Traffic) fit {
 	}
 	// A scan can tell null from empty, but exports often write both as an empty field. Without a detected client, the
 	// partitions are no evidence either way.
-	f.emptyIsNull = in.scan == nil && f.detected && in.emptyKeyIsElsewhere(t, f, counts)
+	f.emptyIsNull = in.facts.scan == nil && f.detected && in.emptyKeyIsElsewhere(t, f, counts)
 	f.misplaced = in.countMisplaced(t, f, counts)
 	return f
 }
@@ -122,7 +122,7 @@ func indexOfKey(keys *keytable.Table, key []byte) int {
 
 // identifyFromTotals handles a profile. It has a producer, unless its input was too small to identify one.
 func (in *collector) identifyFromTotals(t *traffic.Traffic) fit {
-	if p := in.producer; p != nil {
+	if p := in.facts.producer; p != nil {
 		f := fit{known: true, misplaced: p.Misplaced, grownFrom: p.GrownFrom}
 		f.Topic, _ = p.Topic() // It was checked when the profile was read.
 		f.detected = t.Observed.Stray(p.Misplaced)
@@ -169,7 +169,7 @@ func (in *collector) detect(pairs []pair, lowest int) (_ partition.Topic, found 
 	// producer's bytes, so there the second attempt fixes the partition count instead.
 	own := []partition.KeyEncoding{in.encoding}
 	attempts := []*detect.Detector{detect.New(nil, own, nil), detect.New(nil, nil, nil)}
-	if in.serialized { // Any count shows that a topic has grown, but the known count needs fewer keys.
+	if in.facts.serialized { // Any count shows that a topic has grown, but the known count needs fewer keys.
 		highest = lowest
 		attempts[1] = detect.New(nil, own, []int{highest})
 	} else if in.encoding == partition.Raw {
@@ -206,9 +206,9 @@ func (in *collector) guess(pairs []pair, o *traffic.Observed) partition.Topic {
 // candidates lists the stated clients and the default partitioners, at each plausible partition count.
 func (in *collector) candidates(lowest int) (list []partition.Topic) {
 	defaults := slices.DeleteFunc(partition.Clients(), func(c *partition.Client) bool {
-		return !c.Default || c.System != "Kafka" || in.scan == nil // A few keys would fit one of them by chance.
+		return !c.Default || c.System != "Kafka" || in.facts.scan == nil // A few keys would fit one of them by chance.
 	})
-	for _, client := range slices.Concat(in.Stated.Clients, []*partition.Client{java()}, defaults) {
+	for _, client := range slices.Concat(in.given.Stated.Clients, []*partition.Client{java()}, defaults) {
 		for _, n := range in.likelyCounts(lowest) {
 			if !client.IgnoresKey() && client.Allows(n) == nil {
 				list = append(list, partition.Topic{Client: client, Encoding: in.encoding, Partitions: n})
@@ -220,10 +220,10 @@ func (in *collector) candidates(lowest int) (list []partition.Topic) {
 
 // likelyCounts lists the partition counts that the topic is likely to have, the stated ones first.
 func (in *collector) likelyCounts(lowest int) []int {
-	if in.scan != nil {
+	if in.facts.scan != nil {
 		return []int{lowest}
 	}
-	counts := slices.DeleteFunc(slices.Sorted(slices.Values(in.Stated.Partitions)), func(n int) bool { return n < lowest })
+	counts := slices.DeleteFunc(slices.Sorted(slices.Values(in.given.Stated.Partitions)), func(n int) bool { return n < lowest })
 	if lowest > 1 || len(counts) == 0 { // Avoid a count of 1, which every client would match.
 		counts = append(counts, lowest)
 	}
@@ -232,7 +232,7 @@ func (in *collector) likelyCounts(lowest int) []int {
 
 // fallback returns the topic to assume if no candidate fits, given the numbers of used partitions and of keys.
 func (in *collector) fallback(lowest, used, keys int) partition.Topic {
-	topic := partition.Topic{Client: in.Stated.Topic().Client, Encoding: in.encoding, Partitions: in.likelyCounts(lowest)[0]}
+	topic := partition.Topic{Client: in.given.Stated.Topic().Client, Encoding: in.encoding, Partitions: in.likelyCounts(lowest)[0]}
 	if topic.Client.IgnoresKey() {
 		topic.Client = java()
 	}

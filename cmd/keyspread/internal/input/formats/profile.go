@@ -104,27 +104,27 @@ func damagedProfile(name string, text []byte, err error) error {
 }
 
 func readProfile(src *source, in *collector) error {
-	text, err := src.readAll(in.Memory)
+	text, err := src.readAll(in.given.Memory)
 	if err != nil {
 		return err
 	}
-	if err := in.Memory.Fits(2 * int64(len(text))); err != nil { // The text and its block are held whole.
-		return fmt.Errorf("%s: %w", in.name, err)
+	if err := in.given.Memory.Fits(2 * int64(len(text))); err != nil { // The text and its block are held whole.
+		return fmt.Errorf("%s: %w", in.log.name, err)
 	}
 	if s := (sample{text: text, whole: true}); !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
 		return &ReadError{
-			Name: in.name, Line: 1, Text: quote(s.firstLine()), Problem: "a profile must start with {",
+			Name: in.log.name, Line: 1, Text: quote(s.firstLine()), Problem: "a profile must start with {",
 			Fix: "recreate it with keyspread merge; " + bareKeysFix,
 		}
 	}
 	if in.Times == Replay {
-		return errNotTrace(in.name)
+		return errNotTrace(in.log.name)
 	}
-	p, f, err := profile.Decode(text, in.Memory.forCounts())
+	p, f, err := profile.Decode(text, in.given.Memory.forCounts())
 	if err != nil {
-		return damagedProfile(in.name, text, err)
+		return damagedProfile(in.log.name, text, err)
 	}
-	in.layout = "a profile of " + units.Plural(f.Keys, "key")
+	in.origin.layout = "a profile of " + units.Plural(f.Keys, "key")
 	in.reportFormat()
 	return in.addProfile(p)
 }
@@ -132,17 +132,17 @@ func readProfile(src *source, in *collector) error {
 // addProfile adds the keys one by one, because the key encoding may reject or merge some of them.
 func (in *collector) addProfile(p *profile.Profile) error {
 	keys := p.Keys
-	in.producer = p.Producer
-	in.scan = profile.CombinedScan(p.Sources)
+	in.facts.producer = p.Producer
+	in.facts.scan = profile.CombinedScan(p.Sources)
 	// A scan has saved the bytes that the producer hashed, unless it took the key from a field of the records.
-	in.serialized = in.scan != nil && in.scan.KeyField == ""
-	if in.serialized {
+	in.facts.serialized = in.facts.scan != nil && in.facts.scan.KeyField == ""
+	if in.facts.serialized {
 		in.keepKeys()
 	}
 
 	in.counter.Include(keys.Sampling(), in.encoding == partition.Raw)
 	for i := range keys.Len() {
-		readErr := in.addFrom(keys, i).onLine(in.name, i+1)
+		readErr := in.addFrom(keys, i).onLine(in.log.name, i+1)
 		if readErr != nil {
 			readErr.Text = quote(keys.Key(i))
 		}
@@ -153,7 +153,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	for _, t := range p.Partitions {
 		in.totals[t.Partition] = &t
 	}
-	in.sources = p.Sources
+	in.facts.sources = p.Sources
 	if in.timeline == nil || p.Timeline == nil {
 		return nil
 	}
@@ -180,7 +180,7 @@ func (in *collector) addFrom(keys *keytable.Table, i int) *ReadError {
 	if err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
-	if in.OnRows != nil && keys.Records(i) > 0 && !keys.IsUnlisted(i) {
+	if in.given.OnRows != nil && keys.Records(i) > 0 && !keys.IsUnlisted(i) {
 		in.keepRow(index, 0, keys.Records(i))
 	}
 	in.rows++

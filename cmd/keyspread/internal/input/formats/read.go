@@ -222,15 +222,15 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 	} else if err != nil {
 		return nil, err
 	}
-	input := &Input{Name: in.name, Format: f.name, Rows: in.rows, Scan: in.scan, Topic: in.Stated.Topic()}
+	input := &Input{Name: in.log.name, Format: f.name, Rows: in.rows, Scan: in.facts.scan, Topic: in.given.Stated.Topic()}
 	input.KeyedBy = in.keyedBy(statedKey)
 	input.KeyConfirmed = f.name == topicFormat.name && in.derived != nil && !in.derived.differs
 	if in.derived != nil && in.derived.Field() == "" {
 		input.Template = in.derived.Template
 	}
 	switch {
-	case f.loadsOnly && in.Coverage > 0:
-		return nil, fmt.Errorf("%s: %w", in.name, ErrNoCounts)
+	case f.loadsOnly && in.given.Coverage > 0:
+		return nil, fmt.Errorf("%s: %w", in.log.name, ErrNoCounts)
 	case f.loadsOnly:
 		input.table = &in.loads
 		if input.Loads, err = in.loads.finish(in); err != nil {
@@ -247,11 +247,11 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		in, input.Traffic = in.settleTime(input.Traffic)
 		input.Rows, input.otherTimes = in.rows, in.otherTimes
 		if err = in.resolve(input); err != nil {
-			err = fmt.Errorf("%s: %w", in.name, err)
+			err = fmt.Errorf("%s: %w", in.log.name, err)
 		}
 	}
-	input.Findings = in.findings
-	if err == nil && input.Traffic != nil && in.OnRows != nil {
+	input.Findings = in.log.findings
+	if err == nil && input.Traffic != nil && in.given.OnRows != nil {
 		err = in.reportRows(input)
 	}
 	return input, err
@@ -302,8 +302,8 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 		o.Columns.Partition = noColumn
 	}
 	o.Columns = o.columnsFor(key)
-	in := newCollector(src.name, o)
-	in.given, in.keyPart = given, keyPart
+	in := newCollector(src.name, given)
+	in.Columns, in.keyPart = o.Columns, keyPart
 	if key != nil && (isTopic || key.Field() == "") {
 		in.derive(key)
 	}
@@ -315,13 +315,13 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	if file, size := regularFile(src.r); file != nil && o.Progress != nil {
 		src.onRead = func() {
 			offset, _ := file.Seek(0, io.SeekCurrent) // An error only stops the progress reports.
-			in.advance(offset, size)
+			in.progress.advance(offset, size)
 		}
 	}
 	if isTopic {
 		// A scan can take long, so a wrong key encoding must not make it fail halfway.
 		in.keepKeys() // A scan is saved before its keys are encoded.
-		in.format, in.layout = topicFormat.name, topicFormat.layout()
+		in.origin.format, in.origin.layout = topicFormat.name, topicFormat.layout()
 		return in, topicFormat, nil
 	}
 	f, err := in.chooseFormat(src, extension(name))
@@ -329,9 +329,9 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 		return nil, f, err
 	}
 	src.memory = o.Memory // The sample has a fixed size.
-	in.format, in.layout = f.name, f.layout()
+	in.origin.format, in.origin.layout = f.name, f.layout()
 	// Only a guess from the content can be blamed for a bad line, so only then do errors suggest another format.
-	in.guessed = in.reason != "" && in.reason != byName
+	in.origin.guessed = in.origin.reason != "" && in.origin.reason != byName
 	return in, f, nil
 }
 
@@ -386,7 +386,7 @@ func Samples(r io.Reader, name string, o Options, use func(Sample) error) ([]fin
 	if !f.hasPartitions {
 		return nil, &ReadError{
 			Name: src.name, Problem: "no key,partition pairs",
-			Fix: fmt.Sprintf("it has %s; pass lines such as user-7,3 or the output of kcat -f '%%p %%k\\n'", in.layout),
+			Fix: fmt.Sprintf("it has %s; pass lines such as user-7,3 or the output of kcat -f '%%p %%k\\n'", in.origin.layout),
 		}
 	}
 	if err := in.run(src, f); err != nil {
@@ -396,7 +396,7 @@ func Samples(r io.Reader, name string, o Options, use func(Sample) error) ([]fin
 	if in.rows == 0 {
 		return nil, &ReadError{Name: src.name, Problem: "no key,partition pairs", Fix: "pass lines such as user-7,3"}
 	}
-	return in.findings, nil
+	return in.log.findings, nil
 }
 
 const partitionFix = "want a non-negative integer"

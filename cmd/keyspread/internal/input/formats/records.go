@@ -48,7 +48,7 @@ func readRecords(src *source, in *collector) error {
 	if in.timeline != nil {
 		in.timeline.Fine = true
 	}
-	in.serialized = in.derived == nil // Any other key still needs an encoding.
+	in.facts.serialized = in.derived == nil // Any other key still needs an encoding.
 	var total int64
 	var values keyValues
 	var buffer []byte
@@ -83,7 +83,7 @@ func readRecords(src *source, in *collector) error {
 	if err != nil {
 		return err
 	}
-	in.scan = scan
-	in.sources = []profile.Source{{Name: in.name, Records: total, Scan: scan}}
+	in.facts.scan = scan
+	in.facts.sources = []profile.Source{{Name: in.log.name, Records: total, Scan: scan}}
 	return nil
 }

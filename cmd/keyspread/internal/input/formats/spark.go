@@ -48,29 +48,29 @@ type sparkSummary struct {
 }
 
 func readSpark(src *source, in *collector) error {
-	text, err := src.readAll(in.Memory)
+	text, err := src.readAll(in.given.Memory)
 	if err != nil {
 		return err
 	}
 	if in.Times == Replay {
-		return errNotTrace(in.name)
+		return errNotTrace(in.log.name)
 	}
 	var s sparkSummary
 	var p *profile.Profile
 	if err = json.Unmarshal(text, &s); err == nil {
-		p, err = s.profile(in.name)
+		p, err = s.profile(in.log.name)
 	}
 	if err != nil {
-		return &ReadError{Name: in.name, Problem: err.Error(), Err: err,
+		return &ReadError{Name: in.log.name, Problem: err.Error(), Err: err,
 			Fix: "the file is truncated or damaged: copy it again, or rerun the Spark job"}
 	}
 	// A second collector detects the client, because the pairs are not part of the load.
-	pairs := newCollector(in.name, Options{Stated: in.Stated})
+	pairs := newCollector(in.log.name, Options{Stated: in.given.Stated})
 	if in.onSample != nil {
 		pairs = in
 	}
-	pairs.scan, pairs.serialized = s.Scan, s.Scan != nil
-	if pairs.serialized {
+	pairs.facts.scan, pairs.facts.serialized = s.Scan, s.Scan != nil
+	if pairs.facts.serialized {
 		pairs.keepKeys()
 	}
 	for _, pair := range s.Pairs {
@@ -93,7 +93,7 @@ func readSpark(src *source, in *collector) error {
 		// The pairs are only a sample, so their misplaced share is scaled up to all records.
 		fit.misplaced = int64(float64(fit.misplaced) / float64(pairs.rows) * float64(s.Records))
 		p.Producer = fit.saved(sample.Observed)
-		in.window = fit.window
+		in.facts.window = fit.window
 	}
 	return in.addProfile(p)
 }

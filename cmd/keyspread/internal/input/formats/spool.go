@@ -110,17 +110,17 @@ func (o *Options) reopenable(r io.Reader) io.Reader {
 
 // mayReadAgain reports whether the columns of a table leave a question that only another pass can answer.
 func (in *collector) mayReadAgain() bool {
-	return in.format == Parquet || in.measures != nil || in.weigher != nil || len(in.timeColumns) > 1 || in.dayAndMonth.guessed ||
+	return in.origin.format == Parquet || in.measures != nil || in.weigher != nil || len(in.timeColumns) > 1 || in.dayAndMonth.guessed ||
 		in.canIgnoreTimes() && in.timeline != nil && len(in.timeline.Records) > 0
 }
 
 // restarted returns the options for a pass that replaces this one, and that does not repeat its remarks.
 func (in *collector) restarted() Options {
-	o, said := in.given, slices.Clone(in.notes)
+	o, said := in.given, slices.Clone(in.log.notes)
 	o.Progress = nil
 	o.Note = func(line string) {
 		if !slices.Contains(said, line) {
-			in.note(line)
+			in.log.note(line)
 		}
 	}
 	return o

@@ -141,7 +141,7 @@ func (in *collector) settleKey(t table) {
 // keyedBy returns [Input.KeyedBy] after reading. The argument is Columns.Key before any column was inferred.
 func (in *collector) keyedBy(stated string) string {
 	name := in.Columns.Key
-	if in.Redacted {
+	if in.given.Redacted {
 		name = stated
 	}
 	couldBeKey := func(column string) bool {
@@ -153,11 +153,11 @@ func (in *collector) keyedBy(stated string) string {
 		return in.keyPart.name
 	case in.derived != nil:
 		return cmp.Or(in.derived.Field(), in.derived.String())
-	case in.scan != nil:
-		return in.scan.KeyField
-	case in.sources != nil && !in.Redacted:
+	case in.facts.scan != nil:
+		return in.facts.scan.KeyField
+	case in.facts.sources != nil && !in.given.Redacted:
 		var saved []string
-		for _, source := range in.sources {
+		for _, source := range in.facts.sources {
 			saved = append(saved, source.KeyedBy)
 		}
 		slices.Sort(saved)
@@ -265,7 +265,7 @@ func (in *collector) countDerived(r *row, key []byte, hint traffic.Hint, at int6
 		d.untimed++
 	}
 	if (r.counted || in.reading.doubted) && (!d.onlyJoins || d.timeField >= 0) {
-		d.labels.Shrink(in.Memory.ForKeys() / 2)       // The keys and the trace leave no room for a third full share.
+		d.labels.Shrink(in.given.Memory.ForKeys() / 2) // The keys and the trace leave no room for a third full share.
 		_ = d.labels.Add(r.rawKey(), r.records, 0, "") // The same records have fitted the counter of the keys.
 	}
 	return nil
@@ -316,12 +316,12 @@ func (in *collector) checkTemplate(f format) error {
 	case d == nil && in.keyPart == nil:
 	case f.loadsOnly || f.name == ProfileFormat || f.name == Spark:
 		return &ReadError{
-			Name: in.name, Problem: fmt.Sprintf("the key %s needs records, but there is only a summary", in.given.Columns.Key),
+			Name: in.log.name, Problem: fmt.Sprintf("the key %s needs records, but there is only a summary", in.given.Columns.Key),
 			Fix: "give the topic or an export of its keys, or remove --key",
 		}
 	case in.onSample != nil && d != nil && d.Draws() > 1:
 		return &ReadError{
-			Name: in.name, Problem: fmt.Sprintf("the random key %s cannot explain the partitions", d),
+			Name: in.log.name, Problem: fmt.Sprintf("the random key %s cannot explain the partitions", d),
 			Fix: "select the key that the producer sent",
 		}
 	}
@@ -334,7 +334,7 @@ func (in *collector) checkBucket() error {
 	// The hours 0 to 23 would pass for seconds, and a whole day would then fit into one window.
 	if d != nil && d.timeField >= 0 && d.namedBucket() > 0 && in.period() == 0 {
 		return &ReadError{
-			Name: in.name, Problem: fmt.Sprintf("the times in %s are not whole minutes", quote(d.Fields()[d.timeField])),
+			Name: in.log.name, Problem: fmt.Sprintf("the times in %s are not whole minutes", quote(d.Fields()[d.timeField])),
 			Fix: "export each period with its date, as in 2026-03-01T07:00:00Z",
 		}
 	}
@@ -346,16 +346,16 @@ func (in *collector) checkBucket() error {
 		if in.fieldNames != nil {
 			fix = "the fields are " + quoteList(in.fieldNames, shownColumns) + "; if one is the time, add --columns time=NAME"
 		}
-		return &ReadError{Name: in.name, Problem: fmt.Sprintf("the key %s needs the field time, which is missing", d), Fix: fix}
+		return &ReadError{Name: in.log.name, Problem: fmt.Sprintf("the key %s needs the field time, which is missing", d), Fix: fix}
 	}
 	if period := time.Duration(in.period()) * time.Second; in.counts.present && period > 0 && d.Bucket()%period != 0 {
 		length := units.Duration(period)
 		return &ReadError{
-			Name: in.name, Problem: fmt.Sprintf("the buckets of the key %s divide the periods of %s that are counted", d, length),
+			Name: in.log.name, Problem: fmt.Sprintf("the buckets of the key %s divide the periods of %s that are counted", d, length),
 			Fix: fmt.Sprintf("use {time/%s} or a multiple, or export shorter periods", length),
 		}
 	}
-	in.warnOfRows(MissingValues, d.untimed, missingTime)
+	in.log.warnOfRows(MissingValues, d.untimed, missingTime)
 	return nil
 }
 
@@ -364,7 +364,7 @@ func (in *collector) keyBucket() time.Duration {
 	d := in.derived
 	switch {
 	case d == nil:
-		return savedBucket(in.sources)
+		return savedBucket(in.facts.sources)
 	case d.timeField >= 0 && in.timeline != nil:
 		return time.Duration(max(1, in.period())) * time.Second // All steps below a minute are judged alike.
 	}

@@ -82,19 +82,19 @@ func (in *collector) hasOnlyTotals(keys *keytable.Table) bool {
 
 // canIgnoreTimes reports whether the caller has a use for the input if its times cannot be read.
 func (in *collector) canIgnoreTimes() bool {
-	return in.SharesOnly && in.given.Columns.Time == "" && !in.needsTimes() && in.keyBucket() == 0
+	return in.given.SharesOnly && in.given.Columns.Time == "" && !in.needsTimes() && in.keyBucket() == 0
 }
 
 // loadWithoutTimes reads the input again after a fault in its times, which becomes a blocker.
 func (in *collector) loadWithoutTimes(fault *ReadError) (*Input, error) {
 	o := in.restarted()
 	o.Times = NoTimes
-	input, err := loadAgain(in.name, o)
+	input, err := loadAgain(in.log.name, o)
 	if err != nil {
 		return nil, fault
 	}
 	f := finding.Finding{
-		Code: UnreadableTimes, Severity: finding.Blocker, Subject: in.name, Count: int64(fault.Line),
+		Code: UnreadableTimes, Severity: finding.Blocker, Subject: in.log.name, Count: int64(fault.Line),
 		Description: fault.Problem, Without: in.timeFlag(noColumn),
 	}
 	input.Findings = append(input.Findings, f)
@@ -168,7 +168,7 @@ func (in *collector) settleTime(t *traffic.Traffic) (*collector, *traffic.Traffi
 		}
 		rivals = append(rivals, candidate)
 	}
-	best.Note = in.Note
+	best.log.say = in.log.say
 	best.otherTimes = otherTimes{keys: best.traffic.Keys, readings: others}
 	best.conclude(rivals, agree)
 	return best.collector, best.traffic
@@ -188,8 +188,8 @@ func (in *collector) reread(candidate int) (_ *timeReading, possible bool) {
 	defer file.Close()
 	o.Note, o.Progress = nil, nil
 	o.Times = in.Times
-	src := newSource(file, in.name, bufferSize)
-	again, f, err := begin(src, in.name, o, nil)
+	src := newSource(file, in.log.name, bufferSize)
+	again, f, err := begin(src, in.log.name, o, nil)
 	if err != nil {
 		return nil, false
 	}
@@ -222,8 +222,8 @@ func (r *timeReading) conclude(rivals []timeCandidate, agree bool) {
 			r.otherTimes.readings = append(r.otherTimes.readings, timed.traffic)
 		}
 		if rivals != nil {
-			r.note(fmt.Sprintf("%s: the column %s may not be the time, and is not used; if it is the time, use %s",
-				r.name, quote(rivals[0].selector), r.timeFlag(rivals[0].selector)))
+			r.log.note(fmt.Sprintf("%s: the column %s may not be the time, and is not used; if it is the time, use %s",
+				r.log.name, quote(rivals[0].selector), r.timeFlag(rivals[0].selector)))
 		}
 	}
 	var flags []string
@@ -237,7 +237,7 @@ func (r *timeReading) conclude(rivals []timeCandidate, agree bool) {
 	r.otherTimes.question = f
 	if !agree {
 		r.otherTimes.readings = nil
-		r.findings = append(r.findings, f)
+		r.log.findings = append(r.log.findings, f)
 	}
 }
 
@@ -266,14 +266,14 @@ func (r *timeReading) agrees(other *timeReading) bool {
 	}
 	// The times give the peak and mean rates, unless the user has stated the peak. A reading without times gives no rate,
 	// and so no wrong one.
-	givesRates := r.Rate == 0 && !r.SharesOnly && other.timeline != nil
+	givesRates := r.given.Rate == 0 && !r.given.SharesOnly && other.timeline != nil
 	sameRates := alike(r.peak.Rate, other.peak.Rate) && alike(float64(r.span), float64(other.span))
 	return slices.EqualFunc(r.peak.Imbalances, other.peak.Imbalances, alike) && (sameRates || !givesRates)
 }
 
 // busiest returns a number in proportion to the load of today's busiest partition, after measure.
 func (r *timeReading) busiest() float64 {
-	return r.peak.Imbalances[0] * cmp.Or(r.Rate, r.peak.Rate)
+	return r.peak.Imbalances[0] * cmp.Or(r.given.Rate, r.peak.Rate)
 }
 
 // manyPartitions stands for the counts that a plan may choose. On so many, the burst of a key shows even if that key
@@ -285,12 +285,12 @@ func (r *timeReading) measure() (err error) {
 	if r.peak.Imbalances != nil {
 		return nil
 	}
-	topic := r.Stated.Topic()
+	topic := r.given.Stated.Topic()
 	topic.Partitions = usualPartitions
-	if len(r.Stated.Partitions) > 0 {
-		topic.Partitions = r.Stated.Partitions[0]
+	if len(r.given.Stated.Partitions) > 0 {
+		topic.Partitions = r.given.Stated.Partitions[0]
 	}
-	r.peak, err = placement.PeakOf(r.keysAndTimes(), topic, r.Windows, manyPartitions)
+	r.peak, err = placement.PeakOf(r.keysAndTimes(), topic, r.given.Windows, manyPartitions)
 	return err
 }
 
@@ -308,12 +308,12 @@ func (in *collector) reportTime(chosen string, candidates []timeCandidate) {
 			others = append(others, c.selector)
 		}
 	}
-	text := fmt.Sprintf("%s: using the column %s as the time", in.name, quote(chosen))
+	text := fmt.Sprintf("%s: using the column %s as the time", in.log.name, quote(chosen))
 	if others == nil {
-		in.note(text + "; to ignore it, use " + in.timeFlag(noColumn))
+		in.log.note(text + "; to ignore it, use " + in.timeFlag(noColumn))
 		return
 	}
-	in.note(fmt.Sprintf("%s, and not %s; select another as in %s", text, quoteList(others, shownColumns), in.timeFlag(others[0])))
+	in.log.note(fmt.Sprintf("%s, and not %s; select another as in %s", text, quoteList(others, shownColumns), in.timeFlag(others[0])))
 }
 
 // timeFlag returns the user's --columns with the given time.

@@ -214,7 +214,7 @@ func (in *collector) inferTime(t table) {
 	if c.Time != "" || len(t.rows) < 2 {
 		return
 	}
-	list := t.timeCandidates(in.reading, func(column int) string { return in.selectorOf(header, column) })
+	list := t.timeCandidates(in.reading, func(column int) string { return in.origin.selectorOf(header, column) })
 	named, isSuspect := t.suspectTime(in.reading)
 	if isSuspect = isSuspect && in.Times != Replay; isSuspect {
 		list = append(list, named)
@@ -234,7 +234,7 @@ func (in *collector) inferTime(t table) {
 	case in.timeColumn < len(list):
 		in.timeColumns = list
 		c.Time = list[in.timeColumn].selector
-		if in.format != NDJSON {
+		if in.origin.format != NDJSON {
 			c.Time = Columns{Time: c.Time}.resolve(header).Time
 		}
 	}

@@ -53,7 +53,7 @@ func (in *collector) resolve(input *Input) error {
 			return err
 		}
 	}
-	if err := in.removeWindows(t, cmp.Or(f.window, in.window)); err != nil {
+	if err := in.removeWindows(t, cmp.Or(f.window, in.facts.window)); err != nil {
 		return err
 	}
 	if t.Observed != nil { // A remainder has no observed partitions, but the topic keeps its count.
@@ -64,13 +64,13 @@ func (in *collector) resolve(input *Input) error {
 	}
 	// A timeline has only the hottest keys of each bucket, so even a plan would average the others.
 	if t.KeyBucket > 0 && t.Trace == nil {
-		averaged := finding.Finding{Code: finding.TimeBucket, Severity: finding.Blocker, Duration: t.KeyBucket, Subject: in.name}
+		averaged := finding.Finding{Code: finding.TimeBucket, Severity: finding.Blocker, Duration: t.KeyBucket, Subject: in.log.name}
 		t.Findings = append(t.Findings, averaged)
 	}
 	t.Findings = append(in.savedFindings(), t.Findings...)
 	// The profile is made before the keys are encoded. If the encoding then fails, a long scan can still be saved.
 	input.Profile = in.toProfile(t, f)
-	if in.sources == nil {
+	if in.facts.sources == nil {
 		input.Profile.Sources[0].KeyedBy = input.KeyedBy
 	}
 	input.Detected = f.detected
@@ -85,17 +85,17 @@ func (in *collector) resolve(input *Input) error {
 	}
 	if t.Observed != nil {
 		in.explain(input, f)
-		if in.Newest {
+		if in.given.Newest {
 			input.Newest = in.placedNewest()
 		}
 	}
-	t.Findings = finding.Merge(in.findings, t.Findings, in.assumptions(input, f), traffic.KeyFindings(t.Keys))
+	t.Findings = finding.Merge(in.log.findings, t.Findings, in.assumptions(input, f), traffic.KeyFindings(t.Keys))
 	return nil
 }
 
 // emptyToNull counts the records with the empty key as records without a key.
 func (in *collector) emptyToNull(t *traffic.Traffic) error {
-	in.findings = slices.DeleteFunc(in.findings, func(f finding.Finding) bool {
+	in.log.findings = slices.DeleteFunc(in.log.findings, func(f finding.Finding) bool {
 		return f.Code == MaybeNull && f.Other == ""
 	})
 	counter := traffic.NewCounter()
@@ -152,28 +152,28 @@ func replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (in
 
 // savedFindings returns the findings of a scan or a profile, except those that the options have settled.
 func (in *collector) savedFindings() []finding.Finding {
-	return slices.DeleteFunc(profile.Findings(in.sources), func(f finding.Finding) bool {
-		return f.Code == IntegerKeys && in.Stated.Encoding != nil ||
-			f.Code == DecoratedKeys && in.Stated.keysAreExact() ||
+	return slices.DeleteFunc(profile.Findings(in.facts.sources), func(f finding.Finding) bool {
+		return f.Code == IntegerKeys && in.given.Stated.Encoding != nil ||
+			f.Code == DecoratedKeys && in.given.Stated.keysAreExact() ||
 			f.Code == finding.UnevenNullKeys && in.Columns.Partition == noColumn
 	})
 }
 
 func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
-	p := &profile.Profile{Keys: t.Keys, Encoding: in.encoding, Timeline: t.Timeline, Sources: in.sources}
+	p := &profile.Profile{Keys: t.Keys, Encoding: in.encoding, Timeline: t.Timeline, Sources: in.facts.sources}
 	if p.Sources == nil {
 		records, _ := t.Keys.Total()
-		p.Sources = []profile.Source{{Name: strings.ToValidUTF8(in.name, "\uFFFD"), Records: records}}
+		p.Sources = []profile.Source{{Name: strings.ToValidUTF8(in.log.name, "\uFFFD"), Records: records}}
 	}
 	source := &p.Sources[0]
 	source.KeyBucketMillis = t.KeyBucket.Milliseconds()
 	if in.derived != nil {
 		source.Template = in.derived.String()
 	}
-	source.Findings = finding.Merge(source.Findings, in.findings)
+	source.Findings = finding.Merge(source.Findings, in.log.findings)
 	// The digits of 42 hash differently from the 8 bytes that LongSerializer writes. The type of a column in Parquet or
 	// JSON does not tell which the producer sends.
-	if in.integerKeys() && in.Stated.Encoding == nil && !f.detected {
+	if in.integerKeys() && in.given.Stated.Encoding == nil && !f.detected {
 		source.Findings = append(source.Findings, finding.Finding{Code: IntegerKeys})
 	}
 	if t.Observed != nil {
@@ -186,23 +186,23 @@ func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
 // selectTopic fills in the settings that are not stated.
 func (in *collector) selectTopic(input *Input, f fit) (err error) {
 	topic := &input.Topic
-	if in.scan != nil {
-		topic.Partitions = max(topic.Partitions, in.scan.Partitions)
+	if in.facts.scan != nil {
+		topic.Partitions = max(topic.Partitions, in.facts.scan.Partitions)
 		if f.Client == nil {
-			f.Client, _ = partition.Lookup(in.scan.Client) // It stays nil if the scan has not found one.
+			f.Client, _ = partition.Lookup(in.facts.scan.Client) // It stays nil if the scan has not found one.
 		}
 	}
-	if in.Stated.Clients == nil {
+	if in.given.Stated.Clients == nil {
 		topic.Client = cmp.Or(f.Client, topic.Client)
 	}
 	switch {
-	case in.Stated.Encoding != nil:
-	case in.serialized:
+	case in.given.Stated.Encoding != nil:
+	case in.facts.serialized:
 		topic.Encoding, err = in.serialization(input.Traffic)
-	case in.scan != nil:
-		topic.Encoding, _ = partition.ParseKeyEncoding(in.scan.KeyEncoding) // It is raw if none was saved.
-		if in.Resolve != nil {
-			topic.Encoding, err = in.Resolve(topic.Encoding)
+	case in.facts.scan != nil:
+		topic.Encoding, _ = partition.ParseKeyEncoding(in.facts.scan.KeyEncoding) // It is raw if none was saved.
+		if in.given.Resolve != nil {
+			topic.Encoding, err = in.given.Resolve(topic.Encoding)
 		}
 	default:
 		topic.Encoding = f.Encoding
@@ -212,7 +212,7 @@ func (in *collector) selectTopic(input *Input, f fit) (err error) {
 
 // serialization returns the encoding of a topic's own keys. Binary keys that cannot be decoded get [partition.Hex].
 func (in *collector) serialization(t *traffic.Traffic) (partition.KeyEncoding, error) {
-	saved, err := partition.ParseKeyEncoding(in.scan.KeyEncoding)
+	saved, err := partition.ParseKeyEncoding(in.facts.scan.KeyEncoding)
 	if _, needsSchema := saved.Schema(); err == nil && !needsSchema && saved != partition.Hex {
 		return saved, nil
 	}
@@ -227,9 +227,9 @@ func (in *collector) serialization(t *traffic.Traffic) (partition.KeyEncoding, e
 	var seen []partition.KeyEncoding
 	// Every key is checked, and not a sample. The schema ID is part of the hashed bytes, so a second ID can put the
 	// same logical key on another partition.
-	for i := 0; i < t.Keys.Len() && in.KeySchema != nil; i++ {
+	for i := 0; i < t.Keys.Len() && in.given.KeySchema != nil; i++ {
 		if key := t.Keys.Key(i); len(key) > 0 {
-			e, err := in.KeySchema(key)
+			e, err := in.given.KeySchema(key)
 			if err != nil {
 				return e, err
 			}
@@ -253,7 +253,7 @@ func (in *collector) encode(input *Input) error {
 	if encoding == in.encoding {
 		return nil
 	}
-	if in.serialized {
+	if in.facts.serialized {
 		_, err := t.Keys.Decode(encoding)
 		return err
 	}
@@ -262,7 +262,7 @@ func (in *collector) encode(input *Input) error {
 	case err == nil:
 		t.Keys = keys
 		return nil
-	case in.scan != nil:
+	case in.facts.scan != nil:
 		return fmt.Errorf("%w; choose another key encoding than %v", err, encoding)
 	}
 	return fmt.Errorf("most keys match key encoding %v, but %w; remove such keys from the input", encoding, err)
@@ -273,19 +273,19 @@ func (in *collector) encode(input *Input) error {
 func (in *collector) explain(input *Input, f fit) {
 	t, topic := input.Traffic, input.Topic
 	o := t.Observed
-	o.WhatIf = in.Stated.WhatIf
+	o.WhatIf = in.given.Stated.WhatIf
 	o.Misplaced = f.misplaced
 	o.GrownFrom = f.grownFrom
 	if f.known {
 		o.Producer = &partition.Topic{Client: f.Client, Encoding: f.Encoding, Partitions: o.Partitions}
-		if in.serialized || f.Encoding.Equal(topic.Encoding) {
+		if in.facts.serialized || f.Encoding.Equal(topic.Encoding) {
 			o.Producer.Encoding = topic.Encoding // Only this one has a codec.
 		}
 	}
-	if f.detected && in.serialized {
-		in.note(fmt.Sprintf("%s: detected the partitioner of %s, on %s", in.name, f.Client.Name, units.Plural(o.Partitions, "partition")))
+	if f.detected && in.facts.serialized {
+		in.log.note(fmt.Sprintf("%s: detected the partitioner of %s, on %s", in.log.name, f.Client.Name, units.Plural(o.Partitions, "partition")))
 	} else if f.detected {
-		in.note(fmt.Sprintf("%s: detected the partitioner of %s, the key encoding %v and %s", in.name, f.Client.Name, f.Encoding,
+		in.log.note(fmt.Sprintf("%s: detected the partitioner of %s, the key encoding %v and %s", in.log.name, f.Client.Name, f.Encoding,
 			units.Plural(o.Partitions, "partition")))
 	}
 
@@ -297,24 +297,24 @@ func (in *collector) explain(input *Input, f fit) {
 	} else if !stray || o.Misplaced > 0 {
 		t.Findings = append(t.Findings, splitKeys(t, topic.Encoding)...)
 	}
-	if counts := in.Stated.Partitions; len(counts) > 0 && !slices.Contains(counts, o.Partitions) {
+	if counts := in.given.Stated.Partitions; len(counts) > 0 && !slices.Contains(counts, o.Partitions) {
 		add(finding.Finding{Code: OtherCount, Count: int64(counts[0]), Partitions: o.Partitions})
 	}
-	if in.scan != nil {
+	if in.facts.scan != nil {
 		return // A scan knows what it has read.
 	}
 	for _, l := range o.Loads {
 		total -= l.Records
 	}
 	if total > 0 {
-		add(finding.Finding{Code: MissingValues, Subject: in.name, Count: total, Variant: missingPartition})
+		add(finding.Finding{Code: MissingValues, Subject: in.log.name, Count: total, Variant: missingPartition})
 	}
 	// kcat -p 0 exports one partition, which looks like a topic with only one partition.
 	if o.Partitions == 1 {
-		add(finding.Finding{Code: MissingPartitions, Subject: in.name, Partitions: 1})
+		add(finding.Finding{Code: MissingPartitions, Subject: in.log.name, Partitions: 1})
 	}
 	if missing := o.Partitions - len(o.Loads); missing > 0 {
-		gap := finding.Finding{Code: MissingPartitions, Subject: in.name, Count: int64(missing), Partitions: o.Partitions}
+		gap := finding.Finding{Code: MissingPartitions, Subject: in.log.name, Count: int64(missing), Partitions: o.Partitions}
 		// With few keys, hashing leaves partitions empty. With many keys, an empty partition means that the export has
 		// left it out, together with any hot key on it. This probability blocks at most one complete export in 10,000.
 		const implausible = 1e-4
@@ -364,9 +364,9 @@ func splitKeys(t *traffic.Traffic, encoding partition.KeyEncoding) []finding.Fin
 func (in *collector) assumptions(input *Input, f fit) (list []finding.Finding) {
 	t, topic := input.Traffic, input.Topic
 	fits := t.Observed != nil && t.Observed.Stray(f.misplaced)
-	if in.Stated.Clients == nil && !f.detected {
-		replaced := in.scan != nil && !in.serialized
-		if replaced && in.scan.Client == "" || fits && (in.scan != nil || topic.Client != java()) {
+	if in.given.Stated.Clients == nil && !f.detected {
+		replaced := in.facts.scan != nil && !in.facts.serialized
+		if replaced && in.facts.scan.Client == "" || fits && (in.facts.scan != nil || topic.Client != java()) {
 			list = append(list, finding.Finding{Code: AssumedClient, Subject: topic.Client.Name})
 		}
 	}

@@ -29,7 +29,7 @@ func (in *collector) windows() (list []window) {
 	sizes := []int{8, 12, 16}
 	encodings := []partition.KeyEncoding{in.encoding}
 	// The suffix is binary, so a text export is likely to have the key in hex or base64.
-	if in.Stated.Encoding == nil && in.scan == nil {
+	if in.given.Stated.Encoding == nil && in.facts.scan == nil {
 		encodings = append(encodings, partition.Hex, partition.Base64)
 	}
 	for _, encoding := range encodings {
@@ -142,9 +142,9 @@ func (in *collector) removeWindows(t *traffic.Traffic, w window) error {
 	if w.size == 0 {
 		return nil
 	}
-	in.findings = append(in.findings, finding.Finding{Code: WindowedKeys, Count: int64(w.size)})
+	in.log.findings = append(in.log.findings, finding.Finding{Code: WindowedKeys, Count: int64(w.size)})
 	if f, sampled := finding.Find(traffic.KeyFindings(t.Keys), finding.SampledKeys); sampled {
-		in.findings = append(in.findings, f)
+		in.log.findings = append(in.log.findings, f)
 	}
 	counter := traffic.NewCounter()
 	return in.replaceKeys(t, counter, func(i int) (index int, err error) {
