@@ -2,16 +2,14 @@ package formats
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
 )
 
 // A row is one parsed input record.
 type row struct {
-	key     []byte     // before key encoding; under a template, see [collector.label]
+	key     []byte     // before key encoding; under a template, see [keyBuilder.label]
 	values  *keyValues // nil without a template
 	tenant  []byte
 	records int64
@@ -85,7 +83,7 @@ func (t *rowFacts) merge(other *rowFacts) {
 }
 
 // integerKeys reports whether all keys have an integer type.
-func (in *collector) integerKeys() bool { return in.integers && !in.strings && in.derived == nil }
+func (in *collector) integerKeys() bool { return in.integers && !in.strings && in.keys.derived == nil }
 
 func (t *rowFacts) noteTopic(name []byte) {
 	switch {
@@ -168,66 +166,18 @@ func (b *batch) setField(r *row, column role, text []byte, null bool) (readErr *
 	return readErr
 }
 
-// findKeys derives and encodes the keys of a batch and looks them up. It is safe for concurrent use.
+// findKeys builds the keys of a batch and looks them up. It is safe for concurrent use.
 func (in *collector) findKeys(b *batch) {
-	if in.derived != nil {
-		in.collectValues(b)
-	}
-	// Totals and rounded numbers are recognised by their text, so this comes before the encoding. The label Total would
-	// not be a valid int64 key.
-	for i := range b.rows {
-		r := &b.rows[i]
-		if r.counted && r.err == nil {
-			in.classify(r)
-		}
-		if r.values == nil && isRounded(r.key) || r.values != nil && slices.ContainsFunc(r.values.Fields, isRounded) {
-			b.rounded += r.records
-		}
-	}
-	if in.keyPart != nil {
-		in.takeKeyParts(b)
-	}
-	if in.checksUTF8() {
-		b.checkUTF8()
-	}
-	if in.encoding != partition.Raw || in.derived != nil {
-		var buffer []byte
-		for i := range b.rows {
-			var key []byte
-			if r := &b.rows[i]; r.err == nil && !r.isSum {
-				if key, r.err = in.keyOf(buffer, r); key != nil {
-					buffer = key
-					key = b.keep(key)
-				}
-				if r.isRest && r.err != nil { // Other is not an int64.
-					key, r.err, r.isNoKey = r.key, nil, true
-				}
-			}
-			b.encoded = append(b.encoded, key)
-		}
-	}
+	in.keys.build(b)
+	in.find(b)
+}
+
+// find looks up the keys of a batch. It is safe for concurrent use.
+func (in *collector) find(b *batch) {
 	b.hints = slices.Grow(b.hints, len(b.rows))[:len(b.rows)]
 	// All workers search the one shared table, and leave hints that make counting cheap. A table for each worker would
 	// multiply the memory, and the sample under --memory would depend on the number of cores.
 	in.finder.Load().Find(b.hints, func(i int) (key, tenant []byte) { return b.key(i), b.rows[i].tenant })
-}
-
-// encodeKey returns the bytes of a key, which may overwrite buffer. The null key stays nil.
-func (in *collector) encodeKey(buffer, text []byte) ([]byte, *ReadError) {
-	if text == nil || in.encoding == partition.Raw {
-		return text, nil
-	}
-	if in.encoding == partition.Int32 || in.encoding == partition.Int64 {
-		text, _, _ = undress(text)
-	}
-	key, err := in.encoding.AppendKey(buffer[:0], string(text))
-	if err != nil {
-		return nil, &ReadError{
-			Field: keyColumn, Text: quote(text), Problem: err.Error(), Err: err,
-			Fix: fmt.Sprintf("the key encoding is %s: choose the encoding that matches the keys", in.encoding),
-		}
-	}
-	return key, nil
 }
 
 // addBatch counts the rows of the next batch. It calls locate to add the position to the error of a bad row.

@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
@@ -24,8 +23,7 @@ type collector struct {
 	mayHaveCount bool    // the input has ignored columns and no count column
 	unixTimes    bool    // an unambiguous time has been read; see checkTime
 
-	encoding partition.KeyEncoding // applied to the keys while they are counted
-	rows     int64                 // counted so far; excludes the header, blank lines and skipped lines
+	rows int64 // counted so far; excludes the header, blank lines and skipped lines
 
 	counter  *traffic.Counter
 	finder   atomic.Pointer[traffic.Finder] // knows the keys up to the last batch
@@ -35,11 +33,9 @@ type collector struct {
 	onSample func(Sample) error             // if set, receives the rows instead of the counter
 	fatal    error                          // an error that SkipBad cannot skip
 
-	derived    *derivedKey     // nil unless a template builds the key
 	labels     *keytable.Table // what derived has counted, after the last row; see listedKeys
 	fieldNames []string        // the header, if there is one
 	keyed      keyedRows
-	keyPart    *cellPart  // nil unless the key is a part of its column
 	spellings  []spelling // by field of the key
 
 	reading  reading   // of a table
@@ -77,18 +73,18 @@ type collector struct {
 	badLines int        // number of bad lines after the SkipBad allowance ran out
 
 	rowFacts
-	emptyKeys   int // rows whose key may be null or empty
 	noPartition int // rows that Samples skipped because they have no partition
 
 	log      remarks
 	progress progress
 	origin   origin
 	facts    topicFacts
+	keys     keyBuilder
 }
 
 func newCollector(name string, o Options) *collector {
 	in := &collector{
-		Options: o, given: o, encoding: o.Stated.Topic().Encoding, counter: traffic.NewCounter(),
+		Options: o, given: o, counter: traffic.NewCounter(),
 		sumRows: map[string]int64{},
 		totals:  profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}, groups: map[string]*savedGroup{}},
 	}
@@ -104,11 +100,9 @@ func newCollector(name string, o Options) *collector {
 	}
 	in.log = remarks{name: name, say: o.Note}
 	in.progress = progress{step: o.Progress}
+	in.keys = newKeyBuilder(&in.given, &in.origin)
 	return in
 }
-
-// keepKeys counts the keys as they are, whatever encoding is stated.
-func (in *collector) keepKeys() { in.encoding = partition.Raw }
 
 // reportFormat tells the user what was guessed: the role of a column, or the meaning of fields that have no names.
 func (in *collector) reportFormat() {
@@ -128,11 +122,6 @@ func (in *collector) reportFormat() {
 	default:
 		in.log.note(fmt.Sprintf("%s: assuming %s; if that is wrong, add a header", in.log.name, in.origin.layout))
 	}
-}
-
-// isNull reports whether an unquoted text is the user's null marker.
-func (in *collector) isNull(text []byte) bool {
-	return in.given.HasNullMarker && string(text) == in.given.NullMarker
 }
 
 // add counts a row with its encoded key. The hint may be zero. The caller adds the position to the error.
@@ -321,14 +310,14 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	} else if keys.Len() == 0 {
 		return nil, in.emptyError("no keys")
 	}
-	if in.keyPart != nil && keys.Len() == 1 && keys.Key(0) == nil { // Null keys would show a perfect balance.
-		return nil, &ReadError{Name: in.log.name, Problem: "the selector " + quote(in.keyPart.name) + " matches no key", Fix: "correct it, or remove it"}
+	if in.keys.part != nil && keys.Len() == 1 && keys.Key(0) == nil { // Null keys would show a perfect balance.
+		return nil, &ReadError{Name: in.log.name, Problem: "the selector " + quote(in.keys.part.name) + " matches no key", Fix: "correct it, or remove it"}
 	}
 	if err := in.checkBucket(); err != nil {
 		return nil, err
 	}
-	if in.derived != nil && in.derived.labels.Len() > 0 {
-		in.labels = in.derived.labels.Table()
+	if in.keys.derived != nil && in.keys.derived.labels.Len() > 0 {
+		in.labels = in.keys.derived.labels.Table()
 	}
 	if in.timeColumns == nil || !in.hasOnlyTotals(keys) { // Otherwise the column describes the keys, and is not used.
 		if readErr := in.checkDates(); readErr != nil {
@@ -414,7 +403,7 @@ func (in *collector) warnOfPartitionNumbers(keys *keytable.Table) {
 	// There is no doubt if the user has chosen the format or the columns, if a header names the key, or if the records
 	// have partitions as well. Numbers that never repeat are a plain list of keys.
 	if in.origin.reason == "" || in.origin.header || in.Columns.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions ||
-		records <= int64(n) || in.derived != nil {
+		records <= int64(n) || in.keys.derived != nil {
 		return
 	}
 	var texts []string

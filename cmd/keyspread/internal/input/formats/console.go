@@ -141,7 +141,8 @@ func readConsole(src *source, in *collector) error {
 	}
 	var l consoleLine
 	inValue, continued := false, 0
-	err := readKcat(src, in, func(line []byte, r *row) (bool, *ReadError) {
+	k := &kcatReader{keys: &in.keys}
+	err := k.read(src, in, func(line []byte, r *row) (bool, *ReadError) {
 		l.split(line, layout.separator)
 		// A value can contain line feeds, as pretty-printed JSON does. Every record starts with a label, so a line
 		// without a label continues the previous value.
@@ -159,7 +160,7 @@ func readConsole(src *source, in *collector) error {
 			return false, binaryKey(key)
 		}
 		inValue = offset(line, key)+len(key) < len(line)
-		in.kcatKey(r, key)
+		k.setKey(r, key)
 		r.null = r.null || !in.given.HasNullMarker && string(key) == "null"
 		r.setOffset(l.offset)
 		if readErr := in.readMillis(r, line, l.time); readErr != nil || l.partition == nil {
@@ -388,7 +389,7 @@ func (c *consoleLayout) findKeyByPartition(lines []consoleLine, in *collector) b
 		usable := every(lines, func(l consoleLine) bool {
 			key, ok := l.get(candidate)
 			p, readErr := parsePartition(l.partition)
-			return ok && readErr == nil && detector.Add(string(key), string(key) == "null" || in.isNull(key), p) == nil
+			return ok && readErr == nil && detector.Add(string(key), string(key) == "null" || in.keys.isNull(key), p) == nil
 		})
 		if !usable {
 			continue

@@ -142,7 +142,7 @@ func (in *collector) warnOfTotal(keys *keytable.Table) {
 		key, records = keys.Key(largest), keys.Records(largest)
 		mayBeTotal = keys.Len() > fewRows && 2*records == in.counts.records && maybeTotalLabel.Match(key)
 	}
-	if in.hasOnlyKeys() || !mayBeTotal {
+	if in.keys.sums.hasOnlyKeys() || !mayBeTotal {
 		return
 	}
 	f := finding.Finding{Code: TotalRow, Severity: finding.Blocker, Count: records}
@@ -154,46 +154,6 @@ func (in *collector) warnOfTotal(keys *keytable.Table) {
 	}
 	in.log.warn(f)
 }
-
-// hasOnlyKeys reports whether no row is a sum, because the user says so, or because uniq -c writes none.
-func (in *collector) hasOnlyKeys() bool {
-	return in.given.Totals != nil && len(in.given.Totals) == 0 || in.origin.format == Uniq
-}
-
-// classify marks a row with a count whose label may not be a key.
-func (in *collector) classify(r *row) {
-	isTotal := in.isTotal(r.rawKey())
-	// In a table with times, otherKeys repeats other rows. In any other table, it is a label like (other).
-	repeats := in.reading.hasTimes && string(r.key) == otherKeys
-	r.isRest = !repeats && !in.hasOnlyKeys() && in.given.Coverage != 1 && isRestLabel(r.key)
-	r.isNoKey = r.isRest && isTotal
-	r.isSum = repeats || isTotal && !r.isRest
-}
-
-// isTotal reports whether the user has named the key of a row as that of a total. The key may contain commas.
-func (in *collector) isTotal(key []byte) bool {
-	if len(in.given.Totals) == 0 {
-		return false
-	}
-	label := string(key)
-	if key == nil {
-		label = nullText
-	}
-	return strings.Contains(","+strings.Join(in.given.Totals, ",")+",", ","+label+",")
-}
-
-// otherKeys is the key of a row that sums up the light keys of one time bucket. The SQL query on the reference page
-// on large inputs writes it:
-//
-//	time,key,count
-//	12:00,hot,900
-//	12:00,(other keys),100
-//	,a,60
-//	,b,40
-//
-// The 100 records appear twice: by time for the timeline, and by key for the counts. So the export keeps both the
-// bursts and the long tail, without a row for each key in each bucket.
-const otherKeys = "(other keys)"
 
 // addSum adds a row whose records are also in other rows.
 func (in *collector) addSum(r *row) {

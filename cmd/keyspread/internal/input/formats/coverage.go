@@ -374,7 +374,7 @@ func (in *collector) coverProfile(t *traffic.Traffic) error {
 	source := &in.facts.sources[0]
 	f, _ := finding.Find(source.Findings, finding.Coverage)
 	source.Findings = slices.DeleteFunc(source.Findings, func(saved finding.Finding) bool { return saved == f })
-	restRow := restRowOf(t.Keys, f, in.encoding)
+	restRow := restRowOf(t.Keys, f, in.keys.encoding)
 	f.Count = in.newListing(t.Keys, restRow).keys
 	return in.coverAsStated(t, f, restRow)
 }
@@ -409,7 +409,7 @@ func (in *collector) excessError(f finding.Finding) error {
 
 func (in *collector) addRemainder(t *traffic.Traffic, coverage float64, restRow int) error {
 	// Placeholder keys would spread the remainder over all partitions, although {customer%8} has only eight keys.
-	if d := in.derived; d != nil && !slices.ContainsFunc(d.Fields(), d.Contains) {
+	if d := in.keys.derived; d != nil && !slices.ContainsFunc(d.Fields(), d.Contains) {
 		return fmt.Errorf("the key %s is unknown for the traffic that the table does not list; export all keys", d)
 	}
 	whole, err := withRemainder(*t, coverage, restRow)

@@ -204,7 +204,7 @@ func (d *tableReader) isRecord(b *tableBatch, record *csvRecord) bool {
 	if len(record.fields) != d.width || d.needsValue || bytes.HasPrefix(record.raw, []byte("`")) {
 		return false
 	}
-	if key, quoted := record.field(min(d.columns[keyRole], d.width-1)); len(key) > 0 || quoted || d.in.isNull(nil) {
+	if key, quoted := record.field(min(d.columns[keyRole], d.width-1)); len(key) > 0 || quoted || d.in.keys.isNull(nil) {
 		return true
 	}
 	b.blank++
@@ -247,7 +247,7 @@ func (d *tableReader) start(first *csvRecord, line int) error {
 			header = append(header, part.name)
 		}
 	}
-	d.needsValue = d.columns[countRole] >= 0 || d.columns[timeRole] >= 0 || in.reading.hasTimes
+	d.needsValue = d.columns[countRole] >= 0 || d.columns[timeRole] >= 0 || in.keys.sums.hasTimes
 	in.origin.layout = fmt.Sprintf("%s %s a header: %s", in.origin.format, with, in.describe(d.columns, header))
 	in.reportFormat()
 	if in.timeline == nil {
@@ -404,7 +404,7 @@ func (d *tableReader) setField(b *batch, r *row, role role, record *csvRecord, c
 	if d.decimalCommas != nil && role != keyRole && role != tenantRole && slices.Contains(d.decimalCommas, column) {
 		text = withDecimalPoint(text)
 	}
-	null := string(text) == nullText || d.in.isNull(text)
+	null := string(text) == nullText || d.in.keys.isNull(text)
 	if isPart {
 		text, readErr := part.of(text, null && !quoted, role)
 		return cmp.Or(readErr, b.setField(r, role, text, text == nil))

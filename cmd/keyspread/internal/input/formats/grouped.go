@@ -83,7 +83,6 @@ type reading struct {
 	Columns // the user's, and those that were inferred
 	weighting
 	countSelector string // selects the doubted count, if its name does not
-	hasTimes      bool   // the table has a time column, whether or not it is read
 	inferred      []role // the roles whose columns were guessed, apart from the time and a doubted count
 	shares        shareColumn
 	areRates      bool // the count column has records per unit of time
@@ -341,7 +340,7 @@ func (in *collector) infer(t table) {
 	if count := findName(t.first(), in.Columns.Count); count >= 0 && in.Columns.Count != "" {
 		in.reading.countSelector = in.origin.selectorOf(t.first(), count)
 	}
-	in.reading.hasTimes = in.Columns.has(t.first(), timeRole) || in.Columns.Time != ""
+	in.keys.sums.hasTimes = in.Columns.has(t.first(), timeRole) || in.Columns.Time != ""
 }
 
 // addOther adds a row to the reading in which a doubted column is the count.

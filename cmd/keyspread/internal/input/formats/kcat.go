@@ -16,11 +16,14 @@ import (
 // kcatPKFormat is a partition, a space and a key. Such a line could also be a bare key, so the
 // format is only detected when the caller requires partitions.
 var kcatPKFormat = format{
-	name:          KcatPK,
-	title:         "lines of kcat or rpk",
-	fields:        "partition, key",
-	sniff:         sniffKcatPK,
-	read:          func(src *source, in *collector) error { return readKcat(src, in, in.parseKcatPK) },
+	name:   KcatPK,
+	title:  "lines of kcat or rpk",
+	fields: "partition, key",
+	sniff:  sniffKcatPK,
+	read: func(src *source, in *collector) error {
+		k := &kcatReader{keys: &in.keys}
+		return k.read(src, in, k.parsePK)
+	},
 	hasPartitions: true,
 }
 
@@ -39,7 +42,7 @@ func sniffKcatPK(s sample) (reason string, ok bool) {
 	return "because every line begins with a partition and a space", lines > 0
 }
 
-func (in *collector) parseKcatPK(line []byte, r *row) (bool, *ReadError) {
+func (k *kcatReader) parsePK(line []byte, r *row) (bool, *ReadError) {
 	digits, key := cutNumber(line)
 	if len(key) == 0 || key[0] != ' ' {
 		return false, &ReadError{Column: 1, Problem: "want a partition, a space and a key", Fix: wholeLinesFix}
@@ -47,17 +50,20 @@ func (in *collector) parseKcatPK(line []byte, r *row) (bool, *ReadError) {
 	if readErr := r.setPartition(line, digits); readErr != nil {
 		return false, readErr
 	}
-	in.kcatKey(r, key[1:])
+	k.setKey(r, key[1:])
 	return true, nil
 }
 
 // kcatPOKSFormat is kcat -f with %p, %o, %k and %S separated by tabs. The key may contain tabs.
 var kcatPOKSFormat = format{
-	name:          KcatPOKS,
-	title:         "lines of kcat",
-	fields:        "partition, offset, key, value size",
-	sniff:         sniffKcatPOKS,
-	read:          func(src *source, in *collector) error { return readKcat(src, in, in.parseKcatPOKS) },
+	name:   KcatPOKS,
+	title:  "lines of kcat",
+	fields: "partition, offset, key, value size",
+	sniff:  sniffKcatPOKS,
+	read: func(src *source, in *collector) error {
+		k := &kcatReader{keys: &in.keys}
+		return k.read(src, in, k.parsePOKS)
+	},
 	hasPartitions: true,
 }
 
@@ -105,11 +111,11 @@ func (r *row) setKcatPOKS(line []byte) *ReadError {
 	return readErr.at(line, size)
 }
 
-func (in *collector) parseKcatPOKS(line []byte, r *row) (bool, *ReadError) {
+func (k *kcatReader) parsePOKS(line []byte, r *row) (bool, *ReadError) {
 	if readErr := r.setKcatPOKS(line); readErr != nil {
 		return false, readErr
 	}
-	in.kcatKey(r, r.key)
+	k.setKey(r, r.key)
 	return true, nil
 }
 
@@ -132,7 +138,8 @@ func kcatKeyFormat(name Format, separator string) (format, error) {
 		return format{}, errors.New("the separator of input format kcat-key must not contain a line break")
 	}
 	read := func(src *source, in *collector) error {
-		return readKcat(src, in, func(line []byte, r *row) (bool, *ReadError) {
+		k := &kcatReader{keys: &in.keys}
+		return k.read(src, in, func(line []byte, r *row) (bool, *ReadError) {
 			skip := jsonLength(line) // A JSON key may contain the separator.
 			key, _, ok := bytes.Cut(line[skip:], []byte(separator))
 			key = line[:skip+len(key)]
@@ -142,7 +149,7 @@ func kcatKeyFormat(name Format, separator string) (format, error) {
 					Fix: "append kcat's -K separator to kcat-key",
 				}
 			}
-			in.kcatKey(r, key)
+			k.setKey(r, key)
 			return true, nil
 		})
 	}
@@ -155,22 +162,28 @@ var tabByte = []byte{'\t'}
 
 const wholeLinesFix = "read whole lines as keys with --input-format keys"
 
-// readKcat reads rows and warns about empty keys, which may be null keys.
-func readKcat(src *source, in *collector, parse lineParser) error {
+// A kcatReader reads lines in which the null key and the empty key can look alike.
+type kcatReader struct {
+	keys      *keyBuilder
+	emptyKeys int // rows whose key may be null or empty
+}
+
+// read reads rows and warns about empty keys, which may be null keys.
+func (k *kcatReader) read(src *source, in *collector, parse lineParser) error {
 	if err := readRows(src, in, parse); err != nil {
 		return err
 	}
-	in.log.warnOfMarker("", in.emptyKeys)
+	in.log.warnOfMarker("", k.emptyKeys)
 	return nil
 }
 
-func (in *collector) kcatKey(r *row, text []byte) {
+func (k *kcatReader) setKey(r *row, text []byte) {
 	r.key = text
-	r.null = in.isNull(text)
+	r.null = k.keys.isNull(text)
 	// Without -Z, kcat prints the null key and the empty key alike. The Java client spreads null keys, but hashes the
 	// empty key to one partition.
 	if len(text) == 0 && !r.null {
-		in.emptyKeys++
+		k.emptyKeys++
 	}
 }
 
@@ -190,7 +203,9 @@ var uniqFormat = format{
 	title:  "lines of uniq -c",
 	fields: "count, key",
 	sniff:  sniffUniq,
-	read:   func(src *source, in *collector) error { return readRows(src, in, in.parseUniq) },
+	read: func(src *source, in *collector) error {
+		return readRows(src, in, uniqReader{keys: &in.keys, guessed: in.origin.guessed}.parse)
+	},
 }
 
 // sniffUniq requires counts that are padded to a common width, which is 7 for GNU and 4 for BSD.
@@ -215,7 +230,13 @@ func sniffUniq(s sample) (reason string, ok bool) {
 	return "because every line begins with a right-aligned count", width > 0 && unpadded >= width
 }
 
-func (in *collector) parseUniq(line []byte, r *row) (bool, *ReadError) {
+// A uniqReader reads the lines of uniq -c.
+type uniqReader struct {
+	keys    *keyBuilder
+	guessed bool // see origin
+}
+
+func (u uniqReader) parse(line []byte, r *row) (bool, *ReadError) {
 	text := bytes.TrimLeft(line, " ")
 	digits, key := cutNumber(text)
 	if len(digits) == 0 || len(key) == 0 || key[0] != ' ' {
@@ -229,12 +250,12 @@ func (in *collector) parseUniq(line []byte, r *row) (bool, *ReadError) {
 		return false, readErr.at(line, digits)
 	}
 	// uniq has counted whole records and not keys, so each count would be 1.
-	if in.origin.guessed && bytes.IndexByte(key, '\t') >= 0 {
+	if u.guessed && bytes.IndexByte(key, '\t') >= 0 {
 		return false, &ReadError{Problem: "the line has several fields after the count", Fix: "give uniq -c only the keys"}
 	}
 	r.key = key[1:]
 	r.records = count
 	r.counted = true
-	r.null = in.isNull(r.key)
+	r.null = u.keys.isNull(r.key)
 	return true, nil
 }

@@ -68,7 +68,7 @@ func readKeys(src *source, in *collector) error {
 			nullTexts[string(line)]++
 		}
 		r.key = line
-		r.null = in.isNull(line)
+		r.null = in.keys.isNull(line)
 		return true, nil
 	})
 	if err != nil {

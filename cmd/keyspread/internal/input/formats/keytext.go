@@ -17,11 +17,6 @@ import (
 // keysAreExact reports whether the user has vouched for the text of the keys, by stating their encoding.
 func (s Settings) keysAreExact() bool { return s.Encoding != nil && !s.AssumedEncoding }
 
-// checksUTF8 reports whether each key must be UTF-8. Parquet has a type for binary data.
-func (in *collector) checksUTF8() bool {
-	return in.origin.isResaved() && in.origin.format != Parquet && !in.given.Stated.AllowsAnyBytes()
-}
-
 // AllowsAnyBytes reports whether the user has said that the keys of a file are the very bytes that the producer sends.
 func (s Settings) AllowsAnyBytes() bool { return s.keysAreExact() && *s.Encoding == partition.Raw }
 
@@ -153,7 +148,7 @@ func (in *collector) warnOfSpelling() {
 		case s.formatted*negligibleOneIn > s.rows && s.others*rowsPerOutlier < s.rows:
 			f.Variant, f.Name = numberFormat, partition.KeyName(string(s.number))
 			var plain []byte
-			if plain, pattern, _ = undress(s.number); isInteger(plain) && in.derived == nil {
+			if plain, pattern, _ = undress(s.number); isInteger(plain) && in.keys.derived == nil {
 				f.Other = "int64 or int32"
 			}
 		case s.padded > 0 && (in.origin.format == CSV || in.origin.format == TSV || in.origin.format == Keys && in.origin.reason != ""):
@@ -164,7 +159,7 @@ func (in *collector) warnOfSpelling() {
 		default:
 			continue
 		}
-		if pattern != "" && in.derived == nil && in.keyPart == nil {
+		if pattern != "" && in.keys.derived == nil && in.keys.part == nil {
 			f.With = Columns{Key: cmp.Or(in.given.Columns.Key, OwnKey) + ":/" + pattern + "/"}.flags()
 		}
 		in.log.warn(f)

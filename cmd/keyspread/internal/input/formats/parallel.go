@@ -25,8 +25,8 @@ func (in *collector) batches() int {
 	n := min(perCore*runtime.GOMAXPROCS(0), most)
 	if in.given.Memory != nil {
 		perBatch := int64(allowance)
-		if in.derived != nil { // Each row repeats the literal text of a template.
-			perBatch += int64(len(in.derived.String())) * chunkSize
+		if in.keys.derived != nil { // Each row repeats the literal text of a template.
+			perBatch += int64(len(in.keys.derived.String())) * chunkSize
 		}
 		n = int(min(int64(n), max(2, in.given.Memory.bytes/perBatch)))
 	}

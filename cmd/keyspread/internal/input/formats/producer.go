@@ -58,7 +58,7 @@ func (in *collector) identify(t *traffic.Traffic) fit {
 	var pairs []pair
 	for _, i := range sampleKeys(t.Keys) {
 		for _, l := range t.AppendKeyLoads(nil, i) {
-			pairs = append(pairs, pair{in.encoding.Text(t.Keys.Key(i)), l.Partition})
+			pairs = append(pairs, pair{in.keys.encoding.Text(t.Keys.Key(i)), l.Partition})
 		}
 	}
 	f := fit{known: true}
@@ -167,12 +167,12 @@ func (in *collector) detect(pairs []pair, lowest int) (_ partition.Topic, found 
 	// The first attempt uses the keys as they were counted. The second attempt also tries the other encodings, because
 	// the key 42 in a file may have been hashed as text, as an int32 or as an int64. The keys of a scan are already the
 	// producer's bytes, so there the second attempt fixes the partition count instead.
-	own := []partition.KeyEncoding{in.encoding}
+	own := []partition.KeyEncoding{in.keys.encoding}
 	attempts := []*detect.Detector{detect.New(nil, own, nil), detect.New(nil, nil, nil)}
 	if in.facts.serialized { // Any count shows that a topic has grown, but the known count needs fewer keys.
 		highest = lowest
 		attempts[1] = detect.New(nil, own, []int{highest})
-	} else if in.encoding == partition.Raw {
+	} else if in.keys.encoding == partition.Raw {
 		attempts = attempts[1:]
 	}
 	for _, detector := range attempts {
@@ -211,7 +211,7 @@ func (in *collector) candidates(lowest int) (list []partition.Topic) {
 	for _, client := range slices.Concat(in.given.Stated.Clients, []*partition.Client{java()}, defaults) {
 		for _, n := range in.likelyCounts(lowest) {
 			if !client.IgnoresKey() && client.Allows(n) == nil {
-				list = append(list, partition.Topic{Client: client, Encoding: in.encoding, Partitions: n})
+				list = append(list, partition.Topic{Client: client, Encoding: in.keys.encoding, Partitions: n})
 			}
 		}
 	}
@@ -232,7 +232,7 @@ func (in *collector) likelyCounts(lowest int) []int {
 
 // fallback returns the topic to assume if no candidate fits, given the numbers of used partitions and of keys.
 func (in *collector) fallback(lowest, used, keys int) partition.Topic {
-	topic := partition.Topic{Client: in.given.Stated.Topic().Client, Encoding: in.encoding, Partitions: in.likelyCounts(lowest)[0]}
+	topic := partition.Topic{Client: in.given.Stated.Topic().Client, Encoding: in.keys.encoding, Partitions: in.likelyCounts(lowest)[0]}
 	if topic.Client.IgnoresKey() {
 		topic.Client = java()
 	}
@@ -307,7 +307,7 @@ func earlierCounts(topic partition.Topic, pairs []pair) (counts []int) {
 func (in *collector) placer(t *traffic.Traffic, f fit, counts []int) func(key, partition int) bool {
 	client := f.Client.ForEncoding(f.Encoding)
 	counts = slices.DeleteFunc(slices.Clone(counts), func(n int) bool { return client.Allows(n) != nil })
-	convert := !f.Encoding.Equal(in.encoding)
+	convert := !f.Encoding.Equal(in.keys.encoding)
 	buffer := []byte{} // A nil key would be the null key.
 	return func(i, p int) bool {
 		key := t.Keys.Key(i)
@@ -316,7 +316,7 @@ func (in *collector) placer(t *traffic.Traffic, f fit, counts []int) func(key, p
 			return true
 		}
 		if convert {
-			buffer, _ = f.Encoding.AppendKey(buffer[:0], in.encoding.Text(key)) // An invalid key counts as misplaced.
+			buffer, _ = f.Encoding.AppendKey(buffer[:0], in.keys.encoding.Text(key)) // An invalid key counts as misplaced.
 			key = buffer
 		}
 		key = key[:max(0, len(key)-f.window.size)]

@@ -137,10 +137,10 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	// A scan has saved the bytes that the producer hashed, unless it took the key from a field of the records.
 	in.facts.serialized = in.facts.scan != nil && in.facts.scan.KeyField == ""
 	if in.facts.serialized {
-		in.keepKeys()
+		in.keys.keepText()
 	}
 
-	in.counter.Include(keys.Sampling(), in.encoding == partition.Raw)
+	in.counter.Include(keys.Sampling(), in.keys.encoding == partition.Raw)
 	for i := range keys.Len() {
 		readErr := in.addFrom(keys, i).onLine(in.log.name, i+1)
 		if readErr != nil {
@@ -159,7 +159,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	}
 	// The timeline refers to keys by index, and the encoding or the memory limit may have changed the indexes.
 	in.timeline = p.Timeline.Renumber(func(i int) int {
-		if key, err := in.encodeKey(nil, keys.Key(i)); err == nil {
+		if key, err := in.keys.encode(nil, keys.Key(i)); err == nil {
 			return in.counter.Index(key)
 		}
 		return -1
@@ -169,7 +169,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 
 // addFrom adds key i of a table.
 func (in *collector) addFrom(keys *keytable.Table, i int) *ReadError {
-	key, readErr := in.encodeKey(nil, keys.Key(i))
+	key, readErr := in.keys.encode(nil, keys.Key(i))
 	if keys.IsUnlisted(i) {
 		key = keys.Key(i)
 	} else if readErr != nil {

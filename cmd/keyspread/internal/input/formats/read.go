@@ -224,9 +224,9 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 	}
 	input := &Input{Name: in.log.name, Format: f.name, Rows: in.rows, Scan: in.facts.scan, Topic: in.given.Stated.Topic()}
 	input.KeyedBy = in.keyedBy(statedKey)
-	input.KeyConfirmed = f.name == topicFormat.name && in.derived != nil && !in.derived.differs
-	if in.derived != nil && in.derived.Field() == "" {
-		input.Template = in.derived.Template
+	input.KeyConfirmed = f.name == topicFormat.name && in.keys.derived != nil && !in.keys.derived.differs
+	if in.keys.derived != nil && in.keys.derived.Field() == "" {
+		input.Template = in.keys.derived.Template
 	}
 	switch {
 	case f.loadsOnly && in.given.Coverage > 0:
@@ -303,14 +303,14 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	}
 	o.Columns = o.columnsFor(key)
 	in := newCollector(src.name, given)
-	in.Columns, in.keyPart = o.Columns, keyPart
+	in.Columns, in.keys.part = o.Columns, keyPart
 	if key != nil && (isTopic || key.Field() == "") {
 		in.derive(key)
 	}
 	in.onSample = use
 	// The caller of Samples tries the key encodings itself, so it needs the text of the keys.
 	if use != nil {
-		in.keepKeys()
+		in.keys.keepText()
 	}
 	if file, size := regularFile(src.r); file != nil && o.Progress != nil {
 		src.onRead = func() {
@@ -320,7 +320,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	}
 	if isTopic {
 		// A scan can take long, so a wrong key encoding must not make it fail halfway.
-		in.keepKeys() // A scan is saved before its keys are encoded.
+		in.keys.keepText() // A scan is saved before its keys are encoded.
 		in.origin.format, in.origin.layout = topicFormat.name, topicFormat.layout()
 		return in, topicFormat, nil
 	}

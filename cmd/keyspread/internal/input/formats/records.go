@@ -48,7 +48,7 @@ func readRecords(src *source, in *collector) error {
 	if in.timeline != nil {
 		in.timeline.Fine = true
 	}
-	in.facts.serialized = in.derived == nil // Any other key still needs an encoding.
+	in.facts.serialized = in.keys.derived == nil // Any other key still needs an encoding.
 	var total int64
 	var values keyValues
 	var buffer []byte
@@ -63,12 +63,12 @@ func readRecords(src *source, in *collector) error {
 			at:       timestamp{second: r.Time.Unix(), nano: int32(r.Time.Nanosecond()), known: !r.Time.IsZero()},
 		}
 		key := r.Key
-		if in.derived != nil {
+		if in.keys.derived != nil {
 			values = keyValues{keytemplate.Record{Fields: r.Fields, Time: r.Timestamp}, r.ID}
 			next.values = &values
-			buffer, _ = in.keyOf(buffer, &next) // The keys of a topic are encoded later.
+			buffer, _ = in.keys.keyOf(buffer, &next) // The keys of a topic are encoded later.
 			key = buffer
-			in.derived.differs = in.derived.differs || !r.Tombstone && !bytes.Equal(key, r.Key) // A tombstone has no fields.
+			in.keys.derived.differs = in.keys.derived.differs || !r.Tombstone && !bytes.Equal(key, r.Key) // A tombstone has no fields.
 		}
 		readErr := in.add(&next, key, traffic.Hint{})
 		switch {

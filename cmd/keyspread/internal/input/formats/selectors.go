@@ -65,16 +65,6 @@ func (o *Options) cutKeyPart() (*cellPart, error) {
 	return &cellPart{name: t.Field(), extract: extract}, err
 }
 
-// takeKeyParts replaces the keys of a batch by the part that the user has selected.
-func (in *collector) takeKeyParts(b *batch) {
-	for i := range b.rows {
-		if r := &b.rows[i]; r.err == nil && !r.isSum && !r.isRest {
-			r.key, r.err = in.keyPart.of(r.key, r.null, keyRole)
-			r.null = r.key == nil
-		}
-	}
-}
-
 // valueNames are the columns in which dumps of a topic have the value of a record.
 var valueNames = []string{"value", "payload"}
 

@@ -71,11 +71,11 @@ func readSpark(src *source, in *collector) error {
 	}
 	pairs.facts.scan, pairs.facts.serialized = s.Scan, s.Scan != nil
 	if pairs.facts.serialized {
-		pairs.keepKeys()
+		pairs.keys.keepText()
 	}
 	for _, pair := range s.Pairs {
 		r := row{key: pair.Key, records: 1, observed: max(-1, int(pair.Partition)) + 1}
-		key, readErr := pairs.encodeKey(nil, r.rawKey())
+		key, readErr := pairs.keys.encode(nil, r.rawKey())
 		if readErr != nil {
 			continue // addProfile reports keys that do not fit the encoding.
 		}

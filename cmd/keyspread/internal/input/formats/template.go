@@ -1,7 +1,6 @@
 package formats
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"math/bits"
@@ -15,7 +14,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
@@ -81,7 +79,7 @@ func (c Columns) missingPart(header []string) string {
 	return c.Key
 }
 
-// A derivedKey is the state of a collector whose key is not simply a column.
+// A derivedKey is the state of a key that is not simply a column.
 type derivedKey struct {
 	*keytemplate.Template
 	timeField int // the index of the field that is also the time, or -1
@@ -103,10 +101,10 @@ type keyValues struct {
 
 // derive makes a template the key. It must be called before the first row.
 func (in *collector) derive(t *keytemplate.Template) {
-	in.derived = &derivedKey{Template: t, timeField: -1, labels: traffic.NewCounter()}
+	in.keys.derived = &derivedKey{Template: t, timeField: -1, labels: traffic.NewCounter()}
 	joined, err := keytemplate.Parse(strings.Join(t.Fields(), "+"))
-	in.derived.onlyJoins = err == nil && t.Equal(joined)
-	if t.Bucket() > 0 || in.derived.namedBucket() > 0 {
+	in.keys.derived.onlyJoins = err == nil && t.Equal(joined)
+	if t.Bucket() > 0 || in.keys.derived.namedBucket() > 0 {
 		in.keepTimes()
 	}
 }
@@ -126,10 +124,10 @@ func (in *collector) settleKey(t table) {
 	column := findColumn(header, c.Key)
 	switch {
 	case c.template != nil && column >= 0: // A column is named a+b.
-		c.template, in.derived = nil, nil
-	case in.derived != nil && len(in.derived.Fields()) == 0 && len(t.rows) > 1 && t.hasHeader() && t.findKey(*c) < 0:
+		c.template, in.keys.derived = nil, nil
+	case in.keys.derived != nil && len(in.keys.derived.Fields()) == 0 && len(t.rows) > 1 && t.hasHeader() && t.findKey(*c) < 0:
 		c.Key = c.likely(header, keyRole) // Every reader needs a key column, although {random%16} ignores its text.
-	case in.derived == nil && c.Key != "" && column >= 0 && t.hasClearTimes(column):
+	case in.keys.derived == nil && c.Key != "" && column >= 0 && t.hasClearTimes(column):
 		// As the field of a template, the column can be the time as well.
 		if whole, err := keytemplate.Parse("{" + c.Key + "}"); err == nil {
 			c.Key, c.template = whole.String(), whole
@@ -149,10 +147,10 @@ func (in *collector) keyedBy(stated string) string {
 		return r == unused || r == tenantRole
 	}
 	switch {
-	case in.keyPart != nil:
-		return in.keyPart.name
-	case in.derived != nil:
-		return cmp.Or(in.derived.Field(), in.derived.String())
+	case in.keys.part != nil:
+		return in.keys.part.name
+	case in.keys.derived != nil:
+		return cmp.Or(in.keys.derived.Field(), in.keys.derived.String())
 	case in.facts.scan != nil:
 		return in.facts.scan.KeyField
 	case in.facts.sources != nil && !in.given.Redacted:
@@ -175,7 +173,7 @@ func (in *collector) findTimeField(header []string) {
 	c := in.Columns
 	for i, column := range c.keyParts(header) {
 		if r, rank := c.role(header[column]); r == timeRole && rank == c.timeRank(header) && c.template.Contains(c.keyFields()[i]) {
-			in.derived.timeField = i
+			in.keys.derived.timeField = i
 			in.keepTimes()
 		}
 	}
@@ -190,46 +188,6 @@ func (b *batch) fieldsOf(row, n int) [][]byte {
 	return b.fields[end-n : end]
 }
 
-// collectValues gives each row of a batch the values for its template.
-func (in *collector) collectValues(b *batch) {
-	n, ownKey := max(1, len(in.derived.Fields())), len(b.fields) == 0
-	b.values = slices.Grow(b.values, len(b.rows))[:len(b.rows)]
-	for i := range b.rows {
-		r := &b.rows[i]
-		r.values = &b.values[i]
-		r.values.Record = keytemplate.Record{Fields: b.fieldsOf(i, n)}
-		if ownKey {
-			r.values.Fields[0] = r.rawKey()
-		}
-		if r.at.known {
-			r.values.Time = time.Unix(r.at.second, int64(r.at.nano))
-		}
-		if r.counted || b.weighting.doubted {
-			r.key = in.label(b, r.values.Fields)
-			r.null = r.key == nil
-		}
-	}
-}
-
-// label returns what a row of counts lists: a field such as Total or Other, or else all fields but the time.
-func (in *collector) label(b *batch, fields [][]byte) []byte {
-	start, null := len(b.text), false
-	for i, field := range fields {
-		if i == in.derived.timeField {
-			continue
-		}
-		if in.isTotal(field) || !in.hasOnlyKeys() && (isRestLabel(field) || isTotalLabel(field)) || string(field) == otherKeys {
-			return field
-		}
-		null = null || field == nil
-		b.text = append(append(b.text, field...), ':')
-	}
-	if null {
-		return nil
-	}
-	return bytes.TrimSuffix(b.text[start:], []byte(":"))
-}
-
 // listedKeys returns the keys as the rows of a table list them, given the counted keys.
 func (in *collector) listedKeys(counted *keytable.Table) *keytable.Table {
 	return cmp.Or(in.labels, counted)
@@ -238,21 +196,9 @@ func (in *collector) listedKeys(counted *keytable.Table) *keytable.Table {
 // isDerived reports whether the key of a row comes from a template. A row for the unlisted keys keeps its label.
 func (r *row) isDerived() bool { return r.values != nil && !r.isRest }
 
-// keyOf returns the encoded key of a row, which may overwrite buffer.
-func (in *collector) keyOf(buffer []byte, r *row) ([]byte, *ReadError) {
-	if r.isDerived() {
-		return in.encodeKey(nil, in.derived.Append(buffer[:0], r.values.Record))
-	}
-	key, readErr := in.encodeKey(buffer, r.rawKey())
-	if in.encoding == partition.Raw {
-		key = bytes.Clone(key) // The result becomes the next buffer, so it must not point into the input.
-	}
-	return key, readErr
-}
-
 // countDerived is like count for a row under a template.
 func (in *collector) countDerived(r *row, key []byte, hint traffic.Hint, at int64) (readErr *ReadError) {
-	d := in.derived
+	d := in.keys.derived
 	if d.Draws() > 1 && r.isDerived() && key != nil {
 		readErr = in.divide(r, at)
 	} else {
@@ -274,7 +220,7 @@ func (in *collector) countDerived(r *row, key []byte, hint traffic.Hint, at int6
 // divide counts the records of a row evenly under the keys that chance can give them. The first key is drawn, so that
 // neither single records nor remainders favour any key.
 func (in *collector) divide(r *row, at int64) *ReadError {
-	d := in.derived
+	d := in.keys.derived
 	draws := int64(d.Draws())
 	var random rand.PCG
 	id := cmp.Or(r.values.id, uint64(in.rowNumber()))
@@ -289,7 +235,7 @@ func (in *collector) divide(r *row, at int64) *ReadError {
 		bytesLeft -= part.bytes
 		r.values.Draw = int((first + i) % draws)
 		var readErr *ReadError
-		if d.buffer, readErr = in.keyOf(d.buffer, r); readErr == nil {
+		if d.buffer, readErr = in.keys.keyOf(d.buffer, r); readErr == nil {
 			readErr = in.count(&part, d.buffer, traffic.Hint{}, at)
 		}
 		if readErr != nil {
@@ -312,8 +258,8 @@ func shareOf(n, part, whole int64) int64 {
 
 // checkTemplate returns an error if a format cannot supply the rows that a template needs.
 func (in *collector) checkTemplate(f format) error {
-	switch d := in.derived; {
-	case d == nil && in.keyPart == nil:
+	switch d := in.keys.derived; {
+	case d == nil && in.keys.part == nil:
 	case f.loadsOnly || f.name == ProfileFormat || f.name == Spark:
 		return &ReadError{
 			Name: in.log.name, Problem: fmt.Sprintf("the key %s needs records, but there is only a summary", in.given.Columns.Key),
@@ -330,7 +276,7 @@ func (in *collector) checkTemplate(f format) error {
 
 // checkBucket returns an error if the rows have not shown which time bucket their records are in.
 func (in *collector) checkBucket() error {
-	d := in.derived
+	d := in.keys.derived
 	// The hours 0 to 23 would pass for seconds, and a whole day would then fit into one window.
 	if d != nil && d.timeField >= 0 && d.namedBucket() > 0 && in.period() == 0 {
 		return &ReadError{
@@ -361,7 +307,7 @@ func (in *collector) checkBucket() error {
 
 // keyBucket returns the [traffic.Traffic.KeyBucket].
 func (in *collector) keyBucket() time.Duration {
-	d := in.derived
+	d := in.keys.derived
 	switch {
 	case d == nil:
 		return savedBucket(in.facts.sources)

@@ -66,7 +66,7 @@ func (in *collector) judgeTime(t *traffic.Traffic) (_ *timeReading, possible boo
 	isLong := r.span > longestSpan && !isSeries
 	isOddTrace := !in.counts.present && (r.span < shortestSpan || r.shuffled && r.span > shuffledSpan)
 	// A key that contains the time has one time by its nature.
-	isInKey := in.derived != nil && in.derived.timeField >= 0 || in.needsTimes()
+	isInKey := in.keys.derived != nil && in.keys.derived.timeField >= 0 || in.needsTimes()
 	describesKey := !in.keyTimes.varies && !isInKey || in.hasOnlyTotals(t.Keys)
 	// In a trace, the lines of one order can really share a moment, so the column is then only in doubt.
 	r.doubtful = r.doubtful || hasGaps || isLong || isOddTrace || describesKey && !in.hasRowPerKey(t.Keys)
@@ -109,7 +109,7 @@ func (in *collector) hasDateOfEachKey() bool {
 
 // needsTimes reports whether the table has no reading without times.
 func (in *collector) needsTimes() bool {
-	return in.Times == Replay || in.unlisted > 0 || in.derived != nil && in.derived.Bucket() > 0
+	return in.Times == Replay || in.unlisted > 0 || in.keys.derived != nil && in.keys.derived.Bucket() > 0
 }
 
 // centralSpan returns the seconds that a timeline covers without the stray records at its ends, and all its records.

@@ -160,15 +160,15 @@ func (in *collector) savedFindings() []finding.Finding {
 }
 
 func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
-	p := &profile.Profile{Keys: t.Keys, Encoding: in.encoding, Timeline: t.Timeline, Sources: in.facts.sources}
+	p := &profile.Profile{Keys: t.Keys, Encoding: in.keys.encoding, Timeline: t.Timeline, Sources: in.facts.sources}
 	if p.Sources == nil {
 		records, _ := t.Keys.Total()
 		p.Sources = []profile.Source{{Name: strings.ToValidUTF8(in.log.name, "\uFFFD"), Records: records}}
 	}
 	source := &p.Sources[0]
 	source.KeyBucketMillis = t.KeyBucket.Milliseconds()
-	if in.derived != nil {
-		source.Template = in.derived.String()
+	if in.keys.derived != nil {
+		source.Template = in.keys.derived.String()
 	}
 	source.Findings = finding.Merge(source.Findings, in.log.findings)
 	// The digits of 42 hash differently from the 8 bytes that LongSerializer writes. The type of a column in Parquet or
@@ -250,7 +250,7 @@ func (in *collector) serialization(t *traffic.Traffic) (partition.KeyEncoding, e
 // encode converts the keys to the topic's encoding. Keys that a producer has serialised are only checked.
 func (in *collector) encode(input *Input) error {
 	t, encoding := input.Traffic, input.Topic.Encoding
-	if encoding == in.encoding {
+	if encoding == in.keys.encoding {
 		return nil
 	}
 	if in.facts.serialized {

@@ -27,14 +27,14 @@ func (in *collector) windows() (list []window) {
 	// A time window adds its start, in 8 bytes. The changelog of a window store adds a sequence number of 4 bytes as
 	// well. A session window adds its end and its start. See WindowKeySchema and SessionKeySchema in Kafka Streams.
 	sizes := []int{8, 12, 16}
-	encodings := []partition.KeyEncoding{in.encoding}
+	encodings := []partition.KeyEncoding{in.keys.encoding}
 	// The suffix is binary, so a text export is likely to have the key in hex or base64.
 	if in.given.Stated.Encoding == nil && in.facts.scan == nil {
 		encodings = append(encodings, partition.Hex, partition.Base64)
 	}
 	for _, encoding := range encodings {
 		for _, size := range sizes {
-			list = append(list, window{size: size, read: in.encoding, encoding: encoding})
+			list = append(list, window{size: size, read: in.keys.encoding, encoding: encoding})
 		}
 	}
 	return list
